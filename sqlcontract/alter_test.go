@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
 
 // newAlterWorld returns a world of engine 2 in which alice has deployed a source as crm.
@@ -391,7 +392,7 @@ CREATE TABLE cost (
 		t.Fatal(err)
 	}
 	files, _ := filepath.Glob(filepath.Join(w.dir, "crm-*.db"))
-	if len(files) != 1 || filepath.Base(files[0]) != "crm-altered.db" || consumeChecksum(files[0]) != nil {
+	if len(files) != 1 || filepath.Base(files[0]) != "crm-altered.db" || treefile.ConsumeChecksum(files[0]) != nil {
 		t.Errorf("the next process does not find the working tree among %v", files)
 	}
 	w.tree = w.open(w.dir, root)

@@ -93,7 +93,7 @@ func (o *opening) connect(names []string) error {
 			continue
 		}
 		o.home = home
-		if o.conn = home.take(); o.conn != nil {
+		if o.conn = home.Take(); o.conn != nil {
 			o.attached, o.contracts = []string{name}, []string{name}
 			o.guard()
 			return nil

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
 
 // Rows is the result of a query, read row by row. It has its own connection and always shows the
@@ -15,7 +16,7 @@ import (
 type Rows struct {
 	ctx     context.Context
 	conn    *sqlite.Conn
-	home    *readers // pool that gets the connection back; nil: the connection is closed
+	home    *treefile.Readers // pool that gets the connection back; nil: the connection is closed
 	st      *sqlite.Stmt
 	columns []string
 	types   []string
@@ -137,5 +138,5 @@ func (r *Rows) Close() error {
 	if st != nil {
 		st.Finalize()
 	}
-	return r.home.put(conn)
+	return r.home.Put(conn)
 }

@@ -9,8 +9,10 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
 
 // pastState is the querySource for a state that has no working tree.
@@ -110,7 +112,7 @@ func (h *headState) Prepare(conn *sqlite.Conn) error {
 }
 
 // readers gives the connections that are kept for queries of a contract, or nil if there is no such contract.
-func (h *headState) readers(name string) (*readers, error) {
+func (h *headState) readers(name string) (*treefile.Readers, error) {
 	if IsSystem(name) {
 		return nil, nil
 	}
@@ -150,3 +152,19 @@ func (h *headState) Attach(conn *sqlite.Conn, name string) (ok bool, err error) 
 }
 
 func quoteText(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
+
+// unnamed gives the contract of a query's first table, if the query leaves the contract out: such a query gets a kept connection, too.
+func (o *opening) unnamed() []string {
+	if _, head := o.on.(*headState); !head || o.conn != nil {
+		return nil
+	}
+	outline, _ := sqltype.OutlineOf(o.sql, nil) // prepare says what is wrong
+	if len(outline.Tables) == 0 || outline.Tables[0].Schema != "" {
+		return nil
+	}
+	name, err := contractOfTable(o.on, outline.Tables[0].Name)
+	if err != nil {
+		return nil
+	}
+	return []string{name}
+}

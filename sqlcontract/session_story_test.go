@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
 
 // refuse wants a transaction not admitted to a block.
@@ -387,14 +388,14 @@ func TestDamagedWorkingTree(t *testing.T) {
 	}
 	reopen(func(path string) { change(path, "UPDATE a SET u = 4711 WHERE id = 7") })
 	check("a row that is not what it was")
-	reopen(func(path string) { os.Remove(path + checksumSuffix) })
+	reopen(func(path string) { os.Remove(path + treefile.ChecksumSuffix) })
 	check("no sum, as after a crash")
-	reopen(func(path string) { os.WriteFile(path+checksumSuffix, nil, 0o600) })
+	reopen(func(path string) { os.WriteFile(path+treefile.ChecksumSuffix, nil, 0o600) })
 	check("an empty sum")
 	// Whoever changes the sum, too, is found out later.
 	lie := func(path, sql string) {
 		change(path, sql)
-		if err := writeChecksum(path); err != nil {
+		if err := treefile.WriteChecksum(path); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -46,7 +46,7 @@ func (db *database) original() (_ *database, err error) {
 // retire closes a database whose successor has been committed. Queries that are running keep their snapshots.
 func (db *database) retire() {
 	db.conn = nil
-	_ = db.readers.close() // they have only read
+	_ = db.readers.Close() // they have only read
 }
 
 // alterSchema gives the file the tables, indexes and views of db.contract, but not its triggers. The tables that a keeps have the rows

@@ -3,6 +3,7 @@ package sqlcontract
 import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
 
 // begin opens the block's SQLite transaction.
@@ -65,7 +66,7 @@ func (db *database) undo() error {
 func (db *database) discard() {
 	db.close()
 	if db.path != "" {
-		removeFile(db.path)
+		treefile.Remove(db.path)
 	}
 }
 

@@ -1,4 +1,5 @@
-package sqlcontract
+// Package treefile looks after the SQLite files of a working tree: their checksums, and the connections that read them.
+package treefile
 
 import (
 	"encoding/binary"
@@ -9,13 +10,15 @@ import (
 	"os"
 )
 
+// ChecksumSuffix follows the name of a database in that of its checksum.
+//
 // SQLite has no checksums. With a damaged file it would compute wrong results, which signed blocks
 // would keep for ever. So a closed file gets a checksum in a file beside it, and only a file with a
 // valid checksum is opened. An open file has no checksum, so after a crash the file is rebuilt.
 //
 // The checksum has 8 bytes of size and 4 of CRC-32C, big-endian. It protects against accidents
 // only: anybody who can write the file can write the checksum, too.
-const checksumSuffix = "-sum"
+const ChecksumSuffix = "-sum"
 
 // logSuffixes are the suffixes of files that SQLite keeps beside an open database.
 var logSuffixes = []string{"-wal", "-shm", "-journal"}
@@ -37,15 +40,15 @@ func sum(path string) ([]byte, error) {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, uint64(n)), crc.Sum32()), nil
 }
 
-// writeChecksum writes the checksum of a closed file. It writes none while another connection keeps the
+// WriteChecksum writes the checksum of a closed file. It writes none while another connection keeps the
 // log, because the file will change again.
-func writeChecksum(path string) error {
+func WriteChecksum(path string) error {
 	if _, err := os.Stat(path + "-wal"); err == nil {
 		return nil
 	}
 	s, err := sum(path)
 	if err == nil {
-		err = os.WriteFile(path+checksumSuffix, s, 0o600)
+		err = os.WriteFile(path+ChecksumSuffix, s, 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("closing the working tree's file %s: %w", path, err)
@@ -53,8 +56,8 @@ func writeChecksum(path string) error {
 	return nil
 }
 
-// consumeChecksum checks the checksum of a file before it is opened, and removes the checksum.
-func consumeChecksum(path string) error {
+// ConsumeChecksum checks the checksum of a file before it is opened, and removes the checksum.
+func ConsumeChecksum(path string) error {
 	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() {
 		return errors.Join(errNoChecksum, err)
 	}
@@ -63,7 +66,7 @@ func consumeChecksum(path string) error {
 			return errors.Join(errNoChecksum, err)
 		}
 	}
-	want, err := os.ReadFile(path + checksumSuffix)
+	want, err := os.ReadFile(path + ChecksumSuffix)
 	if errors.Is(err, os.ErrNotExist) {
 		return errNoChecksum
 	}
@@ -77,5 +80,16 @@ func consumeChecksum(path string) error {
 	if string(got) != string(want) {
 		return errNoChecksum
 	}
-	return os.Remove(path + checksumSuffix)
+	return os.Remove(path + ChecksumSuffix)
+}
+
+// Remove deletes a database with its log, but no file that only has the same prefix.
+func Remove(path string) error {
+	var first error
+	for _, suffix := range append([]string{ChecksumSuffix, ""}, logSuffixes...) {
+		if err := os.Remove(path + suffix); err != nil && !errors.Is(err, os.ErrNotExist) && first == nil {
+			first = err
+		}
+	}
+	return first
 }
