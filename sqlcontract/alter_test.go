@@ -317,6 +317,25 @@ func TestChangeOfType(t *testing.T) {
 	w.replay("", func(int) bool { return true })
 }
 
+// The limit of a deploy need only pay for the rows of a conversion, not for the work on each.
+func TestConversionGetsWorkForItsRows(t *testing.T) {
+	w := newAlterWorld(t, crm)
+	w.succeeds(w.tx("alice", "crm.fill", args{"n": int64(300)}))
+	d, err := w.draftOf("ALTER TABLE invoice ALTER amount TYPE DECIMAL(12,4) USING amount / 100.0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := w.request("alice", "crm", "", args{"source": d.Source})
+	r.Kind, r.GasLimit = KindDeploy, MaxGas
+	needed, err := w.tries(Block{}, w.sign("alice", r))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.GasLimit = needed.Gas + 10_000 // for compiling
+	w.succeeds(w.sign("alice", r))
+	w.shows("SELECT sum(amount) FROM invoice", "37.5000")
+}
+
 func TestRefusedSchemaChanges(t *testing.T) {
 	w := newCRM(t)
 	w.alter("CREATE VIEW crm.everyone AS SELECT * FROM customer", "CREATE VIEW crm.faxes AS SELECT fax FROM everyone",

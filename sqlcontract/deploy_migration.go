@@ -61,10 +61,19 @@ func (d *deploy) runMigration() error {
 	return nil
 }
 
+// For each row that a MIGRATION replaces, it may work this much beyond its gas limit: so much for the row, and so much for each column.
+// Otherwise the highest limit would not pay for converting a million rows.
+const (
+	workPerReplacedRow  = 128 * gasUnit
+	workPerReplacedCell = 4 * gasUnit
+)
+
 // removeStored is removeRows by the state, which also has the cells of dropped columns.
 func (d *deploy) removeStored(l *statetable.Layout) error {
 	c := &d.s.capture
+	allowed := (workPerReplacedRow + uint64(len(l.Columns))*workPerReplacedCell) * min(max(d.block.Margin, 1), MaxMargin)
 	return d.s.eachRow(l, func(key, value []byte) error {
+		d.meter.limit += allowed
 		if d.meter.add(gasRowWritten + uint64(len(key)+len(value))*gasByteWritten); d.meter.over() {
 			return fail(fault.OutOfGas, "")
 		}

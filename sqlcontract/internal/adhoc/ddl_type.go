@@ -203,10 +203,13 @@ func (c conversion) expressions() (value, inexact string) {
 		exact, from = c.using, sqlvalue.Any
 	}
 	numeric := to.Kind == sqlvalue.Integer && from != sqlvalue.Boolean || to.Kind == sqlvalue.Decimal
-	if numeric && from != sqlvalue.Decimal {
-		exact = "CAST(" + exact + " AS DECIMAL)" // SQLite would read 'abc' as 0, and 1.5 as 1
-	}
 	value = "CAST(" + exact + " AS " + castType(c.to) + ")"
+	if numeric && from != sqlvalue.Decimal {
+		exact = "CAST(" + exact + " AS DECIMAL)"
+	}
+	if numeric && to.Kind == sqlvalue.Integer {
+		value = "CAST(" + exact + " AS INTEGER)" // SQLite would read 'abc' as 0, and 1.5 as 1
+	}
 	switch {
 	case c.scale > 0 && numeric:
 		inexact = value + " * 1" + strings.Repeat("0", c.scale) + " IS NOT " + name
