@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
 
 // newAlterWorld returns a world of engine 2 in which alice has deployed a source as crm.
@@ -317,6 +318,25 @@ func TestChangeOfType(t *testing.T) {
 	w.replay("", func(int) bool { return true })
 }
 
+// The limit of a deploy need only pay for the rows of a conversion, not for the work on each.
+func TestConversionGetsWorkForItsRows(t *testing.T) {
+	w := newAlterWorld(t, crm)
+	w.succeeds(w.tx("alice", "crm.fill", args{"n": int64(300)}))
+	d, err := w.draftOf("ALTER TABLE invoice ALTER amount TYPE DECIMAL(12,4) USING amount / 100.0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := w.request("alice", "crm", "", args{"source": d.Source})
+	r.Kind, r.GasLimit = KindDeploy, MaxGas
+	needed, err := w.tries(Block{}, w.sign("alice", r))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.GasLimit = needed.Gas + 10_000 // for compiling
+	w.succeeds(w.sign("alice", r))
+	w.shows("SELECT sum(amount) FROM invoice", "37.5000")
+}
+
 func TestRefusedSchemaChanges(t *testing.T) {
 	w := newCRM(t)
 	w.alter("CREATE VIEW crm.everyone AS SELECT * FROM customer", "CREATE VIEW crm.faxes AS SELECT fax FROM everyone",
@@ -391,7 +411,7 @@ CREATE TABLE cost (
 		t.Fatal(err)
 	}
 	files, _ := filepath.Glob(filepath.Join(w.dir, "crm-*.db"))
-	if len(files) != 1 || filepath.Base(files[0]) != "crm-altered.db" || consumeChecksum(files[0]) != nil {
+	if len(files) != 1 || filepath.Base(files[0]) != "crm-altered.db" || treefile.ConsumeChecksum(files[0]) != nil {
 		t.Errorf("the next process does not find the working tree among %v", files)
 	}
 	w.tree = w.open(w.dir, root)
