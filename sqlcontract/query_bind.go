@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/sequence"
 )
 
 // querySchema shows the state of a query to the binder.
@@ -66,7 +67,8 @@ func (s *querySchema) relation(on querySource, contract, name, revision string) 
 func (s *querySchema) Routine(_, name string) *sqltype.Routine {
 	for _, f := range s.functions {
 		if f.Schema == "" && f.Name == name {
-			return &sqltype.Routine{Params: ir.TypedColumns(f.Params), Results: ir.TypedColumns(f.Columns)}
+			keyed := slices.ContainsFunc(f.Params, func(p Param) bool { return p.Type == "" }) // such parameters take the key of a row
+			return &sqltype.Routine{Params: ir.TypedColumns(f.Params), Results: ir.TypedColumns(f.Columns), Keyed: keyed}
 		}
 	}
 	return nil
@@ -95,7 +97,7 @@ func (o *opening) bind(functions []TableFunction, args []any) error {
 		UUID: func(string) (any, error) {
 			var random [16]byte
 			_, err := rand.Read(random[:])
-			return formatUUID(random), err
+			return sequence.FormatUUID(random), err
 		},
 	}))
 }
