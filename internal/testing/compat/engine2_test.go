@@ -1,6 +1,7 @@
 package compat_test
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -92,18 +93,18 @@ func TestTheFirstReleaseMeetsEngine2(t *testing.T) {
 		s.ok("-C " + name + " proof row shop.item rum -o ../" + name + ".proof")
 		s.ok("clone " + name + "2.bundle stored-" + name)
 		s.ok("-C stored-" + name + " store attach ../bucket-" + name)
-		for _, line := range []string{
+		for i, line := range []string{
 			"-C " + name + " status", "clone " + name + " copy", "init private --origin " + name, "clone " + name + "2.bundle copy", "bundle verify " + name + "2.bundle",
 			"proof verify " + name + ".proof", "clone bucket-" + name + " copy",
 		} {
-			old.tooOld(line)
+			old.tooOld(strings.Replace(line, " copy", fmt.Sprint(" copy-", name, i), 1)) // a failed clone keeps its folder
 		}
 		check(os.Remove(s.path("stored-" + name + "/.aergo/format"))) // as if the process had died before it marked the folder
 		for _, line := range []string{"status", "verify --full", "log", items, "call shop.sell sku=rum n=1"} {
 			old.tooOld("-C stored-" + name + " " + line)
 		}
 		server := s.daemon("-C " + name + " serve")
-		old.tooOld("clone " + server.url + "/" + name + " copy")
+		old.tooOld("clone " + server.url + "/" + name + " fetched-" + name)
 		if name == "shop" {
 			old.tooOld("-C early fetch " + server.url + "/shop")
 		}
