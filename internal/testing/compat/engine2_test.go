@@ -95,10 +95,12 @@ func TestTheFirstReleaseMeetsEngine2(t *testing.T) {
 		s.ok("-C stored-" + name + " store attach ../bucket-" + name)
 		for i, line := range []string{
 			"-C " + name + " status", "clone " + name + " copy", "init private --origin " + name, "clone " + name + "2.bundle copy", "bundle verify " + name + "2.bundle",
-			"proof verify " + name + ".proof", "clone bucket-" + name + " copy",
+			"proof verify " + name + ".proof",
 		} {
 			old.tooOld(strings.Replace(line, " copy", fmt.Sprint(" copy-", name, i), 1)) // a failed clone keeps its folder
 		}
+		old.ok("clone bucket-" + name + " restored-" + name) // it copies the store without reading its blocks
+		old.tooOld("-C restored-" + name + " status")
 		check(os.Remove(s.path("stored-" + name + "/.aergo/format"))) // as if the process had died before it marked the folder
 		for _, line := range []string{"status", "verify --full", "log", items, "call shop.sell sku=rum n=1"} {
 			old.tooOld("-C stored-" + name + " " + line)
