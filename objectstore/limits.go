@@ -10,10 +10,14 @@ const (
 	// of a few hundred validators.
 	MaxSeal = 1 << 20
 
-	// MaxRefName and MaxRef are the largest sizes of a ref. Refs are often read all at once. The
+	// MaxRefName and MaxRefValue are the largest sizes of a ref. Refs are often read all at once. The
 	// largest refs are waiting requests: transactions of 20 MiB, and their signatures.
-	MaxRefName = 1 << 10
-	MaxRef     = 20<<20 + 64<<10
+	MaxRefName  = 1 << 10
+	MaxRefValue = 20<<20 + 64<<10
+
+	// MaxRef is the largest value of a ref on a ledger of engine 1, whose largest requests are
+	// deploys of 1 MiB with 8 MiB of modules.
+	MaxRef = 9<<20 + 64<<10
 
 	// MaxIndexKey has room for a prefix and a key of the state map.
 	MaxIndexKey = 4 << 10

@@ -500,7 +500,7 @@ func testLimits(t *testing.T, open opener) {
 		"long ref name":   b.SetRef(string(make([]byte, objectstore.MaxRefName+1)), nil, []byte("x")),
 		"empty ref":       b.SetRef("r", nil, []byte{}),
 		"empty old":       b.SetRef("r", []byte{}, []byte("x")),
-		"long ref":        b.SetRef("r", nil, make([]byte, objectstore.MaxRef+1)),
+		"long ref":        b.SetRef("r", nil, make([]byte, objectstore.MaxRefValue+1)),
 		"no index key":    b.SetIndex(nil, []byte("x")),
 		"long index key":  b.SetIndex(make([]byte, objectstore.MaxIndexKey+1), []byte("x")),
 		"empty seal":      b.PutSeal(objectstore.Hash{1}, nil),

@@ -81,6 +81,10 @@ var methods = []method{
 		_, err := s.Exec(ctx, k, "", "UPDATE bank.account SET balance = 1000 WHERE id = 'a'")
 		return err
 	}},
+	{"Alter", "AG0502", func(s *story, k crypto.Signer) error {
+		_, err := s.Alter(ctx, k, "main", "CREATE TABLE bank.note (id INTEGER PRIMARY KEY)")
+		return err
+	}},
 	{"NewWriter", "AG0502", func(s *story, k crypto.Signer) error {
 		w, err := s.NewWriter(k, "main", 1, func(int, repo.Result, error) {})
 		if err != nil {
@@ -158,7 +162,7 @@ var methods = []method{
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
 	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotSign ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close Dir GitDir Inspect Ledger
-		AllowChanged Failed RetryFailed Observe OnErase Outdated Plan PlanPush Query RowsAffected Status Together Typed Verify Watch With WithoutQueue WithPromises`,
+		AllowChanged Failed RetryFailed Observe OnErase Outdated Plan PlanPush Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
 	"it changes what only this repository has: names, an open merge, what is kept of files": `AbortMerge Collect DeleteBranch Drop

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // asked is what a reader asks for: things of one branch.
@@ -66,6 +67,10 @@ var questions = []question{
 		return &list, l.Updates(ctx, x.branch, objectstore.Hash{}, func(u ledger.Update) error { list = append(list, u); return nil })
 	}},
 	{"Used", func(l *ledger.Ledger, x asked) (any, error) { return l.Used(x.branch, accountOf("alice"), "order 7") }},
+	{"Alter", func(l *ledger.Ledger, x asked) (any, error) {
+		draft, err := l.Alter(x.branch, sqlcontract.Draft{}, "CREATE TABLE bank.note (id INTEGER PRIMARY KEY)")
+		return draft.Source, err
+	}},
 	{"Reshape", func(l *ledger.Ledger, x asked) (any, error) {
 		_, source, err := l.Reshape(x.branch, "CREATE TABLE bank.note (id INTEGER PRIMARY KEY)")
 		return source, err
@@ -171,7 +176,7 @@ func asks(sql string) func(l *ledger.Ledger, x asked) (any, error) {
 var unasked = map[string]string{
 	"they are the tools of the packages that judge and write a ledger": `FileBlocks Files FilesIn FilesOf WantedFiles Store States Now Nodes History DD Engine Verifier Parts PartOf PastOf Load LoadAt Forget Index DistrustIndex`,
 	"they take what the caller has read": `Bodies RecentBodies Changes RecentChanges ContractStates Entry Describe BranchByID DiffTable DiffWith HeadState ContractState TreeOf TreeIn Nearest Judged Ran Since Partial MergeInput Overwritten OverwrittenAgain OverwrittenIn OverwrittenByCell TakenBack Held PastFor
-		Pins Speaker Remains Counts MayContinue MayMerge Within Stands Later Behind DirectoryBranches StateFor OtherLine`,
+		Pins Speaker Remains Counts MayContinue MayMerge Within Stands Later Behind DirectoryBranches StateFor OtherLine ChosenAt Message TableName`,
 	"they tell what an account may do, which they are given": `MayProduce MayWrite MayRun CheckRead ExportDirectory AccountFor KeysOf`,
 	"they tell nothing that the ledger id and main do not":   `ID Owner ErasedIDs ErasedFile Origins Current CurrentName Shallow Period Free Called For CurrentEngine`,
 }

@@ -452,8 +452,8 @@ func TestCallBeforeADeployInItsBlock(t *testing.T) {
 	}
 }
 
-// TestValidatorsKeepMeaning: the leader of a BFT validator set refuses a waiting call and a requested merge that were made before
-// a change, and the sender learns why.
+// TestValidatorsKeepMeaning: the leader of a BFT validator set refuses a waiting call that was made before a change, and excludes
+// such a call from a requested merge. The sender learns why.
 func TestValidatorsKeepMeaning(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -474,8 +474,11 @@ func TestValidatorsKeepMeaning(t *testing.T) {
 		}
 		for _, q := range []request.Request{call.Request, merge.Request} {
 			answers, err := acme.Node(keyOf("acme")).Accept(ctx, "", []request.Request{q})
-			if err != nil || !strings.Contains(fmt.Sprint(answers[0].Err), "action shop.sell has changed") {
-				t.Errorf("%+v, %v", answers, err)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if said := fmt.Sprintf("%v %+v", answers[0].Err, answers[0].Merge); !strings.Contains(said, "action shop.sell has changed") {
+				t.Error(said)
 			}
 		}
 		c.stands(machines, "100")

@@ -2,6 +2,7 @@ package repo_test
 
 import (
 	"crypto/ed25519"
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -43,8 +44,8 @@ func TestAFolderOfUnknownFormatIsNotOpened(t *testing.T) {
 	if err == nil {
 		err = r.Close()
 	}
-	if err == nil {
-		err = os.Mkdir(filepath.Join(dir, ".aergo", "format"), 0o700) // it exists, and cannot be read
+	if format := filepath.Join(dir, ".aergo", "format"); err == nil {
+		err = errors.Join(os.Remove(format), os.Mkdir(format, 0o700)) // it exists, and cannot be read
 	}
 	if err != nil {
 		t.Fatal(err)

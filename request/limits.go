@@ -28,4 +28,4 @@ const (
 )
 
 // A request fits a ref.
-const _ = uint(objectstore.MaxRef - maxSize)
+const _ = uint(objectstore.MaxRefValue - maxSize)

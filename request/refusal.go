@@ -131,7 +131,7 @@ func Refuse(l *ledger.Ledger, b objectstore.Batch, id objectstore.Hash, why *Ref
 	if err != nil {
 		return err
 	}
-	if len(data) > objectstore.MaxRef { // there is no room for the reason
+	if len(data) > objectstore.MaxRefValue { // there is no room for the reason
 		return b.SetRef(name, old, nil)
 	}
 	by, on, _, _ := r.sender() // empty if the request cannot be read

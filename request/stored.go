@@ -164,7 +164,7 @@ func keep(l *ledger.Ledger, b objectstore.Batch, r Request, mayAdd func() error)
 	if err != nil {
 		return st, err
 	}
-	if len(data) > objectstore.MaxRef {
+	if len(data) > objectstore.MaxRefValue {
 		return st, fault.New(fault.RequestNotStorable, "Write it to a file with -o FILE, and send the file from one signer to the next.", "request %s is too large to be stored while it waits for signatures", st.ID.Short())
 	}
 	return st, b.SetRef(name, old, data)
@@ -266,7 +266,7 @@ func KeepAgain(l *ledger.Ledger, b objectstore.Batch, list []Request) error {
 func put(b objectstore.Batch, list []Request) error {
 	for _, r := range list {
 		data, err := r.Bytes()
-		if err == nil && len(data) > objectstore.MaxRef {
+		if err == nil && len(data) > objectstore.MaxRefValue {
 			err = fault.New(fault.RequestNotStorable, "Make the call with shorter arguments.", "request %s is too large to be stored", r.ID().Short())
 		}
 		if err == nil {

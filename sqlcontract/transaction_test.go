@@ -15,7 +15,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 )
 
 // Verify checks one transaction for a ledger.
@@ -100,7 +99,7 @@ func TestForgedTransactions(t *testing.T) {
 		"by another key":         {change(func(h *Header) {}), "AG0601"},
 		"other action":           {change(func(h *Header) { h.Action = "steal" }), "AG0601"},
 		"other ledger":           {change(func(h *Header) { mallory(h); h.Ledger = hashOf("x") }), "AG0602"},
-		"version":                {change(func(h *Header) { mallory(h); h.Version = 2 }), fault.NewerFormat},
+		"version":                {change(func(h *Header) { mallory(h); h.Version = 3 }), fault.NewerFormat},
 		"kind":                   {change(func(h *Header) { mallory(h); h.Kind = 9 }), "AG0602"},
 		"branch":                 {change(func(h *Header) { mallory(h); h.Branch = []byte("some") }), "AG0602"},
 		"a call without action":  {change(func(h *Header) { mallory(h); h.Action = "" }), "AG0602"},
@@ -154,16 +153,16 @@ func TestForgedTransactions(t *testing.T) {
 func TestNewRefusesWhatOthersWould(t *testing.T) {
 	w := newWorld(t, "")
 	for name, change := range map[string]func(*Request){
-		"a float":      func(r *Request) { r.Args = args{"x": 1.5} },
+		"no number":    func(r *Request) { r.Args = args{"x": math.NaN()} },
 		"an int":       func(r *Request) { r.Args = args{"x": 1} },
-		"many":         func(r *Request) { r.Args = args{}; fillArgs(r.Args, compiler.MaxArguments+1) },
+		"many":         func(r *Request) { r.Args = args{}; fillArgs(r.Args, maxArguments2+1) },
 		"bad expiry":   func(r *Request) { r.Expiry = r.Created.Add(-time.Hour) },
 		"no contract":  func(r *Request) { r.Contract = "" },
 		"another's":    func(r *Request) { r.Account = w.person("bob").account },
 		"much gas":     func(r *Request) { r.GasLimit = MaxGas + 1 },
 		"kind":         func(r *Request) { r.Kind = 0 },
 		"bad text":     func(r *Request) { r.Args = args{"x": "\xff"} },
-		"huge":         func(r *Request) { r.Args = args{"x": make([]byte, maxTransaction)} },
+		"huge":         func(r *Request) { r.Args = args{"x": make([]byte, MaxTransactionSize)} },
 		"precondition": func(r *Request) { r.Preconditions = []Precondition{{}} },
 	} {
 		r := w.request("alice", "shop", "sell", nil)

@@ -239,6 +239,36 @@ func TestDialect2NeedsEngine2(t *testing.T) {
 	w.bad(w.deployTx("owner", "c", "DIALECT 2; CREATE TABLE t (id INTEGER PRIMARY KEY);", nil), fault.DeployDoesNotCompile, fault.NotSupportedYet)
 }
 
+// BenchmarkManyValues inserts rows with one statement. The time for each value must not grow with their number.
+func BenchmarkManyValues(b *testing.B) {
+	for _, rows := range []int{1000, 10_000} {
+		b.Run(fmt.Sprint(rows), func(b *testing.B) {
+			for b.Loop() {
+				insertMany(b, rows)
+			}
+		})
+	}
+}
+
+func insertMany(t testing.TB, rows int) *world {
+	w := newWorld(t, "")
+	w.rules = 2
+	w.succeeds(w.deployTx("owner", "c", "DIALECT 2; CREATE TABLE t (id INTEGER PRIMARY KEY, net DECIMAL(9,2), due DATE);", nil))
+	sql := []byte("INSERT INTO t VALUES ")
+	for i := range rows {
+		sql = fmt.Appendf(sql, "(%d, %[1]d.5, '2026-01-31'),", i)
+	}
+	w.succeeds(w.typedTx("owner", string(sql[:len(sql)-1])))
+	return w
+}
+
+func TestMoreValuesThanEngine1Takes(t *testing.T) {
+	t.Parallel()
+	if got := insertMany(t, 400).query("SELECT count(*), sum(net - id), max(due) FROM t"); got != "400 200.00 2026-01-31\n" {
+		t.Error(got)
+	}
+}
+
 func TestTwoThousandTables(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()

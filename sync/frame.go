@@ -39,7 +39,7 @@ const stateHead = 5
 
 // limits has the largest size of each kind of message.
 var limits = map[kind]int{
-	kindGenesis: dd.MaxGenesis, kindDirectory: maxSealed, kindOther: maxSealed, kindHead: maxHead, kindBlock: maxBlock, kindList: 1 + objectstore.MaxObject, kindState: MaxFrame + objectstore.MaxObject, kindNews: maxNews, kindRequest: objectstore.MaxRef, kindVerdict: 6 * maxReason, kindPart: maxPart, kindEnd: maxAccounts, kindRefusal: maxRefusal,
+	kindGenesis: dd.MaxGenesis, kindDirectory: maxSealed, kindOther: maxSealed, kindHead: maxHead, kindBlock: maxBlock, kindList: 1 + objectstore.MaxObject, kindState: MaxFrame + objectstore.MaxObject, kindNews: maxNews, kindRequest: objectstore.MaxRefValue, kindVerdict: 6 * maxReason, kindPart: maxPart, kindEnd: maxAccounts, kindRefusal: maxRefusal,
 }
 
 // write writes a message in frames.

@@ -254,7 +254,7 @@ func TestLongVerdict(t *testing.T) {
 
 // TestTooManyRequests: the server stops to read at its limits.
 func TestTooManyRequests(t *testing.T) {
-	for what, data := range map[string][]byte{"many": {1}, "large": make([]byte, objectstore.MaxRef)} {
+	for what, data := range map[string][]byte{"many": {1}, "large": make([]byte, objectstore.MaxRefValue)} {
 		var frame bytes.Buffer
 		if err := write(&frame, kindRequest, data); err != nil {
 			t.Fatal(err)

@@ -121,12 +121,12 @@ func readRequests(r io.Reader) (list [][]byte, err error) {
 func (c *Client) Push(ctx context.Context, list [][]byte, fn func(Verdict) error) error {
 	for len(list) > 0 {
 		n, size := 0, 0
-		for n < len(list) && n < maxPush && (size+len(list[n]) <= maxPushSize || n == 0 && len(list[n]) <= objectstore.MaxRef) {
+		for n < len(list) && n < maxPush && (size+len(list[n]) <= maxPushSize || n == 0 && len(list[n]) <= objectstore.MaxRefValue) {
 			size += len(list[n])
 			n++
 		}
 		if n == 0 {
-			return fault.New(fault.InvalidChoice, "", "a request is larger than %d bytes", objectstore.MaxRef)
+			return fault.New(fault.InvalidChoice, "", "a request is larger than %d bytes", objectstore.MaxRefValue)
 		}
 		if err := c.push(ctx, list[:n], fn); err != nil {
 			return err

@@ -44,7 +44,7 @@ CREATE TABLE entry (
   kind     TEXT NOT NULL CHECK (kind IN ('journal', 'cash', 'transfer', 'standing', 'interest', 'reversal', 'closing')),
   text     TEXT NOT NULL DEFAULT '',
   by       TEXT NOT NULL,                                   -- who made it, and when: now() stays as it is
-  at       TIMESTAMPTZ NOT NULL,                                -- when a merge brings it to another branch
+  at       TIMESTAMPTZ NOT NULL,                            -- when a merge brings it to another branch
   reverses TEXT UNIQUE REFERENCES entry(id)
 );
 CREATE TABLE posting (

@@ -59,7 +59,7 @@ CREATE TABLE rule (
   notaries   INTEGER NOT NULL CHECK (notaries BETWEEN 0 AND 9),
   wait       INTEGER NOT NULL CHECK (wait >= 0),                  -- days for objections, from the proposal on
   expires    INTEGER NOT NULL,                                    -- days after which it is void
-  fee        DECIMAL(18,2) NOT NULL CHECK (fee >= 0),                   -- paid with the proposal
+  fee        DECIMAL(18,2) NOT NULL CHECK (fee >= 0),             -- paid with the proposal
   CHECK (wait < expires)
 );
 

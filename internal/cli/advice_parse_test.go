@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 )
 
 // This file reads the commands and flags in an advice, and gives them to the parser of the command line.
@@ -77,7 +78,7 @@ func parseAdvised(words []string) (cmdline.Invocation, error) {
 		}
 	}
 	words = slices.DeleteFunc(words, func(w string) bool { return cmdline.IsFlag(w) && strings.Contains(w, computed) })
-	v, err := cmdline.ParseCommandLine(globalFlags(), allCommands(), append(words, "…")) // the last word is the value of a flag that is only named
+	v, err := cmdline.ParseCommandLine(flags.Global(), allCommands(), append(words, "…")) // the last word is the value of a flag that is only named
 	open := func(w string) bool { return strings.Contains(w, computed) || strings.ContainsAny(w, "…|") }
 	if len(v.Path) == 0 && slices.ContainsFunc(words, func(w string) bool { return open(w) || cmdline.IsFlag(w) || w == strings.ToUpper(w) }) && !plainWord().MatchString(words[0]) {
 		return v, nil // the command itself is a placeholder
@@ -108,7 +109,7 @@ func parseAdvised(words []string) (cmdline.Invocation, error) {
 
 // takesFlag reports whether the parser accepts a flag after the words of a command.
 func takesFlag(command []string, flag string) bool {
-	_, err := cmdline.ParseCommandLine(globalFlags(), allCommands(), append(slices.Clone(command), flag, "VALUE"))
+	_, err := cmdline.ParseCommandLine(flags.Global(), allCommands(), append(slices.Clone(command), flag, "VALUE"))
 	return err == nil
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -119,8 +120,8 @@ func (c failedCommand) advice() string {
 
 // checkAdvice parses the advised commands. A flag that is advised alone must exist on the command that failed, or on an advised one.
 func (c failedCommand) checkAdvice() error {
-	commands, flags := splitAdvice(c.advice())
-	failed, _ := cmdline.ParseCommandLine(globalFlags(), allCommands(), c.Args) // an invalid command line has its command, too
+	commands, named := splitAdvice(c.advice())
+	failed, _ := cmdline.ParseCommandLine(flags.Global(), allCommands(), c.Args) // an invalid command line has its command, too
 	candidates := [][]string{commandOf(failed)}
 	for _, words := range commands {
 		v, err := parseAdvised(words)
@@ -129,7 +130,7 @@ func (c failedCommand) checkAdvice() error {
 		}
 		candidates = append(candidates, commandOf(v))
 	}
-	for _, flag := range flags {
+	for _, flag := range named {
 		if len(failed.Path) > 0 && !slices.ContainsFunc(candidates, func(command []string) bool { return takesFlag(command, flag) }) {
 			return fmt.Errorf("aergo %s advises %s, which it does not have:\n%s", strings.Join(c.Args, " "), flag, c.Stderr)
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 )
@@ -37,7 +38,7 @@ func TestFlagsStandAnywhere(t *testing.T) {
 		{"-y", "aergo --yes --"},
 		{"--version", "aergo --version --"},
 	} {
-		v, err := cmdline.ParseCommandLine(globalFlags(), a.commands(), strings.Fields(c.line))
+		v, err := cmdline.ParseCommandLine(flags.Global(), a.commands(), strings.Fields(c.line))
 		got := strings.Join(v.Argv, " ")
 		if strings.Contains(c.want, "proof --output") { // the family has no flag of its own
 			if !fault.Is(err, "AG0111") {
@@ -55,7 +56,7 @@ func TestFlagsStandAnywhere(t *testing.T) {
 		"query --json=maybe": "AG0112",
 		"init --branch x":    "AG0111",
 	} {
-		if _, err := cmdline.ParseCommandLine(globalFlags(), a.commands(), strings.Fields(line)); !fault.Is(err, code) {
+		if _, err := cmdline.ParseCommandLine(flags.Global(), a.commands(), strings.Fields(line)); !fault.Is(err, code) {
 			t.Errorf("%s: %v, not %s", line, err, code)
 		}
 	}
@@ -78,13 +79,13 @@ func TestOneArity(t *testing.T) {
 			}
 		}
 	}
-	check("global", globalFlags())
+	check("global", flags.Global())
 	for _, c := range (&app{}).commands() {
 		check(c.Name, c.Flags)
 		for _, s := range c.Subcommands {
 			check(c.Name+" "+s.Name, s.Flags)
 			for _, f := range s.Flags {
-				if cmdline.CanonicalFlag(globalFlags(), f.Names()[0]) != "" {
+				if cmdline.CanonicalFlag(flags.Global(), f.Names()[0]) != "" {
 					t.Errorf("%s %s: flag %s hides a global one", c.Name, s.Name, f.Names()[0])
 				}
 			}

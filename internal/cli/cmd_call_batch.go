@@ -385,6 +385,9 @@ func (b *batch) refuse(n int, line []byte, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.sum.Refused == 0 {
+		if why.text == "" && fault.Is(err, fault.OutOfGas) { // engine 2 makes no receipt that could be explained
+			why.text = "  " + b.a.gasAdvice()
+		}
 		b.first = refused{fmt.Errorf("line %d: %w", n, err), why.why, why.text}
 	}
 	b.sum.Refused++

@@ -7,6 +7,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -23,7 +24,7 @@ func (a *app) cherryPickCommand() *ucli.Command {
 			&ucli.BoolFlag{Name: "allow-empty", Usage: "make the block even if all transactions are excluded"},
 			&ucli.BoolFlag{Name: "disclose", Usage: "pick even if this shows transactions to accounts that cannot read them now"},
 			&ucli.BoolFlag{Name: "skip-changed", Usage: "leave out calls whose meaning has changed since they were made"},
-			allowChangedFlag(),
+			flags.AllowChanged(),
 		},
 		Action: a.cherryPick,
 	}
@@ -52,7 +53,7 @@ func (a *app) cherryPick(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	m, err := allowChanged(c, r).CherryPick(a.ctx, key, rev, o)
+	m, err := flags.View(c, r).CherryPick(a.ctx, key, rev, o)
 	if err != nil {
 		return a.branchError(r, rev, err)
 	}

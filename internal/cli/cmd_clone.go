@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
@@ -25,18 +26,18 @@ import (
 func (a *app) cloneCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "clone", Usage: "clone a ledger from a server, a folder or a file", ArgsUsage: "SOURCE [DIR]", Category: "start",
-		Flags: append(fetchFlags(), &ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}), Action: a.clone,
+		Flags: append(flags.Fetch(), &ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}), Action: a.clone,
 	}
 }
 
 func (a *app) clone(c *ucli.Context) error {
 	if a.isStore(c.Args().First()) {
-		if err := noFetchFlags(c, "a clone of a store is always complete"); err != nil {
+		if err := flags.RefuseFetch(c, "a clone of a store is always complete"); err != nil {
 			return err
 		}
 		return a.cloneStore(c)
 	}
-	o, err := fetchOptions(c, quickExecute)
+	o, err := flags.FetchOptions(c, quickExecute)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -20,7 +21,7 @@ func (a *app) directoryCommand() *ucli.Command {
 				Flags: []ucli.Flag{&ucli.BoolFlag{Name: "all", Usage: "print all entries of long lists"}},
 			},
 			{
-				Name: "log", Usage: "list the changes of the directory, newest first", Flags: []ucli.Flag{&ucli.IntFlag{Name: "limit", Aliases: []string{"n"}, Usage: "show `N` changes"}, allFlag()}, Action: a.directoryLog,
+				Name: "log", Usage: "list the changes of the directory, newest first", Flags: []ucli.Flag{&ucli.IntFlag{Name: "limit", Aliases: []string{"n"}, Usage: "show `N` changes"}, flags.All()}, Action: a.directoryLog,
 			},
 			{
 				Name: "verify", Usage: "verify the directory from its first block", ArgsUsage: "[FILE]", Action: a.directoryVerify,

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -21,7 +22,7 @@ import (
 func (a *app) fetchCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "fetch", Usage: "download new blocks from another replica", ArgsUsage: "[SOURCE]", Category: "work",
-		Flags: append(fetchFlags(), &ucli.BoolFlag{Name: "unshallow", Usage: "also fetch the transactions that --depth left out"},
+		Flags: append(flags.Fetch(), &ucli.BoolFlag{Name: "unshallow", Usage: "also fetch the transactions that --depth left out"},
 			&ucli.BoolFlag{Name: "files", Usage: "also fetch the files that --no-files left out"}), Action: a.fetch,
 	}
 }
@@ -61,7 +62,7 @@ func (a *app) fetched(c *ucli.Context) (did repo.Fetched, err error) {
 	if err != nil {
 		return did, err
 	}
-	o, err := fetchOptions(c, 0)
+	o, err := flags.FetchOptions(c, 0)
 	if err != nil {
 		return did, err
 	}

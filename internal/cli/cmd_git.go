@@ -12,6 +12,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -28,7 +29,7 @@ func (a *app) gitCommand() *ucli.Command {
 				&ucli.BoolFlag{Name: "force", Usage: "delete the branches and tags on the Git host that are not from this ledger"},
 			}},
 			{Name: "verify", Usage: "verify a git clone of a ledger, using only the ledger's id", ArgsUsage: "CLONE", Flags: []ucli.Flag{ledger}, Action: a.gitVerify},
-			{Name: "import", Usage: "make a ledger from a git clone", ArgsUsage: "CLONE [DIR]", Flags: append(fetchFlags(), ledger), Action: a.clone},
+			{Name: "import", Usage: "make a ledger from a git clone", ArgsUsage: "CLONE [DIR]", Flags: append(flags.Fetch(), ledger), Action: a.clone},
 			{Name: "allowed-signers", Usage: "print the keys for git verify-tag", Action: a.inRepo(a.gitSigners)},
 		},
 	}

@@ -8,6 +8,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 )
 
 func (a *app) helpCommand() *ucli.Command {
@@ -25,7 +26,7 @@ func (a *app) helpCommand() *ucli.Command {
 func (a *app) help(verbs []*ucli.Command, path []string, all bool) error {
 	if len(path) == 0 {
 		if all {
-			cmdline.PrintAllCommands(&a.Printer, verbs, globalFlags())
+			cmdline.PrintAllCommands(&a.Printer, verbs, flags.Global())
 		} else {
 			cmdline.PrintOverview(&a.Printer, verbs)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -33,7 +34,7 @@ func (a *app) identityCommand() *ucli.Command {
 				Name: "rotate", Usage: "replace all keys of an account by a new key", ArgsUsage: "NAME KEY|FILE…", Action: a.identityNewKeys(false),
 			},
 			a.identityRevokeCommand(),
-			{Name: "list", Usage: "list the names", Flags: []ucli.Flag{allFlag()}, Action: a.inRepo(a.identityList)},
+			{Name: "list", Usage: "list the names", Flags: []ucli.Flag{flags.All()}, Action: a.inRepo(a.identityList)},
 			{Name: "show", Usage: "show the keys and roles of an account", ArgsUsage: "NAME|ACCOUNT", Action: a.inRepo(a.identityShow)},
 		},
 	}

@@ -38,7 +38,7 @@ func (a *app) initCommand() *ucli.Command {
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "origin", Usage: "create a private branch of the ledger in `PATH[:REV]`"},
 			&ucli.Uint64Flag{Name: "threshold", Usage: "once there are `N` admins, require N signatures for each multi-admin operation", Value: 1},
-			&ucli.Uint64Flag{Name: "engine", Usage: "run contracts by engine `N`; version 1.0 of aergo has only engine 1", DefaultText: "the latest"},
+			&ucli.Uint64Flag{Name: "engine", Usage: "run contracts by engine `N`; release 1.0 can open only engine 1", DefaultText: "the latest"},
 			&ucli.StringFlag{Name: "store", Usage: "also keep the ledger in the store at `ADDRESS`: s3://BUCKET/NAME, or a folder"},
 			&ucli.StringFlag{Name: "ledger", Usage: "with --origin: check that the origin is ledger `ID`"},
 			&ucli.BoolFlag{Name: "final", Usage: "with --origin: a quorum of validators must have signed the block"},

@@ -4,6 +4,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -12,7 +13,7 @@ import (
 func (a *app) pullCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "pull", Usage: "fetch new blocks, and merge them into your own branch", ArgsUsage: "[SOURCE]", Category: "work",
-		Flags: fetchFlags(), Action: a.pull,
+		Flags: flags.Fetch(), Action: a.pull,
 	}
 }
 
@@ -20,7 +21,7 @@ func (a *app) pull(c *ucli.Context) error {
 	if r, err := a.open(); err != nil {
 		return err
 	} else if len(r.Ledger().Origins()) > 0 {
-		if err := noFetchFlags(c, "a private branch is always copied from the head of its origin"); err != nil {
+		if err := flags.RefuseFetch(c, "a private branch is always copied from the head of its origin"); err != nil {
 			return err
 		}
 		a.noMerge()

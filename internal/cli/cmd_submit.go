@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -22,7 +23,7 @@ func (a *app) submitCommand() *ucli.Command {
 		Name: "submit", Usage: "run requests that others have signed", ArgsUsage: "[FILE|ID]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.DurationFlag{Name: "patience", Value: 10 * time.Second, Usage: "refuse a call or deploy that takes longer than `TIME`; 0s: no limit but gas"},
-			allowChangedFlag(),
+			flags.AllowChanged(),
 		},
 		Action: a.inRepo(a.submit),
 	}
@@ -55,7 +56,7 @@ func (a *app) submit(c *ucli.Context, r *repo.Repository) (err error) {
 	if err != nil {
 		return err
 	}
-	answers, err := allowChanged(c, r).Run(a.ctx, key, list...)
+	answers, err := flags.View(c, r).Run(a.ctx, key, list...)
 	if a.waits(err) { // as call does
 		all, err := a.looked(r, list)
 		if err != nil {

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/cli/complete"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -133,8 +134,8 @@ func FuzzComplete(f *testing.F) {
 		if strings.Contains(line, "-C") || strings.Contains(line, "repo") {
 			return // folders of this machine are not the test's business
 		}
-		typed := complete.Parse(globalFlags(), a.commands(), line)
-		a.completer(globalFlags(), a.commands()).Write(io.Discard, typed)
+		typed := complete.Parse(flags.Global(), a.commands(), line)
+		a.completer(flags.Global(), a.commands()).Write(io.Discard, typed)
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 )
 
 // playedElsewhere are the guides that TestDocs does not play, and what does.
@@ -27,16 +28,16 @@ var (
 // TestPagesNameWhatExists covers what TestDocs cannot play: each command in the prose of a page has its verb and its
 // flags. It also holds that no guide goes unplayed.
 func TestPagesNameWhatExists(t *testing.T) {
-	flags := map[string][]string{} // by verb, with those of its sub-verbs
+	names := map[string][]string{} // by verb, with those of its sub-verbs
 	for _, c := range cmdline.DescribeCommands((&app{}).commands()) {
 		verb := strings.Fields(c.Command)[0]
-		flags[verb] = append(flags[verb], "--help")
+		names[verb] = append(names[verb], "--help")
 		for _, f := range c.Flags {
-			flags[verb] = append(flags[verb], f.Names...)
+			names[verb] = append(names[verb], f.Names...)
 		}
 	}
 	var global []string
-	for _, f := range globalFlags() {
+	for _, f := range flags.Global() {
 		for _, name := range f.Names() {
 			global = append(global, "--"+name)
 		}
@@ -58,15 +59,15 @@ func TestPagesNameWhatExists(t *testing.T) {
 			seen++
 			command, _, _ := strings.Cut(m[1], " -- ")
 			words := strings.Fields(command)
-			if strings.HasPrefix(m[0], "aergo") && flags[words[0]] == nil { // a sentence that begins with the name
+			if strings.HasPrefix(m[0], "aergo") && names[words[0]] == nil { // a sentence that begins with the name
 				continue
 			}
-			if flags[words[0]] == nil {
+			if names[words[0]] == nil {
 				t.Errorf("%s: there is no verb %s", path, m[0])
 			}
 			known := slices.Clone(global)
 			for _, word := range words {
-				known = append(known, flags[word]...) // request takes the flags of the verb after it
+				known = append(known, names[word]...) // request takes the flags of the verb after it
 				if flag, _, _ := strings.Cut(word, "="); strings.HasPrefix(flag, "--") && !slices.Contains(known, strings.TrimRight(flag, ",.:]")) {
 					t.Errorf("%s: %s has no flag %s", path, m[0], flag)
 				}

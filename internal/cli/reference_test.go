@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 )
 
@@ -64,14 +65,14 @@ func commandReference() string {
 	var b strings.Builder
 	b.WriteString("# Command reference\n\nThis page is generated from the program. `aergo help COMMAND` prints the same text.\n" +
 		"The program is installed as `aergo-git` and as `aergo`.\n\n## Flags of every command\n\nFlags may appear anywhere, even before the command name. Arguments after `--` are not treated as flags.\n\n")
-	flags := func(lines [][]string) {
+	list := func(lines [][]string) {
 		b.WriteString("| Flag | Description |\n|---|---|\n")
 		for _, l := range lines {
 			b.WriteString("| `" + strings.TrimSpace(l[0]) + "` | " + strings.ReplaceAll(l[1], "|", `\|`) + " |\n")
 		}
 		b.WriteString("\n")
 	}
-	flags(cmdline.FlagLines(globalFlags()))
+	list(cmdline.FlagLines(flags.Global()))
 	verbs := (&app{}).commands()
 	for _, f := range cmdline.Families {
 		b.WriteString("## " + f.Title + "\n\n")
@@ -88,7 +89,7 @@ func commandReference() string {
 				for _, fl := range c.Flags {
 					lines = append(lines, []string{strings.TrimSpace(strings.Join(fl.Names, ", ") + " " + fl.Value), fl.Usage})
 				}
-				flags(lines)
+				list(lines)
 			}
 		}
 	}

@@ -3,12 +3,9 @@ package cli
 import (
 	"crypto"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"strings"
-
-	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -22,61 +19,6 @@ import (
 
 // quickExecute is how many transactions a clone executes again, which takes about ten seconds.
 const quickExecute = 50_000
-
-func fetchFlags() []ucli.Flag {
-	return []ucli.Flag{
-		&ucli.StringSliceFlag{Name: "branch", Aliases: []string{"b"}, Usage: "only branch `B`, or all under eu/*"},
-		&ucli.StringFlag{Name: "verify", Usage: "how to verify: headers, `state` or full"},
-		&ucli.IntFlag{Name: "depth", Usage: "get only the transactions of the newest `N` blocks"},
-		&ucli.BoolFlag{Name: "state-only", Usage: "get only the current rows, without the transactions that led to them"},
-		&ucli.StringFlag{Name: "contract", Usage: "get only the current rows of contract `NAME`"},
-		&ucli.BoolFlag{Name: "no-files", Usage: "leave out the contents of files, now and later; aergo get then fetches files on demand"},
-	}
-}
-
-func fetchOptions(c *ucli.Context, execute int) (o repo.FetchOptions, err error) {
-	switch how := c.String("verify"); how {
-	case "":
-		o.Execute = execute
-	case "full":
-		o.Execute = math.MaxInt
-	case "state":
-	case "headers":
-		o.Headers = true
-	default:
-		return o, fault.New(fault.InvalidFlagValue, "--verify full", "--verify must be headers, state or full, not %q", how)
-	}
-	o.Branches, o.Contract, o.Unshallow, o.Depth = c.StringSlice("branch"), c.String("contract"), c.Bool("unshallow"), c.Int("depth")
-	if o.Depth < 0 || o.Depth == 0 && c.IsSet("depth") {
-		return o, fault.New(fault.InvalidFlagValue, "--depth 10", "--depth must be 1 or more")
-	}
-	if o.NoFiles, o.AllFiles = c.Bool("no-files"), c.Bool("files"); o.NoFiles && o.AllFiles {
-		return o, fault.New(fault.InvalidArgument, "aergo help fetch", "--files and --no-files cannot be used together")
-	}
-	ways := 0
-	for _, is := range []bool{o.Depth > 0, c.Bool("state-only"), o.Contract != "", o.Headers, o.Unshallow} {
-		if is {
-			ways++
-		}
-	}
-	if ways > 1 {
-		return o, fault.New(fault.InvalidArgument, "aergo help clone", "give only one of --depth, --state-only, --contract, --verify headers and --unshallow")
-	}
-	if c.Bool("state-only") || o.Contract != "" {
-		o.Depth = repo.StateOnly
-	}
-	return o, nil
-}
-
-// noFetchFlags refuses the flags of fetchFlags where they would have no effect.
-func noFetchFlags(c *ucli.Context, why string) error {
-	for _, f := range fetchFlags() {
-		if name := f.Names()[0]; c.IsSet(name) {
-			return fault.New(fault.InvalidArgument, "Run the command without --"+name+".", "--%s has no effect here: %s", name, why)
-		}
-	}
-	return nil
-}
 
 // source opens the source of a copy. It also returns the address to store: an absolute path, or the
 // address of a server.

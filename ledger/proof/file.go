@@ -19,7 +19,7 @@ func (p FilePart) Encode() ([]byte, error) { return wire.Marshal(p) }
 
 // ReadFilePart reads a proof file. ok is false if it is another kind of proof.
 func ReadFilePart(data []byte) (p FilePart, ok bool) {
-	if len(data) > MaxProof+2*files.MaxChunk {
+	if len(data) > MaxFileSize+2*files.MaxChunk {
 		return p, false
 	}
 	return p, wire.Unmarshal(data, &p) == nil

@@ -65,7 +65,7 @@ func raw(v any) wire.Raw {
 // Paper converts a proof file to a paper proof. The file must prove a row of the published head itself.
 func Paper(file []byte) ([]byte, error) {
 	var f ProofFile
-	if err := wire.UnmarshalLimit(file, &f, MaxProof); err != nil {
+	if err := wire.UnmarshalLimit(file, &f, MaxFileSize); err != nil {
 		return nil, err
 	}
 	if f.Final != nil {
@@ -86,7 +86,7 @@ func Paper(file []byte) ([]byte, error) {
 		return nil, errors.New("the producer of the branch signs with several keys or a hardware key, and a QR code can hold only one plain signature")
 	}
 	p := paper{Version: 1, Branch: st.Branch[:shortID], Signature: seal.Signatures[0].Bytes}
-	if err := errors.Join(wire.Unmarshal(f.Statement, &p.Statement), wire.Unmarshal(f.Headers[0], &p.Header), wire.UnmarshalLimit(f.Rows[0].Proof, &p.Row, MaxProof)); err != nil {
+	if err := errors.Join(wire.Unmarshal(f.Statement, &p.Statement), wire.Unmarshal(f.Headers[0], &p.Header), wire.UnmarshalLimit(f.Rows[0].Proof, &p.Row, MaxFileSize)); err != nil {
 		return nil, err
 	}
 	if !p.Row.Present {

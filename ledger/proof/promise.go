@@ -96,7 +96,7 @@ func ReadPromise(data []byte) (Promise, error) {
 
 func readPromise(data []byte) (p Promise, err error) {
 	var f promiseFile
-	if err := wire.UnmarshalVersion1(data, &f, MaxProof); err != nil {
+	if err := wire.UnmarshalVersion1(data, &f, MaxFileSize); err != nil {
 		return p, err
 	}
 	if err := wire.Unmarshal(f.Word, &p.Word); err != nil {

@@ -19,10 +19,13 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// MaxProof is the maximum size of a proof file. maxChain is the maximum number of headers between
-// the published head and the block of the proof.
-const MaxProof = 40 << 20
+// MaxFileSize is the maximum size of a proof file. MaxProof is enough for the rows of engine 1.
+const (
+	MaxFileSize = 40 << 20
+	MaxProof    = 16 << 20
+)
 
+// maxChain is the maximum number of headers between the published head and the block of the proof.
 const maxChain = 10_000
 
 // ProofFile is the content of a proof file, encoded as canonical CBOR. The ledger id proves the
@@ -235,7 +238,7 @@ func verifyProof(data []byte, ledger *objectstore.Hash) (Report, Proven, error) 
 // read verifies a proof with nothing but the proof file.
 func (in *Proven) read(data []byte, ledgerID *objectstore.Hash, rep *Report) error {
 	p := in.File
-	if err := wire.UnmarshalVersion1(data, p, MaxProof); err != nil {
+	if err := wire.UnmarshalVersion1(data, p, MaxFileSize); err != nil {
 		return err
 	}
 	if p.Version != 1 || len(p.Headers) == 0 || len(p.Headers) > maxChain || len(p.Directory) == 0 {

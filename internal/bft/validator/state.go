@@ -37,7 +37,7 @@ func (n *node) loadState(head branch.Block) (simplex.State, error) {
 		}
 	} else if err != nil {
 		return m.State, err
-	} else if err := wire.UnmarshalLimit(data, &m, objectstore.MaxRef); err != nil {
+	} else if err := wire.UnmarshalLimit(data, &m, objectstore.MaxRefValue); err != nil {
 		return m.State, fmt.Errorf("the saved votes of this validator: %w", err)
 	} else if here, err := n.repo.Place(); err != nil || here == m.Place {
 		return m.State, err
@@ -68,7 +68,7 @@ func Restore(l *ledger.Ledger, b objectstore.Batch, id branch.ID, place func() (
 		if active, err := validatorset.Active(l, id); err != nil || !active {
 			return nil //nolint:nilerr // the directory itself may need to be restored
 		}
-	} else if err = errors.Join(err, wire.UnmarshalLimit(was, &m, objectstore.MaxRef)); err != nil {
+	} else if err = errors.Join(err, wire.UnmarshalLimit(was, &m, objectstore.MaxRefValue)); err != nil {
 		return err
 	}
 	m.State.Lost = 0

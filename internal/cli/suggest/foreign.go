@@ -1,11 +1,14 @@
 package suggest
 
 import (
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
 // habits are words from Git, Dolt, psql and sqlite3 that are not commands of aergo. Each has an
@@ -59,7 +62,7 @@ var flagHabits = map[string][]habit{
 	},
 	"branch":      {{"-a --all -r -v -vv -l --list --show-current", "branch already lists all branches and marks the current one", "aergo branch"}, {"--merged --no-merged --contains", "log lists the blocks that a branch has and the current one lacks", "aergo log ..BRANCH"}},
 	"diff":        {{"--cached --staged", "nothing is staged, because each call is stored in a block at once", "aergo diff BLOCK~1 BLOCK"}},
-	"merge":       {{"--squash", "a merge keeps each call with its signature", "aergo merge BRANCH"}, {"-m --message -X -s --strategy", "a merge has no message, and --consistent compares cells", "aergo merge BRANCH --dry-run"}},
+	"merge":       {{"--squash", "a merge keeps each call with its signature", "aergo merge BRANCH"}, {"-X -s --strategy", "a merge runs the calls again, and --consistent compares cells", "aergo merge BRANCH --dry-run"}},
 	"cherry-pick": {{"-x -n -e", "the new block always names the transactions that it repeats", "aergo cherry-pick BLOCK"}},
 	"fetch":       {{"--all --prune -p --tags", "fetch gets all branches and tags of one remote; the command remote lists the remotes", "aergo remote"}},
 	"undo":        {{"--hard --soft", "undo always removes the rows of the blocks, too", "aergo undo"}},
@@ -108,13 +111,13 @@ var sqlDialects = []struct {
 	next string
 }{
 	{regexp.MustCompile(`(?i)\bilike\b`), "write LIKE, which ignores the case of a-z"},
-	{regexp.MustCompile(`\w::\w`), "write CAST(x AS TEXT) for x::text"},
+	{regexp.MustCompile(`\w::\w`), "in a contract of dialect 1, write CAST(x AS TEXT) for x::text"},
 	{regexp.MustCompile(`(?i)\bon\s+duplicate\s+key\b`), "write ON CONFLICT DO UPDATE SET n = excluded.n"},
 	{regexp.MustCompile(`(?i)^insert\s+ignore\b`), "write INSERT OR IGNORE"},
 	{regexp.MustCompile(`(?i)^insert\s+into\s+\S+\s+set\b`), "write INSERT INTO t (a, b) VALUES (1, 2)"},
 	{regexp.MustCompile(`(?i)^select\s+top\b`), "write LIMIT 1 at the end"},
 	{regexp.MustCompile(`(?is)^(update|delete)\b.*\blimit\b`), "write WHERE id IN (SELECT id FROM t ORDER BY id LIMIT 1)"},
-	{regexp.MustCompile(`(?i)\b(now|getdate)\s*\(`), "write @time, the block's time in milliseconds, in a statement that writes, and datetime('now') in a query"},
+	{regexp.MustCompile(`(?i)\b(now|getdate)\s*\(`), "write now(), or in a contract of dialect 1 @time, the block's time in milliseconds"},
 }
 
 // WithDialectAdvice adds the equivalent in SQLite's SQL to an error that another database's syntax caused.
@@ -122,6 +125,10 @@ func WithDialectAdvice(text string, err error) error {
 	f := fault.Of(err)
 	if f == nil || !slices.Contains([]string{fault.InvalidQuery, fault.ContractSyntax, fault.NotDeterministic, fault.UnknownName, fault.ArgumentMismatch}, f.ID) {
 		return err
+	}
+	typing, bound := errors.AsType[*sqltype.Error](err)
+	if _, value := errors.AsType[*sqlvalue.Error](err); value || bound && typing.Cause != sqltype.Syntax || strings.Contains(f.What, "no such column") {
+		return err // the syntax was understood
 	}
 	for _, d := range sqlDialects {
 		if d.is.MatchString(text) {

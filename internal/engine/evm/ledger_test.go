@@ -38,9 +38,11 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func newBook(t *testing.T) *book {
+func newBook(t *testing.T) *book { return newBookOf(t, sqlcontract.LatestEngine) }
+
+func newBookOf(t *testing.T, engine uint64) *book {
 	key := must(keys.New(nil))
-	r := must(repo.Init(t.TempDir(), key, repo.Options{}))
+	r := must(repo.Init(t.TempDir(), key, repo.Options{Engine: engine}))
 	t.Cleanup(func() { _ = r.Close() })
 	return &book{T: t, Repository: r, key: key, me: string(keys.Account(key)), branch: "main"}
 }
@@ -155,9 +157,10 @@ func puppet(module string, uses ...string) string {
 }
 
 // withPuppet returns a ledger with the contracts bank and puppet.
-func withPuppet(t *testing.T) *book {
-	t.Setenv("AERGO_EVM", t.TempDir())
-	b := newBook(t)
+func withPuppet(t *testing.T) *book { return addPuppet(newBook(t)) }
+
+func addPuppet(b *book) *book {
+	b.Setenv("AERGO_EVM", b.TempDir())
 	b.deploy("bank", bank)
 	b.deploy("puppet", puppet(must(evmtest.Install(evm.Dir())), "bank"))
 	return b
@@ -212,7 +215,7 @@ func TestWhatAModuleMayAsk(t *testing.T) {
 		{[]any{"return", "text"}, "AG0416 result"},
 		{[]any{"return", int64(1), int64(2)}, "AG0403 puppet.tell RETURNS"},
 	} {
-		b.gas = 20_000
+		b.gas = 200_000
 		b.call("puppet.tell", do(store("a", "spoiled"), call("bank", "pay", int64(1)), c.step), c.want)
 	}
 	b.read("puppet.look", do(store("a", "spoiled")), "AG0402 readonly")
@@ -233,7 +236,7 @@ func TestNoContractIsEnteredTwice(t *testing.T) {
 
 // The module and the actions that it calls draw on one limit, and the gas of a call does not depend on that limit.
 func TestGasIsExact(t *testing.T) {
-	b := withPuppet(t)
+	b := addPuppet(newBookOf(t, 1)) // from engine 2 on, the limit also bounds work that the receipt does not count
 	script := func(key string) args {
 		return do(store(key, "1"), call("", "evm_load", key), []any{"knows", "bank"}, []any{"request"})
 	}

@@ -17,6 +17,9 @@ type Env struct {
 	// result must not depend on SQLite's plan: the binder supplies the order of rows or refuses.
 	Replayed bool
 
+	// Numbered writes each parameter as ?N. SQLite needs quadratic time for many names.
+	Numbered bool
+
 	Fixed    bool   // the value must depend on the row alone, as in a CHECK or an index
 	Migrates bool   // the statement may choose the values of columns that are GENERATED ALWAYS AS IDENTITY
 	Site     string // names the statement within its contract, so that two places generate different UUIDs

@@ -2,6 +2,7 @@ package sqltype
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -107,6 +108,9 @@ func (b *binder) parameter(e *expr) value {
 			return value{typ: Text, param: e.number, latent: p.typ}
 		}
 		return value{typ: p.typ, param: e.number}
+	}
+	if b.Numbered {
+		b.substitute(e.span, "?"+strconv.Itoa(e.number))
 	}
 	if b.Param != nil {
 		t = b.Param(e.text, e.number)

@@ -21,7 +21,8 @@ type statement struct {
 
 // portal is a statement with its values. A query begins at Bind, and any other statement runs at the first Execute.
 type portal struct {
-	*result  // nil until the statement runs
+	size     int // bytes of its parameters
+	*result      // nil until the statement runs
 	st       *statement
 	args     []any
 	formats  []int16
@@ -94,7 +95,16 @@ func (c *session) bind(m *pgproto3.Bind) error {
 		return &sqlError{"08P01", fmt.Sprintf("the statement has %d parameters, but got %d formats", len(st.params), n), ""}
 	}
 	p := &portal{st: st, args: make([]any, len(st.params)), formats: slices.Clone(m.ResultFormatCodes)}
+	held := 0
+	for name, other := range c.portals {
+		if name != m.DestinationPortal {
+			held += other.size
+		}
+	}
 	for i, v := range m.Parameters {
+		if p.size += len(v); held+p.size > 2*maxMessage {
+			return &sqlError{"53200", "the open portals of the connection have too many bytes of parameters", "Close some of them."}
+		}
 		var err error
 		if p.args[i], err = decode(v, st.params[i], formatOf(m.ParameterFormatCodes, i)); err != nil {
 			return err

@@ -154,7 +154,7 @@ func TestEveryWordTakesEffect(t *testing.T) {
 	const cursor = "DECLARE c CURSOR FOR SELECT sku FROM item ORDER BY sku; "
 	for sql, want := range map[string]string{
 		"BEGIN READ ONYL": "42601", "ROLLBACK nonsense": "42601", "SAVEPOINT a": "25P01", "BEGIN; SAVEPOINT a b": "42601", "BEGIN; RELEASE a": "3B001",
-		"BEGIN; SELECT 1 FROM item; SET TRANSACTION READ ONLY; SET TRANSACTION READ WRITE": "25006", "BEGIN; DELETE FROM note; DROP TABLE note": "25001",
+		"BEGIN; SELECT 1 FROM item; SET TRANSACTION READ ONLY; SET TRANSACTION READ WRITE": "25006", "BEGIN; DELETE FROM note; DROP TABLE note": "42501",
 		"SET search_path = shop": "0A000", "SET search_path = shop, db": "SET", `SET search_path TO "$user", public`: "SET",
 		"SET standard_conforming_strings = off": "0A000", "SET bytea_output = 'escape'": "0A000", "SET transform_null_equals = on": "0A000",
 		"SET CONSTRAINTS ALL DEFERRED": "0A000", "SET session_replication_role = replica": "0A000", "SET application_name = a DELETE FROM item": "42601",

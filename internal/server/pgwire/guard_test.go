@@ -184,9 +184,9 @@ func TestValues(t *testing.T) {
 	m.is(one(c, "SELECT sku FROM item WHERE price * 2 = $1", 800), "tea")
 	m.is(one(c, "SELECT x + 1 AS y FROM (SELECT NULL AS x UNION ALL SELECT 1)"), "<nil> 2")
 	m.is(one(c, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 200) SELECT CASE WHEN i < 200 THEN 0 ELSE 0.5 END AS x FROM n"), strings.Repeat("0 ", 199)+"0.5")
-	m.is(one(c, "SELECT '2026-01-01'::date"), "0A000")
-	m.is(one(c, "SELECT CAST('2026-01-01' AS date)"), "0A000")
-	m.is(one(c, "SELECT current_timestamp"), "0A000")
+	m.is(one(c, "SELECT '2026-01-01'::date"), "2026-01-01 00:00:00 +0000 UTC")
+	m.is(one(c, "SELECT CAST('2026-01-01' AS date)"), "2026-01-01 00:00:00 +0000 UTC")
+	m.is(one(c, "SELECT current_timestamp > TIMESTAMPTZ '2020-01-01 00:00:00+00'"), "true")
 	// What a driver sent in one message is still there after the next one.
 	err := pgx.BeginFunc(ctx, c, func(x pgx.Tx) error {
 		if _, err := x.Exec(ctx, "UPDATE item SET photo = $1 WHERE sku = 'tea'", []byte("first")); err != nil {

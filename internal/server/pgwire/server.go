@@ -71,7 +71,8 @@ const (
 	statementTimeout  = 30 * time.Second // for a query to produce its next row, and for a client to read the rows
 	idlePortalTimeout = 10 * time.Minute // until a client asks for more rows of an open query
 	maxLogin          = 10_000           // bytes of a message before the login
-	maxMessage        = 1 << 20
+	maxMessage        = 33 << 20         // with the longest value in hexadecimal digits
+	maxStatement      = 1 << 20
 	maxPrepared       = 8 << 20 // bytes of all prepared statements of a session
 	maxOpenPortals    = 32      // queries with unread rows of a session
 )

@@ -182,9 +182,23 @@ func (c *session) receive() (pgproto3.FrontendMessage, error) {
 		return nil, c.refuse("25P03", "nobody has read the rows of an open query for "+idlePortalTimeout.String(), "")
 	}
 	if _, long := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); long {
-		return nil, c.refuse("54000", fmt.Sprintf("a message can have at most %d bytes", maxMessage), "Split the statement, or load the rows into a new contract: aergo import FILE")
+		return nil, c.refuse("54000", fmt.Sprintf("a message can have at most %d bytes", maxMessage), "")
+	}
+	if statementLength(m) > maxStatement {
+		return nil, c.refuse("54000", fmt.Sprintf("a statement can have at most %d bytes, without its parameters", maxStatement), "Split the statement, or load the rows into a new contract: aergo import FILE")
 	}
 	return m, err
+}
+
+// statementLength returns the bytes of SQL in a message.
+func statementLength(m pgproto3.FrontendMessage) int {
+	switch m := m.(type) {
+	case *pgproto3.Query:
+		return len(m.String)
+	case *pgproto3.Parse:
+		return len(m.Query)
+	}
+	return 0
 }
 
 // nextMessage returns the next message to answer.

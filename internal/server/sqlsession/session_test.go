@@ -255,7 +255,7 @@ func TestEveryArgumentIsUsed(t *testing.T) {
 func TestTimesMeetOnlyIntegers(t *testing.T) {
 	t.Parallel()
 	db := open(t).db()
-	must(t, db, "CREATE TABLE visit (id INTEGER PRIMARY KEY, day DATETIME, at INTEGER)")
+	must(t, db, "CREATE TABLE visit (id INTEGER PRIMARY KEY, day TEXT, at INTEGER)")
 	when := time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
 	must(t, db, "INSERT INTO visit VALUES (1, ?, ?)", when.UTC().Format(time.DateTime), when)
 	must(t, db, "INSERT INTO visit (at, day, id) VALUES (:t, '', 2), (:t, '', 3)", sql.Named("t", when.Add(time.Hour)))

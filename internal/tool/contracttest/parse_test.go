@@ -21,7 +21,7 @@ func TestRefusals(t *testing.T) {
 		{"TEST 'a' AS CALL a(); END; |DEPLOY b;", "expected TEST"},
 		{"TEST 'a' AS AS bob |CALL a(); END;", "a colon"},
 		{"TEST 'a' AS AS bob: |MERGE eu; END;", "only @owner can"},
-		{"TEST 'a' AS AS |@bob::eve: CALL a(); END;", "letters a-z"},
+		{"TEST 'a' AS AS @bob:|:eve: CALL a(); END;", "expected CALL"},
 		{"TEST 'a' AS CALL a|; END;", "( and the arguments"},
 		{"TEST 'a' AS CALL a(1 |2); END;", "a comma or )"},
 		{"TEST 'a' AS CALL a(|b); END;", "a value"},

@@ -129,7 +129,7 @@ func decodeDirectoryFile(data []byte) (p proof.ProofFile, other []dd.SealedBlock
 	if err := wire.UnmarshalLimit(data, &f, dd.MaxDirectory); err == nil && f.Version == 1 {
 		return proof.ProofFile{Genesis: f.Genesis, Directory: f.Directory}, f.Other, nil
 	}
-	err = wire.UnmarshalVersion1(data, &p, proof.MaxProof)
+	err = wire.UnmarshalVersion1(data, &p, proof.MaxFileSize)
 	if err == nil && (p.Version != 1 || len(p.Directory) == 0 || len(p.Headers) == 0) {
 		err = errors.New("it has an unknown version, or is incomplete")
 	}

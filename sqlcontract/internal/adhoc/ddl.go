@@ -141,6 +141,12 @@ func (s *ddl) tail() error {
 
 // find finds the contract of a statement that does not name it.
 func (s *ddl) find() error {
+	if on := s.at + 1; s.command == "CREATE" && s.kind == "index" && s.Has(on, "ON") && s.Op(on+2, ".") { // CREATE INDEX i ON shop.sale
+		if named := aergosql.NameOf(s.Val(on + 1)); s.contract == "" || s.contract == named {
+			s.contract = named
+			s.Replace(on+1, on+3, "")
+		}
+	}
 	if s.contract != "" {
 		return nil
 	}

@@ -87,6 +87,7 @@ type rewriter struct {
 	cuts     [][2]int // pairs of corresponding offsets in out and in the statement
 
 	given []any             // arguments
+	named map[string]int    // the positions of the named ones, from 1
 	used  []bool            // for each argument: a parameter has taken it
 	place int               // the highest position of a parameter so far, as SQLite numbers them
 	n     int               // number of the last parameter

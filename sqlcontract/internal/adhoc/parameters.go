@@ -19,10 +19,15 @@ func (w *rewriter) parameter(i int) (string, error) {
 	if name, ok := w.names[typed]; ok && typed != "?" {
 		return name, nil
 	}
-	k := slices.IndexFunc(w.given, func(v any) bool {
-		n, named := v.(ir.Named)
-		return named && aergosql.Fold(n.Name) == typed[1:]
-	})
+	if w.named == nil {
+		w.named = map[string]int{}
+		for k, v := range slices.Backward(w.given) {
+			if n, named := v.(ir.Named); named {
+				w.named[aergosql.Fold(n.Name)] = k + 1
+			}
+		}
+	}
+	k := w.named[typed[1:]] - 1
 	if slices.Contains(ir.ContextValues, typed) {
 		if k < 0 {
 			return typed, nil

@@ -200,7 +200,13 @@ func (c *compiler) bind(p *pending, vars variables, n int) {
 	open := map[int]string{}
 	env := c.env(p.site(n))
 	env.Fixed, typing.Takes = p.use == useCheck, map[string]bool{}
+	env.Numbered = p.action != nil && ir.IsAdhoc(p.action.Name) && len(vars) > MaxArguments
+	p.q.Params = nil
 	env.Param = func(name string, number int) sqltype.Type {
+		if env.Numbered {
+			p.q.Params = append(p.q.Params, make([]string, max(0, number-len(p.q.Params)))...)
+			p.q.Params[number-1] = name
+		}
 		t, known := vars[name]
 		switch {
 		case name[0] == '@':

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
@@ -23,7 +24,7 @@ func CompileAdhoc(c *ir.Contract, text string, args map[string]any, limit uint64
 	if err != nil {
 		return nil, err
 	}
-	p := &parser{Source: s, contract: c, offsets: map[any]int{}, scope: &scope{vars: names}}
+	p := &parser{Source: s, contract: c, offsets: map[any]int{}, scope: &scope{vars: names, adhoc: slicesx.Set(names)}}
 	a := ir.AdhocAction(c, text)
 	for _, name := range p.scope.vars {
 		a.Params = append(a.Params, ir.Param{Name: name})

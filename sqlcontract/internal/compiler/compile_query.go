@@ -87,7 +87,7 @@ func (c *compiler) query(p *pending) error {
 	if err := c.weigh(p.q); err != nil {
 		return c.explain(err, p.place, from, to)
 	}
-	for i := range st.ParamCount() {
+	for i := len(p.q.Params); i < st.ParamCount(); i++ { // the binder has named those that it has numbered
 		p.q.Params = append(p.q.Params, st.ParamName(i+1))
 	}
 	columns := st.ColumnCount()

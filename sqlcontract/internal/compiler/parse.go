@@ -65,8 +65,9 @@ type segment struct{ sql, src, n int }
 
 // scope has the names visible in one action.
 type scope struct {
-	vars []string    // parameters and LET variables so far
-	rows []*rowScope // parameters ROW OF, then the rows of the surrounding FORs
+	vars  []string        // parameters and LET variables so far
+	adhoc map[string]bool // the parameters of ad-hoc statements, which can be thousands
+	rows  []*rowScope     // parameters ROW OF, then the rows of the surrounding FORs
 }
 
 type rowScope struct {

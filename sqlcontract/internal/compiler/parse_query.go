@@ -155,7 +155,7 @@ func (p *parser) variable(pend *pending, i int) (name string, end int, err error
 		quotes := strings.Repeat(" ", len(p.Val(i+2))-len(col)) // of :row."order"
 		return x + "$" + col + quotes, p.Tokens[i+2].End, nil
 	}
-	if !slices.Contains(p.scope.vars, x[1:]) {
+	if !p.scope.adhoc[x[1:]] && !slices.Contains(p.scope.vars, x[1:]) {
 		names := slices.Clone(p.scope.vars)
 		for _, r := range p.scope.rows {
 			names = append(names, r.name)

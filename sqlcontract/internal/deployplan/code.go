@@ -3,6 +3,7 @@ package deployplan
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -58,7 +59,7 @@ func breaks(old, new *ir.Action) string {
 			return "parameter :" + x.Name + " was removed or moved"
 		}
 		n := new.Params[i]
-		if n.Declared() != x.Declared() {
+		if n.Declared() != x.Declared() && !takesAll(n.Type, x.Type) {
 			return "parameter :" + x.Name + " is " + n.Declared()
 		}
 		if x.HasDefault && !n.HasDefault {
@@ -82,6 +83,15 @@ func breaks(old, new *ir.Action) string {
 		return "it returns other columns"
 	}
 	return ""
+}
+
+// takesAll tells whether a parameter of a type takes every argument of an earlier type.
+func takesAll(typ, earlier string) bool {
+	now, was := sqlvalue.Of(typ), sqlvalue.Of(earlier)
+	if now.Kind == sqlvalue.Decimal && was.Kind == sqlvalue.Decimal && was.Limited {
+		return !now.Limited || now.Scale >= was.Scale && now.Size-now.Scale >= was.Size-was.Scale
+	}
+	return typ != earlier && ir.Widens(earlier, typ)
 }
 
 // wider tells whether everybody who may call old may also call new.

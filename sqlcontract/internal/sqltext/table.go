@@ -2,8 +2,10 @@ package sqltext
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
 // foreignTypes maps column types of other databases to types of AERGOSQL, with advice for the author.
@@ -29,6 +31,9 @@ var foreignTypes = []struct {
 func ReplacementType(word string) (here, next string) {
 	for _, t := range foreignTypes {
 		if slices.Contains(t.words, word) {
+			if kind := sqlvalue.Of(word).Kind; kind >= sqlvalue.Boolean || strings.HasSuffix(word, "SERIAL") {
+				return t.here, "DIALECT 2 has this type; in dialect 1 " + t.next
+			}
 			return t.here, t.next
 		}
 	}

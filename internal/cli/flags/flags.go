@@ -1,4 +1,5 @@
-package cli
+// Package flags defines the flags that several commands share, and reads their values.
+package flags
 
 import (
 	ucli "github.com/urfave/cli/v2"
@@ -6,23 +7,26 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func allFlag() ucli.Flag {
+// All returns the flag --all.
+func All() ucli.Flag {
 	return &ucli.BoolFlag{Name: "all", Usage: "show all entries; without this, long lists are shortened on a terminal"}
 }
 
-func allowChangedFlag() ucli.Flag {
+// AllowChanged returns the flag --allow-changed.
+func AllowChanged() ucli.Flag {
 	return &ucli.BoolFlag{Name: "allow-changed", Usage: "run calls even if their meaning has changed since they were made"}
 }
 
-// allowChanged returns the view of a repository that --allow-changed asks for.
-func allowChanged(c *ucli.Context, r *repo.Repository) *repo.Repository {
+// View returns the view of a repository that --allow-changed asks for.
+func View(c *ucli.Context, r *repo.Repository) *repo.Repository {
 	if c.Bool("allow-changed") {
 		return r.AllowChanged()
 	}
 	return r
 }
 
-func globalFlags() []ucli.Flag {
+// Global returns the flags of every command.
+func Global() []ucli.Flag {
 	return []ucli.Flag{
 		&ucli.StringFlag{Name: "C", Usage: "run the command in folder `DIR`"},
 		&ucli.StringFlag{Name: "repo", Usage: "use the repository in `DIR`"},
