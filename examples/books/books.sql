@@ -63,7 +63,7 @@ CREATE TABLE standing (
   amount DECIMAL(18,2) NOT NULL CHECK (amount > 0),
   text   TEXT NOT NULL,
   days   INTEGER NOT NULL CHECK (days BETWEEN 1 AND 366), -- between two payments
-  next   INTEGER NOT NULL, -- ms since 1970, as the block's @time
+  next   INTEGER NOT NULL,                                -- ms since 1970, as the block's @time
   runs   INTEGER NOT NULL DEFAULT 0,
   active BOOLEAN NOT NULL DEFAULT TRUE
 );

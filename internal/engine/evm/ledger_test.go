@@ -82,8 +82,11 @@ func said(r sqlcontract.Receipt) string {
 func (b *book) call(action string, a args, want string) repo.Result {
 	b.Helper()
 	res, err := b.try(action, a)
-	if err != nil && res.Receipt.Code == "" {
-		b.Fatalf("%s: %v", action, err)
+	if err != nil && res.Receipt.Code == "" { // a call that exceeds its gas limit is refused, and has no receipt
+		if !fault.Is(err, want) {
+			b.Fatalf("%s: %v", action, err)
+		}
+		return res
 	}
 	b.compare(action, said(res.Receipt), want)
 	return res
@@ -215,7 +218,7 @@ func TestWhatAModuleMayAsk(t *testing.T) {
 		{[]any{"return", "text"}, "AG0416 result"},
 		{[]any{"return", int64(1), int64(2)}, "AG0403 puppet.tell RETURNS"},
 	} {
-		b.gas = 200_000
+		b.gas = 20_000
 		b.call("puppet.tell", do(store("a", "spoiled"), call("bank", "pay", int64(1)), c.step), c.want)
 	}
 	b.read("puppet.look", do(store("a", "spoiled")), "AG0402 readonly")
