@@ -64,7 +64,7 @@ func (c catalog) CountRows(contract, table string, limit int) (n int, err error)
 
 // Query runs a query on the state. It calls started when the query has compiled, and then row until that returns false.
 func (c catalog) Query(sql string, started func(), row func([]any) bool) error {
-	rows, err := Snapshot{c.engine, c.state}.Query(context.Background(), Past{}, sql)
+	rows, err := Snapshot(c).Query(context.Background(), Past{}, sql)
 	if err != nil {
 		return err
 	}

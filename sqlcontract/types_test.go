@@ -258,7 +258,13 @@ func insertMany(t testing.TB, rows int) *world {
 	for i := range rows {
 		sql = fmt.Appendf(sql, "(%d, %[1]d.5, '2026-01-31'),", i)
 	}
-	w.succeeds(w.typedTx("owner", string(sql[:len(sql)-1])))
+	typed, err := w.engine.Typed(w.tree.Root(), string(sql[:len(sql)-1]), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	insert := w.request("owner", typed.Contract, typed.Text, typed.Args)
+	insert.GasLimit = MaxGas
+	w.succeeds(w.sign("owner", insert))
 	return w
 }
 

@@ -16,8 +16,8 @@ func TestMessagesAreShownAsText(t *testing.T) {
 	}
 	const first = "&lt;b&gt;Tea&lt;/b&gt;\ufffd"
 	for path, want := range map[string]string{
-		"/shop/history":                                 "<q>" + first + " …</q>",
-		"/shop/blocks/" + res.Block.String():            "<blockquote>" + first + "\nfrom Assam</blockquote>",
+		"/shop/history":                                  "<q>" + first + " …</q>",
+		"/shop/blocks/" + res.Block.String():             "<blockquote>" + first + "\nfrom Assam</blockquote>",
 		"/shop/transactions/" + res.Transaction.String(): "<blockquote>" + first + "\nfrom Assam</blockquote>",
 	} {
 		if status, text := s.get("alice", path); !strings.Contains(text, want) || strings.Contains(text, "<b>Tea") {

@@ -105,7 +105,7 @@ func Into(dest, v any, kind sqlvalue.Kind) (err error) {
 		f, err = strconv.ParseFloat(text, to.Type().Bits())
 		to.SetFloat(f)
 	default:
-		err = errors.New("Scan does not know this type")
+		err = errors.New("this type is not a destination that Scan knows")
 	}
 	return err
 }
