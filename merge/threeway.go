@@ -22,7 +22,7 @@ type threeWay struct {
 	Erased   func(id objectstore.Hash) (bool, error) // see Past.Erased
 	State    func(block objectstore.Hash) (*prolly.Map, error)
 	BasesOf  func(a, b objectstore.Hash) ([]objectstore.Hash, error)
-	Contract func(name string) (*sqlcontract.Contract, error)         // in force on the target; AG0401 if there is none
+	Contract func(name string) (*sqlcontract.Contract, error)         // as deployed on the target; AG0401 if there is none
 	Rules    func(contract, table, column string) (Rule, bool, error) // by the names that ours has
 	// TableIn gives a table of a state by its storage name, or nil. If TableIn is nil, all states have the tables of Contract, or
 	// their first columns.

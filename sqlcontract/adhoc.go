@@ -25,7 +25,7 @@ func (e *Engine) Reshape(state objectstore.Hash, sql string) (contract, source s
 	return d.Contract, d.Source, err
 }
 
-// A Draft is a contract after some CREATE, ALTER and DROP statements. A deploy of its Source puts them in force together.
+// A Draft is a contract after some CREATE, ALTER and DROP statements. A deploy of its Source applies them together.
 type Draft = adhoc.Draft
 
 // Alter is Reshape for a ledger with the given engine, and after the statements of a draft. From engine 2 on, a new contract has

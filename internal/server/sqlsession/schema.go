@@ -7,7 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// schemaChanges are the CREATE, ALTER and DROP statements of a transaction. COMMIT puts them in force with one deploy.
+// schemaChanges are the CREATE, ALTER and DROP statements of a transaction. COMMIT deploys them together.
 type schemaChanges struct {
 	schema []string
 	draft  sqlcontract.Draft // their result, at the block at which the transaction began

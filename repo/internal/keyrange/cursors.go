@@ -59,7 +59,7 @@ type Cursors struct {
 // cursor is the position of a writer in a sequence.
 type cursor struct {
 	position
-	last struct { // the last reservation, which Release can take back
+	last struct { // the last reservation, which Release can cancel
 		by   Signer
 		span sqlcontract.KeySpan
 		next *int64 // First or Other
@@ -261,7 +261,7 @@ func (c *Cursors) Reserve(w Writer, need sqlcontract.KeyNeed) (sqlcontract.KeySp
 	return span, nil
 }
 
-// Release takes back the keys of a transaction that can never run, so that it leaves no gap. It does nothing unless they are the last
+// Release frees the keys of a transaction that can never run, so that it leaves no gap. It does nothing unless they are the last
 // keys that were reserved.
 func (c *Cursors) Release(branch objectstore.Hash, by Signer, spans []sqlcontract.KeySpan) {
 	c.mu.Lock()

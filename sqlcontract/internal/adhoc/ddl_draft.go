@@ -14,7 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
 
-// A Draft is a contract after some CREATE, ALTER and DROP statements, which one deploy puts in force together. The zero value has no
+// A Draft is a contract after some CREATE, ALTER and DROP statements, which one deploy applies together. The zero value has no
 // statements. A draft is never modified.
 type Draft struct {
 	Contract string // "" if the statements have had nothing to do, as after DROP … IF EXISTS
@@ -70,7 +70,7 @@ func readDDL(state Catalog, engine uint64, d Draft, sql string) (*ddl, error) {
 	return s, nil
 }
 
-// drafted shows a state with a draft in force.
+// drafted shows a state as if a draft were deployed.
 type drafted struct {
 	Catalog
 	draft Draft
