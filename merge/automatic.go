@@ -136,10 +136,15 @@ func tryOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c Candida
 	if failed != nil && (o.Strict || !errors.Is(failed, wire.ErrErased)) {
 		return result, errCompare(t.ID(), failed)
 	}
-	if f := fault.Of(err); f != nil && sqlcontract.NotAdmitted(err) {
+	if f := fault.Of(err); f != nil && excludes(err) {
 		return result, s.Exclude(t, f.ID)
 	}
 	return result, err
+}
+
+// excludes tells whether an error of Past.replay becomes a verdict. A changed key stops the merge instead.
+func excludes(err error) bool {
+	return sqlcontract.NotAdmitted(err) && !fault.Is(err, fault.RowKeyChanged)
 }
 
 // tableOf gives the tables in force in a session; nil for a table that it does not have.

@@ -64,6 +64,8 @@ func (p *Past) replay(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction,
 		return none, err
 	case cause != "":
 		return s.ExcludeChanged(t, cause)
+	case kind == sqlcontract.KindDeploy && !recorded && !g.Allow:
+		return g.runDeploy(s, t, block, position)
 	}
 	return s.RunIf(t, accept)
 }

@@ -28,7 +28,7 @@ import (
 type Guard struct {
 	Stopped []Stop // the calls that the guard has kept out, in order
 	// Skip stops the calls that would be excluded for their changed meaning, so that they get no verdict. Allow lets all calls
-	// run. Neither applies to deploys.
+	// run. A deploy is never skipped, and Allow only lets it fill a new column with generated values, see runDeploy.
 	Skip, Allow bool
 
 	past     *Past

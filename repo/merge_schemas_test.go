@@ -209,3 +209,32 @@ func TestReusedTableAndRevert(t *testing.T) {
 	s.excludes(s.merge("try", "main", repo.MergeOptions{}), "before table app.loan was dropped and created again", "before MIGRATION FROM 3")
 	s.verify()
 }
+
+// TestNewKeysStayWithTheirRows: a branch numbers the rows of a table, while main changes the rows.
+func TestNewKeysStayWithTheirRows(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	const source = "DIALECT 2; CREATE TABLE tag (name TEXT PRIMARY KEY, uses INTEGER);"
+	for _, alter := range []string{
+		"ADD COLUMN n SERIAL", "ADD COLUMN n UUID DEFAULT gen_random_uuid()", "ADD COLUMN n SERIAL, DROP PRIMARY KEY, ADD PRIMARY KEY (n)",
+	} {
+		for onMain, stops := range map[string]bool{
+			"INSERT INTO tag VALUES ('a', 0)": true, "DELETE FROM tag WHERE name = 'b'": true,
+			"INSERT INTO tag VALUES ('z', 0)": false, "UPDATE tag SET uses = 9": false,
+		} {
+			s := begin(t, repo.Options{Engine: 2})
+			s.does("", source, "INSERT INTO tag VALUES ('b', 1), ('c', 2)")
+			s.branch("try")
+			s.does("try", "ALTER TABLE tag "+alter)
+			s.does("main", onMain)
+			_, picked := s.CherryPick(ctx, s.key, "..try", repo.PickOptions{DryRun: true})
+			_, err := s.Merge(ctx, s.key, "try", repo.MergeOptions{})
+			if fault.Is(err, fault.RowKeyChanged) != stops || fault.Is(picked, fault.RowKeyChanged) != stops || err != nil && !stops {
+				t.Fatalf("%s, and %s: the merge gives %v, and the pick %v", alter, onMain, err, picked)
+			}
+			if told := "SELECT n FROM tag WHERE name IN ('b', 'c') ORDER BY name"; !stops {
+				s.gives(s.query("main", told), s.query("try", told))
+			}
+		}
+	}
+}

@@ -23,6 +23,25 @@ func HasIdentityKey(t *Table) bool {
 	return slices.ContainsFunc(t.Key, func(i int) bool { return ir.IdentityOf(t, i) != nil })
 }
 
+// NewKeyColumns returns the identity and UUID columns of a table that an earlier version of its contract does not have.
+func NewKeyColumns(earlier *Contract, t *Table) (list []Column) {
+	was := earlier.TableStoredAs(t.StoredAs())
+	for i, c := range t.Columns {
+		if (ir.IdentityOf(t, i) != nil || c.Type == "UUID") && !c.Generated && (was == nil || ir.ColumnStoredAs(was, c.StoredAs()) == nil) {
+			list = append(list, c)
+		}
+	}
+	return list
+}
+
+// TableIn returns a table of one of the versions by the name under which it is stored, or nil.
+func TableIn(versions []ContractVersion, contract, table string) *Table {
+	if c := contractIn(versions, contract); c != nil {
+		return c.TableStoredAs(table)
+	}
+	return nil
+}
+
 // HighestKey returns the highest value of a sequence's column in a state, of those that are at least from and less than to. It
 // reads the whole table unless the column leads the primary key.
 func (e *Engine) HighestKey(state objectstore.Hash, s Sequence, from, to int64) (key int64, found bool, err error) {
@@ -67,11 +86,10 @@ func MayGenerateKeys(versions []ContractVersion) bool {
 // number in the spans or among the unreserved keys, or a UUID that is not among its arguments. versions must have the row's contract.
 func KeyIsGenerated(r Reservation, versions []ContractVersion, stateKey []byte, isArgument func(text string) bool) (bool, error) {
 	contract, table, key, err := RowKey(stateKey)
-	c := contractIn(versions, contract)
-	if err != nil || c == nil {
+	if err != nil {
 		return false, err
 	}
-	t := c.TableStoredAs(table)
+	c, t := contractIn(versions, contract), TableIn(versions, contract, table)
 	for i := 0; t != nil && i < min(len(t.Key), len(key)); i++ {
 		if text, ok := key[i].(string); ok && t.Columns[t.Key[i]].Type == "UUID" && !isArgument(text) {
 			return true, nil
