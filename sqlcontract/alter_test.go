@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
@@ -316,6 +317,24 @@ func TestChangeOfType(t *testing.T) {
 	w.shows("SELECT * FROM customer", "1 Ada 10", "2 Bob 30")
 	w.shows("SELECT name, total FROM turnover", "Ada 12.500", "Bob 0.250")
 	w.replay("", func(int) bool { return true })
+}
+
+func TestChangeOfTypeLosesNothing(t *testing.T) {
+	w := newAlterWorld(t, `DIALECT 2;
+		CREATE TABLE e (id INTEGER PRIMARY KEY, at TIMESTAMP, day TIMESTAMP, fine DECIMAL, price DECIMAL, big INTEGER, said TEXT, took INTERVAL);
+		CREATE ACTION add_e(:id INTEGER, :big INTEGER) PUBLIC AS BEGIN INSERT INTO e (id, big) VALUES (:id, :big); END;
+		CREATE ACTION fill() PUBLIC AS BEGIN
+		  INSERT INTO e VALUES (1, '2026-01-01 10:00:00.75', '2026-01-01', 0.12345678901234567890123, 0.10, 9007199254740993, '2026-01-01 10:00+09', '25 hours');
+		END;`)
+	w.succeeds(w.tx("alice", "crm.fill", args{}))
+	for _, change := range []string{
+		"at TYPE TIMESTAMP(0)", "at TYPE DATE", "at TYPE TIME", "fine TYPE REAL", "big TYPE REAL", "said TYPE DATE", "said TYPE TIMESTAMP", "took TYPE TIME",
+	} {
+		w.refuses("ALTER TABLE e ALTER "+change, "AG0442", "the row with id = 1")
+	}
+	w.alter("ALTER TABLE e ALTER day TYPE DATE, ALTER price TYPE REAL, ALTER said TYPE TIMESTAMPTZ, ALTER at TYPE DATE USING at, ALTER big TYPE DECIMAL(20,2)")
+	w.succeeds(w.tx("alice", "crm.add_e", args{"id": int64(2), "big": decimal.MustParse("12.50")}))
+	w.shows("SELECT at, day, price, big FROM e", "2026-01-01 2026-01-01 0.1 9007199254740993.00", "<nil> <nil> <nil> 12.50")
 }
 
 // The limit of a deploy need only pay for the rows of a conversion, not for the work on each.

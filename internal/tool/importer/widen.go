@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -99,89 +97,8 @@ func (w *Widening) plan(ctx context.Context, r *repo.Repository, branch, contrac
 		return err
 	}
 	w.Source, w.replaces = d.Source, d.Replaces
-	for _, x := range columns {
-		if w.Source, err = x.widenActions(w.Source); err != nil {
-			return err
-		}
-	}
 	if w.Plan, err = r.Plan(ctx, branch, contract, w.Source); err != nil {
 		return err
 	}
 	return w.Plan.Forbidden()
-}
-
-// widenActions lets the actions that an import has drafted take all values of the new type.
-func (x widenedColumn) widenActions(source string) (string, error) {
-	col := x.table.Columns[x.place]
-	param, place := ":"+col.Name, strconv.Itoa(x.place)
-	e := &sourceEditor{source: source, tokens: aergosql.Split(source)}
-	verb := "" // of the drafted action that has the token
-	for i := 0; i < len(e.tokens); i++ {
-		switch {
-		case e.is(i, ";", "create"), e.is(i, ";", "migration"):
-			name, ofTable := strings.CutSuffix(aergosql.NameOf(e.text(i+3, i+3)), "_"+x.table.Name)
-			if verb = ""; e.is(i+2, "action") && ofTable && slices.Contains([]string{"add", "change", "remove", "load"}, name) {
-				verb = name
-			}
-		case verb == "":
-		case verb != "load":
-			if e.is(i, param) && e.isNumberType(i+1) {
-				e.replace(i+1, e.typeEnd(i+1), col.Type)
-			}
-		case e.is(i, "value", "->>", place, "as") && e.isNumberType(i+4):
-			e.replace(i+4, e.typeEnd(i+4), "DECIMAL")
-			i += 4
-		case e.is(i, "value", "->>", place):
-			e.replace(i, i+2, "CAST(value ->> "+place+" AS DECIMAL)")
-		case x.was != "INTEGER" && !(e.is(i-4, "value", "->>") && e.is(i-1, "as")) && declaredType(e.text(i, e.typeEnd(i))).String() == x.was:
-			return "", fault.New(fault.ImportMismatch, "", "the action load_%s converts values to %s", x.table.Name, x.was)
-		}
-	}
-	return e.done.String() + source[e.copied:], nil
-}
-
-// sourceEditor replaces tokens of a source, from its beginning to its end.
-type sourceEditor struct {
-	source string
-	tokens []aergosql.Token
-	done   strings.Builder
-	copied int // done stands for the source up to here
-}
-
-// text returns the source from token first to token last, or "" if there are no such tokens.
-func (e *sourceEditor) text(first, last int) string {
-	if first < 0 || last >= len(e.tokens) {
-		return ""
-	}
-	return e.source[e.tokens[first].Start:e.tokens[last].End]
-}
-
-// is tells whether these keywords or signs begin at token i.
-func (e *sourceEditor) is(i int, words ...string) bool {
-	for n, word := range words {
-		if !strings.EqualFold(e.text(i+n, i+n), word) {
-			return false
-		}
-	}
-	return true
-}
-
-func (e *sourceEditor) isNumberType(i int) bool {
-	kind := declaredType(e.text(i, i)).Kind
-	return kind == sqlvalue.Integer || kind == sqlvalue.Decimal
-}
-
-// typeEnd returns the last token of the type that begins at token i.
-func (e *sourceEditor) typeEnd(i int) int {
-	if e.is(i+1, "(") {
-		for i < len(e.tokens)-1 && !e.is(i, ")") {
-			i++
-		}
-	}
-	return i
-}
-
-func (e *sourceEditor) replace(first, last int, text string) {
-	e.done.WriteString(e.source[e.copied:e.tokens[first].Start] + text)
-	e.copied = e.tokens[last].End
 }

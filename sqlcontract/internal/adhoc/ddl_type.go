@@ -138,6 +138,11 @@ func (a *alteration) changeType(t declaredTable, d sqltext.Definition) error {
 	if column.Generated && using != "" {
 		return fault.New(fault.InvalidSchema, "Leave USING out.", "%s.%s is a generated column, so its expression gives its values", table.Name, column.Name)
 	}
+	if sqlvalue.Of(to).Kind == sqlvalue.Decimal {
+		if err := retypeRowActions(t.Editor, table, column, to); err != nil {
+			return err
+		}
+	}
 	if column.Generated || using == "" && ir.Widens(column.Type, to) {
 		return nil
 	}
@@ -217,9 +222,25 @@ func (c conversion) expressions() (value, inexact string) {
 		inexact = value + " <> " + exact
 	case to.Kind == sqlvalue.Text && to.Limited:
 		inexact = fmt.Sprintf("length(%s) > %d", value, to.Size)
+	case to.Kind == sqlvalue.Real && from == sqlvalue.Decimal, to.Kind == sqlvalue.Real && from == sqlvalue.Integer:
+		inexact = "CAST(CAST(" + value + " AS TEXT) AS DECIMAL) <> " + name // the text has the shortest digits that give this REAL
+	case isTemporal(to.Kind) && from == sqlvalue.Text:
+		inexact = fmt.Sprintf("%s <> CAST(%s AS %s)", value, name, finest[to.Kind])
+	case isTemporal(to.Kind) && isTemporal(from) && (to.Kind != sqlvalue.Time || !from.HasDay()):
+		inexact = "CAST(" + value + " AS " + from.String() + ") <> " + name
+	case isTemporal(to.Kind) && isTemporal(from): // a time of day never has the date
+		inexact = name + " IS NOT NULL"
 	}
 	return value, inexact
 }
+
+// finest gives for each kind of date or time the kind that keeps all that a text for it can say.
+var finest = map[sqlvalue.Kind]sqlvalue.Kind{
+	sqlvalue.Date: sqlvalue.TimestampTZ, sqlvalue.Timestamp: sqlvalue.TimestampTZ, sqlvalue.TimestampTZ: sqlvalue.TimestampTZ,
+	sqlvalue.Time: sqlvalue.Time, sqlvalue.Interval: sqlvalue.Interval,
+}
+
+func isTemporal(k sqlvalue.Kind) bool { return finest[k] != sqlvalue.Any }
 
 // statement returns the ALTER TABLE that converts a column with a unit correctly.
 func (c conversion) statement(contract string, withDefault bool) string {

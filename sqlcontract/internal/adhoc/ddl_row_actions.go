@@ -1,0 +1,60 @@
+package adhoc
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
+)
+
+// retypeRowActions lets the actions that an import drafts for a table take all values of a column that becomes the DECIMAL type to.
+// These are add_TABLE, change_TABLE and remove_TABLE, with a parameter for each column, and load_TABLE, which reads JSON arrays.
+func retypeRowActions(ed *sqltext.Editor, table *ir.Table, column ir.Column, to string) error {
+	isNumber := func(i int) bool {
+		kind := typeAt(ed, i).Kind
+		return kind == sqlvalue.Integer || kind == sqlvalue.Decimal
+	}
+	place := strconv.Itoa(ir.ColumnIndex(table, column.Name))
+	for _, d := range ed.Declarations() {
+		verb, ofTable := strings.CutSuffix(d.Name, "_"+aergosql.Fold(table.Name))
+		if d.Kind != "action" || !ofTable || !slices.Contains([]string{"add", "change", "remove", "load"}, verb) {
+			continue
+		}
+		for i := d.From; i < d.To; i++ {
+			element := ed.Has(i, "VALUE") && ed.Op(i+1, "->>")
+			switch {
+			case verb != "load":
+				if strings.EqualFold(ed.Val(i), ":"+column.Name) && isNumber(i+1) {
+					ed.Replace(i+1, ed.TypeEnd(i+1), to)
+				}
+			case element && ed.Has(i+3, "AS"):
+				if ed.Val(i+2) == place && isNumber(i+4) {
+					ed.Replace(i+4, ed.TypeEnd(i+4), "DECIMAL")
+				}
+				i += 4
+			case element && ed.Val(i+2) == place:
+				ed.Replace(i, i+3, "CAST(value ->> "+place+" AS DECIMAL)")
+			case column.Type != "INTEGER" && typeAt(ed, i).String() == column.Type:
+				return fault.New(fault.MigrationNeeded, "Change the column and the action in the source, and deploy it.", "the action %s converts values to %s", d.Name, column.Type)
+			}
+		}
+	}
+	return nil
+}
+
+// typeAt returns the type that begins at token i, or the zero type.
+func typeAt(ed *sqltext.Editor, i int) sqlvalue.Type {
+	if i >= len(ed.Tokens) {
+		return sqlvalue.Type{}
+	}
+	name, err := canonicalType(ed.Between(i, ed.TypeEnd(i)))
+	if err != nil {
+		return sqlvalue.Type{}
+	}
+	return sqlvalue.Of(name)
+}
