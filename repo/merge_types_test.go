@@ -152,3 +152,17 @@ END;`, "CALL app.add('2026-03-01', 19)")
 		}
 	}
 }
+
+// TestKeysWithSeveralForms: 1.5 and 1.50 are one key, so the history and the proof of either are those of the row.
+func TestKeysWithSeveralForms(t *testing.T) {
+	t.Parallel()
+	s := begin(t, repo.Options{Engine: 2})
+	s.does("", "DIALECT 2; CREATE TABLE rate (n NUMERIC, per INTERVAL, PRIMARY KEY (n, per));", "INSERT INTO rate VALUES (1.50, '1 day')")
+	s.gives(s.query("", "SELECT count(*) FROM history('app.rate', '1.5', '24 hours')"), "1\n")
+	if _, err := s.ProveRow(ctx, s.key, "", "app", "rate", []any{"1.5", "24 hours"}); err != nil {
+		t.Error(err)
+	}
+	if _, err := s.ProveRow(ctx, s.key, "", "app", "rate", []any{"2", "1 day"}); err == nil || !strings.Contains(err.Error(), "cannot be proven") {
+		t.Errorf("the proof of absence gives %v", err)
+	}
+}

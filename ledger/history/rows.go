@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -107,6 +108,9 @@ func newTableRowsLike(r *ledger.Ledger, state objectstore.Hash, args map[string]
 			return nil, fault.New(fault.InvalidQuery, "", "%v cannot be a key value of %s; its key is %s", v, full, rows.keyForm())
 		}
 		rows.given = append(rows.given, cell)
+	}
+	if rows.given, err = ledger.StoredKey(prolly.Load(r.Nodes(), state), name, t, rows.given); err != nil {
+		return nil, err
 	}
 	rows.prefix, err = wire.AppendKey(slices.Clone(rows.whole), rows.given...)
 	return rows, err

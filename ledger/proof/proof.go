@@ -122,17 +122,27 @@ func RowProof(r *ledger.Ledger, w HeadWord, at objectstore.Hash, contract, table
 			return nil, err
 		}
 	}
+	if pk, err = ledger.StoredKey(state, contract, t, pk); err != nil {
+		return nil, err
+	}
 	row, err := wire.AppendKey(nil, append([]any{contract, t.StoredAs()}, pk...)...)
 	if err != nil {
 		return nil, fmt.Errorf("the key of a row of %s.%s: %w", contract, table, err)
 	}
-	if _, _, err := prove(row); err != nil {
+	if _, present, err := prove(row); err != nil {
 		return nil, err
+	} else if !present && t.KeyHasForms() {
+		return nil, unprovableAbsence(contract, t)
 	}
 	if _, err := r.Engine().ContractIn(prove, contract); err != nil {
 		return nil, err
 	}
 	return wire.Marshal(p)
+}
+
+func unprovableAbsence(contract string, t *sqlcontract.Table) error {
+	return fault.New(fault.NoSuchEntry, "Give a DECIMAL key a scale, such as DECIMAL(12,2).",
+		"%s.%s has no row with this key, and that cannot be proven, because equal keys of its type have several forms, such as 1.5 and 1.50", contract, t.Name)
 }
 
 // TransactionProof proves the transaction at a position of a block, and its receipt.
@@ -403,6 +413,9 @@ func (in *Proven) verifyRow(b branch.Block, rep *Report) error {
 		if cell, err := t.KeyCell(i, v); err != nil || !sqlcontract.SameCell(cell, v) {
 			return fmt.Errorf("no row of %s.%s could have this key", rep.Contract, t.Name)
 		}
+	}
+	if !present && t.KeyHasForms() {
+		return unprovableAbsence(rep.Contract, t)
 	}
 	rep.Table, rep.Columns = t.Name, ledger.ColumnsOf(t)
 	if present {
