@@ -73,13 +73,16 @@ const (
 
 // MarshalCBOR returns d as a decimal fraction of RFC 8949: tag 4 with the negated scale and the coefficient, each in its shortest
 // form. It fails if d has more than [MaxDigits] digits.
-func (d Decimal) MarshalCBOR() ([]byte, error) {
+func (d Decimal) MarshalCBOR() ([]byte, error) { return d.AppendCBOR(make([]byte, 0, 16)) }
+
+// AppendCBOR appends the result of [Decimal.MarshalCBOR] to dst.
+func (d Decimal) AppendCBOR(dst []byte) ([]byte, error) {
 	negative, whole, fraction := d.parts()
 	scale := len(fraction)
 	if max(len(whole), 1)+scale > MaxDigits {
 		return nil, fmt.Errorf("decimal: cannot encode more than %d digits", MaxDigits)
 	}
-	data := appendInt(append(make([]byte, 0, 16), cborFraction, cborPair), int64(-scale))
+	data := appendInt(append(dst, cborFraction, cborPair), int64(-scale))
 	if n, ok := d.small(scale); ok {
 		return appendInt(data, n), nil
 	}

@@ -252,7 +252,7 @@ func eachRow(sql string, fn func(*sqlite.Stmt)) error {
 		return err
 	}
 	defer conn.Close()
-	if err := errors.Join(sqlfunc.Files(conn), conn.Exec("CREATE TABLE w (k, x)")); err != nil {
+	if err := errors.Join(sqlfunc.Add(conn), conn.Exec("CREATE TABLE w (k, x)")); err != nil {
 		return err
 	}
 	st, _, err := conn.Prepare(sql)

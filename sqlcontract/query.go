@@ -105,7 +105,7 @@ func (o *opening) connect(names []string) error {
 
 func (o *opening) openNew() (err error) {
 	if o.conn, err = sqlite.Open(":memory:", sqlite.Options{NoPreupdate: true, BoundTemporary: true}); err == nil {
-		err = sqlfunc.Files(o.conn)
+		err = sqlfunc.Add(o.conn)
 	}
 	if err != nil {
 		return fmt.Errorf("opening a query: %w", err)
@@ -418,7 +418,7 @@ func (t *Tree) CallReadOnly(c ReadCall) (Receipt, error) {
 		return Receipt{}, fault.New(fault.CallerNotAllowed, "Call the action in a signed transaction.", "action %s.%s is not READONLY, so a query cannot call it", c.Contract, c.Action)
 	}
 	q := Request{Contract: c.Contract, Action: c.Action, Args: c.Args}
-	if err := t.engine.convert(t.state.Get, &q); err != nil {
+	if err := t.engine.convert(t.state, &q); err != nil {
 		return Receipt{}, err
 	}
 	c.Args = q.Args

@@ -19,8 +19,9 @@ import (
 // Account must be set. A name without a contract counts as the signer's own. Complete also converts
 // the arguments, as [Param.Value] does.
 func (e *Engine) Complete(state objectstore.Hash, r *Request) error {
-	get := prolly.Load(e.nodes, state).Get
-	if err := e.convert(get, r); err != nil {
+	rows := prolly.Load(e.nodes, state)
+	get := rows.Get
+	if err := e.convert(rows, r); err != nil {
 		return err
 	}
 	owner := func(name string) (objectstore.Account, error) {
@@ -131,7 +132,7 @@ func contractsOfRows(rows []PatchRow) ([]string, error) {
 
 // convert converts the arguments of a request to the types of the action's parameters. An argument
 // that the action does not have stays: running the action refuses it. convert refuses a mistyped account.
-func (e *Engine) convert(from get, r *Request) error {
+func (e *Engine) convert(state *prolly.Map, r *Request) error {
 	var action *Action
 	for name, v := range r.Args {
 		if text, ok := v.(string); ok && !utf8.ValidString(text) {
@@ -142,14 +143,11 @@ func (e *Engine) convert(from get, r *Request) error {
 			continue
 		}
 		if action == nil {
-			d, err := e.find(from, r.Contract, "")
+			c, err := e.called(state, r.Contract)
 			if err != nil {
 				return err
 			}
-			if d == nil {
-				return ir.NoContractError(r.Contract)
-			}
-			if action = d.contract.Action(r.Action); action == nil {
+			if action = c.Action(r.Action); action == nil {
 				return nil
 			}
 			r.Args = maps.Clone(r.Args) // do not modify the caller's map
@@ -169,4 +167,26 @@ func (e *Engine) convert(from get, r *Request) error {
 		return nil
 	}
 	return ir.CheckAccounts(r.Action, r.Args)
+}
+
+// calledContract is a contract with a state in which it is active.
+type calledContract struct {
+	state objectstore.Hash
+	*Contract
+}
+
+// called returns a contract of a state. It remembers the last answer, because a batch signs many calls for one state.
+func (e *Engine) called(state *prolly.Map, name string) (*Contract, error) {
+	if last := e.lastCalled.Load(); last != nil && last.state == state.Root() && last.Name == name {
+		return last.Contract, nil
+	}
+	d, err := e.find(state.Get, name, "")
+	if err != nil {
+		return nil, err
+	}
+	if d == nil {
+		return nil, ir.NoContractError(name)
+	}
+	e.lastCalled.Store(&calledContract{state.Root(), d.contract})
+	return d.contract, nil
 }

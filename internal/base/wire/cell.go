@@ -90,12 +90,23 @@ var cellMode = sync.OnceValue(func() cbor.DecMode {
 // checkFor checks data as the encoding of v, and returns the decoder for it. Floats and decimals are accepted only if the type of
 // v has a place for a cell.
 func checkFor(data []byte, v any) (cbor.DecMode, error) {
-	err := Check(data)
-	if err != nil && v != nil && holdsCells(reflect.TypeOf(v), nil) {
+	if v == nil {
+		return decMode, Check(data)
+	}
+	t := reflect.TypeOf(v)
+	holds, known := cellTypes.Load(t)
+	if !known {
+		holds = holdsCells(t, nil)
+		cellTypes.Store(t, holds)
+	}
+	if holds.(bool) {
 		return cellMode(), check(data, true)
 	}
-	return decMode, err
+	return decMode, Check(data)
 }
+
+// cellTypes caches holdsCells, by type.
+var cellTypes sync.Map
 
 // holdsCells reports whether an encoded part of t has the type any. outer are the types that contain t.
 func holdsCells(t reflect.Type, outer []reflect.Type) bool {

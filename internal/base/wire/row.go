@@ -47,11 +47,10 @@ func AppendRow(dst []byte, cells []any) ([]byte, error) {
 			}
 			dst = binary.BigEndian.AppendUint64(append(dst, cborDouble), math.Float64bits(v))
 		case decimal.Decimal:
-			data, err := v.MarshalCBOR()
-			if err != nil {
+			var err error
+			if dst, err = v.AppendCBOR(dst); err != nil {
 				return nil, fmt.Errorf("cell %d: %w", i, err)
 			}
-			dst = append(dst, data...)
 		default:
 			return nil, fmt.Errorf("cell %d is a %T; a cell can contain nil, int64, string, []byte, bool, float64 or decimal.Decimal", i, cell)
 		}

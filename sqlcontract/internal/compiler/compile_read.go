@@ -68,7 +68,7 @@ func (c *compiler) readableOn(on schemaSource) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, conn.Close()) }()
-	if err := sqlfunc.Files(conn); err != nil {
+	if err := sqlfunc.Add(conn); err != nil {
 		return err
 	}
 	name := c.contract.Name

@@ -38,7 +38,7 @@ func NewLayout(contract string, t *ir.Table) *Layout {
 func (l *Layout) Cell(i int, v any) (cell any, ok bool) {
 	switch x := v.(type) {
 	case string:
-		if !ir.ValidText(x) {
+		if (l.Types == nil || l.Types[i].Kind != sqlvalue.Decimal) && !ir.ValidText(x) {
 			return nil, false
 		}
 	case float64:
