@@ -11,7 +11,7 @@
 //	w, err := sqlfunc.WeightOf(program)    // of a statement's EXPLAIN
 //
 // To add a function, put it with its weight in allowlist.go, which also has the refusals; if SQLite lacks it, implement it
-// in functions_added.go. weights.go has the figures behind the weights. SQLite's own LIKE, GLOB, instr, replace, and trim
+// in functions_added.go. Give its types in sqltype/functions.go. weights.go has the figures behind the weights. SQLite's own LIKE, GLOB, instr, replace, and trim
 // and unhex with two arguments can take quadratic time, so no price fits them: Replace registers functions that give the
 // same results in linear time.
 //

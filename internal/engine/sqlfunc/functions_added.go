@@ -22,9 +22,9 @@ func ParseFile(text string) (size int64, hash, kind string, ok bool) {
 	return size, hash, kind, true
 }
 
-// Files registers the SQL functions that SQLite lacks. file_size and file_type return NULL for a value that is not a FILE.
+// Add registers the SQL functions that SQLite lacks. file_size and file_type return NULL for a value that is not a FILE.
 // sha256 returns the 32 bytes of the hash of a blob or text; an integer counts as its text.
-func Files(c *sqlite.Conn) error {
+func Add(c *sqlite.Conn) error {
 	return errors.Join(
 		c.CreateFunction("file_size", 1, true, texts(func(x []string, _ []any) (any, error) {
 			if size, _, _, ok := ParseFile(x[0]); ok {

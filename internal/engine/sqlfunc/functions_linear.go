@@ -25,7 +25,7 @@ var (
 func Replace(c *sqlite.Conn) error {
 	return errors.Join(
 		likeFunctions(c),
-		Files(c),
+		Add(c),
 		c.CreateFunction("instr", 2, true, texts(instr)),
 		c.CreateFunction("replace", 3, true, func(args []any) (any, error) {
 			if p, ok := args[1].(string); ok && p == "" || isEmptyBlob(args[1]) {

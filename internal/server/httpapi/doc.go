@@ -3,7 +3,7 @@
 //	handler := httpapi.Handler(gateway.New(gateway.Options{Find: …, Authenticate: …}))
 //
 // Each operation is a function from a struct of parameters to a record of package jsonview. From these types huma makes the
-// OpenAPI document, so the document cannot differ from the responses. routes.go lists the routes. manual.go has the
+// OpenAPI document, so the document cannot differ from the responses. router.go lists the groups of routes. manual.go has the
 // description of each operation, with a curl example; a test runs each example.
 //
 // # Invariants

@@ -74,7 +74,7 @@ func SQLite(path string, list []*sqlcontract.Contract, read RowReader) (err erro
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	if err := errors.Join(sqlfunc.Files(db), db.SetForeignKeys(false), db.Exec("BEGIN")); err != nil { // the rows of one table follow each other
+	if err := errors.Join(sqlfunc.Add(db), db.SetForeignKeys(false), db.Exec("BEGIN")); err != nil { // the rows of one table follow each other
 		return err
 	}
 	var objects []sqlcontract.Object
