@@ -68,7 +68,7 @@ type Name string
 // Main is the name of the first branch, which every ledger has.
 const Main Name = "main"
 
-// ParseName checks a name: 1 to MaxName characters of a-z 0-9 . _ / -. Each part between
+// ParseName checks a name: 1 to MaxName characters of A-Z a-z 0-9 . _ / -. Each part between
 // slashes begins with a letter or digit, has no "..", and does not end in "." or ".lock".
 // So a name is also a valid path and git branch name, and cannot be confused with
 // revision syntax (~ ^ @ # : ..).
@@ -83,9 +83,12 @@ func ParseName(s string) (Name, error) {
 	if len(s) > MaxName {
 		return bad("it has more than 100 characters")
 	}
+	if s == "HEAD" || Name(s) != Main && strings.EqualFold(s, string(Main)) {
+		return bad("it would be taken for HEAD or main")
+	}
 	for _, c := range []byte(s) {
-		if !(c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || strings.IndexByte("._/-", c) >= 0) {
-			return bad("only a-z, 0-9 and . _ / - are allowed")
+		if !(c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.IndexByte("._/-", c) >= 0) {
+			return bad("only A-Z, a-z, 0-9 and . _ / - are allowed")
 		}
 	}
 	for part := range strings.SplitSeq(s, "/") {

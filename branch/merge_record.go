@@ -2,7 +2,9 @@ package branch
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/fxamacker/cbor/v2"
 
@@ -96,6 +98,37 @@ func (m MergeRecord) AskedFor() objectstore.Hash {
 
 // Message returns the text with which the merge was explained, or "".
 func (m MergeRecord) Message() string { return wire.Extensions(m.Extensions).Message() }
+
+// targetsExtension is the key in Extensions of the heads that the approvers saw, in the order of Approvals. Only engine 2 has it.
+const targetsExtension = 2
+
+// ApprovedTargets returns for each approval the head of the branch that its account saw, or zero if the approval names none.
+func (m MergeRecord) ApprovedTargets() ([]objectstore.Hash, error) {
+	data, ok := m.Extensions[targetsExtension]
+	if !ok {
+		return make([]objectstore.Hash, len(m.Approvals)), nil
+	}
+	var list []objectstore.Hash
+	err := wire.Unmarshal(data, &list)
+	if err == nil && (len(list) != len(m.Approvals) || !slices.ContainsFunc(list, isSet)) {
+		err = errors.New("the heads that the approvers saw do not match the approvals")
+	}
+	return list, err
+}
+
+// SetApprovedTargets is the inverse of ApprovedTargets.
+func (m *MergeRecord) SetApprovedTargets(list []objectstore.Hash) (err error) {
+	if !slices.ContainsFunc(list, isSet) {
+		return nil
+	}
+	if m.Extensions == nil {
+		m.Extensions = map[uint64]cbor.RawMessage{}
+	}
+	m.Extensions[targetsExtension], err = wire.Marshal(list)
+	return err
+}
+
+func isSet(h objectstore.Hash) bool { return !h.IsZero() }
 
 // Approval is an account's signed consent to merge the block AskedFor into this branch.
 // Seal signs a dd.Approval, made of this account and time, the ledger, the branch and
@@ -200,7 +233,11 @@ func (m MergeRecord) Check() error {
 			return bad("approval %d has no time or signature", i)
 		}
 	}
-	if err := wire.Extensions(m.Extensions).Check(nil); err != nil {
+	err := wire.Extensions(m.Extensions).Check(func(key uint64) bool { return key == targetsExtension })
+	if err == nil {
+		_, err = m.ApprovedTargets()
+	}
+	if err != nil {
 		return bad("%w", err)
 	}
 	return nil

@@ -1,9 +1,6 @@
 package dd
 
 import (
-	"fmt"
-	"unicode/utf8"
-
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -105,41 +102,6 @@ func (c UpdateBranch) records(s State, op Operation) ([]record, error) {
 	return append(list, record{keyBranch(b.ID), b}), nil
 }
 
-// AddTag gives a block a permanent name. It needs the right Tag on the registered branch
-// that holds the block. The directory cannot check that the branch really holds it.
-type AddTag struct {
-	Name    string           `cbor:"1,keyasint"`
-	Block   objectstore.Hash `cbor:"2,keyasint"`
-	Branch  objectstore.Hash `cbor:"3,keyasint"`
-	Message string           `cbor:"4,keyasint,omitempty"`
-}
-
-func (AddTag) kind() OperationKind { return KindTag }
-
-func (c AddTag) records(s State, op Operation) ([]record, error) {
-	if err := checkName(c.Name); err != nil {
-		return nil, fmt.Errorf("tag: %w", err)
-	}
-	if c.Block.IsZero() || len(c.Message) > MaxMessage || !utf8.ValidString(c.Message) {
-		return nil, fault.New(fault.InvalidValue, "", "a tag needs a block, and a message of at most %d bytes of UTF-8", MaxMessage)
-	}
-	if _, ok, err := s.Branch(c.Branch); err != nil {
-		return nil, err
-	} else if !ok {
-		return nil, fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register NAME", "tag %s: branch %s is not registered in the ledger's directory, and a tag needs a registered branch", c.Name, c.Branch.Short())
-	}
-	if err := Decide(s, Question{Account: op.Account, Right: RightTag, Branch: c.Branch}); err != nil {
-		return nil, err
-	}
-	if t, ok, err := s.Tag(c.Name); err != nil {
-		return nil, err
-	} else if ok {
-		return nil, fault.New(fault.StateConflict, "A tag never moves. Choose another name.", "tag %s exists already, at block %s", c.Name, t.Block.Short())
-	}
-	t := Tag{Name: c.Name, Block: c.Block, Branch: c.Branch, Tagger: op.Account, Message: c.Message, Time: op.Created}
-	return []record{{keyTag(c.Name), t}}, nil
-}
-
 // Grant gives an account a role on all branches that match a pattern. It needs the right
 // Admin on the whole pattern, for reader and writer the right Enroll, for registrar Admin on everything.
 type Grant struct {
@@ -152,6 +114,9 @@ func (Grant) kind() OperationKind { return KindGrant }
 
 func (c Grant) records(s State, op Operation) ([]record, error) {
 	given, had, err := s.granted(c)
+	if err == nil {
+		err = s.checkCapitals(c.Pattern)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -38,6 +38,7 @@ const (
 
 	KindTakeDirectory OperationKind = 19
 	KindPrice         OperationKind = 20
+	KindDeleteTag     OperationKind = 21 // needs engine 2
 )
 
 // kinds has the name of each kind as the log shows it, and the decoder of its change.
@@ -66,6 +67,7 @@ var kinds = map[OperationKind]struct {
 
 	KindTakeDirectory: {"take over directory", decodeAs[TakeDirectory]},
 	KindPrice:         {"price", decodeAs[SetPrice]},
+	KindDeleteTag:     {"delete tag", decodeAs[DeleteTag]},
 }
 
 func (k OperationKind) String() string {
@@ -111,7 +113,7 @@ func (o SignedOperation) ID() objectstore.Hash {
 // Change is the content of an operation: RegisterBranch, UpdateBranch, ProtectBranch,
 // AddTag, Grant, Revoke, AddIdentity, SetVisibility, SetKeys, SetThreshold, SetEngine,
 // RevokeKey, AnchorBranch, SetProducer, BeginEpoch, SetPeer, DeleteBranch,
-// Erase, TakeDirectory or SetPrice.
+// Erase, TakeDirectory, SetPrice or DeleteTag.
 type Change interface {
 	// records checks the change and the rights of its author in state s, and returns the
 	// records to write.

@@ -153,7 +153,7 @@ func (s State) Protection(branch objectstore.Hash) (*Protection, error) {
 }
 
 // Approval is an account's consent to merge a block, with all its ancestors, into a
-// branch. It stays valid when the branch moves on.
+// branch. It stays valid when the branch moves on, as long as the merge has the same effect.
 type Approval struct {
 	Version uint64              `cbor:"1,keyasint"` // 1
 	Ledger  objectstore.Hash    `cbor:"2,keyasint"`
@@ -161,6 +161,8 @@ type Approval struct {
 	Source  objectstore.Hash    `cbor:"4,keyasint"` // block
 	Account objectstore.Account `cbor:"5,keyasint"` // the approver
 	Created int64               `cbor:"6,keyasint"` // ms since 1970
+	// Target is the head of the branch that the approver saw. Only engine 2 has it.
+	Target objectstore.Hash `cbor:"7,keyasint,omitzero"`
 }
 
 // ID returns the signed hash: Sum(KindApproval, canonical CBOR).
@@ -213,6 +215,11 @@ func CheckApproval(s State, p Approval) error {
 	}
 	if p.Ledger != s.Ledger() {
 		return fault.New(fault.InvalidApproval, "Ask for an approval that was made for this ledger.", "the approval belongs to another ledger, %s", p.Ledger.Short())
+	}
+	if !p.Target.IsZero() {
+		if err := s.needsEngine2("an approval that names a head"); err != nil {
+			return err
+		}
 	}
 	return Decide(s, Question{Account: p.Account, Right: RightApprove, Branch: p.Branch})
 }

@@ -157,9 +157,9 @@ func covering(target string) []string {
 }
 
 // checkIdentityName checks the name of an identity: the rule is that of branches, but
-// without "/". It must not look like an account.
+// without "/" and capitals. It must not look like an account.
 func checkIdentityName(name string) error {
-	if err := checkName(name); err != nil || strings.Contains(name, "/") || strings.HasPrefix(name, "ag1") {
+	if err := checkName(name); err != nil || strings.Contains(name, "/") || strings.HasPrefix(name, "ag1") || name != strings.ToLower(name) {
 		return fault.New(fault.InvalidValue, "use a name like bob or berlin-till-2",
 			"%q is not a valid name for an identity: only a-z, 0-9 and . _ - are allowed, beginning with a letter or digit, but not with ag1", name)
 	}
@@ -206,9 +206,9 @@ func branchID(ledger objectstore.Hash, creator objectstore.Account, salt objects
 
 // checkName checks the name of a branch or tag.
 func checkName(name string) error {
-	good := name != "" && len(name) <= maxName && !strings.Contains(name, "..")
+	good := name != "" && len(name) <= maxName && !strings.Contains(name, "..") && name != "HEAD" && (name == mainBranch || !strings.EqualFold(name, mainBranch))
 	for _, c := range []byte(name) {
-		good = good && (c >= 'a' && c <= 'z' || c >= '0' && c <= '9' || strings.IndexByte("._/-", c) >= 0)
+		good = good && (c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.IndexByte("._/-", c) >= 0)
 	}
 	for part := range strings.SplitSeq(name, "/") {
 		good = good && part != "" && strings.IndexByte("._-", part[0]) < 0 &&
@@ -216,7 +216,7 @@ func checkName(name string) error {
 	}
 	if !good {
 		return fault.New(fault.InvalidRefName, "choose a name like eu, eu/berlin or prices-2027",
-			"%q is not a valid name for a branch or tag: use a-z 0-9 . _ - and parts divided by /, each beginning with a letter or digit", name)
+			"%q is not a valid name for a branch or tag: use letters, digits, . _ - and parts divided by /, each beginning with a letter or digit", name)
 	}
 	return nil
 }

@@ -355,7 +355,7 @@ func (s State) fresh(op Operation, id objectstore.Hash, at int64) error {
 
 // freeName checks that no registered branch has a name.
 func (s State) freeName(name string) error {
-	if err := checkName(name); err != nil {
+	if err := s.CheckNewName(name); err != nil {
 		return err
 	}
 	b, ok, err := s.BranchNamed(name)

@@ -92,6 +92,8 @@ func (o Entry) Text(who func(objectstore.Account) string) string {
 		return s
 	case AddTag:
 		return fmt.Sprintf("tag %s at block %s", c.Name, c.Block.Short())
+	case DeleteTag:
+		return fmt.Sprintf("withdraw tag %s at block %s", c.Name, c.Block.Short())
 	case Grant:
 		return fmt.Sprintf("grant %s to %s on %s", c.Role, who(c.Account), c.Pattern)
 	case Revoke:
@@ -263,6 +265,8 @@ func (o Entry) Fields() []Field {
 			"require_invariants", c.Invariants)
 	case AddTag:
 		add("name", c.Name, "block", c.Block.String(), "branch", c.Branch.String(), "message", c.Message)
+	case DeleteTag:
+		add("name", c.Name, "block", c.Block.String())
 	case Grant:
 		add("role", string(c.Role), "pattern", c.Pattern, "account", string(c.Account))
 	case Revoke:

@@ -239,3 +239,33 @@ func Lost(db *objectstore.DB) error {
 	return fault.Mark(err, fault.Damaged,
 		"Copy the ledger again from a backup or a peer. To continue without the lost blocks: aergo branch restore main")
 }
+
+// checkCase refuses a new name with capitals on engine 1, and one that differs from that of a branch only in case.
+func (r *Ledger) checkCase(name string) error {
+	if name == strings.ToLower(name) {
+		return nil
+	}
+	state, err := r.state()
+	if err == nil {
+		err = state.CheckNewName(name)
+	}
+	if err != nil {
+		return err
+	}
+	records, err := r.records()
+	for _, rec := range records {
+		if string(rec.Name) != name && strings.EqualFold(string(rec.Name), name) {
+			return fault.New(fault.BranchChanged, "Choose another name.", "%s differs from the branch %s only in case", name, rec.Name)
+		}
+	}
+	return err
+}
+
+// RemoveBranch adds the deletion of a local branch to a batch, with its open merge. The reflog keeps its head.
+func (r *Ledger) RemoveBranch(b objectstore.Batch, rec branch.Record) error {
+	head, err := branch.Head(r.db, rec.ID)
+	if err != nil {
+		return err
+	}
+	return errors.Join(branch.Delete(b, r.db, rec.Name), r.CloseMerge(b, rec.ID), r.LogMove(b, rec, MoveDelete, head, objectstore.Hash{}, r.Now().UnixMilli()))
+}

@@ -93,3 +93,12 @@ func (r *Ledger) Held(rows []HeldRow) (held []HeldRow, err error) {
 	}
 	return held, nil
 }
+
+// RowName is HeldRow.Text with the name that the row's table has in a block, if that can be read.
+func (r *Ledger) RowName(block objectstore.Hash, row HeldRow) string {
+	contract, table, _, err1 := sqlcontract.RowKey(row.Key)
+	if b, err2 := r.history.Read(block); err1 == nil && err2 == nil {
+		row.table, _ = r.TableName(b, contract, table) // otherwise Text uses the name under which the table is stored
+	}
+	return row.Text()
+}

@@ -55,8 +55,8 @@ func (r *Ledger) Within(block objectstore.Hash) func(last objectstore.Hash) (boo
 }
 
 // Keeps reports whether a branch still has a block: the block is on the line of the head, or the
-// line was restarted at the block begin and the block is an ancestor of begin. begin is zero if the
-// line was never restarted.
+// line was restarted at the block begin and the block is an ancestor of begin. On engine 2 it may also be an ancestor of the
+// merge that follows begin. begin is zero if the line was never restarted.
 func Keeps(h *branch.History, block, head, begin objectstore.Hash) (bool, error) {
 	if ok, err := OnLine(h, block, head); err != nil || ok || begin.IsZero() {
 		return ok, err
@@ -64,7 +64,22 @@ func Keeps(h *branch.History, block, head, begin objectstore.Hash) (bool, error)
 	if ok, err := OnLine(h, begin, head); err != nil || !ok {
 		return false, err
 	}
-	return Before(h, block, begin)
+	if ok, err := Before(h, block, begin); err != nil || ok || begin == head {
+		return ok, err
+	}
+	number, err := h.Number(begin)
+	if err != nil {
+		return false, err
+	}
+	id, err := h.AtNumber(head, branch.Number(number+1))
+	if err != nil {
+		return false, err
+	}
+	first, err := h.Read(id)
+	if err != nil || first.Engine < 2 {
+		return false, err
+	}
+	return Before(h, block, id)
 }
 
 // MayHave returns the function that checks whether a head still has a block, for callers that do not know where the branch was

@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -171,4 +172,64 @@ func (p *Part) PickedAgain(rec branch.MergeRecord, txs []Body) ([]merge.Pick, er
 		picks[i] = merge.Pick{Transaction: t, Block: rec.Verdicts[i].Block}
 	}
 	return picks, nil
+}
+
+// MergedInto tells whether a block has all blocks of a branch. If so, excluded lists the calls of the branch that a merge has left
+// out there, and that nothing has brought later.
+func (r *Ledger) MergedInto(id branch.ID, block objectstore.Hash) (has bool, excluded []objectstore.Hash, err error) {
+	head, err := branch.Head(r.db, id)
+	if err != nil {
+		return false, nil, err
+	}
+	if on, err := r.history.OnLine(head, block); on || err != nil {
+		return on, nil, err
+	}
+	if has, err = r.history.IsAncestor(head, block); !has || err != nil {
+		return false, nil, err
+	}
+	verdicts, err := r.excluded(block, head, map[objectstore.Hash]bool{})
+	if err != nil {
+		return true, nil, err
+	}
+	here, there, listed := r.PastOf(head), r.PastOf(block), map[objectstore.Hash]bool{}
+	for _, v := range slices.Backward(verdicts) {
+		own, err1 := here.Counts(v.Transaction)
+		kept, err2 := there.Counts(v.Transaction)
+		if err := errors.Join(err1, err2); err != nil {
+			return true, nil, err
+		}
+		if !own || kept || listed[v.Transaction] {
+			continue
+		}
+		if f, err := r.Find(v.Transaction); err != nil {
+			return true, nil, err
+		} else if !f.Header.OfMerge() && f.Args != nil { // these have no work that could be brought again
+			excluded, listed[v.Transaction] = append(excluded, v.Transaction), true
+		}
+	}
+	return true, excluded, nil
+}
+
+// Upstream returns the branch that a branch has started from: main if that has its beginning, and otherwise the branch on which that
+// block was made. It is the branch itself for main.
+func (r *Ledger) Upstream(b Branch) (branch.Record, error) {
+	if main, err := r.Record(string(branch.Main)); err == nil {
+		head, err := branch.Head(r.db, main.ID)
+		if err != nil {
+			return main, err
+		}
+		if on, err := r.history.OnLine(b.From, head); on || err != nil {
+			return main, err
+		}
+	}
+	from, err := r.history.Read(b.From)
+	if err != nil {
+		return branch.Record{}, err
+	}
+	return r.BranchByID(from.Branch)
+}
+
+// CloseMerge adds the deletion of all refs of a branch's open merge to a batch.
+func (r *Ledger) CloseMerge(b objectstore.Batch, id branch.ID) error {
+	return r.db.Refs(OpenRef(id), func(name string, value []byte) error { return b.SetRef(name, value, nil) })
 }

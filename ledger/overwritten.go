@@ -21,11 +21,17 @@ import (
 // value with the key of its row, or a row that one side deleted. Sums to which both sides add are
 // not listed, see merge.Unlike. bases are the merge bases. l has the layouts after all outcomes.
 func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []merge.Outcome) ([]RowDiff, error) {
-	rows := map[string]*overwriting{}
+	rows, known := map[string]*overwriting{}, map[objectstore.Hash][]objectstore.Hash{}
 	for _, o := range outcomes {
 		for key, columns := range o.Unlike {
-			if rows[key] == nil {
-				rows[key] = &overwriting{}
+			if _, ok := known[o.Block]; !ok {
+				var err error
+				if known[o.Block], err = r.basesKnownTo(o.Block, bases); err != nil {
+					return nil, err
+				}
+			}
+			if rows[key] == nil { // the first call has seen the least
+				rows[key] = &overwriting{bases: known[o.Block]}
 			}
 			rows[key].columns = append(rows[key].columns, columns...)
 		}
@@ -45,12 +51,30 @@ func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []mer
 			row.New = c.New
 		}
 	}
-	return r.overwritten(bases, rows, func(contract, table string) (before, after *sqlcontract.Table, err error) {
+	return r.overwritten(rows, l.Across(len(outcomes)))
+}
+
+// Across returns the function that gives a table before the first and after the last of n transactions.
+func (l Layouts) Across(n int) func(contract, table string) (before, after *sqlcontract.Table, err error) {
+	return func(contract, table string) (before, after *sqlcontract.Table, err error) {
 		if before, _, err = l.Tables(contract, table, -1); err == nil {
-			_, after, err = l.Tables(contract, table, len(outcomes))
+			_, after, err = l.Tables(contract, table, n)
 		}
 		return before, after, err
-	})
+	}
+}
+
+// basesKnownTo returns the newest blocks among the merge bases and their ancestors that a block of the source has. A call that is older
+// than a merge from the target has not seen what that merge brought.
+func (r *Ledger) basesKnownTo(block objectstore.Hash, bases []objectstore.Hash) (known []objectstore.Hash, err error) {
+	for _, base := range bases {
+		list, err := r.history.MergeBases(block, base)
+		if err != nil {
+			return nil, err
+		}
+		known = append(known, list...)
+	}
+	return known, nil
 }
 
 // OverwrittenAgain is Overwritten for re-executed transactions that were not compared with their source yet: in a cherry-pick, a
@@ -91,6 +115,18 @@ func (r *Ledger) OverwrittenAgain(bases []objectstore.Hash, target objectstore.H
 // Overwritten. It fails with branch.ShallowCode if this copy lacks the history that the answer needs, such as the branch from
 // which calls were picked.
 func (r *Ledger) OverwrittenIn(block objectstore.Hash) ([]RowDiff, error) {
+	return r.CompareMerge(block, nil)
+}
+
+// Compared sets Different and NoEffect in the verdicts about outcomes that were compared with their source.
+func Compared(verdicts []Verdict, outcomes []merge.Outcome) {
+	for i := range min(len(verdicts), len(outcomes)) {
+		verdicts[i].Different, verdicts[i].NoEffect = outcomes[i].Different, outcomes[i].NoEffect
+	}
+}
+
+// CompareMerge is OverwrittenIn, and also sets Different and NoEffect in the block's verdicts.
+func (r *Ledger) CompareMerge(block objectstore.Hash, verdicts []Verdict) ([]RowDiff, error) {
 	b, err := r.history.Read(block)
 	if err != nil || b.MergeRecord.IsZero() {
 		return nil, err
@@ -122,16 +158,18 @@ func (r *Ledger) OverwrittenIn(block objectstore.Hash) ([]RowDiff, error) {
 			}
 			outcomes[i] = merge.Outcome{Verdict: v, Changes: groups[i]}
 		}
-		return r.OverwrittenAgain(rec.Bases, b.Parents[0], b.Time, l, outcomes)
+		list, err := r.OverwrittenAgain(rec.Bases, b.Parents[0], b.Time, l, outcomes)
+		Compared(verdicts, outcomes)
+		return list, err
 	}
 	patch := len(rec.Verdicts) // the patch follows the transactions that have verdicts
 	rows := map[string]*overwriting{}
 	for _, c := range groups[patch] {
 		if !c.Derived() {
-			rows[string(c.Key)] = &overwriting{c, []string{""}}
+			rows[string(c.Key)] = &overwriting{c, []string{""}, rec.Bases}
 		}
 	}
-	list, err := r.overwritten(rec.Bases, rows, func(contract, table string) (before, after *sqlcontract.Table, err error) {
+	list, err := r.overwritten(rows, func(contract, table string) (before, after *sqlcontract.Table, err error) {
 		return l.Tables(contract, table, patch)
 	})
 	if err != nil {
@@ -178,19 +216,20 @@ func (r *Ledger) OverwrittenByCell(bases []objectstore.Hash, tables func(contrac
 			return nil, err
 		}
 		if changed {
-			rows[string(c.Key)] = &overwriting{c, columns}
+			rows[string(c.Key)] = &overwriting{c, columns, bases}
 		}
 	}
-	return r.overwritten(bases, rows, tables)
+	return r.overwritten(rows, tables)
 }
 
 // overwriting is the effect of a merge on a row. columns are the columns to compare; "" means all.
 type overwriting struct {
 	sqlcontract.RowChange
 	columns []string
+	bases   []objectstore.Hash // whose values the source has seen
 }
 
-func (r *Ledger) overwritten(bases []objectstore.Hash, rows map[string]*overwriting, tables bothSides) ([]RowDiff, error) {
+func (r *Ledger) overwritten(rows map[string]*overwriting, tables bothSides) ([]RowDiff, error) {
 	tables = Remember(tables)
 	var list []RowDiff
 	for _, key := range slices.Sorted(maps.Keys(rows)) {
@@ -205,7 +244,7 @@ func (r *Ledger) overwritten(bases []objectstore.Hash, rows map[string]*overwrit
 		for _, d := range diffs {
 			_, table, _, _ := sqlcontract.RowKey(row.Key) // DiffRow has read the key and found the tables
 			_, now, _ := tables(d.Contract, table)
-			known, err := r.knownRows(bases, d, now)
+			known, err := r.knownRows(row.bases, d, now)
 			if err != nil {
 				return nil, err
 			}

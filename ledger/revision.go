@@ -207,6 +207,9 @@ func (r *Ledger) Free(name string, forTag bool) error {
 	if _, err = r.idPrefix(name, objectstore.KindBlock); err == nil && len(name) >= shortID {
 		return fault.New(fault.BranchChanged, "Choose another name.", "%s is the id of a block, so it cannot be the name of a branch or tag", name)
 	}
+	if err := r.checkCase(name); err != nil {
+		return err
+	}
 	what := "tag"
 	if forTag {
 		what = "branch"

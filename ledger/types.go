@@ -169,7 +169,8 @@ type Chosen struct {
 type Verdict struct {
 	CallSummary
 	Included  bool
-	Different bool             // included with another effect than on the source, see merge.Unlike; not set for a recorded merge
+	Different bool             // included with another effect than on the source, see merge.Unlike; for a recorded merge, CompareMerge sets it
+	NoEffect  bool             // included, but it changes no row here, although it did on the source; set like Different
 	From      objectstore.Hash // the source block of the transaction
 	Changes   []RowDiff
 }

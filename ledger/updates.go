@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -119,20 +120,25 @@ func (r *Ledger) addEvents(u *Update, b, was branch.Block) error {
 	if err != nil {
 		return err
 	}
+	var events []EmittedEvent
 	for i, a := range receipts {
-		if len(a.Events) == 0 {
-			continue
+		for _, e := range a.Events {
+			events = append(events, EmittedEvent{e, a.Transaction, txs[i].Header.Account, b.ID})
 		}
+	}
+	brought, err := r.BroughtEvents(b)
+	if err != nil {
+		return err
+	}
+	for _, e := range append(events, brought...) {
 		if ParentOf(b) != was.ID {
-			if before, _, err := r.Judged(a.Transaction, was.ID); err != nil {
+			if before, err := r.PastOf(was.ID).Counts(e.Transaction); err != nil && !fault.Is(err, fault.HistoryMissing) {
 				return err
-			} else if before.Status == sqlcontract.StatusOK {
+			} else if before {
 				continue
 			}
 		}
-		for _, e := range a.Events {
-			u.Events = append(u.Events, EmittedEvent{e, a.Transaction, txs[i].Header.Account, b.ID})
-		}
+		u.Events = append(u.Events, e)
 	}
 	return nil
 }

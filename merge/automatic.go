@@ -38,6 +38,7 @@ type Outcome struct {
 type Compared struct {
 	Unlike    Unlike
 	Different bool // it had another effect here
+	NoEffect  bool // it changed rows on the source, and changes none here
 }
 
 // Automatic runs the candidates in s, a session for a merge block on the target's head.
@@ -123,6 +124,7 @@ func tryOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c Candida
 			return result, err
 		}
 		accept = func(written []sqlcontract.RowChange) string {
+			result.NoEffect = x.lostEffect(written)
 			if result.Unlike, result.Different, failed = x.with(written); o.Strict && result.Different {
 				return StrictCode
 			}

@@ -20,11 +20,27 @@ const (
 	Ours   Side = 1
 	Theirs Side = 2
 	Value  Side = 3 // the Value of the Choice
+
+	// Engine 2 has choices that need no conflict. They settle violated constraints, and the side effects of discarded calls.
+	ForceOurs   Side = 4 // for a whole row
+	ForceTheirs Side = 5 // for a whole row
+	ForceValue  Side = 6 // for a cell
 )
+
+// Forced returns the side that takes the same value as s without a conflict.
+func (s Side) Forced() Side { return s.plain() + ForceOurs - Ours }
+
+// plain is the inverse of Forced.
+func (s Side) plain() Side {
+	if ForceOurs <= s && s <= ForceValue {
+		return s - ForceOurs + Ours
+	}
+	return s
+}
 
 // String gives the word that the command uses.
 func (s Side) String() string {
-	switch s {
+	switch s.plain() {
 	case Ours:
 		return "ours"
 	case Theirs:
@@ -111,7 +127,8 @@ func checkChoices(list []Choice) error {
 		if !wire.IsCell(c.Value) {
 			return fmt.Errorf("the value of a choice has the type %T, which no cell has", c.Value)
 		}
-		if c.Take < Ours || c.Take > Value || c.Take != Value && c.Value != nil || c.Take == Value && c.Column == "" {
+		sets, forcesRow := c.Take.plain() == Value, c.Take == ForceOurs || c.Take == ForceTheirs
+		if c.Take < Ours || c.Take > ForceValue || !sets && c.Value != nil || sets && c.Column == "" || forcesRow && c.Column != "" {
 			return errors.New("a choice of a merge must be ours, theirs, or a value for a column")
 		}
 	}
@@ -122,6 +139,8 @@ func checkChoices(list []Choice) error {
 type choices struct {
 	by   map[cellName]Choice
 	used map[cellName]bool
+
+	forces bool // the engine has the choices that need no conflict
 }
 
 type cellName struct{ key, column string }
@@ -136,36 +155,57 @@ func indexChoices(list []Choice) *choices {
 	return c
 }
 
-// settle applies the choices to the conflicts of a row. The other conflicts stay.
+// settle applies the choices to the conflicts of a row, and then the choices that need no conflict. The other conflicts stay.
 func (c *choices) settle(r *Row, l *layout) error {
 	if len(c.by) == 0 {
 		return nil
 	}
+	find := func(column int) (Choice, bool) {
+		name := cellName{key: string(r.Key)}
+		if column != WholeRow {
+			name.column = l.Columns[l.Values[column]].Name
+		}
+		choice, ok := c.by[name]
+		return choice, ok && (c.forces || choice.Take <= Value)
+	}
 	var left []Conflict
 	for _, x := range r.Conflicts {
-		column := ""
-		if x.Column != WholeRow {
-			column = l.Columns[l.Values[x.Column]].Name
-		}
-		choice, ok := c.by[cellName{string(r.Key), column}]
-		if !ok {
+		if choice, ok := find(x.Column); !ok {
 			left = append(left, x)
-			continue
-		}
-		c.used[choice.name()] = true
-		switch {
-		case choice.Take == Ours:
-		case x.Column == WholeRow:
-			r.Merged = r.Theirs
-		case choice.Take == Theirs:
-			r.Merged[x.Column] = r.Theirs[x.Column]
-		case !l.Columns[l.Values[x.Column]].Takes(choice.Value):
-			return fault.New(fault.ArgumentMismatch, "Choose a value that the column can hold.", "column %s.%s.%s cannot be set to %v", l.contract, l.Name, column, choice.Value)
-		default:
-			r.Merged[x.Column] = choice.Value
+		} else if err := c.apply(choice, r, x.Column, l); err != nil {
+			return err
+		} else if r.settled == nil {
+			r.settled = map[int]Side{x.Column: choice.Take.plain()}
+		} else {
+			r.settled[x.Column] = choice.Take.plain()
 		}
 	}
 	r.Conflicts = left
+	for column := WholeRow; column < len(r.Merged); column++ {
+		if choice, ok := find(column); ok && choice.Take > Value {
+			if err := c.apply(choice, r, column, l); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// apply sets a cell of the merged row, or the whole row.
+func (c *choices) apply(choice Choice, r *Row, column int, l *layout) error {
+	c.used[choice.name()] = true
+	take, value := choice.Take.plain(), choice.Value
+	switch {
+	case column == WholeRow:
+		r.Merged = r.of(take)
+		return nil
+	case take != Value:
+		value = r.of(take)[column]
+	case !l.Columns[l.Values[column]].Takes(value):
+		return fault.New(fault.ArgumentMismatch, "Choose a value that the column can hold.", "column %s.%s.%s cannot be set to %v", l.contract, l.Name, choice.Column, value)
+	}
+	r.Merged = slices.Clone(r.Merged) // it may be the row of a side
+	r.Merged[column] = value
 	return nil
 }
 

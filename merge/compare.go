@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -47,7 +48,6 @@ func (s *sourceRows) comparison(block, contracts objectstore.Hash, position int,
 	if err != nil {
 		return nil, err
 	}
-	there = sqlcontract.WithoutDerived(there)
 	b, err := s.History.Read(block)
 	if err != nil {
 		return nil, err
@@ -55,10 +55,15 @@ func (s *sourceRows) comparison(block, contracts objectstore.Hash, position int,
 	if contracts.IsZero() {
 		contracts = b.State
 	}
+	return s.comparisonWith(sqlcontract.WithoutDerived(there), contracts, at-b.Time, table)
+}
+
+// comparisonWith prepares to compare rows with there, which were written later ms earlier under the contracts of a state.
+func (s *sourceRows) comparisonWith(there []sqlcontract.RowChange, contracts objectstore.Hash, later int64, table func(contract, table string) (*sqlcontract.Table, error)) (*comparison, error) {
 	if s.own == nil {
 		s.own = own{}
 	}
-	x := &comparison{there: there, later: at - b.Time, tables: map[[2]string]*version{}, own: s.own}
+	x := &comparison{there: there, later: later, tables: map[[2]string]*version{}, own: s.own}
 	for _, r := range there {
 		contract, name, _, err := sqlcontract.RowKey(r.Key)
 		if err != nil {
@@ -136,6 +141,11 @@ func (x *comparison) with(here []sqlcontract.RowChange) (unlike Unlike, differen
 		}
 	}
 	return unlike, different, nil
+}
+
+// lostEffect tells whether the transaction has changed rows on the source, and changes none here.
+func (x *comparison) lostEffect(here []sqlcontract.RowChange) bool {
+	return len(x.there) > 0 && !slices.ContainsFunc(here, func(c sqlcontract.RowChange) bool { return !c.Derived() && !bytes.Equal(c.Old, c.New) })
 }
 
 // row compares the changes of a row on the two sides.
@@ -229,6 +239,7 @@ func (p *Past) Compare(outcomes []Outcome, at int64, table func(contract, table 
 		if err != nil && !errors.Is(err, wire.ErrErased) {
 			return err
 		}
+		outcomes[i].NoEffect = x.lostEffect(o.Changes)
 		x.done(true)
 	}
 	return nil

@@ -160,8 +160,9 @@ type Plan struct {
 
 	choices []Choice
 	table   func(key []byte) (*layout, error)
-	seen    []sqlcontract.SeenRow // of the source
-	fees    [][]byte              // keys of fees: the rows stay as they are, but the merged coins must still cover them
+	seen    []sqlcontract.SeenRow          // of the source
+	indexes map[string]map[string][][]byte // cache of having
+	fees    [][]byte                       // keys of fees: the rows stay as they are, but the merged coins must still cover them
 }
 
 // Consistent computes a consistent merge. s is a session for a merge block on the target's

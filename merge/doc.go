@@ -12,6 +12,8 @@
 // compare.go compares the effect on the target with that on the source: to show users the values that a merge overwrites, and to
 // let a strict merge exclude transactions whose effect differs.
 //
+// differences.go compares the result with the rows of the source.
+//
 // The state after the merge is the state after running the included
 // transactions one after the other on the target's head, byte for byte.
 //
@@ -35,6 +37,8 @@
 //	story.go      tells by which execution a transaction counts in the state of a block
 //	marks.go      finds special cells in the history: written twice, not permitted
 //	choice.go     the choices of people for conflicts
+//	involved.go   finds the rows that break a constraint together
+//	side_effects.go  finds what else the calls of a conflict have written
 //
 // # Invariants
 //

@@ -223,7 +223,7 @@ func (p *Past) chosenFrom(choices []Choice, table func(key []byte) (*layout, err
 		}
 	}
 	by := indexChoices(choices).by
-	open, ours, theirs := len(cells) == 0, false, false
+	open, ours, theirs := false, false, false
 	for key, columns := range cells {
 		l, err := table([]byte(key))
 		if err != nil {
@@ -237,13 +237,16 @@ func (p *Past) chosenFrom(choices []Choice, table func(key []byte) (*layout, err
 			if !ok && i != WholeRow {
 				choice, ok = by[cellName{key, l.Columns[l.Values[i]].Name}]
 			}
+			if choice.Take == ForceValue { // it says nothing about either side
+				continue
+			}
 			open = open || !ok
-			ours = ours || ok && choice.Take != Theirs
-			theirs = theirs || ok && choice.Take != Ours
+			ours = ours || ok && choice.Take.plain() != Theirs
+			theirs = theirs || ok && choice.Take.plain() != Ours
 		}
 	}
 	switch {
-	case open && !is.block.IsZero():
+	case (open || !ours && !theirs) && !is.block.IsZero():
 		return is, nil
 	case ours && !here.block.IsZero():
 		return here, nil

@@ -32,7 +32,17 @@ func TakesBack(history *branch.History, b branch.Block, position int) ([]objects
 			return []objectstore.Hash{named}, nil
 		}
 	}
-	blocks, err := readLine(history, b.ID, b.Parents[0])
+	return takenBackSince(history, b.ID, b.Parents[0], named)
+}
+
+// TakesBackRange is TakesBack for all blocks after since, up to and including last.
+func TakesBackRange(history *branch.History, since, last objectstore.Hash) ([]objectstore.Hash, error) {
+	return takenBackSince(history, last, since, last)
+}
+
+// takenBackSince returns named and then, ascending, the other transactions that are in effect at last and came after since.
+func takenBackSince(history *branch.History, last, since, named objectstore.Hash) ([]objectstore.Hash, error) {
+	blocks, err := readLine(history, last, since)
 	if err != nil {
 		return nil, err
 	}

@@ -71,8 +71,9 @@ type Row struct {
 	Unknown                    []bool // cells of Base in which the merge bases differ; all cells if they differ about whether the row exists; nil if none
 	Conflicts                  []Conflict
 
-	stored   []byte // Ours in the state map, if encoding Ours gives other bytes
-	collided bool   // it had a conflict of KindKey
+	stored   []byte       // Ours in the state map, if encoding Ours gives other bytes
+	collided bool         // it had a conflict of KindKey
+	settled  map[int]Side // the choices for its conflicts, by column
 }
 
 // each computes the merge and calls fn for each touched row, in key order. It skips system
@@ -84,6 +85,7 @@ func (m *threeWay) each(ctx context.Context, fn func(Row) error) (unused []Choic
 		return nil, err
 	}
 	chosen := indexChoices(m.Choices)
+	chosen.forces = m.TableIn != nil
 	emit := func(key, base, ours, theirs []byte) error {
 		if err := ctx.Err(); err != nil {
 			return err

@@ -90,7 +90,7 @@ func (r *Repository) settleBFT(ctx context.Context, key crypto.Signer, by signer
 	if err != nil && !fault.Is(err, fault.OutcomeUnknown) {
 		return res, err
 	}
-	return res, errors.Join(err, r.pipeline.Update(func(b objectstore.Batch) error { return r.dropMerge(b, by.record.ID) }))
+	return res, errors.Join(err, r.pipeline.Update(func(b objectstore.Batch) error { return r.ledger.CloseMerge(b, by.record.ID) }))
 }
 
 // mayMergeBFT checks that the requesting account has the right to merge, because no producer decides about the merge.
@@ -269,7 +269,7 @@ func (r *Repository) proposeMerge(ctx context.Context, by signer, st request.Sta
 	// The replica that accepted the request has checked who may read the source: only that replica knows its branch names.
 	o := optionsOf(m)
 	o.NoFF, o.Disclose = true, true
-	res, err := r.mergePart(ctx, by, m.Source, "", r.ledger.Now(), o)
+	res, err := r.mergeExactly(ctx, by, m.Source, "", r.ledger.Now(), o)
 	if err == nil {
 		err = checkChoicesCurrent(res, st)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 )
@@ -17,7 +18,8 @@ import (
 type draft struct {
 	signer
 	*commit.Builder
-	approvals approvals // of a merge, see checkProtection
+	approvals approvals     // of a merge, see checkProtection
+	effect    *merge.Effect // of a merge; nil until it is computed
 }
 
 // draftOf returns the signer's draft of a block that the pipeline has begun.
@@ -48,7 +50,10 @@ func (r *Repository) beginMerge(by signer, at time.Time, source objectstore.Hash
 	if spec.Source, err = r.ledger.History().Read(source); err != nil {
 		return nil, err
 	}
-	spec.Time = at
+	spec.Time, spec.Onto = at, by.onto
+	if head := spec.Source; by.restarts { // it is the old head that must have the published blocks
+		spec.Authorize = func(state dd.State, _ branch.Block) error { return by.authorize(state, head, kind) }
+	}
 	return r.beginSpec(by, spec)
 }
 

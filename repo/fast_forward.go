@@ -1,6 +1,9 @@
 package repo
 
 import (
+	"context"
+	"errors"
+
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -36,7 +39,16 @@ func (d *draft) mayFastForward(source objectstore.Hash) (bool, error) {
 	return err == nil, err
 }
 
-// fastForward moves the head to an existing block.
-func (d *draft) fastForward(to objectstore.Hash) error {
-	return d.r.ledger.Store().Update(func(b objectstore.Batch) error { return branch.Advance(b, d.record.ID, d.Parent().ID, to) })
+// fastForward moves the head to the source of a merge. A dry run lists the rows that this changes instead.
+func (d *draft) fastForward(ctx context.Context, res *MergeResult, dryRun bool) error {
+	l := d.r.ledger
+	if res.Kind, res.Block = "fast-forward", res.Source; dryRun {
+		return l.Diff(ctx, res.Target.String(), res.Source.String(), func(row ledger.RowDiff) error {
+			res.Changes = ledger.AppendLean(res.Changes, []ledger.RowDiff{row})
+			return nil
+		})
+	}
+	return l.Store().Update(func(b objectstore.Batch) error {
+		return errors.Join(branch.Advance(b, d.record.ID, res.Target, res.Source), l.LogMove(b, d.record, ledger.MoveFastForward, res.Target, res.Source, d.Time()))
+	})
 }

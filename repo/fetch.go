@@ -22,6 +22,8 @@ type Source = replicate.Source
 //	Headers            only headers, and no state
 //	Unshallow          also the transactions that an earlier Fetch left out
 //	NoFiles, AllFiles  leave out the bytes of files, also in later fetches; or end that and fetch the missing bytes
+//	Remote             identifies the source; the replica remembers the names of branches for each, and follows their changes
+//	Prune              delete the branches that this source had and has no longer, unless they have unpublished work
 //	Progress           is called with the received and the total blocks of a branch
 //	FileProgress       is called with the size of each received part of a file
 type FetchOptions = replicate.FetchOptions

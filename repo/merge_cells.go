@@ -12,7 +12,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -20,27 +19,32 @@ import (
 )
 
 // mergeByCell turns the draft into a consistent merge, if no conflict is open.
-func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, choices []merge.Choice, write bool) error {
+func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, o MergeOptions) error {
 	directory, err := d.r.ledger.DD().At(d.Directory())
 	if err != nil {
 		return err
 	}
 	in := d.r.ledger.MergeInput(directory, d.record, res.Source, d.Parent().ID)
-	plan, err := merge.Consistent(ctx, in, d.Session(), choices)
+	plan, err := merge.Consistent(ctx, in, d.Session(), o.choices)
 	if errors.Is(err, sqlcontract.ErrFull) {
 		return d.tooLargeError(res.Source)
 	}
 	if err != nil {
 		return err
 	}
-	state := prolly.Load(d.r.ledger.Nodes(), d.Parent().State)
-	for _, who := range d.choosers {
-		if err := audit.MayChoose(d.r.ledger.Engine(), state, who, choices); err != nil {
+	if err := d.mayChoose(o.choices); err != nil {
+		return err
+	}
+	if res.choices, err = d.settleSideEffects(in, &plan, o.choices, !o.requested, res); err != nil {
+		return err
+	}
+	if err := d.describePlan(plan, res); err != nil {
+		return err
+	}
+	if o.AllOrNothing {
+		if err := checkAllIncluded(*res, plan.Outcomes); err != nil {
 			return err
 		}
-	}
-	if err := d.describePlan(plan, state, res); err != nil {
-		return err
 	}
 	if len(plan.Unused) > 0 {
 		res.unused = plan.Unused
@@ -49,7 +53,7 @@ func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, choices []mer
 	if plan.Open > 0 {
 		return d.addConflictAuthors(res)
 	}
-	patch, err := d.patch(directory, res.Source, choices)
+	patch, err := d.patch(directory, res.Source, res.choices)
 	if err != nil {
 		return err
 	}
@@ -66,6 +70,9 @@ func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, choices []mer
 			if err != nil {
 				return err
 			}
+			if res.touched != nil {
+				c.involved = plan.Involved(v)
+			}
 			res.Conflicts = append(res.Conflicts, c)
 		}
 		return d.addConflictAuthors(res)
@@ -73,8 +80,11 @@ func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, choices []mer
 	if plan.Nothing {
 		res.Kind = upToDate
 	}
-	if !write || plan.Nothing {
+	if plan.Nothing || o.DryRun && d.reviewed == nil {
 		return nil
+	}
+	if err := d.setEffect(res.effect.Rows, res, o); err != nil || o.DryRun {
+		return err
 	}
 	record := branch.MergeRecord{Version: 1, Kind: branch.Consistent, Source: res.Source, Bases: plan.Bases}
 	if len(patch.Header().Merge) > 0 {
@@ -88,8 +98,12 @@ func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, choices []mer
 	return err
 }
 
-// describePlan adds to res the row changes that a merge by cell makes in state, the state of the target.
-func (d *draft) describePlan(plan merge.Plan, state *prolly.Map, res *MergeResult) error {
+// describePlan adds to res the row changes that a merge by cell makes on the target.
+func (d *draft) describePlan(plan merge.Plan, res *MergeResult) error {
+	state := prolly.Load(d.r.ledger.Nodes(), d.Parent().State)
+	if res.effect = (merge.Effect{State: d.Parent().State, Time: d.Time()}); d.Session().MergesSchemas() {
+		res.touched = plan.Rows
+	}
 	res.Kind, res.Bases, res.Rows = branch.Consistent.String(), plan.Bases, len(plan.Rows)
 	l, err := d.addVerdicts(plan.Outcomes, res)
 	if err != nil {
@@ -111,12 +125,11 @@ func (d *draft) describePlan(plan merge.Plan, state *prolly.Map, res *MergeResul
 			return err
 		}
 		if ok {
-			diffs, err := ledger.DiffRow(tables, c.Key, c.Old, c.New)
-			if err != nil {
-				return err
-			}
-			res.Changes = ledger.AppendLean(res.Changes, diffs)
+			res.effect.Rows = append(res.effect.Rows, c)
 		}
+	}
+	if err := res.addChanges(tables); err != nil {
+		return err
 	}
 	res.Overwritten, err = d.r.ledger.OverwrittenByCell(plan.Bases, tables, plan.Rows)
 	return err
@@ -188,11 +201,11 @@ func conflictsOf(state *prolly.Map, row merge.Row) ([]Conflict, error) {
 // violationConflict makes the violation of a declaration readable, with the row as each side has it.
 func (d *draft) violationConflict(plan merge.Plan, v sqlcontract.Violation) (Conflict, error) {
 	c := Conflict{Kind: violationKind(v.Code), Contract: v.Contract, Table: v.Table, Text: v.Text, Code: v.Code}
-	i := slices.IndexFunc(plan.Rows, func(r merge.Row) bool { return slices.Equal(r.Key, v.Key) })
-	if i < 0 {
+	found := plan.Row(v.Key)
+	if found == nil {
 		return c, nil
 	}
-	row := plan.Rows[i]
+	row := *found
 	row.Conflicts = []merge.Conflict{{Kind: merge.Kind(c.Kind), Column: merge.WholeRow}}
 	full, err := conflictsOf(prolly.Load(d.r.ledger.Nodes(), d.Parent().State), row)
 	if err != nil {

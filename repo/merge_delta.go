@@ -23,7 +23,7 @@ func (c Conflict) Sum() bool {
 // What the other side added there is lost. Settle refuses such a choice (AG0732) without
 // Choice.GiveUp.
 func (m MergeResult) GivenUp(choices ...request.Choice) ([]Conflict, error) {
-	_, lost, err := matchChoices(choices, m.Conflicts)
+	_, lost, err := m.matchChoices(choices)
 	return lost, err
 }
 

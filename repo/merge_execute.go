@@ -65,6 +65,26 @@ func (d *draft) executeSource(ctx context.Context, source objectstore.Hash, byCe
 	return cmp.Or(err, checkReliedOn(skipped, relied))
 }
 
+// ExecuteBranch executes the blocks of a branch that main lacks and that never ran in this replica. Call it before an erasure: afterwards
+// they cannot run, and a merge by cell would refuse them.
+func (r *Repository) ExecuteBranch(ctx context.Context, name string) error {
+	source, err := r.ledger.Resolve(name)
+	if err != nil {
+		return err
+	}
+	by, err := r.previewSigner(string(branch.Main))
+	if err != nil {
+		return err
+	}
+	d, err := r.beginMerge(by, r.ledger.Now(), source, false)
+	if err != nil {
+		return err
+	}
+	defer d.Abort()
+	d.preview = false // so that the blocks are marked
+	return d.executeSource(ctx, source, false, false)
+}
+
 // checkReliedOn refuses a merge by cell that relies on a block that could not be executed.
 func checkReliedOn(skipped []objectstore.Hash, relied map[objectstore.Hash]bool) error {
 	for _, id := range skipped {

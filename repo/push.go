@@ -42,6 +42,9 @@ type Pushed struct {
 // the named branches, and then the stored requests that have all signatures, in order. A
 // request for a merge also sends the source of the merge. Push fetches before and after.
 //
+// As in Git, the name :NAME deletes an unregistered branch there, and +NAME replaces another branch that has the name. An unregistered
+// branch that its creator has renamed here gets the new name there.
+//
 // Push deletes a request here when a block with the request has arrived, or when the other replica did
 // not admit it. Other requests stay and can be pushed again, because no request runs twice. If the
 // connection breaks, Push returns the error and the results so far. Pushed.Err returns the errors of single branches and requests.
@@ -63,7 +66,12 @@ func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, bra
 // PlanPush returns what Push would send with the same arguments. It asks the server for its heads, and changes nothing
 // here or there.
 func (r *Repository) PlanPush(ctx context.Context, key crypto.Signer, to Target, branches []string) (PushPlan, error) {
-	return r.replica().PlanPush(ctx, key, to, branches)
+	return r.PlanPushTo(ctx, key, to, "", branches)
+}
+
+// PlanPushTo is PlanPush for a push whose options name a FetchOptions.Remote.
+func (r *Repository) PlanPushTo(ctx context.Context, key crypto.Signer, to Target, remote string, branches []string) (PushPlan, error) {
+	return r.replica().PlanPush(ctx, key, to, branches, remote)
 }
 
 // deliver sends requests, fetches the results, and adds the answers to did. It calls refused for each request that was

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -138,7 +139,15 @@ func (a Approve) ask(_ context.Context, r *Repository, s dd.State, as objectstor
 	} else if !registered {
 		return request.Request{}, fault.New(fault.InvalidApproval, "Merge without an approval. Only a branch that an admin has registered and protected can require approvals.", "branch %s is not registered, so its merges need no approvals", rec.Name)
 	}
-	data, err := wire.Marshal(dd.Approval{Version: 1, Ledger: r.ledger.ID(), Branch: rec.ID, Source: block, Account: as, Created: r.ledger.Now().UnixMilli()})
+	approval := dd.Approval{Version: 1, Ledger: r.ledger.ID(), Branch: rec.ID, Source: block, Account: as, Created: r.ledger.Now().UnixMilli()}
+	engine, err := s.Engine()
+	if err == nil && engine >= 2 {
+		approval.Target, err = branch.Head(r.ledger.Store(), rec.ID)
+	}
+	if err != nil {
+		return request.Request{}, err
+	}
+	data, err := wire.Marshal(approval)
 	return request.New(request.Approval, data), err
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -41,16 +40,19 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 		return request.Request{}, err
 	}
 	var res MergeResult
-	var choices []merge.Choice
+	if m.FFOnly || m.AllOrNothing || m.Update {
+		return request.Request{}, fault.New(fault.InvalidChoice, "Preview the merge, and ask for it without the option. A branch that needs approvals takes only the reviewed effect.",
+			"a request for a merge cannot demand a fast-forward, an update, or all or nothing")
+	}
 	o, going := m.MergeOptions, m.Source == ""
 	if o.DryRun, o.Keep = true, true; going {
 		o.Consistent, o.Disclose = true, true // the merge could only open if the user allowed this
-		res, choices, err = r.computeOpenMerge(ctx, by, true, false)
+		res, _, err = r.computeOpenMerge(ctx, by, true, false)
 	} else if o, _, err = r.applyMergePolicy(o, m.Source, by.record); err == nil {
 		res, err = r.merge(ctx, by, m.Source, o)
 	}
 	if err == nil && len(m.Choices) > 0 {
-		res, choices, err = r.withChoices(ctx, by, res, m.Choices)
+		res, err = r.withChoices(ctx, by, res, m.Choices)
 	}
 	if err == nil && res.Kind == upToDate {
 		err = fault.New(fault.RequestDone, "aergo log "+string(by.record.Name), "branch %s already has block %s with all its ancestors, so there is nothing to merge", by.record.Name, res.Source.Short())
@@ -80,10 +82,10 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	}
 	what := request.Merging{
 		Version: 1, Ledger: r.ledger.ID(), Branch: by.record.ID, Source: res.Source, Account: as, Created: r.ledger.Now().UnixMilli(),
-		ByCell: o.Consistent, Strict: o.Strict, NoFF: o.NoFF, Disclose: len(shown) > 0, Message: r.message,
+		ByCell: o.Consistent || res.ByCellBecause != "", Strict: o.Strict, NoFF: o.NoFF, Disclose: len(shown) > 0, Message: r.message,
 	}
-	if len(choices) > 0 {
-		what.Target, what.Choices = res.Target, choices
+	if len(res.choices) > 0 {
+		what.Target, what.Choices = res.Target, res.choices
 	}
 	if what.ByCell {
 		q, err := what.Patch()
@@ -97,18 +99,18 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 }
 
 // withChoices computes a merge again, with choices for its conflicts.
-func (r *Repository) withChoices(ctx context.Context, by signer, res MergeResult, more []request.Choice) (MergeResult, []merge.Choice, error) {
-	choices, lost, err := matchChoices(more, res.Conflicts)
+func (r *Repository) withChoices(ctx context.Context, by signer, res MergeResult, more []request.Choice) (MergeResult, error) {
+	choices, lost, err := res.matchChoices(more)
 	if err == nil {
 		err = refuseGivenUp(lost, res.Source)
 	}
 	if err != nil {
-		return res, nil, err
+		return res, err
 	}
-	seen := res.Target
+	seen, because := res.Target, res.ByCellBecause
 	res, err = r.mergeWithChoices(ctx, by, res.Source, seen, choices, false)
-	res.Target = seen // the request names the head for which the choices were made
-	return res, choices, err
+	res.Target, res.ByCellBecause = seen, because // the request names the head for which the choices were made
+	return res, err
 }
 
 // requestSigner returns the signer of a merge that an account asks for. The account needs the right to write

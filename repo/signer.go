@@ -27,6 +27,11 @@ type signer struct {
 	choosers     []objectstore.Account   // accounts that must have the right to make the choices of the merge
 	mergeRequest *request.Status         // the request for the next merge, if somebody signed it before
 	round        *validator.BlockContext // consensus round; nil: the signer makes the blocks alone
+
+	// The following fields are for a merge.
+	onto     objectstore.Hash // the first parent, if it is not the head
+	restarts bool             // the source is the head of the branch, which begins again at onto
+	reviewed reviewed         // what the approvers saw
 }
 
 // identity is an account that signs with a key.

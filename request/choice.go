@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/jsontext"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -33,7 +34,7 @@ func (w Choice) String() string {
 		s += "." + w.Table
 	}
 	if w.Key != nil {
-		s += "[" + strings.Join(w.Key, ",") + "]"
+		s += "[" + strings.Join(slicesx.Map(w.Key, pathText), ",") + "]"
 	}
 	if w.Column != "" {
 		s += "." + w.Column
@@ -152,4 +153,13 @@ func SetPath(l *ledger.Ledger, into, path string, text *string) (Choice, error) 
 		}
 	}
 	return choice, fault.New(fault.InvalidChoice, "aergo conflicts", "%s.%s has no column %s", choice.Contract, choice.Table, choice.Column)
+}
+
+// pathText returns a value of a key as ParsePath reads it: quoted like JSON if it would be ambiguous otherwise.
+func pathText(text string) string {
+	if !strings.ContainsAny(text, `,]"=`) && strings.TrimSpace(text) == text {
+		return text
+	}
+	quoted, _ := json.Marshal(text) // a string always has a JSON form
+	return string(quoted)
 }

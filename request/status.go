@@ -208,6 +208,9 @@ func (s *Status) readApproval(l *ledger.Ledger, state dd.State) error {
 	s.Expires = s.Created.Add(dd.MaxOperationLife * time.Millisecond)
 	s.text = fmt.Sprintf("approve block %s for branch %s", a.Source.Short(), cmp.Or(b.Name, a.Branch.Short()))
 	s.fields = []dd.Field{{Name: "branch", Value: a.Branch.String()}, {Name: "source", Value: a.Source.String()}}
+	if !a.Target.IsZero() {
+		s.fields = append(s.fields, dd.Field{Name: "target", Value: a.Target.String()})
+	}
 	s.Branch = string(l.SignedFor(a.Branch[:]).Name)
 	return nil
 }

@@ -3,6 +3,7 @@ package sqlcontract
 import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/analysis"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // References finds the rows to which calls refer. It caches what it learns about contracts. The zero value is ready for use
@@ -29,3 +30,9 @@ func GeneratedIn(versions []ContractVersion, key []byte, h Header, args map[stri
 	}
 	return analysis.GeneratedNumbers(analysis.Call{Contract: h.Contract, Action: h.Action, Args: args}, c.TableStoredAs(table), primary), nil
 }
+
+// ForeignKey says that the columns From of a table refer to the columns To of the table Parent.
+type ForeignKey = ir.ForeignKey
+
+// ForeignKeys returns the foreign keys of a table.
+func ForeignKeys(t *Table) []ForeignKey { return ir.ForeignKeys(t) }

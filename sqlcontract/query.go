@@ -65,7 +65,7 @@ func (e *Engine) openQuery(ctx context.Context, now func() *prolly.Map, past Pas
 	err := o.tablesAsOf(e, now, past)
 	if err == nil {
 		err = with(func(on querySource) error {
-			o.on = on
+			o.on, o.states = on, append(o.states, on)
 			return o.open(past.Functions, args)
 		})
 	}

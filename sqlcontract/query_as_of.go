@@ -87,6 +87,7 @@ func (o *opening) tablesAsOf(e *Engine, now func() *prolly.Map, past Past) error
 		n := slices.IndexFunc(o.old, func(x oldTable) bool { return x.root == t.root && x.contract == t.contract && x.name == t.name })
 		if n < 0 {
 			n, t.state = len(o.old), e.pastState(prolly.Load(e.nodes, t.root))
+			o.states = append(o.states, t.state)
 			if n == maxAsOf {
 				return fail(first, fault.New(fault.ContractTooLarge, "Split the query.", "a query can read at most %d tables AS OF other revisions", maxAsOf))
 			}

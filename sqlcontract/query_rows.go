@@ -2,6 +2,7 @@ package sqlcontract
 
 import (
 	"context"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -14,6 +15,7 @@ import (
 // Rows is the result of a query, read row by row. It has its own connection and always shows the
 // same state. Only one goroutine may use it. Close it after use.
 type Rows struct {
+	states  []querySource // that the query reads
 	ctx     context.Context
 	conn    *sqlite.Conn
 	home    *treefile.Readers // pool that gets the connection back; nil: the connection is closed
@@ -140,3 +142,7 @@ func (r *Rows) Close() error {
 	}
 	return r.home.Put(conn)
 }
+
+// SawErased tells whether the query has so far read a row whose values were erased. Such a row has its key, "(erased)" for its texts,
+// and NULL for its other values, so sums leave it out.
+func (r *Rows) SawErased() bool { return slices.ContainsFunc(r.states, querySource.SawErased) }

@@ -41,6 +41,7 @@ func (p *pastState) HasRelation(name, table string) (bool, error) {
 
 // querySource is a state for queries: the files of a branch's head, or the state map.
 type querySource interface {
+	SawErased() bool
 	// Prepare prepares the connection.
 	Prepare(conn *sqlite.Conn) error
 	// Attach attaches a contract as a schema. It gives false if there is no such contract.

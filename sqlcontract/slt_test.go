@@ -301,3 +301,5 @@ func (b *sltBatch) stateOf(c *Contract, table string) (list [][]any) {
 	}
 	return list
 }
+
+func (*sltState) SawErased() bool { return false }

@@ -102,6 +102,10 @@ type Head struct {
 	Certificate []byte `cbor:"10,keyasint,omitempty"`
 	// GitTag is the newest tag that the producer has signed for Git, of Block or of a block below it.
 	GitTag []byte `cbor:"11,keyasint,omitempty"`
+
+	// Only a push has the following fields, for an unregistered branch.
+	Delete bool `cbor:"12,keyasint,omitempty"` // delete the branch, if Block is its head
+	Rename bool `cbor:"13,keyasint,omitempty"` // give the branch the name Name
 }
 
 // Block is a block without its lists.

@@ -96,8 +96,8 @@ func (v *run) final(rec branch.Record, known dd.Branch, b branch.Block) error {
 
 // wentOn checks that a branch did not lose calls when its head moved from was to now. If was is an
 // ancestor of now, it must be on the line of now. Otherwise a merge on another branch may have
-// excluded calls that ran on this branch. If the branch was restarted at the block from, was must
-// be an ancestor of from. If the head moved back, as after undo, there is nothing to check.
+// excluded calls that ran on this branch. If the branch was restarted at the block from, it must
+// have kept was. If the head moved back, as after undo, there is nothing to check.
 func (v *run) wentOn(from, was, now objectstore.Hash) error {
 	if was.IsZero() {
 		return nil
@@ -109,7 +109,7 @@ func (v *run) wentOn(from, was, now objectstore.Hash) error {
 		return err
 	}
 	if !from.IsZero() {
-		if before, err := v.history.IsAncestor(was, from); err != nil || before {
+		if before, err := ledger.Keeps(v.history, was, now, from); err != nil || before {
 			return err
 		}
 	}

@@ -158,6 +158,9 @@ func (v *run) aboveAnchor(part *ledger.Part, b branch.Block, parents []branch.He
 		}
 	}
 	ok, err := ledger.MayHave(known)(v.history, anchor, b.Parents[0])
+	if err == nil && !ok && !known.Fixed() && b.Engine >= 2 && len(b.Parents) == 2 { // the branch restarts with this block
+		ok, err = ledger.Before(v.history, anchor, b.Parents[1])
+	}
 	if err == nil && !ok {
 		err = fault.New(fault.AnchorMissing, "Fetch the branch from another peer.", "the block does not descend from the anchor of its branch: since directory block %d, branch %s is anchored at block %d, %s (the branch must keep an anchored block)",
 			state.Block().Number, known.Name, known.Anchor.Number, anchor.Short())

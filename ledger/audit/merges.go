@@ -273,7 +273,8 @@ func (v *run) record(b branch.Block, txs []ledger.Body, receipts []sqlcontract.R
 	if len(rec.Verdicts)+patches != len(receipts) {
 		return nil, fmt.Errorf("its merge record has %d verdicts for %d transactions", len(rec.Verdicts), len(receipts))
 	}
-	if len(receipts) == 0 && rec.Asked.IsZero() { // a part of a merge may be empty if the next part continues it
+	// A part of a merge may be empty if the next part continues it. On engine 2 a merge may also just join two histories.
+	if len(receipts) == 0 && rec.Asked.IsZero() && (b.Engine < 2 || slices.Equal(bases, b.Parents[1:])) {
 		return nil, errors.New("it is a merge without changes")
 	}
 	m := &merged{MergeRecord: rec}

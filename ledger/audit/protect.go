@@ -44,12 +44,16 @@ func Guard(state dd.State, b branch.Header, rec branch.MergeRecord) error {
 		}
 		return nil
 	}
-	for _, a := range rec.Approvals {
+	targets, err := rec.ApprovedTargets()
+	if err != nil {
+		return err
+	}
+	for i, a := range rec.Approvals {
 		if a.Account == asks {
 			return fmt.Errorf("its merge record has an approval by %s, which is not valid because the same account makes the merge", asks)
 		}
 		err := dd.VerifyApproval(state, dd.SignedApproval{Seal: a.Seal, Approval: dd.Approval{
-			Version: 1, Ledger: state.Ledger(), Branch: b.Branch, Source: rec.AskedFor(), Account: a.Account, Created: a.Created}})
+			Version: 1, Ledger: state.Ledger(), Branch: b.Branch, Source: rec.AskedFor(), Account: a.Account, Created: a.Created, Target: targets[i]}})
 		if err != nil {
 			return err
 		}

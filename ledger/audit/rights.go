@@ -16,10 +16,10 @@ import (
 
 // MayChoose checks the choices for the conflicts of a merge. For ours and theirs, the account must
 // have the right to make blocks of the target, which the caller has checked. To set another value,
-// it must be the owner of the contract or have a role that the MERGE RULE names.
+// or a row without a conflict, it must be the owner of the contract or have a role that the MERGE RULE names.
 func MayChoose(engine *sqlcontract.Engine, state *prolly.Map, account objectstore.Account, choices []merge.Choice) error {
 	for _, c := range choices {
-		if c.Take != merge.Value {
+		if c.Take < merge.Value {
 			continue
 		}
 		contract, table, _, err := sqlcontract.RowKey(c.Key)
@@ -29,6 +29,10 @@ func MayChoose(engine *sqlcontract.Engine, state *prolly.Map, account objectstor
 		ok, err := engine.MaySet(state.Get, contract, table, c.Column, account)
 		if err != nil {
 			return err
+		}
+		if !ok && c.Column == "" {
+			return fault.New(fault.PermissionDenied, "Correct the rows with a call on this branch, and run aergo merge --continue. Or ask the contract's owner to merge.",
+				"%s may not choose rows of %s.%s that break a constraint", account, contract, table)
 		}
 		if !ok {
 			return fault.New(fault.PermissionDenied, "Choose one side with aergo resolve --ours or --theirs. Or ask the contract's owner, or an account with a role that RESOLVE ROLE names, to set the value.",

@@ -9,16 +9,13 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// contained fails unless another branch or a tag reaches the head of rec.
+// contained fails unless another branch or a tag reaches the head of rec, and has excluded none of its calls.
 func contained(r *ledger.Ledger, rec branch.Record) error {
-	head, err := branch.Head(r.Store(), rec.ID)
-	if err != nil {
-		return err
-	}
 	records, err := branch.Branches(r.Store())
 	if err != nil {
 		return err
@@ -41,10 +38,19 @@ func contained(r *ledger.Ledger, rec branch.Record) error {
 	for _, t := range tags {
 		others = append(others, t.Block)
 	}
+	var excluded []objectstore.Hash
 	for _, h := range others {
-		if ok, err := r.History().IsAncestor(head, h); ok || err != nil {
+		has, missing, err := r.MergedInto(rec.ID, h)
+		if err != nil || has && len(missing) == 0 {
 			return err
 		}
+		if has && (excluded == nil || len(missing) < len(excluded)) {
+			excluded = missing
+		}
+	}
+	if len(excluded) > 0 {
+		return fault.New(fault.StateConflict, fmt.Sprintf("To try the first one again: aergo cherry-pick --tx %s. To delete the branch anyway: aergo branch -D %s", excluded[0].Short(), rec.Name),
+			"the merge of %s has excluded %s, so deleting the branch would lose that work", rec.Name, aergosql.Plural(len(excluded), "call"))
 	}
 	return fault.New(fault.StateConflict, fmt.Sprintf("Merge the branch first. To delete it anyway: aergo branch -D %s", rec.Name),
 		"no other branch or tag has the blocks of %s, so deleting the branch would lose them", rec.Name)
@@ -59,7 +65,7 @@ func Registration(r *ledger.Ledger, name string) (dd.Change, error) {
 	}, err
 }
 
-// Tag returns the change that gives a block a permanent name.
+// Tag returns the change that gives a block a name that never moves.
 func Tag(r *ledger.Ledger, name, rev, message string) (dd.Change, error) {
 	if err := r.Free(name, true); err != nil {
 		return nil, err
@@ -78,6 +84,19 @@ func Tag(r *ledger.Ledger, name, rev, message string) (dd.Change, error) {
 		_, err = r.Speaker(s, rec)
 	}
 	return dd.AddTag{Name: name, Block: block, Branch: rec.ID, Message: message}, err
+}
+
+// TagDeletion returns the change that withdraws a tag.
+func TagDeletion(r *ledger.Ledger, name string) (dd.DeleteTag, error) {
+	s, err := r.DD().Head()
+	if err != nil {
+		return dd.DeleteTag{}, err
+	}
+	t, ok, err := s.Tag(name)
+	if err == nil && !ok {
+		err = fault.New(fault.NoSuchObject, "To list the tags: aergo tag", "there is no tag %q", name)
+	}
+	return dd.DeleteTag{Name: name, Block: t.Block}, err
 }
 
 // Anchor returns the change that anchors a registered branch at its local head.

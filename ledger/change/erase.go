@@ -2,6 +2,8 @@ package change
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -25,6 +27,14 @@ type Erasure struct {
 	// Staying has the rows whose erased value is still at the head of a branch. The value stays
 	// until a call changes or deletes the row there.
 	Staying []ledger.HeldRow
+
+	// Identifying has the values of an erased row, in lower case, that no other row of its table has ever had. Elsewhere says where they stay:
+	// in other rows, in keys, or in texts that cannot be erased.
+	Identifying []string
+	Elsewhere   []ledger.Value
+	// Branches has those that differ from main in an erased transaction. No merge can replay it, so a merge between them goes by cell.
+	Branches []string
+	Tags     []string // whose state has an erased value
 }
 
 // EraseTransaction returns the changes that erase the arguments and the answer of a transaction,
@@ -45,9 +55,9 @@ func EraseTransaction(r *ledger.Ledger, reason dd.Reason, id objectstore.Hash) (
 		return Erasure{}, err
 	}
 	for _, at := range places {
-		if err := e.changes(at, func(tx ledger.Body, c sqlcontract.RowChange) {
-			if tx.Id == id {
-				e.erase(c.Key, c.New)
+		if err := e.changes(at, func(w write) {
+			if w.tx.Id == id {
+				e.erase(w.Key, w.New)
 			}
 		}); err != nil {
 			return Erasure{}, err
@@ -56,36 +66,35 @@ func EraseTransaction(r *ledger.Ledger, reason dd.Reason, id objectstore.Hash) (
 	return e.result(reason)
 }
 
-// EraseRow returns the changes that erase all values that a row has had. They also erase the
-// arguments and answers of the transactions that changed the row. key is the row's key in the
-// state.
+// EraseRow returns the changes that erase all values that a row has had, also under earlier or later keys and tables. They also erase
+// the arguments and answers of the transactions that wrote these values, or that have one which identifies the row. key is the row's key
+// in the state. EraseRow reads the whole history.
 func EraseRow(r *ledger.Ledger, reason dd.Reason, key []byte) (Erasure, error) {
 	e := newEraser(r)
 	contract, table, _, err := sqlcontract.RowKey(key)
 	if err != nil {
 		return Erasure{}, err
 	}
-	blocks, err := branch.ChangedAnywhere(r.Store(), key)
+	writes, err := e.writesOf(key)
 	if err != nil {
 		return Erasure{}, err
 	}
 	switch {
 	case sqlcontract.IsSystem(contract):
 		return Erasure{}, fault.New(fault.InvalidValue, "", "the rows of %s cannot be erased, because every replica needs them", contract)
-	case len(blocks) == 0:
+	case len(writes) == 0:
 		return Erasure{}, fault.New(fault.NoSuchEntry, "aergo blame "+contract+"."+table+" lists the present rows.", "%s.%s has never had a row with this key", contract, table)
 	}
-	for _, at := range blocks {
-		if err := e.changes(at, func(tx ledger.Body, c sqlcontract.RowChange) {
-			if bytes.Equal(c.Key, key) {
-				e.erase(c.Key, c.Old)
-				e.erase(c.Key, c.New)
-				e.transactions[tx.Id] = true
-			}
-		}); err != nil {
+	for _, w := range writes {
+		if err := errors.Join(e.follow(key, w.Old), e.follow(key, w.New)); err != nil {
 			return Erasure{}, err
 		}
 	}
+	mentions, err := e.addMentions(context.Background())
+	if err != nil {
+		return Erasure{}, err
+	}
+	e.addWriters(mentions)
 	return e.result(reason)
 }
 
@@ -94,10 +103,14 @@ type eraser struct {
 	r            *ledger.Ledger
 	transactions map[objectstore.Hash]bool
 	values       map[objectstore.Hash]ledger.HeldRow // by id
+	writes       map[string][]write                  // cache of writesOf
+
+	identifying []string // see Erasure
+	elsewhere   []ledger.Value
 }
 
 func newEraser(r *ledger.Ledger) *eraser {
-	return &eraser{r, map[objectstore.Hash]bool{}, map[objectstore.Hash]ledger.HeldRow{}}
+	return &eraser{r: r, transactions: map[objectstore.Hash]bool{}, values: map[objectstore.Hash]ledger.HeldRow{}, writes: map[string][]write{}}
 }
 
 func (e *eraser) erase(key, value []byte) {
@@ -106,8 +119,16 @@ func (e *eraser) erase(key, value []byte) {
 	}
 }
 
+// erases tells whether a value of a row is among the erased ones.
+func (e *eraser) erases(key, value []byte) bool {
+	_, ok := e.values[sqlcontract.ValueID(key, value)]
+	return ok && len(value) > 0
+}
+
+func (e *eraser) has(row ledger.HeldRow) bool { return e.erases(row.Key, wire.Erased(row.Value)) }
+
 // changes calls fn for each row that a block changed.
-func (e *eraser) changes(block objectstore.Hash, fn func(ledger.Body, sqlcontract.RowChange)) error {
+func (e *eraser) changes(block objectstore.Hash, fn func(write)) error {
 	b, err := e.r.History().Read(block)
 	if err != nil {
 		return err
@@ -122,7 +143,7 @@ func (e *eraser) changes(block objectstore.Hash, fn func(ledger.Body, sqlcontrac
 	}
 	for i, rows := range groups {
 		for _, c := range rows {
-			fn(txs[i], c)
+			fn(write{c, txs[i], rows})
 		}
 	}
 	return nil
@@ -134,7 +155,7 @@ func (e *eraser) result(reason dd.Reason) (Erasure, error) {
 	}
 	ascending := func(a, b objectstore.Hash) int { return bytes.Compare(a[:], b[:]) }
 	txs, values := slices.SortedFunc(maps.Keys(e.transactions), ascending), slices.SortedFunc(maps.Keys(e.values), ascending)
-	out := Erasure{Transactions: len(txs), Values: len(values)}
+	out := Erasure{Transactions: len(txs), Values: len(values), Identifying: e.identifying, Elsewhere: e.elsewhere}
 	for part := range slices.Chunk(txs, dd.MaxErased) {
 		out.Changes = append(out.Changes, dd.Erase{Reason: reason, Transactions: part})
 	}
@@ -150,8 +171,11 @@ func (e *eraser) result(reason dd.Reason) (Erasure, error) {
 	if out.Staying, err = e.r.Held(rows); err != nil {
 		return out, err
 	}
-	out.Unexecuted, err = e.unexecuted()
-	return out, err
+	var errs [3]error
+	out.Unexecuted, errs[0] = e.unexecuted()
+	out.Branches, errs[1] = e.unmerged()
+	out.Tags, errs[2] = e.tagged()
+	return out, errors.Join(errs[:]...)
 }
 
 // patches adds the reverts and merges by cell that wrote or replaced an erased value, because their
@@ -168,14 +192,9 @@ func (e *eraser) patches() error {
 				continue
 			}
 			seen[at] = true
-			if err := e.changes(at, func(tx ledger.Body, c sqlcontract.RowChange) {
-				for _, value := range [][]byte{c.Old, c.New} {
-					if len(value) == 0 || tx.Header.Kind != sqlcontract.KindPatch || len(tx.Args) == 0 {
-						continue
-					}
-					if _, ok := e.values[sqlcontract.ValueID(c.Key, value)]; ok {
-						e.transactions[tx.Id] = true
-					}
+			if err := e.changes(at, func(w write) {
+				if w.tx.Header.Kind == sqlcontract.KindPatch && len(w.tx.Args) > 0 && (e.erases(w.Key, w.Old) || e.erases(w.Key, w.New)) {
+					e.transactions[w.tx.Id] = true
 				}
 			}); err != nil {
 				return err
@@ -185,121 +204,56 @@ func (e *eraser) patches() error {
 	return nil
 }
 
-// unexecuted counts the blocks that run an erased transaction, or a contract with an erased row in
-// the state before the block.
-func (e *eraser) unexecuted() (n int, err error) {
-	branches, err := e.r.Branches()
+// RowNamed returns the state key of a row from the texts of its primary key. The table may have its name on any branch, and in any version
+// of the contract. The current branch and its newest version come first.
+func RowNamed(r *ledger.Ledger, contract, table string, texts []string) (key []byte, found bool, err error) {
+	branches, err := r.Branches()
 	if err != nil {
-		return 0, err
+		return nil, false, err
 	}
-	var heads, order []objectstore.Hash
+	slices.SortStableFunc(branches, func(a, b ledger.Branch) int { return ledger.Rank(b.Current) - ledger.Rank(a.Current) })
 	for _, b := range branches {
-		heads = append(heads, b.Head)
-	}
-	runs, touches := map[objectstore.Hash]bool{}, map[objectstore.Hash]bool{}
-	for id := range e.transactions {
-		places, err := e.r.BlocksOf(id)
+		state, err := r.HeadState(b.ID)
 		if err != nil {
-			return 0, err
+			return nil, false, err
 		}
-		for _, at := range places {
-			runs[at] = true
-		}
-	}
-	for _, row := range e.values {
-		blocks, err := branch.ChangedAnywhere(e.r.Store(), row.Key)
+		t, err := tableEver(r, state, contract, table)
 		if err != nil {
-			return 0, err
+			return nil, false, err
 		}
-		for _, at := range blocks {
-			touches[at] = true
+		if t == nil {
+			continue
 		}
+		cells, err := t.ParseKey(texts, true)
+		if err == nil {
+			cells, err = ledger.StoredKey(prolly.Load(r.Nodes(), state), contract, t, cells)
+		}
+		if err == nil {
+			key, err = StateKey(contract, t.StoredAs(), cells)
+		}
+		return key, true, err
 	}
-	parents := map[objectstore.Hash]branch.Block{}
-	for b, err := range e.r.History().Walk(false, heads...) {
-		if err != nil {
-			return 0, err
-		}
-		order = append(order, b.ID)
-		parents[b.ID] = b
-	}
-	has := map[objectstore.Hash]map[string]bool{} // rows with an erased value, by block; most blocks have the same rows as their parent
-	for _, id := range slices.Backward(order) {
-		b := parents[id]
-		var before map[string]bool
-		if len(b.Parents) > 0 {
-			before = has[b.Parents[0]]
-		}
-		if has[id] = before; touches[id] {
-			after := maps.Clone(before)
-			if after == nil {
-				after = map[string]bool{}
-			}
-			if err := e.changes(id, func(_ ledger.Body, c sqlcontract.RowChange) {
-				delete(after, string(c.Key))
-				if _, ok := e.values[sqlcontract.ValueID(c.Key, c.New)]; ok && len(c.New) > 0 {
-					after[string(c.Key)] = true
-				}
-			}); err != nil {
-				return 0, err
-			}
-			has[id] = after
-		}
-		if runs[id] {
-			n++
-		} else if len(before) > 0 {
-			if met, err := e.meets(b, before); err != nil {
-				return 0, err
-			} else if met {
-				n++
-			}
-		}
-	}
-	return n, nil
+	return nil, false, nil
 }
 
-// meets reports whether a block runs a contract that owns one of the rows.
-func (e *eraser) meets(b branch.Block, rows map[string]bool) (bool, error) {
-	of := map[string]bool{}
-	for key := range rows {
-		contract, _, _, err := sqlcontract.RowKey([]byte(key))
-		if err != nil {
-			return false, err
-		}
-		of[contract] = true
-	}
-	txs, _, err := e.r.Bodies(b)
+// tableEver returns the newest version of a table in a state that has this name, or nil.
+func tableEver(r *ledger.Ledger, state objectstore.Hash, contract, table string) (*sqlcontract.Table, error) {
+	tree, err := r.TreeOf(state)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
-	state := prolly.Load(e.r.Nodes(), b.State)
-	seen := map[string]bool{}
-	var runs func(name string) (bool, error)
-	runs = func(name string) (bool, error) {
-		if of[name] || seen[name] || sqlcontract.IsSystem(name) {
-			return of[name], nil
-		}
-		seen[name] = true
-		c, err := e.r.Engine().ContractIn(state.Get, name)
-		if fault.Is(err, fault.NotDeployed) {
-			return false, nil
-		}
-		if err != nil {
-			return false, err
-		}
-		for _, u := range c.Uses {
-			if met, err := runs(u.Contract); met || err != nil {
-				return met, err
-			}
-		}
-		return false, nil
-	}
-	for _, t := range txs {
-		if met, err := runs(t.Header.Contract); met || err != nil {
-			return met, err
+	defer tree.Close()
+	last, err := tree.VersionOf(contract)
+	for ; last > 0 && err == nil; last-- {
+		var c *sqlcontract.Contract
+		if c, err = tree.Deployed(contract, last); err == nil && c.Table(table) != nil {
+			return c.Table(table), nil
 		}
 	}
-	return false, nil
+	if fault.Is(err, fault.NotDeployed) {
+		err = nil
+	}
+	return nil, err
 }
 
 // StateKey gives the key of a row in the state. table is the name under which the table is stored, see Table.StoredAs.

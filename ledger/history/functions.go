@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 
@@ -214,9 +216,31 @@ func orNull(s string) any {
 	return s
 }
 
+// lookupOfEvents removes the look-up of a transaction that no block of the line lists. A merge by cell may have brought its events.
+func (p past) lookupOfEvents(args map[string]any) (map[string]any, error) {
+	text, _ := args["tx"].(string)
+	id, err := objectstore.ParseHash(text)
+	if err != nil {
+		return args, nil //nolint:nilerr // there is no look-up, or it finds nothing
+	}
+	block, _, err := p.r.PastOf(p.head.ID).Execution(id)
+	if err != nil || block.IsZero() {
+		return args, err
+	}
+	if on, err := p.r.History().OnLine(block, p.head.ID); on || err != nil {
+		return args, err
+	}
+	args = maps.Clone(args)
+	delete(args, "tx")
+	return args, nil
+}
+
 func eventRows(ctx context.Context, r *ledger.Ledger, head objectstore.Hash, args map[string]any, yield func(cellOf) bool) error {
 	p, err := pastOf(r, head, args["revision"])
 	if err != nil {
+		return err
+	}
+	if args, err = p.lookupOfEvents(args); err != nil {
 		return err
 	}
 	var failed error
@@ -226,12 +250,21 @@ func eventRows(ctx context.Context, r *ledger.Ledger, head objectstore.Hash, arg
 			failed = err
 			return false
 		}
-		for seq := len(a.Events) - 1; seq >= 0; seq-- {
-			e := &a.Events[seq]
+		var events []ledger.EmittedEvent
+		for _, e := range a.Events {
+			events = append(events, ledger.EmittedEvent{Event: e, Transaction: a.Transaction})
+		}
+		if position == int(b.Transactions.Count)-1 { // the patch of a merge by cell stands for the calls that it brings
+			brought, err := r.BroughtEvents(b.Block)
+			if events, failed = append(events, brought...), err; err != nil {
+				return false
+			}
+		}
+		for seq, e := range slices.Backward(events) {
 			if !yield(func(column int) (any, error) {
 				switch column {
 				case 0:
-					return a.Transaction.String(), nil
+					return e.Transaction.String(), nil
 				case 1:
 					return b.ID.String(), nil
 				case 6:

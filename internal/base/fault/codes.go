@@ -238,6 +238,9 @@ const (
 	VerificationIncomplete = "AG0746"
 	MeaningChanged         = "AG0750"
 	RowKeyChanged          = "AG0751"
+	ReplayDiffers          = "AG0752"
+	CallsExcluded          = "AG0753"
+	NotFastForward         = "AG0754"
 )
 
 // Network.

@@ -15,6 +15,7 @@ type Fetched struct {
 	WithoutEVM   int             `json:"without_evm,omitempty"` // blocks that were not, because this machine lacks their EVM module
 	Unexecuted   int             `json:"unexecuted,omitempty"`  // blocks that were only in part, because of an erasure
 	WithoutGas   int             `json:"without_gas,omitempty"` // blocks whose gas was not recomputed, because the program has another SQLite
+	Pruned       []string        `json:"pruned,omitempty"`      // branches that --prune has deleted
 }
 
 // FetchedBranch is a branch that the other replica has.
@@ -41,7 +42,7 @@ type Left struct {
 
 // FetchedOf makes a Fetched.
 func FetchedOf(ledger objectstore.Hash, did repo.Fetched) Fetched {
-	j := Fetched{ID(ledger), []FetchedBranch{}, did.Blocks, did.Transactions, did.Executed, did.WithoutEVM, did.Unexecuted, did.WithoutGas}
+	j := Fetched{ID(ledger), []FetchedBranch{}, did.Blocks, did.Transactions, did.Executed, did.WithoutEVM, did.Unexecuted, did.WithoutGas, did.Pruned}
 	for _, b := range did.Branches {
 		is := FetchedBranch{Name: b.Name, New: b.New, Before: ID(b.Before), Head: ID(b.Head), Blocks: b.Blocks, Refused: Problem(b.Refused)}
 		if l := b.Left; l != nil {

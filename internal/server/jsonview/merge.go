@@ -37,10 +37,15 @@ type Merge struct {
 
 	Skipped []Call `json:"skipped,omitempty"` // calls that a cherry-pick has left out, because their meaning has changed
 
-	// Only for a merge by cell.
-	Rows      int        `json:"rows,omitempty"` // rows that at least one side changed
-	Changes   []Row      `json:"changes,omitempty"`
-	Conflicts []Conflict `json:"conflicts,omitempty"`
+	Void      []string `json:"void_approvals,omitempty"` // accounts that approved another effect than the merge has now
+	Restarted bool     `json:"restarted,omitempty"`      // the branch has begun again at target, and the verdicts are about its own calls
+
+	// Only for a merge by cell. With --dry-run, every kind of merge has changes.
+	ByCellBecause string       `json:"by_cell_because,omitempty"` // why an automatic merge became one
+	SideEffects   []SideEffect `json:"side_effects,omitempty"`
+	Rows          int          `json:"rows,omitempty"` // rows that at least one side changed
+	Changes       []Row        `json:"changes,omitempty"`
+	Conflicts     []Conflict   `json:"conflicts,omitempty"`
 
 	// Only for an existing merge block: its patch, and the choices of its producer.
 	Patch  string   `json:"patch,omitempty"`
@@ -49,6 +54,33 @@ type Merge struct {
 	Joined []Joined `json:"joined,omitempty"` // contracts of which both sides deployed a new version
 
 	Preview *Preview `json:"preview,omitempty"`
+}
+
+// SideEffect has the other cells of a call that has written a conflicting cell.
+type SideEffect struct {
+	Call      Call          `json:"call"`
+	Side      string        `json:"side"` // ours or theirs
+	Cells     []ChangedCell `json:"cells"`
+	Withdrawn bool          `json:"withdrawn"` // the merge has removed these differences; otherwise they stay
+}
+
+// ChangedCell is what a call did to a cell, or to a row that it has inserted or deleted.
+type ChangedCell struct {
+	Path    string `json:"path"`
+	Old     any    `json:"old"`
+	New     any    `json:"new"`
+	Deleted bool   `json:"deleted,omitempty"`
+}
+
+func sideEffectOf(e repo.SideEffect) SideEffect {
+	j := SideEffect{Call: CallOf(e.Call), Side: "ours", Withdrawn: e.Withdrawn}
+	if e.Theirs {
+		j.Side = "theirs"
+	}
+	for _, c := range e.Cells {
+		j.Cells = append(j.Cells, ChangedCell{c.Path.String(), Cell(c.Old), Cell(c.New), c.Deleted})
+	}
+	return j
 }
 
 // Choice is a choice for a conflict.
@@ -72,8 +104,9 @@ type Overwritten struct {
 // Verdict is the decision of a merge about a transaction.
 type Verdict struct {
 	Call
-	Verdict string `json:"verdict"` // included or excluded; the result of a merge also has different, which means included, but with another effect than on its branch
-	Changes []Row  `json:"changes"`
+	Verdict  string `json:"verdict"` // included or excluded; the result of a merge also has different, which means included, but with another effect than on its branch
+	Changes  []Row  `json:"changes"`
+	NoEffect bool   `json:"no_effect,omitempty"` // included, but it changes no row here, although it did on its branch
 }
 
 func MergeOf(m repo.MergeResult) Merge {
@@ -81,12 +114,13 @@ func MergeOf(m repo.MergeResult) Merge {
 		Kind: m.Kind, Block: ID(m.Block), Source: ID(m.Source), Target: ID(m.Target), Bases: IDs(m.Bases), Included: m.Included, Excluded: m.Excluded,
 		Verdicts: []Verdict{}, Part: ID(m.Part), Left: m.Left, Policy: m.Policy, Rows: m.Rows, Conflicts: Conflicts(m.Conflicts), Patch: ID(m.Patch),
 		Approved: Accounts(m.Approved), Missing: m.Missing, ShownTo: Accounts(m.Shown), Chosen: slicesx.Map(m.Chosen, ChoiceOf), Changes: Rows(m.Changes),
+		Void: Accounts(m.Void), Restarted: m.Restarted, ByCellBecause: m.ByCellBecause, SideEffects: slicesx.Map(m.SideEffects, sideEffectOf),
 	}
 	if m.Blocks > 1 {
 		j.Blocks = m.Blocks
 	}
 	for _, v := range m.Verdicts {
-		j.Verdicts = append(j.Verdicts, Verdict{CallOf(v.CallSummary), VerdictWord(v), Rows(v.Changes)})
+		j.Verdicts = append(j.Verdicts, Verdict{CallOf(v.CallSummary), VerdictWord(v), Rows(v.Changes), v.NoEffect})
 	}
 	for _, c := range m.Skipped {
 		call := CallOf(c)
@@ -94,7 +128,7 @@ func MergeOf(m repo.MergeResult) Merge {
 		j.Skipped = append(j.Skipped, call)
 	}
 	for _, v := range m.TakenBack {
-		j.TakenBack = append(j.TakenBack, Verdict{CallOf(v.CallSummary), VerdictWord(v), Rows(nil)})
+		j.TakenBack = append(j.TakenBack, Verdict{CallOf(v.CallSummary), VerdictWord(v), Rows(nil), false})
 	}
 	return j
 }

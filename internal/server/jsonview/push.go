@@ -22,12 +22,13 @@ type PushedBranch struct {
 	StoredAs string `json:"stored_as,omitempty"` // its name on the server, if that is known
 	Head     string `json:"head"`
 	Blocks   int    `json:"blocks"`
+	Deleted  bool   `json:"deleted,omitempty"` // the push deletes it on the server
 	Refused  *Error `json:"refused,omitempty"`
 }
 
 // PushedBranches makes the records of the branches of a push.
 func PushedBranches(list []repo.SentBranch) []PushedBranch {
 	return append([]PushedBranch{}, slicesx.Map(list, func(b repo.SentBranch) PushedBranch {
-		return PushedBranch{Name: b.Name, StoredAs: b.StoredAs, Head: ID(b.Head), Blocks: b.Blocks, Refused: Problem(b.Err)}
+		return PushedBranch{Name: b.Name, StoredAs: b.StoredAs, Head: ID(b.Head), Blocks: b.Blocks, Deleted: b.Deleted, Refused: Problem(b.Err)}
 	})...)
 }

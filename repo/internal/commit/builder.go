@@ -80,6 +80,7 @@ type Builder struct {
 	keyed    map[objectstore.Hash]KeyedCall
 	writes   []func(objectstore.Batch) error
 	promises []pendingPromise
+	sealed   branch.Block
 	keepHead bool
 	cut      bool
 }
@@ -229,6 +230,9 @@ func (b *Builder) Offer() uint64 { return b.offer }
 
 // AlsoWrite adds a write to the batch that moves the head to the block.
 func (b *Builder) AlsoWrite(write func(objectstore.Batch) error) { b.writes = append(b.writes, write) }
+
+// Sealed returns the finished block. It is for the writes of AlsoWrite.
+func (b *Builder) Sealed() branch.Block { return b.sealed }
 
 // Cut makes the running transaction the last one of the block.
 func (b *Builder) Cut() { b.cut = true }

@@ -56,7 +56,7 @@ func (b *Builder) seal(g *group, record *branch.MergeRecord) error {
 	if err := b.index(g.batch, block); err != nil {
 		return err
 	}
-	if !b.keepHead {
+	if b.sealed = block; !b.keepHead {
 		if err := b.writeLocalChanges(g.batch); err != nil {
 			return err
 		}

@@ -150,6 +150,9 @@ func (c *Collector) collectBlocks(ctx context.Context, at int64, now, dry bool, 
 	if err != nil {
 		return nil, err
 	}
+	if err := c.ledger.ForgetMoves(batch, removed); err != nil {
+		return nil, err
+	}
 	// Children first: after a crash, no block lacks its parent.
 	slices.SortFunc(gone, func(a, b branch.Block) int {
 		return cmp.Or(cmp.Compare(b.Generation, a.Generation), slices.Compare(a.ID[:], b.ID[:]))

@@ -15,6 +15,7 @@ import (
 type Root struct {
 	Block  objectstore.Hash
 	Reason string
+	Head   bool // it is the head of a local branch
 }
 
 // Roots returns the blocks that must stay with all their ancestors: heads of other branches than
@@ -31,12 +32,12 @@ func Roots(l *ledger.Ledger, except branch.ID) ([]Root, error) {
 			if err != nil {
 				return nil, err
 			}
-			list = append(list, Root{head, "branch " + string(rec.Name) + " has the block"})
+			list = append(list, Root{Block: head, Reason: "branch " + string(rec.Name) + " has the block", Head: true})
 		}
 		if open, _, ok, err := l.Opened(rec.ID); err != nil {
 			return nil, err
 		} else if ok {
-			list = append(list, Root{open.Source, "the open merge into " + string(rec.Name) + " needs the block"})
+			list = append(list, Root{Block: open.Source, Reason: "the open merge into " + string(rec.Name) + " needs the block"})
 		}
 	}
 	tags, err := l.Tags()
@@ -44,7 +45,7 @@ func Roots(l *ledger.Ledger, except branch.ID) ([]Root, error) {
 		return nil, err
 	}
 	for _, t := range tags {
-		list = append(list, Root{t.Block, "tag " + t.Name + " names the block"})
+		list = append(list, Root{Block: t.Block, Reason: "tag " + t.Name + " names the block"})
 	}
 	directory, err := l.DD().Head()
 	if err != nil {
@@ -78,7 +79,7 @@ func Roots(l *ledger.Ledger, except branch.ID) ([]Root, error) {
 				continue
 			}
 		}
-		list = append(list, Root{st.Block, "the block was published by head statement " + fmt.Sprint(st.Sequence)})
+		list = append(list, Root{Block: st.Block, Reason: "the block was published by head statement " + fmt.Sprint(st.Sequence)})
 	}
 	known, err := directory.Branches()
 	if err != nil {
@@ -86,13 +87,13 @@ func Roots(l *ledger.Ledger, except branch.ID) ([]Root, error) {
 	}
 	for _, b := range known {
 		if b.Anchor != nil {
-			list = append(list, Root{b.Anchor.Block, "branch " + b.Name + " is anchored at this block or a later one"})
+			list = append(list, Root{Block: b.Anchor.Block, Reason: "branch " + b.Name + " is anchored at this block or a later one"})
 		}
 		if b.Protection != nil {
-			list = append(list, Root{b.Protection.From, "branch " + b.Name + " is protected since this block"})
+			list = append(list, Root{Block: b.Protection.From, Reason: "branch " + b.Name + " is protected since this block"})
 		}
 		if !b.First.IsZero() {
-			list = append(list, Root{b.First, "branch " + b.Name + " begins at this block"})
+			list = append(list, Root{Block: b.First, Reason: "branch " + b.Name + " begins at this block"})
 		}
 	}
 	return slices.DeleteFunc(list, func(x Root) bool { return x.Block.IsZero() }), nil

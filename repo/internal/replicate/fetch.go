@@ -43,6 +43,10 @@ type FetchOptions struct {
 	NoFiles, AllFiles bool
 	FileProgress      func(bytes int) // called with the size of each received part
 
+	// Remote identifies the source, for example by its address. The replica remembers the names of branches for each.
+	Remote string
+	Prune  bool // delete the branches that this source had and has no longer, unless they have unpublished work
+
 	batchSize      int                                        // number of bytes that are saved together; 0 means receiveBatch
 	admitBranch    func(h sync.Head) error                    // decides whether a branch is fetched; nil means all branches
 	pusher         objectstore.Account                        // the pushing account; its own new branches may be empty
@@ -103,7 +107,7 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 		e = r.receiveBranches(ctx, did, next, from, o)
 	}
 	if e == nil && o.admitBranch == nil { // in a push, requests are sent separately from blocks
-		e = r.storeRequestsOf(from, did)
+		e = errors.Join(r.followNames(did, o), r.storeRequestsOf(from, did))
 	}
 	if e != nil {
 		return e

@@ -91,7 +91,11 @@ func (r *Replica) retryRefused(in *receiver, branches []FetchedBranch, heads []s
 // receiveBranch takes the blocks after a head, and moves the branch. next is the message after them.
 func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o FetchOptions) (is FetchedBranch, next any, err error) {
 	is.Name, is.remoteName, is.remoteHead = printable(h.Name), printable(h.Name), h.Block
-	is.id = objectstore.Sum(objectstore.KindBranch, h.Descriptor)
+	is.id, is.descriptor = objectstore.Sum(objectstore.KindBranch, h.Descriptor), h.Descriptor
+	deleted, err := in.deletedHere(is.id, h, o)
+	if err != nil {
+		return is, nil, err
+	}
 	in.target, in.tips = is.id, nil
 	var bad error // error of a block; later blocks cannot be taken then
 	old := false  // the other replica does not know the present producer yet
@@ -148,7 +152,7 @@ func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o 
 		if e := in.reportUnmoved(&is); e != nil {
 			return is, nil, e
 		}
-	} else if bad == nil && o.wants(h) { // the blocks of other branches are kept, because later heads may descend from them
+	} else if bad == nil && o.wants(h) && !deleted { // the blocks of other branches are kept, because later heads may descend from them
 		if e := r.tryMoveHead(in, h, &is); e != nil {
 			return is, nil, e
 		}
@@ -163,8 +167,10 @@ func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o 
 func (r *Replica) tryMoveHead(in *receiver, h sync.Head, is *FetchedBranch) error {
 	is.Refused = nil
 	back := in.db.Mark()
-	e := r.moveHead(in, h, is)
-	if e == nil && is.Refused == nil {
+	var e error
+	if h.Delete && in.pusher != "" {
+		e = in.deletePushed(is.id, h)
+	} else if e = r.moveHead(in, h, is); e == nil && is.Refused == nil {
 		return in.receiveGitTag(h)
 	}
 	if e == nil || fault.IsLocalFailure(e) {
@@ -200,6 +206,9 @@ func (r *Replica) moveHead(in *receiver, h sync.Head, is *FetchedBranch) error {
 		return errors.Join(err, fmt.Errorf("it did not send the head %s of the branch", h.Block.Short()))
 	}
 	rec, err := r.recordOf(in, h)
+	if err == nil && h.Rename && in.pusher != "" {
+		rec, err = in.renamePushed(rec, h)
+	}
 	if err != nil {
 		return err
 	}
@@ -371,9 +380,7 @@ func (r *Replica) recordOf(in *receiver, h sync.Head) (branch.Record, error) {
 	if _, err := branch.ParseName(string(rec.Name)); err != nil {
 		return rec, err
 	}
-	if err := in.ledger.Free(string(rec.Name), false); fault.Of(err) != nil || slices.ContainsFunc(records, func(o branch.Record) bool { return o.Name == rec.Name }) {
-		rec.Name += branch.Name("-" + id.Short())
-	} else if err != nil {
+	if rec.Name, err = in.nameFor(rec, h, registered); err != nil {
 		return rec, err
 	}
 	return rec, in.db.Update(func(batch objectstore.Batch) error {

@@ -57,6 +57,11 @@ type Fetched struct {
 	// Stale is nil, or says that the source is a folder that may lack blocks of its store. What was fetched is valid.
 	Stale error
 
+	Renamed []Rename // local names that have followed those of the source
+	// Pruned has the branches that FetchOptions.Prune has deleted. Kept has those that it has left, because they are current or have
+	// unpublished work.
+	Pruned, Kept []string
+
 	commonDirectory objectstore.Hash // a directory block of this replica that the source has; set only with FetchOptions.probeDirectory
 }
 
@@ -76,9 +81,13 @@ type FetchedBranch struct {
 
 	id          branch.ID
 	remoteHead  objectstore.Hash // head in the other replica
-	notAdmitted bool             // FetchOptions.admitBranch has refused the branch
-	remoteName  string           // name in the other replica
+	descriptor  []byte
+	notAdmitted bool   // FetchOptions.admitBranch has refused the branch
+	remoteName  string // name in the other replica
 }
+
+// SourceHead returns the head that the branch has at the source.
+func (b FetchedBranch) SourceHead() objectstore.Hash { return b.remoteHead }
 
 // Accumulate adds the result of a later fetch to f.
 func Accumulate(f *Fetched, more Fetched) {
@@ -87,7 +96,7 @@ func Accumulate(f *Fetched, more Fetched) {
 		f.Directory.Before = before
 	}
 	for _, b := range more.Branches {
-		i := slices.IndexFunc(f.Branches, func(was FetchedBranch) bool { return was.Name == b.Name })
+		i := slices.IndexFunc(f.Branches, func(was FetchedBranch) bool { return was.id == b.id })
 		if i < 0 {
 			f.Branches = append(f.Branches, b)
 			continue
@@ -96,6 +105,7 @@ func Accumulate(f *Fetched, more Fetched) {
 		b.Left = cmp.Or(b.Left, f.Branches[i].Left)
 		f.Branches[i] = b
 	}
+	f.Renamed = append(f.Renamed, more.Renamed...)
 	f.Blocks += more.Blocks
 	f.Transactions += more.Transactions
 	f.Executed += more.Executed

@@ -36,6 +36,8 @@ type SentBranch struct {
 	Blocks   int    // number of blocks that the other replica lacked
 	StoredAs string // name of the branch in the other replica, which differs if Name was taken there; empty if it is unknown
 
+	Deleted bool // the branch was to be deleted there, and Head is the head that it had
+
 	id branch.ID
 }
 
@@ -62,13 +64,13 @@ func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, 
 	if err != nil {
 		return did, err
 	}
-	out, err := r.planBlocks(key, key, branches, ready, did.Fetched)
+	out, err := r.planBlocks(key, key, branches, ready, did.Fetched, o.Remote)
 	if err != nil {
 		return did, err
 	}
 	did.Sent, did.SentFiles, err = r.sendPlan(ctx, to, out)
 	if err == nil {
-		err = r.learnNames(ctx, to, did.Sent)
+		err = r.learnNames(ctx, to, did.Sent, o.Remote)
 	}
 	if did.Sent, did.Unsent = append(did.Sent, out.rejected...), out.unsent; err != nil {
 		return did, err
@@ -81,9 +83,9 @@ func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, 
 	return did, nil
 }
 
-// learnNames asks the other replica under which names it has stored the branches that are new there.
-func (r *Replica) learnNames(ctx context.Context, to Target, sent []SentBranch) error {
-	if !slices.ContainsFunc(sent, func(b SentBranch) bool { return b.Err == nil && b.StoredAs == "" }) {
+// learnNames asks the other replica under which names it has stored the branches that are new or renamed there, and remembers them.
+func (r *Replica) learnNames(ctx context.Context, to Target, sent []SentBranch, remote string) error {
+	if !slices.ContainsFunc(sent, func(b SentBranch) bool { return b.Err == nil && (b.StoredAs != b.Name || b.Deleted) }) {
 		return nil
 	}
 	has, err := r.survey(ctx, to)
@@ -92,7 +94,9 @@ func (r *Replica) learnNames(ctx context.Context, to Target, sent []SentBranch) 
 		names[b.id] = b.remoteName
 	}
 	for i, b := range sent {
-		sent[i].StoredAs = cmp.Or(names[b.id], b.StoredAs)
+		if sent[i].StoredAs = cmp.Or(names[b.id], b.StoredAs); err == nil && b.Err == nil {
+			err = r.noteName(remote, b.id, names[b.id])
+		}
 	}
 	return err
 }
@@ -124,7 +128,7 @@ func (r *Replica) pushToEmptyHost(ctx context.Context, key crypto.Signer, to Tar
 	if err != nil {
 		return did, err
 	}
-	out, err := r.planBlocks(key, key, names, nil, Fetched{})
+	out, err := r.planBlocks(key, key, names, nil, Fetched{}, "")
 	if err != nil {
 		return did, err
 	}
@@ -162,7 +166,7 @@ func (r *Replica) locallyRunnable(key crypto.Signer) (map[objectstore.Hash]bool,
 
 // sendBranches sends the blocks that the other replica does not have. It must follow a fetch from this replica.
 func (r *Replica) sendBranches(ctx context.Context, key crypto.Signer, to Target, named []string, ready []request.Status, has Fetched) ([]SentBranch, error) {
-	out, err := r.planBlocks(key, key, named, ready, has)
+	out, err := r.planBlocks(key, key, named, ready, has, "")
 	if err != nil {
 		return nil, err
 	}

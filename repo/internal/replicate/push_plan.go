@@ -5,6 +5,7 @@ import (
 	"crypto"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
@@ -27,7 +28,7 @@ type PushPlan struct {
 
 // PlanPush returns what Push would send with the same arguments. It asks the server for its heads, and changes nothing
 // here or there.
-func (r *Replica) PlanPush(ctx context.Context, key crypto.Signer, to Target, branches []string) (plan PushPlan, err error) {
+func (r *Replica) PlanPush(ctx context.Context, key crypto.Signer, to Target, branches []string, remote string) (plan PushPlan, err error) {
 	has, err := r.survey(ctx, to)
 	if plan.New = fault.Is(err, fault.PermissionDenied); plan.New {
 		branches, err = r.firstPushBranches(key, branches, err)
@@ -40,7 +41,7 @@ func (r *Replica) PlanPush(ctx context.Context, key crypto.Signer, to Target, br
 			return plan, err
 		}
 	}
-	out, err := r.planBlocks(key, nil, branches, plan.Requests, has)
+	out, err := r.planBlocks(key, nil, branches, plan.Requests, has, remote)
 	if err != nil {
 		return plan, err
 	}
@@ -62,8 +63,8 @@ type blockPlan struct {
 }
 
 // planBlocks chooses the branches of a push: the named ones, those that key produces and on which the other replica is behind, and
-// the sources of the ready merges. has describes the other replica. publisher signs the head statements; with nil nothing is written.
-func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready []request.Status, has Fetched) (out blockPlan, err error) {
+// the sources of the ready merges. A name may begin with + or :, see repo.Repository.Push. has describes the other replica. publisher signs the head statements; with nil nothing is written.
+func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready []request.Status, has Fetched, remote string) (out blockPlan, err error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return out, err
@@ -74,14 +75,19 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 	}
 	var records []branch.Record
 	chosen := map[branch.ID]bool{}
+	var deleted []FetchedBranch
 	for _, name := range named {
-		rec, err := r.ledger.Record(name)
+		rec, replaced, err := r.pushed(name, has)
 		if err != nil {
 			return out, err
 		}
-		if !chosen[rec.ID] {
+		if deleted = append(deleted, replaced...); !rec.ID.IsZero() && !chosen[rec.ID] {
 			records, chosen[rec.ID] = append(records, rec), true
 		}
+	}
+	renamed, err := r.renamedHere(state, account, has, remote)
+	if err != nil {
+		return out, err
 	}
 	if !has.commonDirectory.IsZero() {
 		out.known.Directory = []objectstore.Hash{has.commonDirectory}
@@ -94,7 +100,11 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 			out.known.Blocks = append(out.known.Blocks, b.remoteHead)
 		}
 		there[b.id] = b
-		if b.Head == b.remoteHead || chosen[b.id] {
+		if chosen[b.id] && fault.Is(b.Refused, fault.Diverged) { // to publish this head would contradict the other one
+			records = slices.DeleteFunc(records, func(rec branch.Record) bool { return rec.ID == b.id })
+			out.rejected = append(out.rejected, SentBranch{Name: b.Name, Head: b.Head, Err: b.Refused, id: b.id})
+		}
+		if b.Head == b.remoteHead && !renamed[b.id] || chosen[b.id] {
 			continue
 		}
 		rec, err := r.ledger.Record(b.Name)
@@ -127,6 +137,7 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 		if err != nil {
 			return out, err
 		}
+		h.Rename = renamed[rec.ID]
 		out.heads = append(out.heads, h)
 	}
 	for _, st := range ready {
@@ -147,7 +158,55 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 	for i, b := range out.branches {
 		out.branches[i].StoredAs, out.branches[i].Err = there[b.id].remoteName, there[b.id].Refused
 	}
+	for _, b := range deleted { // first, so that their names are free
+		out.heads = slices.Insert(out.heads, 0, sync.Head{Name: b.remoteName, Descriptor: b.descriptor, Block: b.remoteHead, Delete: true})
+		out.branches = slices.Insert(out.branches, 0, SentBranch{Name: b.remoteName, Head: b.remoteHead, Deleted: true, id: b.id})
+	}
 	return out, nil
+}
+
+// pushed reads a name that a push was given. It returns the local branch to send, if any, and the branch of the other replica to delete.
+func (r *Replica) pushed(name string, has Fetched) (rec branch.Record, deleted []FetchedBranch, err error) {
+	name, deletes := strings.CutPrefix(name, ":")
+	name, replaces := strings.CutPrefix(name, "+")
+	if !deletes {
+		if rec, err = r.ledger.Record(name); err != nil {
+			return rec, nil, err
+		}
+	}
+	for _, b := range has.Branches {
+		if b.remoteName == name && b.id != rec.ID && (deletes || replaces) {
+			deleted = append(deleted, b)
+		}
+	}
+	if deletes && len(deleted) == 0 {
+		err = fault.New(fault.NoSuchBranch, "To list its branches: aergo sync status", "the server has no branch %q that you can read", name)
+	}
+	return rec, deleted, err
+}
+
+// renamedHere returns the unregistered branches of an account that have got another name here since the other replica last saw them.
+func (r *Replica) renamedHere(state dd.State, account objectstore.Account, has Fetched, remote string) (map[branch.ID]bool, error) {
+	known, err := r.remoteNames(remote)
+	if err != nil {
+		return nil, err
+	}
+	renamed := map[branch.ID]bool{}
+	for _, b := range has.Branches {
+		if b.Name == "" || b.Name == b.remoteName || known[b.id] != b.remoteName || branch.Name(b.Name) == aside(b.remoteName, b.id) {
+			continue
+		}
+		rec, err := r.ledger.BranchByID(b.id)
+		if err != nil {
+			return nil, err
+		}
+		_, registered, err := state.Branch(b.id)
+		if err != nil {
+			return nil, err
+		}
+		renamed[b.id] = !registered && rec.Creator == account
+	}
+	return renamed, nil
 }
 
 // describeHeads counts the blocks that are sent with each head to a replica that has the known blocks.

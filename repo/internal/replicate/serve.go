@@ -268,6 +268,11 @@ func (s Server) mayPush(account objectstore.Account, h sync.Head) error {
 		return err
 	}
 	id := objectstore.Sum(objectstore.KindBranch, h.Descriptor)
+	if h.Delete || h.Rename {
+		if err := checkDraftOwner(state, account, d, id, printable(h.Name)); err != nil || h.Delete {
+			return err
+		}
+	}
 	b, registered, err := state.Branch(id)
 	if err != nil {
 		return err

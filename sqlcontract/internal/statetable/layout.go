@@ -172,3 +172,13 @@ func RowKey(key []byte) (contract, table string, primary []any, err error) {
 func (l *Layout) HasGenerated() bool {
 	return slices.ContainsFunc(l.Columns, func(c ir.Column) bool { return c.Generated })
 }
+
+// erasedValue returns the value that a query shows for an erased row.
+func (l *Layout) erasedValue() ([]byte, error) {
+	return l.AppendRow(nil, slicesx.Map(l.Values, func(i int) any {
+		if sqlvalue.Of(l.Columns[i].Type).Kind == sqlvalue.Text && l.Columns[i].Type != ir.FileType {
+			return ErasedText
+		}
+		return nil
+	}))
+}

@@ -1,6 +1,7 @@
 package statetable
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -20,11 +21,20 @@ import (
 type Reader struct {
 	state *prolly.Map
 	find  func(name string) (*ir.Contract, error)
+
+	sawErased bool
 }
+
+// SawErased tells whether an erased row was read. Its texts are ErasedText, and its other values NULL. A table with generated columns
+// leaves the row out.
+func (r *Reader) SawErased() bool { return r.sawErased }
+
+// ErasedText stands for the texts of an erased row.
+const ErasedText = "(erased)"
 
 // NewReader returns a reader of a state. find returns the contract that is deployed under a name, or nil.
 func NewReader(state *prolly.Map, find func(name string) (*ir.Contract, error)) *Reader {
-	return &Reader{state, find}
+	return &Reader{state: state, find: find}
 }
 
 // stateModule is the name of the virtual tables' module.
@@ -78,9 +88,21 @@ func (r *Reader) copyTable(conn *sqlite.Conn, c *ir.Contract, l *Layout) error {
 		return err
 	}
 	defer st.Finalize()
-	return r.state.Scan(l.Prefix, wire.KeyPrefixEnd(l.Prefix), func(key, value []byte) error {
-		return l.InsertRow(st, key, value)
-	})
+	rows := r.state.Cursor()
+	ok, err := rows.Seek(l.Prefix, wire.KeyPrefixEnd(l.Prefix))
+	for ; ok; ok, err = rows.Next() {
+		value, err := rows.Value()
+		if errors.Is(err, prolly.ErrErased) {
+			r.sawErased = true
+			continue
+		} else if err == nil {
+			err = l.InsertRow(st, rows.Key(), value)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return err
 }
 
 // StorageType returns the declaration of a SQLite column that holds and orders the values of a type.
@@ -113,5 +135,5 @@ func (r *Reader) Connect(_ string, args []string) (string, sqlite.Table, error) 
 	}
 	columns := slicesx.Map(t.Columns, func(c ir.Column) string { return aergosql.Name(c.Name) + " " + StorageType(c.Type) })
 	sql := "CREATE TABLE x(" + strings.Join(columns, ",") + ", PRIMARY KEY (" + aergosql.Names(t.KeyNames()...) + ")) WITHOUT ROWID"
-	return sql, &virtualTable{NewLayout(args[0], t), r.state}, nil
+	return sql, &virtualTable{NewLayout(args[0], t), r}, nil
 }

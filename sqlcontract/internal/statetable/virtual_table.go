@@ -1,6 +1,7 @@
 package statetable
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -13,7 +14,7 @@ import (
 
 type virtualTable struct {
 	*Layout
-	state *prolly.Map
+	reader *Reader
 }
 
 // A plan is a text with a letter for each argument of Filter. 'e' fixes the next key column. After
@@ -101,7 +102,7 @@ type cursor struct {
 // Filter implements sqlite.Cursor. SQLite checks every condition again. So Filter may ignore a
 // bound whose value has another type than the column; the scan is only longer.
 func (c *cursor) Filter(plan string, args []any) error {
-	c.c, c.cells = c.t.state.Cursor(), nil
+	c.c, c.cells = c.t.reader.state.Cursor(), nil
 	head := c.t.Prefix // prefix, then the fixed columns
 	from, to := head, wire.KeyPrefixEnd(head)
 	fixed := 0
@@ -142,6 +143,10 @@ func (c *cursor) EOF() bool { return !c.ok }
 func (c *cursor) Column(r *sqlite.Result, i int) error {
 	if c.cells == nil {
 		value, err := c.c.Value()
+		if errors.Is(err, prolly.ErrErased) {
+			c.t.reader.sawErased = true
+			value, err = c.t.erasedValue()
+		}
 		if err != nil {
 			return err
 		}

@@ -1,0 +1,93 @@
+package merge
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Row returns the row of the plan with a state key, or nil.
+func (p *Plan) Row(key []byte) *Row {
+	if i, ok := slices.BinarySearchFunc(p.Rows, key, func(r Row, key []byte) int { return bytes.Compare(r.Key, key) }); ok {
+		return &p.Rows[i]
+	}
+	return nil
+}
+
+// Involved returns the state keys of the rows that break a declaration together: the violating row, and the rows of the plan that it
+// refers to or that have its unique values. Taking all of them from one side ends the violation.
+func (p *Plan) Involved(v sqlcontract.Violation) [][]byte {
+	row := p.Row(v.Key)
+	if row == nil {
+		return nil
+	}
+	var others [][]byte
+	switch v.Code {
+	case fault.ForeignKeyViolation:
+		for _, k := range sqlcontract.ForeignKeys(row.Table) {
+			values := row.valuesOf(row.Merged, k.From)
+			if len(p.having(row.Contract, k.Parent, k.To, values, Value)) == 0 { // this reference is the broken one
+				others = slices.Concat(others, p.having(row.Contract, k.Parent, k.To, values, Ours), p.having(row.Contract, k.Parent, k.To, values, Theirs))
+			}
+		}
+	case fault.UniqueViolation: // the text lists the columns as table.column
+		columns := slicesx.Map(strings.Split(v.Text, ", "), func(name string) string { return strings.TrimPrefix(name, row.Table.Name+".") })
+		others = p.having(row.Contract, row.Table.Name, columns, row.valuesOf(row.Merged, columns), Value)
+	}
+	others = slices.DeleteFunc(slices.Clone(others), func(key []byte) bool { return bytes.Equal(key, v.Key) })
+	return append([][]byte{v.Key}, others...)
+}
+
+// having returns the keys of the rows of a table that have values in some columns, on a side or, for Value, as merged.
+func (p *Plan) having(contract, table string, columns []string, values string, side Side) [][]byte {
+	name := fmt.Sprint(contract, ".", table, columns, side)
+	if p.indexes[name] == nil {
+		index := map[string][][]byte{}
+		for i := range p.Rows {
+			if r := &p.Rows[i]; r.Contract == contract && strings.EqualFold(r.Table.Name, table) {
+				text := r.valuesOf(r.of(side), columns)
+				index[text] = append(index[text], r.Key)
+			}
+		}
+		delete(index, "")
+		if p.indexes == nil {
+			p.indexes = map[string]map[string][][]byte{}
+		}
+		p.indexes[name] = index
+	}
+	return p.indexes[name][values]
+}
+
+// of returns the cells of the row on a side, or for Value the merged ones.
+func (r *Row) of(side Side) []any {
+	switch side {
+	case Ours:
+		return r.Ours
+	case Theirs:
+		return r.Theirs
+	}
+	return r.Merged
+}
+
+// valuesOf returns a text for some columns of one version of the row, or "" if that does not exist or lacks a column.
+func (r *Row) valuesOf(cells []any, columns []string) string {
+	_, _, key, err := sqlcontract.RowKey(r.Key)
+	if err != nil || cells == nil {
+		return ""
+	}
+	names, all := slices.Concat(r.Table.KeyNames(), r.Table.Names(r.Table.Values)), slices.Concat(key, cells)
+	var values []any
+	for _, column := range columns {
+		i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, column) })
+		if i < 0 {
+			return ""
+		}
+		values = append(values, all[i])
+	}
+	return keyText(values)
+}

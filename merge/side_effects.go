@@ -1,0 +1,189 @@
+package merge
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A call that wrote a conflicting cell has often written others too, by itself or through a trigger. These merge without a conflict,
+// whichever side is chosen.
+
+// A SideEffect lists the other cells of a call that has written a conflicting cell.
+type SideEffect struct {
+	Block    objectstore.Hash
+	Position int
+	Side     Side // Ours or Theirs
+	Cells    []CellChange
+	Open     bool // a conflict of the call has no choice yet
+	Lost     bool // a choice has discarded a value of the call
+	// Whole tells that the choices have discarded all that the call did, except for its differences in columns with the rule DELTA.
+	// Plan.Withdrawals removes those.
+	Whole bool
+}
+
+// A CellChange is what a call did to a cell.
+type CellChange struct {
+	Row      *Row
+	Column   int // index into the row's cells, or WholeRow if the call has inserted or deleted the row
+	Old, New any // for WholeRow, New is nil if the call has deleted the row
+	delta    bool
+}
+
+// SideEffects returns the side effects of the calls that have written a cell with a conflict, whether it is settled or not.
+func (p *Plan) SideEffects(in Input) (list []SideEffect, err error) {
+	rows, contested := map[string]*Row{}, map[string]bool{}
+	for i, r := range p.Rows {
+		if rows[string(r.Key)] = &p.Rows[i]; len(r.Conflicts)+len(r.settled) > 0 {
+			contested[string(r.Key)] = true
+		}
+	}
+	if len(contested) == 0 {
+		return nil, nil
+	}
+	changes := sourceRows{Past: in.Past}
+	for side, heads := range [][2]objectstore.Hash{{in.Target, in.Source}, {in.Source, in.Target}} {
+		blocks, err := readLine(in.History, heads[0], heads[1])
+		if err != nil {
+			return nil, err
+		}
+		own := chain(blocks)
+		for _, b := range blocks {
+			for position, call := range b.entries {
+				if !own[b.ID] || call.ofMerge {
+					continue
+				}
+				written, err := changes.of(b.ID, position)
+				if err != nil {
+					return nil, err
+				}
+				if !slices.ContainsFunc(written, func(c sqlcontract.RowChange) bool { return contested[string(c.Key)] }) {
+					continue
+				}
+				cells, err := p.cellsOf(written, prolly.Load(prolly.Shared(in.Engine), b.State), rows)
+				if err != nil {
+					return nil, err
+				}
+				if e := sideEffectOf(Ours+Side(side), cells); len(e.Cells) > 0 && (e.Open || e.Lost) {
+					e.Block, e.Position = b.ID, position
+					list = append(list, e)
+				}
+			}
+		}
+	}
+	return list, nil
+}
+
+// cellsOf splits the changes of a call into cells. state is that of its block. It leaves out erased values, and the rows that the merge
+// does not touch.
+func (p *Plan) cellsOf(written []sqlcontract.RowChange, state *prolly.Map, rows map[string]*Row) (cells []CellChange, err error) {
+	for _, c := range written {
+		row := rows[string(c.Key)]
+		if row == nil {
+			continue
+		}
+		l, err := p.table(c.Key)
+		if err != nil {
+			return nil, err
+		}
+		old, err1 := l.rowIn(state, c.Old)
+		new, err2 := l.rowIn(state, c.New)
+		if err := errors.Join(err1, err2); errors.Is(err, wire.ErrErased) {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		switch {
+		case new == nil:
+			cells = append(cells, CellChange{Row: row, Column: WholeRow})
+		case old == nil:
+			cells = append(cells, CellChange{Row: row, Column: WholeRow, New: new})
+		}
+		for i := range min(len(old), len(new)) {
+			if !equalCell(old[i], new[i]) {
+				cells = append(cells, CellChange{row, i, old[i], new[i], l.rules.column[i].By == "DELTA"})
+			}
+		}
+	}
+	return cells, nil
+}
+
+// sideEffectOf sorts the cells of a call of one side into those with a conflict and the others.
+func sideEffectOf(side Side, cells []CellChange) SideEffect {
+	e, whole := SideEffect{Side: side}, true
+	for _, c := range cells {
+		covers := func(column int) bool { return column == c.Column || column == WholeRow || c.Column == WholeRow }
+		var taken []Side
+		for column, take := range c.Row.settled {
+			if covers(column) {
+				taken = append(taken, take)
+			}
+		}
+		other := c.Row.Theirs
+		if side == Theirs {
+			other = c.Row.Ours
+		}
+		switch {
+		case slices.ContainsFunc(c.Row.Conflicts, func(x Conflict) bool { return covers(x.Column) }):
+			e.Open = true
+		case len(taken) > 0:
+			e.Lost = e.Lost || slices.ContainsFunc(taken, func(take Side) bool { return take != side })
+			whole = whole && !slices.Contains(taken, side) && !slices.Contains(taken, Value)
+		case c.delta && c.Row.Merged != nil:
+			e.Cells = append(e.Cells, c)
+		case c.Column == WholeRow && equalRow(c.Row.Merged, other):
+		case c.Column != WholeRow && (c.Row.Merged == nil || other != nil && equalCell(c.Row.Merged[c.Column], other[c.Column])):
+		default:
+			e.Cells, whole = append(e.Cells, c), false
+		}
+	}
+	e.Whole = whole && e.Lost && !e.Open
+	return e
+}
+
+// Withdrawals returns the choices that remove from the merged sums the differences of the calls that are discarded as a whole. It
+// returns none if a column cannot hold the result.
+func (p *Plan) Withdrawals(effects []SideEffect) ([]Choice, error) {
+	choices := map[cellName]Choice{}
+	for _, e := range effects {
+		for i := 0; e.Whole && i < len(e.Cells); i++ {
+			c := e.Cells[i]
+			l, err := p.table(c.Row.Key)
+			if err != nil {
+				return nil, err
+			}
+			choice := Choice{Key: c.Row.Key, Column: l.Columns[l.Values[c.Column]].Name, Take: ForceValue, Value: c.Row.Merged[c.Column]}
+			if earlier, ok := choices[choice.name()]; ok {
+				choice = earlier
+			}
+			var conflict Kind
+			if choice.Value, conflict = shift(l.rules.column[c.Column].typ, choice.Value, c.New, c.Old); conflict != "" {
+				return nil, nil
+			}
+			choices[choice.name()] = choice
+		}
+	}
+	return slices.SortedFunc(maps.Values(choices), compareChoices), nil
+}
+
+// Add applies more choices to the plan, as if Consistent had been given them.
+func (p *Plan) Add(more []Choice) error {
+	chosen := indexChoices(more)
+	chosen.forces = true
+	for i := range p.Rows {
+		l, err := p.table(p.Rows[i].Key)
+		if err == nil {
+			err = chosen.settle(&p.Rows[i], l)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	p.choices = slices.Concat(p.choices, more)
+	return nil
+}

@@ -1,0 +1,218 @@
+package repo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// What was reviewed is what lands. So a replay must give the rows of its source in three cases:
+//
+//   - all rows, if the source contains the target's head
+//   - the rows whose conflicts somebody has settled on the source
+//   - the rows of calls that cannot run, because another row of theirs was erased
+//
+// If it does not, engine 2 merges by cell, which brings exactly these rows. Where that is impossible, and on engine 1, the merge stops.
+
+// mismatch is the error of a replay that does not give the rows of its source.
+type mismatch struct {
+	reason    string // why the rows must be the source's
+	rows      []merge.Difference
+	excluded  []ledger.Verdict
+	byCell    bool // a merge by cell may take the replay's place
+	onlyTimes bool // the replay is right, if a merge by cell is impossible
+}
+
+func (m *mismatch) Error() string { return m.reason }
+
+// checkReplay returns a *mismatch if the outcomes of a replay up to the block part are not what the source shows.
+func (d *draft) checkReplay(res *MergeResult, part objectstore.Hash, outcomes []merge.Outcome, o MergeOptions) error {
+	if d.r.allowChanged || o.anyTimes {
+		return nil
+	}
+	source, err := d.r.ledger.History().Read(part)
+	if err != nil {
+		return err
+	}
+	past, err := d.past()
+	if err != nil {
+		return err
+	}
+	settled, err1 := past.Settled(part)
+	erased, err2 := past.LostToErasure(outcomes)
+	sameOrder, err3 := ledger.OnLine(d.r.ledger.History(), o.contained, res.Source) // false for zero
+	if err := errors.Join(err1, err2, err3); err != nil {
+		return err
+	}
+	sameOrder = sameOrder && !slices.ContainsFunc(outcomes, func(o merge.Outcome) bool { return o.Transaction.Header().OfMerge() })
+	byCell := d.Session().MergesSchemas() && !o.Strict && !o.requested
+	// The same calls in the same order on the same rows differ only by what they read of their block, such as its time.
+	all := !o.contained.IsZero() && (!sameOrder || res.Excluded > 0)
+	if all && !sameOrder && part != res.Source {
+		return &mismatch{reason: "the source has merged " + string(d.record.Name) + ", and is too large to check that a replay gives its rows", byCell: byCell}
+	}
+	if !all && len(settled)+len(erased) == 0 {
+		return nil
+	}
+	rows, err := past.Differences(d.Session(), source, outcomes)
+	if err != nil {
+		return err
+	}
+	among := func(keys map[string]bool) []merge.Difference {
+		return slices.DeleteFunc(slices.Clone(rows), func(x merge.Difference) bool { return !keys[string(x.Key)] })
+	}
+	m := &mismatch{byCell: byCell}
+	switch {
+	case len(among(erased)) > 0:
+		m.reason, m.rows = "calls of the source cannot run again, because their arguments were erased", among(erased)
+	case len(among(settled)) > 0:
+		m.reason, m.rows = "conflicts were settled on the source, and a replay would undo that", among(settled)
+	case all && len(rows) > 0:
+		m.reason, m.rows = "the source has all blocks of "+string(d.record.Name)+", but a replay would give other rows than the source has", rows
+		m.byCell = m.byCell && !sameOrder // the target has refused a call, and a merge by cell must not get round that
+	default:
+		return nil
+	}
+	m.onlyTimes = !slices.ContainsFunc(m.rows, func(x merge.Difference) bool { return !x.OnlyTimes })
+	if m.onlyTimes && !m.byCell {
+		return nil
+	}
+	m.excluded = slices.DeleteFunc(slices.Clone(res.Verdicts), func(v ledger.Verdict) bool { return v.Included || v.Code == merge.StaleCode })
+	return m
+}
+
+// mergeExactly makes the first block of a merge. It merges by cell if a replay does not give the rows of the source.
+func (r *Repository) mergeExactly(ctx context.Context, by signer, from objectstore.Hash, policy string, at time.Time, o MergeOptions) (MergeResult, error) {
+	res, err := r.mergePart(ctx, by, from, policy, at, o)
+	m, ok := errors.AsType[*mismatch](err)
+	if !ok {
+		return res, err
+	}
+	if !m.byCell {
+		return res, r.mismatchError(m, by, res.Source, nil)
+	}
+	cells := o
+	cells.Consistent, cells.Automatic, cells.Keep, cells.NoFF = true, false, true, true
+	byCell, err := r.mergePart(ctx, by, from, "", at, cells)
+	switch {
+	case fault.Of(err) == nil || fault.IsLocalFailure(err) || fault.Is(err, fault.ApprovalsMissing):
+		byCell.ByCellBecause = m.reason
+		return byCell, err
+	case m.onlyTimes:
+		o.anyTimes = true
+		return r.mergePart(ctx, by, from, policy, at, o)
+	}
+	return res, r.mismatchError(m, by, res.Source, err)
+}
+
+// mismatchError words a mismatch. byCell is the error of the merge by cell, or nil if none was tried. Other errors pass through.
+func (r *Repository) mismatchError(err error, by signer, source objectstore.Hash, byCell error) error {
+	m, ok := errors.AsType[*mismatch](err)
+	if !ok {
+		return err
+	}
+	lines := slicesx.Map(m.rows[:min(len(m.rows), listedStops)], differenceText)
+	if more := len(m.rows) - len(lines); more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more rows", more))
+	}
+	for _, v := range m.excluded[:min(len(m.excluded), listedStops)] {
+		lines = append(lines, fmt.Sprintf("%s would be excluded: %s [%s]", v.Text, v.Reason, v.Code))
+	}
+	var ways []string
+	if byCell != nil {
+		lines = append(lines, "A consistent merge is not possible either: "+byCell.Error())
+	} else if r.mayMergeByCell(by.record) {
+		ways = append(ways, fmt.Sprintf("To take the rows of the source: aergo merge %s --into %s --consistent", source.Short(), by.record.Name))
+	}
+	if !by.restarts {
+		ways = append(ways, fmt.Sprintf("To see on the source what a replay gives, and then merge that, run there: aergo rebase %s", by.record.Name))
+	}
+	ways = append(ways, "To replay the calls all the same, add --allow-changed.")
+	return fault.New(fault.ReplayDiffers, strings.Join(ways, "\n"), "nothing was merged: %s:\n  %s", m.reason, strings.Join(lines, "\n  "))
+}
+
+// mayMergeByCell tells whether the protection of a branch allows a merge by cell. It is for advice, so an error counts as no.
+func (r *Repository) mayMergeByCell(rec branch.Record) bool {
+	known, _, err := r.ledger.DD().Branch(rec.ID)
+	return err == nil && audit.GuardKind(known, branch.Consistent) == nil
+}
+
+// differenceText names a row, and its first cell that differs.
+func differenceText(d merge.Difference) string {
+	contract, table, key, _ := sqlcontract.RowKey(d.Key) // the merge has read the key
+	if d.Table != nil {
+		table = d.Table.Name
+	}
+	path := request.Choice{Contract: contract, Table: table, Key: slicesx.Map(key, sqlvalue.CellText)}
+	switch {
+	case d.Table == nil:
+		return path.String()
+	case d.Merged == nil:
+		return path.String() + " would be missing"
+	case d.Source == nil:
+		return path.String() + " would exist, but the source does not have it"
+	}
+	i := 0
+	for sqlcontract.SameCell(d.Merged[i], d.Source[i]) {
+		i++
+	}
+	path.Column = d.Table.Columns[d.Table.Values[i]].Name
+	text := func(cell any) string {
+		if cell == nil {
+			return "NULL"
+		}
+		return fmt.Sprintf("%.60q", sqlvalue.CellText(cell))
+	}
+	return fmt.Sprintf("%s would be %s, but the source has %s", path, text(d.Merged[i]), text(d.Source[i]))
+}
+
+// crossed tells whether a merge without new calls needs a block all the same. If the same calls have run in different orders, the
+// branches have different rows. The block makes the source an ancestor, so that a merge in the other direction makes them equal.
+func (d *draft) crossed(source objectstore.Hash, o MergeOptions) (bool, error) {
+	past, err := d.past()
+	if err != nil || !d.Session().MergesSchemas() || !o.contained.IsZero() {
+		return false, err
+	}
+	written, err := past.Crossed(source)
+	if err != nil || len(written) == 0 {
+		return false, err
+	}
+	b, err := d.r.ledger.History().Read(source)
+	if err != nil {
+		return false, err
+	}
+	rows, err := past.Differences(d.Session(), b, nil)
+	return slices.ContainsFunc(rows, func(x merge.Difference) bool { return written[string(x.Key)] }), err
+}
+
+// checkAllIncluded fails for MergeOptions.AllOrNothing if the merge would leave something out.
+func checkAllIncluded(res MergeResult, outcomes []merge.Outcome) error {
+	if !res.Part.IsZero() {
+		return fault.New(fault.MergeTooLarge, "Merge a part first: aergo merge "+res.Part.Short()+" --all-or-nothing", "the merge needs several blocks, so it cannot be all or nothing")
+	}
+	var lines []string
+	for i, v := range res.Verdicts {
+		if !v.Included && !outcomes[i].Transaction.Header().OfMerge() {
+			lines = append(lines, fmt.Sprintf("%s: %s [%s]", v.Text, v.Reason, v.Code))
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	return fault.New(fault.CallsExcluded, "Correct the calls on the source, or merge the others without --all-or-nothing.",
+		"nothing was merged, because %d of %d transactions would be excluded:\n  %s", len(lines), len(res.Verdicts), strings.Join(lines[:min(len(lines), listedStops)], "\n  "))
+}
