@@ -3,6 +3,7 @@ package cli
 import (
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -35,6 +36,11 @@ func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	p := *answers[0].Approval
+	if m, err := r.Merge(a.ctx, nil, p.Source.String(), repo.MergeOptions{Into: what.Into, DryRun: true}); err == nil {
+		a.merges().Changes(m, "aergo merge "+human.ShellWord(source)+" --preview --json")
+	} else {
+		a.Note("The merge is not possible yet: %s", human.CleanLines(err.Error()))
+	}
 	a.Done("Block %s approved for %s by %s.", p.Source.Short(), p.Branch, a.Who(p.Account))
 	a.Next("aergo merge %s --into %s", source, p.Branch)
 	return a.document(jsonview.ApprovalOf(p))

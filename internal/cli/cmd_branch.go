@@ -31,6 +31,8 @@ func (a *app) branchCommand() *ucli.Command {
 			&ucli.StringFlag{Name: "force-delete", Aliases: []string{"D"}, Usage: "delete branch `B` even if its blocks are on no other branch"},
 			&ucli.BoolFlag{Name: "local", Usage: "with -d or -D: delete it in this replica only, and keep it registered"},
 			flags.All(),
+			&ucli.BoolFlag{Name: "merged", Usage: "list only the branches whose work is all in the current one, or in the revision NAME"},
+			&ucli.BoolFlag{Name: "no-merged", Usage: "list only the others"},
 			&ucli.StringFlag{Name: "register", Usage: "register branch `B` in the directory, so that everybody sees it under this name"},
 		},
 		Subcommands: append([]*ucli.Command{{
@@ -68,8 +70,14 @@ func (a *app) branch(c *ucli.Context, r *repo.Repository) error {
 		return a.renameBranch(r, old, name)
 	case c.IsSet("register"):
 		return a.registerBranch(r, c.String("register"))
+	case c.Bool("merged"), c.Bool("no-merged"):
+		return a.listMerged(c, r)
 	case len(args) == 0, len(args) == 1 && args[0] == "list": // people type this, and no branch can have this name
-		return a.listBranches(c, r)
+		list, err := r.Ledger().Branches()
+		if err != nil {
+			return err
+		}
+		return a.listBranches(c, list)
 	}
 	return a.newBranch(c, r, args)
 }
@@ -77,7 +85,10 @@ func (a *app) branch(c *ucli.Context, r *repo.Repository) error {
 // checkBranchFlags refuses the flags and arguments of aergo branch that would have no effect.
 func checkBranchFlags(c *ucli.Context, edits bool) error {
 	deletes, lists := c.IsSet("delete") || c.IsSet("force-delete"), !edits && (c.NArg() == 0 || c.NArg() == 1 && c.Args().First() == "list")
-	switch {
+	filters := c.Bool("merged") || c.Bool("no-merged")
+	switch lists = lists || filters; {
+	case filters && (edits || c.NArg() > 1 || c.IsSet("merge") || c.Bool("merged") && c.Bool("no-merged")):
+		return fault.New(fault.InvalidArgument, "aergo branch --merged [REV]", "give only one of --merged and --no-merged, and at most a revision")
 	case deletes && c.IsSet("move"), c.IsSet("register") && (deletes || c.IsSet("move")):
 		return fault.New(fault.InvalidArgument, "Run one command for each.", "give only one of -d, -m and --register")
 	case c.IsSet("register") && c.NArg() > 0:
@@ -120,13 +131,32 @@ func (a *app) registerBranch(r *repo.Repository, name string) error {
 	return a.branchesJSON(r)
 }
 
-func (a *app) listBranches(c *ucli.Context, r *repo.Repository) error {
-	if a.JSON {
-		return a.branchesJSON(r)
-	}
-	list, err := r.Ledger().Branches()
+// listMerged is branch --merged and --no-merged. A branch with excluded calls is not merged.
+func (a *app) listMerged(c *ucli.Context, r *repo.Repository) error {
+	into, err := r.Ledger().Resolve(c.Args().First())
 	if err != nil {
 		return err
+	}
+	all, err := r.Ledger().Branches()
+	if err != nil {
+		return err
+	}
+	var list []ledger.Branch
+	for _, b := range all {
+		has, excluded, err := r.Ledger().MergedInto(b.ID, into)
+		if err != nil {
+			return err
+		}
+		if merged := has && len(excluded) == 0; merged == c.Bool("merged") {
+			list = append(list, b)
+		}
+	}
+	return a.listBranches(c, list)
+}
+
+func (a *app) listBranches(c *ucli.Context, list []ledger.Branch) error {
+	if a.JSON {
+		return a.emit(append([]jsonview.Branch{}, slicesx.Map(list, jsonview.BranchOf)...))
 	}
 	var lines [][]string
 	below := map[int]string{}
@@ -184,6 +214,10 @@ func (a *app) deleteBranches(c *ucli.Context, r *repo.Repository) error {
 // too, unless the user limits this to the copy. waits is true if the change still waits for
 // signatures.
 func (a *app) deleteBranch(r *repo.Repository, name string, force, local bool) (waits bool, err error) {
+	was := ""
+	if b, err := r.Ledger().Branch(name); err == nil {
+		was = " Its head was " + b.Head.Short() + "."
+	}
 	var edit dd.Change
 	if !local {
 		if edit, err = change.Deletion(r.Ledger(), name, force); err != nil {
@@ -197,7 +231,7 @@ func (a *app) deleteBranch(r *repo.Repository, name string, force, local bool) (
 		if err := r.DeleteBranch(name, force); err != nil {
 			return false, err
 		}
-		a.Done("Branch %s deleted.", name)
+		a.Done("Branch %s deleted.%s", name, was)
 		return false, nil
 	}
 	if done, err := a.change(r, edit); done || err != nil {
@@ -206,7 +240,7 @@ func (a *app) deleteBranch(r *repo.Repository, name string, force, local bool) (
 	if err := r.DeleteBranch(name, force); err != nil && !fault.Is(err, fault.NoSuchBranch) { // the branch may exist only in the directory
 		return false, err
 	}
-	a.Done("Branch %s deleted for everybody. Other replicas keep the blocks that they have.", name)
+	a.Done("Branch %s deleted for everybody. Other replicas keep the blocks that they have.%s", name, was)
 	return false, nil
 }
 

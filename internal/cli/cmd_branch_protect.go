@@ -10,7 +10,6 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -128,7 +127,7 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 		return slices.ContainsFunc(peers, func(p dd.Peer) bool { return p.Account == who })
 	})
 	if len(lost) > 0 && err == nil {
-		a.Say("  The directory has no address for %s. Calls will wait until a quorum of validators can reach each other.", a.approvers(lost))
+		a.Say("  The directory has no address for %s. Calls will wait until a quorum of validators can reach each other.", a.merges().Approvers(lost))
 		a.Next("for each of them: aergo peers add NAME WHO https://HOST:PORT/PATH")
 	}
 	return err
@@ -281,14 +280,7 @@ func (a *app) protection(b ledger.Branch) string {
 		list = append(list, "standby "+a.WhoAll(p.Standbys))
 	}
 	if len(p.Council) > 0 {
-		return strings.Join(append(list, "validators "+a.approvers(p.Council)), ", ")
+		return strings.Join(append(list, "validators "+a.merges().Approvers(p.Council)), ", ")
 	}
 	return strings.Join(append(list, "producer "+a.Who(p.Producer)), ", ")
-}
-
-// approvers lists the names of accounts in alphabetical order.
-func (a *app) approvers(accounts []objectstore.Account) string {
-	names := slicesx.Map(accounts, a.Who)
-	slices.Sort(names)
-	return strings.Join(names, ", ")
 }

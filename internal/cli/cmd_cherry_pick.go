@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -70,15 +71,15 @@ func (a *app) pickedLines(m repo.MergeResult, into string, dry bool) error {
 	if a.JSON {
 		return a.emitMerge(m, into)
 	}
-	a.verdicts(m)
+	a.merges().Verdicts(m)
 	for _, c := range m.Skipped {
-		a.Say("  %s by %s  skipped: %s", human.Clean(c.Text), a.Who(c.Account), reason(c))
+		a.Say("  %s by %s  skipped: %s", human.Clean(c.Text), a.Who(c.Account), mergeview.Reason(c))
 	}
 	does, all := "This cherry-pick overwrites", "aergo diff "+m.Target.Short()+" "+m.Block.Short()
 	if m.Block.IsZero() {
 		does, all = "This cherry-pick would overwrite", "the same command with --json"
 	}
-	if err := a.overwritten(m, does, into, all); err != nil {
+	if err := a.merges().Overwritten(m, does, into, all); err != nil {
 		return err
 	}
 	switch {
@@ -89,7 +90,7 @@ func (a *app) pickedLines(m repo.MergeResult, into string, dry bool) error {
 	case m.Block.IsZero():
 		a.Say("All transactions were excluded, so no block was made.")
 	default:
-		a.doneVerdicts("Block "+m.Block.Short(), into, m)
+		a.merges().DoneVerdicts("Block "+m.Block.Short(), into, m)
 	}
 	_, err := a.joined(m, into)
 	return err

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -92,9 +93,9 @@ func (a *app) showConflict(c repo.Conflict, chosen *request.Choice, n, of int) {
 		case !in:
 			return "absent"
 		case c.Column != "":
-			return cellsText(c, cells)
+			return mergeview.CellsText(c, cells)
 		}
-		return strings.TrimSpace(rowCells(c.Columns, cells))
+		return strings.TrimSpace(mergeview.RowCells(c.Columns, cells))
 	}
 	by := func(list []ledger.CallSummary) string {
 		parts := slicesx.Map(list, func(x ledger.CallSummary) string { return human.Clean(x.Text) + " by " + a.Who(x.Account) })
@@ -111,7 +112,7 @@ func (a *app) showConflict(c repo.Conflict, chosen *request.Choice, n, of int) {
 	a.Say("%s", head)
 	a.Columns([][]string{{"  base", base}, {"  ours", side(c.InOurs, c.Ours), by(c.OursBy)}, {"  theirs", side(c.InTheirs, c.Theirs), by(c.TheirsBy)}})
 	if c.Sum() {
-		a.Say("  Taking one side discards the change of the other side: %s. To keep both: aergo merge SRC --automatic", sumText(c))
+		a.Say("  Taking one side discards the change of the other side: %s. To keep both: aergo merge SRC --automatic", mergeview.SumText(c))
 	}
 	if chosen != nil {
 		what := chosen.Take.String()

@@ -19,7 +19,7 @@ import (
 
 func (a *app) diffCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "diff", Usage: "show rows that differ", ArgsUsage: "A B | A...B", Category: "work",
+		Name: "diff", Usage: "show rows that differ", ArgsUsage: "A B [TABLE] | A...B [TABLE]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "exit-code", Usage: "exit with status 1 if there is a difference"},
 			&ucli.BoolFlag{Name: "stat", Usage: "print only how many rows differ"},
@@ -38,13 +38,15 @@ func (a *app) diff(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	from, to, sinceBase := c.Args().Get(0), c.Args().Get(1), false
-	if c.NArg() == 1 {
-		if x, y, ok := strings.Cut(from, "..."); ok {
-			from, to, sinceBase = x, y, true
-		} else if x, y, ok := strings.Cut(from, ".."); ok {
-			from, to = x, y
+	from, to, table, sinceBase := c.Args().Get(0), c.Args().Get(1), c.Args().Get(2), false
+	if x, y, ok := strings.Cut(from, ".."); ok {
+		if table != "" {
+			return fault.New(fault.InvalidArgument, "aergo diff A..B [TABLE]", "unexpected argument %q", table)
 		}
+		from, table = x, to
+		to, sinceBase = strings.CutPrefix(y, ".")
+	} else if _, err := r.Ledger().Resolve(to); err != nil && c.NArg() == 2 && tableNamed(r, "", to) != "" {
+		to, table = "", to
 	}
 	x, err := r.Ledger().Resolve(from)
 	if full := tableNamed(r, "", from); fault.Is(err, fault.NoSuchObject) && full != "" {
@@ -62,9 +64,13 @@ func (a *app) diff(c *ucli.Context) error {
 			return err
 		}
 	}
+	if table != "" && tableNamed(r, x.String(), table) == "" && tableNamed(r, y.String(), table) == "" {
+		return fault.New(fault.NoSuchTable, "To list the contracts: aergo contract list", "neither revision has a table or contract %q", table)
+	}
 	var rows []ledger.RowDiff
 	if err := r.Ledger().Diff(a.ctx, x.String(), y.String(), func(d ledger.RowDiff) error {
-		if !c.Bool("files") || d.Contract == ledger.FilesContract && d.Table == ledger.FilesTable {
+		named := slices.ContainsFunc([]string{"", d.Contract, d.Table, d.Contract + "." + d.Table}, func(name string) bool { return strings.EqualFold(name, table) })
+		if named && (!c.Bool("files") || d.Contract == ledger.FilesContract && d.Table == ledger.FilesTable) {
 			rows = append(rows, d)
 		}
 		return nil
@@ -88,23 +94,12 @@ func (a *app) diff(c *ucli.Context) error {
 	case c.Bool("files"):
 		a.diffFiles(rows)
 	default:
-		a.diffLines(rows)
+		a.merges().DiffLines(rows)
 		if sinceBase {
 			return a.diffCalls(r, x, y)
 		}
 	}
 	return nil
-}
-
-// diffLines prints a line for each row: table, key and changes.
-func (a *app) diffLines(rows []ledger.RowDiff) {
-	var lines [][]string
-	for _, r := range rows {
-		mark, text, _ := strings.Cut(a.RowText(r), " ")
-		parts := strings.SplitN(text, "  ", 3)
-		lines = append(lines, append([]string{mark + " " + r.Contract + "." + parts[0]}, parts[1:]...))
-	}
-	a.Columns(lines)
 }
 
 // diffCalls prints the number of calls between the revisions. If the log lists all of them, it also

@@ -2,10 +2,15 @@ package cli
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/objectstore"
 
 	ucli "github.com/urfave/cli/v2"
@@ -31,10 +36,13 @@ func (a *app) eraseCommand() *ucli.Command {
 }
 
 type eraseJSON struct {
-	Transactions int      `json:"transactions"`
-	Values       int      `json:"values"`
-	Unexecuted   int      `json:"unexecuted"` // blocks that verify --full can no longer execute again
-	Staying      []string `json:"staying"`    // rows whose value the head of a branch still has
+	Transactions int         `json:"transactions"`
+	Values       int         `json:"values"`
+	Unexecuted   int         `json:"unexecuted"` // blocks that verify --full can no longer execute again
+	Staying      []string    `json:"staying"`    // rows whose value the head of a branch still has
+	Elsewhere    []foundJSON `json:"elsewhere"`  // other places with a value that identifies the row
+	Branches     []string    `json:"branches"`   // that differ from main in an erased transaction
+	Tags         []string    `json:"tags"`       // whose state has an erased value
 }
 
 func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
@@ -53,18 +61,29 @@ func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if !a.JSON {
-		a.tellErasure(e)
+	elsewhere := a.places(r, e.Elsewhere)
+	if err := a.tellErasure(r, e, elsewhere); err != nil {
+		return err
 	}
 	if !c.Bool("dry-run") {
+		for _, name := range e.Branches {
+			if err := r.ExecuteBranch(a.ctx, name); fault.IsLocalFailure(err) {
+				return err
+			} else if err != nil { // that must not prevent the erasure
+				a.Note("The blocks of %s could not be verified, so a merge may refuse them: %s", name, human.CleanLines(err.Error()))
+			}
+		}
 		if done, err := a.changes(r, e.Changes); done || err != nil {
 			return err
+		}
+		if err := a.eraseShellHistory(e.Identifying); err != nil {
+			return fmt.Errorf("the ledger's data is erased, but not the history of aergo sql: %w", err)
 		}
 		a.Done("Erased in this replica. Other replicas erase the data when they fetch the directory.")
 	} else {
 		a.Say("Dry run: nothing was erased.")
 	}
-	return a.document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying)})
+	return a.document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying), elsewhere, append([]string{}, e.Branches...), append([]string{}, e.Tags...)})
 }
 
 // erasure finds the values that the arguments of the command name.
@@ -80,23 +99,46 @@ func (a *app) erasure(r *repo.Repository, reason dd.Reason, args []string) (chan
 		}
 		return change.EraseTransaction(r.Ledger(), reason, id)
 	}
-	key, err := a.rowKey(r, "", contract, table, args[1:])
+	key, found, err := change.RowNamed(r.Ledger(), contract, table, args[1:])
+	if err == nil && !found {
+		_, err = a.rowKey(r, "", contract, table, args[1:]) // says what is missing
+	}
 	if err != nil {
 		return change.Erasure{}, err
 	}
-	c, err := a.contract(r, "", contract)
-	if err != nil {
-		return change.Erasure{}, err
+	return change.EraseRow(r.Ledger(), reason, key)
+}
+
+// eraseShellHistory removes the statements with one of the values from the history of aergo sql on this machine.
+func (a *app) eraseShellHistory(values []string) error {
+	path := shell.HistoryFile(a.env)
+	if path == "" || len(values) == 0 {
+		return nil
 	}
-	state, err := change.StateKey(contract, c.Table(table).StoredAs(), key)
-	if err != nil {
-		return change.Erasure{}, err
+	text, err := a.disk.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
 	}
-	return change.EraseRow(r.Ledger(), reason, state)
+	lines := strings.SplitAfter(string(text), "\n")
+	kept := slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
+		line = strings.ToLower(strings.ReplaceAll(line, "''", "'"))
+		return slices.ContainsFunc(values, func(value string) bool { return change.Mentions(line, value) })
+	})
+	if len(kept) == len(lines) {
+		return nil
+	}
+	a.Say("Removed from the history of aergo sql on this machine: %s.", human.Plural(len(lines)-len(kept), "statement"))
+	return a.disk.WriteFile(path, []byte(strings.Join(kept, "")), 0o600)
 }
 
 // tellErasure prints what will be erased, what stays, and which checks become impossible.
-func (a *app) tellErasure(e change.Erasure) {
+func (a *app) tellErasure(r *repo.Repository, e change.Erasure, elsewhere []foundJSON) error {
+	status, err := r.Status()
+	if err != nil || a.JSON {
+		return err
+	}
 	a.Say("To be erased: the arguments and results of %s, and %s in rows.", human.Plural(e.Transactions, "transaction"), human.Plural(e.Values, "value"))
 	if e.Unexecuted > 0 {
 		a.Say("aergo verify --full will execute %s only in part, and exit with status 1.", human.Plural(e.Unexecuted, "block"))
@@ -104,7 +146,22 @@ func (a *app) tellErasure(e change.Erasure) {
 	for _, text := range heldTexts(e.Staying) {
 		a.Say("%s is not erased until a call changes or deletes the row on each branch.", text)
 	}
-	a.Note("Primary keys are not erased. Anybody who guesses an erased value can confirm the guess with its hash.")
+	if len(elsewhere) > 0 {
+		a.Say("A value that identifies the row stays in %s. Erase other rows by their own keys; keys, statements, sources and messages cannot be erased:", human.Plural(len(elsewhere), "other place"))
+		shown, left := render.Truncate(&a.Printer, false, elsewhere, func(foundJSON) bool { return false })
+		a.Columns(slicesx.Map(shown, foundJSON.line))
+		a.SayOmitted(left, "aergo erase … --dry-run --json")
+	}
+	if names := strings.Join(e.Branches, ", "); names != "" && status.Engine < 2 {
+		a.Say("Erased calls cannot be replayed. A merge between main and %s stops if that would lose rows; then add --consistent.", names)
+	} else if names != "" {
+		a.Say("Erased calls cannot be replayed. A merge between main and %s brings their other rows by cell, unless a MIGRATION lies between the branches.", names)
+	}
+	if len(e.Tags) > 0 {
+		a.Say("At %s, queries show the row as erased, and a branch that starts there cannot write to its contract.", strings.Join(e.Tags, ", "))
+	}
+	a.Note("Primary keys are not erased. Anybody who guesses an erased value can confirm the guess with its hash. To check the result: aergo grep TEXT")
+	return nil
 }
 
 func heldTexts(rows []ledger.HeldRow) []string {

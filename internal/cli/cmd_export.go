@@ -99,6 +99,7 @@ func (a *app) export(c *ucli.Context) (err error) {
 			}
 		}
 		total += n
+		a.WarnErased(rows, "The export of "+c.Name+"."+t.Name)
 		j.Tables = append(j.Tables, exportTableJSON{c.Name + "." + t.Name, n})
 		return rows.Err()
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -23,12 +24,16 @@ func (a *app) fetchCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "fetch", Usage: "download new blocks from another replica", ArgsUsage: "[SOURCE]", Category: "work",
 		Flags: append(flags.Fetch(), &ucli.BoolFlag{Name: "unshallow", Usage: "also fetch the transactions that --depth left out"},
-			&ucli.BoolFlag{Name: "files", Usage: "also fetch the files that --no-files left out"}), Action: a.fetch,
+			&ucli.BoolFlag{Name: "files", Usage: "also fetch the files that --no-files left out"}, pruneFlag()), Action: a.fetch,
 	}
 }
 
+func pruneFlag() ucli.Flag {
+	return &ucli.BoolFlag{Name: "prune", Aliases: []string{"p"}, Usage: "delete the branches that SOURCE no longer has"}
+}
+
 func (a *app) fetch(c *ucli.Context) error {
-	did, err := a.fetched(c)
+	did, err := a.fetched(c, nil)
 	if err != nil {
 		return err
 	}
@@ -56,8 +61,8 @@ func (a *app) fetch(c *ucli.Context) error {
 }
 
 // fetched fetches and prints the branches that moved. If one could not move, it sets the exit
-// status.
-func (a *app) fetched(c *ucli.Context) (did repo.Fetched, err error) {
+// status. then, unless it is nil, may go on with the source before that.
+func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions, *repo.Fetched) error) (did repo.Fetched, err error) {
 	r, err := a.open()
 	if err != nil {
 		return did, err
@@ -74,11 +79,12 @@ func (a *app) fetched(c *ucli.Context) (did repo.Fetched, err error) {
 	if err != nil {
 		return did, err
 	}
-	from, _, _, err := a.source(given, key)
+	from, address, _, err := a.source(given, key)
 	if err != nil {
 		return did, err
 	}
 	defer from.Close()
+	o.Remote, o.Prune = remoteID(address), c.Bool("prune")
 	bar := a.Progress("blocks", -1)
 	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
 	var filesEnd func()
@@ -88,13 +94,21 @@ func (a *app) fetched(c *ucli.Context) (did repo.Fetched, err error) {
 	for n := 0; n < 3 && errors.As(err, new(*objectstore.ConflictError)); n++ { // aergo follow has stored the same blocks
 		did, err = r.Fetch(a.ctx, from, o)
 	}
-	bar.End()
+	if bar.End(); err == nil && then != nil {
+		err = then(from, o, &did)
+	}
 	a.sayFetched(did)
 	a.failRefused(did)
 	if err == nil && did.Blocks > 0 && !a.JSON && !a.sends() {
 		err = a.sayRan(r)
 	}
 	return did, err
+}
+
+// remoteID identifies a source by its address, without the key that may follow.
+func remoteID(address string) string {
+	address, _, _ = strings.Cut(address, "#")
+	return strings.TrimSuffix(address, "/")
 }
 
 // failRefused sets the exit status if a branch could not move, and reports whether that is so. sayFetched prints the reasons.
@@ -132,7 +146,7 @@ func (a *app) sayRan(r *repo.Repository) error {
 // behindText says how many blocks the upstream of b has gained since the last merge into b; "" if none.
 func (a *app) behindText(r *repo.Repository, b ledger.Branch) (string, error) {
 	l := r.Ledger()
-	up, err := upstream(l, b)
+	up, err := l.Upstream(b)
 	if err != nil || up.ID == b.ID {
 		return "", nil //nolint:nilerr // it began in another ledger, or the branch is deleted
 	}
@@ -157,7 +171,7 @@ func (a *app) sayNoBlocks(did repo.Fetched) {
 	case did.Directory.Block != did.Directory.Before:
 		a.Done("No new blocks. The directory has changed: aergo dd log")
 	case slices.ContainsFunc(did.Branches, func(b repo.FetchedBranch) bool { return b.Head != b.Before }): // a head moved to a known block
-	case did.Requests+did.Files == 0 && did.Stale == nil:
+	case did.Requests+did.Files+len(did.Renamed)+len(did.Pruned) == 0 && did.Stale == nil:
 		a.Done("Nothing new to fetch.")
 	}
 }
@@ -176,7 +190,16 @@ func (a *app) sayFetched(did repo.Fetched) {
 			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), human.Plural(b.Blocks, "block")})
 		}
 	}
+	for _, x := range did.Renamed {
+		lines = append(lines, []string{"  " + x.Old, "renamed", x.New})
+	}
+	for _, name := range did.Pruned {
+		lines = append(lines, []string{"  " + name, "deleted"})
+	}
 	a.Columns(lines)
+	for _, name := range did.Kept {
+		a.Say("  The source no longer has %s. It stays, because it is the current branch or has work that only this replica has.", name)
+	}
 	a.notExecuted(did.Report)
 	if f := fault.Shown(did.Stale); f != nil { // also with --quiet and --json, as in warnOfStore
 		if what := human.WithoutPasswords(did.Stale.Error()); a.JSON {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -319,17 +320,7 @@ func (a *app) callLine(c ledger.CallSummary, producer objectstore.Account) strin
 		s += " by " + a.Who(c.Account)
 	}
 	if c.Status != sqlcontract.StatusOK && c.Status != 0 {
-		s += "  " + a.Paint("31", c.Status.String()+": "+reason(c))
+		s += "  " + a.Paint("31", c.Status.String()+": "+mergeview.Reason(c))
 	}
 	return s
-}
-
-func reason(c ledger.CallSummary) string {
-	switch {
-	case c.Reason != "" && c.Code != "":
-		return human.Clean(c.Reason) + " [" + c.Code + "]"
-	case c.Reason != "":
-		return human.Clean(c.Reason)
-	}
-	return c.Code
 }

@@ -7,6 +7,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/history"
@@ -57,7 +58,7 @@ func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit 
 			return nil
 		}
 		if a.JSON {
-			if err := a.emitLine(jsonview.RowChange{Cause: causeOf(e), Row: jsonview.Row(e.Change)}); err != nil {
+			if err := a.emitLine(jsonview.RowChange{Cause: mergeview.CauseOf(e), Row: jsonview.Row(e.Change)}); err != nil {
 				return err
 			}
 		} else {
@@ -80,8 +81,4 @@ func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit 
 		}
 	}
 	return err
-}
-
-func causeOf(e history.RowEntry) jsonview.Cause {
-	return jsonview.Cause{Block: jsonview.ID(e.Block), Number: e.Number, Time: jsonview.Time(e.Time), Call: jsonview.CallOf(e.Call)}
 }

@@ -16,14 +16,14 @@ func (a *app) byCells(m repo.MergeResult, into string) error {
 		return a.emitMerge(m, into)
 	}
 	if len(m.Conflicts) > 0 {
-		a.takenBack(m, into) // without conflicts, the merge has already listed them and asked for confirmation
+		a.merges().TakenBack(m, into) // without conflicts, the merge has already listed them and asked for confirmation
 	}
-	a.verdicts(m)
+	a.merges().Verdicts(m)
 	all := "aergo diff " + m.Target.Short() + " " + m.Block.Short()
 	if m.Block.IsZero() {
 		all = "aergo merge " + m.Source.Short() + " --preview --json"
 	}
-	if err := a.overwritten(m, "This merge overwrites", into, all); err != nil {
+	if err := a.merges().Overwritten(m, "This merge overwrites", into, all); err != nil {
 		return err
 	}
 	if len(m.Conflicts) == 0 {
@@ -31,23 +31,16 @@ func (a *app) byCells(m repo.MergeResult, into string) error {
 		_, err := a.joined(m, into)
 		return err
 	}
-	a.conflictLines(m.Conflicts)
+	a.merges().ConflictLines(m.Conflicts)
+	a.merges().SideEffects(m)
 	a.Say("%s. The merge waits until they are resolved; the branch is unchanged.", human.Plural(len(m.Conflicts), "conflict"))
-	a.conflictNext(m)
+	a.merges().ConflictNext(m)
 	return nil
-}
-
-// mergeCommand is the command with which the user merges: aergo merge, or aergo request merge.
-func mergeCommand(m repo.MergeResult) string {
-	if m.ByRequest {
-		return "aergo request merge"
-	}
-	return "aergo merge"
 }
 
 // endMerge is merge --abort and --continue.
 func (a *app) endMerge(c *ucli.Context) error {
-	for _, flag := range []string{"automatic", "consistent", "disclose", "dry-run", "no-ff", "strict"} {
+	for _, flag := range []string{"automatic", "consistent", "disclose", "dry-run", "no-ff", "strict", "ff-only", "squash", "all-or-nothing"} {
 		if c.NArg() > 0 || c.Bool(flag) || c.Bool("abort") && c.Bool("continue") {
 			return fault.New(fault.InvalidChoice, "aergo merge --abort", "--abort and --continue can be combined only with --into")
 		}

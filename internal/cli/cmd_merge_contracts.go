@@ -11,6 +11,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -54,7 +55,7 @@ func (a *app) writeJoined(j repo.Joined, into string) (file, how string, err err
 func (a *app) lines(oldName, old, newName, text string) {
 	lines := strings.Split(strings.TrimSpace(string(diff.Diff(oldName, []byte(old), newName, []byte(text)))), "\n")[1:]
 	for i, line := range lines {
-		if i == maxVerdicts {
+		if i == mergeview.MaxVerdicts {
 			a.Say("  … and %s more", human.Plural(len(lines)-i, "line"))
 			break
 		}

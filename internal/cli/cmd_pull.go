@@ -1,19 +1,21 @@
 package cli
 
 import (
+	"errors"
+	"slices"
+
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 func (a *app) pullCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "pull", Usage: "fetch new blocks, and merge them into your own branch", ArgsUsage: "[SOURCE]", Category: "work",
-		Flags: flags.Fetch(), Action: a.pull,
+		Name: "pull", Usage: "fetch new blocks, and merge them into your own branch", ArgsUsage: "[SOURCE [BRANCH]]", Category: "work",
+		Flags: append(flags.Fetch(), pruneFlag(), &ucli.BoolFlag{Name: "ff-only", Usage: "fail unless the merge is a fast-forward"}), Action: a.pull,
 	}
 }
 
@@ -21,17 +23,29 @@ func (a *app) pull(c *ucli.Context) error {
 	if r, err := a.open(); err != nil {
 		return err
 	} else if len(r.Ledger().Origins()) > 0 {
+		if c.NArg() > 1 || c.Bool("prune") || c.Bool("ff-only") {
+			return fault.New(fault.InvalidArgument, "aergo pull", "a private branch follows its origin, so pull takes no BRANCH, --prune or --ff-only")
+		}
 		if err := flags.RefuseFetch(c, "a private branch is always copied from the head of its origin"); err != nil {
 			return err
 		}
 		a.noMerge()
 		return a.pullOrigin(c)
 	}
-	did, err := a.fetched(c)
+	var joined *repo.MergeResult
+	did, err := a.fetched(c, func(from repo.Source, o repo.FetchOptions, did *repo.Fetched) (err error) {
+		if !c.Bool("ff-only") {
+			joined, err = a.reconcile(from, o, did)
+		}
+		return err
+	})
 	if err != nil {
 		return err
 	}
 	l := a.repo.Ledger()
+	if joined != nil {
+		return a.merged(*joined, "the blocks of this replica", l.Current())
+	}
 	if a.status != 0 {
 		return a.document(jsonview.FetchedOf(l.ID(), did))
 	}
@@ -39,12 +53,19 @@ func (a *app) pull(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	up, err := upstream(l, here)
+	up, err := l.Upstream(here)
 	if err != nil {
 		return err
 	}
-	if up.ID != here.ID && here.Creator == a.account() {
-		return a.mergeFrom(a.repo, string(up.Name), repo.MergeOptions{Into: here.Name, NoFF: a.message != ""})
+	o := repo.MergeOptions{Into: here.Name, NoFF: a.message != "", FFOnly: c.Bool("ff-only"), Update: true}
+	switch name := c.Args().Get(1); {
+	case name != "" && !slices.ContainsFunc(did.Branches, func(b repo.FetchedBranch) bool { return b.Name == name }):
+		return fault.New(fault.NoSuchBranch, "To list the branches: aergo branch", "the source has no branch %q that you can read", name)
+	case name != "" && name != here.Name:
+		o.Update = name == string(up.Name)
+		return a.mergeFrom(a.repo, name, o)
+	case name == "" && up.ID != here.ID && here.Creator == a.account():
+		return a.mergeFrom(a.repo, string(up.Name), o)
 	}
 	a.noMerge()
 	if did.Blocks+did.Shallow == 0 {
@@ -60,11 +81,24 @@ func (a *app) noMerge() {
 	}
 }
 
-// upstream is the branch on which a branch began: main itself for main.
-func upstream(l *ledger.Ledger, b ledger.Branch) (branch.Record, error) {
-	from, err := l.History().Read(b.From)
-	if err != nil {
-		return branch.Record{}, err
+// reconcile joins the current branch with its other head, if the fetch has found that the two have diverged and the user makes its blocks.
+// Otherwise it returns nil.
+func (a *app) reconcile(from repo.Source, o repo.FetchOptions, did *repo.Fetched) (*repo.MergeResult, error) {
+	i := slices.IndexFunc(did.Branches, func(b repo.FetchedBranch) bool {
+		return b.Name == a.repo.Ledger().Current() && fault.Is(b.Refused, fault.Diverged)
+	})
+	if i < 0 {
+		return nil, nil
 	}
-	return l.BranchByID(from.Branch)
+	key, err := a.key()
+	if err != nil {
+		return nil, err
+	}
+	b := &did.Branches[i]
+	m, err := a.repo.Reconcile(a.ctx, key, from, *b, o)
+	if errors.Is(err, b.Refused) { // it is printed with the other branches
+		return nil, nil
+	}
+	b.Refused, b.Head = nil, b.SourceHead()
+	return &m, err
 }

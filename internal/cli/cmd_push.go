@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -26,7 +27,11 @@ import (
 func (a *app) pushCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "push", Usage: "send your calls and new blocks, and fetch the results", ArgsUsage: "[SOURCE [BRANCH…]]", Category: "work",
-		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, with the results on the newest blocks of this replica"}},
+		Flags: []ucli.Flag{
+			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, with the results on the newest blocks of this replica"},
+			&ucli.BoolFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete each BRANCH on the server"},
+			&ucli.BoolFlag{Name: "force", Aliases: []string{"f"}, Usage: "replace another branch of yours that has the name on the server"},
+		},
 		Action: a.inRepo(a.push),
 	}
 }
@@ -35,6 +40,9 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	key, err := a.key()
 	if err != nil {
 		return err
+	}
+	if c.Bool("delete") && (c.Bool("force") || c.NArg() < 2) {
+		return fault.New(fault.InvalidArgument, "aergo push origin --delete BRANCH", "--delete needs a server and a branch, and cannot be used with --force")
 	}
 	if c.Bool("dry-run") {
 		return a.pushDry(c, r, key)
@@ -48,7 +56,7 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	defer to.Close()
-	did, err := r.Push(a.ctx, key, to, c.Args().Tail(), repo.FetchOptions{})
+	did, err := r.Push(a.ctx, key, to, pushedNames(c, r), repo.FetchOptions{Remote: remoteID(address)})
 	if len(did.Sent)+len(did.Answers) == 0 {
 		err = a.unlisted(r, key, given, err)
 	}
@@ -61,7 +69,9 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	})
 	a.sayFetched(fetched)
 	for _, b := range did.Sent {
-		if b.Err == nil {
+		if b.Err == nil && b.Deleted {
+			a.Done("Branch %s deleted on the server. Its head was %s.", b.Name, b.Head.Short())
+		} else if b.Err == nil {
 			a.Done("Branch %s pushed%s up to block %s.", b.Name, storedAs(b), b.Head.Short())
 		}
 	}
@@ -93,6 +103,20 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	return cmp.Or(a.unsent(r, cmp.Or(c.Args().First(), defaultRemote), did.Fetched), stuck)
 }
 
+// pushedNames returns the branches of the command line in the form of Repository.Push.
+func pushedNames(c *ucli.Context, r *repo.Repository) []string {
+	names, mark := c.Args().Tail(), ""
+	switch {
+	case c.Bool("delete"):
+		mark = ":"
+	case c.Bool("force") && len(names) == 0:
+		return []string{"+" + r.Ledger().Current()}
+	case c.Bool("force"):
+		mark = "+"
+	}
+	return slicesx.Map(names, func(name string) string { return mark + name })
+}
+
 // pushAnswers prints the answers to the requests of a push. With --json, their record also has the rest of the push.
 func (a *app) pushAnswers(answers []repo.Answer, dry bool, rest jsonview.Push) error {
 	if len(answers) == 0 && !a.JSON {
@@ -104,7 +128,9 @@ func (a *app) pushAnswers(answers []repo.Answer, dry bool, rest jsonview.Push) e
 // notPushed returns the errors of the rejected branches.
 func notPushed(list []repo.SentBranch, wasNot string) (err error) {
 	for _, b := range list {
-		if b.Err != nil {
+		if b.Err != nil && b.Deleted {
+			err = errors.Join(err, fmt.Errorf("branch %s %s deleted: %w", b.Name, wasNot, b.Err))
+		} else if b.Err != nil {
 			err = errors.Join(err, fmt.Errorf("branch %s %s pushed: %w", b.Name, wasNot, b.Err))
 		}
 	}

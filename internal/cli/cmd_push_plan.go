@@ -42,7 +42,9 @@ func (a *app) pushDry(c *ucli.Context, r *repo.Repository, key crypto.Signer) er
 		a.Say("  Directory block #%d would be sent: %s", e.Number, human.Clean(e.Text(a.Who)))
 	}
 	for _, b := range plan.Branches {
-		if b.Err == nil {
+		if b.Deleted {
+			a.Say("  Branch %s would be deleted on the server, at block %s.", b.Name, b.Head.Short())
+		} else if b.Err == nil {
 			a.Say("  Branch %s would be sent%s up to block %s: %s", b.Name, storedAs(b), b.Head.Short(), human.Plural(b.Blocks, "block"))
 		}
 	}
@@ -70,12 +72,12 @@ func (a *app) planPush(c *ucli.Context, r *repo.Repository, key crypto.Signer) (
 	if err != nil {
 		return repo.PushPlan{}, err
 	}
-	to, _, err := a.target(given, key)
+	to, address, err := a.target(given, key)
 	if err != nil {
 		return repo.PushPlan{}, err
 	}
 	defer to.Close()
-	plan, err := r.PlanPush(a.ctx, key, to, c.Args().Tail())
+	plan, err := r.PlanPushTo(a.ctx, key, to, remoteID(address), pushedNames(c, r))
 	return plan, a.unlisted(r, key, given, err)
 }
 

@@ -31,8 +31,8 @@ func (a *app) rebase(c *ucli.Context) error {
 		return a.branchError(r, upstream, err)
 	}
 	if !a.JSON {
-		a.verdicts(res.MergeResult)
-		if err := a.overwritten(res.MergeResult, "This rebase would overwrite", upstream, "aergo rebase "+human.ShellWord(upstream)+" --dry-run --json"); err != nil {
+		a.merges().Verdicts(res.MergeResult)
+		if err := a.merges().Overwritten(res.MergeResult, "This rebase would overwrite", upstream, "aergo rebase "+human.ShellWord(upstream)+" --dry-run --json"); err != nil {
 			return err
 		}
 	}
@@ -50,7 +50,7 @@ func (a *app) rebase(c *ucli.Context) error {
 	switch {
 	case a.JSON:
 		j := jsonview.RebaseOf(res)
-		if j.Merge.Overwritten, err = a.overwrittenRecords(res.MergeResult); err != nil {
+		if j.Merge.Overwritten, err = a.merges().OverwrittenRecords(res.MergeResult); err != nil {
 			return err
 		}
 		if !c.Bool("dry-run") {
@@ -72,6 +72,7 @@ func (a *app) rebase(c *ucli.Context) error {
 		return nil
 	}
 	a.Done("%s.", what)
+	a.merges().Notes(res.MergeResult, upstream, false)
 	a.Say("The old head was %s. To keep it under another name: aergo branch NAME %s", res.From.Short(), res.From.Short())
 	_, err = a.joined(res.MergeResult, res.Branch)
 	return err

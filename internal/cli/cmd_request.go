@@ -275,7 +275,7 @@ func (a *app) signatures(p request.Status) string {
 	case left > 0 && len(p.Missing) == 0 && p.Problem == nil:
 		return fmt.Sprintf("%s; still needs %d, but no other account may sign", signed, left)
 	case left > 0 && len(p.Missing) > 0:
-		return fmt.Sprintf("%s; still needs %d of %s", signed, left, a.approvers(p.Missing))
+		return fmt.Sprintf("%s; still needs %d of %s", signed, left, a.merges().Approvers(p.Missing))
 	}
 	return signed
 }

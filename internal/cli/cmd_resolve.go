@@ -18,6 +18,7 @@ func (a *app) resolveCommand() *ucli.Command {
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "ours", Usage: "take the values of this branch"},
 			&ucli.BoolFlag{Name: "theirs", Usage: "take the values of the source branch"},
+			&ucli.StringFlag{Name: "where", Usage: "with --ours or --theirs: only the conflicts that meet an SQL `CONDITION` on conflicts()"},
 			&ucli.StringSliceFlag{Name: "set", Usage: "set a cell to another value, `PATH=VALUE`"},
 			&ucli.StringSliceFlag{Name: "set-null", Usage: "set the cell `PATH` to NULL"},
 			&ucli.StringSliceFlag{Name: "undo", Usage: "reopen the conflicts of `PATH`"},
@@ -50,7 +51,11 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 	case c.Bool("theirs"):
 		side = merge.Theirs
 	}
-	if side != 0 {
+	if c.IsSet("where") {
+		if choices, err = a.choicesWhere(c, r, side); err != nil {
+			return err
+		}
+	} else if side != 0 {
 		for _, p := range c.Args().Slice() {
 			choice, err := request.ParsePath(p)
 			if err != nil {
@@ -93,6 +98,9 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 		for _, path := range c.Args().Slice() {
 			command += " " + human.ShellWord(path)
 		}
+		if c.IsSet("where") {
+			command += " --where " + human.ShellWord(c.String("where"))
+		}
 		if err := a.confirmSums(open, choices, command+" --yes"); err != nil {
 			return err
 		}
@@ -104,11 +112,26 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 	return a.settled(r, m, into)
 }
 
+// choicesWhere returns the choices of resolve --where.
+func (a *app) choicesWhere(c *ucli.Context, r *repo.Repository, side merge.Side) ([]request.Choice, error) {
+	if side == 0 || c.NArg() > 0 {
+		return nil, fault.New(fault.InvalidChoice, `aergo resolve --theirs --where "theirs > ours"`, "--where needs --ours or --theirs, and no PATH")
+	}
+	choices, err := r.ConflictsWhere(a.ctx, c.String("into"), c.String("where"))
+	if err == nil && len(choices) == 0 {
+		err = fault.New(fault.NoSuchConflict, `aergo query "SELECT * FROM conflicts()"`, "no open conflict meets the condition")
+	}
+	for i := range choices {
+		choices[i].Take = side
+	}
+	return choices, err
+}
+
 // settled prints the state of a merge after new choices.
 func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error {
 	done := m.Kind == "up to date"
 	if m.Block.IsZero() && !done {
-		return a.openState(m)
+		return a.openState(m, a.merges().ConflictLines)
 	}
 	into = cmp.Or(into, r.Ledger().Current())
 	if a.JSON {
@@ -118,9 +141,10 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 		a.Done("%s has all these changes already. The merge is closed without a block.", into)
 		return nil
 	}
-	if err := a.overwritten(m, "This merge overwrites", into, "aergo diff "+m.Target.Short()+" "+m.Block.Short()); err != nil {
+	if err := a.merges().Overwritten(m, "This merge overwrites", into, "aergo diff "+m.Target.Short()+" "+m.Block.Short()); err != nil {
 		return err
 	}
+	a.merges().SideEffects(m)
 	a.Done("Checks pass. Merge block %s on %s.", m.Block.Short(), into)
 	return nil
 }

@@ -35,5 +35,5 @@ func (a *app) unsettle(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	a.Done("%s undone.", human.Plural(total, "choice"))
-	return a.openState(m)
+	return a.openState(m, a.merges().ConflictLines)
 }

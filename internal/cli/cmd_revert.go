@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -13,7 +14,7 @@ import (
 
 func (a *app) revertCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "revert", Usage: "undo the changes of a block or transaction with a new block", ArgsUsage: "[REV]", Category: "history",
+		Name: "revert", Usage: "undo the changes of blocks or a transaction with a new block", ArgsUsage: "[REV | A..B]", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "tx", Usage: "revert only transaction `ID`"},
 			&ucli.StringFlag{Name: "into", Usage: "on branch `B`, not the current one"},
@@ -48,20 +49,24 @@ func (a *app) reverted(res repo.RevertResult, into string, dry bool) error {
 		return a.emit(jsonview.RevertOf(res))
 	}
 	if len(res.Conflicts) > 0 {
-		a.conflictLines(res.Conflicts)
+		a.merges().ConflictLines(res.Conflicts)
 		a.Say("%s: these rows were changed later, or the contract does not allow the old values. No block was made.", human.Plural(len(res.Conflicts), "conflict"))
 		return nil
 	}
-	a.diffLines(res.Changes)
+	a.merges().DiffLines(res.Changes)
 	if dry {
 		a.Say("Dry run, this would happen: %s.", human.ChangeSummary(res.Changes))
 		return nil
 	}
+	what := res.Of.Short()
+	if strings.Contains(a.cmd.Args().First(), "..") {
+		what = res.Since.Short() + ".." + what
+	}
 	if res.Block.IsZero() {
-		a.Done("Reverted %s in this replica of %s: %s.", res.Of.Short(), into, human.ChangeSummary(res.Changes))
+		a.Done("Reverted %s in this replica of %s: %s.", what, into, human.ChangeSummary(res.Changes))
 		a.nextPush()
 		return nil
 	}
-	a.Done("Reverted %s in block %s on %s: %s.", res.Of.Short(), res.Block.Short(), into, human.ChangeSummary(res.Changes))
+	a.Done("Reverted %s in block %s on %s: %s.", what, res.Block.Short(), into, human.ChangeSummary(res.Changes))
 	return nil
 }

@@ -61,7 +61,7 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 	if b.Merge != nil {
 		m.Merged = *b.Merge
 		var err error
-		if m.Overwritten, err = a.repo.Ledger().OverwrittenIn(b.ID); fault.Is(err, branch.ShallowCode) {
+		if m.Overwritten, err = a.repo.Ledger().CompareMerge(b.ID, b.Merge.Verdicts); fault.Is(err, branch.ShallowCode) {
 			unknown = err.Error()
 		} else if err != nil && !errors.Is(err, wire.ErrErased) {
 			return err
@@ -72,7 +72,7 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 		if b.Merge != nil {
 			var err error
 			j.Merge.OverwrittenUnknown = unknown
-			if j.Merge.Overwritten, err = a.overwrittenRecords(m); err != nil {
+			if j.Merge.Overwritten, err = a.merges().OverwrittenRecords(m); err != nil {
 				return err
 			}
 		}
@@ -98,9 +98,9 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 	if b.Merge != nil {
 		a.Say("merge %s: %d included, %d excluded", b.Merge.Kind, b.Merge.Included, b.Merge.Excluded)
 		if len(b.Merge.Approved) > 0 {
-			a.Say("  approved by %s", a.approvers(b.Merge.Approved))
+			a.Say("  approved by %s", a.merges().Approvers(b.Merge.Approved))
 		}
-		a.receipts(*b.Merge)
+		a.merges().Receipts(*b.Merge)
 		if !b.Merge.Patch.IsZero() {
 			a.Say("  %s  patch by %s: %s chosen", b.Merge.Patch.Short(), a.Who(b.Producer), human.Plural(len(b.Merge.Chosen), "cell"))
 		}
@@ -108,7 +108,7 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 		if unknown != "" {
 			a.Say("  This replica cannot tell which values were overwritten: %s.", human.CleanLines(unknown))
 		}
-		return a.overwritten(m, "This "+map[bool]string{true: "cherry-pick", false: "merge"}[len(b.Parents) == 1]+" overwrote", b.Branch, "aergo show "+b.ID.Short()+" --json")
+		return a.merges().Overwritten(m, "This "+map[bool]string{true: "cherry-pick", false: "merge"}[len(b.Parents) == 1]+" overwrote", b.Branch, "aergo show "+b.ID.Short()+" --json")
 	}
 	for _, c := range b.Calls {
 		a.Say("  %s  %s", c.Transaction.Short(), a.callLine(c, b.Producer))

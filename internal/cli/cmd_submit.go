@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -116,8 +117,8 @@ func (a *app) answered(answers []repo.Answer, dry bool) error {
 		sum.Verdicts[i] = v
 		a.chosen(s.Chosen)
 		if s.Merge != nil && !a.JSON {
-			a.shortVerdicts(*s.Merge)
-			if err := a.overwritten(*s.Merge, "This merge overwrites", s.Branch, "aergo diff "+s.Merge.Target.Short()+" "+s.Block.Short()); err != nil {
+			a.merges().ShortVerdicts(*s.Merge)
+			if err := a.merges().Overwritten(*s.Merge, "This merge overwrites", s.Branch, "aergo diff "+s.Merge.Target.Short()+" "+s.Block.Short()); err != nil {
 				return err
 			}
 			if _, err := a.joined(*s.Merge, s.Branch); err != nil {
@@ -169,7 +170,7 @@ func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
 	if s.Approval != nil {
 		ok, where = true, "stored for the merge"
 	} else if s.Merge != nil {
-		ok, where = true, wouldBe(*s.Merge)
+		ok, where = true, mergeview.WouldBe(*s.Merge)
 	} else if s.Operation.Change != nil {
 		ok, where = true, "directory block #"+strconv.FormatUint(s.Operation.Number, 10)
 		j.Call = s.Operation.Text(a.Who)

@@ -12,13 +12,19 @@ import (
 
 func (a *app) tagCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "tag", Usage: "list tags, or tag a block", ArgsUsage: "[NAME [REV]]", Category: "history",
-		Flags:  []ucli.Flag{&ucli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "add the message `TEXT`"}},
+		Name: "tag", Usage: "list tags, tag a block, or withdraw a tag", ArgsUsage: "[NAME [REV]] | -d NAME", Category: "history",
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "add the message `TEXT`"},
+			&ucli.StringFlag{Name: "delete", Aliases: []string{"d"}, Usage: "withdraw the tag `NAME`, for everybody"},
+		},
 		Action: a.inRepo(a.tag),
 	}
 }
 
 func (a *app) tag(c *ucli.Context, r *repo.Repository) error {
+	if c.IsSet("delete") {
+		return a.deleteTag(c, r)
+	}
 	if c.NArg() > 0 {
 		name := c.Args().First()
 		change, err := change.Tag(r.Ledger(), name, c.Args().Get(1), c.String("message"))
@@ -53,4 +59,19 @@ func (a *app) tag(c *ucli.Context, r *repo.Repository) error {
 	}
 	a.Columns(lines)
 	return a.document(list)
+}
+
+func (a *app) deleteTag(c *ucli.Context, r *repo.Repository) error {
+	if c.NArg() > 0 || c.IsSet("message") {
+		return fault.New(fault.InvalidArgument, "aergo tag -d NAME", "-d takes one name, and no message")
+	}
+	deletion, err := change.TagDeletion(r.Ledger(), c.String("delete"))
+	if err != nil {
+		return err
+	}
+	if done, err := a.change(r, deletion); done || err != nil {
+		return err
+	}
+	a.Done("Tag %s withdrawn. It was at block %s.", deletion.Name, deletion.Block.Short())
+	return a.document(map[string]any{"name": deletion.Name, "block": jsonview.ID(deletion.Block), "deleted": true})
 }

@@ -99,7 +99,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 		return nil
 	}
 	a.Say("\n%s would differ at block #%d:", human.Plural(len(w.Rows), "row"), w.Head.Number)
-	a.diffLines(w.Rows)
+	a.merges().DiffLines(w.Rows)
 	return nil
 }
 

@@ -15,9 +15,9 @@ func (a *app) commands() []*ucli.Command {
 		a.initCommand(), a.cloneCommand(), a.loginCommand(), a.keyCommand(), a.demoCommand(),
 		a.deployCommand(), a.callCommand(), a.sendCommand(), a.requestCommand(), a.submitCommand(), a.giveCommand(), a.fetchCommand(), a.pullCommand(), a.pushCommand(), a.followCommand(), a.syncCommand(), a.remoteCommand(), a.importCommand(), a.exportCommand(), a.queryCommand(), a.sqlCommand(), a.statusCommand(),
 		a.putCommand(), a.lsCommand(), a.getCommand(), a.catCommand(), a.rmCommand(),
-		a.logCommand(), a.showCommand(), a.diffCommand(), a.blameCommand(), a.bisectCommand(), a.whatIfCommand(), a.eventsCommand(), a.onCommand(), a.dbCommand(), a.contractCommand(), a.testCommand(),
+		a.logCommand(), a.showCommand(), a.diffCommand(), a.blameCommand(), a.grepCommand(), a.bisectCommand(), a.whatIfCommand(), a.eventsCommand(), a.onCommand(), a.dbCommand(), a.contractCommand(), a.testCommand(),
 		a.branchCommand(), a.switchCommand(), a.tagCommand(), a.approveCommand(), a.mergeCommand(), a.conflictsCommand(), a.resolveCommand(),
-		a.cherryPickCommand(), a.revertCommand(), a.rebaseCommand(), a.undoCommand(), a.gcCommand(),
+		a.cherryPickCommand(), a.revertCommand(), a.rebaseCommand(), a.undoCommand(), a.reflogCommand(), a.gcCommand(),
 		a.identityCommand(), a.grantCommand(), a.revokeCommand(), a.visibilityCommand(), a.eraseCommand(), a.peersCommand(), a.banCommand(), a.serveCommand(), a.nodeCommand(), a.storeCommand(), a.tokenCommand(), a.directoryCommand(), a.verifyCommand(), a.proofCommand(), a.licenceCommand(), a.bundleCommand(), a.gitCommand(), a.linkCommand(),
 		a.explainCommand(), a.configCommand(), a.completionCommand(), a.versionCommand(), a.helpCommand(),
 	}

@@ -14,8 +14,4 @@ const (
 	watchPoll = 200 * time.Millisecond
 	// completeWithin limits how long Tab reads the names of a ledger.
 	completeWithin = time.Second
-	// maxVerdicts is how many verdicts of a merge are printed one by one.
-	maxVerdicts = 20
-	// maxOverwritten is how many overwritten values of a merge are printed.
-	maxOverwritten = 10
 )

@@ -46,7 +46,7 @@ func NewLineEditor(stdin io.Reader, outTerminal bool, env func(string) string) L
 	if stdin != io.Reader(os.Stdin) || !outTerminal || env("TERM") == "dumb" || !liner.TerminalSupported() {
 		return nil
 	}
-	t := &terminalLine{state: liner.NewLiner(), history: historyFile(env)}
+	t := &terminalLine{state: liner.NewLiner(), history: HistoryFile(env)}
 	t.state.SetCtrlCAborts(true)
 	t.state.SetTabCompletionStyle(liner.TabPrints)
 	t.state.SetWordCompleter(func(line string, pos int) (string, []string, string) { return t.words.complete(line, pos) })
@@ -76,8 +76,8 @@ func (t *terminalLine) Remember(lines []string) {
 	t.save()
 }
 
-// historyFile returns the file of the shell's history, or "" if there is no folder for it.
-func historyFile(env func(string) string) string {
+// HistoryFile returns the file of the shell's history, or "" if there is no folder for it.
+func HistoryFile(env func(string) string) string {
 	dir := env("XDG_STATE_HOME")
 	switch {
 	case dir != "" && filepath.IsAbs(dir):

@@ -1,0 +1,90 @@
+package mergeview
+
+import (
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/history"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// DiffLines prints a line for each row: table, key and changes.
+func (p View) DiffLines(rows []ledger.RowDiff) {
+	var lines [][]string
+	for _, r := range rows {
+		mark, text, _ := strings.Cut(p.RowText(r), " ")
+		parts := strings.SplitN(text, "  ", 3)
+		lines = append(lines, append([]string{mark + " " + r.Contract + "." + parts[0]}, parts[1:]...))
+	}
+	p.Columns(lines)
+}
+
+// Overwritten prints the first changes of branch into that a merge, cherry-pick or rebase overwrites, and their authors. does is
+// the phrase for the operation; all is the command that lists all changes.
+func (p View) Overwritten(m repo.MergeResult, does, into, all string) error {
+	if len(m.Overwritten) == 0 {
+		return nil
+	}
+	p.Say("%s %s made since the merge base:", does, human.Plural(len(m.Overwritten), "change"))
+	var lines [][]string
+	for _, row := range m.Overwritten[:min(len(m.Overwritten), maxOverwritten)] {
+		by, known, err := history.LastSet(p.Ctx, p.Ledger, m.Target.String(), row)
+		if err != nil {
+			return err
+		}
+		mark, values := p.RowValues(row)
+		line := []string{"  " + mark + " " + row.Contract + "." + row.Table, human.KeyTextWith(row, human.ShortCell), values}
+		if known {
+			what := "old value set"
+			if row.Old == nil {
+				what = "row deleted"
+			}
+			line = append(line, what+" on "+into+" "+p.Date(by.Time)+" by "+p.Who(by.Call.Account))
+		}
+		lines = append(lines, line)
+	}
+	p.Columns(lines)
+	if more := len(m.Overwritten) - len(lines); more > 0 {
+		p.Say("  … and %d more. To list all: %s", more, all)
+	}
+	return nil
+}
+
+// TakenBack prints the calls of branch into that a merge by cell takes back.
+func (p View) TakenBack(m repo.MergeResult, into string) {
+	if len(m.TakenBack) == 0 {
+		return
+	}
+	p.Say("This consistent merge undoes %s of %s that the source %s has excluded:", human.Plural(len(m.TakenBack), "call"), into, m.Source.Short())
+	var lines [][]string
+	for _, v := range m.TakenBack[:min(len(m.TakenBack), MaxVerdicts)] {
+		lines = append(lines, []string{"  " + human.Clean(v.Text), "block " + v.From.Short(), "by " + p.Who(v.Account), Reason(v.CallSummary)})
+	}
+	p.Columns(lines)
+	if more := len(m.TakenBack) - len(lines); more > 0 {
+		p.Say("  … and %d more. To list all: aergo merge %s --consistent --preview --json", more, m.Source.Short())
+	}
+	p.Say("  To keep their changes, replay the calls of the source instead: aergo merge %s --automatic", m.Source.Short())
+}
+
+func (p View) OverwrittenRecords(m repo.MergeResult) ([]jsonview.Overwritten, error) {
+	list := make([]jsonview.Overwritten, len(m.Overwritten))
+	for i, row := range m.Overwritten {
+		by, known, err := history.LastSet(p.Ctx, p.Ledger, m.Target.String(), row)
+		if err != nil {
+			return nil, err
+		}
+		list[i].Row = jsonview.Row(row)
+		if known {
+			cause := CauseOf(by)
+			list[i].OldBy = &cause
+		}
+	}
+	return list, nil
+}
+
+func CauseOf(e history.RowEntry) jsonview.Cause {
+	return jsonview.Cause{Block: jsonview.ID(e.Block), Number: e.Number, Time: jsonview.Time(e.Time), Call: jsonview.CallOf(e.Call)}
+}

@@ -1,0 +1,109 @@
+package mergeview
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/mattn/go-runewidth"
+
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// WouldBe returns the result of a merge in a few words.
+func WouldBe(m repo.MergeResult) string {
+	switch m.Kind {
+	case "fast-forward", "up to date":
+		return m.Kind
+	case "automatic":
+		return fmt.Sprintf("%d included, %d excluded", m.Included, m.Excluded)
+	}
+	conflicts := "no conflict"
+	if len(m.Conflicts) > 0 {
+		conflicts = human.Plural(len(m.Conflicts), "conflict")
+	}
+	return fmt.Sprintf("%s by cell, %s, %s", human.Plural(m.Rows, "row"), human.ChangeSummary(m.Changes), conflicts)
+}
+
+// callCounts prints a line with the calls of the source and their signers.
+func (p View) callCounts(list []repo.CallCount) {
+	const most = 6
+	total := 0
+	var parts []string
+	for i, c := range list {
+		total += c.Count
+		if i >= most {
+			continue
+		}
+		part := c.What + " by " + p.Who(c.Account)
+		if c.Count > 1 {
+			part = fmt.Sprintf("%s ×%d by %s", c.What, c.Count, p.Who(c.Account))
+		}
+		parts = append(parts, part)
+	}
+	if len(list) > most {
+		parts = append(parts, "…")
+	}
+	if total > 0 {
+		p.Say("  (%s: %s)", human.Plural(total, "call"), strings.Join(parts, ", "))
+	}
+}
+
+// guards prints the REQUIREs that a merge by cell does not check.
+func (p View) guards(list []repo.Guard) {
+	if len(list) == 0 {
+		return
+	}
+	p.Say("  A consistent merge does not check these conditions again:")
+	var lines [][]string
+	for i, g := range list {
+		if i == MaxVerdicts {
+			lines = append(lines, []string{fmt.Sprintf("    … and %d more", len(list)-i)})
+			break
+		}
+		lines = append(lines, []string{"    " + g.Contract + "." + g.Action, fmt.Sprintf("line %d", g.Line), "REQUIRE " + runewidth.Truncate(human.Clean(g.Condition), render.MaxCell, "…"), human.Plural(g.Calls, "call")})
+	}
+	p.Columns(lines)
+}
+
+// Preview prints what a merge of source into a branch would do.
+func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) error {
+	all := "aergo merge " + human.ShellWord(source) + " --preview --json"
+	p.Notes(m, source, true)
+	if m.Kind == "up to date" {
+		p.Say("%s already has all blocks of %s.", o.Into, source)
+		return nil
+	}
+	p.TakenBack(m, o.Into)
+	p.ShortVerdicts(m)
+	p.Changes(m, all)
+	if m.Kind == "fast-forward" {
+		p.Say("Dry run: %s would move to block %s of %s (fast-forward).", o.Into, m.Source.Short(), source)
+		p.callCounts(m.Calls)
+		return nil
+	}
+	p.ConflictLines(m.Conflicts)
+	p.SideEffects(m)
+	if err := p.Overwritten(m, "This merge would overwrite", o.Into, all); err != nil {
+		return err
+	}
+	if !o.Strict && len(m.Overwritten) > 0 && m.Kind != "consistent" {
+		p.Say("  To exclude calls that have another effect here, add --strict.")
+	}
+	p.Say("Dry run, this would happen: %s.", WouldBe(m))
+	if !m.Part.IsZero() {
+		p.Say("This merge needs several blocks. The first one merges the transactions of %s up to block %s, and the others follow automatically.", source, m.Part.Short())
+	}
+	p.callCounts(m.Calls)
+	if m.Kind == "consistent" {
+		p.guards(m.Guards)
+	}
+	return nil
+}
+
+// Changes prints the first rows that a merge changes on its target. all is the command that lists all.
+func (p View) Changes(m repo.MergeResult, all string) {
+	p.DiffLines(m.Changes[:min(len(m.Changes), maxChanges)])
+	p.omitted(len(m.Changes)-maxChanges, all)
+}

@@ -1,0 +1,141 @@
+package mergeview
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// Notes prints what the user may not expect: the policy that chose the kind of merge,
+// approvals, and who can read the source after it.
+func (p View) Notes(m repo.MergeResult, source string, dry bool) {
+	if how := map[string]string{"automatic": "Automatic", "consistent": "Consistent merge (by cell)"}[m.Kind]; m.Policy != "" && how != "" {
+		p.Say("%s, by the policy of branch %s.", how, m.Policy)
+	}
+	if m.ByCellBecause != "" {
+		p.Say("Consistent merge (by cell), because %s.", m.ByCellBecause)
+	}
+	if len(m.Void) > 0 {
+		p.Say("The approval of %s is void, because the merge would now change other rows than were reviewed.", p.Approvers(m.Void))
+	}
+	if m.Missing > 0 {
+		p.Say("Needs %s more: aergo approve %s", human.Plural(m.Missing, "approval"), source)
+	} else if len(m.Approved) > 0 {
+		p.Say("Approved by %s.", p.Approvers(m.Approved))
+	}
+	if len(m.Shown) == 0 {
+		return
+	}
+	names := slicesx.Map(m.Shown, p.Who)
+	if who := strings.Join(names, ", "); dry {
+		p.Say("This merge would show %s to %s, who cannot read it now. To allow that add --disclose.", source, who)
+	} else {
+		p.Say("This merge shows %s to %s, who could not read it before.", source, who)
+	}
+}
+
+// DoneVerdicts prints how many transactions the block of a merge or cherry-pick has included.
+func (p View) DoneVerdicts(block, into string, m repo.MergeResult) {
+	tail := ""
+	if m.Excluded > 0 {
+		tail = " Excluded transactions changed nothing here."
+	}
+	p.Done("%s on %s: %d included, %d excluded.%s", block, into, m.Included, m.Excluded, tail)
+}
+
+// ShortVerdicts prints the first verdicts of a merge, and counts the rest.
+func (p View) ShortVerdicts(m repo.MergeResult) {
+	defer p.renumbered(m.Verdicts)
+	if len(m.Verdicts) <= MaxVerdicts {
+		p.Verdicts(m)
+		return
+	}
+	rest := m.Verdicts[MaxVerdicts:]
+	m.Verdicts = m.Verdicts[:MaxVerdicts]
+	p.Verdicts(m)
+	counts := map[string]int{}
+	for _, v := range rest {
+		what := jsonview.VerdictWord(v)
+		if v.NoEffect {
+			what = "included, without an effect"
+		} else if what == "different" {
+			what = "included, with another effect"
+		}
+		if v.Code != "" {
+			what += " [" + v.Code + "]"
+		}
+		counts[what]++
+	}
+	parts := slicesx.Map(slices.Sorted(maps.Keys(counts)), func(what string) string { return fmt.Sprintf("%d %s", counts[what], what) })
+	p.Say("  … and %d more: %s", len(rest), strings.Join(parts, ", "))
+	if !m.Block.IsZero() {
+		p.Next("to list all: aergo show %s", m.Block.Short())
+	} else {
+		p.Say("  After the merge, aergo show BLOCK lists all of them.")
+	}
+}
+
+// renumbered warns if a call added other numbered rows than on its branch, and later calls were included. Their
+// arguments still have the keys that the rows had there, and merge.Guard does not know a reference that the schema does not show.
+func (p View) renumbered(list []ledger.Verdict) {
+	numbered := func(row ledger.RowDiff) bool {
+		return row.Old == nil && slices.ContainsFunc(row.Key, func(v any) bool { _, ok := v.(int64); return ok })
+	}
+	i := slices.IndexFunc(list, func(v ledger.Verdict) bool { return v.Different && slices.ContainsFunc(v.Changes, numbered) })
+	if i >= 0 && slices.ContainsFunc(list[i+1:], func(v ledger.Verdict) bool { return v.Included }) {
+		p.Say("Check the calls after %s: it adds other rows here than on its source branch. If these rows get different keys here, later calls may refer to the wrong rows.", human.Clean(list[i].Text))
+	}
+}
+
+// Verdicts prints for each transaction of a merge whether it was included.
+func (p View) Verdicts(m repo.MergeResult) {
+	p.Columns(slicesx.Map(m.Verdicts, func(v ledger.Verdict) []string { return []string{"  " + human.Clean(v.Text), verdictText(v)} }))
+}
+
+func verdictText(v ledger.Verdict) string {
+	switch {
+	case !v.Included:
+		return "excluded: " + Reason(v.CallSummary)
+	case v.NoEffect:
+		return "included, but it changes nothing here"
+	case v.Different:
+		return "included, with another effect than on its branch"
+	}
+	return "included"
+}
+
+// Receipts prints the verdicts of an existing merge block, with the gas, the changed rows and the
+// source block of each transaction.
+func (p View) Receipts(m ledger.Merged) {
+	for _, v := range m.Verdicts {
+		p.Say("  %s  %s", v.Transaction.Short(), human.Clean(v.Text))
+		p.SayMessage("         ", v.Message)
+		p.Say("           %s", verdictText(v))
+		p.Say("           by %s, from block %s, %s, gas %d", p.Who(v.Account), v.From.Short(), human.Plural(int(v.Changed), "row"), v.Gas)
+	}
+}
+
+func Reason(c ledger.CallSummary) string {
+	switch {
+	case c.Reason != "" && c.Code != "":
+		return human.Clean(c.Reason) + " [" + c.Code + "]"
+	case c.Reason != "":
+		return human.Clean(c.Reason)
+	}
+	return c.Code
+}
+
+// Approvers lists the names of accounts in alphabetical order.
+func (p View) Approvers(accounts []objectstore.Account) string {
+	names := slicesx.Map(accounts, p.Who)
+	slices.Sort(names)
+	return strings.Join(names, ", ")
+}
