@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: build quick test race served processes limits judges evm languages starlark modules engines released freeze other-sqlite kills fuzz soak torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
+.PHONY: build quick test race served processes limits judges evm languages starlark modules engines released freeze other-sqlite kills fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -115,6 +115,10 @@ soak: ## random histories and contracts, for SOAK each
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomContracts' ./sqlcontract
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'SameAsSQLite' ./internal/server/sqlsession
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomModules' ./internal/engine/wasm
+
+WEEKS ?= 10000
+weeks: ## WEEKS random weeks of a team, which SQLite judges; about a second each
+	AERGO_WEEKS=$(WEEKS) go test -count=1 -timeout 0 -run TestATeamsWeek ./repo
 
 # See docs/explanation/reliability.md. The pattern leaves the results and the counts on the screen.
 TORTURE = Torture|Killed|Kills|Power|Crash|Damage|Disk|MakeRoom|Clock|TimesThatJump|Partition|IsCut|CopiesSettle|Storm|TestWorlds|Chaos

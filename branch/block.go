@@ -33,10 +33,22 @@ func DecodeBlock(data []byte) (Block, error) {
 
 // Read returns a stored block. It fails with objectstore.ErrNotFound if there is none.
 func Read(store objectstore.Source, id objectstore.Hash) (Block, error) {
+	data, err := headerBytes(store, id)
+	if err != nil {
+		return Block{}, err
+	}
+	return decodeBlock(id, data)
+}
+
+func headerBytes(store objectstore.Source, id objectstore.Hash) ([]byte, error) {
 	data, err := object(store, id, objectstore.KindBlock)
 	if err != nil {
-		return Block{}, fmt.Errorf("read block: %w", err)
+		return nil, fmt.Errorf("read block: %w", err)
 	}
+	return data, nil
+}
+
+func decodeBlock(id objectstore.Hash, data []byte) (Block, error) {
 	h, err := DecodeHeader(data)
 	if err != nil {
 		return Block{}, fmt.Errorf("read block %s: %w", id.Short(), err)

@@ -50,16 +50,21 @@ func (b base) get(key []byte, l *layout) (baseRow, error) {
 	if r, ok := b.over[string(key)]; ok {
 		return r, nil
 	}
-	stored, _, err := b.Get(key)
-	if errors.Is(err, wire.ErrErased) {
-		var hash objectstore.Hash
-		hash, _, err = b.Hash(key)
-		stored = wire.Erased(hash)
-	}
+	stored, err := b.stored(key)
 	if err != nil {
 		return baseRow{}, err
 	}
 	return b.row(key, stored, l)
+}
+
+// stored returns the value of a row in the first merge base, or the mark of an erased one.
+func (b base) stored(key []byte) ([]byte, error) {
+	value, _, err := b.Get(key)
+	if errors.Is(err, wire.ErrErased) {
+		hash, _, err := b.Hash(key)
+		return wire.Erased(hash), err
+	}
+	return value, err
 }
 
 // maxJoins bounds the work on histories with many criss-cross merges.

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -347,6 +348,12 @@ func (s *sourceRows) wrote(into Cells, e execution, table func(key []byte) (*lay
 		if l == nil {
 			continue
 		}
+		if erased, err := s.erasedChange(c, l); err != nil {
+			return err
+		} else if erased { // any cell may have changed
+			into.Add(c.Key, nil, make([]any, len(l.Values)))
+			continue
+		}
 		old, err1 := l.rowIn(state, c.Old)
 		new, err2 := l.rowIn(state, c.New)
 		if err := errors.Join(err1, err2); err != nil {
@@ -355,6 +362,22 @@ func (s *sourceRows) wrote(into Cells, e execution, table func(key []byte) (*lay
 		into.Add(c.Key, old, new)
 	}
 	return nil
+}
+
+// erasedChange tells whether the directory erases a value of a change. Engine 1 cannot go on without it, so there the answer is no.
+func (s *sourceRows) erasedChange(c sqlcontract.RowChange, l *layout) (bool, error) {
+	for _, value := range [][]byte{c.Old, c.New} {
+		if _, missing := wire.ErasedHash(value); missing && s.Erased == nil { // the result is only for a report
+			return true, nil
+		}
+		if len(value) == 0 || l.tableIn == nil {
+			continue
+		}
+		if erased, err := s.erased(sqlcontract.ValueID(c.Key, value)); erased || err != nil {
+			return erased, err
+		}
+	}
+	return false, nil
 }
 
 // denied tells whether an error means that a right is missing.

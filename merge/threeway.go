@@ -116,7 +116,7 @@ func (m *threeWay) each(ctx context.Context, fn func(Row) error) (unused []Choic
 		for len(over) > 0 && (until == nil || over[0] < string(until)) {
 			key := []byte(over[0])
 			over = over[1:]
-			base, _, err := joined.Get(key)
+			base, err := joined.stored(key)
 			if err != nil {
 				return err
 			}

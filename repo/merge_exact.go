@@ -132,23 +132,26 @@ func (r *Repository) mismatchError(err error, by signer, source objectstore.Hash
 	for _, v := range m.excluded[:min(len(m.excluded), listedStops)] {
 		lines = append(lines, fmt.Sprintf("%s would be excluded: %s [%s]", v.Text, v.Reason, v.Code))
 	}
-	var ways []string
 	if byCell != nil {
-		lines = append(lines, "A consistent merge is not possible either: "+byCell.Error())
-	} else if r.mayMergeByCell(by.record) {
+		lines = append(lines, "A consistent merge cannot take its place: "+byCell.Error())
+	}
+	var ways []string
+	known, _, err := r.ledger.DD().Branch(by.record.ID)
+	if err != nil {
+		return err
+	}
+	if (byCell == nil || fault.Is(byCell, fault.ExcludedCallsLost)) && audit.GuardKind(known, branch.Consistent) == nil && !by.restarts {
 		ways = append(ways, fmt.Sprintf("To take the rows of the source: aergo merge %s --into %s --consistent", source.Short(), by.record.Name))
 	}
-	if !by.restarts {
-		ways = append(ways, fmt.Sprintf("To see on the source what a replay gives, and then merge that, run there: aergo rebase %s", by.record.Name))
+	switch {
+	case by.restarts:
+	case known.Fixed() || by.record.Name == branch.Main:
+		ways = append(ways, fmt.Sprintf("To put the calls of %[1]s first, run on the source: aergo rebase %[1]s. Then review the source, and merge it.", by.record.Name))
+	default:
+		ways = append(ways, fmt.Sprintf("To continue from the source: aergo rebase %s --into %s", source.Short(), by.record.Name))
 	}
 	ways = append(ways, "To replay the calls all the same, add --allow-changed.")
 	return fault.New(fault.ReplayDiffers, strings.Join(ways, "\n"), "nothing was merged: %s:\n  %s", m.reason, strings.Join(lines, "\n  "))
-}
-
-// mayMergeByCell tells whether the protection of a branch allows a merge by cell. It is for advice, so an error counts as no.
-func (r *Repository) mayMergeByCell(rec branch.Record) bool {
-	known, _, err := r.ledger.DD().Branch(rec.ID)
-	return err == nil && audit.GuardKind(known, branch.Consistent) == nil
 }
 
 // differenceText names a row, and its first cell that differs.
