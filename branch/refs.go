@@ -96,6 +96,17 @@ func Branches(refs objectstore.Refs) ([]Record, error) {
 	return list, err
 }
 
+// InOtherCase returns the name of a branch that differs from name only in case, or "".
+func InOtherCase(refs objectstore.Refs, name string) (other Name, err error) {
+	err = refs.Refs(refBranch, func(ref string, _ []byte) error {
+		if has := ref[len(refBranch):]; has != name && strings.EqualFold(has, name) {
+			other = Name(has)
+		}
+		return nil
+	})
+	return other, err
+}
+
 // Rename changes the local name of a branch. If it is the current branch, HEAD follows.
 func Rename(b objectstore.Batch, refs objectstore.Refs, from, to Name) error {
 	if _, err := ParseName(string(to)); err != nil {

@@ -242,23 +242,23 @@ func Lost(db *objectstore.DB) error {
 
 // checkCase refuses a new name with capitals on engine 1, and one that differs from that of a branch only in case.
 func (r *Ledger) checkCase(name string) error {
-	if name == strings.ToLower(name) {
-		return nil
-	}
-	state, err := r.state()
-	if err == nil {
-		err = state.CheckNewName(name)
-	}
-	if err != nil {
-		return err
-	}
-	records, err := r.records()
-	for _, rec := range records {
-		if string(rec.Name) != name && strings.EqualFold(string(rec.Name), name) {
-			return fault.New(fault.BranchChanged, "Choose another name.", "%s differs from the branch %s only in case", name, rec.Name)
+	if name != strings.ToLower(name) {
+		state, err := r.state()
+		if err == nil {
+			err = state.CheckNewName(name)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return err
+	other, err := branch.InOtherCase(r.db, name)
+	if err != nil || other == "" {
+		return err
+	}
+	if _, err := r.Record(string(other)); fault.Is(err, fault.NoSuchBranch) { // it is hidden from this reader
+		return nil
+	}
+	return fault.New(fault.BranchChanged, "Choose another name.", "%s differs from the branch %s only in case", name, other)
 }
 
 // RemoveBranch adds the deletion of a local branch to a batch, with its open merge. The reflog keeps its head.

@@ -212,6 +212,9 @@ func (r *Ledger) Free(name string, forTag bool) error {
 	}
 	what := "tag"
 	if forTag {
+		if err := r.checkTagCase(name); err != nil {
+			return err
+		}
 		what = "branch"
 		_, err = r.Record(name)
 	} else {
@@ -224,6 +227,17 @@ func (r *Ledger) Free(name string, forTag bool) error {
 		return err
 	}
 	return fault.New(fault.BranchChanged, "Choose another name.", "%s %s exists already", what, name)
+}
+
+// checkTagCase refuses a new tag whose name differs from that of another only in case.
+func (r *Ledger) checkTagCase(name string) error {
+	tags, err := r.Tags()
+	for _, t := range tags {
+		if t.Name != name && strings.EqualFold(t.Name, name) {
+			return fault.New(fault.BranchChanged, "Choose another name.", "%s differs from the tag %s only in case", name, t.Name)
+		}
+	}
+	return err
 }
 
 // shortID is how many digits of a block's id are printed.

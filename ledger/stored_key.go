@@ -4,12 +4,13 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // StoredKey returns the first values of a primary key in the form in which a state has them: 1.50 for 1.5 in a DECIMAL without a
 // scale. If no row has equal values, it returns key. It reads the table only if Table.KeyHasForms.
-func StoredKey(state *prolly.Map, contract string, t *sqlcontract.Table, key []any) ([]any, error) {
+func (r *Ledger) StoredKey(state objectstore.Hash, contract string, t *sqlcontract.Table, key []any) ([]any, error) {
 	if len(key) == 0 || !t.KeyHasForms() {
 		return key, nil
 	}
@@ -17,7 +18,7 @@ func StoredKey(state *prolly.Map, contract string, t *sqlcontract.Table, key []a
 	if err != nil {
 		return nil, err
 	}
-	rows := state.Cursor()
+	rows := prolly.Load(r.Nodes(), state).Cursor()
 	ok, err := rows.Seek(table, wire.KeyPrefixEnd(table))
 	for ; ok; ok, err = rows.Next() {
 		stored, err := wire.DecodeKey(rows.Key()[len(table):])

@@ -79,6 +79,7 @@ func (a *app) clone(c *ucli.Context) error {
 	} else if is {
 		return fault.New(fault.AlreadyExists, "To update it: aergo -C "+human.ShellWord(given)+" fetch", "there is a ledger in %s already", given)
 	}
+	o.Remote = remoteID(address)
 	bar := a.Progress("blocks", -1)
 	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
 	var filesEnd func()

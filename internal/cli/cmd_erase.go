@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
@@ -36,13 +37,13 @@ func (a *app) eraseCommand() *ucli.Command {
 }
 
 type eraseJSON struct {
-	Transactions int         `json:"transactions"`
-	Values       int         `json:"values"`
-	Unexecuted   int         `json:"unexecuted"` // blocks that verify --full can no longer execute again
-	Staying      []string    `json:"staying"`    // rows whose value the head of a branch still has
-	Elsewhere    []foundJSON `json:"elsewhere"`  // other places with a value that identifies the row
-	Branches     []string    `json:"branches"`   // that differ from main in an erased transaction
-	Tags         []string    `json:"tags"`       // whose state has an erased value
+	Transactions int              `json:"transactions"`
+	Values       int              `json:"values"`
+	Unexecuted   int              `json:"unexecuted"` // blocks that verify --full can no longer execute again
+	Staying      []string         `json:"staying"`    // rows whose value the head of a branch still has
+	Elsewhere    []jsonview.Found `json:"elsewhere"`  // other places with a value that identifies the row
+	Branches     []string         `json:"branches"`   // that differ from main in an erased transaction
+	Tags         []string         `json:"tags"`       // whose state has an erased value
 }
 
 func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
@@ -61,7 +62,7 @@ func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	elsewhere := a.places(r, e.Elsewhere)
+	elsewhere := jsonview.Places(r.Ledger(), e.Elsewhere)
 	if err := a.tellErasure(r, e, elsewhere); err != nil {
 		return err
 	}
@@ -134,7 +135,7 @@ func (a *app) eraseShellHistory(values []string) error {
 }
 
 // tellErasure prints what will be erased, what stays, and which checks become impossible.
-func (a *app) tellErasure(r *repo.Repository, e change.Erasure, elsewhere []foundJSON) error {
+func (a *app) tellErasure(r *repo.Repository, e change.Erasure, elsewhere []jsonview.Found) error {
 	status, err := r.Status()
 	if err != nil || a.JSON {
 		return err
@@ -148,8 +149,8 @@ func (a *app) tellErasure(r *repo.Repository, e change.Erasure, elsewhere []foun
 	}
 	if len(elsewhere) > 0 {
 		a.Say("A value that identifies the row stays in %s. Erase other rows by their own keys; keys, statements, sources and messages cannot be erased:", human.Plural(len(elsewhere), "other place"))
-		shown, left := render.Truncate(&a.Printer, false, elsewhere, func(foundJSON) bool { return false })
-		a.Columns(slicesx.Map(shown, foundJSON.line))
+		shown, left := render.Truncate(&a.Printer, false, elsewhere, func(jsonview.Found) bool { return false })
+		a.Columns(slicesx.Map(shown, foundLine))
 		a.SayOmitted(left, "aergo erase … --dry-run --json")
 	}
 	if names := strings.Join(e.Branches, ", "); names != "" && status.Engine < 2 {

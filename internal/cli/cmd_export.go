@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -30,14 +31,6 @@ type exportTableJSON struct {
 	Rows  int    `json:"rows"`
 }
 
-// otherFormats are the endings of file formats that export does not write. A folder of CSV files must not get such a name.
-var otherFormats = strings.Fields(`
-	csv tsv tab psv txt text dat prn json jsonl ndjson geojson xml html htm md yaml yml toml pdf doc docx
-	xls xlsx xlsm xlsb ods fods numbers
-	parquet parq pq arrow arrows ipc feather avro orc lance h5 hdf hdf5 nc npy npz pkl pickle rds rdata dta sav sas7bdat mat bson cbor msgpack pb
-	sql dump dmp pgdump duckdb ddb mdb accdb dbf fdb odb gpkg s3db sl3 sqlitedb bundle
-	zip tar tgz tbz2 txz gz bz2 xz zst zstd lz4 br 7z rar`)
-
 func (a *app) exportCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "export", Usage: "write tables to an SQLite database or CSV files", ArgsUsage: "FILE.sqlite|DIR", Category: "work",
@@ -64,7 +57,7 @@ func (a *app) export(c *ucli.Context) (err error) {
 		where, database = name, true
 	case name == "-":
 		return fault.New(fault.InvalidArgument, `aergo query "SELECT …" --format csv`, "export writes several tables, so it cannot write to standard output")
-	case slices.Contains(otherFormats, ending):
+	case slices.Contains(export.OtherFormats, ending):
 		return fault.New(fault.InvalidArgument, "aergo export out.sqlite · aergo export DIR", "the file name %s does not end in .sqlite; tables are exported to an SQLite database, or as CSV files to a folder", name)
 	}
 	r, err := a.open()
@@ -85,13 +78,19 @@ func (a *app) export(c *ucli.Context) (err error) {
 		return err
 	}
 	j := exportJSON{File: name, Block: id.String(), Number: block.Number, Tables: []exportTableJSON{}}
-	total := 0
+	total, erased := 0, map[*sqlcontract.Table]bool{}
 	read := func(c *sqlcontract.Contract, t *sqlcontract.Table, columns []string, fn func([]any) error) (err error) {
 		rows, err := r.Query(a.ctx, at, "SELECT "+aergosql.Names(columns...)+" FROM "+aergosql.Name(c.Name)+"."+aergosql.Name(t.Name))
 		if err != nil {
 			return err
 		}
-		defer func() { err = errors.Join(err, rows.Close()) }()
+		defer func() {
+			if rows.SawErased() && !erased[t] {
+				erased[t] = true
+				a.WarnErased(rows, "The export of "+c.Name+"."+t.Name)
+			}
+			err = errors.Join(err, rows.Close())
+		}()
 		n := 0
 		for ; rows.Next(); n++ {
 			if err := fn(rows.Values()); err != nil {
@@ -99,12 +98,18 @@ func (a *app) export(c *ucli.Context) (err error) {
 			}
 		}
 		total += n
-		a.WarnErased(rows, "The export of "+c.Name+"."+t.Name)
 		j.Tables = append(j.Tables, exportTableJSON{c.Name + "." + t.Name, n})
 		return rows.Err()
 	}
+	var loose map[*sqlcontract.Table]bool
 	if database {
-		err = a.disk.Make(path, func(path string) error { return export.SQLite(path, list, read) })
+		write := func(path string) error { return export.SQLite(path, list, loose, read) }
+		for err = a.disk.Make(path, write); err != nil && len(erased) > len(loose); { // an erased row may have broken a constraint
+			loose, total, j.Tables = maps.Clone(erased), 0, j.Tables[:0]
+			if err = a.disk.RemoveAll(path); err == nil {
+				err = a.disk.Make(path, write)
+			}
+		}
 	} else if err = a.disk.Mkdir(path, 0o755); err == nil {
 		err = export.CSV(func(name string) (io.WriteCloser, error) { return a.disk.Create(filepath.Join(path, name)) }, list, read)
 	}
@@ -116,6 +121,9 @@ func (a *app) export(c *ucli.Context) (err error) {
 			return fault.New(fault.FileAccess, "", "%s cannot be written: %w", name, err)
 		}
 		return err
+	}
+	if len(loose) > 0 {
+		a.Note("Tables with erased rows have no indexes, and no constraints but their primary and foreign keys.")
 	}
 	if omitted := export.Omitted(list); database && len(omitted) > 0 {
 		a.Note("Not exported, because SQLite lacks the types with which they compute: %s.", strings.Join(omitted, ", "))

@@ -25,14 +25,6 @@ func (a *app) grepCommand() *ucli.Command {
 	}
 }
 
-// foundJSON says where a value is.
-type foundJSON struct {
-	Place       string `json:"place"` // arguments, result, row, key, statement, source, message or request
-	Block       string `json:"block,omitempty"`
-	Transaction string `json:"transaction,omitempty"`
-	Row         string `json:"row,omitempty"`
-}
-
 func (a *app) grep(c *ucli.Context, r *repo.Repository) error {
 	text := strings.ToLower(c.Args().First())
 	if text == "" {
@@ -48,10 +40,10 @@ func (a *app) grep(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	found := a.places(r, values)
+	found := jsonview.Places(r.Ledger(), values)
 	err = request.Each(r.Ledger(), func(id objectstore.Hash, data []byte) error {
 		if bytes.Contains(bytes.ToLower(data), []byte(text)) {
-			found = append(found, foundJSON{Place: "request", Transaction: jsonview.ID(id)})
+			found = append(found, jsonview.Found{Place: "request", Transaction: jsonview.ID(id)})
 		}
 		return nil
 	})
@@ -65,31 +57,13 @@ func (a *app) grep(c *ucli.Context, r *repo.Repository) error {
 		a.status = 1
 		a.Say("No block and no waiting request of this replica has this text.")
 	}
-	shown, left := render.Truncate(&a.Printer, c.Bool("all"), found, func(foundJSON) bool { return false })
-	a.Columns(slicesx.Map(shown, foundJSON.line))
+	shown, left := render.Truncate(&a.Printer, c.Bool("all"), found, func(jsonview.Found) bool { return false })
+	a.Columns(slicesx.Map(shown, foundLine))
 	a.SayOmitted(left, "aergo grep TEXT --all")
 	return a.document(found)
 }
 
-// places describes where values are, each place once.
-func (a *app) places(r *repo.Repository, values []ledger.Value) []foundJSON {
-	found, seen := []foundJSON{}, map[foundJSON]bool{}
-	for _, v := range values {
-		f := foundJSON{Place: string(v.Place), Transaction: jsonview.ID(v.Transaction)}
-		if v.Row.Key != nil {
-			f.Transaction, f.Row = "", r.Ledger().RowName(v.Block, v.Row)
-		} else if v.Transaction.IsZero() {
-			f.Block = jsonview.ID(v.Block)
-		}
-		if !seen[f] {
-			seen[f], f.Block = true, jsonview.ID(v.Block)
-			found = append(found, f)
-		}
-	}
-	return found
-}
-
-func (f foundJSON) line() []string {
+func foundLine(f jsonview.Found) []string {
 	short := func(id string) string { return id[:min(len(id), 7)] }
 	switch {
 	case f.Row != "":

@@ -7,6 +7,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -28,6 +29,7 @@ func (a *app) mergeCommand() *ucli.Command {
 			&ucli.BoolFlag{Name: "squash", Usage: "bring the net change of SRC as one transaction: --consistent with --no-ff"},
 			&ucli.BoolFlag{Name: "all-or-nothing", Usage: "fail, and merge nothing, if a transaction would be excluded"},
 			&ucli.BoolFlag{Name: "strict", Usage: "exclude transactions whose effect on this branch would differ from their effect on SRC"},
+			flags.AllowChanged(),
 		},
 		Action: a.merge,
 	}
@@ -53,6 +55,10 @@ func (a *app) merge(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
+	if a.request != nil && c.Bool("allow-changed") {
+		return fault.New(fault.InvalidChoice, "Leave it out. The producer can run: aergo submit FILE --allow-changed", "--allow-changed cannot be requested")
+	}
+	r = flags.View(c, r)
 	source, into := c.Args().First(), cmp.Or(c.String("into"), r.Ledger().Current())
 	o := repo.MergeOptions{
 		Into: into, NoFF: noFF, FFOnly: c.Bool("ff-only"), AllOrNothing: c.Bool("all-or-nothing"), Strict: c.Bool("strict"),

@@ -5,13 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"strings"
 
-	"github.com/rogpeppe/go-internal/diff"
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -28,7 +25,7 @@ func (a *app) joined(m repo.MergeResult, into string) ([]jsonview.Joined, error)
 		}
 		list = append(list, jsonview.Joined{Contract: j.Contract, File: file, Open: j.Open})
 		a.Say("Both branches have deployed a new version of %s. %s keeps its own version, %s@%d. To apply the other change as well, these lines would differ:", j.Contract, into, j.Contract, j.Version)
-		a.lines(fmt.Sprintf("%s@%d", j.Contract, j.Version), j.Ours, file, j.Source)
+		a.merges().TextDiff(fmt.Sprintf("%s@%d", j.Contract, j.Version), j.Ours, file, j.Source)
 		a.Next("%s", how)
 	}
 	return list, nil
@@ -49,18 +46,6 @@ func (a *app) writeJoined(j repo.Joined, into string) (file, how string, err err
 	}
 	how += fmt.Sprintf("aergo deploy %s --name %s --branch %s", file, j.Contract, into)
 	return file, how, a.disk.WriteNew(a.path(file), []byte(j.Source))
-}
-
-// lines prints the lines in which two texts differ.
-func (a *app) lines(oldName, old, newName, text string) {
-	lines := strings.Split(strings.TrimSpace(string(diff.Diff(oldName, []byte(old), newName, []byte(text)))), "\n")[1:]
-	for i, line := range lines {
-		if i == mergeview.MaxVerdicts {
-			a.Say("  … and %s more", human.Plural(len(lines)-i, "line"))
-			break
-		}
-		a.Say("  %s", human.Clean(line))
-	}
 }
 
 // outdated refuses a deploy if the file was edited from an older version than the one in force,
@@ -90,6 +75,6 @@ func (a *app) outdated(c *ucli.Context, r *repo.Repository, file, name, source s
 		next = "To keep both changes: " + how + "\n" + next
 	}
 	a.Say("%s lacks these changes, made after %s@%d:", file, name, j.From)
-	a.lines(file, source, fmt.Sprintf("%s@%d", name, j.Version), j.Source)
+	a.merges().TextDiff(file, source, fmt.Sprintf("%s@%d", name, j.Version), j.Source)
 	return fault.New(fault.DeployOutdated, next, "%s was edited from %s@%d, but %s@%d is the current version, so the deploy would undo newer changes", file, name, j.From, name, j.Version)
 }

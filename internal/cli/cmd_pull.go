@@ -15,7 +15,7 @@ import (
 func (a *app) pullCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "pull", Usage: "fetch new blocks, and merge them into your own branch", ArgsUsage: "[SOURCE [BRANCH]]", Category: "work",
-		Flags: append(flags.Fetch(), pruneFlag(), &ucli.BoolFlag{Name: "ff-only", Usage: "fail unless the merge is a fast-forward"}), Action: a.pull,
+		Flags: append(flags.Fetch(), pruneFlag(), flags.AllowChanged(), &ucli.BoolFlag{Name: "ff-only", Usage: "fail unless the merge is a fast-forward"}), Action: a.pull,
 	}
 }
 
@@ -63,9 +63,9 @@ func (a *app) pull(c *ucli.Context) error {
 		return fault.New(fault.NoSuchBranch, "To list the branches: aergo branch", "the source has no branch %q that you can read", name)
 	case name != "" && name != here.Name:
 		o.Update = name == string(up.Name)
-		return a.mergeFrom(a.repo, name, o)
+		return a.mergeFrom(flags.View(c, a.repo), name, o)
 	case name == "" && up.ID != here.ID && here.Creator == a.account():
-		return a.mergeFrom(a.repo, string(up.Name), o)
+		return a.mergeFrom(flags.View(c, a.repo), string(up.Name), o)
 	}
 	a.noMerge()
 	if did.Blocks+did.Shallow == 0 {
@@ -95,7 +95,7 @@ func (a *app) reconcile(from repo.Source, o repo.FetchOptions, did *repo.Fetched
 		return nil, err
 	}
 	b := &did.Branches[i]
-	m, err := a.repo.Reconcile(a.ctx, key, from, *b, o)
+	m, err := flags.View(a.cmd, a.repo).Reconcile(a.ctx, key, from, *b, o)
 	if errors.Is(err, b.Refused) { // it is printed with the other branches
 		return nil, nil
 	}

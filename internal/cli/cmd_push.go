@@ -29,7 +29,7 @@ func (a *app) pushCommand() *ucli.Command {
 		Name: "push", Usage: "send your calls and new blocks, and fetch the results", ArgsUsage: "[SOURCE [BRANCH…]]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, with the results on the newest blocks of this replica"},
-			&ucli.BoolFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete each BRANCH on the server"},
+			&ucli.StringSliceFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete branch `B` on the server"},
 			&ucli.BoolFlag{Name: "force", Aliases: []string{"f"}, Usage: "replace another branch of yours that has the name on the server"},
 		},
 		Action: a.inRepo(a.push),
@@ -41,13 +41,14 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if c.Bool("delete") && (c.Bool("force") || c.NArg() < 2) {
-		return fault.New(fault.InvalidArgument, "aergo push origin --delete BRANCH", "--delete needs a server and a branch, and cannot be used with --force")
+	source, names, err := a.pushArguments(c, r)
+	if err != nil {
+		return err
 	}
 	if c.Bool("dry-run") {
-		return a.pushDry(c, r, key)
+		return a.pushDry(r, key, source, names)
 	}
-	given, err := a.remoteOr(c.Args().First())
+	given, err := a.remoteOr(source)
 	if err != nil {
 		return err
 	}
@@ -56,7 +57,7 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	defer to.Close()
-	did, err := r.Push(a.ctx, key, to, pushedNames(c, r), repo.FetchOptions{Remote: remoteID(address)})
+	did, err := r.Push(a.ctx, key, to, names, repo.FetchOptions{Remote: remoteID(address)})
 	if len(did.Sent)+len(did.Answers) == 0 {
 		err = a.unlisted(r, key, given, err)
 	}
@@ -89,7 +90,7 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 		Branches: jsonview.PushedBranches(did.Sent), Directory: did.Rights, Files: did.SentFiles, Unsent: did.Unsent,
 		Fetched: jsonview.FetchedOf(r.Ledger().ID(), did.Fetched).Branches,
 	})
-	a.sayUnsent(c, did.Unsent)
+	a.sayUnsent(source, did.Unsent)
 	if err := errors.Join(err, notPushed(did.Sent, "was not")); err != nil {
 		return err
 	}
@@ -100,21 +101,31 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	if !did.Rights && did.SentFiles == 0 && stuck == nil && fetched.Err() == nil {
 		a.nothingToPush(r, did.Unsent)
 	}
-	return cmp.Or(a.unsent(r, cmp.Or(c.Args().First(), defaultRemote), did.Fetched), stuck)
+	return cmp.Or(a.unsent(r, cmp.Or(source, defaultRemote), did.Fetched), stuck)
 }
 
-// pushedNames returns the branches of the command line in the form of Repository.Push.
-func pushedNames(c *ucli.Context, r *repo.Repository) []string {
-	names, mark := c.Args().Tail(), ""
-	switch {
-	case c.Bool("delete"):
-		mark = ":"
+// pushArguments returns the source of the command line, and its branches in the form of Repository.Push.
+func (a *app) pushArguments(c *ucli.Context, r *repo.Repository) (source string, names []string, err error) {
+	source, names = c.Args().First(), c.Args().Tail()
+	mark := ""
+	switch deleted := c.StringSlice("delete"); {
+	case len(deleted) > 0 && c.Bool("force"):
+		return "", nil, fault.New(fault.InvalidArgument, "aergo push origin --delete BRANCH", "--delete cannot be used with --force")
+	case len(deleted) > 0:
+		isSource := func(word string) bool {
+			address, err := a.remoteOr(word)
+			return err == nil && strings.Contains(address, "://")
+		}
+		if source != "" && !isSource(source) && isSource(deleted[0]) { // Git also takes push --delete origin BRANCH
+			source, deleted[0] = deleted[0], source
+		}
+		names, mark = append(deleted, names...), ":"
 	case c.Bool("force") && len(names) == 0:
-		return []string{"+" + r.Ledger().Current()}
+		names, mark = []string{r.Ledger().Current()}, "+"
 	case c.Bool("force"):
 		mark = "+"
 	}
-	return slicesx.Map(names, func(name string) string { return mark + name })
+	return source, slicesx.Map(names, func(name string) string { return mark + name }), nil
 }
 
 // pushAnswers prints the answers to the requests of a push. With --json, their record also has the rest of the push.
@@ -146,9 +157,9 @@ func storedAs(b repo.SentBranch) string {
 }
 
 // sayUnsent says how to send the branches on which the server stays behind.
-func (a *app) sayUnsent(c *ucli.Context, names []string) {
+func (a *app) sayUnsent(source string, names []string) {
 	for _, name := range names {
-		a.Say("  Branch %s has newer blocks here, which another key made. To send them: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(c.Args().First(), defaultRemote)))
+		a.Say("  Branch %s has newer blocks here, which another key made. To send them: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(source, defaultRemote)))
 	}
 }
 

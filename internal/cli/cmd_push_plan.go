@@ -6,8 +6,6 @@ import (
 	"errors"
 	"slices"
 
-	ucli "github.com/urfave/cli/v2"
-
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/human"
@@ -18,12 +16,12 @@ import (
 )
 
 // pushDry prints what push would send. Without a server to ask, it can still show the waiting requests.
-func (a *app) pushDry(c *ucli.Context, r *repo.Repository, key crypto.Signer) error {
+func (a *app) pushDry(r *repo.Repository, key crypto.Signer, source string, names []string) error {
 	kept, err := request.Kept(r.Ledger())
 	if err != nil {
 		return err
 	}
-	plan, unreached := a.planPush(c, r, key)
+	plan, unreached := a.planPush(r, key, source, names)
 	if unreached != nil {
 		plan = repo.PushPlan{Requests: slices.DeleteFunc(slices.Clone(kept), func(st request.Status) bool { return !st.Ready })}
 		if len(plan.Requests) == 0 || !fault.Is(unreached, fault.Unreachable) && !fault.Is(unreached, fault.NoRemote) {
@@ -63,12 +61,12 @@ func (a *app) pushDry(c *ucli.Context, r *repo.Repository, key crypto.Signer) er
 	default:
 		a.nothingToPush(r, plan.Unsent)
 	}
-	a.sayUnsent(c, plan.Unsent)
+	a.sayUnsent(source, plan.Unsent)
 	return errors.Join(failed, err)
 }
 
-func (a *app) planPush(c *ucli.Context, r *repo.Repository, key crypto.Signer) (repo.PushPlan, error) {
-	given, err := a.remoteOr(c.Args().First())
+func (a *app) planPush(r *repo.Repository, key crypto.Signer, source string, names []string) (repo.PushPlan, error) {
+	given, err := a.remoteOr(source)
 	if err != nil {
 		return repo.PushPlan{}, err
 	}
@@ -77,7 +75,7 @@ func (a *app) planPush(c *ucli.Context, r *repo.Repository, key crypto.Signer) (
 		return repo.PushPlan{}, err
 	}
 	defer to.Close()
-	plan, err := r.PlanPushTo(a.ctx, key, to, remoteID(address), pushedNames(c, r))
+	plan, err := r.PlanPushTo(a.ctx, key, to, remoteID(address), names)
 	return plan, a.unlisted(r, key, given, err)
 }
 

@@ -5,6 +5,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 )
@@ -15,6 +16,7 @@ func (a *app) rebaseCommand() *ucli.Command {
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "into", Usage: "rebase branch `B`, not the current one"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would happen, and change nothing"},
+			flags.AllowChanged(),
 		},
 		Action: a.rebase,
 	}
@@ -25,6 +27,7 @@ func (a *app) rebase(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
+	r = flags.View(c, r)
 	upstream, into := c.Args().First(), c.String("into")
 	res, err := r.Rebase(a.ctx, key, upstream, into, true)
 	if err != nil {

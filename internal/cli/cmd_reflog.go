@@ -7,6 +7,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/human"
@@ -22,14 +23,6 @@ func (a *app) reflogCommand() *ucli.Command {
 	}
 }
 
-type moveJSON struct {
-	Branch string `json:"branch"`
-	Kind   string `json:"kind"`
-	Time   string `json:"time"`
-	Was    string `json:"was"`             // the head before the move
-	Other  string `json:"other,omitempty"` // the source of a merge, the upstream of a rebase, or the new head
-}
-
 func (a *app) reflog(c *ucli.Context, r *repo.Repository) error {
 	moves, err := r.Ledger().Reflog()
 	if err != nil {
@@ -42,10 +35,7 @@ func (a *app) reflog(c *ucli.Context, r *repo.Repository) error {
 			return a.branchError(r, name, missing)
 		}
 	}
-	list := []moveJSON{}
-	for _, m := range moves {
-		list = append(list, moveJSON{string(m.Name), string(m.Kind), jsonview.Time(time.UnixMilli(m.Time)), jsonview.ID(m.Was), jsonview.ID(m.Other)})
-	}
+	list := append([]jsonview.Move{}, slicesx.Map(moves, jsonview.MoveOf)...)
 	if len(moves) == 0 {
 		a.Say("No merge, rebase, undo or deletion has moved a head in this replica.")
 		return a.document(list)

@@ -9,7 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -50,7 +49,7 @@ func contained(r *ledger.Ledger, rec branch.Record) error {
 	}
 	if len(excluded) > 0 {
 		return fault.New(fault.StateConflict, fmt.Sprintf("To try the first one again: aergo cherry-pick --tx %s. To delete the branch anyway: aergo branch -D %s", excluded[0].Short(), rec.Name),
-			"the merge of %s has excluded %s, so deleting the branch would lose that work", rec.Name, aergosql.Plural(len(excluded), "call"))
+			"the merge of %s has excluded %d of its calls, so deleting the branch would lose that work", rec.Name, len(excluded))
 	}
 	return fault.New(fault.StateConflict, fmt.Sprintf("Merge the branch first. To delete it anyway: aergo branch -D %s", rec.Name),
 		"no other branch or tag has the blocks of %s, so deleting the branch would lose them", rec.Name)

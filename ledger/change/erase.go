@@ -10,7 +10,6 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -226,7 +225,7 @@ func RowNamed(r *ledger.Ledger, contract, table string, texts []string) (key []b
 		}
 		cells, err := t.ParseKey(texts, true)
 		if err == nil {
-			cells, err = ledger.StoredKey(prolly.Load(r.Nodes(), state), contract, t, cells)
+			cells, err = r.StoredKey(state, contract, t, cells)
 		}
 		if err == nil {
 			key, err = StateKey(contract, t.StoredAs(), cells)

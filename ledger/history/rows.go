@@ -11,7 +11,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -109,7 +108,7 @@ func newTableRowsLike(r *ledger.Ledger, state objectstore.Hash, args map[string]
 		}
 		rows.given = append(rows.given, cell)
 	}
-	if rows.given, err = ledger.StoredKey(prolly.Load(r.Nodes(), state), name, t, rows.given); err != nil {
+	if rows.given, err = r.StoredKey(state, name, t, rows.given); err != nil {
 		return nil, err
 	}
 	rows.prefix, err = wire.AppendKey(slices.Clone(rows.whole), rows.given...)

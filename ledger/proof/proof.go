@@ -122,7 +122,7 @@ func RowProof(r *ledger.Ledger, w HeadWord, at objectstore.Hash, contract, table
 			return nil, err
 		}
 	}
-	if pk, err = ledger.StoredKey(state, contract, t, pk); err != nil {
+	if pk, err = r.StoredKey(b.State, contract, t, pk); err != nil {
 		return nil, err
 	}
 	row, err := wire.AppendKey(nil, append([]any{contract, t.StoredAs()}, pk...)...)

@@ -22,7 +22,11 @@ func Command(m repo.MergeResult) string {
 func (p View) ConflictNext(m repo.MergeResult) {
 	list := m.Conflicts
 	if slices.ContainsFunc(list, repo.Conflict.Sum) {
-		p.Next("to keep the changes of both sides, run the calls again: aergo merge --abort, then %s %s --automatic. To choose values: aergo resolve", Command(m), m.Source.Short())
+		replay := "--automatic"
+		if m.ByCellBecause != "" { // or it would become a merge by cell again
+			replay += " --allow-changed"
+		}
+		p.Next("to keep the changes of both sides, run the calls again: aergo merge --abort, then %s %s %s. To choose values: aergo resolve", Command(m), m.Source.Short(), replay)
 		return
 	}
 	i := slices.IndexFunc(list, repo.Conflict.Resolvable)

@@ -21,7 +21,7 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 		p.Say("%s, by the policy of branch %s.", how, m.Policy)
 	}
 	if m.ByCellBecause != "" {
-		p.Say("Consistent merge (by cell), because %s.", m.ByCellBecause)
+		p.Say("Consistent merge (by cell): %s.", m.ByCellBecause)
 	}
 	if len(m.Void) > 0 {
 		p.Say("The approval of %s is void, because the merge would now change other rows than were reviewed.", p.Approvers(m.Void))

@@ -66,7 +66,7 @@ var allowed = map[string]string{
 	"internal/base/format0":       "dd",
 	"ledger/proof":                "internal/base/format0 internal/bft/lightclient files internal/bft/validatorset internal/bft/simplex ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire",
 	"ledger/history":              "ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/wire internal/engine/sqlvalue",
-	"ledger/change":               "ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire",
+	"ledger/change":               "ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue",
 	"sync":                        "dd branch objectstore internal/base/fairshare internal/base/sign internal/base/wire",
 	"request":                     "ledger merge sqlcontract dd branch objectstore internal/base/fairshare internal/base/sign internal/base/wire",
 	"internal/bft/validator":      "internal/bft/validatorset internal/bft/simplex internal/engine/evm internal/base/fairshare internal/base/notify sync request ledger/audit ledger sqlcontract dd branch objectstore internal/base/wire",

@@ -17,6 +17,14 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// OtherFormats are the endings of file formats that this package does not write. A folder of CSV files must not get such a name.
+var OtherFormats = strings.Fields(`
+	csv tsv tab psv txt text dat prn json jsonl ndjson geojson xml html htm md yaml yml toml pdf doc docx
+	xls xlsx xlsm xlsb ods fods numbers
+	parquet parq pq arrow arrows ipc feather avro orc lance h5 hdf hdf5 nc npy npz pkl pickle rds rdata dta sav sas7bdat mat bson cbor msgpack pb
+	sql dump dmp pgdump duckdb ddb mdb accdb dbf fdb odb gpkg s3db sl3 sqlitedb bundle
+	zip tar tgz tbz2 txz gz bz2 xz zst zstd lz4 br 7z rar`)
+
 // RowReader calls a function for each row of a table.
 type RowReader func(c *sqlcontract.Contract, t *sqlcontract.Table, columns []string, fn func(row []any) error) error
 
@@ -58,8 +66,9 @@ func CSV(create func(name string) (io.WriteCloser, error), list []*sqlcontract.C
 	return nil
 }
 
-// SQLite makes a database with the tables of the contracts.
-func SQLite(path string, list []*sqlcontract.Contract, read RowReader) (err error) {
+// SQLite makes a database with the tables of the contracts. The tables in loose get only their primary and foreign keys, because
+// they have erased rows that break the other constraints.
+func SQLite(path string, list []*sqlcontract.Contract, loose map[*sqlcontract.Table]bool, read RowReader) (err error) {
 	of := map[string]string{}
 	for _, c := range list {
 		for _, o := range c.Schema {
@@ -80,7 +89,7 @@ func SQLite(path string, list []*sqlcontract.Contract, read RowReader) (err erro
 	var objects []sqlcontract.Object
 	copied := map[string]bool{}
 	for _, c := range list {
-		more, tables, _ := plainSchema(c)
+		more, tables, _ := plainSchema(c, loose)
 		objects = append(objects, more...)
 		maps.Copy(copied, tables)
 	}

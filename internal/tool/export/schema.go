@@ -50,7 +50,7 @@ func needsPlainTable(c *sqlcontract.Contract, o sqlcontract.Object) bool {
 
 // plainSchema returns the SQL of the objects of a contract that any SQLite can create. If copied is true for a table, the export
 // has the values of its generated columns. omitted names the other objects.
-func plainSchema(c *sqlcontract.Contract) (objects []sqlcontract.Object, copied map[string]bool, omitted []string) {
+func plainSchema(c *sqlcontract.Contract, loose map[*sqlcontract.Table]bool) (objects []sqlcontract.Object, copied map[string]bool, omitted []string) {
 	references, units := map[string][]sqlcontract.ABIReference{}, aergosql.UnitsOf(c.Source)
 	for _, t := range c.ABI().Tables {
 		references[t.Name] = t.References
@@ -58,9 +58,11 @@ func plainSchema(c *sqlcontract.Contract) (objects []sqlcontract.Object, copied 
 	copied, left := map[string]bool{}, unfit(c)
 	for _, o := range c.Schema {
 		switch {
-		case needsPlainTable(c, o):
+		case o.Type == "index" && loose[c.Table(o.Table)]:
+			continue
+		case needsPlainTable(c, o), o.Type == "table" && loose[c.Table(o.Name)]:
 			t := c.Table(o.Name)
-			o.SQL, copied[t.Name] = plainTable(t, references[t.Name], units), true
+			o.SQL, copied[t.Name] = plainTable(t, references[t.Name], units, loose[t]), true
 		case o.Type != "table" && (left[o.Name] || !isPlain(c, o)):
 			omitted = append(omitted, o.Type+" "+c.Name+"."+o.Name)
 			continue
@@ -73,18 +75,18 @@ func plainSchema(c *sqlcontract.Contract) (objects []sqlcontract.Object, copied 
 // Omitted names the views, indexes and triggers that an SQLite export leaves out, because they compute with types that SQLite lacks.
 func Omitted(list []*sqlcontract.Contract) (names []string) {
 	for _, c := range list {
-		_, _, omitted := plainSchema(c)
+		_, _, omitted := plainSchema(c, nil)
 		names = append(names, omitted...)
 	}
 	return names
 }
 
 // plainTable returns a CREATE TABLE with the columns, keys and references of a table. A generated column is an ordinary one there.
-func plainTable(t *sqlcontract.Table, references []sqlcontract.ABIReference, units aergosql.Units) string {
+func plainTable(t *sqlcontract.Table, references []sqlcontract.ABIReference, units aergosql.Units, nullable bool) string {
 	var parts []string
 	for _, column := range t.Columns {
 		part := aergosql.Name(column.Name) + " " + plainType(column.Type)
-		if column.NotNull {
+		if column.NotNull && !nullable {
 			part += " NOT NULL"
 		}
 		if scale := units.Scale(t.Name, column.Name); scale > 0 {
