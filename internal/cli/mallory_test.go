@@ -53,7 +53,7 @@ func shown(ts *testscript.TestScript) string {
 
 // unguarded are the verbs that mallory's key is not tried with.
 var unguarded = map[string]string{
-	"they read what is in this folder, or nothing": `ls get cat query export sql status log show diff blame bisect whatif events contract_list contract_new contract_get contract_fmt
+	"they read what is in this folder, or nothing": `ls get cat query export sql status log reflog grep show diff blame bisect whatif events contract_list contract_new contract_get contract_fmt
 		contract_show contract_diff contract_abi bundle_verify test identity_list identity_show peers_list dd_show dd_log
 		dd_verify request_show verify proof_verify proof_promise licence_check explain completion version help`,
 	"what comes is verified, and who may not read gets nothing: repo.TestLyingPeer, repo.TestStrangerLearnsNothing": `fetch pull`,

@@ -89,7 +89,7 @@ func (a act) verb(verbs []string) (verb string) {
 func TestTortureHasEveryVerb(t *testing.T) {
 	// These verbs change no ledger, key or setting. Some write a file that the user names.
 	const reads = `key list, key show, demo, request show, sync, sync status, remote, remote list, export, query, status, ls, get, cat,
-		log, show, diff, blame, bisect, whatif, events, on list, contract list, contract get, contract show, contract diff, contract abi,
+		log, reflog, grep, show, diff, blame, bisect, whatif, events, on list, contract list, contract get, contract show, contract diff, contract abi,
 		test, conflicts, identity list, identity show, peers, peers list, node list, store check, token, token list, dd show, dd log,
 		dd verify, verify, proof row, proof file, proof tx, proof verify, proof promise, licence answer, licence check, bundle verify,
 		git verify, git allowed-signers, link, link list, explain, completion, version, help`
