@@ -63,8 +63,8 @@ func (r *Ledger) TakenBack(at contracts, source, target objectstore.Hash) (list 
 	return list, nil
 }
 
-// excluded returns the excluding verdicts of all merges on the line of head since that line forked from the line of target. For
-// a merge by cell, it adds the exclusions of that merge's source.
+// excluded returns the excluding verdicts of all merges on the line of head since that line forked from the line of target. It adds
+// the exclusions of each merge's source, because a merge neither brings these calls nor has a verdict about them.
 func (r *Ledger) excluded(head, target objectstore.Hash, done map[objectstore.Hash]bool) (list []branch.Verdict, err error) {
 	fork, err := r.history.Fork(head, target)
 	if err != nil {
@@ -90,7 +90,12 @@ func (r *Ledger) excluded(head, target objectstore.Hash, done map[objectstore.Ha
 				list = append(list, v)
 			}
 		}
-		if record.Kind != branch.Consistent {
+		if len(b.Parents) < 2 {
+			continue
+		}
+		if whole, err := r.history.Whole(b.Parents[1]); err != nil {
+			return nil, err
+		} else if !whole && record.Kind != branch.Consistent {
 			continue
 		}
 		more, err := r.excluded(b.Parents[1], target, done)
