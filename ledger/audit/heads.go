@@ -69,7 +69,7 @@ func (v *run) mayStand(rec branch.Record, was, now objectstore.Hash) error {
 	if err := v.holds(known, rec.ID, from, was, b); err != nil {
 		return err
 	}
-	if err := v.wentOn(from, was, now); err != nil {
+	if err := v.wentOn(known.Protection, from, was, now); err != nil {
 		return err
 	}
 	if err := v.final(rec, known, b); err != nil {
@@ -97,8 +97,9 @@ func (v *run) final(rec branch.Record, known dd.Branch, b branch.Block) error {
 // wentOn checks that a branch did not lose calls when its head moved from was to now. If was is an
 // ancestor of now, it must be on the line of now. Otherwise a merge on another branch may have
 // excluded calls that ran on this branch. If the branch was restarted at the block from, it must
-// have kept was. If the head moved back, as after undo, there is nothing to check.
-func (v *run) wentOn(from, was, now objectstore.Hash) error {
+// have kept was, and was must be older than the protection p, which may be nil. If the head moved back, as after undo, there is
+// nothing to check.
+func (v *run) wentOn(p *dd.Protection, from, was, now objectstore.Hash) error {
 	if was.IsZero() {
 		return nil
 	}
@@ -108,7 +109,15 @@ func (v *run) wentOn(from, was, now objectstore.Hash) error {
 	if has, err := v.history.IsAncestor(was, now); err != nil || !has {
 		return err
 	}
-	if !from.IsZero() {
+	mayRestart := !from.IsZero()
+	if mayRestart && p != nil { // an outdated copy may still have to follow a restart from before the protection
+		protected, err := ledger.OnLine(v.history, p.From, was)
+		if err != nil {
+			return err
+		}
+		mayRestart = !protected
+	}
+	if mayRestart {
 		if before, err := ledger.Keeps(v.history, was, now, from); err != nil || before {
 			return err
 		}
