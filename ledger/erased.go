@@ -2,10 +2,12 @@ package ledger
 
 import (
 	"cmp"
+	"errors"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -49,14 +51,13 @@ func (h HeldRow) Text() string {
 	return text
 }
 
-// Held returns the rows that have one of these values at the head of a branch.
-func (r *Ledger) Held(rows []HeldRow) (held []HeldRow, err error) {
+// headStates returns the different states that the heads of the branches have.
+func (r *Ledger) headStates() (states []*prolly.Map, err error) {
 	records, err := branch.Branches(r.db)
-	if err != nil || len(rows) == 0 {
+	if err != nil {
 		return nil, err
 	}
 	known := map[objectstore.Hash]bool{}
-	var states []*prolly.Map
 	for _, rec := range records {
 		root, err := r.HeadState(rec.ID)
 		if err != nil {
@@ -66,6 +67,38 @@ func (r *Ledger) Held(rows []HeldRow) (held []HeldRow, err error) {
 			known[root] = true
 			states = append(states, prolly.Load(r.nodes, root))
 		}
+	}
+	return states, nil
+}
+
+// WithHeldValues returns a leaf of a change list with those erased values filled in that the head of a branch still has. States share
+// their nodes, so a state that is computed without such a value would take it from that branch.
+func (r *Ledger) WithHeldValues(l objectstore.Leaf) (objectstore.Leaf, error) {
+	states, failed := r.headStates()
+	l, err := sqlcontract.ReplaceValues(l, func(key, value []byte) []byte {
+		hash, erased := wire.ErasedHash(value)
+		for i := 0; erased && i < len(states) && failed == nil; i++ {
+			held, ok, err := states[i].Get(key)
+			if ok && err == nil && sqlcontract.HashOfValue(held) == hash {
+				return held
+			}
+			if !errors.Is(err, wire.ErrErased) && !fault.Is(err, branch.ShallowCode) {
+				failed = err
+			}
+		}
+		return value
+	})
+	return l, errors.Join(failed, err)
+}
+
+// Held returns the rows that have one of these values at the head of a branch.
+func (r *Ledger) Held(rows []HeldRow) (held []HeldRow, err error) {
+	if len(rows) == 0 {
+		return nil, nil
+	}
+	states, err := r.headStates()
+	if err != nil {
+		return nil, err
 	}
 	for _, row := range rows {
 		for _, state := range states {
@@ -97,7 +130,7 @@ func (r *Ledger) Held(rows []HeldRow) (held []HeldRow, err error) {
 // RowName is HeldRow.Text with the name that the row's table has in a block, if that can be read.
 func (r *Ledger) RowName(block objectstore.Hash, row HeldRow) string {
 	contract, table, _, err1 := sqlcontract.RowKey(row.Key)
-	if b, err2 := r.history.Read(block); err1 == nil && err2 == nil {
+	if b, err2 := r.history.Read(block); err1 == nil && err2 == nil && r.checkSees(block) == nil {
 		row.table, _ = r.TableName(b, contract, table) // otherwise Text uses the name under which the table is stored
 	}
 	return row.Text()

@@ -177,6 +177,9 @@ func (p *Part) PickedAgain(rec branch.MergeRecord, txs []Body) ([]merge.Pick, er
 // MergedInto tells whether a block has all blocks of a branch. If so, excluded lists the calls of the branch that a merge has left
 // out there, and that nothing has brought later.
 func (r *Ledger) MergedInto(id branch.ID, block objectstore.Hash) (has bool, excluded []objectstore.Hash, err error) {
+	if err := errors.Join(r.checkReads(id), r.checkSees(block)); err != nil {
+		return false, nil, err
+	}
 	head, err := branch.Head(r.db, id)
 	if err != nil {
 		return false, nil, err
@@ -213,6 +216,9 @@ func (r *Ledger) MergedInto(id branch.ID, block objectstore.Hash) (has bool, exc
 // Upstream returns the branch that a branch has started from: main if that has its beginning, and otherwise the branch on which that
 // block was made. It is the branch itself for main.
 func (r *Ledger) Upstream(b Branch) (branch.Record, error) {
+	if err := r.checkSees(b.From); err != nil {
+		return branch.Record{}, err
+	}
 	if main, err := r.Record(string(branch.Main)); err == nil {
 		head, err := branch.Head(r.db, main.ID)
 		if err != nil {
@@ -223,6 +229,9 @@ func (r *Ledger) Upstream(b Branch) (branch.Record, error) {
 		}
 	}
 	from, err := r.history.Read(b.From)
+	if err == nil {
+		err = r.checkReads(from.Branch)
+	}
 	if err != nil {
 		return branch.Record{}, err
 	}

@@ -127,6 +127,9 @@ func Compared(verdicts []Verdict, outcomes []merge.Outcome) {
 
 // CompareMerge is OverwrittenIn, and also sets Different and NoEffect in the block's verdicts.
 func (r *Ledger) CompareMerge(block objectstore.Hash, verdicts []Verdict) ([]RowDiff, error) {
+	if err := r.checkSees(block); err != nil {
+		return nil, err
+	}
 	b, err := r.history.Read(block)
 	if err != nil || b.MergeRecord.IsZero() {
 		return nil, err

@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"slices"
+
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -79,6 +81,27 @@ func (r *Ledger) sees(block objectstore.Hash) (bool, error) {
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// checkSees fails, as for a block that does not exist, if the reader may not read a block.
+func (r *Ledger) checkSees(block objectstore.Hash) error {
+	if r.asks == nil {
+		return nil
+	}
+	_, err := r.Resolve(block.String())
+	return err
+}
+
+// checkReads fails, as for a branch that does not exist, if the reader may not read a branch.
+func (r *Ledger) checkReads(id branch.ID) error {
+	if r.asks == nil {
+		return nil
+	}
+	records, err := r.records()
+	if err == nil && !slices.ContainsFunc(records, func(rec branch.Record) bool { return rec.ID == id }) {
+		err = fault.New(fault.NoSuchBranch, "To list the branches: aergo branch", "there is no branch with this id")
+	}
+	return err
 }
 
 // DistrustIndex makes this ledger read histories without the index, because no signature covers the
