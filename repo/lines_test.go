@@ -71,7 +71,7 @@ func giros(t *testing.T, o repo.Options, who string) *story {
 func pays(to string, n int64) args { return args{"from": "mallory", "to": to, "n": n} }
 
 // A branch that takes main in judges main's calls anew. When main merges that
-// branch it keeps its own judgement: what it has paid stays paid.
+// branch it stops, or keeps its own judgement: what it has paid stays paid.
 func TestMainKeepsWhatABranchExcluded(t *testing.T) {
 	tier.Slow(t)
 	for _, who := range []string{"alice", "mallory"} { // who syncs the branch with main
@@ -86,11 +86,11 @@ func TestMainKeepsWhatABranchExcluded(t *testing.T) {
 				t.Fatal(err)
 			}
 			before := mustBlock(s, "main")
-			for _, way := range []struct{ key, from, into string }{{who, "main", "m/x"}, {"alice", "m/x", "main"}} {
-				m, err := s.Merge(ctx, keyOf(way.key), way.from, repo.MergeOptions{Into: way.into, Disclose: true})
-				if err != nil || m.Kind != "automatic" || m.Excluded != 1 {
-					t.Fatalf("merge %s into %s: %+v %v", way.from, way.into, m, err)
-				}
+			if m, err := s.Merge(ctx, keyOf(who), "main", repo.MergeOptions{Into: "m/x", Disclose: true}); err != nil || m.Kind != "automatic" || m.Excluded != 1 {
+				t.Fatalf("merge main into m/x: %+v %v", m, err)
+			}
+			if m := s.mergeAnyway("m/x", "main", repo.MergeOptions{Disclose: true}); m.Kind != "automatic" || m.Excluded != 1 {
+				t.Fatalf("merge m/x into main: %+v", m)
 			}
 			if got, want := s.query("main", "SELECT * FROM bank.account ORDER BY id"), "carol|60\nfriend|0\nmallory|40\n"; got != want {
 				t.Errorf("main holds\n%swant\n%s", got, want)
@@ -154,7 +154,7 @@ func TestAThirdBranchGetsWhatALineMade(t *testing.T) {
 	s.call("", "bank", "pay", pays("carol", 60))
 	s.call("third", "bank", "open", args{"id": "x"})
 	for _, way := range [][2]string{{"eu", "main"}, {"main", "eu"}} {
-		if m := s.merge(way[0], way[1], repo.MergeOptions{}); m.Excluded != 1 {
+		if m := s.replay(way[0], way[1], repo.MergeOptions{}); m.Excluded != 1 {
 			t.Fatalf("%+v", m)
 		}
 	}

@@ -1,6 +1,9 @@
 package repo_test
 
 import (
+	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -8,9 +11,11 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
 )
 
 // lines is a ledger in which main has a published block and one more, reg is
@@ -139,6 +144,124 @@ func TestMovedHeads(t *testing.T) {
 					t.Errorf("a statement that contradicts the last one: %v", err)
 				}
 			})
+		}
+	}
+}
+
+// TestForgedRestarts: alice replaces the published head of a branch by a merge block whose second parent is that head. The sale that
+// she has published would no longer count. Only an unprotected branch of engine 2 may restart like this.
+func TestForgedRestarts(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	for _, c := range []struct {
+		name    string
+		engine  uint64
+		allowed bool
+	}{{"reg", 2, true}, {"reg", 1, false}, {"main", 2, false}, {"safe", 2, false}} {
+		t.Run(fmt.Sprint(c.name, " on engine ", c.engine), func(t *testing.T) {
+			s, _ := sitesWith(t, fixedAt(66, c.engine))
+			if c.name != "main" {
+				s.branch(c.name)
+				s.register(c.name)
+			}
+			if c.name == "safe" {
+				s.protect(c.name, ledger.Protection{})
+			}
+			s.branch("x")
+			s.branch("sale")
+			s.call("x", "shop", "sell", args{"sku": "tea", "n": int64(5)})
+			s.call("sale", "shop", "sell", args{"sku": "tea", "n": int64(6)})
+			s.merge("sale", c.name, repo.MergeOptions{NoFF: true})
+			if _, err := s.ProveRow(ctx, s.key, c.name, "shop", "item", []any{"tea"}); err != nil {
+				t.Fatal(err)
+			}
+			if m := s.merge(c.name, "x", repo.MergeOptions{}); m.Excluded != 1 {
+				t.Fatalf("%+v", m)
+			}
+			replica, _ := s.clone(s.key, liar{from: s.Node(nil), key: publicOf(s.key)}, full)
+			s.reopen(func(dir string) {
+				f := newForger(t, dir)
+				restart := f.open("x")
+				f.open(branch.Name(c.name))
+				restart.h.Branch = f.main.ID
+				f.must(branch.SetFrom(f.batch, f.db, f.main.Name, restart.parent.ID))
+				f.publish(restart.h, s.key)
+				f.must(f.batch.Commit())
+				f.must(f.batch.Close())
+				f.must(f.db.Close())
+			})
+			rec, err1 := s.Ledger().Record(c.name)
+			forged, err2 := s.Ledger().History().ReadHead(s.Store(), rec.ID)
+			if err := errors.Join(err1, err2); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := s.ProveRow(ctx, s.key, c.name, "shop", "item", []any{"tea"}); c.allowed && err != nil || !c.allowed && code(err) != "AG0512" {
+				t.Errorf("a new statement: %v", err)
+			}
+			if err := s.Store().Update(func(b objectstore.Batch) error { // her own program signs one
+				head := dd.Head{Branch: rec.ID, Block: forged.ID, Number: uint64(forged.Number), Begin: forged.Parents[0]}
+				if c.name == "main" { // no statement can name a beginning of main
+					head.Begin = objectstore.Hash{}
+				}
+				_, _, err := s.Ledger().DD().MakeStatement(b, head, s.o.Now().UnixMilli(), time.Hour.Milliseconds(), ledger.Question(dd.RightProduce, accountOf("alice"), rec), nil, s.key)
+				return errors.Join(err, s.Ledger().Index(b, forged))
+			}); err != nil {
+				t.Fatal(err)
+			}
+			did, err := replica.Fetch(ctx, liar{from: s.Node(nil), key: publicOf(s.key)}, full)
+			if taken := mustBlock(replica, c.name).ID == forged.ID; taken != c.allowed || (errors.Join(err, did.Err()) == nil) != c.allowed {
+				t.Errorf("the replica has taken the block: %v, %v, %v", taken, err, did.Err())
+			}
+			replica.verify()
+		})
+	}
+}
+
+// TestARestartBeforeTheProtection: a replica that has missed both follows a branch that restarted and was protected afterwards.
+func TestARestartBeforeTheProtection(t *testing.T) {
+	s, _ := sites(t, 68)
+	s.register("eu")
+	from := liar{from: s.Node(s.key), key: publicOf(s.key)}
+	replica, _ := s.clone(s.key, from, full)
+	if res := s.rebase("main", "eu"); !res.Restarted {
+		t.Fatalf("%+v", res)
+	}
+	s.protect("eu", ledger.Protection{})
+	s.call("eu", "shop", "sell", args{"sku": "coffee", "n": int64(1)})
+	if did, err := replica.Fetch(ctx, from, full); errors.Join(err, did.Err()) != nil || mustBlock(replica, "eu").ID != mustBlock(s, "eu").ID {
+		t.Fatal(err, did.Err())
+	}
+	replica.verify()
+}
+
+// TestAPushedBranchIsItsCreators: mallory may write everywhere, but the server deletes or renames the branch of bob only for him.
+func TestAPushedBranchIsItsCreators(t *testing.T) {
+	s, _ := sites(t, 67)
+	s.grant(dd.Writer, "*", "bob")
+	s.grant(dd.Writer, "*", "mallory")
+	server := s.serve()
+	to := s.asks(server, keyOf("bob"))
+	bob, _ := s.clone(keyOf("bob"), to, full)
+	bob.branch("draft")
+	bob.call("draft", "shop", "sell", args{"sku": "tea", "n": int64(1)})
+	if _, did, err := bob.push(to, "draft"); err != nil || did.Err() != nil {
+		t.Fatal(err, did.Err())
+	}
+	what, err := s.Node(s.key).Readable(publicOf(s.key))
+	if err != nil {
+		t.Fatal(err)
+	}
+	renamed := what.Heads[slices.IndexFunc(what.Heads, func(h sync.Head) bool { return h.Name == "draft" })]
+	deleted := renamed
+	renamed.Name, renamed.Rename, deleted.Delete = "hers", true, true
+	for _, h := range []sync.Head{renamed, deleted} {
+		for _, c := range [][2]string{{"mallory", "AG0501"}, {"bob", ""}} {
+			before := s.heads()
+			what.Heads = []sync.Head{h}
+			verdicts, err := s.asks(server, keyOf(c[0])).Give(ctx, what, sync.Request{Blocks: []objectstore.Hash{h.Block}})
+			if err != nil || code(verdicts[0].Err) != c[1] || (s.heads() == before) != (c[1] != "") {
+				t.Errorf("%s, delete %v: %+v, %v; the heads are\n%s", c[0], h.Delete, verdicts, err, s.heads())
+			}
 		}
 	}
 }

@@ -161,14 +161,16 @@ var methods = []method{
 
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
-	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotSign ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close Dir GitDir Inspect Ledger
-		AllowChanged Failed RetryFailed Observe OnErase Outdated Plan PlanPush Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
+	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotSign ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close ConflictsWhere Dir GitDir Inspect Ledger
+		AllowChanged Failed RetryFailed Observe OnErase Outdated Plan PlanPush PlanPushTo Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
 	"it changes what only this repository has: names, an open merge, what is kept of files": `AbortMerge Collect DeleteBranch Drop
 		RenameBranch Switch Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile TakeDirectory`,
 	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable Take Unpublished WriteBundle`,
+	"it executes blocks that are here, to note that they are right":                                                   `ExecuteBranch`,
+	"it needs a branch that has diverged: TestOnlyTheProducerReconciles":                                              `Reconcile`,
 	"it puts a head back to where this package had it":                                                                `RestoreHead`,
 	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore MendStore RepairStore`,
 	"the tests' own": `Append Beside ServedPatience ChangesAt CheckStore Contents Direct MayBring Meet MergeCarelessly MergeUnseen Order Queued SetBudget State Store TakeFrom Transactions Unseen`,
@@ -263,6 +265,37 @@ func TestMethodsMatrix(t *testing.T) {
 	s.verify()
 }
 
+// TestOnlyTheProducerReconciles: alice has written on eu on two machines. No other key moves the branch to join the two.
+func TestOnlyTheProducerReconciles(t *testing.T) {
+	s, _ := sites(t, 4450)
+	s.grant(dd.Writer, "*", "mallory")
+	s.grant(dd.Reader, "*", "dave")
+	from := s.asks(s.serve(), s.key)
+	c, _ := s.clone(s.key, from, full)
+	if _, _, err := c.RestoreHead("eu"); err != nil { // now the copy may make blocks
+		t.Fatal(err)
+	}
+	s.call("eu", "shop", "sell", args{"sku": "tea", "n": int64(1)})
+	c.call("eu", "shop", "sell", args{"sku": "coffee", "n": int64(2)})
+	did, err := c.Fetch(ctx, from, full)
+	i := slices.IndexFunc(did.Branches, func(b repo.FetchedBranch) bool { return code(b.Refused) == "AG0733" })
+	if i < 0 {
+		t.Fatalf("eu has not diverged: %+v, %v", did, err)
+	}
+	before := contents(t, c.Repository)
+	for _, key := range []crypto.Signer{keyOf("mallory"), keyOf("dave"), nil} {
+		if _, err := c.Reconcile(ctx, key, from, did.Branches[i], full); err == nil {
+			t.Error("it was not refused")
+		}
+		unchanged(t, "Reconcile", before, contents(t, c.Repository))
+	}
+	if _, err := c.Reconcile(ctx, c.key, from, did.Branches[i], full); err != nil {
+		t.Fatal(err)
+	}
+	c.stock("eu", "coffee|7 tea|4")
+	c.verify()
+}
+
 // TestVehiclesMatrix has alice bring what mallory made on a branch of her own, by
 // every path that brings something: nothing of it takes effect on main.
 func TestVehiclesMatrix(t *testing.T) {
@@ -271,15 +304,14 @@ func TestVehiclesMatrix(t *testing.T) {
 	mallory := keyOf("mallory")
 	for what, bring := range map[string]func(s *story) ([]ledger.Verdict, error){
 		"automatic": func(s *story) ([]ledger.Verdict, error) {
-			m, err := s.Merge(ctx, s.key, "m/x", repo.MergeOptions{NoFF: true, Automatic: true, Disclose: true})
-			return m.Verdicts, err
+			return s.mergeAnyway("m/x", "main", repo.MergeOptions{NoFF: true, Automatic: true, Disclose: true}).Verdicts, nil
 		},
 		"fast-forward": func(s *story) ([]ledger.Verdict, error) {
-			m, err := s.Merge(ctx, s.key, "m/x", repo.MergeOptions{Automatic: true, Disclose: true})
+			m := s.mergeAnyway("m/x", "main", repo.MergeOptions{Automatic: true, Disclose: true})
 			if m.Kind == "fast-forward" {
 				s.Error("main was moved onto mallory's blocks")
 			}
-			return m.Verdicts, err
+			return m.Verdicts, nil
 		},
 		"by cell": func(s *story) ([]ledger.Verdict, error) {
 			m, err := s.Merge(ctx, s.key, "m/x", repo.MergeOptions{Consistent: true, Disclose: true})

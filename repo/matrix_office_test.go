@@ -15,7 +15,7 @@ import (
 
 // office is a ledger in memory with somebody for every right. alice owns and
 // directs it, root matters need her and frank. bob is admin and producer of
-// eu/*, where he produces the protected eu/x and eu/y; carol is a stand-by of
+// eu/*, where he produces the protected eu/x and eu/y and has made the tag v0; carol is a stand-by of
 // eu/x and heidi of the directory, erin writes on eu/*, grace has changed her key, dave reads everything,
 // rita is the registrar of eu/* and has enrolled ruth, and mallory writes on m/*.
 type office struct {
@@ -67,6 +67,7 @@ func newOffice(t *testing.T, seed uint64) *office {
 		*id = b.ID
 	}
 	do("bob", dd.ProtectBranch{ID: o.euX, From: hashOf("head"), Standbys: []objectstore.Account{accountOf("carol")}})
+	do("bob", dd.AddTag{Name: "v0", Block: hashOf("head"), Branch: o.euX})
 	do("grace", newKeys("grace", "grace 2"))
 	do("rita", dd.AddIdentity{Name: "ruth", Descriptor: descriptorOf("ruth")}, dd.Grant{Role: dd.Reader, Pattern: "eu/*", Account: accountOf("ruth")})
 	do("alice", dd.SetPeer{Name: "depot", Descriptor: descriptorOf("peter"), Addresses: []string{"https://old.example:9000"}})
@@ -113,6 +114,8 @@ var permissions = []permission{
 			func(o *office, name string) dd.Change {
 				return dd.AddTag{Name: name, Block: hashOf("head"), Branch: o.euX}
 			}}},
+	{kind: dd.KindDeleteTag, right: dd.RightTag, by: "bob", not: []string{"erin"}, code: "AG0501",
+		ask: func(*office) dd.Change { return dd.DeleteTag{Name: "v0", Block: hashOf("head")} }},
 	{kind: dd.KindGrant, right: dd.RightAdmin, by: "bob", not: []string{"carol", "erin", "rita"}, code: "AG0501",
 		ask: func(*office) dd.Change {
 			return dd.Grant{Role: dd.Producer, Pattern: "eu/y", Account: accountOf("mallory")}

@@ -37,7 +37,7 @@ type way struct {
 // pretenders are names that look like another one, climb out of their place or
 // are no names.
 var pretenders = []string{
-	"eu/../main", "eu/./x", "eu//x", "/eu/x", "eu/x/", "EU/x", "Main", "еu/x", "mаin", "ma\u0131n", "e\u0301u/x", "\u00e9u/x", "eu\u2215x",
+	"eu/../main", "eu/./x", "eu//x", "/eu/x", "eu/x/", "Main", "MAIN", "HEAD", "еu/x", "mаin", "ma\u0131n", "e\u0301u/x", "\u00e9u/x", "eu\u2215x",
 	"\uff45u/x", "main\u200b", "eu/x ", " main", "eu/\x00", "eu/x\n", "", ".", "..", "main.lock", "eu/.x", "eu\\x", strings.Repeat("x", 101),
 }
 
@@ -299,7 +299,11 @@ var ways = []way{
 	{column: names,
 		wrong: func(o *office, p permission) (list []attempt) {
 			for _, change := range p.named {
-				for _, name := range pretenders {
+				wrong := pretenders
+				if p.kind == dd.KindIdentity || p.kind == dd.KindPeer { // only branches and tags may have capitals
+					wrong = append([]string{"Zoe"}, wrong...)
+				}
+				for _, name := range wrong {
 					if name == "" && p.kind == dd.KindUpdate {
 						continue // then it stays as it is
 					}

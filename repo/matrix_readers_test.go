@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -99,6 +100,31 @@ var questions = []question{
 		open, choices, _, err := l.Opened(rec.ID)
 		return []any{open.Source, choices}, err
 	}},
+	{"EachValue", func(l *ledger.Ledger, x asked) (any, error) {
+		var list []string
+		_, err := l.EachValue(ctx, func(v ledger.Value) { list = append(list, v.Block.String()+" "+v.Text) })
+		slices.Sort(list)
+		return list, err
+	}},
+	{"MergedInto", func(l *ledger.Ledger, x asked) (any, error) {
+		head, err := l.Resolve("main")
+		if err != nil {
+			return nil, err
+		}
+		has, _, err := l.MergedInto(x.id, head)
+		return has, err
+	}},
+	{"MergedInto: block", func(l *ledger.Ledger, x asked) (any, error) {
+		main, err := l.Record("main")
+		if err != nil {
+			return nil, err
+		}
+		has, _, err := l.MergedInto(main.ID, x.block)
+		return has, err
+	}},
+	{"CompareMerge", func(l *ledger.Ledger, x asked) (any, error) { return l.CompareMerge(x.block, nil) }},
+	{"OverwrittenIn", func(l *ledger.Ledger, x asked) (any, error) { return l.OverwrittenIn(x.block) }},
+	{"Upstream", func(l *ledger.Ledger, x asked) (any, error) { return l.Upstream(ledger.Branch{From: x.block}) }},
 	{"history.Of", asks("SELECT * FROM txs(?1)")},
 	{"history.Of: log", asks("SELECT * FROM log(?1)")},
 	{"history.Of: events", asks("SELECT * FROM events(?1)")},
@@ -174,11 +200,13 @@ func asks(sql string) func(l *ledger.Ledger, x asked) (any, error) {
 
 // unasked are the other methods, by the reason why they do not ask who reads.
 var unasked = map[string]string{
-	"they are the tools of the packages that judge and write a ledger": `FileBlocks Files FilesIn FilesOf WantedFiles Store States Now Nodes History DD Engine Verifier Parts PartOf PastOf Load LoadAt Forget Index DistrustIndex`,
-	"they take what the caller has read": `Bodies RecentBodies Changes RecentChanges ContractStates Entry Describe BranchByID DiffTable DiffWith HeadState ContractState TreeOf TreeIn Nearest Judged Ran Since Partial MergeInput Overwritten OverwrittenAgain OverwrittenIn OverwrittenByCell TakenBack Held PastFor
-		Pins Speaker Remains Counts MayContinue MayMerge Within Stands Later Behind DirectoryBranches StateFor OtherLine ChosenAt Message TableName`,
-	"they tell what an account may do, which they are given": `MayProduce MayWrite MayRun CheckRead ExportDirectory AccountFor KeysOf`,
-	"they tell nothing that the ledger id and main do not":   `ID Owner ErasedIDs ErasedFile Origins Current CurrentName Shallow Period Free Called For CurrentEngine`,
+	"they are the tools of the packages that judge and write a ledger": `FileBlocks Files FilesIn FilesOf WantedFiles Store States Now Nodes History DD Engine Verifier Parts PartOf PastOf Load LoadAt Forget Index DistrustIndex
+		CloseMerge ForgetMoves LogMove RemoveBranch`,
+	"they take what the caller has read": `Bodies RecentBodies Changes RecentChanges ContractStates Entry Describe BranchByID DiffTable DiffWith HeadState ContractState TreeOf TreeIn Nearest Judged Ran Since Partial MergeInput Overwritten OverwrittenAgain OverwrittenByCell TakenBack Held PastFor
+		Pins Speaker Remains Counts MayContinue MayMerge Within Stands Later Behind DirectoryBranches StateFor OtherLine ChosenAt Message TableName BroughtEvents StoredKey`,
+	"they tell a reader nothing, or what he gave: TestReaderSeesNoLocalPast": `Reflog MovesOf RowName`,
+	"they tell what an account may do, which they are given":                 `MayProduce MayWrite MayRun CheckRead ExportDirectory AccountFor KeysOf`,
+	"they tell nothing that the ledger id and main do not":                   `ID Owner ErasedIDs ErasedFile Origins Current CurrentName Shallow Period Free Called For CurrentEngine`,
 }
 
 func logOf(l *ledger.Ledger, rev string) (any, error) {
@@ -278,5 +306,43 @@ func TestReaderSeesOnlyHisOwn(t *testing.T) {
 	s.grant(dd.Reader, "vault", "erin")
 	if _, err := erin.Block(vault.block.String()); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestReaderSeesNoLocalPast: erin may read only stacked, which begins at a block of vault. She gets neither the name of vault, nor
+// the name that a table has there later, nor the reflog.
+func TestReaderSeesNoLocalPast(t *testing.T) {
+	s := bureau(t, 4701)
+	s.grant(dd.Reader, "stacked", "erin")
+	s.branch("vault")
+	s.call("vault", "bank", "open", args{"id": "gold", "balance": int64(7)})
+	if _, err := s.CreateBranch("stacked", "vault", s.key, false); err != nil {
+		t.Fatal(err)
+	}
+	s.call("stacked", "bank", "pay", args{"id": "a", "n": int64(1)})
+	s.undo("stacked", 1)
+	if _, err := s.Alter(ctx, s.key, "vault", "ALTER TABLE bank.account RENAME TO hoard"); err != nil {
+		t.Fatal(err)
+	}
+	key, err := wire.AppendKey(nil, "bank", "account", "a")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for l, sees := range map[*ledger.Ledger]bool{s.Ledger(): true, s.Ledger().For(accountOf("erin")): false} {
+		stacked, err := l.Branch("stacked")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if up, err := l.Upstream(stacked); (up.Name == "vault") != sees || (err == nil) != sees || strings.Contains(fmt.Sprint(err), "vault") {
+			t.Errorf("sees %v: the upstream is %q, %v", sees, up.Name, err)
+		}
+		if name := l.RowName(mustBlock(s, "vault").ID, ledger.HeldRow{Key: key}); strings.Contains(name, "hoard") != sees {
+			t.Errorf("sees %v: the row is %s", sees, name)
+		}
+		all, err1 := l.Reflog()
+		own, err2 := l.MovesOf(stacked.ID)
+		if (len(all) > 0) != sees || (len(own) > 0) != sees || err1 != nil || err2 != nil {
+			t.Errorf("sees %v: the reflog has %v and %v: %v, %v", sees, all, own, err1, err2)
+		}
 	}
 }

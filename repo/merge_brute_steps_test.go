@@ -325,7 +325,21 @@ func (w *brute) plain(name string, theirs *bruteBlock, noFF, nothing bool, m rep
 	return kind != ""
 }
 
-// automatic merges by replay. The result is what the same calls give one after
+// crossed tells whether a merge without new calls makes a block without transactions. It must if a row of a call that both sides
+// have judged differs, and it may only if the sides differ at all.
+func (w *brute) crossed(ours, theirs *bruteBlock) (must, may bool) {
+	if ours.before[theirs] || theirs.before[ours] {
+		return false, false
+	}
+	for _, t := range offered(theirs, ours) {
+		for key := range t.rows {
+			must = must || ours.version == theirs.version && !slices.Equal(ours.state[key], theirs.state[key])
+		}
+	}
+	return must, ours.version != theirs.version || !maps.Equal(ours.roles, theirs.roles) || !maps.EqualFunc(ours.state, theirs.state, slices.Equal[anyRow])
+}
+
+// automatic merges by the plain replay. The result is what the same calls give one after
 // the other on another branch.
 func (w *brute) automatic(name, from string) {
 	w.Helper()
@@ -338,8 +352,12 @@ func (w *brute) automatic(name, from string) {
 			w.Fatal(err)
 		}
 	}
-	m, err := w.Merge(ctx, producer, from, repo.MergeOptions{Into: name, Strict: strict, NoFF: noFF, Disclose: true})
+	m, err := w.AllowChanged().Merge(ctx, producer, from, repo.MergeOptions{Into: name, Strict: strict, NoFF: noFF, Disclose: true})
 	nothing := !slices.ContainsFunc(offered(theirs, ours), func(t bruteTx) bool { return ours.seen[t.once] != t.id })
+	if must, may := w.crossed(ours, theirs); nothing && (must || may && m.Kind == "automatic") {
+		nothing = false
+		w.kinds["crossed"]++
+	}
 	if w.plain(name, theirs, noFF, nothing, m, err) {
 		return
 	}

@@ -69,6 +69,8 @@ func (s *story) play(script string) {
 			_, err = s.CreateBranch(w[1], w[2], s.key, false)
 		case "merge":
 			_, err = s.Merge(ctx, s.key, w[1], repo.MergeOptions{Into: w[2], NoFF: true})
+		case "replay":
+			s.replay(w[1], w[2], repo.MergeOptions{NoFF: true})
 		case "cells":
 			var m repo.MergeResult
 			m, err = s.Merge(ctx, s.key, w[1], repo.MergeOptions{Into: w[2], NoFF: true, Consistent: true})

@@ -117,7 +117,7 @@ func TestOverAThirdBranch(t *testing.T) {
 	}
 	s.play("mallory@m/x spend id=a n=-4\nbranch eu m/x\nmain flag id=x v=1")
 	s.merge("m/x", "main", repo.MergeOptions{Disclose: true})
-	s.play("merge main eu\neu flag id=y v=1")
+	s.play("replay main eu\neu flag id=y v=1")
 	m := s.merge("eu", "main", repo.MergeOptions{Consistent: true, Disclose: true})
 	if want := "not permitted box[a] n"; conflictsOf(m) != want {
 		t.Errorf("%q, want %q; n is %s", conflictsOf(m), want, s.query("", "SELECT n FROM box.box"))

@@ -57,6 +57,28 @@ func (s *story) merge(from, into string, o repo.MergeOptions) repo.MergeResult {
 	return m
 }
 
+// replay merges by the plain replay, whatever rows the source has.
+func (s *story) replay(from, into string, o repo.MergeOptions) repo.MergeResult {
+	s.Helper()
+	o.Into = into
+	m, err := s.AllowChanged().Merge(ctx, s.key, from, o)
+	if err != nil {
+		s.Fatal(err)
+	}
+	return m
+}
+
+// mergeAnyway wants a merge to stop because it would not give the rows of its source. Then a person allows the replay.
+func (s *story) mergeAnyway(from, into string, o repo.MergeOptions) repo.MergeResult {
+	s.Helper()
+	o.Into = into
+	before := s.heads()
+	if m, err := s.Merge(ctx, s.key, from, o); code(err) != "AG0752" || s.heads() != before {
+		s.Fatalf("the merge of %s into %s does not stop, or moves a head: %v, %+v", from, into, err, m)
+	}
+	return s.replay(from, into, o)
+}
+
 // mergeChanged merges calls whose action has changed: the merge would stop or exclude them, and then a person allows them.
 func (s *story) mergeChanged(from, into string, o repo.MergeOptions) repo.MergeResult {
 	s.Helper()
@@ -66,11 +88,7 @@ func (s *story) mergeChanged(from, into string, o repo.MergeOptions) repo.MergeR
 	if m, err := s.Merge(ctx, s.key, from, dry); code(err) != "AG0750" && !strings.Contains(verdicts(m), "excluded AG0750") {
 		s.Fatalf("the merge does not find the change: %v", err)
 	}
-	m, err := s.AllowChanged().Merge(ctx, s.key, from, o)
-	if err != nil {
-		s.Fatal(err)
-	}
-	return m
+	return s.replay(from, into, o)
 }
 
 func (s *story) wantMerge(m repo.MergeResult, want string) {
@@ -106,12 +124,17 @@ func TestMergeOfOneNameDeployedTwice(t *testing.T) {
 			there, back := s.mergeChanged, s.mergeChanged
 			if c.name == "equal" {
 				there, back = s.merge, s.merge
+			} else if c.name == "other fee" {
+				back = s.merge // by cell, which runs no call under the other contract
 			}
 			s.wantMerge(there("eu", "main", repo.MergeOptions{Strict: c.strict}), c.want)
 			if got := s.query("main", "SELECT id, amount FROM till.till ORDER BY id"); got != c.rows {
 				t.Errorf("main holds\n%s\nwant\n%s", got, c.rows)
 			}
-			back("main", "eu", repo.MergeOptions{}) // eu is behind now
+			m := back("main", "eu", repo.MergeOptions{}) // eu is behind now
+			if got := s.query("eu", "SELECT id, amount FROM till.till ORDER BY id"); c.name == "other fee" && (m.ByCellBecause == "" || got != c.rows) {
+				t.Errorf("eu holds\n%s\nafter %+v", got, m)
+			}
 			if s.query("main", "SELECT * FROM aergo_contract.current") != s.query("eu", "SELECT * FROM aergo_contract.current") {
 				t.Error("after a fast-forward the branches have other versions")
 			}

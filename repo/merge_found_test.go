@@ -179,11 +179,17 @@ func TestExcludedInTheBase(t *testing.T) {
 
 // main and eu both lack what mallory paid in: they have tried to pick it, in vain.
 // Where they had merged her branch before, it is their base, which has the payment:
-// no sum of that is right. Else that merge brought nothing more, and made no base.
+// no sum of that is right. Else that merge brought nothing more: on engine 1 it made
+// no base, and on engine 2 its block without transactions is one.
 func TestExcludedAndPickedInVain(t *testing.T) {
 	tier.Slow(t)
-	for _, first := range []string{"merge", "pick"} {
-		s := begin(t, fixed(76))
+	for _, c := range []struct {
+		first  string
+		engine uint64
+		want   string
+	}{{"merge", 2, "twice box[a] n"}, {"pick", 2, "twice box[a] n"}, {"pick", 1, ""}} {
+		first, want := c.first, c.want
+		s := begin(t, fixedAt(76, c.engine))
 		s.deploy("", "box", box)
 		s.grant(dd.Writer, "m/*", "mallory")
 		s.play("main put id=a n=10\nbranch eu main")
@@ -208,9 +214,8 @@ func TestExcludedAndPickedInVain(t *testing.T) {
 			}
 		}
 		m := s.merge("eu", "main", repo.MergeOptions{Consistent: true})
-		want := map[string]string{"merge": "twice box[a] n"}[first]
 		if n := s.query("", "SELECT n FROM box.box WHERE id = 'a'"); conflictsOf(m) != want || n != "10\n" {
-			t.Fatalf("%s first: %q, want %q; a is %s", first, conflictsOf(m), want, n)
+			t.Fatalf("%s first, engine %d: %q, want %q; a is %s", first, c.engine, conflictsOf(m), want, n)
 		}
 		s.verify()
 	}
@@ -360,7 +365,7 @@ func (s *story) taken(merged repo.MergeResult, by, into string) (repo.RevertResu
 }
 
 // TestRevertOfAMergeThatTheOtherSideExcluded: alice chose 7 when main merged eu by cell. eu
-// merges main automatically, which excludes that choice, and keeps its own 2. main reverts the
+// merges main by the plain replay, which excludes that choice, and keeps its own 2. main reverts the
 // merge and has its own 1. Neither side has the 7 any more, so 1 + 2 - 7 is no balance.
 func TestRevertOfAMergeThatTheOtherSideExcluded(t *testing.T) {
 	tier.Slow(t)
@@ -375,7 +380,7 @@ func TestRevertOfAMergeThatTheOtherSideExcluded(t *testing.T) {
 		if err != nil || merged.Block.IsZero() {
 			t.Fatalf("%+v %v", merged, err)
 		}
-		s.merge("main", "eu", repo.MergeOptions{NoFF: true})
+		s.replay("main", "eu", repo.MergeOptions{NoFF: true})
 		if r, err := s.taken(merged, by, "eu"); code(err) != "AG0721" {
 			t.Errorf("%s: reverting on eu what eu excluded: %+v %v", by, r, err)
 		}
@@ -405,7 +410,7 @@ func TestRevertOfAMergeByBlockAndByPatch(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.play("mallory@m/x spend id=a n=-4\nbranch us m/x")
-		s.merge("m/x", "main", repo.MergeOptions{Disclose: true})
+		s.mergeAnyway("m/x", "main", repo.MergeOptions{Disclose: true})
 		merged := s.merge("main", "us", repo.MergeOptions{Consistent: true, NoFF: true})
 		if got := s.query("us", "SELECT n FROM box.box"); got != "10\n" {
 			t.Fatalf("%+v; n is %s", merged, got)
@@ -465,7 +470,7 @@ func TestExcludedHereAndRanOnAMergedLine(t *testing.T) {
 	s.play("mallory@m/x spend id=a n=4\nbranch eu m/x")
 	s.revert("eu", repo.RevertOptions{Into: "eu"})
 	for _, way := range [][2]string{{"m/x", "main"}, {"m/x", "us"}, {"us", "main"}} {
-		s.merge(way[0], way[1], repo.MergeOptions{Disclose: true, NoFF: true})
+		s.replay(way[0], way[1], repo.MergeOptions{Disclose: true, NoFF: true})
 	}
 	m := s.merge("main", "eu", repo.MergeOptions{Consistent: true, Disclose: true})
 	if got, want := conflictsOf(m), "twice box[a] n"; got != want {
@@ -490,10 +495,10 @@ func TestExcludedBeforeTheBase(t *testing.T) {
 		}
 		s.play("mallory@m/x spend id=a n=4\nbranch us m/x\nmain flag id=x v=1")
 		s.merge("m/x", "main", repo.MergeOptions{Disclose: true})
-		s.play("merge main us\nus flag id=y v=1\nbranch eu us")
+		s.play("replay main us\nus flag id=y v=1\nbranch eu us")
 		want := ""
 		if base == "us" {
-			s.merge("us", "main", repo.MergeOptions{Disclose: true, NoFF: true})
+			s.replay("us", "main", repo.MergeOptions{Disclose: true, NoFF: true})
 			want = "twice box[a] n"
 		}
 		s.revert("m/x", repo.RevertOptions{Into: "eu"})

@@ -170,6 +170,13 @@ func (j *jumps) merge(name, from string, o repo.MergeOptions) {
 	o.Into, o.Disclose = name, true
 	key, before := keyOf(j.owner(name)), mustBlock(j.story, name).ID
 	m, err := j.Merge(ctx, key, from, o)
+	if code(err) == "AG0752" {
+		if j.kinds["merge AG0752"]++; mustBlock(j.story, name).ID != before {
+			j.Fatalf("%s has moved: %v", name, err)
+		}
+		m, err = j.AllowChanged().Merge(ctx, key, from, o)
+	}
+	cells := o.Consistent || m.ByCellBecause != ""
 	j.Logf("merge %s into %s: %s %v, %d conflicts", from, name, m.Kind, err, len(m.Conflicts))
 	if j.refused("merge", err, "AG0508") || m.Kind == "up to date" {
 		return
@@ -195,7 +202,7 @@ func (j *jumps) merge(name, from string, o repo.MergeOptions) {
 			j.Fatal(err)
 		}
 	}
-	j.settled(name, m, o.Consistent && m.Kind != "fast-forward")
+	j.settled(name, m, cells && m.Kind != "fast-forward")
 }
 
 // settled notes what a merge or a pick has made of slips.

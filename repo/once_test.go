@@ -143,7 +143,7 @@ func TestExpiredElsewhere(t *testing.T) {
 	if m := l.merge("main", "eu", repo.MergeOptions{}); m.Excluded != 1 || m.Verdicts[0].Code != "AG0431" {
 		t.Errorf("%+v", m.Verdicts)
 	}
-	if m := l.merge("eu", "main", repo.MergeOptions{}); m.Included != 1 {
+	if m := l.mergeAnyway("eu", "main", repo.MergeOptions{}); m.Included != 1 {
 		t.Errorf("%s, %+v", m.Kind, m.Verdicts)
 	}
 	l.has("main", "39 60 1")
@@ -264,7 +264,7 @@ func TestABaseWithoutTheCall(t *testing.T) {
 				if over == "d" {
 					l.merge("c", "d", byReplay)
 				}
-				l.merge(over, "a", byReplay)
+				l.mergeAnyway(over, "a", byReplay)
 				l.merge(over, "b", byReplay)
 				l.now = l.now.Add(time.Duration(days) * day)
 				l.pay("a", 1, 3, 1)

@@ -15,7 +15,12 @@ import (
 // in that order; and main, which sold 4 tea since.
 func sites(t *testing.T, seed uint64) (s *story, eu []repo.Result) {
 	t.Helper()
-	s = begin(t, fixed(seed))
+	return sitesWith(t, fixed(seed))
+}
+
+func sitesWith(t *testing.T, o repo.Options) (s *story, eu []repo.Result) {
+	t.Helper()
+	s = begin(t, o)
 	s.deploy("", "shop", shop)
 	for _, sku := range []string{"tea", "coffee"} {
 		s.call("", "shop", "add_item", args{"sku": sku, "price": int64(400), "stock": int64(10)})

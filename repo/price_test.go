@@ -208,7 +208,7 @@ func TestFeesStayOnTheirLine(t *testing.T) {
 		}
 	}
 	s.as("bob", on("eu", coinCall("transfer", args{"to": holder("dave"), "amount": aCoin})))
-	m := s.merge("eu", "main", repo.MergeOptions{Strict: true})
+	m := s.mergeAnyway("eu", "main", repo.MergeOptions{Strict: true})
 	if m.Included != 2 || m.Excluded != 1 || m.Verdicts[1].Code != "AG0591" || m.Block == s.head("eu").Head {
 		t.Fatalf("the merge: %+v", m)
 	}
@@ -222,7 +222,7 @@ func TestFeesStayOnTheirLine(t *testing.T) {
 	left -= int64(r.Fee)
 	sale := s.head("main").Head
 	s.branch("us")
-	s.merge("main", "eu", repo.MergeOptions{})
+	s.replay("main", "eu", repo.MergeOptions{})
 	s.deploy("eu", "notes", "DIALECT 1; CREATE TABLE note (id INTEGER PRIMARY KEY);")
 	if m := s.merge("eu", "main", repo.MergeOptions{Consistent: true}); m.Block.IsZero() || bob("main") != left {
 		t.Errorf("after a merge by cell bob has %d, not %d: %+v", bob("main"), left, m)

@@ -3,6 +3,7 @@ package repo_test
 import (
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,7 +30,7 @@ func TestRebaseComesHome(t *testing.T) {
 	s, _ := sites(t, 92)                                          // 10 tea; eu sells 3, 2 and a coffee, main sells 4
 	s.call("", "shop", "sell", args{"sku": "tea", "n": int64(3)}) // three are left
 	s.merge("eu", "main", repo.MergeOptions{})
-	s.merge("main", "eu", repo.MergeOptions{})
+	s.mergeAnyway("main", "eu", repo.MergeOptions{})
 	s.call("", "shop", "add_item", args{"sku": "milk", "price": int64(90)})
 	before := s.heads()
 	dry, err := s.Rebase(ctx, s.key, "main", "eu", true)
@@ -65,11 +66,6 @@ func TestRebaseComesHome(t *testing.T) {
 func TestRebaseRunsOwnCallsAgain(t *testing.T) {
 	s, eu := sites(t, 93)
 	s.call("", "shop", "sell", args{"sku": "tea", "n": int64(3)})
-	s.pick("eu~2", repo.PickOptions{Empty: true}) // main has eu's first now
-	if _, err := s.Rebase(ctx, s.key, "main", "eu", false); code(err) != "AG0726" || !strings.Contains(err.Error(), "branch main has the block") {
-		t.Errorf("main names eu's block: %v", err)
-	}
-	s.undo("main", 1)
 	res := s.rebase("main", "eu")
 	if got := verdictsOf(res.MergeResult); got != "shop.sell(sku=tea, n=3) included; shop.sell(sku=tea, n=2) AG0411; shop.sell(sku=coffee, n=1) included" || res.From != eu[2].Block {
 		t.Fatalf("%s %+v", got, res)
@@ -83,6 +79,37 @@ func TestRebaseRunsOwnCallsAgain(t *testing.T) {
 		t.Errorf("%+v", m)
 	}
 	s.verify()
+}
+
+// TestRebaseOfACallThatMainPicked: a block of main names the first block of eu. That holds eu back only if main has published it.
+// Then engine 1 refuses, and engine 2 keeps the old head as a second parent.
+func TestRebaseOfACallThatMainPicked(t *testing.T) {
+	for _, c := range []struct {
+		engine    uint64
+		published bool
+		parents   int // of the new head; 0: refused
+	}{{1, false, 1}, {2, false, 1}, {1, true, 0}, {2, true, 2}} {
+		s, eu := sitesWith(t, fixedAt(93, c.engine))
+		s.pick("eu~2", repo.PickOptions{})
+		if c.published {
+			if _, err := s.ProveRow(ctx, s.key, "main", "shop", "item", []any{"tea"}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		res, err := s.Rebase(ctx, s.key, "main", "eu", false)
+		b := mustBlock(s, "eu")
+		if c.parents == 0 {
+			if code(err) != "AG0726" || b.ID != eu[2].Block {
+				t.Errorf("%+v: main names eu's block: %v", c, err)
+			}
+			continue
+		}
+		if got := verdictsOf(res.MergeResult); err != nil || got != "shop.sell(sku=tea, n=2) included; shop.sell(sku=coffee, n=1) included" || len(b.Parents) != c.parents {
+			t.Errorf("%+v: %s, parents %v, %v", c, got, b.Parents, err)
+		}
+		s.stock("eu", "coffee|9 tea|1")
+		s.verify()
+	}
 }
 
 // TestWhoIsNotRebased: main, a protected branch, and one whose merge is open.
@@ -106,27 +133,40 @@ func TestWhoIsNotRebased(t *testing.T) {
 	refused("eu", "still has open conflicts")
 }
 
-// TestPublishedBranchComesHome: eu is registered and published. Its producer publishes
-// that its line began again, so verify knows it, and proofs go on.
+// TestPublishedBranchComesHome: eu is registered and published. On engine 1 main must merge it first, and on engine 2 it
+// restarts by a merge block. Its producer publishes that its line began again, so verify knows it, and proofs go on.
 func TestPublishedBranchComesHome(t *testing.T) {
-	s, _ := sites(t, 97)
-	s.register("eu")
-	prove := func() {
-		t.Helper()
-		if _, err := s.ProveRow(ctx, s.key, "eu", "shop", "item", []any{"tea"}); err != nil {
-			t.Fatal(err)
+	for _, engine := range []uint64{1, 2} {
+		s, eu := sitesWith(t, fixedAt(97, engine))
+		s.register("eu")
+		prove := func() {
+			t.Helper()
+			if _, err := s.ProveRow(ctx, s.key, "eu", "shop", "item", []any{"tea"}); err != nil {
+				t.Fatal(err)
+			}
 		}
+		prove()
+		res, err := s.Rebase(ctx, s.key, "main", "eu", false)
+		b := mustBlock(s, "eu")
+		if engine == 1 && (code(err) != "AG0726" || b.ID != eu[2].Block) {
+			t.Errorf("main lacks what eu has published: %v", err)
+		}
+		if engine == 2 {
+			if err != nil || !res.Restarted || res.Included != 3 || !slices.Equal(b.Parents, []objectstore.Hash{mustBlock(s, "main").ID, eu[2].Block}) {
+				t.Fatalf("%+v, parents %v, %v", res, b.Parents, err)
+			}
+			s.stock("eu", "coffee|9 tea|1")
+			prove()
+			s.verify()
+			s.call("", "shop", "sell", args{"sku": "coffee", "n": int64(1)})
+		}
+		s.merge("eu", "main", repo.MergeOptions{})
+		s.rebase("main", "eu")
+		s.verify()
+		s.call("eu", "shop", "sell", args{"sku": "tea", "n": int64(1)})
+		prove()
+		s.verify()
 	}
-	prove()
-	if _, err := s.Rebase(ctx, s.key, "main", "eu", false); code(err) != "AG0726" {
-		t.Errorf("main lacks what eu has published: %v", err)
-	}
-	s.merge("eu", "main", repo.MergeOptions{})
-	s.rebase("main", "eu")
-	s.verify()
-	s.call("eu", "shop", "sell", args{"sku": "tea", "n": int64(1)})
-	prove()
-	s.verify()
 }
 
 // walks counts the blocks that a merge reads.

@@ -141,7 +141,7 @@ func TestSealOfAnotherKeyInTheStore(t *testing.T) {
 		if c.want != "" || !c.replace {
 			continue
 		}
-		if m := s.merge("eu", "main", repo.MergeOptions{NoFF: true}); len(m.Verdicts) != 1 || m.Verdicts[0].Code != "AG0506" {
+		if m := s.mergeAnyway("eu", "main", repo.MergeOptions{NoFF: true}); len(m.Verdicts) != 1 || m.Verdicts[0].Code != "AG0506" {
 			t.Errorf("%+v", m)
 		}
 	}

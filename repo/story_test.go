@@ -65,6 +65,13 @@ func fixed(seed uint64) repo.Options {
 	return repo.Options{Now: w.tick, Random: w}.Losing(func() bool { return rand.NewPCG(seed, reads.Add(1)).Uint64()%8 == 0 })
 }
 
+// fixedAt is fixed for a new ledger of an engine.
+func fixedAt(seed, engine uint64) repo.Options {
+	o := fixed(seed)
+	o.Engine = engine
+	return o
+}
+
 // sameEachTime is the clock and the random bytes of fixed. It has its own lock, because all copies and servers of a story share it,
 // and a repository locks out only its own goroutines.
 type sameEachTime struct {

@@ -23,15 +23,15 @@ func TestMergeByCellTellsWhatItTakesBack(t *testing.T) {
 		{"excluded since the merge base", func(s *story) { s.merge("main", "m", repo.MergeOptions{}) }, true},
 		{"the merge of it was merged", func(s *story) {
 			s.merge("main", "m", repo.MergeOptions{})
-			s.merge("m", "main", repo.MergeOptions{})
-			s.merge("main", "m", repo.MergeOptions{NoFF: true})
+			s.mergeAnyway("m", "main", repo.MergeOptions{})
+			s.replay("main", "m", repo.MergeOptions{NoFF: true})
 			s.call("m", "bank", "open", args{"id": "b", "balance": int64(1)})
 		}, false},
 		{"and main's merge came back", func(s *story) {
 			s.merge("main", "m", repo.MergeOptions{})
-			s.merge("m", "main", repo.MergeOptions{})
+			s.mergeAnyway("m", "main", repo.MergeOptions{})
 			s.call("", "bank", "open", args{"id": "c", "balance": int64(1)})
-			s.merge("main", "m", repo.MergeOptions{NoFF: true})
+			s.replay("main", "m", repo.MergeOptions{NoFF: true})
 			s.call("m", "bank", "open", args{"id": "b", "balance": int64(1)})
 		}, true},
 		{"by way of a third branch", func(s *story) {

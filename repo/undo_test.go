@@ -37,9 +37,11 @@ func TestUndo(t *testing.T) {
 	if m := s.merge("rescue", "eu", repo.MergeOptions{}); m.Kind != "fast-forward" {
 		t.Errorf("%+v", m)
 	}
-	if _, err := s.Undo(ctx, s.key, "eu", 1, ""); code(err) != "AG0725" || !strings.Contains(err.Error(), "branch rescue has the block") {
-		t.Errorf("rescue has it: %v", err)
+	if res := s.undo("eu", 1); len(res.Undone) != 2 || res.To != eu[0].Block {
+		t.Errorf("a fast-forward is one step: %+v", res)
 	}
+	s.stock("eu", "coffee|10 tea|7")
+	s.merge("rescue", "eu", repo.MergeOptions{})
 	if _, err := s.Undo(ctx, s.key, "eu", 0, "main~1"); code(err) != "AG0725" {
 		t.Errorf("past the beginning: %v", err)
 	}
@@ -48,6 +50,11 @@ func TestUndo(t *testing.T) {
 		t.Errorf("to a revision: %+v %v", res, err)
 	}
 	s.stock("eu", "coffee|9 tea|5")
+	s.call("eu", "shop", "sell", args{"sku": "tea", "n": int64(1)})
+	s.merge("eu", "rescue", repo.MergeOptions{})
+	if _, err := s.Undo(ctx, s.key, "eu", 1, ""); code(err) != "AG0725" || !strings.Contains(err.Error(), "branch rescue has the block") {
+		t.Errorf("rescue has it: %v", err)
+	}
 	s.verify()
 }
 
