@@ -14,7 +14,7 @@ import (
 
 func (a *app) revertCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "revert", Usage: "undo the changes of blocks or a transaction with a new block", ArgsUsage: "[REV | A..B]", Category: "history",
+		Name: "revert", Usage: "undo the changes of blocks or a transaction with a new block", ArgsUsage: "[REV] | A..B", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "tx", Usage: "revert only transaction `ID`"},
 			&ucli.StringFlag{Name: "into", Usage: "on branch `B`, not the current one"},

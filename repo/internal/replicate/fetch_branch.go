@@ -91,7 +91,7 @@ func (r *Replica) retryRefused(in *receiver, branches []FetchedBranch, heads []s
 // receiveBranch takes the blocks after a head, and moves the branch. next is the message after them.
 func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o FetchOptions) (is FetchedBranch, next any, err error) {
 	is.Name, is.remoteName, is.remoteHead = printable(h.Name), printable(h.Name), h.Block
-	is.id, is.descriptor = objectstore.Sum(objectstore.KindBranch, h.Descriptor), h.Descriptor
+	is.id, is.descriptor = objectstore.Sum(objectstore.KindBranch, h.Descriptor), string(h.Descriptor)
 	deleted, err := in.deletedHere(is.id, h, o)
 	if err != nil {
 		return is, nil, err

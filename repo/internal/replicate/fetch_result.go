@@ -81,7 +81,7 @@ type FetchedBranch struct {
 
 	id          branch.ID
 	remoteHead  objectstore.Hash // head in the other replica
-	descriptor  []byte
+	descriptor  string
 	notAdmitted bool   // FetchOptions.admitBranch has refused the branch
 	remoteName  string // name in the other replica
 }

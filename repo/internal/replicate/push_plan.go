@@ -159,7 +159,7 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 		out.branches[i].StoredAs, out.branches[i].Err = there[b.id].remoteName, there[b.id].Refused
 	}
 	for _, b := range deleted { // first, so that their names are free
-		out.heads = slices.Insert(out.heads, 0, sync.Head{Name: b.remoteName, Descriptor: b.descriptor, Block: b.remoteHead, Delete: true})
+		out.heads = slices.Insert(out.heads, 0, sync.Head{Name: b.remoteName, Descriptor: []byte(b.descriptor), Block: b.remoteHead, Delete: true})
 		out.branches = slices.Insert(out.branches, 0, SentBranch{Name: b.remoteName, Head: b.remoteHead, Deleted: true, id: b.id})
 	}
 	return out, nil

@@ -66,7 +66,7 @@ func (r *Replica) survey(ctx context.Context, from Source) (has Fetched, err err
 		names[rec.ID] = string(rec.Name)
 	}
 	for _, h := range offered {
-		b := FetchedBranch{Head: h.Block, id: objectstore.Sum(objectstore.KindBranch, h.Descriptor), remoteHead: h.Block, remoteName: printable(h.Name), descriptor: h.Descriptor}
+		b := FetchedBranch{Head: h.Block, id: objectstore.Sum(objectstore.KindBranch, h.Descriptor), remoteHead: h.Block, remoteName: printable(h.Name), descriptor: string(h.Descriptor)}
 		b.Name = names[b.id]
 		shared, err := r.sharedBelow(h.Block, parents)
 		if err == nil && b.Name != "" {
