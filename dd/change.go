@@ -115,7 +115,9 @@ func (Grant) kind() OperationKind { return KindGrant }
 func (c Grant) records(s State, op Operation) ([]record, error) {
 	given, had, err := s.granted(c)
 	if err == nil {
-		err = s.checkCapitals(c.Pattern)
+		if err = s.checkCapitals(c.Pattern); fault.Is(err, fault.InvalidRefName) { // the code of other invalid patterns
+			err = fault.New(fault.InvalidValue, fault.Of(err).Next, "%v", err)
+		}
 	}
 	if err != nil {
 		return nil, err
