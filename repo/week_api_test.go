@@ -14,6 +14,7 @@ import (
 func weekOptions(seed, engine uint64) repo.Options { return fixedAt(seed, engine) }
 
 func updating() repo.MergeOptions       { return repo.MergeOptions{Update: true} }
+func updates(o repo.MergeOptions) bool  { return o.Update }
 func restarted(m repo.MergeResult) bool { return m.Restarted }
 func lostEffect(v ledger.Verdict) bool  { return v.NoEffect }
 func isErased(err error) bool           { return errors.Is(err, wire.ErrErased) }

@@ -62,6 +62,7 @@ type week struct {
 	steps  []string
 	// disputed has the calls that were made before a side was chosen in a conflict. The choice may have dropped them.
 	disputed map[objectstore.Hash]bool
+	choices  int // how often a side was chosen
 	serial   int // makes names and prices unique
 }
 
@@ -144,7 +145,7 @@ func (w *week) step() {
 	case n < 39:
 		w.recreate(p, own)
 	default:
-		w.erase(p)
+		w.erase(p, int64(1+w.rng.IntN(4)))
 	}
 }
 
@@ -198,7 +199,7 @@ func (w *week) land(p *person, own string, o repo.MergeOptions) bool {
 // merge previews and makes a merge, and settles its conflicts. It returns false if the merge has stopped.
 func (w *week) merge(s *story, source, into string, o repo.MergeOptions) bool {
 	o.Into, o.Keep = into, true
-	w.note("merge %s into %s %+v", source, into, o)
+	w.note("merge %s into %s: consistent %v, no-ff %v, update %v", source, into, o.Consistent, o.NoFF, updates(o))
 	from, was := s.head(source), s.head(into)
 	before, theirs := w.rows(s, into), w.rows(s, source)
 	dry := o
@@ -212,6 +213,7 @@ func (w *week) merge(s *story, source, into string, o repo.MergeOptions) bool {
 	for round := 0; err == nil && len(m.Conflicts) > 0 && round < 5; round++ {
 		side := merge.Ours + merge.Side(w.rng.IntN(2))
 		w.note("  resolve %s", side)
+		w.choices++
 		for id := range w.judge.calls {
 			w.disputed[id] = true
 		}
@@ -269,7 +271,7 @@ func (w *week) settleAndLand(p *person, own string, o repo.MergeOptions) {
 	w.call(p.story, own, weekCall{"limit", 3, 100 + w.serial})
 	w.call(w.server, "main", weekCall{"limit", 3, 99 + w.serial})
 	w.fetch(p)
-	if !w.merge(p.story, "main", own, repo.MergeOptions{Consistent: true}) {
+	if choices := w.choices; !w.merge(p.story, "main", own, repo.MergeOptions{Consistent: true}) || w.choices == choices {
 		return
 	}
 	const cell = "SELECT most FROM app.person WHERE id = 3"
@@ -278,8 +280,7 @@ func (w *week) settleAndLand(p *person, own string, o repo.MergeOptions) {
 	if w.fetch(p); w.rng.IntN(2) == 0 && w.rebase(p, own) && p.query(own, cell) != settled {
 		w.Fatalf("the rebase has changed the settled value %s", settled)
 	}
-	steps := len(w.steps)
-	if w.land(p, own, o) && !slices.ContainsFunc(w.steps[steps:], func(s string) bool { return strings.HasPrefix(s, "  resolve") }) && w.server.query("main", cell) != settled {
+	if choices := w.choices; w.land(p, own, o) && w.choices == choices && w.server.query("main", cell) != settled {
 		w.Fatalf("the merge has changed the settled value %s", settled)
 	}
 }
@@ -321,8 +322,7 @@ func (w *week) recreate(p *person, own string) {
 }
 
 // erase removes a person from main and erases them. The branches of p then take the deletion from main.
-func (w *week) erase(p *person) {
-	id := int64(1 + w.rng.IntN(4))
+func (w *week) erase(p *person, id int64) {
 	name := strings.TrimSpace(w.server.query("main", fmt.Sprintf("SELECT name FROM app.person WHERE id = %d", id)))
 	if name == "" {
 		return

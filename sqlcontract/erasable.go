@@ -82,6 +82,17 @@ func Erase(kind objectstore.Kind, l objectstore.Leaf, gone func(id objectstore.H
 		}
 		return l, err
 	}
+	return ReplaceValues(l, func(key, value []byte) []byte {
+		if gone(ValueID(key, value)) {
+			return nil
+		}
+		return value
+	})
+}
+
+// ReplaceValues passes each value in a leaf of a change list through replace, which may get and return the mark of an erased value. A
+// result of nil erases the value.
+func ReplaceValues(l objectstore.Leaf, replace func(key, value []byte) []byte) (objectstore.Leaf, error) {
 	g, err := DecodeChanges(l)
 	if err != nil {
 		return l, err
@@ -89,7 +100,10 @@ func Erase(kind objectstore.Kind, l objectstore.Leaf, gone func(id objectstore.H
 	beside := wire.AppendArray(nil, 2*len(g.Rows))
 	for _, r := range g.Rows {
 		for _, value := range [][]byte{r.Old, r.New} {
-			if _, erased := wire.ErasedHash(value); erased || len(value) > 0 && gone(ValueID(r.Key, value)) {
+			if len(value) > 0 {
+				value = replace(r.Key, value)
+			}
+			if _, erased := wire.ErasedHash(value); erased {
 				value = nil
 			}
 			beside = wire.AppendBytes(beside, value)

@@ -126,6 +126,7 @@ type sender struct {
 	what     Readable
 	known    map[objectstore.Hash]bool // blocks that the client has with their ancestors, or that were sent
 	side     map[objectstore.Hash]Part // blocks of which a part was sent
+	later    map[objectstore.Hash]bool // blocks of the current head that are still to be sent
 	branches map[objectstore.Hash]bool // whose descriptors were sent
 
 	shallow *plan        // nil: all blocks come whole
@@ -200,11 +201,13 @@ func (s *sender) head(h Head) error {
 	if err := s.put(kindHead, h); err != nil {
 		return err
 	}
+	s.later = slicesx.Set(ids)
 	for _, id := range ids {
 		b, err := s.what.History.Read(id)
 		if err != nil {
 			return err
 		}
+		delete(s.later, id)
 		part, state, err := s.partOf(b)
 		if err == nil && part == Whole {
 			err = s.beside(b, h.Block)
@@ -271,7 +274,8 @@ func (s *sender) part(id objectstore.Hash, part Part, head objectstore.Hash) err
 	if err != nil {
 		return err
 	}
-	if comes, err := s.what.History.IsAncestor(id, head); err != nil || comes {
+	// The head may have both a picked block and its source, and the source may come second.
+	if has, err := s.what.History.IsAncestor(id, head); err != nil || has && !(s.later[id] && part == CallsOnly) {
 		return err
 	}
 	if part == CallsOnly {

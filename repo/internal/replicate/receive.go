@@ -276,12 +276,27 @@ func (a *receiver) putList(batch objectstore.Batch, kind objectstore.Kind, l bra
 	if err != nil {
 		return err
 	}
+	filled := false
 	for i, leaf := range leaves {
-		if missing, err := sqlcontract.Missing(kind, leaf); err != nil {
+		missing, err := sqlcontract.Missing(kind, leaf)
+		if err != nil {
 			return err
-		} else if slices.ContainsFunc(missing, func(id objectstore.Hash) bool { return !a.erased[id] }) {
+		}
+		if slices.ContainsFunc(missing, func(id objectstore.Hash) bool { return !a.erased[id] }) {
 			return fmt.Errorf("the content of leaf %d of its %s is missing, although the directory did not erase it", i, kind)
 		}
+		if len(missing) > 0 && kind == objectstore.KindChangeList {
+			if leaves[i], err = a.ledger.WithHeldValues(leaf); err != nil {
+				return err
+			}
+			filled = filled || len(leaves[i].Beside) > len(leaf.Beside)
+		}
 	}
-	return nil
+	if !filled {
+		return nil
+	}
+	if data, err = objectstore.EncodeList(leaves); err == nil {
+		_, err = batch.ReplaceBeside(kind, data)
+	}
+	return err
 }

@@ -1,0 +1,56 @@
+package repo_test
+
+import (
+	"testing"
+
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// pickedEarly makes two calls on ben/b, and picks the second into ben/a.
+func pickedEarly(t *testing.T) (*week, *person) {
+	w := newWeek(t, 1)
+	ben := w.people[0]
+	w.call(ben.story, "ben/b", weekCall{"leave", 3, 0})
+	w.call(ben.story, "ben/b", weekCall{"limit", 1, 500})
+	w.pick(ben, "ben/b", "ben/a")
+	return w, ben
+}
+
+// The server first gets a block as the source of a cherry-pick, without its parent. Later its branch arrives, and is merged.
+func TestMergeBringsTheCallsBeforeAPickedOne(t *testing.T) {
+	t.Parallel()
+	w, ben := pickedEarly(t)
+	w.land(ben, "ben/a", repo.MergeOptions{NoFF: true})
+	_, err := w.server.Ledger().History().Number(ben.head("ben/b").Head) // caches what the server knows of the block so far
+	w.must(err)
+	w.call(ben.story, "ben/b", weekCall{"limit", 2, 600})
+	w.land(ben, "ben/b", repo.MergeOptions{})
+	w.same("main", w.rows(w.server, "main"), w.rows(ben.story, "ben/b"))
+	w.server.verify()
+}
+
+func TestPushABranchThatHasAPickBeforeItsSource(t *testing.T) {
+	t.Parallel()
+	w, ben := pickedEarly(t)
+	w.merge(ben.story, "ben/b", "ben/a", repo.MergeOptions{})
+	w.push(ben, "ben/a")
+	w.fetch(w.people[1])
+}
+
+// A revert brings back a value that an open branch has, too. The revert reaches the clone only after that value was erased.
+func TestAnOpenBranchKeepsARowUntilItMergesTheDeletion(t *testing.T) {
+	t.Parallel()
+	w := newWeek(t, 1)
+	ben := w.people[0]
+	before := w.rows(ben.story, "ben/b")
+	w.call(w.server, "main", weekCall{"spend", 2, 6})
+	w.revert()
+	w.erase(ben, 2)
+	w.same("the open branch", w.rows(ben.story, "ben/b"), before)
+	w.call(ben.story, "ben/b", weekCall{"spend", 1, 1})
+	w.merge(ben.story, "main", "ben/b", updating())
+	w.fetch(ben)
+	if foundIn(ben.story, "Person-2x", false) {
+		t.Error("the clone still has the person")
+	}
+}
