@@ -39,5 +39,5 @@ func refuseGivenUp(lost []Conflict, source objectstore.Hash) error {
 // MergeOptions.Keep.
 func discardsCallsError(lost []ledger.Verdict, source objectstore.Hash, into branch.Record) error {
 	return fault.New(fault.ExcludedCallsLost, "To keep these calls, merge by running the source's calls again: aergo merge "+source.Short()+" --automatic",
-		"the consistent merge would undo %d calls that took effect on %s, because the source has excluded them; the first is %s in block %s", len(lost), into.Name, lost[0].Text, lost[0].From.Short())
+		"the consistent merge would undo calls that took effect on %s, because the source has excluded them; the first of %d is %s in block %s", into.Name, len(lost), lost[0].Text, lost[0].From.Short())
 }

@@ -34,6 +34,7 @@ type mismatch struct {
 	rows      []merge.Difference
 	excluded  []ledger.Verdict
 	byCell    bool // a merge by cell may take the replay's place
+	refused   bool // the calls run in the source's order, and the target refuses one
 	onlyTimes bool // the replay is right, if a merge by cell is impossible
 }
 
@@ -83,7 +84,7 @@ func (d *draft) checkReplay(res *MergeResult, part objectstore.Hash, outcomes []
 		m.reason, m.rows = "conflicts were settled on the source, and a replay would undo that", among(settled)
 	case all && len(rows) > 0:
 		m.reason, m.rows = "the source has all blocks of "+string(d.record.Name)+", but a replay would give other rows than the source has", rows
-		m.byCell = m.byCell && !sameOrder // the target has refused a call, and a merge by cell must not get round that
+		m.refused, m.byCell = sameOrder, m.byCell && !sameOrder // a merge by cell must not get round a refusal
 	default:
 		return nil
 	}
@@ -135,10 +136,21 @@ func (r *Repository) mismatchError(err error, by signer, source objectstore.Hash
 	if byCell != nil {
 		lines = append(lines, "A consistent merge cannot take its place: "+byCell.Error())
 	}
-	var ways []string
-	known, _, err := r.ledger.DD().Branch(by.record.ID)
+	ways, err := r.waysOn(m, by, source, byCell)
 	if err != nil {
 		return err
+	}
+	return fault.New(fault.ReplayDiffers, strings.Join(ways, "\n"), "nothing was merged: %s:\n  %s", m.reason, strings.Join(lines, "\n  "))
+}
+
+// waysOn returns the advice for a mismatch.
+func (r *Repository) waysOn(m *mismatch, by signer, source objectstore.Hash, byCell error) (ways []string, err error) {
+	if m.refused {
+		return []string{"To merge without the excluded calls, add --allow-changed."}, nil
+	}
+	known, _, err := r.ledger.DD().Branch(by.record.ID)
+	if err != nil {
+		return nil, err
 	}
 	if (byCell == nil || fault.Is(byCell, fault.ExcludedCallsLost)) && audit.GuardKind(known, branch.Consistent) == nil && !by.restarts {
 		ways = append(ways, fmt.Sprintf("To take the rows of the source: aergo merge %s --into %s --consistent", source.Short(), by.record.Name))
@@ -150,8 +162,7 @@ func (r *Repository) mismatchError(err error, by signer, source objectstore.Hash
 	default:
 		ways = append(ways, fmt.Sprintf("To continue from the source: aergo rebase %s --into %s", source.Short(), by.record.Name))
 	}
-	ways = append(ways, "To replay the calls all the same, add --allow-changed.")
-	return fault.New(fault.ReplayDiffers, strings.Join(ways, "\n"), "nothing was merged: %s:\n  %s", m.reason, strings.Join(lines, "\n  "))
+	return append(ways, "To replay the calls all the same, add --allow-changed."), nil
 }
 
 // differenceText names a row, and its first cell that differs.

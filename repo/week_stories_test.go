@@ -37,6 +37,21 @@ func TestPushABranchThatHasAPickBeforeItsSource(t *testing.T) {
 	w.fetch(w.people[1])
 }
 
+// The rebased call came to ben/a by a merge, so the server needs both that merge and the block of ben/b.
+func TestPushARebasedCallOfAnotherBranch(t *testing.T) {
+	t.Parallel()
+	w := newWeek(t, 1)
+	ben := w.people[0]
+	w.call(ben.story, "ben/b", weekCall{"limit", 1, 500})
+	w.merge(ben.story, "ben/b", "ben/a", repo.MergeOptions{NoFF: true})
+	w.call(w.server, "main", weekCall{"spend", 2, 1})
+	w.fetch(ben)
+	w.rebase(ben, "ben/a")
+	w.land(ben, "ben/a", repo.MergeOptions{})
+	w.fetch(w.people[1])
+	w.people[1].verify()
+}
+
 // A revert brings back a value that an open branch has, too. The revert reaches the clone only after that value was erased.
 func TestAnOpenBranchKeepsARowUntilItMergesTheDeletion(t *testing.T) {
 	t.Parallel()

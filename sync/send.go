@@ -243,10 +243,8 @@ func Beside(store objectstore.Source, history *branch.History, b branch.Block, k
 		return err
 	}
 	if rec.Kind == branch.Picked {
-		for _, v := range rec.Verdicts {
-			if err := need(v.Block, CallsOnly); err != nil {
-				return err
-			}
+		if err := pickSources(store, history, rec.Verdicts, need); err != nil {
+			return err
 		}
 	}
 	for at := rec.Asked; !at.IsZero() && at != rec.Source && !known[at]; {
@@ -258,6 +256,40 @@ func Beside(store objectstore.Source, history *branch.History, b branch.Block, k
 			return err
 		}
 		at = b.Parents[0]
+	}
+	return nil
+}
+
+// pickSources calls need for the source blocks of picked transactions. A verifier follows a transaction back to the branch for which it
+// was signed, so if a source is a merge, the block that its record names is needed, too.
+func pickSources(store objectstore.Source, history *branch.History, verdicts []branch.Verdict, need func(objectstore.Hash, Part) error) error {
+	var sources []objectstore.Hash
+	picked := map[objectstore.Hash]map[objectstore.Hash]bool{} // transactions by source
+	for _, v := range verdicts {
+		if picked[v.Block] == nil {
+			sources, picked[v.Block] = append(sources, v.Block), map[objectstore.Hash]bool{}
+		}
+		picked[v.Block][v.Transaction] = true
+	}
+	for _, id := range sources {
+		if err := need(id, CallsOnly); err != nil {
+			return err
+		}
+		b, err := history.Read(id)
+		if errors.Is(err, objectstore.ErrNotFound) || err == nil && len(b.Parents) < 2 {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		rec, err := branch.ReadMergeRecord(store, b.MergeRecord)
+		if err != nil {
+			return err
+		}
+		earlier := slices.DeleteFunc(rec.Verdicts, func(v branch.Verdict) bool { return !picked[id][v.Transaction] || v.Block.IsZero() })
+		if err := pickSources(store, history, earlier, need); err != nil {
+			return err
+		}
 	}
 	return nil
 }
