@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -281,4 +282,18 @@ func (p *Past) Crossed(source objectstore.Hash) (map[string]bool, error) {
 		}
 	}
 	return keys, nil
+}
+
+// Reordered tells whether the target has run a call of the source after one that the source lacks. A merge of the target into the source
+// would run these two in the other order.
+func (p *Past) Reordered(source objectstore.Hash) (bool, error) {
+	theirs, err := Candidates(p.History, source, p.Target)
+	if err != nil || len(theirs) == 0 {
+		return false, err
+	}
+	ours, err := Candidates(p.History, p.Target, source)
+	ids := slicesx.Set(slicesx.Map(theirs, func(c Candidate) objectstore.Hash { return c.Transaction.ID() }))
+	shared := func(c Candidate) bool { return ids[c.Transaction.ID()] }
+	first := slices.IndexFunc(ours, func(c Candidate) bool { return !shared(c) })
+	return first >= 0 && slices.ContainsFunc(ours[first:], shared), err
 }

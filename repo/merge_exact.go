@@ -194,12 +194,16 @@ func differenceText(d merge.Difference) string {
 	return fmt.Sprintf("%s would be %s, but the source has %s", path, text(d.Merged[i]), text(d.Source[i]))
 }
 
-// crossed tells whether a merge without new calls needs a block all the same. If the same calls have run in different orders, the
-// branches have different rows. The block makes the source an ancestor, so that a merge in the other direction makes them equal.
+// crossed tells whether a merge without new calls needs a block all the same. If the same calls have run in different orders, or
+// would in a merge back, the branches get different rows. The block makes the source an ancestor, so that the merge back makes
+// them equal.
 func (d *draft) crossed(source objectstore.Hash, o MergeOptions) (bool, error) {
 	past, err := d.past()
 	if err != nil || !d.Session().MergesSchemas() || !o.contained.IsZero() {
 		return false, err
+	}
+	if reordered, err := past.Reordered(source); reordered || err != nil {
+		return reordered, err
 	}
 	written, err := past.Crossed(source)
 	if err != nil || len(written) == 0 {

@@ -271,10 +271,10 @@ func (w *week) settleAndLand(p *person, own string, o repo.MergeOptions) {
 	w.call(p.story, own, weekCall{"limit", 3, 100 + w.serial})
 	w.call(w.server, "main", weekCall{"limit", 3, 99 + w.serial})
 	w.fetch(p)
-	if choices := w.choices; !w.merge(p.story, "main", own, repo.MergeOptions{Consistent: true}) || w.choices == choices {
+	const cell = "SELECT most FROM app.person WHERE id = 3"
+	if p.query(own, cell) == "" || p.query("main", cell) == "" || !w.merge(p.story, "main", own, repo.MergeOptions{Consistent: true}) {
 		return
 	}
-	const cell = "SELECT most FROM app.person WHERE id = 3"
 	settled := p.query(own, cell)
 	w.call(w.server, "main", weekCall{"spend", 1, 1})
 	if w.fetch(p); w.rng.IntN(2) == 0 && w.rebase(p, own) && p.query(own, cell) != settled {
