@@ -214,7 +214,7 @@ func (r *Ledger) MergedInto(id branch.ID, block objectstore.Hash) (has bool, exc
 }
 
 // Upstream returns the branch that a branch has started from: main if that has its beginning, and otherwise the branch on which that
-// block was made. It is the branch itself for main.
+// block was made, or main if that branch is gone. It is the branch itself for main.
 func (r *Ledger) Upstream(b Branch) (branch.Record, error) {
 	if err := r.checkSees(b.From); err != nil {
 		return branch.Record{}, err
@@ -235,7 +235,10 @@ func (r *Ledger) Upstream(b Branch) (branch.Record, error) {
 	if err != nil {
 		return branch.Record{}, err
 	}
-	return r.BranchByID(from.Branch)
+	if rec, ok, err := r.named(from.Branch); ok || err != nil {
+		return rec, err
+	}
+	return r.Record(string(branch.Main))
 }
 
 // CloseMerge adds the deletion of all refs of a branch's open merge to a batch.

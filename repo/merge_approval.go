@@ -84,27 +84,25 @@ func (r *Repository) headSeen(a dd.Approval, head objectstore.Hash) (objectstore
 }
 
 // effectOn computes what the preview of a merge showed on an earlier head, or nil. If that preview had no result, because of conflicts or
-// for another reason, it computes a merge of the kind that o asks for, with its choices.
+// for another reason, it computes a merge of the kind that o asks for. Of its choices only those count that take a side in a conflict,
+// because the approver has seen no other values.
 func (r *Repository) effectOn(ctx context.Context, by signer, head, source objectstore.Hash, at time.Time, o MergeOptions) (*merge.Effect, error) {
 	viewer, err := r.previewSigner(string(by.record.Name))
 	if err != nil {
 		return nil, err
 	}
 	viewer.onto, viewer.choosers = head, by.choosers
-	asked := MergeOptions{DryRun: true, NoFF: true, Consistent: o.Consistent, Strict: o.Strict, choices: o.choices, choicesAt: head}
-	tries := []MergeOptions{asked}
-	if len(o.choices) == 0 && !o.Strict {
-		name := source.String()
-		if b, err := r.ledger.History().Read(source); err == nil {
-			name = string(r.ledger.SignedFor(b.Branch[:]).Name)
-		}
-		usual, _, err := r.applyMergePolicy(MergeOptions{DryRun: true, NoFF: true}, name, by.record)
-		if err != nil {
-			return nil, err
-		}
-		tries = slices.Insert(tries, 0, usual)
+	name := source.String()
+	if b, err := r.ledger.History().Read(source); err == nil {
+		name = string(r.ledger.SignedFor(b.Branch[:]).Name)
 	}
-	for _, try := range tries {
+	usual, _, err := r.applyMergePolicy(MergeOptions{DryRun: true, NoFF: true}, name, by.record)
+	if err != nil {
+		return nil, err
+	}
+	sides := slices.DeleteFunc(slices.Clone(o.choices), func(c merge.Choice) bool { return c.Take != merge.Ours && c.Take != merge.Theirs })
+	asked := MergeOptions{DryRun: true, NoFF: true, Consistent: o.Consistent, Strict: o.Strict, choices: sides, choicesAt: head}
+	for _, try := range []MergeOptions{usual, asked} {
 		res, err := r.mergeExactly(ctx, viewer, source, "", at, try)
 		if err == nil && len(res.Conflicts) == 0 {
 			return &res.effect, nil

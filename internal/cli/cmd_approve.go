@@ -42,6 +42,7 @@ func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
 		a.Note("The merge is not possible yet: %s", human.CleanLines(err.Error()))
 	}
 	a.Done("Block %s approved for %s by %s.", p.Source.Short(), p.Branch, a.Who(p.Account))
+	a.Say("  Only this replica has the approval. For a merge on another machine, use aergo request approve, then aergo push.")
 	a.Next("aergo merge %s --into %s", source, p.Branch)
 	return a.document(jsonview.ApprovalOf(p))
 }

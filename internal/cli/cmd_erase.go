@@ -2,9 +2,7 @@ package cli
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"strings"
 
@@ -112,26 +110,15 @@ func (a *app) erasure(r *repo.Repository, reason dd.Reason, args []string) (chan
 
 // eraseShellHistory removes the statements with one of the values from the history of aergo sql on this machine.
 func (a *app) eraseShellHistory(values []string) error {
-	path := shell.HistoryFile(a.env)
-	if path == "" || len(values) == 0 {
-		return nil
+	erase := func(values []string) (int, error) { return shell.EraseHistory(a.env, values) }
+	if a.forwarded != nil {
+		erase = a.forwarded.user.EraseHistory
 	}
-	text, err := a.disk.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return err
+	n, err := erase(values)
+	if n > 0 && err == nil {
+		a.Say("Removed from the history of aergo sql on this machine: %s.", human.Plural(n, "statement"))
 	}
-	lines := strings.SplitAfter(string(text), "\n")
-	kept := slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
-		line = strings.ToLower(strings.ReplaceAll(line, "''", "'"))
-		return slices.ContainsFunc(values, func(value string) bool { return change.Mentions(line, value) })
-	})
-	if len(kept) == len(lines) {
-		return nil
-	}
-	a.Say("Removed from the history of aergo sql on this machine: %s.", human.Plural(len(lines)-len(kept), "statement"))
-	return a.disk.WriteFile(path, []byte(strings.Join(kept, "")), 0o600)
+	return err
 }
 
 // tellErasure prints what will be erased, what stays, and which checks become impossible.
@@ -159,7 +146,7 @@ func (a *app) tellErasure(r *repo.Repository, e change.Erasure, elsewhere []json
 		a.Say("Erased calls cannot be replayed. A merge between main and %s brings their other rows by cell, unless a MIGRATION lies between the branches.", names)
 	}
 	if len(e.Tags) > 0 {
-		a.Say("At %s, queries show the row as erased, and a branch that starts there cannot write to its contract.", strings.Join(e.Tags, ", "))
+		a.Say("Once it is erased, queries at %s show the row as erased, and a branch that starts there cannot write to its contract.", strings.Join(e.Tags, ", "))
 	}
 	a.Note("Primary keys are not erased. Anybody who guesses an erased value can confirm the guess with its hash. To check the result: aergo grep TEXT")
 	return nil

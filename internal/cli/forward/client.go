@@ -114,6 +114,8 @@ func (n *clientSession) serve(m control.Message) (control.Message, error) {
 	case "keys":
 		list, err := n.publicKeys(m.Name, string(m.Data))
 		return inJSON(list, err)
+	case "erasehistory":
+		return n.eraseHistory(m)
 	case "edit", "prompt", "remember":
 		return n.edit(m)
 	case "sign":
@@ -376,6 +378,16 @@ func (n *clientSession) sign(name string, what []byte) (control.Message, error) 
 // linked tells whether the command also works on a linked ledger.
 func (n *clientSession) linked() bool {
 	return slices.Contains([]string{"aergo link add", "aergo link relay", "aergo send"}, n.Command) || n.HasRows
+}
+
+// eraseHistory removes statements from the history of the SQL shell. Only aergo erase may do that.
+func (n *clientSession) eraseHistory(m control.Message) (control.Message, error) {
+	var values []string
+	if n.Command != "aergo erase" || json.Unmarshal(m.Data, &values) != nil {
+		return control.Message{}, fs.ErrInvalid
+	}
+	removed, err := shell.EraseHistory(n.Env, values)
+	return control.Message{N: int64(removed)}, err
 }
 
 // edit reads lines for the SQL shell.

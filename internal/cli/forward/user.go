@@ -40,6 +40,16 @@ func (u User) LineEditor() shell.LineEditor {
 	return remoteEditor{u.Link}
 }
 
+// EraseHistory lets the client run shell.EraseHistory, so that the daemon does not see the history.
+func (u User) EraseHistory(values []string) (int, error) {
+	data, err := json.Marshal(values)
+	if err != nil {
+		return 0, err
+	}
+	m, err := u.Link.Ask(control.Message{Do: "erasehistory", Data: data})
+	return int(m.N), err
+}
+
 // remoteKeys is the keyring of the client. Like a local one, it leaves keys that cannot be read out of its lists.
 type remoteKeys struct{ link *control.Link }
 

@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"unicode"
@@ -46,7 +45,7 @@ func NewLineEditor(stdin io.Reader, outTerminal bool, env func(string) string) L
 	if stdin != io.Reader(os.Stdin) || !outTerminal || env("TERM") == "dumb" || !liner.TerminalSupported() {
 		return nil
 	}
-	t := &terminalLine{state: liner.NewLiner(), history: HistoryFile(env)}
+	t := &terminalLine{state: liner.NewLiner(), history: historyFile(env)}
 	t.state.SetCtrlCAborts(true)
 	t.state.SetTabCompletionStyle(liner.TabPrints)
 	t.state.SetWordCompleter(func(line string, pos int) (string, []string, string) { return t.words.complete(line, pos) })
@@ -74,24 +73,6 @@ func (t *terminalLine) Remember(lines []string) {
 		t.state.AppendHistory(h)
 	}
 	t.save()
-}
-
-// HistoryFile returns the file of the shell's history, or "" if there is no folder for it.
-func HistoryFile(env func(string) string) string {
-	dir := env("XDG_STATE_HOME")
-	switch {
-	case dir != "" && filepath.IsAbs(dir):
-	case runtime.GOOS == "windows":
-		dir = env("LocalAppData")
-	case env("HOME") != "":
-		dir = filepath.Join(env("HOME"), ".local", "state")
-	default:
-		dir = ""
-	}
-	if dir == "" {
-		return ""
-	}
-	return filepath.Join(dir, "aergo-git", "sql_history")
 }
 
 // close restores the terminal's mode.
