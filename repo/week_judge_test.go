@@ -91,7 +91,23 @@ func (w *week) judged() (rows string) {
 	}
 }
 
-func (w *week) rows(s *story, rev string) string { return s.query(rev, weekRows) }
+// replicaBlock is a block as one replica has it.
+type replicaBlock struct {
+	replica *story
+	block   objectstore.Hash
+}
+
+func (w *week) rows(s *story, rev string) string {
+	block, err := s.Ledger().Resolve(rev)
+	w.must(err)
+	rows, ok := w.read[replicaBlock{s, block}]
+	if !ok {
+		if rows = s.query(rev, weekRows); w.read != nil {
+			w.read[replicaBlock{s, block}] = rows
+		}
+	}
+	return rows
+}
 
 func (w *week) same(what, got, want string) {
 	w.Helper()

@@ -3,6 +3,7 @@ package repo_test
 import (
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -67,5 +68,15 @@ func TestAnOpenBranchKeepsARowUntilItMergesTheDeletion(t *testing.T) {
 	w.fetch(ben)
 	if foundIn(ben.story, "Person-2x", false) {
 		t.Error("the clone still has the person")
+	}
+}
+
+// One branch writes a value that was erased from the history of another, whose state shares a leaf with it.
+func TestABranchWritesAnErasedValueAgain(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	w := newWeek(t, 165)
+	for range 30 {
+		w.step()
 	}
 }

@@ -37,6 +37,9 @@ func TestATeamsWeek(t *testing.T) {
 		weeks = n
 	}
 	manyTimes(t, weeks, func(t *testing.T, seed uint64) {
+		if os.Getenv("AERGO_SEED") == "" && soak() == 0 {
+			t.Parallel()
+		}
 		w := newWeek(t, seed)
 		t.Cleanup(func() {
 			if t.Failed() {
@@ -60,6 +63,7 @@ type week struct {
 	people []*person
 	judge  *weekJudge
 	steps  []string
+	read   map[replicaBlock]string // the rows that were queried; nil after an erasure, which changes what old blocks show
 	// disputed has the calls that were made before a side was chosen in a conflict. The choice may have dropped them.
 	disputed map[objectstore.Hash]bool
 	choices  int // how often a side was chosen
@@ -74,7 +78,7 @@ type person struct {
 }
 
 func newWeek(t *testing.T, seed uint64) *week {
-	w := &week{T: t, rng: rand.New(rand.NewPCG(seed, 45)), engine: min(1+seed%4, 2), disputed: map[objectstore.Hash]bool{}}
+	w := &week{T: t, rng: rand.New(rand.NewPCG(seed, 45)), engine: min(1+seed%4, 2), disputed: map[objectstore.Hash]bool{}, read: map[replicaBlock]string{}}
 	w.server, w.judge = begin(t, weekOptions(seed, w.engine)), newWeekJudge(t)
 	w.server.deploy("", "app", weekContract())
 	for _, c := range []weekCall{{"join", 1, "Person-1x"}, {"join", 2, "Person-2x"}, {"join", 3, "Person-3x"}, {"order", 1, 1}, {"order", 2, 2}} {
@@ -331,6 +335,7 @@ func (w *week) erase(p *person, id int64) {
 	w.call(w.server, "main", weekCall{"leave", id, 0})
 	w.note("erase person %d, %s", id, name)
 	before := w.rows(w.server, "main")
+	w.read = nil
 	key, err := change.StateKey("app", "person", []any{id})
 	w.must(err)
 	e, err := change.EraseRow(w.server.Ledger(), dd.ReasonSecret, key)

@@ -171,11 +171,14 @@ func (s *Store) hold(before, block objectstore.Hash, made *sqlcontract.Sealed, w
 		return found, nil
 	}
 	err = made.WriteState(func(id objectstore.Hash, kind objectstore.Kind, data []byte) error {
-		o := object{kind, data}
+		o, err := s.fullest(id, object{kind, data})
+		if err != nil {
+			return err
+		}
 		if id == want {
 			found = o
 		}
-		s.size += len(data) - len(s.held[id].data)
+		s.size += len(o.data) - len(s.held[id].data)
 		s.held[id] = o
 		return nil
 	})
@@ -185,6 +188,23 @@ func (s *Store) hold(before, block objectstore.Hash, made *sqlcontract.Sealed, w
 		s.open += int(made.Count) + made.ChangeBytes()/transactionBytes
 	}
 	return found, err
+}
+
+// fullest returns a new object, or the copy that the Store has if that lacks fewer values. An old state is computed without its erased
+// values, and may share a leaf with the head of a branch that has written them again. The caller holds mu.
+func (s *Store) fullest(id objectstore.Hash, o object) (_ object, err error) {
+	erased := prolly.ErasedValues(o.kind, o.data)
+	if erased == 0 {
+		return o, nil
+	}
+	known, ok := s.held[id]
+	if !ok {
+		known.kind, known.data, err = s.db.Get(id)
+	}
+	if prolly.Lacks(err) || err == nil && prolly.ErasedValues(known.kind, known.data) >= erased {
+		return o, nil
+	}
+	return known, err
 }
 
 // trim limits the memory, and the time of a replay after a crash. If another goroutine is writing

@@ -155,6 +155,9 @@ func (n *node) cost() int64 {
 // add caches a stored node. If the node still refers to children or values, add caches a
 // copy without them, or the cache would use more memory than it counts.
 func (c *Cache) add(n *node) {
+	if n.erasedValues() > 0 { // a branch may write these values again, and must then read its own copy
+		return
+	}
 	if n.kids != nil || n.outside != nil {
 		bare := &node{
 			data: n.data, level: n.level, count: n.count, id: n.id, total: n.total,

@@ -20,11 +20,8 @@ func parseNode(kind objectstore.Kind, data []byte) (*node, error) {
 	if len(data) > maxNode {
 		return nil, fmt.Errorf("%d bytes are more than a node can have", len(data))
 	}
-	n := &node{
-		data:  data,
-		level: int(data[1]),
-		count: int(binary.BigEndian.Uint16(data[2:])),
-	}
+	n := &node{data: data}
+	n.readHeader()
 	switch {
 	case wire.Later(data[0], StateFormat):
 		return nil, fault.Unknown("state format", data[0])
@@ -37,13 +34,6 @@ func parseNode(kind objectstore.Kind, data []byte) (*node, error) {
 	case n.count == 0 || n.count > maxEntries:
 		return nil, fmt.Errorf("%d entries, not 1 to %d", n.count, maxEntries)
 	}
-	n.prefixEnd = headerSize + int(binary.BigEndian.Uint16(data[4:]))
-	n.keyEnds = n.prefixEnd
-	n.valueEnds = n.keyEnds + 2*n.count
-	n.rests = n.valueEnds
-	if n.level == 0 {
-		n.rests += 4 * n.count
-	}
 	if n.rests > len(data) {
 		return nil, errors.New("the node ends within its tables of offsets")
 	}
@@ -54,6 +44,38 @@ func parseNode(kind objectstore.Kind, data []byte) (*node, error) {
 		return n, n.parseLeafValues()
 	}
 	return n, n.parseInnerValues()
+}
+
+// readHeader sets the fields that follow from the header of n.data.
+func (n *node) readHeader() {
+	n.level, n.count = int(n.data[1]), int(binary.BigEndian.Uint16(n.data[2:]))
+	n.prefixEnd = headerSize + int(binary.BigEndian.Uint16(n.data[4:]))
+	n.keyEnds = n.prefixEnd
+	n.valueEnds = n.keyEnds + 2*n.count
+	n.rests = n.valueEnds
+	if n.level == 0 {
+		n.rests += 4 * n.count
+	}
+}
+
+// ErasedValues counts the values that a verified object lacks. Two copies of a leaf can differ in that, and still have one id.
+func ErasedValues(kind objectstore.Kind, data []byte) int {
+	if kind != objectstore.KindLeaf {
+		return 0
+	}
+	n := node{data: data}
+	n.readHeader()
+	n.values = n.rests + int(binary.BigEndian.Uint16(data[n.valueEnds-2:]))
+	return n.erasedValues()
+}
+
+func (n *node) erasedValues() (count int) {
+	for i := range n.count {
+		if tag, _ := n.value(i); tag == tagErased {
+			count++
+		}
+	}
+	return count
 }
 
 // sum counts the rows of the subtree.

@@ -119,10 +119,6 @@ func (c *Collector) erase() error {
 		return err
 	}
 	gone := slicesx.Set(ids)
-	blocks, rows, err := c.findErased(gone)
-	if err != nil {
-		return err
-	}
 	old, err := c.erasedInStates(gone)
 	if err != nil {
 		return err
@@ -132,6 +128,10 @@ func (c *Collector) erase() error {
 		return err
 	}
 	old = append(old, last...)
+	blocks, rows, err := c.findErased(gone, old)
+	if err != nil {
+		return err
+	}
 	rows = append(rows, old...)
 	slices.SortFunc(rows, func(a, b ledger.HeldRow) int {
 		return cmp.Or(bytes.Compare(a.Key, b.Key), bytes.Compare(a.Value[:], b.Value[:]))
@@ -186,9 +186,17 @@ func valueID(row ledger.HeldRow) objectstore.Hash {
 	return sqlcontract.ValueID(row.Key, wire.Erased(row.Value))
 }
 
-// findErased returns the blocks that may have erased values, and the erased values of rows.
-func (c *Collector) findErased(gone map[objectstore.Hash]bool) (blocks []branch.Block, rows []ledger.HeldRow, err error) {
+// findErased returns the blocks that may have erased values, and the erased values of rows. A shallow replica lacks the blocks that
+// wrote the values of inStates, but a later change of such a row has the value as its old one.
+func (c *Collector) findErased(gone map[objectstore.Hash]bool, inStates []ledger.HeldRow) (blocks []branch.Block, rows []ledger.HeldRow, err error) {
 	var next []objectstore.Hash
+	for _, row := range inStates {
+		places, err := branch.ChangedAnywhere(c.ledger.Store(), row.Key)
+		if err != nil {
+			return nil, nil, err
+		}
+		next = append(next, places...)
+	}
 	for id := range gone {
 		places, err := c.ledger.BlocksOf(id)
 		if err != nil {
