@@ -25,6 +25,9 @@ func (e *Engine) Complete(state objectstore.Hash, r *Request) error {
 		return err
 	}
 	owner := func(name string) (objectstore.Account, error) {
+		if last := e.lastCalled.Load(); last.is(state, name) && !IsSystem(name) {
+			return last.owner, nil
+		}
 		c, ok, err := currentIn(get, name)
 		if !ok {
 			return r.Account, err
@@ -172,12 +175,17 @@ func (e *Engine) convert(state *prolly.Map, r *Request) error {
 // calledContract is a contract with a state in which it is active.
 type calledContract struct {
 	state objectstore.Hash
+	owner objectstore.Account
 	*Contract
+}
+
+func (c *calledContract) is(state objectstore.Hash, name string) bool {
+	return c != nil && c.state == state && c.Name == name
 }
 
 // called returns a contract of a state. It remembers the last answer, because a batch signs many calls for one state.
 func (e *Engine) called(state *prolly.Map, name string) (*Contract, error) {
-	if last := e.lastCalled.Load(); last != nil && last.state == state.Root() && last.Name == name {
+	if last := e.lastCalled.Load(); last.is(state.Root(), name) {
 		return last.Contract, nil
 	}
 	d, err := e.find(state.Get, name, "")
@@ -187,6 +195,6 @@ func (e *Engine) called(state *prolly.Map, name string) (*Contract, error) {
 	if d == nil {
 		return nil, ir.NoContractError(name)
 	}
-	e.lastCalled.Store(&calledContract{state.Root(), d.contract})
+	e.lastCalled.Store(&calledContract{state.Root(), d.owner, d.contract})
 	return d.contract, nil
 }

@@ -19,7 +19,13 @@ import (
 func Register(c *sqlite.Conn) error {
 	var from, to lastType
 	assign := func(args []any) (any, error) {
-		cell, err := Assign(args[0], from.of(args[1]).Kind, to.of(args[2]))
+		kind, t := from.of(args[1]).Kind, to.of(args[2])
+		if text, ok := args[0].(string); ok && kind == Decimal && t.Kind == Decimal { // the usual sum fits as it is
+			if d, err := decimal.Parse(text); err == nil && d.String() == text && t.holds(d) {
+				return args[0], nil
+			}
+		}
+		cell, err := Assign(args[0], kind, t)
 		if e, ok := errors.AsType[*Error](err); ok {
 			e.Target, _ = args[3].(string)
 		}
