@@ -1,7 +1,7 @@
 package merge
 
 import (
-	"errors"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -50,7 +50,7 @@ func Revert(changes []sqlcontract.RowChange, get func(key []byte) ([]byte, bool,
 		r.Theirs, errs[0] = l.row(c.Old)
 		r.Base, errs[1] = l.row(c.New)
 		r.Ours, errs[2] = l.row(now)
-		if err := errors.Join(errs[:]...); err != nil {
+		if err := cmp.Or(errs[:]...); err != nil {
 			return nil, err
 		}
 		delta := func(column int) (bool, error) {

@@ -35,6 +35,7 @@ type mismatch struct {
 	excluded  []ledger.Verdict
 	byCell    bool // a merge by cell may take the replay's place
 	refused   bool // the calls run in the source's order, and the target refuses one
+	noRebase  bool // a rebase would be refused for the same reason
 	onlyTimes bool // the replay is right, if a merge by cell is impossible
 }
 
@@ -76,7 +77,7 @@ func (d *draft) checkReplay(res *MergeResult, part objectstore.Hash, outcomes []
 	among := func(keys map[string]bool) []merge.Difference {
 		return slices.DeleteFunc(slices.Clone(rows), func(x merge.Difference) bool { return !keys[string(x.Key)] })
 	}
-	m := &mismatch{byCell: byCell}
+	m := &mismatch{byCell: byCell, noRebase: len(settled)+len(erased) > 0 && !d.Session().MergesSchemas()}
 	switch {
 	case len(among(erased)) > 0:
 		m.reason, m.rows = "calls of the source cannot run again, because their arguments were erased", among(erased)
@@ -156,7 +157,7 @@ func (r *Repository) waysOn(m *mismatch, by signer, source objectstore.Hash, byC
 		ways = append(ways, fmt.Sprintf("To take the rows of the source: aergo merge %s --into %s --consistent", source.Short(), by.record.Name))
 	}
 	switch {
-	case by.restarts:
+	case by.restarts, m.noRebase:
 	case known.Fixed() || by.record.Name == branch.Main:
 		ways = append(ways, fmt.Sprintf("To put the calls of %[1]s first, run on the source: aergo rebase %[1]s. Then review the source, and merge it.", by.record.Name))
 	default:

@@ -37,11 +37,12 @@ func (a *app) eraseCommand() *ucli.Command {
 type eraseJSON struct {
 	Transactions int              `json:"transactions"`
 	Values       int              `json:"values"`
-	Unexecuted   int              `json:"unexecuted"` // blocks that verify --full can no longer execute again
-	Staying      []string         `json:"staying"`    // rows whose value the head of a branch still has
-	Elsewhere    []jsonview.Found `json:"elsewhere"`  // other places with a value that identifies the row
-	Branches     []string         `json:"branches"`   // that differ from main in an erased transaction
-	Tags         []string         `json:"tags"`       // whose state has an erased value
+	Unexecuted   int              `json:"unexecuted"`       // blocks that verify --full can no longer execute again
+	Staying      []string         `json:"staying"`          // rows whose value the head of a branch still has
+	Elsewhere    []jsonview.Found `json:"elsewhere"`        // other places with a value that identifies the row
+	Branches     []string         `json:"branches"`         // that differ from main in an erased transaction
+	Tags         []string         `json:"tags"`             // whose state has an erased value
+	Spared       []string         `json:"spared,omitempty"` // transactions by which other branches gave the key to an unrelated row
 }
 
 func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
@@ -82,7 +83,7 @@ func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
 	} else {
 		a.Say("Dry run: nothing was erased.")
 	}
-	return a.document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying), elsewhere, append([]string{}, e.Branches...), append([]string{}, e.Tags...)})
+	return a.document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying), elsewhere, append([]string{}, e.Branches...), append([]string{}, e.Tags...), jsonview.IDs(e.Spared)})
 }
 
 // erasure finds the values that the arguments of the command name.
@@ -128,8 +129,15 @@ func (a *app) tellErasure(r *repo.Repository, e change.Erasure, elsewhere []json
 		return err
 	}
 	a.Say("To be erased: the arguments and results of %s, and %s in rows.", human.Plural(e.Transactions, "transaction"), human.Plural(e.Values, "value"))
+	if e.Rows > 1 {
+		a.Say("%d rows were inserted under this key, and all are erased. If they are different people, erase single transactions instead.", e.Rows)
+	}
+	for _, tx := range e.Spared {
+		a.Say("Another branch has given this key to an unrelated row, which stays. To see it: aergo show %s", tx.Short())
+	}
 	if e.Unexecuted > 0 {
 		a.Say("aergo verify --full will execute %s only in part, and exit with status 1.", human.Plural(e.Unexecuted, "block"))
+		a.Say("A call that changed an erased value can no longer be reverted.")
 	}
 	for _, text := range heldTexts(e.Staying) {
 		a.Say("%s is not erased until a call changes or deletes the row on each branch.", text)

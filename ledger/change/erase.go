@@ -34,6 +34,11 @@ type Erasure struct {
 	// Branches has those that differ from main in an erased transaction. No merge can replay it, so a merge between them goes by cell.
 	Branches []string
 	Tags     []string // whose state has an erased value
+
+	// Rows is the number of erased rows that were inserted separately under the key, and may be about different people.
+	Rows int
+	// Spared has the transactions by which other branches have inserted an unrelated row under the key. These rows stay.
+	Spared []objectstore.Hash
 }
 
 // EraseTransaction returns the changes that erase the arguments and the answer of a transaction,
@@ -84,10 +89,8 @@ func EraseRow(r *ledger.Ledger, reason dd.Reason, key []byte) (Erasure, error) {
 	case len(writes) == 0:
 		return Erasure{}, fault.New(fault.NoSuchEntry, "aergo blame "+contract+"."+table+" lists the present rows.", "%s.%s has never had a row with this key", contract, table)
 	}
-	for _, w := range writes {
-		if err := errors.Join(e.follow(key, w.Old), e.follow(key, w.New)); err != nil {
-			return Erasure{}, err
-		}
+	if err := e.followRows(writes); err != nil {
+		return Erasure{}, err
 	}
 	mentions, err := e.addMentions(context.Background())
 	if err != nil {
@@ -106,6 +109,8 @@ type eraser struct {
 
 	identifying []string // see Erasure
 	elsewhere   []ledger.Value
+	rows        int
+	spared      []objectstore.Hash
 }
 
 func newEraser(r *ledger.Ledger) *eraser {
@@ -142,7 +147,7 @@ func (e *eraser) changes(block objectstore.Hash, fn func(write)) error {
 	}
 	for i, rows := range groups {
 		for _, c := range rows {
-			fn(write{c, txs[i], rows})
+			fn(write{c, block, txs[i], rows})
 		}
 	}
 	return nil
@@ -154,7 +159,7 @@ func (e *eraser) result(reason dd.Reason) (Erasure, error) {
 	}
 	ascending := func(a, b objectstore.Hash) int { return bytes.Compare(a[:], b[:]) }
 	txs, values := slices.SortedFunc(maps.Keys(e.transactions), ascending), slices.SortedFunc(maps.Keys(e.values), ascending)
-	out := Erasure{Transactions: len(txs), Values: len(values), Identifying: e.identifying, Elsewhere: e.elsewhere}
+	out := Erasure{Transactions: len(txs), Values: len(values), Identifying: e.identifying, Elsewhere: e.elsewhere, Rows: e.rows, Spared: e.spared}
 	for part := range slices.Chunk(txs, dd.MaxErased) {
 		out.Changes = append(out.Changes, dd.Erase{Reason: reason, Transactions: part})
 	}

@@ -2,10 +2,13 @@ package change
 
 import (
 	"bytes"
+	"errors"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -17,8 +20,9 @@ import (
 // A write is a change of a row, with its transaction and that transaction's other changes.
 type write struct {
 	sqlcontract.RowChange
-	tx  ledger.Body
-	all []sqlcontract.RowChange
+	block objectstore.Hash
+	tx    ledger.Body
+	all   []sqlcontract.RowChange
 }
 
 // writesOf returns all changes of a state key, on all branches.
@@ -37,6 +41,54 @@ func (e *eraser) writesOf(key []byte) ([]write, error) {
 	}
 	e.writes[string(key)] = list
 	return list, err
+}
+
+// followRows erases the rows that have had a key. Another branch may have given the key to somebody else. So if the current branch has
+// had such a row, the rows that only others have are erased only if they share a distinctive value with it.
+func (e *eraser) followRows(writes []write) error {
+	head, err := e.r.Resolve("")
+	if err != nil {
+		return err
+	}
+	var own, foreign []write
+	for _, w := range writes {
+		if ours, err := e.r.History().IsAncestor(w.block, head); err != nil {
+			return err
+		} else if ours {
+			own = append(own, w)
+		} else {
+			foreign = append(foreign, w)
+		}
+	}
+	var texts []string
+	for i, w := range slices.Concat(own, foreign) {
+		if i == len(own) {
+			texts, _ = e.erasedTexts()
+		}
+		if e.erases(w.Key, w.Old) || e.erases(w.Key, w.New) || i >= len(own) && len(own) > 0 && !sharesText(w.New, texts) {
+			continue
+		}
+		e.rows++
+		if err := errors.Join(e.follow(w.Key, w.Old), e.follow(w.Key, w.New)); err != nil {
+			return err
+		}
+	}
+	for _, w := range foreign {
+		if len(w.Old) == 0 && !e.erases(w.Key, w.New) && !slices.Contains(e.spared, w.tx.Id) {
+			e.spared = append(e.spared, w.tx.Id)
+		}
+	}
+	return nil
+}
+
+// sharesText tells whether the value of a row has a distinctive one of the texts, which are sorted and in lower case.
+func sharesText(value []byte, texts []string) bool {
+	cells, _ := wire.DecodeRow(value) // a deleted or erased row has none
+	return slices.ContainsFunc(cells, func(cell any) bool {
+		text := strings.ToLower(sqlvalue.CellText(cell))
+		_, found := slices.BinarySearch(texts, text)
+		return found && distinctive(text)
+	})
 }
 
 // follow erases a value of a row, and all that the same row had before and afterwards, under whichever key.
