@@ -174,10 +174,8 @@ func (c *choices) settle(r *Row, l *layout) error {
 			left = append(left, x)
 		} else if err := c.apply(choice, r, x.Column, l); err != nil {
 			return err
-		} else if r.settled == nil {
-			r.settled = map[int]Side{x.Column: choice.Take.plain()}
 		} else {
-			r.settled[x.Column] = choice.Take.plain()
+			r.settle(x.Column, choice)
 		}
 	}
 	r.Conflicts = left
@@ -186,9 +184,19 @@ func (c *choices) settle(r *Row, l *layout) error {
 			if err := c.apply(choice, r, column, l); err != nil {
 				return err
 			}
+			if column == WholeRow {
+				r.settle(column, choice)
+			}
 		}
 	}
 	return nil
+}
+
+func (r *Row) settle(column int, c Choice) {
+	if r.settled == nil {
+		r.settled = map[int]Side{}
+	}
+	r.settled[column] = c.Take.plain()
 }
 
 // apply sets a cell of the merged row, or the whole row.

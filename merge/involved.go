@@ -43,6 +43,44 @@ func (p *Plan) Involved(v sqlcontract.Violation) [][]byte {
 	return append([][]byte{v.Key}, others...)
 }
 
+// Cascades returns the choices that bring back the rows which ON DELETE CASCADE has deleted together with a row that one of the given
+// choices keeps.
+func (p *Plan) Cascades(choices []Choice) (more []Choice) {
+	var tables []*Row // one row of each table
+	for i := range p.Rows {
+		if i == 0 || p.Rows[i].Table != p.Rows[i-1].Table {
+			tables = append(tables, &p.Rows[i])
+		}
+	}
+	seen := map[string]bool{}
+	for todo := slices.Clone(choices); len(todo) > 0; todo = todo[1:] {
+		parent, side := p.Row(todo[0].Key), todo[0].Take.plain()
+		if parent == nil || todo[0].Column != "" || parent.Base == nil || parent.Ours != nil && parent.Theirs != nil {
+			continue
+		}
+		for _, t := range tables {
+			for _, key := range p.children(t, parent, side) {
+				if child := p.Row(key); !seen[string(key)] && child.Merged == nil && len(child.Conflicts) == 0 {
+					seen[string(key)] = true
+					c := Choice{Key: key, Take: side.Forced()}
+					more, todo = append(more, c), append(todo, c)
+				}
+			}
+		}
+	}
+	return more
+}
+
+// children returns the keys of the rows in the table of t that a deletion of parent deletes on a side.
+func (p *Plan) children(t, parent *Row, side Side) (keys [][]byte) {
+	for _, k := range sqlcontract.ForeignKeys(t.Table) {
+		if k.OnDelete == "CASCADE" && t.Contract == parent.Contract && strings.EqualFold(k.Parent, parent.Table.Name) {
+			keys = append(keys, p.having(t.Contract, t.Table.Name, k.From, parent.valuesOf(parent.of(side), k.To), side)...)
+		}
+	}
+	return keys
+}
+
 // having returns the keys of the rows of a table that have values in some columns, on a side or, for Value, as merged.
 func (p *Plan) having(contract, table string, columns []string, values string, side Side) [][]byte {
 	name := fmt.Sprint(contract, ".", table, columns, side)

@@ -36,10 +36,11 @@ type CellChange struct {
 }
 
 // SideEffects returns the side effects of the calls that have written a cell with a conflict, whether it is settled or not.
-func (p *Plan) SideEffects(in Input) (list []SideEffect, err error) {
+// violating has the state keys of the rows that break a declaration.
+func (p *Plan) SideEffects(in Input, violating map[string]bool) (list []SideEffect, err error) {
 	rows, contested := map[string]*Row{}, map[string]bool{}
 	for i, r := range p.Rows {
-		if rows[string(r.Key)] = &p.Rows[i]; len(r.Conflicts)+len(r.settled) > 0 {
+		if rows[string(r.Key)] = &p.Rows[i]; len(r.Conflicts)+len(r.settled) > 0 || violating[string(r.Key)] {
 			contested[string(r.Key)] = true
 		}
 	}
@@ -69,7 +70,7 @@ func (p *Plan) SideEffects(in Input) (list []SideEffect, err error) {
 				if err != nil {
 					return nil, err
 				}
-				if e := sideEffectOf(Ours+Side(side), cells); len(e.Cells) > 0 && (e.Open || e.Lost) {
+				if e := sideEffectOf(Ours+Side(side), cells, violating); len(e.Cells) > 0 && (e.Open || e.Lost) {
 					e.Block, e.Position = b.ID, position
 					list = append(list, e)
 				}
@@ -114,7 +115,7 @@ func (p *Plan) cellsOf(written []sqlcontract.RowChange, state *prolly.Map, rows 
 }
 
 // sideEffectOf sorts the cells of a call of one side into those with a conflict and the others.
-func sideEffectOf(side Side, cells []CellChange) SideEffect {
+func sideEffectOf(side Side, cells []CellChange, violating map[string]bool) SideEffect {
 	e, whole := SideEffect{Side: side}, true
 	for _, c := range cells {
 		covers := func(column int) bool { return column == c.Column || column == WholeRow || c.Column == WholeRow }
@@ -129,7 +130,7 @@ func sideEffectOf(side Side, cells []CellChange) SideEffect {
 			other = c.Row.Ours
 		}
 		switch {
-		case slices.ContainsFunc(c.Row.Conflicts, func(x Conflict) bool { return covers(x.Column) }):
+		case violating[string(c.Row.Key)], slices.ContainsFunc(c.Row.Conflicts, func(x Conflict) bool { return covers(x.Column) }):
 			e.Open = true
 		case len(taken) > 0:
 			e.Lost = e.Lost || slices.ContainsFunc(taken, func(take Side) bool { return take != side })
@@ -184,6 +185,6 @@ func (p *Plan) Add(more []Choice) error {
 			return err
 		}
 	}
-	p.choices = slices.Concat(p.choices, more)
+	p.choices, p.indexes = slices.Concat(p.choices, more), nil
 	return nil
 }

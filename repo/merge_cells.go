@@ -65,15 +65,8 @@ func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, o MergeOption
 		return err
 	}
 	if len(violations) > 0 {
-		for _, v := range violations {
-			c, err := d.violationConflict(plan, v)
-			if err != nil {
-				return err
-			}
-			if res.touched != nil {
-				c.involved = plan.Involved(v)
-			}
-			res.Conflicts = append(res.Conflicts, c)
+		if err := d.addViolations(in, &plan, violations, res); err != nil {
+			return err
 		}
 		return d.addConflictAuthors(res)
 	}

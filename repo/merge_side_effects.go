@@ -32,24 +32,71 @@ type ChangedCell struct {
 	Deleted  bool
 }
 
-// settleSideEffects adds the side effects of the conflicting calls to res. If withdraws is set and all conflicts are settled, it removes the
-// discarded calls from the sums, provided that the choosers may set them. It returns the choices with those that do this.
-func (d *draft) settleSideEffects(in merge.Input, plan *merge.Plan, choices []merge.Choice, withdraws bool, res *MergeResult) ([]merge.Choice, error) {
-	effects, err := plan.SideEffects(in)
-	if err != nil {
-		return nil, err
-	}
-	var more []merge.Choice
-	if withdraws && plan.Open == 0 && d.Session().MergesSchemas() {
-		if more, err = plan.Withdrawals(effects); err != nil {
+// settleSideEffects adds the side effects of the conflicting calls to res. If withdraws is set and all conflicts are settled, it brings back
+// the children of rows that stay, and removes the discarded calls from the sums, provided that the choosers may set them. It returns the
+// choices with those that do this.
+func (d *draft) settleSideEffects(in merge.Input, plan *merge.Plan, choices []merge.Choice, withdraws bool, res *MergeResult) (_ []merge.Choice, err error) {
+	withdraws = withdraws && plan.Open == 0 && d.Session().MergesSchemas()
+	if withdraws {
+		if choices, err = d.addChoices(plan, choices, plan.Cascades(choices)); err != nil {
 			return nil, err
 		}
 	}
-	if err := d.mayChoose(more); ledger.IsDenial(err) || len(withLater(choices, more)) < len(choices)+len(more) { // or a person has set a sum
-		more = nil
+	effects, err := plan.SideEffects(in, nil)
+	if err != nil {
+		return nil, err
+	}
+	given := len(choices)
+	if withdraws {
+		more, err := plan.Withdrawals(effects)
+		if err == nil {
+			choices, err = d.addChoices(plan, choices, more)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	res.SideEffects, err = d.describeSideEffects(effects, len(choices) > given)
+	return choices, err
+}
+
+// addChoices applies more choices to a plan, unless the choosers may not make them, or a person has chosen for the same place.
+func (d *draft) addChoices(plan *merge.Plan, choices, more []merge.Choice) ([]merge.Choice, error) {
+	if err := d.mayChoose(more); len(more) == 0 || ledger.IsDenial(err) || len(withLater(choices, more)) < len(choices)+len(more) {
+		return choices, nil
 	} else if err != nil {
 		return nil, err
 	}
+	return slices.Concat(choices, more), plan.Add(more)
+}
+
+// addViolations adds the broken declarations to the conflicts of res, with the side effects of the calls that wrote their rows.
+func (d *draft) addViolations(in merge.Input, plan *merge.Plan, violations []sqlcontract.Violation, res *MergeResult) error {
+	violating := map[string]bool{}
+	for _, v := range violations {
+		c, err := d.violationConflict(*plan, v)
+		if err != nil {
+			return err
+		}
+		if res.touched != nil {
+			c.involved = plan.Involved(v)
+		}
+		for _, key := range c.involved {
+			violating[string(key)] = true
+		}
+		res.Conflicts = append(res.Conflicts, c)
+	}
+	effects, err := plan.SideEffects(in, violating)
+	if err != nil {
+		return err
+	}
+	open, err := d.describeSideEffects(slices.DeleteFunc(effects, func(e merge.SideEffect) bool { return !e.Open || e.Lost }), false)
+	res.SideEffects = append(res.SideEffects, open...)
+	return err
+}
+
+// describeSideEffects names the calls and cells. withdrawn tells whether the discarded calls are removed from the sums.
+func (d *draft) describeSideEffects(effects []merge.SideEffect, withdrawn bool) (list []SideEffect, err error) {
 	calls := map[objectstore.Hash][]ledger.CallSummary{}
 	for _, e := range effects {
 		if calls[e.Block] == nil {
@@ -63,14 +110,11 @@ func (d *draft) settleSideEffects(in merge.Input, plan *merge.Plan, choices []me
 			}
 			calls[e.Block] = entry.Calls
 		}
-		res.SideEffects = append(res.SideEffects, SideEffect{
-			Call: calls[e.Block][e.Position], Theirs: e.Side == merge.Theirs, Cells: slicesx.Map(e.Cells, changedCell), Withdrawn: e.Whole && len(more) > 0,
+		list = append(list, SideEffect{
+			Call: calls[e.Block][e.Position], Theirs: e.Side == merge.Theirs, Cells: slicesx.Map(e.Cells, changedCell), Withdrawn: e.Whole && withdrawn,
 		})
 	}
-	if len(more) == 0 {
-		return choices, nil
-	}
-	return slices.Concat(choices, more), plan.Add(more)
+	return list, nil
 }
 
 // mayChoose checks that all who decide about the merge may make these choices.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -21,12 +22,11 @@ func Command(m repo.MergeResult) string {
 
 func (p View) ConflictNext(m repo.MergeResult) {
 	list := m.Conflicts
-	if slices.ContainsFunc(list, repo.Conflict.Sum) {
-		replay := "--automatic"
-		if m.ByCellBecause != "" { // or it would become a merge by cell again
-			replay += " --allow-changed"
-		}
-		p.Next("to keep the changes of both sides, run the calls again: aergo merge --abort, then %s %s %s. To choose values: aergo resolve", Command(m), m.Source.Short(), replay)
+	if i := slices.IndexFunc(list, repo.Conflict.Sum); i >= 0 && m.ByCellBecause != "" { // a replay is known to give wrong rows
+		p.Next("set the sum that keeps the changes of both sides: aergo resolve --set %s · aergo merge --abort", human.ShellWord(jsonview.ConflictPath(list[i])+"=VALUE"))
+		return
+	} else if i >= 0 {
+		p.Next("to keep the changes of both sides, run the calls again: aergo merge --abort, then %s %s --automatic. To choose values: aergo resolve", Command(m), m.Source.Short())
 		return
 	}
 	i := slices.IndexFunc(list, repo.Conflict.Resolvable)
