@@ -99,36 +99,42 @@ func (m MergeRecord) AskedFor() objectstore.Hash {
 // Message returns the text with which the merge was explained, or "".
 func (m MergeRecord) Message() string { return wire.Extensions(m.Extensions).Message() }
 
-// targetsExtension is the key in Extensions of the heads that the approvers saw, in the order of Approvals. Only engine 2 has it.
-const targetsExtension = 2
+// reviewsExtension is the key in Extensions of what the approvers saw, in the order of Approvals. Only engine 2 has it.
+const reviewsExtension = 2
 
-// ApprovedTargets returns for each approval the head of the branch that its account saw, or zero if the approval names none.
-func (m MergeRecord) ApprovedTargets() ([]objectstore.Hash, error) {
-	data, ok := m.Extensions[targetsExtension]
+// Review is what an approver saw: the fields of dd.Approval with these names.
+type Review struct {
+	_               struct{} `cbor:",toarray"`
+	Target, Request objectstore.Hash
+}
+
+func (r Review) isSet() bool { return r != Review{} }
+
+// Reviews returns for each approval what its account saw.
+func (m MergeRecord) Reviews() ([]Review, error) {
+	data, ok := m.Extensions[reviewsExtension]
 	if !ok {
-		return make([]objectstore.Hash, len(m.Approvals)), nil
+		return make([]Review, len(m.Approvals)), nil
 	}
-	var list []objectstore.Hash
+	var list []Review
 	err := wire.Unmarshal(data, &list)
-	if err == nil && (len(list) != len(m.Approvals) || !slices.ContainsFunc(list, isSet)) {
+	if err == nil && (len(list) != len(m.Approvals) || !slices.ContainsFunc(list, Review.isSet)) {
 		err = errors.New("the heads that the approvers saw do not match the approvals")
 	}
 	return list, err
 }
 
-// SetApprovedTargets is the inverse of ApprovedTargets.
-func (m *MergeRecord) SetApprovedTargets(list []objectstore.Hash) (err error) {
-	if !slices.ContainsFunc(list, isSet) {
+// SetReviews is the inverse of Reviews.
+func (m *MergeRecord) SetReviews(list []Review) (err error) {
+	if !slices.ContainsFunc(list, Review.isSet) {
 		return nil
 	}
 	if m.Extensions == nil {
 		m.Extensions = map[uint64]cbor.RawMessage{}
 	}
-	m.Extensions[targetsExtension], err = wire.Marshal(list)
+	m.Extensions[reviewsExtension], err = wire.Marshal(list)
 	return err
 }
-
-func isSet(h objectstore.Hash) bool { return !h.IsZero() }
 
 // Approval is an account's signed consent to merge the block AskedFor into this branch.
 // Seal signs a dd.Approval, made of this account and time, the ledger, the branch and
@@ -233,9 +239,9 @@ func (m MergeRecord) Check() error {
 			return bad("approval %d has no time or signature", i)
 		}
 	}
-	err := wire.Extensions(m.Extensions).Check(func(key uint64) bool { return key == targetsExtension })
+	err := wire.Extensions(m.Extensions).Check(func(key uint64) bool { return key == reviewsExtension })
 	if err == nil {
-		_, err = m.ApprovedTargets()
+		_, err = m.Reviews()
 	}
 	if err != nil {
 		return bad("%w", err)

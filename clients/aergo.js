@@ -167,9 +167,9 @@ class Ledger {
     return this.#ask('merge', { source, into: this.branch, kind, choices, disclose })
   }
 
-  /** Approves that a revision is merged into the branch. */
-  approve (source) {
-    return this.#ask('approval', { source, into: this.branch })
+  /** Approves that a revision is merged into the branch. target and request are those of the preview that was reviewed, if it is not the present one. */
+  approve (source, { target, request } = {}) {
+    return this.#ask('approval', { source, into: this.branch, target, request })
   }
 
   /**

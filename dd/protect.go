@@ -163,6 +163,8 @@ type Approval struct {
 	Created int64               `cbor:"6,keyasint"` // ms since 1970
 	// Target is the head of the branch that the approver saw. Only engine 2 has it.
 	Target objectstore.Hash `cbor:"7,keyasint,omitzero"`
+	// Request is the merge request whose kind and choices the approver saw, or zero for the usual merge. Only engine 2 has it.
+	Request objectstore.Hash `cbor:"8,keyasint,omitzero"`
 }
 
 // ID returns the signed hash: Sum(KindApproval, canonical CBOR).
@@ -216,8 +218,8 @@ func CheckApproval(s State, p Approval) error {
 	if p.Ledger != s.Ledger() {
 		return fault.New(fault.InvalidApproval, "Ask for an approval that was made for this ledger.", "the approval belongs to another ledger, %s", p.Ledger.Short())
 	}
-	if !p.Target.IsZero() {
-		if err := s.needsEngine2("an approval that names a head"); err != nil {
+	if !p.Target.IsZero() || !p.Request.IsZero() {
+		if err := s.needsEngine2("an approval that names a head or a request"); err != nil {
 			return err
 		}
 	}

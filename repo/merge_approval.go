@@ -41,18 +41,107 @@ func (r *Repository) review(ctx context.Context, by signer, source objectstore.H
 	if begun, err := r.partlyMerged(source, head); begun || err != nil {
 		return nil, err
 	}
-	effects, byHead := reviewed{}, map[objectstore.Hash]*merge.Effect{}
+	asked, err := r.unusualRequests(by.record, source, o.running)
+	if err != nil {
+		return nil, err
+	}
+	effects, known := reviewed{}, map[branch.Review]*merge.Effect{}
 	for _, a := range approvals {
-		seen, err := r.headSeen(a.Approval, head)
-		if _, known := byHead[seen]; err == nil && !known && !seen.IsZero() {
-			byHead[seen], err = r.effectOn(ctx, by, seen, source, at, o)
-		}
-		if err != nil {
+		st, found := requestSeen(a.Approval, asked)
+		seen := branch.Review{Request: st.ID}
+		if seen.Target, err = r.headSeen(a.Approval, head); err != nil {
 			return nil, err
 		}
-		effects[a.Approval.Account] = byHead[seen]
+		if !found || seen.Target.IsZero() {
+			continue
+		}
+		if _, ok := known[seen]; !ok {
+			if known[seen], err = r.effectOn(ctx, by, seen.Target, source, st, at, o); err != nil {
+				return nil, err
+			}
+		}
+		effects[a.Approval.Account] = known[seen]
 	}
 	return effects, nil
+}
+
+// usualMerge returns the options of a preview for which nobody has named a kind.
+func (r *Repository) usualMerge(target branch.Record, source objectstore.Hash) (MergeOptions, error) {
+	b, err := r.ledger.History().Read(source)
+	if err != nil {
+		return MergeOptions{}, err
+	}
+	o, _, err := r.applyMergePolicy(MergeOptions{DryRun: true, NoFF: true}, string(r.ledger.SignedFor(b.Branch[:]).Name), target)
+	return o, err
+}
+
+// unusualRequests returns the requests that ask for another merge of a source than the usual one, the oldest first. They are the stored
+// ones and running, which may be nil.
+func (r *Repository) unusualRequests(target branch.Record, source objectstore.Hash, running *request.Status) ([]request.Status, error) {
+	usual, err := r.usualMerge(target, source)
+	if err != nil {
+		return nil, err
+	}
+	list, err := request.Merges(r.ledger, target.ID)
+	if running != nil {
+		list = append(list, *running)
+	}
+	return slices.DeleteFunc(list, func(st request.Status) bool {
+		m := st.Merging()
+		return m.Source != source || m.ByCell == usual.Consistent && !m.Strict && len(m.Choices) == 0
+	}), err
+}
+
+// underReview returns what an approver of a source sees now.
+func (r *Repository) underReview(target branch.Record, source objectstore.Hash) (seen branch.Review, err error) {
+	asked, err := r.unusualRequests(target, source, nil)
+	if err != nil {
+		return seen, err
+	}
+	if len(asked) > 0 {
+		seen.Request = asked[len(asked)-1].ID
+	}
+	seen.Target, err = branch.Head(r.ledger.Store(), target.ID)
+	return seen, err
+}
+
+// previewRequested computes the merge that is under review.
+func (r *Repository) previewRequested(ctx context.Context, viewer signer, source string, o MergeOptions) (MergeResult, error) {
+	from, err := r.ledger.Resolve(source)
+	if err != nil {
+		return MergeResult{}, err
+	}
+	asked, err := r.unusualRequests(viewer.record, from, nil)
+	if err != nil {
+		return MergeResult{}, err
+	}
+	if len(asked) == 0 {
+		return r.merge(ctx, viewer, source, o)
+	}
+	st := asked[len(asked)-1]
+	viewer.choosers = []objectstore.Account{st.Account}
+	res, err := r.mergeBlock(ctx, viewer, from, "", previewOf(st))
+	if res.Request = st.ID; err == nil {
+		err = checkChoicesCurrent(res, st)
+	}
+	return res, err
+}
+
+func previewOf(st request.Status) MergeOptions {
+	o := optionsOf(st.Merging())
+	o.DryRun, o.NoFF = true, true
+	return o
+}
+
+// requestSeen returns the request that an approver saw, which is empty for the usual merge. found is false if the request is gone. An
+// approval of engine 1 does not name it, so its time decides.
+func requestSeen(a dd.Approval, asked []request.Status) (st request.Status, found bool) {
+	for _, st := range slices.Backward(asked) {
+		if st.ID == a.Request || a.Target.IsZero() && st.Merging().Created <= a.Created {
+			return st, true
+		}
+	}
+	return request.Status{}, a.Request.IsZero()
 }
 
 // partlyMerged tells whether the last merge before a head has brought a part of a source.
@@ -83,28 +172,28 @@ func (r *Repository) headSeen(a dd.Approval, head objectstore.Hash) (objectstore
 	return a.Target, nil
 }
 
-// effectOn computes what the preview of a merge showed on an earlier head, or nil. If that preview had no result, because of conflicts or
-// for another reason, it computes a merge of the kind that o asks for. Of its choices only those count that take a side in a conflict,
-// because the approver has seen no other values.
-func (r *Repository) effectOn(ctx context.Context, by signer, head, source objectstore.Hash, at time.Time, o MergeOptions) (*merge.Effect, error) {
+// effectOn computes what the preview of a request, or of the usual merge, showed on an earlier head, or nil. If the usual merge had no
+// result, because of conflicts or for another reason, it computes a merge of the kind that o asks for. Of its choices only those count
+// that take a side in a conflict, because the approver has seen no other values.
+func (r *Repository) effectOn(ctx context.Context, by signer, head, source objectstore.Hash, st request.Status, at time.Time, o MergeOptions) (*merge.Effect, error) {
 	viewer, err := r.previewSigner(string(by.record.Name))
 	if err != nil {
 		return nil, err
 	}
 	viewer.onto, viewer.choosers = head, by.choosers
-	name := source.String()
-	if b, err := r.ledger.History().Read(source); err == nil {
-		name = string(r.ledger.SignedFor(b.Branch[:]).Name)
-	}
-	usual, _, err := r.applyMergePolicy(MergeOptions{DryRun: true, NoFF: true}, name, by.record)
+	usual, err := r.usualMerge(by.record, source)
 	if err != nil {
 		return nil, err
 	}
 	sides := slices.DeleteFunc(slices.Clone(o.choices), func(c merge.Choice) bool { return c.Take != merge.Ours && c.Take != merge.Theirs })
 	asked := MergeOptions{DryRun: true, NoFF: true, Consistent: o.Consistent, Strict: o.Strict, choices: sides, choicesAt: head}
-	for _, try := range []MergeOptions{usual, asked} {
+	tries := []MergeOptions{usual, asked}
+	if !st.ID.IsZero() {
+		tries, viewer.choosers = []MergeOptions{previewOf(st)}, []objectstore.Account{st.Account}
+	}
+	for _, try := range tries {
 		res, err := r.mergeExactly(ctx, viewer, source, "", at, try)
-		if err == nil && len(res.Conflicts) == 0 {
+		if err == nil && len(res.Conflicts)+len(res.unused) == 0 {
 			return &res.effect, nil
 		}
 		if err != nil && (fault.Of(err) == nil || fault.IsLocalFailure(err)) {

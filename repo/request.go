@@ -29,8 +29,15 @@ type Deploy struct {
 	With                     // the DeployOptions
 }
 
-// Approve states that Source, a revision, may be merged into a branch (empty: the current one).
+// Approve states that Source, a revision, may be merged into a branch (empty: the current one). It approves the effect that a
+// preview with MergeOptions.AsRequested shows.
 type Approve struct{ Source, Into string }
+
+// ApprovePreview approves an earlier preview, whose Target and Request it repeats. On engine 1 it is the same as Approve.
+type ApprovePreview struct {
+	Approve
+	branch.Review
+}
 
 // Change requests a change of the directory.
 type Change struct{ dd.Change }
@@ -125,7 +132,11 @@ func (r *Repository) askTransaction(ctx context.Context, s dd.State, as objectst
 	return request.Of(t)
 }
 
-func (a Approve) ask(_ context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
+func (a Approve) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
+	return ApprovePreview{Approve: a}.ask(ctx, r, s, as)
+}
+
+func (a ApprovePreview) ask(_ context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
 	block, err := r.ledger.Resolve(a.Source)
 	if err != nil {
 		return request.Request{}, err
@@ -142,7 +153,10 @@ func (a Approve) ask(_ context.Context, r *Repository, s dd.State, as objectstor
 	approval := dd.Approval{Version: 1, Ledger: r.ledger.ID(), Branch: rec.ID, Source: block, Account: as, Created: r.ledger.Now().UnixMilli()}
 	engine, err := s.Engine()
 	if err == nil && engine >= 2 {
-		approval.Target, err = branch.Head(r.ledger.Store(), rec.ID)
+		if a.Target.IsZero() {
+			a.Review, err = r.underReview(rec, block)
+		}
+		approval.Target, approval.Request = a.Target, a.Request
 	}
 	if err != nil {
 		return request.Request{}, err

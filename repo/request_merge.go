@@ -140,7 +140,9 @@ func (r *Repository) runMerge(ctx context.Context, producer crypto.Signer, st re
 		by.choosers = []objectstore.Account{st.Account}
 	}
 	m := st.Merging()
-	res, err := r.mergeBlock(ctx, by, m.Source, "", optionsOf(m))
+	o := optionsOf(m)
+	o.running = &st
+	res, err := r.mergeBlock(ctx, by, m.Source, "", o)
 	if err == nil {
 		err = checkChoicesCurrent(res, st)
 	}

@@ -303,6 +303,7 @@ func TestMergeInBrowser(t *testing.T) {
 	cora.does("cora sees a conflict", chromedp.Navigate(ledger+"compare/main...prices"), clicks(`a[href*="kind=consistent"]`), sees("legend", "shop.item[tea].price"), sees(ask, "Ask")) // only then nothing moves any more
 	cora.does("cora takes the new price, and no note", clicks(`input[name$=price][value=theirs]`), clicks(`input[value=null]`), clicks(ask), sees("main", "✓ You have asked for this merge"),
 		finds(`input[name$=note][value=null]:checked`), chromedp.Navigate(ledger+"requests"), sees("td", "gets no value"))
+	anna.does("anna sees the rows of these choices", chromedp.Navigate(ledger+"compare/main...prices"), sees("main", "the choices that were asked for"), sees("main", "420 → 450"))
 	approved("the price")
 
 	if rows := aergo("query", "SELECT price, stock, note IS NULL FROM shop.item, notes.note", "--format", "csv"); !strings.Contains(rows, "450,4,1") {

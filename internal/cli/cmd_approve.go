@@ -22,6 +22,9 @@ func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
 	source := c.Args().First()
 	what := repo.Approve{Source: source, Into: c.String("into")}
 	if a.request != nil {
+		if _, err := r.Ledger().Resolve(source); err == nil && a.request.Output != "-" { // ask reports a wrong name
+			a.showApproved(r, source, what.Into)
+		}
 		return a.branchError(r, source, a.ask(r, what))
 	}
 	st, err := a.makeRequest(r, what)
@@ -36,13 +39,20 @@ func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	p := *answers[0].Approval
-	if m, err := r.Merge(a.ctx, nil, p.Source.String(), repo.MergeOptions{Into: what.Into, DryRun: true}); err == nil {
-		a.merges().Changes(m, "aergo merge "+human.ShellWord(source)+" --preview --json")
-	} else {
-		a.Note("The merge is not possible yet: %s", human.CleanLines(err.Error()))
-	}
+	a.showApproved(r, p.Source.String(), what.Into)
 	a.Done("Block %s approved for %s by %s.", p.Source.Short(), p.Branch, a.Who(p.Account))
 	a.Say("  Only this replica has the approval. For a merge on another machine, use aergo request approve, then aergo push.")
 	a.Next("aergo merge %s --into %s", source, p.Branch)
 	return a.document(jsonview.ApprovalOf(p))
+}
+
+// showApproved prints the rows that an approval is of.
+func (a *app) showApproved(r *repo.Repository, source, into string) {
+	m, err := r.Merge(a.ctx, nil, source, repo.MergeOptions{Into: into, DryRun: true, AsRequested: true})
+	if err != nil {
+		a.Note("The merge is not possible yet: %s", human.CleanLines(err.Error()))
+		return
+	}
+	a.merges().Changes(m, "aergo merge "+m.Source.Short()+" --preview --json")
+	a.merges().ConflictLines(m.Conflicts)
 }

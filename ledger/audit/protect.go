@@ -44,7 +44,7 @@ func Guard(state dd.State, b branch.Header, rec branch.MergeRecord) error {
 		}
 		return nil
 	}
-	targets, err := rec.ApprovedTargets()
+	seen, err := rec.Reviews()
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,8 @@ func Guard(state dd.State, b branch.Header, rec branch.MergeRecord) error {
 			return fmt.Errorf("its merge record has an approval by %s, which is not valid because the same account makes the merge", asks)
 		}
 		err := dd.VerifyApproval(state, dd.SignedApproval{Seal: a.Seal, Approval: dd.Approval{
-			Version: 1, Ledger: state.Ledger(), Branch: b.Branch, Source: rec.AskedFor(), Account: a.Account, Created: a.Created, Target: targets[i]}})
+			Version: 1, Ledger: state.Ledger(), Branch: b.Branch, Source: rec.AskedFor(), Account: a.Account, Created: a.Created,
+			Target: seen[i].Target, Request: seen[i].Request}})
 		if err != nil {
 			return err
 		}

@@ -25,7 +25,7 @@ func pageFuncs(records []Record) template.FuncMap {
 
 // extends maps a record to another whose fields it has too. The page does not repeat those fields.
 var extends = map[string]string{
-	"Block": "Entry", "BlockEvent": "Event", "FullContract": "Contract", "Receipt": "Result", "Signed": "Prepared", "UnsignedMerge": "UnsignedApproval",
+	"Block": "Entry", "BlockEvent": "Event", "FullContract": "Contract", "Receipt": "Result", "Signed": "Prepared",
 }
 
 // recordLayout is a record as the page shows it.

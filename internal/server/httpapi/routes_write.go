@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -101,9 +102,22 @@ func writeRoutes(api huma.API) {
 			Source string `json:"source" doc:"revision" example:"eu"`
 			Into   string `json:"into,omitempty" doc:"target branch (default: main)"`
 			Key    []byte `json:"key" doc:"ed25519 public key of the signer (32 bytes, base64)"`
+
+			Target  string `json:"target,omitempty" pattern:"^[0-9a-f]{64}$" doc:"head of the target branch that was reviewed (default: its present head)"`
+			Request string `json:"request,omitempty" pattern:"^[0-9a-f]{64}$" dependentRequired:"target" doc:"id of the merge request that was reviewed"`
 		} `nameHint:"UnsignedApproval"`
-	}) (Prepared, error) {
-		return c.prepare(ctx, in.Body.Key, repo.Approve{Source: in.Body.Source, Into: in.Body.Into}, "")
+	}) (out Prepared, err error) {
+		what := repo.ApprovePreview{Approve: repo.Approve{Source: in.Body.Source, Into: in.Body.Into}}
+		if in.Body.Target != "" {
+			what.Target, err = objectstore.ParseHash(in.Body.Target)
+		}
+		if in.Body.Request != "" && err == nil {
+			what.Request, err = objectstore.ParseHash(in.Body.Request)
+		}
+		if err != nil {
+			return out, err
+		}
+		return c.prepare(ctx, in.Body.Key, what, "")
 	})
 	addRoute(api, "POST", "/prepared", "submit-prepared", "Submit a prepared request with its signature", func(ctx context.Context, c *call, in *struct {
 		Body struct {

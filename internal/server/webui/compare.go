@@ -22,6 +22,16 @@ type Compare struct {
 	Requests []Waiting      `json:"requests"` // requests for this merge, and approvals that wait for the producer
 	Rows     []jsonview.Row `json:"rows"`     // rows that the source has changed since the merge base
 	More     bool           `json:"more"`     // there are more of them
+	Review   Review         `json:"review"`
+}
+
+// Review is the effect of a merge on the head of its target. An approval is of these rows.
+type Review struct {
+	Target  string         `json:"target"`
+	Request string         `json:"request,omitempty"` // the stored request whose kind and choices decide the rows
+	Rows    []jsonview.Row `json:"rows"`
+	Omitted int            `json:"omitted,omitempty"` // number of further rows
+	Problem string         `json:"problem,omitempty"` // why there is no result
 }
 
 // comparePage shows the preview of a merge, and changes nothing.
@@ -51,11 +61,9 @@ func comparePage(v *visit) (page, error) {
 			return page{}, err
 		}
 	}
-	approved, missing, err := request.Approved(v.repo.Ledger(), into, p.Source, "")
-	if err != nil {
+	if err := v.review(&c, p); err != nil {
 		return page{}, err
 	}
-	c.Merge.Approved, c.Merge.Missing = jsonview.Accounts(approved), missing
 	if c.Requests, err = v.waiting(); err != nil {
 		return page{}, err
 	}
@@ -73,6 +81,31 @@ func comparePage(v *visit) (page, error) {
 		return v.chargeBytes(d.Old, d.New)
 	})
 	return page{name: "compare", Title: "What " + source + " would bring to " + into, Data: c, list: c.Merge.Verdicts}, enough(err)
+}
+
+// review adds the rows that the merge would change, and its approvals. shown is the preview of the kind that the reader has chosen.
+func (v *visit) review(c *Compare, shown repo.MergeResult) error {
+	approved, missing, err := request.Approved(v.repo.Ledger(), c.Into, shown.Source, "")
+	if err != nil {
+		return err
+	}
+	m := shown
+	if len(approved)+missing > 0 {
+		m, err = v.repo.Merge(v, nil, shown.Source.String(), repo.MergeOptions{DryRun: true, Into: c.Into, AsRequested: true})
+		if err != nil && (fault.Of(err) == nil || fault.IsLocalFailure(err)) {
+			return err
+		}
+	}
+	rows := m.Changes[:min(len(m.Changes), rowLines)]
+	c.Review = Review{Target: jsonview.ID(m.Target), Request: jsonview.ID(m.Request), Rows: jsonview.Rows(rows), Omitted: len(m.Changes) - len(rows)}
+	if err != nil {
+		c.Review.Problem = fault.Of(err).What
+	} else if len(m.Conflicts) > 0 {
+		c.Review.Problem = "they depend on the choices for the conflicts"
+	}
+	approved = slices.DeleteFunc(approved, func(a objectstore.Account) bool { return slices.Contains(m.Void, a) })
+	c.Merge.Approved, c.Merge.Void, c.Merge.Missing = jsonview.Accounts(approved), jsonview.Accounts(m.Void), max(missing, m.Missing)
+	return nil
 }
 
 // setBy returns the call that last set a conflicting cell or row, as of a block.

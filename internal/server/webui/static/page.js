@@ -126,7 +126,7 @@ signs('form[data-merge]', async (form, ledger) => {
   await again()
 })
 signs('form[data-approve]', async (form, ledger) => {
-  await ledger.approve(form.dataset.approve)
+  await ledger.approve(form.dataset.approve, { target: form.dataset.target, request: form.dataset.request })
   await again()
 })
 
