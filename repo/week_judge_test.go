@@ -140,7 +140,7 @@ func (w *week) checkReplay(s *story, m repo.MergeResult, after string) {
 	for _, v := range m.Verdicts {
 		// A rebase also lists the calls that main has excluded earlier. Erased calls and patches do not run.
 		earlier, _, err := s.Ledger().Judged(v.Transaction, m.Target)
-		if w.must(err); !v.Included && (earlier.Code != "" || !slices.Contains([]string{"AG0411", "AG0412", "AG0414"}, v.Code)) {
+		if w.must(err); !v.Included && (earlier.Code != "" || w.judge.calls[v.Transaction] == "" || !slices.Contains([]string{"AG0411", "AG0412", "AG0414"}, v.Code)) {
 			continue
 		}
 		was := w.judged()

@@ -71,12 +71,19 @@ func TestAnOpenBranchKeepsARowUntilItMergesTheDeletion(t *testing.T) {
 	}
 }
 
-// One branch writes a value that was erased from the history of another, whose state shares a leaf with it.
-func TestABranchWritesAnErasedValueAgain(t *testing.T) {
+func TestRareWeeks(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	w := newWeek(t, 165)
-	for range 30 {
-		w.step()
+	for seed, story := range map[uint64]string{
+		165:  "a branch writes a value that was erased from another",
+		725:  "a revert would bring an erased person back",
+		1086: "a fetched block with erased values has the state of a local head",
+	} {
+		t.Run(story, func(t *testing.T) {
+			w := newWeek(t, seed)
+			for range 30 {
+				w.step()
+			}
+		})
 	}
 }

@@ -1,12 +1,14 @@
 package commit
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -47,7 +49,7 @@ func (b *Builder) seal(g *group, record *branch.MergeRecord) error {
 	if err != nil {
 		return err
 	}
-	if err := sealed.WriteLists(g.batch); err != nil {
+	if err := b.writeLists(g, sealed); err != nil {
 		return fmt.Errorf("storing block %s: %w", block.ID.Short(), err)
 	}
 	if err := l.States().Hold(b.parent, block, sealed); err != nil {
@@ -63,6 +65,30 @@ func (b *Builder) seal(g *group, record *branch.MergeRecord) error {
 	}
 	g.last, g.changesErased = block, g.changesErased || b.p.config.ChangesErased(b.session)
 	return nil
+}
+
+// writeLists adds the lists of a block to a group. A block that enters an erased row again has the same change list as the block that
+// first did, and the stored list lacks the values. So it is replaced, and the collector erases what no head has.
+func (b *Builder) writeLists(g *group, sealed *sqlcontract.Sealed) error {
+	erased, err := b.p.ledger.Store().BesideReplaced(sealed.Changes)
+	if err != nil || !erased {
+		return cmp.Or(err, sealed.WriteLists(g.batch))
+	}
+	if !b.keepHead {
+		g.changesErased, err = true, marks.ErasePending.Set(g.batch)
+	}
+	return cmp.Or(err, sealed.WriteLists(replacingChanges{g.batch}))
+}
+
+// replacingChanges is a batch that overwrites a stored change list.
+type replacingChanges struct{ objectstore.Batch }
+
+func (b replacingChanges) PutHashed(id objectstore.Hash, kind objectstore.Kind, data []byte) error {
+	if kind != objectstore.KindChangeList {
+		return b.Batch.PutHashed(id, kind, data)
+	}
+	_, err := b.ReplaceBeside(kind, data)
+	return err
 }
 
 // store makes a group durable and moves the head to its last block. This is the commit point of every block that is built here;

@@ -29,6 +29,7 @@ type receiver struct {
 	erased    map[objectstore.Hash]bool // values that the directory has erased
 
 	store       *objectstore.DB     // the repository's store
+	local       *ledger.Ledger      // reads store
 	contract    string              // states contain only the rows of this contract; empty: all rows
 	pusher      objectstore.Account // see FetchOptions.pusher
 	mayNameFile func(branch.Block, objectstore.Hash) error
@@ -70,7 +71,7 @@ func (a *receiver) saveTips() error {
 // newReceiver starts to take blocks. load finds the ledger in the store. At most execute transactions
 // are executed again.
 func (r *Replica) newReceiver(ctx context.Context, execute int, load func(*ledger.Ledger) error) (*receiver, error) {
-	a := &receiver{db: r.ledger.Store().Over(), store: r.ledger.Store(), batchSize: receiveBatch}
+	a := &receiver{db: r.ledger.Store().Over(), store: r.ledger.Store(), local: r.ledger, batchSize: receiveBatch}
 	a.ledger = ledger.New(a.db, r.clock)
 	err := load(a.ledger)
 	if err == nil {
@@ -276,7 +277,11 @@ func (a *receiver) putList(batch objectstore.Batch, kind objectstore.Kind, l bra
 	if err != nil {
 		return err
 	}
-	filled := false
+	// A block that enters an erased row again shares its change list with an older one. What no head has is erased after the fetch.
+	filled, err := a.db.BesideReplaced(root)
+	if err != nil {
+		return err
+	}
 	for i, leaf := range leaves {
 		missing, err := sqlcontract.Missing(kind, leaf)
 		if err != nil {
@@ -286,13 +291,13 @@ func (a *receiver) putList(batch objectstore.Batch, kind objectstore.Kind, l bra
 			return fmt.Errorf("the content of leaf %d of its %s is missing, although the directory did not erase it", i, kind)
 		}
 		if len(missing) > 0 && kind == objectstore.KindChangeList {
-			if leaves[i], err = a.ledger.WithHeldValues(leaf); err != nil {
+			if leaves[i], err = a.local.WithHeldValues(leaf); err != nil {
 				return err
 			}
 			filled = filled || len(leaves[i].Beside) > len(leaf.Beside)
 		}
 	}
-	if !filled {
+	if !filled || kind != objectstore.KindChangeList {
 		return nil
 	}
 	if data, err = objectstore.EncodeList(leaves); err == nil {
