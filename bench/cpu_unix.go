@@ -4,7 +4,9 @@ package main
 
 import (
 	"io/fs"
+	"os"
 	"path/filepath"
+	"runtime"
 	"syscall"
 	"time"
 )
@@ -31,4 +33,13 @@ func used(dir string) (total int64) {
 		return nil
 	})
 	return total
+}
+
+// peakMemory returns the largest resident size of a process that has ended, in bytes.
+func peakMemory(p *os.ProcessState) int64 {
+	size := int64(p.SysUsage().(*syscall.Rusage).Maxrss)
+	if runtime.GOOS == "darwin" {
+		return size
+	}
+	return size << 10
 }

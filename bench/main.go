@@ -43,6 +43,7 @@ var parts = []part{
 	{"load", load},
 	{"merge", merging},
 	{"copying", copying},
+	{"import", importing},
 	{"start", commands},
 	{"pages", pages},
 	{"council", council},

@@ -85,8 +85,12 @@ var caches = sync.OnceValues(func() (*pebble.Cache, *pebble.FileCache) {
 	return pebble.NewCache(cacheBytes), pebble.NewFileCache(runtime.GOMAXPROCS(0), openFiles)
 })
 
-// compression is that of all files. Tests replace it.
-var compression = block.ZstdCompression
+// compression is that of all files: Zstandard at level 1, whose encoder needs half the memory of the default level. Tests replace it.
+var compression = func() *block.CompressionProfile {
+	p, fast := *block.ZstdCompression, block.BalancedCompression.DataBlocks
+	p.DataBlocks, p.ValueBlocks, p.OtherBlocks = fast, fast, fast
+	return &p
+}()
 
 // writing is how many stores are open for writing.
 var writing atomic.Int64

@@ -3,6 +3,7 @@ package sqlcontract
 import (
 	"bytes"
 	"errors"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
@@ -24,6 +25,7 @@ func (s *Session) Commit() error {
 	t, base, next := s.tree, s.base.Root(), s.sealed.state
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	loads := len(s.laid) > bulkRows && !slices.ContainsFunc(s.laid, func(r *RowChange) bool { return r.Old != nil })
 	for name, db := range s.touched {
 		old := t.open[name]
 		if old != db && old != nil && old.conn == db.conn {
@@ -34,8 +36,8 @@ func (s *Session) Commit() error {
 			// Only the cache is lost.
 			db.close()
 			delete(t.open, name)
-		} else {
-			t.open[name] = db
+		} else if t.open[name] = db; loads {
+			db.conn.ReleaseMemory()
 		}
 		if old != db && old != nil {
 			old.discard()
@@ -149,7 +151,7 @@ func (s *Session) end() {
 	}
 	s.ended = true
 	s.tree.session = nil
-	s.touched, s.began, s.contracts, s.overlay, s.base = nil, nil, nil, nil, nil
+	s.touched, s.began, s.contracts, s.overlay, s.laid, s.base = nil, nil, nil, nil, nil, nil
 }
 
 // settle ends a transaction on its contract's database.

@@ -94,6 +94,9 @@ func leafEdits(edits []Edit) ([]edit, error) {
 	return work, nil
 }
 
+// bulkItems is the number of neighbouring entries from which an edit counts as a bulk load.
+const bulkItems = 2000
+
 // applier applies edits level by level, from the leaves to the root.
 type applier struct {
 	m     *Map
@@ -238,7 +241,7 @@ func (a *applier) emit(w *window) {
 		put := edit{item: item{key: items[0].key, value: make([]byte, innerValue)}}
 		switch src := items[0].src; {
 		case !isWhole(items):
-			put.kid = new(node)
+			put.kid = &node{loaded: w.level == 0 && len(w.items) > bulkItems && !slices.ContainsFunc(items, func(it item) bool { return it.src != nil })}
 			a.jobs = append(a.jobs, job{items: items, node: put.kid, value: put.value})
 		case src == a.top: // a new level above needs an entry for the old root too
 			put.kid = src

@@ -149,8 +149,9 @@ func (m *Map) Write(put Put) (stored func(), err error) {
 	}
 	return func() {
 		for _, n := range written {
-			n.stored.Store(true)
-			m.cache.add(n)
+			if n.stored.Store(true); !n.loaded {
+				m.cache.add(n)
+			}
 		}
 	}, nil
 }

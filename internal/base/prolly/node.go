@@ -53,6 +53,10 @@ type node struct {
 	// made. It is nil if there are none; otherwise it has one slot for each entry.
 	outside [][]byte
 
+	// loaded is set for a leaf that a bulk load has filled. It is cached only when somebody reads it, so that a load does not displace
+	// the nodes that are in use.
+	loaded bool
+
 	// stored is set after the node and its subtree are committed.
 	stored atomic.Bool
 

@@ -101,3 +101,10 @@ func boundedFree(tls *libc.TLS, p uintptr) {
 	resize(tls, heap.size(tls, p), 0)
 	heap.free(tls, p)
 }
+
+// ReleaseMemory empties the page cache, as far as no transaction needs it.
+func (c *Conn) ReleaseMemory() {
+	if !c.closed {
+		sqlite3.Xsqlite3_db_release_memory(c.tls, c.db)
+	}
+}

@@ -115,6 +115,9 @@ func convert(v any, declared Kind, to Type, place Conversion) (any, error) {
 	case JSONB:
 		return boxed(normalizeJSON(v.(string)))
 	}
+	if to.Kind == Date && (from == Text || from == Date) && IsDate(v.(string)) {
+		return v, nil
+	}
 	return convertTemporal(v.(string), from, to)
 }
 

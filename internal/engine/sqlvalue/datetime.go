@@ -282,3 +282,21 @@ func fromUnix(seconds float64) moment {
 	}
 	return moment(math.RoundToEven((seconds + float64(unixEpoch/second)) * second))
 }
+
+// IsDate tells whether a text is the cell of a DATE.
+func IsDate(text string) bool {
+	if len(text) != len(time.DateOnly) || text[4] != '-' || text[7] != '-' {
+		return false
+	}
+	n := 0 // the digits as one number
+	for i, c := range []byte(text) {
+		if i == 4 || i == 7 {
+			continue
+		} else if c < '0' || c > '9' {
+			return false
+		}
+		n = n*10 + int(c-'0')
+	}
+	year, month, d := n/10000, n/100%100, n%100
+	return year > 0 && month >= 1 && month <= 12 && d >= 1 && (d <= 28 || time.Date(year, time.Month(month), d, 0, 0, 0, 0, time.UTC).Day() == d)
+}

@@ -3,6 +3,7 @@ package sqlvalue
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/decimal"
@@ -17,21 +18,15 @@ import (
 //
 // Each gives NULL if an argument is NULL.
 func Register(c *sqlite.Conn) error {
-	var from, to lastType
+	var types recentTypes
 	assign := func(args []any) (any, error) {
-		kind, t := from.of(args[1]).Kind, to.of(args[2])
-		if text, ok := args[0].(string); ok && kind == Decimal && t.Kind == Decimal { // the usual sum fits as it is
-			if d, err := decimal.Parse(text); err == nil && d.String() == text && t.holds(d) {
-				return args[0], nil
-			}
-		}
-		cell, err := Assign(args[0], kind, t)
+		cell, err := types.convert(args, Assignment)
 		if e, ok := errors.AsType[*Error](err); ok {
 			e.Target, _ = args[3].(string)
 		}
 		return cell, err
 	}
-	cast := func(args []any) (any, error) { return Cast(args[0], from.of(args[1]).Kind, to.of(args[2])) }
+	cast := func(args []any) (any, error) { return types.convert(args, Explicit) }
 	err := errors.Join(
 		c.CreateFunction("aergo_assign", 4, true, strict(assign)),
 		c.CreateFunction("aergo_cast", 3, true, strict(cast)),
@@ -80,23 +75,41 @@ func strict(fn func([]any) (any, error)) func([]any) (any, error) {
 	}
 }
 
-// lastType spares the parsing of a type name that is the same as in the call before.
-type lastType struct {
-	name string
-	t    Type
+// recentTypes spares the parsing of the type names that a statement passes for each row.
+type recentTypes struct {
+	names [8]string
+	types [8]Type
+	next  int
 }
 
-func (l *lastType) of(arg any) Type {
-	if name, _ := arg.(string); name != l.name {
-		l.name, l.t = name, Of(name)
+func (r *recentTypes) of(arg any) Type {
+	name, _ := arg.(string)
+	i := slices.Index(r.names[:], name)
+	if i < 0 {
+		i, r.next = r.next, (r.next+1)%len(r.names)
+		r.names[i], r.types[i] = name, Of(name)
 	}
-	return l.t
+	return r.types[i]
+}
+
+// convert converts a value, whose type and new type follow it in args. Most amounts fit as they are, and then need no allocation.
+func (r *recentTypes) convert(args []any, place Conversion) (any, error) {
+	from, to := r.of(args[1]).Kind, r.of(args[2])
+	if text, ok := args[0].(string); ok && to.Kind == Decimal && (from == Decimal || from == Any) {
+		if d, err := decimal.Parse(text); err == nil && d.String() == text && to.holds(d) {
+			return args[0], nil
+		}
+	}
+	return convert(args[0], from, to, place)
 }
 
 func unquoteFunction(args []any) (any, error) {
 	text, err := toText(args[0])
 	if err != nil {
 		return nil, err
+	}
+	if n := len(text); n >= 2 && text[0] == '"' && text[n-1] == '"' && !strings.ContainsFunc(text[1:n-1], func(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' }) {
+		return text[1 : n-1], nil
 	}
 	return jsonText(text)
 }
