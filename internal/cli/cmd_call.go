@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/human"
@@ -25,7 +26,7 @@ import (
 func (a *app) callCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "call", Usage: "run an action of a contract", ArgsUsage: "CONTRACT.ACTION [name=value…] | --batch=FILE", Category: "work",
-		Flags: []ucli.Flag{
+		Flags: append([]ucli.Flag{
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "call on branch `B`, not the current one"},
 			&ucli.BoolFlag{Name: "create", Aliases: []string{"c"}, Usage: "create that branch first"},
 			&ucli.BoolFlag{Name: "scratch", Usage: "with -c: make a scratch branch, whose calls can never be merged or published"},
@@ -37,12 +38,11 @@ func (a *app) callCommand() *ucli.Command {
 			&ucli.BoolFlag{Name: "final", Usage: "wait until the branch's validators have made the block final"},
 			&ucli.StringFlag{Name: "batch", Usage: "run the calls in `FILE`, one JSON object on each line; - reads standard input"},
 			&ucli.StringFlag{Name: "csv", Usage: "run the action once for each line of the table in `FILE`; - reads standard input"},
-			&ucli.StringFlag{Name: "separator", Usage: "with --csv: fields are separated by `C` (default: detected)"},
 			&ucli.StringSliceFlag{Name: "map", Usage: "with --csv: for `ARG=COLUMN`, take argument ARG from this column; may be repeated"},
 			&ucli.IntFlag{Name: "block-size", Usage: "put `N` transactions of a batch into each block", Value: repo.DefaultBlockSize},
 			&ucli.StringFlag{Name: "refused", Usage: "write refused lines to `FILE`"},
 			&ucli.BoolFlag{Name: "stop-on-error", Usage: "stop a batch at the first refused line"},
-		},
+		}, flags.Table()...),
 		Action: a.call,
 	}
 }
@@ -60,7 +60,7 @@ func (a *app) call(c *ucli.Context) error {
 	if c.NArg() == 0 {
 		return fault.New(fault.InvalidArgument, "aergo call CONTRACT.ACTION NAME=VALUE · aergo call CONTRACT", "no action was given; to list the actions of a contract, give only its name")
 	}
-	for _, f := range []string{"refused", "stop-on-error", "block-size", "map"} {
+	for _, f := range []string{"refused", "stop-on-error", "block-size", "map", "encoding", "decimal-mark", "date-order", "header-row", "sheet", "totals"} {
 		if c.IsSet(f) {
 			return fault.New(fault.UnknownFlag, "aergo call --batch FILE.jsonl", "--%s works only with --batch or --csv", f)
 		}

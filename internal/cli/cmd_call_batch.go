@@ -15,8 +15,9 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/batchfile"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -60,7 +61,8 @@ type batchJSON struct {
 	Head     string `json:"head"`
 	File     string `json:"refused_file,omitempty"`
 
-	Unused []string `json:"unused_columns,omitempty"` // of a CSV file: no argument takes them
+	Unused  []string            `json:"unused_columns,omitempty"` // of a CSV file: no argument takes them
+	LeftOut []tablefile.LeftOut `json:"left_out,omitempty"`       // its lines that are no rows
 }
 
 // found caches the result of looking up an action.
@@ -115,12 +117,11 @@ func (a *app) callBatch(c *ucli.Context) (failed error) {
 	if err != nil {
 		return err
 	}
-	next, unused := batchfile.ReadJSON(in), []string(nil)
-	if c.IsSet("csv") {
-		if next, unused, err = a.csvLines(c, r, in, total >= 0); err != nil {
-			return err
-		}
+	calls, err := a.readBatch(c, r, in, file, total >= 0)
+	if err != nil {
+		return err
 	}
+	defer func() { failed = cmp.Or(failed, calls.Close()) }()
 	key, err := a.key()
 	if err != nil {
 		return err
@@ -140,15 +141,15 @@ func (a *app) callBatch(c *ucli.Context) (failed error) {
 	b := &batch{
 		a: a, r: r, branch: branch, keyed: c.String("idempotency-key"), stop: c.Bool("stop-on-error"),
 		actions: map[string]found{}, sent: map[int][]byte{}, caller: keys.Account(key), seen: watched{},
-		sum: batchJSON{Branch: branch, Unused: unused}, refused: &refusedFile{disk: a.disk, path: refused},
-		bar: a.Progress("lines", total),
+		sum: batchJSON{Branch: branch, Unused: calls.Unused, LeftOut: calls.LeftOut}, refused: &refusedFile{disk: a.disk, path: refused},
+		bar: a.Progress("lines", cmp.Or(calls.Count, total)),
 	}
 	if info, err := a.disk.Stat(refused); err == nil && info.Mode().IsRegular() { // it has the refused lines of an earlier run
 		if err := a.disk.RemoveAll(refused); err != nil {
 			return fault.New(fault.FileAccess, "", "%s contains the refused lines of an earlier run, and cannot be removed: %w", refused, err)
 		}
 	}
-	return b.run(key, next, c.Int("block-size"))
+	return b.run(key, calls.Next, c.Int("block-size"))
 }
 
 // refusedPath returns the file for the lines of a batch that are refused.
@@ -251,9 +252,6 @@ func (b *batch) read(ctx context.Context, next batchfile.NextLine, send func(con
 		}
 		if err := ctx.Err(); err != nil {
 			return err
-		}
-		if n == 1 {
-			line = bytes.TrimPrefix(line, []byte("\ufeff")) // Windows programs write this mark before a text
 		}
 		if err == nil && len(bytes.TrimSpace(line)) == 0 {
 			b.mu.Lock()
@@ -463,44 +461,29 @@ func (f *refusedFile) close() error {
 	return errors.Join(f.out.Flush(), f.file.Close())
 }
 
-// csvLines reads the batch of --csv. rereadable is false for a pipe.
-func (a *app) csvLines(c *ucli.Context, r *repo.Repository, in io.Reader, rereadable bool) (next batchfile.NextLine, unused []string, err error) {
-	if c.NArg() == 0 {
-		return nil, nil, fault.New(fault.InvalidArgument, batchfile.CSVForm, "--csv needs the name of the action to call for each line")
+// readBatch starts to read the calls of --batch or --csv. rereadable is false for a pipe.
+func (a *app) readBatch(c *ucli.Context, r *repo.Repository, in io.Reader, name string, rereadable bool) (calls *batchfile.Batch, err error) {
+	o := batchfile.Options{
+		Name: name, Rereadable: rereadable, Ask: a.untilClear,
+		Call: c.Args().First(), Map: c.StringSlice("map"), Constants: c.Args().Tail(), KeyColumn: c.String("idempotency-key"),
 	}
 	at := c.String("branch")
 	if c.Bool("create") {
 		at = "" // a new branch starts at the current branch
 	}
-	_, action, err := a.findAction(r, at, c.Args().First())
-	if err != nil {
-		return nil, nil, err
+	switch o.Format, err = flags.TableFormat(c); {
+	case err != nil:
+	case !c.IsSet("csv"):
+		calls, err = batchfile.ReadJSON(in, o)
+	case c.NArg() == 0:
+		err = fault.New(fault.InvalidArgument, batchfile.CSVForm, "--csv needs the name of the action to call for each line")
+	default:
+		if _, o.Action, err = a.findAction(r, at, o.Call); err == nil {
+			calls, err = batchfile.ReadTable(a.ctx, in, o)
+		}
 	}
-	comma, err := separator(c)
-	if err != nil {
-		return nil, nil, err
+	for i := 0; err == nil && i < len(calls.Notes); i++ {
+		a.Note("%s", human.Clean(calls.Notes[i]))
 	}
-	next, unused, err = batchfile.ReadCSV(in, batchfile.CSVOptions{
-		Name: c.String("csv"), Rereadable: rereadable, Comma: comma, Call: c.Args().First(), Action: action,
-		Map: c.StringSlice("map"), Constants: c.Args().Tail(), KeyColumn: c.String("idempotency-key"),
-	})
-	if len(unused) > 0 {
-		a.Note("No argument of %s takes these columns, so they are left out: %s.", c.Args().First(), human.Clean(strings.Join(slicesx.Map(unused, strconv.Quote), ", ")))
-	}
-	return next, unused, err
-}
-
-// separator returns the character of --separator, or 0 if the flag is not set.
-func separator(c *ucli.Context) (byte, error) {
-	s := c.String("separator")
-	if s == `\t` || s == "tab" {
-		s = "\t"
-	}
-	if len(s) > 1 || s == "\"" || s == "\n" || s == "\r" {
-		return 0, fault.New(fault.InvalidArgument, "--separator ';'", "--separator takes one character that can separate fields, not %q", s)
-	}
-	if s == "" {
-		return 0, nil
-	}
-	return s[0], nil
+	return calls, err
 }

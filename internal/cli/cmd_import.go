@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/importview"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -18,61 +18,33 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type importJSON struct {
-	File     string            `json:"file"`
-	Contract string            `json:"contract"`
-	Status   string            `json:"status"` // drafted, imported, unchanged
-	Tables   []importTableJSON `json:"tables"`
-	Notes    []importer.Note   `json:"notes"`
-	Plan     []string          `json:"plan"`
-	Source   string            `json:"source,omitempty"` // with --draft
-	Files    []string          `json:"files"`            // written by -o
-	importer.Loaded
-	Branch string `json:"branch,omitempty"`
-	Head   string `json:"head,omitempty"`
-}
-
-type importTableJSON struct {
-	Table string   `json:"table"`
-	From  string   `json:"from"`
-	Rows  int64    `json:"rows"`
-	Key   []string `json:"key"`
-}
-
 func (a *app) importCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "import", Usage: "import a CSV file, an SQLite database or an SQL dump", ArgsUsage: "FILE.csv|FILE.sqlite|DUMP.sql", Category: "work",
-		Flags: []ucli.Flag{
+		Name: "import", Usage: "import CSV, xlsx, JSON, an SQLite database or an SQL dump", ArgsUsage: "FILE", Category: "work",
+		Flags: append([]ucli.Flag{
 			&ucli.StringFlag{Name: "as", Usage: "name the contract `N` (default: the name of the file)"},
-			&ucli.StringSliceFlag{Name: "table", Usage: "for a database or dump: import only table `T`, may be repeated; for a CSV file: name its table T"},
-			&ucli.StringFlag{Name: "primary-key", Usage: "for a CSV file: use column `COL` as primary key, or several separated by commas"},
-			&ucli.StringFlag{Name: "separator", Usage: "for a CSV file: fields are separated by `C` (default: detected)"},
+			&ucli.StringSliceFlag{Name: "table", Usage: "for a database or dump: import only table `T`, may be repeated; for another file: name its table T"},
+			&ucli.StringFlag{Name: "primary-key", Usage: "for CSV, xlsx and JSON: use column `COL` as primary key, or several separated by commas"},
+			&ucli.StringSliceFlag{Name: "type", Usage: "for `COL=TYPE`, give column COL this type; may be repeated"},
 			&ucli.BoolFlag{Name: "skip", Usage: "if a stored row has the same key and other values, keep the stored row"},
 			&ucli.BoolFlag{Name: "update", Usage: "if a stored row has the same key and other values, replace its values"},
+			&ucli.BoolFlag{Name: "append", Usage: "in a table without a key, add every row, even if an equal one is stored"},
+			&ucli.BoolFlag{Name: "replace", Usage: "make the table equal to the file: update rows, and delete those that the file lacks"},
+			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be stored, and write nothing"},
 			&ucli.BoolFlag{Name: "draft", Usage: "print the contract, and deploy nothing"},
 			&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "with --draft: write the contract to `FILE.sql`"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "import on branch `B`, not the current one"},
-		},
+		}, flags.Table()...),
 		Action: a.importFile,
 	}
 }
 
 func (a *app) importFile(c *ucli.Context) error {
 	name := c.Args().First()
-	if as := c.String("as"); as != "" && (!contractName.MatchString(as) || strings.HasPrefix(as, "aergo_") || strings.HasSuffix(as, "_test")) {
-		return fault.New(fault.InvalidArgument, "aergo import "+name+" --as shop", "%q cannot be the name of a contract: use lower-case letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", as)
-	}
-	o := importer.Options{Contract: c.String("as"), Tables: c.StringSlice("table")}
-	if k := c.String("primary-key"); k != "" {
-		o.Key = strings.Split(k, ",")
-	}
-	comma, err := separator(c)
+	o, err := importOptions(c)
 	if err != nil {
 		return err
 	}
-	o.Separator = comma
-	bar := a.Progress("rows read", -1)
-	o.Progress = func(rows int64) { bar.Set(int(rows), -1) }
 	path, done, err := a.disk.Borrow(a.path(name))
 	if err != nil {
 		return err
@@ -80,31 +52,66 @@ func (a *app) importFile(c *ucli.Context) error {
 	defer done()
 	r, err := a.open()
 	if err == nil {
-		o.Dialect, err = importer.DialectFor(r, c.String("branch"), path, o)
+		err = o.Target(r, c.String("branch"), path)
 	}
-	if err != nil && !fault.Is(err, fault.NoLedger) { // a draft needs no ledger
+	if err != nil && !(c.Bool("draft") && fault.Is(err, fault.NoLedger)) { // a draft needs no ledger
 		return err
 	}
-	file, err := importer.Open(a.ctx, path, o)
-	bar.End()
+	if c.Bool("draft") {
+		o.Deployed = nil
+	}
+	var file *importer.File
+	err = a.untilClear(&o.Format, func() (err error) {
+		bar := a.Progress("rows read", -1)
+		defer bar.End()
+		o.Progress = func(rows int64) { bar.Set(int(rows), -1) }
+		file, err = importer.Open(a.ctx, path, o)
+		return err
+	})
 	if err != nil {
 		return err
 	}
 	defer func() { _ = file.Close() }()
-	j := importJSON{File: name, Contract: file.Draft.Contract, Notes: append([]importer.Note{}, file.Draft.Notes...), Plan: []string{}, Files: []string{}}
-	j.Tables = importTables(file.Draft)
 	if c.Bool("draft") {
-		return a.importDraft(file, j, c.String("output"))
+		return a.importDraft(file, importview.ReportOf(name, file.Draft), c.String("output"))
 	}
-	return a.importLoad(c, file, j)
+	return a.importLoad(c, r, file)
 }
 
-func importTables(d *importer.Draft) []importTableJSON {
-	return slicesx.Map(d.Tables, func(t *importer.Table) importTableJSON { return importTableJSON{t.Name, t.From, t.Rows, t.Key} })
+func importOptions(c *ucli.Context) (o importer.Options, err error) {
+	if as := c.String("as"); as != "" && (!contractName.MatchString(as) || strings.HasPrefix(as, "aergo_") || strings.HasSuffix(as, "_test")) {
+		return o, fault.New(fault.InvalidArgument, "aergo import "+c.Args().First()+" --as shop", "%q cannot be the name of a contract: use lower-case letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", as)
+	}
+	o = importer.Options{Contract: c.String("as"), Tables: c.StringSlice("table")}
+	if k := c.String("primary-key"); k != "" {
+		o.Key = strings.Split(k, ",")
+	}
+	for _, text := range c.StringSlice("type") {
+		t, err := importer.ParseType(text)
+		if err != nil {
+			return o, err
+		}
+		o.Types = append(o.Types, t)
+	}
+	o.Format, err = flags.TableFormat(c)
+	return o, err
+}
+
+// importMode returns what the flags say about the rows that a table has.
+func importMode(c *ucli.Context) (mode importer.Other, err error) {
+	names := []string{importer.Skip: "skip", importer.Update: "update", importer.Append: "append", importer.Replace: "replace"}
+	for other := importer.Skip; other <= importer.Replace; other++ {
+		if c.Bool(names[other]) && mode != importer.Refuse {
+			return mode, fault.New(fault.UnknownFlag, "", "--%s and --%s cannot be used together", names[mode], names[other])
+		} else if c.Bool(names[other]) {
+			mode = other
+		}
+	}
+	return mode, nil
 }
 
 // importDraft prints the contract, or writes it.
-func (a *app) importDraft(file *importer.File, j importJSON, output string) error {
+func (a *app) importDraft(file *importer.File, j importview.Report, output string) error {
 	j.Status, j.Source = "drafted", file.Draft.Source()
 	files, err := a.writeDraft(file, output)
 	if err != nil {
@@ -115,13 +122,13 @@ func (a *app) importDraft(file *importer.File, j importJSON, output string) erro
 		return a.emit(j)
 	}
 	if output == "" {
-		for _, n := range j.Notes { // notes go to standard error, so that a shell can redirect the contract to a file
-			a.Note("%s", human.CleanLines(n.String()))
+		for _, note := range importview.Notes(file.Draft) { // notes go to standard error, so that a shell can redirect the contract to a file
+			a.Note("%s", note)
 		}
 		_, err := a.Out.WriteString(j.Source)
 		return err
 	}
-	a.report(j.Notes)
+	importview.PrintNotes(&a.Printer, file.Draft)
 	a.Done("%s, for %s of %s.", output, human.Plural(int(file.Rows()), "row"), j.File)
 	a.Next("aergo deploy %s --name %s · aergo import %s --as %s", output, j.Contract, j.File, j.Contract)
 	return nil
@@ -148,118 +155,78 @@ func (a *app) writeDraft(file *importer.File, output string) ([]string, error) {
 	return []string{output}, nil
 }
 
-// report prints what was changed or left out.
-func (a *app) report(notes []importer.Note) {
-	if len(notes) == 0 {
-		return
+// importLoad shows what the import will do. After a confirmation it deploys the draft if necessary, and loads the rows.
+func (a *app) importLoad(c *ucli.Context, r *repo.Repository, file *importer.File) (err error) {
+	o := importer.LoadOptions{Branch: cmp.Or(c.String("branch"), r.Ledger().Current())}
+	if o.Other, err = importMode(c); err != nil {
+		return err
 	}
-	a.Say("The import changes or omits the following:")
-	for _, n := range notes {
-		a.Say("  %s", human.Clean(n.String()))
-	}
-}
-
-// importLoad deploys the draft if necessary, and loads the rows.
-func (a *app) importLoad(c *ucli.Context, file *importer.File, j importJSON) error {
-	r, err := a.open()
+	j, err := a.importPlan(c, r, file, o)
 	if err != nil {
 		return err
 	}
-	branch := cmp.Or(c.String("branch"), r.Ledger().Current())
-	other := importer.Refuse
-	switch {
-	case c.Bool("skip") && c.Bool("update"):
-		return fault.New(fault.UnknownFlag, "", "--skip and --update cannot be used together")
-	case c.Bool("skip"):
-		other = importer.Skip
-	case c.Bool("update"):
-		other = importer.Update
+	if c.Bool("dry-run") {
+		a.Say("Dry run: nothing was imported.")
+		return a.document(j)
 	}
-	inForce, err := file.Prepare(a.ctx, r, branch)
-	if err != nil {
+	if err := a.confirm("Import?", "Repeat the command with --yes."); err != nil {
 		return err
 	}
-	j.Tables = importTables(file.Draft) // as the contract in force calls them
-	j.Notes = append(j.Notes[:0], file.Draft.Notes...)
-	if j.Files, err = a.writeDraft(file, c.String("output")); err != nil {
-		return err
-	}
-	if err := a.importPlan(r, branch, file, inForce == "", &j); err != nil {
-		return err
-	}
-	if err := a.confirm("Import?", "aergo import "+j.File+" --yes"); err != nil {
-		return err
-	}
-	key, err := a.key()
-	if err != nil {
+	if o.Key, err = a.key(); err != nil {
 		return err
 	}
 	total := int(file.Rows())
 	bar := a.Progress("rows", total)
-	loaded, err := file.Load(a.ctx, r, importer.LoadOptions{Key: key, Branch: branch, Other: other, Progress: func(rows int64) { bar.Set(int(rows), total) }})
-	bar.End()
-	j.Loaded, j.Branch, j.Status = loaded, branch, "imported"
-	if err == nil && loaded.Calls == 0 && loaded.Deployed == 0 {
-		j.Status = "unchanged"
+	o.Progress = func(rows int64) { bar.Set(int(rows), total) }
+	j.Loaded, err = file.Load(a.ctx, r, o)
+	if bar.End(); j.Rows > 0 && err != nil && o.Other == importer.Append {
+		a.Note("%s of %d are loaded. With --append, the same command would store them again.", human.Plural(int(j.Rows), "row"), total)
+	} else if j.Rows > 0 && errors.Is(err, context.Canceled) {
+		a.Note("%s of %d are loaded. Run the same command again to load the rest.", human.Plural(int(j.Rows), "row"), total)
 	}
-	if head, e := r.Ledger().Resolve(branch); e == nil {
-		j.Head = jsonview.ID(head)
-	}
-	if err != nil {
-		if loaded.Rows > 0 && errors.Is(err, context.Canceled) {
-			a.Note("%s of %d are loaded. Run the same command again to load the rest.", human.Plural(int(loaded.Rows), "row"), file.Rows())
-		}
+	head, unknown := r.Ledger().Resolve(o.Branch)
+	if err = cmp.Or(err, unknown); err != nil {
 		return err
 	}
-	if a.JSON {
-		return a.emit(j)
+	if j.Status, j.Head = "imported", jsonview.ID(head); j.Calls == 0 && j.Deployed == 0 {
+		j.Status = "unchanged"
 	}
-	if j.Status == "unchanged" {
-		text := fmt.Sprintf("%s already has %s of the file", j.Contract, human.Plural(int(loaded.Repeated), "row"))
-		if loaded.Skipped > 0 {
-			text += fmt.Sprintf(", and %d with other values that --skip kept", loaded.Skipped)
-		}
-		a.Done("Nothing to do: %s.", text)
-		return nil
+	if j.Forgotten != nil {
+		a.Note("The flags are not remembered for the next file: %s", human.CleanLines(j.Forgotten.Error()))
 	}
-	text := fmt.Sprintf("%s imported into %s, %s in %s%s", human.Plural(int(loaded.Rows), "row"), j.Contract, human.Plural(loaded.Calls, "call"), human.Plural(loaded.Blocks, "block"), a.onBranch(branch))
-	for _, more := range []struct {
-		rows int64
-		what string
-	}{{loaded.Again, "now stored twice, because the table has no key: aergo revert removes them"}, {loaded.Repeated, "existed already"}, {loaded.Updated, "had other values and were updated"}, {loaded.Skipped, "had other values and were kept"},
-		{loaded.Ignored, "NOT stored, because the contract's load action ignored them"}} {
-		if more.rows > 0 {
-			text += fmt.Sprintf("; %d %s", more.rows, more.what)
-		}
+	if a.Done("%s.", j.Result(a.onBranch(o.Branch))); j.Status == "imported" {
+		a.Next("aergo query %s · aergo contract show %s", human.ShellWord("SELECT * FROM "+aergosql.Name(j.Contract)+"."+aergosql.Name(j.Tables[0].Table)+" LIMIT 10"), j.Contract)
 	}
-	a.Done("%s.", text)
-	a.Next("aergo query %s · aergo contract show %s", human.ShellWord("SELECT * FROM "+aergosql.Name(j.Contract)+"."+aergosql.Name(j.Tables[0].Table)+" LIMIT 10"), j.Contract)
-	return nil
+	return a.document(j)
 }
 
 // importPlan shows what will be deployed and loaded.
-func (a *app) importPlan(r *repo.Repository, branch string, file *importer.File, fresh bool, j *importJSON) error {
-	if fresh {
-		plan, err := r.Plan(a.ctx, branch, j.Contract, file.Draft.Source())
+func (a *app) importPlan(c *ucli.Context, r *repo.Repository, file *importer.File, o importer.LoadOptions) (j importview.Report, err error) {
+	active, err := file.Prepare(a.ctx, r, o)
+	if err != nil {
+		return j, err
+	}
+	j = importview.ReportOf(c.Args().First(), file.Draft)
+	j.Status, j.Branch = "planned", o.Branch
+	if j.Files, err = a.writeDraft(file, c.String("output")); err != nil {
+		return j, err
+	}
+	text := "Contract " + j.Contract + " is deployed already and matches the file."
+	if active == "" {
+		plan, err := r.Plan(a.ctx, o.Branch, j.Contract, file.Draft.Source())
 		if err != nil {
-			return err
+			return j, err
 		}
-		if len(j.Files) == 0 {
+		if text, j.Plan = plan.String(), planLines(plan); len(j.Files) == 0 {
 			a.Say("%s\n-- Each table gets the actions add_, change_, remove_ and load_. The whole contract: aergo import %s --draft\n", human.CleanLines(file.Draft.Schema()), j.File)
 		}
-		a.report(j.Notes)
-		a.Say("%s", strings.TrimSpace(human.CleanLines(plan.String())))
-		j.Plan = planLines(plan)
-	} else if w := file.Widening; w != nil {
-		a.report(j.Notes)
-		a.Say("%s", strings.TrimSpace(human.CleanLines(w.Plan.String())))
-		j.Plan = planLines(w.Plan)
-	} else {
-		a.report(j.Notes)
-		a.Say("Contract %s is deployed already and matches the file.", j.Contract)
+	} else if file.Change != nil {
+		text, j.Plan = file.Change.Plan.String(), planLines(file.Change.Plan)
 	}
+	importview.PrintNotes(&a.Printer, file.Draft)
+	a.Say("%s", strings.TrimSpace(human.CleanLines(text)))
 	for _, t := range file.Draft.Tables {
-		a.Say("  %s for table %s, key %s", human.Plural(int(t.Rows), "row"), t.Name, strings.Join(t.Key, ", "))
+		importview.PrintPlan(&a.Printer, t)
 	}
-	return nil
+	return j, nil
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +15,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 )
 
 // confirm asks for a confirmation. Without a terminal it returns an error that names --yes.
@@ -24,8 +27,32 @@ func (a *app) confirm(question, command string) error {
 	if !a.inTerminal || a.JSON {
 		return fault.New(fault.ConfirmationNeeded, command, "this command needs a confirmation, but there is no terminal")
 	}
+	s, err := a.prompt(question + " [y/N]")
+	if err == nil && s != "y" && s != "yes" {
+		return fault.New(fault.Declined, "", "you did not confirm: the answer was no, so nothing was changed")
+	}
+	return err
+}
+
+// untilClear reads a table. On a terminal it asks about what is ambiguous, and reads again with the answer in the format.
+func (a *app) untilClear(format *tablefile.Format, read func() error) error {
+	for {
+		err := read()
+		q, ok := errors.AsType[*tablefile.Question](err)
+		if !ok || !a.inTerminal || a.JSON || a.cmd.Bool("yes") {
+			return err
+		}
+		answer, failed := a.prompt(human.CleanLines(q.Prompt()))
+		if failed != nil || format.Set(q.Flag, answer) != nil {
+			return cmp.Or(failed, err)
+		}
+	}
+}
+
+// prompt returns a line from the terminal in lower case.
+func (a *app) prompt(question string) (string, error) {
 	_ = a.Out.Flush()
-	fmt.Fprintf(a.Err, "%s [y/N] ", question)
+	fmt.Fprintf(a.Err, "%s ", question)
 	var line string
 	err := notify.Await(a.ctx, func() (err error) {
 		line, err = bufio.NewReader(a.stdin).ReadString('\n')
@@ -35,12 +62,9 @@ func (a *app) confirm(question, command string) error {
 		fmt.Fprintln(a.Err)
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
-		return fmt.Errorf("reading the answer: %w", err)
+		return "", fmt.Errorf("reading the answer: %w", err)
 	}
-	if s := strings.ToLower(strings.TrimSpace(line)); s != "y" && s != "yes" {
-		return fault.New(fault.Declined, "", "you did not confirm: the answer was no, so nothing was changed")
-	}
-	return nil
+	return strings.ToLower(strings.TrimSpace(line)), nil
 }
 
 // readText reads a text file of the command line, or standard input for "-".

@@ -2,9 +2,12 @@ package batchfile
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"maps"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,127 +15,165 @@ import (
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/importview"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/human"
-	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // CSVForm is the form of the command line that reads a table.
 const CSVForm = "aergo call CONTRACT.ACTION --csv FILE [--map ARG=COLUMN] [name=value…]"
 
-// CSVOptions say how the rows of a table become calls.
-type CSVOptions struct {
-	Name       string // of the file, for errors
-	Rereadable bool   // the input is a regular file
-	Comma      byte   // 0: the first line decides
-
-	Call      string // CONTRACT.ACTION
-	Action    *sqlcontract.Action
-	Map       []string // ARG=COLUMN
-	Constants []string // name=value, for all calls
-	KeyColumn string   // has the idempotency key; may be empty
+// ReadTable converts a table to a batch of calls of one action. It reads the whole input first, because a later line can show how to read
+// an earlier one.
+func ReadTable(ctx context.Context, in io.Reader, o Options) (_ *Batch, err error) {
+	b := &Batch{}
+	file, ok := in.(io.ReadSeeker)
+	if !ok || !o.Rereadable {
+		if b.spool, err = os.CreateTemp("", "aergo-batch"); err != nil {
+			return nil, err
+		}
+		file = b.spool
+		err = notify.Await(ctx, func() error {
+			_, err := io.Copy(b.spool, in)
+			return err
+		}, func() {})
+	}
+	if err == nil {
+		err = o.Ask(&o.Format, func() error { return b.open(ctx, file, o) })
+	}
+	if err != nil {
+		return nil, cmp.Or(b.Close(), err)
+	}
+	return b, nil
 }
 
-// ReadCSV converts a table (RFC 4180, the first line has the column names) to a batch of calls of one action. unused are the
-// columns that no argument takes. If the input can be read twice, a file that is not a valid table in UTF-8 is refused at once.
-func ReadCSV(in io.Reader, o CSVOptions) (next NextLine, unused []string, err error) {
-	name, comma := o.Name, o.Comma
-	if file, ok := in.(io.ReadSeeker); ok && o.Rereadable {
-		if err := checkTable(file, name, comma); err != nil {
-			return nil, nil, err
-		}
-	}
-	records, err := csvfile.NewReader(in, name, comma)
+func (b *Batch) open(ctx context.Context, file io.ReadSeeker, o Options) error {
+	table, err := readSheet(ctx, file, o)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
-	first, err := readUTF8(records, name)
-	if err == io.EOF {
-		return nil, nil, fault.New(fault.InvalidArgument, CSVForm, "%s is empty: the first line must name the columns", name)
+	t := &csvTable{call: o.Call, constants: map[string]any{}, columns: map[string]int{}, mapped: map[string]bool{}, beside: -1, notations: map[string]*tablefile.Notation{}}
+	head, err := headOf(table, o)
+	if err == nil {
+		err = t.arrange(o.Action, head, o.Map, o.Constants)
 	}
 	if err != nil {
-		return nil, nil, err
-	}
-	head := slices.Clone(first.Fields)
-	t := &csvTable{call: o.Call, constants: map[string]any{}, columns: map[string]int{}, mapped: map[string]bool{}, beside: -1}
-	if err := t.arrange(o.Action, head, o.Map, o.Constants); err != nil {
-		return nil, nil, err
+		return err
 	}
 	if t.key = o.KeyColumn; t.key != "" && t.param(t.key) == nil {
 		if t.beside, err = column(head, t.key); err != nil {
-			return nil, nil, err
+			return err
 		} else if t.beside < 0 {
-			return nil, nil, fault.New(fault.InvalidArgument, suggest.JoinHints(suggest.DidYouMean(t.key, head), "Its columns: "+strings.Join(head, ", ")), "there is no column %q for the idempotency key", t.key)
+			return fault.New(fault.InvalidArgument, suggest.JoinHints(suggest.DidYouMean(t.key, head), "Its columns: "+strings.Join(head, ", ")), "there is no column %q for the idempotency key", t.key)
 		}
 	}
-	if unused, err = t.unused(head); err != nil {
-		return nil, nil, err
+	if b.Unused, err = t.unused(head, table.Empty); err != nil {
+		return err
 	}
-	return func() (int, []byte, error) {
-		record, err := readUTF8(records, name)
-		for err == nil && len(record.Null) == 1 && record.Null[0] { // a stray empty line must not become a call
-			record, err = readUTF8(records, name)
-		}
-		if f := fault.Of(err); f != nil { // only in a pipe, whose earlier lines have run
-			err = fault.New(f.ID, "Correct the input, and send only the lines from this one on.", "%s", f.What)
-		}
-		if err != nil {
-			return 0, nil, err
-		}
-		if err := checkLine(record, head); err != nil {
-			return int(record.Line), []byte(strings.Join(record.Fields, string(records.Comma))), err
-		}
-		line, err := json.Marshal(t.line(record))
-		return int(record.Line), line, err
-	}, unused, nil
-}
-
-// checkLine refuses a line that is no row of the table.
-func checkLine(record *csvfile.Record, head []string) error {
-	switch {
-	case len(record.Fields) != len(head):
-		return fault.New(fault.InvalidBatchLine, "", "the line has %s, but the first line has %d", human.Plural(len(record.Fields), "field"), len(head))
-	case !slices.Contains(record.Null, false):
-		return fault.New(fault.InvalidBatchLine, "Fill in the line, or delete it.", "all fields of the line are empty")
-	case len(head) > 1 && slices.Equal(record.Fields, head):
-		return fault.New(fault.InvalidBatchLine, "Delete the line. Only the first line names the columns.", "the line repeats the names of the columns")
+	notes, err := t.findNotations(table)
+	if err != nil {
+		return err
 	}
-	return nil
-}
-
-// readUTF8 reads the next record, and refuses one that is not UTF-8.
-func readUTF8(records *csvfile.Reader, name string) (*csvfile.Record, error) {
-	record, err := records.Read()
-	if err == nil && slices.ContainsFunc(record.Fields, func(field string) bool { return !utf8.ValidString(field) }) {
-		return nil, fault.New(fault.ImportRefused, "Save the file as CSV UTF-8, or convert it, often with: iconv -f WINDOWS-1252 -t UTF-8 OLD > NEW", "line %d of %s is not UTF-8", record.Line, name)
+	b.Count, b.LeftOut, b.Notes = int(table.Count), table.LeftOut, slices.Concat(table.Notes, importview.LeftOut(table.LeftOut, table.Unit), notes)
+	if len(b.Unused) > 0 {
+		b.Notes = append(b.Notes, fmt.Sprintf("No argument of %s takes these columns, so they are left out: %s.", o.Call, strings.Join(slicesx.Map(b.Unused, strconv.Quote), ", ")))
 	}
-	return record, err
-}
-
-// checkTable reads all records of a file, and rewinds it.
-func checkTable(file io.ReadSeeker, name string, comma byte) error {
-	records, err := csvfile.NewReader(file, name, comma)
-	for err == nil {
-		_, err = readUTF8(records, name)
-	}
-	if err == io.EOF {
-		_, err = file.Seek(0, io.SeekStart)
-	}
+	rows, err := table.Rows()
+	b.Next = func() (int, []byte, error) { return t.next(table, rows) }
 	return err
+}
+
+func readSheet(ctx context.Context, file io.ReadSeeker, o Options) (*tablefile.Table, error) {
+	if size, err := file.Seek(0, io.SeekEnd); err != nil {
+		return nil, err
+	} else if size == 0 {
+		return nil, fault.New(fault.InvalidArgument, CSVForm, "%s is empty: the first line must name the columns", o.Name)
+	}
+	expected := slicesx.Set(slicesx.Map(o.Action.Params, func(p sqlcontract.Param) string { return plain(p.Name) }))
+	for _, mapping := range o.Map {
+		_, name, _ := strings.Cut(mapping, "=")
+		expected[plain(name)] = true
+	}
+	options := tablefile.Options{Format: o.Format, Expects: func(name string) bool { return expected[plain(name)] }}
+	sheets, err := tablefile.Open(file, o.Name, options)
+	if err != nil {
+		return nil, err
+	}
+	sheet, err := tablefile.One(sheets, o.Name)
+	if err != nil {
+		return nil, err
+	}
+	return sheet.Read(ctx, options)
+}
+
+// headOf returns the names of the columns. Without a header they are numbered for --map, or else are the arguments in their order.
+func headOf(table *tablefile.Table, o Options) (head []string, err error) {
+	if !table.Headless {
+		return table.Columns, nil
+	}
+	for _, p := range o.Action.Params {
+		if len(o.Map) == 0 && !slices.ContainsFunc(o.Constants, func(c string) bool { return strings.HasPrefix(c, p.Name+"=") }) {
+			head = append(head, p.Name)
+		}
+	}
+	if len(o.Map) == 0 && (o.HeaderRow == 0 || len(head) < len(table.Columns)) {
+		return nil, fault.New(fault.InvalidArgument, "If its columns are "+strings.Join(head, ", ")+", add --header-row 0. Otherwise name them by number: --map ARG=1", "%s has no header, and %s", o.Name, human.Plural(len(table.Columns), "column"))
+	}
+	for len(head) < len(table.Columns) {
+		head = append(head, strconv.Itoa(len(head)+1))
+	}
+	return head[:len(table.Columns)], nil
+}
+
+// findNotations decides how to read the column of each argument, and returns the notes about that.
+func (t *csvTable) findNotations(table *tablefile.Table) (notes []string, err error) {
+	for _, p := range t.params {
+		if at, ok := t.columns[p.Name]; ok {
+			n, err := table.Notation(at, sqlvalue.Of(p.Type))
+			if err != nil {
+				return nil, err
+			}
+			t.notations[p.Name], notes = &n, append(notes, slicesx.Map(n.Notes, func(note string) string { return p.Name + ": " + note })...)
+		}
+	}
+	return notes, nil
+}
+
+func (t *csvTable) next(table *tablefile.Table, rows *tablefile.Rows) (int, []byte, error) {
+	row, err := rows.Next()
+	for err == nil && len(row.Fields) == 1 && row.Fields[0].Kind == tablefile.Null { // a stray empty line must not become a call
+		row, err = rows.Next()
+	}
+	if err != nil {
+		return 0, nil, err
+	}
+	if row.Fault != "" {
+		return int(row.Line), []byte(table.Join(row.Fields)), fault.New(fault.InvalidBatchLine, "", "the line %s", row.Fault)
+	}
+	line, err := json.Marshal(t.line(row.Fields))
+	return int(row.Line), line, err
+}
+
+// plain returns the words of a name in lower case, with _ between them.
+func plain(name string) string {
+	return strings.Join(strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return unicode.IsSpace(r) || r == '_' || r == '-' }), "_")
 }
 
 // csvTable describes how the lines of a table become calls.
 type csvTable struct {
 	call      string
 	params    []sqlcontract.Param
-	columns   map[string]int  // by name of the argument
-	mapped    map[string]bool // the arguments that --map names
-	constants map[string]any  // by name of the argument
-	key       string          // field of the idempotency key
-	beside    int             // column of that field, or -1 if the field is an argument
+	columns   map[string]int                 // by name of the argument
+	mapped    map[string]bool                // the arguments that --map names
+	constants map[string]any                 // by name of the argument
+	notations map[string]*tablefile.Notation // by name of the argument
+	key       string                         // field of the idempotency key
+	beside    int                            // column of that field, or -1 if the field is an argument
 }
 
 func (t *csvTable) param(name string) *sqlcontract.Param {
@@ -144,9 +185,9 @@ func (t *csvTable) param(name string) *sqlcontract.Param {
 	return nil
 }
 
-// column finds a column by its name, or returns -1. If none is spelled like this, capitals do not matter.
+// column finds a column by its name, or returns -1. If none is spelled like this, capitals and blanks do not matter.
 func column(head []string, name string) (int, error) {
-	for _, same := range []func(string) bool{func(h string) bool { return h == name }, func(h string) bool { return strings.EqualFold(h, name) }} {
+	for _, same := range []func(string) bool{func(h string) bool { return h == name }, func(h string) bool { return plain(h) == plain(name) }} {
 		at := slices.IndexFunc(head, same)
 		if at < 0 {
 			continue
@@ -161,7 +202,7 @@ func column(head []string, name string) (int, error) {
 
 // unused returns the columns that nothing takes. It fails if one of them looks like the name of an argument that
 // would get its default, or like a second column for an argument.
-func (t *csvTable) unused(head []string) (names []string, err error) {
+func (t *csvTable) unused(head []string, empty func(column int) bool) (names []string, err error) {
 	taken := append(slices.Collect(maps.Values(t.columns)), t.beside)
 	var defaults []string
 	for _, p := range t.params {
@@ -171,10 +212,10 @@ func (t *csvTable) unused(head []string) (names []string, err error) {
 		}
 	}
 	for i, name := range head {
-		if slices.Contains(taken, i) {
+		if slices.Contains(taken, i) || name == "" && empty(i) {
 			continue
 		}
-		plain := strings.ToLower(strings.TrimSpace(name))
+		plain := plain(name)
 		words := strings.FieldsFunc(plain, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) })
 		if meant := cmp.Or(suggest.Closest(plain, defaults), slicesx.Find(defaults, func(arg string) bool { return slices.Contains(words, arg) })); meant != "" {
 			return nil, fault.New(fault.InvalidArgument, "To use the column, add --map "+human.ShellWord(meant+"="+name)+". Otherwise delete the column, or add "+meant+"=VALUE.",
@@ -235,20 +276,21 @@ func (t *csvTable) arrange(action *sqlcontract.Action, head, mappings, constants
 	return nil
 }
 
-// line turns a record into a line of a batch. If a field is empty and has no quotes, and the
-// action has a default, the argument is left out.
-func (t *csvTable) line(record *csvfile.Record) map[string]any {
+// line turns a record into a line of a batch. If a field has no value, and the action has a default, the argument is left out.
+func (t *csvTable) line(fields []tablefile.Field) map[string]any {
 	args := make(map[string]any, len(t.params))
 	for _, p := range t.params {
 		if v, ok := t.constants[p.Name]; ok {
 			args[p.Name] = v
-		} else if at, ok := t.columns[p.Name]; ok && !(record.Null[at] && p.HasDefault) {
-			args[p.Name] = csvCell(p, record.Fields[at])
+		} else if at, ok := t.columns[p.Name]; ok {
+			if f := t.notations[p.Name].Read(fields[at]); f.Kind != tablefile.Null || !p.HasDefault {
+				args[p.Name] = csvCell(p, f.Text)
+			}
 		}
 	}
 	l := map[string]any{"call": t.call, "args": args}
 	if t.beside >= 0 {
-		l[t.key] = record.Fields[t.beside]
+		l[t.key] = fields[t.beside].Text
 	}
 	return l
 }

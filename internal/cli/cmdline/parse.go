@@ -63,6 +63,9 @@ func ParseCommandLine(global []ucli.Flag, verbs []*ucli.Command, args []string) 
 			f.name, f.value, f.hasValue = short, n, true
 		}
 		takes, known := valued[f.name]
+		if n := len(v.Path); n > 0 && CanonicalFlag(v.Path[n-1].Flags, f.name) != "" { // a switch here may take a value in another command
+			takes = ValuedFlags(v.Path[n-1].Flags, nil)[f.name]
+		}
 		if takes && !f.hasValue && v.Name() == "branch" && i+2 < len(args) && IsFlag(args[i+1]) { // -D --local NAME: no branch name begins with a dash
 			if next, ok := valued[strings.TrimLeft(args[i+1], "-")]; ok && !next {
 				args = slices.Clone(args)
@@ -171,7 +174,7 @@ func ValuedFlags(global []ucli.Flag, verbs []*ucli.Command) map[string]bool {
 		for _, f := range flags {
 			_, isSwitch := f.(*ucli.BoolFlag)
 			for _, n := range f.Names() {
-				m[n] = !isSwitch
+				m[n] = m[n] || !isSwitch
 			}
 		}
 	}
@@ -312,7 +315,7 @@ func UnknownCommand(verbs []*ucli.Command, where, given string) error {
 			return err
 		}
 		switch strings.ToLower(filepath.Ext(given)) {
-		case ".csv", ".tsv", ".db", ".sqlite", ".sqlite3":
+		case ".csv", ".tsv", ".xlsx", ".db", ".sqlite", ".sqlite3":
 			return fault.New(fault.UnknownCommand, "aergo import "+human.ShellWord(given), "a file is not a command; to load its rows, use import")
 		case ".sql":
 			return fault.New(fault.UnknownCommand, "aergo deploy "+human.ShellWord(given), "a file is not a command; if it is a contract, use deploy")

@@ -19,6 +19,8 @@ const programs = "/usr/lib/postgresql/15/bin"
 
 // Server is a PostgreSQL in UTC with the collation C. It listens only on a socket in a folder of its own.
 type Server struct {
+	Address string // as psql and pg_dump take it
+
 	t    testing.TB
 	conn *pgconn.PgConn
 }
@@ -54,12 +56,13 @@ func Start(t testing.TB) *Server {
 	run(append(as, programs+"/pg_ctl", "-D", "db", "-w", "-l", "log", "start", "-o",
 		"-k '"+dir+"' -c listen_addresses='' -c timezone=UTC -c jit=off -c fsync=off -c log_min_messages=fatal")...)
 	t.Cleanup(func() { run(append(as, programs+"/pg_ctl", "-D", "db", "-m", "immediate", "stop")...) })
-	conn, err := pgconn.Connect(t.Context(), "host="+dir+" user=judge dbname=postgres")
+	address := "host=" + dir + " user=judge dbname=postgres"
+	conn, err := pgconn.Connect(t.Context(), address)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close(context.Background()) })
-	return &Server{t, conn}
+	return &Server{address, t, conn}
 }
 
 // Answer is the result of a statement.

@@ -16,9 +16,21 @@ import (
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
+func open(file string, comma byte) (*Reader, error) {
+	text, err := OpenText(strings.NewReader(file), "x.csv", "", "")
+	if err != nil {
+		return nil, err
+	}
+	in, err := text.Start()
+	if err != nil {
+		return nil, err
+	}
+	return NewReader(in, "x.csv", comma)
+}
+
 // read gives all records, with "~" for NULL, and then the error if there is one.
 func read(text string, comma byte) (list []string) {
-	r, err := NewReader(strings.NewReader(text), "x.csv", comma)
+	r, err := open(text, comma)
 	for err == nil {
 		var record *Record
 		if record, err = r.Read(); err == nil {
@@ -88,10 +100,10 @@ func TestForeign(t *testing.T) {
 		"PK\x03\x04...": "workbook", "\xd0\xcf\x11\xe0\xa1": "old Excel", "\x1f\x8b\x08": "gzip", "%PDF-1.7": "PDF",
 		"-- dump\n/* x */ CREATE TABLE t(id);": "SQL", "\ufeffINSERT INTO t VALUES (1);": "SQL", "PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;": "SQL",
 		"SET statement_timeout = 0;": "SQL", "COPY public.t (a, b) FROM stdin;": "SQL",
-		"<!DOCTYPE html><table>": "web page", "  <html>": "web page", `{"a":1}`: "JSON", "[\n {\"a\":1}]": "JSON", "i\x00d\x00": "UTF-16",
+		"<!DOCTYPE html><table>": "web page", "  <html>": "web page", "\xff\xfe\x00\x00": "UTF-32",
 		"create,table\n1,2\n": "", "Set Name,Price\na,1\n": "", "<5,>5\n1,2\n": "", "{id},x\n1,2\n": "", "begin,end\n1,2\n": "", "use,by\n": "", "--,a\n1,2\n": "",
 	} {
-		_, err := NewReader(strings.NewReader(text), "x.csv", 0)
+		_, err := open(text, 0)
 		foreign := fault.Of(err)
 		switch {
 		case want == "" && err != nil:
@@ -131,7 +143,7 @@ func TestLikeTheStandardLibrary(t *testing.T) {
 		if rnd.IntN(3) == 0 {
 			file = inUTF16(file)
 		}
-		r, err := NewReader(strings.NewReader(file), "x.csv", comma)
+		r, err := open(file, comma)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,39 +20,56 @@ var (
 )
 
 // separator finds the character that splits the first lines into equally many fields. If both semicolon and comma do, semicolon
-// wins if the commas after the first line are decimal points. If none does, a line is malformed: separator then takes the most
-// frequent candidate in the first line, and Read reports the malformed line.
+// wins if the commas after the first line are decimal points. If none does, the file has titles or a malformed line: separator then
+// takes the one that splits the most lines alike.
 func separator(name string, head []byte) (byte, error) {
 	const separators = "\t;|,"
 	end := max(bytes.IndexAny(head, "\r\n"), 0)
 	if len(head) == sampled { // the last line may be cut
 		head = head[:bytes.LastIndexAny(head, "\r\n")+1]
 	}
-	fit := slices.DeleteFunc([]byte(separators), func(c byte) bool { return !fits(head, c) })
+	var fit []byte
+	best, most := byte(','), 0
+	for _, c := range []byte(separators) {
+		alike, all := split(head, c)
+		if all {
+			fit = append(fit, c)
+		}
+		if alike > most {
+			best, most = c, alike
+		}
+	}
 	switch {
 	case len(fit) == 0:
-		count := func(c byte) int { return bytes.Count(head[:end], []byte{c}) }
-		return slices.MaxFunc([]byte(","+separators), func(a, b byte) int { return count(a) - count(b) }), nil
+		return best, nil
 	case fit[0] == ';' && slices.Contains(fit, ',') && looseComma().Match(head[end:]):
 		return 0, fault.New(fault.ImportRefused, "Say which one separates the fields: --separator ';'", "%s: both ';' and ',' separate every line into equally many fields", name)
 	}
 	return fit[0], nil
 }
 
-// fits tells whether a character cuts all records of the sample into equally many fields. A quote may
-// be open at its end.
-func fits(head []byte, comma byte) bool {
-	r := &Reader{Comma: comma, in: bufio.NewReader(bytes.NewReader(head))}
-	for width := 0; ; {
+// split returns the largest number of records that a character cuts into equally many fields, and whether these are all records of the
+// sample. A quote may be open at its end.
+func split(head []byte, comma byte) (alike int, all bool) {
+	r := &Reader{Comma: comma, spaced: isSpaced(head, comma), in: bufio.NewReader(bytes.NewReader(head))}
+	byWidth := map[int]int{}
+	for {
 		record, err := r.Read()
-		switch {
-		case err == io.EOF, errors.Is(err, errQuote):
-			return width > 1
-		case err != nil, width > 0 && len(record.Fields) != width:
-			return false
+		if err != nil {
+			return alike, alike > 0 && len(byWidth) == 1 && (err == io.EOF || errors.Is(err, errQuote))
 		}
-		width = len(record.Fields)
+		width := len(record.Fields)
+		if byWidth[width]++; width > 1 {
+			alike = max(alike, byWidth[width])
+		}
 	}
+}
+
+// isSpaced tells whether a blank follows each separator of the first line, as in "id, name".
+func isSpaced(head []byte, comma byte) bool {
+	line := head[:max(bytes.IndexAny(head, "\r\n"), 0)]
+	n := bytes.Count(line, []byte{comma})
+	return n > 0 && n == bytes.Count(line, []byte{comma, ' '})
 }
 
 // formats lists file formats that are not CSV: a pattern for the first bytes, a name, and advice.
@@ -61,7 +78,7 @@ var formats = []struct {
 	is, next string
 }{
 	{with("PK\x03\x04"), "a workbook or a ZIP archive", "Open it in a spreadsheet program and save the sheet as CSV; unzip an archive first."},
-	{with("\xd0\xcf\x11\xe0"), "a workbook of an old Excel", "Open it in a spreadsheet program and save the sheet as CSV."},
+	{with("\xd0\xcf\x11\xe0"), "a workbook of an old Excel, or one with a password", "Open it in a spreadsheet program, and save it as xlsx without a password."},
 	{with("\x1f\x8b"), "compressed by gzip", "gunzip FILE, then import the unpacked file."},
 	{with("BZh"), "compressed by bzip2", "bunzip2 FILE, then import the unpacked file."},
 	{with("\xfd7zXZ"), "compressed by xz", "unxz FILE, then import the unpacked file."},
@@ -70,8 +87,7 @@ var formats = []struct {
 	{with("PGDMP"), "an archive of pg_dump", "Write it as SQL, and import that: pg_restore -f dump.sql FILE"},
 	{with("PAR1"), "a Parquet file", `Save it as CSV: duckdb -c "COPY 'FILE' TO 'FILE.csv'"`},
 	{with("SQLite format 3\x00"), "an SQLite database", "Import it as it is: aergo import FILE"},
-	{like(`^[^\x00]\x00[^\x00]\x00`), "UTF-16 without a byte order mark", "Convert it: iconv -f UTF-16LE -t UTF-8 FILE > NEW.csv"},
-	{like(`^\x00[^\x00]\x00`), "UTF-16 without a byte order mark", "Convert it: iconv -f UTF-16BE -t UTF-8 FILE > NEW.csv"},
+	{with("```"), "a code block of Markdown", "Delete its first and last line."},
 	// psql, MySQL and Markdown draw the first or second line.
 	{like(`^([^\n]*\n)?[-+|: ]*(--[-+|: ]*[+|]|[+|][-+|: ]*--)[-+|: ]*\r?(\n|$)`), "formatted text with drawn borders",
 		"Let the program that printed it write CSV: psql --csv, or in the shells of MySQL and SQLite an option."},
@@ -80,8 +96,6 @@ var formats = []struct {
 	// A CSV file may begin with a name that is an SQL keyword.
 	{like(`(?is)^(\s+|(--|\\(restrict|connect) )[^\n]*(\n|$)|/\*.*?\*/;?)*(create\s+(or\s+replace\s+)?(temp\w*\s+|unique\s+)?(table|database|schema|index|view|extension|type|sequence)\b|insert\s+(or\s+\w+\s+)?into\b|replace\s+into\b|begin(\s+transaction)?\s*;|start\s+transaction\s*;|pragma\s+\w+\s*[=;(]|drop\s+(table|database|schema|view)\b|set\s+[@\w.]+\s*(=|to\b)|use\s+\S+\s*;|copy\s+\S+\s*(\([^)]*\)\s*)?from\b)`),
 		"SQL", "aergo import reads only the SQL that pg_dump and dolt dump write for one database. If this is the SQL of SQLite, import its database: sqlite3 dump.sqlite < FILE"},
-	{like(`^\s*(\{\s*("|\})|\[\s*[\[{"\]])`), "JSON",
-		"Save it as CSV: jq -r '[\"id\", \"name\"], (.[] | [.id, .name]) | @csv' FILE > NEW.csv. If the file has one call per line, run: aergo call --batch FILE"},
 	{like(`^[^\n]*\x00`), "a binary file", "Save the table as CSV with the program that made the file."},
 }
 
@@ -94,28 +108,11 @@ func like(pattern string) func([]byte) bool {
 	return func(head []byte) bool { return compiled().Match(head) }
 }
 
-// toPlainUTF8 has the command that converts a file, by the encoding that its byte order mark announces.
-var toPlainUTF8 = map[string]string{
-	markedUTF8:  "tail -c +4 FILE > NEW",
-	markedUTF16: "iconv -f UTF-16 -t UTF-8 FILE > NEW",
-	markedUTF32: "iconv -f UTF-32 -t UTF-8 FILE > NEW",
-}
-
-// rejectOtherFormats refuses files whose first bytes show another format. head is decoded already, and encoding is as decode returns it.
-func rejectOtherFormats(name string, head []byte, encoding string) error {
-	refuse := func(next, is string) error {
-		return fault.New(fault.ImportRefused, strings.ReplaceAll(next, "FILE", name), "%s is %s, not a table", name, is)
-	}
-	if encoding == markedUTF32 {
-		return refuse("Convert it: "+toPlainUTF8[encoding], "text in "+encoding)
-	}
+// rejectOtherFormats refuses files whose first bytes show another format. head is decoded already.
+func rejectOtherFormats(name string, head []byte) error {
 	for _, f := range formats {
-		switch {
-		case !f.begins(head):
-		case f.is == "SQL" && encoding != "": // a dump is recognized only in plain UTF-8
-			return refuse("Convert it, and import the new file: "+toPlainUTF8[encoding], "SQL in "+encoding)
-		default:
-			return refuse(f.next, f.is)
+		if f.begins(head) {
+			return fault.New(fault.ImportRefused, strings.ReplaceAll(f.next, "FILE", name), "%s is %s, not a table", name, f.is)
 		}
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 // TestNoByteIsReplaced reads files with invalid characters. They arrive unchanged, or the file is refused.
 func TestNoByteIsReplaced(t *testing.T) {
 	t.Parallel()
-	if got := read("\xef\xbb\xbfM\xfcller\n", 0); !slices.Equal(got, []string{`1:"M\xfcller"`}) {
+	if got := read("\xef\xbb\xbfM\xfcller\n", 0); !strings.HasPrefix(got[0], "! line 1 of x.csv is not UTF-8") {
 		t.Errorf("after a byte order mark: %q", got)
 	}
 	if got := read("\xfe\xff\x00a\xd8\x3c\xdf\x75\xff\xfd", 0); !slices.Equal(got, []string{"1:\"a🍵\ufffd\""}) {

@@ -2,16 +2,17 @@
 // and its common variations. It detects the encoding and the separator of a file and does not
 // change the text of any field.
 //
-//	r, err := csvfile.NewReader(file, "orders.csv", 0)
+//	text, err := csvfile.Decode(file, "orders.csv", "")
+//	r, err := csvfile.NewReader(text, "orders.csv", 0)
 //	for {
 //		record, err := r.Read() // io.EOF at the end
 //	}
 //
 // Accepted beyond the RFC:
 //
-//	text        UTF-8, with or without a byte order mark; UTF-16 with one
+//	text        UTF-8 and UTF-16, with or without a byte order mark; see OpenText for others
 //	line ends   LF, CRLF and CR, also mixed; inside quotes they stay as they are
-//	separators  , ; tab and |, or the character that a first line "sep=;" names
+//	separators  , ; tab and |, or the character that a first line "sep=;" names; with a blank after them if the first line has it
 //	quotes      only at the beginning of a field: 5" is a field with a quote in it
 //
 // An empty field without quotes is NULL, with quotes it is the empty text. PostgreSQL's COPY and the exports of this project
@@ -23,10 +24,12 @@ package csvfile
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
@@ -37,6 +40,8 @@ const (
 	MaxRecord = 33 << 20
 	// sampled is how many bytes NewReader examines to find the separator.
 	sampled = 64 << 10
+	// simpleLine is how far readSimple looks for the end of a line.
+	simpleLine = 4 << 10
 )
 
 // A Record is one line of a table, valid until the next Read.
@@ -44,6 +49,8 @@ type Record struct {
 	Line   int64 // line at which the record begins, from 1
 	Fields []string
 	Null   []bool // by field: NULL, whose text is empty
+
+	AfterBlank bool // Read has skipped an empty line before it
 }
 
 // A Reader reads records. It must not be used concurrently. Its errors are for people and name the
@@ -55,26 +62,20 @@ type Reader struct {
 	in     *bufio.Reader
 	line   int64
 	width  int    // fields of the first record
+	spaced bool   // a blank after a separator belongs to it
 	last   byte   // the character before
 	text   []byte // of the record, without separators and quotes
 	record Record
 }
 
-// NewReader starts reading a table. name is the file's name in errors. comma separates the fields;
+// NewReader starts reading a table in UTF-8. name is the file's name in errors. comma separates the fields;
 // with 0 the first lines decide.
 func NewReader(from io.Reader, name string, comma byte) (*Reader, error) {
 	r := &Reader{Comma: comma, name: name, line: 1}
-	text, encoding, err := decode(from)
-	if err != nil {
-		return nil, r.unreadable(err)
-	}
-	r.in = bufio.NewReaderSize(text, sampled)
+	r.in = bufio.NewReaderSize(from, sampled)
 	head, err := r.in.Peek(sampled)
 	if err != nil && err != io.EOF {
-		return nil, r.unreadable(err)
-	}
-	if err := rejectOtherFormats(name, head, encoding); err != nil {
-		return nil, err
+		return nil, unreadable(name, err)
 	}
 	if said := sepLine().Find(head); said != nil {
 		if comma == 0 {
@@ -85,14 +86,16 @@ func NewReader(from io.Reader, name string, comma byte) (*Reader, error) {
 		r.line++
 	}
 	if r.Comma == 0 {
-		r.Comma, err = separator(name, head)
-		return r, err
+		if r.Comma, err = separator(name, head); err != nil {
+			return nil, err
+		}
 	}
+	r.spaced = isSpaced(head, r.Comma)
 	return r, nil
 }
 
-func (r *Reader) unreadable(err error) error {
-	return fault.New(fault.FileAccess, "", "%s cannot be read: %w", r.name, err)
+func unreadable(name string, err error) error {
+	return fault.New(fault.FileAccess, "", "%s cannot be read: %w", name, err)
 }
 
 // Fail makes the error about a line.
@@ -109,12 +112,12 @@ var (
 
 // Read gives the next record. It skips empty lines, unless the first record has one field. At the end the error is io.EOF.
 func (r *Reader) Read() (*Record, error) {
-	for {
+	for skipped := false; ; skipped = true {
 		if err := r.read(); err != nil {
 			return nil, err
 		}
 		if len(r.record.Fields) > 1 || !r.record.Null[0] || r.width == 1 {
-			r.width = cmp.Or(r.width, len(r.record.Fields))
+			r.width, r.record.AfterBlank = cmp.Or(r.width, len(r.record.Fields)), skipped
 			return &r.record, nil
 		}
 	}
@@ -133,6 +136,9 @@ const (
 // read reads a line into the record, also an empty one.
 func (r *Reader) read() error {
 	r.record = Record{Line: r.line, Fields: r.record.Fields[:0], Null: r.record.Null[:0]}
+	if r.readSimple() {
+		return nil
+	}
 	r.text = r.text[:0]
 	field, at := 0, first // where the field begins in the text
 	for {
@@ -140,12 +146,13 @@ func (r *Reader) read() error {
 		end := err == io.EOF
 		switch {
 		case err != nil && !end:
-			return r.unreadable(err)
+			return unreadable(r.name, err)
 		case end && at == quoted:
 			return r.Fail(r.record.Line, "%w", errQuote)
 		case end && at == first && len(r.record.Fields) == 0:
 			return io.EOF
-		case c == '\n' && r.last == '\r' && at != quoted: // the CR has ended the line
+		case c == '\n' && r.last == '\r' && at != quoted, // the CR has ended the line
+			c == ' ' && r.spaced && r.last == r.Comma && at == first:
 			r.last = c
 			continue
 		case c == '\r', c == '\n' && r.last != '\r':
@@ -158,12 +165,7 @@ func (r *Reader) read() error {
 			continue
 		case at == quoted:
 		case end, c == r.Comma, c == '\r', c == '\n':
-			text, null := string(r.text[field:]), at == first
-			if at == unquoted && text == `\N` {
-				text, null = "", true
-			}
-			r.record.Fields = append(r.record.Fields, text)
-			r.record.Null = append(r.record.Null, null)
+			r.add(string(r.text[field:]), at == closed)
 			if end || c != r.Comma {
 				return nil
 			}
@@ -183,4 +185,35 @@ func (r *Reader) read() error {
 			return r.Fail(r.record.Line, "%w", errLong)
 		}
 	}
+}
+
+func (r *Reader) add(text string, quoted bool) {
+	null := !quoted && (text == "" || text == `\N`)
+	if null {
+		text = ""
+	}
+	r.record.Fields, r.record.Null = append(r.record.Fields, text), append(r.record.Null, null)
+}
+
+// readSimple reads the next line with one allocation, if it is in the buffer and has no quotes.
+func (r *Reader) readSimple() bool {
+	buffered, _ := r.in.Peek(min(r.in.Buffered(), simpleLine)) // these bytes are there
+	from := 0
+	if r.last == '\r' && len(buffered) > 0 && buffered[0] == '\n' {
+		from = 1
+	}
+	line, _, whole := bytes.Cut(buffered[from:], []byte("\n"))
+	text := bytes.TrimSuffix(line, []byte("\r"))
+	if !whole || r.spaced || bytes.IndexByte(text, '"') >= 0 || bytes.IndexByte(text, '\r') >= 0 {
+		return false
+	}
+	rest := string(text)
+	for i := strings.IndexByte(rest, r.Comma); i >= 0; i = strings.IndexByte(rest, r.Comma) {
+		r.add(rest[:i], false)
+		rest = rest[i+1:]
+	}
+	r.add(rest, false)
+	r.line, r.last = r.line+1, '\n'
+	_, err := r.in.Discard(from + len(line) + 1)
+	return err == nil
 }

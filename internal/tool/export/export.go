@@ -1,131 +1,214 @@
-// Package export writes the tables of contracts as CSV files or as an SQLite database.
+// Package export writes the tables of contracts as CSV, JSON Lines, an xlsx workbook, an SQLite database, or SQL for PostgreSQL. Package
+// importer reads each of these with the same values. A value that a format cannot hold is an error.
 package export
 
 import (
 	"bufio"
+	"context"
 	"errors"
+	"fmt"
 	"io"
-	"maps"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
-	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// OtherFormats are the endings of file formats that this package does not write. A folder of CSV files must not get such a name.
-var OtherFormats = strings.Fields(`
-	csv tsv tab psv txt text dat prn json jsonl ndjson geojson xml html htm md yaml yml toml pdf doc docx
-	xls xlsx xlsm xlsb ods fods numbers
+// Format is a kind of export.
+type Format uint8
+
+// The formats.
+const (
+	Folder Format = iota // of CSV files
+	CSV
+	JSONLines
+	Workbook
+	SQLite
+	PostgreSQL
+)
+
+var formats = map[string]Format{"csv": CSV, "jsonl": JSONLines, "ndjson": JSONLines, "xlsx": Workbook, "sqlite": SQLite, "sqlite3": SQLite, "db": SQLite, "db3": SQLite, "sql": PostgreSQL}
+
+// otherEndings are those of file formats that this package does not write. A folder of CSV files must not get such a name.
+const otherEndings = `
+	tsv tab psv txt text dat prn json geojson xml html htm md yaml yml toml pdf doc docx
+	xls xlsm xlsb ods fods numbers
 	parquet parq pq arrow arrows ipc feather avro orc lance h5 hdf hdf5 nc npy npz pkl pickle rds rdata dta sav sas7bdat mat bson cbor msgpack pb
-	sql dump dmp pgdump duckdb ddb mdb accdb dbf fdb odb gpkg s3db sl3 sqlitedb bundle
-	zip tar tgz tbz2 txz gz bz2 xz zst zstd lz4 br 7z rar`)
+	dump dmp pgdump duckdb ddb mdb accdb dbf fdb odb gpkg s3db sl3 sqlitedb bundle
+	zip tar tgz tbz2 txz gz bz2 xz zst zstd lz4 br 7z rar`
 
-// RowReader calls a function for each row of a table.
-type RowReader func(c *sqlcontract.Contract, t *sqlcontract.Table, columns []string, fn func(row []any) error) error
-
-// CSV writes a file for each table. A CSV file has no comments that name units, so a column that counts in 1/100 gets its
-// decimal point back.
-func CSV(create func(name string) (io.WriteCloser, error), list []*sqlcontract.Contract, read RowReader) error {
-	for _, c := range list {
-		units := aergosql.UnitsOf(c.Source)
-		for _, t := range c.Tables {
-			f, err := create(c.Name + "." + t.Name + ".csv")
-			if err != nil {
-				return err
-			}
-			out := bufio.NewWriter(f)
-			write := func(row []any) error {
-				_, err := out.WriteString(jsonview.CSV(row))
-				return err
-			}
-			var names []string
-			var head []any
-			var scales []int
-			for _, col := range t.Columns {
-				names, head, scales = append(names, col.Name), append(head, col.Name), append(scales, units.Scale(t.Name, col.Name))
-			}
-			err = write(head)
-			if err == nil {
-				err = read(c, t, names, func(row []any) error {
-					for i, v := range row {
-						row[i] = sqlvalue.Scaled(v, scales[i])
-					}
-					return write(row)
-				})
-			}
-			if err = errors.Join(err, out.Flush(), f.Close()); err != nil {
-				return err
-			}
-		}
+// FormatOf returns the format that the ending of a name asks for.
+func FormatOf(name string) (Format, error) {
+	ending := strings.ToLower(strings.TrimPrefix(filepath.Ext(name), "."))
+	switch {
+	case name == "-":
+		return 0, fault.New(fault.InvalidArgument, `aergo query "SELECT …" --format csv`, "export writes several tables, so it cannot write to standard output")
+	case slices.Contains(strings.Fields(otherEndings), ending):
+		return 0, fault.New(fault.InvalidArgument, "aergo export out.sqlite · aergo export DIR", "export cannot write a .%s file; it writes .csv, .jsonl, .xlsx, .sqlite and .sql, or CSV files to a folder", ending)
 	}
-	return nil
+	return formats[ending], nil
 }
 
-// SQLite makes a database with the tables of the contracts. The tables in loose get only their primary and foreign keys, because
-// they have erased rows that break the other constraints.
-func SQLite(path string, list []*sqlcontract.Contract, loose map[*sqlcontract.Table]bool, read RowReader) (err error) {
-	of := map[string]string{}
-	for _, c := range list {
-		for _, o := range c.Schema {
-			if other, ok := of[aergosql.Fold(o.Name)]; ok {
-				return fault.New(fault.InvalidArgument, "aergo export FILE.sqlite --contract "+c.Name+" · aergo export DIR", "contracts %s and %s both have a %s named %s, but names in one SQLite database must be unique", other, c.Name, o.Type, o.Name)
-			}
-			of[aergosql.Fold(o.Name)] = c.Name
+// A Job says what to export.
+type Job struct {
+	Repo      *repo.Repository
+	At        string // a revision
+	Contracts []*sqlcontract.Contract
+	Only      []string // TABLE or CONTRACT.TABLE; empty: all
+	Format    Format
+
+	// Create makes the file of the export, or the file of this name in its folder. Make lets a function make the file at a path.
+	Create func(name string) (io.WriteCloser, error)
+	Make   func(write func(path string) error) error
+	// Erased is called once for each table that has erased rows.
+	Erased func(rows *sqlcontract.Rows, table string)
+}
+
+// Result says what was written.
+type Result struct {
+	Tables []Written
+	Notes  []string // sentences about what the export lacks
+}
+
+// Written is an exported table.
+type Written struct {
+	Table string `json:"table"`
+	Rows  int    `json:"rows"`
+}
+
+type exporter struct {
+	Job
+	Result
+	ctx    context.Context
+	erased map[*sqlcontract.Table]bool
+}
+
+func (e *exporter) note(format string, args ...any) {
+	e.Notes = append(e.Notes, fmt.Sprintf(format, args...))
+}
+
+type table struct {
+	*sqlcontract.Table
+	contract *sqlcontract.Contract
+	scales   []int // by column: the decimals that a unit comment gives an INTEGER
+}
+
+func (t table) fullName() string { return t.contract.Name + "." + t.Name }
+
+func (t table) columnNames() []string {
+	return slicesx.Map(t.Columns, func(c sqlcontract.Column) string { return c.Name })
+}
+
+// Run writes the export. After an error, the caller removes what was written.
+func Run(ctx context.Context, j Job) (Result, error) {
+	e := &exporter{Job: j, Result: Result{Tables: []Written{}}, ctx: ctx, erased: map[*sqlcontract.Table]bool{}}
+	tables, err := e.choose()
+	if err != nil {
+		return e.Result, err
+	}
+	switch j.Format {
+	case Folder:
+		for i := 0; i < len(tables) && err == nil; i++ {
+			err = e.file(tables[i].fullName()+".csv", func(out *bufio.Writer) error { return e.csv(out, tables[i]) })
+		}
+	case CSV:
+		err = e.file("", func(out *bufio.Writer) error { return e.csv(out, tables[0]) })
+	case JSONLines:
+		err = e.file("", func(out *bufio.Writer) error { return e.jsonLines(out, tables[0]) })
+	case Workbook:
+		err = e.file("", func(out *bufio.Writer) error { return e.workbook(out, tables) })
+	case PostgreSQL:
+		err = e.file("", func(out *bufio.Writer) error { return e.postgreSQL(out, tables) })
+	case SQLite:
+		err = j.Make(e.sqlite)
+	}
+	return e.Result, err
+}
+
+// choose returns the tables of the job, if the format can hold them.
+func (e *exporter) choose() (tables []table, err error) {
+	for _, c := range e.Contracts {
+		units := aergosql.UnitsOf(c.Source)
+		for _, t := range c.Tables {
+			tables = append(tables, table{t, c, slicesx.Map(t.Columns, func(c sqlcontract.Column) int { return units.Scale(t.Name, c.Name) })})
 		}
 	}
-	db, err := sqlite.Open(path, sqlite.Options{NoPreupdate: true})
+	all := "The tables: " + strings.Join(slicesx.Map(tables, table.fullName), ", ")
+	named := func(t table, name string) bool {
+		return strings.EqualFold(name, t.Name) || strings.EqualFold(name, t.fullName())
+	}
+	for _, name := range e.Only {
+		if !slices.ContainsFunc(tables, func(t table) bool { return named(t, name) }) {
+			return nil, fault.New(fault.NoSuchTable, all, "there is no table %s", name)
+		}
+	}
+	tables = slices.DeleteFunc(tables, func(t table) bool {
+		return len(e.Only) > 0 && !slices.ContainsFunc(e.Only, func(name string) bool { return named(t, name) })
+	})
+	switch {
+	case e.Format == SQLite && len(e.Only) > 0:
+		return nil, fault.New(fault.InvalidArgument, "Leave --table out.", "an SQLite export has whole contracts, with their views and triggers")
+	case (e.Format == CSV || e.Format == JSONLines) && len(tables) != 1:
+		return nil, fault.New(fault.InvalidArgument, "Choose one with --table NAME, or write a CSV file for each: aergo export DIR\n"+all, "such a file holds one table, but there are %d", len(tables))
+	}
+	return tables, nil
+}
+
+// file writes a file. The buffer keeps the first error of a write, which its flush reports.
+func (e *exporter) file(name string, write func(out *bufio.Writer) error) error {
+	f, err := e.Create(name)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, db.Close()) }()
-	if err := errors.Join(sqlfunc.Add(db), db.SetForeignKeys(false), db.Exec("BEGIN")); err != nil { // the rows of one table follow each other
-		return err
+	out := bufio.NewWriterSize(f, 64<<10)
+	if err = write(out); err == nil {
+		err = out.Flush()
 	}
-	var objects []sqlcontract.Object
-	copied := map[string]bool{}
-	for _, c := range list {
-		more, tables, _ := plainSchema(c, loose)
-		objects = append(objects, more...)
-		maps.Copy(copied, tables)
-	}
-	create := func(triggers bool) error {
-		for _, o := range objects {
-			if (o.Type == "trigger") == triggers {
-				if err := db.Exec(o.SQL); err != nil {
-					return err
-				}
-			}
+	return errors.Join(err, f.Close())
+}
+
+// rows calls fn for each row of a table. Most formats have no comments that name units, so a column that counts in 1/100 gets its decimal
+// point back.
+func (e *exporter) rows(t table, fn func(row []any) error) error {
+	return e.read(t, t.columnNames(), func(row []any) error {
+		for i, v := range row {
+			row[i] = sqlvalue.Scaled(v, t.scales[i])
 		}
-		return nil
-	}
-	if err := create(false); err != nil {
+		return fn(row)
+	})
+}
+
+// read calls fn for each row of a table as it is stored.
+func (e *exporter) read(t table, columns []string, fn func(row []any) error) (err error) {
+	rows, err := e.Repo.Query(e.ctx, e.At, "SELECT "+aergosql.Names(columns...)+" FROM "+aergosql.Name(t.contract.Name)+"."+aergosql.Name(t.Name))
+	if err != nil {
 		return err
 	}
-	for _, c := range list {
-		for _, t := range c.Tables {
-			var names []string
-			for _, col := range t.Columns {
-				if !col.Generated || copied[t.Name] {
-					names = append(names, col.Name)
-				}
-			}
-			insert, _, err := db.Prepare("INSERT INTO " + aergosql.Name(t.Name) + " (" + aergosql.Names(names...) + ") VALUES (?" + strings.Repeat(", ?", len(names)-1) + ")")
-			if err != nil {
-				return err
-			}
-			err = read(c, t, names, func(row []any) error { return insert.Run(row...) })
-			if err = errors.Join(err, insert.Finalize()); err != nil {
-				return err
-			}
+	defer func() {
+		if rows.SawErased() && !e.erased[t.Table] {
+			e.erased[t.Table] = true
+			e.Erased(rows, t.fullName())
+		}
+		err = errors.Join(err, rows.Close())
+	}()
+	n := 0
+	for ; rows.Next(); n++ {
+		if err := fn(rows.Values()); err != nil {
+			return err
 		}
 	}
-	if err := create(true); err != nil { // create triggers after the rows, or they would fire on them
-		return err
-	}
-	return db.Exec("COMMIT")
+	e.Tables = append(e.Tables, Written{t.fullName(), n})
+	return rows.Err()
+}
+
+// unfitValue is the error about a value that a format cannot hold.
+func unfitValue(t table, row []any, column int, why string) error {
+	key := slicesx.Map(t.Key, func(i int) string { return sqlvalue.CellText(row[i]) })
+	return fault.New(fault.InvalidValue, "aergo export out.sqlite · aergo export DIR", "%s[%s].%s %s", t.fullName(), strings.Join(key, ","), t.Columns[column].Name, why)
 }

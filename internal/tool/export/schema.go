@@ -72,11 +72,11 @@ func plainSchema(c *sqlcontract.Contract, loose map[*sqlcontract.Table]bool) (ob
 	return objects, copied, omitted
 }
 
-// Omitted names the views, indexes and triggers that an SQLite export leaves out, because they compute with types that SQLite lacks.
-func Omitted(list []*sqlcontract.Contract) (names []string) {
+// omitted names the views, indexes and triggers that an SQLite export leaves out, because they compute with types that SQLite lacks.
+func omitted(list []*sqlcontract.Contract) (names []string) {
 	for _, c := range list {
-		_, _, omitted := plainSchema(c, nil)
-		names = append(names, omitted...)
+		_, _, left := plainSchema(c, nil)
+		names = append(names, left...)
 	}
 	return names
 }

@@ -10,33 +10,33 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
-// ownerActions writes the actions of a table's owner: three for one row, if it has no more columns than
-// an action may have parameters, and one for many rows.
-var ownerActions = template.Must(template.New("").Funcs(template.FuncMap{"list": list, "sql": aergosql.Name}).Parse(`
-{{- define "same"}}{{range $i, $key := .}}{{if $i}} AND {{end}}{{sql $key.Name}} = :{{$key.Name}}{{end}}{{end}}
+// ownerActions writes the actions of a table's owner: three for one row, as far as an action may have so many parameters, and
+// one for many rows.
+var ownerActions = template.Must(template.New("").Funcs(template.FuncMap{"list": list, "sql": aergosql.Name, "param": aergosql.Fold}).Parse(`
+{{- define "same"}}{{range $i, $key := .}}{{if $i}} AND {{end}}{{sql $key.Name}} = :{{param $key.Name}}{{end}}{{end}}
 {{- if .OneRow}}
--- Add, change or remove one row of {{.Name}}. What change_{{.Name}} is not given stays.
-CREATE ACTION add_{{.Name}}({{list 2 ":NAME TYPE OPTIONAL" .All}}) OWNER AS
+-- Add, change or remove one row of {{.Name}}. What change_{{.Plain}} is not given stays.
+CREATE ACTION add_{{.Plain}}({{list 2 ":NAME TYPE OPTIONAL" .All}}) OWNER AS
 BEGIN
   INSERT INTO {{sql .Name}} ({{list 4 "NAME" .All}})
   VALUES ({{list 4 ":NAME" .All}});
 END;
 {{if .Others}}
-CREATE ACTION change_{{.Name}}({{list 2 ":NAME TYPE IFGIVEN" .All}}) OWNER AS
+CREATE ACTION change_{{.Plain}}({{list 2 ":NAME TYPE IFGIVEN" .All}}) OWNER AS
 BEGIN
   REQUIRE EXISTS (SELECT 1 FROM {{sql .Name}} WHERE {{template "same" .Keys}}) ELSE 'there is no such row';
   UPDATE {{sql .Name}} SET {{list 4 "NAME = coalesce(:NAME, NAME)" .Others}}
   WHERE {{template "same" .Keys}};
 END;
-{{end}}
-CREATE ACTION remove_{{.Name}}({{list 2 ":NAME TYPE" .Keys}}) OWNER AS
+{{end}}{{end}}{{if .Removes}}
+CREATE ACTION remove_{{.Plain}}({{list 2 ":NAME TYPE" .Keys}}) OWNER AS
 BEGIN
   REQUIRE EXISTS (SELECT 1 FROM {{sql .Name}} WHERE {{template "same" .Keys}}) ELSE 'there is no such row';
   DELETE FROM {{sql .Name}} WHERE {{template "same" .Keys}};
 END;
 {{end}}
 -- Add many rows of {{.Name}}: a JSON array of rows, each an array{{if .Blobs}}, BLOBs in hex{{end}}. Rows that are there stay, or change with update=1.
-CREATE ACTION load_{{.Name}}(:rows TEXT, :update INTEGER DEFAULT 0) OWNER AS
+CREATE ACTION load_{{.Plain}}(:rows TEXT, :update INTEGER DEFAULT 0) OWNER AS
 BEGIN
   INSERT INTO {{sql .Name}} ({{list 4 "NAME" .All}})
   SELECT {{list 4 "CELL" .All}}
@@ -59,7 +59,7 @@ func (t *Table) actions(oneRow bool) string {
 	}
 	var b strings.Builder
 	if err := ownerActions.Execute(&b, map[string]any{
-		"Name": t.Name, "All": t.Columns, "Keys": keys, "Others": others, "OneRow": oneRow && len(t.Columns) <= maxParams,
+		"Name": t.Name, "Plain": aergosql.Fold(t.Name), "Removes": oneRow, "All": t.Columns, "Keys": keys, "Others": others, "OneRow": oneRow && len(t.Columns) <= maxParams,
 		"Blobs": slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Type == "BLOB" }),
 	}); err != nil {
 		panic(err) // the template does not fit its data
@@ -86,7 +86,7 @@ func list(indent int, text string, columns []Column) string {
 		if c.inKey {
 			ifGiven = ""
 		}
-		s := strings.NewReplacer(":NAME", ":"+c.Name, "NAME", aergosql.Name(c.Name), "TYPE", c.Type, "CELL", cell, " OPTIONAL", optional, " IFGIVEN", ifGiven).Replace(text)
+		s := strings.NewReplacer(":NAME", ":"+aergosql.Fold(c.Name), "NAME", aergosql.Name(c.Name), "TYPE", c.Type, "CELL", cell, " OPTIONAL", optional, " IFGIVEN", ifGiven).Replace(text)
 		switch {
 		case i > 0 && at+len(s) > 100:
 			b.WriteString(",\n" + strings.Repeat(" ", indent))
@@ -99,3 +99,6 @@ func list(indent int, text string, columns []Column) string {
 	}
 	return b.String()
 }
+
+// action returns the name of the table's action for a verb.
+func (t *Table) action(verb string) string { return verb + "_" + aergosql.Fold(t.Name) }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 )
 
 // Column is one column of a table of the draft.
@@ -23,12 +24,32 @@ type Column struct {
 	filled   bool // an empty field of a CSV becomes '', since the deployed contract takes no NULL
 	scaled   int  // the INTEGERs of a database count units of 10^-scaled already, as those of an export do
 	field    int  // CSV: its place in a line, or numberOfRow
+	added    bool // the deployed table lacks it
 	seen     columnStats
+
+	stated   sqlvalue.Type      // by the user
+	notation tablefile.Notation // of a sheet's column
+	wanted   bool               // the notation is for a known type
+	parsed   parsedType
 
 	// In dialect 2:
 	guess     *typeGuess // nil in dialect 1
 	shift     int        // the INTEGERs of a database count units of 10^-shift, so the source gives them a decimal point
 	generator string     // the clause that generates a key, if the file declares one
+	labels    []string   // of an enum
+}
+
+// parsedType spares parsing the name of a type for each value.
+type parsedType struct {
+	name string
+	sqlvalue.Type
+}
+
+func (c *Column) parsedType() sqlvalue.Type {
+	if c.parsed.name != c.Type {
+		c.parsed = parsedType{c.Type, sqlvalue.Of(c.Type)}
+	}
+	return c.parsed.Type
 }
 
 // cell is a value as the file writes it.
@@ -42,19 +63,19 @@ type kind int
 const (
 	null     kind = iota
 	whole         // 12
-	fraction      // 12.50 or, in some CSV files, 12,50
+	fraction      // 12.50
 	text          // anything else
 	blob          // bytes
 )
 
 // read classifies a text. A text that could not be restored from its number stays a text: 007, +1, -0, 1e5.
-func read(s string, comma bool) cell {
+func read(s string) cell {
 	before, after := split(s)
 	first := strings.TrimPrefix(before, "-")
 	point := len(before) < len(s)
 	switch {
 	case first == "" || !digits(first) || !digits(after) || len(first) > 1 && first[0] == '0',
-		point && (after == "" || s[len(before)] == ',' && !comma),
+		point && after == "",
 		s[0] == '-' && strings.Trim(first+after, "0") == "":
 		return cell{text, s}
 	case point:
@@ -69,15 +90,22 @@ func read(s string, comma bool) cell {
 
 // split gives the digits of a number before and after its point, the sign with the first.
 func split(number string) (before, after string) {
-	if at := strings.IndexAny(number, ".,"); at >= 0 {
+	if at := strings.IndexByte(number, '.'); at >= 0 {
 		return number[:at], number[at+1:]
 	}
 	return number, ""
 }
 
-func isNumber(s string) bool { return read(s, false).kind != text }
+func isNumber(s string) bool { return read(s).kind != text }
 
-func digits(s string) bool { return strings.Trim(s, "0123456789") == "" }
+func digits(s string) bool {
+	for i := range len(s) {
+		if s[i] < '0' || s[i] > '9' {
+			return false
+		}
+	}
+	return true
+}
 
 // store converts a value of the file into the type of the column.
 func (c *Column) store(v cell) (any, error) {
@@ -85,18 +113,21 @@ func (c *Column) store(v cell) (any, error) {
 	case v.kind == null && !c.filled:
 		return nil, nil
 	case c.guess != nil && c.Scale == 0 && c.Type != "BLOB":
-		value, err := convert(sqlvalue.Of(c.Type), v)
+		value, err := convert(c.parsedType(), v)
 		if err != nil {
 			return nil, fmt.Errorf("%s cannot hold %q", c.Type, short(v.text))
 		}
 		return value, nil
-	case c.Type == "TEXT":
+	case c.kind() == sqlvalue.Text:
 		return v.text, nil
+	case c.Type == "BLOB" && c.wanted && v.kind != blob:
+		return nil, fmt.Errorf("%q is not a BLOB, which is written as 0x00ff", short(v.text))
 	case c.Type == "BLOB":
 		return []byte(v.text), nil
 	}
 	before, after := split(v.text)
-	if zeros := c.Scale - c.scaled - len(after); zeros >= 0 {
+	after = strings.TrimRight(after, "0")
+	if zeros := c.Scale - c.scaled - len(after); zeros >= 0 && (v.kind != text || isNumber(v.text)) {
 		if n, err := strconv.ParseInt(before+after+strings.Repeat("0", zeros), 10, 64); err == nil {
 			return n, nil
 		}
@@ -104,8 +135,8 @@ func (c *Column) store(v cell) (any, error) {
 	return nil, fmt.Errorf("%q is not a number with up to %d decimals", short(v.text), c.Scale)
 }
 
-// described returns the type of the column, with its unit if it has one.
-func (c *Column) described() string {
+// Described returns the type of the column, with its unit if it has one.
+func (c *Column) Described() string {
 	if c.Scale > 0 {
 		return c.Type + " " + aergosql.Unit(c.Scale)
 	}
@@ -113,7 +144,7 @@ func (c *Column) described() string {
 }
 
 // kind returns the kind of the column's type.
-func (c *Column) kind() sqlvalue.Kind { return sqlvalue.Of(c.Type).Kind }
+func (c *Column) kind() sqlvalue.Kind { return c.parsedType().Kind }
 
 // observe looks at the next value of the column.
 func (c *Column) observe(v cell) {
@@ -136,9 +167,7 @@ type columnStats struct {
 	before, after int  // most digits before and after the point
 	uneven        bool // the fractions differ in length
 	endInZero     bool // some fraction ends in 0
-	points        bool // the values mix decimal points and decimal commas
-
-	unlikeThousands bool // some fraction is not of the form 1,234, or the file is known to have decimal commas
+	needed        int  // most decimals without the zeros at their end
 }
 
 // add looks at the next value.
@@ -152,12 +181,10 @@ func (s *columnStats) add(v cell) {
 	before, after := split(v.text)
 	s.before = max(s.before, len(strings.TrimPrefix(before, "-")))
 	if v.kind == fraction {
-		s.points = s.points || strings.Contains(v.text, ",") != strings.Contains(s.first[fraction], ",")
 		s.uneven = s.uneven || s.after > 0 && len(after) != s.after
 		s.endInZero = s.endInZero || strings.HasSuffix(after, "0")
 		s.after = max(s.after, len(after))
-		unsigned := strings.TrimPrefix(before, "-")
-		s.unlikeThousands = s.unlikeThousands || len(after) != 3 || len(unsigned) > 3 || unsigned == "0"
+		s.needed = max(s.needed, len(strings.TrimRight(after, "0")))
 	}
 }
 
@@ -167,18 +194,13 @@ func (s *columnStats) mixed() bool {
 	return s.has[text] && (numbers || s.has[blob]) || s.has[blob] && numbers
 }
 
-// Reasons why numbers stay texts.
-const (
-	mixedPoints  = "some of its numbers have a decimal point, others a comma"
-	likeVersions = "its fractions differ in length and some end in 0, as in versions: 1.10 and 1.1 would become equal"
-)
+// likeVersions is a reason why numbers stay texts.
+const likeVersions = "its fractions differ in length and some end in 0, as in versions: 1.10 and 1.1 would become equal"
 
 // unfit says why the decimals cannot become INTEGER, or gives "": different texts would become equal, or
 // the numbers are too large.
 func (s *columnStats) unfit() string {
 	switch {
-	case s.points:
-		return mixedPoints
 	case s.after > maxScale || s.before+s.after > 18:
 		return "its numbers have too many digits for an INTEGER"
 	case s.endInZero && s.uneven:
@@ -202,7 +224,7 @@ func (c *Column) chooseType() (note string) {
 		}
 	case s.has[text]:
 		c.Type = "TEXT"
-		if first := s.first[text]; !digits(first) && (s.mixed() || isNumber(strings.TrimSpace(first))) { // keep leading zeros
+		if first := s.first[text]; !digits(first) && c.notation.Kind != sqlvalue.Text && (s.mixed() || isNumber(strings.TrimSpace(first))) { // keep leading zeros
 			return fmt.Sprintf("stays TEXT: %q is not a plain number", short(first))
 		}
 	case c.empty(): // the declared type stays

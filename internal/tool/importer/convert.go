@@ -29,11 +29,18 @@ func convert(t sqlvalue.Type, v cell) (any, error) {
 	switch t.Kind {
 	case sqlvalue.Blob:
 		return []byte(v.text), nil
+	case sqlvalue.Text:
+		if !t.Limited {
+			return v.text, nil
+		}
 	case sqlvalue.Integer, sqlvalue.Decimal:
 		return convertNumber(t, v)
 	case sqlvalue.Real:
 		return convertReal(v)
 	case sqlvalue.Date, sqlvalue.Timestamp, sqlvalue.TimestampTZ:
+		if sqlvalue.IsDate(v.text) && t.Kind != sqlvalue.TimestampTZ {
+			break
+		}
 		found := moment().FindStringSubmatch(v.text)
 		if found == nil || (found[2] != "") != (t.Kind == sqlvalue.TimestampTZ) || t.Kind == sqlvalue.Date && strings.Trim(found[1], "0:.") != "" {
 			return nil, errUnfit
@@ -53,12 +60,7 @@ func convert(t sqlvalue.Type, v cell) (any, error) {
 }
 
 // number reads a value as an exact number.
-func (v cell) number() (decimal.Decimal, error) {
-	if v.kind == fraction {
-		return decimal.Parse(strings.Replace(v.text, ",", ".", 1))
-	}
-	return decimal.Parse(v.text)
-}
+func (v cell) number() (decimal.Decimal, error) { return decimal.Parse(v.text) }
 
 // size returns how many digits a number needs before and after its point.
 func size(d decimal.Decimal) (before, after int) {
@@ -74,11 +76,11 @@ func convertNumber(t sqlvalue.Type, v cell) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	n, exact := d.Int64()
 	switch before, after := size(d); {
-	case t.Kind == sqlvalue.Integer && exact && v.kind == fraction: // 7.00, but not 007
-		return n, nil
 	case t.Kind == sqlvalue.Integer:
+		if n, exact := d.Int64(); exact && isNumber(v.text) { // 7.00, but not 007
+			return n, nil
+		}
 	case t.Limited && before <= t.Size-t.Scale && after <= t.Scale:
 		return d.Round(t.Scale), nil
 	case !t.Limited && before+d.Scale() <= sqlvalue.MaxPrecision:

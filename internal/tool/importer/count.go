@@ -1,19 +1,27 @@
 package importer
 
 import (
+	"bytes"
+	"cmp"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // countStored reads from the new blocks how many rows the calls have inserted and updated. That can be fewer than were sent,
-// because the owner of a contract may have changed its load actions.
-func (s *sender) countStored(r *repo.Repository) error {
-	for rest := s.applied; len(rest) > 0; {
+// because the owner of a contract may have changed its load actions. It runs beside the Writer, while the blocks are in memory.
+func (s *sender) countStored() error {
+	s.mu.Lock()
+	rest := s.applied
+	s.applied = nil
+	s.mu.Unlock()
+	for len(rest) > 0 {
 		n := 1
-		for n < len(rest) && rest[n].result.Block == rest[0].result.Block {
+		for n < len(rest) && rest[n].block == rest[0].block {
 			n++
 		}
-		if err := s.countBlock(r, rest[:n]); err != nil {
+		if err := s.countBlock(s.repo, rest[:n]); err != nil {
 			return err
 		}
 		rest = rest[n:]
@@ -23,7 +31,7 @@ func (s *sender) countStored(r *repo.Repository) error {
 
 // countBlock counts the rows of the calls of one block. The calls are in the order of the block.
 func (s *sender) countBlock(r *repo.Repository, calls []appliedCall) error {
-	block, err := r.Ledger().History().Read(calls[0].result.Block)
+	block, err := r.Ledger().History().Read(calls[0].block)
 	if err != nil {
 		return err
 	}
@@ -35,9 +43,14 @@ func (s *sender) countBlock(r *repo.Repository, calls []appliedCall) error {
 	if err != nil {
 		return err
 	}
-	s.loaded.Blocks++
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if block.ID != s.counted {
+		s.counted = block.ID
+		s.loaded.Blocks++
+	}
 	for i, body := range bodies {
-		if len(calls) == 0 || body.Id != calls[0].result.Transaction {
+		if len(calls) == 0 || body.Id != calls[0].transaction {
 			continue
 		}
 		if err := s.countCall(calls[0].call, changes[i]); err != nil {
@@ -49,13 +62,16 @@ func (s *sender) countBlock(r *repo.Repository, calls []appliedCall) error {
 }
 
 func (s *sender) countCall(c call, changes []sqlcontract.RowChange) error {
+	prefix, err := wire.AppendKey(nil, s.file.Draft.Contract, cmp.Or(c.table.storedAs, c.table.Name))
+	if err != nil {
+		return err
+	}
 	var inserted, updated int64
 	for _, change := range changes {
-		contract, table, _, err := sqlcontract.RowKey(change.Key)
-		switch {
-		case err != nil:
-			return err
-		case contract != s.file.Draft.Contract || table != c.table.Name || change.New == nil:
+		switch own := bytes.HasPrefix(change.Key, prefix); {
+		case change.New == nil && c.rows == 0 && !change.Derived(): // also by ON DELETE CASCADE
+			s.loaded.Deleted++
+		case !own || change.New == nil:
 		case change.Old == nil:
 			inserted++
 		default:

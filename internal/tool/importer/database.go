@@ -59,8 +59,8 @@ func openDatabase(ctx context.Context, path string, o Options) (_ source, err er
 	switch {
 	case !bytes.HasPrefix(head, []byte(sqliteMagic)):
 		return nil, fault.New(fault.ImportRefused, "A CSV file has the ending .csv.", "%s is not an SQLite database", s.name)
-	case len(o.Key) > 0 || o.Separator != 0:
-		return nil, fault.New(fault.InvalidArgument, "", "--primary-key and --separator are for CSV files only")
+	case o.checkForDatabase() != nil:
+		return nil, o.checkForDatabase()
 	case bytes.HasPrefix(beginning(path+"-journal"), []byte(journalMagic)):
 		return nil, fault.New(fault.ImportRefused, "Open the database once with its own program, which completes or undoes the transaction.",
 			"a transaction on %s was interrupted: its journal is still there", s.name)
@@ -97,7 +97,7 @@ func openDatabase(ctx context.Context, path string, o Options) (_ source, err er
 
 // beginning reads the first bytes of a file; bytes that cannot be read are 0.
 func beginning(path string) []byte {
-	head := make([]byte, 256)
+	head := make([]byte, 512)
 	if f, err := os.Open(path); err == nil {
 		_, _ = io.ReadFull(f, head)
 		_ = f.Close()
@@ -181,7 +181,7 @@ func written(v any) cell {
 	case int64:
 		return cell{whole, strconv.FormatInt(v, 10)}
 	case float64:
-		c := read(strconv.FormatFloat(v+0, 'f', -1, 64), false) // -0.0 + 0 is 0
+		c := read(strconv.FormatFloat(v+0, 'f', -1, 64)) // -0.0 + 0 is 0
 		if c.kind == whole {
 			c.kind = fraction // a REAL is a decimal even if it is whole: half of 3.0 is 1.5
 		}

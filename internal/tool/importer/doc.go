@@ -1,7 +1,7 @@
-// Package importer drafts a contract from a CSV file, an SQLite database or a dump of PostgreSQL or Dolt, and loads the rows as
+// Package importer drafts a contract from a table in CSV, xlsx or JSON, an SQLite database or a dump of PostgreSQL or Dolt, and loads the rows as
 // signed calls.
 //
-//	file, err := importer.Open(ctx, "orders.csv", importer.Options{})  // reads it once
+//	file, err := importer.Open(ctx, "orders.csv", importer.Options{})  // reads all rows
 //	fmt.Print(file.Draft.Source())                                    // the contract, yours to change
 //	loaded, err := file.Load(ctx, repository, importer.LoadOptions{Key: key})  // reads it again
 //	err = file.Close()
@@ -9,12 +9,13 @@
 // docs/how-to/import-your-data.md says what becomes of the values and of the schema. A row of the file goes
 // this way:
 //
-//   - csvSource, sqliteSource or dumpSource reads it as cells.
+//   - sheetSource, sqliteSource or dumpSource reads it as cells.
 //   - Table.observeRow collects statistics of the values, and Column.inferType decides the column types
 //     (Column.chooseType in dialect 1).
-//   - Column.store converts the values, and Table.fit adapts that to a deployed contract. File.checkValues
-//     finds the columns of that contract that must be widened.
-//   - stored tells whether the table has the row already, and sender sends it.
+//   - Column.store converts the values, and Table.fit adapts that to a deployed contract. File.planChange
+//     finds the columns that this contract must add or widen.
+//   - File.plan decides whether the table has the row already, by its key (byKey) or by its values (byValues).
+//   - sender sends it.
 //
 // A draft that has triggers, or foreign keys between tables that refer to each other, is deployed twice:
 // without them before the rows, and complete after the rows, when the deploy checks all rows.
@@ -28,5 +29,5 @@
 //     interrupted import continues, and rows that were reverted or deleted come back.
 //   - The draft gets no constraint that only reflects the rows of this file: the next file must
 //     load.
-//   - The importer writes neither the file nor anything beside it, and holds no whole file in memory.
+//   - The importer writes neither the file nor anything beside it, and holds no whole file in memory but a workbook, or JSON that is one object.
 package importer

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -51,16 +52,20 @@ type Table struct {
 	Unique  []string // SQL of the constraints
 	Foreign []ForeignKey
 	Rows    int64
+	Plan    *Plan // set by Prepare
 
-	chosen bool   // the user chose the name
-	line   string // what the file calls a row: line or row
-	rowid  string // the column of a database that has the number of a row
+	sheet    *tablefile.Table // nil for a table of a database
+	format   tablefile.Format // to remember for the next file
+	storedAs string           // its name in the state, if it is deployed
+	line     string           // what the file calls a row: line or row
+	rowid    string           // the column of a database that has the number of a row
 
 	// While the rows are read:
-	keys      map[uint64]bool // hashes of the keys
-	noKey     string          // why the key was dropped
-	fixed     bool            // the key has to stay: the user named it, or the table has no rowid
-	sureAfter int64           // a column that is unique in this many rows counts as a key
+	keys      keySet
+	guessed   string // the column that looked like the key
+	noKey     string // why the key was dropped
+	fixed     bool   // the key has to stay: the user named it, or the table has no rowid
+	sureAfter int64  // a column that is unique in this many rows counts as a key
 }
 
 // The clauses that generate keys.
@@ -79,9 +84,25 @@ type ForeignKey struct {
 	Late   bool // part of a circle: deployed after the rows are loaded
 }
 
+// LeftOut returns the lines of a sheet that are no rows.
+func (t *Table) LeftOut() []tablefile.LeftOut {
+	if t.sheet == nil {
+		return nil
+	}
+	return t.sheet.LeftOut
+}
+
+// Unit returns what the places of the rows count: line, row or record.
+func (t *Table) Unit() string { return t.line }
+
 // index gives the place of a column, or -1.
 func (t *Table) index(name string) int {
-	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == name })
+	for i := range t.Columns { // without copying them
+		if t.Columns[i].Name == name {
+			return i
+		}
+	}
+	return -1
 }
 
 // place says where a row is in the file.
@@ -171,7 +192,7 @@ func (t *Table) create(circles bool) string {
 		case c.NotNull || slices.Contains(t.Key, c.Name):
 			rule = " NOT NULL"
 		}
-		lines = append(lines, aergosql.Name(c.Name)+" "+c.Type+c.generator+rule)
+		lines = append(lines, aergosql.Name(c.Name)+" "+c.Type+c.generator+rule+c.check())
 	}
 	if len(t.Key) > 1 {
 		lines = append(lines, "PRIMARY KEY ("+aergosql.Names(t.Key...)+")")
@@ -197,7 +218,16 @@ func (t *Table) create(circles bool) string {
 	if t.KeyNote != "" {
 		rows += " The key " + strings.Join(t.Key, ", ") + " " + t.KeyNote + "."
 	}
-	return "\n-- " + rows + "\nCREATE TABLE " + aergosql.Name(t.Name) + " (\n" + strings.Join(lines, "\n") + "\n);\n"
+	return "\n-- " + rows + "\n" + t.formatComment() + "CREATE TABLE " + aergosql.Name(t.Name) + " (\n" + strings.Join(lines, "\n") + "\n);\n"
+}
+
+// check returns the constraint of a column that was an enum, or "".
+func (c *Column) check() string {
+	if len(c.labels) == 0 || c.Type != "TEXT" {
+		return ""
+	}
+	labels := slicesx.Map(c.labels, func(label string) string { return "'" + strings.ReplaceAll(label, "'", "''") + "'" })
+	return " CHECK (" + aergosql.Name(c.Name) + " IN (" + strings.Join(labels, ", ") + "))"
 }
 
 // comment gives the comment beside a column: its name in the file, if the draft changed it, and the

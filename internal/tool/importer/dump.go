@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"os"
@@ -20,13 +21,15 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 )
 
 var (
 	// dumpStart matches the beginning of what pg_dump writes, or, as its first group, dolt dump.
 	dumpStart    = lazyregexp.New(`^--\r?\n-- PostgreSQL database dump\r?\n|(?m:^(SET FOREIGN_KEY_CHECKS=0;\r?\nSET UNIQUE_CHECKS=0;))`)
 	literalValue = lazyregexp.New(`^(true|false|-?[0-9.]+(e[-+]?[0-9]+)?)$`)
-	numberType   = lazyregexp.New(`^((tiny|small|medium|big)?int|integer|boolean|year|numeric|decimal|real|float|double)$`)
+	numberType   = lazyregexp.New(`^((tiny|small|medium|big)?int|integer|boolean|year|numeric|decimal|money|real|float|double)$`)
 	bytesType    = lazyregexp.New(`^(bytea|(tiny|medium|long)?blob|(var)?binary)$`)
 )
 
@@ -39,6 +42,7 @@ type dumpSource struct {
 	lexer
 	dialect int
 	dumped  map[string]*dumpTable
+	types   map[string]dumpType // domains and enums
 	indexes []string            // SQL for SQLite
 	omitted map[string][]string // by kind, such as CHECK: the tables that have it, or the names
 }
@@ -46,7 +50,8 @@ type dumpSource struct {
 type dumpTable struct {
 	name    string
 	columns []dumpColumn
-	parts   []string // of CREATE TABLE, for SQLite
+	parts   []string   // of CREATE TABLE, for SQLite
+	parent  *dumpTable // of a partition, which gets its rows
 }
 
 type dumpColumn struct {
@@ -56,6 +61,7 @@ type dumpColumn struct {
 
 	declared  sqlvalue.Type // in dialect 2
 	generator string
+	labels    []string
 }
 
 func (t *dumpTable) column(name string) dumpColumn {
@@ -64,15 +70,15 @@ func (t *dumpTable) column(name string) dumpColumn {
 
 // openDump reads the dump twice: first the schema, because pg_dump writes the keys after the rows, and then the rows.
 func openDump(ctx context.Context, path string, dolt bool, o Options) (_ source, err error) {
-	if len(o.Key) > 0 || o.Separator != 0 {
-		return nil, fault.New(fault.InvalidArgument, "", "--primary-key and --separator are for CSV files only")
+	if err := o.checkForDatabase(); err != nil {
+		return nil, err
 	}
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, fault.New(fault.FileAccess, "", "%s cannot be read: %w", path, err)
 	}
 	defer func() { _ = file.Close() }() // it was only read
-	s := &dumpSource{sqliteSource: &sqliteSource{name: filepath.Base(path), shows: filepath.Base(path), only: o.Tables}, dialect: o.Dialect, dumped: map[string]*dumpTable{}, omitted: map[string][]string{}}
+	s := &dumpSource{sqliteSource: &sqliteSource{name: filepath.Base(path), shows: filepath.Base(path), only: o.Tables}, dialect: o.Dialect, dumped: map[string]*dumpTable{}, types: map[string]dumpType{}, omitted: map[string][]string{}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.close())
@@ -90,7 +96,9 @@ func openDump(ctx context.Context, path string, dolt bool, o Options) (_ source,
 	s.conn.SetProgress(100, func() bool { return ctx.Err() != nil })
 	schema := []string{"PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; BEGIN"}
 	for _, name := range slices.Sorted(maps.Keys(s.dumped)) {
-		schema = append(schema, "CREATE TABLE "+aergosql.Name(name)+" ("+strings.Join(s.dumped[name].parts, ", ")+")")
+		if t := s.dumped[name]; t.parent == nil {
+			schema = append(schema, "CREATE TABLE "+aergosql.Name(name)+" ("+strings.Join(t.parts, ", ")+")")
+		}
 	}
 	if err = s.conn.Exec(strings.Join(append(schema, s.indexes...), ";\n")); err != nil {
 		return nil, cmp.Or(ctx.Err(), error(fault.New(fault.ImportRefused, "Leave the table out of the dump.", "the tables of %s cannot be made: %v", s.name, err)))
@@ -100,7 +108,11 @@ func openDump(ctx context.Context, path string, dolt bool, o Options) (_ source,
 
 // pass reads the whole dump: its schema if there is no database yet, and otherwise its rows.
 func (s *dumpSource) pass(ctx context.Context, file *os.File, dolt bool) error {
-	s.lexer = lexer{in: bufio.NewReader(io.NewSectionReader(file, 0, 1<<62)), file: s.name, dolt: dolt, line: 1, longest: limitsOf(s.dialect).read}
+	text, err := csvfile.Decode(io.NewSectionReader(file, 0, 1<<62), s.name, "")
+	if err != nil {
+		return err
+	}
+	s.lexer = lexer{in: bufio.NewReader(text), file: s.name, dolt: dolt, line: 1, longest: limitsOf(s.dialect).read}
 	for s.more() && ctx.Err() == nil {
 		line := s.line
 		switch ts := s.statement(); {
@@ -139,7 +151,10 @@ func (s *dumpSource) declare(ts tokens) {
 		if s.dumped[t.name] != nil || len(s.dumped) == maxSchemaRows {
 			s.fail(notPlain, "table %s is there twice, or the dump has too many tables", short(t.name))
 		}
-		s.dumped[t.name] = t
+		if s.dumped[t.name] = t; ts.take("PARTITION OF") {
+			s.attach(t, s.dumped[ts.name()])
+			return
+		}
 		for _, item := range ts.list() {
 			if len(item) > 0 && item[0].quote == 0 && (s.dolt || item[0].is("CONSTRAINT")) {
 				s.constraint(t, item)
@@ -154,16 +169,31 @@ func (s *dumpSource) declare(ts tokens) {
 		ts.take("ONLY")
 		switch t := s.dumped[ts.name()]; {
 		case t == nil: // a view or a sequence
+		case ts.take("ATTACH PARTITION"):
+			s.attach(s.dumped[ts.name()], t)
+		case t.parent != nil:
+			if ts.has("FOREIGN KEY") {
+				s.omit("FOREIGN KEY of a partition", t.name)
+			}
 		case ts.take("ADD"):
 			s.constraint(t, ts)
 		case ts.take("ALTER COLUMN"):
 			name := ts.name()
 			if i := slices.IndexFunc(t.columns, func(c dumpColumn) bool { return c.name == name }); i >= 0 {
-				s.rules(t, &t.columns[i], ts)
+				if s.rules(t, &t.columns[i], ts); ts.take("SET NOT NULL") {
+					at := slices.IndexFunc(t.parts, func(part string) bool { return strings.HasPrefix(part, aergosql.Name(name)+" ") })
+					t.parts[at] += " NOT NULL"
+				}
 			}
 		default:
 			s.omitWords(t, ts)
 		}
+	case ts.take("CREATE DOMAIN"):
+		s.domain(ts)
+	case ts.has("AS ENUM") && s.dialect > 1 && ts.take("CREATE TYPE"):
+		name := ts.name()
+		ts.take("AS ENUM")
+		s.types[name] = dumpType{base: tokens{{text: "text"}}, labels: ts.names()}
 	case ts.take("CREATE"):
 		unique := ts.take("UNIQUE")
 		if !ts.take("INDEX") {
@@ -175,7 +205,7 @@ func (s *dumpSource) declare(ts tokens) {
 		}
 		name := ts.name()
 		_ = ts.take("ON ONLY") || ts.take("ON")
-		if t := s.dumped[ts.name()]; t == nil || !ts.take("USING btree") || !s.index(t, unique, ts) {
+		if t := s.dumped[ts.name()]; t == nil || t.parent == nil && (!ts.take("USING btree") || !s.index(t, unique, ts)) {
 			s.omit("index", name)
 		}
 	case ts.take("SET client_encoding =") && !slices.Contains([]string{"UTF8", "SQL_ASCII"}, ts.name()):
@@ -189,7 +219,7 @@ func (s *dumpSource) declare(ts tokens) {
 
 // omitWords notes the rules of a column or table that the draft will not have.
 func (s *dumpSource) omitWords(t *dumpTable, ts tokens, kept ...string) {
-	for _, word := range []string{"DEFAULT", "COLLATE", "AUTO_INCREMENT", "IDENTITY", "DEFERRABLE", "PARTITION"} {
+	for _, word := range []string{"DEFAULT", "COLLATE", "AUTO_INCREMENT", "IDENTITY", "DEFERRABLE"} {
 		if ts.has(word) && !slices.Contains(kept, word) {
 			s.omit(word, t.name)
 		}
@@ -214,7 +244,7 @@ func (s *dumpSource) rules(t *dumpTable, c *dumpColumn, ts tokens) {
 }
 
 // typeOf returns the type in dialect 2 of a column with these numbers in parentheses. rest is what follows them. A type that
-// dialect 2 lacks, such as an array or an enum, becomes TEXT.
+// dialect 2 lacks, such as an array, becomes TEXT.
 func (c dumpColumn) typeOf(size []string, rest tokens) sqlvalue.Type {
 	name := c.kind + "(" + strings.Join(size, ",") + ")"
 	switch {
@@ -233,11 +263,14 @@ func (c dumpColumn) typeOf(size []string, rest tokens) sqlvalue.Type {
 }
 
 func (s *dumpSource) column(t *dumpTable, ts tokens) {
-	c := dumpColumn{name: ts[0].text, kind: strings.ToLower(ts[1].text)}
-	ts = ts[2:]
+	typ := s.resolve(ts[1:])
+	c := dumpColumn{name: ts[0].text, kind: strings.ToLower(typ.base[0].text), labels: typ.labels}
+	ts = typ.base[1:]
 	ts.take("varying")
 	size := ts.names()
-	if len(size) == 2 {
+	if c.kind == "enum" {
+		c.labels = size
+	} else if len(size) == 2 {
 		c.scale, _ = strconv.Atoi(size[1]) // no number: no scale
 	}
 	sql := aergosql.Name(c.name) + " TEXT"
@@ -249,7 +282,7 @@ func (s *dumpSource) column(t *dumpTable, ts tokens) {
 		s.omit("generated column", t.name+"."+c.name)
 		return
 	case ts.has("["):
-		c.kind = "array"
+		c.kind, c.labels = "array", nil
 	case c.kind == "bit" && s.dolt:
 		s.fail("Give the column the type INT on a branch, and dump that branch.", "%s.%s is BIT, whose values dolt dump does not write as SQL", short(t.name), short(c.name))
 	case bytesType().MatchString(c.kind):
@@ -325,7 +358,8 @@ func (s *dumpSource) rows(ctx context.Context, ts tokens, isCopy bool) {
 		s.fail("Make a dump with both schema and rows.", "the dump has rows of %s, but not its CREATE TABLE", short(name))
 		return
 	}
-	columns := t.columns
+	columns := t.columns // a partition may have them in another order
+	name = t.root().name
 	if names := ts.names(); names != nil {
 		columns = slicesx.Map(names[:min(len(names), maxDumpColumns+1)], t.column)
 	}
@@ -387,6 +421,11 @@ func (c dumpColumn) value(v cell, dolt bool, dialect int) (any, error) {
 		return "1", nil
 	case c.kind == "boolean" && strings.HasPrefix(v.text, "f"):
 		return "0", nil
+	case c.kind == "money":
+		if number, ok := tablefile.ReadMoney(v.text); ok {
+			return number, nil
+		}
+		return nil, fmt.Errorf("the amount %q depends on the locale of the database: make the dump with PGOPTIONS=-clc_monetary=C, which gives every amount two decimals", short(v.text))
 	case c.kind == "real" || c.kind == "float" || c.kind == "double":
 		if f, err := strconv.ParseFloat(v.text, 64); err == nil && literalValue().MatchString(v.text) {
 			return written(f).text, nil
@@ -398,13 +437,17 @@ func (c dumpColumn) value(v cell, dolt bool, dialect int) (any, error) {
 }
 
 // tables adds the tables, with the types and generators that the dump declares.
-func (s *dumpSource) tables(d *Draft) error {
-	err := s.sqliteSource.tables(d)
+func (s *dumpSource) tables(ctx context.Context, d *Draft) error {
+	err := s.sqliteSource.tables(ctx, d)
 	for _, t := range d.Tables {
 		for i := range t.Columns {
 			c := &t.Columns[i]
 			dumped := s.dumped[t.From].column(c.From)
 			c.guess, c.generator = d.newGuess(dumped.declared), dumped.generator
+			if len(dumped.labels) > 0 && d.Dialect > 1 {
+				c.labels = dumped.labels
+				d.note(t.Name+"."+c.Name, "is TEXT with a CHECK of its labels; unlike an enum, it sorts alphabetically")
+			}
 		}
 	}
 	return err
@@ -416,7 +459,7 @@ func (s *dumpSource) scan(t *Table, fn func(at int64, row []cell) error) error {
 	return s.sqliteSource.scan(t, func(at int64, row []cell) error {
 		for i, v := range row {
 			if numbers[i] && v.kind == text {
-				row[i] = read(v.text, false)
+				row[i] = read(v.text)
 			}
 		}
 		return fn(at, row)

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,33 +13,52 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Options say how to read a file. The zero value is right for most files.
 type Options struct {
-	Contract  string           // contract name; empty: derived from the file name
-	Dialect   int              // of the draft, see DialectFor; 0: the latest
-	Tables    []string         // SQLite: only these tables. CSV: the table's name
-	Key       []string         // CSV: columns of the primary key, by their names in the file
-	Separator byte             // CSV: separates the fields; 0: detect it
-	Progress  func(rows int64) // gets the number of rows read
+	Contract string                // contract name; empty: derived from the file name
+	Dialect  int                   // of the draft, see Target; 0: the latest
+	Deployed *sqlcontract.Contract // that gets the rows, see Target; nil: a new one
+	Tables   []string              // of a database: only these tables. Otherwise: the table's name
+	Types    []StatedType
+	Progress func(rows int64) // gets the number of rows read
+
+	// Only for files without a schema:
+	Key []string // columns of the primary key, by their names in the file
+	tablefile.Format
+}
+
+// checkForDatabase refuses the options that say nothing about a database or a dump.
+func (o Options) checkForDatabase() error {
+	if len(o.Key) > 0 || o.Separator != 0 {
+		return fault.New(fault.InvalidArgument, "", "--primary-key and --separator are for CSV files only")
+	}
+	if flags := o.Flags(); len(flags) > 0 {
+		return fault.New(fault.InvalidArgument, "", "--%s is not for a database or a dump", flags[0][0])
+	}
+	return nil
 }
 
 // File is an open file with its draft.
 type File struct {
 	Draft *Draft
-	// Widening is set by Prepare if the deployed contract must change to hold the values of the file.
-	Widening *Widening
+	// Change is set by Prepare if the deployed contract must change for the file.
+	Change *Change
 
-	source source
-
-	checkedFor *string // the source of the contract for which Prepare has checked the rows
+	source   source
+	options  Options
+	prepared preparation
 }
 
 // source is a file of one format.
 type source interface {
 	// tables adds the tables to the draft, with their columns.
-	tables(d *Draft) error
+	tables(ctx context.Context, d *Draft) error
 	// scan reads the rows of a table, in the same order every time. at is the place of a row for people,
 	// such as its line.
 	scan(t *Table, fn func(at int64, row []cell) error) error
@@ -47,7 +67,7 @@ type source interface {
 	close() error
 }
 
-// Open reads a file once and drafts a contract for it. The file is a CSV with a line of names,
+// Open reads a file and drafts a contract for it. The file is a table that package tablefile reads,
 // an SQLite database, or what pg_dump or dolt dump writes; its first bytes tell which. The error is AG0122 if a row or the schema cannot
 // be kept.
 func Open(ctx context.Context, path string, o Options) (*File, error) {
@@ -56,23 +76,31 @@ func Open(ctx context.Context, path string, o Options) (*File, error) {
 		return nil, err
 	}
 	o.Dialect = cmp.Or(o.Dialect, 2)
-	f := &File{Draft: &Draft{From: filepath.Base(path), Contract: o.contract(path), Dialect: o.Dialect}}
+	f := &File{options: o, Draft: &Draft{From: filepath.Base(path), Contract: o.contract(path), Dialect: o.Dialect}}
 	ext := filepath.Ext(path)
 	head := beginning(path)
-	if dump := dumpStart().FindSubmatch(head); dump != nil {
+	if dump := dumpStart().FindSubmatch(decoded(head)); dump != nil {
 		f.source, err = openDump(ctx, path, dump[1] != nil, o)
 	} else if bytes.HasPrefix(head, []byte(sqliteMagic)) || slices.Contains([]string{".sqlite", ".sqlite3", ".db", ".db3"}, strings.ToLower(ext)) {
 		f.source, err = openDatabase(ctx, path, o)
 	} else {
-		f.source, err = openCSV(path, o)
+		f.source, err = openSheets(path, &f.options)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if err := f.draft(ctx, o.Progress); err != nil {
+	if err := f.draft(ctx); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
 	return f, nil
+}
+
+// decoded returns the beginning of a file as text, as far as it is one.
+func decoded(head []byte) []byte {
+	if in, err := csvfile.Decode(bytes.NewReader(head), "", ""); err == nil {
+		head, _ = io.ReadAll(in) // the reader of the whole file reports a fault
+	}
+	return head
 }
 
 // contract returns the name of the contract for a file.
@@ -90,26 +118,28 @@ func Readable(path string, info fs.FileInfo, err error) error {
 		return fault.New(fault.FileAccess, "", "%s cannot be read: %w", path, err)
 	}
 	if info.IsDir() {
-		return fault.New(fault.FileAccess, "Import one file: a CSV file, an SQLite database, or what pg_dump or dolt dump writes without options.", "%s is a folder", path)
+		return fault.New(fault.FileAccess, "Import one file: CSV, xlsx, JSON, an SQLite database, or what pg_dump or dolt dump writes without options.", "%s is a folder", path)
 	}
 	if !info.Mode().IsRegular() {
-		return fault.New(fault.FileAccess, "Save the data in a file, because import reads it twice.", "%s is not a regular file", path)
+		return fault.New(fault.FileAccess, "Save the data in a file, because import reads it several times.", "%s is not a regular file", path)
 	}
 	return nil
 }
 
 // draft reads all rows to decide the columns, and checks them, so that an import of an unfit file
 // writes nothing.
-func (f *File) draft(ctx context.Context, progress func(rows int64)) error {
-	d := f.Draft
-	if err := f.source.tables(d); err != nil {
+func (f *File) draft(ctx context.Context) error {
+	d, progress := f.Draft, f.options.Progress
+	if err := f.source.tables(ctx, d); err != nil {
+		return err
+	}
+	if err := f.options.stateTypes(d); err != nil {
 		return err
 	}
 	if len(d.Tables) == 0 {
 		return fault.New(fault.ImportRefused, "Virtual tables are left out. If another program has the database open, copy the file "+d.From+"-wal, too.", "%s has no table to import", d.From)
 	}
 	for _, t := range d.Tables {
-		t.keys = map[uint64]bool{}
 		err := f.source.scan(t, func(at int64, row []cell) error {
 			if err := t.observeRow(row, limitsOf(d.Dialect)); err != nil {
 				return fault.New(fault.ImportRefused, "Correct the file and import it again; nothing was written.", "%s: %w", t.place(at), err)
@@ -122,10 +152,12 @@ func (f *File) draft(ctx context.Context, progress func(rows int64)) error {
 		if err != nil {
 			return err
 		}
-		t.keys = nil
+		t.keys = keySet{}
 		for i := range t.Columns {
 			c, note := &t.Columns[i], ""
-			if d.Dialect == 1 {
+			if c.stated.Kind != sqlvalue.Any {
+				c.takeStatedType(d.Dialect)
+			} else if d.Dialect == 1 {
 				note = c.chooseType()
 			} else {
 				note = c.inferType(slices.Contains(t.Key, c.Name) && (t.fixed || t.rowid != ""))

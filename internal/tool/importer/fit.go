@@ -2,28 +2,30 @@ package importer
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// DialectFor returns the dialect in which to draft the file at path: that of the deployed contract, or else the latest one that
-// the ledger runs.
-func DialectFor(r *repo.Repository, branch, path string, o Options) (int, error) {
-	c, err := deployed(r, branch, o.contract(path))
-	if err != nil {
-		return 0, err
-	}
-	if c != nil {
-		return c.Dialect, nil
+// Target sets Deployed to the contract that the file at path goes to, and Dialect to its dialect, or else to the latest one that the
+// ledger runs.
+func (o *Options) Target(r *repo.Repository, branch, path string) (err error) {
+	if o.Deployed, err = deployed(r, branch, o.contract(path)); err != nil {
+		return err
 	}
 	engine, err := r.Ledger().CurrentEngine()
-	return int(min(engine, 2)), err
+	if o.Dialect = int(min(engine, 2)); o.Deployed != nil {
+		o.Dialect = o.Deployed.Dialect
+	}
+	return err
 }
 
 // deployed returns a contract, or nil if the branch has none of that name.
@@ -35,111 +37,178 @@ func deployed(r *repo.Repository, branch, name string) (*sqlcontract.Contract, e
 	return c, err
 }
 
-// Prepare finds the deployed contract under the draft's name. If somebody has changed that
-// contract, its key and column types decide how values are stored, and so do the units of decimal
-// columns, which the comments of the columns name: "in 1/100". In dialect 2, numbers that need more digits set f.Widening.
+func sourceOf(c *sqlcontract.Contract) string {
+	if c == nil {
+		return ""
+	}
+	return c.Source
+}
+
+// preparation is what the plans of the tables hold for.
+type preparation struct {
+	head  objectstore.Hash
+	other Other
+}
+
+// Prepare decides all that Load will do, and writes nothing. If a contract is deployed under the draft's name, its keys, types and
+// units decide how values are stored, and f.Change has the new version that the file needs. Each table gets its Plan.
 //
-// Prepare returns the deployed source, or "" if there is none. It fails if two rows of the file would get the same key.
-func (f *File) Prepare(ctx context.Context, r *repo.Repository, branch string) (inForce string, err error) {
+// Prepare returns the deployed source, or "" if there is none.
+func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (active string, err error) {
 	if f.Rows() == 0 {
 		return "", fault.New(fault.ImportRefused, "The first line of a CSV names the columns and is not a row. To get the contract without rows: aergo import "+f.Draft.From+" --draft", "%s has no rows", f.Draft.From)
 	}
-	c, err := deployed(r, branch, f.Draft.Contract)
+	head, err := r.Ledger().Resolve(o.Branch)
+	if err != nil || f.prepared == (preparation{head, o.Other}) {
+		return sourceOf(f.options.Deployed), err
+	}
+	c, err := deployed(r, o.Branch, f.Draft.Contract)
 	if err != nil {
 		return "", err
 	}
-	if c != nil {
-		inForce = c.Source
-	}
-	if f.checkedFor != nil && *f.checkedFor == inForce {
-		return inForce, nil
-	}
-	if f.Widening = nil; c != nil {
-		if c.Dialect != f.Draft.Dialect {
-			return "", fault.New(fault.ImportMismatch, "Import the file again.", "the deployed contract %s has dialect %d, and the file was read for dialect %d", c.Name, c.Dialect, f.Draft.Dialect)
-		}
-		for _, t := range f.Draft.Tables {
-			if err := t.fit(f.Draft, c); err != nil {
-				return "", err
-			}
-		}
-		if c.Dialect > 1 {
-			if err := f.checkValues(ctx, r, branch, c.Name); err != nil {
-				return "", err
-			}
-		}
-	}
-	for _, t := range f.Draft.Tables {
-		if err := f.checkStoredKeys(ctx, t); err != nil {
+	if f.prepared.head.IsZero() || f.prepared.other != o.Other || sourceOf(c) != sourceOf(f.options.Deployed) {
+		if err := f.fit(ctx, r, o, c); err != nil {
 			return "", err
 		}
 	}
-	f.checkedFor = &inForce
-	return inForce, nil
+	for _, t := range f.Draft.Tables {
+		if err := f.plan(ctx, r, o, t); err != nil {
+			return "", err
+		}
+	}
+	f.prepared = preparation{head, o.Other}
+	return sourceOf(c), nil
 }
 
-// fit adapts the table to a deployed contract.
+// fit adapts the draft to a deployed contract, which may be nil.
+func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sqlcontract.Contract) error {
+	if c != nil && c.Dialect != f.Draft.Dialect {
+		return fault.New(fault.ImportMismatch, "Import the file again.", "the deployed contract %s has dialect %d, and the file was read for dialect %d", c.Name, c.Dialect, f.Draft.Dialect)
+	}
+	_, sheets := f.source.(*sheetSource)
+	again := sheets && sourceOf(c) != sourceOf(f.options.Deployed) // the types of the contract decide how fields are read
+	if f.options.Deployed, f.Change = c, nil; again {
+		f.Draft.Tables, f.Draft.Notes = nil, nil
+		if err := f.draft(ctx); err != nil {
+			return err
+		}
+	}
+	if c == nil {
+		return nil
+	}
+	for _, t := range f.Draft.Tables {
+		if err := t.fit(f.Draft, c); err != nil {
+			return err
+		}
+	}
+	return f.planChange(ctx, r, o, c)
+}
+
+// plainName returns the name that a draft gives a column.
+func plainName(name string) string { return rename("column", name)[0] }
+
+// tableNamed finds a table by a name in a file. An export writes the contract's name before it.
+func tableNamed(c *sqlcontract.Contract, name string) *sqlcontract.Table {
+	if t := c.Table(name); t != nil || name == "" {
+		return t
+	}
+	name = rename("table", strings.TrimPrefix(name, c.Name+"."))[0]
+	return slicesx.Find(c.Tables, func(t *sqlcontract.Table) bool { return rename("table", t.Name)[0] == name })
+}
+
+// columnNamed finds a column of a table, which may be nil, by its name in a draft.
+func columnNamed(t *sqlcontract.Table, name string) *sqlcontract.Column {
+	if t == nil {
+		return nil
+	}
+	i := slices.IndexFunc(t.Columns, func(c sqlcontract.Column) bool { return c.Name == name })
+	if i < 0 {
+		i = slices.IndexFunc(t.Columns, func(c sqlcontract.Column) bool { return plainName(c.Name) == name })
+	}
+	if i < 0 {
+		return nil
+	}
+	return &t.Columns[i]
+}
+
+// storedNames returns the columns of a table, which may be nil, that are not generated.
+func storedNames(t *sqlcontract.Table) (list []string) {
+	for i := 0; t != nil && i < len(t.Columns); i++ {
+		if !t.Columns[i].Generated {
+			list = append(list, t.Columns[i].Name)
+		}
+	}
+	return list
+}
+
+func mismatch(c *sqlcontract.Contract, what string, args ...any) error {
+	return fault.New(fault.ImportMismatch, "To see the contract that the file needs, add --draft. To import into a new contract, add --as NAME.",
+		"the deployed contract %s does not fit the file: %s", c.Name, fmt.Sprintf(what, args...))
+}
+
+// fit adapts the table to a deployed contract. Its columns get the order of the contract, and new ones come last.
 func (t *Table) fit(d *Draft, c *sqlcontract.Contract) error {
-	refuse := func(what string, args ...any) error {
-		return fault.New(fault.ImportMismatch, "To see the contract that the file needs, add --draft. To import into a new contract, add --as NAME.",
-			"the deployed contract %s does not fit the file: "+what, append([]any{c.Name}, args...)...)
-	}
-	if t.rowid == "" && !t.chosen && len(c.Tables) == 1 { // next month's CSV has another name
-		t.Name = c.Tables[0].Name
-	}
-	table := c.Table(t.Name)
+	table := tableNamed(c, t.Name)
 	if table == nil {
-		return refuse("it has no table %s", t.Name)
+		table = tableNamed(c, t.From)
 	}
-	if c.Action("load_"+t.Name) == nil {
-		return refuse("it has no action load_%s(:rows TEXT)", t.Name)
+	if table == nil {
+		return mismatch(c, "it has no table %s", t.Name)
 	}
 	if t.Columns[0].field == numberOfRow {
 		t.Columns = t.Columns[1:]
 	}
+	inFile := strings.Join(names(t.Columns), ", ")
 	if first := table.Columns[0].Name; strings.HasPrefix(first, rowNumber) && t.index(first) < 0 {
 		t.numberRows("")
 	}
-	t.Key = table.KeyNames()
-	units := aergosql.UnitsOf(c.Source)
-	if c.Dialect > 1 { // the deployed types apply, not those of the draft
-		d.Notes = slices.DeleteFunc(d.Notes, func(n Note) bool { return n.aboutType })
-	}
-	var want []string
-	var columns []Column
-	for _, kept := range table.Columns {
+	want, units := storedNames(table), aergosql.UnitsOf(c.Source)
+	columns := make([]Column, len(want))
+	for _, col := range t.Columns {
+		kept, what := columnNamed(table, col.Name), t.Name+"."+col.Name
+		if col.added = kept == nil; col.added {
+			col.NotNull = false
+			columns = append(columns, col)
+			continue
+		}
+		d.Notes = slices.DeleteFunc(d.Notes, func(n Note) bool { return n.aboutType && n.What == what }) // the deployed type applies
 		if kept.Generated {
+			d.note(what, "is left out, because the contract computes it")
 			continue
 		}
-		want = append(want, kept.Name)
-		i := t.index(kept.Name)
-		if i < 0 {
-			continue
+		if why := col.fit(d, t, *kept, units.Scale(table.Name, kept.Name)); why != "" {
+			return mismatch(c, "%s %s", what, why)
 		}
-		col, scale := t.Columns[i], units.Scale(table.Name, kept.Name)
-		switch is := sqlvalue.Of(kept.Type); {
-		case c.Dialect > 1 && is.Kind != sqlvalue.Blob: // checkValues looks at each value
-			numbers := is.Kind == sqlvalue.Integer || is.Kind == sqlvalue.Decimal || is.Kind == sqlvalue.Real
-			if why := col.seen.ambiguous(); numbers && why != "" && (col.seen.points || max(scale, is.Scale) != 3) {
-				return refuse("%s.%s is %s, and in the file %s", t.Name, col.Name, kept.Type, why)
-			}
-		case col.empty(), kept.Type == col.Type && scale >= col.Scale, kept.Type == "TEXT" && col.Type == "INTEGER":
-		case kept.Type == "INTEGER" && col.Type == "INTEGER":
-			return refuse("%s.%s counts in units of %s, the file has %d decimals; a column's comment says its unit, as in: -- %s",
-				t.Name, col.Name, strings.TrimPrefix(aergosql.Unit(scale), "in "), col.Scale, aergosql.Unit(col.Scale))
-		default:
-			return refuse("%s.%s is %s, the file needs %s", t.Name, col.Name, kept.Type, col.Type)
-		}
-		if kept.Type == "INTEGER" && col.Scale == 0 && !col.isAmount() && scale > 0 && col.seen.has[whole] {
-			first := col.seen.first[whole]
-			d.note(t.Name+"."+col.Name, "counts %s, and the file has whole numbers only: %s becomes %[2]s%s", aergosql.Unit(scale), first, strings.Repeat("0", scale))
-		}
-		col.Type, col.Scale, col.filled = kept.Type, scale, t.rowid == "" && sqlvalue.Of(kept.Type).Kind == sqlvalue.Text && kept.NotNull
-		columns = append(columns, col)
+		columns[slices.Index(want, kept.Name)] = col
 	}
-	if len(columns) != len(want) || len(columns) != len(t.Columns) {
-		return refuse("%s has the columns %s, the file has %s", t.Name, strings.Join(want, ", "), strings.Join(names(t.Columns), ", "))
+	if i := slices.IndexFunc(columns, func(c Column) bool { return c.Name == "" }); i >= 0 {
+		return mismatch(c, "%s has the columns %s, the file has %s; %s is missing", t.Name, strings.Join(want, ", "), inFile, want[i])
 	}
-	t.Columns = columns
+	t.Name, t.storedAs, t.Key, t.Columns = table.Name, table.StoredAs(), table.KeyNames(), columns
 	return nil
+}
+
+// fit gives the column the name, type and unit of a deployed one, or says why it cannot.
+func (c *Column) fit(d *Draft, t *Table, kept sqlcontract.Column, scale int) (why string) {
+	is := sqlvalue.Of(kept.Type).Kind
+	switch {
+	case c.stated.Kind != sqlvalue.Any && c.kind() != is:
+		return fmt.Sprintf("is %s, not %s as --type says", kept.Type, c.stated)
+	case d.Dialect == 1 && kept.Type == "INTEGER" && c.Type == "INTEGER" && scale < c.Scale && c.seen.needed > scale-c.scaled:
+		return fmt.Sprintf("counts in units of %s, the file has %d decimals", strings.TrimPrefix(aergosql.Unit(scale), "in "), c.Scale)
+	case t.sheet != nil, d.Dialect > 1 && is != sqlvalue.Blob: // widen looks at each value
+	case !c.empty() && kept.Type != c.Type && (kept.Type != "TEXT" || c.Type != "INTEGER"):
+		return fmt.Sprintf("is %s, the file needs %s", kept.Type, c.Type)
+	}
+	c.Name, c.Type, c.Scale, c.NotNull = kept.Name, kept.Type, scale, kept.NotNull
+	c.filled = t.sheet != nil && is == sqlvalue.Text && kept.NotNull
+	if shown, only := (cell{fraction, c.seen.first[fraction]}), ""; scale > c.scaled {
+		if !c.seen.has[fraction] {
+			shown, only = cell{whole, c.seen.first[whole]}, ", and the file has whole numbers only"
+		}
+		if stored, err := c.store(shown); err == nil && shown.text != "" {
+			d.note(t.Name+"."+c.Name, "counts %s%s: %s becomes %v", aergosql.Unit(scale), only, shown.text, stored)
+		}
+	}
+	return ""
 }

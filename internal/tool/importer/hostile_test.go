@@ -21,11 +21,10 @@ import (
 func TestHostileCSV(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                  "is empty",
-		"1,ann\n2,bob\n":                    "line 1 of x.csv begins with the number 1, not with the name of a column",
 		"a,b\n1,2\n3\n":                     "line 3 of x.csv: it has 1 field, but the first line has 2",
 		"a\nx\x00y\n":                       "line 2 of x.csv: a holds a NUL byte",
-		"a\n\xff\n":                         "line 2 of x.csv: a is not UTF-8: save the file as CSV UTF-8",
-		"\xff\n1\n":                         "line 1 of x.csv: the name of column 1 is not UTF-8",
+		"a\n\x81\n":                         "line 2 of x.csv is not UTF-8",
+		"\xff\né\n":                         "line 1 of x.csv is not UTF-8",
 		"a\n\"x\n":                          "line 2 of x.csv: a quote is not closed",
 		"a\n\"x\"y\n":                       "line 2 of x.csv: text follows the closing quote",
 		"a\n" + strings.Repeat("x", 64<<10): "line 2 of x.csv: a has 65536 bytes",
@@ -34,7 +33,7 @@ func TestHostileCSV(t *testing.T) {
 		" id | name\n----+------\n  1 | a\n":                                      "is formatted text with drawn borders",
 		"| id |\n|----|\n| 1 |\n":                                                 "is formatted text with drawn borders",
 		"+----+\n| id |\n+----+\n|  1 |\n":                                        "is formatted text with drawn borders",
-		strings.Repeat("a,", 256) + "\n":                                          "it has 257 columns",
+		strings.Repeat("a,", 256) + "\n":                                          "x.csv has 257 columns",
 		"a" + strings.Repeat(",a", 70) + "\n" + strings.Repeat(",", 69) + "," + strings.Repeat("\"\"", 35<<10) + "\n": "line 2 of x.csv",
 	} {
 		path := filepath.Join(t.TempDir(), "x.csv")
@@ -147,15 +146,17 @@ func TestNames(t *testing.T) {
 // TestNotes: the report says what a table of the file may not mean.
 func TestNotes(t *testing.T) {
 	for text, want := range map[string]string{
-		"id,n\n1,5\n2,n/a\n":         `x.n: stays TEXT: "n/a" is not a plain number`,
-		"id,n\nid,n\n1,5\n":          `x.n: stays TEXT: "n" is not a plain number`,
-		"id,n\n1,5\n2,\"1,250\"\n":   `x.n: stays TEXT: "1,250" is not a plain number`,
-		"id;n\n1;1.250,50\n2;3,00\n": `x.n: stays TEXT: "1.250,50" is not a plain number`,
-		"id, n\n1, 2.50\n":           `x.n: stays TEXT: " 2.50" is not a plain number`,
+		"id,n\n1,5\n2,n/a\n":         "x.n: n/a is read as no value",
+		"id,n\n1,5\n2,#REF!\n":       `x.n: stays TEXT: "#REF!" in line 3 is not a plain number`,
+		"id,n\n1,5 kg\n":             `x.n: stays TEXT: "5 kg" in line 2 is not a plain number`,
+		"id,n\n1,1.250\n":            "x.n: 1.250 is read as 1.250: its mark does not separate thousands",
+		"id;n\n1;1.250,50\n2;3,00\n": "x.n: 1.250,50 is read as 1250.50",
+		"id,n\n1,5\n1,6\n":           "x: id is not the key, because in some line it is the same",
+		"id, n\n1, 2.50\n":           "",
 		"id,zip\n1,01234\n2,80331":   "",
 		"id^name\n1^a\n":             "each line is one field; if a character separates several, add --separator C",
-		"Sales,,\nid,name,\n1,a,\n":  `x.column_2: the first line calls it "": does it name the columns?`,
-		"ann,5\nbob,7\n":             `x.c_5: the first line calls it "5": does it name the columns?`,
+		"id,,name\n1,a,b\n":          `x.column_2: the first line calls it "": does it name the columns?`,
+		"ann,5\nbob,7\n":             "x: the file has no header",
 	} {
 		path := filepath.Join(t.TempDir(), "x.csv")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

@@ -377,7 +377,7 @@ func TestRandomCSV(t *testing.T) {
 			table := f.Draft.Tables[0]
 			var got []string
 			for _, row := range rowsOf(t, r, "file", table) {
-				if table.counted() {
+				if table.Counted() {
 					row = row[1:]
 				}
 				got = append(got, strings.Join(textRow(table, row), "\x00"))
@@ -423,7 +423,7 @@ func textRow(t *Table, row []any) []string {
 // sameDecimal pads the decimals of a scaled column with zeros.
 func sameDecimal(t *Table, i int, v string) string {
 	c := t.Columns[i]
-	if t.counted() {
+	if t.Counted() {
 		c = t.Columns[i+1]
 	}
 	scale := max(c.Scale, sqlvalue.Of(c.Type).Scale)
@@ -560,7 +560,14 @@ func TestNextFile(t *testing.T) {
 		"other rows, all equal":     {0, []string{"a,b\nx,y\nx,y\n", "a,b\nz,y\nz,y\n", "a,b\nx,y\nx,y\n"}, "2 4 4"},
 		"grown, no key":             {0, []string{"a,b\nx,y\nx,z\n", "a,b\nx,y\nx,z\nx,z\nw,w\n"}, "2 4"},
 		"grown, with key":           {0, []string{"id,b\n1,y\n", "id,b\n2,z\n1,y\n3,y\n"}, "1 3"},
-		"begins like the last ends": {0, []string{"a,b\nx,y\nx,z\n", "a,b\nx,z\nx,v\n"}, "2 4"},
+		"begins like the last ends": {0, []string{"a,b\nx,y\nx,z\n", "a,b\nx,z\nx,v\n"}, "2 AG0122"},
+		"and those rows are new":    {Append, []string{"a,b\nx,y\nx,z\n", "a,b\nx,z\nx,v\n"}, "2 4"},
+		"or they are the same":      {Skip, []string{"a,b\nx,y\nx,z\n", "a,b\nx,z\nx,v\n"}, "2 3"},
+		"another account":           {0, []string{"d,n\n2026-01-02,5\n2026-01-31,9\n", "d,n\n2026-01-01,7\n2026-01-31,9\n"}, "2 AG0122"},
+		"replaced, with key":        {Replace, []string{"id,b\n1,y\n2,y\n3,y\n", "id,b\n2,z\n4,y\n"}, "3 2"},
+		"replaced, no key":          {Replace, []string{"a,b\nx,y\nx,y\nx,z\n", "a,b\nx,y\nv,v\n"}, "3 2"},
+		"a new column":              {0, []string{"a,b\nx,y\n", "a,c,b\nx,1,y\nz,2,y\n", "a,c,b\nx,1,y\nz,2,y\n"}, "1 2 2"},
+		"a misspelled column":       {0, []string{"id,town\n1,y\n", "id,twon\n2,y\n"}, "1 AG0123"},
 		"a known key":               {0, []string{"id,b\n1,y\n", "id,b\n1,z\n2,y\n"}, "1 AG0412"},
 		"left as it is":             {Skip, []string{"id,b\n1,y\n", "id,b\n1,z\n2,y\n"}, "1 2"},
 		"brought up to date":        {Update, []string{"id,b\n1,y\n", "id,b\n1,z\n2,y\n", "id,b\n1,z\n2,y\n"}, "1 2 2"},

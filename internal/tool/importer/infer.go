@@ -40,6 +40,9 @@ func formOf(s string) sqlvalue.Kind {
 	return sqlvalue.Text
 }
 
+// money holds every value of PostgreSQL's type of that name.
+var money = sqlvalue.Type{Kind: sqlvalue.Decimal, Limited: true, Size: integerDigits, Scale: 2}
+
 // declaredType reads a type as a database declares it, such as NUMERIC(10, 2). The kind is Any if dialect 2 has no such type.
 func declaredType(sql string) sqlvalue.Type {
 	sql = strings.TrimPrefix(strings.ToUpper(sql), "TEXT ") // an export declares TEXT DECIMAL(12,2), so that SQLite keeps the digits
@@ -56,6 +59,10 @@ func declaredType(sql string) sqlvalue.Type {
 	switch {
 	case err != nil: // NUMERIC(50,2)
 		return sqlvalue.Type{Kind: t.Kind}
+	case name == "MONEY", name == "SMALLMONEY", name == "CURRENCY":
+		return money
+	case t.Kind == sqlvalue.Any && strings.HasSuffix(strings.TrimSuffix(name, " UNSIGNED"), "INT") && !strings.HasSuffix(name, "POINT"):
+		return sqlvalue.Type{Kind: sqlvalue.Integer}
 	case t.Kind == sqlvalue.Any && strings.Contains(name, "CHAR"):
 		return sqlvalue.Type{Kind: sqlvalue.Text}
 	}
@@ -82,7 +89,7 @@ func (d *Draft) newGuess(declared sqlvalue.Type) *typeGuess {
 
 // add looks at the next value.
 func (g *typeGuess) add(v cell) {
-	if v.kind == null {
+	if v.kind == null || v.kind == text && g.holds == (sqlvalue.Type{Kind: sqlvalue.Text}) {
 		return
 	}
 	if g.holds.Kind != sqlvalue.Any {
@@ -93,14 +100,14 @@ func (g *typeGuess) add(v cell) {
 			}
 		}
 	}
-	if v.kind != text || g.form == sqlvalue.Text || g.declared.Kind == sqlvalue.Text {
+	if v.kind != text || g.form == sqlvalue.Text || g.declared.Kind == sqlvalue.Text || g.form == sqlvalue.Date && sqlvalue.IsDate(v.text) {
 		return
 	}
 	form := formOf(v.text)
 	if form == sqlvalue.Text && g.form == sqlvalue.Any {
 		g.form = form
 	} else if _, err := convert(sqlvalue.Type{Kind: form}, v); err != nil || form != cmp.Or(g.form, form) {
-		g.form, g.odd = sqlvalue.Text, &v.text
+		g.form, g.odd = sqlvalue.Text, new(v.text)
 	} else {
 		g.form = form
 	}
@@ -123,13 +130,17 @@ func (c *Column) inferType(inKey bool) (note string) {
 	if c.shift > 0 && t.Kind == sqlvalue.Decimal && note == "" {
 		note = fmt.Sprintf("is %s: the file counts it %s", t, aergosql.Unit(c.shift))
 	}
-	if c.generator == identity && t.Kind != sqlvalue.Integer || c.generator == randomUUID && t.Kind != sqlvalue.UUID {
-		c.generator = ""
-	}
+	c.dropUnfitGenerator()
 	if g.declared.Kind != sqlvalue.Any && g.holds != g.declared {
 		return fmt.Sprintf("is %s: the declared %s cannot hold %q", t, g.declared, short(g.beyond))
 	}
 	return note
+}
+
+func (c *Column) dropUnfitGenerator() {
+	if c.generator == identity && c.kind() != sqlvalue.Integer || c.generator == randomUUID && c.kind() != sqlvalue.UUID {
+		c.generator = ""
+	}
 }
 
 // typeOfValues returns the type in which all values of the column keep their meaning.
@@ -140,9 +151,6 @@ func (c *Column) typeOfValues(inKey bool) (t sqlvalue.Type, note string) {
 	switch {
 	case s.has[blob], c.empty():
 	case s.has[fraction] && (g.form == sqlvalue.Any || g.form == sqlvalue.Decimal) && g.declared.Kind != sqlvalue.Text:
-		if why := s.ambiguous(); why != "" {
-			return asText, "stays TEXT: " + why
-		}
 		t, ok := roomy(s.before, s.after)
 		switch {
 		case !ok:
@@ -164,15 +172,4 @@ func (c *Column) typeOfValues(inKey bool) (t sqlvalue.Type, note string) {
 	}
 	note = c.chooseType() // no number has decimals, so the rules of dialect 1 apply
 	return sqlvalue.Of(c.Type), note
-}
-
-// ambiguous says why the decimals of a column could be read in two ways, or gives "".
-func (s *columnStats) ambiguous() string {
-	switch first := s.first[fraction]; {
-	case s.points:
-		return mixedPoints
-	case strings.Contains(first, ",") && !s.unlikeThousands:
-		return fmt.Sprintf("the comma in %s may separate thousands", first)
-	}
-	return ""
 }

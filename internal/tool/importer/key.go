@@ -1,13 +1,12 @@
 package importer
 
 import (
-	"context"
 	"fmt"
 	"hash/maphash"
 	"slices"
+	"strconv"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 )
@@ -15,6 +14,45 @@ import (
 const keyWords = "(id|key|code|no|nr|num|number|uuid|guid|sku|isbn|ean|gtin)_?$"
 
 var keyName, keyEnd = lazyregexp.New("^_?" + keyWords), lazyregexp.New("_" + keyWords)
+
+// identifier matches the names of columns whose numbers are not worth adding up.
+var identifier = lazyregexp.New("(?i)(" + keyWords + "|year|date|zip)")
+
+// keySet finds a key that occurs twice. Two keys with one hash count as equal. As long as the keys are ascending numbers, a list is
+// enough, which is several times faster than a map.
+type keySet struct {
+	last   int64
+	list   []keyPlace
+	places map[uint64]int64
+}
+
+type keyPlace struct {
+	sum uint64
+	at  int64
+}
+
+// add returns the place of an earlier key with this hash, or 0. number is the key if that is a positive integer, and otherwise 0.
+func (s *keySet) add(sum uint64, at, number int64) (earlier int64) {
+	if s.places == nil && number > s.last {
+		s.last, s.list = number, append(s.list, keyPlace{sum, at})
+		return 0
+	}
+	if s.places == nil {
+		s.places = make(map[uint64]int64, len(s.list))
+		for _, p := range s.list {
+			s.places[p.sum] = p.at
+		}
+		s.list = nil
+	}
+	earlier, s.places[sum] = s.places[sum], at
+	return earlier
+}
+
+// ordinal returns the number that keySet.add takes for a key. If the first values ascend, the keys differ.
+func ordinal(key []any) int64 {
+	n, _ := key[0].(int64)
+	return n
+}
 
 // guessKey picks a column that is named like a key, or else the first column. A name like customer_id counts as a reference to
 // another table, unless the table is called customers. A column without a key's name must be unique in many rows, because in a
@@ -26,9 +64,10 @@ func (t *Table) guessKey() {
 		t.sureAfter = sureRows
 	}
 	t.Key, t.KeyNote = []string{t.Columns[max(i, 0)].Name}, "differs in every row"
+	t.guessed = t.Key[0]
 }
 
-// checkKey drops the key if the next row rules it out. Two keys with one hash count as equal.
+// checkKey drops the key if the next row rules it out.
 func (t *Table) checkKey(row []cell) error {
 	if t.Key == nil {
 		return nil
@@ -42,15 +81,18 @@ func (t *Table) checkKey(row []cell) error {
 		size += len(v.text) + 2
 		empty = empty || v.kind == null
 	}
+	var number int64
+	if first := row[t.index(t.Key[0])]; first.kind == whole {
+		number, _ = strconv.ParseInt(first.text, 10, 64) // a whole number has 64 bits
+	}
 	switch {
 	case empty:
 		t.noKey = "is empty"
 	case size > maxKeyBytes:
 		t.noKey = "is too long"
-	case t.keys[h.Sum64()]:
+	case t.keys.add(h.Sum64(), t.Rows, number) != 0:
 		t.noKey = "is the same as in an earlier line"
 	default:
-		t.keys[h.Sum64()] = true
 		return nil
 	}
 	if t.fixed {
@@ -58,28 +100,6 @@ func (t *Table) checkKey(row []cell) error {
 	}
 	t.Key = nil
 	return nil
-}
-
-// checkStoredKeys refuses a table in which a key is empty or occurs twice. Unlike checkKey, it sees the key of the deployed
-// contract and the values as they are stored, where 1 and 1.0 are equal.
-func (f *File) checkStoredKeys(ctx context.Context, t *Table) error {
-	if t.counted() {
-		return nil
-	}
-	const next = "Correct the file and import it again; nothing was written."
-	first := make(map[uint64]int64, t.Rows) // by the hash of a key: its place in the file
-	return f.rows(ctx, t, func(at int64, row []any) error {
-		key := t.keyOf(row)
-		if i := slices.Index(key, nil); i >= 0 {
-			return fault.New(fault.ImportRefused, next, "%s: %s is empty, but it belongs to the key of %s", t.place(at), t.Key[i], t.Name)
-		}
-		sum := hash(key)
-		if earlier, twice := first[sum]; twice {
-			return fault.New(fault.ImportRefused, next, "%s has the same key as %s %d, and %s can store only one of them: %s", t.place(at), t.line, earlier, t.Name, t.keyText(row))
-		}
-		first[sum] = at
-		return nil
-	})
 }
 
 // keyText formats the primary key of a row for an error.
@@ -112,5 +132,5 @@ func (t *Table) numberRows(why string) {
 	t.Key, t.KeyNote = []string{name}, why
 }
 
-// counted tells whether the key counts the rows of a CSV.
-func (t *Table) counted() bool { return t.Columns[0].field == numberOfRow && t.rowid == "" }
+// Counted tells whether the key counts the rows of a CSV.
+func (t *Table) Counted() bool { return t.Columns[0].field == numberOfRow && t.rowid == "" }

@@ -45,6 +45,8 @@ const (
 	callsInBlock = 128  // about 1 MB
 	sureRows     = 1000 // a column that is unique in this many rows is not unique by chance
 	surelyEqual  = 20   // this many equal rows in a file and a table are no coincidence
+	sampleRows   = 3
+	listedPlaces = 10 // of the rows that a table has already
 )
 
 // Limits on databases, which may be hostile.

@@ -1,18 +1,22 @@
 package importer
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -21,18 +25,20 @@ import (
 type LoadOptions struct {
 	Key    crypto.Signer
 	Branch string // empty: the current branch
-	Other  Other  // what to do if the table has a row with the same key and other values
+	Other  Other
 	// Progress gets the number of durable rows, from another goroutine.
 	Progress func(rows int64)
 }
 
-// Other says what to do if the table has a row with the same key but other values.
+// Other says how the rows of the file meet those that the table has.
 type Other uint8
 
 const (
-	Refuse Other = iota // end the import before the row, with an error that names it
-	Skip                // keep the row of the table
-	Update              // replace the row by that of the file
+	Refuse  Other = iota // refuse the file if a stored row has the same key and other values
+	Skip                 // keep that row of the table
+	Update               // give it the values of the file
+	Append               // as Refuse; in a table without a key of its own, add all rows even if it has equal ones
+	Replace              // as Update, and then delete the rows that the file lacks
 )
 
 // Loaded is the result of a load.
@@ -42,18 +48,20 @@ type Loaded struct {
 	Updated  int64 `json:"updated"`  // replaced or kept, by LoadOptions.Other
 	Skipped  int64 `json:"skipped"`
 	Ignored  int64 `json:"ignored,omitempty"` // sent, but the action of the contract did not store them
-	Again    int64 `json:"-"`                 // rows of Rows that equal an existing row, in tables without their own key
+	Deleted  int64 `json:"deleted,omitempty"`
 	Calls    int   `json:"calls"`
 	Blocks   int   `json:"blocks"`
 	Deployed int   `json:"-"` // number of deployed versions of the contract
+
+	Forgotten error `json:"-"` // why the flags could not be remembered
 }
 
-// Load deploys the draft, or widens the deployed contract if necessary (see Prepare), and loads the rows
+// Load deploys the draft, or changes the deployed contract if necessary (see Prepare), and loads the rows
 // that the table does not have yet. After an error, rows loaded before it stay; another Load
 // continues from there.
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
-	s := &sender{LoadOptions: o, file: f}
-	inForce, err := f.Prepare(ctx, r, o.Branch)
+	s := &sender{LoadOptions: o, file: f, repo: r}
+	inForce, err := f.Prepare(ctx, r, o)
 	if err != nil {
 		return s.loaded, err
 	}
@@ -71,13 +79,20 @@ func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loa
 		}
 		inForce = loading
 	}
-	if w := f.Widening; w != nil {
-		if err := deploy(w.Source, repo.DeployOptions{Replaces: &w.replaces}); err != nil {
-			return s.loaded, w.failed(err)
+	if c := f.Change; c != nil {
+		if err := deploy(c.Source, repo.DeployOptions{Replaces: &c.replaces}); err != nil && c.why != "" {
+			return s.loaded, c.failed(err)
+		} else if err != nil {
+			s.loaded.Forgotten = err
 		}
 	}
-	if err := s.tables(ctx, r); err != nil {
+	if err := s.write(ctx, slices.All(f.Draft.Tables), s.table); err != nil {
 		return s.loaded, err
+	}
+	if o.Other == Replace { // last, so that an import that fails has deleted nothing
+		if err := s.write(ctx, slices.Backward(f.Draft.Tables), s.remove); err != nil {
+			return s.loaded, err
+		}
 	}
 	if inForce == loading && loading != whole { // also after an import that was interrupted
 		if err := deploy(whole); err != nil {
@@ -91,6 +106,7 @@ func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loa
 type sender struct {
 	LoadOptions
 	file   *File
+	repo   *repo.Repository
 	writer *repo.Writer
 	priced bool                    // see chargesForLimit
 	stop   context.CancelCauseFunc // ends the import after a refused call
@@ -98,41 +114,42 @@ type sender struct {
 	mu      sync.Mutex // guards what follows, because the Writer reports from its own goroutine
 	calls   []call     // all calls, by their number
 	loaded  Loaded
-	applied []appliedCall // the durable calls, in order
-	sent    int64         // the rows of these calls
+	applied []appliedCall    // the durable calls that are not counted yet, in order
+	counted objectstore.Hash // the block that was counted last
+	sent    int64            // the rows of all durable calls
 }
 
 // appliedCall is a call that a block has.
 type appliedCall struct {
 	call
-	result repo.Result
+	block, transaction objectstore.Hash
 }
 
-// call is a call of load_T with several rows, or of add_T with one.
+// call is a call of load_T with several rows, of add_T with one, or of remove_T with none.
 type call struct {
 	table         *Table
 	first, last   int64 // places in the file
 	rows, updated int64 // updated counts the rows whose keys the table has
 }
 
-// tables sends the rows of all tables, and waits until they are durable.
-func (s *sender) tables(ctx context.Context, r *repo.Repository) (err error) {
+// write sends the calls for some tables, and waits until they are durable.
+func (s *sender) write(ctx context.Context, tables iter.Seq2[int, *Table], send func(context.Context, *Table) error) (err error) {
 	ctx, s.stop = context.WithCancelCause(ctx)
 	defer s.stop(nil)
-	if s.priced, err = chargesForLimit(r, s.Branch); err != nil {
+	if s.priced, err = chargesForLimit(s.repo, s.Branch); err != nil {
 		return err
 	}
-	if s.writer, err = r.NewWriter(s.Key, s.Branch, callsInBlock, s.report); err != nil {
+	if s.writer, err = s.repo.NewWriter(s.Key, s.Branch, callsInBlock, s.report); err != nil {
 		return err
 	}
 	s.writer.OmitFailed = true
-	for _, t := range s.file.Draft.Tables {
-		if err = s.table(ctx, r, t); err != nil {
+	for _, t := range tables {
+		if err = send(ctx, t); err != nil {
 			break
 		}
 	}
 	closed := s.writer.Close(context.WithoutCancel(ctx)) // stores the submitted calls, even after an interruption
-	counted := s.countStored(r)
+	counted := s.countStored()
 	return cmp.Or(context.Cause(ctx), closed, err, counted)
 }
 
@@ -155,13 +172,9 @@ func chargesForLimit(r *repo.Repository, branch string) (bool, error) {
 }
 
 // table sends the rows of one table that the ledger does not have yet.
-func (s *sender) table(ctx context.Context, r *repo.Repository, t *Table) error {
-	known, err := s.file.stored(ctx, r, s.Branch, t)
-	if err != nil {
-		return err
-	}
-	c := call{table: t}
-	var lines []byte // of the call, as JSON, each after a comma
+func (s *sender) table(ctx context.Context, t *Table) error {
+	c, n, next := call{table: t}, -1, t.Plan.next
+	var line, lines []byte // as JSON; the lines of the call each come after a comma
 	flush := func() error {
 		if c.rows == 0 {
 			return nil
@@ -170,29 +183,34 @@ func (s *sender) table(ctx context.Context, r *repo.Repository, t *Table) error 
 		if c.updated > 0 {
 			args["update"] = int64(1)
 		}
-		err := s.send(ctx, c, "load_", args)
+		err := s.send(ctx, c, "load", args)
 		c, lines = call{table: t}, lines[:0]
 		return err
 	}
-	err = s.file.rows(ctx, t, func(at int64, row []any) error {
-		there, same := known.look(t, row)
+	err := s.file.rows(ctx, t, func(at int64, row []any) error {
+		if n++; n == len(t.Plan.fates) {
+			return fault.New(fault.ImportRefused, "Wait until the file is complete, and repeat the command.", "%s has grown while it was read", t.From)
+		}
+		fate := t.Plan.fates[n]
 		switch {
-		case there && same:
+		case fate == Repeated:
 			s.count(func(l *Loaded) { l.Repeated++ })
 			return nil
-		case there && s.Other == Skip:
+		case fate == Skipped:
 			s.count(func(l *Loaded) { l.Skipped++ })
 			return nil
-		case there && s.Other == Refuse:
-			return s.refuse(t, at, row)
+		case t.Counted() && fate == Updated:
+			row[0] = t.Plan.numbers[n]
+		case t.Counted():
+			row[0], next = next, next+1
 		}
-		line := toJSON(row)
+		line = appendJSON(line[:0], row)
 		if len(line) > limitsOf(s.file.Draft.Dialect).call { // too long for load_T
 			args := map[string]any{}
 			for i, v := range row {
-				args[t.Columns[i].Name] = v
+				args[aergosql.Fold(t.Columns[i].Name)] = v
 			}
-			return s.send(ctx, call{t, at, at, 1, 0}, "add_", args)
+			return s.send(ctx, call{t, at, at, 1, 0}, "add", args)
 		}
 		if len(lines)+len(line) > usualCall {
 			if err := flush(); err != nil {
@@ -202,7 +220,7 @@ func (s *sender) table(ctx context.Context, r *repo.Repository, t *Table) error 
 		if c.rows == 0 {
 			c.first = at
 		}
-		if there {
+		if fate == Updated {
 			c.updated++
 		}
 		c.last = at
@@ -210,21 +228,37 @@ func (s *sender) table(ctx context.Context, r *repo.Repository, t *Table) error 
 		lines = append(append(lines, ','), line...)
 		return nil
 	})
-	s.count(func(l *Loaded) { l.Again += known.again })
 	return cmp.Or(flush(), err) // rows before a refused one stay
 }
 
-func (s *sender) send(ctx context.Context, c call, action string, args map[string]any) error {
+// remove deletes the rows of a table that the file lacks.
+func (s *sender) remove(ctx context.Context, t *Table) error {
+	for _, key := range slices.Backward(t.Plan.Removed) { // later rows may refer to earlier ones
+		args := map[string]any{}
+		for i, v := range key {
+			args[aergosql.Fold(t.Key[i])] = v
+		}
+		if err := cmp.Or(ctx.Err(), s.send(ctx, call{table: t}, "remove", args)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *sender) send(ctx context.Context, c call, verb string, args map[string]any) error {
+	if err := s.countStored(); err != nil {
+		return err
+	}
 	s.mu.Lock()
 	n := len(s.calls)
 	s.calls = append(s.calls, c)
 	s.mu.Unlock()
 	gas := uint64(sqlcontract.MaxGas)
-	if s.priced && c.rows > 1 { // several rows are short; a single one may be long
+	if s.priced && c.rows != 1 { // several rows are short; a single one may be long
 		gas = sqlcontract.DefaultGas
 	}
 	return s.writer.Add(ctx, n, repo.Call{
-		Contract: s.file.Draft.Contract, Action: action + c.table.Name, Args: args, Branch: s.Branch, GasLimit: gas,
+		Contract: s.file.Draft.Contract, Action: c.table.action(verb), Args: args, Branch: s.Branch, GasLimit: gas,
 	})
 }
 
@@ -232,11 +266,14 @@ func (s *sender) send(ctx context.Context, c call, action string, args map[strin
 func (s *sender) report(n int, res repo.Result, err error) {
 	s.count(func(*Loaded) {
 		c := s.calls[n]
-		if err != nil {
+		if err != nil && c.rows == 0 {
+			s.stop(fmt.Errorf("the file is loaded, but a row of %s that it lacks cannot be deleted: %w", c.table.Name, err))
+			return
+		} else if err != nil {
 			s.stop(fmt.Errorf("%ss %d to %d of %s were not written; correct the file or the contract and import again: %w", c.table.line, c.first, c.last, short(c.table.From), err))
 			return
 		}
-		s.applied = append(s.applied, appliedCall{c, res})
+		s.applied = append(s.applied, appliedCall{c, res.Block, res.Transaction})
 		s.sent += c.rows
 	})
 }
@@ -251,26 +288,43 @@ func (s *sender) count(change func(l *Loaded)) {
 	}
 }
 
-// refuse is the error about a row whose key the table has with other values.
-func (s *sender) refuse(t *Table, at int64, row []any) error {
-	return fault.New(fault.UniqueViolation, "To replace such rows with those of the file, add --update. To keep them, add --skip.",
-		"%s: a row of %s with this key is there already, with other values: %s", t.place(at), t.Name, t.keyText(row))
-}
+func toJSON(row []any) []byte { return appendJSON(nil, row) }
 
-// toJSON gives a row as a JSON array, with BLOBs in hex. DECIMALs and REALs are texts, which no reader of JSON rounds.
-func toJSON(row []any) []byte {
-	cells := slices.Clone(row)
-	for i, v := range cells {
+// appendJSON appends a row as a JSON array, with BLOBs in hex. DECIMALs and REALs are texts, which no reader of JSON rounds.
+func appendJSON(to []byte, row []any) []byte {
+	to = append(to, '[')
+	for i, v := range row {
+		if i > 0 {
+			to = append(to, ',')
+		}
 		switch v := v.(type) {
+		case nil:
+			to = append(to, "null"...)
+		case int64:
+			to = strconv.AppendInt(to, v, 10)
+		case bool:
+			to = strconv.AppendBool(to, v)
 		case []byte:
-			cells[i] = hex.EncodeToString(v)
-		case float64:
-			cells[i] = strconv.FormatFloat(v, 'g', -1, 64)
+			to = appendText(to, hex.EncodeToString(v))
+		case decimal.Decimal:
+			to = appendText(to, v.String())
+		default:
+			to = appendText(to, sqlvalue.CellText(v))
 		}
 	}
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false) // fewer bytes
-	_ = e.Encode(cells)    // texts, numbers and null can always be written
-	return bytes.TrimSpace(b.Bytes())
+	return append(to, ']')
+}
+
+func appendText(to []byte, text string) []byte {
+	to = append(to, '"')
+	for _, c := range []byte(text) {
+		if c >= ' ' && c != '"' && c != '\\' {
+			to = append(to, c)
+		} else if i := strings.IndexByte("\"\\\n\r\t", c); i >= 0 {
+			to = append(to, '\\', `"\nrt`[i])
+		} else {
+			to = fmt.Appendf(to, `\u%04x`, c)
+		}
+	}
+	return append(to, '"')
 }

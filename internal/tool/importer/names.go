@@ -61,7 +61,7 @@ func badText(s string) string {
 	case strings.IndexByte(s, 0) >= 0:
 		return "holds a NUL byte"
 	case !utf8.ValidString(s):
-		return "is not UTF-8: save the file as CSV UTF-8, or convert it, often with iconv -f WINDOWS-1252 -t UTF-8 OLD > NEW"
+		return "is not UTF-8"
 	}
 	return ""
 }

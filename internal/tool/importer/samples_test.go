@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"encoding/csv"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // TestSampleDatabases imports the databases that people try first, such as Chinook and Northwind.
@@ -90,5 +93,40 @@ func TestBerka(t *testing.T) {
 	}
 	if got := query(t, r, "SELECT sum(CASE type WHEN 'credit' THEN amount ELSE -amount END), count(*) FROM berka.trans"); got != "15012846.20 30200" {
 		t.Errorf("total and count are %s", got)
+	}
+	sameAsCSV(t, r, f, filepath.Join(dir, "berka", "trans_test.csv"))
+	for _, name := range []string{"account.csv", "client.csv", "disp.csv", "district.csv"} {
+		f := open(t, filepath.Join(dir, "berka", name), Options{})
+		if _, err := f.Load(context.Background(), r, o); err != nil {
+			t.Fatal(err)
+		}
+		sameAsCSV(t, r, f, filepath.Join(dir, "berka", name))
+	}
+}
+
+// sameAsCSV compares every cell of a table with what encoding/csv reads.
+func sameAsCSV(t *testing.T, r *repo.Repository, f *File, path string) {
+	t.Helper()
+	data, err1 := os.ReadFile(path)
+	in := csv.NewReader(bytes.NewReader(data))
+	in.Comma = ';'
+	lines, err2 := in.ReadAll()
+	if err := errors.Join(err1, err2); err != nil {
+		t.Fatal(err)
+	}
+	table, count := f.Draft.Tables[0], map[string]int{}
+	for _, line := range lines[1:] {
+		for i, v := range line {
+			line[i] = sameDecimal(table, i, v)
+		}
+		count[strings.Join(line, ";")]++
+	}
+	for _, row := range rowsOf(t, r, f.Draft.Contract, table) {
+		count[strings.Join(textRow(table, row[len(row)-len(lines[0]):]), ";")]--
+	}
+	for line, n := range count {
+		if n != 0 {
+			t.Fatalf("the file has this line %d times more than the table: %s", n, line)
+		}
 	}
 }

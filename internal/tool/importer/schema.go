@@ -15,7 +15,7 @@ import (
 )
 
 // tables adds the ordinary tables of a database.
-func (s *sqliteSource) tables(d *Draft) error {
+func (s *sqliteSource) tables(_ context.Context, d *Draft) error {
 	// A view of such a name would run in place of SQLite's own table.
 	taken, err := s.query("SELECT name FROM sqlite_schema WHERE lower(name) GLOB 'pragma_*'")
 	if err == nil && len(taken) > 0 {

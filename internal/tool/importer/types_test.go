@@ -72,10 +72,10 @@ func TestValuesChooseTheirType(t *testing.T) {
 		{name: "agent", first: "007", second: "1.5"},
 		{name: "phone", first: "+4930123", second: "+4930124"},
 		{name: "card", first: "12345678901234567890", second: "1"},
-		{name: "thousands", first: "1,234", second: "999"},
-		{name: "points", first: "1.234", second: "12,50"},
+		{"thousands", "1,234,000", "999", "INTEGER", "1234000|999"},
+		{name: "points", first: "1.23", second: "12,50"},
 		{name: "endless", first: "0." + strings.Repeat("3", 39), second: "1"},
-		{name: "american", first: "01/02/2026", second: "02/01/2026"},
+		{"american", "01/02/2026", "02/13/2026", "DATE", "2026-01-02|2026-02-13"},
 		{name: "no_day", first: "2026-01-31", second: "2026-02-31"},
 		{name: "some_zones", first: "2026-01-02 10:00", second: "2026-01-02 10:00Z"},
 		{name: "nanoseconds", first: "2026-01-02 10:00:00.123456789", second: "2026-01-02 10:00:00"},
@@ -156,7 +156,7 @@ func TestLaterFilesWidenColumns(t *testing.T) {
 		{"4,1234567890123456789012,1", "from DECIMAL(19,2) to DECIMAL(38,2)", "12.50 3.0|7.00 4.0|7.25 0.5|1234567890123456789012.00 1.0"},
 	} {
 		f := loadTwice(t, r, o, csvOf(t, "id,amount,n\n"+c.row))
-		if notes := fmt.Sprint(f.Draft.Notes); !strings.Contains(notes, c.note) || (c.note == "") != (f.Widening == nil) {
+		if notes := fmt.Sprint(f.Draft.Notes); !strings.Contains(notes, c.note) || (c.note == "") != (f.Change == nil) {
 			t.Errorf("%s: %s", c.row, notes)
 		}
 		if got := query(t, r, "SELECT amount, n FROM file.file ORDER BY id"); got != c.stored {
@@ -197,9 +197,9 @@ func TestValueThatDoesNotFitIsNamed(t *testing.T) {
 	for row, want := range map[string]string{
 		"2\t1.005\t\t":               `line 3 of file.csv: file.amount is DECIMAL(18,2), which cannot hold "1.005", and the import cannot widen it`,
 		"2\tmuch\t\t":                `line 3 of file.csv: file.amount is DECIMAL(18,2), which cannot hold "much"`,
-		"2\t1,200\t\t":               "some of its numbers have a decimal point, others a comma",
+		"2\t1,20\t\t":                "some of its numbers have a decimal point, others a comma",
 		"2.5\t\t\t":                  `file.id is INTEGER, which cannot hold "2.5"`,
-		"2,000\t\t\t":                "the comma in 2,000 may separate thousands",
+		"002\t\t\t":                  `file.id is INTEGER, which cannot hold "002"`,
 		"2\t\t2026-01-02 10:00Z\t":   `file.at is TIMESTAMP, which cannot hold "2026-01-02 10:00Z"`,
 		"2\t\t2026-01-02 10:00\ta  ": `file.name is VARCHAR(2), which cannot hold "a  "`,
 	} {

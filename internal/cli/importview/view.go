@@ -1,0 +1,150 @@
+// Package importview prints an import: what it will store, before anything is signed, and what it has stored.
+package importview
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/decimal"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/importer"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
+)
+
+// maxLeftOut is how many lines that are no rows are printed one by one.
+const maxLeftOut = 20
+
+// Report is the JSON of aergo import.
+type Report struct {
+	File     string          `json:"file"`
+	Contract string          `json:"contract"`
+	Status   string          `json:"status"` // drafted, planned, imported, unchanged
+	Tables   []Table         `json:"tables"`
+	Notes    []importer.Note `json:"notes"`
+	Plan     []string        `json:"plan"`
+	Source   string          `json:"source,omitempty"` // with --draft
+	Files    []string        `json:"files"`            // written by -o
+	importer.Loaded
+	Branch string `json:"branch,omitempty"`
+	Head   string `json:"head,omitempty"`
+}
+
+// Table is a table of the file.
+type Table struct {
+	Table   string              `json:"table"`
+	From    string              `json:"from"`
+	Rows    int64               `json:"rows"`
+	Key     []string            `json:"key"`
+	Columns []Column            `json:"columns"`
+	LeftOut []tablefile.LeftOut `json:"left_out,omitempty"`
+	Planned map[string]int64    `json:"planned,omitempty"` // numbers of rows by what happens to them
+}
+
+// Column is a column as it is stored.
+type Column struct {
+	Name    string           `json:"name"`
+	Type    string           `json:"type"`
+	Samples []any            `json:"samples,omitempty"` // of the first rows
+	Sum     *decimal.Decimal `json:"sum,omitempty"`     // of all rows of the file
+}
+
+// ReportOf describes a file.
+func ReportOf(name string, d *importer.Draft) Report {
+	return Report{File: name, Contract: d.Contract, Tables: slicesx.Map(d.Tables, tableOf), Notes: append([]importer.Note{}, d.Notes...), Plan: []string{}, Files: []string{}}
+}
+
+func tableOf(t *importer.Table) Table {
+	j, plan := Table{Table: t.Name, From: t.From, Rows: t.Rows, Key: t.Key, LeftOut: t.LeftOut()}, t.Plan
+	for i := range t.Columns {
+		c := Column{Name: t.Columns[i].Name, Type: t.Columns[i].Described()}
+		if plan != nil {
+			if c.Samples = slicesx.Map(plan.Samples, func(row []any) any { return jsonview.Cell(row[i]) }); t.Summed(i) {
+				c.Sum = &plan.Sums[i]
+			}
+		}
+		j.Columns = append(j.Columns, c)
+	}
+	if plan != nil {
+		j.Planned = map[string]int64{
+			"new": plan.Count(importer.Inserted), "repeated": plan.Count(importer.Repeated), "updated": plan.Count(importer.Updated),
+			"skipped": plan.Count(importer.Skipped), "deleted": int64(len(plan.Removed)),
+		}
+	}
+	return j
+}
+
+// LeftOut returns a sentence for each line that is no row.
+func LeftOut(lines []tablefile.LeftOut, unit string) []string {
+	list := slicesx.Map(lines[:min(len(lines), maxLeftOut)], func(l tablefile.LeftOut) string { return l.Describe(unit) })
+	if more := len(lines) - len(list); more > 0 {
+		list = append(list, fmt.Sprintf("%d more are left out; --json lists them", more))
+	}
+	return list
+}
+
+// Notes returns all that the import changes or leaves out.
+func Notes(d *importer.Draft) (list []string) {
+	for _, t := range d.Tables {
+		for _, text := range LeftOut(t.LeftOut(), t.Unit()) {
+			list = append(list, t.Name+": "+text)
+		}
+	}
+	return slicesx.Map(append(list, slicesx.Map(d.Notes, importer.Note.String)...), human.Clean)
+}
+
+// PrintNotes prints Notes under a heading.
+func PrintNotes(p *render.Printer, d *importer.Draft) {
+	if notes := Notes(d); len(notes) > 0 {
+		p.Say("The import changes or omits the following:\n  %s", strings.Join(notes, "\n  "))
+	}
+}
+
+// PrintPlan prints a line for each column of a table: its type, its first values and its sum.
+func PrintPlan(p *render.Printer, t *importer.Table) {
+	j := tableOf(t)
+	p.Say("  %s for table %s, key %s", human.Plural(int(t.Rows), "row"), human.Clean(t.Name), human.Clean(strings.Join(t.Key, ", ")))
+	var lines [][]string
+	for i, c := range j.Columns {
+		line := append([]string{"    " + human.Clean(c.Name), c.Type}, slicesx.Map(t.Plan.Samples, func(row []any) string { return human.ShortCell(row[i]) })...)
+		if c.Sum != nil {
+			line = append(line, "sum "+c.Sum.String())
+		}
+		lines = append(lines, line)
+	}
+	p.Columns(lines)
+	if n := j.Planned; n["new"] < t.Rows || n["deleted"] > 0 {
+		places := strings.Join(slicesx.Map(t.Plan.Repeated, func(at int64) string { return fmt.Sprint(at) }), ", ")
+		if n["repeated"] > int64(len(t.Plan.Repeated)) {
+			places += ", …"
+		}
+		p.Say("  %d new%s", n["new"], counted(n["repeated"], "stored already ("+t.Unit()+" "+places+")")+counted(n["updated"], "to update")+
+			counted(n["skipped"], "with other values to skip")+counted(n["deleted"], "to delete from the table"))
+		if n["repeated"] > 0 && t.Counted() {
+			p.Say("  If those equal rows are new ones, add --append.")
+		}
+	}
+}
+
+func counted(n int64, what string) string {
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; %d %s", n, what)
+}
+
+// Result returns the sentence about a finished import. onBranch names the branch, if that is necessary.
+func (r Report) Result(onBranch string) string {
+	if r.Status == "unchanged" {
+		text := fmt.Sprintf("Nothing to do: %s already has %s of the file", r.Contract, human.Plural(int(r.Repeated), "row"))
+		if r.Skipped > 0 {
+			text += fmt.Sprintf(", and %d with other values that --skip kept", r.Skipped)
+		}
+		return text
+	}
+	return fmt.Sprintf("%s imported into %s, %s in %s%s", human.Plural(int(r.Rows), "row"), r.Contract, human.Plural(r.Calls, "call"), human.Plural(r.Blocks, "block"), onBranch) +
+		counted(r.Repeated, "existed already") + counted(r.Updated, "had other values and were updated") + counted(r.Skipped, "had other values and were kept") +
+		counted(r.Deleted, "deleted") + counted(r.Ignored, "NOT stored, because the contract's load action ignored them")
+}

@@ -1,0 +1,139 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+const nextForUnfit = "Correct the file; nothing was written. To import into a new contract, add --as NAME."
+
+// Change is the next version of a deployed contract. It has the new and wider columns of a file, the actions that load them, and the
+// flags that the user has given.
+type Change struct {
+	Source string
+	Plan   sqlcontract.Plan
+
+	replaces   int64    // the version that Source was made from
+	statements []string // ALTER TABLE
+	why        string   // the first thing that fails without it; "" if it only remembers flags
+}
+
+// failed adds what needs the new version to the error that prevents it.
+func (c *Change) failed(cause error) error { return fmt.Errorf("%s: %w", c.why, cause) }
+
+func (c *Change) alter(d *Draft, t *Table, what, why string) {
+	c.statements = append(c.statements, "ALTER TABLE "+aergosql.Name(d.Contract)+"."+aergosql.Name(t.Name)+" "+what)
+	c.why = cmp.Or(c.why, why)
+}
+
+// planChange sets f.Change if the contract has to change.
+func (f *File) planChange(ctx context.Context, r *repo.Repository, o LoadOptions, c *sqlcontract.Contract) error {
+	change := &Change{Source: c.Source}
+	for _, t := range f.Draft.Tables {
+		if err := f.widen(ctx, t, change); err != nil {
+			return err
+		}
+		for _, col := range t.Columns {
+			if col.added {
+				change.alter(f.Draft, t, "ADD COLUMN "+aergosql.Name(col.Name)+" "+col.Type, fmt.Sprintf("%s has no column %s, and the import cannot add it", t.Name, col.Name))
+				f.Draft.note(t.Name+"."+col.Name, "is new, and is added as %s; stored rows get NULL there", col.Described())
+			}
+		}
+	}
+	err := change.write(r, o, f.Draft, c)
+	if err == nil && change.Source == c.Source {
+		return nil
+	}
+	if err == nil {
+		change.Plan, err = r.Plan(ctx, o.Branch, c.Name, change.Source)
+	}
+	switch err = cmp.Or(err, change.Plan.Forbidden()); {
+	case err == nil:
+		f.Change = change
+	case fault.Of(err) == nil, fault.IsLocalFailure(err), fault.Is(err, fault.ImportMismatch):
+		return err
+	case change.why == "":
+		f.Draft.note("", "the flags cannot be remembered: %v", err)
+	default:
+		return fault.New(fault.ImportMismatch, nextForUnfit, "%v", change.failed(err))
+	}
+	return nil
+}
+
+// widen refuses a value that its deployed column cannot hold, unless a wider DECIMAL can.
+func (f *File) widen(ctx context.Context, t *Table, change *Change) error {
+	was, because, why := slices.Clone(t.Columns), make([]string, len(t.Columns)), ""
+	err := f.source.scan(t, func(at int64, row []cell) error {
+		for i, v := range row {
+			col := &t.Columns[i]
+			if _, err := col.store(v); err == nil {
+				continue
+			}
+			unfit := fmt.Sprintf("%s: %s.%s is %s, which cannot hold %q", t.place(at), t.Name, col.Name, col.Described(), short(v.text))
+			wide, ok := widened(col.parsedType(), v)
+			if !ok || f.Draft.Dialect == 1 || col.Scale > 0 || col.stated.Limited || col.Type == "INTEGER" && (col.stated.Kind != sqlvalue.Any || slices.Contains(t.Key, col.Name)) {
+				return fault.New(fault.ImportMismatch, nextForUnfit, "%s", unfit)
+			}
+			col.Type, because[i], why = wide.String(), cmp.Or(because[i], t.place(at)+" has "+short(v.text)), cmp.Or(why, unfit)
+		}
+		return ctx.Err()
+	})
+	for i, col := range t.Columns {
+		if because[i] != "" {
+			change.alter(f.Draft, t, "ALTER COLUMN "+aergosql.Name(col.Name)+" TYPE "+col.Type, why+", and the import cannot widen it")
+			f.Draft.note(t.Name+"."+col.Name, "is widened from %s to %s, because %s; stored values stay the same", was[i].Type, col.Type, because[i])
+		}
+	}
+	return err
+}
+
+// write makes the new source.
+func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlcontract.Contract) error {
+	_, about, err := r.Ledger().Contract(o.Branch, active.Name)
+	if c.replaces = int64(about.Version); err == nil && len(c.statements) > 0 {
+		var altered sqlcontract.Draft
+		altered, err = r.Ledger().Alter(o.Branch, sqlcontract.Draft{}, c.statements...)
+		c.Source = altered.Source
+	}
+	if err != nil {
+		return err
+	}
+	actions := actionsIn(c.Source)
+	for _, t := range d.Tables {
+		before := c.Source
+		if c.Source, err = t.withActions(t.withUnits(c.Source), actions, active, o.Other == Replace); err != nil {
+			return err
+		}
+		if c.Source != before {
+			c.why = cmp.Or(c.why, fmt.Sprintf("no action loads the columns of %s, and the import cannot add one", t.Name))
+		}
+		if c.Source, err = t.withFormat(c.Source); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withUnits writes the unit comments of the columns that were added.
+func (t *Table) withUnits(source string) string {
+	for _, col := range t.Columns {
+		declared := aergosql.Name(col.Name) + " INTEGER"
+		for at := 0; col.added && col.Scale > 0 && strings.Contains(source[at:], declared); {
+			at += strings.Index(source[at:], declared) + len(declared)
+			if with := source[:at] + " -- " + aergosql.Unit(col.Scale) + "\n" + source[at:]; aergosql.UnitsOf(with).Scale(t.Name, col.Name) == col.Scale {
+				source = with
+				break
+			}
+		}
+	}
+	return source
+}

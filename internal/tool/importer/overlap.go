@@ -1,0 +1,133 @@
+package importer
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// byValues matches the rows of a table whose key only counts them, such as the postings of bank statements. Each stored row stands for
+// one equal row of the file, so of three equal payments in the file and two in the table, one is new.
+//
+// Equal rows may also be new ones, as in next month's payroll. They count as stored without a flag only if the file continues the
+// table: see finish.
+type byValues struct {
+	*Table
+	other  Other
+	known  int                      // the number of columns that the stored rows have
+	stored map[uint64][]numberedRow // by the hash of their values; a row that the file has is taken out
+	end    int64                    // of the numbers that this branch gives
+
+	day         func(row []any) string // "" if the row has no date
+	first, last string                 // days of the file
+	matched     int64
+	matchedAt   int64 // the place of the first such row
+}
+
+type numberedRow struct {
+	number int64
+	day    string
+}
+
+// numbersOfBranch is how many rows a branch can number. Each branch has its own range, or a merge would drop the rows of one of them.
+const numbersOfBranch = 1_000_000_000
+
+func (f *File) matchByValues(r *repo.Repository, o LoadOptions, t *Table) (*byValues, error) {
+	m := &byValues{Table: t, other: o.Other, stored: map[uint64][]numberedRow{}, day: t.dayReader()}
+	m.known = len(slices.DeleteFunc(slices.Clone(t.Columns), func(c Column) bool { return c.added }))
+	record, err := r.Ledger().Record(o.Branch)
+	if t.Plan.next, t.Plan.numbers = 1, map[int]int64{}; record.Name != branch.Main && f.options.Deployed != nil {
+		const ranges = 1<<53/numbersOfBranch - 1 // JavaScript counts exactly up to 2^53
+		t.Plan.next += numbersOfBranch * int64(1+binary.BigEndian.Uint64(record.ID[:])%ranges)
+	}
+	m.end = t.Plan.next + numbersOfBranch
+	return m, err
+}
+
+// dayReader returns a function that gives the day in the first column with dates. In dialect 1 these are texts as the file writes them.
+func (t *Table) dayReader() func(row []any) string {
+	for i := 1; i < len(t.Columns); i++ {
+		c := &t.Columns[i]
+		if c.added || !c.kind().HasDay() && !t.sheet.HasDates(c.field) {
+			continue
+		}
+		if n, err := t.sheet.Notation(c.field, tablefile.Want{Kind: sqlvalue.Date}); err == nil { // otherwise their order is not known
+			return func(row []any) string {
+				text, _ := row[i].(string)
+				text = n.Read(tablefile.Field{Kind: tablefile.Untyped, Text: text}).Text
+				return text[:min(len(text), len(time.DateOnly))]
+			}
+		}
+	}
+	return func([]any) string { return "" }
+}
+
+func (m *byValues) addStored(row []any) {
+	number, _ := row[0].(int64)
+	if number < m.end {
+		m.Plan.next = max(m.Plan.next, number+1)
+	}
+	if sum := hash(row[1:m.known]); m.other != Append {
+		m.stored[sum] = append(m.stored[sum], numberedRow{number, m.day(row)})
+	}
+}
+
+func (m *byValues) match(at int64, row []any) (Fate, error) {
+	var equal []numberedRow
+	if len(m.stored) > 0 {
+		if day := m.day(row); day != "" {
+			m.first, m.last = min(cmp.Or(m.first, day), day), max(m.last, day)
+		}
+		sum := hash(row[1:m.known])
+		if equal = m.stored[sum]; len(equal) > 0 {
+			m.stored[sum] = equal[1:]
+		}
+	}
+	if len(equal) == 0 {
+		row[0] = m.Plan.next + int64(len(m.Plan.fates)) - m.matched
+		return Inserted, nil
+	}
+	m.matched, m.matchedAt, row[0] = m.matched+1, cmp.Or(m.matchedAt, at), equal[0].number
+	if slices.ContainsFunc(row[m.known:], func(v any) bool { return v != nil }) { // or the next file would not recognize the row
+		m.Plan.numbers[len(m.Plan.fates)] = equal[0].number
+		return Updated, nil
+	}
+	return Repeated, nil
+}
+
+// finish refuses a file that has some stored rows, and does not continue the table. A file with dates continues it if it has all stored
+// rows of its period. So does any file that has all stored rows, or that begins with many of them, as after an interruption.
+func (m *byValues) finish() error {
+	var left []int64
+	inPeriod := 0
+	for _, rows := range m.stored {
+		for _, row := range rows {
+			if left = append(left, row.number); m.first < row.day && row.day < m.last {
+				inPeriod++
+			}
+		}
+	}
+	if slices.Sort(left); m.other == Replace {
+		for _, number := range left {
+			m.Plan.Removed = append(m.Plan.Removed, []any{number})
+		}
+	}
+	begins := int64(slices.Index(m.Plan.fates, Inserted)) == m.matched && (m.matched >= surelyEqual || m.first == "" && 2*m.matched > m.Rows)
+	if m.other == Skip || m.other == Replace || m.matched == 0 || m.matched == m.Rows || len(left) == 0 || m.first != "" && inPeriod == 0 || begins {
+		return nil
+	}
+	why := "no key or date shows whether they are the same ones"
+	if inPeriod > 0 {
+		why = "the file lacks " + aergosql.Plural(inPeriod, "stored row") + " from " + m.first + " to " + m.last + ", so it may be about something else"
+	}
+	return fault.New(fault.ImportRefused, "If they are the same, add --skip. To store all rows of the file as new ones, add --append.",
+		"%s already has %s with the same values as in the file, first %s; %s", m.Name, aergosql.Plural(int(m.matched), "row"), m.place(m.matchedAt), why)
+}

@@ -1,0 +1,204 @@
+package importer
+
+import (
+	"context"
+	"encoding/binary"
+	"hash/maphash"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/decimal"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// A Plan says what a load does with each row of a table.
+type Plan struct {
+	Samples  [][]any           // the first rows of the file, as they are stored
+	Sums     []decimal.Decimal // of all rows of the file, by column; see Table.Summed
+	Repeated []int64           // the places of the first rows that the table has already
+	Removed  [][]any           // the keys of the stored rows that Replace deletes
+
+	fates []Fate // by row of the file
+	// If the key counts the rows:
+	next    int64         // the number of the first new row
+	numbers map[int]int64 // by row of the file: the number of the stored row that it updates
+}
+
+// Fate is what becomes of a row of the file.
+type Fate uint8
+
+// The fates.
+const (
+	Inserted Fate = iota
+	Repeated      // the table has it
+	Updated
+	Skipped // the table keeps its other values
+)
+
+// Count returns the number of rows with a fate.
+func (p *Plan) Count(fate Fate) (n int64) {
+	for _, f := range p.fates {
+		if f == fate {
+			n++
+		}
+	}
+	return n
+}
+
+// Summed tells whether a column has amounts: numbers that are not named like a key.
+func (t *Table) Summed(column int) bool {
+	c := &t.Columns[column]
+	return !slices.Contains(t.Key, c.Name) && (c.isAmount() || c.Type == "INTEGER" && !identifier().MatchString(c.Name))
+}
+
+// matcher compares the rows of a file with those of a table.
+type matcher interface {
+	addStored(row []any)
+	// match decides about the next row of the file. It is called after all stored rows were added.
+	match(at int64, row []any) (Fate, error)
+	finish() error
+}
+
+// plan reads the stored rows and those of the file, and sets t.Plan.
+func (f *File) plan(ctx context.Context, r *repo.Repository, o LoadOptions, t *Table) (err error) {
+	p := &Plan{Sums: make([]decimal.Decimal, len(t.Columns)), fates: make([]Fate, 0, t.Rows)}
+	t.Plan = p
+	var m matcher = &byKey{Table: t, other: o.Other, stored: map[uint64]uint64{}}
+	if t.Counted() {
+		m, err = f.matchByValues(r, o, t)
+	}
+	if err == nil && f.options.Deployed != nil {
+		err = f.eachStored(ctx, r, o.Branch, t, m.addStored)
+	}
+	if err != nil {
+		return err
+	}
+	summed := make([]bool, len(t.Columns))
+	for i := range summed {
+		summed[i] = t.Summed(i)
+	}
+	err = f.rows(ctx, t, func(at int64, row []any) error {
+		fate, err := m.match(at, row)
+		if p.fates = append(p.fates, fate); fate == Repeated && len(p.Repeated) < listedPlaces {
+			p.Repeated = append(p.Repeated, at)
+		}
+		for i, v := range row {
+			if v == nil && t.Columns[i].NotNull && err == nil && fate != Skipped {
+				err = fault.New(fault.NotNullViolation, nextForUnfit, "%s: %s is empty, but the column is NOT NULL", t.place(at), t.Columns[i].Name)
+			} else if summed[i] {
+				d, _ := sqlvalue.Exact(sqlvalue.Scaled(v, t.Columns[i].Scale)) // NULL adds 0
+				p.Sums[i] = p.Sums[i].Add(d)
+			}
+		}
+		if len(p.Samples) < sampleRows {
+			p.Samples = append(p.Samples, slices.Clone(row))
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return m.finish()
+}
+
+// eachStored reads a table of the ledger in the order of its key, with NULL in the columns that it does not have yet.
+func (f *File) eachStored(ctx context.Context, r *repo.Repository, branch string, t *Table, fn func(row []any)) error {
+	columns := slicesx.Map(t.Columns, func(c Column) string {
+		if c.added {
+			return "NULL"
+		}
+		return aergosql.Name(c.Name)
+	})
+	rows, err := r.Query(ctx, branch, "SELECT "+strings.Join(columns, ", ")+" FROM "+aergosql.Name(f.Draft.Contract)+"."+aergosql.Name(t.Name)+" ORDER BY "+aergosql.Names(t.Key...))
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		fn(rows.Values())
+	}
+	return rows.Err()
+}
+
+var hashSeed = maphash.MakeSeed()
+
+// hash returns 64 bits that stand for values. 1, 1.0 and 1.00 have one hash.
+func hash(values []any) uint64 {
+	data := make([]byte, 0, 256)
+	number := func(tag byte, n uint64) { data = binary.LittleEndian.AppendUint64(append(data, tag), n) }
+	for _, v := range values {
+		switch x := v.(type) {
+		case nil:
+			data = append(data, 0)
+		case int64:
+			number('i', uint64(x))
+		case float64:
+			number('r', math.Float64bits(x))
+		case decimal.Decimal:
+			if n, exact := x.Int64(); exact {
+				number('i', uint64(n))
+			} else {
+				_, decimals := size(x)
+				number('d', maphash.String(hashSeed, x.Round(decimals).String()))
+			}
+		default:
+			number('t', maphash.String(hashSeed, sqlvalue.CellText(v)))
+		}
+	}
+	return maphash.Bytes(hashSeed, data)
+}
+
+// byKey matches the rows of a table that has a key of its own.
+type byKey struct {
+	*Table
+	other  Other
+	stored map[uint64]uint64 // hashes of the values by those of the keys; a row that the file has is taken out
+	keys   [][]any           // of the stored rows, only for Replace
+	seen   keySet            // of the file's rows
+}
+
+func (m *byKey) addStored(row []any) {
+	key := m.keyOf(row)
+	if m.stored[hash(key)] = hash(row); m.other == Replace {
+		m.keys = append(m.keys, key)
+	}
+}
+
+const nextForKey = "Correct the file and import it again; nothing was written."
+
+func (m *byKey) match(at int64, row []any) (Fate, error) {
+	key := m.keyOf(row)
+	if i := slices.Index(key, nil); i >= 0 {
+		return 0, fault.New(fault.ImportRefused, nextForKey, "%s: %s is empty, but it belongs to the key of %s", m.place(at), m.Key[i], m.Name)
+	}
+	sum := hash(key)
+	if earlier := m.seen.add(sum, at, ordinal(key)); earlier != 0 {
+		return 0, fault.New(fault.ImportRefused, nextForKey, "%s has the same key as %s %d, and %s can store only one of them: %s", m.place(at), m.line, earlier, m.Name, m.keyText(row))
+	}
+	stored, there := m.stored[sum]
+	switch delete(m.stored, sum); {
+	case !there:
+		return Inserted, nil
+	case stored == hash(row):
+		return Repeated, nil
+	case m.other == Skip:
+		return Skipped, nil
+	case m.other == Update, m.other == Replace:
+		return Updated, nil
+	}
+	return 0, fault.New(fault.UniqueViolation, "To replace such rows with those of the file, add --update. To keep them, add --skip.",
+		"%s: a row of %s with this key is there already, with other values: %s", m.place(at), m.Name, m.keyText(row))
+}
+
+func (m *byKey) finish() error {
+	m.Plan.Removed = slices.DeleteFunc(m.keys, func(key []any) bool {
+		_, left := m.stored[hash(key)]
+		return !left
+	})
+	return nil
+}

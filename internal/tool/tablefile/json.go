@@ -1,0 +1,210 @@
+package tablefile
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/decimal"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/jsontext"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
+)
+
+var (
+	jsonStart   = lazyregexp.New(`^\s*(\{\s*("|\})|\[\s*[\[{"\]])`)
+	objectArray = lazyregexp.New(`^\[\s*\{`)
+)
+
+func hasEnding(name string, endings ...string) bool {
+	return slices.Contains(endings, strings.ToLower(filepath.Ext(name)))
+}
+
+func isJSON(head []byte, name string) bool {
+	return jsonStart().Match(head) || hasEnding(name, ".json", ".jsonl", ".ndjson")
+}
+
+// openJSON reads an array of objects, or one object after another. In a single object, each array of objects is a sheet.
+func openJSON(text *csvfile.Text, name string, o Options) ([]*Sheet, error) {
+	if o.Separator != 0 || o.HeaderRow != 0 || o.Totals != "" {
+		return nil, fault.New(fault.InvalidArgument, "", "%s is JSON, which has no separator, header or total lines", name)
+	}
+	array := bytes.HasPrefix(bytes.TrimSpace(text.Head), []byte("["))
+	if !array && !hasEnding(name, ".jsonl", ".ndjson") {
+		if sheets, err := wrappedArrays(text, name, o); err != nil || len(sheets) > 0 {
+			return sheets, err
+		}
+	}
+	s, err := jsonSheet(text.Start, name, array)
+	return []*Sheet{s}, err
+}
+
+// wrappedArrays returns the arrays in a file such as {"count": 2, "orders": [{…}, {…}]}, and nothing for another file.
+func wrappedArrays(text *csvfile.Text, name string, o Options) (sheets []*Sheet, err error) {
+	in, err := text.Start()
+	if err != nil {
+		return nil, err
+	}
+	objects := &jsonObjects{Decoder: json.NewDecoder(in), from: name}
+	members, err := objects.next()
+	if _, end := objects.next(); err != nil || end != io.EOF {
+		return nil, nil // jsonSheet reports an error
+	}
+	var arrays, others []string
+	for _, m := range members {
+		if objectArray().Match(m.value) {
+			arrays = append(arrays, m.key)
+		} else {
+			others = append(others, m.key)
+		}
+	}
+	chosen, err := chooseSheet(arrays, name, o)
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range members {
+		if !objectArray().Match(m.value) || chosen != "" && m.key != chosen {
+			continue
+		}
+		s, err := jsonSheet(func() (io.Reader, error) { return bytes.NewReader(m.value), nil }, fmt.Sprintf("%q in %s", m.key, name), true)
+		if err != nil {
+			return nil, err
+		}
+		s.Name, s.Alone = m.key, len(arrays) == 1
+		if sheets = append(sheets, s); len(sheets) == 1 && len(others) > 0 {
+			s.Notes = []string{"left out, because they are no arrays of objects: " + strings.Join(others, ", ")}
+		}
+	}
+	return sheets, nil
+}
+
+// jsonSheet reads the objects once, because any of them may add a column.
+func jsonSheet(start func() (io.Reader, error), from string, array bool) (*Sheet, error) {
+	s, columns := &Sheet{Alone: true, From: from, Unit: "record"}, map[string]int{}
+	s.start = func() (nextRecord, error) {
+		in, err := start()
+		objects := &jsonObjects{Decoder: json.NewDecoder(in), from: from, array: array}
+		return func() (record, error) {
+			members, err := objects.next()
+			fields := make([]Field, len(s.keys))
+			for i := 0; i < len(members) && err == nil; i++ {
+				m := members[i]
+				if _, known := columns[m.key]; !known {
+					columns[m.key], s.keys, fields = len(s.keys), append(s.keys, m.key), append(fields, Field{})
+				}
+				if fields[columns[m.key]], err = jsonField(m.value); err != nil {
+					err = objects.fail(err)
+				} else if len(s.keys) > maxColumns {
+					err = objects.fail(fmt.Errorf("the objects have over %d different keys", maxColumns))
+				}
+			}
+			return record{line: objects.count, fields: fields}, err
+		}, err
+	}
+	next, err := s.start()
+	for err == nil {
+		_, err = next()
+	}
+	if err != io.EOF {
+		return nil, err
+	}
+	return s, nil
+}
+
+type member struct {
+	key   string
+	value json.RawMessage
+}
+
+// jsonObjects reads the objects of an array, or of a stream of values.
+type jsonObjects struct {
+	*json.Decoder
+	from  string
+	array bool
+	count int64
+}
+
+func (d *jsonObjects) fail(err error) error {
+	if fault.Of(err) != nil {
+		return err
+	}
+	return fault.New(fault.ImportRefused, "A table in JSON is an array of objects, or has one object on each line.", "record %d of %s: %v", d.count, d.from, err)
+}
+
+// next returns the members of the next object in their order.
+func (d *jsonObjects) next() ([]member, error) {
+	if d.count++; d.array && d.count == 1 {
+		if _, err := d.Token(); err != nil {
+			return nil, d.fail(err)
+		}
+	}
+	if d.array && !d.More() {
+		if _, err := d.Token(); err != nil {
+			return nil, d.fail(errors.New("the end of the array is missing"))
+		}
+		if _, err := d.Token(); err != io.EOF {
+			return nil, d.fail(errors.New("text follows the end of the array"))
+		}
+		return nil, io.EOF
+	}
+	var object json.RawMessage
+	if err := d.Decode(&object); err == io.EOF && !d.array {
+		return nil, err
+	} else if err != nil {
+		return nil, d.fail(fmt.Errorf("it is not valid JSON: %w", err))
+	}
+	members, err := membersOf(object)
+	if err != nil {
+		return nil, d.fail(err)
+	}
+	return members, nil
+}
+
+func membersOf(object []byte) (members []member, err error) {
+	if err := jsontext.Check(object); err != nil {
+		return nil, err
+	}
+	d, seen := json.NewDecoder(bytes.NewReader(object)), map[string]bool{}
+	if first, err := d.Token(); err != nil || first != json.Delim('{') {
+		return nil, errors.New("it is not an object")
+	}
+	for d.More() {
+		key, err := d.Token()
+		if err != nil {
+			return nil, err
+		}
+		m := member{key: key.(string)}
+		if err := d.Decode(&m.value); err != nil {
+			return nil, err
+		}
+		if seen[m.key] {
+			return nil, fmt.Errorf("it has the key %.100q twice", m.key)
+		}
+		members, seen[m.key] = append(members, m), true
+	}
+	return members, nil
+}
+
+func jsonField(value []byte) (f Field, err error) {
+	switch value[0] {
+	case 'n':
+		return f, nil
+	case 't', 'f':
+		return Field{Untyped, string(value)}, nil
+	case '"':
+		err = json.Unmarshal(value, &f.Text)
+		return Field{String, f.Text}, err
+	case '{', '[':
+		var compact bytes.Buffer
+		err = json.Compact(&compact, value)
+		return Field{Nested, compact.String()}, err
+	}
+	d, err := decimal.Parse(string(value))
+	return Field{Number, d.String()}, err
+}

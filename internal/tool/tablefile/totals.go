@@ -1,0 +1,103 @@
+package tablefile
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+)
+
+// A word alone does not make a total line, because Total is also the name of a company. The line must have the sum of a column.
+
+// totalWord matches the labels of totals and balances.
+var totalWord = lazyregexp.New(`(?i)(^|\s)((sub-?|sous-)?tota(ls?|le|al|ux|lt)|sum|(zwischen|end)?summen?|(ins)?gesamt\pL*|ergebnis|summa|suma|somme|razem|celkem|` +
+	`balance|\pL*saldo|kontostand|итого|всего|[合小総总][計计]|[합소총]계)($|[\s:(])`)
+
+// unit matches a field of a second header line that names units.
+var unit = lazyregexp.New(`^\s*(\p{Sc}|%|EUR|USD|GBP|CHF|kg|[(\[]\D{1,10}[)\]])?\s*$`)
+
+// Why a line is no row.
+const (
+	aboveHeader = "above the table"
+	emptyRow    = "empty"
+	headerAgain = "the header again"
+	units       = "the units of the columns"
+	totalLine   = "a total"
+	remark      = "a remark"
+)
+
+// whyNoRow says why a line below the header is no row of the table, or returns "". last is set if no line with content follows.
+func (t *Table) whyNoRow(r record, last bool) (why string, err error) {
+	switch {
+	case t.keys != nil, t.width == 1:
+		return "", nil
+	case !t.Headless && len(r.fields) >= len(t.Columns) && slices.EqualFunc(r.fields[:len(t.Columns)], t.Columns, func(f Field, name string) bool { return f.Text == name }):
+		return headerAgain, nil
+	case t.Count == 0 && !t.Headless && !last && r.fields[0].Blank() && !slices.ContainsFunc(r.fields, func(f Field) bool { return !unit().MatchString(f.Text) }):
+		return units, nil
+	case t.options.Totals == "keep", t.options.Totals == "" && t.options.Earlier.Totals == "keep":
+		return "", nil
+	}
+	// The first column with values mostly has ids or dates, which a total lacks.
+	lead := 0
+	for lead < len(t.surveys)-1 && t.surveys[lead].values == 0 && t.Columns[lead] == "" {
+		lead++
+	}
+	first := slices.IndexFunc(r.fields, func(f Field) bool { return !f.Blank() })
+	if isDigit(r.fields[first].Text[0]) && first == lead && !last {
+		return "", nil
+	}
+	s := &t.surveys[lead]
+	odd := len(r.fields) != t.width || first > lead && s.values == t.Count || first == lead && s.hasValues() && classOf(r.fields[first]) == word
+	if !odd && !last && !t.hasSum(r) {
+		return "", nil
+	}
+	return t.whyNoOddRow(r, first, odd, last)
+}
+
+// whyNoOddRow examines a line that may be a total. odd tells that it does not begin as the rows do.
+func (t *Table) whyNoOddRow(r record, first int, odd, last bool) (why string, err error) {
+	label := slices.IndexFunc(r.fields, func(f Field) bool { return len(f.Text) < maxValueText && totalWord().MatchString(f.Text) })
+	has := func(c class) bool {
+		return slices.ContainsFunc(r.fields, func(f Field) bool { return classOf(f) == c })
+	}
+	sum, several := t.hasSum(r), t.Count > 1
+	bare := label >= 0 && len(strings.Fields(r.fields[label].Text)) == 1 && !has(day) && (has(number) || has(year))
+	switch {
+	case sum && label >= 0 && (odd || label == first && several && !has(day)), sum && odd && several && last && !has(word) && !has(day):
+		return totalLine, nil
+	case odd && filled(r.fields) == 1 && has(word) && (r.afterBlank || t.afterRows):
+		return remark, nil
+	case label >= 0 && (odd || last && (sum && several || label == first && bare)), sum && odd && several:
+		if t.options.Totals == "skip" || t.options.Earlier.Totals == "skip" {
+			return totalLine, nil
+		}
+		return "", ask("totals", []Answer{{"skip", "it is a total or a balance"}, {"keep", "it is a row"}}, "%s may be a total line or a row: %s", t.Place(r.line), t.lineText(r.fields))
+	}
+	return "", nil
+}
+
+// hasSum tells whether a field is the sum of its column, from the top or from the last total. The first column is left out, where
+// the id 3 follows 1 and 2, unless it has amounts.
+func (t *Table) hasSum(r record) bool {
+	for i, f := range r.fields[:min(len(r.fields), len(t.surveys))] {
+		s := &t.surveys[i].numbers
+		if s.count == 0 || i == 0 && !s.sure {
+			continue
+		}
+		_, as := readings(strings.TrimSpace(f.Text), f.Kind == Number)
+		for mark, number := range as {
+			if number == "" || s.only[1-mark].found() {
+				continue
+			}
+			value, _ := strconv.ParseFloat(number, 64) // an infinite value matches no sum
+			near := func(sum float64) bool { return math.Abs(sum-value) < 0.005+1e-12*math.Abs(sum) }
+			if (value != 0 || s.nonzero) && near(s.sum[mark]) || value != 0 && near(s.sum[mark]-s.sumAtTotal[mark]) {
+				return true
+			}
+		}
+	}
+	return false
+}
