@@ -52,7 +52,7 @@ func (a *app) importFile(c *ucli.Context) error {
 	defer done()
 	r, err := a.open()
 	if err == nil {
-		err = o.Target(r, c.String("branch"), path)
+		err = o.Target(a.ctx, r, c.String("branch"), path)
 	}
 	if err != nil && !(c.Bool("draft") && fault.Is(err, fault.NoLedger)) { // a draft needs no ledger
 		return err

@@ -43,7 +43,13 @@ func (f *File) planChange(ctx context.Context, r *repo.Repository, o LoadOptions
 			return err
 		}
 		for _, col := range t.Columns {
-			if col.added {
+			if name := aergosql.Name(col.Name); col.retyped {
+				using := ""
+				if f.options.unfilled[t.Name+"."+col.Name] { // it may have empty texts
+					using = " USING nullif(" + name + ", '')"
+				}
+				change.alter(f.Draft, t, "ALTER COLUMN "+name+" TYPE "+col.Type+using, fmt.Sprintf("the import cannot make %s.%s %s", t.Name, col.Name, col.Type))
+			} else if col.added {
 				change.alter(f.Draft, t, "ADD COLUMN "+aergosql.Name(col.Name)+" "+col.Type, fmt.Sprintf("%s has no column %s, and the import cannot add it", t.Name, col.Name))
 				f.Draft.note(t.Name+"."+col.Name, "is new, and is added as %s; stored rows get NULL there", col.Described())
 			}
@@ -81,7 +87,11 @@ func (f *File) widen(ctx context.Context, t *Table, change *Change) error {
 			unfit := fmt.Sprintf("%s: %s.%s is %s, which cannot hold %q", t.place(at), t.Name, col.Name, col.Described(), short(v.text))
 			wide, ok := widened(col.parsedType(), v)
 			if !ok || f.Draft.Dialect == 1 || col.Scale > 0 || col.stated.Limited || col.Type == "INTEGER" && (col.stated.Kind != sqlvalue.Any || slices.Contains(t.Key, col.Name)) {
-				return fault.New(fault.ImportMismatch, nextForUnfit, "%s", unfit)
+				next := nextForUnfit
+				if t.sheet != nil && f.Draft.Dialect > 1 {
+					next += " If the column is to hold any text, add --type " + col.Name + "=TEXT."
+				}
+				return fault.New(fault.ImportMismatch, next, "%s", unfit)
 			}
 			col.Type, because[i], why = wide.String(), cmp.Or(because[i], t.place(at)+" has "+short(v.text)), cmp.Or(why, unfit)
 		}

@@ -25,6 +25,8 @@ type Column struct {
 	scaled   int  // the INTEGERs of a database count units of 10^-scaled already, as those of an export do
 	field    int  // CSV: its place in a line, or numberOfRow
 	added    bool // the deployed table lacks it
+	unfilled bool // nothing shows its type
+	retyped  bool // the deployed column gets its type
 	seen     columnStats
 
 	stated   sqlvalue.Type      // by the user

@@ -56,6 +56,7 @@ type Table struct {
 
 	sheet    *tablefile.Table // nil for a table of a database
 	format   tablefile.Format // to remember for the next file
+	appends  bool             // the rowids of a database are not kept
 	storedAs string           // its name in the state, if it is deployed
 	line     string           // what the file calls a row: line or row
 	rowid    string           // the column of a database that has the number of a row
@@ -158,7 +159,7 @@ func (d *Draft) compile(ctx context.Context) error {
 		return ctx.Err()
 	}
 	if _, err := sqlcontract.Compile(d.Contract, d.write(true, true)); err != nil {
-		return fault.New(fault.ImportRefused, "Import some tables only, with --table.", "no contract can be made from %s: %w", d.From, err)
+		return fault.New(fault.ImportRefused, "Import some tables only, with --table. If the contract's name is the cause, add --as NAME.", "no contract can be made from %s: %w", d.From, err)
 	}
 	return nil
 }
@@ -237,6 +238,9 @@ func (c *Column) comment() string {
 	plain := strings.NewReplacer(" ", "_", "-", "_").Replace(strings.ToLower(c.From))
 	if c.field != numberOfRow && plain != strings.TrimRight(c.Name, "_") {
 		comment = fmt.Sprintf(" -- %q", short(c.From))
+	}
+	if c.unfilled {
+		comment += unfilledComment
 	}
 	if c.Scale > 0 {
 		comment += " -- " + aergosql.Unit(c.Scale)

@@ -31,6 +31,8 @@ type Options struct {
 	// Only for files without a schema:
 	Key []string // columns of the primary key, by their names in the file
 	tablefile.Format
+
+	unfilled map[string]bool // TABLE.COLUMN, see findUnfilled
 }
 
 // checkForDatabase refuses the options that say nothing about a database or a dump.

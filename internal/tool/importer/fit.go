@@ -1,12 +1,14 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -17,7 +19,7 @@ import (
 
 // Target sets Deployed to the contract that the file at path goes to, and Dialect to its dialect, or else to the latest one that the
 // ledger runs.
-func (o *Options) Target(r *repo.Repository, branch, path string) (err error) {
+func (o *Options) Target(ctx context.Context, r *repo.Repository, branch, path string) (err error) {
 	if o.Deployed, err = deployed(r, branch, o.contract(path)); err != nil {
 		return err
 	}
@@ -25,8 +27,33 @@ func (o *Options) Target(r *repo.Repository, branch, path string) (err error) {
 	if o.Dialect = int(min(engine, 2)); o.Deployed != nil {
 		o.Dialect = o.Deployed.Dialect
 	}
-	return err
+	return cmp.Or(err, o.findUnfilled(ctx, r, branch))
 }
+
+// findUnfilled finds the columns that are TEXT only because no file has had a value for them. The draft has marked these.
+func (o *Options) findUnfilled(ctx context.Context, r *repo.Repository, branch string) error {
+	o.unfilled = map[string]bool{}
+	for _, marked := range unfilledColumn().FindAllStringSubmatch(sourceOf(o.Deployed), -1) {
+		for _, t := range o.Deployed.Tables {
+			if c := columnNamed(t, marked[1]); c == nil || c.Type != "TEXT" {
+				continue
+			}
+			rows, err := r.Query(ctx, branch, fmt.Sprintf("SELECT 1 FROM %s.%s WHERE %s <> '' LIMIT 1", aergosql.Name(o.Deployed.Name), aergosql.Name(t.Name), aergosql.Name(marked[1])))
+			if err != nil {
+				return err
+			}
+			o.unfilled[t.Name+"."+marked[1]] = !rows.Next()
+			if err := cmp.Or(rows.Err(), rows.Close()); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+const unfilledComment = " -- empty in the first file"
+
+var unfilledColumn = lazyregexp.New(`(?m)^\s*"?(\w+)"?\s+TEXT\b.*` + unfilledComment)
 
 // deployed returns a contract, or nil if the branch has none of that name.
 func deployed(r *repo.Repository, branch, name string) (*sqlcontract.Contract, error) {
@@ -56,7 +83,7 @@ type preparation struct {
 // Prepare returns the deployed source, or "" if there is none.
 func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (active string, err error) {
 	if f.Rows() == 0 {
-		return "", fault.New(fault.ImportRefused, "The first line of a CSV names the columns and is not a row. To get the contract without rows: aergo import "+f.Draft.From+" --draft", "%s has no rows", f.Draft.From)
+		return "", fault.New(fault.ImportRefused, "To get the contract without rows: aergo import "+f.Draft.From+" --draft", "%s has no rows", f.Draft.From)
 	}
 	head, err := r.Ledger().Resolve(o.Branch)
 	if err != nil || f.prepared == (preparation{head, o.Other}) {
@@ -89,6 +116,9 @@ func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sq
 	again := sheets && sourceOf(c) != sourceOf(f.options.Deployed) // the types of the contract decide how fields are read
 	if f.options.Deployed, f.Change = c, nil; again {
 		f.Draft.Tables, f.Draft.Notes = nil, nil
+		if err := f.options.findUnfilled(ctx, r, o.Branch); err != nil {
+			return err
+		}
 		if err := f.draft(ctx); err != nil {
 			return err
 		}
@@ -171,6 +201,12 @@ func (t *Table) fit(d *Draft, c *sqlcontract.Contract) error {
 			columns = append(columns, col)
 			continue
 		}
+		if col.retyped = col.retyped && col.Type != kept.Type && !kept.Generated; col.retyped {
+			d.note(what, "changes from %s to %s", kept.Type, col.Type)
+			col.Name = kept.Name
+			columns[slices.Index(want, kept.Name)] = col
+			continue
+		}
 		d.Notes = slices.DeleteFunc(d.Notes, func(n Note) bool { return n.aboutType && n.What == what }) // the deployed type applies
 		if kept.Generated {
 			d.note(what, "is left out, because the contract computes it")
@@ -181,8 +217,16 @@ func (t *Table) fit(d *Draft, c *sqlcontract.Contract) error {
 		}
 		columns[slices.Index(want, kept.Name)] = col
 	}
-	if i := slices.IndexFunc(columns, func(c Column) bool { return c.Name == "" }); i >= 0 {
-		return mismatch(c, "%s has the columns %s, the file has %s; %s is missing", t.Name, strings.Join(want, ", "), inFile, want[i])
+	for i, name := range want {
+		if columns[i].Name != "" {
+			continue
+		}
+		if t.sheet == nil || !t.sheet.Sparse() || len(columns) > len(want) {
+			return mismatch(c, "%s has the columns %s, the file has %s; %s is missing", t.Name, strings.Join(want, ", "), inFile, name)
+		}
+		kept := columnNamed(table, name)
+		columns[i] = Column{Name: name, Type: kept.Type, NotNull: kept.NotNull, field: absent}
+		d.note(t.Name+"."+name, "no object has it, so it is NULL in the file's rows")
 	}
 	t.Name, t.storedAs, t.Key, t.Columns = table.Name, table.StoredAs(), table.KeyNames(), columns
 	return nil

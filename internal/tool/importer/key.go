@@ -120,6 +120,7 @@ func (t *Table) keyOf(row []any) []any {
 const (
 	rowNumber   = "row_number"
 	numberOfRow = -1
+	absent      = -2 // the field of a column that no JSON object has
 )
 
 // numberRows adds a first column as the key. It has the rowids of a database, or counts the rows of a CSV.
@@ -132,5 +133,7 @@ func (t *Table) numberRows(why string) {
 	t.Key, t.KeyNote = []string{name}, why
 }
 
-// Counted tells whether the key counts the rows of a CSV.
-func (t *Table) Counted() bool { return t.Columns[0].field == numberOfRow && t.rowid == "" }
+// Counted tells whether the key counts the rows, and says nothing about which stored row is meant.
+func (t *Table) Counted() bool {
+	return t.Columns[0].field == numberOfRow && (t.rowid == "" || t.appends)
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
@@ -54,9 +55,9 @@ func (f *File) matchByValues(r *repo.Repository, o LoadOptions, t *Table) (*byVa
 
 // dayReader returns a function that gives the day in the first column with dates. In dialect 1 these are texts as the file writes them.
 func (t *Table) dayReader() func(row []any) string {
-	for i := 1; i < len(t.Columns); i++ {
+	for i := 1; t.sheet != nil && i < len(t.Columns); i++ {
 		c := &t.Columns[i]
-		if c.added || !c.kind().HasDay() && !t.sheet.HasDates(c.field) {
+		if c.added || c.field == absent || !c.kind().HasDay() && !t.sheet.HasDates(c.field) {
 			continue
 		}
 		if n, err := t.sheet.Notation(c.field, tablefile.Want{Kind: sqlvalue.Date}); err == nil { // otherwise their order is not known
@@ -70,12 +71,22 @@ func (t *Table) dayReader() func(row []any) string {
 	return func([]any) string { return "" }
 }
 
+// sum returns the hash of a row's values. An empty text counts as NULL, because saving a file again turns one into the other.
+func (m *byValues) sum(row []any) uint64 {
+	return hash(slicesx.Map(row[1:m.known], func(v any) any {
+		if v == "" {
+			return nil
+		}
+		return v
+	}))
+}
+
 func (m *byValues) addStored(row []any) {
 	number, _ := row[0].(int64)
 	if number < m.end {
 		m.Plan.next = max(m.Plan.next, number+1)
 	}
-	if sum := hash(row[1:m.known]); m.other != Append {
+	if sum := m.sum(row); m.other != Append {
 		m.stored[sum] = append(m.stored[sum], numberedRow{number, m.day(row)})
 	}
 }
@@ -86,7 +97,7 @@ func (m *byValues) match(at int64, row []any) (Fate, error) {
 		if day := m.day(row); day != "" {
 			m.first, m.last = min(cmp.Or(m.first, day), day), max(m.last, day)
 		}
-		sum := hash(row[1:m.known])
+		sum := m.sum(row)
 		if equal = m.stored[sum]; len(equal) > 0 {
 			m.stored[sum] = equal[1:]
 		}

@@ -62,3 +62,37 @@ func TestStatementsOfTwoBranchesMerge(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestLaterFilesMeetTheirColumns(t *testing.T) {
+	r, o := books(t)
+	asText, _ := ParseType("ref=TEXT")
+	for _, c := range []struct {
+		file  string
+		types []StatedType
+	}{
+		{file: "day;ref;memo;paid;fee ($);fee (%)\n2026-03-01;12;\"\";\"\";10;1\n"},
+		{file: "day;ref;memo;paid;fee (%);fee ($)\n2026-03-01;12;;;1;10\n2026-03-02;13;;1.200,50;2;20\n"},
+		{"day;ref;memo;paid;fee ($);fee (%)\n2026-03-02;13;;1200,5;20;2\n2026-03-03;014;x;;30;3\n", []StatedType{asText}},
+		{file: `{"day": "2026-03-04", "paid": 0.25}`},
+	} {
+		if _, err := open(t, csvOf(t, c.file), Options{Types: c.types}).Load(t.Context(), r, o); err != nil {
+			t.Fatalf("%q: %v", c.file, err)
+		}
+	}
+	if got, want := query(t, r, "SELECT count(*), group_concat(ref), sum(paid), sum(fee) FROM file.file"), "4 12,13,014 1200.75 60"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestAppendAnotherDatabase(t *testing.T) {
+	r, o := books(t)
+	o.Other = Append
+	for _, month := range []string{"jan", "feb"} {
+		if _, err := open(t, database(t, "CREATE TABLE t (m TEXT); INSERT INTO t VALUES ('"+month+"')"), Options{}).Load(t.Context(), r, o); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := query(t, r, "SELECT * FROM file.t"); got != "1 jan|2 feb" {
+		t.Error(got)
+	}
+}

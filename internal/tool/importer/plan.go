@@ -67,7 +67,7 @@ type matcher interface {
 // plan reads the stored rows and those of the file, and sets t.Plan.
 func (f *File) plan(ctx context.Context, r *repo.Repository, o LoadOptions, t *Table) (err error) {
 	p := &Plan{Sums: make([]decimal.Decimal, len(t.Columns)), fates: make([]Fate, 0, t.Rows)}
-	t.Plan = p
+	t.Plan, t.appends = p, o.Other == Append
 	var m matcher = &byKey{Table: t, other: o.Other, stored: map[uint64]uint64{}}
 	if t.Counted() {
 		m, err = f.matchByValues(r, o, t)
@@ -111,6 +111,11 @@ func (f *File) eachStored(ctx context.Context, r *repo.Repository, branch string
 	columns := slicesx.Map(t.Columns, func(c Column) string {
 		if c.added {
 			return "NULL"
+		}
+		if c.retyped && c.kind() == sqlvalue.Text {
+			return "CAST(" + aergosql.Name(c.Name) + " AS TEXT)"
+		} else if c.retyped {
+			return "CAST(nullif(CAST(" + aergosql.Name(c.Name) + " AS TEXT), '') AS " + c.Type + ")"
 		}
 		return aergosql.Name(c.Name)
 	})
@@ -190,6 +195,9 @@ func (m *byKey) match(at int64, row []any) (Fate, error) {
 		return Skipped, nil
 	case m.other == Update, m.other == Replace:
 		return Updated, nil
+	case m.Columns[0].field == numberOfRow:
+		return 0, fault.New(fault.UniqueViolation, "To add the rows of another database, add --append. For a later version of the same one, add --update or --skip.",
+			"%s: the table has no key, and %s has other values under this rowid", m.place(at), m.Name)
 	}
 	return 0, fault.New(fault.UniqueViolation, "To replace such rows with those of the file, add --update. To keep them, add --skip.",
 		"%s: a row of %s with this key is there already, with other values: %s", m.place(at), m.Name, m.keyText(row))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -143,7 +144,7 @@ func (s *sheetSource) columns(d *Draft, t *Table, kept *sqlcontract.Table) error
 			header = list[len(list)-len(header):]
 		}
 	}
-	for i, name := range rename("column", header...) {
+	for i, name := range s.columnNames(header, kept) {
 		if bad := badText(header[i]); bad != "" {
 			return fault.New(fault.ImportRefused, "", "the name of column %d of %s %s", i+1, t.From, bad)
 		}
@@ -151,7 +152,7 @@ func (s *sheetSource) columns(d *Draft, t *Table, kept *sqlcontract.Table) error
 		if c.From == "" && t.sheet.Empty(i) && deployed == nil && !t.sheet.Headless {
 			continue
 		}
-		if c.stated = s.statedType(t, &c); deployed != nil {
+		if c.stated = s.statedType(t, &c); deployed != nil && !s.retypes(t, &c, *deployed) {
 			want = sqlvalue.Of(deployed.Type)
 			want.Scale = max(want.Scale, units.Scale(kept.Name, deployed.Name))
 		}
@@ -166,6 +167,32 @@ func (s *sheetSource) columns(d *Draft, t *Table, kept *sqlcontract.Table) error
 	return nil
 }
 
+// columnNames returns the names for a header. "Amount ($)" and "Amount (%)" become amount and amount_2 by their order, so in a later file
+// the comments of the contract say which is which.
+func (s *sheetSource) columnNames(header []string, kept *sqlcontract.Table) []string {
+	list := rename("column", header...)
+	for i := 0; kept != nil && i < len(header); i++ {
+		from := strings.TrimSpace(header[i])
+		before, after, found := strings.Cut(s.Deployed.Source, fmt.Sprintf(" -- %q", short(from)))
+		if words := strings.Fields(before[strings.LastIndex(before, "\n")+1:]); found && len(words) > 0 && !strings.Contains(after, fmt.Sprintf(" -- %q", short(from))) {
+			if j := slices.Index(list, aergosql.NameOf(words[0])); j >= 0 && strings.TrimSpace(header[j]) != from && plainName(header[j]) == plainName(from) {
+				list[i], list[j] = list[j], list[i]
+			}
+		}
+	}
+	return list
+}
+
+// retypes tells whether a deployed column gets another type: the stated one or, if earlier files left it empty, that of its first values.
+func (s *sheetSource) retypes(t *Table, c *Column, kept sqlcontract.Column) bool {
+	if c.stated.Kind != sqlvalue.Any {
+		c.retyped = s.Dialect > 1 && c.stated.Kind != sqlvalue.Of(kept.Type).Kind
+	} else {
+		c.retyped = s.unfilled[t.Name+"."+kept.Name] && !t.sheet.Empty(c.field)
+	}
+	return c.retyped
+}
+
 // findNotation decides how the fields of a column are read for a type.
 func (c *Column) findNotation(d *Draft, t *Table, want sqlvalue.Type) (err error) {
 	if d.Dialect == 1 && want.Kind == sqlvalue.Any && t.sheet.HasDates(c.field) {
@@ -176,6 +203,7 @@ func (c *Column) findNotation(d *Draft, t *Table, want sqlvalue.Type) (err error
 		fault.Of(q).Next += " To keep the values as they are written, add --type " + c.Name + "=TEXT."
 	}
 	c.wanted, c.guess = want.Kind != sqlvalue.Any, d.newGuess(sqlvalue.Type{})
+	c.unfilled = !c.wanted && d.Dialect > 1 && t.sheet.Empty(c.field)
 	if kind := c.notation.Kind; kind != sqlvalue.Decimal && kind != sqlvalue.Date {
 		c.guess = d.newGuess(sqlvalue.Type{Kind: kind})
 	}
@@ -203,7 +231,7 @@ func (s *sheetSource) scan(t *Table, fn func(at int64, row []cell) error) error 
 		for i := range t.Columns {
 			if c := &t.Columns[i]; c.field == numberOfRow {
 				cells[i] = cell{whole, strconv.FormatInt(n, 10)}
-			} else {
+			} else if c.field != absent {
 				cells[i] = c.cellOf(row.Fields[c.field])
 			}
 		}

@@ -122,6 +122,13 @@ func (t *Table) locate(lines []sampled) (first int, named bool, err error) {
 			first, most = i, known
 		}
 	}
+	for _, above := range lines[:first] {
+		shared := slices.DeleteFunc(slices.Clone(above.fields), func(f Field) bool { return f.Blank() || !slices.Contains(lines[first].fields, f) })
+		if !above.hasValues() && len(shared) > 1 && 2*len(shared) > above.filled && lines[first].line != o.Earlier.HeaderRow {
+			return 0, false, ask("header-row", []Answer{{fmt.Sprint(lines[first].line), "the lines above the second are to be left out"}},
+				"%s has two tables with different columns, from %ss %d and %d on", t.From, t.Unit, above.line, lines[first].line)
+		}
+	}
 	earlier := slices.IndexFunc(lines, func(s sampled) bool { return s.line == o.Earlier.HeaderRow })
 	switch named, sure := namesColumns(lines[first:]); {
 	case most > 0:

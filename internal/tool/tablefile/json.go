@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/jsontext"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 )
 
@@ -56,20 +57,29 @@ func wrappedArrays(text *csvfile.Text, name string, o Options) (sheets []*Sheet,
 	if _, end := objects.next(); err != nil || end != io.EOF {
 		return nil, nil // jsonSheet reports an error
 	}
+	members = slices.Concat(slicesx.Map(members, func(m member) []member { // as in {"transactions": {"booked": [{…}]}}
+		if inner, err := membersOf(m.value); err == nil && slices.ContainsFunc(inner, member.isTable) {
+			return inner
+		}
+		return []member{m}
+	})...)
 	var arrays, others []string
 	for _, m := range members {
-		if objectArray().Match(m.value) {
+		if m.isTable() {
 			arrays = append(arrays, m.key)
 		} else {
 			others = append(others, m.key)
 		}
+	}
+	if len(arrays) == 0 {
+		return nil, nil
 	}
 	chosen, err := chooseSheet(arrays, name, o)
 	if err != nil {
 		return nil, err
 	}
 	for _, m := range members {
-		if !objectArray().Match(m.value) || chosen != "" && m.key != chosen {
+		if !m.isTable() || chosen != "" && m.key != chosen {
 			continue
 		}
 		s, err := jsonSheet(func() (io.Reader, error) { return bytes.NewReader(m.value), nil }, fmt.Sprintf("%q in %s", m.key, name), true)
@@ -120,6 +130,11 @@ func jsonSheet(start func() (io.Reader, error), from string, array bool) (*Sheet
 type member struct {
 	key   string
 	value json.RawMessage
+}
+
+// isTable tells whether the value is an array of objects, or an empty one under a name that APIs give their rows.
+func (m member) isTable() bool {
+	return objectArray().Match(m.value) || string(m.value) == "[]" && slices.Contains([]string{"data", "items", "results", "records", "rows"}, m.key)
 }
 
 // jsonObjects reads the objects of an array, or of a stream of values.

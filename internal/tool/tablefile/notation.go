@@ -83,13 +83,17 @@ func (t *Table) HasDates(column int) bool {
 // Notation decides how to read a column.
 func (t *Table) Notation(column int, want Want) (n Notation, err error) {
 	s := &t.surveys[column]
-	if want.Kind == sqlvalue.Any {
+	stated := want.Kind != sqlvalue.Any
+	if !stated {
 		want.Kind, n.Notes = t.infer(column)
 	}
 	switch n.Kind, n.trim = want.Kind, true; want.Kind {
 	case sqlvalue.Text, sqlvalue.JSON:
 		if n.trim = false; s.spaced.found() {
 			n.note("blanks at the ends of a text stay, as in %.40q", s.spaced.text)
+		}
+		if shown := cmp.Or(s.numbers.only[1], s.numbers.changed[0]); stated && s.values == s.numbers.count && s.numbers.sure && shown.found() {
+			n.note("is TEXT, so %s is not stored as a number", shown.text)
 		}
 		return n, nil
 	case sqlvalue.Integer, sqlvalue.Decimal, sqlvalue.Real:
@@ -223,7 +227,7 @@ func (t *Table) decimalMark(column int, want Want) (byte, error) {
 	// No program writes 85 beside the fraction 1.200: it would write 85.000, or 1.2.
 	evidence = slices.DeleteFunc(evidence, func(mark byte) bool { return mark == written && s.whole && s.round })
 	evidence = slices.DeleteFunc(append(evidence, t.options.Earlier.DecimalMark), func(mark byte) bool { return mark == 0 })
-	if len(slices.Compact(evidence)) == 1 {
+	if len(slices.Compact(evidence)) == 1 && !(evidence[0] == written && written == t.separator && s.whole && s.round) {
 		return evidence[0], nil
 	}
 	return 0, ask("decimal-mark", []Answer{{"point", "it means " + withoutZeros(as[0])}, {"comma", "it means " + withoutZeros(as[1])}},
@@ -301,7 +305,7 @@ func (t *Table) dateOrder(column int) (string, error) {
 		return shared[0], nil
 	case slices.Contains(orders, earlier):
 		return earlier, nil
-	case s.separator == "." && orders[0] == "dmy": // where dates have points, the day comes first
+	case s.separator == "." && orders[0] == "dmy" && !slices.Contains(orders, "ymd"): // nobody writes the month first with points
 		return "dmy", nil
 	}
 	var answers []Answer

@@ -51,6 +51,11 @@ func splitAmount(text string) (a amount, ok bool) {
 	for from < to && !isDigit(text[to-1]) {
 		to--
 	}
+	if from == to && len(text) < 10 && strings.Contains(text, "-") { // accountants write zero as $ -
+		a.digits = "0"
+		ok = a.readAround(text, "")
+		return a, ok && a.currency != ""
+	}
 	if from == to || len(text) > maxValueText {
 		return a, false
 	}
@@ -71,14 +76,15 @@ func splitAmount(text string) (a amount, ok bool) {
 	case after == "" && before == "-":
 		a.plain, a.sign = text, '-'
 	default:
-		return a, a.readAround(before, after)
+		ok = a.readAround(before, after)
+		return a, ok
 	}
 	return a, true
 }
 
 // readAround reads what comes before and after the digits: at most one sign or pair of parentheses, and one currency.
 func (a *amount) readAround(before, after string) bool {
-	if strings.HasPrefix(after, ",-") || strings.HasPrefix(after, ".-") { // 12,- has no cents, and is not negative
+	if after = strings.Replace(after, "–", "-", 1); strings.HasPrefix(after, ",-") || strings.HasPrefix(after, ".-") { // 12,- has no cents, and is not negative
 		a.digits, after = a.digits+after[:1]+"00", after[2:]
 	}
 	if strings.Contains(before, "(") && strings.Contains(after, ")") {

@@ -43,6 +43,9 @@ func (l LeftOut) Describe(unit string) string {
 	return strings.TrimSuffix(fmt.Sprintf("%s %d is left out (%s): %s", unit, l.Line, l.Why, l.Text), ": ")
 }
 
+// Sparse tells whether the format leaves out the columns without values, as JSON may.
+func (s *Sheet) Sparse() bool { return s.keys != nil }
+
 // Place names a line in a message.
 func (s *Sheet) Place(line int64) string { return fmt.Sprintf("%s %d of %s", s.Unit, line, s.From) }
 

@@ -94,7 +94,7 @@ func TestSavedFilesGiveTheCleanRows(t *testing.T) {
 		head + "1/31/2026,Köln,01234,\"$1,234.50\"\n2/3/2026,Ulm,89073,($.99)\n",
 		head + "\"Jan 31st, 2026\",Köln,01234,+1'234.50\n3-FEB-26,Ulm,89073,−0.99\n",
 		head + "2026/1/31,Köln,01234,EUR 1 234.50\n2026년 2월 3일,Ulm,89073, EUR -0.99 \n",
-		"[" + one + ",\n" + two + "]", one + "\r\n\n" + two, `{"count":2,"data":[` + one + "," + two + "]}",
+		"[" + one + ",\n" + two + "]", one + "\r\n\n" + two, `{"count":2,"data":[` + one + "," + two + "]}", `{"postings":{"booked":[` + one + "," + two + "]}}",
 	} {
 		expect(t, file, Options{}, "2026-01-31|Köln|01234|1234.50 2026-02-03|Ulm|89073|-0.99")
 	}
@@ -109,6 +109,12 @@ func TestAmbiguitiesAreAsked(t *testing.T) {
 		{"a,d\nx,03/04/2026\ny,01/01/2026 2:05 PM\n", "date-order", "mdy", "x|2026-03-04 00:00:00 y|2026-01-01 14:05"},
 		{"a,n\nx,1\ny,2\nTotal,4\n", "totals", "keep", "x|1 y|2 Total|4"},
 		{"d,a,n\n2026-01-02,x,1\n,Closing balance,41\n", "totals", "skip", "2026-01-02|x|1"},
+		{"a,b,n\nx,u,2\ny,v,3\nTotal Oil,w,5\nz,u,1\n", "totals", "keep", "x|u|2 y|v|3 Total Oil|w|5 z|u|1"},
+		{"a,n\nx,9\nTotal x,9\ny,1\nz,2\nTotal y,3\nTotal,12\n\nPrepared by us,\n", "totals", "skip", "x|9 y|1 z|2"},
+		{"id;a;n\n40;x;1\n41;y;2\n49;Summe 4;3\n60;z;5\n", "totals", "skip", "40|x|1 41|y|2 60|z|5"},
+		{"a,n\nx,3.33\ny,3.33\nTotal costs,6.67\n", "totals", "skip", "x|3.33 y|3.33"},
+		{"a,n\nx,1\n\na,n,m\ny,2,3\n", "header-row", "4", "y|2|3"},
+		{"d,n\n26.03.01,$ -\n26.03.15,$85.–\n", "date-order", "ymd", "2026-03-01|0 2026-03-15|85.00"},
 		{"x,2000\ny,500\n", "header-row", "0", "x|2000 y|500"},
 		{must(korean.EUCKR.NewEncoder().String("a,n\n서울,1\n")), "encoding", "cp949", "서울|1"},
 		{must(charmap.Windows1250.NewEncoder().String("a,n\nWrocław,1\n")), "encoding", "windows-1250", "Wrocław|1"},

@@ -13,7 +13,7 @@ import (
 
 // totalWord matches the labels of totals and balances.
 var totalWord = lazyregexp.New(`(?i)(^|\s)((sub-?|sous-)?tota(ls?|le|al|ux|lt)|sum|(zwischen|end)?summen?|(ins)?gesamt\pL*|ergebnis|summa|suma|somme|razem|celkem|` +
-	`balance|\pL*saldo|kontostand|итого|всего|[合小総总][計计]|[합소총]계)($|[\s:(])`)
+	`balance|solde|\pL*saldo|kontostand|итого|всего|[合小総总]\s*[計计]|[합소총]\s*계)($|[\s:(])`)
 
 // unit matches a field of a second header line that names units.
 var unit = lazyregexp.New(`^\s*(\p{Sc}|%|EUR|USD|GBP|CHF|kg|[(\[]\D{1,10}[)\]])?\s*$`)
@@ -46,12 +46,9 @@ func (t *Table) whyNoRow(r record, last bool) (why string, err error) {
 		lead++
 	}
 	first := slices.IndexFunc(r.fields, func(f Field) bool { return !f.Blank() })
-	if isDigit(r.fields[first].Text[0]) && first == lead && !last {
-		return "", nil
-	}
 	s := &t.surveys[lead]
-	odd := len(r.fields) != t.width || first > lead && s.values == t.Count || first == lead && s.hasValues() && classOf(r.fields[first]) == word
-	if !odd && !last && !t.hasSum(r) {
+	odd := len(r.fields) != t.width || first > lead && s.values == t.Count || first == lead && s.hasValues() && !isDigit(r.fields[first].Text[0]) && classOf(r.fields[first]) == word
+	if !odd && !last && !t.afterRows && !t.hasSum(r) {
 		return "", nil
 	}
 	return t.whyNoOddRow(r, first, odd, last)
@@ -60,23 +57,31 @@ func (t *Table) whyNoRow(r record, last bool) (why string, err error) {
 // whyNoOddRow examines a line that may be a total. odd tells that it does not begin as the rows do.
 func (t *Table) whyNoOddRow(r record, first int, odd, last bool) (why string, err error) {
 	label := slices.IndexFunc(r.fields, func(f Field) bool { return len(f.Text) < maxValueText && totalWord().MatchString(f.Text) })
-	has := func(c class) bool {
-		return slices.ContainsFunc(r.fields, func(f Field) bool { return classOf(f) == c })
+	var count [day + 1]int
+	for _, f := range r.fields {
+		count[classOf(f)]++
 	}
 	sum, several := t.hasSum(r), t.Count > 1
-	bare := label >= 0 && len(strings.Fields(r.fields[label].Text)) == 1 && !has(day) && (has(number) || has(year))
+	bare := label == first && count[word] == 1 && count[day] == 0 && count[number]+count[year] > 0 // only the label and numbers
+	sentence := strings.Contains(strings.TrimSpace(r.fields[first].Text), " ")
 	switch {
-	case sum && label >= 0 && (odd || label == first && several && !has(day)), sum && odd && several && last && !has(word) && !has(day):
+	case sum && label >= 0 && (odd && count[word] == 1 || bare && several), sum && odd && several && last && count[word]+count[day] == 0:
 		return totalLine, nil
-	case odd && filled(r.fields) == 1 && has(word) && (r.afterBlank || t.afterRows):
+	case filled(r.fields) == 1 && count[word] == 1 && (t.afterRows && (odd || r.afterBlank) || odd && (r.afterBlank || last && sentence && len(r.fields) == t.width)):
 		return remark, nil
-	case label >= 0 && (odd || last && (sum && several || label == first && bare)), sum && odd && several:
-		if t.options.Totals == "skip" || t.options.Earlier.Totals == "skip" {
+	case label >= 0 && (odd || sum && (several || bare) || last && bare), sum && odd && several:
+		if t.options.Totals == "skip" || t.options.Earlier.Totals == "skip" && label >= 0 && (sum || atAnEnd(r.fields[label].Text)) {
 			return totalLine, nil
 		}
 		return "", ask("totals", []Answer{{"skip", "it is a total or a balance"}, {"keep", "it is a row"}}, "%s may be a total line or a row: %s", t.Place(r.line), t.lineText(r.fields))
 	}
 	return "", nil
+}
+
+// atAnEnd tells whether a label begins or ends with its totalWord, unlike "New Balance shoes".
+func atAnEnd(label string) bool {
+	at := totalWord().FindStringIndex(label)
+	return at[0] == 0 || at[1] == len(label)
 }
 
 // hasSum tells whether a field is the sum of its column, from the top or from the last total. The first column is left out, where

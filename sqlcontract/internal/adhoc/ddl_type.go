@@ -138,10 +138,8 @@ func (a *alteration) changeType(t declaredTable, d sqltext.Definition) error {
 	if column.Generated && using != "" {
 		return fault.New(fault.InvalidSchema, "Leave USING out.", "%s.%s is a generated column, so its expression gives its values", table.Name, column.Name)
 	}
-	if sqlvalue.Of(to).Kind == sqlvalue.Decimal {
-		if err := retypeRowActions(t.Editor, table, column, to); err != nil {
-			return err
-		}
+	if err := retypeRowActions(t.Editor, table, column, to); err != nil {
+		return err
 	}
 	if column.Generated || using == "" && ir.Widens(column.Type, to) {
 		return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
@@ -204,7 +205,8 @@ func (w *rewriter) literal(i int) (v any, ok bool) {
 		return v, ok
 	}
 	d, err := decimal.Parse(strings.ReplaceAll(w.Val(i), "_", ""))
-	return d, err == nil
+	_, fits := sqlvalue.Type{Kind: sqlvalue.Decimal}.Cell(d) // 1e300 is too long for an argument
+	return d, err == nil && fits
 }
 
 func (w *rewriter) name(i int) string { return aergosql.NameOf(w.Val(i)) }
