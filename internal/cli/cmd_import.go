@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"runtime/debug"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
@@ -175,6 +176,8 @@ func (a *app) importLoad(c *ucli.Context, r *repo.Repository, file *importer.Fil
 	if o.Key, err = a.key(); err != nil {
 		return err
 	}
+	// The heap of a load is mostly large buffers without pointers, so more collections cost little and save a third of the memory.
+	defer debug.SetGCPercent(debug.SetGCPercent(40))
 	total := int(file.Rows())
 	bar := a.Progress("rows", total)
 	o.Progress = func(rows int64) { bar.Set(int(rows), total) }

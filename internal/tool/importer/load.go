@@ -1,15 +1,15 @@
 package importer
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"iter"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 
 	"github.com/aergo-git/aergo-git/decimal"
@@ -174,7 +174,7 @@ func chargesForLimit(r *repo.Repository, branch string) (bool, error) {
 // table sends the rows of one table that the ledger does not have yet.
 func (s *sender) table(ctx context.Context, t *Table) error {
 	c, n, next := call{table: t}, -1, t.Plan.next
-	var line, lines []byte // as JSON; the lines of the call each come after a comma
+	var lines []byte // as JSON; the lines of the call each come after a comma
 	flush := func() error {
 		if c.rows == 0 {
 			return nil
@@ -204,7 +204,7 @@ func (s *sender) table(ctx context.Context, t *Table) error {
 		case t.Counted():
 			row[0], next = next, next+1
 		}
-		line = appendJSON(line[:0], row)
+		line := toJSON(row)
 		if len(line) > limitsOf(s.file.Draft.Dialect).call { // too long for load_T
 			args := map[string]any{}
 			for i, v := range row {
@@ -288,43 +288,23 @@ func (s *sender) count(change func(l *Loaded)) {
 	}
 }
 
-func toJSON(row []any) []byte { return appendJSON(nil, row) }
-
-// appendJSON appends a row as a JSON array, with BLOBs in hex. DECIMALs and REALs are texts, which no reader of JSON rounds.
-func appendJSON(to []byte, row []any) []byte {
-	to = append(to, '[')
-	for i, v := range row {
-		if i > 0 {
-			to = append(to, ',')
-		}
+// toJSON gives a row as a JSON array, with BLOBs in hex. DECIMALs and REALs are texts, which no reader of JSON rounds.
+func toJSON(row []any) []byte {
+	cells := slices.Clone(row)
+	for i, v := range cells {
 		switch v := v.(type) {
-		case nil:
-			to = append(to, "null"...)
-		case int64:
-			to = strconv.AppendInt(to, v, 10)
-		case bool:
-			to = strconv.AppendBool(to, v)
+		case nil, int64, bool, string:
 		case []byte:
-			to = appendText(to, hex.EncodeToString(v))
+			cells[i] = hex.EncodeToString(v)
 		case decimal.Decimal:
-			to = appendText(to, v.String())
+			cells[i] = v.String()
 		default:
-			to = appendText(to, sqlvalue.CellText(v))
+			cells[i] = sqlvalue.CellText(v)
 		}
 	}
-	return append(to, ']')
-}
-
-func appendText(to []byte, text string) []byte {
-	to = append(to, '"')
-	for _, c := range []byte(text) {
-		if c >= ' ' && c != '"' && c != '\\' {
-			to = append(to, c)
-		} else if i := strings.IndexByte("\"\\\n\r\t", c); i >= 0 {
-			to = append(to, '\\', `"\nrt`[i])
-		} else {
-			to = fmt.Appendf(to, `\u%04x`, c)
-		}
-	}
-	return append(to, '"')
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false) // fewer bytes
+	_ = e.Encode(cells)    // texts, numbers and null can always be written
+	return bytes.TrimSpace(b.Bytes())
 }
