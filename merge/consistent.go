@@ -157,6 +157,8 @@ type Plan struct {
 	Open     int       // number of conflicts in Rows
 	Unused   []Choice  // choices that match no conflict
 	Nothing  bool      // set by Write: the target already has every change, so no patch was written
+	// AllowEmpty lets Write record a patch without changes, which only makes the source an ancestor. It needs engine 2.
+	AllowEmpty bool
 
 	choices []Choice
 	table   func(key []byte) (*layout, error)
@@ -302,7 +304,7 @@ func (p *Plan) Write(in Input, s *sqlcontract.Session, patch sqlcontract.Verifie
 		}
 		rows = append(rows, r.RowChange)
 	}
-	if p.Nothing = len(rows)+len(p.Outcomes)+len(p.choices) == 0; p.Nothing {
+	if p.Nothing = len(rows)+len(p.Outcomes)+len(p.choices) == 0 && !p.AllowEmpty; p.Nothing {
 		return nil, nil
 	}
 	return s.Patch(patch, rows, append(touched, p.fees...))

@@ -284,9 +284,17 @@ func (p *Past) Crossed(source objectstore.Hash) (map[string]bool, error) {
 	return keys, nil
 }
 
-// Reordered tells whether the target has run a call of the source after one that the source lacks. A merge of the target into the source
-// would run these two in the other order.
+// Reordered tells whether a replay of the target on the source would run calls in another order than the target has. That is so if the
+// target has run a call of the source after one that the source lacks, or has merged by cell, which puts calls in no order.
 func (p *Past) Reordered(source objectstore.Hash) (bool, error) {
+	byCell := false
+	err := p.eachMerge(p.Target, source, func(_ branch.Block, record branch.MergeRecord) error {
+		byCell = byCell || record.Kind == branch.Consistent
+		return nil
+	})
+	if byCell || err != nil {
+		return byCell, err
+	}
 	theirs, err := Candidates(p.History, source, p.Target)
 	if err != nil || len(theirs) == 0 {
 		return false, err

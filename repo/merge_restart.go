@@ -75,7 +75,7 @@ func (d *draft) restartAt(ctx context.Context, merged bool, res *MergeResult, o 
 	old := d.record
 	d.record.From = d.Parent().ID
 	var lost MergeResult
-	if err := d.addLostCalls(old.From, &lost); err != nil {
+	if err := d.addLostCalls(old.From, nil, &lost); err != nil {
 		return err
 	}
 	if merged {

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -220,8 +221,8 @@ func (s *story) again() {
 		if code(err) == branch.ShallowCode {
 			continue
 		}
-		if len(s.Ledger().Origins()) > 0 || slices.ContainsFunc(w.Answers, func(a audit.OtherAnswers) bool { return a.Now == "AG0435" }) {
-			continue // blocks of another ledger, or erased arguments, cannot run again
+		if len(s.Ledger().Origins()) > 0 || errors.Is(err, wire.ErrErased) || slices.ContainsFunc(w.Answers, func(a audit.OtherAnswers) bool { return a.Now == "AG0435" }) {
+			continue // blocks of another ledger, and erased arguments and rows, cannot run again
 		}
 		if err != nil || len(w.Answers)+len(w.Rows) > 0 {
 			s.Errorf("what if nothing was otherwise on %s? %+v %+v %v", b.Name, w.Answers, w.Rows, err)

@@ -78,6 +78,8 @@ func TestRareWeeks(t *testing.T) {
 		165:  "a branch writes a value that was erased from another",
 		725:  "a revert would bring an erased person back",
 		1086: "a fetched block with erased values has the state of a local head",
+		2914: "a rebase loses a call that was excluded on a branch which main has merged",
+		3587: "a merge has nothing to bring, but the merge back would give other rows",
 	} {
 		t.Run(story, func(t *testing.T) {
 			w := newWeek(t, seed)

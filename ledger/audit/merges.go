@@ -77,6 +77,7 @@ func (v *run) mergeAgain(part *ledger.Part, s *sqlcontract.Session, b branch.Blo
 	if !slices.EqualFunc(plan.Outcomes, m.Verdicts, func(o merge.Outcome, was branch.Verdict) bool { return o.Verdict == was }) {
 		return nil, errors.New("merging again gives verdicts that differ from the merge record")
 	}
+	plan.AllowEmpty = s.MergesSchemas() && !slices.Contains(plan.Bases, in.Source) // it joins two histories
 	violations, err := plan.Write(in, s, patch)
 	if err == nil && plan.Nothing {
 		err = errors.New("it is a merge without changes")
