@@ -9,7 +9,7 @@ import (
 )
 
 // TakenBack lists the calls of target that a merge by cell of source would undo. Such a call is in effect on target and in the
-// merge bases, but a merge on the source's line excluded it. In each verdict, From is the block where the call ran on target,
+// merge bases, but a merge or rebase on the source's line excluded it. In each verdict, From is the block where the call ran on target,
 // and the reason comes from the exclusion. at has the target's contracts.
 func (r *Ledger) TakenBack(at contracts, source, target objectstore.Hash) (list []Verdict, err error) {
 	excluded, err := r.excluded(source, target, map[objectstore.Hash]bool{})
@@ -63,14 +63,14 @@ func (r *Ledger) TakenBack(at contracts, source, target objectstore.Hash) (list 
 	return list, nil
 }
 
-// excluded returns the excluding verdicts of all merges on the line of head since that line forked from the line of target. It adds
+// excluded returns the excluding verdicts of all merges, picks and rebases on the line of head since that line forked from the line of target. It adds
 // the exclusions of each merge's source, because a merge neither brings these calls nor has a verdict about them.
 func (r *Ledger) excluded(head, target objectstore.Hash, done map[objectstore.Hash]bool) (list []branch.Verdict, err error) {
 	fork, err := r.history.Fork(head, target)
 	if err != nil {
 		return nil, err
 	}
-	for b, err := range r.history.Merges(head) {
+	for b, err := range r.history.Walk(true, head) {
 		if err != nil {
 			return nil, err
 		}
@@ -80,7 +80,9 @@ func (r *Ledger) excluded(head, target objectstore.Hash, done map[objectstore.Ha
 		if on, err := r.history.OnLine(b.ID, fork); on || err != nil {
 			return list, err
 		}
-		done[b.ID] = true
+		if done[b.ID] = true; b.MergeRecord.IsZero() {
+			continue
+		}
 		record, err := branch.ReadMergeRecord(r.db, b.MergeRecord)
 		if err != nil {
 			return nil, err
