@@ -153,10 +153,11 @@ func (a ApprovePreview) ask(_ context.Context, r *Repository, s dd.State, as obj
 	approval := dd.Approval{Version: 1, Ledger: r.ledger.ID(), Branch: rec.ID, Source: block, Account: as, Created: r.ledger.Now().UnixMilli()}
 	engine, err := s.Engine()
 	if err == nil && engine >= 2 {
-		if a.Target.IsZero() {
-			a.Review, err = r.underReview(rec, block)
+		review := a.Review
+		if review.Target.IsZero() {
+			review, err = r.underReview(rec, block)
 		}
-		approval.Target, approval.Request = a.Target, a.Request
+		approval.Target, approval.Request = review.Target, review.Request
 	}
 	if err != nil {
 		return request.Request{}, err
