@@ -8,7 +8,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -252,56 +251,4 @@ func (p *Past) LostToErasure(outcomes []Outcome) (map[string]bool, error) {
 		}
 	}
 	return keys, nil
-}
-
-// Crossed returns the state keys of the rows that the source has written since it left the target, if calls may have run on both in
-// different orders: the target has run calls of the source again, or each side has merged the other.
-func (p *Past) Crossed(source objectstore.Hash) (map[string]bool, error) {
-	blocks, err := readLine(p.History, source, p.Target)
-	if err != nil {
-		return nil, err
-	}
-	offered, err := candidates(p.History, blocks)
-	crossed := len(offered) > 0
-	if err == nil && !crossed {
-		err = p.eachMerge(p.Target, source, func(branch.Block, branch.MergeRecord) error { crossed = true; return nil })
-	}
-	if err != nil || !crossed {
-		return nil, err
-	}
-	keys, rows := map[string]bool{}, sourceRows{Past: p}
-	for _, b := range blocks {
-		for i := range b.entries {
-			changes, err := rows.of(b.ID, i)
-			if err != nil {
-				return nil, err
-			}
-			for _, c := range changes {
-				keys[string(c.Key)] = true
-			}
-		}
-	}
-	return keys, nil
-}
-
-// Reordered tells whether a replay of the target on the source would run calls in another order than the target has. That is so if the
-// target has run a call of the source after one that the source lacks, or has merged by cell, which puts calls in no order.
-func (p *Past) Reordered(source objectstore.Hash) (bool, error) {
-	byCell := false
-	err := p.eachMerge(p.Target, source, func(_ branch.Block, record branch.MergeRecord) error {
-		byCell = byCell || record.Kind == branch.Consistent
-		return nil
-	})
-	if byCell || err != nil {
-		return byCell, err
-	}
-	theirs, err := Candidates(p.History, source, p.Target)
-	if err != nil || len(theirs) == 0 {
-		return false, err
-	}
-	ours, err := Candidates(p.History, p.Target, source)
-	ids := slicesx.Set(slicesx.Map(theirs, func(c Candidate) objectstore.Hash { return c.Transaction.ID() }))
-	shared := func(c Candidate) bool { return ids[c.Transaction.ID()] }
-	first := slices.IndexFunc(ours, func(c Candidate) bool { return !shared(c) })
-	return first >= 0 && slices.ContainsFunc(ours[first:], shared), err
 }

@@ -57,12 +57,8 @@ func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, o MergeOption
 	if err != nil {
 		return err
 	}
+	plan.AllowEmpty = !d.restarts && d.joinsHistories(o)
 	violations, err := plan.Write(in, d.Session(), patch)
-	if err == nil && plan.Nothing && !d.restarts {
-		if plan.AllowEmpty, err = d.crossed(res.Source, o); err == nil && plan.AllowEmpty {
-			violations, err = plan.Write(in, d.Session(), patch)
-		}
-	}
 	if errors.Is(err, sqlcontract.ErrFull) {
 		return d.tooLargeError(res.Source)
 	}

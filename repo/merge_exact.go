@@ -195,27 +195,10 @@ func differenceText(d merge.Difference) string {
 	return fmt.Sprintf("%s would be %s, but the source has %s", path, text(d.Merged[i]), text(d.Source[i]))
 }
 
-// crossed tells whether a merge without new calls needs a block all the same. If the same calls have run in different orders, or
-// would in a merge back, the branches get different rows. The block makes the source an ancestor, so that the merge back makes
-// them equal.
-func (d *draft) crossed(source objectstore.Hash, o MergeOptions) (bool, error) {
-	past, err := d.past()
-	if err != nil || !d.Session().MergesSchemas() || !o.contained.IsZero() {
-		return false, err
-	}
-	if reordered, err := past.Reordered(source); reordered || err != nil {
-		return reordered, err
-	}
-	written, err := past.Crossed(source)
-	if err != nil || len(written) == 0 {
-		return false, err
-	}
-	b, err := d.r.ledger.History().Read(source)
-	if err != nil {
-		return false, err
-	}
-	rows, err := past.Differences(d.Session(), b, nil)
-	return slices.ContainsFunc(rows, func(x merge.Difference) bool { return written[string(x.Key)] }), err
+// joinsHistories tells whether a merge that has nothing to bring makes a block all the same. On engine 2 it does if both sides have
+// blocks of their own, as in Git. The block makes the source an ancestor, so that the merge back makes the branches equal.
+func (d *draft) joinsHistories(o MergeOptions) bool {
+	return d.Session().MergesSchemas() && o.contained.IsZero()
 }
 
 // checkAllIncluded fails for MergeOptions.AllOrNothing if the merge would leave something out.

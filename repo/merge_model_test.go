@@ -261,32 +261,10 @@ func (target *modelBlock) merge(source *modelBlock, strict bool) (b *modelBlock,
 		b.txs = append(b.txs, modelTx{id: id, deploy: t.deploy, act: t.act, rows: rows, ok: ok})
 		verdicts = append(verdicts, id+" "+verdict)
 	}
-	if len(verdicts) == 0 && !target.crossed(source, slices.ContainsFunc(order, func(id string) bool { return last[id].ok })) {
-		return nil, false, nil // the target has judged all of it
+	if len(verdicts) == 0 && source.ancestors(map[*modelBlock]bool{})[target] {
+		return nil, false, nil // the source has only merged the target
 	}
 	return b, false, verdicts
-}
-
-// crossed tells whether a merge without new calls makes a block: the source offers calls that the target has judged, or the
-// target has a merge that the source lacks, and a row that the source wrote is not the same on both.
-func (target *modelBlock) crossed(source *modelBlock, offers bool) bool {
-	ours, theirs := target.ancestors(map[*modelBlock]bool{}), source.ancestors(map[*modelBlock]bool{})
-	for b := range ours {
-		offers = offers || !theirs[b] && len(b.parents) == 2
-	}
-	if !offers || theirs[target] {
-		return false
-	}
-	for _, b := range replayOrder(source, ours, map[*modelBlock]bool{}) {
-		for _, t := range b.txs {
-			for key, row := range t.rows {
-				if t.ok && !slices.Equal(row.old, row.new) && source.state[key] != target.state[key] {
-					return true
-				}
-			}
-		}
-	}
-	return false
 }
 
 // purseCall is a call of put (from 0) or move, with what it does to plain numbers.

@@ -55,6 +55,10 @@ func TestRebaseComesHome(t *testing.T) {
 	if _, err := s.CreateBranch("old", res.From.String(), s.key, false); err != nil {
 		t.Fatal(err)
 	}
+	state := mustBlock(s, "main").State
+	if m := s.merge("old", "main", repo.MergeOptions{}); len(m.Verdicts) > 0 || mustBlock(s, "main").State != state {
+		t.Errorf("%+v", m)
+	}
 	if m := s.merge("old", "main", repo.MergeOptions{}); m.Kind != "up to date" {
 		t.Errorf("%+v", m)
 	}

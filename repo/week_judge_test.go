@@ -1,6 +1,7 @@
 package repo_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -138,9 +139,11 @@ func (w *week) checkReplay(s *story, m repo.MergeResult, after string) {
 	}
 	w.load(before)
 	for _, v := range m.Verdicts {
-		// A rebase also lists the calls that main has excluded earlier. Erased calls and patches do not run.
+		// A rebase also lists the calls that main, or a branch that it merged, has excluded earlier. Erased calls and patches do not run.
 		earlier, _, err := s.Ledger().Judged(v.Transaction, m.Target)
-		if w.must(err); !v.Included && (earlier.Code != "" || w.judge.calls[v.Transaction] == "" || !slices.Contains([]string{"AG0411", "AG0412", "AG0414"}, v.Code)) {
+		w.must(err)
+		_, listed, err := s.Ledger().Judged(v.Transaction, cmp.Or(m.Block, m.Target))
+		if w.must(err); !v.Included && (earlier.Code != "" || !listed || w.judge.calls[v.Transaction] == "" || !slices.Contains([]string{"AG0411", "AG0412", "AG0414"}, v.Code)) {
 			continue
 		}
 		was := w.judged()
