@@ -291,6 +291,12 @@ func (b *batch) parse(line []byte) (repo.Call, error) {
 		return repo.Call{}, fault.New(fault.InvalidBatchLine, "A line is {\"call\":\"bank.post\",\"args\":{…}}", what, args...)
 	}
 	if err := jsonview.Check(line); err != nil {
+		switch text := bytes.TrimSpace(line); {
+		case string(text) == "[":
+			return bad("the line begins a JSON array, but a batch has one call on each line")
+		case bytes.Contains(text, []byte("}\r{")):
+			return bad("the calls are separated by CR, but a line must end in LF or CR LF")
+		}
 		return bad("the line is not a call: %w", err)
 	}
 	var l batchLine

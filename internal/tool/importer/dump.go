@@ -27,6 +27,7 @@ import (
 
 var (
 	// dumpStart matches the beginning of what pg_dump writes, or, as its first group, dolt dump.
+	editedDump   = lazyregexp.New(`^--\s+-- PostgreSQL database dump\s`)
 	dumpStart    = lazyregexp.New(`^--\r?\n-- PostgreSQL database dump\r?\n|(?m:^(SET FOREIGN_KEY_CHECKS=0;\r?\nSET UNIQUE_CHECKS=0;))`)
 	literalValue = lazyregexp.New(`^(true|false|-?[0-9.]+(e[-+]?[0-9]+)?)$`)
 	numberType   = lazyregexp.New(`^((tiny|small|medium|big)?int|integer|boolean|year|numeric|decimal|money|real|float|double)$`)

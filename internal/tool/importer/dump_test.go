@@ -102,11 +102,15 @@ func TestCutDumps(t *testing.T) {
 			t.Fatalf("%d bytes: %v", n, err)
 		}
 	}
+	if _, err := openBytes(t, bytes.TrimSpace(data), Options{}); err != nil {
+		t.Errorf("a dump without its last line end: %v", err)
+	}
 }
 
 func TestRefusedDumps(t *testing.T) {
 	tier.Slow(t)
 	for _, c := range [][4]string{
+		{"postgresql.sql", "--\n", "-- \n", "line ends were changed"},
 		{"postgresql.sql", "'UTF8'", "'LATIN1'", "not in UTF-8"},
 		{"postgresql.sql", "\tBob\t99999", "\tBob", "a row of customer: it has 7 values for 8 columns"},
 		{"postgresql.sql", "\n2\tBob", "\n1\tBob", "a row of customer: UNIQUE"},

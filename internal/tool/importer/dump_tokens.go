@@ -116,6 +116,12 @@ func (l *lexer) peek(s string) bool {
 	return string(b) == s
 }
 
+// atEnd tells whether a whole dump has been read. An editor may have removed its last line end.
+func (l *lexer) atEnd() bool {
+	_, err := l.in.Peek(1)
+	return l.ended && err == io.EOF
+}
+
 // read gives a byte that must be there.
 func (l *lexer) read() byte {
 	b, err := l.in.ReadByte()
@@ -157,7 +163,7 @@ func (l *lexer) more() bool {
 			l.read()
 		case l.peek("--"), l.peek(`\`):
 			l.ended = l.ended || l.peek("-- PostgreSQL database dump complete")
-			for l.read() != '\n' && l.err == nil {
+			for !l.atEnd() && l.read() != '\n' && l.err == nil {
 			}
 		default:
 			return true

@@ -83,6 +83,8 @@ func Open(ctx context.Context, path string, o Options) (*File, error) {
 	head := beginning(path)
 	if dump := dumpStart().FindSubmatch(decoded(head)); dump != nil {
 		f.source, err = openDump(ctx, path, dump[1] != nil, o)
+	} else if editedDump().Match(decoded(head)) {
+		err = fault.New(fault.ImportRefused, "Import the file as pg_dump wrote it; nothing was written.", "%s is a dump whose line ends were changed, which changes its values", f.Draft.From)
 	} else if bytes.HasPrefix(head, []byte(sqliteMagic)) || slices.Contains([]string{".sqlite", ".sqlite3", ".db", ".db3"}, strings.ToLower(ext)) {
 		f.source, err = openDatabase(ctx, path, o)
 	} else {
