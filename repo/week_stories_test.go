@@ -82,6 +82,7 @@ func TestRareWeeks(t *testing.T) {
 		3587: "a merge has nothing to bring, but the merge back would give other rows",
 		5447: "a merge by cell would undo a call that a rebase of its source has excluded",
 		6754: "a rebased branch and its sibling have the same calls in different orders",
+		9247: "a rebase loses a call that a merge by cell has brought",
 	} {
 		t.Run(story, func(t *testing.T) {
 			w := newWeek(t, seed)
