@@ -88,6 +88,11 @@ func TestAMergeThatBringsNothing(t *testing.T) {
 			t.Errorf("the merge: %+v, %v", answers, err)
 		}
 		c.stands(machines, "90")
+		dock := machines["dock"]
+		if !sure(dock.Ledger().History().IsAncestor(sure(acme.Ledger().Resolve("eu")), sure(dock.Ledger().Resolve("main")))) {
+			t.Error("the validators have not joined the two histories")
+		}
+		dock.verify()
 		time.Sleep(5 * repo.RoundTime)
 		c.mu.Lock()
 		c.says = func(name string, message []byte) []byte { t.Errorf("%s still speaks", name); return message }

@@ -262,6 +262,8 @@ func (w *brute) source(version int) string {
 		fmt.Fprintf(&actions, "CREATE ACTION del_%s(%s) PUBLIC AS BEGIN DELETE FROM %s WHERE %s; END;\n", t.name, strings.Join(keyParams, ", "), t.name, where)
 		fmt.Fprintf(&actions, "CREATE ACTION again_%s(%s) PUBLIC AS BEGIN DELETE FROM %s WHERE %s; %s END;\n", t.name, all, t.name, where, insert)
 	}
+	// All versions change this action, so two deploys always conflict. The model does not merge sources.
+	fmt.Fprintf(&actions, "CREATE ACTION edition() PUBLIC READONLY RETURNS (n INTEGER) AS BEGIN RETURN %d; END;\n", version)
 	return b.String() + actions.String() + more.String() + `
 CREATE ACTION start() PUBLIC AS BEGIN INSERT INTO tally VALUES (0, 0), (1, 0); END;
 CREATE ACTION bump(:id INTEGER, :n INTEGER) PUBLIC AS BEGIN UPDATE tally SET n = n + :n WHERE k0 = :id; END;
