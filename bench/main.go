@@ -56,6 +56,8 @@ var parts = []part{
 	{"functions", functions},
 	{"costs", costs},
 	{"scale", scale},
+	{"button", mergeButton},
+	{"hosted", manyHosted},
 }
 
 func main() {

@@ -104,8 +104,8 @@ const reviewsExtension = 2
 
 // Review is what an approver saw: the fields of dd.Approval with these names.
 type Review struct {
-	_               struct{} `cbor:",toarray"`
-	Target, Request objectstore.Hash
+	_                       struct{} `cbor:",toarray"`
+	Target, Request, Effect objectstore.Hash
 }
 
 func (r Review) isSet() bool { return r != Review{} }
@@ -129,10 +129,35 @@ func (m *MergeRecord) SetReviews(list []Review) (err error) {
 	if !slices.ContainsFunc(list, Review.isSet) {
 		return nil
 	}
-	if m.Extensions == nil {
-		m.Extensions = map[uint64]cbor.RawMessage{}
+	m.Extensions, err = wire.Extensions(m.Extensions).With(reviewsExtension, list)
+	return err
+}
+
+// acceptanceExtension is the key of an Acceptance in Extensions. Only engine 2 has it.
+const acceptanceExtension = 4
+
+// Acceptance says which proposals a block brings to another branch, and who has approved their row changes.
+type Acceptance struct {
+	_         struct{}           `cbor:",toarray"`
+	Proposals []objectstore.Hash // ids of the transactions
+	Approvals [][]byte           // each an encoded dd.SignedApproval
+}
+
+// Acceptance returns the zero value if the block accepts no proposal.
+func (m MergeRecord) Acceptance() (a Acceptance, err error) {
+	data, ok := m.Extensions[acceptanceExtension]
+	if !ok {
+		return a, nil
 	}
-	m.Extensions[reviewsExtension], err = wire.Marshal(list)
+	if err = wire.Unmarshal(data, &a); err == nil && (len(a.Approvals) == 0 || len(a.Approvals) > MaxApprovals) {
+		err = fmt.Errorf("its proposals have %d approvals, and must have 1 to %d", len(a.Approvals), MaxApprovals)
+	}
+	return a, err
+}
+
+// SetAcceptance is the inverse of Acceptance.
+func (m *MergeRecord) SetAcceptance(a Acceptance) (err error) {
+	m.Extensions, err = wire.Extensions(m.Extensions).With(acceptanceExtension, a)
 	return err
 }
 
@@ -239,9 +264,12 @@ func (m MergeRecord) Check() error {
 			return bad("approval %d has no time or signature", i)
 		}
 	}
-	err := wire.Extensions(m.Extensions).Check(func(key uint64) bool { return key == reviewsExtension })
+	err := wire.Extensions(m.Extensions).Check(func(key uint64) bool { return key == reviewsExtension || key == acceptanceExtension })
 	if err == nil {
 		_, err = m.Reviews()
+	}
+	if err == nil {
+		_, err = m.Acceptance()
 	}
 	if err != nil {
 		return bad("%w", err)

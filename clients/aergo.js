@@ -50,6 +50,25 @@ export async function enter (key, server) {
 }
 
 /**
+ * For the pages of a host: lets the host prepare an action, and signs what that needs with two keys, the first of which asks. This trusts the host
+ * as much as its scripts.
+ */
+export async function askHost (key, other, server, action) {
+  const token = hex(new Uint8Array(await (await greet(key, location, server, '/v1/session')).arrayBuffer()))
+  const form = { ...action, other: base64(other.public), seed: base64(random(32)), time: Date.now(), signatures: [] }
+  for (;;) {
+    const answer = await fetch('/-/host/page', { method: 'POST', headers: { Authorization: 'Bearer ' + token }, body: JSON.stringify(form) })
+    if (!answer.ok) throw await refusal(answer)
+    const result = await answer.json()
+    if (!result.sign) return result
+    for (const wanted of result.sign) {
+      const signer = wanted.key === form.other ? other : key
+      form.signatures.push({ ...wanted, bytes: base64(await signer.signBytes(bytes(atob(wanted.message)))) })
+    }
+  }
+}
+
+/**
  * The ledger said no: code such as AG0411, what happened and why, next is what to do.
  * receipt is that of a call which a block records as failed.
  */
@@ -87,7 +106,12 @@ export class Key {
     const openssh = pem.includes('OPENSSH')
     if (openssh && text(data.slice(19, 23)) !== 'none') throw new Refused('AG0102', 'the key is encrypted')
     const at = openssh ? 161 : 16 // both forms have the 32 secret bytes at a fixed place
-    const privateKey = await crypto.subtle.importKey('pkcs8', join(PKCS8, data.slice(at, at + 32)), 'Ed25519', true, ['sign'])
+    return Key.ofSeed(hex(data.slice(at, at + 32)))
+  }
+
+  /** Returns the key with these 32 secret bytes, in hexadecimal digits. */
+  static async ofSeed (seed) {
+    const privateKey = await crypto.subtle.importKey('pkcs8', join(PKCS8, unhex(seed)), 'Ed25519', true, ['sign'])
     const { x } = await crypto.subtle.exportKey('jwk', privateKey)
     const publicKey = await crypto.subtle.importKey('jwk', { kty: 'OKP', crv: 'Ed25519', x }, 'Ed25519', true, ['verify'])
     return Key.#of({ privateKey, publicKey })
@@ -126,7 +150,12 @@ export class Key {
   /** Signs an id for one purpose and one ledger. */
   async sign (purpose, ledger, id) {
     const message = join(utf8(`aergo-git signature 1\n${purpose}\n`), ledger, id)
-    return [1, this.public, new Uint8Array(await crypto.subtle.sign('Ed25519', this.#private, message))]
+    return [1, this.public, await this.signBytes(message)]
+  }
+
+  /** Signs a message as it is. */
+  async signBytes (message) {
+    return new Uint8Array(await crypto.subtle.sign('Ed25519', this.#private, message))
   }
 }
 
@@ -163,13 +192,13 @@ class Ledger {
    * kind is 'automatic', which runs the calls again, or 'consistent', which compares rows cell by cell. choices settle the
    * conflicts of the latter: [{ path: 'shop.item[tea].price', take: 'theirs' }], or take 'ours', or 'set' with a value as text.
    */
-  merge (source, { kind, choices, disclose } = {}) {
-    return this.#ask('merge', { source, into: this.branch, kind, choices, disclose })
+  merge (source, { kind, choices, disclose, message } = {}) {
+    return this.#ask('merge', { source, into: this.branch, kind, choices, disclose, message })
   }
 
-  /** Approves that a revision is merged into the branch. target and request are those of the preview that was reviewed, if it is not the present one. */
-  approve (source, { target, request } = {}) {
-    return this.#ask('approval', { source, into: this.branch, target, request })
+  /** Approves that a revision is merged into the branch. target, request and effect are those of the preview that was reviewed, if it is not the present one. */
+  approve (source, { target, request, effect } = {}) {
+    return this.#ask('approval', { source, into: this.branch, target, request, effect })
   }
 
   /**

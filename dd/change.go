@@ -211,7 +211,7 @@ type AddIdentity struct {
 func (AddIdentity) kind() OperationKind { return KindIdentity }
 
 func (c AddIdentity) records(s State, op Operation) ([]record, error) {
-	if err := checkIdentityName(c.Name); err != nil {
+	if err := CheckIdentityName(c.Name); err != nil {
 		return nil, err
 	}
 	d, err := sign.ParseDescriptor(c.Descriptor)

@@ -111,8 +111,8 @@ func (g Genesis) records(ledger objectstore.Hash) ([]record, error) {
 		{keyLedger(), ledgerRecord{Ledger: ledger, Owner: owner, Producer: g.Producer, Threshold: g.Threshold,
 			StateFormat: g.StateFormat, Created: g.Created}},
 		{keyEngine(), g.Engine},
-		{keyIdentity("owner"), Identity{Name: "owner", Account: owner, Descriptor: g.Owner, Added: g.Created}},
-		{keyAccount(owner), "owner"},
+		{keyIdentity(ownerName), Identity{Name: ownerName, Account: owner, Descriptor: g.Owner, Added: g.Created}},
+		{keyAccount(owner), ownerName},
 		{keyBranch(main), Branch{ID: main, Name: mainBranch, Creator: owner, Salt: g.Salt, Producer: owner, Registered: g.Created}},
 		{keyName(mainBranch), main},
 	}

@@ -39,6 +39,7 @@ const (
 	KindTakeDirectory OperationKind = 19
 	KindPrice         OperationKind = 20
 	KindDeleteTag     OperationKind = 21 // needs engine 2
+	KindNameOwner     OperationKind = 22 // needs engine 2
 )
 
 // kinds has the name of each kind as the log shows it, and the decoder of its change.
@@ -68,6 +69,7 @@ var kinds = map[OperationKind]struct {
 	KindTakeDirectory: {"take over directory", decodeAs[TakeDirectory]},
 	KindPrice:         {"price", decodeAs[SetPrice]},
 	KindDeleteTag:     {"delete tag", decodeAs[DeleteTag]},
+	KindNameOwner:     {"name owner", decodeAs[NameOwner]},
 }
 
 func (k OperationKind) String() string {
@@ -113,7 +115,7 @@ func (o SignedOperation) ID() objectstore.Hash {
 // Change is the content of an operation: RegisterBranch, UpdateBranch, ProtectBranch,
 // AddTag, Grant, Revoke, AddIdentity, SetVisibility, SetKeys, SetThreshold, SetEngine,
 // RevokeKey, AnchorBranch, SetProducer, BeginEpoch, SetPeer, DeleteBranch,
-// Erase, TakeDirectory, SetPrice or DeleteTag.
+// Erase, TakeDirectory, SetPrice, DeleteTag or NameOwner.
 type Change interface {
 	// records checks the change and the rights of its author in state s, and returns the
 	// records to write.

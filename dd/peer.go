@@ -51,7 +51,7 @@ type SetPeer struct {
 func (SetPeer) kind() OperationKind { return KindPeer }
 
 func (c SetPeer) records(s State, op Operation) ([]record, error) {
-	if err := checkIdentityName(c.Name); err != nil {
+	if err := CheckIdentityName(c.Name); err != nil {
 		return nil, err
 	}
 	known, ok, err := s.Peer(c.Name)

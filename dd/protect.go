@@ -165,6 +165,8 @@ type Approval struct {
 	Target objectstore.Hash `cbor:"7,keyasint,omitzero"`
 	// Request is the merge request whose kind and choices the approver saw, or zero for the usual merge. Only engine 2 has it.
 	Request objectstore.Hash `cbor:"8,keyasint,omitzero"`
+	// Effect is the hash of the row changes by which the merge brings proposals, or zero if it brings none. Only engine 2 has it.
+	Effect objectstore.Hash `cbor:"9,keyasint,omitzero"`
 }
 
 // ID returns the signed hash: Sum(KindApproval, canonical CBOR).
@@ -218,8 +220,8 @@ func CheckApproval(s State, p Approval) error {
 	if p.Ledger != s.Ledger() {
 		return fault.New(fault.InvalidApproval, "Ask for an approval that was made for this ledger.", "the approval belongs to another ledger, %s", p.Ledger.Short())
 	}
-	if !p.Target.IsZero() || !p.Request.IsZero() {
-		if err := s.needsEngine2("an approval that names a head or a request"); err != nil {
+	if !p.Target.IsZero() || !p.Request.IsZero() || !p.Effect.IsZero() {
+		if err := s.needsEngine2("an approval that names a head, a request or an effect"); err != nil {
 			return err
 		}
 	}
@@ -275,10 +277,15 @@ func (s State) CheckHost(a objectstore.Account, seal []byte, host objectstore.Ha
 
 // VerifyApproval is CheckApproval and also verifies the signature.
 func VerifyApproval(s State, a SignedApproval) error {
-	p := a.Approval
-	if err := CheckApproval(s, p); err != nil {
+	if err := CheckApproval(s, a.Approval); err != nil {
 		return err
 	}
+	return s.CheckApprovalSeal(a)
+}
+
+// CheckApprovalSeal verifies that the present keys of its account have signed an approval. It checks no right.
+func (s State) CheckApprovalSeal(a SignedApproval) error {
+	p := a.Approval
 	id, err := p.ID()
 	if err != nil {
 		return err

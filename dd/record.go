@@ -156,9 +156,9 @@ func covering(target string) []string {
 	return append(list, "*")
 }
 
-// checkIdentityName checks the name of an identity: the rule is that of branches, but
+// CheckIdentityName checks the name of an identity: the rule is that of branches, but
 // without "/" and capitals. It must not look like an account.
-func checkIdentityName(name string) error {
+func CheckIdentityName(name string) error {
 	if err := checkName(name); err != nil || strings.Contains(name, "/") || strings.HasPrefix(name, "ag1") || name != strings.ToLower(name) {
 		return fault.New(fault.InvalidValue, "use a name like bob or berlin-till-2",
 			"%q is not a valid name for an identity: only a-z, 0-9 and . _ - are allowed, beginning with a letter or digit, but not with ag1", name)

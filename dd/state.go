@@ -143,7 +143,12 @@ func (s State) BranchNamed(name string) (Branch, bool, error) {
 func (s State) Tag(name string) (Tag, bool, error) { return get[Tag](s, keyTag(name)) }
 
 // Identity returns an identity by its name.
-func (s State) Identity(name string) (Identity, bool, error) {
+func (s State) Identity(name string) (_ Identity, _ bool, err error) {
+	if name == ownerName {
+		if name, _, err = s.NameOf(s.Owner()); err != nil {
+			return Identity{}, false, err
+		}
+	}
 	return get[Identity](s, keyIdentity(name))
 }
 

@@ -92,6 +92,8 @@ func (o Entry) Text(who func(objectstore.Account) string) string {
 		return s
 	case AddTag:
 		return fmt.Sprintf("tag %s at block %s", c.Name, c.Block.Short())
+	case NameOwner:
+		return "name the owner " + c.Name
 	case DeleteTag:
 		return fmt.Sprintf("withdraw tag %s at block %s", c.Name, c.Block.Short())
 	case Grant:
@@ -265,6 +267,8 @@ func (o Entry) Fields() []Field {
 			"require_invariants", c.Invariants)
 	case AddTag:
 		add("name", c.Name, "block", c.Block.String(), "branch", c.Branch.String(), "message", c.Message)
+	case NameOwner:
+		add("name", c.Name)
 	case DeleteTag:
 		add("name", c.Name, "block", c.Block.String())
 	case Grant:

@@ -212,3 +212,12 @@ func Runs(state dd.State, account objectstore.Account, keys []byte, rec branch.R
 	}
 	return MaySign(state, account, keys)
 }
+
+// Hosted reports whether a multi-ledger host makes the blocks of the ledger.
+func (r *Ledger) Hosted() (bool, error) {
+	state, err := r.directory.Head()
+	if err != nil {
+		return false, err
+	}
+	return state.Hosted()
+}

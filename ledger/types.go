@@ -78,6 +78,7 @@ type CallSummary struct {
 	Gas         uint64 // from the receipt
 	Changed     uint64 // number of changed rows, from the receipt
 	Message     string // the signer's explanation, or ""
+	Proposed    bool   // see sqlcontract.Header.ProposedTo
 }
 
 // BlockInfo is a block with all its transactions.

@@ -293,10 +293,10 @@ func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (a Answe
 	}
 	if may {
 		answers, err := ac.Run(ctx, ac.key, q)
-		if err == nil {
+		if err == nil && !(q.Kind == request.Merge && fault.Is(answers[0].Err, fault.ProposalNotAccepted)) { // it waits for that approval
 			return answers[0], nil
 		}
-		if !fault.Is(err, fault.NotProducer) && !fault.Is(err, fault.NotDirectoryProducer) {
+		if err != nil && !fault.Is(err, fault.NotProducer) && !fault.Is(err, fault.NotDirectoryProducer) {
 			return a, err
 		}
 	}
@@ -342,14 +342,14 @@ func (r *Repository) runStored(ctx context.Context, producer crypto.Signer) erro
 // withinChangeLimit reports whether a server may run another directory change for an account today. Every replica
 // stores all changes forever, and any account may change its own keys. So changes above maxDailyChanges
 // wait for a person, unless the account is an admin of all branches.
-func (ac *acceptor) withinChangeLimit(state dd.State, account objectstore.Account) (bool, error) {
+func (r *Repository) withinChangeLimit(state dd.State, account objectstore.Account) (bool, error) {
 	err := dd.Decide(state, dd.Question{Account: account, Right: dd.RightAdmin, Name: "*"})
 	if fault.Of(err) == nil {
 		return err == nil, err
 	}
-	day := ac.ledger.Now().AddDate(0, 0, -1).UnixMilli()
+	day := r.ledger.Now().AddDate(0, 0, -1).UnixMilli()
 	n := 0
-	for b, err := range ac.ledger.DD().Log() {
+	for b, err := range r.ledger.DD().Log() {
 		if err != nil || b.Time < day {
 			return err == nil, err
 		}

@@ -402,6 +402,9 @@ func (r *Repository) runRequestedPick(ctx context.Context, by signer, m request.
 		first := res.Verdicts[0]
 		return res, fault.New(first.Code, "To see why: aergo cherry-pick --dry-run", "all transactions were excluded meanwhile, so no block was made: %s", first.Text)
 	}
+	if err := d.acceptProposals(&record, &MergeResult{}, false); err != nil {
+		return MergeResult{}, err
+	}
 	block, err := d.finish(ctx, &record)
 	res.Block = block.ID
 	return res, err

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
@@ -96,6 +97,9 @@ func (s signer) authorize(state dd.State, parent branch.Block, kind commit.Kind)
 	if err := ledger.MaySign(state, producer, s.sealer.keys); err != nil {
 		return err // the account's keys have changed since the signer was made
 	}
+	if err := audit.CheckParent(r.ledger, state, rec.ID, parent); err != nil {
+		return err
+	}
 	if err := r.ledger.MayContinue(state, rec, parent); err != nil || s.round != nil {
 		return err
 	}
@@ -139,7 +143,7 @@ func (d *draft) finishPart(ctx context.Context, record *branch.MergeRecord) (*dr
 func (d *draft) prepare(ctx context.Context, record *branch.MergeRecord) error {
 	err := ctx.Err()
 	if err == nil && record != nil {
-		record.Extensions, err = wire.Extensions(nil).WithMessage(d.mergeMessage())
+		record.Extensions, err = wire.Extensions(record.Extensions).WithMessage(d.mergeMessage())
 	}
 	if err == nil && record != nil {
 		err = d.applyProtection(record)

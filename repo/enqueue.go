@@ -88,7 +88,7 @@ func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.D
 	if err != nil {
 		return outcome{}, err
 	}
-	return outcome{res: Result{Transaction: t.ID(), Branch: string(d.record.Name), Receipt: receipt}}, nil
+	return outcome{res: Result{Transaction: t.ID(), Branch: string(d.record.Name), Receipt: receipt, Proposed: t.Header().ProposedTo() != ""}}, nil
 }
 
 // addChanges adds the changed rows to the outcome of the last transaction, if it was executed.

@@ -122,7 +122,7 @@ func TestMalloryIsRefused(t *testing.T) {
 		}
 	}
 
-	// On her own branch she may write, but not act as alice.
+	// On her own branch she may write, and what only alice may do is a proposal.
 	for _, try := range []struct {
 		what string
 		try  func() (repo.Result, error)
@@ -135,6 +135,9 @@ func TestMalloryIsRefused(t *testing.T) {
 	} {
 		rows := s.query("m/x", "SELECT * FROM shop.item")
 		res, err := try.try()
+		if res.Proposed && try.what != "a system contract" {
+			continue
+		}
 		if err == nil || res.Receipt.Status == sqlcontract.StatusOK {
 			t.Errorf("%s on her branch: %+v", try.what, res)
 		}

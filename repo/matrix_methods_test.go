@@ -35,6 +35,11 @@ var methods = []method{
 	{"Change: register", "AG0501", func(s *story, k crypto.Signer) error { return s.registerBy(k, "dev") }},
 	{"SetPolicy", "AG0501", func(s *story, k crypto.Signer) error { return s.SetPolicy(ctx, k, "main", "automatic") }},
 	{"Tag", "AG0501", func(s *story, k crypto.Signer) error { _, err := s.Tag(ctx, k, "v1", "main", ""); return err }},
+	{"Reject", "AG0501", func(s *story, k crypto.Signer) error { return s.Reject(k, s.askedBy(s.key, pay("main"))) }},
+	{"BeginProducing", "AG0503", func(s *story, k crypto.Signer) error { return s.Node(k).BeginProducing(ctx) }},
+	{"Apply", "AG0503", func(s *story, k crypto.Signer) error {
+		return s.Node(k).Apply(sure(s.Propose(s.key, dd.Grant{Role: dd.Reader, Pattern: "*", Account: accountOf("dan")})))
+	}},
 	{"Change: grant", "AG0501", func(s *story, k crypto.Signer) error {
 		return s.Change(ctx, k, dd.Grant{Role: dd.Reader, Pattern: "us/*", Account: accountOf("zoe")})
 	}},
@@ -162,7 +167,7 @@ var methods = []method{
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
 	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotSign ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close ConflictsWhere Dir GitDir Inspect Ledger
-		AllowChanged Failed RetryFailed Observe OnErase Outdated Plan PlanPush PlanPushTo Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
+		AllowChanged Failed RetryFailed Observe OnErase Outdated Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
 	"it changes what only this repository has: names, an open merge, what is kept of files": `AbortMerge Collect DeleteBranch Drop
@@ -353,8 +358,8 @@ func TestVehiclesMatrix(t *testing.T) {
 				t.Fatal(err)
 			}
 			for name, source := range map[string]string{"hers": shop, "bank": strings.Replace(bank, "balance - :n", "balance - 2 * :n", 1)} {
-				_, err := s.Deploy(ctx, mallory, "m/x", name, source)
-				if (err == nil) != (name == "hers") {
+				res, err := s.Deploy(ctx, mallory, "m/x", name, source)
+				if err != nil || res.Proposed == (name == "hers") {
 					t.Fatalf("mallory deploys %s: %v", name, err)
 				}
 			}

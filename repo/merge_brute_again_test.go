@@ -147,7 +147,7 @@ func (w *brute) revert(name string) {
 		return
 	}
 	if w.owner(name) != "alice" {
-		what = cmpOr(what, "AG0501")
+		return // it would be a proposal, which the model does not have
 	}
 	if what == "" { // an update whose cells are all as they were before is none
 		for key, c := range rows {
@@ -158,9 +158,6 @@ func (w *brute) revert(name string) {
 	}
 	patch, since := w.reverse(rows, head.state)
 	res, err := w.Revert(ctx, keyOf(w.owner(name)), b.id, o)
-	if what == "AG0501" && len(since) > 0 {
-		what = ""
-	}
 	w.Logf("%s: revert %s of %s: %v; model %q, %s", name, o.Transaction, b.id, err, what, conflictText(since))
 	t := bruteTx{of: o.Transaction}
 	if o.Transaction == "" {
@@ -176,7 +173,7 @@ func (w *brute) revert(name string) {
 		w.kinds["reverted already"]++
 		return
 	}
-	if (what == "" || what == "AG0501") && code(err) == "AG0721" && !head.keeps(b, o.Transaction) {
+	if what == "" && code(err) == "AG0721" && !head.keeps(b, o.Transaction) {
 		w.kinds["revert of what is not here"]++
 		return
 	}

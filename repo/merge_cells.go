@@ -73,12 +73,7 @@ func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, o MergeOption
 	}
 	if plan.Nothing {
 		res.Kind = upToDate
-	}
-	if plan.Nothing || o.DryRun && d.reviewed == nil {
 		return nil
-	}
-	if err := d.setEffect(res.effect.Rows, res, o); err != nil || o.DryRun {
-		return err
 	}
 	record := branch.MergeRecord{Version: 1, Kind: branch.Consistent, Source: res.Source, Bases: plan.Bases}
 	if len(patch.Header().Merge) > 0 {
@@ -86,6 +81,12 @@ func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, o MergeOption
 	}
 	for _, o := range plan.Outcomes {
 		record.Verdicts = append(record.Verdicts, o.Verdict)
+	}
+	if err := d.acceptProposals(&record, res, o.DryRun); err != nil || o.DryRun && d.reviewed == nil {
+		return err
+	}
+	if err := d.setEffect(res.effect.Rows, res, o); err != nil || o.DryRun {
+		return err
 	}
 	block, err := d.finish(ctx, &record)
 	res.Block = block.ID

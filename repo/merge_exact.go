@@ -111,7 +111,7 @@ func (r *Repository) mergeExactly(ctx context.Context, by signer, from objectsto
 	cells.Consistent, cells.Automatic, cells.Keep, cells.NoFF = true, false, true, true
 	byCell, err := r.mergePart(ctx, by, from, "", at, cells)
 	switch {
-	case fault.Of(err) == nil || fault.IsLocalFailure(err) || fault.Is(err, fault.ApprovalsMissing):
+	case fault.Of(err) == nil || fault.IsLocalFailure(err) || fault.Is(err, fault.ApprovalsMissing) || fault.Is(err, fault.ProposalNotAccepted):
 		byCell.ByCellBecause = m.reason
 		return byCell, err
 	case m.onlyTimes:

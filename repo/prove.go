@@ -87,7 +87,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 		if err != nil {
 			return word, err
 		}
-		if gets, err := replicate.SharesBranch(state, *r.reader, rec); err != nil {
+		if gets, err := replicate.PublishesFor(state, *r.reader, rec); err != nil {
 			return word, err
 		} else if !gets {
 			key = nil

@@ -5,6 +5,7 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -33,7 +34,8 @@ type Pushed struct {
 	Rights  bool     // newer directory blocks were sent: names, roles, tags
 	Fetched          // new blocks of the other replica
 
-	SentFiles int // files of which bytes were sent, not counting those of requests
+	Rejections int // that the other replica did not have, see Reject
+	SentFiles  int // files of which bytes were sent, not counting those of requests
 	// Unsent has the branches that have newer blocks here, but another producer. Push sends them if they are named.
 	Unsent []string
 }
@@ -50,7 +52,34 @@ type Pushed struct {
 // connection breaks, Push returns the error and the results so far. Pushed.Err returns the errors of single branches and requests.
 func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions) (Pushed, error) {
 	blocks, err := r.replica().PushBlocks(ctx, key, to, branches, o)
-	did := Pushed{Fetched: blocks.Fetched, Sent: blocks.Sent, Unsent: blocks.Unsent, SentFiles: blocks.SentFiles, Rights: blocks.Directory}
+	return r.finishPush(ctx, to, o, blocks, err)
+}
+
+// PushRequests stores requests, and is a Push that sends no other requests. If there are requests, and none of them is a merge, it sends blocks
+// only if branches are named. If a branch is rejected, it deletes the requests instead of sending them.
+func (r *Repository) PushRequests(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions, list ...request.Request) (did Pushed, err error) {
+	var blocks replicate.PushResult
+	ready := make([]request.Status, len(list))
+	for i, q := range list {
+		if ready[i], err = r.Keep(q); err != nil {
+			return did, err
+		}
+	}
+	if len(branches) > 0 || len(list) == 0 || slices.ContainsFunc(list, func(q request.Request) bool { return q.Kind == request.Merge }) {
+		blocks, err = r.replica().PushBlocks(ctx, key, to, branches, o)
+	}
+	if blocks.Ready = ready; slices.ContainsFunc(blocks.Sent, func(b SentBranch) bool { return b.Err != nil }) {
+		blocks.Ready = nil
+		for _, st := range ready {
+			err = errors.Join(err, r.Drop(st.ID))
+		}
+	}
+	return r.finishPush(ctx, to, o, blocks, err)
+}
+
+// finishPush sends the requests of a push, unless its first half has failed with err.
+func (r *Repository) finishPush(ctx context.Context, to Target, o FetchOptions, blocks replicate.PushResult, err error) (Pushed, error) {
+	did := Pushed{Fetched: blocks.Fetched, Sent: blocks.Sent, Unsent: blocks.Unsent, SentFiles: blocks.SentFiles, Rights: blocks.Directory, Rejections: blocks.Rejections}
 	if err != nil {
 		return did, err
 	}

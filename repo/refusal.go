@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"crypto"
 	"errors"
 
@@ -9,6 +10,43 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
+
+// Reject refuses a waiting request for good, with the message of the repository as the reason. Push takes the rejection to the server at which the
+// request waits, and from there it reaches the author. key must belong to the request's producer, or see request.MayReject.
+func (r *Repository) Reject(key crypto.Signer, q request.Request) error {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return err
+	}
+	by, err := identityOf(state, key)
+	if err != nil {
+		return err
+	}
+	if q.Refused, err = request.Rejection(r.ledger, state, q, by.account, r.message); err != nil {
+		return err
+	}
+	id, err := q.Refused.SignedID(q.ID())
+	if err == nil {
+		q.Refused.Seal, err = by.seal(sign.PurposeRefusal, r.ledger.ID(), id)
+	}
+	if err != nil {
+		return err
+	}
+	return r.refuse(q)
+}
+
+// refuse stores the verified refusal of a request. A rejection is stored even if the request has not arrived yet.
+func (r *Repository) refuse(q request.Request) error {
+	why := q.Refused
+	if kept, _, err := request.Has(r.ledger, q.ID()); err != nil {
+		return err
+	} else if q.Refused = nil; !kept && why.IsRejection() {
+		if refused, err := r.storeForeignRequests([]request.Request{q}); err != nil || refused[0] != nil {
+			return cmp.Or(err, refused[0])
+		}
+	}
+	return r.pipeline.Update(func(b objectstore.Batch) error { return request.Refuse(r.ledger, b, q.ID(), why) })
+}
 
 // storeRefusal stores the refusal of a stored request if the producer has signed it. It returns the refusal as
 // an error, or the reason why the refusal is invalid.
@@ -20,7 +58,7 @@ func (ac *acceptor) storeRefusal(q request.Request) error {
 	if err := q.Refused.Verify(state, q); err != nil {
 		return fault.New(fault.PermissionDenied, "Only its producer can refuse a request.", "%w", err)
 	}
-	if err := ac.pipeline.Update(func(b objectstore.Batch) error { return request.Refuse(ac.ledger, b, q.ID(), q.Refused) }); err != nil {
+	if err := ac.refuse(q); err != nil {
 		return err
 	}
 	return q.Refused.Fault()
@@ -68,14 +106,6 @@ func (r *Repository) signRefusal(key crypto.Signer, q request.Request, why error
 	if err != nil {
 		return nil, err
 	}
-	signature, err := sign.Sign(by.key, sign.PurposeRefusal, r.ledger.ID(), id)
-	if err != nil {
-		return nil, err
-	}
-	keys, err := sign.ParseDescriptor(by.keys)
-	if err != nil {
-		return nil, err
-	}
-	f.Seal, err = sign.SealBytes(keys, signature)
+	f.Seal, err = by.seal(sign.PurposeRefusal, r.ledger.ID(), id)
 	return f, err
 }

@@ -33,7 +33,7 @@ type Deploy struct {
 // preview with MergeOptions.AsRequested shows.
 type Approve struct{ Source, Into string }
 
-// ApprovePreview approves an earlier preview, whose Target and Request it repeats. On engine 1 it is the same as Approve.
+// ApprovePreview approves an earlier preview, whose Target, Request and Effect it repeats. On engine 1 it is the same as Approve.
 type ApprovePreview struct {
 	Approve
 	branch.Review
@@ -136,7 +136,7 @@ func (a Approve) ask(ctx context.Context, r *Repository, s dd.State, as objectst
 	return ApprovePreview{Approve: a}.ask(ctx, r, s, as)
 }
 
-func (a ApprovePreview) ask(_ context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
+func (a ApprovePreview) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
 	block, err := r.ledger.Resolve(a.Source)
 	if err != nil {
 		return request.Request{}, err
@@ -155,9 +155,11 @@ func (a ApprovePreview) ask(_ context.Context, r *Repository, s dd.State, as obj
 	if err == nil && engine >= 2 {
 		review := a.Review
 		if review.Target.IsZero() {
-			review, err = r.underReview(rec, block)
+			if review, err = r.underReview(rec, block); err == nil {
+				review.Effect, err = r.proposedEffect(ctx, a.Into, block)
+			}
 		}
-		approval.Target, approval.Request = review.Target, review.Request
+		approval.Target, approval.Request, approval.Effect = review.Target, review.Request, review.Effect
 	}
 	if err != nil {
 		return request.Request{}, err

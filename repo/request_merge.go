@@ -139,6 +139,7 @@ func (r *Repository) runMerge(ctx context.Context, producer crypto.Signer, st re
 	} else {
 		by.choosers = []objectstore.Account{st.Account}
 	}
+	by.onRequest = true
 	m := st.Merging()
 	o := optionsOf(m)
 	o.running = &st

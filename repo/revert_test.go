@@ -271,6 +271,7 @@ func TestWhoMayRevert(t *testing.T) {
 	if _, err := s.CreateBranch("b/1", "", bob, false); err != nil {
 		t.Fatal(err)
 	}
+	s.register("b/1") // on an unregistered branch, bob could propose all of it
 	try := func(key string, rev string) string {
 		_, err := s.Revert(ctx, keyOf(key), rev, repo.RevertOptions{Into: "b/1"})
 		return code(err)

@@ -2,6 +2,7 @@ package repo
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto"
 
@@ -66,10 +67,14 @@ func (r *Repository) leadingTransactions(list []request.Request) (txs []sqlcontr
 	if err != nil {
 		return nil, on, err
 	}
+	rejected, err := request.Rejected(r.ledger)
+	if err != nil {
+		return nil, on, err
+	}
 	var scope []byte
 	for _, q := range list {
 		t, quick, err := q.Quick(state)
-		if !quick || err != nil {
+		if !quick || err != nil || q.Refused != nil || len(rejected) > 0 && rejected[q.ID()] != "" {
 			break
 		}
 		h, err := sqlcontract.DecodeHeader(t.Data)
@@ -100,7 +105,7 @@ func (r *Repository) runOne(ctx context.Context, key crypto.Signer, q request.Re
 		}
 	}
 	a.Summary, a.Operation = ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(r.ledger.Called)}, st.Change
-	if a.Err = st.Whole(r.ledger); a.Err != nil {
+	if a.Err = cmp.Or(request.CheckRejected(r.ledger, st.ID), st.Whole(r.ledger)); a.Err != nil {
 		return a, nil
 	}
 	switch q.Kind {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/bft/validator"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -29,9 +30,10 @@ type signer struct {
 	round        *validator.BlockContext // consensus round; nil: the signer makes the blocks alone
 
 	// The following fields are for a merge.
-	onto     objectstore.Hash // the first parent, if it is not the head
-	restarts bool             // the source is the head of the branch, which begins again at onto
-	reviewed reviewed         // what the approvers saw
+	onto      objectstore.Hash // the first parent, if it is not the head
+	restarts  bool             // the source is the head of the branch, which begins again at onto
+	reviewed  reviewed         // what the approvers saw
+	onRequest bool             // somebody else has asked for it, so the key accepts no proposal
 }
 
 // identity is an account that signs with a key.
@@ -45,6 +47,19 @@ func identityOf(state dd.State, key crypto.Signer) (p identity, err error) {
 	p.key = key
 	p.account, p.keys, err = state.Signer(nil, key)
 	return p, err
+}
+
+// seal signs an id for the account.
+func (p identity) seal(purpose sign.Purpose, ledger, id objectstore.Hash) ([]byte, error) {
+	signature, err := sign.Sign(p.key, purpose, ledger, id)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := sign.ParseDescriptor(p.keys)
+	if err != nil {
+		return nil, err
+	}
+	return sign.SealBytes(keys, signature)
 }
 
 // sealerFor returns the party that signs the blocks of a producer: Options.Sealer if it has the producer's key, otherwise asks.
@@ -111,6 +126,9 @@ func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
 	q.Keys, q.Price, q.Message = s.keys, s.offer, cmp.Or(q.Message, s.r.message)
 	q.Created, q.Stays = s.r.ledger.Now(), s.record.Scratch
 	err := s.r.ledger.Engine().Complete(s.state, &q)
+	if err == nil {
+		err = s.markProposal(&q)
+	}
 	if err == nil && q.Kind == sqlcontract.KindDeploy {
 		err = s.addDeployBasis(&q)
 	}

@@ -39,10 +39,10 @@ func DescribeApproval(state dd.State, a dd.SignedApproval) (KeptApproval, error)
 	return KeptApproval{Branch: known.Name, Source: a.Approval.Source, Account: a.Approval.Account, Created: time.UnixMilli(a.Approval.Created).UTC()}, err
 }
 
-// validApprovals returns the stored approvals of a source for a branch that are valid at a state of
+// Approvals returns the stored approvals of a source for a branch that are valid at a state of
 // the directory, sorted by account. It skips invalid approvals, for example of an account that lost
 // its role.
-func validApprovals(l *ledger.Ledger, state dd.State, id branch.ID, source objectstore.Hash) ([]dd.SignedApproval, error) {
+func Approvals(l *ledger.Ledger, state dd.State, id branch.ID, source objectstore.Hash) ([]dd.SignedApproval, error) {
 	var list []dd.SignedApproval
 	err := l.Store().Refs(ApprovalRef(id, source, ""), func(_ string, data []byte) error {
 		a, err := dd.DecodeApproval(data)
@@ -80,7 +80,7 @@ func Approved(l *ledger.Ledger, into string, source objectstore.Hash, asks objec
 		return nil, 0, err
 	}
 	missing = int(known.Protection.Approvals)
-	kept, err := validApprovals(l, state, rec.ID, source)
+	kept, err := Approvals(l, state, rec.ID, source)
 	for _, a := range kept {
 		if by = append(by, a.Approval.Account); a.Approval.Account != asks && (a.Approval.Account != known.Producer || known.Together()) {
 			missing--
@@ -97,7 +97,7 @@ func ApprovalsToRecord(l *ledger.Ledger, state dd.State, id branch.ID, source ob
 	if err != nil || p == nil || p.Approvals == 0 {
 		return nil, false, err
 	}
-	kept, err := validApprovals(l, state, id, source)
+	kept, err := Approvals(l, state, id, source)
 	if err != nil {
 		return nil, false, err
 	}

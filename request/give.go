@@ -104,6 +104,8 @@ func mayGive(l *ledger.Ledger, f ledger.Found, account objectstore.Account) erro
 		return no("Send the calls that changed these rows.", "it is a patch, which fits only the rows of this branch (a patch lists changed rows instead of a call)")
 	case f.Header.Account != account:
 		return no("The signer can send it with their own key.", "%s signed it, and only the signer can send it", f.Header.Account)
+	case f.Header.ProposedTo() != "":
+		return no("Somebody with the right can make the change in the origin.", "it is a proposal, which its signer had no right to make")
 	case f.Header.Stays:
 		return no("", "it was made on a scratch branch")
 	case f.Receipt.Status != sqlcontract.StatusOK:

@@ -1,6 +1,7 @@
 package request
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -21,6 +22,8 @@ type Refusal struct {
 	Text string `cbor:"2,keyasint"`
 	Next string `cbor:"3,keyasint,omitempty"`
 	Seal []byte `cbor:"4,keyasint,omitempty"`
+	// By has signed a rejection, if that is not the producer. See MayReject.
+	By objectstore.Account `cbor:"5,keyasint,omitempty"`
 }
 
 // ParseRefusal reads a refusal from foreign bytes. The caller verifies it.
@@ -41,9 +44,12 @@ func (f *Refusal) SignedID(request objectstore.Hash) (id objectstore.Hash, err e
 	return sha256.Sum256(data), err
 }
 
-// Verify checks that the present producer has signed the refusal of a request.
+// Verify checks that the present producer has signed the refusal of a request, or somebody who may reject it.
 func (f *Refusal) Verify(state dd.State, r Request) error {
 	producer, err := r.Producer(state)
+	if f.By != "" && f.IsRejection() {
+		producer, err = f.By, MayReject(state, r, f.By)
+	}
 	if err != nil {
 		return err
 	}
@@ -127,16 +133,25 @@ func Refuse(l *ledger.Ledger, b objectstore.Batch, id objectstore.Hash, why *Ref
 		return err
 	}
 	r.Refused = why
+	return cmp.Or(b.SetRef(name, old, nil), putRefused(b, r))
+}
+
+// putRefused stores a request with its refusal.
+func putRefused(b objectstore.Batch, r Request) error {
+	id := r.ID()
 	data, err := r.Bytes()
 	if err != nil {
 		return err
 	}
 	if len(data) > objectstore.MaxRefValue { // there is no room for the reason
-		return b.SetRef(name, old, nil)
+		return nil
 	}
 	by, on, _, _ := r.sender() // empty if the request cannot be read
 	from, err := wire.Marshal(sender{by, on})
-	return errors.Join(err, b.SetRef(name, old, nil), b.SetRef(refRefused+id.String(), nil, data), b.SetRef(refSender+id.String(), nil, from))
+	if r.Refused.IsRejection() {
+		err = errors.Join(err, b.SetRef(refRejected+id.String(), nil, []byte(by)))
+	}
+	return errors.Join(err, b.SetRef(refRefused+id.String(), nil, data), b.SetRef(refSender+id.String(), nil, from))
 }
 
 // sender has the account and the branch of a request, see Request.sender.

@@ -308,7 +308,7 @@ func Sent(l *ledger.Ledger, id objectstore.Hash) (bool, error) {
 
 // Drop deletes stored requests, if they exist.
 func Drop(l *ledger.Ledger, b objectstore.Batch, ids ...objectstore.Hash) error {
-	for _, place := range []string{refRequest, refRefused, refSender, refAhead, refSent} {
+	for _, place := range []string{refRequest, refRefused, refSender, refAhead, refSent, refRejected} {
 		some := errors.New("there are some")
 		err := l.Store().Refs(place, func(string, []byte) error { return some })
 		if err == nil {

@@ -59,7 +59,7 @@ func (d *deploy) do() error {
 	if d.old, err = s.find(d.name); err != nil {
 		return err
 	}
-	if err := d.old.of(d.account); err != nil {
+	if err := d.old.of(d.header.authority()); err != nil {
 		return err
 	}
 	if err := d.pre(); err != nil {

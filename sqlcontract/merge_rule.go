@@ -119,7 +119,12 @@ func (p revert) maySet(contract, table, column string, account objectstore.Accou
 	if err != nil {
 		return false, err
 	}
-	for _, role := range rule.Roles {
+	return HoldsRole(get, contract, rule.Roles, account)
+}
+
+// HoldsRole tells whether an account was granted one of the roles of a contract.
+func HoldsRole(get func(key []byte) (value []byte, ok bool, err error), contract string, roles []string, account objectstore.Account) (bool, error) {
+	for _, role := range roles {
 		key, err := roleKey(contract, role, account)
 		if err != nil {
 			return false, err

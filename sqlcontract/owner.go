@@ -38,7 +38,7 @@ func (h *Header) Owner() objectstore.Account {
 	case h.Kind == KindCall:
 		return h.owner(0)
 	}
-	return h.Account
+	return h.authority()
 }
 
 // of fails (AG0728) if the contract has another owner than the signer meant. It accepts system

@@ -1,8 +1,6 @@
 package sqlcontract
 
 import (
-	"maps"
-
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sequence"
 )
@@ -22,10 +20,7 @@ func withReservation(e wire.Extensions, r Reservation) (wire.Extensions, error) 
 	if r.Seed.IsZero() && len(r.Spans) == 0 {
 		return e, nil
 	}
-	data, err := wire.Marshal(r)
-	with := wire.Extensions{reservationExtension: data}
-	maps.Copy(with, e)
-	return with, err
+	return e.With(reservationExtension, r)
 }
 
 // HasReservation tells whether the header has a Reservation.
@@ -39,7 +34,9 @@ func (h Header) Reservation() (Reservation, error) {
 
 // checkExtensions refuses the extensions that the header's version does not know, and a malformed reservation.
 func (h *Header) checkExtensions() error {
-	err := h.Extensions.Check(func(key uint64) bool { return key == reservationExtension && h.Version >= 2 })
+	err := h.Extensions.Check(func(key uint64) bool {
+		return h.Version >= 2 && (key == reservationExtension || key == proposalExtension && h.ProposedTo() != "" && !IsSystem(h.Contract))
+	})
 	if err == nil && h.HasReservation() {
 		_, err = h.Reservation()
 	}

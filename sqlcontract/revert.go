@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -26,7 +27,7 @@ func (e *Engine) RevertRows(get func(key []byte) (value []byte, ok bool, err err
 	var changes []RowChange
 	err := p.whose(h, rows)
 	if err == nil {
-		err = p.permit(h.Account, rows)
+		err = p.permit(h.authority(), rows)
 	}
 	if err == nil {
 		changes, err = p.changes(rows)
@@ -62,6 +63,15 @@ func (p revert) whose(h Header, rows []PatchRow) error {
 		}
 	}
 	return err
+}
+
+// MayRevert tells whether an account has the right to make the revert with these arguments in a state.
+func (e *Engine) MayRevert(state objectstore.Hash, args map[string]any, account objectstore.Account) (bool, error) {
+	rows, err := PatchOf(args)
+	if err = cmp.Or(err, e.revertOn(prolly.Load(e.nodes, state).Get).permit(account, rows)); fault.Is(err, fault.PermissionDenied) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // permit checks the right to set each column of the rows. To insert or delete a row, the signer
@@ -211,7 +221,7 @@ func (s *Session) mayRevert(tx VerifiedTransaction) error {
 	} else if err != nil {
 		return err
 	}
-	return s.reverting().permit(tx.header.Account, rows)
+	return s.reverting().permit(tx.header.authority(), rows)
 }
 
 // reverting gives a revert on the rows of the session.

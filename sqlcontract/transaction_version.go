@@ -12,7 +12,7 @@ import (
 )
 
 // A transaction has version 2 if it has anything that version 1 of the format does not allow: a cell of the new types, more
-// arguments, more bytes or a Reservation. The fields are the same. Only engine 2 runs it, and a program that knows only version 1 calls it newer
+// arguments, more bytes, a Reservation or a proposal. The fields are the same. Only engine 2 runs it, and a program that knows only version 1 calls it newer
 // instead of malformed. All other transactions keep version 1, so they can run on both engines.
 
 // maxArguments1 bounds the arguments of a transaction of version 1.
@@ -24,7 +24,7 @@ const plainSeal = 105
 // versionOf returns the version that a new transaction needs. size is the length of its header and arguments. Its signatures are
 // not known yet, and count as one.
 func versionOf(h *Header, args map[string]any, size int) uint64 {
-	if size+plainSeal > h.maxSize1() || checkArguments1(h, args) != nil || h.HasReservation() {
+	if size+plainSeal > h.maxSize1() || checkArguments1(h, args) != nil || h.HasReservation() || h.ProposedTo() != "" {
 		return 2
 	}
 	return 1

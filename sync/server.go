@@ -326,7 +326,7 @@ func (h *Server) may(w http.ResponseWriter, a *asked, err error) bool {
 		h.refuse(w, http.StatusTooManyRequests, fault.Of(busy))
 		return false
 	}
-	if err != nil && fault.Of(err) == nil && a.found {
+	if (err != nil && fault.Of(err) == nil || fault.Is(err, fault.Archived)) && a.found {
 		h.fails(w, a, err)
 		return false
 	}

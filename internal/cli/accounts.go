@@ -60,7 +60,9 @@ func (a *app) accountOf(who string) (objectstore.Account, error) {
 		if err != nil {
 			return "", err
 		}
-		named = i.Account
+		if named = i.Account; named != "" && a.accountOfLine(own.Line) == named { // the key has replaced an earlier one
+			return named, nil
+		}
 	}
 	switch {
 	case own.Account != "" && named != "" && own.Account != named:

@@ -21,6 +21,16 @@ func (a *app) approveCommand() *ucli.Command {
 func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
 	source := c.Args().First()
 	what := repo.Approve{Source: source, Into: c.String("into")}
+	e, number, is := a.numbered(source)
+	if !is && a.request == nil {
+		var err error
+		if number, err = e.Find(source, what.Into); err != nil {
+			return err
+		}
+	}
+	if is || a.request == nil && number != 0 {
+		return e.Approve(number)
+	}
 	if a.request != nil {
 		if _, err := r.Ledger().Resolve(source); err == nil && a.request.Output != "-" { // ask reports a wrong name
 			a.showApproved(r, source, what.Into)
@@ -30,6 +40,11 @@ func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
 	st, err := a.makeRequest(r, what)
 	if err != nil {
 		return a.branchError(r, source, err)
+	}
+	if a.hosted() {
+		if _, err := a.deliver(nil, st); err != nil {
+			return err
+		}
 	}
 	answers, err := r.Run(a.ctx, nil, st.Request)
 	if err == nil {
@@ -41,7 +56,9 @@ func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
 	p := *answers[0].Approval
 	a.showApproved(r, p.Source.String(), what.Into)
 	a.Done("Block %s approved for %s by %s.", p.Source.Short(), p.Branch, a.Who(p.Account))
-	a.Say("  Only this replica has the approval. For a merge on another machine, use aergo request approve, then aergo push.")
+	if !a.hosted() {
+		a.Say("  Only this replica has the approval. For a merge on another machine, use aergo request approve, then aergo push.")
+	}
 	a.Next("aergo merge %s --into %s", source, p.Branch)
 	return a.document(jsonview.ApprovalOf(p))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/human"
@@ -162,7 +163,7 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 	}
 	tell("%s %s  %s%s  %s  gas %d%s", a.Paint("32", "✓"), name, ranIn(res), a.onBranch(res.Branch), human.ChangeSummary(res.Changes), res.Receipt.Gas, feeText(res.Receipt)+repeated)
 	for _, e := range res.Receipt.Events {
-		tell("  %s", eventText(e))
+		tell("  %s", render.EventText(e))
 	}
 	if res.Block.IsZero() {
 		defer a.nextPush()
@@ -183,7 +184,7 @@ func (a *app) runCall(r *repo.Repository, key crypto.Signer, call repo.Call) (re
 		if a.cmd.Bool("final") {
 			st, res, err = a.callFinal(r, key, call)
 		} else {
-			st, res, err = r.CallAhead(a.ctx, key, call)
+			st, res, err = a.callAhead(r, key, call)
 		}
 		if err == nil && !st.Ready {
 			return res, true, a.leave(r, "", st)
@@ -220,6 +221,9 @@ func (a *app) callFinal(r *repo.Repository, key crypto.Signer, call repo.Call) (
 func ranIn(res repo.Result) string {
 	if res.Block.IsZero() {
 		return "in this replica"
+	}
+	if res.Proposed {
+		return "block " + res.Block.Short() + ", as a proposal"
 	}
 	if res.Final {
 		return "final block " + res.Block.Short()
@@ -410,14 +414,4 @@ func (a *app) callReadOnly(r *repo.Repository, rev string, call repo.Call) error
 		})
 	}
 	return a.PrintRows(receipt.Columns, receipt.Rows)
-}
-
-func eventText(e sqlcontract.Event) string {
-	parts := make([]string, 0, len(e.Fields))
-	for i, f := range e.Fields {
-		if i < len(e.Values) {
-			parts = append(parts, f+"="+human.Cell(e.Values[i]))
-		}
-	}
-	return "event " + e.Contract + "." + e.Name + "  " + strings.Join(parts, " ")
 }

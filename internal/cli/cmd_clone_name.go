@@ -18,7 +18,8 @@ const knownNames = ".names"
 // isName tells whether the source of a clone is DOMAIN/NAME. A folder or file of that name comes first.
 func (a *app) isName(given string) bool {
 	_, err := a.disk.Stat(a.path(given))
-	return sync.IsName(given) && errors.Is(err, fs.ErrNotExist)
+	_, joined, _ := a.onHost(given) // source reports the error
+	return !joined && sync.IsName(given) && errors.Is(err, fs.ErrNotExist)
 }
 
 // named returns the address of the ledger DOMAIN/NAME, and a function that remembers its id. It fails if the name had another id

@@ -61,3 +61,22 @@ func TestResolveOnATerminal(t *testing.T) {
 		t.Errorf("the prices are %s", out)
 	}
 }
+
+func TestSubmitAsksBeforeItMerges(t *testing.T) {
+	tier.Slow(t)
+	home, dir := shopOnDisk(t)
+	for _, line := range []string{"call shop.set_price sku=tea price=500 --branch eu -c", "request merge eu --into main"} {
+		if out, err := aergo(t, home, append([]string{"-C", dir}, strings.Fields(line)...)...).CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v\n%s", line, err, out)
+		}
+	}
+	for _, step := range [][2]string{{"n", "It was not merged"}, {"y", "1 included"}} {
+		x := onTerminal(t, aergo(t, home, "-C", dir, "submit"))
+		x.await("→ 500")
+		x.await("Merge it?")
+		x.typed(step[0] + "\r")
+		if x.await(step[1]); x.ends() != 0 {
+			t.Errorf("submit fails after the answer %s", step[0])
+		}
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/rogpeppe/go-internal/diff"
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -95,10 +94,7 @@ func (a *app) compareSources(name string, from, to side, exitCode bool) error {
 	if err != nil {
 		return err
 	}
-	lines := string(diff.Diff(from.title, []byte(from.source), to.title, []byte(to.source)))
-	if _, rest, ok := strings.Cut(lines, "\n"); ok { // its first line is "diff A B"
-		lines = rest
-	}
+	lines := human.Diff(from.title, from.source, to.title, to.source)
 	if exitCode && lines != "" {
 		a.status = 1
 	}

@@ -17,15 +17,15 @@ import (
 
 func (a *app) dbCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "db", Usage: "create hosted databases and pull-request previews", Category: "work",
-		Subcommands: []*ucli.Command{
+		Name: "db", Usage: "manage the ledgers of a host, and pull-request previews", Category: "work",
+		Subcommands: append([]*ucli.Command{
 			{
 				Name: "create", Usage: "create a ledger on a multi-ledger host", ArgsUsage: "NAME", Action: a.dbCreate,
 				Flags: []ucli.Flag{&ucli.StringFlag{Name: "on", Usage: "the address of the host, followed by your owner name there: `https://HOST:7070/OWNER`"}},
 			},
 			{Name: "password", Usage: "give this ledger a new password for psql on its host", Action: a.inRepo(a.dbPassword)},
 			{Name: "preview", Usage: "make a database for a pull request, with the rows of main", ArgsUsage: "NAME", Action: a.inRepo(a.dbPreview)},
-		},
+		}, a.hosts().LedgerCommands()...),
 	}
 }
 
@@ -59,7 +59,7 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 	}
 	secret := ""
 	if t.Hash == nil { // no secret was issued yet
-		if secret, err = token.Issue(metadir.Path(r.Dir(), ""), t.Name); err != nil {
+		if secret, err = token.Issue(token.Folder(metadir.Path(r.Dir(), "")), t.Name); err != nil {
 			return err
 		}
 	}
@@ -88,12 +88,12 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 // previewToken returns the token for previews, and makes it the first time. The token has no name if others must sign first.
 func (a *app) previewToken(r *repo.Repository) (token.Token, error) {
 	dir := metadir.Path(r.Dir(), "")
-	t, err := token.Make(dir, previewToken)
+	t, err := token.Make(token.Folder(dir), previewToken)
 	if err != nil || t.Hash != nil {
 		return t, err
 	}
 	if done, err := a.admit(r, t, preview.Folder+"*", true); done || err != nil {
 		return token.Token{}, err
 	}
-	return token.Allow(dir, t.Name, []string{token.All})
+	return token.Allow(token.Folder(dir), t.Name, []string{token.All})
 }

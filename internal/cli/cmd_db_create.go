@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"net/url"
 	"os"
+	"path"
 	"path/filepath"
 
 	ucli "github.com/urfave/cli/v2"
@@ -13,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -28,14 +31,19 @@ type createdJSON struct {
 // dbCreate makes a ledger and stores it on a host of many, or makes nothing.
 func (a *app) dbCreate(c *ucli.Context) error {
 	name := c.Args().First()
-	if !c.IsSet("on") || filepath.Base(name) != name {
+	place, err := a.hosts().Locate(c.String("on"))
+	if !c.IsSet("on") && err != nil || filepath.Base(name) != name {
 		return fault.New(fault.InvalidArgument, "aergo db create shop --on https://HOST:7070/OWNER", "db create needs a name for the ledger, and --on with the address of your folder on a host")
 	}
-	at, err := sync.ParseAddress(c.String("on"))
-	if err != nil {
+	known, failed := a.hosts().Hosts.Get(place.Host)
+	if err := cmp.Or(err, failed, a.close()); err != nil {
 		return err
 	}
-	at.URL += "/" + name
+	if !c.IsSet("on") {
+		place.Name = ""
+	}
+	place.Owner, place.Name, place.Ledger = cmp.Or(place.Owner, known.Home), path.Join(place.Name, name), objectstore.Hash{}
+	at := place.Address()
 	key, err := a.key()
 	if err != nil {
 		return err
@@ -52,7 +60,9 @@ func (a *app) dbCreate(c *ucli.Context) error {
 	if a.repo, err = repo.Init(dir, key, repo.Options{Threshold: 1}); err == nil {
 		err = a.recordKey(dir)
 	}
-	if err == nil {
+	if err == nil && known.Home != "" {
+		_, err = a.publishAt(a.repo, place)
+	} else if err == nil {
 		to := &sync.Client{Address: at, Key: key}
 		var did repo.Pushed
 		did, err = a.repo.Push(a.ctx, key, to, nil, repo.FetchOptions{})

@@ -27,16 +27,16 @@ func (a *app) directoryLog(c *ucli.Context) error {
 	}
 	err = r.Ledger().DirectoryLog(a.ctx, 0, func(o dd.Entry) error {
 		if limit > 0 && shown == limit {
-			return errEnough
+			return fault.ErrEnough
 		}
 		shown++
 		if left > 0 && shown > left {
 			a.Say("… and more. To see all: aergo dd log --all")
-			return errEnough
+			return fault.ErrEnough
 		}
 		return a.showOperation(o)
 	})
-	return enough(err)
+	return fault.Enough(err)
 }
 
 func (a *app) showOperation(o dd.Entry) error {

@@ -108,7 +108,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, with r
 	res, err := r.Deploy(a.ctx, key, branch, name, source, with)
 	if a.waits(err) {
 		var st request.Status
-		st, res, err = r.CallAhead(a.ctx, key, repo.Deploy{Branch: branch, Contract: name, Source: source, With: with})
+		st, res, err = a.callAhead(r, key, repo.Deploy{Branch: branch, Contract: name, Source: source, With: with})
 		switch {
 		case !res.Block.IsZero(): // a connected producer has answered
 		case err != nil:
@@ -135,7 +135,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, with r
 	if infoErr != nil {
 		return infoErr
 	}
-	a.Done("Deployed %s@%d in block %s%s.", name, info.Version, res.Block.Short(), a.onBranch(res.Branch))
+	a.Done("Deployed %s@%d in %s%s.", name, info.Version, ranIn(res), a.onBranch(res.Branch))
 	if command != "" {
 		a.Next("aergo contract show %s · aergo call %s.ACTION name=value…", name, name)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -145,7 +146,7 @@ func (a *app) tellErasure(r *repo.Repository, e change.Erasure, elsewhere []json
 	if len(elsewhere) > 0 {
 		a.Say("A value that identifies the row stays in %s. Erase other rows by their own keys; keys, statements, sources and messages cannot be erased:", human.Plural(len(elsewhere), "other place"))
 		shown, left := render.Truncate(&a.Printer, false, elsewhere, func(jsonview.Found) bool { return false })
-		a.Columns(slicesx.Map(shown, foundLine))
+		a.Columns(slicesx.Map(shown, historycmd.FoundLine))
 		a.SayOmitted(left, "aergo erase … --dry-run --json")
 	}
 	if names := strings.Join(e.Branches, ", "); names != "" && status.Engine < 2 {

@@ -171,7 +171,7 @@ func (a *app) sayNoBlocks(did repo.Fetched) {
 	case did.Directory.Block != did.Directory.Before:
 		a.Done("No new blocks. The directory has changed: aergo dd log")
 	case slices.ContainsFunc(did.Branches, func(b repo.FetchedBranch) bool { return b.Head != b.Before }): // a head moved to a known block
-	case did.Requests+did.Files+len(did.Renamed)+len(did.Pruned) == 0 && did.Stale == nil:
+	case did.Requests+did.Files+len(did.Renamed)+len(did.Pruned)+len(did.Rejected) == 0 && did.Stale == nil:
 		a.Done("Nothing new to fetch.")
 	}
 }
@@ -219,7 +219,10 @@ func (a *app) sayFetched(did repo.Fetched) {
 			a.sayLeft(b)
 		}
 	}
-	if did.Requests > 0 {
+	a.sayRejected(did)
+	if did.Requests > 0 && a.hosted() {
+		a.Say("  %s waiting on the host: aergo request", human.Plural(did.Requests, "request"))
+	} else if did.Requests > 0 {
 		a.Say("  %s waiting for you to run: aergo submit", human.Plural(did.Requests, "request"))
 	}
 	for _, b := range did.Branches {

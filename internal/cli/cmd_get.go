@@ -118,9 +118,9 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 		return a.emit(map[string]any{"file": name, "files": max(1, len(list)), "bytes": total})
 	}
 	if missing == nil {
-		a.Done("%s in %s, %s", human.Clean(path), name, fileSize(total))
+		a.Done("%s in %s, %s", human.Clean(path), name, render.FileSize(total))
 	} else {
-		a.Done("%s in %s, %s", human.Plural(len(list), "file"), name, fileSize(total))
+		a.Done("%s in %s, %s", human.Plural(len(list), "file"), name, render.FileSize(total))
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -49,7 +50,7 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 	case contract == "":
 		return a.changeDirectoryRole(c, verb, role, name)
 	}
-	r, err := a.open()
+	r, err := a.openCurrent()
 	if err != nil {
 		return err
 	}
@@ -120,7 +121,7 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 	}
 	has := map[string]string{"grant": "has", "revoke": "no longer has"}[verb]
 	a.Done("%s the role %s of %s  %s%s", a.WhoDoes(account, has), role, contract, ranIn(res), a.onBranch(res.Branch))
-	a.unpushed, a.requested = !res.Block.IsZero(), res.Block.IsZero()
+	a.unpushed, a.requested = !res.Block.IsZero() && !a.hosted(), res.Block.IsZero()
 	if a.requested && !a.JSON {
 		a.nextPush()
 	}
@@ -132,7 +133,7 @@ func (a *app) changeDirectoryRole(c *ucli.Context, verb, role, name string) erro
 	if c.IsSet("branch") {
 		pattern = c.String("branch")
 	}
-	r, err := a.open()
+	r, err := a.openCurrent()
 	if err != nil {
 		return err
 	}
@@ -161,7 +162,7 @@ func (a *app) changeRoleOn(r *repo.Repository, verb, role, pattern string, accou
 	if done, err := a.change(r, change); done || err != nil {
 		return err
 	}
-	a.Done("%s %s %s of %s.", a.WhoDoes(account, "is"), what, role, patternText(pattern))
+	a.Done("%s %s %s of %s.", a.WhoDoes(account, "is"), what, role, human.Branches(pattern))
 	if newcomer {
 		a.Note("  Now visible to %s: the whole history of these branches, including merged blocks, and the names and rights of all people and branches.", a.Who(account))
 	}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/human"
@@ -61,7 +61,7 @@ func (a *app) log(c *ucli.Context) error {
 		return a.logRows(c, r, args, limit)
 	}
 	if len(args) > 1 {
-		if full := tableNamed(r, "", args[0]); full != "" {
+		if full := historycmd.TableNamed(r, "", args[0]); full != "" {
 			return fault.New(fault.InvalidArgument, "aergo log "+full+" "+strings.Join(slicesx.Map(args[1:], human.ShellWord), " "), "%q does not name a table: write CONTRACT.TABLE", args[0])
 		}
 		return fault.New(fault.InvalidArgument, "aergo log [REV|A..B] [--graph] [-n N] · aergo log CONTRACT.TABLE [KEY…]", "unexpected argument %q", args[1])
@@ -109,7 +109,7 @@ func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit i
 			a.SayMessage("", w.Summary.Message)
 		}
 	}
-	err = enough(r.Ledger().Log(a.ctx, rev, l.firstParent, 0, l.block))
+	err = fault.Enough(r.Ledger().Log(a.ctx, rev, l.firstParent, 0, l.block))
 	if l.shallow {
 		a.Note("This replica has only the headers of older blocks. To get their transactions: aergo fetch --unshallow")
 	}
@@ -117,7 +117,7 @@ func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit i
 		a.Note("No block matches.")
 	}
 	if fault.Is(err, fault.NoSuchObject) {
-		if full := tableNamed(r, "", rev); full != "" {
+		if full := historycmd.TableNamed(r, "", rev); full != "" {
 			return fault.New(fault.NoSuchObject, "For the changes of a table: aergo log "+full, "%w", err)
 		}
 	}
@@ -186,7 +186,7 @@ func (l *blockLog) block(e ledger.Entry) error {
 		}
 	}
 	if l.shown++; err == nil && l.shown == l.limit {
-		return errEnough
+		return fault.ErrEnough
 	}
 	return err
 }
@@ -211,7 +211,7 @@ type logFilter struct {
 
 // since applies --since, a time or a revision, and returns the revisions that the log must read.
 func (f *logFilter) since(since, rev string) (string, error) {
-	from, before, ok := beginning(f.r, since)
+	from, before, ok := historycmd.Beginning(f.r, since)
 	switch {
 	case since == "":
 	case ok:
@@ -224,20 +224,6 @@ func (f *logFilter) since(since, rev string) (string, error) {
 		return since + ".." + rev, nil
 	}
 	return rev, nil
-}
-
-// beginning parses a --since that is a time. It returns this time, and the last block before it as
-// a revision, or "" if there is none. ok is false if --since is not a time.
-func beginning(r *repo.Repository, since string) (from time.Time, before string, ok bool) {
-	from, _, err := r.Ledger().Period(strings.TrimPrefix(since, "@"))
-	if err != nil {
-		return from, "", false
-	}
-	before = "@" + from.Add(-time.Millisecond).UTC().Format("2006-01-02T15:04:05.000Z")
-	if _, err := r.Ledger().Resolve(before); err != nil {
-		before = ""
-	}
-	return from, before, true
 }
 
 func (f *logFilter) shows(e ledger.Entry) (bool, error) {
@@ -256,17 +242,6 @@ func (f *logFilter) shows(e ledger.Entry) (bool, error) {
 		calls = b.Calls
 	}
 	return slices.ContainsFunc(calls, func(c ledger.CallSummary) bool { return c.Account == f.author }), nil
-}
-
-// errEnough stops an iteration early without an error.
-var errEnough = errors.New("enough")
-
-// enough returns the error of an iteration, or nil if errEnough has ended it.
-func enough(err error) error {
-	if errors.Is(err, errEnough) {
-		return nil
-	}
-	return err
 }
 
 // logEntry prints a block and, below it, the graph's lines and its calls.
@@ -318,6 +293,9 @@ func (a *app) callLine(c ledger.CallSummary, producer objectstore.Account) strin
 	s := human.Clean(c.Text)
 	if c.Account != "" && c.Account != producer {
 		s += " by " + a.Who(c.Account)
+	}
+	if c.Proposed {
+		s += " (proposal)"
 	}
 	if c.Status != sqlcontract.StatusOK && c.Status != 0 {
 		s += "  " + a.Paint("31", c.Status.String()+": "+mergeview.Reason(c))

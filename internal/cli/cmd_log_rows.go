@@ -70,11 +70,11 @@ func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit 
 			a.Say("  %s", a.RowText(e.Change))
 		}
 		if shown++; shown == limit {
-			return errEnough
+			return fault.ErrEnough
 		}
 		return nil
 	})
-	if err = enough(err); err == nil && shown == 0 {
+	if err = fault.Enough(err); err == nil && shown == 0 {
 		a.Say("There is no change of %s in this history.", strings.Join(args, " "))
 		if len(args) > 1 {
 			a.Next("to list all rows, also those with a key of an earlier version: aergo log %s", args[0])

@@ -16,7 +16,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -33,13 +32,7 @@ func (a *app) login(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	key, err := a.reader()
-	if err == nil && key == nil {
-		if _, err = a.keyFiles().Create(a.chosenKey(), nil); err == nil {
-			key, err = a.key()
-			a.Done("Key %s made, account %s", a.chosenKey(), keys.Account(key))
-		}
-	}
+	key, err := a.keyOrNew()
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -39,7 +40,7 @@ func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
 		list = append(list, one)
 	}
 	for _, f := range list {
-		lines = append(lines, []string{human.Clean(path.Base(f.Path)), fileSize(f.Size)})
+		lines = append(lines, []string{human.Clean(path.Base(f.Path)), render.FileSize(f.Size)})
 	}
 	if len(lines) == 0 {
 		a.Say("There are no files. To store one: aergo put FILE /PATH")

@@ -68,7 +68,7 @@ func (a *app) merge(c *ucli.Context) error {
 		return a.preview(r, source, o)
 	}
 	if a.request != nil {
-		return a.branchError(r, source, a.ask(r, repo.Merge{Source: source, MergeOptions: o}))
+		return a.requestMerge(r, source, o)
 	}
 	return a.mergeFrom(r, source, o)
 }
@@ -82,6 +82,9 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	}
 	o.Keep = true
 	m, err := r.Merge(a.ctx, key, source, o)
+	if fault.Is(err, fault.NotProducer) && a.hosted() {
+		return a.mergeOnHost(source, o, err)
+	}
 	if fault.Is(err, fault.ExcludedCallsLost) {
 		a.merges().TakenBack(m, into)
 		question := fmt.Sprintf("%s of %s will be undone. Continue?", human.Plural(len(m.TakenBack), "call"), into)

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -57,8 +59,12 @@ func (a *app) endMerge(c *ucli.Context) error {
 		a.Done("The merge is aborted. The branch is unchanged.")
 		return a.document(map[string]any{"aborted": true})
 	}
+	target := repo.MergeOptions{Into: cmp.Or(into, r.Ledger().Current())}
+	if a.asksHost() && a.decides(target.Into) {
+		return a.mergeOnHost("", target, nil)
+	}
 	if a.request != nil { // the request closes the open merge, as a merge block does
-		if err := a.ask(r, repo.Merge{MergeOptions: repo.MergeOptions{Into: into}}); err != nil {
+		if err := a.ask(r, repo.Merge{MergeOptions: target}); err != nil {
 			return err
 		}
 		return r.AbortMerge(into)
@@ -68,6 +74,9 @@ func (a *app) endMerge(c *ucli.Context) error {
 		return err
 	}
 	m, err := r.Settle(a.ctx, key, into)
+	if fault.Is(err, fault.NotProducer) && a.hosted() {
+		return a.mergeOnHost("", target, err)
+	}
 	if err != nil {
 		return a.askProducer(err, "merge --continue")
 	}

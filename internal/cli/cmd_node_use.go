@@ -169,7 +169,7 @@ func handedHooks(r *repo.Repository) (list []horde.DelegatedHook, err error) {
 		if !h.Sandboxed() || !h.Signs {
 			continue
 		}
-		t, err := token.Get(dir, h.Name)
+		t, err := token.Get(token.Folder(dir), h.Name)
 		if err != nil {
 			return nil, err
 		}

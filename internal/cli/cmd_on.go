@@ -23,6 +23,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -122,6 +123,9 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 		}
 	}
 	h = hook.Hook{On: c.Args().First(), Branch: c.String("branch"), Name: c.String("name"), Account: string(account), Rows: c.Bool("rows")}
+	if e, _ := a.reviews(); strings.HasPrefix(h.On, mergerequest.Contract+".") && e.Enabled() {
+		h.Branch = cmp.Or(h.Branch, mergerequest.Branch)
+	}
 	h.Branch = cmp.Or(h.Branch, r.Ledger().Current())
 	b, err := r.As(account).Ledger().Branch(h.Branch)
 	if err != nil {
@@ -230,7 +234,7 @@ func (a *app) allow(r *repo.Repository, h *hook.Hook, names []string) (done bool
 		return false, err
 	}
 	dir := metadir.Path(r.Dir(), "")
-	t, err := token.Make(dir, h.Name)
+	t, err := token.Make(token.Folder(dir), h.Name)
 	if err != nil {
 		return false, err
 	}
@@ -240,7 +244,7 @@ func (a *app) allow(r *repo.Repository, h *hook.Hook, names []string) (done bool
 	if done, err := a.admit(r, t, h.Branch, true); done || err != nil {
 		return done, err
 	}
-	if t, err = token.Allow(dir, t.Name, names); err != nil {
+	if t, err = token.Allow(token.Folder(dir), t.Name, names); err != nil {
 		return false, err
 	}
 	h.Signs, h.Account = true, string(keys.Account(t.Key))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -56,7 +57,7 @@ func (a *app) proofCommand() *ucli.Command {
 func (a *app) proofRow(c *ucli.Context, r *repo.Repository) error {
 	name, table, ok := strings.Cut(c.Args().First(), ".")
 	if !ok {
-		return fault.New(fault.InvalidArgument, "aergo proof row "+cmp.Or(tableNamed(r, c.String("at"), c.Args().First()), "CONTRACT.TABLE")+" KEY… -o FILE", "%q does not name a table: write CONTRACT.TABLE", c.Args().First())
+		return fault.New(fault.InvalidArgument, "aergo proof row "+cmp.Or(historycmd.TableNamed(r, c.String("at"), c.Args().First()), "CONTRACT.TABLE")+" KEY… -o FILE", "%q does not name a table: write CONTRACT.TABLE", c.Args().First())
 	}
 	key, err := a.rowKey(r, c.String("at"), name, table, c.Args().Tail())
 	if err != nil {

@@ -79,6 +79,9 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	if did.Rights {
 		a.Done("Changes to identities, rights or branch registrations were pushed. To list them: aergo dd log")
 	}
+	if did.Rejections > 0 {
+		a.Done("%s pushed.", human.Plural(did.Rejections, "rejection"))
+	}
 	if did.SentFiles > 0 {
 		a.Say("  %s sent", human.Plural(did.SentFiles, "file"))
 	}
@@ -95,10 +98,13 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	a.failRefused(fetched)
+	if e, _ := a.reviews(); len(did.Answers)+len(did.Sent) > 0 && cmp.Or(source, defaultRemote) == defaultRemote {
+		refused = cmp.Or(refused, e.CatchUp())
+	}
 	if len(did.Answers)+len(did.Sent) > 0 {
 		return errors.Join(a.rememberOrigin(address), cmp.Or(refused, stuck))
 	}
-	if !did.Rights && did.SentFiles == 0 && stuck == nil && fetched.Err() == nil {
+	if !did.Rights && did.SentFiles+did.Rejections == 0 && stuck == nil && fetched.Err() == nil {
 		a.nothingToPush(r, did.Unsent)
 	}
 	return cmp.Or(a.unsent(r, cmp.Or(source, defaultRemote), did.Fetched), stuck)
@@ -221,7 +227,7 @@ func (a *app) nothingToPush(r *repo.Repository, unsent []string) {
 // keptIn returns the requests that wait in this copy, for a hint.
 func keptIn(r *repo.Repository) []request.Status {
 	kept, _ := request.Kept(r.Ledger()) // after an error the hint is left out
-	return kept
+	return slices.DeleteFunc(kept, func(st request.Status) bool { return fault.Is(st.Problem, fault.Rejected) })
 }
 
 // unsent says how to send the current branch to a server that lacks it.

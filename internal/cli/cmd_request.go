@@ -13,6 +13,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/reviewcmd"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -29,16 +30,17 @@ func (a *app) requestCommand() *ucli.Command {
 	as := &ucli.StringFlag{Name: "as", Usage: "sign for the joint account `WHO`, of which you hold one key"}
 	output := &ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the request to `FILE`, for another machine, instead of storing it here"}
 	return &ucli.Command{
-		Name: "request", Usage: "prepare a command that others must sign or run", ArgsUsage: "[COMMAND…]", Category: "work", Action: a.requestList,
+		Name: "request", Usage: "open and review merge requests, or prepare a command for others", ArgsUsage: "[COMMAND…]", Category: "work", Action: a.requestList,
 		Flags: []ucli.Flag{as, &ucli.BoolFlag{Name: "unsigned", Usage: "do not sign the request; only others will sign it"}, output},
-		Subcommands: []*ucli.Command{
-			{Name: "show", Usage: "show what a request will do, and who has signed it", ArgsUsage: "ID|FILE", Action: a.inRepo(a.requestShow)},
+		Subcommands: append(reviewcmd.Commands(a.reviews), []*ucli.Command{
+			{Name: "show", Usage: "show what a request or merge request will do, and who has signed it", ArgsUsage: "NUMBER|ID|FILE", Action: a.inRepo(a.requestShow)},
 			{
 				Name: "sign", Usage: "sign a request", ArgsUsage: "ID|FILE", Action: a.inRepo(a.requestSign),
 				Flags: []ucli.Flag{as, output},
 			},
 			{Name: "drop", Usage: "delete a request from this replica", ArgsUsage: "ID", Action: a.inRepo(a.requestDrop)},
-		},
+			{Name: "reject", Usage: "refuse a merge request or a waiting request", ArgsUsage: "NUMBER|ID", Action: a.inRepo(a.requestReject)},
+		}...),
 	}
 }
 
@@ -184,6 +186,11 @@ func (a *app) requestList(c *ucli.Context) error {
 		return err
 	}
 	if !c.IsSet("output") {
+		if e, _ := a.reviews(); !a.JSON && e.Enabled() {
+			if err := e.List(false); err != nil || len(list) == 0 {
+				return err
+			}
+		}
 		return a.printRequests(list)
 	}
 	_ = a.sayStuck(list) // the file is written for the others
@@ -198,7 +205,7 @@ func (a *app) requestList(c *ucli.Context) error {
 func (a *app) sayStuck(kept []request.Status) (err error) {
 	n := 0
 	for _, st := range kept {
-		if st.Problem != nil && !st.Ran() && st.Account == a.account() {
+		if st.Problem != nil && !st.Ran() && !fault.Is(st.Problem, fault.Rejected) && st.Account == a.account() {
 			a.Note("  ✗ %s  not sent: %s. To delete it: aergo request drop %s", human.Clean(st.Text(a.Who)), human.Clean(st.Problem.Error()), st.ID.Short())
 			n++
 			err = fault.New(fault.BatchPartlyRefused, "The lines above give the reason for each, and the remedy.", "%s cannot run, and %s not sent", human.Plural(n, "request"), human.Were(n))
@@ -208,6 +215,9 @@ func (a *app) sayStuck(kept []request.Status) (err error) {
 }
 
 func (a *app) requestShow(c *ucli.Context, r *repo.Repository) error {
+	if e, number, is := a.numbered(c.Args().First()); is {
+		return e.Show(number)
+	}
 	list, err := a.requests(r, c.Args().First())
 	if err != nil {
 		return err
@@ -361,6 +371,9 @@ func (a *app) requestDrop(c *ucli.Context, r *repo.Repository) error {
 		return a.emitRequests([]request.Status{p})
 	}
 	a.Done("Request %s is deleted from this replica.", p.ID.Short())
+	if p.Ready && p.Account != a.account() && a.pushes() {
+		a.Say("  The next fetch may bring it again. To refuse it then: aergo request reject %s", p.ID.Short())
+	}
 	return nil
 }
 

@@ -89,11 +89,14 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 		choices = append(choices, choice)
 	}
 	if len(choices) == 0 {
-		if choices, err = a.walkConflicts(r, into, open.Conflicts); err != nil {
+		if !a.inTerminal || a.JSON {
+			return fault.New(fault.ConfirmationNeeded, "aergo resolve --theirs", "this command asks about each conflict, but there is no terminal")
+		}
+		if choices, err = a.merges().Walk(a.stdin, into, open.Conflicts); err != nil {
 			return err
 		}
 	}
-	if side != 0 { // walkConflicts shows the sums at each conflict, so it needs no further question
+	if side != 0 { // Walk shows the sums at each conflict, so it needs no further question
 		command := "aergo resolve --" + side.String()
 		for _, path := range c.Args().Slice() {
 			command += " " + human.ShellWord(path)

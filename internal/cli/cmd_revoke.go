@@ -130,7 +130,7 @@ func (a *app) sayAccess(account objectstore.Account, did jsonview.Revoked) {
 			left = append(left, "all rights, as the owner of the ledger")
 		}
 		for _, r := range is.Roles {
-			left = append(left, r.Role+" of "+patternText(r.Branches))
+			left = append(left, r.Role+" of "+human.Branches(r.Branches))
 		}
 		for _, c := range is.ContractRoles {
 			on := "on " + strings.Join(c.Branches, ", ")
@@ -162,15 +162,4 @@ func (a *app) sayAccess(account objectstore.Account, did jsonview.Revoked) {
 			a.Advised = true
 		}
 	}
-}
-
-// patternText names the branches that the pattern of a role covers.
-func patternText(pattern string) string {
-	switch {
-	case pattern == "*":
-		return "all branches"
-	case strings.Contains(pattern, "*"):
-		return "the branches " + pattern
-	}
-	return "branch " + pattern
 }

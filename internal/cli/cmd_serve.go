@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -80,7 +81,7 @@ func (a *app) daemonConfig(set daemon.Settings) daemon.Config {
 	if a.JSON {
 		log = slog.New(slog.NewJSONHandler(a.Err, nil))
 	}
-	return daemon.Config{Settings: set, Log: log, Version: thisVersion().Version, Build: build(), RunCommand: RunInDaemon}
+	return daemon.Config{Settings: set, Log: log, Version: thisVersion().Version, Build: build(), RunCommand: RunInDaemon, Test: contracttest.Summary}
 }
 
 // serveLedger serves the repository in dir until an interrupt. doing begins the first line of the output.
@@ -131,7 +132,7 @@ func (a *app) announceLedger(config daemon.Config, s daemon.Started, doing strin
 
 // announce prints what is served, and how clients connect.
 func (a *app) announce(config daemon.Config, s daemon.Started, format string, args ...any) error {
-	j := servingJSON{Clone: s.CloneAddress, Join: s.GossipAddress}
+	j := servingJSON{Clone: s.CloneAddress, Join: s.GossipAddress, Admin: s.AdminLink}
 	if !s.Ledger.IsZero() {
 		j.Ledger = jsonview.ID(s.Ledger)
 	}
@@ -151,6 +152,10 @@ func (a *app) announce(config daemon.Config, s daemon.Started, format string, ar
 			a.Say("  The same address shows the ledger in a browser. To see it in yours: aergo serve --open")
 		}
 	}
+	if j.Admin != "" {
+		a.Say("  This host is new. To become its first admin, open this link in a browser, or run with --name NAME:")
+		a.Say("  aergo join %s", j.Admin)
+	}
 	if j.Join != "" {
 		a.Say("  On your other servers: aergo serve --join %s --gossip-key %s", j.Join, config.Settings.Serve.GossipKey)
 	}
@@ -161,6 +166,7 @@ type servingJSON struct {
 	Ledger string `json:"ledger,omitempty"`
 	Clone  string `json:"clone,omitempty"` // the address for aergo clone
 	Join   string `json:"join,omitempty"`  // the address for --join of the user's other machines
+	Admin  string `json:"link,omitempty"`  // the invitation for the first admin of a new host
 }
 
 // openBrowser opens a URL in the user's browser, if there is one.
@@ -209,18 +215,12 @@ func (a *app) serveMany(root string) error {
 		return err
 	}
 	config, store := a.daemonConfig(set.Server), set.Tenants.Store.Address
-	if config.Settings.Serve.SQL != "" && store != "" {
-		return fault.New(fault.InvalidArgument, "With [store] in the configuration, several hosts share one bucket. Clone the ledger, and there: aergo serve --sql ADDR", "--sql does not work with [store]: a new password would not revoke the old one on the other hosts")
-	}
 	if a.cmd.Bool("systemd") {
 		return a.printSystemdUnit("--root", root, config.Settings)
 	}
 	config.Announce = func(s daemon.Started) error {
-		if len(set.Tenants.Accounts) == 0 {
-			a.Note("Nobody can store new ledgers here yet. To allow an account, add it to [accounts] in %s", daemon.SettingsFile(root))
-		}
 		if store != "" {
-			a.Note("The ledgers are kept in %s. Another host needs a copy of config.toml and store.key from %s", store, metadir.Path(root, ""))
+			a.Note("The ledgers are kept in %s. Another host needs a copy of config.toml, store.key and producer.key from %s", store, metadir.Path(root, ""))
 		}
 		return a.announce(config, s, "Serving the ledgers in %s. Other commands work there as before. To stop: Ctrl-C", root)
 	}

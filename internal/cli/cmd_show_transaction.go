@@ -11,6 +11,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -101,7 +102,7 @@ func (a *app) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.Tran
 		a.Say("result erased")
 	}
 	for _, e := range rc.Events {
-		a.Say("  %s", eventText(e))
+		a.Say("  %s", render.EventText(e))
 	}
 	if len(rc.Columns) > 0 {
 		if err := a.PrintRows(rc.Columns, rc.Rows); err != nil {

@@ -53,6 +53,9 @@ func (a *app) submit(c *ucli.Context, r *repo.Repository) (err error) {
 	} else if list, err = a.requests(r, c.Args().First()); err != nil {
 		return err
 	}
+	if list, err = a.confirmMerges(r, list); err != nil || len(list) == 0 {
+		return err
+	}
 	key, err := a.key()
 	if err != nil {
 		return err
@@ -74,6 +77,28 @@ func (a *app) submit(c *ucli.Context, r *repo.Repository) (err error) {
 		return fmt.Errorf("%d of %s %s not run: %w", len(list)-len(answers), human.Plural(len(list), "request"), human.Were(len(list)-len(answers)), err)
 	}
 	return refused
+}
+
+// confirmMerges shows each merge on a terminal, and returns the requests without the merges that the user declines.
+func (a *app) confirmMerges(r *repo.Repository, list []request.Request) (confirmed []request.Request, err error) {
+	if !a.inTerminal || a.JSON || a.cmd.Bool("yes") {
+		return list, nil
+	}
+	all, err := a.looked(r, list)
+	for i, st := range all {
+		if st.Request.Kind == request.Merge && st.Ready {
+			a.Say("%s asks to %s.", a.Who(st.Account), human.Clean(st.Text(a.Who)))
+			a.showApproved(r, st.Merging().Source.String(), st.Branch)
+			if err := a.confirm("Merge it?", ""); fault.Is(err, fault.Declined) {
+				a.Say("  It was not merged. To refuse it for good: aergo request reject %s", st.ID.Short())
+				continue
+			} else if err != nil {
+				return nil, err
+			}
+		}
+		confirmed = append(confirmed, list[i])
+	}
+	return confirmed, err
 }
 
 // sayDraftRequests lists and counts the requests on the user's unregistered branches that run only when they are named, see request.For.

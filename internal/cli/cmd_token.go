@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -13,6 +14,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/hostcmd"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -24,25 +27,55 @@ import (
 )
 
 func (a *app) tokenCommand() *ucli.Command {
+	expires := &ucli.StringFlag{Name: "expires", Usage: "the token expires after `TIME`, such as 90d, or on a day, or never"}
 	return &ucli.Command{
-		Name: "token", Usage: "manage access tokens for HTTP and PostgreSQL clients", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(a.tokens),
+		Name: "token", Usage: "manage access tokens for HTTP and PostgreSQL clients", ArgsUsage: "[list]", Category: "trust", Action: a.withTokens(a.tokens),
 		Subcommands: []*ucli.Command{
-			{Name: "list", Usage: "list the tokens", Action: a.inRepo(a.tokens)},
+			{Name: "list", Usage: "list the tokens", Action: a.withTokens(a.tokens)},
 			{
-				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: a.inRepo(a.tokenNew),
-				Flags: []ucli.Flag{&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated"}},
+				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: a.withTokens(a.tokenNew),
+				Flags: []ucli.Flag{&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated"}, expires},
 			},
 			{
-				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: a.inRepo(a.tokenEdit),
+				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: a.withTokens(a.tokenEdit),
 				Flags: []ucli.Flag{
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`, and no others; may be repeated"},
 					&ucli.BoolFlag{Name: "new-secret", Usage: "give the token a new secret; the old one stops working immediately"},
 					&ucli.StringFlag{Name: "sender", Usage: "accept only Standard Webhooks messages signed with `KEY`: whsec_… or whpk_…"},
+					expires,
 				},
 			},
-			{Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Action: a.inRepo(a.tokenRevoke)},
+			{Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Action: a.withTokens(a.tokenRevoke)},
 		},
 	}
+}
+
+// withTokens makes an action on the tokens of the ledger. They are on its host, unless a server of this folder runs the command.
+func (a *app) withTokens(action func(*ucli.Context, *repo.Repository, token.Store) error) ucli.ActionFunc {
+	return a.inRepo(func(c *ucli.Context, r *repo.Repository) error {
+		if _, err := flags.Expiry(c, time.Now()); c.IsSet("expires") && err != nil {
+			return err
+		}
+		if !a.hosted() || a.forwarded != nil {
+			return action(c, r, token.Folder(metadir.Path(r.Dir(), "")))
+		}
+		at, err := a.hosts().Locate("")
+		if err := cmp.Or(err, a.refresh()); err != nil {
+			return err
+		}
+		return a.hosts().With(at, func(s hostcmd.Session) error { return action(c, r, s.Tokens(a.ctx, at.Path())) })
+	})
+}
+
+// expiryText says when a token expires, or returns "".
+func (a *app) expiryText(t token.Token) string {
+	switch {
+	case t.Expires.IsZero():
+		return ""
+	case t.Expired():
+		return "expired " + a.Date(t.Expires)
+	}
+	return "expires " + a.Date(t.Expires)
 }
 
 type tokenJSON struct {
@@ -50,14 +83,15 @@ type tokenJSON struct {
 	Account objectstore.Account `json:"account"`
 	Calls   []string            `json:"calls"`
 	Secret  string              `json:"secret,omitempty"` // of a new token
+	Expires time.Time           `json:"expires,omitzero"`
 }
 
 func tokenOf(t token.Token) tokenJSON {
-	return tokenJSON{Name: t.Name, Account: keys.Account(t.Key), Calls: append([]string{}, t.Calls...)}
+	return tokenJSON{Name: t.Name, Account: keys.Account(t.Key), Calls: append([]string{}, t.Calls...), Expires: t.Expires}
 }
 
-func (a *app) tokens(c *ucli.Context, r *repo.Repository) error {
-	list, err := token.List(metadir.Path(r.Dir(), ""))
+func (a *app) tokens(c *ucli.Context, r *repo.Repository, store token.Store) error {
+	list, err := store.Load()
 	if err != nil {
 		return err
 	}
@@ -69,7 +103,7 @@ func (a *app) tokens(c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 		roles := slicesx.Map(grants, func(g dd.RoleRecord) string { return string(g.Role) + " of " + human.Clean(g.Pattern) })
-		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing")})
+		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing"), a.expiryText(t)})
 	}
 	a.Columns(lines)
 	return a.document(records)
@@ -81,39 +115,39 @@ func grantsOf(r *repo.Repository, account objectstore.Account) ([]dd.RoleRecord,
 	return slices.DeleteFunc(list, func(g dd.RoleRecord) bool { return g.Account != account }), err
 }
 
-func (a *app) tokenNew(c *ucli.Context, r *repo.Repository) error {
-	name, dir := c.Args().First(), metadir.Path(r.Dir(), "")
+func (a *app) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) error {
+	name := c.Args().First()
 	actions, err := a.tokenActions(r, c.StringSlice("call"))
 	if err != nil {
 		return err
 	}
 	// The key is stored before the directory knows it, and has no secret until then. So the command can be
 	// repeated if it was interrupted, or if others must sign its changes.
-	t, err := token.Make(dir, name)
+	t, err := token.Make(store, name)
 	if err != nil {
 		return err
 	}
 	if t.Hash != nil {
 		return fault.New(fault.AlreadyExists, fmt.Sprintf("To change what it may call: aergo token edit %s --call CONTRACT.ACTION\nFor a new secret: aergo token edit %[1]s --new-secret", name), "there is a token %s already", name)
 	}
-	err = a.issueToken(r, t, actions, true)
+	err = a.issueToken(r, store, t, actions, true)
 	if i, known, e := r.Ledger().Identity(name); err != nil && e == nil && (!known || i.Account != keys.Account(t.Key)) {
-		err = errors.Join(err, token.Remove(dir, name))
+		err = errors.Join(err, token.Remove(store, name))
 	}
 	return err
 }
 
-func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository) error {
+func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Store) error {
 	name := c.Args().First()
-	t, err := token.Get(metadir.Path(r.Dir(), ""), name)
+	t, err := token.Get(store, name)
 	if err != nil {
 		return err
 	}
-	if !c.IsSet("call") && !c.Bool("new-secret") && !c.IsSet("sender") {
-		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --new-secret or --sender")
+	if !c.IsSet("call") && !c.Bool("new-secret") && !c.IsSet("sender") && !c.IsSet("expires") {
+		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --expires, --new-secret or --sender")
 	}
 	if c.IsSet("sender") {
-		if t, err = token.SignedBy(metadir.Path(r.Dir(), ""), name, c.String("sender")); err != nil {
+		if t, err = token.SignedBy(store, name, c.String("sender")); err != nil {
 			return err
 		}
 	}
@@ -125,7 +159,7 @@ func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	return a.issueToken(r, t, actions, c.Bool("new-secret"))
+	return a.issueToken(r, store, t, actions, c.Bool("new-secret"))
 }
 
 // tokenAction is an action that a token may call.
@@ -172,7 +206,7 @@ func (a *app) tokenActions(r *repo.Repository, names []string) (list []tokenActi
 }
 
 // issueToken gives a token its rights and, if asked, a new secret.
-func (a *app) issueToken(r *repo.Repository, t token.Token, actions []tokenAction, renew bool) error {
+func (a *app) issueToken(r *repo.Repository, store token.Store, t token.Token, actions []tokenAction, renew bool) error {
 	curl, err := a.curl()
 	if err != nil {
 		return err
@@ -180,19 +214,28 @@ func (a *app) issueToken(r *repo.Repository, t token.Token, actions []tokenActio
 	if done, err := a.admit(r, t, r.Ledger().Current(), len(actions) > 0); done || err != nil {
 		return err
 	}
-	dir, calls, example := metadir.Path(r.Dir(), ""), []string{}, "/status"
+	calls, example := []string{}, "/status"
 	for _, x := range actions {
 		if example == "/status" && x.Name != "*" {
 			example = "/calls --json '" + exampleCall(x.contract, x.Action) + "'"
 		}
 		calls = append(calls, x.String())
 	}
-	if t, err = token.Allow(dir, t.Name, calls); err != nil {
+	if t, err = token.Allow(store, t.Name, calls); err != nil {
 		return err
+	}
+	if a.cmd.IsSet("expires") {
+		at, err := flags.Expiry(a.cmd, time.Now())
+		if err == nil {
+			t, err = token.Expire(store, t.Name, at)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	secret := ""
 	if renew {
-		if secret, err = token.Issue(dir, t.Name); err != nil {
+		if secret, err = token.Issue(store, t.Name); err != nil {
 			return err
 		}
 	}
@@ -206,6 +249,9 @@ func (a *app) issueToken(r *repo.Repository, t token.Token, actions []tokenActio
 	} else {
 		a.Done("Token %s can read, and call %s.", t.Name, what)
 	}
+	if text := a.expiryText(t); text != "" {
+		a.Say("  It %s.", text)
+	}
 	if renew {
 		a.Say("  Its secret is shown only now: %s", secret)
 		if curl != "" {
@@ -217,7 +263,7 @@ func (a *app) issueToken(r *repo.Repository, t token.Token, actions []tokenActio
 	}
 	if curl == "" {
 		a.Next("aergo serve --listen :7070, because the server does not accept connections from other machines now")
-	} else if a.forwarded == nil {
+	} else if a.forwarded == nil && !a.hosted() {
 		a.Next("aergo serve")
 	}
 	return nil
@@ -288,13 +334,17 @@ func (a *app) admit(r *repo.Repository, t token.Token, branch string, calls bool
 	if !slices.ContainsFunc(grants, func(g dd.RoleRecord) bool { return !calls || g.Role == dd.Writer || g.Role == dd.Producer }) {
 		list = append(list, dd.Grant{Role: role, Pattern: branch, Account: account})
 	}
-	return a.changes(r, list)
+	return a.changes(r.WithMessage(repo.TokenGrant), list)
 }
 
 // curl returns the end of a command line for the API; see serving.curl.
 func (a *app) curl() (string, error) {
 	if a.forwarded != nil {
 		return a.forwarded.Curl, nil
+	}
+	if a.hosted() {
+		at, err := a.hosts().Locate("")
+		return at.Host.URL + "/api/v1/" + at.Path(), err
 	}
 	dir := a.repo.Dir()
 	set, err := daemon.ReadSettings(dir)
@@ -304,17 +354,17 @@ func (a *app) curl() (string, error) {
 	return daemon.Curl(dir, a.daemonConfig(set).Settings)
 }
 
-func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository) error {
-	t, err := token.Revoke(metadir.Path(r.Dir(), ""), c.Args().First())
+func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository, store token.Store) error {
+	t, err := token.Revoke(store, c.Args().First())
 	if err != nil {
 		return err
 	}
-	return a.revoking(r, keys.Account(t.Key), func() error { return a.removeToken(r, t) })
+	return a.revoking(r, keys.Account(t.Key), func() error { return a.removeToken(r, store, t) })
 }
 
 // removeToken revokes the roles of a stopped token, and then deletes its key.
-func (a *app) removeToken(r *repo.Repository, t token.Token) error {
-	name, dir := t.Name, metadir.Path(r.Dir(), "")
+func (a *app) removeToken(r *repo.Repository, store token.Store, t token.Token) error {
+	name := t.Name
 	grants, err := grantsOf(r, keys.Account(t.Key))
 	if err != nil {
 		return err
@@ -325,7 +375,7 @@ func (a *app) removeToken(r *repo.Repository, t token.Token) error {
 	if done, err := a.changes(r, list); done || err != nil {
 		return err
 	}
-	if err := token.Remove(dir, name); err != nil {
+	if err := token.Remove(store, name); err != nil {
 		return err
 	}
 	a.Done("Token %s is revoked. Its transactions remain in the ledger under its name.", name)

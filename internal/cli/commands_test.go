@@ -2,6 +2,7 @@ package cli
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -14,6 +15,9 @@ func TestEachCommandHasItsFile(t *testing.T) {
 		file := "cmd_" + strings.ReplaceAll(c.Name, "-", "_") + ".go"
 		if c.Name == "test" {
 			file = "cmd_test_contracts.go" // Go would take cmd_test.go for a test
+		}
+		if below, _ := filepath.Glob("*cmd/" + file); len(below) == 1 {
+			file = below[0]
 		}
 		source, err := os.ReadFile(file)
 		if err != nil || !regexp.MustCompile(`(Name: +|Command\()"`+c.Name+`"`).Match(source) {

@@ -45,6 +45,11 @@ func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Acc
 	if set, ok := change.(dd.SetProducer); ok && !set.After.IsZero() && fault.Is(err, fault.NotDirectoryProducer) {
 		return false, fault.New(fault.NotDirectoryProducer, "Ask the new producer: put aergo request -o FILE in front of the command and send FILE. The new producer runs: aergo submit FILE", "%w", err)
 	}
+	if fault.Is(err, fault.NotDirectoryProducer) && a.hosted() {
+		if answers, err := a.deliver(nil, st); err != nil || !answers[0].Waiting {
+			return false, err
+		}
+	}
 	if fault.Is(err, fault.NotDirectoryProducer) && a.pushes() {
 		return true, a.leave(r, "", st)
 	}
@@ -80,9 +85,9 @@ func (a *app) changeAndTellBy(r *repo.Repository, key crypto.Signer, as objectst
 	var last dd.Entry
 	err := r.Ledger().DirectoryLog(a.ctx, 0, func(o dd.Entry) error {
 		last = o
-		return errEnough
+		return fault.ErrEnough
 	})
-	if enough(err) != nil {
+	if fault.Enough(err) != nil {
 		return err
 	}
 	a.names = nil

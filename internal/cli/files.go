@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -82,7 +83,7 @@ func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb str
 	}
 	switch n := len(sum.Files); {
 	case n == 1 && same+sum.Refused == 0:
-		a.Done("%s %s, %s%s", human.Clean(sum.Files[0].Path), done, fileSize(sum.Files[0].Size), where)
+		a.Done("%s %s, %s%s", human.Clean(sum.Files[0].Path), done, render.FileSize(sum.Files[0].Size), where)
 	case n+same == 0:
 	case same == 0:
 		a.Done("%s %s%s", human.Plural(n, "file"), done, where)
@@ -95,19 +96,6 @@ func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb str
 		a.nextPush()
 	}
 	return first
-}
-
-// fileSize writes the size of a file for people.
-func fileSize(n int64) string {
-	switch {
-	case n >= 10<<30:
-		return fmt.Sprintf("%d GB", n>>30)
-	case n >= 10<<20:
-		return fmt.Sprintf("%d MB", n>>20)
-	case n >= 10<<10:
-		return fmt.Sprintf("%d KB", n>>10)
-	}
-	return human.Plural(int(n), "byte")
 }
 
 // fileArgument stores a local file that is passed to an action, and returns the argument's value. text may already be such a

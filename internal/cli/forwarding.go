@@ -10,6 +10,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
@@ -27,13 +28,15 @@ import (
 // one.
 var neverForwarded = [...]string{
 	"aergo init", "aergo clone", "aergo db create", "aergo login", "aergo bundle verify", "aergo git verify", "aergo git import", "aergo demo", "aergo serve", "aergo config", "aergo test", "aergo explain", "aergo completion", "aergo version", "aergo help",
+	"aergo join", "aergo invite", "aergo org", "aergo team", "aergo device", "aergo db list", "aergo db rename", "aergo db archive", "aergo db unarchive", "aergo db delete",
 	"aergo node join", "aergo node leave", "aergo key new", "aergo contract get", "aergo contract fmt", "aergo store check", "aergo store attach", "aergo store take", "aergo store cache", "aergo store detach",
 }
 
 // forward lets the daemon of the repository run the command, if there is one. dir is the value of
 // --repo. If done is true, the command has run, and a.status is its exit status.
 func (a *app) forward(name, dir string) (done bool, err error) {
-	if a.forwarded != nil || slices.Contains(neverForwarded[:], name) {
+	never := slices.ContainsFunc(neverForwarded[:], func(command string) bool { return strings.HasPrefix(name+" ", command+" ") })
+	if a.forwarded != nil || never || (name == "aergo access" || name == "aergo remove") && a.cmd.IsSet("on") {
 		return false, nil
 	}
 	found, err := repo.Find(a.path(cmp.Or(dir, ".")))

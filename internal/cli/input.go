@@ -34,6 +34,14 @@ func (a *app) confirm(question, command string) error {
 	return err
 }
 
+// confirmOnTerminal asks for a confirmation only if there is a terminal.
+func (a *app) confirmOnTerminal(question string) error {
+	if !a.inTerminal || a.JSON {
+		return nil
+	}
+	return a.confirm(question, "")
+}
+
 // untilClear reads a table. On a terminal it asks about what is ambiguous, and reads again with the answer in the format.
 func (a *app) untilClear(format *tablefile.Format, read func() error) error {
 	for {
@@ -55,7 +63,10 @@ func (a *app) prompt(question string) (string, error) {
 	fmt.Fprintf(a.Err, "%s ", question)
 	var line string
 	err := notify.Await(a.ctx, func() (err error) {
-		line, err = bufio.NewReader(a.stdin).ReadString('\n')
+		if a.answers == nil {
+			a.answers = bufio.NewReader(a.stdin)
+		}
+		line, err = a.answers.ReadString('\n')
 		return err
 	}, func() {})
 	if err != nil {

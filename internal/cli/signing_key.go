@@ -115,3 +115,16 @@ func (a *app) reader() (crypto.Signer, error) {
 	}
 	return key, err
 }
+
+// keyOrNew opens the key to sign with. It makes that key if the user has none of its name.
+func (a *app) keyOrNew() (crypto.Signer, error) {
+	if key, err := a.reader(); key != nil || err != nil {
+		return key, err
+	}
+	made, err := a.keyFiles().Create(a.chosenKey(), nil)
+	if err != nil {
+		return nil, err
+	}
+	a.Done("Key %s made, account %s", made.Name, made.Account)
+	return a.key()
+}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/hostcmd"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/keys"
@@ -24,6 +25,11 @@ const quickExecute = 50_000
 // address of a server.
 func (a *app) source(given string, key crypto.Signer) (from repo.Source, address string, ledger objectstore.Hash, err error) {
 	given = strings.TrimPrefix(given, "file://")
+	if at, is, err := a.onHost(given); err != nil {
+		return nil, "", ledger, err
+	} else if is {
+		given = at.Address().String()
+	}
 	if strings.Contains(given, "://") {
 		at, err := sync.ParseAddress(given)
 		return &sync.Client{Address: at, Key: key}, at.String(), at.Ledger, err
@@ -46,6 +52,18 @@ func (a *app) source(given string, key crypto.Signer) (from repo.Source, address
 	return from, address, ledger, err
 }
 
+// onHost completes the address of a ledger on a host that the user has joined. A folder or file of that name comes first.
+func (a *app) onHost(given string) (at hostcmd.Place, is bool, err error) {
+	if _, noFile := a.disk.Stat(a.path(given)); noFile == nil || a.forwarded != nil {
+		return at, false, nil
+	}
+	at, is, err = a.hosts().Hosts.Parse(given)
+	if !strings.Contains(given, at.Ledger.String()) && (a.repo != nil || a.cmd.IsSet("ledger")) { // these know the id better
+		at.Ledger = objectstore.Hash{}
+	}
+	return at, is && at.Name != "", err
+}
+
 // stranger adds to an access error the command with which the owner grants the role.
 func (a *app) stranger(key crypto.Signer, role dd.Role, err error) error {
 	if !fault.Is(err, fault.PermissionDenied) {
@@ -57,6 +75,6 @@ func (a *app) stranger(key crypto.Signer, role dd.Role, err error) error {
 	if key == nil {
 		return fault.New(fault.PermissionDenied, "To read a private ledger you need a key: aergo key new default. Then run this command again.", "%w", err)
 	}
-	return fault.New(fault.PermissionDenied, "If the ledger exists, send this command to its owner, who can grant you access:\naergo grant "+string(role)+" --to "+string(keys.Account(key))+" --branch main\n"+
+	return fault.New(fault.PermissionDenied, "If the ledger exists, send this command to its owner, who can grant you access:\naergo grant "+string(role)+" --to "+string(keys.Account(key))+"\n"+
 		"To list you under a name, the owner also runs: aergo identity add NAME "+human.ShellWord(strings.TrimSpace(keys.PublicLine(key, ""))), "%w", err)
 }

@@ -54,7 +54,7 @@ func Guard(state dd.State, b branch.Header, rec branch.MergeRecord) error {
 		}
 		err := dd.VerifyApproval(state, dd.SignedApproval{Seal: a.Seal, Approval: dd.Approval{
 			Version: 1, Ledger: state.Ledger(), Branch: b.Branch, Source: rec.AskedFor(), Account: a.Account, Created: a.Created,
-			Target: seen[i].Target, Request: seen[i].Request}})
+			Target: seen[i].Target, Request: seen[i].Request, Effect: seen[i].Effect}})
 		if err != nil {
 			return err
 		}

@@ -64,6 +64,9 @@ func (v *run) admitted(b branch.Block, state dd.State, txs []ledger.Body, verifi
 		if bound := string(h.Branch); bound != sqlcontract.AnyBranch && bound != string(b.Branch[:]) && b.MergeRecord.IsZero() {
 			return fmt.Errorf("transaction %s is not allowed in this block: it was signed for another branch", t.Id.Short())
 		}
+		if err := CheckProposal(state, rec, h); err != nil && b.MergeRecord.IsZero() { // accepted checks the others
+			return fmt.Errorf("transaction %s is not allowed in this block: %w", t.Id.Short(), err)
+		}
 		keys := verified[i].Keys()
 		who := string(h.Account) + string(keys)
 		if asked[who] {

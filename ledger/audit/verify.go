@@ -334,10 +334,15 @@ func (v *run) executed(b branch.Block, parent branch.Header, state dd.State, txs
 		v.report.OtherEngine++
 		return nil
 	}
+	if err := CheckParent(v.r, state, b.Branch, branch.Block{ID: b.Parents[0], Header: parent}); err != nil {
+		return err
+	}
 	var m *merged
 	if !b.MergeRecord.IsZero() {
 		var err error
-		m, err = v.record(b, bodies, receipts)
+		if m, err = v.record(b, bodies, receipts); err == nil {
+			err = v.accepted(b, parent, state, m.MergeRecord, bodies)
+		}
 		if fault.Is(err, branch.ShallowCode) {
 			v.report.Unjudged++
 			return nil

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -59,6 +60,13 @@ func contained(r *ledger.Ledger, rec branch.Record) error {
 // producer are the same for everybody.
 func Registration(r *ledger.Ledger, name string) (dd.Change, error) {
 	rec, err := r.Record(name)
+	if err != nil {
+		return nil, err
+	}
+	head, err := branch.Head(r.Store(), rec.ID)
+	if err == nil {
+		err = audit.CheckNoProposals(r, "a registered branch", head, "")
+	}
 	return dd.RegisterBranch{
 		Name: string(rec.Name), Creator: rec.Creator, Salt: rec.Salt, Producer: rec.Creator, Policy: rec.Policy, First: rec.From,
 	}, err

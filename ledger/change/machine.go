@@ -31,6 +31,11 @@ func Appoint(r *ledger.Ledger, from objectstore.Account, descriptor []byte) (lis
 
 // Known returns the changes that give a machine its role and a name, if it lacks them.
 func Known(r *ledger.Ledger, descriptor []byte) (list []dd.Change, err error) {
+	return KnownAs(r, descriptor, "machine")
+}
+
+// KnownAs is Known with another name. If the name is taken, it gets a number.
+func KnownAs(r *ledger.Ledger, descriptor []byte, base string) (list []dd.Change, err error) {
 	s, err := r.DD().Head()
 	if err != nil {
 		return nil, err
@@ -48,14 +53,14 @@ func Known(r *ledger.Ledger, descriptor []byte) (list []dd.Change, err error) {
 	if _, named, err := s.NameOf(machine); err != nil {
 		return nil, err
 	} else if !named {
-		name := "machine"
+		name := base
 		for i := 2; ; i++ {
 			if _, taken, err := s.Identity(name); err != nil {
 				return nil, err
 			} else if !taken {
 				break
 			}
-			name = fmt.Sprintf("machine-%d", i)
+			name = fmt.Sprintf("%s-%d", base, i)
 		}
 		list = append(list, dd.AddIdentity{Name: name, Descriptor: descriptor})
 	}

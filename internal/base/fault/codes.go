@@ -166,6 +166,8 @@ const (
 	InvariantRequired       = "AG0555"
 	HeadMovedExternally     = "AG0556"
 	RestoredFolder          = "AG0557"
+	ProposalNotAccepted     = "AG0558"
+	InvalidInvitation       = "AG0559"
 	NewerEngine             = "AG0560"
 	QuerySpaceExceeded      = "AG0570"
 	QuerySpaceInUse         = "AG0571"
@@ -241,6 +243,10 @@ const (
 	ReplayDiffers          = "AG0752"
 	CallsExcluded          = "AG0753"
 	NotFastForward         = "AG0754"
+	Rejected               = "AG0755"
+	NotHosted              = "AG0756"
+	Archived               = "AG0757"
+	MergeRequestClosed     = "AG0758"
 )
 
 // Network.

@@ -31,3 +31,12 @@ func (e Extensions) Check(known func(key uint64) bool) error {
 	}
 	return nil
 }
+
+// With returns a copy of the extensions that has a value under a key.
+func (e Extensions) With(key uint64, value any) (Extensions, error) {
+	with := Extensions{}
+	maps.Copy(with, e)
+	data, err := Marshal(value)
+	with[key] = data
+	return with, err
+}

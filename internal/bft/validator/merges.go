@@ -303,7 +303,7 @@ func (n *node) proposeMerge(ctx context.Context, bc BlockContext, merges []reque
 		case err == nil:
 			n.slowMerges.Store(max(0, n.slowMerges.Load()-1))
 			return made, nil
-		case fault.Is(err, fault.ApprovalsMissing), fault.Is(err, fault.NotFinal): // not ready yet
+		case fault.Is(err, fault.ApprovalsMissing), fault.Is(err, fault.ProposalNotAccepted), fault.Is(err, fault.NotFinal): // not ready yet
 		case errors.Is(err, evm.ErrMissing): // another leader may have the module
 			refusals[st.ID] = evm.Refused(err)
 		case errors.Is(err, sqlcontract.ErrUndecided):

@@ -10,11 +10,11 @@ import (
 )
 
 // explained are the commands that sign a transaction, a merge or a change of rights, and so take a message.
-var explained = strings.Fields(`call sql deploy import send put rm merge resolve pull revert cherry-pick rebase grant revoke visibility erase`)
+var explained = strings.Fields(`call sql deploy import send put rm merge resolve pull revert cherry-pick rebase grant revoke visibility erase request_reject request_withdraw`)
 
 // AddMessageFlag gives --message to a command that takes it. The flag stores its value in message.
-func AddMessageFlag(c *ucli.Command, message *string) {
-	if slices.Contains(explained, c.Name) {
+func AddMessageFlag(name string, c *ucli.Command, message *string) {
+	if slices.Contains(explained, strings.ReplaceAll(strings.TrimPrefix(name, "aergo "), " ", "_")) {
 		c.Flags = append(c.Flags, &ucli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "add the message `TEXT`", Action: func(_ *ucli.Context, text string) error {
 			*message = text
 			return wire.CheckMessage(text)

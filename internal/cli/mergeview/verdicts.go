@@ -31,6 +31,7 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 	} else if len(m.Approved) > 0 {
 		p.Say("Approved by %s.", p.Approvers(m.Approved))
 	}
+	p.proposals(m.Proposals)
 	if len(m.Shown) == 0 {
 		return
 	}
@@ -39,6 +40,21 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 		p.Say("This merge would show %s to %s, who cannot read it now. To allow that add --disclose.", source, who)
 	} else {
 		p.Say("This merge shows %s to %s, who could not read it before.", source, who)
+	}
+}
+
+// proposals says who has accepted the proposals of a merge, or who still must.
+func (p View) proposals(list []repo.Proposal) {
+	counts := map[string]int{}
+	for _, x := range list {
+		if x.AcceptedBy == "" {
+			counts[fmt.Sprintf("by %s, to be approved by %s", p.Who(x.Account), p.Who(x.Owner))]++
+		} else {
+			counts[fmt.Sprintf("by %s, approved by %s", p.Who(x.Account), p.Who(x.AcceptedBy))]++
+		}
+	}
+	for _, text := range slices.Sorted(maps.Keys(counts)) {
+		p.Say("%s %s.", human.Plural(counts[text], "proposal"), text)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/horde"
+	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -23,6 +24,8 @@ type Config struct {
 	Build string
 	// RunCommand runs a command line that has arrived at the socket, and returns its exit status.
 	RunCommand func(ctx context.Context, t Target, l *control.Link, signals <-chan os.Signal) int
+	// Test runs the contract tests of a merge request for the pages. It may be nil.
+	Test mergerequest.Tester
 	// Announce is called when the ports are open, and again after each restart. An error ends the server.
 	Announce func(Started) error
 }
@@ -50,6 +53,8 @@ type Started struct {
 	URL          string           // likewise
 	SQLAddress   string           // HOST:PORT, or empty
 	SelfSigned   bool             // the server has made its own certificate
+
+	AdminLink string // on a new host: the link for its first admin
 
 	GossipAddress string // for --join, or empty
 	NewGossipKey  bool   // the server has just made the file of the gossip key

@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/httpapi"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -98,7 +99,10 @@ func (l *hookLedger) Follow(ctx context.Context, h hook.Hook, after string, send
 			if !ok {
 				break
 			}
-			list, err := messages(h, from, u)
+			var list []hook.Message
+			if u.Events, err = mergerequest.ValidEvents(ctx, l.Repository, h.Branch, u.Events); err == nil {
+				list, err = messages(h, from, u)
+			}
 			if err != nil {
 				return err
 			}
@@ -183,7 +187,7 @@ func hookKey(id string, i, n int) string {
 }
 
 func (l *hookLedger) token(h hook.Hook) (token.Token, error) {
-	return token.Get(metadir.Path(l.Dir(), ""), h.Name)
+	return token.Get(token.Folder(metadir.Path(l.Dir(), "")), h.Name)
 }
 
 // Done implements hook.Ledger.

@@ -12,8 +12,14 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
+	"github.com/aergo-git/aergo-git/internal/server/hostapi"
+	"github.com/aergo-git/aergo-git/internal/server/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/pgwire"
 	"github.com/aergo-git/aergo-git/internal/server/tenant"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/internal/server/webdav"
+	"github.com/aergo-git/aergo-git/internal/server/webui"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -22,7 +28,13 @@ func ServeHost(ctx context.Context, c Config, root string, set tenant.Settings) 
 	for s := newServer(root, c); ; {
 		err := s.start(ctx, func() (service, error) {
 			h, err := tenant.Open(root, set, s.Log)
-			return hostService{h, root, set, make(chan struct{}, 1)}, err
+			if err != nil {
+				return nil, err
+			}
+			if err := h.UseProducerKey(); err != nil {
+				return nil, errors.Join(err, h.Close())
+			}
+			return hostService{h, hostapi.New(h), root, set, make(chan struct{}, 1)}, nil
 		})
 		if !errors.Is(err, errStuck) {
 			return err
@@ -37,6 +49,7 @@ func ServeHost(ctx context.Context, c Config, root string, set tenant.Settings) 
 // hostService is a host of many ledgers.
 type hostService struct {
 	*tenant.Host
+	api        *hostapi.Service // nil on a node
 	root       string
 	set        tenant.Settings // when the server started
 	hooksDirty chan struct{}   // a hook has changed; nil on a node
@@ -47,20 +60,55 @@ func (m hostService) gateway(s *server) gateway.Options {
 		Find: func(path string, key []byte) (l gateway.Ledger, rest string, err error) {
 			owner, rest, _ := strings.Cut(path, "/")
 			name, rest, _ := strings.Cut(rest, "/")
-			l.Repository, l.Upload, l.Done, err = m.Read(owner+"/"+name, key)
-			l.Producer = m.Key
+			l, err = m.Read(owner+"/"+name, key)
 			return l, "/" + rest, err
 		},
-		Authenticate: gateway.Authenticator("", s.handshake),
+		Authenticate: gateway.Authenticator(m.findToken, s.handshake),
 	}
+}
+
+// findToken returns the token of a request, among those of the ledger that its path names.
+func (m hostService) findToken(r *http.Request, name, secret string) (token.Token, error) {
+	if m.api == nil {
+		return token.Token{}, nil
+	}
+	path := r.URL.Path
+	for _, prefix := range []string{"/api/v1/", webdav.Prefix, "/"} {
+		if rest, is := strings.CutPrefix(path, prefix); is {
+			path = rest
+			break
+		}
+	}
+	owner, rest, _ := strings.Cut(path, "/")
+	ledger, _, _ := strings.Cut(rest, "/")
+	if gitbridge.Is(r) {
+		ledger = strings.TrimSuffix(ledger, ".git")
+	}
+	list, err := m.api.Tokens(owner+"/"+ledger, name)
+	if err != nil {
+		return token.Token{}, err
+	}
+	t, err := token.Match(list, name, secret)
+	if len(list) == 0 { // Git and others may send a name of their own to a public ledger
+		public, denied := m.Read(owner+"/"+ledger, nil)
+		if public.Done(); denied == nil {
+			err = nil
+		}
+	}
+	return t, err
 }
 
 func (m hostService) handler(s *server) http.Handler {
 	mux := http.NewServeMux()
-	if s.sql != nil {
+	if s.sql != nil && m.hasPasswords() {
 		mux.HandleFunc("POST "+PasswordPath, func(w http.ResponseWriter, r *http.Request) { m.setPassword(s, w, r) })
 	}
-	mux.Handle("/", s.routes(sync.Handler(m.Serve(s.syncOptions())), nil, nil))
+	var pages webui.Options
+	if m.api != nil {
+		pages.Host = m.List
+		m.api.Mount(mux, s.gateway, s.handshake)
+	}
+	mux.Handle("/", s.routes(sync.Handler(m.Serve(s.syncOptions())), pages, nil))
 	return mux
 }
 
@@ -100,7 +148,16 @@ func (m hostService) reload(ctx context.Context, s *server) {
 	}
 }
 
-func (hostService) describe(s *Started) { s.Place = "OWNER/NAME" }
+func (m hostService) describe(s *server, started *Started) error {
+	if started.Place = "OWNER/NAME"; s.web == nil {
+		return nil
+	}
+	once, err := m.api.InviteFirstAdmin()
+	if once != nil {
+		started.AdminLink = hosting.Link{Host: sync.Address{URL: s.url(), Server: s.pin()}, Owner: hosting.FirstOwner, Key: once}.String()
+	}
+	return err
+}
 
 func (m hostService) target(s *server, dir string) (t Target, done func()) {
 	if t.Repository, done, t.Err = m.Use(m.Place(dir)); t.Err != nil {

@@ -21,13 +21,13 @@ type HostSettings struct {
 // hostConfig is the file of a new host.
 const hostConfig = `# [accounts] and [quota] take effect as soon as this file is saved, [serve] when the server starts again.
 
-[accounts] # who may store ledgers here, each in a folder with the account's name
+[accounts] # who may store ledgers here without an invitation, each in a folder with the account's name
 # acme = "ag1..."
 
 [quota] # what the ledgers of one owner may use together; 0: no limit
 bytes = 10_000_000_000
 ledgers = 100
-requests = 600 # in a minute
+requests = 60_000 # in a minute
 cpu = 60 # seconds in a minute
 
 [store] # several hosts that have the same store serve the same ledgers; it counts when the server starts again

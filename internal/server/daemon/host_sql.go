@@ -23,12 +23,15 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// A host has no keys, so it has no tokens. For psql, the owner of a ledger gives it a password that reads with the owner's rights.
+// A ledger that a host only stores has no tokens. For psql, its owner gives it a password that reads with the owner's rights.
 const (
 	PasswordPath = "/-/password/" // OWNER/NAME follows
 	passwordFile = "password.json"
 	PasswordUser = "reader"
 )
+
+// hasPasswords is false if hosts share a store: a new password would not revoke the old one on the others.
+func (m hostService) hasPasswords() bool { return m.set.Store.Address == "" }
 
 // storedPassword is the content of passwordFile.
 type storedPassword struct {
@@ -44,14 +47,14 @@ func (m hostService) setPassword(s *server, w http.ResponseWriter, q *http.Reque
 		http.NotFound(w, q)
 		return
 	}
-	r, _, done, err := m.Stay(strings.TrimPrefix(q.URL.Path, PasswordPath), p.Key) // it refuses a key that the owner has replaced
-	defer done()
-	if err != nil || !ownedBy(r, p.Key) {
+	l, err := m.Stay(strings.TrimPrefix(q.URL.Path, PasswordPath), p.Key) // it refuses a key that the owner has replaced
+	defer l.Done()
+	if err != nil || !ownedBy(l.Repository, p.Key) {
 		http.NotFound(w, q)
 		return
 	}
 	text, _ := json.Marshal(p) // it has only plain fields
-	if err := atomicfile.Replace(metadir.Path(r.Dir(), passwordFile), text, 0o600); err != nil {
+	if err := atomicfile.Replace(metadir.Path(l.Dir(), passwordFile), text, 0o600); err != nil {
 		s.Log.Error("a password is not stored", "error", err)
 		http.Error(w, "", http.StatusInternalServerError)
 		return
@@ -74,8 +77,17 @@ type hostedDatabase struct {
 func (h *hostedDatabase) Name() string { return path.Base(h.place) }
 
 func (h *hostedDatabase) User(name string) (u pgwire.User, ok bool, err error) {
+	if h.api != nil {
+		list, err := h.api.Tokens(h.place, name)
+		if u, ok = sqlUser(list, name); ok {
+			h.key, err = keys.PublicKey(u.Key)
+		}
+		if ok || err != nil {
+			return u, ok, err
+		}
+	}
 	dir := filepath.Join(h.root, h.place)
-	if h.Place(dir) != h.place || name != PasswordUser {
+	if h.Place(dir) != h.place || name != PasswordUser || !h.hasPasswords() {
 		return u, false, nil
 	}
 	var p storedPassword
@@ -88,11 +100,8 @@ func (h *hostedDatabase) User(name string) (u pgwire.User, ok bool, err error) {
 	}
 	h.key = p.Key
 	return pgwire.User{Login: p.Login, Key: keys.Public(p.Key), May: func(string, string) error {
-		return fault.New(fault.NotProducer, "Write in your own replica, and then: aergo push. For a database that psql can write: aergo serve --sql ADDR", "this server hosts many ledgers and has no key to sign writes, so psql can only read here")
+		return fault.New(fault.NotProducer, "Write in your own replica, and then: aergo push. For psql to write, run aergo publish and aergo token new.", "this password has no key to sign writes, so psql can only read here")
 	}}, err == nil, err
 }
 
-func (h *hostedDatabase) Open() (l gateway.Ledger, err error) {
-	l.Repository, l.Charge, l.Done, err = h.Stay(h.place, h.key)
-	return l, err
-}
+func (h *hostedDatabase) Open() (gateway.Ledger, error) { return h.Stay(h.place, h.key) }

@@ -16,6 +16,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/internal/server/webui"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -104,7 +106,9 @@ func (o ledgerService) gateway(s *server) gateway.Options {
 			}
 			return l, "/" + rest, nil
 		},
-		Authenticate: gateway.Authenticator(metadir.Path(o.Dir(), ""), s.handshake),
+		Authenticate: gateway.Authenticator(func(_ *http.Request, name, secret string) (token.Token, error) {
+			return token.Find(token.Folder(metadir.Path(o.Dir(), "")), name, secret)
+		}, s.handshake),
 	}
 }
 
@@ -117,7 +121,7 @@ func (o ledgerService) handler(s *server) http.Handler {
 		}
 		return node, err == nil && (place == o.place || place == o.Ledger().ID().String())
 	}
-	return s.routes(sync.Handler(answers), o.follower, o.sso)
+	return s.routes(sync.Handler(answers), webui.Options{Login: o.sso}, o.follower)
 }
 
 // absent returns the error for a path without a ledger. It does the same reads as for a hidden ledger, so that timing does not
@@ -159,8 +163,9 @@ func (o ledgerService) work(ctx context.Context, s *server) {
 	o.hooks.Run(ctx)
 }
 
-func (o ledgerService) describe(s *Started) {
+func (o ledgerService) describe(_ *server, s *Started) error {
 	s.Ledger, s.Place, s.SSO = o.Ledger().ID(), o.place, o.sso
+	return nil
 }
 
 func (o ledgerService) target(s *server, _ string) (Target, func()) {

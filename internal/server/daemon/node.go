@@ -76,6 +76,9 @@ func (n nodeService) work(ctx context.Context, s *server) {
 	n.Run(ctx)
 }
 
-func (n nodeService) describe(s *Started) { s.Place, s.Node = horde.Folder+"/LEDGERID", n.member }
-
 func (n nodeService) close() error { return errors.Join(n.hostService.close(), n.Hub.Close()) }
+
+func (n nodeService) describe(_ *server, s *Started) error {
+	s.Place, s.Node = horde.Folder+"/LEDGERID", n.member
+	return nil
+}

@@ -10,7 +10,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
 	"github.com/aergo-git/aergo-git/internal/server/httpapi"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
-	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/internal/server/webdav"
 	"github.com/aergo-git/aergo-git/internal/server/webui"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -18,8 +17,9 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// routes returns the handler for sync, the API and browsers. The follower and the provider are nil on a host of many ledgers.
-func (s *server) routes(copies *sync.Server, follows *Follower, provider *sso.Provider) http.Handler {
+// routes returns the handler for sync, the API and browsers. pages has the options that depend on the kind of server. The follower is nil on a
+// host of many ledgers.
+func (s *server) routes(copies *sync.Server, pages webui.Options, follows *Follower) http.Handler {
 	s.replication = copies
 	g := s.gateway
 	server := ""
@@ -27,7 +27,7 @@ func (s *server) routes(copies *sync.Server, follows *Follower, provider *sso.Pr
 		server = s.pin().String()
 	}
 	s.pages = webui.New(webui.Options{
-		Gateway: g, Greeted: copies.Greeted, Server: server, Clone: s.address, Login: provider,
+		Gateway: g, Greeted: copies.Greeted, Server: server, Clone: s.address, Login: pages.Login, Host: pages.Host, Test: s.Test,
 		Copies: func(l *ledger.Ledger, who func(objectstore.Account) string) ([]jsonview.Copy, error) {
 			return CompareReplicas(l, follows, copies, who)
 		},

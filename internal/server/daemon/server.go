@@ -52,7 +52,7 @@ type service interface {
 	gateway(*server) gateway.Options // says how to find the ledgers and to authenticate clients
 	handler(*server) http.Handler    // serves all HTTP requests
 	healthy() error
-	describe(*Started)
+	describe(*server, *Started) error
 	// target returns what a command in a repository's folder works on. done is called after the command.
 	target(s *server, dir string) (t Target, done func())
 	work(ctx context.Context, s *server) // runs background work until ctx ends
@@ -168,7 +168,9 @@ func (s *server) announce(what service) (err error) {
 	if s.gossip != nil {
 		started.GossipAddress = s.gossip.Address()
 	}
-	what.describe(&started)
+	if err := what.describe(s, &started); err != nil {
+		return err
+	}
 	if s.web != nil {
 		started.URL, started.CloneAddress = s.url(), s.address(started.Place, started.Ledger)
 		started.Invite = func(key []byte) string { return s.url() + s.pages.Invite(key, started.Place) }

@@ -35,12 +35,18 @@ func (s *server) serveSQL(ctx context.Context, opts pgwire.Options) error {
 // serveSQL runs the PostgreSQL port until ctx ends.
 func (o ledgerService) serveSQL(ctx context.Context, s *server) error {
 	opts := pgwire.Options{Ledger: o.gatewayLedger(s), Name: o.place, Log: s.Log, User: func(name string) (u pgwire.User, ok bool, err error) {
-		list, err := token.List(metadir.Path(o.Dir(), ""))
-		i := slices.IndexFunc(list, func(t token.Token) bool { return t.Name == name && t.Hash != nil && t.Sender == "" })
-		if i < 0 || err != nil {
-			return u, false, err
-		}
-		return pgwire.User{Login: list[i].Login, Key: list[i].Key, May: list[i].May}, true, nil
+		list, err := token.Folder(metadir.Path(o.Dir(), "")).Load()
+		u, ok = sqlUser(list, name)
+		return u, ok, err
 	}}
 	return s.serveSQL(ctx, opts)
+}
+
+// sqlUser returns the user of a token that can log in now.
+func sqlUser(list []token.Token, name string) (pgwire.User, bool) {
+	i := slices.IndexFunc(list, func(t token.Token) bool { return t.Name == name && t.Hash != nil && t.Sender == "" && !t.Expired() })
+	if i < 0 {
+		return pgwire.User{}, false
+	}
+	return pgwire.User{Login: list[i].Login, Key: list[i].Key, May: list[i].May}, true
 }

@@ -29,20 +29,20 @@ func TokenClient(t token.Token) Client {
 	return c
 }
 
-// Authenticator returns a function for [Options.Authenticate]. It accepts the tokens that are stored in the folder tokens,
-// and the keys for which handshake vouches. A host has no tokens: it passes an empty folder name.
-func Authenticator(tokens string, handshake func(*http.Request) (key []byte, err error)) func(*http.Request) (Client, error) {
+// Authenticator returns a function for [Options.Authenticate]. It accepts the tokens that find returns for a request, and the keys for which
+// handshake vouches. If find returns no token and no error, the client is anonymous.
+func Authenticator(find func(r *http.Request, name, secret string) (token.Token, error), handshake func(*http.Request) (key []byte, err error)) func(*http.Request) (Client, error) {
 	return func(r *http.Request) (Client, error) {
 		name, secret, ok := r.BasicAuth()
-		if !ok || tokens == "" {
+		if !ok {
 			key, err := handshake(r)
 			return Client{Key: key}, err
 		}
 		if err := http.NewCrossOriginProtection().Check(r); err != nil { // a browser would add the token to the requests of any page
 			return Client{}, fault.New(fault.PermissionDenied, "", "the request was refused, because a page of another site has sent it (protection against cross-site request forgery)")
 		}
-		t, err := token.Find(tokens, name, secret)
-		if err != nil {
+		t, err := find(r, name, secret)
+		if err != nil || t.Name == "" {
 			return Client{}, err
 		}
 		return TokenClient(t), nil

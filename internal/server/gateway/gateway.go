@@ -35,15 +35,22 @@ type Ledger struct {
 	Connected func() bool
 
 	// These fields are set only by a host, which closes idle ledgers.
-	Upload func(bytes int) error // counts uploaded bytes against the quota, and fails if it is exceeded
-	Charge func() error          // counts one more request of a long session, and fails if the quota is used up
-	Done   func()                // releases the ledger; it is called by the same goroutine as Find, also if Find fails
+	Upload  func(bytes int) error // prepares a write and counts its bytes; fails if the quota is exceeded
+	Charge  func() error          // counts one more request of a long session, and fails if the quota is used up
+	Publish func() error          // prepares the signing of heads
+	Closing <-chan struct{}       // a long session must end when it is closed
+	Done    func()                // releases the ledger; it is called by the same goroutine as Find, also if Find fails
 }
 
 func (l Ledger) connected() bool { return l.Connected != nil && l.Connected() }
 
 // Prove makes a proof. If the server does not produce the branch, the proof needs a head that the producer has published.
 func (l Ledger) Prove(with func(by crypto.Signer) ([]byte, error)) ([]byte, error) {
+	if l.Publish != nil {
+		if err := l.Publish(); err != nil {
+			return nil, err
+		}
+	}
 	data, err := with(l.Producer)
 	if l.Producer != nil && ledger.IsDenial(err) {
 		data, err = with(nil)

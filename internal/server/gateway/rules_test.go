@@ -164,7 +164,7 @@ func newFollower(t *testing.T) follower {
 	address := strings.TrimPrefix(f.producer.url, "http://")
 	f.link = w.proxy(address)
 	w.ok("", "clone", strings.Replace(f.producer.clone, address, f.link.Addr().String(), 1), "replica")
-	w.check(token.Put(w.path("replica/.aergo"), w.till.Token))
+	w.check(token.Put(token.Folder(w.path("replica/.aergo")), w.till.Token))
 	f.server = w.serve("replica")
 	w.ok("replica", "follow")
 	w.until("  connected", "replica", "sync")

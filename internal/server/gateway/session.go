@@ -94,6 +94,11 @@ func (s *Session) MayRead() error {
 // Renew repeats the checks of Open for a session that lasts longer than one request. c is the client as its credentials
 // identify it now. The session must end if Renew fails: its account was banned, lost its roles, or no longer has this key.
 func (s *Session) Renew(c Client) error {
+	if s.Charge != nil { // first, because it reads what other hosts have written
+		if err := s.Charge(); err != nil {
+			return err
+		}
+	}
 	now := Session{Ledger: s.Ledger, Client: c, View: s.View}
 	if err := now.identify(); err != nil {
 		return err
@@ -104,9 +109,7 @@ func (s *Session) Renew(c Client) error {
 	if err := now.MayRead(); err != nil {
 		return err
 	}
-	if s.Client, s.Member = c, now.Member; s.Charge != nil {
-		return s.Charge()
-	}
+	s.Client, s.Member = c, now.Member
 	return nil
 }
 

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"crypto"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -115,7 +116,7 @@ func (s *Session) run(ctx context.Context, node repo.Node, list []request.Reques
 		}
 	}
 	defer s.Slot.yield(ctx)()
-	answers, err := node.Accept(context.WithoutCancel(ctx), s.Account, list)
+	answers, err := s.accept(context.WithoutCancel(ctx), node, list)
 	if err != nil {
 		return nil, err
 	}
@@ -131,6 +132,30 @@ func (s *Session) run(ctx context.Context, node repo.Node, list []request.Reques
 		}
 	}
 	return answers, nil
+}
+
+// accept is Node.Accept. On a host it tries again if another host has written meanwhile; no request runs twice.
+func (s *Session) accept(ctx context.Context, node repo.Node, list []request.Request) (answers []repo.Answer, err error) {
+	if answers, err = node.Accept(ctx, s.Account, list); s.Upload == nil || !fault.Is(err, fault.Fenced) {
+		return answers, err
+	}
+	err = Unfenced(func() (err error) {
+		if err = s.Upload(0); err == nil {
+			answers, err = node.Accept(ctx, s.Account, list)
+		}
+		return err
+	})
+	return answers, err
+}
+
+// Unfenced runs write again while it fails because another host has taken the write lease. write must take the lease itself.
+func Unfenced(write func() error) error {
+	for began, pause := time.Now(), 5*time.Millisecond; ; pause = min(2*pause, 200*time.Millisecond) {
+		if err := write(); !fault.Is(err, fault.Fenced) || time.Since(began) > producerTimeout {
+			return err
+		}
+		time.Sleep(rand.N(pause)) // two hosts must not take the lease from each other in step
+	}
 }
 
 // Await replaces the pending answers by those of the producer, if it is connected and answers in time. The commands that a server

@@ -108,7 +108,7 @@ func (w *world) until(want, folder string, args ...string) {
 func (w *world) newToken(folder, name string, flags ...string) user {
 	w.Helper()
 	out := w.ok(folder, append([]string{"token", "new", name}, flags...)...)
-	t, err := token.Get(w.path(folder+"/.aergo"), name)
+	t, err := token.Get(token.Folder(w.path(folder+"/.aergo")), name)
 	w.check(err)
 	return w.withKeyFile(user{Token: t, secret: regexp.MustCompile(`only now: (\S+)`).FindStringSubmatch(out)[1]})
 }

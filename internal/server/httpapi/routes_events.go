@@ -74,6 +74,8 @@ func (c *call) stream(ctx context.Context, w http.ResponseWriter, r *http.Reques
 	defer stop()
 	go func() {
 		select {
+		case <-c.Closing:
+			stop()
 		case <-c.gateway.Ending:
 			stop()
 		case <-ctx.Done():

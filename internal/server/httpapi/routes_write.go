@@ -105,6 +105,7 @@ func writeRoutes(api huma.API) {
 
 			Target  string `json:"target,omitempty" pattern:"^[0-9a-f]{64}$" doc:"head of the target branch that was reviewed (default: its present head)"`
 			Request string `json:"request,omitempty" pattern:"^[0-9a-f]{64}$" dependentRequired:"target" doc:"id of the merge request that was reviewed"`
+			Effect  string `json:"effect,omitempty" pattern:"^[0-9a-f]{64}$" dependentRequired:"target" doc:"effect of the reviewed preview, if it has proposals"`
 		} `nameHint:"UnsignedApproval"`
 	}) (out Prepared, err error) {
 		what := repo.ApprovePreview{Approve: repo.Approve{Source: in.Body.Source, Into: in.Body.Into}}
@@ -113,6 +114,9 @@ func writeRoutes(api huma.API) {
 		}
 		if in.Body.Request != "" && err == nil {
 			what.Request, err = objectstore.ParseHash(in.Body.Request)
+		}
+		if in.Body.Effect != "" && err == nil {
+			what.Effect, err = objectstore.ParseHash(in.Body.Effect)
 		}
 		if err != nil {
 			return out, err

@@ -156,3 +156,14 @@ func Shorten(s string, n int) string {
 	}
 	return s
 }
+
+// Branches names the branches that the pattern of a role covers.
+func Branches(pattern string) string {
+	switch {
+	case pattern == "*":
+		return "all branches"
+	case strings.Contains(pattern, "*"):
+		return "the branches " + pattern
+	}
+	return "branch " + pattern
+}

@@ -47,10 +47,11 @@ type Call struct {
 	Gas         uint64 `json:"gas" doc:"gas used by the transaction"`
 	Changed     uint64 `json:"changed" doc:"number of changed rows"`
 	Message     string `json:"message,omitempty" doc:"the signer's message"`
+	Proposed    bool   `json:"proposed,omitempty" doc:"true for a proposal, which a merge brings only with an approval"`
 }
 
 func CallOf(c ledger.CallSummary) Call {
-	return Call{ID(c.Transaction), c.Text, string(c.Account), c.Status.String(), c.Code, c.Reason, c.Gas, c.Changed, c.Message}
+	return Call{ID(c.Transaction), c.Text, string(c.Account), c.Status.String(), c.Code, c.Reason, c.Gas, c.Changed, c.Message, c.Proposed}
 }
 
 // Entry is a line of log.

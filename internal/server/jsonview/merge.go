@@ -40,6 +40,9 @@ type Merge struct {
 	Void      []string `json:"void_approvals,omitempty"` // accounts that approved another effect than the merge has now
 	Restarted bool     `json:"restarted,omitempty"`      // the branch has begun again at target, and the verdicts are about its own calls
 
+	Proposals []Proposal `json:"proposals,omitempty"`
+	Effect    string     `json:"effect,omitempty"` // hash of their row changes, which an approval names
+
 	// Only for a merge by cell. With --dry-run, every kind of merge has changes.
 	ByCellBecause string       `json:"by_cell_because,omitempty"` // why an automatic merge became one
 	SideEffects   []SideEffect `json:"side_effects,omitempty"`
@@ -54,6 +57,13 @@ type Merge struct {
 	Joined []Joined `json:"joined,omitempty"` // contracts of which both sides deployed a new version
 
 	Preview *Preview `json:"preview,omitempty"`
+}
+
+// Proposal is a change that needs the approval of somebody who has the right to make it.
+type Proposal struct {
+	Call
+	Owner      string `json:"owner"`
+	AcceptedBy string `json:"accepted_by,omitempty"`
 }
 
 // SideEffect has the other cells of a call that has written a conflicting cell.
@@ -115,6 +125,9 @@ func MergeOf(m repo.MergeResult) Merge {
 		Verdicts: []Verdict{}, Part: ID(m.Part), Left: m.Left, Policy: m.Policy, Rows: m.Rows, Conflicts: Conflicts(m.Conflicts), Patch: ID(m.Patch),
 		Approved: Accounts(m.Approved), Missing: m.Missing, ShownTo: Accounts(m.Shown), Chosen: slicesx.Map(m.Chosen, ChoiceOf), Changes: Rows(m.Changes),
 		Void: Accounts(m.Void), Restarted: m.Restarted, ByCellBecause: m.ByCellBecause, SideEffects: slicesx.Map(m.SideEffects, sideEffectOf),
+	}
+	for _, p := range m.Proposals {
+		j.Effect, j.Proposals = ID(m.Effect), append(j.Proposals, Proposal{CallOf(p.CallSummary), string(p.Owner), string(p.AcceptedBy)})
 	}
 	if m.Blocks > 1 {
 		j.Blocks = m.Blocks

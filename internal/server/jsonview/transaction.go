@@ -37,6 +37,7 @@ type Result struct {
 	Branch      string           `json:"branch,omitempty"`
 	Repeated    bool             `json:"repeated,omitempty" doc:"true if the transaction ran earlier and this is its original receipt"`
 	Waiting     bool             `json:"waiting,omitempty" doc:"true if the transaction is queued for the branch's producer"`
+	Proposed    bool             `json:"proposed,omitempty" doc:"true for a proposal, which a merge brings only with an approval"`
 	Gas         uint64           `json:"gas" doc:"gas used by the transaction"`
 	Fee         uint64           `json:"fee,omitempty" doc:"fee paid, in billionths of the ledger's coin"`
 	Payer       string           `json:"payer,omitempty" doc:"account that paid the fee"`
@@ -55,7 +56,7 @@ func ResultOf(res repo.Result) Result {
 	}
 	return Result{
 		Status: r.Status.String(), Code: r.Code, Reason: ReasonOf(r), Transaction: ID(res.Transaction),
-		Block: ID(res.Block), Stage: stage, Branch: res.Branch, Repeated: res.Repeated, Gas: r.Gas, Fee: r.Fee, Payer: r.Payer, Columns: r.Columns,
+		Block: ID(res.Block), Stage: stage, Branch: res.Branch, Repeated: res.Repeated, Proposed: res.Proposed, Gas: r.Gas, Fee: r.Fee, Payer: r.Payer, Columns: r.Columns,
 		Rows: Objects(r.Columns, r.Rows), Events: Events(r.Events), Changes: Rows(res.Changes),
 	}
 }

@@ -233,7 +233,7 @@ func TestBranchesOfATool(t *testing.T) {
 			t.Errorf("%s: %s, want %s", sql, got, want)
 		}
 	}
-	m.is(one(b, "ALTER TABLE shop.item ADD COLUMN x TEXT"), "55000") // alice owns the contract
+	m.is(one(b, "ALTER TABLE shop.item ADD COLUMN x TEXT"), "") // a proposal, because alice owns the contract
 	m.is(one(main, "CALL aergo_branch.merge('agent/a')"), "42501")
 	m.is(one(main, "CREATE TABLE mine.t (id INTEGER PRIMARY KEY)"), "42501")
 	m.is(one(m.user("excel", "market"), "CALL aergo_branch.create('agent/c')"), "42501") // its token has a list of calls

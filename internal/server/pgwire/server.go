@@ -158,6 +158,7 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 	if c.hosted != nil {
 		c.Ledger, err = c.hosted.Open()
 		defer c.Ledger.Done()
+		defer closeOn(c.Ledger.Closing, conn)()
 	}
 	if err == nil {
 		err = c.open(database, user)
@@ -174,6 +175,19 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 	defer c.close()
 	_ = conn.SetDeadline(time.Time{})
 	return c.run(ctx)
+}
+
+// closeOn closes a connection when a channel is closed, until stop is called.
+func closeOn(signal <-chan struct{}, conn net.Conn) (stop func()) {
+	stopped := make(chan struct{})
+	go func() {
+		select {
+		case <-signal:
+			_ = conn.Close() // the session ends at its next read
+		case <-stopped:
+		}
+	}()
+	return func() { close(stopped) }
 }
 
 // begin reads the first messages, and goes over to TLS. It returns nil after a request to cancel.

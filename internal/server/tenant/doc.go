@@ -8,6 +8,5 @@
 // With a shared object store, several hosts serve the same ledgers, and their folders are caches. A host reads the log of a
 // ledger before each response, and acquires the ledger's write lease when a client writes.
 //
-// The host has no key of any ledger: it can withhold blocks, but cannot make any. Only a node of package horde has a key of
-// its own, which a ledger can name as its standby.
+// The host has no key of any person. It makes the blocks of the ledgers that have appointed its key, and only stores and relays the others.
 package tenant

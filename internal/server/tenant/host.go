@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/server/hosting"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
@@ -72,10 +74,11 @@ func (s Settings) Check() error {
 
 // Host has the ledgers of a folder.
 type Host struct {
-	// Key makes the blocks of ledgers that have appointed it. It is nil unless the host is a node. Set it before Serve.
+	// Key makes the blocks of ledgers that have appointed it. It may be nil. Set it before Serve, see UseProducerKey.
 	Key crypto.Signer
 	// Health has the problems of the background work of the host and of its open ledgers.
-	Health *health.Board
+	Health  *health.Board
+	Records Records
 
 	log   *slog.Logger
 	root  string
@@ -91,7 +94,7 @@ type Host struct {
 	stamps        map[string]string           // of the entries in the index
 	usage         map[string]*ownerUsage      // by the owner's folder
 	changeSignals map[string]chan struct{}    // closed when the ledger at a place has changed
-	places        map[string]string           // by the ids of the ledgers
+	places        map[string][]string         // by the ids of the ledgers
 	published     map[string]publishedReaders // by place
 	scanErr       error                       // the problems that the last scan has found
 	end           chan struct{}
@@ -119,6 +122,7 @@ type openRepo struct {
 	used    time.Time
 	retired bool          // its last user closes it
 	closed  chan struct{} // set when it is retired, or is being closed
+	next    *openRepo     // takes its place when it is closed, so that nobody opens it meanwhile
 }
 
 // Open opens the host in a folder.
@@ -133,11 +137,15 @@ func Open(root string, set Settings, log *slog.Logger) (*Host, error) {
 			return nil, err
 		}
 	}
+	records, err := openRecords(root, shared)
+	if err != nil {
+		return nil, fmt.Errorf("opening the host's records: %w", err)
+	}
 	db, err := objectstore.Open(filepath.Join(root, indexFolder), objectstore.Options{})
 	if err != nil {
 		return nil, fmt.Errorf("opening the host's index: %w", err)
 	}
-	h := &Host{Health: &health.Board{Log: log}, log: log, settings: set, root: root, index: index{db}, store: shared, open: map[string]*openRepo{}, creating: map[string]bool{}, stamps: map[string]string{}, usage: map[string]*ownerUsage{}, changeSignals: map[string]chan struct{}{}, places: map[string]string{}, published: map[string]publishedReaders{}, end: make(chan struct{})}
+	h := &Host{Records: records, Health: &health.Board{Log: log}, log: log, settings: set, root: root, index: index{db}, store: shared, open: map[string]*openRepo{}, creating: map[string]bool{}, stamps: map[string]string{}, usage: map[string]*ownerUsage{}, changeSignals: map[string]chan struct{}{}, places: map[string][]string{}, published: map[string]publishedReaders{}, end: make(chan struct{})}
 	if err := h.index.each(func(place string, e entry) { h.entryChanged(place, entry{}, e) }); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
@@ -194,10 +202,19 @@ func IsPlace(place string) bool {
 	return ok
 }
 
+// CheckPlace is IsPlace with an error that names the rule.
+func CheckPlace(place string) error {
+	if IsPlace(place) {
+		return nil
+	}
+	return fault.New(fault.InvalidValue, "Use lower-case letters, digits, dots, hyphens and underscores, and no dot at the end.",
+		"%q cannot be a name on a host", strings.TrimSuffix(place, "/"+hosting.OrgName))
+}
+
 // split gives the parts of a place; ok is false if it cannot be one.
 func split(place string) (owner, name string, ok bool) {
 	owner, name, ok = strings.Cut(place, "/")
-	return owner, name, ok && placePart().MatchString(owner) && placePart().MatchString(name) && filepath.IsLocal(place) // not a device of Windows, such as nul
+	return owner, name, ok && placePart().MatchString(owner) && (placePart().MatchString(name) || name == hosting.OrgName) && filepath.IsLocal(place) // not a device of Windows, such as nul
 }
 
 // Place gives the place of a folder with a repository, or "".
@@ -398,7 +415,9 @@ func (h *Host) closeRepo(is *openRepo) {
 func (h *Host) release(is *openRepo) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	delete(h.open, is.place)
+	if delete(h.open, is.place); is.next != nil {
+		h.open[is.place] = is.next
+	}
 	close(is.closed)
 }
 
@@ -494,8 +513,19 @@ func (h *Host) entryChanged(place string, was, is entry) {
 		u.ledgers++
 	}
 	h.stamps[place] = is.Stamp
-	if !is.Ledger.IsZero() {
-		h.places[is.Ledger.String()] = place
+	if was.Ledger != is.Ledger {
+		h.unlist(place, was.Ledger)
+	}
+	if id := is.Ledger.String(); !is.Ledger.IsZero() && !slices.Contains(h.places[id], place) {
+		h.places[id] = append(h.places[id], place)
+	}
+}
+
+// unlist notes that a place no longer has a ledger. The caller holds mu.
+func (h *Host) unlist(place string, ledger objectstore.Hash) {
+	id := ledger.String()
+	if h.places[id] = slices.DeleteFunc(h.places[id], func(p string) bool { return p == place }); len(h.places[id]) == 0 {
+		delete(h.places, id)
 	}
 }
 
@@ -503,8 +533,8 @@ func (h *Host) entryChanged(place string, was, is entry) {
 func (h *Host) placeOf(name string) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if place, ok := h.places[name]; ok {
-		return place
+	if list := h.places[name]; len(list) > 0 {
+		return list[0]
 	}
 	return name
 }

@@ -309,13 +309,14 @@ func TestStayInAPublicLedger(t *testing.T) {
 	loses := func(name string, by func()) {
 		key, err := keys.PublicKey(keyOf(name))
 		check(err)
-		_, again, done, err := h.Stay(place, key)
+		session, err := h.Stay(place, key)
+		again, done := session.Charge, session.Done
 		defer done()
 		check(err)
 		check(again())
 		by()
-		_, _, end, anew := h.Stay(place, key)
-		defer end()
+		next, anew := h.Stay(place, key)
+		defer next.Done()
 		if err := again(); !fault.Is(err, "AG0501") || !fault.Is(anew, "AG0501") {
 			t.Errorf("%s: the old session: %v, a new one: %v", name, err, anew)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/hosting"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	answers "github.com/aergo-git/aergo-git/sync"
@@ -27,12 +28,39 @@ func (h *Host) Serve(o answers.Options) answers.Options {
 	return o
 }
 
-// Read opens the repository at a place if the holder of key may read it. room counts uploaded bytes, and fails if they exceed
-// the quota; call it before each write. Call done in the same goroutine, also after an error.
-func (h *Host) Read(place string, key []byte) (r *repo.Repository, room func(bytes int) error, done func(), err error) {
-	l := &lease{h: h, place: place}
-	r, err = l.open(key)
-	return r, l.beforeWrite, l.end, err
+// Read opens the ledger at a place if the holder of key may read it. Call its Done in the same goroutine, also after an error.
+func (h *Host) Read(place string, key []byte) (gateway.Ledger, error) {
+	return (&lease{h: h, place: place}).ledger(key)
+}
+
+func (l *lease) ledger(key []byte) (served gateway.Ledger, err error) {
+	served = gateway.Ledger{Producer: l.h.Key, Upload: l.beforeWrite, Charge: l.renew, Publish: l.beforePublish, Done: l.end}
+	if served.Repository, err = l.open(key); err == nil {
+		served.Closing = l.opened.retiring
+	}
+	return served, err
+}
+
+// renew brings a long session up to date with what other hosts and the session itself have written.
+func (l *lease) renew() error {
+	if l.h.store == nil && !l.wrote {
+		return nil
+	}
+	err := l.h.catchUp(l.opened, time.Now())
+	l.h.releaseBytes(l.place, l.received)
+	l.wrote, l.received = false, 0
+	return localError(err)
+}
+
+// beforePublish takes the write lease if the host has to sign the heads that another host has made.
+func (l *lease) beforePublish() error {
+	if l.h.store == nil {
+		return nil
+	}
+	if must, err := l.opened.r.Node(l.h.Key).MustPublish(); !must {
+		return err
+	}
+	return l.h.acquireWriteLease(l.opened)
 }
 
 // lease is one request's use of a ledger of the host. It opens the repository only for a client that may read it. It is not safe
@@ -43,7 +71,7 @@ type lease struct {
 	client   objectstore.Account // the client; empty if the ledger does not know the key
 	received int64               // bytes received
 	opened   *openRepo           // nil: the repository was not opened
-	wrote    bool                // this host has taken the write lease for the request
+	wrote    bool                // the request has begun to write
 
 	begun bool // the request is counted
 	began time.Duration
@@ -52,6 +80,9 @@ type lease struct {
 // Readable implements sync.Repository.
 func (l *lease) Readable(key []byte) (answers.Readable, error) {
 	r, err := l.open(key)
+	if err == nil {
+		err = l.beforePublish()
+	}
 	if err != nil {
 		return answers.Readable{}, err
 	}
@@ -68,12 +99,24 @@ func (l *lease) Judge(key []byte) (answers.Judge, error) {
 	if err == nil {
 		err = l.beforeWrite(0)
 	}
-	return judge, err
+	return func(ctx context.Context, list [][]byte, tell func([]answers.Verdict) error) error {
+		return gateway.Unfenced(func() error {
+			if err := l.beforeWrite(0); err != nil {
+				return err
+			}
+			return judge(ctx, list, func(verdicts []answers.Verdict) error {
+				list = list[len(verdicts):]
+				return cmp.Or(l.h.updateIndex(l.opened), tell(verdicts)) // a new reader is known before the client gets the answer
+			})
+		})
+	}, err
 }
 
 // Take implements sync.Repository.
 func (l *lease) Take(key []byte) (answers.Take, error) {
-	if l.h.mayCreate(l.place, key) {
+	if may, err := l.h.mayCreate(l.place, key); err != nil {
+		return nil, err
+	} else if may {
 		l.client = accountOf(key)
 		return l.create, l.begin()
 	}
@@ -95,7 +138,7 @@ func (l *lease) Take(key []byte) (answers.Take, error) {
 	}, err
 }
 
-// Hear implements sync.Repository. A host makes no blocks.
+// Hear implements sync.Repository. A host is no validator.
 func (l *lease) Hear([]byte, []byte) error { return answers.Denied() }
 
 // Files implements sync.Repository.
@@ -125,7 +168,13 @@ func (c countingWriter) Write(kind objectstore.Kind, data []byte) error {
 }
 
 // Moved implements sync.Repository. It does not open the ledger.
-func (l *lease) Moved() <-chan struct{} { return l.h.changed(l.place) }
+func (l *lease) Moved() <-chan struct{} {
+	if changed := l.h.changed(l.place); changed != nil {
+		return changed
+	}
+	now, _ := l.h.Current(l.place) // Readable reports the error
+	return l.h.changed(now)
+}
 
 // beforeWrite comes before each write. It counts received bytes against the quota, and takes the write lease from another host.
 func (l *lease) beforeWrite(n int) error {
@@ -133,15 +182,31 @@ func (l *lease) beforeWrite(n int) error {
 		return err
 	}
 	l.received += int64(n)
-	if l.opened == nil || l.wrote {
+	if l.opened == nil || l.wrote && n > 0 {
 		return nil
+	}
+	if err := l.h.checkNotArchived(l.place); err != nil {
+		return err
 	}
 	l.wrote = true
 	return l.h.acquireWriteLease(l.opened)
 }
 
-// open opens the repository if the holder of key may read it.
+// open opens the repository if the holder of key may read it. It follows a rename.
 func (l *lease) open(key []byte) (*repo.Repository, error) {
+	r, denied := l.openHere(key)
+	if !errors.Is(denied, answers.Denied()) {
+		return r, denied
+	}
+	now, err := l.h.Current(l.place)
+	if err != nil || now == l.place {
+		return nil, cmp.Or(err, denied)
+	}
+	l.place = now
+	return l.openHere(key)
+}
+
+func (l *lease) openHere(key []byte) (*repo.Repository, error) {
 	h := l.h
 	he, all, err := h.index.readers(l.place, key)
 	if _, _, valid := split(l.place); err == nil && !he && !all && valid && h.store != nil {
@@ -205,17 +270,18 @@ func (l *lease) end() {
 	l.h.releaseBytes(l.place, l.received)
 }
 
-// mayCreate tells whether the holder of key may create a ledger at a place: the place must belong to that account, and be empty or
-// hold an interrupted push. For other places the answer would reveal which are taken.
-func (h *Host) mayCreate(place string, key []byte) bool {
-	_, _, ok := split(place)
-	who := accountOf(key)
-	h.mu.Lock()
-	own := ok && who != "" && h.owner(place) == who
-	h.mu.Unlock()
-	if !own {
-		return false
+// mayCreate tells whether the holder of key may create a ledger at a place by a push. They must administer its owner: for other places the answer
+// would reveal which are taken.
+func (h *Host) mayCreate(place string, key []byte) (bool, error) {
+	if is, err := h.Administers(hosting.OwnerOf(place), key); !is || !IsPlace(place) || hosting.IsOrg(place) || !h.isEmpty(place) {
+		return false, err
 	}
+	now, err := h.Current(place)
+	return (now == place || h.isEmpty(now)) && err == nil, err
+}
+
+// isEmpty tells whether a place has nothing, or only an interrupted push.
+func (h *Host) isEmpty(place string) bool {
 	if h.store != nil {
 		if log, err := h.store.logOf(place); log != "" || err != nil {
 			return false
@@ -248,6 +314,9 @@ func (l *lease) create(ctx context.Context, from *answers.Reader) ([]answers.Ver
 		delete(h.creating, l.place)
 	}()
 	if err := errors.Join(h.checkLedgerQuota(l.place), l.beforeWrite(0)); err != nil {
+		return nil, err
+	}
+	if err := h.Reuse(l.place); err != nil {
 		return nil, err
 	}
 	from.Limit(l.beforeWrite)

@@ -74,18 +74,21 @@ func (h *Host) catchUp(is *openRepo, came time.Time) (err error) {
 	return h.updateIndex(is)
 }
 
-// Stay is Read for a session with many requests. Call again before each later one: it counts the request and the CPU time so
-// far, and fails if the quota is used up or the key may not read any more. The goroutine keeps its thread until done, because an
+// Stay is Read for a session with many requests. Call Charge before each later one: it counts the request and the CPU time so
+// far, and fails if the quota is used up or the key may not read any more. The goroutine keeps its thread until Done, because an
 // open query may have a coroutine, which cannot change threads.
 //
 // A session has the rights of its key's account. So the key must be a present key of a member, also in a public ledger.
-func (h *Host) Stay(place string, key []byte) (r *repo.Repository, again func() error, done func(), err error) {
+func (h *Host) Stay(place string, key []byte) (gateway.Ledger, error) {
 	l := &lease{h: h, place: place}
-	r, err = l.open(key)
-	if err == nil && l.client == "" {
-		r, err = nil, answers.Denied()
+	served, err := l.ledger(key)
+	if place = l.place; err == nil && l.client == "" {
+		served.Repository, err = nil, answers.Denied()
 	}
-	return r, func() error {
+	served.Charge = func() error {
+		if err := l.renew(); err != nil {
+			return err
+		}
 		now := threadTime()
 		h.chargeCPU(place, l.client, now-l.began)
 		l.began = now
@@ -99,7 +102,8 @@ func (h *Host) Stay(place string, key []byte) (r *repo.Repository, again func() 
 			return busy
 		}
 		return nil
-	}, l.end, err
+	}
+	return served, err
 }
 
 // Clone copies a ledger to an empty place, or continues an interrupted clone. It fails with AG0103 if the place has a

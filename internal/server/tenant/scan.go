@@ -113,7 +113,10 @@ func (h *Host) scanPlace(place string, since time.Time) (bool, error) {
 	h.mu.Lock()
 	busy := h.open[place] != nil || h.creating[place]
 	h.mu.Unlock()
-	if h.store != nil && !busy {
+	if h.store != nil && busy {
+		return true, h.retireIfMoved(place)
+	}
+	if h.store != nil {
 		there, err := h.maintainCache(place, since)
 		if !there || err != nil {
 			return there, err
@@ -157,6 +160,6 @@ func (h *Host) forget(place string) error {
 	u.ledgers--
 	delete(h.stamps, place)
 	delete(h.published, place)
-	delete(h.places, e.Ledger.String())
+	h.unlist(place, e.Ledger)
 	return nil
 }

@@ -149,6 +149,34 @@ func errLostRace(place string) error {
 	return fault.New(fault.TooManyRequests, "Push again.", "another push has made the ledger %s at the same time", place)
 }
 
+// retireIfMoved closes an open ledger that another host has renamed. Its log is still valid, so no request notices that.
+func (h *Host) retireIfMoved(place string) error {
+	h.mu.Lock()
+	is := h.open[place]
+	open := is != nil && is.closed == nil && is.loaded.Load()
+	h.mu.Unlock()
+	if !open {
+		return nil
+	}
+	log, err := h.store.logOf(place)
+	if err != nil {
+		return err
+	}
+	if moved, err := h.hasForeignData(place, log); !moved {
+		return err
+	}
+	h.mu.Lock()
+	if open = is.closed == nil; open {
+		is.users++
+	}
+	h.mu.Unlock()
+	if open {
+		h.retire(is)
+		h.unref(is)
+	}
+	return nil
+}
+
 // setAside moves the folder of a place out of the way, because it is no cache of what the store has there. It deletes
 // nothing: the store may be the one that is wrong.
 func (h *Host) setAside(place string) error {
@@ -269,11 +297,10 @@ func (h *Host) maintainCache(place string, since time.Time) (there bool, err err
 	} else if foreign {
 		return false, h.setAside(place)
 	}
-	trash := filepath.Join(h.root, ".aergo", "trash") // so that no half of a folder stays at the place
-	if err := errors.Join(os.RemoveAll(trash), os.Rename(dir, trash)); err != nil {
+	if err := h.trash(place); err != nil {
 		return true, err
 	}
-	return false, errors.Join(h.evicted(place), os.RemoveAll(trash))
+	return false, h.evicted(place)
 }
 
 // evicted leaves only the bytes in the entry of a ledger whose cache was deleted. The store still has them, so they count against
@@ -288,8 +315,5 @@ func (h *Host) evicted(place string) error {
 		return err
 	}
 	h.entryChanged(place, old, e)
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	delete(h.places, old.Ledger.String())
 	return nil
 }

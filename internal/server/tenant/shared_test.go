@@ -144,8 +144,8 @@ func TestHostsShareAStore(t *testing.T) {
 			f.hosts[2].closeIdle(time.Now().Add(time.Hour))
 			for host := range 3 {
 				f.denied("after the revocation", reads(t, f.at(host), keyOf("bob")))
-				_, _, done, err := f.hosts[host].Read("acme/books", keyOf("bob").Public().(ed25519.PublicKey))
-				done()
+				l, err := f.hosts[host].Read("acme/books", keyOf("bob").Public().(ed25519.PublicKey))
+				l.Done()
 				f.denied("at the other doors", err)
 			}
 			if err := pushes(t, ledger(t), f.at(1)); !fault.Is(err, "AG0603") {

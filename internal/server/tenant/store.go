@@ -2,6 +2,7 @@ package tenant
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/ed25519"
@@ -137,8 +138,16 @@ func (s *store) claim(name, text string) (won bool, err error) {
 	return bytes.Equal(there, []byte(text)), err
 }
 
-// logName matches the name of a log.
-var logName = lazyregexp.New(`^[a-z2-7]{26}$`)
+// logName matches the name of a log. After a rename it begins with the place at which the log was made.
+var logName = lazyregexp.New(`^(([a-z0-9][a-z0-9._-]*/){2})?[a-z2-7]{26}$`)
+
+// logPath returns where the log of a place is, below logsPrefix.
+func logPath(place, log string) string {
+	if strings.Contains(log, "/") {
+		return log
+	}
+	return place + "/" + log
+}
 
 func newLogName() string { return strings.ToLower(rand.Text()[:26]) }
 
@@ -156,7 +165,7 @@ func (s *store) logOf(place string) (string, error) {
 
 // addressOf returns the address of a log.
 func (s *store) addressOf(place, log string) string {
-	return s.address + "/" + logsPrefix + place + "/" + log
+	return s.address + "/" + logsPrefix + logPath(place, log)
 }
 
 // open is repo.Options.Bucket. All ledgers of the store share its connections.
@@ -169,10 +178,30 @@ func (s *store) open(address string) (objectstore.Bucket, error) {
 
 // discard deletes a log that no place names. What it cannot delete is only garbage.
 func (s *store) discard(place, log string) {
-	prefix := logsPrefix + place + "/" + log + "/"
-	if names, err := s.list(prefix); err == nil {
-		_ = s.withRetry(func(ctx context.Context) error { return prefixedBucket{s.bucket, prefix}.Delete(ctx, names...) })
+	_ = s.removeAll(logsPrefix + logPath(place, log) + "/")
+}
+
+// remove deletes objects below a prefix.
+func (s *store) remove(prefix string, names ...string) error {
+	for part := range slices.Chunk(names, 1000) {
+		if err := s.withRetry(func(ctx context.Context) error { return prefixedBucket{s.bucket, prefix}.Delete(ctx, part...) }); err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+func (s *store) removeAll(prefix string) error {
+	names, err := s.list(prefix)
+	return cmp.Or(err, s.remove(prefix, names...))
+}
+
+// vacate makes a place empty, without deleting its log.
+func (s *store) vacate(place string) error {
+	if err := s.remove(placesPrefix, place); err != nil {
+		return err
+	}
+	return s.removeAll(readerPrefix + place + "/")
 }
 
 func readerName(who objectstore.Account) string {
@@ -215,7 +244,7 @@ func (s *store) publish(place string, readers []objectstore.Account, only bool) 
 	if there = slices.DeleteFunc(there, func(name string) bool { return wanted[name] }); !only || len(there) == 0 {
 		return nil
 	}
-	return s.withRetry(func(ctx context.Context) error { return prefixedBucket{s.bucket, prefix}.Delete(ctx, there...) })
+	return s.remove(prefix, there...)
 }
 
 // prefixedBucket is the part of a bucket below a prefix.

@@ -19,11 +19,11 @@ const timestampTolerance = 5 * time.Minute
 
 // SignedBy restricts a token to messages that a sender has signed. key is the sender's key: whsec_… or whpk_…, see
 // https://www.standardwebhooks.com. An empty key removes the restriction.
-func SignedBy(dir, name, key string) (Token, error) {
+func SignedBy(store Store, name, key string) (Token, error) {
 	if _, _, err := senderKey(key); key != "" && err != nil {
 		return Token{}, err
 	}
-	return edit(dir, name, func(t *Token) { t.Sender = key })
+	return edit(store, name, func(t *Token) { t.Sender = key })
 }
 
 // senderKey parses a key, and returns it with the version prefix of its signatures.

@@ -44,7 +44,7 @@ func TestSignedMessages(t *testing.T) {
 			t.Errorf("%s: %v", c.why, err)
 		}
 	}
-	dir := t.TempDir()
+	dir := Folder(t.TempDir())
 	if _, err := Make(dir, "payments"); err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,7 @@
 // Package token keeps the tokens of a repository. A token lets a tool that cannot sign use the ledger: the tool
 // sends a name and a secret, and the server signs with a key that it keeps for this token alone.
 //
-//	t, err := token.Find(dir, name, secret)
+//	t, err := token.Find(token.Folder(dir), name, secret)
 //
 // The name is that of an account in the directory, which decides the account's rights to read and write. The token further
 // limits which actions it may call.
@@ -27,6 +27,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/xdg-go/scram"
 
@@ -43,6 +44,9 @@ type Token struct {
 	Key   ed25519.PrivateKey `json:"key"`
 
 	Sender string `json:"sender,omitempty"` // the key of the sender of signed messages, see SignedBy
+
+	Expires time.Time `json:"expires,omitzero"`  // zero: never
+	Holders []string  `json:"holders,omitempty"` // on a host: the accounts that have seen its key or a secret
 }
 
 // Login has the credentials that verify the secret by SCRAM-SHA-256 (RFC 7677), so that it never crosses the network.
@@ -85,7 +89,7 @@ func (t Token) May(contract, action string) error {
 	return fault.New(fault.PermissionDenied, "Ask the person who runs the server: aergo token edit "+t.Name+" --call "+strings.Join(append(slices.Clone(t.Calls), name), " --call "), "the token may not call %s", name)
 }
 
-// cache is the file that List has parsed last. A server asks for each statement, and parsing takes longer than a small query.
+// cache is the file that Load has parsed last. A server asks for each statement, and parsing takes longer than a small query.
 var cache atomic.Pointer[tokens]
 
 type tokens struct {
@@ -93,9 +97,32 @@ type tokens struct {
 	list []Token
 }
 
-// List returns the tokens in a folder .aergo. Callers share the list, so none may change it.
-func List(dir string) (list []Token, err error) {
-	data, err := atomicfile.Read(filepath.Join(dir, file))
+// A Store keeps the tokens of one ledger.
+type Store interface {
+	// Load returns the tokens. Callers share the list, so none may change it.
+	Load() ([]Token, error)
+	// Save stores a list in which the token with a name was added, changed or deleted.
+	Save(list []Token, changed string) error
+}
+
+// Folder is the Store in a folder .aergo.
+type Folder string
+
+// Save implements Store.
+func (dir Folder) Save(list []Token, _ string) error {
+	data, err := json.MarshalIndent(list, "", " ")
+	if err == nil {
+		err = atomicfile.Replace(filepath.Join(string(dir), file), data, 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("writing the tokens: %w", err)
+	}
+	return nil
+}
+
+// Load implements Store.
+func (dir Folder) Load() (list []Token, err error) {
+	data, err := atomicfile.Read(filepath.Join(string(dir), file))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -113,11 +140,19 @@ func List(dir string) (list []Token, err error) {
 }
 
 // Find returns the token with a name and a secret. Every wrong pair gets the same answer after the same work.
-func Find(dir, name, secret string) (Token, error) {
-	list, err := List(dir)
+func Find(store Store, name, secret string) (Token, error) {
+	list, err := store.Load()
 	if err != nil {
 		return Token{}, err
 	}
+	return Match(list, name, secret)
+}
+
+// Expired reports whether the token has come to its end.
+func (t Token) Expired() bool { return !t.Expires.IsZero() && !time.Now().Before(t.Expires) }
+
+// Match is Find in a list.
+func Match(list []Token, name, secret string) (Token, error) {
 	hash, found := sha256.Sum256([]byte(secret)), -1
 	for i, t := range list {
 		if subtle.ConstantTimeCompare(t.Hash, hash[:]) == 1 && t.Name == name {
@@ -127,12 +162,15 @@ func Find(dir, name, secret string) (Token, error) {
 	if found < 0 {
 		return Token{}, fault.New(fault.Unauthenticated, "Ask the person who runs the server for a new secret: aergo token edit NAME --new-secret", "the token is not valid: its name or its secret is wrong, or it was revoked")
 	}
+	if t := list[found]; t.Expired() {
+		return Token{}, fault.New(fault.Unauthenticated, "Ask an admin for: aergo token edit "+name+" --expires 90d", "the token has expired, at %s", t.Expires.UTC().Format(time.RFC3339))
+	}
 	return list[found], nil
 }
 
 // Make returns the token with a name. If there is none, it makes one that nobody can use yet.
-func Make(dir, name string) (Token, error) {
-	return change(dir, name, func(list []Token, i int) ([]Token, error) {
+func Make(store Store, name string) (Token, error) {
+	return change(store, name, func(list []Token, i int) ([]Token, error) {
 		if i >= 0 {
 			return list, nil
 		}
@@ -142,38 +180,43 @@ func Make(dir, name string) (Token, error) {
 }
 
 // Put stores a token that was made on another server, in place of any token with its name.
-func Put(dir string, t Token) error {
-	_, err := change(dir, t.Name, func(list []Token, _ int) ([]Token, error) {
+func Put(store Store, t Token) error {
+	_, err := change(store, t.Name, func(list []Token, _ int) ([]Token, error) {
 		return append(slices.DeleteFunc(list, func(old Token) bool { return old.Name == t.Name }), t), nil
 	})
 	return err
 }
 
 // Issue returns a new secret for a token. The previous secret becomes invalid.
-func Issue(dir, name string) (secret string, err error) {
+func Issue(store Store, name string) (secret string, err error) {
 	secret = rand.Text()
 	hash := sha256.Sum256([]byte(secret))
 	login, err := NewLogin(secret)
 	if err != nil {
 		return "", err
 	}
-	_, err = edit(dir, name, func(t *Token) { t.Hash, t.Login = hash[:], login })
+	_, err = edit(store, name, func(t *Token) { t.Hash, t.Login = hash[:], login })
 	return secret, err
 }
 
 // Allow replaces the actions that a token may call.
-func Allow(dir, name string, calls []string) (Token, error) {
-	return edit(dir, name, func(t *Token) { t.Calls = calls })
+func Allow(store Store, name string, calls []string) (Token, error) {
+	return edit(store, name, func(t *Token) { t.Calls = calls })
+}
+
+// Expire sets the end of a token. Zero means never.
+func Expire(store Store, name string, at time.Time) (Token, error) {
+	return edit(store, name, func(t *Token) { t.Expires = at })
 }
 
 // Revoke invalidates the secret of a token.
-func Revoke(dir, name string) (Token, error) {
-	return edit(dir, name, func(t *Token) { t.Hash, t.Login = nil, Login{} })
+func Revoke(store Store, name string) (Token, error) {
+	return edit(store, name, func(t *Token) { t.Hash, t.Login = nil, Login{} })
 }
 
 // Get returns the token with a name.
-func Get(dir, name string) (Token, error) {
-	list, err := List(dir)
+func Get(store Store, name string) (Token, error) {
+	list, err := store.Load()
 	if err != nil {
 		return Token{}, err
 	}
@@ -184,8 +227,8 @@ func Get(dir, name string) (Token, error) {
 	return list[i], nil
 }
 
-func edit(dir, name string, fn func(*Token)) (Token, error) {
-	return change(dir, name, func(list []Token, i int) ([]Token, error) {
+func edit(store Store, name string, fn func(*Token)) (Token, error) {
+	return change(store, name, func(list []Token, i int) ([]Token, error) {
 		if i < 0 {
 			return nil, notFound(name)
 		}
@@ -195,8 +238,8 @@ func edit(dir, name string, fn func(*Token)) (Token, error) {
 }
 
 // Remove deletes a token with its key.
-func Remove(dir, name string) error {
-	_, err := change(dir, name, func(list []Token, _ int) ([]Token, error) {
+func Remove(store Store, name string) error {
+	_, err := change(store, name, func(list []Token, _ int) ([]Token, error) {
 		return slices.DeleteFunc(list, func(t Token) bool { return t.Name == name }), nil
 	})
 	return err
@@ -211,11 +254,11 @@ func notFound(name string) error {
 var fileMu sync.Mutex
 
 // change replaces the list of tokens by the result of fn, and returns the named token. fn gets that token's index, or -1.
-func change(dir, name string, fn func(list []Token, i int) ([]Token, error)) (t Token, err error) {
+func change(store Store, name string, fn func(list []Token, i int) ([]Token, error)) (t Token, err error) {
 	fileMu.Lock()
 	defer fileMu.Unlock()
 	named := func(t Token) bool { return t.Name == name }
-	list, err := List(dir)
+	list, err := store.Load()
 	if err == nil {
 		list = slices.Clone(list)
 		list, err = fn(list, slices.IndexFunc(list, named))
@@ -226,15 +269,16 @@ func change(dir, name string, fn func(list []Token, i int) ([]Token, error)) (t 
 	if i := slices.IndexFunc(list, named); i >= 0 {
 		t = list[i]
 	}
-	if len(list) > maxTokens || len(t.Calls) > maxCalls {
-		return t, fault.New(fault.InvalidArgument, "Revoke the tokens that nobody uses: aergo token", "a ledger has at most %d tokens, and a token at most %d actions", maxTokens, maxCalls)
+	if err := t.CheckLimits(len(list)); err != nil {
+		return t, err
 	}
-	data, err := json.MarshalIndent(list, "", "  ")
-	if err == nil {
-		err = atomicfile.Replace(filepath.Join(dir, file), data, 0o600)
+	return t, store.Save(list, name)
+}
+
+// CheckLimits fails if the token is too large, or one of too many.
+func (t Token) CheckLimits(tokens int) error {
+	if tokens > maxTokens || len(t.Calls) > maxCalls {
+		return fault.New(fault.InvalidArgument, "Revoke the tokens that nobody uses: aergo token", "a ledger has at most %d tokens, and a token at most %d actions", maxTokens, maxCalls)
 	}
-	if err != nil {
-		return t, fmt.Errorf("writing the tokens: %w", err)
-	}
-	return t, nil
+	return nil
 }

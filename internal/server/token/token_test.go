@@ -12,7 +12,7 @@ import (
 )
 
 func TestTokensMadeTogether(t *testing.T) {
-	dir := t.TempDir()
+	dir := Folder(t.TempDir())
 	var all sync.WaitGroup
 	for i := range 20 {
 		all.Go(func() {
@@ -33,16 +33,16 @@ func TestTokensMadeTogether(t *testing.T) {
 		})
 	}
 	all.Wait()
-	if list, err := List(dir); err != nil || len(list) != 20 {
+	if list, err := dir.Load(); err != nil || len(list) != 20 {
 		t.Fatalf("%d tokens, %v", len(list), err)
 	}
-	if info, err := os.Stat(filepath.Join(dir, file)); err != nil || runtime.GOOS != "windows" && info.Mode().Perm() != 0o600 {
+	if info, err := os.Stat(filepath.Join(string(dir), file)); err != nil || runtime.GOOS != "windows" && info.Mode().Perm() != 0o600 {
 		t.Errorf("others can read the keys: %v, %v", info.Mode(), err)
 	}
 }
 
 func TestTokenWithoutSecret(t *testing.T) {
-	dir := t.TempDir()
+	dir := Folder(t.TempDir())
 	if _, err := Make(dir, "tool"); err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestTokenWithoutSecret(t *testing.T) {
 }
 
 func TestMostTokens(t *testing.T) {
-	dir := t.TempDir()
+	dir := Folder(t.TempDir())
 	for i := range maxTokens {
 		if _, err := Make(dir, fmt.Sprint(i)); err != nil {
 			t.Fatal(err)
@@ -78,7 +78,7 @@ func TestMostTokens(t *testing.T) {
 }
 
 func BenchmarkFind(b *testing.B) {
-	dir, secret := b.TempDir(), ""
+	dir, secret := Folder(b.TempDir()), ""
 	for i := range maxTokens {
 		name := fmt.Sprint(i)
 		if _, err := Make(dir, name); err != nil {

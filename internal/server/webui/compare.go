@@ -61,13 +61,13 @@ func comparePage(v *visit) (page, error) {
 			return page{}, err
 		}
 	}
-	if err := v.review(&c, p); err != nil {
-		return page{}, err
-	}
 	if c.Requests, err = v.waiting(); err != nil {
 		return page{}, err
 	}
 	c.Requests = slices.DeleteFunc(c.Requests, func(w Waiting) bool { return w.Branch != into || w.Source != c.Merge.Source })
+	if err := v.review(&c, p); err != nil {
+		return page{}, err
+	}
 	base, err := v.MergeBase(into, source)
 	if err != nil {
 		return page{}, err
@@ -90,7 +90,7 @@ func (v *visit) review(c *Compare, shown repo.MergeResult) error {
 		return err
 	}
 	m := shown
-	if len(approved)+missing > 0 {
+	if len(approved)+missing+len(c.Requests) > 0 {
 		m, err = v.repo.Merge(v, nil, shown.Source.String(), repo.MergeOptions{DryRun: true, Into: c.Into, AsRequested: true})
 		if err != nil && (fault.Of(err) == nil || fault.IsLocalFailure(err)) {
 			return err
@@ -103,6 +103,8 @@ func (v *visit) review(c *Compare, shown repo.MergeResult) error {
 	} else if len(m.Conflicts) > 0 {
 		c.Review.Problem = "they depend on the choices for the conflicts"
 	}
+	reviewed := jsonview.MergeOf(repo.MergeResult{Proposals: m.Proposals, Effect: m.Effect})
+	c.Merge.Proposals, c.Merge.Effect = reviewed.Proposals, reviewed.Effect
 	approved = slices.DeleteFunc(approved, func(a objectstore.Account) bool { return slices.Contains(m.Void, a) })
 	c.Merge.Approved, c.Merge.Void, c.Merge.Missing = jsonview.Accounts(approved), jsonview.Accounts(m.Void), max(missing, m.Missing)
 	return nil

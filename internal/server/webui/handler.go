@@ -16,7 +16,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -35,6 +37,10 @@ type Options struct {
 	Clone func(place string, ledger objectstore.Hash) string
 	// Login handles single sign-on; nil: it is not configured.
 	Login *sso.Provider
+	// Host lists the ledgers of an owner, or of all, for the holder of a key. It is nil unless the server is a multi-ledger host.
+	Host func(owner string, key []byte) (hosting.Listing, error)
+	// Test runs the contract tests of a merge request.
+	Test mergerequest.Tester
 	// Copies compares this replica with those to which the server has a connection. who names an account.
 	Copies func(l *ledger.Ledger, who func(objectstore.Account) string) ([]jsonview.Copy, error)
 }
@@ -86,6 +92,8 @@ var pages = map[string]func(v *visit) (page, error){
 	"GET /rows/{contract}/{table}":       rowPage,
 	"GET /compare/{sides...}":            comparePage,
 	"GET /requests":                      requestsPage,
+	"GET /merge-requests":                mergeRequestsPage,
+	"GET /merge-requests/{number}":       mergeRequestPage,
 	"GET /contracts":                     contractsPage,
 	"GET /contracts/{contract}":          contractPage,
 	"GET /contracts/{contract}/{action}": answerPage,
@@ -130,6 +138,9 @@ func New(o Options) *Pages {
 	})
 	mux.HandleFunc("GET /-/open/{token}/{place...}", p.open)
 	mux.HandleFunc("POST /-/session", p.beginSession)
+	if p.Host != nil {
+		mux.HandleFunc("GET "+hosting.JoinPath+"{owner}", p.joinPage)
+	}
 	if p.Login != nil {
 		p.logins(mux)
 	}
@@ -152,6 +163,10 @@ func New(o Options) *Pages {
 			return
 		}
 		asked := strings.TrimPrefix(r.URL.EscapedPath(), "/")
+		if owner := strings.TrimSuffix(asked, "/"); p.Host != nil && !strings.Contains(owner, "/") {
+			p.frontPage(w, r, client, owner)
+			return
+		}
 		session, rest, err := p.Open(client, asked)
 		if err != nil {
 			p.refuse(w, r, client, err)

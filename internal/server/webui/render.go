@@ -141,7 +141,7 @@ func (p *Pages) refuse(w http.ResponseWriter, r *http.Request, client gateway.Cl
 		return
 	}
 	var text bytes.Buffer
-	if err := templates()["door"].ExecuteTemplate(&text, "door", map[string]any{"Server": p.Server, "Address": p.Clone(placeIn(r.URL.EscapedPath()), objectstore.Hash{}), "Login": p.Login, "Invited": p.invited(r) != nil}); err != nil {
+	if err := templates()["door"].ExecuteTemplate(&text, "door", map[string]any{"Server": p.Server, "Address": p.Clone(placeIn(r.URL.EscapedPath()), objectstore.Hash{}), "Login": p.Login, "Host": p.Host != nil, "Invited": p.invited(r) != nil}); err != nil {
 		p.Failed(r.URL.Path, err)
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")

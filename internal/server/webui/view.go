@@ -52,7 +52,7 @@ func (v *visit) chargeBytes(values ...[]any) error {
 // templates has one for each page. Only a server needs them, and parsing them takes longer than most commands.
 var templates = sync.OnceValue(func() map[string]*template.Template {
 	base := template.Must(template.New("base").Funcs(template.FuncMap{
-		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "draw": draw, "changes": changes, "schema": schemaOf, "field": fieldOf, "plural": plural, "title": title, "qr": drawCode,
+		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "minute": func(t time.Time) string { return t.Local().Format(minute) }, "draw": draw, "changes": changes, "schema": schemaOf, "field": fieldOf, "plural": plural, "title": title, "qr": drawCode,
 		"subject": human.Subject, "lines": human.MessageLines, "disk": horde.Size, "coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
 		"list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b },
 		"right": rightAligned, "rows": func(r jsonview.Row) []jsonview.Row { return []jsonview.Row{r} }, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
@@ -124,6 +124,9 @@ func (v *visit) Menu() []string {
 	menu := []string{"history", "tables", "files", "contracts", "sql", "requests", "activity", "people", "trust"}
 	if _, _, err := v.Contract("main", horde.Contract); err == nil {
 		menu = append(menu, "nodes")
+	}
+	if book, _ := v.book(); book != nil { // its page reports an error
+		menu = slices.Insert(menu, 2, "merge-requests")
 	}
 	return menu
 }
@@ -310,7 +313,7 @@ func title(name string) string {
 	if name == "sql" {
 		return "SQL"
 	}
-	return strings.ToUpper(name[:1]) + name[1:]
+	return strings.ToUpper(name[:1]) + strings.ReplaceAll(name[1:], "-", " ")
 }
 
 func plural(n int, one, many string) string {

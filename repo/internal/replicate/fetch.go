@@ -29,6 +29,7 @@ type FetchOptions struct {
 	// Execute is the largest number of transactions that are executed again; heavy transactions count as several.
 	// For the rest, Fetch verifies signatures and rights, and that the changes lead to the state of the block. So it does
 	// for a block whose EVM module is not installed (Fetched.WithoutEVM). With math.MaxInt, it fails at such a block (AG0930).
+	// If a host makes the blocks, 0 stands for hostedExecute, because nobody else has checked its results.
 	Execute  int
 	Progress func(branch string, done, total int) // blocks of a branch
 
@@ -122,8 +123,14 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 func (r *Replica) storeRequestsOf(from *sync.Reader, did *Fetched) error {
 	var list []request.Request
 	for _, data := range from.Requests {
-		if q, err := request.Parse(data); err == nil { // an invalid request is no reason to refuse the blocks
+		switch q, err := request.Parse(data); {
+		case err != nil: // an invalid request is no reason to refuse the blocks
+		case !q.Refused.IsRejection():
 			list = append(list, q)
+		default:
+			if err := r.takeRejection(q, did); err != nil {
+				return err
+			}
 		}
 	}
 	refused, err := r.hooks.StoreRequests(list)

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -61,8 +62,11 @@ type Fetched struct {
 	// Pruned has the branches that FetchOptions.Prune has deleted. Kept has those that it has left, because they are current or have
 	// unpublished work.
 	Pruned, Kept []string
+	// Rejected has the requests that waited here, and whose rejection has arrived.
+	Rejected []request.Status
 
-	commonDirectory objectstore.Hash // a directory block of this replica that the source has; set only with FetchOptions.probeDirectory
+	rejectedThere   []objectstore.Hash // the stored requests whose rejection the source has
+	commonDirectory objectstore.Hash   // a directory block of this replica that the source has; set only with FetchOptions.probeDirectory
 }
 
 // FetchedBranch is a branch of the source.

@@ -27,3 +27,6 @@ const maxDrafts = 500
 // maxPushExecuted is how many transactions of pushed blocks a server executes again, which takes a
 // few seconds. A server without a key makes no blocks of its own, and executes none.
 const maxPushExecuted = 50_000
+
+// hostedExecute is how many transactions a fetch of a hosted ledger executes again, which takes about ten seconds.
+const hostedExecute = 50_000

@@ -43,12 +43,13 @@ type SentBranch struct {
 
 // PushResult is the result of PushBlocks.
 type PushResult struct {
-	Fetched   Fetched
-	Sent      []SentBranch
-	Unsent    []string // branches that have newer blocks here, but another producer
-	SentFiles int
-	Directory bool             // newer directory blocks were sent
-	Ready     []request.Status // the stored requests that the caller should send next, in order
+	Fetched    Fetched
+	Sent       []SentBranch
+	Unsent     []string // branches that have newer blocks here, but another producer
+	SentFiles  int
+	Rejections int
+	Directory  bool             // newer directory blocks were sent
+	Ready      []request.Status // the stored requests that the caller should send next, in order
 }
 
 // PushBlocks is the first half of a push. It fetches, and then sends the directory, the named branches, the new blocks of the
@@ -80,7 +81,8 @@ func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, 
 		return did, err
 	}
 	did.Directory, did.Ready = did.Fetched.commonDirectory != state.Block().ID, ready
-	return did, nil
+	did.Rejections, err = r.sendRejections(ctx, to, did.Fetched)
+	return did, err
 }
 
 // learnNames asks the other replica under which names it has stored the branches that are new or renamed there, and remembers them.

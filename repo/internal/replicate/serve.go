@@ -2,6 +2,7 @@ package replicate
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -62,7 +64,7 @@ func (s Server) Readable(key []byte) (sync.Readable, error) {
 	if what.Heads, err = s.sharedHeads(state, account); err != nil {
 		return what, err
 	}
-	return what, s.addRequests(account, &what)
+	return what, cmp.Or(s.addRequests(state, account, &what), s.addRejections(state, account, &what))
 }
 
 // sharedHeads returns the heads that an account gets. A branch that the directory has deleted is left out, because no other
@@ -73,16 +75,14 @@ func (s Server) sharedHeads(state dd.State, account objectstore.Account) (list [
 		return nil, err
 	}
 	for _, rec := range records {
-		ok, err := SharesBranch(state, account, rec)
-		if err != nil {
+		reads, err1 := ledger.Reads(state, account, rec)
+		_, deleted, err2 := state.Deleted(rec.ID)
+		if err := cmp.Or(err1, err2); err != nil {
 			return nil, err
-		}
-		if _, deleted, err := state.Deleted(rec.ID); err != nil {
-			return nil, err
-		} else if deleted || !ok {
+		} else if deleted || !reads {
 			continue
 		}
-		h, err := s.head(state, rec)
+		h, err := s.headFor(state, account, rec)
 		if err != nil {
 			return nil, err
 		}
@@ -100,7 +100,7 @@ func readable(l *ledger.Ledger, heads ...sync.Head) sync.Readable {
 }
 
 // addRequests adds the stored requests for branches that the client produces, and the ids of refused requests.
-func (s Server) addRequests(account objectstore.Account, what *sync.Readable) (err error) {
+func (s Server) addRequests(state dd.State, account objectstore.Account, what *sync.Readable) (err error) {
 	if account == "" {
 		return nil
 	}
@@ -111,7 +111,7 @@ func (s Server) addRequests(account objectstore.Account, what *sync.Readable) (e
 	if what.Refused, err = request.Refused(s.ledger, account, reads); err != nil || slices.Contains(what.Producers, string(account)) {
 		return err // this server runs the client's requests itself
 	}
-	list, err := request.For(s.ledger, account)
+	list, err := s.waitingFor(state, account)
 	if err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func (s Server) addRequests(account objectstore.Account, what *sync.Readable) (e
 		if st.Request.Kind != request.Merge {
 			continue
 		}
-		source, err := s.sourceOf(st.Merging().Source, headBlocks(what.Heads)) // perhaps a draft, which only its creator and the owner get
+		source, err := s.sourceOf(st.Merging().Source, headBlocks(what.Heads)) // perhaps of a branch that the client cannot read
 		if err != nil {
 			return err
 		}
@@ -135,10 +135,37 @@ func (s Server) addRequests(account objectstore.Account, what *sync.Readable) (e
 	return nil
 }
 
-// SharesBranch reports whether an account gets a branch. It must be able to read the branch. An
-// unregistered branch is a draft of its creator, so only the creator and the owner of the ledger
-// get it.
-func SharesBranch(state dd.State, account objectstore.Account, rec branch.Record) (bool, error) {
+// waitingFor returns the stored requests that an account can run. A host decides nothing, so there they include those that it can reject.
+func (s Server) waitingFor(state dd.State, account objectstore.Account) ([]request.Status, error) {
+	list, err1 := request.For(s.ledger, account)
+	hosted, err2 := state.Hosted()
+	if err := cmp.Or(err1, err2); err != nil || !hosted {
+		return list, err
+	}
+	more, err := request.Deciding(s.ledger, state, account)
+	runs := slicesx.Set(slicesx.Map(list, func(st request.Status) objectstore.Hash { return st.ID }))
+	return append(list, slices.DeleteFunc(more, func(st request.Status) bool { return runs[st.ID] })...), err
+}
+
+// headFor returns the head that a reader of a branch gets. Of another account's unregistered branch that is only what was pushed or
+// published before, which may be nothing.
+func (s Server) headFor(state dd.State, account objectstore.Account, rec branch.Record) (sync.Head, error) {
+	if newest, err := PublishesFor(state, account, rec); err != nil {
+		return sync.Head{}, err
+	} else if newest {
+		return s.head(state, rec)
+	}
+	h, err1 := s.Server(nil, false).head(state, rec)
+	received, err2 := marks.MayBeStale(s.ledger.Store(), rec.ID) // the source of a requested merge has no statement
+	if len(h.Statement) == 0 && !received {
+		h = sync.Head{}
+	}
+	return h, cmp.Or(err1, err2)
+}
+
+// PublishesFor reports whether a server publishes the newest block of a branch when an account asks for it. A published block cannot be undone.
+// So for an unregistered branch, which is a draft, only its creator and the owner of the ledger can cause that.
+func PublishesFor(state dd.State, account objectstore.Account, rec branch.Record) (bool, error) {
 	_, registered, err := state.Branch(rec.ID)
 	if err != nil || !registered && (account == "" || account != rec.Creator && account != state.Owner()) {
 		return false, err
@@ -293,7 +320,7 @@ func (s Server) mayPush(account objectstore.Account, h sync.Head) error {
 }
 
 // checkDraftLimit fails if a new unregistered branch would exceed the account's limit, maxDrafts. The limit exists
-// because the owner fetches the drafts of all accounts, and a fetch takes at most sync.MaxHeads branches.
+// because a reader fetches the drafts of all accounts, and a fetch takes at most sync.MaxHeads branches.
 func (s Server) checkDraftLimit(state dd.State, account objectstore.Account, id branch.ID) error {
 	records, err := branch.Branches(s.ledger.Store())
 	if err != nil || slices.ContainsFunc(records, func(rec branch.Record) bool { return rec.ID == id }) {

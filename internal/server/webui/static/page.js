@@ -1,5 +1,5 @@
 // The key of this browser. Pages read without it; it signs what the visitor sends.
-import { Key, connect, enter } from './aergo.js'
+import { Key, askHost, connect, enter } from './aergo.js'
 
 const server = document.documentElement.dataset.server
 const address = document.documentElement.dataset.address
@@ -75,6 +75,10 @@ if (document.body.id === 'door') {
 
 // Each form signs something, and sends it to a branch.
 function signs (selector, send) {
+  submits(selector, async (form, say, answer) => send(form, await connect(address, key, form.dataset.into), say, answer))
+}
+
+function submits (selector, send) {
   for (const form of document.querySelectorAll(selector)) {
     const button = form.querySelector('button')
     if (!button) continue // it is signed
@@ -86,7 +90,7 @@ function signs (selector, send) {
       button.disabled = true
       say('', 'Signing and sending …')
       try {
-        await send(form, await connect(address, key, form.dataset.into), text => say('yes', text), answer)
+        await send(form, text => say('yes', text), answer)
       } catch (e) {
         const unknown = e.code === 'AG0501' && document.querySelector('[data-device]:not([hidden])')
         say('no', '✗ ' + (unknown ? 'This ledger does not know the key of your browser yet. Further down is how to change that.' : told(e)))
@@ -126,7 +130,7 @@ signs('form[data-merge]', async (form, ledger) => {
   await again()
 })
 signs('form[data-approve]', async (form, ledger) => {
-  await ledger.approve(form.dataset.approve, { target: form.dataset.target, request: form.dataset.request })
+  await ledger.approve(form.dataset.approve, form.dataset)
   await again()
 })
 
@@ -143,6 +147,64 @@ signs('form[data-admit]', async (form, ledger, say) => {
   say(status === 'waiting' ? '✓ Signed. The page Requests says for whom it waits.' : `✓ ${person} is in. She presses Try again in her browser.`)
   form.reset()
 })
+
+// A step of a merge request is a call on the branch merge-requests. An approval or a merge comes before the call that records it.
+submits('form[data-step]', async (form, say) => {
+  const { step, number, next } = form.dataset
+  const { disclose, ...args } = Object.fromEntries(new FormData(form))
+  const review = form.closest('#review')?.dataset
+  if (number) args.number = BigInt(number)
+  if (review) {
+    const target = await connect(address, key, review.into)
+    args.source = review.source
+    if (step === 'approve' || review.effect) await target.approve(review.source, review)
+    if (step === 'approve') args.effect = review.effect ?? ''
+    else if ((await target.merge(review.source, { message: review.message, disclose: !!disclose })).status === 'waiting') {
+      throw new Error('The merge is not made yet: it waits for an approval, or for the producer. Load the page again, and review its rows.')
+    }
+  }
+  const receipt = await (await connect(address, key, 'merge-requests')).call('merge_request.' + step, args)
+  if (receipt.status === 'waiting') say('✓ Signed. It waits for the producer.')
+  else if (next) location.assign(next + (number ?? receipt.rows[0].number))
+  else await again()
+})
+
+// The forms of a host. Each has a one-time key, whose secret is only in the fragment of a link.
+const invited = document.body.id === 'join' && location.hash.slice(1).split('.')[0]
+submits('form[data-host]', async (form, say, answer) => {
+  const secret = invited || Array.from(crypto.getRandomValues(new Uint8Array(32)), b => b.toString(16).padStart(2, '0')).join('')
+  const once = await Key.ofSeed(secret)
+  const action = { action: form.dataset.host, place: form.dataset.place, ...Object.fromEntries(new FormData(form)) }
+  const { text, link, go } = await (invited ? askHost(once, key, server, action) : askHost(key, once, server, action))
+  if (go) {
+    await enter(key, server)
+    return location.replace(go)
+  }
+  say('✓ ' + text)
+  if (link) answer.appendChild(document.createElement('code')).textContent = `${location.origin}${link}#${secret}${server && '.' + server}`
+})
+
+if (document.body.id === 'join') {
+  const [form, invitation] = ['form', '#invitation'].map(e => document.querySelector(e))
+  addEventListener('hashchange', () => location.reload())
+  try {
+    if (!/^[0-9a-f]{64}$/.test(invited)) throw new Error('The link is incomplete. Paste all of it, with the 64 digits after #.')
+    invitation.textContent = (await askHost(await Key.ofSeed(invited), key, server, { action: 'look', place: form.dataset.place })).text
+    form.hidden = false
+  } catch (e) {
+    Object.assign(invitation, { className: 'no', textContent: '✗ ' + told(e) })
+  }
+}
+
+// The front page lists private ledgers only in a session. A browser that keeps no cookies must not load it for ever.
+if (document.body.id === 'front') {
+  const tried = sessionStorage.getItem('entered')
+  sessionStorage.removeItem('entered')
+  if (!tried && !('known' in document.body.dataset)) {
+    sessionStorage.setItem('entered', 'yes')
+    await goIn()
+  }
+}
 
 function rows (list = []) {
   return list.map(row => Object.entries(row).map(([name, value]) => `${name}: ${value}`).join(', ')).join('; ')

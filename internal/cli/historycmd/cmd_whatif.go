@@ -1,4 +1,4 @@
-package cli
+package historycmd
 
 import (
 	"cmp"
@@ -9,13 +9,15 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-func (a *app) whatIfCommand() *ucli.Command {
+// WhatIfCommand returns aergo whatif.
+func (a Env) WhatIfCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "whatif", Usage: "replay past calls with another contract, or without one call", Category: "history",
 		Flags: []ucli.Flag{
@@ -27,7 +29,7 @@ func (a *app) whatIfCommand() *ucli.Command {
 	}
 }
 
-func (a *app) whatIf(c *ucli.Context) error {
+func (a Env) whatIf(c *ucli.Context) error {
 	format, err := a.RowFormat()
 	if err != nil {
 		return err
@@ -38,7 +40,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 		if !ok {
 			name, file = strings.TrimSuffix(filepath.Base(given), ".sql"), given
 		}
-		source, modules, err := a.readContract(name, file)
+		source, modules, err := a.ReadContract(name, file)
 		if err != nil {
 			return err
 		}
@@ -48,7 +50,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 	if with.Contract == "" && c.String("without") == "" || since == "" && with.Contract != "" || c.NArg() > 0 {
 		return fault.New(fault.InvalidArgument, next, "whatif needs --contract with --since, or --without")
 	}
-	r, err := a.open()
+	r, err := a.Open()
 	if err != nil {
 		return err
 	}
@@ -61,16 +63,16 @@ func (a *app) whatIf(c *ucli.Context) error {
 		with.Without = t.ID
 		since = cmp.Or(since, t.Block.String()+"~1")
 	}
-	if _, before, ok := beginning(r, since); ok {
+	if _, before, ok := Beginning(r, since); ok {
 		since = cmp.Or(before, "#0")
 	}
-	w, err := audit.WhatIf(a.ctx, l, since, "", with)
+	w, err := audit.WhatIf(a.Ctx, l, since, "", with)
 	if err != nil {
 		return err
 	}
 	switch {
 	case a.JSON:
-		return a.emit(jsonview.WhatIfOf(w))
+		return a.Emit(jsonview.WhatIfOf(w))
 	case format != "table":
 		return a.diffTable(w.Rows)
 	}
@@ -99,7 +101,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 		return nil
 	}
 	a.Say("\n%s would differ at block #%d:", human.Plural(len(w.Rows), "row"), w.Head.Number)
-	a.merges().DiffLines(w.Rows)
+	a.Merges().DiffLines(w.Rows)
 	return nil
 }
 
@@ -125,7 +127,7 @@ func saidText(s sqlcontract.Output) string {
 		return strings.Join(parts, " ")
 	}
 	if len(s.Events) > 0 {
-		return eventText(s.Events[0])
+		return render.EventText(s.Events[0])
 	}
 	return "nothing"
 }

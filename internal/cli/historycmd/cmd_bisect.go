@@ -1,4 +1,4 @@
-package cli
+package historycmd
 
 import (
 	"fmt"
@@ -13,7 +13,8 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/history"
 )
 
-func (a *app) bisectCommand() *ucli.Command {
+// BisectCommand returns aergo bisect.
+func (a Env) BisectCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "bisect", Usage: "find the call that changed the result of a query", ArgsUsage: "SQL…", Category: "history",
 		Flags: []ucli.Flag{
@@ -24,16 +25,16 @@ func (a *app) bisectCommand() *ucli.Command {
 	}
 }
 
-func (a *app) bisect(c *ucli.Context) error {
+func (a Env) bisect(c *ucli.Context) error {
 	sql := strings.Join(c.Args().Slice(), " ")
 	if first, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(sql)), " "); first != "select" && first != "with" { // git bisect start
 		return fault.New(fault.InvalidArgument, `aergo bisect "SELECT stock FROM shop.item WHERE sku = 'tea'"`, "bisect needs a query, whose results it compares between blocks")
 	}
-	r, err := a.open()
+	r, err := a.Open()
 	if err != nil {
 		return err
 	}
-	t, err := history.Bisect(a.ctx, r.Ledger(), c.String("good"), c.String("bad"), sql)
+	t, err := history.Bisect(a.Ctx, r.Ledger(), c.String("good"), c.String("bad"), sql)
 	if err != nil {
 		return err
 	}
@@ -43,7 +44,7 @@ func (a *app) bisect(c *ucli.Context) error {
 			j.Call, j.Transaction, j.Account = t.Call.Text, jsonview.ID(t.Call.Transaction), string(t.Call.Account)
 			j.Block, j.Number, j.Time = jsonview.ID(t.Block.ID), uint64(t.Block.Number), jsonview.Time(time.UnixMilli(t.Block.Time))
 		}
-		return a.emit(j)
+		return a.Emit(j)
 	}
 	if t.Same {
 		a.Say("The result is the same at block #%d and at block #%d:", t.Good.Number, t.Bad.Number)
@@ -70,7 +71,7 @@ func (a *app) bisect(c *ucli.Context) error {
 }
 
 // showAnswer prints the result of a query, or its error.
-func (a *app) showAnswer(n history.Answer) error {
+func (a Env) showAnswer(n history.Answer) error {
 	if n.Refused != nil {
 		a.Say("no result: %s", human.Clean(n.Refused.Error()))
 		return nil

@@ -1,4 +1,4 @@
-package cli
+package historycmd
 
 import (
 	"cmp"
@@ -12,34 +12,34 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
-	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) blameCommand() *ucli.Command {
+// BlameCommand returns aergo blame.
+func (a Env) BlameCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "blame", Usage: "show who last wrote each row", ArgsUsage: "CONTRACT.TABLE [KEY…]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "read the rows at revision `REV`"},
 		},
-		Action: a.inRepo(a.blame),
+		Action: a.InRepo(a.blame),
 	}
 }
 
-func (a *app) blame(c *ucli.Context, r *repo.Repository) error {
+func (a Env) blame(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	contract, table, ok := strings.Cut(name, ".")
 	if !ok {
-		return fault.New(fault.InvalidArgument, "aergo blame "+cmp.Or(tableNamed(r, c.String("at"), name), "CONTRACT.TABLE [KEY…]"), "%q does not name a table: write CONTRACT.TABLE", name)
+		return fault.New(fault.InvalidArgument, "aergo blame "+cmp.Or(TableNamed(r, c.String("at"), name), "CONTRACT.TABLE [KEY…]"), "%q does not name a table: write CONTRACT.TABLE", name)
 	}
-	key, err := a.keyBegin(r, c.String("at"), contract, table, c.Args().Tail(), false)
+	key, err := a.KeyBegin(r, c.String("at"), contract, table, c.Args().Tail(), false)
 	if err != nil {
 		return err
 	}
-	a.noteBlock(r, c.String("at"))
+	a.NoteBlock(r, c.String("at"))
 	args := append([]any{contract + "." + table}, key...)
 	marks := "?1"
 	for i := range key {
@@ -62,29 +62,15 @@ func (a *app) blame(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if a.JSON {
-		return a.emit(list)
+		return a.Emit(list)
 	}
 	return l.close()
-}
-
-// tableNamed returns CONTRACT.TABLE for the name of a table, or for the name of a contract with
-// tables; otherwise "".
-func tableNamed(r *repo.Repository, rev, name string) string {
-	list, _ := shell.DeployedContracts(r, rev) // after an error the hint may be missing
-	for _, c := range list {
-		for _, t := range c.Tables {
-			if full := c.Name + "." + t.Name; t == c.Table(name) || c.Name == name || full == name {
-				return full
-			}
-		}
-	}
-	return ""
 }
 
 // lister prints the rows of queries that all have the same columns: as lines for people, in the
 // chosen format, or as JSON.
 type lister struct {
-	a        *app
+	a        Env
 	document func(row []any) error    // for --json
 	text     func(row []any) []string // a line for people, in columns
 	rows     *render.RowWriter        // for csv and md; nil before the first query
@@ -96,11 +82,11 @@ func (l *lister) run(rev, sql string, args ...any) (err error) {
 	if err != nil {
 		return err
 	}
-	r, err := a.open()
+	r, err := a.Open()
 	if err != nil {
 		return err
 	}
-	rows, err := r.Query(a.ctx, rev, sql, args...)
+	rows, err := r.Query(a.Ctx, rev, sql, args...)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package cli
+package mergeview
 
 import (
 	"bufio"
@@ -8,10 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -20,24 +18,21 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// walkConflicts shows each conflict and asks what to take. The user can go back, and can stop with
+// Walk shows each conflict and asks what to take. The user can go back, and can stop with
 // q. It returns the choices made so far.
-func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflict) ([]request.Choice, error) {
-	if !a.inTerminal || a.JSON {
-		return nil, fault.New(fault.ConfirmationNeeded, "aergo resolve --theirs", "this command asks about each conflict, but there is no terminal")
-	}
+func (p View) Walk(terminal io.Reader, into string, list []repo.Conflict) ([]request.Choice, error) {
 	open := slices.DeleteFunc(slices.Clone(list), func(c repo.Conflict) bool { return !c.Open() })
 	chosen := make([]*request.Choice, len(open))
-	in := bufio.NewReader(a.stdin)
+	in := bufio.NewReader(terminal)
 	for i := 0; i < len(open); {
-		a.showConflict(open[i], chosen[i], i+1, len(open))
+		p.showConflict(open[i], chosen[i], i+1, len(open))
 		values := "=VALUE, [n]ull, "
 		if open[i].Column == "" {
 			values = ""
 		}
-		fmt.Fprint(a.Err, "[o]urs, [t]heirs, "+values+"[s]kip, [b]ack, [q]uit: ")
+		fmt.Fprint(p.Err, "[o]urs, [t]heirs, "+values+"[s]kip, [b]ack, [q]uit: ")
 		var line string
-		err := notify.Await(a.ctx, func() (err error) { line, err = in.ReadString('\n'); return err }, func() {})
+		err := notify.Await(p.Ctx, func() (err error) { line, err = in.ReadString('\n'); return err }, func() {})
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, fmt.Errorf("reading the answer: %w", err)
 		}
@@ -61,9 +56,9 @@ func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflic
 				rest = strings.TrimSpace(rest)
 				value = &rest
 			}
-			set, err := request.SetPath(r.Ledger(), into, path, value)
+			set, err := request.SetPath(p.Ledger, into, path, value)
 			if err != nil {
-				a.Note("%v", err)
+				p.Note("%v", err)
 				continue
 			}
 			chosen[i] = &set
@@ -87,18 +82,18 @@ func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflic
 }
 
 // showConflict prints one conflict on several lines.
-func (a *app) showConflict(c repo.Conflict, chosen *request.Choice, n, of int) {
+func (p View) showConflict(c repo.Conflict, chosen *request.Choice, n, of int) {
 	side := func(in bool, cells []any) string {
 		switch {
 		case !in:
 			return "absent"
 		case c.Column != "":
-			return mergeview.CellsText(c, cells)
+			return CellsText(c, cells)
 		}
-		return strings.TrimSpace(mergeview.RowCells(c.Columns, cells))
+		return strings.TrimSpace(RowCells(c.Columns, cells))
 	}
 	by := func(list []ledger.CallSummary) string {
-		parts := slicesx.Map(list, func(x ledger.CallSummary) string { return human.Clean(x.Text) + " by " + a.Who(x.Account) })
+		parts := slicesx.Map(list, func(x ledger.CallSummary) string { return human.Clean(x.Text) + " by " + p.Who(x.Account) })
 		return strings.Join(parts, ", ")
 	}
 	base := side(c.InBase, c.Base)
@@ -109,17 +104,17 @@ func (a *app) showConflict(c repo.Conflict, chosen *request.Choice, n, of int) {
 	if c.Rule != "" {
 		head += "  (MERGE RULE " + c.Rule + ")"
 	}
-	a.Say("%s", head)
-	a.Columns([][]string{{"  base", base}, {"  ours", side(c.InOurs, c.Ours), by(c.OursBy)}, {"  theirs", side(c.InTheirs, c.Theirs), by(c.TheirsBy)}})
+	p.Say("%s", head)
+	p.Columns([][]string{{"  base", base}, {"  ours", side(c.InOurs, c.Ours), by(c.OursBy)}, {"  theirs", side(c.InTheirs, c.Theirs), by(c.TheirsBy)}})
 	if c.Sum() {
-		a.Say("  Taking one side discards the change of the other side: %s. To keep both: aergo merge SRC --automatic", mergeview.SumText(c))
+		p.Say("  Taking one side discards the change of the other side: %s. To keep both: aergo merge SRC --automatic", SumText(c))
 	}
 	if chosen != nil {
 		what := chosen.Take.String()
 		if chosen.Take == merge.Value {
 			what += " " + human.ShortCell(chosen.Value)
 		}
-		a.Say("  chosen: %s", what)
+		p.Say("  chosen: %s", what)
 	}
-	_ = a.Out.Flush()
+	_ = p.Out.Flush()
 }

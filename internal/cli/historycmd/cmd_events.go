@@ -1,4 +1,4 @@
-package cli
+package historycmd
 
 import (
 	"encoding/json"
@@ -15,7 +15,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-func (a *app) eventsCommand() *ucli.Command {
+// EventsCommand returns aergo events.
+func (a Env) EventsCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "events", Usage: "show events that contracts emitted", Category: "work",
 		Flags: []ucli.Flag{
@@ -27,11 +28,11 @@ func (a *app) eventsCommand() *ucli.Command {
 	}
 }
 
-func (a *app) events(c *ucli.Context) error {
+func (a Env) events(c *ucli.Context) error {
 	l := &lister{
 		a: a,
 		document: func(row []any) error {
-			return a.emitLine(jsonview.EmittedEvent{Contract: row[0].(string), Name: row[1].(string), Fields: json.RawMessage(row[2].(string)), Transaction: row[3].(string), Block: row[4].(string),
+			return a.EmitLine(jsonview.EmittedEvent{Contract: row[0].(string), Name: row[1].(string), Fields: json.RawMessage(row[2].(string)), Transaction: row[3].(string), Block: row[4].(string),
 				Number: row[5].(int64), Time: jsonview.Time(time.UnixMilli(row[6].(int64)))})
 		},
 		text: func(row []any) []string {
@@ -41,11 +42,11 @@ func (a *app) events(c *ucli.Context) error {
 	}
 	var from, shown objectstore.Hash // the events after from and up to shown are printed already
 	if rev := c.String("since"); rev != "" {
-		r, err := a.open()
+		r, err := a.Open()
 		if err != nil {
 			return err
 		}
-		if _, before, ok := beginning(r, rev); ok {
+		if _, before, ok := Beginning(r, rev); ok {
 			rev = before
 		}
 		if rev != "" {
@@ -60,7 +61,7 @@ func (a *app) events(c *ucli.Context) error {
 			return errors.Join(err, l.close())
 		}
 		switch {
-		case a.ctx.Err() != nil:
+		case a.Ctx.Err() != nil:
 			return l.flush() // an interrupt is the normal end
 		case fault.Is(err, fault.LedgerLocked): // another command uses the ledger: try again later
 		case err != nil:
@@ -68,10 +69,10 @@ func (a *app) events(c *ucli.Context) error {
 		default:
 			from, shown = head, head
 		}
-		if err := errors.Join(l.flush(), a.close()); err != nil {
+		if err := errors.Join(l.flush(), a.Close()); err != nil {
 			return err
 		}
-		if !notify.Sleep(a.ctx, followEvery) {
+		if !notify.Sleep(a.Ctx, followEvery) {
 			return nil
 		}
 	}
@@ -82,8 +83,8 @@ const followEvery = 500 * time.Millisecond
 
 // showEvents prints the events of a revision that from does not have, and returns the revision's block. It prints nothing if
 // that block equals shown.
-func (a *app) showEvents(l *lister, rev string, from, shown objectstore.Hash) (objectstore.Hash, error) {
-	r, err := a.open()
+func (a Env) showEvents(l *lister, rev string, from, shown objectstore.Hash) (objectstore.Hash, error) {
+	r, err := a.Open()
 	if err != nil {
 		return objectstore.Hash{}, err
 	}

@@ -1,4 +1,4 @@
-package cli
+package historycmd
 
 import (
 	"maps"
@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -17,7 +18,8 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) diffCommand() *ucli.Command {
+// DiffCommand returns aergo diff.
+func (a Env) DiffCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "diff", Usage: "show rows that differ", ArgsUsage: "A B [TABLE] | A...B [TABLE]", Category: "work",
 		Flags: []ucli.Flag{
@@ -29,12 +31,12 @@ func (a *app) diffCommand() *ucli.Command {
 	}
 }
 
-func (a *app) diff(c *ucli.Context) error {
+func (a Env) diff(c *ucli.Context) error {
 	format, err := a.RowFormat()
 	if err != nil {
 		return err
 	}
-	r, err := a.open()
+	r, err := a.Open()
 	if err != nil {
 		return err
 	}
@@ -45,11 +47,11 @@ func (a *app) diff(c *ucli.Context) error {
 		}
 		from, table = x, to
 		to, sinceBase = strings.CutPrefix(y, ".")
-	} else if _, err := r.Ledger().Resolve(to); err != nil && c.NArg() == 2 && tableNamed(r, "", to) != "" {
+	} else if _, err := r.Ledger().Resolve(to); err != nil && c.NArg() == 2 && TableNamed(r, "", to) != "" {
 		to, table = "", to
 	}
 	x, err := r.Ledger().Resolve(from)
-	if full := tableNamed(r, "", from); fault.Is(err, fault.NoSuchObject) && full != "" {
+	if full := TableNamed(r, "", from); fault.Is(err, fault.NoSuchObject) && full != "" {
 		return fault.New(fault.NoSuchObject, "For the changes of a table: aergo log "+full, "%w", err)
 	}
 	if err != nil {
@@ -64,11 +66,11 @@ func (a *app) diff(c *ucli.Context) error {
 			return err
 		}
 	}
-	if table != "" && tableNamed(r, x.String(), table) == "" && tableNamed(r, y.String(), table) == "" {
+	if table != "" && TableNamed(r, x.String(), table) == "" && TableNamed(r, y.String(), table) == "" {
 		return fault.New(fault.NoSuchTable, "To list the contracts: aergo contract list", "neither revision has a table or contract %q", table)
 	}
 	var rows []ledger.RowDiff
-	if err := r.Ledger().Diff(a.ctx, x.String(), y.String(), func(d ledger.RowDiff) error {
+	if err := r.Ledger().Diff(a.Ctx, x.String(), y.String(), func(d ledger.RowDiff) error {
 		named := slices.ContainsFunc([]string{"", d.Contract, d.Table, d.Contract + "." + d.Table}, func(name string) bool { return strings.EqualFold(name, table) })
 		if named && (!c.Bool("files") || d.Contract == ledger.FilesContract && d.Table == ledger.FilesTable) {
 			rows = append(rows, d)
@@ -78,11 +80,11 @@ func (a *app) diff(c *ucli.Context) error {
 		return err
 	}
 	if c.Bool("exit-code") && len(rows) > 0 {
-		a.status = 1
+		*a.Status = 1
 	}
 	switch {
 	case a.JSON:
-		return a.emit(jsonview.Diff{From: jsonview.ID(x), To: jsonview.ID(y), Changes: jsonview.Rows(rows)})
+		return a.Emit(jsonview.Diff{From: jsonview.ID(x), To: jsonview.ID(y), Changes: jsonview.Rows(rows)})
 	case format != "table":
 		return a.diffTable(rows)
 	case len(rows) == 0 && c.Bool("files"):
@@ -94,7 +96,7 @@ func (a *app) diff(c *ucli.Context) error {
 	case c.Bool("files"):
 		a.diffFiles(rows)
 	default:
-		a.merges().DiffLines(rows)
+		a.Merges().DiffLines(rows)
 		if sinceBase {
 			return a.diffCalls(r, x, y)
 		}
@@ -104,11 +106,11 @@ func (a *app) diff(c *ucli.Context) error {
 
 // diffCalls prints the number of calls between the revisions. If the log lists all of them, it also
 // prints their signers.
-func (a *app) diffCalls(r *repo.Repository, base, head objectstore.Hash) error {
+func (a Env) diffCalls(r *repo.Repository, base, head objectstore.Hash) error {
 	calls, authors, all := 0, map[string]bool{}, true
-	err := r.Ledger().Log(a.ctx, head.String(), true, 0, func(e ledger.Entry) error {
+	err := r.Ledger().Log(a.Ctx, head.String(), true, 0, func(e ledger.Entry) error {
 		if e.ID == base {
-			return errEnough
+			return fault.ErrEnough
 		}
 		calls += e.Transactions
 		all = all && e.Transactions == len(e.Calls)
@@ -117,7 +119,7 @@ func (a *app) diffCalls(r *repo.Repository, base, head objectstore.Hash) error {
 		}
 		return nil
 	})
-	if enough(err) != nil {
+	if fault.Enough(err) != nil {
 		return err
 	}
 	if by := slices.Sorted(maps.Keys(authors)); all && len(by) > 0 {
@@ -129,7 +131,7 @@ func (a *app) diffCalls(r *repo.Repository, base, head objectstore.Hash) error {
 }
 
 // diffTable prints one line for each cell that differs, for spreadsheets.
-func (a *app) diffTable(rows []ledger.RowDiff) error {
+func (a Env) diffTable(rows []ledger.RowDiff) error {
 	w, err := a.Rows([]string{"contract", "table", "key", "column", "old", "new"})
 	if err != nil {
 		return err
@@ -158,13 +160,13 @@ func (a *app) diffTable(rows []ledger.RowDiff) error {
 }
 
 // diffFiles prints the files among changed rows.
-func (a *app) diffFiles(rows []ledger.RowDiff) {
+func (a Env) diffFiles(rows []ledger.RowDiff) {
 	var lines [][]string
 	size := func(row []any) string {
 		if len(row) > 1 {
 			version, _ := row[1].(string)
 			if f, ok := sqlcontract.ParseFile(version); ok {
-				return fileSize(f.Size)
+				return render.FileSize(f.Size)
 			}
 		}
 		return "?"

@@ -1,4 +1,4 @@
-package cli
+package historycmd
 
 import (
 	"fmt"
@@ -16,14 +16,15 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) reflogCommand() *ucli.Command {
+// ReflogCommand returns aergo reflog.
+func (a Env) ReflogCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "reflog", Usage: "list the earlier heads of branches, also of deleted ones", ArgsUsage: "[BRANCH]", Category: "history",
-		Flags: []ucli.Flag{flags.All()}, Action: a.inRepo(a.reflog),
+		Flags: []ucli.Flag{flags.All()}, Action: a.InRepo(a.reflog),
 	}
 }
 
-func (a *app) reflog(c *ucli.Context, r *repo.Repository) error {
+func (a Env) reflog(c *ucli.Context, r *repo.Repository) error {
 	moves, err := r.Ledger().Reflog()
 	if err != nil {
 		return err
@@ -32,15 +33,15 @@ func (a *app) reflog(c *ucli.Context, r *repo.Repository) error {
 		rec, missing := r.Ledger().Record(name)
 		moves = slices.DeleteFunc(moves, func(m ledger.Move) bool { return string(m.Name) != name && m.Branch != rec.ID })
 		if len(moves) == 0 && missing != nil {
-			return a.branchError(r, name, missing)
+			return a.BranchError(r, name, missing)
 		}
 	}
 	list := append([]jsonview.Move{}, slicesx.Map(moves, jsonview.MoveOf)...)
 	if len(moves) == 0 {
 		a.Say("No merge, rebase, undo or deletion has moved a head in this replica.")
-		return a.document(list)
+		return a.Document(list)
 	}
-	moves, left := render.Truncate(&a.Printer, c.Bool("all"), moves, func(ledger.Move) bool { return false })
+	moves, left := render.Truncate(a.Printer, c.Bool("all"), moves, func(ledger.Move) bool { return false })
 	var lines [][]string
 	for _, m := range moves {
 		lines = append(lines, []string{m.Was.Short(), human.Clean(string(m.Name)), a.Date(time.UnixMilli(m.Time)), "before " + moveText(m)})
@@ -48,7 +49,7 @@ func (a *app) reflog(c *ucli.Context, r *repo.Repository) error {
 	a.Columns(lines)
 	a.SayOmitted(left, "aergo reflog --all")
 	a.Next("to get one back: aergo branch NAME %s", moves[0].Was.Short())
-	return a.document(list)
+	return a.Document(list)
 }
 
 func moveText(m ledger.Move) string {

@@ -1,4 +1,4 @@
-package cli
+package historycmd
 
 import (
 	"bytes"
@@ -18,20 +18,21 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-func (a *app) grepCommand() *ucli.Command {
+// GrepCommand returns aergo grep.
+func (a Env) GrepCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "grep", Usage: "search the whole history for a value", ArgsUsage: "TEXT", Category: "history",
-		Flags: []ucli.Flag{flags.All()}, Action: a.inRepo(a.grep),
+		Flags: []ucli.Flag{flags.All()}, Action: a.InRepo(a.grep),
 	}
 }
 
-func (a *app) grep(c *ucli.Context, r *repo.Repository) error {
+func (a Env) grep(c *ucli.Context, r *repo.Repository) error {
 	text := strings.ToLower(c.Args().First())
 	if text == "" {
 		return fault.New(fault.InvalidArgument, "aergo grep TEXT", "the text to search for is empty")
 	}
 	var values []ledger.Value
-	headers, err := r.Ledger().EachValue(a.ctx, func(v ledger.Value) {
+	headers, err := r.Ledger().EachValue(a.Ctx, func(v ledger.Value) {
 		if strings.Contains(strings.ToLower(v.Text), text) {
 			v.Text = ""
 			values = append(values, v)
@@ -54,16 +55,16 @@ func (a *app) grep(c *ucli.Context, r *repo.Repository) error {
 		a.Note("This replica has only the headers of %s, which were not searched.", human.Plural(headers, "block"))
 	}
 	if len(found) == 0 {
-		a.status = 1
+		*a.Status = 1
 		a.Say("No block and no waiting request of this replica has this text.")
 	}
-	shown, left := render.Truncate(&a.Printer, c.Bool("all"), found, func(jsonview.Found) bool { return false })
-	a.Columns(slicesx.Map(shown, foundLine))
+	shown, left := render.Truncate(a.Printer, c.Bool("all"), found, func(jsonview.Found) bool { return false })
+	a.Columns(slicesx.Map(shown, FoundLine))
 	a.SayOmitted(left, "aergo grep TEXT --all")
-	return a.document(found)
+	return a.Document(found)
 }
 
-func foundLine(f jsonview.Found) []string {
+func FoundLine(f jsonview.Found) []string {
 	short := func(id string) string { return id[:min(len(id), 7)] }
 	switch {
 	case f.Row != "":

@@ -1,0 +1,67 @@
+package hostcmd
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/server/hosting"
+)
+
+// InviteCommand returns aergo invite.
+func (e Env) InviteCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "invite", Usage: "invite a person to a hosted ledger or an organisation", ArgsUsage: "NAME", Category: "trust", Action: e.action(e.invite),
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "role", Value: string(dd.Reader), Usage: "give the role `R`: reader (default), writer, producer or admin"},
+			&ucli.StringFlag{Name: "expires", Value: "7d", Usage: "the link expires after `TIME`, such as 12h or 7d (default)"},
+			onFlag("HOST/OWNER[/NAME]"),
+		},
+	}
+}
+
+type linkJSON struct {
+	Name    string    `json:"name,omitempty"`
+	Role    dd.Role   `json:"role,omitempty"`
+	Link    string    `json:"link,omitempty"` // none if the person is known already
+	Expires time.Time `json:"expires,omitzero"`
+}
+
+func (e Env) invite(c *ucli.Context, s Session) error {
+	expires, err1 := flags.Expiry(c, s.Now)
+	who := hosting.Invited{Name: c.Args().First(), Role: dd.Role(c.String("role")), Expires: expires}
+	_, err2 := hosting.RolesFor(who.Role)
+	_, once, err3 := ed25519.GenerateKey(nil)
+	switch err := cmp.Or(err1, err2, err3, dd.CheckIdentityName(who.Name)); {
+	case err != nil:
+		return err
+	case expires.IsZero() || expires.Sub(s.Now) > hosting.MaxLife:
+		return fault.New(fault.InvalidFlagValue, "--expires 30d", "an invitation is valid for at most 30 days")
+	case s.Name == "" && c.IsSet("role") && who.Role != dd.Admin:
+		return fault.New(fault.InvalidArgument, "Run the command in a ledger that you have published, or add --on HOST/OWNER/NAME. Without --role, the person joins only the organisation "+s.Owner+".",
+			"the role %s needs a ledger", who.Role)
+	}
+	d, err := s.directory(e.Ctx)
+	if err != nil {
+		return err
+	}
+	linked, err := s.Invite(e.Ctx, d, who, once)
+	if err != nil {
+		return err
+	}
+	j := linkJSON{Name: who.Name, Role: who.Role}
+	if !linked {
+		e.Done("%s is %s. No link is needed, because %[1]s has joined before.", who.Name, hosting.Position(who.Role, d.Place))
+		return e.Document(j)
+	}
+	j.Link, j.Expires = s.link(s.Owner, once), expires
+	e.Done("Send this to %s, who becomes %s. It is valid once, until %s.", who.Name, hosting.Position(who.Role, d.Place), e.Date(expires))
+	e.Say("  aergo join %s", j.Link)
+	e.Say("  The link also opens in a browser. Whoever has it can join as %s, so send it privately.", who.Name)
+	return e.Document(j)
+}

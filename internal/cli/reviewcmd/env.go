@@ -1,0 +1,147 @@
+// Package reviewcmd has the commands for merge requests, and the merge that a host makes on request. They read the command line and print; package
+// mergerequest has the rules.
+package reviewcmd
+
+import (
+	"crypto"
+	"errors"
+	"strconv"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// Env is what the commands need from the program.
+type Env struct {
+	mergeview.View
+	Repo    *repo.Repository
+	Message string // of --message
+	Key     func() (crypto.Signer, error)
+	// Refresh fetches from the origin, if that is a server.
+	Refresh func() error
+	// Deliver lets the producer run signed requests, here or on the origin, to which it first pushes the branches.
+	Deliver func(branches []string, list ...request.Status) ([]repo.Answer, error)
+	// Confirm asks a question if there is a terminal.
+	Confirm  func(question string) error
+	Document func(record any) error
+}
+
+// Enabled reports whether the ledger has merge requests.
+func (e Env) Enabled() bool {
+	_, err := mergerequest.Open(e.Repo)
+	return !errors.Is(err, mergerequest.ErrNoBook)
+}
+
+// minID is the least number of digits with which users name a block or a waiting request.
+const minID = 4
+
+// Number reports whether a word of the command line is the number of a merge request, and not a branch or an id.
+func (e Env) Number(word string) (int64, bool) {
+	n, err := strconv.ParseInt(word, 10, 64)
+	if _, unknown := e.Ledger.Branch(word); err != nil || unknown == nil {
+		return 0, false
+	}
+	book, err := mergerequest.Open(e.Repo)
+	if err == nil && len(word) >= minID {
+		_, err = book.Get(e.Ctx, n)
+	}
+	return n, err == nil // after an error the command takes the word as an id, and reports what is wrong with that
+}
+
+// current is a merge request as the origin has it now.
+type current struct {
+	mergerequest.Request
+	book *mergerequest.Book
+}
+
+// book returns the newest merge requests. If the server is unreachable, a command that only reads gets those of this replica.
+func (e Env) book(onlyReads bool) (*mergerequest.Book, error) {
+	if err := e.Refresh(); onlyReads && (fault.Is(err, fault.Unreachable) || fault.Is(err, fault.PermissionDenied)) {
+		e.Note("These are the merge requests as of your last fetch: %s", human.CleanLines(err.Error()))
+	} else if err != nil {
+		return nil, err
+	}
+	return mergerequest.Open(e.Repo)
+}
+
+func (e Env) get(number int64, onlyReads bool) (q current, err error) {
+	if q.book, err = e.book(onlyReads); err == nil {
+		q.Request, err = q.book.Get(e.Ctx, number)
+	}
+	return q, err
+}
+
+// me returns the account for which the user signs.
+func (e Env) me() (objectstore.Account, error) {
+	key, err := e.Key()
+	if err != nil {
+		return "", err
+	}
+	return e.Ledger.AccountFor(key)
+}
+
+// may fails unless the user can add an entry to a request.
+func (e Env) may(q current, kind mergerequest.Kind) error {
+	me, err := e.me()
+	if err != nil {
+		return err
+	}
+	return q.book.May(q.Request, kind, me)
+}
+
+func (e Env) sign(r *repo.Repository, what repo.RequestBody) (request.Status, error) {
+	key, err := e.Key()
+	if err != nil {
+		return request.Status{}, err
+	}
+	return r.Ask(e.Ctx, key, what, "")
+}
+
+// send signs a request and delivers it. It fails if the request was refused.
+func (e Env) send(what repo.RequestBody, branches ...string) (repo.Answer, error) {
+	st, err := e.sign(e.Repo.WithMessage(""), what)
+	if err != nil {
+		return repo.Answer{}, err
+	}
+	answers, err := e.Deliver(branches, st)
+	if err != nil {
+		return repo.Answer{}, err
+	}
+	return answers[0], nil
+}
+
+// step sends a call that adds an entry to a request, and prints the result. A number of 0 is that which the call returns.
+func (e Env) step(number int64, call repo.Call, done string, branches ...string) error {
+	answer, err := e.send(call, branches...)
+	if err != nil {
+		return err
+	}
+	if answer.Waiting {
+		e.Done("Signed and sent. It waits for the producer of %s, who runs: aergo submit", mergerequest.Branch)
+		return e.Document(map[string]any{"waiting": true, "request": jsonview.ID(answer.Summary.Transaction)})
+	}
+	if rows := answer.Receipt.Rows; len(rows) > 0 {
+		number, _ = rows[0][0].(int64)
+	}
+	return e.report(number, done)
+}
+
+// report says what has happened to a request.
+func (e Env) report(number int64, done string) error {
+	book, err := mergerequest.Open(e.Repo)
+	if err != nil {
+		return err
+	}
+	q, err := book.Get(e.Ctx, number)
+	if err != nil {
+		return err
+	}
+	e.Done("Merge request %d %s: %s", q.Number, done, human.Clean(q.Title))
+	return e.Document(q)
+}

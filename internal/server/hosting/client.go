@@ -1,0 +1,185 @@
+package hosting
+
+import (
+	"context"
+	"crypto"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// Client is one person at one host.
+type Client struct {
+	Send Transport
+	Key  crypto.Signer
+	// Known is what the person remembers of the host, and the client adds to it. If it is nil, the client believes the host, as its pages must.
+	Known *Known
+	// Seed is random for each command. With the same seed and time, a method asks for the same signatures again, so a browser can supply them
+	// one request at a time.
+	Seed [32]byte
+	Now  time.Time
+}
+
+// random returns random bytes for a purpose.
+func (c *Client) random(purpose ...any) [32]byte {
+	return sha256.Sum256(fmt.Appendln(c.Seed[:], purpose...))
+}
+
+// Known is what a person remembers of a host.
+type Known struct {
+	URL    string         `json:"url"`
+	Server string         `json:"server,omitempty"` // pin of its certificate
+	Home   string         `json:"home,omitempty"`   // the first organisation that the person has joined
+	Name   string         `json:"name,omitempty"`   // of the person there
+	Seen   map[string]Pin `json:"seen,omitempty"`   // by place
+}
+
+// Pin identifies a ledger. For an organisation it also has the newest directory block that was seen, so that the host cannot undo a removal.
+type Pin struct {
+	Ledger    string `json:"ledger"`
+	Directory string `json:"directory,omitempty"`
+}
+
+// Remember notes which ledger is at a place. k may be nil.
+func (k *Known) Remember(place string, p Pin) {
+	if k == nil {
+		return
+	}
+	if k.Seen == nil {
+		k.Seen = map[string]Pin{}
+	}
+	k.Seen[place] = p
+}
+
+// Directory is the verified directory of a hosted ledger, with the changes that the client has signed but not sent.
+type Directory struct {
+	dd.State // after these changes
+	Place    string
+	Me       objectstore.Account // for which the client's key signs
+
+	c      *Client
+	blocks []dd.Block // the newest first
+	signed []dd.SignedOperation
+}
+
+// Directory reads and verifies the directory of a ledger. Unless id is zero, the ledger must have it.
+func (c *Client) Directory(ctx context.Context, place string, id objectstore.Hash) (*Directory, error) {
+	data, err := OpDirectory.Do(ctx, c, place)
+	if err != nil {
+		return nil, err
+	}
+	d := &Directory{Place: place, c: c}
+	file, err := dd.DecodeDirectoryFile(data)
+	if err == nil {
+		d.State, err = dd.DirectoryOf(file.Genesis, file.Directory, func(s dd.State) { d.blocks = append(d.blocks, s.Block()) })
+	}
+	if err == nil && !id.IsZero() && d.Ledger() != id {
+		err = fmt.Errorf("it belongs to ledger %s, not %s", d.Ledger().Short(), id.Short())
+	}
+	if err != nil {
+		return nil, fault.New(fault.VerificationFailed, "Nothing was signed. Do not trust this host.", "the directory of %s is not valid: %v", place, err)
+	}
+	slices.Reverse(d.blocks)
+	d.Me, _, err = d.Signer(nil, c.Key)
+	return d, err
+}
+
+// sign adds changes with a message. It leaves out those that would change nothing.
+func (d *Directory) sign(message string, list ...dd.Change) error {
+	now := d.c.Now.UnixMilli()
+	for _, change := range list {
+		salt := d.c.random("operation", d.Root())
+		op, err := dd.ProposeWithMessage(d.State, change, message, now, salt, nil, d.c.Key)
+		if fault.Is(err, fault.NoChange) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if d.State, err = d.With(op, now); err != nil {
+			return err
+		}
+		d.signed = append(d.signed, op)
+	}
+	return nil
+}
+
+// blockOperations is how many changes are sent for one directory block. So many of the largest descriptors fit.
+const blockOperations = 64
+
+// send lets the host apply the signed changes.
+func (d *Directory) send(ctx context.Context) error {
+	for part := range slices.Chunk(d.signed, blockOperations) {
+		if _, err := OpApply.Do(ctx, d.c, Changes{d.Place, part}); err != nil {
+			return err
+		}
+	}
+	sent := len(d.signed) > 0
+	if d.signed = nil; !sent || !IsOrg(d.Place) {
+		return nil
+	}
+	_, err := d.c.Org(ctx, OwnerOf(d.Place)) // to remember its new block
+	return err
+}
+
+// mayAdminister fails unless the client is an admin of the whole ledger.
+func (d *Directory) mayAdminister() error {
+	err := dd.Decide(d.State, dd.Question{Account: d.Me, Right: dd.RightAdmin, Name: "*"})
+	if fault.Is(err, fault.PermissionDenied) {
+		return NotAdmin(d.Place)
+	}
+	return err
+}
+
+// NotAdmin is the error for a member of a ledger or organisation who does what only its admins may.
+func NotAdmin(place string) error {
+	return fault.New(fault.PermissionDenied, "Ask one of its admins to do this.", "you are not an admin of %s", strings.TrimSuffix(place, "/"+OrgName))
+}
+
+// rolesOf returns the roles of an account.
+func (d *Directory) rolesOf(account objectstore.Account) ([]dd.RoleRecord, error) {
+	all, err := d.Roles()
+	return slices.DeleteFunc(slices.Clone(all), func(r dd.RoleRecord) bool { return r.Account != account }), err
+}
+
+// Log yields the blocks of the directory, the newest first.
+func (d *Directory) Log() iter.Seq2[dd.Block, error] {
+	return func(yield func(dd.Block, error) bool) {
+		for _, b := range d.blocks {
+			if !yield(b, nil) {
+				return
+			}
+		}
+	}
+}
+
+// each runs fn on the directories of the listed ledgers in which the client has a role. It goes on after an error, and returns all errors.
+func (c *Client) each(ctx context.Context, list []Ledger, fn func(*Directory) error) (failed error) {
+	for _, l := range list {
+		if !l.Member {
+			continue
+		}
+		var d *Directory
+		var err error
+		if IsOrg(l.Place) {
+			d, err = c.Org(ctx, OwnerOf(l.Place))
+		} else {
+			d, err = c.Directory(ctx, l.Place, objectstore.Hash{})
+		}
+		if err == nil {
+			err = fn(d)
+		}
+		if err != nil {
+			failed = errors.Join(failed, fmt.Errorf("%s: %w", l.Place, err))
+		}
+	}
+	return failed
+}

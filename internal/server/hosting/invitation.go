@@ -1,0 +1,311 @@
+package hosting
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto"
+	"crypto/ed25519"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+const (
+	// JoinPath, followed by the owner, is the path of a link.
+	JoinPath = "/-/join/"
+	// FirstOwner is the owner in the link for the first admin of a host, who chooses the name.
+	FirstOwner = "-"
+
+	// DefaultLife and MaxLife say how long an invitation is valid. The link for a device has DeviceLife.
+	DefaultLife = 7 * 24 * time.Hour
+	MaxLife     = 30 * 24 * time.Hour
+	DeviceLife  = time.Hour
+)
+
+// ErrInvitation is the same for every link that does not admit its holder.
+var ErrInvitation = fault.New(fault.InvalidInvitation, "Ask the person who invited you for a new link.", "this invitation is not valid: it was used, has expired or was withdrawn, or the link is incomplete")
+
+// Link is https://HOST/-/join/OWNER#SECRET, with .PIN after it if the host has made its own certificate. Browsers do not send the fragment.
+type Link struct {
+	Host  sync.Address
+	Owner string
+	Key   ed25519.PrivateKey // the one-time key
+}
+
+func (l Link) String() string {
+	text := l.Host.URL + JoinPath + l.Owner + "#" + hex.EncodeToString(l.Key.Seed())
+	if l.Host.Server != (sync.Pin{}) {
+		text += "." + l.Host.Server.String()
+	}
+	return text
+}
+
+// ParseLink reads a link. Its errors do not repeat the secret.
+func ParseLink(text string) (l Link, err error) {
+	at, fragment, _ := strings.Cut(text, "#")
+	secret, pin, _ := strings.Cut(fragment, ".")
+	seed, err := hex.DecodeString(secret)
+	if !strings.Contains(at, JoinPath) || err != nil || len(seed) != ed25519.SeedSize {
+		return l, fault.New(fault.InvalidInvitation, "Paste the whole link, with the 64 digits after #.", "this is not the link of an invitation")
+	}
+	l.Host, err = sync.ParseAddress(at + "#." + pin)
+	l.Host.URL, l.Owner, _ = strings.Cut(l.Host.URL, JoinPath)
+	l.Key = ed25519.NewKeyFromSeed(seed)
+	return l, err
+}
+
+// Invited describes an invitation.
+type Invited struct {
+	Name    string    `json:"name"`
+	Role    dd.Role   `json:"role,omitempty"` // empty for a device
+	By      string    `json:"by"`
+	Expires time.Time `json:"expires"`
+}
+
+// Invitation is what waits on the host for the holder of a link.
+type Invitation struct {
+	Invited
+	Owner string `json:"owner"`
+	Steps []Step `json:"steps"` // the first is the ledger or organisation to which it invites
+}
+
+// Ledger returns the place of the ledger to which a person is invited, or "".
+func (i Invitation) Ledger() string {
+	if i.Role == "" || len(i.Steps) == 0 || IsOrg(i.Steps[0].Place) {
+		return ""
+	}
+	return i.Steps[0].Place
+}
+
+// Describe says what somebody gets who joins.
+func (i Invitation) Describe() string {
+	switch {
+	case len(i.Steps) == 0:
+		return "You become the first admin of this host."
+	case i.Role == "":
+		return "This device will sign for " + cmp.Or(i.Name, "you") + "."
+	}
+	return fmt.Sprintf("%s invites you as %s, to be %s.", i.By, i.Name, Position(i.Role, i.Steps[0].Place))
+}
+
+// Position names a role in a ledger or organisation.
+func Position(role dd.Role, place string) string {
+	switch {
+	case !IsOrg(place):
+		return string(role) + " of " + place
+	case role == dd.Admin:
+		return "admin of the organisation " + OwnerOf(place)
+	}
+	return "member of the organisation " + OwnerOf(place)
+}
+
+// Step is the part of an invitation for one directory. After its operations, the one-time key and Keep sign for Account.
+type Step struct {
+	Changes
+	Account objectstore.Account `json:"account"`
+	Keep    [][]byte            `json:"keep"`
+	Was     []byte              `json:"was"` // the descriptor of the account before, which must not have changed since
+}
+
+// SignedInvitation is an Invitation in JSON that its one-time key has signed. So the host cannot change what the joiner is asked to sign.
+type SignedInvitation struct {
+	Data      []byte `json:"data"`
+	Key       []byte `json:"key"`
+	Signature []byte `json:"signature"`
+}
+
+func (s SignedInvitation) message() []byte {
+	sum := sha256.Sum256(s.Data)
+	return append([]byte("aergo-git invitation 1\n"), sum[:]...)
+}
+
+// Sign signs an invitation with its one-time key.
+func (i Invitation) Sign(once crypto.Signer) (s SignedInvitation, err error) {
+	data, err1 := json.Marshal(i)
+	key, err2 := keys.PublicKey(once)
+	if s, err = (SignedInvitation{Data: data, Key: key}), cmp.Or(err1, err2); err == nil {
+		s.Signature, err = once.Sign(nil, s.message(), crypto.Hash(0))
+	}
+	return s, err
+}
+
+// Open returns the invitation if a key has signed it, and it has not expired.
+func (s SignedInvitation) Open(key []byte, now time.Time) (i Invitation, err error) {
+	if len(key) != ed25519.PublicKeySize || !ed25519.Verify(key, s.message(), s.Signature) || json.Unmarshal(s.Data, &i) != nil || !now.Before(i.Expires) {
+		return Invitation{}, ErrInvitation
+	}
+	return i, nil
+}
+
+// RolesFor returns the roles that somebody gets who is invited with one. An admin could grant themselves the role writer, and needs it to merge.
+func RolesFor(role dd.Role) ([]dd.Role, error) {
+	switch role {
+	case dd.Reader, dd.Writer, dd.Producer:
+		return []dd.Role{role}, nil
+	case dd.Admin:
+		return []dd.Role{dd.Admin, dd.Writer}, nil
+	}
+	return nil, fault.New(fault.InvalidValue, "Use reader, writer, producer or admin.", "%q is not a role for a person", role)
+}
+
+// grant signs the roles of an invitation.
+func (d *Directory) grant(account objectstore.Account, role dd.Role) error {
+	roles, err := RolesFor(role)
+	if err != nil {
+		return err
+	}
+	if IsOrg(d.Place) {
+		if err := d.sign("", dd.Grant{Role: dd.Reader, Pattern: peoplePattern, Account: account}); err != nil || role != dd.Admin {
+			return err
+		}
+	}
+	return d.sign("invitation", slicesx.Map(roles, func(r dd.Role) dd.Change { return dd.Grant{Role: r, Pattern: "*", Account: account} })...)
+}
+
+// Invite gives a person a role in a ledger or organisation. If the client administers the organisation, the person joins that too. Somebody who is
+// known already gets the role at once. For anybody else, linked is true: the role waits for the holder of the key once.
+func (c *Client) Invite(ctx context.Context, d *Directory, who Invited, once crypto.Signer) (linked bool, err error) {
+	if err := d.mayAdminister(); err != nil {
+		return false, err
+	}
+	if strings.HasPrefix(who.Name, teamPrefix) {
+		return false, fault.New(fault.InvalidValue, "Choose another name.", "only the names of teams begin with %s", teamPrefix)
+	}
+	all, roles := []*Directory{d}, []dd.Role{who.Role, dd.Reader}
+	person, known, err := d.named(who.Name)
+	if err == nil && !IsOrg(d.Place) {
+		var org *Directory
+		if org, err = c.memberOf(ctx, OwnerOf(d.Place)); org != nil && org.mayAdminister() == nil {
+			all = append(all, org)
+		}
+		if org != nil && !known {
+			person, known, err = org.named(who.Name)
+		}
+	}
+	if err != nil {
+		return false, err
+	}
+	if known {
+		return false, grantNow(ctx, all, person, roles)
+	}
+	me, err := d.person(d.Me)
+	who.By = cmp.Or(me.Name, string(me.Account))
+	invitation := Invitation{Invited: who, Owner: OwnerOf(d.Place)}
+	for i, d := range all {
+		step, failed := d.inviteStep(who.Name, roles[i], once)
+		invitation.Steps, err = append(invitation.Steps, step), errors.Join(err, failed)
+	}
+	if err != nil {
+		return false, err
+	}
+	return true, c.leave(ctx, invitation, once)
+}
+
+// grantNow gives a known person a role in each directory.
+func grantNow(ctx context.Context, all []*Directory, p Person, roles []dd.Role) error {
+	for i, d := range all {
+		account, err := d.admit(p)
+		if err == nil {
+			err = d.grant(account, roles[i])
+		}
+		if err == nil {
+			err = d.send(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// inviteStep signs a name and a role for a one-time key. The name of somebody who was removed gets this key instead of their old ones.
+func (d *Directory) inviteStep(name string, role dd.Role, once crypto.Signer) (s Step, err error) {
+	before, _, err := d.named(name)
+	if err != nil {
+		return s, err
+	}
+	if s.Account = cmp.Or(before.Account, keys.Account(once)); before.Account != "" {
+		s.Keep = [][]byte{d.filler()}
+	}
+	if err = d.signKeys(&s, name, once); err == nil {
+		err = d.grant(s.Account, role)
+	}
+	s.Changes = Changes{d.Place, d.signed}
+	return s, err
+}
+
+// signKeys signs the operation after which the one-time key signs for the account of a step.
+func (d *Directory) signKeys(s *Step, name string, once crypto.Signer) (err error) {
+	descriptor, err := s.with(once)
+	if err != nil {
+		return err
+	}
+	if len(s.Keep) == 0 {
+		return d.sign("", dd.AddIdentity{Name: name, Descriptor: descriptor.Bytes()})
+	}
+	if s.Was, err = d.Described(s.Account); err != nil {
+		return err
+	}
+	return d.sign("", dd.SetKeys{Account: s.Account, Descriptor: descriptor.Bytes()})
+}
+
+// with returns the descriptor of the step's account with one more key.
+func (s Step) with(key crypto.Signer) (sign.Descriptor, error) {
+	public, err := keys.PublicKey(key)
+	if err != nil {
+		return sign.Descriptor{}, err
+	}
+	others := slices.DeleteFunc(slices.Clone(s.Keep), func(k []byte) bool { return bytes.Equal(k, public) })
+	return anyOf(append(others, public))
+}
+
+// InviteDevice lets the holder of the key once sign for the client in all their ledgers on the host. It returns the owner for the link.
+func (c *Client) InviteDevice(ctx context.Context, once crypto.Signer) (owner string, err error) {
+	list, err := OpList.Do(ctx, c, "")
+	for _, owner := range list.Owners { // the device must be known there to create ledgers
+		if err == nil {
+			_, err = c.founder(ctx, owner)
+		}
+	}
+	if err != nil {
+		return "", err
+	}
+	invitation := Invitation{Invited: Invited{Expires: c.Now.Add(DeviceLife)}}
+	err = c.eachOwn(ctx, func(d *Directory, me Person) error {
+		if invitation.Owner == "" || IsOrg(d.Place) && c.Known != nil && c.Known.Home == OwnerOf(d.Place) {
+			invitation.Owner, invitation.Name, invitation.By = OwnerOf(d.Place), me.Name, me.Name
+		}
+		s := Step{Account: d.Me, Keep: me.Keys.Keys()}
+		err := d.signKeys(&s, me.Name, once)
+		s.Changes = Changes{d.Place, d.signed}
+		invitation.Steps = append(invitation.Steps, s)
+		return err
+	})
+	if err != nil || len(invitation.Steps) == 0 {
+		return "", cmp.Or[error](err, fault.New(fault.PermissionDenied, "Ask an admin for an invitation.", "your key has no role in a ledger whose blocks this host makes"))
+	}
+	return invitation.Owner, c.leave(ctx, invitation, once)
+}
+
+// leave leaves an invitation with the host.
+func (c *Client) leave(ctx context.Context, i Invitation, once crypto.Signer) error {
+	signed, err := i.Sign(once)
+	if err == nil {
+		_, err = OpInvite.Do(ctx, c, signed)
+	}
+	return err
+}

@@ -1,0 +1,199 @@
+package hosting
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// Person is somebody with a name in a directory.
+type Person struct {
+	Name    string
+	Account objectstore.Account
+	Keys    sign.Descriptor
+}
+
+// Devices returns the public keys with which the person signs.
+func (p Person) Devices() [][]byte { return slices.DeleteFunc(slices.Clone(p.Keys.Keys()), isFiller) }
+
+// person returns the holder of an account. Without an identity, only Account is set.
+func (d *Directory) person(account objectstore.Account) (p Person, err error) {
+	name, _, err1 := d.NameOf(account)
+	descriptor, err2 := d.Described(account)
+	if p, err = (Person{Name: name, Account: account}), cmp.Or(err1, err2); err == nil && descriptor != nil {
+		p.Keys, err = sign.ParseDescriptor(descriptor)
+	}
+	return p, err
+}
+
+// named returns the person with a name, and whether they have a role. The account is empty if the name is free.
+func (d *Directory) named(name string) (p Person, member bool, err error) {
+	i, known, err := d.Identity(name)
+	if !known {
+		return Person{Name: name}, false, err
+	}
+	p, err1 := d.person(i.Account)
+	member, err2 := d.IsMember(i.Account)
+	return p, member, cmp.Or(err1, err2)
+}
+
+// SignsFor returns the account of a public key. present is false if the account has replaced the key.
+func SignsFor(state dd.State, key []byte) (account objectstore.Account, present bool, err error) {
+	account, descriptor, err := state.Signer(nil, keys.Public(key))
+	if err != nil {
+		return "", false, err
+	}
+	if err = ledger.MaySign(state, account, descriptor); ledger.IsDenial(err) {
+		return account, false, nil
+	}
+	return account, err == nil, err
+}
+
+// accountsOf returns the accounts with a name or a role here for which a device of a person signs.
+func (d *Directory) accountsOf(p Person) (list []objectstore.Account, err error) {
+	for _, key := range p.Devices() {
+		account, present, err1 := SignsFor(d.State, key)
+		_, named, err2 := d.NameOf(account)
+		member, err3 := d.IsMember(account)
+		if err := cmp.Or(err1, err2, err3); err != nil {
+			return nil, err
+		}
+		if (named || member) && present && !slices.Contains(list, account) {
+			list = append(list, account)
+		}
+	}
+	return list, nil
+}
+
+// admit returns the account of a person of another directory, and signs their name and devices if this one lacks them.
+func (d *Directory) admit(p Person) (objectstore.Account, error) {
+	here, member, err1 := d.named(p.Name)
+	known, err2 := d.accountsOf(p)
+	switch err := cmp.Or(err1, err2); {
+	case err != nil:
+		return "", err
+	case here.Account != "" && !member && !slices.EqualFunc(here.Devices(), p.Devices(), bytes.Equal): // the devices have changed since a removal
+		return here.Account, d.setDevices(here.Account, p.Devices())
+	case len(known) > 0:
+		return known[0], nil
+	case member:
+		return "", fault.New(fault.StateConflict, "If it is the same person, they can add the missing device: aergo device add", "the name %s belongs to other keys in %s", p.Name, d.Place)
+	}
+	return objectstore.Account(sign.AccountOf(p.Keys)), d.sign("", dd.AddIdentity{Name: p.Name, Descriptor: p.Keys.Bytes()})
+}
+
+// setDevices signs that exactly these keys sign for an account from now on, even if they did so before.
+func (d *Directory) setDevices(account objectstore.Account, devices [][]byte) error {
+	descriptor, err := anyOf(append(devices, d.filler()))
+	if err != nil {
+		return err
+	}
+	return d.sign("", dd.SetKeys{Account: account, Descriptor: descriptor.Bytes()})
+}
+
+// anyOf returns the descriptor with which each of the keys can sign alone.
+func anyOf(list [][]byte) (d sign.Descriptor, err error) {
+	if len(list) == 1 {
+		d, err = sign.KeyDescriptor(list[0])
+	} else {
+		d, err = sign.MofNDescriptor(1, list...)
+	}
+	if err != nil {
+		err = fault.New(fault.InvalidValue, "To list your devices: aergo device", "these keys cannot sign for one person: %v", err)
+	}
+	return d, err
+}
+
+// fillerPrefix begins a filler: a public key whose private key nobody knows, because nobody can find one with so many chosen bytes. An account
+// may never return to an earlier descriptor, so a new filler makes the descriptor a new one. A team has a filler as its only key.
+const fillerPrefix = "aergo: not a device "
+
+func isFiller(key []byte) bool { return bytes.HasPrefix(key, []byte(fillerPrefix)) }
+
+func (d *Directory) filler() []byte {
+	for try := 0; ; try++ { // half of all numbers are points of the curve
+		key := d.c.random("filler", d.Root(), try)
+		copy(key[:], fillerPrefix)
+		if _, err := sign.KeyDescriptor(key[:]); err == nil {
+			return key[:]
+		}
+	}
+}
+
+// Device is a key of the client, with the ledgers in which it signs for them.
+type Device struct {
+	ID      string   `json:"id"`
+	Key     string   `json:"key"`
+	This    bool     `json:"this"` // the client has it
+	Ledgers []string `json:"ledgers"`
+}
+
+// Devices lists the client's devices on the host.
+func (c *Client) Devices(ctx context.Context) ([]Device, error) {
+	found := map[string]Device{}
+	err := c.eachOwn(ctx, func(d *Directory, me Person) error {
+		for _, key := range me.Devices() {
+			line := strings.TrimSpace(keys.PublicLine(keys.Public(key), ""))
+			found[line] = Device{deviceID(key), line, c.has(key), append(found[line].Ledgers, d.Place)}
+		}
+		return nil
+	})
+	return slices.SortedFunc(maps.Values(found), func(a, b Device) int { return strings.Compare(a.ID, b.ID) }), err
+}
+
+func deviceID(key []byte) string { return hex.EncodeToString(key[:4]) }
+
+func (c *Client) has(key []byte) bool { return keys.Account(keys.Public(key)) == keys.Account(c.Key) }
+
+// RemoveDevice takes a device from the client's accounts, and returns their ledgers.
+func (c *Client) RemoveDevice(ctx context.Context, id string) (places []string, err error) {
+	err = c.eachOwn(ctx, func(d *Directory, me Person) error {
+		left := slices.DeleteFunc(me.Devices(), func(key []byte) bool { return deviceID(key) == id && !c.has(key) })
+		if len(left) == len(me.Devices()) {
+			return nil
+		}
+		if err := d.setDevices(d.Me, left); err != nil {
+			return err
+		}
+		if err := d.send(ctx); err != nil {
+			return err
+		}
+		places = append(places, d.Place)
+		return nil
+	})
+	if err == nil && len(places) == 0 {
+		err = fault.New(fault.NoSuchKey, "To list your devices: aergo device. A device can be removed only from another one.", "you have no other device %s", id)
+	}
+	return places, err
+}
+
+// eachOwn runs fn for the client's account in each ledger whose blocks the host makes.
+func (c *Client) eachOwn(ctx context.Context, fn func(d *Directory, me Person) error) error {
+	list, err := OpList.Do(ctx, c, "")
+	if err != nil {
+		return err
+	}
+	return c.each(ctx, list.Ledgers, func(d *Directory) error {
+		_, descriptor, err1 := d.Signer(nil, c.Key) // an account without a name has keys too
+		me, err2 := d.person(d.Me)
+		hosted, err3 := d.Hosted()
+		if err := cmp.Or(err1, err2, err3); err != nil || !hosted {
+			return err
+		}
+		if me.Keys, err = sign.ParseDescriptor(descriptor); err != nil {
+			return err
+		}
+		return fn(d, me)
+	})
+}

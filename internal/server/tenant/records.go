@@ -1,0 +1,116 @@
+package tenant
+
+import (
+	"cmp"
+	"crypto"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/bucket"
+)
+
+// Records are the small facts of a host that belong to no ledger's history, such as invitations and tokens. They are objects of the shared
+// store, or of a folder if the host has none. docs/formats/bucket.md lists them.
+type Records struct{ s *store }
+
+// recordsPrefix begins the names of records in a shared store.
+const recordsPrefix = "records/"
+
+// openRecords opens the records of a host. When the host gets a store, it moves them there.
+func openRecords(root string, shared *store) (Records, error) {
+	dir := filepath.Join(root, ".aergo", "records")
+	local := Records{&store{address: dir, bucket: bucket.Folder(dir)}}
+	if err := os.MkdirAll(dir, 0o700); err != nil || shared == nil {
+		return local, err
+	}
+	records := Records{&store{address: shared.address, bucket: prefixedBucket{shared.bucket, recordsPrefix}}}
+	return records, local.move("", records, "")
+}
+
+// Get returns a record, or nil.
+func (r Records) Get(name string) ([]byte, error) {
+	data, err := r.s.get(name)
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil, nil
+	}
+	return data, err
+}
+
+// Claim creates a record, and reports whether it has this content afterwards. Of several hosts that claim one name, one wins.
+func (r Records) Claim(name string, data []byte) (bool, error) { return r.s.claim(name, string(data)) }
+
+// List returns the names below a prefix in order, without the prefix.
+func (r Records) List(prefix string) ([]string, error) { return r.s.list(prefix) }
+
+// Delete deletes records, if they exist.
+func (r Records) Delete(names ...string) error { return r.s.remove("", names...) }
+
+// replace gives a record new content. In between there is none.
+func (r Records) replace(name, text string) error {
+	if err := r.Delete(name); err != nil {
+		return err
+	}
+	_, err := r.s.claim(name, text)
+	return err
+}
+
+// move moves the records below a prefix. A record that exists there already stays as it is.
+func (r Records) move(prefix string, to Records, there string) error {
+	names, err := r.List(prefix)
+	for _, name := range names {
+		var data []byte
+		if data, err = r.s.get(prefix + name); err == nil {
+			_, err = to.Claim(there+name, data)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return cmp.Or(err, r.s.remove(prefix, names...))
+}
+
+// The names of records.
+const (
+	producerRecord = "producer"  // the public key with which the hosts make blocks
+	adminRecord    = "admin"     // the name and the first account of the host's first admin
+	producesPrefix = "produces/" // + id of a ledger: the one place at which the host makes its blocks
+	renamedPrefix  = "renamed/"  // + place: the place that its ledger has now
+	archivedName   = "archived"  // below RecordsOf
+)
+
+// RecordsOf returns the prefix of the records that belong to a ledger. They move and end with it.
+func RecordsOf(place string) string { return "of/" + place + "/" }
+
+// ProducerFile has the key with which a host makes blocks, in the folder with the ledgers. Unlike the key of the store, it is known to the ledgers.
+var ProducerFile = filepath.Join(".aergo", "producer.key")
+
+// UseProducerKey sets Key to the key in ProducerFile. The first host of a store makes it. Another host that lacks it only relays.
+func (h *Host) UseProducerKey() error {
+	path := filepath.Join(h.root, ProducerFile)
+	named, err := h.Records.Get(producerRecord)
+	if err != nil {
+		return err
+	}
+	var key crypto.Signer
+	if _, err = os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		key, err = keys.Load(path, nil)
+	} else if err = nil; named == nil {
+		if key, err = keys.New(nil); err == nil {
+			err = keys.Save(path, key, "host", nil)
+		}
+	}
+	won := false
+	if key != nil && err == nil {
+		won, err = h.Records.Claim(producerRecord, []byte(keys.Account(key)))
+	}
+	if won {
+		h.Key = key
+	} else if err == nil {
+		h.log.Warn("this host makes no blocks, because it lacks the producer key. Copy the file from another host or from a backup", "file", path)
+	}
+	return err
+}

@@ -1,0 +1,23 @@
+package sqlcontract
+
+import (
+	"cmp"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// proposalExtension is the key in Header.Extensions of the account that ProposedTo returns.
+const proposalExtension = 12
+
+// ProposedTo returns "" unless the transaction is a proposal. A proposal runs with the rights that this account has as the owner of a
+// contract. A Session runs it anywhere; package audit decides which blocks may have it.
+func (h Header) ProposedTo() (owner objectstore.Account) {
+	if data := h.Extensions[proposalExtension]; data != nil && wire.Unmarshal(data, &owner) != nil {
+		return "" // checkExtensions refuses the header
+	}
+	return owner
+}
+
+// authority returns the account whose rights as an owner the transaction has.
+func (h *Header) authority() objectstore.Account { return cmp.Or(h.ProposedTo(), h.Account) }
