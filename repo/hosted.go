@@ -55,7 +55,11 @@ func (s Node) BeginProducing(ctx context.Context) error {
 	if err := cmp.Or(err, s.beforeSigning()); err != nil {
 		return err
 	}
-	if err := dd.Decide(state, dd.Question{Account: keys.Account(s.key), Right: dd.RightDirect}); err != nil {
+	by, err := identityOf(state, s.key)
+	if err != nil {
+		return err
+	}
+	if err := dd.Decide(state, dd.Question{Account: by.account, Right: dd.RightDirect}); err != nil {
 		return err
 	}
 	err = s.pipeline.Update(func(b objectstore.Batch) error {

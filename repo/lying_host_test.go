@@ -62,7 +62,9 @@ func (s *lyingHost) Close() {}
 func (s *lyingHost) Fetch(ctx context.Context, q sync.Request) (sync.Answer, error) {
 	var response bytes.Buffer
 	err := sync.Send(ctx, &response, sure(s.Node(s.host).Readable(publicOf(keyOf("cat")))), q)
-	return sync.Answer{Reader: sync.NewReader(bytes.NewReader(bytes.ReplaceAll(response.Bytes(), s.swap[0], s.swap[1]))), Close: s.Close}, err
+	from := sync.NewReader(bytes.NewReader(bytes.ReplaceAll(response.Bytes(), s.swap[0], s.swap[1])))
+	from.Live = true // as sync.Client marks every response of a server
+	return sync.Answer{Reader: from, Close: s.Close}, err
 }
 
 // merges lets ben ask for a change, which alice approves and merges. Then the host rewrites the merge block.
@@ -149,7 +151,7 @@ func TestEachCloneCatchesALyingHost(t *testing.T) {
 				defer late.Close()
 			}
 			for how, err := range map[string]error{"a fetch": cmp.Or(err1, fetched.Err()), "a new clone": cmp.Or(err2, cloned.Err())} {
-				if t.Log(err); (err == nil) != (c.caught == "") || err != nil && !strings.Contains(err.Error(), c.caught) {
+				if (err == nil) != (c.caught == "") || err != nil && !strings.Contains(err.Error(), c.caught) {
 					t.Errorf("%s: %v, want %q", how, err, c.caught)
 				}
 			}

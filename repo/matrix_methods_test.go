@@ -381,7 +381,7 @@ func TestVehiclesMatrix(t *testing.T) {
 			for _, v := range list {
 				if v.Included {
 					t.Errorf("included: %+v", v)
-				} else if !slices.Contains([]string{"AG0501", "AG0433"}, v.Code) {
+				} else if !slices.Contains([]string{"AG0501", "AG0433", "AG0558"}, v.Code) {
 					t.Errorf("left out as %s: %+v", v.Code, v)
 				}
 			}

@@ -189,3 +189,14 @@ func TestOwnerMayNotBindsAProposal(t *testing.T) {
 	s.wantPrice("idea", "400")
 	s.verify()
 }
+
+func TestAProposalIsNotGivenToAnOrigin(t *testing.T) {
+	s, ben := harbour(t, 42), keyOf("ben")
+	p, _ := s.private("bob", repo.From{})
+	p.grant(dd.Writer, "*", "ben")
+	sure(p.CreateBranch("idea", "main", ben, false))
+	res := sure(p.Exec(ctx, ben, "idea", "UPDATE shop.item SET price = 1"))
+	if _, err := request.Give(p.Ledger(), ben, "", []string{res.Transaction.String()}); !strings.Contains(fmt.Sprint(err), "it is a proposal") {
+		t.Errorf("give: %v", err)
+	}
+}

@@ -22,6 +22,9 @@ func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
 	source := c.Args().First()
 	what := repo.Approve{Source: source, Into: c.String("into")}
 	e, number, is := a.numbered(source)
+	if is && c.IsSet("into") {
+		return errOwnTarget
+	}
 	if !is && a.request == nil {
 		var err error
 		if number, err = e.Find(source, what.Into); err != nil {

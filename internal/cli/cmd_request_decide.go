@@ -19,6 +19,8 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
+var errOwnTarget = fault.New(fault.InvalidChoice, "Leave out --into.", "a merge request names its own target")
+
 // numbered reports whether a word is the number of a merge request. The repository must be open.
 func (a *app) numbered(word string) (e reviewcmd.Env, number int64, is bool) {
 	e, _ = a.reviews()
@@ -71,7 +73,7 @@ func (a *app) requestMerge(r *repo.Repository, source string, o repo.MergeOption
 	e, number, is := a.numbered(source)
 	if is {
 		if a.cmd.IsSet("into") {
-			return fault.New(fault.InvalidChoice, "Leave out --into.", "a merge request names its own target")
+			return errOwnTarget
 		}
 		m, into, err := e.Accept(number, o)
 		return a.mergedOnRequest(e, m, into, err)

@@ -56,7 +56,7 @@ func (a *app) withTokens(action func(*ucli.Context, *repo.Repository, token.Stor
 		if _, err := flags.Expiry(c, time.Now()); c.IsSet("expires") && err != nil {
 			return err
 		}
-		if !a.hosted() || a.forwarded != nil {
+		if !a.direct() {
 			return action(c, r, token.Folder(metadir.Path(r.Dir(), "")))
 		}
 		at, err := a.hosts().Locate("")
@@ -344,7 +344,11 @@ func (a *app) curl() (string, error) {
 	}
 	if a.hosted() {
 		at, err := a.hosts().Locate("")
-		return at.Host.URL + "/api/v1/" + at.Path(), err
+		if err != nil {
+			return "", err
+		}
+		cert, err := at.Certificate(a.ctx)
+		return daemon.CurlAt(at.Host.URL, at.Path(), cert), err
 	}
 	dir := a.repo.Dir()
 	set, err := daemon.ReadSettings(dir)

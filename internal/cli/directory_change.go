@@ -45,7 +45,7 @@ func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Acc
 	if set, ok := change.(dd.SetProducer); ok && !set.After.IsZero() && fault.Is(err, fault.NotDirectoryProducer) {
 		return false, fault.New(fault.NotDirectoryProducer, "Ask the new producer: put aergo request -o FILE in front of the command and send FILE. The new producer runs: aergo submit FILE", "%w", err)
 	}
-	if fault.Is(err, fault.NotDirectoryProducer) && a.hosted() {
+	if fault.Is(err, fault.NotDirectoryProducer) && a.direct() {
 		if answers, err := a.deliver(nil, st); err != nil || !answers[0].Waiting {
 			return false, err
 		}

@@ -65,6 +65,18 @@ func (a *app) hosted() bool {
 	return is && a.hasServer()
 }
 
+// direct reports whether calls and grants go to a host at once. A daemon may not log in for the user with these commands, so there they wait for it
+// or for a push.
+func (a *app) direct() bool { return a.forwarded == nil && a.hosted() }
+
+// hostAdvice says how to go on after a command that only the producer of a branch can run, if that is a host.
+func (a *app) hostAdvice(err error) error {
+	if !fault.Is(err, fault.NotProducer) || a.repo == nil || !a.hosted() || strings.Contains(fault.Of(err).Next, "aergo request") {
+		return err
+	}
+	return fault.New(fault.NotProducer, "Run the command on a branch of your own: aergo switch -c NAME. Then: aergo request merge NAME --into main", "%w", err)
+}
+
 // hasServer reports whether the origin is a server.
 func (a *app) hasServer() bool {
 	address, _ := a.remoteOr("") // after an error there is none
@@ -128,16 +140,19 @@ func (a *app) deliver(branches []string, list ...request.Status) (answers []repo
 		return cmp.Or(err, a.registeredError(did.Fetched), repo.Pushed{Sent: did.Sent, Answers: answers}.Err())
 	})
 	if fault.Is(err, fault.Unreachable) {
-		err = fault.New(fault.Unreachable, "The request remains in this replica. To send it later: aergo push", "%w", err)
+		return answers, fault.New(fault.Unreachable, "The request remains in this replica. To send it later: aergo push", "%w", err)
+	}
+	for _, st := range list {
+		if err != nil { // a later push must not run what has failed now
+			err = cmp.Or(a.repo.Drop(st.ID), err)
+		}
 	}
 	return answers, err
 }
 
 // callAhead signs a call or deploy for another producer. A host gets it at once. It waits here if the host is unreachable, or behind earlier calls.
 func (a *app) callAhead(r *repo.Repository, key crypto.Signer, what repo.RequestBody) (st request.Status, res repo.Result, err error) {
-	atOnce := a.hosted() && !a.sends() && !slices.ContainsFunc(keptIn(r), func(st request.Status) bool {
-		return st.Ready && st.Request.Kind == request.Transaction && st.Account == a.account()
-	})
+	atOnce := a.direct()
 	if atOnce {
 		if err := a.refresh(); fault.Is(err, fault.Unreachable) {
 			a.Note("The host is unreachable, so this waits in your clone.")
@@ -146,6 +161,9 @@ func (a *app) callAhead(r *repo.Repository, key crypto.Signer, what repo.Request
 			return st, res, err
 		}
 	}
+	atOnce = atOnce && !slices.ContainsFunc(keptIn(r), func(st request.Status) bool {
+		return st.Ready && st.Request.Kind == request.Transaction && st.Account == a.account()
+	})
 	if st, res, err = r.CallAhead(a.ctx, key, what); err != nil || !atOnce || !st.Ready {
 		return st, res, err
 	}
@@ -168,7 +186,7 @@ func (a *app) reviews() (reviewcmd.Env, error) {
 
 // refreshIfHosted fetches before a command that takes effect on a host at once, because the host may know people that this replica does not.
 func (a *app) refreshIfHosted() error {
-	if !a.hosted() {
+	if !a.direct() {
 		return nil
 	}
 	return a.refresh()

@@ -30,6 +30,12 @@ import (
 // textNamespaces has the commands that sign a text, with the namespace of their signatures: a report, and the tags of heads.
 var textNamespaces = map[string]string{"aergo verify": sign.FileNamespace, "aergo git export": sign.GitNamespace, "aergo git push": sign.GitNamespace}
 
+// connecting has the commands that log in at another server.
+var connecting = []string{
+	"aergo get", "aergo cat", "aergo fetch", "aergo pull", "aergo push", "aergo sync", "aergo sync status", "aergo node use", "aergo node list", "aergo db password",
+	"aergo merge", "aergo approve", "aergo request", "aergo request list", "aergo request show", "aergo request open", "aergo request comment", "aergo request reject", "aergo request withdraw",
+}
+
 // environment has the variables that the commands read.
 var environment = [...]string{"AERGO_KEY", "NO_COLOR", "TERM", "TZ"}
 
@@ -365,7 +371,7 @@ func (n *clientSession) sign(name string, what []byte) (control.Message, error) 
 	}
 	other := n.ledger != ledger && n.Command != "aergo give" && n.Command != "aergo node use" && !n.linked() // these also sign for the origin or the hub
 	if purpose == sign.PurposeSession {                                                                      // a session signature belongs to no ledger
-		other = !n.linked() && !slices.Contains([]string{"aergo get", "aergo cat", "aergo fetch", "aergo pull", "aergo push", "aergo sync", "aergo sync status", "aergo node use", "aergo node list", "aergo db password"}, n.Command)
+		other = !n.linked() && !slices.Contains(connecting, n.Command)
 	}
 	n.mu.Unlock()
 	if key == nil || other || !purpose.Known() {

@@ -56,7 +56,8 @@ func (e Env) invite(c *ucli.Context, s Session) error {
 	}
 	j := linkJSON{Name: who.Name, Role: who.Role}
 	if !linked {
-		e.Done("%s is %s. No link is needed, because %[1]s has joined before.", who.Name, hosting.Position(who.Role, d.Place))
+		e.Done("%s is %s, and keeps any other role. No link is needed, because %[1]s has joined before.", who.Name, hosting.Position(who.Role, d.Place))
+		e.Next("aergo access %s", who.Name)
 		return e.Document(j)
 	}
 	j.Link, j.Expires = s.link(s.Owner, once), expires

@@ -2,9 +2,12 @@ package hostcmd
 
 import (
 	"cmp"
+	"context"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -44,6 +47,21 @@ func (p Place) Path() string { return strings.Trim(p.Owner+"/"+p.Name, "/") }
 // Address returns the complete address of a ledger.
 func (p Place) Address() sync.Address {
 	return sync.Address{URL: p.Host.URL + "/" + p.Path(), Ledger: p.Ledger, Server: p.Host.Server}
+}
+
+// Certificate returns the certificate that matches the pin of the host, or nil if its address has no pin.
+func (p Place) Certificate(ctx context.Context) (*x509.Certificate, error) {
+	q, err := http.NewRequestWithContext(ctx, http.MethodHead, p.Host.URL+"/healthz", nil)
+	if err != nil || p.Host.Server == (sync.Pin{}) {
+		return nil, err
+	}
+	host := &sync.Client{Address: p.Host}
+	defer host.Close()
+	response, err := host.Do(q)
+	if err != nil {
+		return nil, err
+	}
+	return response.TLS.PeerCertificates[0], response.Body.Close()
 }
 
 // NeedLedger fails unless the place names a ledger.

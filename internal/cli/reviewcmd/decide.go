@@ -88,7 +88,7 @@ func (e Env) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult, into
 		return m, "", err
 	}
 	o.Into, o.NoFF = q.Into, true
-	e.Repo = e.Repo.WithMessage(cmp.Or(e.Message, q.Message()))
+	e.Repo = e.Repo.WithMessage(cmp.Or(e.Message, v.Message))
 	m, err = e.Merge(repo.Merge{Source: q.Source, MergeOptions: o})
 	return m, q.Into, err
 }

@@ -3,6 +3,7 @@
 package reviewcmd
 
 import (
+	"cmp"
 	"crypto"
 	"errors"
 	"strconv"
@@ -60,14 +61,22 @@ type current struct {
 	book *mergerequest.Book
 }
 
-// book returns the newest merge requests. If the server is unreachable, a command that only reads gets those of this replica.
+// book returns the newest merge requests. If the server is unreachable, their producer and a command that only reads get those of this replica.
 func (e Env) book(onlyReads bool) (*mergerequest.Book, error) {
-	if err := e.Refresh(); onlyReads && (fault.Is(err, fault.Unreachable) || fault.Is(err, fault.PermissionDenied)) {
+	if err := e.Refresh(); (fault.Is(err, fault.Unreachable) || fault.Is(err, fault.PermissionDenied)) && (onlyReads || e.produces()) {
 		e.Note("These are the merge requests as of your last fetch: %s", human.CleanLines(err.Error()))
 	} else if err != nil {
 		return nil, err
 	}
 	return mergerequest.Open(e.Repo)
+}
+
+// produces reports whether the user is known to make the blocks of the merge requests.
+func (e Env) produces() bool {
+	me, err1 := e.me()
+	state, err2 := e.Ledger.DD().Head()
+	rec, err3 := e.Ledger.Record(mergerequest.Branch)
+	return cmp.Or(err1, err2, err3) == nil && e.Ledger.MayProduce(state, me, rec) == nil
 }
 
 func (e Env) get(number int64, onlyReads bool) (q current, err error) {

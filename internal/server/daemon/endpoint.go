@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto"
 	"crypto/sha256"
+	"crypto/x509"
 	"encoding/base64"
 	"fmt"
 	"net"
@@ -108,11 +109,16 @@ func (s *server) curl(place string) string {
 	if s.tcp == nil {
 		return ""
 	}
-	line := s.url() + "/api/v1/" + place
-	if s.cert == nil {
+	return CurlAt(s.url(), place, s.cert)
+}
+
+// CurlAt returns the arguments of curl for the API of a ledger. cert is nil unless the server has made its own certificate.
+func CurlAt(url, place string, cert *x509.Certificate) string {
+	line := url + "/api/v1/" + place
+	if cert == nil {
 		return line
 	}
-	key := sha256.Sum256(s.cert.RawSubjectPublicKeyInfo)
+	key := sha256.Sum256(cert.RawSubjectPublicKeyInfo)
 	return "-k --pinnedpubkey sha256//" + base64.StdEncoding.EncodeToString(key[:]) + " " + line
 }
 

@@ -80,7 +80,7 @@ func (c caller) mayCreate(place string) error {
 		return err
 	}
 	if !hosting.IsOrg(place) {
-		return fault.New(fault.PermissionDenied, "To list where you may: aergo db list. An admin of "+owner+" can invite you with --role admin, and the first admin of the host can run: aergo org create "+owner,
+		return fault.New(fault.PermissionDenied, "To list where you may: aergo db list. An admin of "+owner+" can invite you as an admin, and the first admin of the host can run: aergo org create "+owner,
 			"you may not create ledgers of %s on this host", owner)
 	}
 	if may, err = c.host.MayFound(owner, c.key); !may && err == nil {

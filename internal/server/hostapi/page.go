@@ -126,7 +126,7 @@ func (c caller) inviteByPage(client *hosting.Client, a pageAction, once crypto.S
 	}
 	linked, err := client.Invite(c.ctx, d, hosting.Invited{Name: a.Name, Role: a.Role, Expires: client.Now.Add(hosting.DefaultLife)}, once)
 	if !linked {
-		return pageResult{Text: fmt.Sprintf("%s is known here already, and is now %s.", a.Name, a.Role)}, err
+		return pageResult{Text: fmt.Sprintf("%s is known here already, is now %s, and keeps any other role.", a.Name, a.Role)}, err
 	}
 	return pageResult{Text: "Send this link to " + a.Name + ". It is valid once, for seven days:", Link: hosting.JoinPath + hosting.OwnerOf(a.Place)}, err
 }

@@ -176,7 +176,9 @@ func Dial(host sync.Address) (Transport, func()) {
 			return nil, err
 		}
 		response, err := sessions[who].Do(q)
-		if err != nil {
+		if fault.Is(err, fault.Unreachable) {
+			return nil, fault.New(fault.Unreachable, "Repeat the command when the host answers again.", "%w", err)
+		} else if err != nil {
 			return nil, err
 		}
 		return readResponse(host, response)

@@ -131,7 +131,9 @@ func (c *Client) Remove(ctx context.Context, owner, who string) (done []Removal,
 		}
 		return err
 	})
-	if errors.Is(failed, ErrUnsigned) || errors.Is(failed, errRemovesSelf) {
+	if errors.Is(failed, errRemovesSelf) {
+		return nil, errRemovesSelf
+	} else if errors.Is(failed, ErrUnsigned) {
 		return nil, failed
 	}
 	for _, d := range planned {
@@ -151,7 +153,7 @@ func (c *Client) Remove(ctx context.Context, owner, who string) (done []Removal,
 // ErrUnsigned is the error of a key that signs later, as that of a browser does. The method has changed nothing that it cannot repeat.
 var ErrUnsigned = errors.New("the signature has not arrived yet")
 
-var errRemovesSelf = fault.New(fault.InvalidArgument, "Ask another admin.", "you cannot remove yourself")
+var errRemovesSelf = fault.New(fault.InvalidArgument, "Another admin can, except from the ledgers that you own.", "you cannot remove yourself")
 
 // signRemoval signs the end of the roles of accounts, and of their tokens.
 func (d *Directory) signRemoval(ctx context.Context, who string, accounts []objectstore.Account) (r Removal, err error) {

@@ -80,9 +80,6 @@ type Request struct {
 // IsOpen reports whether the request waits for a decision.
 func (q Request) IsOpen() bool { return q.State == "open" || q.State == string(Updated) }
 
-// Message returns the message for the merge of a request.
-func (q Request) Message() string { return fmt.Sprintf("Merge request %d: %s", q.Number, q.Title) }
-
 // Book reads the merge requests of a ledger, and makes the calls that change them.
 type Book struct {
 	r    *repo.Repository
@@ -334,10 +331,10 @@ func (b *Book) isMerged(q Request) (merged, known bool, err error) {
 	return merged, true, err
 }
 
-// complete adds what a request has from the branches. It is merged when its target has its source, however that came about.
+// complete adds what a request has from the branches. An open one is merged when its target has its source, however that came about.
 func (b *Book) complete(q *Request) error {
 	q.From, q.Into = cmp.Or(string(b.l.SignedFor(q.branch[:]).Name), q.From), string(b.l.SignedFor(q.target[:]).Name)
-	if q.State == string(Merged) {
+	if !q.IsOpen() {
 		return nil
 	}
 	merged, _, err := b.isMerged(*q)

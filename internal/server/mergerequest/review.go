@@ -16,7 +16,8 @@ import (
 // Review is what the merge of an open request would do now.
 type Review struct {
 	Preview repo.MergeResult
-	Problem error // why there is no preview, or nil
+	Problem error  // why there is no preview, or nil
+	Message string // for the merge; empty on engine 1, where its request cannot have one
 
 	Approved []objectstore.Account
 	Void     []objectstore.Account // have approved an earlier block, or other rows
@@ -43,7 +44,16 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 			v.Void = append(v.Void, e.Author)
 		}
 	}
-	known, _, err := b.l.DD().Branch(q.target)
+	state, err := b.l.DD().Head()
+	if err != nil {
+		return v, err
+	}
+	if engine, err := state.Engine(); err != nil {
+		return v, err
+	} else if engine >= 2 {
+		v.Message = fmt.Sprintf("Merge request %d: %s", q.Number, q.Title)
+	}
+	known, _, err := state.Branch(q.target)
 	if known.Protection != nil {
 		v.Needed = int(known.Protection.Approvals)
 	}

@@ -2,6 +2,7 @@ package pgwire
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/hmac"
@@ -16,6 +17,7 @@ import (
 	"log/slog"
 	"net"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"time"
 
@@ -147,9 +149,13 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 	user, database := start.Parameters["user"], start.Parameters["database"]
 	place := "" // one ledger has the same users in all its databases
 	if s.Host != nil {
-		place = database
-		c.hosted = s.Host(database)
-		c.Name, c.User, database = c.hosted.Name(), c.hosted.User, c.hosted.Name()
+		revision := ""
+		if place = database; strings.Count(database, "/") > 1 { // OWNER/NAME/REVISION
+			parts := strings.SplitN(database, "/", 3)
+			place, revision = parts[0]+"/"+parts[1], parts[2]
+		}
+		c.hosted = s.Host(place)
+		c.Name, c.User, database = c.hosted.Name(), c.hosted.User, cmp.Or(revision, c.hosted.Name())
 	}
 	if err := c.login(place, user); err != nil {
 		return err

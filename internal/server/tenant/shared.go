@@ -149,6 +149,12 @@ func errLostRace(place string) error {
 	return fault.New(fault.TooManyRequests, "Push again.", "another push has made the ledger %s at the same time", place)
 }
 
+// isVacated reports whether the store is known to have no ledger at a place, as after another host has deleted it.
+func (h *Host) isVacated(place string) bool {
+	log, err := h.store.logOf(place)
+	return log == "" && err == nil
+}
+
 // retireIfMoved closes an open ledger that another host has renamed. Its log is still valid, so no request notices that.
 func (h *Host) retireIfMoved(place string) error {
 	h.mu.Lock()
