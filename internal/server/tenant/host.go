@@ -279,7 +279,7 @@ func (h *Host) use(place string) (*openRepo, error) {
 			return is, nil
 		}
 		// A new opening reads the store anew: a write has failed, or the log was replaced or deleted.
-		anew := stuck || isLogReplaced(err) || h.isVacated(place)
+		anew := stuck || isLogReplaced(err)
 		if anew {
 			h.retire(is)
 		}

@@ -221,6 +221,10 @@ func (h *Host) acquireWriteLease(is *openRepo) error {
 		return nil
 	}
 	err := is.r.Node(h.store.key).TakeStore()
+	if err != nil && h.isVacated(is.place) {
+		h.retire(is)
+		return answers.Denied()
+	}
 	if errors.Is(err, objectstore.ErrReplaced) {
 		h.retire(is)
 	}
