@@ -180,6 +180,16 @@ func (b *Book) Find(ctx context.Context, source, into string) (int64, error) {
 	return slicesx.Find(list, func(q Request) bool { return q.IsOpen() && q.Source == source && q.Into == into }).Number, err
 }
 
+// CheckNotRefused fails if the newest request for the merge of a block into a branch was refused, and no other one is open.
+func (b *Book) CheckNotRefused(ctx context.Context, source, into string) error {
+	list, err := b.List(ctx)
+	list = slices.DeleteFunc(list, func(q Request) bool { return q.Source != source || q.Into != into })
+	if err == nil && len(list) > 0 && list[0].State == string(Refused) && !slices.ContainsFunc(list, Request.IsOpen) {
+		return list[0].closedError()
+	}
+	return err
+}
+
 // ValidEvents returns the events of a branch without those of entries that do not count.
 func ValidEvents(ctx context.Context, r *repo.Repository, on string, events []ledger.EmittedEvent) (valid []ledger.EmittedEvent, err error) {
 	if on != Branch {
