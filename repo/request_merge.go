@@ -57,6 +57,9 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	if err == nil && res.Kind == upToDate {
 		err = fault.New(fault.RequestDone, "aergo log "+string(by.record.Name), "branch %s already has block %s with all its ancestors, so there is nothing to merge", by.record.Name, res.Source.Short())
 	}
+	if err == nil {
+		err = r.checkMerge(ctx, res.Source, by)
+	}
 	if err != nil {
 		return request.Request{}, err
 	}
@@ -260,4 +263,18 @@ func conflictPaths(list []Conflict) string {
 		names = append(names, fmt.Sprintf("%d more", more))
 	}
 	return strings.Join(names, ", ")
+}
+
+type mergeCheck = func(ctx context.Context, source objectstore.Hash, into string) error
+
+// OnMerge sets a function that can refuse a merge before this replica asks for it or makes it. It applies until the repository is closed.
+func (s Node) OnMerge(check func(ctx context.Context, source objectstore.Hash, into string) error) {
+	s.onMerge.Store(&check)
+}
+
+func (r *Repository) checkMerge(ctx context.Context, source objectstore.Hash, by signer) error {
+	if check := r.onMerge.Load(); check != nil && *check != nil {
+		return (*check)(ctx, source, string(by.record.Name))
+	}
+	return nil
 }

@@ -117,6 +117,12 @@ func TestATeamFinishesItsFirstMergeRequest(t *testing.T) {
 	m.reads("450", "cat/shop", "query", "SELECT price FROM shop.item")
 	m.reads("ann merged", "cat/shop", "request", "show", "1")
 	m.runs("cat/shop", "verify", "--full")
+
+	m.runs("cat/shop", "switch", "-c", "cheaper")
+	m.runs("cat/shop", "sql", "UPDATE shop.item SET price = 420")
+	m.runs("cat/shop", "request", "open")
+	ann.does("an approval of the comparison counts", chromedp.Navigate(shop+"/compare/main...cheaper"), submits("form[data-approve]"), sees("p.yes", "You have approved"),
+		chromedp.Navigate(shop+"/merge-requests/2"), sees("li", "ann approved"), sees("p", "Approved by ann"))
 	ann.does("the link is used", chromedp.Navigate(device), sees("#invitation", "not valid"))
 }
 
@@ -148,6 +154,7 @@ func TestAHostInTheBrowser(t *testing.T) {
 		types("textarea", "Later"), submits("form[data-step=comment]"), sees("blockquote", "Later"), submits("form[data-step=withdraw]"), sees("#state", "withdrawn"))
 	m.runs("ben/shop", "request", "open")
 	ann.does("she refuses", chromedp.Navigate(m.host+"/ann/shop/merge-requests/2"), types("form[data-step=refuse] input", "No"), submits("form[data-step=refuse]"), sees("#state", "refused"),
+		chromedp.Navigate(m.host+"/ann/shop/compare/main...notes"), submits("form[data-merge]"), sees("output", "merge request 2 is refused"),
 		clicks(`nav a[href$="people"]`))
 	fills("remove", "ben")
 	ann.does("ben is removed", sees("output", "still holds"), chromedp.Navigate(m.host), submits(form("device")))

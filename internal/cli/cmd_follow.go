@@ -24,6 +24,11 @@ func (a *app) followCommand() *ucli.Command {
 
 // follow marks a copy as followed. The process that serves the repository does the syncing: a daemon, or else this command.
 func (a *app) follow(c *ucli.Context, r *repo.Repository) error {
+	if !c.Bool("end") && cmp.Or(c.Args().First(), defaultRemote) == defaultRemote && a.hosted() {
+		if err := a.refresh(); fault.Is(err, fault.PermissionDenied) { // the link retries and reports any other error
+			return err
+		}
+	}
 	is, err := a.followed(c.Args().First(), !c.Bool("end"))
 	if err != nil {
 		return err

@@ -69,6 +69,14 @@ func (a *app) hosted() bool {
 // or for a push.
 func (a *app) direct() bool { return a.forwarded == nil && a.hosted() }
 
+// deniedByHost fails if the daemon that runs this command has learned that the host refuses its key.
+func (a *app) deniedByHost() error {
+	if a.forwarded == nil || !a.hosted() {
+		return nil
+	}
+	return a.forwarded.Follower.Denied()
+}
+
 // hostAdvice says how to go on after a command that only the producer of a branch can run, if that is a host.
 func (a *app) hostAdvice(err error) error {
 	if !fault.Is(err, fault.NotProducer) || a.repo == nil || !a.hosted() || strings.Contains(fault.Of(err).Next, "aergo request") {
@@ -152,6 +160,9 @@ func (a *app) deliver(branches []string, list ...request.Status) (answers []repo
 
 // callAhead signs a call or deploy for another producer. A host gets it at once. It waits here if the host is unreachable, or behind earlier calls.
 func (a *app) callAhead(r *repo.Repository, key crypto.Signer, what repo.RequestBody) (st request.Status, res repo.Result, err error) {
+	if err := a.deniedByHost(); err != nil {
+		return st, res, err
+	}
 	atOnce := a.direct()
 	if atOnce {
 		if err := a.refresh(); fault.Is(err, fault.Unreachable) {

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -102,6 +103,7 @@ func (a *app) openWith(o repo.Options) (*repo.Repository, error) {
 	if err != nil {
 		return nil, err
 	}
+	mergerequest.EnforceRefusals(r)
 	r = r.WithMessage(a.message)
 	a.repo, a.names = r, nil
 	if o.Untouched {

@@ -53,6 +53,10 @@ func (a *app) nextPushChange() {
 
 // nextPush says how a call that waits here reaches its producer.
 func (a *app) nextPush() {
+	if err := a.deniedByHost(); err != nil {
+		a.Note("This stays in your clone, because the host refuses you: %s", human.Clean(err.Error()))
+		return
+	}
 	if a.sends() {
 		a.Say("  The call is sent to the producer automatically, and the producer can still refuse it. To see its block: aergo log")
 		return

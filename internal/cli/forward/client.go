@@ -32,7 +32,7 @@ var textNamespaces = map[string]string{"aergo verify": sign.FileNamespace, "aerg
 
 // connecting has the commands that log in at another server.
 var connecting = []string{
-	"aergo get", "aergo cat", "aergo fetch", "aergo pull", "aergo push", "aergo sync", "aergo sync status", "aergo node use", "aergo node list", "aergo db password",
+	"aergo get", "aergo cat", "aergo fetch", "aergo follow", "aergo pull", "aergo push", "aergo sync", "aergo sync status", "aergo node use", "aergo node list", "aergo db password",
 	"aergo merge", "aergo approve", "aergo request", "aergo request list", "aergo request show", "aergo request open", "aergo request comment", "aergo request reject", "aergo request withdraw",
 }
 

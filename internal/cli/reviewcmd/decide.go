@@ -97,9 +97,6 @@ func (e Env) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult, into
 func (e Env) Merge(what repo.Merge) (m repo.MergeResult, err error) {
 	st, err := e.sign(e.Repo, what)
 	if err == nil {
-		err = e.checkNotRefused(st)
-	}
-	if err == nil {
 		st, err = e.Repo.Keep(st.Request) // the preview needs its kind and choices
 	}
 	if err == nil && what.Source == "" { // the request closes the open merge, as a merge block does
@@ -122,17 +119,6 @@ func (e Env) Merge(what repo.Merge) (m repo.MergeResult, err error) {
 		return m, err
 	}
 	return e.landed(m, st)
-}
-
-// checkNotRefused stops a merge whose request was refused. Its earlier approvals would still count.
-func (e Env) checkNotRefused(st request.Status) error {
-	book, err := mergerequest.Open(e.Repo)
-	if errors.Is(err, mergerequest.ErrNoBook) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	return book.CheckNotRefused(e.Ctx, st.Merging().Source.String(), st.Branch)
 }
 
 // landed replaces a preview by what the producer has done.

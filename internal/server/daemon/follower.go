@@ -255,3 +255,16 @@ func (f *Follower) followed() []*followedRemote {
 	defer f.mu.Unlock()
 	return slices.SortedFunc(maps.Values(f.links), func(a, b *followedRemote) int { return cmp.Compare(a.Name, b.Name) })
 }
+
+// Denied returns the answer of a followed replica if all of them refuse this key, so that no request can reach its producer.
+func (f *Follower) Denied() (err error) {
+	if f == nil {
+		return nil
+	}
+	for _, l := range f.followed() {
+		if err = l.State().Problem; !fault.Is(err, fault.PermissionDenied) {
+			return nil
+		}
+	}
+	return err
+}

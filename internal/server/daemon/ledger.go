@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/internal/server/webui"
@@ -66,6 +67,7 @@ func (s *server) openLedger(open func() (Ledger, error)) (service, error) {
 	if err != nil {
 		return nil, err
 	}
+	mergerequest.EnforceRefusals(l.Repository)
 	o := ledgerService{Repository: l.Repository, place: PlaceOf(s.dir), key: cmp.Or(l.Key, machine), closer: l.Close}
 	o.follower = &Follower{repo: o.Repository, Key: o.key, own: s.pin(), log: s.Log}
 	o.hooks = newHookRunner(o.Repository, o.key, machine, o.follower.connected, s.Log)

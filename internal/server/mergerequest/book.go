@@ -180,14 +180,25 @@ func (b *Book) Find(ctx context.Context, source, into string) (int64, error) {
 	return slicesx.Find(list, func(q Request) bool { return q.IsOpen() && q.Source == source && q.Into == into }).Number, err
 }
 
-// CheckNotRefused fails if the newest request for the merge of a block into a branch was refused, and no other one is open.
-func (b *Book) CheckNotRefused(ctx context.Context, source, into string) error {
-	list, err := b.List(ctx)
-	list = slices.DeleteFunc(list, func(q Request) bool { return q.Source != source || q.Into != into })
-	if err == nil && len(list) > 0 && list[0].State == string(Refused) && !slices.ContainsFunc(list, Request.IsOpen) {
-		return list[0].closedError()
-	}
-	return err
+// EnforceRefusals makes an open repository refuse the merge of a block whose newest request was refused, unless another one is open. That
+// includes the earlier blocks of the request, because their approvals are still valid signatures.
+func EnforceRefusals(r *repo.Repository) {
+	r.Node(nil).OnMerge(func(ctx context.Context, source objectstore.Hash, into string) error {
+		b, err := Open(r)
+		if errors.Is(err, ErrNoBook) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		list, err := b.List(ctx)
+		list = slices.DeleteFunc(list, func(q Request) bool {
+			return q.Into != into || q.State == string(Withdrawn) || !slices.ContainsFunc(q.Entries, func(e Entry) bool { return e.Source == source.String() })
+		})
+		if err == nil && len(list) > 0 && list[0].State == string(Refused) && !slices.ContainsFunc(list, Request.IsOpen) {
+			return list[0].closedError()
+		}
+		return err
+	})
 }
 
 // ValidEvents returns the events of a branch without those of entries that do not count.

@@ -20,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/server/hosting"
+	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
@@ -319,7 +320,12 @@ func (h *Host) acquire(place string) (*openRepo, error) {
 		case is != nil: // it is being closed
 		case len(h.open) < MostOpen || h.leastUsed() == nil:
 			is = &openRepo{place: place, users: 1, retiring: make(chan struct{})}
-			is.load = sync.OnceFunc(func() { is.r, is.err = h.openAt(place); is.loaded.Store(is.err == nil) })
+			is.load = sync.OnceFunc(func() {
+				if is.r, is.err = h.openAt(place); is.err == nil {
+					mergerequest.EnforceRefusals(is.r)
+					is.loaded.Store(true)
+				}
+			})
 			h.open[place] = is
 			return is, nil
 		default:

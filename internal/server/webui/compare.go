@@ -75,12 +75,12 @@ func comparePage(v *visit) (page, error) {
 	err = v.Diff(v, base.String(), source, func(d ledger.RowDiff) error {
 		if len(c.Rows) == rowLines {
 			c.More = true
-			return errEnough
+			return fault.ErrEnough
 		}
 		c.Rows = append(c.Rows, jsonview.Row(d))
 		return v.chargeBytes(d.Old, d.New)
 	})
-	return page{name: "compare", Title: "What " + source + " would bring to " + into, Data: c, list: c.Merge.Verdicts}, enough(err)
+	return page{name: "compare", Title: "What " + source + " would bring to " + into, Data: c, list: c.Merge.Verdicts}, fault.Enough(err)
 }
 
 // review adds the rows that the merge would change, and its approvals. shown is the preview of the kind that the reader has chosen.

@@ -87,7 +87,7 @@ func (v *visit) file(f aergofs.File) (page, error) {
 	p := page{name: "file", Title: path.Base(f.Path)}
 	err := history.RowLog(v, v.Ledger, v.At(), ledger.FilesContract+"."+ledger.FilesTable, []any{f.Path}, func(e history.RowEntry) error {
 		if l.More = len(l.Versions) == v.lines(historyLines); l.More {
-			return errEnough
+			return fault.ErrEnough
 		}
 		is := FileVersion{Cause: jsonview.Cause{Block: jsonview.ID(e.Block), Number: e.Number, Time: jsonview.Time(e.Time), Call: jsonview.CallOf(e.Call)}, File: File{Path: f.Path}}
 		if len(e.Change.New) > 1 {
@@ -99,7 +99,7 @@ func (v *visit) file(f aergofs.File) (page, error) {
 		l.Versions = append(l.Versions, is)
 		return nil
 	})
-	if err := cmp.Or(enough(err), v.checkComplete(l.More)); err != nil {
+	if err := cmp.Or(fault.Enough(err), v.checkComplete(l.More)); err != nil {
 		return p, err
 	}
 	if v.format == "" {

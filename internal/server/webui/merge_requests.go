@@ -89,8 +89,9 @@ func mergeRequestPage(v *visit) (page, error) {
 
 // Opening is what the comparison of two branches offers about merge requests.
 type Opening struct {
-	Number int64     // of the open request for this source
-	Call   repo.Call // without one: the call with which the visitor opens or updates a request, if they may
+	Number     int64     // of the open request for this source
+	MayApprove bool      // the visitor can add an approval to that request
+	Call       repo.Call // without one: the call with which the visitor opens or updates a request, if they may
 }
 
 // Opening returns nil if the ledger has no merge requests.
@@ -100,7 +101,12 @@ func (v *visit) Opening(c Compare) (o *Opening, err error) {
 		return nil, err
 	}
 	o = &Opening{}
-	if o.Number, err = book.Find(v, c.Merge.Source, c.Into); err != nil || o.Number != 0 || book.May(mergerequest.Request{}, mergerequest.Opened, v.Account) != nil {
+	if o.Number, err = book.Find(v, c.Merge.Source, c.Into); err != nil || book.May(mergerequest.Request{}, mergerequest.Opened, v.Account) != nil {
+		return o, err
+	}
+	if o.Number != 0 {
+		q, err := book.Get(v, o.Number)
+		o.MayApprove = err == nil && book.May(q, mergerequest.Approved, v.Account) == nil
 		return o, err
 	}
 	if o.Call, _, err = book.Ask(v, v.Account, c.Source, c.Into, "", ""); fault.Of(err) != nil && !fault.Local(err) {

@@ -209,7 +209,7 @@ func rowPage(v *visit) (page, error) {
 	l := Life{Table: is.Name + "." + t.Name, Key: slicesx.Map(key, jsonview.Cell), Changes: []jsonview.RowChange{}}
 	err = history.RowLog(v, v.Ledger, v.At(), l.Table, key, func(e history.RowEntry) error {
 		if l.More = len(l.Changes) == v.lines(historyLines); l.More {
-			return errEnough
+			return fault.ErrEnough
 		}
 		if err := v.chargeBytes(e.Change.Old, e.Change.New); err != nil {
 			return err
@@ -221,7 +221,7 @@ func rowPage(v *visit) (page, error) {
 		return nil
 	})
 	prove := func(by crypto.Signer) ([]byte, error) { return v.repo.ProveRow(v, by, v.At(), is.Name, t.Name, key) }
-	if err = cmp.Or(enough(err), v.checkComplete(l.More)); err == nil && v.r.FormValue("code") != "" {
+	if err = cmp.Or(fault.Enough(err), v.checkComplete(l.More)); err == nil && v.r.FormValue("code") != "" {
 		l.Code, err = v.code(prove)
 	}
 	return page{name: "row", Title: fmt.Sprint(l.Table, " ", l.Key), Data: l, list: l.Changes, proof: prove}, err

@@ -1,7 +1,6 @@
 package webui
 
 import (
-	"errors"
 	"fmt"
 	"html/template"
 	"net/url"
@@ -22,16 +21,6 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
-
-// errEnough ends an iteration early. enough removes it.
-var errEnough = errors.New("enough")
-
-func enough(err error) error {
-	if errors.Is(err, errEnough) {
-		return nil
-	}
-	return err
-}
 
 // chargeBytes counts the values that a page gets, and fails if they are too many for the memory of the server.
 func (v *visit) chargeBytes(values ...[]any) error {

@@ -96,7 +96,7 @@ var allowed = map[string]string{
 	"internal/server/webui":        "internal/server/hosting internal/server/mergerequest internal/server/human internal/server/gateway internal/server/horde internal/bft/validatorset aergofs clients internal/server/sso internal/base/fairshare internal/server/jsonview repo sync request ledger/history ledger/proof ledger sqlcontract keys objectstore internal/engine/aergosql internal/engine/sqlvalue",
 	"clients":                      "",
 	"internal/server/webdav":       "aergofs files internal/server/gateway internal/base/fairshare internal/server/jsonview repo sync request ledger sqlcontract keys objectstore",
-	"internal/server/tenant":       "internal/server/hosting internal/server/gateway repo sync keys dd branch objectstore objectstore/bucket internal/base/fairshare internal/base/sign internal/base/wire",
+	"internal/server/tenant":       "internal/server/hosting internal/server/mergerequest internal/server/gateway repo sync keys dd branch objectstore objectstore/bucket internal/base/fairshare internal/base/sign internal/base/wire",
 	"internal/server/mergerequest": "aergofs internal/server/human internal/server/jsonview repo request ledger/change ledger dd branch objectstore",
 	"internal/server/hosting":      "internal/server/mergerequest internal/server/token internal/server/human internal/server/jsonview repo sync ledger/change ledger keys dd objectstore internal/base/sign internal/base/wire",
 	"internal/server/hostapi":      "internal/server/tenant internal/server/hosting internal/server/gateway internal/server/token internal/server/jsonview internal/base/fairshare repo sync keys dd objectstore internal/base/sign",

@@ -130,7 +130,9 @@ signs('form[data-merge]', async (form, ledger) => {
   await again()
 })
 signs('form[data-approve]', async (form, ledger) => {
-  await ledger.approve(form.dataset.approve, form.dataset)
+  const { approve: source, number, effect = '' } = form.dataset
+  await ledger.approve(source, form.dataset)
+  if (number) await record('approve', { number: BigInt(number), source, effect })
   await again()
 })
 
@@ -149,6 +151,9 @@ signs('form[data-admit]', async (form, ledger, say) => {
 })
 
 // A step of a merge request is a call on the branch merge-requests. An approval or a merge comes before the call that records it.
+async function record (step, args) {
+  return (await connect(address, key, 'merge-requests')).call('merge_request.' + step, args)
+}
 submits('form[data-step]', async (form, say) => {
   const { step, number, next } = form.dataset
   const { disclose, ...args } = Object.fromEntries(new FormData(form))
@@ -163,7 +168,7 @@ submits('form[data-step]', async (form, say) => {
       throw new Error('The merge is not made yet: it waits for an approval, or for the producer. Load the page again, and review its rows.')
     }
   }
-  const receipt = await (await connect(address, key, 'merge-requests')).call('merge_request.' + step, args)
+  const receipt = await record(step, args)
   if (receipt.status === 'waiting') say('✓ Signed. It waits for the producer.')
   else if (next) location.assign(next + (number ?? receipt.rows[0].number))
   else await again()
