@@ -106,6 +106,11 @@ func (v *visit) review(c *Compare, shown repo.MergeResult) error {
 	reviewed := jsonview.MergeOf(repo.MergeResult{Proposals: m.Proposals, Effect: m.Effect})
 	c.Merge.Proposals, c.Merge.Effect = reviewed.Proposals, reviewed.Effect
 	approved = slices.DeleteFunc(approved, func(a objectstore.Account) bool { return slices.Contains(m.Void, a) })
+	for _, p := range m.Proposals { // also on a branch that needs no approvals
+		if p.AcceptedBy != "" && !slices.Contains(approved, p.AcceptedBy) {
+			approved = append(approved, p.AcceptedBy)
+		}
+	}
 	c.Merge.Approved, c.Merge.Void, c.Merge.Missing = jsonview.Accounts(approved), jsonview.Accounts(m.Void), max(missing, m.Missing)
 	return nil
 }
