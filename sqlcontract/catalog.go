@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
@@ -47,7 +48,7 @@ func (c catalog) Names() ([]string, error) {
 
 // ContractOfTable returns the name of the only contract that has a table or view.
 func (c catalog) ContractOfTable(table string) (string, error) {
-	return contractOfTable(c.engine.pastState(c.state), table)
+	return query.ContractOfTable(c.engine.pastState(c.state), table)
 }
 
 // CountRows counts the rows of a table, but stops at limit.

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
 )
 
 // staleResult is the failure of ad-hoc statements that return other rows than their signer saw. No block has such a
@@ -134,7 +135,7 @@ func (r *run) collectResult(q *Query) error {
 	}
 	r.answers = objectstore.Sum(objectstore.KindAnswer, all)
 	if r.s.tried != nil {
-		*r.s.tried = Answer{Columns: columns, Rows: rows, Changed: r.matched.rows, Hash: r.answers, Types: typeNames(ir.TypingOf(q).Results, len(columns))}
+		*r.s.tried = Answer{Columns: columns, Rows: rows, Changed: r.matched.rows, Hash: r.answers, Types: query.TypeNames(ir.TypingOf(q).Results, len(columns))}
 	}
 	return nil
 }
@@ -158,15 +159,6 @@ func (r *run) checkResultUnchanged(err error) error {
 		return err
 	}
 	return staleResult
-}
-
-// Answer is the result of ad-hoc statements in Try.
-type Answer struct {
-	Columns []string // of the last statement
-	Rows    [][]any
-	Changed int              // rows that the last statement has matched, see Receipt.RowsAffected
-	Hash    objectstore.Hash // of the answers of all statements, for a Precondition of the kind AnswerIs
-	Types   []string         // of the columns, see Rows.Types
 }
 
 // Try runs an unsigned transaction on the rows of the block: a deploy for a preview, or ad-hoc statements, which give an Answer.

@@ -89,11 +89,6 @@ var valueCodes = map[sqlvalue.Cause]string{
 // valueFailure returns the failure for a value that a type or an operator refuses.
 func valueFailure(e *sqlvalue.Error) *failure { return failOnData(valueCodes[e.Cause], e.Error()) }
 
-// timestamp returns a time as a TIMESTAMPTZ.
-func timestamp(t time.Time) (any, error) {
-	return sqlvalue.Assign(t.UTC().Format(time.RFC3339Nano), sqlvalue.Text, sqlvalue.Type{Kind: sqlvalue.TimestampTZ})
-}
-
 // defineGenerators gives a contract of dialect 2 the SQL functions that depend on the running transaction.
 func (db *database) defineGenerators() error {
 	if db.contract.Dialect < 2 {
@@ -107,7 +102,7 @@ func (db *database) defineGenerators() error {
 	}
 	return compiler.DefineGenerators(db.conn, compiler.Generators{
 		Now: func() (any, error) {
-			return inRun(func(r *run) (any, error) { return timestamp(time.UnixMilli(r.created)) })
+			return inRun(func(r *run) (any, error) { return ir.Timestamp(time.UnixMilli(r.created)) })
 		},
 		UUID: func(site string) (any, error) {
 			return inRun(func(r *run) (any, error) { return r.newUUID(site) })

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // Limits on input and on the results of a transaction. Limits that a verifier must check belong to
@@ -64,8 +65,8 @@ const (
 	// allows 1 MiB besides modules and the rows of a revert.
 	MaxTransactionSize = 20 << 20
 
-	maxLongRow    = MaxValue + 1<<20 // bytes of a row
-	maxArguments2 = 32_766           // of a transaction; SQLite allows no more parameters
+	maxLongRow    = ir.MaxRow
+	maxArguments2 = 32_766 // of a transaction; SQLite allows no more parameters
 )
 
 // Limits on functions. They belong to engine 1; package wasm has those on one module.

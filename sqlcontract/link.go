@@ -100,7 +100,7 @@ func (r *run) link(ledger objectstore.Hash) (link, error) {
 func (r *run) guardLink() error {
 	switch r.called {
 	case "add":
-		if !validName(r.args["name"].(string)) {
+		if !ir.ValidName(r.args["name"].(string)) {
 			return fail(fault.ArgumentMismatch, "name")
 		}
 		_, err := r.hashArgument("ledger")

@@ -5,19 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
-	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/prolly"
-	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
-	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
 )
 
 // Query runs one read-only SQL statement on the committed state. Contracts are schemas: shop.item,
@@ -32,8 +24,8 @@ func (t *Tree) Query(ctx context.Context, sql string, args ...any) (*Rows, error
 // QueryAt is Query on another state (zero: the committed one), which can also read the past. The
 // tree moves to that state, unless the tree is in use (ErrBusy).
 func (t *Tree) QueryAt(ctx context.Context, root objectstore.Hash, past Past, sql string, args ...any) (*Rows, error) {
-	now := func() *prolly.Map { return prolly.Load(t.engine.nodes, cmp.Or(root, t.Root())) }
-	return t.engine.openQuery(ctx, now, past, sql, args, func(open func(querySource) error) error {
+	now := func() *query.Stored { return t.engine.states()(cmp.Or(root, t.Root())) }
+	return t.engine.states().Open(ctx, now, past, sql, args, func(open func(query.Source) error) error {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if err := t.move(root); err != nil {
@@ -46,346 +38,21 @@ func (t *Tree) QueryAt(ctx context.Context, root objectstore.Hash, past Past, sq
 	})
 }
 
-// maxQueryValue is the longest text or BLOB in a query, in bytes. maxQueryMemory limits all values that a query holds at once.
-// So a query with many expressions has a lower limit per value, but never lower than the limit in a contract.
-const (
-	maxQueryValue  = 64 << 20
-	maxQueryMemory = 256 << 20
-)
+// Rows is the result of a query, read row by row with Next, and Values or Scan. It always shows the same state. Only one goroutine may
+// use it. Close it after use. Its methods are documented with it: go doc ./sqlcontract/internal/query Rows
+type Rows = query.Rows
 
-var errQueryMemory = fault.New(fault.InvalidQuery, "Ask for fewer columns at once.", "the values of the query are too big: together they need more than %d MiB of memory", 2*maxQueryMemory>>20)
+// Answer is the result of ad-hoc statements in Try.
+type Answer = query.Answer
 
-// maxAttached is SQLite's limit for schemas of one connection.
-const maxAttached = 10
+// Past lets a query read the history: through table functions, and tables AS OF other revisions.
+type Past = query.Past
 
-// openQuery opens a query. with calls its argument with the queried state, and may lock that state. So the tables AS OF other
-// revisions are opened first, because their states may have to be computed again.
-func (e *Engine) openQuery(ctx context.Context, now func() *prolly.Map, past Past, sql string, args []any, with func(open func(querySource) error) error) (*Rows, error) {
-	o := &opening{Rows: &Rows{ctx: ctx}, original: sql}
-	err := o.tablesAsOf(e, now, past)
-	if err == nil {
-		err = with(func(on querySource) error {
-			o.on, o.states = on, append(o.states, on)
-			return o.open(past.Functions, args)
-		})
-	}
-	if err != nil {
-		return nil, errors.Join(err, o.Close())
-	}
-	return o.Rows, nil
-}
+// TableFunction is a table whose rows Go code computes.
+type TableFunction = query.TableFunction
 
-// connect gives the query its connection: one that has read the same contract before, or a new one.
-func (o *opening) connect(names []string) error {
-	if o.conn != nil {
-		return nil // tablesAsOf has already opened it
-	}
-	head, ok := o.on.(*headState)
-	for _, name := range names {
-		if !ok {
-			break
-		}
-		home, err := head.readers(name)
-		if err != nil {
-			return fmt.Errorf("opening contract %s for a query: %w", name, err)
-		}
-		if home == nil {
-			continue
-		}
-		o.home = home
-		if o.conn = home.Take(); o.conn != nil {
-			o.attached, o.contracts = []string{name}, []string{name}
-			o.guard()
-			return nil
-		}
-		break
-	}
-	return o.openNew()
-}
-
-func (o *opening) openNew() (err error) {
-	if o.conn, err = sqlite.Open(":memory:", sqlite.Options{NoPreupdate: true, BoundTemporary: true}); err == nil {
-		err = sqlfunc.Add(o.conn)
-	}
-	if err != nil {
-		return fmt.Errorf("opening a query: %w", err)
-	}
-	o.guard()
-	return nil
-}
-
-// guard limits the resources of the query, since it may come from an untrusted user.
-func (o *opening) guard() {
-	o.conn.Limit(sqlite.LimitLength, maxQueryValue)
-	o.conn.SetProgress(10_000, func() bool { return o.ctx.Err() != nil })
-}
-
-func (o *opening) open(functions []TableFunction, args []any) (err error) {
-	r, sql := o.Rows, o.sql
-	defer func() {
-		if err != nil || len(o.attached) > 1 {
-			r.home = nil
-		}
-	}()
-	if slices.ContainsFunc(aergosql.Split(sql), func(t aergosql.Token) bool {
-		name := nameOf(sql, t)
-		return t.Kind != aergosql.String && (name == "sqlite_master" || name == "sqlite_schema")
-	}) {
-		return ir.NoTableError("sqlite_schema")
-	}
-	if err := o.schemas(functions, sql); err != nil {
-		return err
-	}
-	if err := o.bind(functions, args); err != nil {
-		return err
-	}
-	r.conn.SetAuthorizer(o.allow)
-	if err := o.prepare(); err != nil {
-		return err
-	}
-	// After BEGIN, the first read of a schema takes its snapshot, which the connection keeps until
-	// it is closed.
-	for _, name := range o.attached {
-		if err := r.conn.Exec("SELECT 1 FROM " + aergosql.Name(name) + ".sqlite_schema LIMIT 1"); err != nil {
-			return fmt.Errorf("opening contract %s for a query: %w", name, err)
-		}
-	}
-	r.reads = o.attached
-	o.guarded = true // virtual tables and views may still prepare statements
-	if err := bindQuery(r.st, args, o.bound.Params); err != nil {
-		return err
-	}
-	longest := maxQueryMemory / max(r.st.Registers(), 1)
-	if longest < sqlfunc.MaxValue {
-		return fault.New(fault.InvalidQuery, "Ask for fewer columns at once.", "the query has too many expressions")
-	}
-	if r.conn.BoundMemory(0, nil); longest < maxLongRow && r.conn.BoundMemory(2*maxQueryMemory, errQueryMemory) { // sorters need memory, too
-		longest = maxLongRow
-	}
-	r.conn.Limit(sqlite.LimitLength, min(longest, maxQueryValue))
-	r.describe(o.bound.Columns)
-	return nil
-}
-
-// opening prepares a query and finds the contracts that it reads.
-type opening struct {
-	*Rows
-	original  string // the query
-	sql       string // the query for SQLite; see tablesAsOf
-	on        querySource
-	old       []oldTable    // the tables AS OF other revisions
-	bound     sqltype.Bound // sql with the operators of dialect 2 written as functions
-	refusal   error         // of the binder
-	typed     bool          // the query reads a contract of dialect 2
-	attached  []string      // schemas of the connection
-	contracts []string      // the attached schemas that are deployed contracts
-	guarded   bool          // statements may only read
-}
-
-// schemas attaches each name that precedes a dot in the query: schemas of table functions, and contracts.
-func (o *opening) schemas(functions []TableFunction, sql string) error {
-	names := append(schemasIn(sql), o.unnamed()...)
-	if err := o.connect(names); err != nil {
-		return err
-	}
-	for _, name := range names { // before on.prepare, because ATTACH does not work inside a transaction
-		ok, err := attachTables(o.ctx, o.conn, functions, name)
-		if err != nil {
-			return fmt.Errorf("opening the tables of %s for a query: %w", name, err)
-		}
-		if ok {
-			o.attached = append(o.attached, name)
-		}
-	}
-	if err := o.on.Prepare(o.conn); err != nil {
-		return fmt.Errorf("opening a query: %w", err)
-	}
-	called, err := register(o.ctx, o.conn, functions, sql)
-	if err != nil {
-		return err
-	}
-	for _, name := range names {
-		if err := o.attach(name); err != nil {
-			return err
-		}
-	}
-	if called {
-		o.home = nil // do not reuse the connection: its functions belong to this query
-	}
-	return nil
-}
-
-func (o *opening) attach(name string) error {
-	if slices.Contains(o.attached, name) {
-		return nil
-	}
-	if len(o.attached) == maxAttached {
-		return fault.New(fault.ContractTooLarge, "Split the query.", "a query can read at most %d contracts", maxAttached)
-	}
-	c, err := o.on.Contract(name)
-	if err == nil && c != nil && c.Dialect > 1 {
-		err = defineTypes(o.conn)
-	}
-	ok := false
-	if err == nil {
-		ok, err = o.on.Attach(o.conn, name)
-	}
-	if err != nil {
-		return fmt.Errorf("opening contract %s for a query: %w", name, err)
-	}
-	if ok {
-		o.attached = append(o.attached, name)
-		if !IsSystem(name) {
-			o.contracts = append(o.contracts, name)
-		}
-	}
-	return nil
-}
-
-func (o *opening) allow(a sqlite.Action, _, _, schema, _ string) sqlite.Verdict {
-	if a == sqlite.ActionRead && slices.Contains(o.contracts, schema) {
-		o.present = true
-		if o.refusal != nil && !o.typed {
-			c, err := o.on.Contract(schema)
-			o.typed = err != nil || c.Dialect > 1
-		}
-	}
-	if !o.guarded {
-		return sqlite.Allow
-	}
-	switch a {
-	case sqlite.ActionSelect, sqlite.ActionRead, sqlite.ActionFunction, sqlite.ActionRecursive:
-		return sqlite.Allow
-	}
-	return sqlite.Deny
-}
-
-// read prepares a statement that may only read.
-func (o *opening) read(sql string) (*sqlite.Stmt, string, error) {
-	o.guarded = true
-	defer func() { o.guarded = false }()
-	return o.conn.Prepare(sql)
-}
-
-// prepare prepares the query. If the query names a table without its contract, it attaches the contract and tries again.
-func (o *opening) prepare() error {
-	for {
-		st, tail, err := o.read(o.bound.SQL)
-		if table, ok := missingTable(err); ok {
-			name, err := contractOfTable(o.on, table)
-			if err == nil && slices.Contains(o.attached, name) {
-				err = ir.NoTableError(table)
-			}
-			if err == nil {
-				err = o.attach(name)
-			}
-			if err != nil {
-				return err
-			}
-			continue
-		}
-		if refusal := o.checkBinding(err); refusal != nil && (st == nil || st.ReadOnly() && blank(tail)) {
-			if st != nil {
-				st.Finalize()
-			}
-			return refusal
-		}
-		if e, is := errors.AsType[*sqlite.Error](err); is && e.Offset >= 0 {
-			e.Offset = o.bound.Origin(e.Offset)
-		}
-		switch {
-		case err != nil:
-			return queryError(o.original, err)
-		case st == nil || !blank(tail):
-			return fault.New(fault.InvalidQuery, "Give one SELECT.", "a query must be a single SQL statement")
-		case !st.ReadOnly() || st.ColumnCount() == 0:
-			return errNotRead()
-		}
-		o.st = st
-		return nil
-	}
-}
-
-func errNotRead() error {
-	return fault.New(fault.ReadOnlyQuery, "To change rows call an action, aergo call CONTRACT.ACTION name=value…, or write: aergo sql \"UPDATE …\"", "a query cannot change rows")
-}
-
-// asOf matches how other databases ask for an earlier state.
-var asOf = regexp.MustCompile(`(?i)\b(as\s+of|for\s+system_time)\b`)
-
-// queryError turns an error of SQLite into an error for people, with a caret under the place in sql
-// if SQLite knows it.
-func queryError(sql string, err error) error {
-	var e *sqlite.Error
-	if !errors.As(err, &e) {
-		return err
-	}
-	if e.Primary() == sqlite.CodeAuth || strings.HasSuffix(e.Message, " may not be modified") { // a table of the state map
-		return errNotRead()
-	}
-	if wrong, is := errors.AsType[*sqlvalue.Error](err); is {
-		return fault.New(fault.InvalidQuery, "", "the query failed: %w", wrong)
-	}
-	if fault.Of(e.Err) != nil { // a function's error is for people already
-		return e.Err
-	}
-	if e.Err != nil { // an error of the state map, such as damage
-		return fmt.Errorf("reading rows for the query: %w", e.Err)
-	}
-	place := ""
-	if e.Offset >= 0 && e.Offset <= len(sql) && sql != "" {
-		place = "\n" + aergosql.PlainText("", sql).Excerpt(e.Offset)
-	}
-	next := ""
-	if e.Primary() == sqlite.CodeTooBig {
-		next = "Ask for fewer columns, or for a part of the text: substr(column, 1, 1000)"
-	}
-	if strings.HasSuffix(e.Message, "syntax error") && asOf.MatchString(sql) {
-		next = "To read an earlier state, write the revision as a text: FROM shop.stock AS OF 'main~1'"
-	}
-	return fault.New(fault.InvalidQuery, next, "the query failed: %s%s", e.Message, place)
-}
-
-// schemasIn gives the names that come before a dot, without duplicates.
-func schemasIn(sql string) []string {
-	toks := aergosql.Split(sql)
-	var names []string
-	for i := 0; i+1 < len(toks); i++ {
-		if next := toks[i+1]; sql[next.Start:next.End] != "." {
-			continue
-		}
-		if name := nameOf(sql, toks[i]); validName(name) && !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
-// nameOf gives the name of a token in lower case, or "" if the token is not a name.
-func nameOf(sql string, t aergosql.Token) string {
-	s := sql[t.Start:t.End]
-	switch t.Kind {
-	case aergosql.Word:
-		return strings.ToLower(s)
-	case aergosql.Quoted, aergosql.String: // SQLite accepts a text as a name, too
-		return strings.ToLower(s[1 : len(s)-1])
-	}
-	return ""
-}
-
-// blank tells whether sql has only spaces, comments and semicolons.
-func blank(sql string) bool {
-	return !slices.ContainsFunc(aergosql.Split(sql), func(t aergosql.Token) bool { return sql[t.Start:t.End] != ";" })
-}
-
-// missingTable gives the table that SQLite has not found.
-func missingTable(err error) (string, bool) {
-	var e *sqlite.Error
-	if !errors.As(err, &e) {
-		return "", false
-	}
-	return strings.CutPrefix(e.Message, "no such table: ")
-}
+// Named is an argument for a parameter with a name.
+type Named = ir.Named
 
 // ReadCall is a call of a READONLY action without a transaction.
 type ReadCall struct {

@@ -1,91 +1,26 @@
 package sqlcontract
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
-	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
 
-// pastState is the querySource for a state that has no working tree.
-type pastState struct {
-	*statetable.Reader
-	state *prolly.Map
-	find  func(name string) (*Contract, error) // returns nil if there is no such contract
-}
-
-func (e *Engine) pastState(state *prolly.Map) *pastState {
-	find := func(name string) (*Contract, error) {
+// pastState returns a state map as the source of a query.
+func (e *Engine) pastState(state *prolly.Map) *query.Stored {
+	return query.NewStored(state, func() ([]string, error) { return namesOf(state) }, func(name string) (*Contract, error) {
 		c, _, err := catalog{e, state}.Contract(name)
 		return c, err
-	}
-	return &pastState{statetable.NewReader(state, find), state, find}
+	})
 }
 
-func (p *pastState) Contracts() ([]string, error) { return namesOf(p.state) }
-
-func (p *pastState) Contract(name string) (*Contract, error) { return p.find(name) }
-
-func (p *pastState) HasRelation(name, table string) (bool, error) {
-	c, err := p.find(name)
-	return c != nil && ir.HasRelation(c, table), err
-}
-
-// querySource is a state for queries: the files of a branch's head, or the state map.
-type querySource interface {
-	SawErased() bool
-	// Prepare prepares the connection.
-	Prepare(conn *sqlite.Conn) error
-	// Attach attaches a contract as a schema. It gives false if there is no such contract.
-	Attach(conn *sqlite.Conn, name string) (bool, error)
-	// Contracts lists all names, system contracts too.
-	Contracts() ([]string, error)
-	// Contract returns the contract of a name, or nil.
-	Contract(name string) (*Contract, error)
-	// HasRelation tells whether a contract has a table or view.
-	HasRelation(name, table string) (bool, error)
-}
-
-// contractOfTable finds the only contract that has a table.
-func contractOfTable(on querySource, table string) (string, error) {
-	names, err := on.Contracts()
-	if err != nil {
-		return "", err
-	}
-	if contract, name, ok := strings.Cut(table, "."); ok {
-		if slices.Contains(names, contract) {
-			return "", fault.New(fault.NoSuchEntry, "To see its tables: aergo contract show "+contract, "contract %s has no table %s", contract, name)
-		}
-		return "", fault.New(fault.NoSuchEntry, "To list the contracts: aergo contract list", "there is no contract %s, so there is no table %s", contract, table)
-	}
-	var found []string
-	for _, name := range names {
-		if name == LinkContract || name == systemTaken { // their tables have names that contracts use, too
-			continue
-		}
-		ok, err := on.HasRelation(name, strings.ToLower(table))
-		if err != nil {
-			return "", err
-		}
-		if ok {
-			found = append(found, name)
-		}
-	}
-	switch len(found) {
-	case 0:
-		return "", ir.NoTableError(table)
-	case 1:
-		return found[0], nil
-	}
-	return "", fault.New(fault.NoSuchEntry, fmt.Sprintf("Write %s.%s, for instance.", found[0], table), "table %s is in several contracts: %s", table, strings.Join(found, ", "))
+func (e *Engine) states() query.States {
+	return func(root objectstore.Hash) *query.Stored { return e.pastState(prolly.Load(e.nodes, root)) }
 }
 
 func namesOf(state *prolly.Map) ([]string, error) {
@@ -104,7 +39,7 @@ func namesOf(state *prolly.Map) ([]string, error) {
 // SQLite's write-ahead log keeps the snapshot. Tables of system contracts come from the state map:
 // most have no file.
 type headState struct {
-	*pastState
+	*query.Stored
 	tree *Tree
 }
 
@@ -112,12 +47,12 @@ func (h *headState) Prepare(conn *sqlite.Conn) error {
 	return conn.Exec("BEGIN")
 }
 
-// readers gives the connections that are kept for queries of a contract, or nil if there is no such contract.
-func (h *headState) readers(name string) (*treefile.Readers, error) {
+// Readers gives the connections that are kept for queries of a contract, or nil if there is no such contract.
+func (h *headState) Readers(name string) (*treefile.Readers, error) {
 	if IsSystem(name) {
 		return nil, nil
 	}
-	c, err := h.find(name)
+	c, err := h.Contract(name)
 	if err != nil || c == nil {
 		return nil, err
 	}
@@ -129,7 +64,7 @@ func (h *headState) readers(name string) (*treefile.Readers, error) {
 }
 
 func (h *headState) Attach(conn *sqlite.Conn, name string) (ok bool, err error) {
-	c, err := h.find(name)
+	c, err := h.Contract(name)
 	if err != nil || c == nil {
 		return false, err
 	}
@@ -137,8 +72,8 @@ func (h *headState) Attach(conn *sqlite.Conn, name string) (ok bool, err error) 
 		return false, err
 	}
 	if IsSystem(name) {
-		if err = h.pastState.Prepare(conn); err == nil {
-			_, err = h.pastState.Attach(conn, name)
+		if err = h.Stored.Prepare(conn); err == nil {
+			_, err = h.Stored.Attach(conn, name)
 		}
 	} else {
 		var db *database
@@ -153,19 +88,3 @@ func (h *headState) Attach(conn *sqlite.Conn, name string) (ok bool, err error) 
 }
 
 func quoteText(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
-
-// unnamed gives the contract of a query's first table, if the query leaves the contract out: such a query gets a kept connection, too.
-func (o *opening) unnamed() []string {
-	if _, head := o.on.(*headState); !head || o.conn != nil {
-		return nil
-	}
-	outline, _ := sqltype.OutlineOf(o.sql, nil) // prepare says what is wrong
-	if len(outline.Tables) == 0 || outline.Tables[0].Schema != "" {
-		return nil
-	}
-	name, err := contractOfTable(o.on, outline.Tables[0].Name)
-	if err != nil {
-		return nil
-	}
-	return []string{name}
-}

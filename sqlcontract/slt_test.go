@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
@@ -209,7 +210,7 @@ func (r *sltRun) temporary(sql string) bool {
 
 // ask runs a SELECT as aergo query does.
 func (r *sltRun) ask(sql string) (names []string, list [][]any, err error) {
-	rows, err := (*Engine)(nil).openQuery(r.t.Context(), nil, Past{}, sql, nil, func(open func(querySource) error) error { return open((*sltState)(r)) })
+	rows, err := (*Engine)(nil).openQuery(r.t.Context(), nil, Past{}, sql, nil, func(open func(query.Source) error) error { return open((*sltState)(r)) })
 	if err != nil {
 		return nil, nil, err
 	}

@@ -38,7 +38,7 @@ func (s Snapshot) Before(changes []RowChange) (Snapshot, error) {
 
 // Query is Tree.QueryAt on this state. It reads rows from the state map.
 func (s Snapshot) Query(ctx context.Context, past Past, sql string, args ...any) (*Rows, error) {
-	return s.engine.openQuery(ctx, func() *prolly.Map { return s.state }, past, sql, args, func(open func(querySource) error) error { return open(s.engine.pastState(s.state)) })
+	return s.engine.states().Query(ctx, s.engine.pastState(s.state), past, sql, args...)
 }
 
 // Write gives the root of the state and calls put for its nodes and large values that are not stored.

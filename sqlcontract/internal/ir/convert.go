@@ -169,3 +169,8 @@ func ParameterType(v any) sqltype.Type {
 	}
 	return sqltype.Unknown
 }
+
+// Timestamp returns a time as a TIMESTAMPTZ.
+func Timestamp(t time.Time) (any, error) {
+	return sqlvalue.Assign(t.UTC().Format(time.RFC3339Nano), sqlvalue.Text, sqlvalue.Type{Kind: sqlvalue.TimestampTZ})
+}

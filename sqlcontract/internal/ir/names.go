@@ -76,3 +76,9 @@ func NoTableError(table string) error {
 
 // DialectStatement is the first statement of a contract.
 const DialectStatement = "DIALECT 1;"
+
+// ValidName tells whether s is a valid name for a contract or role.
+func ValidName(s string) bool {
+	return len(s) > 0 && len(s) <= aergosql.MaxName && s[0] >= 'a' && s[0] <= 'z' &&
+		!strings.ContainsFunc(s, func(c rune) bool { return c != '_' && (c < 'a' || c > 'z') && (c < '0' || c > '9') })
+}

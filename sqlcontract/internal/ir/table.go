@@ -99,3 +99,6 @@ func FindColumn(t *Table, name string) *Column {
 	}
 	return nil
 }
+
+// MaxRow is the size of the largest row on engine 2, in bytes: the longest value, and 1 MiB for the others.
+const MaxRow = 17 << 20

@@ -1,4 +1,4 @@
-package sqlcontract
+package query
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ func bindQuery(st *sqlite.Stmt, args []any, types map[int]sqltype.Type) error {
 	numbered := numberedParameters(st)
 	for i, v := range args {
 		at := cmp.Or(numbered[i+1], i+1)
-		if named, ok := v.(Named); ok {
+		if named, ok := v.(ir.Named); ok {
 			v, at = named.Value, 0
 			for _, sigil := range []string{":", "@", "$"} {
 				at = max(at, st.ParamIndex(sigil+named.Name))
@@ -53,6 +53,3 @@ func numberedParameters(st *sqlite.Stmt) map[int]int {
 	}
 	return places
 }
-
-// Named is an argument for the parameter of that name. Name has no sigil.
-type Named = ir.Named

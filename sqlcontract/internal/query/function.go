@@ -1,4 +1,4 @@
-package sqlcontract
+package query
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // TableFunction is a function that a query can read like a table:
@@ -22,13 +23,13 @@ import (
 // query also reads that contract, write main.log() for the function.
 type TableFunction struct {
 	// Schema makes the function a table schema.name, which queries read without parentheses and
-	// arguments. No contract may have the schema's name: see [QuerySchema].
+	// arguments. No contract may have the schema's name: see [ir.QuerySchema].
 	Schema string
 	Name   string
 	// Params are the parameters in order. A parameter with HasDefault is optional.
-	Params []Param
+	Params []ir.Param
 	// Columns are the columns of the rows.
-	Columns []Param
+	Columns []ir.Param
 	// Lookups are columns for which Rows can use a value to read less, if the query gives one
 	// (column = value, or a join). SQLite checks the condition again, so Rows may ignore it.
 	Lookups []string
@@ -95,7 +96,7 @@ type functionTable struct {
 }
 
 func (f *functionTable) Connect(string, []string) (string, sqlite.Table, error) {
-	columns := slicesx.Map(f.Columns, func(c Param) string { return aergosql.Name(c.Name) + " " + c.Type })
+	columns := slicesx.Map(f.Columns, func(c ir.Param) string { return aergosql.Name(c.Name) + " " + c.Type })
 	for _, p := range f.Params {
 		columns = append(columns, aergosql.Name(p.Name)+" HIDDEN")
 	}

@@ -1,4 +1,4 @@
-package sqlcontract
+package query
 
 import (
 	"crypto/rand"
@@ -44,14 +44,14 @@ func (s *querySchema) Table(schema, name, revision string) *sqltype.Table {
 	}
 	if schema == "" {
 		var err error
-		if schema, err = contractOfTable(s.on, name); err != nil {
+		if schema, err = ContractOfTable(s.on, name); err != nil {
 			return nil // preparing the query says why
 		}
 	}
 	return s.relation(s.on, schema, name, "")
 }
 
-func (s *querySchema) relation(on querySource, contract, name, revision string) *sqltype.Table {
+func (s *querySchema) relation(on Source, contract, name, revision string) *sqltype.Table {
 	c, err := on.Contract(contract)
 	if s.err = errors.Join(s.err, err); c == nil {
 		return nil
@@ -67,7 +67,7 @@ func (s *querySchema) relation(on querySource, contract, name, revision string) 
 func (s *querySchema) Routine(_, name string) *sqltype.Routine {
 	for _, f := range s.functions {
 		if f.Schema == "" && f.Name == name {
-			keyed := slices.ContainsFunc(f.Params, func(p Param) bool { return p.Type == "" }) // such parameters take the key of a row
+			keyed := slices.ContainsFunc(f.Params, func(p ir.Param) bool { return p.Type == "" }) // such parameters take the key of a row
 			return &sqltype.Routine{Params: ir.TypedColumns(f.Params), Results: ir.TypedColumns(f.Columns), Keyed: keyed}
 		}
 	}
@@ -91,7 +91,7 @@ func (o *opening) bind(functions []TableFunction, args []any) error {
 	if !o.bound.Extended {
 		return nil
 	}
-	now, err := timestamp(time.Now())
+	now, err := ir.Timestamp(time.Now())
 	return errors.Join(err, defineTypes(o.conn), compiler.DefineGenerators(o.conn, compiler.Generators{
 		Now: func() (any, error) { return now, nil },
 		UUID: func(string) (any, error) {
@@ -116,8 +116,8 @@ func isJSONNumber(v any) bool { _, is := v.(json.Number); return is }
 func argumentFor(args []any, written string, number int) any {
 	if n, err := strconv.Atoi(written[1:]); err == nil {
 		number = n
-	} else if i := slices.IndexFunc(args, func(v any) bool { named, is := v.(Named); return is && named.Name == written[1:] }); i >= 0 {
-		return args[i].(Named).Value
+	} else if i := slices.IndexFunc(args, func(v any) bool { named, is := v.(ir.Named); return is && named.Name == written[1:] }); i >= 0 {
+		return args[i].(ir.Named).Value
 	}
 	if number < 1 || number > len(args) {
 		return nil

@@ -1,4 +1,4 @@
-package sqlcontract
+package query
 
 import (
 	"cmp"
@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -28,7 +27,7 @@ type Past struct {
 type oldTable struct {
 	root           objectstore.Hash
 	contract, name string
-	state          *pastState // set once the table is open
+	state          *Stored // set once the table is open
 }
 
 // maxAsOf is how many tables a query can read AS OF other revisions. It is SQLite's limit for the tables of a join.
@@ -42,7 +41,7 @@ const maxAsOf = 64
 //
 // The rest of the query keeps its offsets, so SQLite's errors point into the query as it was typed. In plain SQL, no text can
 // follow AS OF.
-func (o *opening) tablesAsOf(e *Engine, now func() *prolly.Map, past Past) error {
+func (o *opening) tablesAsOf(e States, now func() *Stored, past Past) error {
 	toks := aergosql.Split(o.original)
 	text := func(i int) string {
 		if i < 0 || i >= len(toks) {
@@ -86,7 +85,7 @@ func (o *opening) tablesAsOf(e *Engine, now func() *prolly.Map, past Past) error
 		}
 		n := slices.IndexFunc(o.old, func(x oldTable) bool { return x.root == t.root && x.contract == t.contract && x.name == t.name })
 		if n < 0 {
-			n, t.state = len(o.old), e.pastState(prolly.Load(e.nodes, t.root))
+			n, t.state = len(o.old), e(t.root)
 			o.states = append(o.states, t.state)
 			if n == maxAsOf {
 				return fail(first, fault.New(fault.ContractTooLarge, "Split the query.", "a query can read at most %d tables AS OF other revisions", maxAsOf))
@@ -127,13 +126,13 @@ func aliasAt(sql string, t aergosql.Token) bool {
 }
 
 // nameThen gives a table of the queried state the name that it has in its own state. It leaves any other name as it is.
-func (e *Engine) nameThen(t oldTable, now *prolly.Map) (oldTable, error) {
-	present, contract := e.pastState(now), t.contract
+func (e States) nameThen(t oldTable, now *Stored) (oldTable, error) {
+	present, contract := now, t.contract
 	if contract == "" {
-		contract, _ = contractOfTable(present, t.name) // without one, the name is looked up in the other state alone
+		contract, _ = ContractOfTable(present, t.name) // without one, the name is looked up in the other state alone
 	}
 	is, err1 := present.find(contract)
-	was, err2 := e.pastState(prolly.Load(e.nodes, t.root)).find(contract)
+	was, err2 := e(t.root).find(contract)
 	if is == nil || was == nil || is.Table(t.name) == nil {
 		return t, cmp.Or(err1, err2)
 	}
@@ -144,20 +143,20 @@ func (e *Engine) nameThen(t oldTable, now *prolly.Map) (oldTable, error) {
 }
 
 // contractOf finds the contract of a table, and fails if there is none.
-func (e *Engine) contractOf(t oldTable) (string, error) {
-	state := e.pastState(prolly.Load(e.nodes, t.root))
+func (e States) contractOf(t oldTable) (string, error) {
+	state := e(t.root)
 	if t.contract == "" {
-		return contractOfTable(state, t.name)
+		return ContractOfTable(state, t.name)
 	}
 	ok, err := state.HasRelation(t.contract, t.name)
 	if err == nil && !ok {
-		_, err = contractOfTable(state, t.contract+"."+t.name)
+		_, err = ContractOfTable(state, t.contract+"."+t.name)
 	}
 	return t.contract, err
 }
 
 // openOld makes a table or view of another state a table of the connection. It copies the rows if they must be computed.
-func (o *opening) openOld(e *Engine, t oldTable, name string) error {
+func (o *opening) openOld(e States, t oldTable, name string) error {
 	c, err := t.state.find(t.contract)
 	if err == nil && c.Dialect > 1 {
 		o.typed, err = true, defineTypes(o.conn)
@@ -168,7 +167,7 @@ func (o *opening) openOld(e *Engine, t oldTable, name string) error {
 	if table := c.Table(t.name); table != nil && !statetable.NewLayout(c.Name, table).HasGenerated() {
 		return o.conn.CreateModule(name, oneTable(t))
 	}
-	rows, err := e.Snapshot(t.root).Query(o.ctx, Past{}, "SELECT * FROM "+aergosql.Name(t.contract)+"."+aergosql.Name(t.name))
+	rows, err := e.Query(o.ctx, e(t.root), Past{}, "SELECT * FROM "+aergosql.Name(t.contract)+"."+aergosql.Name(t.name))
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package sqlcontract
+package query
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
@@ -15,7 +16,7 @@ import (
 // Rows is the result of a query, read row by row. It has its own connection and always shows the
 // same state. Only one goroutine may use it. Close it after use.
 type Rows struct {
-	states  []querySource // that the query reads
+	states  []Source // that the query reads
 	ctx     context.Context
 	conn    *sqlite.Conn
 	home    *treefile.Readers // pool that gets the connection back; nil: the connection is closed
@@ -37,8 +38,8 @@ func (a Answer) Result(ctx context.Context) *Rows {
 	return &Rows{ctx: ctx, columns: a.Columns, types: types, held: append([][]any{nil}, a.Rows...), changed: a.Changed}
 }
 
-// typeNames returns the types of dialect 2 that the binder has found for n columns.
-func typeNames(columns []sqltype.Column, n int) []string {
+// TypeNames returns the types of dialect 2 that the binder has found for n columns.
+func TypeNames(columns []sqltype.Column, n int) []string {
 	if len(columns) != n {
 		return make([]string, n)
 	}
@@ -48,7 +49,7 @@ func typeNames(columns []sqltype.Column, n int) []string {
 // describe reads the names and types of the prepared query's columns.
 func (r *Rows) describe(columns []sqltype.Column) {
 	r.columns = r.st.ColumnNames()
-	r.types = typeNames(columns, len(r.columns))
+	r.types = TypeNames(columns, len(r.columns))
 	for i, typ := range r.types {
 		if typ == "" {
 			r.types[i] = r.st.ColumnDecltype(i)
@@ -145,4 +146,13 @@ func (r *Rows) Close() error {
 
 // SawErased tells whether the query has so far read a row whose values were erased. Such a row has its key, "(erased)" for its texts,
 // and NULL for its other values, so sums leave it out.
-func (r *Rows) SawErased() bool { return slices.ContainsFunc(r.states, querySource.SawErased) }
+func (r *Rows) SawErased() bool { return slices.ContainsFunc(r.states, Source.SawErased) }
+
+// Answer is the result of ad-hoc statements in Try.
+type Answer struct {
+	Columns []string // of the last statement
+	Rows    [][]any
+	Changed int              // rows that the last statement has matched, see Receipt.RowsAffected
+	Hash    objectstore.Hash // of the answers of all statements, for a Precondition of the kind AnswerIs
+	Types   []string         // of the columns, see Rows.Types
+}

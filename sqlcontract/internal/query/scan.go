@@ -1,4 +1,4 @@
-package sqlcontract
+package query
 
 import (
 	"fmt"

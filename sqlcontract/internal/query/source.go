@@ -1,0 +1,104 @@
+// Package query runs read-only SQL on a state: on the files of a working tree, or on the state map. Contracts are its schemas.
+package query
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
+)
+
+// Source is a state for queries: the files of a branch's head, or the state map.
+type Source interface {
+	SawErased() bool
+	// Prepare prepares the connection.
+	Prepare(conn *sqlite.Conn) error
+	// Attach attaches a contract as a schema. It gives false if there is no such contract.
+	Attach(conn *sqlite.Conn, name string) (bool, error)
+	// Contracts lists all names, system contracts too.
+	Contracts() ([]string, error)
+	// Contract returns the contract of a name, or nil.
+	Contract(name string) (*ir.Contract, error)
+	// HasRelation tells whether a contract has a table or view.
+	HasRelation(name, table string) (bool, error)
+}
+
+// ContractOfTable finds the only contract that has a table.
+func ContractOfTable(on Source, table string) (string, error) {
+	names, err := on.Contracts()
+	if err != nil {
+		return "", err
+	}
+	if contract, name, ok := strings.Cut(table, "."); ok {
+		if slices.Contains(names, contract) {
+			return "", fault.New(fault.NoSuchEntry, "To see its tables: aergo contract show "+contract, "contract %s has no table %s", contract, name)
+		}
+		return "", fault.New(fault.NoSuchEntry, "To list the contracts: aergo contract list", "there is no contract %s, so there is no table %s", contract, table)
+	}
+	var found []string
+	for _, name := range names {
+		if name == "aergo_link" || name == "aergo_taken" { // their tables have names that contracts use, too
+			continue
+		}
+		ok, err := on.HasRelation(name, strings.ToLower(table))
+		if err != nil {
+			return "", err
+		}
+		if ok {
+			found = append(found, name)
+		}
+	}
+	switch len(found) {
+	case 0:
+		return "", ir.NoTableError(table)
+	case 1:
+		return found[0], nil
+	}
+	return "", fault.New(fault.NoSuchEntry, fmt.Sprintf("Write %s.%s, for instance.", found[0], table), "table %s is in several contracts: %s", table, strings.Join(found, ", "))
+}
+
+// pooled is a Source that keeps connections.
+type pooled interface {
+	// Readers gives the connections that are kept for queries of a contract, or nil if there is no such contract.
+	Readers(name string) (*treefile.Readers, error)
+}
+
+// Stored is the Source for a state that has no working tree.
+type Stored struct {
+	*statetable.Reader
+	names func() ([]string, error)
+	find  func(name string) (*ir.Contract, error)
+}
+
+// NewStored returns the source for a state map. names and find are as Source.Contracts and Source.Contract.
+func NewStored(state *prolly.Map, names func() ([]string, error), find func(name string) (*ir.Contract, error)) *Stored {
+	return &Stored{statetable.NewReader(state, find), names, find}
+}
+
+// States returns the state with a root.
+type States func(root objectstore.Hash) *Stored
+
+// Contracts implements Source.
+func (p *Stored) Contracts() ([]string, error) { return p.names() }
+
+// Contract implements Source.
+func (p *Stored) Contract(name string) (*ir.Contract, error) { return p.find(name) }
+
+// HasRelation implements Source.
+func (p *Stored) HasRelation(name, table string) (bool, error) {
+	c, err := p.find(name)
+	return c != nil && ir.HasRelation(c, table), err
+}
+
+// Query runs a query on a state.
+func (e States) Query(ctx context.Context, on *Stored, past Past, sql string, args ...any) (*Rows, error) {
+	return e.Open(ctx, func() *Stored { return on }, past, sql, args, func(open func(Source) error) error { return open(on) })
+}
