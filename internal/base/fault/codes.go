@@ -112,6 +112,10 @@ const (
 	EVMMissing             = "AG0446"
 	KeyCollision           = "AG0455"
 	KeysExhausted          = "AG0456"
+	LockTimeout            = "AG0457"
+	Deadlock               = "AG0458"
+	RowChangesForbidden    = "AG0459"
+	UnsupportedDatabase    = "AG0460"
 	NeedsEngine2           = "AG0449"
 	NoLink                 = "AG0470"
 	LinkFrozen             = "AG0471"
@@ -247,6 +251,9 @@ const (
 	NotHosted              = "AG0756"
 	Archived               = "AG0757"
 	MergeRequestClosed     = "AG0758"
+	UncommittedChanges     = "AG0759"
+	FileInUse              = "AG0760"
+	WorkingCopyBehind      = "AG0761"
 )
 
 // Network.

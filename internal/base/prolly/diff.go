@@ -3,6 +3,7 @@ package prolly
 import (
 	"bytes"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -285,4 +286,10 @@ func Walk3(base, ours, theirs *Map, fn func(key, base, ours, theirs []byte) erro
 		}
 	}
 	return nil
+}
+
+// Same reports whether two maps have the same entries from one key up to another.
+func Same(a, b *Map, from, to []byte) (bool, error) {
+	err := Diff(a, b, from, to, func(_, _, _ []byte) error { return fault.ErrEnough })
+	return err == nil, fault.Enough(err)
 }

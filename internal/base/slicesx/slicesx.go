@@ -28,3 +28,11 @@ func Find[T any](list []T, is func(T) bool) (found T) {
 	}
 	return found
 }
+
+// Sum adds up a number for each element.
+func Sum[T any](list []T, of func(T) int) (sum int) {
+	for _, x := range list {
+		sum += of(x)
+	}
+	return sum
+}

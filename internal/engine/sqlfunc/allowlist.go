@@ -3,6 +3,7 @@ package sqlfunc
 import (
 	"maps"
 	"slices"
+	"strings"
 )
 
 // functions is the allow list: every SQL function that an action, view, trigger, CHECK, index
@@ -103,3 +104,10 @@ func Replacement(name string) string {
 	}
 	return ""
 }
+
+// AllowedOnce tells whether a function is refused only because a replay could give another result.
+func AllowedOnce(name string) bool { return slices.Contains(onceOnly, name) }
+
+var onceOnly = strings.Fields(`random randomblob date time datetime julianday strftime unixepoch timediff current_date current_time current_timestamp
+	avg total round ceil ceiling floor trunc sqrt pow power exp ln log log10 log2 mod pi degrees radians acos acosh asin asinh atan atan2 atanh cos cosh sin sinh
+	tan tanh median percentile percentile_cont percentile_disc percent_rank cume_dist printf format quote unistr soundex`)

@@ -30,12 +30,12 @@ type Conn struct {
 	db     uintptr
 	pinner runtime.Pinner
 
-	closed  bool
-	stmts   *Stmt     // linked list of open statements
-	modules []uintptr // method tables of virtual tables, freed after the database is closed
-	names   interned
-	vfs     uintptr // a countingVFS, or 0
-	space   space
+	closed bool
+	stmts  *Stmt     // linked list of open statements
+	owned  []uintptr // names, and method tables of virtual tables; freed after the database is closed
+	names  interned
+	vfs    uintptr // a countingVFS, or 0
+	space  space
 
 	// failure is the error or panic of a callback.
 	// Invariant: nil between calls; the method that called SQLite takes it.
@@ -69,6 +69,11 @@ func Open(path string, o Options) (*Conn, error) {
 	if path == "" {
 		return nil, misuse("open: empty path; use \":memory:\" for a database in memory")
 	}
+	return connect(path, o)
+}
+
+// connect is Open. An empty path gives a database in a file that no other process can find.
+func connect(path string, o Options) (*Conn, error) {
 	m, err := newMemory()
 	if err != nil {
 		return nil, err
@@ -176,10 +181,10 @@ func (c *Conn) Close() error {
 		}
 		c.db = 0
 	}
-	for _, p := range c.modules {
+	for _, p := range c.owned {
 		c.free(p)
 	}
-	c.modules = nil
+	c.owned = nil
 	c.free(c.vfs)
 	c.memory.close()
 	c.pinner.Unpin()
@@ -212,6 +217,14 @@ func (c *Conn) Exec(sql string) error {
 // errors (full disk, out of memory) roll the transaction back.
 func (c *Conn) InTransaction() bool {
 	return !c.closed && sqlite3.Xsqlite3_get_autocommit(c.tls, c.db) == 0
+}
+
+// Rollback ends the open transaction, if there is one.
+func (c *Conn) Rollback() error {
+	if !c.InTransaction() {
+		return nil
+	}
+	return c.Exec("ROLLBACK")
 }
 
 // DeferredFKs reports whether the open transaction has an unresolved violation of a deferred
@@ -333,6 +346,21 @@ func (c *Conn) CopyTo(path string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, to.Close()) }()
+	return c.copyInto(to)
+}
+
+// TemporaryCopy is CopyTo for a file that disappears with its connection, also if the process is killed.
+func (c *Conn) TemporaryCopy() (*Conn, error) {
+	to, err := connect("", Options{NoPreupdate: true})
+	if err != nil {
+		return nil, err
+	} else if err := c.copyInto(to); err != nil {
+		return nil, errors.Join(err, to.Close())
+	}
+	return to, nil
+}
+
+func (c *Conn) copyInto(to *Conn) error {
 	if err := to.Exec("PRAGMA synchronous=OFF"); err != nil {
 		return err
 	}

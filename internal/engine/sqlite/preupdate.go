@@ -20,7 +20,9 @@ type Change struct {
 	Op    Op
 	DB    string // "main", or the name of an attached database
 	Table string
-	c     *Conn
+	// OldRowid and NewRowid mean nothing for a table WITHOUT ROWID. They are equal unless an Update changes the rowid.
+	OldRowid, NewRowid int64
+	c                  *Conn
 }
 
 // Old returns column i (from 0) of the row before the change; nil for an Insert.
@@ -65,13 +67,14 @@ func (c *Conn) SetPreupdate(fn func(*Change)) error {
 	return nil
 }
 
-func preupdateCallback(_ *libc.TLS, user, _ uintptr, op int32, db, table uintptr, _, _ int64) {
+func preupdateCallback(_ *libc.TLS, user, _ uintptr, op int32, db, table uintptr, oldRowid, newRowid int64) {
 	c := deref[Conn](user)
 	if c.preupdate == nil {
 		return
 	}
 	defer c.caught("preupdate hook", nil, 0)
 	c.change.Op, c.change.DB, c.change.Table = Op(op), c.names.get(db), c.names.get(table)
+	c.change.OldRowid, c.change.NewRowid = oldRowid, newRowid
 	c.preupdate(&c.change)
 }
 

@@ -97,7 +97,7 @@ func (c *Conn) CreateModule(name string, m Module) error {
 		return errNoMemory
 	}
 	clear(cView(p, size))
-	c.modules = append(c.modules, p)
+	c.owned = append(c.owned, p)
 	methods := deref[sqlite3.Sqlite3_module](p)
 	methods.FiVersion = 1
 	methods.FxCreate = cFunc(vtabConnect) // the same function as xConnect makes the module readable under its own name

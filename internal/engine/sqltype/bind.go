@@ -16,6 +16,8 @@ type Env struct {
 	// Replayed marks SQL that decides a hash. Its numbers with a fraction are exact, its clock is the transaction's, and the
 	// result must not depend on SQLite's plan: the binder supplies the order of rows or refuses.
 	Replayed bool
+	// Once allows functions that depend on the machine although Replayed is set, because only the results are signed.
+	Once bool
 
 	// Numbered writes each parameter as ?N. SQLite needs quadratic time for many names.
 	Numbered bool

@@ -1,0 +1,261 @@
+// Package txlock lets writers wait for their turn. An open transaction holds a lock for each contract that it uses, and single calls share it.
+//
+// The locks only avoid conflicts: a commit still checks what its transaction has read. So a lock can be taken from a transaction that seems abandoned.
+//
+// A transaction that reads and then writes would fail if another one wrote in between. So its first read takes the lock, too. Such a reader waits for
+// no long transaction, and nobody waits long for it.
+package txlock
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/notify"
+)
+
+const (
+	// Timeout is how long a writer waits for one other transaction.
+	Timeout = 30 * time.Second
+	// Idle is how long a writer keeps a lock that others want while it runs no statement.
+	Idle = 5 * time.Second
+	// Brief is how long a reader keeps a lock that others want, and how old a transaction may be for which a reader waits.
+	Brief = time.Second
+
+	// After so many transactions in a row that have only read a contract, its readers take no lock until one writes, or they pause for Brief.
+	onlyReaders = 32
+	// poll is how often a waiter looks at the clock.
+	poll = 50 * time.Millisecond
+)
+
+// Key names a lock.
+type Key struct {
+	Branch   [32]byte
+	Contract string
+}
+
+// Mode says why a lock is wanted.
+type Mode int
+
+// The modes. Read and Write both exclude everybody else.
+const (
+	Read Mode = iota
+	Write
+	shared
+)
+
+// Table has the locks of one repository. The zero value is ready.
+type Table struct {
+	mu      sync.Mutex // also guards the fields of the owners
+	holders map[Key]*Owner
+	sharers map[Key]int
+	readers map[Key]streak
+	queue   []*Owner
+	changed notify.Signal
+}
+
+// streak counts the last transactions on a contract that have only read.
+type streak struct {
+	n    int
+	last time.Time
+}
+
+// Owner is a transaction. Only one goroutine may use it at a time.
+type Owner struct {
+	table       *Table
+	used, wants []Key
+	mode        Mode // the highest so far
+	busy        int
+	began, last time.Time // its first lock; the end of its last statement
+	commits     [32]byte  // see Commits
+}
+
+// NewOwner returns an owner without locks.
+func (t *Table) NewOwner() *Owner { return &Owner{table: t} }
+
+// Of reports whether the owner, which may be nil, belongs to a table.
+func (o *Owner) Of(t *Table) bool { return o != nil && o.table == t }
+
+// Busy keeps the owner from counting as abandoned, until Rest.
+func (o *Owner) Busy() {
+	o.table.mu.Lock()
+	defer o.table.mu.Unlock()
+	o.busy++
+}
+
+// Rest ends Busy.
+func (o *Owner) Rest() {
+	o.table.mu.Lock()
+	defer o.table.mu.Unlock()
+	o.busy, o.last = o.busy-1, time.Now()
+}
+
+// Holds reports whether the owner has a lock for writing.
+func (o *Owner) Holds(k Key) bool {
+	o.table.mu.Lock()
+	defer o.table.mu.Unlock()
+	return o.table.holders[k] == o && o.mode == Write
+}
+
+// Commits names the signed transaction that commits the owner's. Share does not let it wait for these locks.
+func (o *Owner) Commits(id [32]byte) {
+	o.table.mu.Lock()
+	defer o.table.mu.Unlock()
+	o.commits = id
+}
+
+type yieldKey struct{}
+
+// WithYield returns a context with which a waiter gives up what the holder of its lock may need to go on, such as a share of the processor.
+func WithYield(ctx context.Context, yield func(context.Context) (resume func())) context.Context {
+	return context.WithValue(ctx, yieldKey{}, yield)
+}
+
+// Lock waits for a lock. A reader may return without it. The error is that of ctx, a timeout or a deadlock.
+func (o *Owner) Lock(ctx context.Context, k Key, mode Mode) error {
+	t, resume := o.table, func() {}
+	defer func() { resume() }()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if o.mode = max(o.mode, mode); !slices.Contains(o.used, k) {
+		o.used = append(o.used, k)
+	}
+	if s := t.readers[k]; mode == Write {
+		delete(t.readers, k)
+	} else if o.mode == Read && s.n >= onlyReaders && time.Since(s.last) < Brief {
+		return nil
+	}
+	if t.holders[k] == o {
+		return nil
+	}
+	if yield, is := ctx.Value(yieldKey{}).(func(context.Context) func()); is && (t.holders[k] != nil || t.sharers[k]+len(t.queue) > 0) {
+		resume = yield(ctx)
+	}
+	free, err := t.await(ctx, o, mode, k)
+	if free {
+		if t.holders[k], o.last = o, time.Now(); o.began.IsZero() {
+			o.began = o.last
+		}
+	}
+	return err
+}
+
+// Release ends the transaction. The owner, which may be nil, can begin another one.
+func (o *Owner) Release() {
+	if o == nil {
+		return
+	}
+	t := o.table
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, k := range o.used {
+		if t.holders[k] == o {
+			delete(t.holders, k)
+		}
+		if o.mode == Read {
+			t.readers[k] = streak{t.readers[k].n + 1, time.Now()}
+		}
+	}
+	o.used, o.mode, o.began, o.commits = nil, Read, time.Time{}, [32]byte{}
+	t.changed.Send()
+}
+
+// Share waits until no transaction holds the locks, and keeps all of them out until release. id is that of a signed transaction, or zero.
+func (t *Table) Share(ctx context.Context, id [32]byte, keys ...Key) (release func(), err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	keys = slices.DeleteFunc(keys, func(k Key) bool { return t.holders[k] != nil && t.holders[k].commits == id && id != [32]byte{} })
+	if _, err := t.await(ctx, &Owner{mode: shared}, shared, keys...); err != nil {
+		return nil, err
+	}
+	for _, k := range keys {
+		t.sharers[k]++
+	}
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		for _, k := range keys {
+			if t.sharers[k]--; t.sharers[k] == 0 {
+				delete(t.sharers, k)
+				t.changed.Send()
+			}
+		}
+	}, nil
+}
+
+// await waits in the queue until some locks are free. The caller holds mu.
+func (t *Table) await(ctx context.Context, o *Owner, mode Mode, keys ...Key) (free bool, err error) {
+	if t.holders == nil {
+		t.holders, t.sharers, t.readers = map[Key]*Owner{}, map[Key]int{}, map[Key]streak{}
+	}
+	o.wants, t.queue = keys, append(t.queue, o)
+	defer func() {
+		if o.wants, t.queue = nil, slices.DeleteFunc(t.queue, func(x *Owner) bool { return x == o }); len(t.queue) > 0 {
+			t.changed.Send()
+		}
+	}()
+	for since := time.Now(); ctx.Err() == nil; {
+		holder, k := t.holderOf(keys)
+		switch {
+		case holder == nil && t.isNext(o):
+			return true, nil
+		case holder == nil:
+		case mode == Read && (holder.isLong() || t.waitsFor(holder, o)):
+			return false, nil
+		case t.waitsFor(holder, o):
+			return false, fault.New(fault.Deadlock, "Roll back, and run the transaction again. Write contracts in the same order everywhere.",
+				"deadlock: another transaction has %s, and waits for this one", k.Contract)
+		case min(time.Since(since), time.Since(holder.began)) > Timeout:
+			return false, fault.New(fault.LockTimeout, "Try again when it has ended.", "nothing was written, because another transaction has kept %s busy for more than %s", cmp.Or(k.Contract, "the branch"), Timeout)
+		}
+		changed := t.changed.Next()
+		t.mu.Unlock()
+		select {
+		case <-changed:
+		case <-time.After(poll):
+		case <-ctx.Done():
+		}
+		t.mu.Lock()
+	}
+	return false, ctx.Err()
+}
+
+// isLong reports whether readers have waited enough for the owner.
+func (o *Owner) isLong() bool {
+	return time.Since(o.began) > Idle || time.Since(o.began) > Brief && o.busy == 0
+}
+
+// holderOf returns the holder of one of the locks, or nil. It takes them from abandoned transactions.
+func (t *Table) holderOf(keys []Key) (*Owner, Key) {
+	for _, k := range keys {
+		if o := t.holders[k]; o != nil && (o.mode == Read && !o.isLong() || o.mode == Write && (o.busy > 0 || time.Since(o.last) < Idle)) {
+			return o, k
+		}
+		delete(t.holders, k)
+	}
+	return nil, Key{}
+}
+
+// isNext reports whether no call and no earlier waiter comes before an owner. One that has a lock goes first, because a waiter may want that, too.
+func (t *Table) isNext(o *Owner) bool {
+	if o.mode != shared && t.sharers[o.wants[0]] > 0 {
+		return false
+	}
+	return !o.began.IsZero() || !slices.ContainsFunc(t.queue[:slices.Index(t.queue, o)], func(earlier *Owner) bool {
+		return (o.mode != shared || earlier.mode != shared) && slices.ContainsFunc(earlier.wants, func(k Key) bool { return slices.Contains(o.wants, k) })
+	})
+}
+
+// waitsFor reports whether one transaction waits for another, perhaps through others.
+func (t *Table) waitsFor(waiter, o *Owner) bool {
+	for range t.queue {
+		if waiter == nil || waiter == o || len(waiter.wants) == 0 {
+			break
+		}
+		waiter = t.holders[waiter.wants[0]]
+	}
+	return waiter == o
+}

@@ -1,0 +1,151 @@
+package plaindb
+
+import (
+	"encoding/hex"
+	"math"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+)
+
+// escape begins the text that stands for a value which is no cell: +Inf, -Inf, -0, or x and the hexadecimal bytes of a text that is not UTF-8, has
+// a zero byte, or itself begins with this noncharacter.
+const escape = "\uffff"
+
+// toCell returns the cell for a value of SQLite.
+func toCell(v any) any {
+	switch x := v.(type) {
+	case float64:
+		if math.IsInf(x, 0) || x == 0 && math.Signbit(x) {
+			return escape + strconv.FormatFloat(x, 'g', -1, 64)
+		}
+	case string:
+		if strings.IndexByte(x, 0) >= 0 || !utf8.ValidString(x) || strings.HasPrefix(x, escape) {
+			return escape + "x" + hex.EncodeToString([]byte(x))
+		}
+	}
+	return v
+}
+
+// FromCell returns the value of SQLite for a cell.
+func FromCell(cell any) any {
+	text, _ := cell.(string)
+	rest, escaped := strings.CutPrefix(text, escape)
+	if !escaped {
+		return cell
+	}
+	if digits, is := strings.CutPrefix(rest, "x"); is {
+		raw, _ := hex.DecodeString(digits) // Holds refuses a malformed escape
+		return string(raw)
+	}
+	number, _ := strconv.ParseFloat(rest, 64)
+	return number
+}
+
+// Affinity is the type of a column. All but Rowid only say which values SQLite converts when it stores them.
+type Affinity string
+
+// The affinities. INTEGER stores values as NUMERIC does.
+const (
+	Rowid   Affinity = "INTEGER"
+	Numeric Affinity = loose + "NUMERIC"
+	Real    Affinity = loose + "REAL"
+	Text    Affinity = loose + "TEXT"
+	Blob    Affinity = loose + "BLOB"
+
+	loose = "LOOSE "
+)
+
+// IsLoose reports whether the name of a type is that of an affinity other than Rowid.
+func IsLoose(typ string) bool { return strings.HasPrefix(typ, loose) }
+
+// AffinityOf returns the affinity of a declared type, by the rules of https://sqlite.org/datatype3.html.
+func AffinityOf(declared string) Affinity {
+	declared = strings.ToUpper(declared)
+	has := func(part string) bool { return strings.Contains(declared, part) }
+	switch {
+	case has("INT"):
+		return Numeric
+	case has("CHAR") || has("CLOB") || has("TEXT"):
+		return Text
+	case has("BLOB") || declared == "":
+		return Blob
+	case has("REAL") || has("FLOA") || has("DOUB"):
+		return Real
+	}
+	return Numeric
+}
+
+var numberText = lazyregexp.New(`^[\t-\r ]*[+-]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?[\t-\r ]*$`)
+
+// isWhole reports whether NUMERIC stores a REAL as an INTEGER.
+func isWhole(f float64) bool { return f == math.Trunc(f) && math.Abs(f) < 1<<63 }
+
+// Holds reports whether a column stores a cell, other than NULL, as it is.
+func (a Affinity) Holds(cell any) bool {
+	v := FromCell(cell)
+	if _, isText := cell.(string); isText && toCell(v) != cell {
+		return false
+	}
+	switch v := v.(type) {
+	case int64:
+		return a != Text && a != Real
+	case float64:
+		return a == Blob || a == Real || a == Numeric && !isWhole(v)
+	case string:
+		return a == Text || a == Blob || a != Rowid && !numberText().MatchString(v)
+	case []byte:
+		return a != Rowid
+	}
+	return false
+}
+
+// Parse returns the cell for a text that a person has typed: 0x begins a BLOB, and digits are a number unless the column has texts.
+func (a Affinity) Parse(text string) any {
+	if raw, err := hex.DecodeString(strings.TrimPrefix(text, "0x")); err == nil && a == Blob && strings.HasPrefix(text, "0x") {
+		return raw
+	}
+	if a == Text || !numberText().MatchString(text) {
+		return toCell(text)
+	}
+	if n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64); err == nil && a != Real {
+		return n
+	}
+	f, _ := strconv.ParseFloat(strings.TrimSpace(text), 64) // a number that is too large is infinite, as in SQLite
+	if a == Numeric && isWhole(f) {
+		return int64(f)
+	}
+	return toCell(f)
+}
+
+var quotedText = lazyregexp.New(`^('([^']|'')*'|"[^"]*")$`)
+
+// constant returns the cell of a DEFAULT that is a literal, and otherwise nil. Rows leave it out, so ADD COLUMN changes none of them.
+func (a Affinity) constant(sql string) any {
+	switch {
+	case strings.EqualFold(sql, "true"):
+		return a.Parse("1")
+	case strings.EqualFold(sql, "false"):
+		return a.Parse("0")
+	case numberText().MatchString(sql):
+		return a.Parse(sql)
+	case !quotedText().MatchString(sql):
+		return nil
+	case a == Blob:
+		return toCell(unquote(sql))
+	}
+	return a.Parse(unquote(sql))
+}
+
+// unquote returns the name or text of a token.
+func unquote(token string) string {
+	if len(token) < 2 || !strings.Contains("\"'`[", token[:1]) {
+		return token
+	}
+	end := token[len(token)-1:]
+	return strings.ReplaceAll(token[1:len(token)-1], end+end, end)
+}
+
+func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }

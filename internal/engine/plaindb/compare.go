@@ -1,0 +1,250 @@
+package plaindb
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+)
+
+// A Comparison finds what has changed in a SQLite database since a stored version. Its connection must stay in one transaction.
+type Comparison struct {
+	Old Version
+	New *Schema
+
+	conn    *sqlite.Conn
+	written *Written // nil: anything may have changed
+}
+
+// Compiler is Parse, perhaps with a cache.
+type Compiler func(name, source string) (*Schema, error)
+
+// Compare reads the schema of a database. written limits the comparison to what statements have written, and may be nil.
+func Compare(conn *sqlite.Conn, old Version, written *Written, compile Compiler) (*Comparison, error) {
+	c := &Comparison{Old: old, New: old.Schema, conn: conn, written: written}
+	if written != nil && !written.schema && len(written.whole) == 0 {
+		return c, nil
+	}
+	stored := old.Schema
+	if old.Source == "" && written == nil {
+		stored = nil
+	}
+	d, err := definitionOf(conn, stored)
+	if err != nil {
+		return nil, err
+	}
+	for again := true; again; {
+		if c.New, err = compile(old.Name, d.text()); err != nil {
+			return nil, err
+		}
+		again = false
+		for _, t := range c.New.Tables {
+			if t.HasRowidValue() && c.readsAll(t) {
+				if unfit, err := c.hasUnfitKey(t); err != nil {
+					return nil, err
+				} else if unfit {
+					again, d.byRowid[aergosql.Fold(t.Name)] = true, true
+				}
+			}
+		}
+	}
+	return c, nil
+}
+
+// hasUnfitKey reports whether the primary key of a row cannot be a state key.
+func (c *Comparison) hasUnfitKey(t *Table) (unfit bool, err error) {
+	// Escaping at most doubles the bytes.
+	suspect := slicesx.Map(t.Key, func(i int) string { return "2 * octet_length(" + quote(t.Columns[i].Name) + ") + 9" })
+	r := rowReader{Table: t}
+	err = c.conn.Each(fmt.Sprintf("SELECT %s%s WHERE coalesce(%s > %d, 1)", t.list(t.Key, "", ","), t.from(), strings.Join(suspect, " + "), wire.MaxKey-len(t.Prefix)), func(row *sqlite.Stmt) error {
+		unfit = unfit || r.readKey(row.Column) != nil
+		return nil
+	})
+	return unfit, err
+}
+
+// readsAll reports whether any row of a table may have changed.
+func (c *Comparison) readsAll(t *Table) bool {
+	old := c.Old.Table(t.Name)
+	return c.written == nil || c.written.whole[aergosql.Fold(t.Name)] || old == nil || old.sql != t.sql || c.written.schema && isStatistics(t.Name)
+}
+
+// RowChange is a changed row. Its bytes are valid until the function that gets it returns.
+type RowChange struct {
+	rowset.Change
+	Was, Is *Table // the table in both versions; nil where it is missing
+}
+
+// Table returns the newest version of the row's table.
+func (r RowChange) Table() *Table { return cmp.Or(r.Is, r.Was) }
+
+// Each calls fn for each row that differs. If the layout of a table has changed, all its rows do.
+func (c *Comparison) Each(fn func(RowChange) error) error {
+	stale, err := c.Old.staleTables()
+	changed := c.New.Source != c.Old.Source
+	of := func(was, is *Table) func(key, old, new []byte) error {
+		relaid := was != nil && is != nil && was != is && !is.Layout.Extends(was.Layout)
+		return func(key, old, new []byte) error {
+			if !relaid && bytes.Equal(old, new) {
+				return nil
+			}
+			changed = true
+			return fn(RowChange{rowset.Change{Key: key, Old: old, New: new}, was, is})
+		}
+	}
+	for _, t := range c.Old.Tables {
+		if err == nil && c.New.Table(t.Name) == nil {
+			emit := of(t, nil)
+			err = c.Old.Rows.Scan(t.Prefix, wire.KeyPrefixEnd(t.Prefix), func(key, value []byte) error { return emit(key, value, nil) })
+		}
+	}
+	for _, t := range c.New.Tables {
+		switch {
+		case err != nil || stale[t.Name]:
+		case t.Name == sequenceTable:
+			err = c.compareSequences(t, of(c.Old.Table(t.Name), t))
+		case c.readsAll(t):
+			err = c.compareAll(t, of(c.Old.Table(t.Name), t))
+		case c.written.rows[t.Name] != nil:
+			err = c.compareWritten(t, of(c.Old.Table(t.Name), t))
+		}
+	}
+	for _, t := range c.New.Tables { // a rebuilt index alone is no change
+		if err == nil && stale[t.Name] && changed {
+			err = c.compareAll(t, of(c.Old.Table(t.Name), t))
+		}
+	}
+	return err
+}
+
+// rowReader encodes the rows of a table, into the same memory each time.
+type rowReader struct {
+	*Table
+	key, value []byte
+	cells      []any
+	inOrder    bool // SQLite sorts the key as the state map does
+}
+
+// sortsAlike reports whether a cell has the same place among all such cells in SQLite and in state keys.
+func sortsAlike(cell any) bool {
+	_, isReal := cell.(float64)
+	text, _ := cell.(string)
+	return !isReal && !strings.HasPrefix(text, escape)
+}
+
+// readKey encodes the first values of a row as its key.
+func (r *rowReader) readKey(value func(int) any) (err error) {
+	r.key, r.inOrder = append(r.key[:0], r.Prefix...), true
+	for i := range r.Key {
+		cell := toCell(value(i))
+		r.inOrder = r.inOrder && sortsAlike(cell)
+		if r.key, err = wire.AppendKey(r.key, cell); err != nil {
+			return unsupported("", "a row of table %q cannot be stored in a ledger, because its %v", r.Name, err)
+		}
+	}
+	return nil
+}
+
+// read encodes a row with the columns of Table.stored.
+func (r *rowReader) read(row *sqlite.Stmt) (err error) {
+	if err := r.readKey(row.Column); err != nil {
+		return err
+	}
+	r.cells = r.cells[:0]
+	for i := range r.Values {
+		r.cells = append(r.cells, toCell(row.Column(len(r.Key)+i)))
+	}
+	if r.value, err = r.Layout.AppendValue(r.value[:0], r.cells); len(r.value) > rowset.MaxRow {
+		return unsupported("Keep such a value in a file: aergo put FILE PATH", "row %.60q of table %q has %d bytes, and a row can have at most %d MiB", fmt.Sprint(row.Column(0)), r.Name, len(r.value), rowset.MaxRow>>20)
+	}
+	return err
+}
+
+// compareAll walks through the rows of a table and the stored ones together.
+func (c *Comparison) compareAll(t *Table, emit func(key, old, new []byte) error) error {
+	stored := c.Old.Rows.Cursor()
+	more, err := stored.Seek(t.Prefix, wire.KeyPrefixEnd(t.Prefix))
+	if err != nil {
+		return err
+	}
+	apart := map[string][2][]byte{} // the old and new values of the keys that do not sort alike
+	// pass gives the stored rows before a key as deleted, and returns the value of the key. nil passes all.
+	pass := func(key []byte) (old []byte, err error) {
+		for err == nil && more && old == nil && (key == nil || bytes.Compare(stored.Key(), key) <= 0) {
+			value, failed := stored.Value()
+			if failed != nil || bytes.Equal(stored.Key(), key) {
+				old = value
+			} else if cells, _ := wire.DecodeKey(stored.Key()); slices.ContainsFunc(cells[2:], func(cell any) bool { return !sortsAlike(cell) }) {
+				apart[string(stored.Key())] = [2][]byte{value, apart[string(stored.Key())][1]}
+			} else {
+				failed = emit(stored.Key(), value, nil)
+			}
+			more, err = stored.Next()
+			err = cmp.Or(failed, err)
+		}
+		return old, err
+	}
+	r := rowReader{Table: t}
+	var last []byte
+	err = c.conn.Each("SELECT "+t.stored()+t.from()+" ORDER BY "+t.list(t.Key, " COLLATE BINARY", ","), func(row *sqlite.Stmt) error {
+		if err := r.read(row); err != nil || !r.inOrder {
+			apart[string(r.key)] = [2][]byte{apart[string(r.key)][0], bytes.Clone(r.value)}
+			return err
+		}
+		if bytes.Compare(last, r.key) >= 0 {
+			return unsupported("Check the file: PRAGMA integrity_check", "table %q is damaged: its keys are not in order", t.Name)
+		}
+		last = append(last[:0], r.key...)
+		old, err := pass(r.key)
+		if err != nil {
+			return err
+		}
+		return emit(r.key, old, r.value)
+	})
+	if err == nil {
+		_, err = pass(nil)
+	}
+	for _, key := range slices.Sorted(maps.Keys(apart)) {
+		if err == nil {
+			err = emit([]byte(key), apart[key][0], apart[key][1])
+		}
+	}
+	return err
+}
+
+// compareWritten looks up the rows of a table that statements have written.
+func (c *Comparison) compareWritten(t *Table, emit func(key, old, new []byte) error) error {
+	st, _, err := c.conn.Prepare("SELECT " + t.stored() + t.from() + t.whereKey())
+	if err != nil {
+		return err
+	}
+	defer st.Finalize()
+	r := rowReader{Table: t}
+	for key := range c.written.rows[t.Name].keys() {
+		var new []byte
+		old, _, err1 := c.Old.Rows.Get(key)
+		err2 := t.bindKey(st, key)
+		found, err := st.Step()
+		if found {
+			if err = r.read(st); bytes.Equal(r.key, key) {
+				new = r.value
+			}
+		}
+		if err = errors.Join(err1, err2, err, st.Reset()); err == nil {
+			err = emit(key, old, new)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

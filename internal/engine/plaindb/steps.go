@@ -1,0 +1,160 @@
+package plaindb
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+)
+
+// Step is the content of one signed transaction.
+type Step struct {
+	Rows         []byte // a rowset
+	Base, Source string // the old and the new source, if the schema changes
+}
+
+// IsEmpty reports whether the step changes nothing.
+func (s Step) IsEmpty() bool { return len(s.Rows) == 0 && s.Source == "" }
+
+// Step returns the transaction that leads from the old version to the new one. If the changes exceed rowset.PartSize, they need Steps.
+func (c *Comparison) Step() (step Step, fits bool, err error) {
+	var rows []rowset.Change
+	var copies arena
+	size := 0
+	err = c.Each(func(r RowChange) error {
+		if size += r.Size(); size > rowset.PartSize {
+			return fault.ErrEnough
+		}
+		rows = append(rows, copies.of(r.Change))
+		return nil
+	})
+	if err != nil {
+		return step, false, fault.Enough(err)
+	}
+	step = c.schemaStep()
+	step.Rows, err = rowset.Encode(rows, c.New.layoutOf)
+	return step, true, err
+}
+
+func (c *Comparison) schemaStep() Step {
+	if c.New.Source == c.Old.Source {
+		return Step{}
+	}
+	return Step{Base: cmp.Or(c.Old.Source, Empty), Source: c.New.Source}
+}
+
+// layoutOf gives an empty layout for a table that is dropped.
+func (s *Schema) layoutOf(_, table string) (rowset.Layout, error) {
+	return cmp.Or(s.Table(table), &Table{}).Layout, nil
+}
+
+// Steps gives several transactions. It orders the changes so that the constraints hold after each step: first it deletes the rows that could be in the way, then it changes the
+// schema, and then it writes the new rows.
+func (c *Comparison) Steps(emit func(Step) error) error {
+	pass := func(schema *Schema, change func(RowChange) rowset.Change) error {
+		var copies arena
+		parts := rowset.Parts{Emit: func(rows []rowset.Change) error {
+			data, err := rowset.Encode(rows, schema.layoutOf)
+			if err != nil {
+				return err
+			}
+			return emit(Step{Rows: data})
+		}}
+		if err := c.Each(func(r RowChange) error {
+			if x := change(r); x.Old != nil || x.New != nil {
+				return parts.Add(copies.of(x))
+			}
+			return nil
+		}); err != nil {
+			return err
+		}
+		return parts.Flush()
+	}
+	var err error
+	deletes := c.Old.Source != "" && (c.written == nil || c.written.schema || c.written.removes)
+	if deletes {
+		err = pass(c.Old.Schema, func(r RowChange) rowset.Change {
+			if r.inPlace() {
+				return rowset.Change{}
+			}
+			return rowset.Change{Key: r.Key, Old: r.Old}
+		})
+	}
+	if step := c.schemaStep(); err == nil && step.Source != "" {
+		err = emit(step)
+	}
+	if err != nil {
+		return err
+	}
+	return pass(c.New, func(r RowChange) rowset.Change {
+		if !deletes || r.inPlace() {
+			return r.Change
+		}
+		return rowset.Change{Key: r.Key, New: r.New}
+	})
+}
+
+// inPlace reports whether the change is an update that no constraint connects with another change.
+func (r RowChange) inPlace() bool {
+	if r.Old == nil || r.New == nil || r.Is != r.Was && !r.Is.keeps(r.Was) {
+		return false
+	}
+	old, err1 := r.Is.Layout.Cells(r.Old)
+	new, err2 := r.Is.Layout.Cells(r.New)
+	for i, at := range r.Is.Values {
+		if err1 != nil || err2 != nil || r.Is.Columns[at].unique && !reflect.DeepEqual(old[i], new[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+// arena makes many small copies with few allocations.
+type arena struct{ free []byte }
+
+// of copies the key and the new value. The old one belongs to the state map, which never changes.
+func (a *arena) of(c rowset.Change) rowset.Change {
+	if size := len(c.Key) + len(c.New); size > cap(a.free)-len(a.free) {
+		a.free = make([]byte, 0, max(size, min(2*cap(a.free), 64<<10)))
+	}
+	keep := func(b []byte) []byte {
+		a.free = append(a.free, b...)
+		return slices.Clip(a.free[len(a.free)-len(b):])
+	}
+	if c.Key = keep(c.Key); c.New != nil {
+		c.New = keep(c.New)
+	}
+	return c
+}
+
+// After returns the version that a step leads to, in memory.
+func (v Version) After(step Step, compile Compiler) (Version, error) {
+	tables, err := rowset.Decode(step.Rows)
+	if err == nil && step.Source != "" {
+		v.Schema, err = compile(v.Name, step.Source)
+	}
+	if err != nil {
+		return v, err
+	}
+	var edits []prolly.Edit
+	for _, t := range tables {
+		for _, r := range t.Rows {
+			edits = append(edits, prolly.Edit{Key: r.Key, Value: r.New})
+		}
+	}
+	v.Rows, err = v.Rows.Apply(edits)
+	return v, err
+}
+
+// Ranges returns where the compared database counts.
+func (c *Comparison) Ranges() (Ranges, error) { return RangesOf(c.conn, c.New) }
+
+// FileSize returns the size of the compared database in bytes.
+func (c *Comparison) FileSize() (int, error) {
+	size, err := c.conn.Value("SELECT page_count * page_size FROM pragma_page_count, pragma_page_size")
+	n, _ := size.(int64)
+	return int(n), err
+}
