@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -19,6 +20,9 @@ import (
 // CallText formats a call for people. The arguments are in the order of the action if a is known,
 // and otherwise in the order of their names.
 func CallText(contract, action string, a *sqlcontract.Action, args map[string]any) string {
+	if action == sqlcontract.RowChanges {
+		return contract + ": row changes" + rowsText(args)
+	}
 	if sqlcontract.IsTyped(action) {
 		return contract + ": " + typedText(action, args)
 	}
@@ -40,9 +44,21 @@ func CallText(contract, action string, a *sqlcontract.Action, args map[string]an
 // ActionName returns the name of the called action: shop.sell, or for typed statements shop: UPDATE item …
 func ActionName(contract, action string) string {
 	if sqlcontract.IsTyped(action) {
-		return contract + ": " + typedText(action, nil)
+		return CallText(contract, action, nil, nil)
 	}
 	return contract + "." + action
+}
+
+// rowsText names the tables of signed row changes, and counts the rows. It returns "" if there are none.
+func rowsText(args map[string]any) string {
+	data, _ := args[sqlcontract.RowsArg].([]byte)
+	tables, rows, err := rowset.Outline(data)
+	if err != nil || rows == 0 { // the receipt says what is wrong
+		return ""
+	} else if len(tables) > 3 {
+		return fmt.Sprintf(" in %d tables (rows: %d)", len(tables), rows)
+	}
+	return fmt.Sprintf(" in %s (rows: %d)", strings.Join(slicesx.Map(tables, func(t rowset.Table) string { return cellText(t.Name) }), ", "), rows)
 }
 
 // typedText formats typed statements in one line, with their values.
@@ -92,6 +108,9 @@ func DescribeContract(t *sqlcontract.Tree, name string, version, current int) (C
 // Text formats the transaction in one line. at may be nil.
 func (b Body) Text(at contracts) string {
 	if b.Header.Kind == sqlcontract.KindDeploy {
+		if b.Args[sqlcontract.RowsArg] != nil {
+			return b.Header.Contract + ": schema and row changes" + rowsText(b.Args)
+		}
 		if origin, ok := b.Args[sqlcontract.OriginArg].(string); ok {
 			return "deploy " + b.Header.Contract + " from " + cellText(origin)
 		}

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -92,8 +94,10 @@ func (r *Ledger) valuesOf(block objectstore.Hash, fn func(Value)) error {
 			yield(InStatement, t.Header.Action)
 		}
 		for name, arg := range t.Args {
-			if t.Header.Kind == sqlcontract.KindDeploy && name == "source" {
+			if t.Header.Kind == sqlcontract.KindDeploy && (name == "source" || name == sqlcontract.BaseArg) {
 				yield(InSource, arg)
+			} else if cells, ok := signedCells(name, arg); ok {
+				yield(InArguments, cells...)
 			} else {
 				yield(InArguments, arg)
 			}
@@ -146,4 +150,25 @@ func plainText(cell any) string {
 		return v
 	}
 	return sqlvalue.CellText(cell)
+}
+
+// signedCells returns the cells of the keys and values of signed row changes. ok is false for any other argument.
+func signedCells(name string, arg any) (cells []any, ok bool) {
+	data, _ := arg.([]byte)
+	if name != sqlcontract.RowsArg || data == nil {
+		return nil, false
+	}
+	tables, err := rowset.Decode(data)
+	for _, t := range tables {
+		for _, r := range t.Rows {
+			_, _, key, err1 := sqlcontract.RowKey(r.Key)
+			cells, err = append(cells, key...), cmp.Or(err, err1)
+			for _, value := range [][]byte{r.Old, r.New} {
+				if row, failed := wire.DecodeRow(value); value != nil {
+					cells, err = append(cells, row...), cmp.Or(err, failed)
+				}
+			}
+		}
+	}
+	return cells, err == nil
 }

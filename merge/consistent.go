@@ -65,6 +65,11 @@ func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
 			return fault.New(fault.ContractOwnerChanged, "Merge automatically: aergo merge SRC --automatic. It excludes the calls of the source's contract.",
 				"contract %s has one owner on the target and another one on the source branch, so its rows cannot be merged by cell", name)
 		}
+		if plain, err := in.bothPlain(name, ours, theirs); err != nil {
+			return err
+		} else if plain {
+			continue
+		}
 		if _, ok := known[name]; !ok {
 			a, err1 := in.Engine.ContractIn(ours.Get, name)
 			b, err2 := in.Engine.ContractIn(theirs.Get, name)
@@ -115,7 +120,7 @@ func (in Input) sameColumns(s *sqlcontract.Session, theirs *prolly.Map) error {
 		if err != nil {
 			return err
 		}
-		if source.Code == merged.Code {
+		if source.Code == merged.Code || merged.Plain() != nil {
 			continue
 		}
 		units, sourceUnits := aergosql.UnitsOf(merged.Source), aergosql.UnitsOf(source.Source)
@@ -161,6 +166,7 @@ type Plan struct {
 	AllowEmpty bool
 
 	choices []Choice
+	plain   map[string]*plainMerge
 	table   func(key []byte) (*layout, error)
 	seen    []sqlcontract.SeenRow          // of the source
 	indexes map[string]map[string][][]byte // cache of having
@@ -218,7 +224,11 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 	if err := in.sameColumns(s, theirs); err != nil {
 		return p, err
 	}
+	if p.plain, err = in.plainMerges(s, p, ours, theirs); err != nil {
+		return p, err
+	}
 	m := &threeWay{
+		Plain:  p.plain,
 		Erased: in.Erased,
 		Bases:  p.Bases, Ours: ours, Theirs: theirs, Choices: choices,
 		State: baseState, BasesOf: history.MergeBases,
@@ -276,9 +286,20 @@ func (p *Plan) Write(in Input, s *sqlcontract.Session, patch sqlcontract.Verifie
 	if p.Open > 0 || len(p.Unused) > 0 {
 		return nil, fmt.Errorf("writing a merge: %d conflicts are open, %d choices match no conflict", p.Open, len(p.Unused))
 	}
-	var rows []sqlcontract.RowChange
+	rows, err := p.plainChanges(s)
+	if err != nil {
+		return nil, err
+	}
 	touched := make([][]byte, 0, len(p.Rows))
 	for _, r := range p.Rows {
+		if plain := p.plain[r.Contract]; plain != nil {
+			if orphan, err := plain.wasOrphan(r); err != nil {
+				return nil, err
+			} else if !orphan && r.Merged != nil {
+				touched = append(touched, r.Key)
+			}
+			continue
+		}
 		touched = append(touched, r.Key)
 		c, changed, err := r.Change()
 		if err != nil {

@@ -20,6 +20,7 @@ type layout struct {
 	contract string
 	*sqlcontract.Table
 	rules rowRules
+	plain bool
 
 	tableIn  func(state objectstore.Hash, contract, table string) (*sqlcontract.Table, error) // see threeWay.TableIn
 	versions map[objectstore.Hash]*version                                                    // cache of in
@@ -118,7 +119,9 @@ func (l *layout) keepsValues(base, theirs *prolly.Map, was, is []byte) error {
 		}
 	}
 	after, err := source.DecodeRow(is)
-	if column := source.lost(before, after); column != "" {
+	if column := source.lost(before, after); column != "" && l.plain {
+		return fault.New(fault.NotMergeableByCell, samePlainNext, "one branch has written to column %s.%s.%s, which the other one has dropped, renamed or given another type", l.contract, source.Name, column)
+	} else if column != "" {
 		return fault.New(fault.NotMergeableByCell, "Merge automatically: aergo merge SRC --automatic. It excludes the calls that use this column.",
 			"the source has written a value to column %s.%s.%s, but the target's version of the contract has no place for it", l.contract, source.Name, column)
 	}

@@ -2,6 +2,7 @@ package merge
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -34,7 +35,8 @@ type threeWay struct {
 	// writer may not write on the target: see mark.
 	Twice, Denied Cells
 
-	Choices []Choice // for conflicts
+	Choices []Choice               // for conflicts
+	Plain   map[string]*plainMerge // by name
 
 	layouts map[string]*layout // cache of table
 	fees    [][]byte           // keys of the fees that a side has changed, set by each
@@ -70,6 +72,7 @@ type Row struct {
 	Base, Ours, Theirs, Merged []any  // value cells, in the order of Table.Values; nil if the row does not exist
 	Unknown                    []bool // cells of Base in which the merge bases differ; all cells if they differ about whether the row exists; nil if none
 	Conflicts                  []Conflict
+	Renumbered                 bool // Theirs has a new rowid, which is not its key, because ours has taken the old one
 
 	stored   []byte       // Ours in the state map, if encoding Ours gives other bytes
 	collided bool         // it had a conflict of KindKey
@@ -166,6 +169,9 @@ func (m *threeWay) table(key []byte) (*layout, error) {
 	if err != nil || sqlcontract.IsSystem(contract) || sqlcontract.IsFeeTable(table) {
 		return nil, err
 	}
+	if plain := m.Plain[contract]; plain != nil && !plain.byCell(table) {
+		return nil, nil
+	}
 	name := contract + "." + table
 	if l, ok := m.layouts[name]; ok {
 		return l, nil
@@ -183,7 +189,7 @@ func (m *threeWay) table(key []byte) (*layout, error) {
 		return nil, fault.New(fault.NotMergeableByCell, joinNext,
 			"the source has rows in table %[2]s of contract %[1]s, but the target's version has no such table", contract, table)
 	}
-	l := &layout{contract: contract, Table: t, tableIn: m.TableIn}
+	l := &layout{contract: contract, Table: t, tableIn: m.TableIn, plain: m.Plain[contract] != nil}
 	l.rules.fits = func(cell int, v any) bool { return t.Columns[t.Values[cell]].Takes(v) }
 	ours, err := l.in(m.Ours.Root())
 	if err != nil {
@@ -215,7 +221,11 @@ func (m *threeWay) table(key []byte) (*layout, error) {
 func (m *threeWay) row(l *layout, joined base, key, base, ours, theirs []byte) (Row, error) {
 	r := Row{Key: bytes.Clone(key), Contract: l.contract, Table: l.Table}
 	var err, err2 error
-	r.Ours, err = l.row(ours)
+	plain := m.Plain[l.contract]
+	if r.Ours, err = l.row(ours); plain != nil { // the merged table may have other columns than ours
+		r.Ours, err = l.rowIn(m.Ours, ours)
+		err = cmp.Or(err, l.keepsValues(joined.Map, m.Ours, base, ours))
+	}
 	r.Theirs, err2 = l.rowIn(m.Theirs, theirs)
 	if err := errors.Join(err, err2); err != nil {
 		return r, err
@@ -223,7 +233,7 @@ func (m *threeWay) row(l *layout, joined base, key, base, ours, theirs []byte) (
 	was, err := joined.row(key, base, l)
 	if err == nil && m.TableIn != nil {
 		err = l.keepsValues(joined.Map, m.Theirs, base, theirs)
-		if again, _ := l.value(r.Ours); !bytes.Equal(again, ours) { // a dropped column has left its value
+		if again, _ := l.value(r.Ours); !bytes.Equal(again, ours) && plain == nil { // a dropped column has left its value
 			r.stored = bytes.Clone(ours)
 		}
 	}
@@ -244,7 +254,13 @@ func (m *threeWay) row(l *layout, joined base, key, base, ours, theirs []byte) (
 	if was.lost {
 		r.Unknown = slices.Repeat([]bool{true}, len(l.Values))
 	}
-	if r.collided = collides(r, m.special(key)); r.collided {
+	if r.collided = collides(r, m.special(key)); plain != nil {
+		if r.collided, err = plain.prepare(&r); err != nil {
+			return r, err
+		}
+		r.collided = r.collided && m.special(key) == nil
+	}
+	if r.collided {
 		r.Merged, r.Conflicts = r.Ours, []Conflict{{KindKey, WholeRow}}
 		return r, nil
 	}

@@ -108,6 +108,9 @@ func (d *draft) describePlan(plan merge.Plan, res *MergeResult) error {
 		return l.Tables(contract, table, len(plan.Outcomes)) // the deployed tables after all outcomes
 	})
 	for _, row := range plan.Rows {
+		if name := row.Contract + "." + row.Table.Name; row.Renumbered && !slices.Contains(res.NewRowids, name) {
+			res.NewRowids = append(res.NewRowids, name)
+		}
 		if len(row.Conflicts) > 0 {
 			c, err := conflictsOf(state, row)
 			if err != nil {

@@ -20,23 +20,25 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// What was reviewed is what lands. So a replay must give the rows of its source in three cases:
+// What was reviewed is what lands. So a replay must give the rows of its source in four cases:
 //
 //   - all rows, if the source contains the target's head
 //   - the rows whose conflicts somebody has settled on the source
 //   - the rows of calls that cannot run, because another row of theirs was erased
+//   - signed row changes, which are a conflict where they do not fit
 //
 // If it does not, engine 2 merges by cell, which brings exactly these rows. Where that is impossible, and on engine 1, the merge stops.
 
 // mismatch is the error of a replay that does not give the rows of its source.
 type mismatch struct {
-	reason    string // why the rows must be the source's
-	rows      []merge.Difference
-	excluded  []ledger.Verdict
-	byCell    bool // a merge by cell may take the replay's place
-	refused   bool // the calls run in the source's order, and the target refuses one
-	noRebase  bool // a rebase would be refused for the same reason
-	onlyTimes bool // the replay is right, if a merge by cell is impossible
+	reason     string // why the rows must be the source's
+	rows       []merge.Difference
+	excluded   []ledger.Verdict
+	byCell     bool // a merge by cell may take the replay's place
+	refused    bool // the calls run in the source's order, and the target refuses one
+	noRebase   bool // a rebase would be refused for the same reason
+	onlyTimes  bool // the replay is right, if a merge by cell is impossible
+	rowChanges bool // signed row changes do not fit, so only a merge by cell can say why
 }
 
 func (m *mismatch) Error() string { return m.reason }
@@ -62,6 +64,10 @@ func (d *draft) checkReplay(res *MergeResult, part objectstore.Hash, outcomes []
 	}
 	sameOrder = sameOrder && !slices.ContainsFunc(outcomes, func(o merge.Outcome) bool { return o.Transaction.Header().OfMerge() })
 	byCell := d.Session().MergesSchemas() && !o.Strict && !o.requested
+	if slices.ContainsFunc(outcomes, merge.Outcome.Conflicting) {
+		return &mismatch{reason: "row changes of the source do not fit the rows of " + string(d.record.Name), byCell: byCell, noRebase: true, rowChanges: true,
+			excluded: slices.DeleteFunc(slices.Clone(res.Verdicts), func(v ledger.Verdict) bool { return v.Included })}
+	}
 	// The same calls in the same order on the same rows differ only by what they read of their block, such as its time.
 	all := !o.contained.IsZero() && (!sameOrder || res.Excluded > 0)
 	if all && !sameOrder && part != res.Source {
@@ -114,6 +120,8 @@ func (r *Repository) mergeExactly(ctx context.Context, by signer, from objectsto
 	case fault.Of(err) == nil || fault.IsLocalFailure(err) || fault.Is(err, fault.ApprovalsMissing) || fault.Is(err, fault.ProposalNotAccepted):
 		byCell.ByCellBecause = m.reason
 		return byCell, err
+	case m.rowChanges && fault.Is(err, fault.NotMergeableByCell):
+		return res, err
 	case m.onlyTimes:
 		o.anyTimes = true
 		return r.mergePart(ctx, by, from, policy, at, o)

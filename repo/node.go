@@ -63,3 +63,11 @@ func (s Node) Unpublished() Node {
 	s.unpublished = true
 	return s
 }
+
+// Sealing returns the repository with the node's key as Options.Sealer, unless its Sealer makes the blocks of a branch already.
+func (s Node) Sealing(branch string) *Repository {
+	if by, err := s.signer(s.key, branch); err == nil { // otherwise the call reports the error
+		return s.With(Options{Patience: s.timeout, Slow: s.slow, Sealer: by.sealer.key})
+	}
+	return s.Repository
+}

@@ -83,7 +83,14 @@ func (r *Repository) Drop(id objectstore.Hash) error {
 }
 
 func (c Call) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
-	return r.askTransaction(ctx, s, as, c.Branch, c.request())
+	if c.IsGroup() {
+		return request.Request{}, errGroup
+	}
+	q, err := r.askTransaction(ctx, s, as, c.Branch, c.request())
+	if err == nil {
+		err = c.announce(q.ID())
+	}
+	return q, err
 }
 
 func (d Deploy) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {

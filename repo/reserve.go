@@ -150,49 +150,6 @@ func (r *Repository) seedIf(needed bool, q *sqlcontract.Request) error {
 	return nil
 }
 
-// tryReserving runs the statements of a transaction, and reserves the keys that its last statement generates. again tells that the
-// reserved keys are not those of this run, because another call has taken them meanwhile.
-func (t *Transaction) tryReserving(d *draft, q sqlcontract.Request, more bool) (receipt sqlcontract.Receipt, answer sqlcontract.Answer, again bool, err error) {
-	if d.Parent().Engine < 2 || !t.writes {
-		receipt, answer, err = d.Session().Try(q, more)
-		return receipt, answer, false, err
-	}
-	if err := d.r.seedIf(true, &q); err != nil {
-		return receipt, answer, false, err
-	}
-	var w keyrange.Writer
-	tried := map[sqlcontract.SequenceName]int64{} // the first key that the run has counted in each sequence
-	trial, stop := d.Session().CountKeys(func(s sqlcontract.Sequence) (_ int64, err error) {
-		var ok bool
-		if w, ok, err = d.keyWriter(q); !ok || t.unreserved {
-			return 0, err
-		}
-		if w.State, err = d.r.ledger.HeadState(d.record.ID); err == nil {
-			tried[s.Name], err = d.r.cursors.Next(w, s)
-		}
-		return tried[s.Name], err
-	})
-	defer stop()
-	if receipt, answer, err = d.Session().Try(q, more); err != nil || receipt.Status != sqlcontract.StatusOK || !trial.Generated() {
-		return receipt, answer, false, err
-	}
-	t.reservation = q.Reservation
-	for _, need := range trial.Needs() {
-		if tried[need.Name] == 0 {
-			t.unreserved = true
-			break
-		}
-		span, err := d.r.cursors.Reserve(w, need)
-		if err != nil {
-			return receipt, answer, false, err
-		}
-		with, fits := t.reservation.With(span)
-		t.reservation, t.unreserved = with, t.unreserved || !fits || span.Count == 0
-		again = again || t.unreserved || span.First != tried[need.Name]
-	}
-	return receipt, answer, again, nil
-}
-
 // saveCursorsFor stores the cursors at once if a transaction with reserved keys leaves this replica. Otherwise its block stores them.
 func (s signer) saveCursorsFor(q sqlcontract.Request) error {
 	if len(q.Reservation.Spans) == 0 {
@@ -234,4 +191,21 @@ func (d *draft) updateCursors(h sqlcontract.Header, void bool) error {
 		d.AlsoWrite(cursors.Save)
 	}
 	return nil
+}
+
+// reserveOne returns a function that reserves the next key of a sequence for the statements of an open transaction.
+func (s signer) reserveOne(q sqlcontract.Request) func(sqlcontract.Sequence) (sqlcontract.KeySpan, error) {
+	var w keyrange.Writer
+	var asked, may bool
+	return func(of sqlcontract.Sequence) (none sqlcontract.KeySpan, err error) {
+		if !asked {
+			if s.state, err = s.r.ledger.HeadState(s.record.ID); err == nil {
+				w, may, err = s.keyWriter(q)
+			}
+		}
+		if asked = err == nil; !may {
+			return none, err
+		}
+		return s.r.cursors.Reserve(w, sqlcontract.KeyNeed{Sequence: of, Count: 1})
+	}
 }

@@ -166,6 +166,11 @@ func (r *Repository) submit(ctx context.Context, producer crypto.Signer, on bran
 	if err != nil {
 		return nil, err
 	}
+	release, err := by.awaitTurnOf(ctx, txs)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	h, _ := sqlcontract.DecodeHeader(txs[0].Data) // an invalid header is reported below
 	answers, verified := make([]Answer, len(txs)), make([]sqlcontract.VerifiedTransaction, len(txs))
 	stored, err := r.enqueue(by, commit.Submission{

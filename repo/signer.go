@@ -124,7 +124,9 @@ func (r *Repository) signerOn(key crypto.Signer, rec branch.Record) (signer, err
 func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
 	q.Ledger, q.Branch, q.Account = s.r.ledger.ID(), s.record.ID, s.account
 	q.Keys, q.Price, q.Message = s.keys, s.offer, cmp.Or(q.Message, s.r.message)
-	q.Created, q.Stays = s.r.ledger.Now(), s.record.Scratch
+	if q.Stays = s.record.Scratch; q.Created.IsZero() {
+		q.Created = s.r.ledger.Now()
+	}
 	err := s.r.ledger.Engine().Complete(s.state, &q)
 	if err == nil {
 		err = s.markProposal(&q)

@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -11,8 +10,11 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// queryFunc runs a query on the rows that a statement sees.
+type queryFunc func(sql string, args ...any) (*sqlcontract.Rows, error)
+
 // callOfStatement gives the call of a CALL statement.
-func (r *Repository) callOfStatement(ctx context.Context, c *sqlcontract.CallStatement, branch string, params []any) (Call, error) {
+func (r *Repository) callOfStatement(c *sqlcontract.CallStatement, branch string, params []any, query queryFunc) (Call, error) {
 	contract, _, err := r.ledger.Contract(branch, c.Contract)
 	if err != nil {
 		return Call{}, err
@@ -21,13 +23,13 @@ func (r *Repository) callOfStatement(ctx context.Context, c *sqlcontract.CallSta
 	if action == nil {
 		return Call{}, fault.New(fault.NoSuchAction, "aergo contract show "+c.Contract+" lists its actions.", "contract %s has no action %s", c.Contract, c.Action)
 	}
-	args, err := r.arguments(ctx, c, branch, action, params...)
+	args, err := argumentsOf(c, query, action, params...)
 	return Call{Contract: c.Contract, Action: c.Action, Args: args, Branch: branch}, err
 }
 
-// arguments computes the arguments of a CALL statement for its action. The expressions can read the tables of a
+// argumentsOf computes the arguments of a CALL statement for its action. The expressions can read the tables of a
 // revision. params are as in Query.
-func (r *Repository) arguments(ctx context.Context, c *sqlcontract.CallStatement, rev string, action *sqlcontract.Action, params ...any) (args map[string]any, err error) {
+func argumentsOf(c *sqlcontract.CallStatement, query queryFunc, action *sqlcontract.Action, params ...any) (args map[string]any, err error) {
 	form := callForm(c, action)
 	args = map[string]any{}
 	for i, name := range c.Names {
@@ -49,7 +51,7 @@ func (r *Repository) arguments(ctx context.Context, c *sqlcontract.CallStatement
 	if len(args) == 0 {
 		return args, action.CheckArgs(args)
 	}
-	rows, err := r.Query(ctx, rev, c.SelectFor(action), params...)
+	rows, err := query(c.SelectFor(action), params...)
 	if err != nil {
 		return nil, asWritten(err, c.Select, c.Text)
 	}

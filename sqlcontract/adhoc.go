@@ -1,6 +1,10 @@
 package sqlcontract
 
 import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/adhoc"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -32,7 +36,7 @@ type Draft = adhoc.Draft
 // dialect 2, in which ALTER can also rename and drop columns and constraints and change types. A contract of dialect 1 moves to dialect 2
 // if the statement needs that.
 func (e *Engine) Alter(state objectstore.Hash, engine uint64, d Draft, sql string) (Draft, error) {
-	next, err := adhoc.ApplyDDL(e.catalogAt(state), engine, d, sql)
+	next, err := adhoc.ApplyDDL(withoutPlain{e.catalogAt(state)}, engine, d, sql)
 	if err != nil {
 		return d, err
 	}
@@ -47,6 +51,9 @@ func IsTyped(action string) bool {
 
 // Typed is an ad-hoc statement in the form that a call signs.
 type Typed = adhoc.Typed
+
+// JoinTyped returns statements of one contract, each prepared as a first one, as one call.
+func JoinTyped(list []Typed) Typed { return adhoc.Join(list) }
 
 // CallStatement is a parsed statement CALL contract.action(name => expression, …), which a shell or a tool for SQL
 // sends.
@@ -77,4 +84,30 @@ func WithValues(text string, args map[string]any) string {
 // NamesWithValues gives the names of columns that ad-hoc statements return as they were typed.
 func NamesWithValues(columns []string, args map[string]any) []string {
 	return adhoc.NamesWithValues(columns, args)
+}
+
+// MayRunOnce reports whether the compiler may have refused a statement only because a replay could give another result, or take too long.
+func MayRunOnce(err error) bool {
+	return fault.Is(err, fault.NotDeterministic) || fault.Is(err, fault.UnknownName) || fault.Is(err, fault.InvalidSchema) || fault.Is(err, fault.ContractTooLarge)
+}
+
+// TypedOnce is Typed for a statement of a Workspace. From engine 2 on it may have functions whose results differ between replicas. Then once is set, and only
+// its changes can be signed.
+func (e *Engine) TypedOnce(state objectstore.Hash, engine uint64, sql string, args ...any) (t Typed, once bool, err error) {
+	return e.catalogAt(state).typed(&adhoc.Cache{}, engine, sql, args)
+}
+
+func (c catalog) typed(cache *adhoc.Cache, engine uint64, sql string, args []any) (t Typed, once bool, err error) {
+	if t, err = cache.Rewrite(c, false, sql, args); engine < 2 || !MayRunOnce(err) || !Writes(sql) {
+		return t, false, err
+	}
+	t, err = cache.Rewrite(c, true, sql, args)
+	return t, true, err
+}
+
+// Writes tells whether a statement is an INSERT, UPDATE or DELETE.
+func Writes(sql string) bool {
+	s := aergosql.PlainText("", sql)
+	s.Tokens = aergosql.Split(sql)
+	return slices.Contains([]string{"INSERT", "REPLACE", "UPDATE", "DELETE"}, aergosql.Verb(s.Val))
 }

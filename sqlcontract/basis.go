@@ -150,7 +150,15 @@ var declined = fail(Decline, "")
 
 // Written runs an unsigned call on the rows of the block and undoes it. It returns the rows that the call wrote, or none if the
 // call failed. q must have been completed by Engine.Complete.
-func (s *Session) Written(q Request) (rows []RowChange, err error) {
+func (s *Session) Written(q Request) (rows []RowChange, err error) { return s.dryRun(q, nil) }
+
+// AnswerTo is Written for the answer of ad-hoc statements.
+func (s *Session) AnswerTo(q Request) (answer Answer, err error) {
+	_, err = s.dryRun(q, &answer)
+	return answer, err
+}
+
+func (s *Session) dryRun(q Request, answer *Answer) (rows []RowChange, err error) {
 	tx, err := (&Verifier{ledger: q.Ledger}).unsigned(q, nil)
 	if err != nil {
 		return nil, err
@@ -161,12 +169,12 @@ func (s *Session) Written(q Request) (rows []RowChange, err error) {
 		return nil, err
 	}
 	observer, tally, libraries := s.observer, s.tally, s.libraries
-	s.observer, s.payer = nil, ""
+	s.observer, s.payer, s.tried = nil, "", answer
 	_, _, err = s.execute(tx, func(written []RowChange) string {
 		rows = written
 		return Decline
 	})
-	s.observer, s.tally, s.libraries = observer, tally, libraries
+	s.observer, s.tally, s.libraries, s.tried = observer, tally, libraries, nil
 	if !NotAdmitted(err) {
 		s.broken = err
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/analysis"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sourcemerge"
@@ -55,6 +57,9 @@ func (m *Meanings) Changed(s *Session, t VerifiedTransaction, was []ContractVers
 	if err != nil || here == nil || t.header.Kind != KindPatch && here.of(t.header.Owner()) != nil { // the transaction fails by itself
 		return "", err
 	}
+	if here.contract.Plain() != nil { // its changes name their columns and old values
+		return "", nil
+	}
 	if t.header.Kind == KindDeploy {
 		return deployChanged(s, t, here, was[0], state)
 	}
@@ -65,7 +70,7 @@ func (m *Meanings) Changed(s *Session, t VerifiedTransaction, was []ContractVers
 	if m.causes == nil {
 		m.causes, m.diverged = map[callForm]string{}, map[versionPair]*divergence{}
 	}
-	if t.header.Kind == KindPatch {
+	if t.header.Kind == KindPatch || t.header.HasRowChanges() {
 		return m.callChanged(s, t, slices.Clone(was[:1]), now, state)
 	}
 	form := callForm{state: state, action: t.header.Action, arguments: strings.Join(slices.Sorted(maps.Keys(t.args)), " ")}
@@ -99,6 +104,10 @@ func (m *Meanings) callChanged(s *Session, t VerifiedTransaction, was, now []Con
 		if was[i].contract = histories[i].signed; was[i].contract == nil {
 			return fmt.Sprintf("it was made for a version of contract %s that this branch does not have", v.Name), nil
 		}
+	}
+	if t.header.HasRowChanges() { // they name their columns, but a MIGRATION may have given those another meaning
+		cause, _ := histories[0].rewritten(analysis.TextIn(was[0].contract, tablesWritten(was[0].contract, t)).Touched)
+		return cause, nil
 	}
 	call, signedFor := analysis.Call{Contract: was[0].Name, Action: t.header.Action, Args: t.args}, compiledVersions(was)
 	before, after := analysis.DependenciesOf(call, signedFor, signedFor), analysis.DependenciesOf(call, compiledVersions(now), signedFor)
@@ -276,4 +285,16 @@ func (s *Session) ExcludeChanged(tx VerifiedTransaction, cause string) (Receipt,
 		s.broken = fmt.Errorf("excluding transaction %s: %w", tx.id.Short(), err)
 	}
 	return receipt, s.broken
+}
+
+// tablesWritten returns queries of all columns of the tables in which a transaction has row changes.
+func tablesWritten(c *Contract, tx VerifiedTransaction) (sql string) {
+	data, _ := tx.args[RowsArg].([]byte)
+	tables, _, _ := rowset.Outline(data) // if they are malformed, the transaction fails
+	for _, signed := range tables {
+		if t := c.TableStoredAs(signed.Name); t != nil {
+			sql += "SELECT " + aergosql.Names(t.Names(slices.Concat(t.Key, t.Values))...) + " FROM " + aergosql.Name(t.Name) + ";"
+		}
+	}
+	return sql
 }

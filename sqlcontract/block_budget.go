@@ -101,7 +101,7 @@ func changesBound(h Header) int {
 	switch {
 	case h.Kind == KindDeploy || h.OfMerge():
 		return wideChanges
-	case h.IsRevert():
+	case h.IsRevert(), h.HasRowChanges():
 		return maxChanges - MaxPatch
 	}
 	return maxChanges

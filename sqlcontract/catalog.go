@@ -3,13 +3,18 @@ package sqlcontract
 import (
 	"cmp"
 	"context"
+	"errors"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
@@ -82,5 +87,56 @@ func (c catalog) Compile(name, source string) (*Contract, error) {
 
 // CompileAdhoc compiles ad-hoc statements with the engine's cache.
 func (c catalog) CompileAdhoc(contract *Contract, text string, args map[string]any) (*Contract, error) {
-	return c.engine.compileAdhoc(contract, text, args, compiler.WorkLimit(contract.Dialect))
+	return c.engine.compileAdhoc(contract, text, args, compiler.WorkLimit(ir.LimitsOf(contract)))
+}
+
+// withoutPlain is the catalog for statements that edit the source of a contract. They fail if they name a plain database.
+type withoutPlain struct{ catalog }
+
+func (c withoutPlain) Contract(name string) (*Contract, int64, error) {
+	contract, version, err := c.catalog.Contract(name)
+	if contract != nil && contract.Plain() != nil {
+		return nil, 0, plaindb.NeedsSession(name)
+	}
+	return contract, version, err
+}
+
+func (c withoutPlain) Names() ([]string, error) {
+	names, err := c.catalog.Names()
+	return slices.DeleteFunc(names, func(name string) bool {
+		_, _, err := c.Contract(name)
+		return errors.Is(err, plaindb.Named(name))
+	}), err
+}
+
+// ContractsIn returns the deployed contracts whose tables or actions a statement names. It leaves errors to whatever runs the statement.
+func (e *Engine) ContractsIn(state objectstore.Hash, sql string) (names []string) {
+	c := e.catalogAt(state)
+	outline, _ := sqltype.OutlineOf(sql, nil)
+	if call, _ := ParseCall(sql); call != nil {
+		names = append(names, call.Contract)
+	}
+	for _, t := range outline.Tables {
+		if t.Schema == "" {
+			t.Schema, _ = c.ContractOfTable(t.Name)
+		}
+		if _, deployed, _ := currentIn(c.state.Get, t.Schema); deployed && !slices.Contains(names, t.Schema) {
+			names = append(names, t.Schema)
+		}
+	}
+	return names
+}
+
+// SameContract reports whether a contract has the same source and rows in two states.
+func (e *Engine) SameContract(a, b objectstore.Hash, name string) (bool, error) {
+	if a == b {
+		return true, nil
+	}
+	x, y, prefix := prolly.Load(e.nodes, a), prolly.Load(e.nodes, b), statetable.ContractPrefix(name)
+	was, err1 := replacedIn(x.Get, name)
+	is, err2 := replacedIn(y.Get, name)
+	if err := cmp.Or(err1, err2); err != nil || cmp.Or(was, &Replaced{}).Code != cmp.Or(is, &Replaced{}).Code {
+		return false, err
+	}
+	return prolly.Same(x, y, prefix, wire.KeyPrefixEnd(prefix))
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -64,6 +65,9 @@ func (d *deploy) do() error {
 	}
 	if err := d.pre(); err != nil {
 		return err
+	}
+	if s.block.Engine > 1 && (plaindb.Is(source) || d.old != nil && d.old.contract.Plain() != nil) {
+		return d.plain(source)
 	}
 	d.args = maps.Clone(d.args)
 	delete(d.args, "source") // the other arguments belong to the CONSTRUCTOR
@@ -144,7 +148,7 @@ func (d *deploy) do() error {
 
 // compile compiles a source under the engine of the block.
 func (s *Session) compile(name, source string) (*Contract, error) {
-	if s.block.Engine < 2 && aergosql.DialectOf(source) > 1 {
+	if s.block.Engine < 2 && (aergosql.DialectOf(source) > 1 || plaindb.Is(source)) {
 		return compiler.CompileDialect1(name, source)
 	}
 	return s.tree.engine.contract(name, source, false)
@@ -291,7 +295,7 @@ func (d *deploy) build(c *Contract) (err error) {
 
 // copyTables copies the tables of the previous version that the new one has unchanged.
 func (d *deploy) copyTables(from *database) error {
-	for _, l := range from.plain {
+	for _, l := range from.tables {
 		var err error
 		if !deployplan.ReplacesRows(d.plan, l.Name) {
 			err = d.copyRows(from, l, "main")

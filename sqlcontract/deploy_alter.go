@@ -39,7 +39,7 @@ func (d *deploy) alter(c *Contract, a *deployplan.Alteration) error {
 	if db.capture = &d.s.capture; err != nil {
 		return err
 	}
-	for _, l := range db.plain {
+	for _, l := range db.tables {
 		if a.References[l.StoredAs()] {
 			if err := d.checkReferencesOf(l); err != nil {
 				return err
@@ -55,7 +55,7 @@ func (d *deploy) alterTables(from *database, a *deployplan.Alteration) error {
 	if d.s.block.Cells {
 		migration = nil // a merge by cell brings the rows of the migration
 	}
-	for _, l := range from.plain {
+	for _, l := range from.tables {
 		if deployplan.ReplacesRows(d.plan, l.Name) && d.plan.Migration == nil {
 			if err := from.mustBeEmpty(l); err != nil {
 				return err
@@ -65,7 +65,7 @@ func (d *deploy) alterTables(from *database, a *deployplan.Alteration) error {
 	if err := db.alterSchema(from.contract, a); err != nil {
 		return err
 	}
-	for _, l := range db.plain {
+	for _, l := range db.tables {
 		if a.Rebuilt[l.StoredAs()] {
 			if err := d.loadRows(l, "main"); err != nil {
 				return err
@@ -123,7 +123,7 @@ func (d *deploy) loadRows(l *statetable.Layout, schema string) error {
 	if err != nil {
 		return err
 	}
-	return d.s.eachRow(l, func(key, value []byte) error {
+	return d.s.eachRow(l.Prefix, func(key, value []byte) error {
 		err := l.InsertRow(write, key, value)
 		d.chargeCopy(len(key)+len(value), write, weight)
 		if d.meter.spent(err) {

@@ -16,7 +16,7 @@ import (
 
 // total computes the sums for the TOTAL invariants of the new version.
 func (d *deploy) total(totals []*sums) error {
-	for _, l := range d.fresh.plain {
+	for _, l := range d.fresh.tables {
 		mine := slices.DeleteFunc(slices.Clone(totals), func(t *sums) bool { return t.l != l })
 		if len(mine) == 0 {
 			continue

@@ -25,10 +25,24 @@ import (
 // DeployBasis returns the basis of a deploy on a state, or nil if it needs none. With it a merge can tell what the deploy has changed,
 // also on a branch that never had the replaced version. q must have been completed by Engine.Complete.
 func (e *Engine) DeployBasis(state objectstore.Hash, q Request) (*Basis, error) {
-	if q.Kind != KindDeploy || q.Replaces == nil {
+	return deployBasis(prolly.Load(e.nodes, state).Get, q)
+}
+
+// Rebase lets a completed deploy replace the version that is active in the session.
+func (s *Session) Rebase(q *Request) (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if q.Replaces, err = replacedIn(s.get, q.Contract); err == nil {
+		q.Basis, err = deployBasis(s.get, *q)
+	}
+	return err
+}
+
+func deployBasis(from get, q Request) (*Basis, error) {
+	if q.Kind != KindDeploy || q.Replaces == nil || q.Args[BaseArg] != nil {
 		return nil, nil
 	}
-	v, err := findVersion(prolly.Load(e.nodes, state).Get, q.Contract, q.Replaces.Version)
+	v, err := findVersion(from, q.Contract, q.Replaces.Version)
 	if v == nil {
 		return nil, err
 	}

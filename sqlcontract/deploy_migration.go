@@ -28,7 +28,7 @@ func (d *deploy) migrate(from *database) error {
 
 // removeReplaced records the deletion of the rows that the new version does not take over.
 func (d *deploy) removeReplaced(from *database) error {
-	for _, l := range from.plain {
+	for _, l := range from.tables {
 		if !deployplan.ReplacesRows(d.plan, l.Name) {
 			continue
 		}
@@ -72,7 +72,7 @@ const (
 func (d *deploy) removeStored(l *statetable.Layout) error {
 	c := &d.s.capture
 	allowed := (workPerReplacedRow + uint64(len(l.Columns))*workPerReplacedCell) * min(max(d.block.Margin, 1), MaxMargin)
-	return d.s.eachRow(l, func(key, value []byte) error {
+	return d.s.eachRow(l.Prefix, func(key, value []byte) error {
 		d.meter.limit += allowed
 		if d.meter.add(gasRowWritten + uint64(len(key)+len(value))*gasByteWritten); d.meter.over() {
 			return fail(fault.OutOfGas, "")

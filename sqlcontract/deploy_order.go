@@ -24,7 +24,7 @@ func (d *deploy) checkAllReferences() error {
 	if d.old == nil {
 		return nil // there are no rows yet
 	}
-	for _, l := range d.fresh.plain {
+	for _, l := range d.fresh.tables {
 		if err := d.checkReferencesOf(l); err != nil {
 			return err
 		}

@@ -23,12 +23,13 @@ const maxAdhoc = 256
 type adhocKey struct {
 	codeKey
 	text, signature string
+	once            bool
 }
 
 // CompileAdhoc gives the contract with the statements as one more action, whose parameters have no types. It
 // stops when the work is more than most.
 func (e *Engine) compileAdhoc(c *Contract, text string, args map[string]any, most uint64) (*Contract, error) {
-	key := adhocKey{codeKey{c.Name, c.Code}, text, compiler.Signature(c, args)}
+	key := adhocKey{codeKey{c.Name, c.Code}, text, compiler.Signature(c, args), ir.CompilationOf(c).Once}
 	e.mu.Lock()
 	with := e.adhoc[key]
 	e.mu.Unlock()
@@ -48,14 +49,23 @@ func (e *Engine) compileAdhoc(c *Contract, text string, args map[string]any, mos
 	return with, nil
 }
 
-// CompileAdhoc compiles the statements of a call, if the caller may write with them.
-func (r *run) compileAdhoc(text string) error {
-	d := *r.contract
-	if d.version == 0 || !d.contract.OwnerMay(ir.RightWrite) || r.s == nil {
+// permitAdhoc fails unless the caller may write the contract's rows without an action.
+func (r *run) permitAdhoc(text string) error {
+	if d := r.contract; d.version == 0 || !d.contract.OwnerMay(ir.RightWrite) || r.s == nil {
 		return fail(fault.CallerNotAllowed, "typed")
 	}
-	if err := r.permit(ir.AdhocAction(d.contract, text)); err != nil {
+	return r.permit(ir.AdhocAction(r.contract.contract, text))
+}
+
+// compileAdhoc compiles the statements of a call, if the caller may write with them.
+func (r *run) compileAdhoc(text string) error {
+	d := *r.contract
+	if err := r.permitAdhoc(text); err != nil {
 		return err
+	} else if d.contract.Plain() != nil {
+		return fail(fault.UnsupportedDatabase, "a plain database takes only row changes")
+	} else if r.s.open != nil && r.s.open.Once {
+		d.contract = ir.RunOnce(d.contract)
 	}
 	r.meter.add(uint64(len(text)) * gasSource)
 	if r.meter.addWork(uint64(len(d.contract.Schema)) * gasObject); r.meter.over() {
@@ -182,4 +192,13 @@ func (s *Session) Try(q Request, more bool) (Receipt, Answer, error) {
 	done, _, err := s.execute(tx, nil)
 	s.broken = err
 	return done.receipt, answer, err
+}
+
+// WithResult returns the receipt of a transaction with the result that its only statement had in a Workspace. No block stores that.
+func (r Receipt) WithResult(statement Receipt, rows *Rows) Receipt {
+	r.affected, r.Columns, r.Rows = statement.affected, rows.Columns(), nil
+	for rows.Next() {
+		r.Rows = append(r.Rows, rows.Values())
+	}
+	return r
 }

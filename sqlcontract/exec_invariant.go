@@ -108,7 +108,7 @@ func (r *run) checkPlace() error {
 
 // layoutOf finds the table of a state key, or nil.
 func (db *database) layoutOf(key []byte) *statetable.Layout {
-	return slicesx.Find(db.plain, func(l *statetable.Layout) bool { return bytes.HasPrefix(key, l.Prefix) })
+	return slicesx.Find(db.tables, func(l *statetable.Layout) bool { return bytes.HasPrefix(key, l.Prefix) })
 }
 
 // checkRow checks a FOR EACH invariant on one row. NULL passes, as in a CHECK.

@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"slices"
@@ -13,6 +14,12 @@ import (
 // generating returns the run's draws, and begins them at its first key.
 func (r *run) generating() (_ *sequence.Draws, err error) {
 	if r.draws != nil {
+		return r.draws, nil
+	}
+	if r.s != nil && r.s.open != nil && r.header.Kind == KindCall {
+		step := r.s.open
+		r.draws = cmp.Or(step.Draws, sequence.NewDraws(step.Reservation, r.account)).Continue(step.Reserve)
+		step.drawn = r.draws
 		return r.draws, nil
 	}
 	var reserved Reservation

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 )
 
 // Limits on input and on the results of a transaction. Limits that a verifier must check belong to
@@ -65,7 +65,7 @@ const (
 	// allows 1 MiB besides modules and the rows of a revert.
 	MaxTransactionSize = 20 << 20
 
-	maxLongRow    = ir.MaxRow
+	maxLongRow    = rowset.MaxRow
 	maxArguments2 = 32_766 // of a transaction; SQLite allows no more parameters
 )
 

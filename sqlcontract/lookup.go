@@ -118,3 +118,11 @@ func (e *Engine) CountRows(root objectstore.Hash, contract string, most int) (in
 	}
 	return n, nil
 }
+
+// Row gives the present value of a row, or nil.
+func (s *Session) Row(key []byte) ([]byte, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	value, _, err := s.get(key)
+	return value, err
+}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
 )
 
 // TestQueryAsOf joins states in one query. A later version of the contract has another layout.
@@ -85,7 +86,7 @@ func TestQueryAsOfIsLimited(t *testing.T) {
 	w.deploy("alice", "bank", bank)
 	roots := map[string]objectstore.Hash{}
 	sql, want := "SELECT count(*) FROM plain AS OF '0'", ""
-	for i := range maxAsOf {
+	for i := range query.MaxAsOf {
 		if i > 0 {
 			sql += fmt.Sprintf(" UNION ALL SELECT count(*) FROM plain AS OF '%d'", i)
 		}
@@ -94,7 +95,7 @@ func TestQueryAsOfIsLimited(t *testing.T) {
 	}
 	past := Past{State: func(revision string) (objectstore.Hash, error) { return roots[revision], nil }}
 	if got := w.read(w.tree.QueryAt(t.Context(), w.tree.Root(), past, sql)); got != want {
-		t.Errorf("%d states: %q", maxAsOf, got)
+		t.Errorf("%d states: %q", query.MaxAsOf, got)
 	}
 	if _, err := w.tree.QueryAt(t.Context(), w.tree.Root(), past, sql+" UNION ALL SELECT count(*) FROM rich AS OF '0'"); !fault.Is(err, "AG0306") {
 		t.Errorf("one more: %v", err)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
@@ -49,11 +50,8 @@ func (h *headState) Prepare(conn *sqlite.Conn) error {
 
 // Readers gives the connections that are kept for queries of a contract, or nil if there is no such contract.
 func (h *headState) Readers(name string) (*treefile.Readers, error) {
-	if IsSystem(name) {
-		return nil, nil
-	}
 	c, err := h.Contract(name)
-	if err != nil || c == nil {
+	if err != nil || c == nil || !h.hasFile(c) {
 		return nil, err
 	}
 	db, err := h.tree.ready(c)
@@ -63,7 +61,7 @@ func (h *headState) Readers(name string) (*treefile.Readers, error) {
 	return &db.readers, nil
 }
 
-func (h *headState) Attach(conn *sqlite.Conn, name string) (ok bool, err error) {
+func (h *headState) Attach(conn *sqlite.Conn, name, sql string) (ok bool, err error) {
 	c, err := h.Contract(name)
 	if err != nil || c == nil {
 		return false, err
@@ -71,9 +69,9 @@ func (h *headState) Attach(conn *sqlite.Conn, name string) (ok bool, err error) 
 	if err := conn.Exec("COMMIT"); err != nil { // ATTACH does not work inside a transaction
 		return false, err
 	}
-	if IsSystem(name) {
+	if !h.hasFile(c) {
 		if err = h.Stored.Prepare(conn); err == nil {
-			_, err = h.Stored.Attach(conn, name)
+			_, err = h.Stored.Attach(conn, name, sql)
 		}
 	} else {
 		var db *database
@@ -85,6 +83,15 @@ func (h *headState) Attach(conn *sqlite.Conn, name string) (ok bool, err error) 
 		err = conn.Exec("BEGIN")
 	}
 	return err == nil, err
+}
+
+// hasFile tells whether the file of a contract can serve queries. That of a plain database cannot while a full-text index is stale.
+func (h *headState) hasFile(c *Contract) bool {
+	if c.Plain() == nil {
+		return !IsSystem(c.Name)
+	}
+	stale, err := plaindb.Version{Schema: c.Plain(), Rows: h.tree.state}.Stale()
+	return len(stale) == 0 && err == nil // reading the state map meets the error again
 }
 
 func quoteText(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -247,7 +248,7 @@ func TestQueriesShareConnections(t *testing.T) {
 		if got := w.query("SELECT price FROM shop.item"); got != "4\n" {
 			t.Error(got)
 		}
-		if rows, err := ask(Past{}, "SELECT i.price FROM item i"); err == nil && rows.home == nil {
+		if rows, err := ask(Past{}, "SELECT i.price FROM item i"); err == nil && reflect.ValueOf(rows).Elem().FieldByName("home").IsNil() {
 			t.Error("a query that leaves out the contract opens a connection each time")
 		} else if got := w.read(rows, err); got != "4\n" {
 			t.Error(got)

@@ -185,6 +185,8 @@ func checkCells(cells []any) error {
 
 // reasons explains the codes of receipts. %s stands for Text.
 var reasons = map[string]string{
+	fault.RowChangesForbidden:    "row changes are refused, because %s",
+	fault.UnsupportedDatabase:    "%s",
 	fault.NotDeployed:            "there is no such contract or action: %s",
 	fault.CallerNotAllowed:       "this account cannot call the action, because of this restriction: %s",
 	fault.ArgumentMismatch:       "the arguments do not fit: %s",

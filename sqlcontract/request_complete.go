@@ -19,8 +19,11 @@ import (
 // Account must be set. A name without a contract counts as the signer's own. Complete also converts
 // the arguments, as [Param.Value] does.
 func (e *Engine) Complete(state objectstore.Hash, r *Request) error {
-	rows := prolly.Load(e.nodes, state)
-	get := rows.Get
+	return e.complete(prolly.Load(e.nodes, state), r)
+}
+
+func (e *Engine) complete(rows *prolly.Map, r *Request) error {
+	state, get := rows.Root(), rows.Get
 	if err := e.convert(rows, r); err != nil {
 		return err
 	}

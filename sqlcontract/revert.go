@@ -161,17 +161,9 @@ func patchedRow(l *statetable.Layout, r PatchRow, old []byte) ([]byte, error) {
 	if (r.Op == RowInsert) != (old == nil) {
 		return nil, stale
 	}
-	if !l.HasKey(r.Key) {
-		return nil, fail(fault.UnstorableValue, l.Name)
-	}
-	k, err := wire.DecodeKey(r.Key[len(l.Prefix):])
+	err := checkKeyTypes(l, r.Key)
 	if err != nil {
 		return nil, err
-	}
-	for i, c := range l.Key {
-		if !ir.HasType(k[i], l.Columns[c].Type) {
-			return nil, fail(fault.UnstorableValue, l.Name+"."+l.Columns[c].Name)
-		}
 	}
 	row := make([]any, len(l.Columns)) // by column; key columns stay nil
 	for _, c := range l.Values {
@@ -293,14 +285,14 @@ func (p *patch) revert(r *run, rows []RowChange) error {
 	}
 	gone := map[*statetable.Layout]bool{} // tables with deleted or changed rows
 	for _, row := range rows {
-		for _, l := range db.plain {
+		for _, l := range db.tables {
 			if row.Old != nil && bytes.HasPrefix(row.Key, l.Prefix) {
 				gone[l] = true
 			}
 		}
 		p.s.capture.record("", row.Key, row.Old, row.New)
 	}
-	for _, l := range db.plain {
+	for _, l := range db.tables {
 		if err := errors.Join(p.references(db, l), p.orphans(r, l, gone)); err != nil {
 			return err
 		}

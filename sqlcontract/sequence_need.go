@@ -65,7 +65,7 @@ func (e *Engine) drawsOf(c *Contract, q Request) *analysis.Draws {
 // KeysNeeded tells which keys a call of a contract generates, as far as that is known without running it. c is the contract in the
 // state. q must have been completed by Complete.
 func (e *Engine) KeysNeeded(state objectstore.Hash, c *Contract, q Request) (needs KeyNeeds, err error) {
-	if c.Dialect < 2 && len(c.Uses) == 0 {
+	if c.Dialect < 2 && len(c.Uses) == 0 || q.Action == RowChanges {
 		return needs, nil
 	}
 	d := e.drawsOf(c, q)

@@ -37,7 +37,9 @@ func (s *Session) execute(tx VerifiedTransaction, accept func([]RowChange) strin
 // attempt runs a transaction once at the present tier.
 func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChange) string) (done recorded, f *failure, err error) {
 	s.capture.reset()
-	s.capture.most = changesBound(tx.header)
+	if s.capture.most = changesBound(tx.header); s.open != nil {
+		s.capture.most = wideChanges
+	}
 	var d *deploy
 	if tx.header.Kind == KindDeploy {
 		d = &deploy{run: r, name: tx.header.Contract, author: tx.header.Account, pre: func() error { return s.preconditions(&r.meter, tx) }}
@@ -144,7 +146,7 @@ func (s *Session) conclude(r *run, d *deploy, keep bool, err error) error {
 		if err == nil && (d == nil || at.db != d.fresh) {
 			err = s.settle(at.db, keep)
 		}
-		if r.header.Kind == KindPatch && !keep || at.db.adhocStatements > maxAdhoc {
+		if (r.header.Kind == KindPatch || r.header.HasRowChanges()) && !keep || at.db.adhocStatements > maxAdhoc {
 			at.db.finalize() // a rollback of a patch has changed the schema too: restored triggers
 		}
 	}
@@ -156,6 +158,9 @@ func (s *Session) conclude(r *run, d *deploy, keep bool, err error) error {
 // count adds the cost of a transaction to the block if it fits the budget, and gives the
 // transaction to record.
 func (s *Session) count(tx VerifiedTransaction, receipt Receipt, rows []RowChange) (recorded, bool, error) {
+	if s.open != nil { // it makes no block
+		return recorded{tx: tx, receipt: receipt, rows: rows}, true, nil
+	}
 	answer, err := receipt.Leaf()
 	return recorded{tx, receipt, answer, rows}, err == nil && s.tally.add(costOf(tx.raw, answer, receipt, rows)), err
 }

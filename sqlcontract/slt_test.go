@@ -210,7 +210,7 @@ func (r *sltRun) temporary(sql string) bool {
 
 // ask runs a SELECT as aergo query does.
 func (r *sltRun) ask(sql string) (names []string, list [][]any, err error) {
-	rows, err := (*Engine)(nil).openQuery(r.t.Context(), nil, Past{}, sql, nil, func(open func(query.Source) error) error { return open((*sltState)(r)) })
+	rows, err := query.States(nil).Open(r.t.Context(), nil, Past{}, sql, nil, func(open func(query.Source) error) error { return open((*sltState)(r)) })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -270,7 +270,7 @@ type sltState sltRun
 
 func (s *sltState) Prepare(*sqlite.Conn) error { return nil }
 
-func (s *sltState) Attach(conn *sqlite.Conn, name string) (bool, error) {
+func (s *sltState) Attach(conn *sqlite.Conn, name, _ string) (bool, error) {
 	if name != "plain" {
 		return false, nil // an alias or a table
 	}

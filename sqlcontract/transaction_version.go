@@ -12,7 +12,7 @@ import (
 )
 
 // A transaction has version 2 if it has anything that version 1 of the format does not allow: a cell of the new types, more
-// arguments, more bytes, a Reservation or a proposal. The fields are the same. Only engine 2 runs it, and a program that knows only version 1 calls it newer
+// arguments, more bytes, a Reservation, a proposal or row changes. The fields are the same. Only engine 2 runs it, and a program that knows only version 1 calls it newer
 // instead of malformed. All other transactions keep version 1, so they can run on both engines.
 
 // maxArguments1 bounds the arguments of a transaction of version 1.
@@ -24,7 +24,7 @@ const plainSeal = 105
 // versionOf returns the version that a new transaction needs. size is the length of its header and arguments. Its signatures are
 // not known yet, and count as one.
 func versionOf(h *Header, args map[string]any, size int) uint64 {
-	if size+plainSeal > h.maxSize1() || checkArguments1(h, args) != nil || h.HasReservation() || h.ProposedTo() != "" {
+	if size+plainSeal > h.maxSize1() || checkArguments1(h, args) != nil || h.HasReservation() || h.ProposedTo() != "" || args[RowsArg] != nil {
 		return 2
 	}
 	return 1
@@ -72,6 +72,8 @@ func (s *Session) checkVersion(tx VerifiedTransaction) error {
 	why := checkArguments1(&tx.header, tx.args)
 	if why == nil && tx.header.HasReservation() {
 		why = errors.New("it reserves generated keys")
+	} else if why == nil && tx.args[RowsArg] != nil {
+		why = errors.New("it has row changes")
 	} else if why == nil {
 		why = fmt.Errorf("it has %d bytes, %d are allowed", tx.size(), tx.header.maxSize1())
 	}
@@ -90,7 +92,7 @@ func encodeArguments(kind TransactionKind, args map[string]any) ([]byte, error) 
 		if !wire.IsCell(v) {
 			return nil, fault.New(fault.ArgumentMismatch, "Arguments are numbers, texts, BLOBs, booleans or NULL.", "argument %s has type %T, which a ledger cannot store", name, v)
 		}
-		if length(v) > MaxValue && kind != KindPatch { // a patch has many values in one argument
+		if length(v) > MaxValue && kind != KindPatch && name != RowsArg { // a patch has many values in one argument
 			return nil, fault.New(fault.TransactionLimit, "Store it as a file: aergo put FILE PATH", "argument %s has %d bytes, but a text or BLOB can have at most %d MiB (%d bytes)", name, length(v), MaxValue>>20, MaxValue)
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // An upgrade to dialect 2 changes the contract's file in place, inside the block's SQLite transaction. It does not run ALTER TABLE, but
@@ -207,12 +206,12 @@ func (s *Session) refill(db *database) error {
 	if err := db.alterSchema(&Contract{}, &deployplan.Alteration{}); err != nil {
 		return err
 	}
-	for _, l := range db.plain {
+	for _, l := range db.tables {
 		insert, err := db.prepareOwn(l.InsertSQL())
 		if err != nil {
 			return err
 		}
-		err = s.eachRow(l, func(key, value []byte) error { return l.InsertRow(insert, key, value) })
+		err = s.eachRow(l.Prefix, func(key, value []byte) error { return l.InsertRow(insert, key, value) })
 		if err := errors.Join(err, insert.Finalize()); err != nil {
 			return fmt.Errorf("table %s: %w", l.Name, err)
 		}
@@ -221,10 +220,10 @@ func (s *Session) refill(db *database) error {
 }
 
 // eachRow gives the rows of a table in key order, as the recorded transactions of the block have left them.
-func (s *Session) eachRow(l *statetable.Layout, fn func(key, value []byte) error) error {
+func (s *Session) eachRow(prefix []byte, fn func(key, value []byte) error) error {
 	var changed []string
 	for key := range s.overlay {
-		if strings.HasPrefix(key, string(l.Prefix)) {
+		if strings.HasPrefix(key, string(prefix)) {
 			changed = append(changed, key)
 		}
 	}
@@ -236,7 +235,7 @@ func (s *Session) eachRow(l *statetable.Layout, fn func(key, value []byte) error
 		}
 		return fn(r.Key, r.New)
 	}
-	err := s.base.Scan(l.Prefix, wire.KeyPrefixEnd(l.Prefix), func(key, value []byte) error {
+	err := s.base.Scan(prefix, wire.KeyPrefixEnd(prefix), func(key, value []byte) error {
 		for len(changed) > 0 && changed[0] <= string(key) {
 			same := changed[0] == string(key)
 			if err := next(); err != nil || same {

@@ -1,6 +1,7 @@
 package sqldriver
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"database/sql/driver"
@@ -12,7 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
-	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -22,6 +23,7 @@ import (
 type conn struct {
 	*connector
 	repo    *repo.Repository
+	account objectstore.Account // of the key
 	session sqlsession.Session
 	ctx     context.Context // of BeginTx
 	closes  *connector      // closed with the connection, if set
@@ -37,19 +39,32 @@ func (c *conn) run(ctx context.Context, st sqlsession.Statement, args ...any) (s
 			return err
 		},
 	}
-	if c.key == nil {
-		t.Unwritable = errWrite()
-	} else if t.Account = keys.Account(c.key); c.rev != c.branch {
-		t.Unwritable = fault.New(fault.ReadOnlyQuery, "Leave Options.At empty.", "this DB can only read, because it shows the revision %s", c.rev)
+	if t.Unwritable = c.unwritable(); c.key != nil && c.account == "" {
+		var err error
+		if c.account, err = c.repo.Ledger().AccountFor(c.key); err != nil {
+			return sqlsession.Result{}, err
+		}
 	}
+	t.Account = c.account
 	return c.session.Run(ctx, t, st, args...)
 }
 
-func (c *conn) Close() error {
-	if c.closes != nil {
-		return c.closes.Close()
+// unwritable returns the error for every write, or nil.
+func (c *conn) unwritable() error {
+	if c.key == nil {
+		return errWrite()
+	} else if c.rev != c.branch {
+		return fault.New(fault.ReadOnlyQuery, "Leave Options.At empty.", "this DB can only read, because it shows the revision %s", c.rev)
 	}
 	return nil
+}
+
+func (c *conn) Close() error {
+	err := c.session.Close()
+	if c.closes != nil {
+		err = errors.Join(err, c.closes.Close())
+	}
+	return err
 }
 
 func (c *conn) Ping(ctx context.Context) error {
@@ -62,14 +77,17 @@ func (c *conn) Ping(ctx context.Context) error {
 
 func (c *conn) Begin() (driver.Tx, error) { return c.BeginTx(context.Background(), driver.TxOptions{}) }
 
-// BeginTx fixes the block that the transaction's queries read. That state never changes, and Commit fails if the queries would
-// now return other results. So every isolation level is satisfied.
-func (c *conn) BeginTx(ctx context.Context, o driver.TxOptions) (driver.Tx, error) {
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
+// checkIsolation accepts every level, because transactions are serializable.
+func checkIsolation(o driver.TxOptions) error {
 	if level := sql.IsolationLevel(o.Isolation); level < sql.LevelDefault || level > sql.LevelLinearizable {
-		return nil, fault.New(fault.UnsupportedTransactionControl, "Use the default isolation level.", "there is no isolation level %d", o.Isolation)
+		return fault.New(fault.UnsupportedTransactionControl, "Use the default isolation level.", "there is no isolation level %d", o.Isolation)
+	}
+	return nil
+}
+
+func (c *conn) BeginTx(ctx context.Context, o driver.TxOptions) (driver.Tx, error) {
+	if err := cmp.Or(ctx.Err(), checkIsolation(o)); err != nil {
+		return nil, err
 	}
 	begin := sqlsession.Statement{Kind: sqlsession.Begin}
 	if o.ReadOnly {
@@ -217,7 +235,10 @@ func (c *conn) CheckNamedValue(v *driver.NamedValue) (err error) {
 
 // stmt is the text of a query. It implements driver.Stmt and StmtQueryContext.
 type stmt struct {
-	c     *conn
+	c interface {
+		driver.ExecerContext
+		driver.QueryerContext
+	}
 	query string
 }
 

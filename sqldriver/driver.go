@@ -28,6 +28,8 @@ type Options struct {
 	Branch string        // empty means the current branch
 	At     string        // a revision; see the package comment
 	Key    crypto.Signer // signs the writes; nil: the DB only reads
+	// Database names a plain database. The DB is then that one SQLite database, and its first write creates it.
+	Database string
 }
 
 func (o Options) revision() string {
@@ -40,7 +42,7 @@ func (o Options) revision() string {
 // Connector connects sql.OpenDB to a repository that is open already. Closing the DB does
 // not close the repository. Close the DB first.
 func Connector(r *repo.Repository, o Options) driver.Connector {
-	return &connector{repo: r, rev: o.revision(), branch: o.Branch, key: o.Key}
+	return &connector{repo: r, rev: o.revision(), branch: o.Branch, key: o.Key, database: o.Database}
 }
 
 // ledgerDriver implements driver.Driver and driver.DriverContext.
@@ -56,7 +58,7 @@ func (d ledgerDriver) Open(source string) (driver.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &conn{connector: c, repo: r, closes: c}, nil
+	return c.connect(r, c), nil
 }
 
 // OpenConnector reads a data source. The first Connect opens the ledger.
@@ -70,13 +72,15 @@ type connector struct {
 	dir    string        // folder of the ledger; empty if the caller has opened it
 	wait   time.Duration
 
+	database, setup string // see plainsql.Conn
+
 	mu   sync.Mutex // guards repo
 	repo *repo.Repository
 }
 
 func parse(source string) (*connector, error) {
 	dir, query, _ := strings.Cut(source, "?")
-	form := `"/path/to/ledger?branch=eu", "?at=main~10", "?wait=2s", "?key=/path/to/key"`
+	form := `"/path/to/ledger?branch=eu", "?at=main~10", "?wait=2s", "?key=/path/to/key", "?database=site"`
 	if dir == "" {
 		return nil, fault.New(fault.InvalidDataSource, form, "a data source must begin with the folder of a ledger")
 	}
@@ -87,12 +91,16 @@ func parse(source string) (*connector, error) {
 	c := &connector{dir: dir}
 	var o Options
 	for name, v := range values {
-		if len(v) > 1 {
+		if len(v) > 1 && name != "_pragma" {
 			return nil, fault.New(fault.InvalidDataSource, form, "the data source has the option %s twice", name)
 		}
 		switch name {
 		case "branch":
 			o.Branch = v[0]
+		case "database":
+			c.database = v[0]
+		case "_pragma":
+			c.setup = "PRAGMA " + strings.Join(v, "; PRAGMA ")
 		case "at":
 			o.At = v[0]
 		case "key":
@@ -108,6 +116,9 @@ func parse(source string) (*connector, error) {
 		}
 	}
 	c.rev, c.branch = o.revision(), o.Branch
+	if c.setup != "" && c.database == "" {
+		return nil, fault.New(fault.InvalidDataSource, form, "_pragma= needs database=, because only a plain database has PRAGMAs")
+	}
 	if c.key != nil && o.At != "" {
 		return nil, fault.New(fault.InvalidDataSource, form, "a data source cannot have both key= and at=, because an older state cannot be written")
 	}
@@ -136,7 +147,15 @@ func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &conn{connector: c, repo: r}, nil
+	return c.connect(r, nil), nil
+}
+
+func (c *connector) connect(r *repo.Repository, closes *connector) driver.Conn {
+	base := &conn{connector: c, repo: r, closes: closes}
+	if c.database != "" {
+		return newPlainConn(base)
+	}
+	return base
 }
 
 func (c *connector) Driver() driver.Driver { return ledgerDriver{} }

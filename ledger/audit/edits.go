@@ -15,7 +15,7 @@ import (
 // same statement can change other rows on the target branch.
 type Edit struct {
 	Act
-	Kind     string // "sql", "deploy", "revert" or "merge"
+	Kind     string // "sql", "row changes", "deploy", "revert" or "merge"
 	Text     string // the transaction in one line
 	Replayed bool
 	Rows     []EditedRow
@@ -38,6 +38,8 @@ func editKind(h sqlcontract.Header) string {
 		return "merge"
 	case h.IsRevert():
 		return "revert"
+	case h.HasRowChanges():
+		return "row changes"
 	case sqlcontract.IsTyped(h.Action):
 		return "sql"
 	}

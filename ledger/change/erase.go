@@ -182,7 +182,7 @@ func (e *eraser) result(reason dd.Reason) (Erasure, error) {
 	return out, errors.Join(errs[:]...)
 }
 
-// patches adds the reverts and merges by cell that wrote or replaced an erased value, because their
+// patches adds the row changes, reverts and merges by cell that wrote or replaced an erased value, because their
 // arguments have the value, too.
 func (e *eraser) patches() error {
 	seen := map[objectstore.Hash]bool{}
@@ -197,7 +197,7 @@ func (e *eraser) patches() error {
 			}
 			seen[at] = true
 			if err := e.changes(at, func(w write) {
-				if w.tx.Header.Kind == sqlcontract.KindPatch && len(w.tx.Args) > 0 && (e.erases(w.Key, w.Old) || e.erases(w.Key, w.New)) {
+				if (w.tx.Header.Kind == sqlcontract.KindPatch || w.tx.Args[sqlcontract.RowsArg] != nil) && len(w.tx.Args) > 0 && (e.erases(w.Key, w.Old) || e.erases(w.Key, w.New)) {
 					e.transactions[w.tx.Id] = true
 				}
 			}); err != nil {

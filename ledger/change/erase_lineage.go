@@ -166,7 +166,7 @@ func (e *eraser) addWriters(mentions map[objectstore.Hash]bool) {
 		for _, w := range writes {
 			switch {
 			case !e.erases(w.Key, w.Old) && !e.erases(w.Key, w.New):
-			case (len(w.New) == 0 || w.tx.Header.Kind == sqlcontract.KindDeploy) && !mentions[w.tx.Id]:
+			case (len(w.New) == 0 || w.tx.Header.Kind == sqlcontract.KindDeploy) && !mentions[w.tx.Id] && w.tx.Args[sqlcontract.RowsArg] == nil: // signed rows have their old values
 				spared = append(spared, w.tx)
 			default:
 				e.transactions[w.tx.Id], found = true, true

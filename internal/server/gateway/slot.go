@@ -40,8 +40,8 @@ func (s *Slot) Release() {
 	}
 }
 
-// yield frees the slot while a write waits for its block, so that many writers of one address can share a block.
-func (s *Slot) yield(ctx context.Context) (resume func()) {
+// Yield frees the slot while a write waits for its block, so that many writers of one address can share a block.
+func (s *Slot) Yield(ctx context.Context) (resume func()) {
 	if s == nil || s.release == nil {
 		return func() {}
 	}

@@ -87,6 +87,9 @@ func (s *Session) call(ctx context.Context, node repo.Node, call repo.Call) (rep
 	if err := s.Client.May(call.Contract, call.Action); err != nil {
 		return repo.Answer{}, err
 	}
+	if call.IsGroup() {
+		return s.callGroup(ctx, node, call)
+	}
 	st, err := s.Ask(ctx, s.Client.Signer, call, "")
 	if err != nil {
 		return repo.Answer{}, err
@@ -115,7 +118,7 @@ func (s *Session) run(ctx context.Context, node repo.Node, list []request.Reques
 			return nil, err
 		}
 	}
-	defer s.Slot.yield(ctx)()
+	defer s.Slot.Yield(ctx)()
 	answers, err := s.accept(context.WithoutCancel(ctx), node, list)
 	if err != nil {
 		return nil, err
@@ -188,4 +191,16 @@ func (l Ledger) producesMain(key crypto.Signer) bool {
 	}
 	account, _, err := state.Signer(nil, key)
 	return err == nil && r.MayProduce(state, account, rec) == nil
+}
+
+// callGroup commits several transactions together. They cannot travel as a request, so this server must make their blocks.
+func (s *Session) callGroup(ctx context.Context, node repo.Node, call repo.Call) (a repo.Answer, err error) {
+	if s.Upload != nil {
+		if err := s.Upload(call.Size()); err != nil {
+			return a, err
+		}
+	}
+	defer s.Slot.Yield(ctx)()
+	a.Result, err = node.Sealing(call.Branch).Call(context.WithoutCancel(ctx), s.Client.Signer, call)
+	return a, err
 }

@@ -44,6 +44,7 @@ type Merge struct {
 	Effect    string     `json:"effect,omitempty"` // hash of their row changes, which an approval names
 
 	// Only for a merge by cell. With --dry-run, every kind of merge has changes.
+	NewRowids     []string     `json:"new_rowids,omitempty"`      // tables in which rows keep their primary key, but get another rowid
 	ByCellBecause string       `json:"by_cell_because,omitempty"` // why an automatic merge became one
 	SideEffects   []SideEffect `json:"side_effects,omitempty"`
 	Rows          int          `json:"rows,omitempty"` // rows that at least one side changed
@@ -124,7 +125,7 @@ func MergeOf(m repo.MergeResult) Merge {
 		Kind: m.Kind, Block: ID(m.Block), Source: ID(m.Source), Target: ID(m.Target), Bases: IDs(m.Bases), Included: m.Included, Excluded: m.Excluded,
 		Verdicts: []Verdict{}, Part: ID(m.Part), Left: m.Left, Policy: m.Policy, Rows: m.Rows, Conflicts: Conflicts(m.Conflicts), Patch: ID(m.Patch),
 		Approved: Accounts(m.Approved), Missing: m.Missing, ShownTo: Accounts(m.Shown), Chosen: slicesx.Map(m.Chosen, ChoiceOf), Changes: Rows(m.Changes),
-		Void: Accounts(m.Void), Restarted: m.Restarted, ByCellBecause: m.ByCellBecause, SideEffects: slicesx.Map(m.SideEffects, sideEffectOf),
+		Void: Accounts(m.Void), Restarted: m.Restarted, NewRowids: m.NewRowids, ByCellBecause: m.ByCellBecause, SideEffects: slicesx.Map(m.SideEffects, sideEffectOf),
 	}
 	for _, p := range m.Proposals {
 		j.Effect, j.Proposals = ID(m.Effect), append(j.Proposals, Proposal{CallOf(p.CallSummary), string(p.Owner), string(p.AcceptedBy)})

@@ -111,7 +111,7 @@ func (c *session) queryColumns(w wordList, t translation) ([]column, error) {
 		}
 		return columns, st.Finalize()
 	}
-	rows, err := c.view.Query(c.rowsCtx, c.revision(), t.SQL, t.args...)
+	rows, err := c.sql.Peek(c.rowsCtx, c.target(), t.SQL, t.args...)
 	if err != nil {
 		return nil, err
 	}

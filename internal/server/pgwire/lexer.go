@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
-	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // kind is the class of a word of SQL.
@@ -183,7 +183,7 @@ func (w wordList) op(i int, text string) bool {
 
 // split cuts a message into its statements.
 func split(sql string) (list []string) {
-	var splitter sqlsession.Splitter
+	var splitter aergosql.Splitter
 	var one wordList
 	for _, x := range words(sql) {
 		if !splitter.Ends(x.text) {
@@ -198,9 +198,9 @@ func split(sql string) (list []string) {
 	return list
 }
 
-// verb gives the word that tells what a statement does, see sqlsession.Verb.
+// verb gives the word that tells what a statement does, see aergosql.Verb.
 func (w wordList) verb() string {
-	return sqlsession.Verb(func(i int) string {
+	return aergosql.Verb(func(i int) string {
 		if i >= len(w) {
 			return ""
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -19,8 +20,21 @@ type contracts struct {
 	list  []*sqlcontract.Contract
 }
 
-// contractsOf returns the contracts of the branch. It reads them anew if one has changed.
+// contractsOf returns the contracts that the next statement sees.
 func (c *session) contractsOf() (*contracts, error) {
+	has, err := c.committedContracts()
+	if err != nil {
+		return nil, err
+	}
+	list, err := c.sql.Contracts(c.view, has.list)
+	if err != nil || slices.Equal(list, has.list) {
+		return has, err
+	}
+	return &contracts{of: fmt.Sprint(slicesx.Map(list, func(x *sqlcontract.Contract) string { return x.Name + x.Code.String() })), list: list}, nil
+}
+
+// committedContracts returns the contracts of the branch. It reads them anew if one has changed.
+func (c *session) committedContracts() (*contracts, error) {
 	l, at := c.view.Ledger(), c.revision()
 	state, err := l.StateOf(at)
 	if err != nil || c.has != nil && c.has.state == state {

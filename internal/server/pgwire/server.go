@@ -178,6 +178,7 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 	}
 	s.register(c)
 	defer s.unregister(c)
+	defer c.sql.Close()
 	defer c.close()
 	_ = conn.SetDeadline(time.Time{})
 	return c.run(ctx)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 )
 
@@ -102,7 +103,7 @@ func (w wordList) isQuery() bool {
 
 // target tells the shared session where the client's statements run.
 func (c *session) target() sqlsession.Target {
-	t := sqlsession.Target{Repository: c.view, Revision: c.branch, Account: c.account, ReadOnly: c.defaultReadOnly, More: c.more, Submit: c.commit, Alter: c.alter}
+	t := sqlsession.Target{Repository: c.view, Revision: c.branch, Account: c.account, ReadOnly: c.defaultReadOnly, More: c.more, Submit: c.commit, Alter: c.alter, MayAlter: c.mayAlter}
 	t.Authorize = func(contract string) error {
 		err := c.user.May(contract, ";") // COMMIT signs all statements as one
 		if f := fault.Of(err); f != nil {
@@ -128,14 +129,18 @@ func (c *session) runStatement(text string, args []any) (sqlsession.Result, erro
 	if err != nil {
 		return sqlsession.Result{}, err
 	}
-	return c.sql.Run(c.rowsCtx, c.target(), st, args...)
+	return c.sql.Run(txlock.WithYield(c.rowsCtx, c.gate.Slot.Yield), c.target(), st, args...)
+}
+
+func (c *session) mayAlter() error {
+	if c.owns(c.branch) != nil {
+		return &sqlError{"42501", "an SQL client can change tables only on a branch that it has created", `aergo sql "CREATE TABLE …", or aergo deploy FILE.sql`}
+	}
+	return nil
 }
 
 // alter runs CREATE, ALTER or DROP.
 func (c *session) alter(statements ...string) error {
-	if c.owns(c.branch) != nil {
-		return &sqlError{"42501", "an SQL client can change tables only on a branch that it has created", `aergo sql "CREATE TABLE …", or aergo deploy FILE.sql`}
-	}
 	res, err := c.Repository.WithMessage(c.sql.Message()).Alter(c.rowsCtx, c.user.Key, c.branch, statements...)
 	c.committed = c.committed || err == nil && !res.Transaction.IsZero()
 	return err

@@ -44,7 +44,15 @@ func (s *Session) SetMessage(text string, local bool) error {
 }
 
 // Reset rolls back the open transaction, if there is one.
-func (s *Session) Reset() { *s = Session{message: s.message} }
+func (s *Session) Reset() {
+	if s.inPlain() && s.plain.InTransaction() {
+		_ = s.plain.Close() // whatever SQLite says, the transaction is gone
+	}
+	if s.tx != nil {
+		s.tx.Rollback()
+	}
+	s.tx, s.access = nil, Unspecified
+}
 
 // submit commits a call outside a transaction.
 func (s *Session) submit(t Target, call repo.Call) (repo.Result, error) {

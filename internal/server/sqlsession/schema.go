@@ -1,34 +1,102 @@
 package sqlsession
 
 import (
+	"cmp"
+	"context"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// schemaChanges are the CREATE, ALTER and DROP statements of a transaction. COMMIT deploys them together.
+// schemaChanges are consecutive CREATE, ALTER and DROP statements of a transaction. They become one deploy.
 type schemaChanges struct {
 	schema []string
-	draft  sqlcontract.Draft // their result, at the block at which the transaction began
+	draft  sqlcontract.Draft // their result
 }
 
 // alter runs a CREATE, ALTER or DROP.
-func (s *Session) alter(t Target, st Statement) error {
-	if err := s.mayWrite(t); err != nil {
-		return err
-	}
+func (s *Session) alter(ctx context.Context, t Target, st Statement) error {
 	if s.tx == nil {
 		return t.Alter(st.Text)
 	}
-	if s.tx.writes > 0 {
+	if s.tx.writes > 0 && !hasEngine2(t) {
 		return errSchemaWithRows()
 	}
-	draft, err := t.Repository.Ledger().Alter(s.Revision(t), s.tx.draft, st.Text)
+	draft, err := s.tx.Alter(t.Repository, s.tx.draft, st.Text)
+	if err != nil && len(s.tx.schema) > 0 && hasEngine2(t) { // one deploy changes one contract, and not in every way
+		before := s.tx.progress
+		if err = s.applySchema(ctx, t); err == nil {
+			draft, err = s.tx.Alter(t.Repository, s.tx.draft, st.Text)
+		}
+		if err != nil {
+			s.tx.progress = before
+		}
+	}
 	if err == nil {
 		s.tx.used, s.tx.schemaChanges = true, schemaChanges{append(slices.Clip(s.tx.schema), st.Text), draft}
 	}
 	return err
+}
+
+func hasEngine2(t Target) bool {
+	engine, _ := t.Repository.Ledger().CurrentEngine() // BEGIN has read it
+	return engine > 1
+}
+
+// applySchema lets the next statement of the transaction see the changed tables.
+func (s *Session) applySchema(ctx context.Context, t Target) error {
+	switch {
+	case s.tx == nil || len(s.tx.schema) == 0:
+		return nil
+	case !hasEngine2(t):
+		return errSchemaWithRows()
+	case s.tx.draft.Contract != "":
+		if err := s.tx.Deploy(ctx, t.Repository, s.tx.draft); err != nil {
+			return err
+		}
+		s.tx.writes++
+	}
+	s.tx.schemaChanges = schemaChanges{}
+	return nil
+}
+
+// Contracts returns deployed contracts as the open transaction has changed them.
+func (s *Session) Contracts(r *repo.Repository, deployed []*sqlcontract.Contract) (_ []*sqlcontract.Contract, err error) {
+	if s.tx == nil {
+		return deployed, nil
+	}
+	changed, name, source := s.tx.Deployed(), s.tx.draft.Contract, s.tx.draft.Source
+	if s.inPlain() {
+		name = s.plain.Name
+		source, err = s.plain.Source()
+	}
+	if source != "" {
+		changed[name], err = r.Ledger().Engine().Compile(name, source)
+	}
+	if len(changed) == 0 || err != nil {
+		return deployed, err
+	}
+	for _, c := range deployed {
+		changed[c.Name] = cmp.Or(changed[c.Name], c)
+	}
+	return slices.SortedFunc(maps.Values(changed), func(a, b *sqlcontract.Contract) int { return strings.Compare(a.Name, b.Name) }), nil
+}
+
+// Peek opens a query only for its columns.
+func (s *Session) Peek(ctx context.Context, t Target, sql string, args ...any) (*sqlcontract.Rows, error) {
+	if s.inPlain() {
+		res, err := s.runPlain(ctx, t, Statement{Text: sql}, args)
+		return res.Rows, err
+	} else if s.tx == nil || len(s.tx.schema)+len(s.tx.Deployed()) == 0 {
+		return t.Repository.Query(ctx, s.Revision(t), sql, args...)
+	} else if err := s.applySchema(ctx, t); err != nil {
+		return nil, err
+	}
+	return s.tx.Peek(ctx, t.Repository, sql, args...)
 }
 
 // commitSchema runs the statements of a transaction again, on the head of the branch.
@@ -44,5 +112,5 @@ func (s *Session) commitSchema(t Target, tx *transaction) (Result, error) {
 }
 
 func errSchemaWithRows() error {
-	return fault.New(fault.InvalidArgument, "COMMIT; or ROLLBACK;", "%w", ErrSchemaInTransaction)
+	return fault.New(fault.InvalidArgument, "COMMIT; or ROLLBACK; Engine 2 has no such limit.", "%w", ErrSchemaInTransaction)
 }

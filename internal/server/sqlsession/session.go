@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/plainsql"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -30,6 +32,8 @@ type Target struct {
 	Submit func(repo.Call) (repo.Result, error)
 	// Alter runs CREATE, ALTER and DROP statements as one deploy, and signs [Session.Message] into it.
 	Alter func(statements ...string) error
+	// MayAlter is asked before such a statement. It may be nil.
+	MayAlter func() error
 	// Authorize is asked before a statement of a transaction writes a contract. It may be nil.
 	Authorize func(contract string) error
 	// CallReadOnly runs a READONLY action at a revision. If it is nil, the repository does.
@@ -42,6 +46,8 @@ type Result struct {
 	Rows *sqlcontract.Rows
 	// Submitted is set if Target.Submit has committed a call for the statement.
 	Submitted bool
+	// Unprinted is set if the receipt of that call does not have the Rows.
+	Unprinted bool
 	// Withheld is set if an action has returned rows in a transaction. The client does not get them, because COMMIT could not check
 	// that they are still true.
 	Withheld bool
@@ -63,12 +69,13 @@ func (r Result) RowsAffected() (int, error) {
 	return r.count()
 }
 
-// Session is the state of one client between its statements. The zero value is a session without a transaction. It is not safe
+// Session is the state of one client between its statements. The zero value is a session without a transaction. Close it. It is not safe
 // for concurrent use.
 type Session struct {
-	tx      *transaction // nil outside a transaction
-	access  Access       // set by SET TRANSACTION outside a transaction, until the end of the batch
-	message string       // see SetMessage
+	tx      *transaction   // nil outside a transaction
+	access  Access         // set by SET TRANSACTION outside a transaction, until the end of the batch
+	message string         // see SetMessage
+	plain   *plainsql.Conn // to the plain database that it has written last, or nil
 }
 
 // Run runs a statement. A statement that fails changes nothing, and an open transaction goes on unless the caller calls Fail.
@@ -81,24 +88,56 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 	if !st.Kind.HasData() && len(args) > 0 {
 		return Result{}, fault.New(fault.ArgumentMismatch, "", "only a query, INSERT, UPDATE, DELETE or CALL takes arguments, but this statement got %d", len(args))
 	}
-	if st.Kind.HasData() && s.tx != nil && len(s.tx.schema) > 0 {
-		return Result{}, errSchemaWithRows()
+	if st.Kind > Schema {
+		return s.control(ctx, t, st)
 	}
-	args, err := convertTimes(t.Repository, s.Revision(t), st, args)
-	if err != nil {
+	args, err := s.convertTimes(t.Repository, s.Revision(t), st, args)
+	if err = cmp.Or(err, s.admit(ctx, t, st)); err != nil {
 		return Result{}, err
 	}
-	switch st.Kind {
-	case Query:
+	var res Result
+	switch {
+	case s.inPlain():
+		return s.runPlain(ctx, t, st, args)
+	case st.Kind == Query:
 		return s.query(ctx, t, st, args)
-	case Write:
-		return s.write(ctx, t, st, args)
-	case Call:
+	case st.Kind == Call:
 		return s.call(ctx, t, st, args)
-	case Schema:
-		return Result{}, s.alter(t, st)
+	case st.Kind == Write:
+		res, err = s.write(ctx, t, st, args)
+	default:
+		err = s.alter(ctx, t, st)
 	}
-	return s.control(ctx, t, st)
+	if name := plainIn(err); name != "" {
+		return s.writePlain(ctx, t, name, st, args)
+	}
+	return res, err
+}
+
+// admit checks the right to change tables. Before any other statement it applies such changes, and takes the locks that the client has asked for.
+func (s *Session) admit(ctx context.Context, t Target, st Statement) error {
+	if st.Kind == Schema {
+		if err := s.mayWrite(t); err != nil || t.MayAlter == nil {
+			return err
+		}
+		return t.MayAlter()
+	}
+	if err := s.applySchema(ctx, t); err != nil || s.tx == nil || st.Kind == Write || !st.locks && !s.tx.locks || s.mayWrite(t) != nil {
+		return err
+	}
+	state, err := t.Repository.Ledger().StateOf(s.Revision(t))
+	if err == nil {
+		names := t.Repository.Ledger().Engine().ContractsIn(state, st.Text)
+		_, err = s.tx.Lock(ctx, t.Repository, slices.DeleteFunc(names, func(name string) bool { return t.authorize(name) != nil })...)
+	}
+	return err
+}
+
+func (t Target) authorize(contract string) error {
+	if t.Authorize == nil {
+		return nil
+	}
+	return t.Authorize(contract)
 }
 
 // Revision returns the revision that the next statement reads.
@@ -122,7 +161,7 @@ func (s *Session) IsReadOnly(byDefault bool) bool {
 
 func (s *Session) mayWrite(t Target) error {
 	if t.Unwritable == nil && s.IsReadOnly(t.ReadOnly) {
-		return fault.New(fault.ReadOnlyQuery, "End it, and begin a transaction that is READ WRITE.", "the transaction is READ ONLY")
+		return ErrReadOnly
 	}
 	return t.Unwritable
 }
@@ -146,15 +185,36 @@ func (s *Session) write(ctx context.Context, t Target, st Statement, args []any)
 	if err := s.mayWrite(t); err != nil {
 		return Result{}, err
 	}
-	if (s.tx != nil || t.More) && t.Authorize == nil {
-		return s.add(ctx, t, st, "", args)
+	if s.tx != nil || t.More {
+		return s.add(ctx, t, st, args)
 	}
+	res, err := s.writeCall(ctx, t, st, args)
+	if !t.Repository.NeedsTransaction(st.Text, err) {
+		return res, err
+	} else if err := s.beginImplicit(t); err != nil {
+		return res, err
+	}
+	s.tx.Alone()
+	res, err = s.add(ctx, t, st, args)
+	return s.commitAlone(t, res, err)
+}
+
+// commitAlone ends the transaction of a single statement, which has had a result or an error.
+func (s *Session) commitAlone(t Target, res Result, err error) (Result, error) {
+	if err != nil {
+		s.Reset()
+		return Result{}, err
+	}
+	done, err := s.commit(t)
+	res.Submitted, res.Unprinted = done.Submitted, true
+	return res, err
+}
+
+// writeCall signs a write as a call of its own.
+func (s *Session) writeCall(ctx context.Context, t Target, st Statement, args []any) (Result, error) {
 	call, err := t.Repository.Typed(ctx, s.Revision(t), st.Text, args...)
 	if err != nil {
 		return Result{}, err
-	}
-	if s.tx != nil || t.More {
-		return s.add(ctx, t, st, call.Contract, args)
 	}
 	types, err := returnedTypes(t.Repository, s.Revision(t), st, args)
 	if err != nil {
@@ -186,13 +246,13 @@ func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) 
 	case !action.ReadOnly && refusal != nil:
 		return Result{}, refusal
 	case !action.ReadOnly && (s.tx != nil || t.More):
-		res, err := s.add(ctx, t, st, parsed.Contract, args)
+		res, err := s.add(ctx, t, st, args)
 		res.Withheld = err == nil && len(action.Returns) > 0
 		return res, err
 	case s.tx != nil && (s.tx.writes > 0 || refusal == nil && len(action.Returns) > 0):
 		return s.query(ctx, t, st, args)
-	case s.tx != nil && refusal == nil && (t.Authorize == nil || t.Authorize(parsed.Contract) == nil): // a check that COMMIT repeats
-		return s.add(ctx, t, st, parsed.Contract, args)
+	case s.tx != nil && refusal == nil && t.authorize(parsed.Contract) == nil: // a check that COMMIT repeats
+		return s.add(ctx, t, st, args)
 	}
 	call, err := t.Repository.Typed(ctx, revision, st.Text, args...)
 	if err != nil {
@@ -222,17 +282,9 @@ func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) 
 }
 
 // add runs a write in the open transaction, or in a new implicit one.
-func (s *Session) add(ctx context.Context, t Target, st Statement, contract string, args []any) (Result, error) {
-	if t.Authorize != nil {
-		if err := t.Authorize(contract); err != nil {
-			return Result{}, err
-		}
-	}
-	if s.tx == nil {
-		if err := s.begin(t); err != nil {
-			return Result{}, err
-		}
-		s.tx.implicit = true
+func (s *Session) add(ctx context.Context, t Target, st Statement, args []any) (Result, error) {
+	if err := s.beginImplicit(t); err != nil {
+		return Result{}, err
 	}
 	rows, err := s.tx.Query(ctx, t.Repository, st.Text, args...)
 	if err != nil {
@@ -281,6 +333,9 @@ func (r Result) Drain() error {
 	}
 	return cmp.Or(r.Rows.Err(), r.Rows.Close())
 }
+
+// ErrReadOnly is the error of a write in a READ ONLY transaction.
+var ErrReadOnly error = fault.New(fault.ReadOnlyQuery, "End it, and begin a transaction that is READ WRITE.", "the transaction is READ ONLY")
 
 // These errors are wrapped with the code AG0113. Clients of PostgreSQL expect a warning for the first two.
 var (

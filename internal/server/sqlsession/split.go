@@ -1,41 +1,8 @@
 package sqlsession
 
 import (
-	"slices"
-	"strings"
-
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
-
-// Splitter finds the ends of statements in a sequence of tokens. The semicolons in the body of a trigger do not end its statement.
-// The zero value is ready for the first token.
-type Splitter struct {
-	tokens       int    // of the present statement so far
-	creates      bool   // the statement begins with CREATE, and its kind of object is not known yet
-	mayHaveBody  bool   // it creates a trigger or a similar object
-	inBody       bool   // after its BEGIN
-	before, last string // the last two tokens
-}
-
-// Ends takes the text of the next token, and reports whether it is the semicolon that ends a statement.
-func (s *Splitter) Ends(token string) bool {
-	is := func(word string) bool { return strings.EqualFold(token, word) }
-	closed := strings.EqualFold(s.last, "END") && (s.before == ";" || strings.EqualFold(s.before, "BEGIN"))
-	switch {
-	case token == ";" && (!s.inBody || closed):
-		*s = Splitter{}
-		return true
-	case s.tokens == 0:
-		s.creates = is("CREATE")
-	case s.creates && !slices.ContainsFunc([]string{"OR", "REPLACE", "TEMP", "TEMPORARY"}, is):
-		s.creates, s.mayHaveBody = false, slices.ContainsFunc([]string{"TRIGGER", "ACTION", "FUNCTION", "PROCEDURE"}, is)
-	case s.mayHaveBody && is("BEGIN"):
-		s.inBody = true
-	}
-	s.tokens++
-	s.before, s.last = s.last, token
-	return false
-}
 
 // Span is the place of a statement in a script, from its first token to the end of its semicolon.
 type Span struct{ Start, End int }
@@ -43,7 +10,7 @@ type Span struct{ Start, End int }
 // Split returns the complete statements of a script, without empty ones. rest is the offset after the last semicolon that ends a
 // statement. What follows it may be blank, or a last statement without a semicolon.
 func Split(script string) (complete []Span, rest int) {
-	var splitter Splitter
+	var splitter aergosql.Splitter
 	start := -1
 	for _, t := range aergosql.Split(script) {
 		switch ends := splitter.Ends(script[t.Start:t.End]); {
@@ -83,7 +50,7 @@ func ParseScript(script string) ([]Statement, error) {
 		}
 		last := &list[len(list)-1]
 		if last.Text = script[start:span.End]; st.Kind != Query || last.Kind != Query {
-			last.Kind = Write
+			last.Kind, last.several = Write, true
 		}
 	}
 	return list, nil

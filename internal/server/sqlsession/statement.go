@@ -48,29 +48,9 @@ type Statement struct {
 	name   string // of a savepoint
 
 	message string // of SetMessage
+	several bool   // a Write of a script has more than one statement
+	locks   bool   // BEGIN IMMEDIATE, or a query FOR UPDATE
 	local   bool
-}
-
-// Verb returns the word, in upper case, that tells what a statement does: its first token, or the INSERT, REPLACE, UPDATE or DELETE
-// after its WITH clause. token returns the text of a token, and "" after the last one.
-func Verb(token func(i int) string) string {
-	first := strings.ToUpper(token(0))
-	for i, depth := 1, 0; first == "WITH" && token(i) != ""; i++ {
-		switch word := token(i); {
-		case word == "(":
-			depth++
-		case word == ")":
-			depth--
-		case depth == 0 && token(i-1) == ")":
-			switch word = strings.ToUpper(word); word {
-			case "INSERT", "REPLACE", "UPDATE", "DELETE":
-				return word
-			case "SELECT", "VALUES":
-				return first
-			}
-		}
-	}
-	return first
 }
 
 // Parse classifies one statement. It reads a statement that controls the transaction to its end. The other kinds are read when
@@ -78,7 +58,7 @@ func Verb(token func(i int) string) string {
 func Parse(text string) (Statement, error) {
 	p := newParser(text)
 	st := Statement{Text: text}
-	switch verb := Verb(p.Val); verb {
+	switch verb := aergosql.Verb(p.Val); verb {
 	case "INSERT", "REPLACE", "UPDATE", "DELETE", "REQUIRE", "LET", "IF", "ELSE", "ELSEIF", "FOR", "EMIT", "RETURN":
 		st.Kind = Write
 	case "CALL":
@@ -94,6 +74,9 @@ func Parse(text string) (Statement, error) {
 		}
 		err := p.control(&st)
 		return st, err
+	}
+	if st.Kind == Query {
+		st.Text, st.locks = CutLocking(text)
 	}
 	for i := range p.Tokens {
 		if strings.HasPrefix(p.Upper(i), "PRAGMA_") && p.Op(i+1, "(") && (p.Has(i-1, "FROM") || p.Has(i-1, "JOIN") || p.Op(i-1, ",")) && st.Kind == Query {
@@ -137,7 +120,7 @@ func (p *parser) control(st *Statement) error {
 		return err
 	case setsMessage:
 	case p.take("BEGIN"):
-		p.takeOne("DEFERRED", "IMMEDIATE", "EXCLUSIVE") // a transaction takes no lock: COMMIT checks what it has read
+		st.locks = !p.take("DEFERRED") && p.takeOne("IMMEDIATE", "EXCLUSIVE")
 		p.takeOne("TRANSACTION", "WORK")
 		st.Kind, st.Access = Begin, p.modes()
 	case p.take("START", "TRANSACTION"):
@@ -201,4 +184,19 @@ func (p *parser) modes() (access Access) {
 			p.at++
 		}
 	}
+}
+
+// CutLocking removes FOR UPDATE or FOR SHARE from the end of a query, and reports whether it was there.
+func CutLocking(query string) (string, bool) {
+	p := newParser(query)
+	end := len(p.Tokens)
+	for p.Op(end-1, ";") {
+		end--
+	}
+	for start := max(1, end-4); start < end; start++ {
+		if p.at = start; p.takeOne("FOR UPDATE", "FOR NO KEY UPDATE", "FOR SHARE", "FOR KEY SHARE") && p.at == end {
+			return query[:p.Tokens[start-1].End], true
+		}
+	}
+	return query, false
 }

@@ -16,12 +16,12 @@ import (
 // convertTimes checks each time.Time among the arguments against the type of its parameter. For a date or time it stays as it is,
 // and for a number it becomes milliseconds since 1970. Any other use is refused, because SQLite would store that number in a text
 // column, or compare it with a date in one, without an error.
-func convertTimes(r *repo.Repository, revision string, st Statement, args []any) ([]any, error) {
+func (s *Session) convertTimes(r *repo.Repository, revision string, st Statement, args []any) ([]any, error) {
 	if !slices.ContainsFunc(args, func(arg any) bool { _, is := valueOf(arg).(time.Time); return is }) {
 		return args, nil
 	}
 	p := newParser(st.Text)
-	uses, err := parameterUses(r, revision, p, args)
+	uses, err := s.parameterUses(r, revision, p, args)
 	if err != nil {
 		return nil, err
 	}
@@ -64,12 +64,15 @@ type parameterUse struct {
 }
 
 // parameterUses asks the binder for the type of each place that gets an argument. The places that any type fits come last.
-func parameterUses(r *repo.Repository, revision string, p *parser, args []any) ([]parameterUse, error) {
+func (s *Session) parameterUses(r *repo.Repository, revision string, p *parser, args []any) ([]parameterUse, error) {
 	infos, err := r.Ledger().Contracts(revision)
 	if err != nil {
 		return nil, err
 	}
 	present, err := Deployed(r.Ledger(), revision, infos)
+	if err == nil {
+		present, err = s.Contracts(r, present)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -14,6 +15,8 @@ type transaction struct {
 	implicit   bool // a write of a batch has begun it, and the end of the batch commits it
 	failed     bool // see Session.Fail
 	used       bool // a statement has read or written in it
+	locks      bool // its queries lock as writes do
+	plain      bool // SQLite has taken it over, see Session.plain
 	savepoints []savepoint
 	reads      []read // the queries since the first savepoint
 }
@@ -57,7 +60,9 @@ func (s *Session) Savepoints() int {
 // refuses all statements until its end or a ROLLBACK TO.
 func (s *Session) Fail() {
 	if s.tx != nil && !s.tx.implicit {
-		s.tx.failed = true
+		if s.tx.failed = true; len(s.tx.savepoints) == 0 { // it can never commit
+			s.tx.Rollback()
+		}
 		return
 	}
 	s.Reset()
@@ -93,7 +98,7 @@ func (s *Session) control(ctx context.Context, t Target, st Statement) (Result, 
 				return Result{}, err
 			}
 		}
-		s.tx.implicit = false // the earlier writes of the batch become part of the transaction
+		s.tx.implicit, s.tx.locks = false, st.locks // the earlier writes of the batch become part of the transaction
 		return Result{}, s.setAccess(st.Access)
 	case st.Kind == SetTransaction && (s.tx != nil || t.More):
 		return Result{}, s.setAccess(st.Access)
@@ -108,7 +113,22 @@ func (s *Session) control(ctx context.Context, t Target, st Statement) (Result, 
 	case s.tx == nil || s.tx.implicit:
 		return Result{}, fault.New(fault.NoActiveTransaction, "Begin a transaction first.", "a savepoint needs a transaction")
 	}
-	return Result{}, s.tx.savepoint(ctx, t.Repository, st)
+	if err := s.tx.savepoint(ctx, t.Repository, st); err != nil || !s.inPlain() {
+		return Result{}, err
+	}
+	verb := map[Kind]string{Savepoint: "SAVEPOINT ", Release: "RELEASE ", RollbackTo: "ROLLBACK TO "}[st.Kind]
+	_, err := s.plain.Run(ctx, s.plainTarget(t), verb+aergosql.Name(st.name))
+	return Result{}, err
+}
+
+// beginImplicit begins a transaction unless one is open.
+func (s *Session) beginImplicit(t Target) (err error) {
+	if s.tx == nil {
+		if err = s.begin(t); err == nil {
+			s.tx.implicit = true
+		}
+	}
+	return err
 }
 
 func (s *Session) begin(t Target) error {
@@ -116,6 +136,7 @@ func (s *Session) begin(t Target) error {
 	if err != nil {
 		return err
 	}
+	tx.Authorize = t.Authorize
 	s.tx = &transaction{progress: progress{Transaction: *tx, readOnly: s.IsReadOnly(t.ReadOnly), message: messages{s.message, s.message}}}
 	return nil
 }
@@ -136,22 +157,37 @@ func (s *Session) setAccess(access Access) error {
 // commit ends the transaction, whether or not its writes can be committed.
 func (s *Session) commit(t Target) (Result, error) {
 	tx := s.tx
-	if s.Reset(); tx.failed {
+	if tx.failed {
+		s.Reset()
 		return Result{RolledBack: true}, nil
-	}
-	if len(tx.schema) > 0 {
+	} else if len(tx.schema) > 0 && tx.writes == 0 {
+		s.Reset()
 		return s.commitSchema(t, tx)
 	}
-	call, writes, err := tx.Call(t.Repository)
+	defer s.Reset()
+	submitted, err := s.submitWrites(context.Background(), t)
+	if err == nil {
+		s.message = tx.message.kept
+	}
+	return Result{Submitted: submitted}, err
+}
+
+func (s *Session) submitWrites(ctx context.Context, t Target) (submitted bool, err error) {
+	if s.inPlain() {
+		if err := s.tx.Check(t.Repository); err != nil {
+			return false, err
+		}
+		done, err := s.plain.Run(ctx, s.plainTarget(t), "COMMIT")
+		return done.Submitted, err
+	} else if err := s.applySchema(ctx, t); err != nil {
+		return false, err
+	}
+	call, writes, err := s.tx.Call(t.Repository)
 	if err == nil && writes {
-		call.Message = tx.message.now
+		call.Message = s.tx.message.now
 		_, err = t.Submit(call)
 	}
-	if err != nil {
-		return Result{}, err
-	}
-	s.message = tx.message.kept
-	return Result{Submitted: writes}, nil
+	return writes && err == nil, err
 }
 
 // repeatReads adds queries to the transaction again after a ROLLBACK TO has removed them. The client still knows their answers, so
@@ -161,6 +197,9 @@ func (tx *transaction) repeatReads(ctx context.Context, r *repo.Repository, read
 		rows, err := tx.Query(ctx, r, q.text, q.args...)
 		if err == nil {
 			err = rows.Close()
+		}
+		if fault.Is(err, fault.NoSuchEntry) || fault.Is(err, fault.InvalidQuery) { // it has read a table or column that the rollback has removed
+			continue
 		}
 		if err != nil {
 			tx.failed = true

@@ -50,11 +50,14 @@ type Pipeline struct {
 	trees      []*lane // the lanes with a working tree, most recently used first
 	treeDir    string  // with Config.TempTrees, it is empty until the first tree is opened
 	treesReady bool    // this process has checked treeDir
+
+	scratch Scratch
 }
 
 // New returns the pipeline of a ledger. It touches no file yet.
 func New(c Config) *Pipeline {
 	p := &Pipeline{config: c, ledger: c.Ledger, slots: make(chan struct{}, maxTrees), lanes: map[branch.ID]*lane{}}
+	p.scratch.p, p.scratch.shared = p, map[any]io.Closer{}
 	if !c.TempTrees {
 		p.treeDir = c.TreeDir
 	}
@@ -65,7 +68,7 @@ func New(c Config) *Pipeline {
 func (p *Pipeline) Close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	var errs []error
+	errs := []error{p.scratch.clear()}
 	for _, l := range p.trees {
 		errs = append(errs, l.closeTree())
 	}

@@ -114,6 +114,7 @@ func (p *Pipeline) resetTreesLocked() (files int, err error) {
 		l.treeDir = ""
 	}
 	p.trees = nil
+	_ = p.scratch.clear()                                          // it is removed, too
 	old, _ := filepath.Glob(filepath.Join(p.treeDir, "*", "*.db")) // there may be none
 	if err = os.RemoveAll(p.treeDir); err == nil {                 // removes only the link if the folder is a link
 		err = MarkFolder(p.treeDir)

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
@@ -25,24 +26,38 @@ type Typed struct {
 	Text     string         // the action, see sqlcontract.IsTyped
 	Args     map[string]any // the values of its parameters
 	Writes   bool           // it can change rows or emit events
+	Acts     bool           // it has a CALL or an EMIT, which row changes cannot stand for
+	Steps    int            // the statements of the action
+	Dialect  int            // of the contract
 	Types    []string       // of the columns that it returns, as sqlcontract.Rows.Types gives those of dialect 2
 }
 
 // Rewrite converts one statement to the form that a call signs. It moves the values into parameters, and spells out the columns of
 // an INSERT and of a star. args bind the statement's parameters as in a query. The new parameters are numbered from after+1.
 func Rewrite(state Catalog, sql string, after int, args []any) (Typed, error) {
+	return newRewriter(state, sql, after, args).rewrite(false)
+}
+
+func newRewriter(state Catalog, sql string, after int, args []any) *rewriter {
 	s := aergosql.PlainText("statement", terminated(sql))
 	s.Tokens = aergosql.Split(s.Text)
-	w := &rewriter{Source: s, state: state, given: args, used: make([]bool, len(args)), n: after, args: map[string]any{}, names: map[string]string{}}
+	return &rewriter{Source: s, state: state, given: args, used: make([]bool, len(args)), n: after, args: map[string]any{}, names: map[string]string{}, sources: map[string]int{}}
+}
+
+func (w *rewriter) rewrite(once bool) (Typed, error) {
+	s, state := w.Source, w.state
 	if err := w.find(); err != nil {
 		return Typed{}, locate(s, nil, err)
+	}
+	if once {
+		w.contract = ir.RunOnce(w.contract)
 	}
 	outline, unparsed := sqltype.OutlineOf(s.Text, compiler.SchemaOf(w.contract))
 	if err := w.write(outline); err != nil {
 		return Typed{}, locate(s, nil, err)
 	}
-	t := Typed{Contract: w.contract.Name, Text: w.out.String(), Args: w.args}
-	if most := compiler.ArgumentLimit(w.contract.Dialect); len(t.Args) > most {
+	t := Typed{Contract: w.contract.Name, Dialect: w.contract.Dialect, Text: w.out.String(), Args: w.args}
+	if most := compiler.ArgumentLimit(ir.LimitsOf(w.contract)); len(t.Args) > most {
 		return t, fault.New(fault.ContractTooLarge, "Split the statement, or load the rows into a new contract: aergo import FILE", "the statement has %d values, but a transaction can have at most %d", len(t.Args), most)
 	}
 	with, err := state.CompileAdhoc(w.contract, t.Text, t.Args)
@@ -57,7 +72,8 @@ func Rewrite(state Catalog, sql string, after int, args []any) (Typed, error) {
 		return t, locate(s, nil, w.syntaxError(unparsed))
 	}
 	for st := range with.Action(t.Text).Statements() {
-		t.Writes = t.Writes || st.Call != nil || st.Emit != nil || st.Query != nil && !st.Query.ReadOnly
+		t.Acts, t.Steps = t.Acts || st.Call != nil || st.Emit != nil, t.Steps+1
+		t.Writes = t.Writes || t.Acts || st.Query != nil && !st.Query.ReadOnly
 		if st.Query != nil && ir.TypingOf(st.Query).Results != nil {
 			t.Types = slicesx.Map(ir.TypingOf(st.Query).Results, ir.TypeName)
 		}
@@ -87,14 +103,15 @@ type rewriter struct {
 	out      strings.Builder
 	cuts     [][2]int // pairs of corresponding offsets in out and in the statement
 
-	given []any             // arguments
-	named map[string]int    // the positions of the named ones, from 1
-	used  []bool            // for each argument: a parameter has taken it
-	place int               // the highest position of a parameter so far, as SQLite numbers them
-	n     int               // number of the last parameter
-	args  map[string]any    // by the names of the text's parameters
-	open  map[string]any    // the arguments whose cell depends on the type of their parameter
-	names map[string]string // parameter as typed -> name in the text
+	given   []any             // arguments
+	named   map[string]int    // the positions of the named ones, from 1
+	used    []bool            // for each argument: a parameter has taken it
+	place   int               // the highest position of a parameter so far, as SQLite numbers them
+	n       int               // number of the last parameter
+	args    map[string]any    // by the names of the text's parameters
+	open    map[string]any    // the arguments whose cell depends on the type of their parameter
+	names   map[string]string // parameter as typed -> name in the text
+	sources map[string]int    // see rewritten
 }
 
 // find finds the contract: that of the written table, or of the first one that is read.
@@ -136,6 +153,8 @@ func (w *rewriter) use(contract string) (err error) {
 	}
 	if w.contract, _, err = w.state.Contract(contract); err == nil && w.contract == nil {
 		err = ir.NoContractError(contract)
+	} else if err == nil && w.contract.Plain() != nil {
+		err = plaindb.NeedsSession(contract)
 	}
 	return err
 }
@@ -173,7 +192,7 @@ func (w *rewriter) write(outline sqltype.Outline) error {
 			if x, _ := v.(string); !utf8.ValidString(x) {
 				return w.Fail(fault.ContractSyntax, t.Start, "save the script as UTF-8", "this text is not UTF-8")
 			}
-			if ok {
+			if ok && (w.n < compiler.MaxArguments || !ir.CompilationOf(w.contract).Once) { // a text that is not signed may keep its values
 				list = append(list, replacement{t.Start, t.End, ":" + w.next(v)})
 			}
 		}

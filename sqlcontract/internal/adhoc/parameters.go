@@ -63,6 +63,7 @@ func (w *rewriter) parameter(i int) (string, error) {
 		return "", w.Fail(fault.ArgumentMismatch, w.Offset(i), "pass an integer, a text, bytes or NULL", "the parameter %s is a %T, which a contract of dialect 1 cannot store", typed, v)
 	}
 	name := w.next(cell)
+	w.sources[name] = k
 	if _, text := cell.(string); !text && w.contract.Dialect > 1 && ir.ParameterType(v) == sqltype.Open {
 		if w.open == nil {
 			w.open = map[string]any{}

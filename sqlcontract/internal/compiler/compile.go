@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -15,7 +16,16 @@ import (
 // Compile parses a contract and prepares all its SQL once against an empty database with the contract's schema. It stops at
 // the first error.
 func Compile(name, source string) (*ir.Contract, error) {
-	return compile(name, source, options{dialect: aergosql.DialectOf(source)})
+	if !plaindb.Is(source) {
+		return compile(name, source, options{dialect: aergosql.DialectOf(source)})
+	} else if err := ir.CheckContractName(name, false); err != nil {
+		return nil, err
+	}
+	schema, err := plaindb.Parse(name, source)
+	if err != nil {
+		return nil, err
+	}
+	return ir.OfPlain(schema), nil
 }
 
 // CompileDialect1 is Compile for engine 1, which knows no other dialect.

@@ -20,7 +20,7 @@ func CompileAdhoc(c *ir.Contract, text string, args map[string]any, limit uint64
 	if err != nil {
 		return nil, err
 	}
-	names, err := parametersOf(s)
+	names, err := parametersOf(s, ArgumentLimit(ir.LimitsOf(c)))
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +36,8 @@ func CompileAdhoc(c *ir.Contract, text string, args map[string]any, limit uint64
 	if p.i < len(p.Tokens) || len(a.Body) == 0 {
 		return nil, p.unexpected("expected a statement")
 	}
-	cc := &compiler{parser: p, auth: NewAuthorizer(c), longest: longestLiteral(c), workLimit: max(1, min(limit, WorkLimit(c.Dialect)))}
+	cc := &compiler{parser: p, auth: NewAuthorizer(c), longest: longestLiteral(c), workLimit: max(1, min(limit, WorkLimit(ir.LimitsOf(c))))}
+	cc.auth.Once = ir.CompilationOf(c).Once
 	defer cc.close()
 	defer func() { err = cc.recordWork(with, err) }()
 	if err := cc.openSchema(); err != nil {
@@ -62,7 +63,7 @@ func CompileAdhoc(c *ir.Contract, text string, args map[string]any, limit uint64
 	for _, q := range p.pending {
 		maps.Copy(ir.CompilationOf(with).AdhocTypes, q.settled)
 		q.q.Offset += ir.CompilationOf(with).AdhocOffset
-		ir.ProgramOf(q.q).Adhoc = true
+		ir.ProgramOf(q.q).Adhoc, ir.ProgramOf(q.q).Once = true, cc.auth.Once
 	}
 	for st := range a.Statements() {
 		st.Offset += ir.CompilationOf(with).AdhocOffset
@@ -91,6 +92,9 @@ func (c *compiler) openSchema() error {
 		return err
 	}
 	c.conn.SetAuthorizer(nil)
+	if c.auth.Once {
+		Widen(c.conn)
+	}
 	if err := c.declare(c.contract.Schema); err != nil {
 		return err
 	}
@@ -100,7 +104,7 @@ func (c *compiler) openSchema() error {
 
 // parametersOf gives the names of the parameters, in the order of their first use. They are the
 // variables that neither a LET nor a FOR declares.
-func parametersOf(s *aergosql.Source) (names []string, err error) {
+func parametersOf(s *aergosql.Source, most int) (names []string, err error) {
 	known := map[string]bool{}
 	for i := range s.Tokens {
 		if w := s.Upper(i - 1); w == "LET" || w == "FOR" {
@@ -113,8 +117,8 @@ func parametersOf(s *aergosql.Source) (names []string, err error) {
 			continue
 		}
 		known[name] = true
-		if names = append(names, name); len(names) > ArgumentLimit(s.Dialect) {
-			return nil, s.Fail(fault.ContractTooLarge, t.Start, "split the statement", "more than %d parameters", ArgumentLimit(s.Dialect))
+		if names = append(names, name); len(names) > most {
+			return nil, s.Fail(fault.ContractTooLarge, t.Start, "split the statement", "more than %d parameters", most)
 		}
 	}
 	return names, nil

@@ -62,7 +62,7 @@ func (c *compiler) query(p *pending) error {
 		}
 	}
 	from, to := c.tokens(p)
-	if c.Dialect < 2 || strings.Contains(strings.ToUpper(p.q.SQL), "WITH") {
+	if c.Dialect < 2 && !c.auth.Once || strings.Contains(strings.ToUpper(p.q.SQL), "WITH") {
 		c.steps += uint64(len(p.q.SQL)) * uint64(len(p.q.SQL)) / workLength
 	}
 	c.auth.noOwnFunctions = p.use == useCheck // a new version could change a function behind a protected INVARIANT

@@ -109,3 +109,10 @@ func SetLimits(c *sqlite.Conn, dialect int) error {
 	}
 	return sqlfunc.Replace(c)
 }
+
+// Widen lets a connection prepare statements as large as those of dialect 2. See ir.RunOnce.
+func Widen(conn *sqlite.Conn) {
+	conn.Limit(sqlite.LimitVariable, maxArguments.in(2))
+	conn.Limit(sqlite.LimitVDBEOp, maxProgram.in(2))
+	conn.Limit(sqlite.LimitSQLLength, maxSQL.in(2))
+}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/engine/function"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -15,6 +16,9 @@ import (
 
 // compilation has what the compiler records about a whole contract.
 type compilation struct {
+	Plain *plaindb.Schema // see Contract.Plain
+	Once  bool            // see RunOnce
+
 	Work        uint64 // estimated microseconds of compiling; a deploy pays gas for them
 	AdhocOffset int    // offset in Source of the ad-hoc statements that were compiled into the contract, or 0
 
@@ -30,6 +34,7 @@ func CompilationOf(c *Contract) *compilation { return &c.compilation }
 
 // program describes SQLite's program for a query. It decides the query's gas.
 type program struct {
+	Once         bool // see RunOnce
 	Weight       sqlfunc.Weight
 	Instructions int  // including those of triggers and foreign-key actions
 	Adhoc        bool // the query is part of ad-hoc statements, so the executor caches it only for a while
@@ -102,4 +107,19 @@ func AddColumnRead(o *RowOf, column string) {
 	if !slices.Contains(o.reads, column) {
 		o.reads = append(o.reads, column)
 	}
+}
+
+// RunOnce returns a copy of a contract whose ad-hoc statements may use every function, because nobody replays them.
+func RunOnce(c *Contract) *Contract {
+	once := *c
+	once.compilation.Once = true
+	return &once
+}
+
+// LimitsOf returns the dialect whose limits hold for the statements of a contract.
+func LimitsOf(c *Contract) int {
+	if c.compilation.Once {
+		return 2
+	}
+	return c.Dialect
 }

@@ -149,7 +149,7 @@ func (c *Contract) Table(name string) *Table {
 
 // sameName tells whether a name stands for one that a contract declares.
 func sameName(c *Contract, declared, name string) bool {
-	return len(declared) == len(name) && (declared == name || c.Dialect > 1 && strings.EqualFold(declared, name))
+	return len(declared) == len(name) && (declared == name || (c.Dialect > 1 || c.Plain() != nil) && strings.EqualFold(declared, name))
 }
 
 // FindObject returns the schema object of a type and name, or nil.

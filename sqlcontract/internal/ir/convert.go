@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
@@ -20,6 +21,9 @@ func IsBasicType(typ string) bool {
 
 // Argument converts a cell that a caller has given to a type of dialect 2. It never rounds a DECIMAL.
 func Argument(v any, typ string) (any, error) {
+	if text, is := v.(string); is && plaindb.IsLoose(typ) {
+		return plaindb.Affinity(typ).Parse(text), nil
+	}
 	to := sqlvalue.Of(typ)
 	if s, is := v.(string); is && !ValidText(s) {
 		return nil, &sqlvalue.Error{Cause: sqlvalue.InvalidText, What: "a text must be UTF-8 without zero bytes"}

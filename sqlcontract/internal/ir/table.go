@@ -99,6 +99,3 @@ func FindColumn(t *Table, name string) *Column {
 	}
 	return nil
 }
-
-// MaxRow is the size of the largest row on engine 2, in bytes: the longest value, and 1 MiB for the others.
-const MaxRow = 17 << 20

@@ -30,8 +30,8 @@ type oldTable struct {
 	state          *Stored // set once the table is open
 }
 
-// maxAsOf is how many tables a query can read AS OF other revisions. It is SQLite's limit for the tables of a join.
-const maxAsOf = 64
+// MaxAsOf is how many tables a query can read AS OF other revisions. It is SQLite's limit for the tables of a join.
+const MaxAsOf = 64
 
 // tablesAsOf finds each table or view that the query reads AS OF another revision, and makes it a table of the
 // connection. SQLite gets the query with the names of these tables:
@@ -87,8 +87,8 @@ func (o *opening) tablesAsOf(e States, now func() *Stored, past Past) error {
 		if n < 0 {
 			n, t.state = len(o.old), e(t.root)
 			o.states = append(o.states, t.state)
-			if n == maxAsOf {
-				return fail(first, fault.New(fault.ContractTooLarge, "Split the query.", "a query can read at most %d tables AS OF other revisions", maxAsOf))
+			if n == MaxAsOf {
+				return fail(first, fault.New(fault.ContractTooLarge, "Split the query.", "a query can read at most %d tables AS OF other revisions", MaxAsOf))
 			}
 			if o.conn == nil {
 				if err := o.openNew(); err != nil {
@@ -164,7 +164,7 @@ func (o *opening) openOld(e States, t oldTable, name string) error {
 	if err != nil {
 		return err
 	}
-	if table := c.Table(t.name); table != nil && !statetable.NewLayout(c.Name, table).HasGenerated() {
+	if table := c.Table(t.name); table != nil && c.Plain() == nil && !statetable.NewLayout(c.Name, table).HasGenerated() {
 		return o.conn.CreateModule(name, oneTable(t))
 	}
 	rows, err := e.Query(o.ctx, e(t.root), Past{}, "SELECT * FROM "+aergosql.Name(t.contract)+"."+aergosql.Name(t.name))
@@ -174,7 +174,11 @@ func (o *opening) openOld(e States, t oldTable, name string) error {
 	defer rows.Close()
 	var columns []string
 	for i, column := range rows.Columns() {
-		columns = append(columns, aergosql.Name(column)+" "+statetable.StorageType(rows.Types()[i]))
+		declared := statetable.StorageType(rows.Types()[i])
+		if c.Plain() != nil {
+			declared = c.Plain().Declaration(t.name, i, rows.Types()[i])
+		}
+		columns = append(columns, aergosql.Name(column)+" "+declared)
 	}
 	// A view can have any number of rows, so they go to a temporary file.
 	if err := o.conn.Exec("CREATE TEMP TABLE " + aergosql.Name(name) + "(" + strings.Join(columns, ",") + "); BEGIN"); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
@@ -130,8 +131,8 @@ func (o *opening) open(functions []TableFunction, args []any) (err error) {
 	if longest < sqlfunc.MaxValue {
 		return fault.New(fault.InvalidQuery, "Ask for fewer columns at once.", "the query has too many expressions")
 	}
-	if r.conn.BoundMemory(0, nil); longest < ir.MaxRow && r.conn.BoundMemory(2*maxQueryMemory, errQueryMemory) { // sorters need memory, too
-		longest = ir.MaxRow
+	if r.conn.BoundMemory(0, nil); longest < rowset.MaxRow && r.conn.BoundMemory(2*maxQueryMemory, errQueryMemory) { // sorters need memory, too
+		longest = rowset.MaxRow
 	}
 	r.conn.Limit(sqlite.LimitLength, min(longest, maxQueryValue))
 	r.describe(o.bound.Columns)
@@ -199,7 +200,7 @@ func (o *opening) attach(name string) error {
 	}
 	ok := false
 	if err == nil {
-		ok, err = o.on.Attach(o.conn, name)
+		ok, err = o.on.Attach(o.conn, name, o.sql)
 	}
 	if err != nil {
 		return fmt.Errorf("opening contract %s for a query: %w", name, err)

@@ -28,6 +28,7 @@ type Rows struct {
 	err     error
 	present bool
 	held    [][]any // rows of an Answer, after the current one
+	stream  Stream  // has the rows after those, or nil
 	changed int
 }
 
@@ -36,6 +37,19 @@ func (a Answer) Result(ctx context.Context) *Rows {
 	types := make([]string, len(a.Columns))
 	copy(types, a.Types)
 	return &Rows{ctx: ctx, columns: a.Columns, types: types, held: append([][]any{nil}, a.Rows...), changed: a.Changed}
+}
+
+// A Stream gives rows one by one, and then nil.
+type Stream interface {
+	Next() ([]any, error)
+	Close() error
+}
+
+// Followed is Result for an answer whose rows go on in a stream.
+func (a Answer) Followed(ctx context.Context, by Stream) *Rows {
+	rows := a.Result(ctx)
+	rows.stream = by
+	return rows
 }
 
 // TypeNames returns the types of dialect 2 that the binder has found for n columns.
@@ -85,7 +99,12 @@ func (r *Rows) Next() bool {
 		r.held = r.held[1:]
 		return true
 	}
-	r.held = nil
+	if r.held = nil; r.stream != nil && r.err == nil {
+		var row []any
+		row, r.err = r.stream.Next()
+		r.held = [][]any{row}
+		return row != nil
+	}
 	if r.err != nil || r.st == nil {
 		return false
 	}
@@ -130,6 +149,10 @@ func (r *Rows) Err() error { return r.err }
 
 // Close frees the query. It may be called at any time and more than once.
 func (r *Rows) Close() error {
+	if stream := r.stream; stream != nil {
+		r.stream = nil
+		return stream.Close()
+	}
 	st, conn := r.st, r.conn
 	r.st, r.held, r.conn = nil, nil, nil
 	if conn == nil {

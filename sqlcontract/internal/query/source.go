@@ -21,8 +21,8 @@ type Source interface {
 	SawErased() bool
 	// Prepare prepares the connection.
 	Prepare(conn *sqlite.Conn) error
-	// Attach attaches a contract as a schema. It gives false if there is no such contract.
-	Attach(conn *sqlite.Conn, name string) (bool, error)
+	// Attach attaches a contract as a schema for a query. It gives false if there is no such contract.
+	Attach(conn *sqlite.Conn, name, query string) (bool, error)
 	// Contracts lists all names, system contracts too.
 	Contracts() ([]string, error)
 	// Contract returns the contract of a name, or nil.
@@ -85,6 +85,17 @@ func NewStored(state *prolly.Map, names func() ([]string, error), find func(name
 
 // States returns the state with a root.
 type States func(root objectstore.Hash) *Stored
+
+// Attach implements Source. A plain database needs SQLite's own tables, so the query gets a copy of those that it names.
+func (p *Stored) Attach(conn *sqlite.Conn, name, query string) (bool, error) {
+	c, err := p.find(name)
+	if c == nil || err != nil {
+		return false, err
+	} else if c.Plain() == nil {
+		return p.Reader.Attach(conn, name)
+	}
+	return true, p.AttachPlain(conn, c.Plain(), query)
+}
 
 // Contracts implements Source.
 func (p *Stored) Contracts() ([]string, error) { return p.names() }

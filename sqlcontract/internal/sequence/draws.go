@@ -39,6 +39,9 @@ func (e *Error) Error() string { return e.Code + " " + e.Text }
 
 // Draws has what one run of a transaction has generated so far.
 type Draws struct {
+	Overflows bool // the reservation has no room for the keys of Continue
+
+	reserve   func(Sequence) (Span, error) // see Continue
 	reserved  Reservation
 	account   objectstore.Account
 	sequences []*drawing
@@ -108,6 +111,11 @@ func (all *Draws) Key(host Host, c *ir.Contract, table, column string) (int64, e
 		return 0, err
 	}
 	for {
+		if all.reserve != nil && d.beyond == 0 {
+			if key, ok, err := all.reserveKey(host, d); ok || err != nil {
+				return key, err
+			}
+		}
 		key, reserved, err := all.advance(host, d)
 		if err != nil {
 			return 0, err
@@ -250,3 +258,36 @@ func (all *Draws) Lacking() (list []Need) {
 	}
 	return list
 }
+
+// Continue returns the draws for the next statement of an open transaction, which reserves each key when it needs it. all stays as it is.
+func (all *Draws) Continue(reserve func(Sequence) (Span, error)) *Draws {
+	next := NewDraws(all.reserved, all.account)
+	next.reserve, next.Overflows = reserve, all.Overflows
+	for name, d := range all.byName {
+		next.byName[name] = &drawing{Sequence: d.Sequence, beyond: d.beyond, next: d.next}
+		next.sequences = append(next.sequences, next.byName[name])
+	}
+	for name, at := range all.sites {
+		next.sites[name] = new(*at)
+	}
+	return next
+}
+
+// reserveKey reserves the next free key. ok is false if it has to come from the seed.
+func (all *Draws) reserveKey(host Host, d *drawing) (key int64, ok bool, err error) {
+	for {
+		span, err := all.reserve(d.Sequence)
+		if err != nil || span.Count == 0 {
+			return 0, false, err
+		}
+		if taken, err := d.taken(host, span.First); err != nil || !taken {
+			with, fits := all.reserved.With(span)
+			all.reserved, all.Overflows = with, all.Overflows || !fits
+			d.use(span.First, true)
+			return span.First, true, err
+		}
+	}
+}
+
+// Reservation returns the reservation with which a replay generates the same keys, unless Overflows is set.
+func (all *Draws) Reservation() Reservation { return all.reserved }

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -136,4 +137,14 @@ func (r *Reader) Connect(_ string, args []string) (string, sqlite.Table, error) 
 	columns := slicesx.Map(t.Columns, func(c ir.Column) string { return aergosql.Name(c.Name) + " " + StorageType(c.Type) })
 	sql := "CREATE TABLE x(" + strings.Join(columns, ",") + ", PRIMARY KEY (" + aergosql.Names(t.KeyNames()...) + ")) WITHOUT ROWID"
 	return sql, &virtualTable{NewLayout(args[0], t), r}, nil
+}
+
+// AttachPlain attaches a copy of what a query can read of a plain database.
+func (r *Reader) AttachPlain(conn *sqlite.Conn, s *plaindb.Schema, query string) error {
+	excerpt, erased, err := plaindb.Version{Schema: s, Rows: r.state}.Excerpt(query)
+	if err != nil {
+		return err
+	}
+	r.sawErased = r.sawErased || erased
+	return errors.Join(conn.AttachCopy(s.Name, excerpt), excerpt.Close())
 }

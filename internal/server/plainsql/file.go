@@ -1,0 +1,122 @@
+// Package plainsql runs SQL on a plain database. SQLite runs each statement as it is, on a file that all connections to the database share, and that follows
+// the head of its branch. At COMMIT the written rows are compared with the ledger and signed. SQLite commits only after the ledger has.
+package plainsql
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// file is the shared copy of a plain database.
+type file struct {
+	path string
+
+	// mu guards the fields below. It is taken after the mutex of a Conn.
+	mu      sync.Mutex
+	conn    *sqlite.Conn    // applies what others have committed to the ledger; nil when the repository has closed the file
+	version plaindb.Version // what SQLite has committed
+	writer  *Conn           // is in a write transaction, or nil
+}
+
+// connect opens the file. It is a cache, so it never waits for the disk.
+func (f *file) connect(o sqlite.Options) (*sqlite.Conn, error) {
+	o.WAL = true
+	conn, err := sqlite.Open(f.path, o)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(conn.AllowLegacySQL(), conn.Exec("PRAGMA synchronous = OFF; PRAGMA temp_store = FILE")); err != nil {
+		return nil, errors.Join(err, conn.Close())
+	}
+	return conn, nil
+}
+
+// database is a plain database in an open repository.
+type database struct {
+	repo.Plain
+	engine *sqlcontract.Engine
+	name   string
+}
+
+func (d database) head() (plaindb.Version, error) {
+	head, err := d.Head()
+	if err != nil {
+		return plaindb.Version{}, err
+	}
+	return d.engine.Plain(head.State, d.name)
+}
+
+// file returns the shared file, which may be behind the head.
+func (d database) file() (*file, error) {
+	shared, err := d.Shared(func(path string) (io.Closer, error) {
+		head, err := d.head()
+		if err != nil {
+			return nil, err
+		}
+		f := &file{path: path}
+		if f.version, err = d.Copy(head.Schema, path); err != nil { // update writes all rows then, and meets any error that matters
+			f.version, f.path = plaindb.Missing(d.name, head.Rows), path+".new"
+		}
+		if f.conn, err = f.connect(sqlite.Options{NoPreupdate: true}); err != nil {
+			return nil, err
+		} else if err := f.update(d, head); err != nil {
+			return nil, errors.Join(err, f.Close())
+		}
+		return f, nil
+	})
+	f, _ := shared.(*file)
+	return f, err
+}
+
+// Close implements io.Closer. A transaction that is open on the file can still end.
+func (f *file) Close() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	conn := f.conn
+	f.conn = nil
+	return conn.Close()
+}
+
+// follow brings the file to the head of its branch, unless a transaction writes it. The caller holds mu.
+func (f *file) follow(d database) error {
+	block, err := d.Head()
+	if err != nil || f.writer != nil || f.conn == nil || block.State == f.version.Rows.Root() {
+		return err
+	}
+	head, err := d.engine.Plain(block.State, d.name)
+	if err != nil {
+		return err
+	}
+	if same, err := f.version.Equal(head); err != nil || !same {
+		return cmp.Or(err, f.update(d, head))
+	}
+	f.version = head
+	return nil
+}
+
+func (f *file) update(d database, to plaindb.Version) error {
+	w, err := plaindb.NewWriter(f.conn)
+	if err := cmp.Or(err, f.conn.Exec("BEGIN IMMEDIATE")); err != nil {
+		return err
+	}
+	defer w.Release()
+	if err = w.Update(f.version, to); err == nil {
+		err = d.AssignRanges(f.conn, to)
+	}
+	if err == nil {
+		err = f.conn.Exec("COMMIT")
+	}
+	if err != nil {
+		return errors.Join(fmt.Errorf("reading plain database %s: %w", d.name, err), f.conn.Rollback(), f.conn.ForgetSchema())
+	}
+	f.version = to
+	return nil
+}

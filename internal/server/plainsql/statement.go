@@ -1,0 +1,215 @@
+package plainsql
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// statement is a prepared statement with what the authorizer has learnt about it.
+type statement struct {
+	*sqlite.Stmt
+	conn      *sqlite.Conn
+	sql, tail string // the script that begins with it, and the rest of that
+	writes    bool
+	streaming bool // its rows are being read
+
+	control, savepoint string   // BEGIN, COMMIT or ROLLBACK, or SAVEPOINT with BEGIN, RELEASE or ROLLBACK
+	alters             bool     // it may change the schema
+	tables             []string // that it creates, alters or drops
+	pragma, value      string
+}
+
+// statements has the prepared statements of a connection.
+type statements struct {
+	cached    map[string]*statement // those that are not in use
+	preparing *statement
+	refusal   error             // of the authorizer
+	pragmas   map[string]string // the settings of the connection, for a new file
+}
+
+const (
+	maxCached     = 128
+	maxCachedText = 16 << 10
+)
+
+// prepare returns the first statement of a script, or nil if it has none.
+func (c *Conn) prepare(sql string) (*statement, error) {
+	if c.written == nil && !c.reading {
+		if err := c.follow(); err != nil {
+			return nil, err
+		}
+	}
+	if s := c.cached[sql]; s != nil {
+		delete(c.cached, sql)
+		return s, nil
+	}
+	text, tail := aergosql.FirstStatement(sql)
+	if text == "" {
+		return nil, nil
+	}
+	s := &statement{conn: c.conn, sql: sql, tail: tail}
+	if len(text) >= len("VACUUM") && strings.EqualFold(text[:len("VACUUM")], "VACUUM") && len(aergosql.Split(text)) <= 2 {
+		text = "PRAGMA incremental_vacuum" // the ledger has no free pages, and its rows keep their rowids
+	}
+	c.preparing, c.refusal = s, nil
+	st, rest, err := c.conn.Prepare(text)
+	if c.preparing = nil; err != nil {
+		return nil, err
+	}
+	if s.Stmt, s.tail = st, rest+s.tail; s.pragma == "journal_mode" && s.value != "" { // as for any file whose mode cannot change, the result says which it has
+		st.Finalize()
+		if s.Stmt, _, err = c.conn.Prepare("PRAGMA journal_mode"); err != nil {
+			return nil, err
+		}
+	}
+	s.writes = s.alters || s.pragma == "" && !s.ReadOnly()
+	return s, nil
+}
+
+// release resets a statement, and keeps it unless preparing it has an effect.
+func (c *Conn) release(s *statement) {
+	if s.streaming = false; s.Reset() != nil || s.conn != c.conn || s.alters || s.pragma != "" || len(s.sql) > maxCachedText || c.cached[s.sql] != nil {
+		s.Finalize()
+		return
+	}
+	if len(c.cached) == maxCached {
+		for _, old := range c.cached {
+			old.Finalize()
+		}
+		clear(c.cached)
+	}
+	c.cached[s.sql] = s
+}
+
+// These PRAGMAs could damage the file, block other connections, or change the whole process.
+var fixedPragmas = strings.Fields(`writable_schema schema_version ignore_check_constraints locking_mode temp_store_directory data_store_directory hard_heap_limit
+	soft_heap_limit default_cache_size auto_vacuum`)
+
+// These PRAGMAs change what the statements of a connection do.
+var keptPragmas = strings.Fields("foreign_keys recursive_triggers case_sensitive_like legacy_alter_table query_only")
+
+// setUp gives a new connection its settings.
+func (c *Conn) setUp() error {
+	sql := c.Setup
+	for name, value := range c.pragmas {
+		sql += ";PRAGMA " + name + " = " + aergosql.Name(value)
+	}
+	for sql != "" {
+		text, tail := aergosql.FirstStatement(sql)
+		if sql = tail; !strings.Contains(aergosql.Fold(text), "journal_mode") {
+			if err := c.conn.Exec(text); err != nil {
+				return c.explain(err)
+			}
+		}
+	}
+	return nil
+}
+
+// authorize describes the statement that is being prepared. A virtual table also prepares statements while another one runs.
+func (c *Conn) authorize(a sqlite.Action, first, second, _, _ string) sqlite.Verdict {
+	s := c.preparing
+	if s == nil {
+		s = &statement{}
+	}
+	switch a {
+	case sqlite.ActionTransaction:
+		s.control = first
+	case sqlite.ActionSavepoint:
+		s.control, s.savepoint = "SAVEPOINT "+first, aergosql.Fold(second)
+	case sqlite.ActionAttach:
+		return c.refuse("ATTACH and VACUUM INTO are")
+	case sqlite.ActionPragma:
+		return c.authorizePragma(s, aergosql.Fold(first), second)
+	case sqlite.ActionCreateTable, sqlite.ActionDropTable, sqlite.ActionAlterTable:
+		table := cmp.Or(second, first)
+		if s.alters, s.tables = true, append(s.tables, table); c.preparing == nil && c.written != nil {
+			c.noteSchema(table)
+		}
+	case sqlite.ActionCreateIndex, sqlite.ActionCreateTrigger, sqlite.ActionCreateView, sqlite.ActionCreateVTable, sqlite.ActionAnalyze,
+		sqlite.ActionDropIndex, sqlite.ActionDropTrigger, sqlite.ActionDropView, sqlite.ActionDropVTable:
+		if s.alters = true; c.preparing == nil && c.written != nil { // SQLite has prepared an IF EXISTS again
+			c.noteSchema()
+		}
+	}
+	return sqlite.Allow
+}
+
+func (c *Conn) authorizePragma(s *statement, name, value string) sqlite.Verdict {
+	switch {
+	case value != "" && slices.Contains(fixedPragmas, name):
+		return c.refuse("changing PRAGMA " + name + " is")
+	case name == "optimize", value != "" && (name == "user_version" || name == "application_id"):
+		s.alters = true
+	case value != "" && slices.Contains(keptPragmas, name) && !c.open:
+		if c.pragmas == nil {
+			c.pragmas = map[string]string{}
+		}
+		c.pragmas[name] = value
+	}
+	if text, _ := aergosql.FirstStatement(s.sql); strings.HasPrefix(aergosql.Fold(text), "pragma") || strings.HasPrefix(aergosql.Fold(text), "vacuum") {
+		s.pragma, s.value = cmp.Or(s.pragma, name), cmp.Or(s.value, value)
+	}
+	return sqlite.Allow
+}
+
+func (c *Conn) refuse(what string) sqlite.Verdict {
+	c.refusal = fault.New(fault.UnsupportedDatabase, "For a file of your own: aergo checkout "+c.Name+" FILE", "%s not possible in a plain database, because the ledger manages its files", what)
+	return sqlite.Deny
+}
+
+// arguments are those of a script. Each statement takes the next ones, or those with the names of its parameters.
+type arguments struct {
+	all   []any
+	taken int
+	named map[int]bool // those that were taken by name or number
+}
+
+func (a *arguments) bind(st *sqlite.Stmt) error {
+	n := st.ParamCount()
+	for i := 1; i <= n; i++ {
+		v, ok := a.valueFor(st.ParamName(i), i)
+		if !ok {
+			return fault.New(fault.ArgumentMismatch, "", "the parameter %s has no value", cmp.Or(st.ParamName(i), fmt.Sprint("?", i)))
+		} else if err := st.Bind(i, v); err != nil {
+			return err
+		}
+	}
+	a.taken += n
+	return nil
+}
+
+func (a *arguments) valueFor(name string, position int) (any, bool) {
+	if name != "" {
+		if number, err := strconv.Atoi(name[1:]); err == nil { // $2 may come before $1
+			position = number
+		} else if i := slices.IndexFunc(a.all, func(v any) bool { n, is := v.(sqlcontract.Named); return is && n.Name == name[1:] }); i >= 0 {
+			if a.named == nil {
+				a.named = map[int]bool{}
+			}
+			a.named[i] = true
+			return a.all[i].(sqlcontract.Named).Value, true
+		}
+	}
+	if position < 1 || a.taken+position > len(a.all) {
+		return nil, false
+	}
+	_, isNamed := a.all[a.taken+position-1].(sqlcontract.Named)
+	return a.all[a.taken+position-1], !isNamed
+}
+
+func (a *arguments) checkUsed() error {
+	for i, v := range a.all {
+		if _, isNamed := v.(sqlcontract.Named); !a.named[i] && (isNamed || i >= a.taken) {
+			return fault.New(fault.ArgumentMismatch, "", "the statement got %d values, but has no parameter for value %d", len(a.all), i+1)
+		}
+	}
+	return nil
+}

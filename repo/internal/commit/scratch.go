@@ -1,0 +1,180 @@
+package commit
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// scratchDir is the folder of Scratch among the working trees.
+const scratchDir = "open"
+
+// maxWorkspaces is the number of workspaces from which a transaction takes that of another one, which then has to write its rows again.
+const maxWorkspaces = 4
+
+// Scratch has the files in which open transactions run. They are copies, and end with the working trees.
+type Scratch struct {
+	p *Pipeline
+
+	mu     sync.Mutex   // taken after Pipeline.mu
+	dir    string       // "" until it is needed
+	idle   []*workspace // the least recently used first
+	shared map[any]io.Closer
+	era    int // counts the calls of clear
+}
+
+type workspace struct {
+	*sqlcontract.Workspace
+	dir  string
+	user any // nil: none
+	era  int
+}
+
+func (w *workspace) close() error { return errors.Join(w.Close(), os.RemoveAll(w.dir)) }
+
+// Scratch returns the files of open transactions.
+func (p *Pipeline) Scratch() *Scratch { return &p.scratch }
+
+// prepare checks the folder of the working trees, which also deletes what an earlier process has left here.
+func (s *Scratch) prepare() error {
+	s.p.mu.Lock()
+	defer s.p.mu.Unlock()
+	return s.p.prepareTreeDir(nil)
+}
+
+// newDir makes a folder. The caller holds mu.
+func (s *Scratch) newDir() (_ string, err error) {
+	if config := s.p.config; s.dir == "" && (config.TreeDir == "" || config.TempTrees) {
+		s.dir, err = os.MkdirTemp("", "aergo-")
+	} else if s.dir == "" {
+		s.dir = filepath.Join(config.TreeDir, scratchDir)
+	}
+	if err := cmp.Or(err, os.MkdirAll(s.dir, 0o700)); err != nil {
+		return "", err
+	}
+	return os.MkdirTemp(s.dir, "")
+}
+
+// WithWorkspace runs fn on a workspace, if possible on the one that the same user had last.
+func (s *Scratch) WithWorkspace(user any, fn func(*sqlcontract.Workspace) error) error {
+	w, err := s.take(user)
+	if err != nil {
+		return fmt.Errorf("making the files of a transaction: %w", err)
+	}
+	err = fn(w.Workspace)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if w.user = user; w.era != s.era || len(s.idle) > maxWorkspaces {
+		return errors.Join(err, w.close())
+	}
+	s.idle = append(s.idle, w)
+	return err
+}
+
+func (s *Scratch) take(user any) (w *workspace, err error) {
+	if err := s.prepare(); err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	i := s.indexOf(user)
+	if i < 0 {
+		i = s.indexOf(nil)
+	}
+	if i >= 0 || len(s.idle) >= maxWorkspaces {
+		i = max(i, 0)
+		w = s.idle[i]
+		s.idle = slices.Delete(s.idle, i, i+1)
+		return w, nil
+	}
+	if w = (&workspace{era: s.era}); s.p.config.TreeDir != "" {
+		if w.dir, err = s.newDir(); err != nil {
+			return nil, err
+		}
+	}
+	l := s.p.ledger
+	w.Workspace, err = sqlcontract.OpenWorkspace(sqlcontract.Options{Engine: l.Engine(), Ledger: l.ID(), Owner: l.Owner(), Dir: w.dir})
+	return w, err
+}
+
+// indexOf returns the newest idle workspace of a user, or -1.
+func (s *Scratch) indexOf(user any) int {
+	i := len(s.idle) - 1
+	for i >= 0 && s.idle[i].user != user {
+		i--
+	}
+	return i
+}
+
+// Forget makes the workspace of a user free for others.
+func (s *Scratch) Forget(user any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i := s.indexOf(user); i >= 0 {
+		s.idle[i].user = nil
+	}
+}
+
+// Discard closes the workspace of a user, which frees its memory.
+func (s *Scratch) Discard(user any) (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i := s.indexOf(user); i >= 0 {
+		err, s.idle = s.idle[i].close(), slices.Delete(s.idle, i, i+1)
+	}
+	return err
+}
+
+// Shared returns the object under a key. The first call makes it with open, which gets the path for a file.
+func (s *Scratch) Shared(key any, open func(path string) (io.Closer, error)) (io.Closer, error) {
+	if err := s.prepare(); err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	object, dir, err := s.shared[key], "", error(nil)
+	if object == nil {
+		dir, err = s.newDir()
+	}
+	era := s.era
+	if s.mu.Unlock(); object != nil || err != nil {
+		return object, err
+	}
+	made, err := open(filepath.Join(dir, "db")) // without the lock, because it takes long and uses a working tree
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(dir))
+	}
+	s.mu.Lock()
+	if s.shared[key] == nil && era == s.era {
+		defer s.mu.Unlock()
+		s.shared[key] = made
+		return made, nil
+	}
+	s.mu.Unlock()
+	if err := errors.Join(made.Close(), os.RemoveAll(dir)); err != nil {
+		return nil, err
+	}
+	return s.Shared(key, open)
+}
+
+// clear closes and deletes everything.
+func (s *Scratch) clear() (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, w := range s.idle {
+		err = errors.Join(err, w.Close())
+	}
+	for _, object := range s.shared {
+		err = errors.Join(err, object.Close())
+	}
+	_ = os.RemoveAll(s.dir) // on Windows a session may still have a file open, which the next process deletes
+	s.dir, s.idle, s.era = "", nil, s.era+1
+	clear(s.shared)
+	return err
+}

@@ -1,0 +1,169 @@
+package repo
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/txlock"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Plain is a plain database on a branch, or at another revision. It serves the working copy and the SQL sessions of this module. A program
+// uses a plain database through package sqldriver.
+type Plain struct {
+	r        *Repository
+	revision string
+	key      txlock.Key // its Branch is the id of a block if the revision is no branch
+	isBranch bool
+}
+
+// Plain returns the plain database with a name, which need not exist.
+func (r *Repository) Plain(revision, name string) (Plain, error) {
+	p := Plain{r: r, revision: revision, key: txlock.Key{Contract: name}}
+	if engine, err := r.ledger.CurrentEngine(); err != nil || engine < 2 {
+		return p, cmp.Or[error](err, fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "a plain database needs engine 2, and this ledger has engine 1"))
+	}
+	rec, err := r.ledger.Record(revision)
+	if p.key.Branch, p.isBranch = rec.ID, err == nil; !p.isBranch {
+		p.key.Branch, err = r.ledger.Resolve(revision)
+	}
+	return p, err
+}
+
+// Lock returns the lock that its writers take, and the table of locks.
+func (p Plain) Lock() (txlock.Key, *txlock.Table) { return p.key, &p.r.locks }
+
+// Head returns its newest block.
+func (p Plain) Head() (branch.Block, error) {
+	if !p.isBranch {
+		return p.r.ledger.History().Read(p.key.Branch)
+	}
+	return p.r.ledger.History().ReadHead(p.r.ledger.Store(), p.key.Branch)
+}
+
+// Shared returns the object that all its sessions share. open makes it, with the path of a new file. The repository closes it.
+func (p Plain) Shared(open func(path string) (io.Closer, error)) (io.Closer, error) {
+	return p.r.pipeline.Scratch().Shared(p.key, open)
+}
+
+// Copy writes some version with a schema to a new file, if a working tree has one. That is faster than writing its rows.
+func (p Plain) Copy(s *plaindb.Schema, path string) (v plaindb.Version, err error) {
+	return v, p.r.read(p.revision, func(t *sqlcontract.Tree, at branch.Block) error {
+		if err = t.MoveTo(at.State); err == nil {
+			v, err = t.CopyPlain(s, path)
+		}
+		return err
+	})
+}
+
+func (p Plain) rangesKey() []byte {
+	return fmt.Appendf(nil, "ranges/%x/%s", p.key.Branch, p.key.Contract)
+}
+
+// AssignRanges lets a SQLite database with a version count its keys in the ranges of the branch.
+func (p Plain) AssignRanges(conn *sqlite.Conn, v plaindb.Version) error {
+	ranges, err := p.ranges()
+	if err == nil {
+		ranges, err = ranges.Assign(conn, v)
+	}
+	if err != nil {
+		return err
+	}
+	return p.setRanges(ranges)
+}
+
+// ranges returns where this replica counts the AUTOINCREMENT keys of the branch.
+func (p Plain) ranges() (plaindb.Ranges, error) {
+	ranges := plaindb.Ranges{}
+	data, err := p.r.ledger.Store().Index(p.rangesKey())
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return ranges, nil
+	}
+	return ranges, cmp.Or(err, json.Unmarshal(data, &ranges))
+}
+
+// setRanges stores them, unless the revision takes no writes. It need not follow each key.
+func (p Plain) setRanges(ranges plaindb.Ranges) error {
+	stored, err := p.ranges()
+	if err != nil || !p.isBranch || p.r.ledger.Store().Writable() != nil || maps.EqualFunc(stored, ranges, plaindb.SameRange) {
+		return err
+	}
+	data, err := json.Marshal(ranges)
+	return cmp.Or(err, p.r.ledger.Store().Update(func(b objectstore.Batch) error { return b.SetIndex(p.rangesKey(), data) }))
+}
+
+// Call returns the call that commits what a comparison finds. some is false if that is nothing. owner has the lock, and signed gets the id of the last
+// transaction before that can take effect. Both may be nil.
+func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id objectstore.Hash) error) (call Call, some bool, err error) {
+	step, fits, err := c.Step()
+	if err != nil || fits && step.IsEmpty() {
+		return call, false, err
+	}
+	ranges, err := c.Ranges()
+	if err == nil {
+		err = p.setRanges(ranges)
+	}
+	if call = p.callOf(step); !fits && err == nil {
+		call.Args = nil
+		call.size, err = c.FileSize()
+		call.members = func(emit func(Call) error) error {
+			return c.Steps(func(step plaindb.Step) error { return emit(p.callOf(step)) })
+		}
+		call.unchanged = func(state objectstore.Hash) error { return p.Check(c.Old, state) }
+	}
+	call.owner, call.signed = owner, signed
+	return call, true, err
+}
+
+// Check fails (AG0444) unless a state has a version of the database.
+func (p Plain) Check(v plaindb.Version, state objectstore.Hash) error {
+	if v.Rows.Root() == state {
+		return nil
+	}
+	there, err := p.r.ledger.Engine().Plain(state, v.Name)
+	if err != nil {
+		return err
+	} else if same, err := v.Equal(there); !same {
+		return cmp.Or(err, changedError(v.Name))
+	}
+	return nil
+}
+
+func (p Plain) callOf(step plaindb.Step) Call {
+	call := rowsCall(p.key.Contract, append([]byte{}, step.Rows...))
+	if call.Branch = p.revision; step.Source != "" {
+		call.kind, call.Action, call.GasLimit = sqlcontract.KindDeploy, "", sqlcontract.MaxGas
+		call.Args["source"], call.Args[sqlcontract.BaseArg] = step.Source, step.Base
+	}
+	return call
+}
+
+// After returns a version after the transaction with these arguments, which are nil for a group. block has that transaction, or is zero. If it has brought nothing else, the result is
+// the block's version, and stored is true.
+func (p Plain) After(v plaindb.Version, args map[string]any, block objectstore.Hash) (next plaindb.Version, stored bool, err error) {
+	l := p.r.ledger
+	if !block.IsZero() {
+		b, err := l.History().Read(block)
+		if err != nil {
+			return v, false, err
+		}
+		if before, err := l.History().Read(b.Parents[0]); args == nil || err == nil && b.Transactions.Count == 1 && p.Check(v, before.State) == nil {
+			next, err = l.Engine().Plain(b.State, v.Name)
+			return next, true, err
+		}
+	}
+	var step plaindb.Step
+	step.Rows, _ = args[sqlcontract.RowsArg].([]byte)
+	step.Source, _ = args["source"].(string)
+	next, err = v.After(step, l.Engine().CompilePlain)
+	return next, false, err
+}

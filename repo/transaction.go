@@ -1,0 +1,321 @@
+package repo
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/txlock"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+	"github.com/aergo-git/aergo-git/ledger/history"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Transaction has the statements between BEGIN and COMMIT. They see one block and their own writes. Others see the writes only after Commit.
+//
+// Commit signs the statements as one call if they can be replayed. A merge runs them again, and excludes the call if a statement then returns other rows or
+// changes another number of rows. On engine 2, any other transaction is signed as the rows that it has changed.
+//
+// On engine 2 a transaction waits for those before it that use the same contracts, and sees the block after them. So end it with Commit or Rollback. If it is
+// idle for five seconds, or has only read and is older than one second, others go ahead. Commit then fails (AG0444) if they have changed what it has read,
+// so no update is lost. On engine 1 nobody waits.
+//
+// A Transaction can outlive the Repository. It is not safe for concurrent use. A copy of the struct is a savepoint: later statements on the original do not
+// affect it.
+type Transaction struct {
+	Branch string           // its name; empty: the current branch
+	Block  objectstore.Hash // the block that it sees
+	// Authorize is asked before a statement writes or locks a contract. It may be nil.
+	Authorize func(contract string) error
+
+	*begun
+	log      rowset.Log // all its changes
+	parts    []part     // before the open one
+	open     part
+	unsigned string              // a query that no replay could check
+	last     sqlcontract.Receipt // of its last write
+}
+
+// begun is what all copies of a transaction share.
+type begun struct {
+	who     objectstore.Account // @caller
+	created time.Time           // now()
+	engine  uint64
+	alone   bool // see Alone
+	reads   bool // its client has seen rows
+
+	stateAt, state objectstore.Hash // the block that it sees, and its state
+
+	owner *txlock.Owner
+	used  []string  // the contracts that it has read or written
+	on    *openedOn // nil until its first statement
+}
+
+// Begin begins a transaction on a branch for an account.
+func (r *Repository) Begin(branch string, who objectstore.Account) (*Transaction, error) {
+	head, err1 := r.ledger.Resolve(branch)
+	engine, err2 := r.ledger.CurrentEngine()
+	return &Transaction{Branch: branch, Block: head, begun: &begun{who: who, created: r.ledger.Now(), engine: engine}}, cmp.Or(err1, err2)
+}
+
+// Alone says that the transaction stands for one statement outside BEGIN, so a replay may give it another result. It returns t.
+func (t *Transaction) Alone() *Transaction {
+	t.alone = true
+	return t
+}
+
+// Rollback lets the transactions that wait for this one go on. After Commit it does nothing.
+func (t *Transaction) Rollback() {
+	if t.begun != nil && t.on != nil {
+		t.owner.Release()
+		t.on.r.pipeline.Scratch().Forget(t.begun)
+	}
+}
+
+// openedOn has what a transaction looks up once for each open repository.
+type openedOn struct {
+	signer
+	branch   string
+	isBranch bool
+	reserve  func(sqlcontract.Sequence) (sqlcontract.KeySpan, error)
+	proposed map[string]objectstore.Account // by contract, see sqlcontract.Request.ProposedTo
+}
+
+// enter begins a statement. Unless it fails, the caller must let the owner rest.
+func (t *Transaction) enter(r *Repository) error {
+	if t.begun == nil { // a program has filled in the struct
+		fresh, err := r.Begin(t.Branch, "")
+		if t.begun = fresh.begun; err != nil {
+			return err
+		}
+	}
+	if !t.owner.Of(&r.locks) {
+		t.owner, t.on = r.locks.NewOwner(), nil
+	}
+	if t.on == nil || t.on.branch != t.Branch {
+		rec, err := r.ledger.Record(t.Branch) // a write reports that it is no branch
+		t.on = &openedOn{signer: signer{r: r, identity: identity{account: t.who}, record: rec}, branch: t.Branch, isBranch: err == nil, proposed: map[string]objectstore.Account{}}
+		t.on.reserve = t.on.reserveOne(sqlcontract.Request{Account: t.who, Created: t.created})
+	}
+	if len(t.used) > 0 { // a savepoint may be older than the last lock
+		t.Block = t.stateAt
+	} else if t.stateAt != t.Block {
+		at, err := r.ledger.History().Read(t.Block)
+		if err != nil {
+			return err
+		}
+		t.state, t.stateAt = at.State, at.ID
+	}
+	t.owner.Busy()
+	return nil
+}
+
+// Lock waits until the transaction may write some contracts, as BEGIN IMMEDIATE and FOR UPDATE do. It returns the owner of its locks.
+func (t *Transaction) Lock(ctx context.Context, r *Repository, contracts ...string) (*txlock.Owner, error) {
+	if err := t.enter(r); err != nil {
+		return nil, err
+	}
+	defer t.owner.Rest()
+	return t.owner, t.lock(ctx, r, txlock.Write, contracts...)
+}
+
+// lock waits for contracts, and moves on to the head of the branch unless that changes what the transaction has seen.
+func (t *Transaction) lock(ctx context.Context, r *Repository, mode txlock.Mode, contracts ...string) error {
+	var fresh []string
+	for _, name := range contracts {
+		known := slices.Contains(t.used, name)
+		if t.engine < 2 || !t.on.isBranch || known && mode == txlock.Read {
+			continue
+		}
+		if mode == txlock.Write || t.authorize(name) == nil { // who cannot write keeps nobody waiting
+			if err := t.owner.Lock(ctx, txlock.Key{Branch: t.on.record.ID, Contract: name}, mode); err != nil {
+				return err
+			}
+		}
+		if !known {
+			fresh = append(fresh, name)
+		}
+	}
+	if len(fresh) == 0 {
+		return nil
+	}
+	head, err := r.ledger.History().ReadHead(r.ledger.Store(), t.on.record.ID)
+	if err == nil {
+		err = r.checkUnchanged(t.state, head.State, t.used)
+	}
+	if t.used = append(t.used, fresh...); err == nil {
+		t.Block, t.stateAt, t.state = head.ID, head.ID, head.State
+	} else if !fault.Is(err, fault.SerializationFailure) {
+		return err
+	}
+	return nil
+}
+
+func (t *Transaction) authorize(contract string) error {
+	if t.Authorize == nil {
+		return nil
+	}
+	return t.Authorize(contract)
+}
+
+// Query runs one statement in the transaction: a query, an INSERT, UPDATE or DELETE, or a CALL. A
+// statement that fails changes nothing, and the transaction goes on. Close the rows.
+func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args ...any) (rows *sqlcontract.Rows, err error) {
+	if err := t.enter(r); err != nil {
+		return nil, err
+	}
+	defer t.owner.Rest()
+	called, _ := sqlcontract.ParseCall(sql) // Typed reports what is wrong with it
+	if called != nil && t.onlyReturns(r, called) {
+		return t.callReadOnly(ctx, r, called, args)
+	}
+	s, refused := t.prepare(r, sql, args)
+	if refused == nil && s.Writes {
+		return t.write(ctx, r, s)
+	}
+	if err := t.lock(ctx, r, txlock.Read, r.ledger.Engine().ContractsIn(t.state, sql)...); err != nil {
+		return nil, err
+	}
+	if rows, err = t.read(ctx, r, sql, args); err != nil {
+		if refused == nil && t.writes() { // a step of an action, such as REQUIRE
+			return t.write(ctx, r, s)
+		} else if refused != nil && (called != nil || fault.Is(err, fault.ReadOnlyQuery) || sqlcontract.Writes(sql)) {
+			err = refused
+		}
+		return nil, err
+	}
+	if rows.Present() {
+		if err := t.noteRead(sql, s, refused == nil); err != nil {
+			return nil, errors.Join(err, rows.Close())
+		}
+	}
+	return rows, nil
+}
+
+// Peek runs a query on what the transaction sees. The transaction does not depend on the result, so use it only to describe a query.
+func (t *Transaction) Peek(ctx context.Context, r *Repository, sql string, args ...any) (*sqlcontract.Rows, error) {
+	if err := t.enter(r); err != nil {
+		return nil, err
+	}
+	defer t.owner.Rest()
+	return t.read(ctx, r, sql, args)
+}
+
+func (t *Transaction) writes() bool { return t.open.writes || len(t.parts) > 0 }
+
+func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args []any) (rows *sqlcontract.Rows, err error) {
+	if t.log == (rowset.Log{}) {
+		return r.Query(ctx, t.Block.String(), sql, args...)
+	}
+	return rows, t.inWorkspace(r, func(w *sqlcontract.Workspace) error {
+		rows, err = w.Query(ctx, history.Of(r.ledger, t.Block), sql, args...)
+		return err
+	})
+}
+
+// inWorkspace runs fn on a workspace that has the transaction's changes.
+func (t *Transaction) inWorkspace(r *Repository, fn func(*sqlcontract.Workspace) error) error {
+	return r.pipeline.Scratch().WithWorkspace(t.begun, func(w *sqlcontract.Workspace) error {
+		if w.Has(t.state, t.log) {
+			return fn(w)
+		}
+		rec, err1 := r.ledger.Record(t.Branch)
+		at, err2 := r.ledger.History().Read(t.Block)
+		if err := cmp.Or(err1, err2); err != nil {
+			return err
+		}
+		from, _, _ := r.pipeline.Head(rec.ID, r.slow) // without it, the workspace builds its files
+		block := sqlcontract.Block{Parent: t.state, Branch: rec.ID, Number: uint64(at.Number) + 1, Time: max(at.Time, t.created.UnixMilli()), Engine: t.engine}
+		if err := w.MoveTo(block, t.log, from); err != nil {
+			return err
+		}
+		return fn(w)
+	})
+}
+
+// statement is a prepared statement of a transaction.
+type statement struct {
+	sqlcontract.Typed
+	once bool // it cannot be replayed
+}
+
+func (t *Transaction) prepare(r *Repository, sql string, args []any) (s statement, err error) {
+	if t.writes() {
+		err = t.inWorkspace(r, func(w *sqlcontract.Workspace) (err error) {
+			s.Typed, s.once, err = w.Typed(sql, args...)
+			return err
+		})
+		return s, err
+	}
+	s.Typed, s.once, err = r.ledger.Engine().TypedOnce(t.state, t.engine, sql, args...)
+	return s, err
+}
+
+// onlyReturns reports whether a CALL names a READONLY action that returns rows.
+func (t *Transaction) onlyReturns(r *Repository, c *sqlcontract.CallStatement) bool {
+	contract, err := r.ledger.Engine().ContractAt(t.state, c.Contract)
+	if err != nil {
+		return false // Typed finds the same error
+	}
+	action := contract.Action(c.Action)
+	return action != nil && action.ReadOnly && len(action.Returns) > 0
+}
+
+// callReadOnly runs such an action.
+func (t *Transaction) callReadOnly(ctx context.Context, r *Repository, c *sqlcontract.CallStatement, args []any) (*sqlcontract.Rows, error) {
+	if err := t.lock(ctx, r, txlock.Read, c.Contract); err != nil {
+		return nil, err
+	}
+	call, err := r.callOfStatement(c, t.Block.String(), args, func(sql string, args ...any) (*sqlcontract.Rows, error) { return t.read(ctx, r, sql, args) })
+	if err != nil {
+		return nil, err
+	}
+	var receipt sqlcontract.Receipt
+	if !t.writes() {
+		receipt, err = r.CallReadOnly(ctx, t.Block.String(), t.who, call)
+	} else {
+		err = t.inWorkspace(r, func(w *sqlcontract.Workspace) (err error) {
+			receipt, err = w.CallReadOnly(sqlcontract.ReadCall{Contract: call.Contract, Action: call.Action, Args: call.Args, Account: t.who})
+			return cmp.Or(err, receiptError(receipt))
+		})
+	}
+	if err == nil {
+		err = t.noteRead(c.Text, statement{}, false)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return sqlcontract.Answer{Columns: receipt.Columns, Rows: receipt.Rows}.Result(ctx), nil
+}
+
+// Alter is [ledger.Ledger.Alter] on what the transaction sees. Deploy applies the result.
+func (t *Transaction) Alter(r *Repository, d sqlcontract.Draft, sql string) (next sqlcontract.Draft, err error) {
+	if !t.writes() {
+		return r.ledger.Alter(t.Block.String(), d, sql)
+	} else if err := t.enter(r); err != nil {
+		return d, err
+	}
+	defer t.owner.Rest()
+	return next, t.inWorkspace(r, func(w *sqlcontract.Workspace) error {
+		next, err = w.Alter(d, sql)
+		return err
+	})
+}
+
+// Deployed returns the newest version of each contract that the transaction has deployed.
+func (t *Transaction) Deployed() map[string]*sqlcontract.Contract {
+	deployed := map[string]*sqlcontract.Contract{}
+	for _, p := range t.parts {
+		if p.deploys != nil {
+			deployed[p.deploys.Name] = p.deploys
+		}
+	}
+	return deployed
+}
+
+// LastInsertID is [sqlcontract.Receipt.LastInsertID] for the last statement that has written.
+func (t *Transaction) LastInsertID() (key int64, ok bool) { return t.last.LastInsertID() }

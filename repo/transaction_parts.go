@@ -1,0 +1,194 @@
+package repo
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/txlock"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A transaction is signed in parts, and nearly always has one. A part is a deploy, or statements that are signed either as their text or as their row
+// changes. A statement that fits neither way begins another part: for example a CALL after an INSERT with random().
+
+// part has consecutive statements of a transaction.
+type part struct {
+	deploys  *sqlcontract.Contract
+	from, to rowset.Log
+	writes   bool
+
+	text           *textNode // its last statement; nil if noText
+	noText, noRows bool      // it cannot be signed in that way
+	steps, values  int       // of the text
+	size           int       // of the changes
+	gas            uint64
+	seed           objectstore.Hash
+	draws          *sqlcontract.Draws
+}
+
+// textNode is a list of statements that copies of a transaction share.
+type textNode struct {
+	sqlcontract.Typed
+	before *textNode
+}
+
+// Limits of the text of one call. Dialect 2 allows more values.
+const (
+	maxSteps  = 1024
+	maxValues = 1024
+)
+
+// addText adds a statement to the text, or notes that the part has none any more.
+func (p *part) addText(s statement, engine uint64) {
+	p.steps, p.values = p.steps+s.Steps, p.values+len(s.Args)
+	full := p.steps > maxSteps || p.values > maxValues && s.Dialect < 2 || p.size > rowset.PartSize && (!p.noRows || p.text != nil)
+	if p.noText = p.noText || s.once || p.text != nil && p.text.Contract != s.Contract || engine > 1 && (full || p.draws != nil && p.draws.Overflows); p.noText {
+		p.text = nil
+	} else {
+		p.text = &textNode{s.Typed, p.text}
+	}
+}
+
+// noteRead adds a query to the text, so that a replay checks its result. compiled is false if a contract could not run it.
+func (t *Transaction) noteRead(sql string, s statement, compiled bool) error {
+	next := t.open
+	switch next.addText(s, t.engine); {
+	case compiled && !next.noText:
+		t.open = next
+	case t.engine < 2 && t.writes():
+		return cannotRepeat(sql)
+	default:
+		t.unsigned = sql
+	}
+	t.reads = true
+	return nil
+}
+
+const upgradeAdvice = " Engine 2 has no such limit: aergo dd engine 2"
+
+func cannotRepeat(sql string) error {
+	return fault.New(fault.NotInTransaction, "Run the query before BEGIN or after COMMIT. Inside the transaction, a query can read only the contract that is written, and use only functions that contracts have: sum and count, but not avg."+upgradeAdvice,
+		"this query cannot be part of a transaction that writes, because COMMIT could not check whether its result is still the same: %s", sql)
+}
+
+// write runs a statement in the open part, or else in a new one.
+func (t *Transaction) write(ctx context.Context, r *Repository, s statement) (*sqlcontract.Rows, error) {
+	if err := t.authorize(s.Contract); err != nil {
+		return nil, err
+	} else if t.engine < 2 && t.unsigned != "" {
+		return nil, cannotRepeat(t.unsigned)
+	} else if t.engine < 2 && t.open.text != nil && t.open.text.Contract != s.Contract {
+		return nil, fault.New(fault.NotInTransaction, "Commit first. Or write the other contract through an action that the first one may CALL."+upgradeAdvice,
+			"a transaction writes the tables of one contract, and this one has used %s", t.open.text.Contract)
+	} else if err := t.lock(ctx, r, txlock.Write, s.Contract); err != nil {
+		return nil, err
+	}
+	next := *t
+	e, err := next.add(ctx, r, s)
+	if err == nil && next.open.noText && next.open.noRows { // the generated keys of a part depend on its seed, so the statement runs again
+		next = *t
+		next.endPart()
+		e, err = next.add(ctx, r, s)
+	}
+	if err != nil {
+		return nil, err
+	} else if next.open.noText && next.open.noRows {
+		return nil, fault.New(fault.RowChangesForbidden, "Compute the values with a query, and pass them as arguments, in smaller statements.",
+			"the statement cannot be replayed, and its row changes cannot be signed either, because %s", cmp.Or(e.NoRows, "it has a CALL or an EMIT"))
+	}
+	*t = next
+	t.last, t.reads = e.Receipt, t.reads || len(e.Answer.Columns) > 0
+	e.Answer.Columns = sqlcontract.NamesWithValues(e.Answer.Columns, s.Args)
+	return e.Answer.Result(ctx), nil
+}
+
+func (t *Transaction) endPart() {
+	if t.open.writes {
+		t.parts = append(slices.Clip(t.parts), t.open)
+	} else if t.open.text != nil {
+		t.unsigned = t.open.text.Text
+	}
+	t.open = part{from: t.log}
+}
+
+// add runs a statement in the open part.
+func (t *Transaction) add(ctx context.Context, r *Repository, s statement) (e sqlcontract.Effect, err error) {
+	p := &t.open
+	q := sqlcontract.Request{Kind: sqlcontract.KindCall, Contract: s.Contract, Action: s.Text, Args: s.Args, Reservation: sqlcontract.Reservation{Seed: p.seed}}
+	if err := r.seedIf(t.engine > 1, &q); err != nil {
+		return e, err
+	}
+	if e, err = t.run(ctx, r, sqlcontract.Input{Request: q, Once: s.once, Draws: p.draws, Reserve: t.on.reserve}); err != nil {
+		return e, err
+	}
+	p.to, p.writes, p.seed, p.draws, p.size, p.gas = t.log, true, q.Reservation.Seed, e.Draws, p.size+e.Size, p.gas+e.Gas
+	p.noRows = p.noRows || s.Acts || e.NoRows != "" || t.engine < 2
+	p.addText(s, t.engine)
+	return e, nil
+}
+
+// run runs a step in the workspace, and adds its changes to the log.
+func (t *Transaction) run(ctx context.Context, r *Repository, step sqlcontract.Input) (e sqlcontract.Effect, err error) {
+	step.Ledger, step.Account, step.Created = r.ledger.ID(), t.who, t.created
+	known := false
+	if step.ProposedTo, known = t.on.proposed[step.Contract]; !known || step.Kind == sqlcontract.KindDeploy {
+		t.on.state = t.state
+		if err := t.on.markProposal(&step.Request); err != nil {
+			return e, err
+		}
+		t.on.proposed[step.Contract] = step.ProposedTo
+	}
+	err = t.inWorkspace(r, func(w *sqlcontract.Workspace) (err error) {
+		e, err = w.Run(ctx, step)
+		return cmp.Or(err, receiptError(e.Receipt))
+	})
+	if err != nil {
+		return e, err
+	}
+	for _, name := range e.Used { // a CALL may reach other contracts
+		if t.engine > 1 && !slices.Contains(t.used, name) {
+			t.used = append(t.used, name)
+		}
+	}
+	t.log = e.Log
+	return e, nil
+}
+
+// Deploy applies the result of Alter in the transaction. It needs engine 2.
+func (t *Transaction) Deploy(ctx context.Context, r *Repository, d sqlcontract.Draft) error {
+	if err := t.enter(r); err != nil {
+		return err
+	}
+	defer t.owner.Rest()
+	if t.engine < 2 {
+		return fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "a transaction can change both tables and rows only on engine 2")
+	}
+	c, err1 := r.ledger.Engine().Compile(d.Contract, d.Source)
+	if err := cmp.Or(err1, t.lock(ctx, r, txlock.Write, d.Contract)); err != nil {
+		return err
+	}
+	if active, err := r.ledger.Engine().Contracts(t.state); err != nil || t.Deployed()[d.Contract] == nil && int64(active[d.Contract].Version) != d.Replaces {
+		return cmp.Or(err, changedError(d.Contract))
+	}
+	next := *t
+	next.endPart()
+	q := deployCall(c).request()
+	if err := r.seedIf(true, &q); err != nil {
+		return err
+	}
+	if _, err := next.run(ctx, r, sqlcontract.Input{Request: q}); err != nil || next.log == t.log { // as after IF NOT EXISTS
+		return err
+	}
+	next.open = part{deploys: c, writes: true, seed: q.Reservation.Seed}
+	next.endPart()
+	*t = next
+	return nil
+}
+
+func deployCall(c *sqlcontract.Contract) Call {
+	return Call{Contract: c.Name, Args: map[string]any{"source": c.Source}, GasLimit: sqlcontract.MaxGas, commitOf: commitOf{kind: sqlcontract.KindDeploy}}
+}

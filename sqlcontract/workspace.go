@@ -1,0 +1,246 @@
+package sqlcontract
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/adhoc"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/sequence"
+)
+
+// A Workspace runs the statements of an open transaction, each once, on a working tree of its own. It is a cache: a transaction is a stored state and a log
+// of changes, and MoveTo brings any workspace there. It is not safe for concurrent use.
+type Workspace struct {
+	tree    *Tree
+	block   Block      // its Parent is the stored state; zero if the tree's state is unknown
+	log     rowset.Log // the changes since then
+	session *Session   // has the last of these changes, which the tree's state lacks; may be nil
+
+	rewritten adhoc.Cache
+}
+
+// OpenWorkspace opens a workspace. Its folder is of no use afterwards.
+func OpenWorkspace(o Options) (*Workspace, error) {
+	t, err := OpenTree(o)
+	if err != nil {
+		return nil, err
+	}
+	t.unstored = true
+	return &Workspace{tree: t}, nil
+}
+
+// Close closes the files.
+func (w *Workspace) Close() error {
+	err := w.rollback()
+	for _, db := range w.tree.open {
+		err = errors.Join(err, db.close())
+	}
+	return err
+}
+
+func (w *Workspace) rollback() error {
+	s := w.session
+	if w.session, w.block.Parent = nil, (objectstore.Hash{}); s == nil {
+		return nil
+	}
+	return s.Rollback()
+}
+
+// Has reports whether the workspace is at a state and a log.
+func (w *Workspace) Has(state objectstore.Hash, log rowset.Log) bool {
+	return w.block.Parent == state && w.log == log && log != (rowset.Log{}) // without changes, it may have the block of another transaction
+}
+
+// MoveTo brings the workspace to the parent state of a block, and the changes of a log. It copies the files that it lacks from a tree, which may be nil.
+func (w *Workspace) MoveTo(b Block, log rowset.Log, from *Tree) (err error) {
+	changes, undo := w.log.Since(log)
+	if undo = undo && w.block.Parent == b.Parent && log != (rowset.Log{}); undo {
+		err = w.flush()
+	} else {
+		err = w.rollback()
+		w.tree.state = prolly.Load(w.tree.engine.nodes, b.Parent)
+		changes, _ = log.Since(rowset.Log{})
+	}
+	edits := slicesx.Map(rowset.Net(slices.Collect(changes)), func(c rowset.Change) prolly.Edit {
+		if undo {
+			return prolly.Edit{Key: c.Key, Value: c.Old}
+		}
+		return prolly.Edit{Key: c.Key, Value: c.New}
+	})
+	state, failed := w.tree.state.Apply(edits)
+	if err = cmp.Or(err, failed); err == nil {
+		w.tree.state, w.tree.from, w.block, w.log, w.rewritten = state, from, b, log, adhoc.Cache{}
+	}
+	return err
+}
+
+// flush moves the changes of the session to the tree, where queries see them.
+func (w *Workspace) flush() error {
+	s := w.session
+	if s == nil {
+		return nil
+	}
+	state, err := s.base.Apply(slicesx.Map(s.laid, func(r *RowChange) prolly.Edit { return prolly.Edit{Key: r.Key, Value: r.New} }))
+	if err != nil {
+		return errors.Join(err, w.rollback())
+	}
+	if w.session = nil; slices.ContainsFunc(s.began, func(db *database) bool { return db.conn != nil && db.conn.DeferredFKs() }) {
+		err, w.tree.state = s.Rollback(), state // SQLite would not commit, so the next use writes the rows again
+		return err
+	}
+	s.sealed = &Sealed{state: state}
+	return s.Commit()
+}
+
+func (w *Workspace) catalog() catalog { return catalog{engine: w.tree.engine, state: w.tree.state} }
+
+// Typed is Engine.TypedOnce in the workspace.
+func (w *Workspace) Typed(sql string, args ...any) (t Typed, once bool, err error) {
+	return w.catalog().typed(&w.rewritten, w.block.Engine, sql, args)
+}
+
+// CallReadOnly is Tree.CallReadOnly in the workspace.
+func (w *Workspace) CallReadOnly(c ReadCall) (Receipt, error) {
+	if err := w.flush(); err != nil {
+		return Receipt{}, err
+	}
+	c.Block = w.block
+	return w.tree.CallReadOnly(c)
+}
+
+// Alter is Engine.Alter in the workspace.
+func (w *Workspace) Alter(d Draft, sql string) (Draft, error) {
+	if err := w.flush(); err != nil {
+		return d, err
+	}
+	return adhoc.ApplyDDL(withoutPlain{w.catalog()}, w.block.Engine, d, sql)
+}
+
+// Query is Tree.QueryAt in the workspace.
+func (w *Workspace) Query(ctx context.Context, past Past, sql string, args ...any) (*Rows, error) {
+	if err := w.flush(); err != nil {
+		return nil, err
+	}
+	return w.tree.query(ctx, objectstore.Hash{}, func() *query.Stored { return w.tree.engine.pastState(w.tree.state) }, past, sql, args)
+}
+
+// Draws has the keys that the statements of a transaction have generated so far.
+type Draws = sequence.Draws
+
+// Input is a statement or a deploy for a workspace.
+type Input struct {
+	Request      // needs no Complete
+	Once    bool // see Engine.TypedOnce
+	// Draws is the Effect.Draws of the previous statement with the same Reservation, or nil. Reserve gives it one more key, or none.
+	Draws   *Draws
+	Reserve func(Sequence) (KeySpan, error)
+}
+
+// Effect is the result of a Input.
+type Effect struct {
+	Receipt Receipt
+	Answer  Answer
+	Log     rowset.Log // with its changes
+	Draws   *Draws
+	Used    []string // the contracts that it has used
+	Size    int      // of its changes, see rowset.Change.Size
+	Gas     uint64   // with the work that no receipt counts
+	NoRows  string   // why its changes cannot be signed as row changes, or ""
+}
+
+// flushRows is the number of changed rows from which the state map, which is more compact, takes them.
+const flushRows = 20_000
+
+// Run runs a step. The constraints that hold at the end of a transaction are not checked for a statement. If the step fails, the workspace stays as it was.
+func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
+	if w.session == nil {
+		if w.session, err = w.tree.Begin(w.block); err != nil {
+			return e, err
+		}
+	}
+	s := w.session
+	tx, err := w.transactionOf(step.Request)
+	if err != nil {
+		return e, err
+	}
+	s.open = &openStep{Input: step, ctx: ctx}
+	s.tried, s.more, s.effort, s.tally, s.libraries = &e.Answer, step.Kind == KindCall, 0, tally{}, libraries{}
+	done, f, err := s.execute(tx, nil)
+	if s.broken = cmp.Or(ctx.Err(), err); s.broken != nil {
+		return e, cmp.Or(w.rollback(), s.broken)
+	}
+	if e.Receipt, e.Draws, e.Gas = done.receipt, cmp.Or(s.open.drawn, step.Draws), s.effort; f != nil {
+		return e, nil
+	}
+	if e.Used = []string{step.Contract}; len(s.touched) > 1 {
+		e.Used = slices.Sorted(maps.Keys(s.touched))
+	}
+	db, prefix := s.touched[step.Contract], []byte{0xff}
+	for _, row := range done.rows {
+		if !bytes.HasPrefix(row.Key, prefix) {
+			if l := db.layoutOf(row.Key); l != nil {
+				prefix, e.NoRows = l.Prefix, cmp.Or(e.NoRows, refusesRowChanges(db.contract, l.Table))
+			}
+		}
+		s.lay(row)
+		w.log, e.Size = w.log.With(rowset.Change(row)), e.Size+rowset.Change(row).Size()
+	}
+	if e.Log = w.log; step.Kind == KindDeploy || len(s.laid) > flushRows {
+		w.rewritten, err = adhoc.Cache{}, w.flush()
+	}
+	return e, err
+}
+
+// openStep is the step that a session of a workspace runs.
+type openStep struct {
+	Input
+	ctx   context.Context
+	drawn *Draws // by its last attempt
+}
+
+// transactionOf returns a transaction without a signature. That of a statement is not even encoded.
+func (w *Workspace) transactionOf(q Request) (tx VerifiedTransaction, err error) {
+	if q.GasLimit = MaxGas; q.Kind == KindDeploy {
+		if err := w.tree.engine.complete(w.tree.state, &q); err != nil {
+			return tx, err
+		}
+		return (&Verifier{ledger: q.Ledger}).unsigned(q, nil)
+	}
+	d, err := w.session.find(q.Contract)
+	if d == nil {
+		return tx, cmp.Or(err, ir.NoContractError(q.Contract))
+	}
+	tx = VerifiedTransaction{id: q.Reservation.Seed, args: q.Args, raw: Transaction{Blind: q.Reservation.Seed[:]}, header: Header{
+		Kind: KindCall, Contract: q.Contract, Action: q.Action, Account: q.Account, Created: q.Created.UnixMilli(), GasLimit: MaxGas, Owners: []objectstore.Account{d.owner},
+	}}
+	if q.ProposedTo != "" {
+		tx.header.Extensions, err = tx.header.Extensions.With(proposalExtension, q.ProposedTo)
+	}
+	return tx, err
+}
+
+// EncodeRowChanges returns the RowsArg for changes of a contract's rows.
+func EncodeRowChanges(c *Contract, rows []rowset.Change) ([]byte, error) {
+	return rowset.Encode(rows, func(contract, table string) (rowset.Layout, error) {
+		if t := c.TableStoredAs(table); t != nil && contract == c.Name {
+			return ir.SignedLayout(t), nil
+		}
+		return rowset.Layout{}, fault.New(fault.NotDeployed, "", "contract %s has no table %s.%s", c.Name, contract, table)
+	})
+}
+
+// cancelled tells whether the client of a workspace has stopped the run, which may be nil.
+func (r *run) cancelled() bool {
+	return r != nil && r.s != nil && r.s.open != nil && r.s.open.ctx.Err() != nil
+}

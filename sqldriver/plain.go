@@ -1,0 +1,181 @@
+package sqldriver
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"database/sql/driver"
+	"errors"
+	"io"
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/server/plainsql"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// plainConn is a connection to a plain database. It converts values as the usual drivers for SQLite do.
+type plainConn struct {
+	*conn
+	sql      plainsql.Conn
+	readOnly bool // the open transaction is
+	submit   func(repo.Call) (repo.Result, error)
+}
+
+func newPlainConn(base *conn) *plainConn {
+	c := &plainConn{conn: base, sql: plainsql.Conn{Name: base.database, Setup: base.setup}}
+	// Once it is signed, a transaction is committed whatever becomes of its context.
+	c.submit = func(call repo.Call) (repo.Result, error) { return c.repo.Call(context.Background(), c.key, call) }
+	return c
+}
+
+func (c *plainConn) run(ctx context.Context, query string, args []driver.NamedValue) (plainsql.Result, error) {
+	t := plainsql.Target{Repository: c.repo, Revision: c.rev, Unwritable: c.unwritable(), Submit: c.submit}
+	if c.readOnly {
+		t.Unwritable = sqlsession.ErrReadOnly
+	}
+	res, err := c.sql.Run(ctx, t, query, arguments(args)...)
+	if e, is := errors.AsType[*sqlite.Error](err); is {
+		err = &sqliteError{int(e.Primary()), int(e.Code), err}
+	}
+	return res, err
+}
+
+// sqliteError has the result codes of SQLite in the fields in which GORM looks for them.
+type sqliteError struct {
+	Code, ExtendedCode int
+	error
+}
+
+func (e *sqliteError) Unwrap() error { return e.error }
+
+func (c *plainConn) Close() error { return errors.Join(c.sql.Close(), c.conn.Close()) }
+
+func (c *plainConn) Begin() (driver.Tx, error) {
+	return c.BeginTx(context.Background(), driver.TxOptions{})
+}
+
+func (c *plainConn) BeginTx(ctx context.Context, o driver.TxOptions) (driver.Tx, error) {
+	if err := checkIsolation(o); err != nil {
+		return nil, err
+	} else if _, err := c.run(ctx, "BEGIN", nil); err != nil {
+		return nil, err
+	}
+	c.readOnly = o.ReadOnly
+	return c, nil
+}
+
+func (c *plainConn) Commit() error   { return c.end("COMMIT") }
+func (c *plainConn) Rollback() error { return c.end("ROLLBACK") }
+
+func (c *plainConn) end(how string) error {
+	c.readOnly = false
+	_, err := c.run(context.Background(), how, nil)
+	return err
+}
+
+func (c *plainConn) Prepare(query string) (driver.Stmt, error) { return &stmt{c, query}, nil }
+
+func (c *plainConn) PrepareContext(ctx context.Context, query string) (driver.Stmt, error) {
+	return &stmt{c, query}, ctx.Err()
+}
+
+func (c *plainConn) ExecContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Result, error) {
+	res, err := c.run(ctx, query, args)
+	if err == nil {
+		err = sqlsession.Result{Rows: res.Rows}.Drain()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return result{affected: int64(res.Changed), key: res.LastInsertID, inserted: true}, nil
+}
+
+func (c *plainConn) QueryContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Rows, error) {
+	res, err := c.run(ctx, query, args)
+	if err != nil {
+		return nil, err
+	}
+	rows := cmp.Or(res.Rows, sqlcontract.Answer{}.Result(ctx))
+	return plainRows{rows, slicesx.Map(rows.Types(), scanType)}, nil
+}
+
+func (c *plainConn) CheckNamedValue(v *driver.NamedValue) (err error) {
+	v.Value, err = driver.DefaultParameterConverter.ConvertValue(v.Value)
+	switch x := v.Value.(type) {
+	case time.Time:
+		v.Value = x.Format(timeLayouts[0])
+	case []byte:
+		if x == nil {
+			v.Value = nil
+		}
+	}
+	return err
+}
+
+// timeLayouts has the forms of a time that SQLite reads, and that of time.Time.String. A time is written in the first.
+var timeLayouts = []string{
+	"2006-01-02 15:04:05.999999999-07:00", time.DateTime, time.RFC3339, time.DateOnly, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05",
+	"2006-01-02 15:04", "2006-01-02T15:04", "2006-01-02 15:04:05 -0700 MST",
+}
+
+// plainRows implements driver.Rows and the interfaces for column types.
+type plainRows struct {
+	*sqlcontract.Rows
+	types []reflect.Type
+}
+
+var timeType, boolType = reflect.TypeFor[sql.NullTime](), reflect.TypeFor[sql.NullBool]()
+
+// scanType returns the Go type for a column with a declared type.
+func scanType(declared string) reflect.Type {
+	switch declared = strings.ToUpper(declared); {
+	case declared == "DATE" || declared == "DATETIME" || declared == "TIMESTAMP":
+		return timeType
+	case declared == "BOOLEAN":
+		return boolType
+	case declared == "BLOB":
+		return reflect.TypeFor[[]byte]()
+	case strings.Contains(declared, "INT"):
+		return reflect.TypeFor[sql.NullInt64]()
+	case plaindb.AffinityOf(declared) == plaindb.Text:
+		return reflect.TypeFor[sql.NullString]()
+	case plaindb.AffinityOf(declared) == plaindb.Real:
+		return reflect.TypeFor[sql.NullFloat64]()
+	}
+	return reflect.TypeFor[any]()
+}
+
+func (r plainRows) Next(dest []driver.Value) error {
+	if !r.Rows.Next() {
+		return cmp.Or(r.Err(), io.EOF)
+	}
+	for i, v := range r.Values() {
+		dest[i] = v
+		if text, is := v.(string); is && r.types[i] == timeType {
+			dest[i] = timeOf(text)
+		}
+	}
+	return nil
+}
+
+// timeOf returns a text as a time, or as it is if it is none.
+func timeOf(text string) any {
+	wall, _, _ := strings.Cut(text, " m=") // the monotonic clock of time.Time.String
+	for _, layout := range timeLayouts {
+		if t, err := time.ParseInLocation(layout, wall, time.UTC); err == nil {
+			return t
+		}
+	}
+	return text
+}
+
+func (r plainRows) ColumnTypeDatabaseTypeName(i int) string { return r.Types()[i] }
+func (r plainRows) ColumnTypeScanType(i int) reflect.Type   { return r.types[i] }
+func (r plainRows) ColumnTypeNullable(int) (may, ok bool)   { return true, true }
