@@ -143,7 +143,7 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 	var report sqlcontract.Report
 	r.Observe(report.Observe)
 	name := call.Contract
-	if !sqlcontract.IsTyped(call.Action) { // the user has just typed the statement
+	if !sqlcontract.IsTyped(call.Action) && call.Action != "" { // the user has just typed the statement
 		name += "." + call.Action
 	}
 	res, done, err := a.runCall(r, key, call)
@@ -161,7 +161,7 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 	if format != "table" {
 		tell = a.Note // standard output is for rows
 	}
-	tell("%s %s  %s%s  %s  gas %d%s", a.Paint("32", "✓"), name, ranIn(res), a.onBranch(res.Branch), human.ChangeSummary(res.Changes), res.Receipt.Gas, feeText(res.Receipt)+repeated)
+	tell("%s %s  %s%s  %s  gas %d%s", a.Paint("32", "✓"), name, ranIn(res), a.onBranch(res.Branch), changeText(call, res), res.Receipt.Gas, feeText(res.Receipt)+repeated)
 	for _, e := range res.Receipt.Events {
 		tell("  %s", render.EventText(e))
 	}
@@ -414,4 +414,29 @@ func (a *app) callReadOnly(r *repo.Repository, rev string, call repo.Call) error
 		})
 	}
 	return a.PrintRows(receipt.Columns, receipt.Rows)
+}
+
+// changeText says what a call has changed, and how that was signed.
+func changeText(call repo.Call, res repo.Result) string {
+	text := human.ChangeSummary(res.Changes)
+	if call.IsGroup() {
+		return human.Plural(int(res.Receipt.Changed), "row") + " changed, signed as several transactions"
+	} else if call.Args[sqlcontract.RowsArg] == nil {
+		return text
+	} else if res.Changes == nil && call.Action != "" {
+		text = human.Plural(int(res.Receipt.Changed), "row") + " changed"
+	}
+	return text + ", signed as row changes"
+}
+
+// submitOrAsk signs and runs a call, and prints the result. The result is empty if the call is only requested.
+func (a *app) submitOrAsk(r *repo.Repository, call repo.Call) (repo.Result, error) {
+	if a.request != nil {
+		return repo.Result{}, a.ask(r, call)
+	}
+	key, err := a.key()
+	if err != nil {
+		return repo.Result{}, err
+	}
+	return a.submitCall(r, key, call)
 }

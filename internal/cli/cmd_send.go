@@ -13,6 +13,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/cli/copycmd"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/bridge"
@@ -263,6 +264,7 @@ type statusJSON struct {
 	jsonview.Status
 	Transfers []bridge.Transfer `json:"transfers,omitempty"` // see linkStatus
 	Problems  []health.Problem  `json:"problems,omitempty"`  // background work that fails
+	Copies    []copycmd.Status  `json:"working_copies,omitempty"`
 }
 
 // The most transfers that status shows for a coin and link: of those that are on their way, and of the others.

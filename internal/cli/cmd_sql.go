@@ -39,6 +39,7 @@ type sqlRun struct {
 func (a *app) sql(c *ucli.Context) error {
 	s := sqlRun{&shell.Shell{Printer: &a.Printer, Failed: a.keepGoing}, a}
 	s.Execute = s.runStatement
+	defer s.Session.Close()
 	s.Open = func(ctx context.Context) (*repo.Repository, error) {
 		a.ctx = ctx // on a terminal each statement has its own
 		return a.open()
@@ -95,7 +96,7 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 	var submitted repo.Result
 	t := s.target(r)
 	t.Submit = func(call repo.Call) (_ repo.Result, err error) {
-		submitted, err = s.submit(r, call)
+		submitted, err = s.a.submitOrAsk(r, call)
 		return submitted, err
 	}
 	if !s.Session.InTransaction() && (st.Kind == sqlsession.Query || st.Kind == sqlsession.Call) {
@@ -105,7 +106,11 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 	switch {
 	case err != nil:
 		return err
-	case res.Submitted && st.Kind == sqlsession.Write && !submitted.Transaction.IsZero():
+	case res.Unprinted && res.Rows != nil:
+		return s.PrintQuery(res.Rows)
+	case res.Unprinted && !res.Submitted && !s.Session.InTransaction():
+		s.Note("Nothing has changed.")
+	case res.Submitted && !res.Unprinted && st.Kind == sqlsession.Write && !submitted.Transaction.IsZero():
 		s.noteMatched(res, submitted.Changes)
 	case res.Submitted: // submit has printed the result
 	case res.Rows != nil:
@@ -158,18 +163,6 @@ func (s sqlRun) noteMatched(res sqlsession.Result, changes []ledger.RowDiff) {
 	} else if n != len(changes) {
 		s.Note("The statement matched %s.", human.Plural(n, "row"))
 	}
-}
-
-// submit signs and runs a call on the shell's branch, and prints the result. The result is empty if the call is only requested.
-func (s sqlRun) submit(r *repo.Repository, call repo.Call) (repo.Result, error) {
-	if s.a.request != nil {
-		return repo.Result{}, s.a.ask(r, call)
-	}
-	key, err := s.a.key()
-	if err != nil {
-		return repo.Result{}, err
-	}
-	return s.a.submitCall(r, key, call)
 }
 
 // alter applies CREATE, ALTER and DROP statements to the contract and deploys the result.

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/cli/copycmd"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -35,7 +36,12 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	account := a.account()
-	next := nextSteps(s, account != "", account == "" || producesMain(r, account))
+	copies, err := a.workingCopies().Statuses()
+	if err != nil {
+		return err
+	}
+	plain := func(name string) bool { return copycmd.IsPlain(r, name) }
+	next := nextSteps(s, account != "", account == "" || producesMain(r, account), plain)
 	links, transfers, err := a.linkStatus(r, s, account)
 	if err != nil {
 		return err
@@ -47,7 +53,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		if j.Store != nil && len(storeProblems) > 0 {
 			j.Store.Problem = cmp.Or(j.Store.Problem, storeProblems[0].Code, fault.StoreUnreachable)
 		}
-		return a.emit(statusJSON{j, transfers, problems})
+		return a.emit(statusJSON{j, transfers, problems, copies})
 	}
 	dir := s.Dir
 	if filepath.Base(dir) == ".aergo" {
@@ -68,7 +74,14 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		lines = append(lines, []string{"  key", a.chosenKey() + "  " + string(account)})
 	}
 	for _, k := range s.Contracts {
-		lines = append(lines, []string{"  contract", nameVersion(k) + "  by " + a.Who(k.Owner)})
+		kind := "  contract"
+		if plain(k.Name) {
+			kind = "  database"
+		}
+		lines = append(lines, []string{kind, nameVersion(k) + "  by " + a.Who(k.Owner)})
+	}
+	for _, c := range copies {
+		lines = append(lines, []string{"  file", c.String()})
 	}
 	ahead, err := a.aheadText(r)
 	if err != nil {
@@ -176,7 +189,7 @@ func (a *app) conductLines(t *repo.ValidatorStatus) (lines [][]string) {
 }
 
 // nextSteps returns the most likely next commands.
-func nextSteps(s repo.Status, hasKey, mayMerge bool) []string {
+func nextSteps(s repo.Status, hasKey, mayMerge bool, plain func(name string) bool) []string {
 	var next []string
 	if !hasKey {
 		next = append(next, "choose a key: aergo key list · aergo key new NAME, then --key NAME")
@@ -190,6 +203,8 @@ func nextSteps(s repo.Status, hasKey, mayMerge bool) []string {
 		next = append(next, "aergo diff main..."+s.Branch.Name+" · aergo request merge "+s.Branch.Name+" --into main")
 	case s.Branch.Name != "main":
 		next = append(next, "aergo diff main..."+s.Branch.Name+" · aergo switch main && aergo merge "+s.Branch.Name)
+	case plain(s.Contracts[0].Name):
+		next = append(next, "aergo checkout "+s.Contracts[0].Name+" FILE · aergo diff · aergo commit -m TEXT · aergo log")
 	default:
 		name := s.Contracts[0].Name
 		next = append(next, "aergo contract show "+name+" · aergo call "+name+".ACTION name=value… · aergo log")

@@ -47,6 +47,13 @@ func (a *app) switchTo(c *ucli.Context) error {
 		}
 		name = strings.TrimSpace(string(last))
 	}
+	start := name
+	if c.Bool("create") {
+		start = c.Args().Get(1)
+	}
+	if err := a.workingCopies().Guard(start); err != nil {
+		return err
+	}
 	if c.Bool("create") {
 		if _, err := a.createBranch(r, c, c.Args().Slice()); err != nil {
 			return err

@@ -2,27 +2,30 @@ package cli
 
 import (
 	"errors"
+	"path/filepath"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/copycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
 )
 
 // commands returns all commands, by family and in the order of aergo help -a.
 func (a *app) commands() []*ucli.Command {
+	copies := a.workingCopies()
 	hosts, past := a.hosts(), historycmd.Env{
-		Printer: &a.Printer, Ctx: a.ctx, Status: &a.status, Open: a.open, Close: a.close, InRepo: a.inRepo, Merges: a.merges,
+		Printer: &a.Printer, Ctx: a.ctx, Status: &a.status, Open: a.open, Close: a.close, InRepo: a.inRepo, Merges: a.merges, Uncommitted: copies.Uncommitted,
 		Emit: a.emit, Document: a.document, EmitLine: a.emitLine, ReadContract: a.readContract, BranchError: a.branchError, NoteBlock: a.noteBlock, KeyBegin: a.keyBegin,
 	}
 	verbs := []*ucli.Command{
-		a.initCommand(), a.cloneCommand(), hosts.JoinCommand(), a.publishCommand(), a.loginCommand(), a.keyCommand(), a.demoCommand(),
-		a.deployCommand(), a.callCommand(), a.sendCommand(), a.requestCommand(), a.submitCommand(), a.giveCommand(), a.fetchCommand(), a.pullCommand(), a.pushCommand(), a.followCommand(), a.syncCommand(), a.remoteCommand(), a.importCommand(), a.exportCommand(), a.queryCommand(), a.sqlCommand(), a.statusCommand(),
+		a.initCommand(), a.cloneCommand(), copies.TrackCommand(), hosts.JoinCommand(), a.publishCommand(), a.loginCommand(), a.keyCommand(), a.demoCommand(),
+		a.deployCommand(), a.callCommand(), a.sendCommand(), a.requestCommand(), copies.Following(a.submitCommand()), a.giveCommand(), copies.Following(a.fetchCommand()), copies.Guarded(a.pullCommand()), copies.Following(a.pushCommand()), a.followCommand(), a.syncCommand(), a.remoteCommand(), a.importCommand(), a.exportCommand(), a.queryCommand(), copies.Following(a.sqlCommand()), a.statusCommand(),
 		a.putCommand(), a.lsCommand(), a.getCommand(), a.catCommand(), a.rmCommand(),
-		a.logCommand(), a.showCommand(), past.DiffCommand(), past.BlameCommand(), past.GrepCommand(), past.BisectCommand(), past.WhatIfCommand(), past.EventsCommand(), a.onCommand(), a.dbCommand(), a.contractCommand(), a.testCommand(),
-		a.branchCommand(), a.switchCommand(), a.tagCommand(), a.approveCommand(), a.mergeCommand(), a.conflictsCommand(), a.resolveCommand(),
-		a.cherryPickCommand(), a.revertCommand(), a.rebaseCommand(), a.undoCommand(), past.ReflogCommand(), a.gcCommand(),
+		copies.CommitCommand(), copies.CheckoutCommand(), a.logCommand(), a.showCommand(), past.DiffCommand(), past.BlameCommand(), past.GrepCommand(), past.BisectCommand(), past.WhatIfCommand(), past.EventsCommand(), a.onCommand(), a.dbCommand(), a.contractCommand(), a.testCommand(),
+		a.branchCommand(), copies.Following(a.switchCommand()), a.tagCommand(), a.approveCommand(), copies.Guarded(a.mergeCommand()), a.conflictsCommand(), a.resolveCommand(),
+		copies.Guarded(a.cherryPickCommand()), copies.Guarded(a.revertCommand()), copies.Guarded(a.rebaseCommand()), copies.Guarded(a.undoCommand()), past.ReflogCommand(), a.gcCommand(),
 		hosts.InviteCommand(), hosts.TeamCommand(), hosts.OrgCommand(), hosts.DeviceCommand(),
 		a.withContractRoles(a.orLocal(hosts.AccessCommand(), a.localAccess)), a.orLocal(hosts.RemoveCommand(), a.localRemove),
 		a.identityCommand(), a.grantCommand(), a.revokeCommand(), a.visibilityCommand(), a.eraseCommand(), a.peersCommand(), a.banCommand(), a.serveCommand(), a.nodeCommand(), a.storeCommand(), a.tokenCommand(), a.directoryCommand(), a.verifyCommand(), a.proofCommand(), a.licenceCommand(), a.bundleCommand(), a.gitCommand(), a.linkCommand(),
@@ -75,5 +78,16 @@ func (a *app) prepare(parent string, c *ucli.Command) {
 				return err
 			}
 		}
+	}
+}
+
+// workingCopies returns what the commands for working copies need.
+func (a *app) workingCopies() copycmd.Env {
+	return copycmd.Env{
+		Printer: &a.Printer, Ctx: a.ctx, Dir: a.repoDir, Open: a.open, Current: a.openCurrent, Close: a.close, Submit: a.submitOrAsk, Extended: a.extended, Document: a.document,
+		Path: func(given string) string {
+			path, _ := filepath.Abs(a.absolutePath(given)) // without a current folder, no ledger was found either
+			return path
+		},
 	}
 }

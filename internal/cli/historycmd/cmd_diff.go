@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -21,7 +22,7 @@ import (
 // DiffCommand returns aergo diff.
 func (a Env) DiffCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "diff", Usage: "show rows that differ", ArgsUsage: "A B [TABLE] | A...B [TABLE]", Category: "work",
+		Name: "diff", Usage: "show rows that differ; without revisions, those of the working copies", ArgsUsage: "[A B [TABLE] | A...B [TABLE]]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "exit-code", Usage: "exit with status 1 if there is a difference"},
 			&ucli.BoolFlag{Name: "stat", Usage: "print only how many rows differ"},
@@ -32,13 +33,11 @@ func (a Env) DiffCommand() *ucli.Command {
 }
 
 func (a Env) diff(c *ucli.Context) error {
-	format, err := a.RowFormat()
-	if err != nil {
-		return err
-	}
 	r, err := a.Open()
 	if err != nil {
 		return err
+	} else if c.NArg() == 0 {
+		return a.diffUncommitted(c)
 	}
 	from, to, table, sinceBase := c.Args().Get(0), c.Args().Get(1), c.Args().Get(2), false
 	if x, y, ok := strings.Cut(from, ".."); ok {
@@ -82,11 +81,56 @@ func (a Env) diff(c *ucli.Context) error {
 	if c.Bool("exit-code") && len(rows) > 0 {
 		*a.Status = 1
 	}
-	switch {
-	case a.JSON:
+	if a.JSON {
 		return a.Emit(jsonview.Diff{From: jsonview.ID(x), To: jsonview.ID(y), Changes: jsonview.Rows(rows)})
+	} else if listed, err := a.printDiff(c, rows); !listed || !sinceBase {
+		return err
+	}
+	return a.diffCalls(r, x, y)
+}
+
+type uncommittedJSON struct {
+	Schema  []plaindb.SchemaChange `json:"schema"`
+	Changes []jsonview.Row         `json:"changes"`
+}
+
+// diffUncommitted prints what aergo commit would sign.
+func (a Env) diffUncommitted(c *ucli.Context) error {
+	schema, rows, err := a.Uncommitted()
+	if err != nil {
+		return err
+	} else if c.Bool("files") {
+		return fault.New(fault.InvalidArgument, "aergo diff A B --files", "--files needs revisions")
+	}
+	if c.Bool("exit-code") && len(schema)+len(rows) > 0 {
+		*a.Status = 1
+	}
+	if a.JSON {
+		return a.Emit(uncommittedJSON{append([]plaindb.SchemaChange{}, schema...), jsonview.Rows(rows)})
+	}
+	format, _ := a.RowFormat() // printDiff reports the error
+	for _, change := range schema {
+		if format != "table" || c.Bool("stat") {
+			a.Note("Changed: %s", human.Clean(change.Name))
+			continue
+		}
+		for i, sql := range []string{change.Old, change.New} {
+			for line := range strings.Lines(sql) {
+				a.Say("%c %s", "-+"[i], human.Clean(strings.TrimSpace(line)))
+			}
+		}
+	}
+	_, err = a.printDiff(c, rows)
+	return err
+}
+
+// printDiff prints rows as the flags ask. listed is true if that is a list for people.
+func (a Env) printDiff(c *ucli.Context, rows []ledger.RowDiff) (listed bool, err error) {
+	switch format, err := a.RowFormat(); {
+	case err != nil:
+		return false, err
 	case format != "table":
-		return a.diffTable(rows)
+		return false, a.diffTable(rows)
 	case len(rows) == 0 && c.Bool("files"):
 		a.Say("No files differ.")
 	case len(rows) == 0:
@@ -97,11 +141,9 @@ func (a Env) diff(c *ucli.Context) error {
 		a.diffFiles(rows)
 	default:
 		a.Merges().DiffLines(rows)
-		if sinceBase {
-			return a.diffCalls(r, x, y)
-		}
+		return true, nil
 	}
-	return nil
+	return false, nil
 }
 
 // diffCalls prints the number of calls between the revisions. If the log lists all of them, it also

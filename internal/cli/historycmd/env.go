@@ -8,6 +8,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -27,6 +29,8 @@ type Env struct {
 	ReadContract             func(name, file string) (string, sqlcontract.Modules, error)
 	KeyBegin                 func(r *repo.Repository, rev, contract, table string, text []string, whole bool) ([]any, error)
 	NoteBlock                func(r *repo.Repository, rev string)
+	// Uncommitted returns what has changed in the working copies.
+	Uncommitted func() ([]plaindb.SchemaChange, []ledger.RowDiff, error)
 	// BranchError adds advice to the error for an unknown branch.
 	BranchError func(r *repo.Repository, name string, err error) error
 }

@@ -61,6 +61,8 @@ var flagHabits = map[string][]habit{
 		{"--grep -S", "grep searches the whole history", "aergo grep TEXT"},
 	},
 	"branch":      {{"-a --all -r -v -vv -l --list --show-current", "branch already lists all branches and marks the current one", "aergo branch"}, {"--contains", "log lists the blocks that a branch has and the current one lacks", "aergo log ..BRANCH"}},
+	"commit":      {{"--amend", "blocks cannot be changed, but undo removes those that nobody else has", "aergo undo"}, {"-a -am --all", "commit always signs all changes", "aergo commit -m TEXT"}},
+	"checkout":    {{"-b -B", "switch changes the branch", "aergo switch -c NEW"}},
 	"diff":        {{"--cached --staged", "nothing is staged, because each call is stored in a block at once", "aergo diff BLOCK~1 BLOCK"}},
 	"merge":       {{"-X -s --strategy", "a merge runs the calls again, and --consistent compares cells", "aergo merge BRANCH --dry-run"}},
 	"cherry-pick": {{"-x -n -e", "the new block always names the transactions that it repeats", "aergo cherry-pick BLOCK"}},

@@ -1,0 +1,148 @@
+package workingcopy
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+)
+
+// cookieStep is what writing a file adds to its schema_version. No application changes its schema so often between two commands.
+const cookieStep = 10_000
+
+// Guard fails unless the file could be brought to a revision. An empty revision stands for one that is not known yet.
+func (c *Copy) Guard(revision string) error {
+	if !exists(c.File()) {
+		return nil
+	}
+	to, current, err := c.compareWith(revision)
+	if err != nil || revision != "" && (current && !c.waiting || to.Source == "" || to.block == c.Block && !c.waiting) {
+		return err
+	} else if c.waiting && revision != "" {
+		return c.waitingError()
+	}
+	return write(c.set.ctx, c.File(), true, c.checkClean)
+}
+
+func (c *Copy) waitingError() error {
+	return fault.New(fault.UncommittedChanges, "aergo push", "%s has commits that still wait for the producer", c.Path)
+}
+
+// Follow brings the file to the head of the current branch, and reports whether it has changed. It leaves the file alone if the branch lacks its database.
+func (c *Copy) Follow() (written bool, err error) {
+	if !exists(c.File()) {
+		return false, nil
+	}
+	before := c.record
+	head, current, err := c.compareWith("")
+	if err == nil && head.block == c.Block && !c.waiting && c.Branch != head.branch { // a branch from before commits that have met others: they are uncommitted there
+		c.setBase(head)
+		current = true
+	}
+	switch {
+	case err != nil || head.Source == "":
+		return false, err
+	case !current:
+		return true, c.update(head, false)
+	case c.Branch != head.branch:
+		if err := c.assignRanges(head); err != nil {
+			return false, err
+		}
+	case reflect.DeepEqual(before, c.record):
+		return false, nil
+	}
+	return false, c.set.save()
+}
+
+// assignRanges lets the file count its keys in the ranges of another branch. That is safe while the application writes.
+func (c *Copy) assignRanges(to target) error {
+	if c.Branch = to.branch; !to.HasSequences() {
+		return nil
+	}
+	return write(c.set.ctx, c.File(), false, func(conn *sqlite.Conn) error {
+		changes, err := c.compare(conn)
+		if err != nil {
+			return err
+		}
+		return to.AssignRanges(conn, plaindb.Version{Schema: changes.New, Rows: to.Rows})
+	})
+}
+
+// fill changes a database from one version to that of a target.
+func fill(conn *sqlite.Conn, from plaindb.Version, to target) error {
+	w, err := plaindb.NewWriter(conn)
+	if err == nil {
+		err = w.Update(from, to.Version)
+	}
+	if err != nil {
+		return err
+	}
+	return to.AssignRanges(conn, to.Version)
+}
+
+// update writes the differences to the file, in one transaction of SQLite. With force it replaces whatever the file has.
+func (c *Copy) update(to target, force bool) error {
+	err := write(c.set.ctx, c.File(), true, func(conn *sqlite.Conn) (err error) {
+		if force {
+			c.base = plaindb.Missing(c.Name, to.Rows)
+		} else if err = c.checkClean(conn); err == nil && c.waiting {
+			err = c.waitingError()
+		}
+		if err == nil {
+			err = fill(conn, c.base, to)
+		}
+		cookie, failed := cookieOf(conn)
+		if err := cmp.Or(err, failed); err != nil {
+			return err
+		}
+		c.Next, c.Cookie = to.block, cookie+cookieStep
+		return cmp.Or(conn.Exec(fmt.Sprintf("PRAGMA schema_version = %d", c.Cookie)), c.set.save())
+	})
+	if err != nil {
+		return err
+	}
+	c.setBase(to)
+	c.Branch = to.branch
+	return c.set.save()
+}
+
+// Checkout writes a plain database at a revision to a file. If the revision is empty, and the database has no other working copy, the file becomes that.
+// force discards the uncommitted changes of a working copy.
+func (s *Set) Checkout(name, path, revision string, force bool) (tracked bool, err error) {
+	to, err := s.target(revision, name)
+	old, c := s.Named(name), s.at(path)
+	switch {
+	case err != nil:
+		return false, err
+	case to.Source == "":
+		return false, fault.New(fault.NotDeployed, "To list the contracts and databases: aergo contract list", "there is no plain database %s in block %.7s", name, to.block)
+	case c != nil && c != old:
+		return false, fault.New(fault.AlreadyExists, "Name another file.", "%s is the working copy of %s", c.Path, c.Name)
+	case c != nil && exists(path):
+		if err := c.findBase(); err != nil && !force {
+			return false, err
+		}
+		return true, c.update(to, force)
+	}
+	if tracked = c != nil || revision == "" && (old == nil || !exists(old.File())); !tracked { // such a file must not count in the ranges of a branch
+		if to, err = s.target(to.block, name); err != nil {
+			return false, err
+		}
+	}
+	c = s.newCopy(name, path)
+	if c.setBase(to); !exists(path) {
+		c.Branch = to.branch
+		err = create(s.ctx, path, to.Schema, func(conn *sqlite.Conn) error { return fill(conn, plaindb.Missing(name, to.Rows), to) })
+	} else if err = read(s.ctx, path, c.checkClean); fault.Of(err) != nil && !fault.Is(err, fault.FileInUse) {
+		err = fault.New(fault.UncommittedChanges, "Name another file, or delete this one first.", "%s exists with other content, and is not the working copy of %s", c.Path, name)
+	} else if err == nil && tracked {
+		err = c.assignRanges(to)
+	}
+	if err != nil || !tracked {
+		return false, err
+	}
+	return true, s.put(c)
+}
