@@ -91,7 +91,7 @@ func (g Genesis) check() (owner objectstore.Account, err error) {
 	case g.Origin != nil && (g.Origin.Ledger.IsZero() || g.Origin.Block.IsZero() || g.Origin.Directory.IsZero()):
 		return bad("an origin needs a ledger, a block and a directory block")
 	}
-	if err := wire.Extensions(g.Extensions).Check(nil); err != nil {
+	if err := wire.Extensions(g.Extensions).Check(func(key uint64) bool { return key == migrationExtension && g.Engine >= 2 && g.Origin == nil }); err != nil {
 		return bad("%w", err)
 	}
 	return objectstore.Account(sign.AccountOf(d)), nil
@@ -121,10 +121,10 @@ func (g Genesis) records(ledger objectstore.Hash) ([]record, error) {
 			RoleRecord{Role: role, Pattern: "*", Account: owner, By: owner, Since: g.Created}})
 	}
 	list = append(list, record{keyMember(owner), member{Admin: 1, Producer: 1}})
-	d, err := sign.ParseDescriptor(g.Owner)
+	d, err := g.signer()
 	if err != nil {
 		return nil, err
 	}
 	keys, err := indexKeys(owner, nil, d)
-	return append(list, keys...), err
+	return g.withMigration(append(list, keys...), d), err
 }

@@ -61,6 +61,9 @@ func (s State) By(a objectstore.Account) (objectstore.Account, error) {
 // Had reports whether a descriptor is or was one of the account. Use it for a signature
 // while the directory block that decides about it is not known yet.
 func (s State) Had(a objectstore.Account, descriptor []byte) (bool, error) {
+	if a == sign.Importer {
+		return s.isImporter(descriptor)
+	}
 	if first, err := isFirst(a, descriptor); first || err != nil {
 		return first, err
 	}

@@ -40,6 +40,7 @@ const (
 	KindPrice         OperationKind = 20
 	KindDeleteTag     OperationKind = 21 // needs engine 2
 	KindNameOwner     OperationKind = 22 // needs engine 2
+	KindImport        OperationKind = 23 // needs a Migration
 )
 
 // kinds has the name of each kind as the log shows it, and the decoder of its change.
@@ -70,6 +71,7 @@ var kinds = map[OperationKind]struct {
 	KindPrice:         {"price", decodeAs[SetPrice]},
 	KindDeleteTag:     {"delete tag", decodeAs[DeleteTag]},
 	KindNameOwner:     {"name owner", decodeAs[NameOwner]},
+	KindImport:        {"import", decodeAs[Import]},
 }
 
 func (k OperationKind) String() string {
@@ -115,7 +117,7 @@ func (o SignedOperation) ID() objectstore.Hash {
 // Change is the content of an operation: RegisterBranch, UpdateBranch, ProtectBranch,
 // AddTag, Grant, Revoke, AddIdentity, SetVisibility, SetKeys, SetThreshold, SetEngine,
 // RevokeKey, AnchorBranch, SetProducer, BeginEpoch, SetPeer, DeleteBranch,
-// Erase, TakeDirectory, SetPrice, DeleteTag or NameOwner.
+// Erase, TakeDirectory, SetPrice, DeleteTag, NameOwner or Import.
 type Change interface {
 	// records checks the change and the rights of its author in state s, and returns the
 	// records to write.

@@ -92,6 +92,8 @@ func (o Entry) Text(who func(objectstore.Account) string) string {
 		return s
 	case AddTag:
 		return fmt.Sprintf("tag %s at block %s", c.Name, c.Block.Short())
+	case Import:
+		return c.text()
 	case NameOwner:
 		return "name the owner " + c.Name
 	case DeleteTag:

@@ -137,6 +137,10 @@ func (r *Ledger) resolveName(name string) (objectstore.Hash, error) {
 	} else if unreadable(err) { // the name may be a tag, so it must not be taken for the start of a block's id
 		return objectstore.Hash{}, err
 	}
+	name, err := r.currentID(name)
+	if err != nil {
+		return objectstore.Hash{}, err
+	}
 	return r.idPrefix(name, objectstore.KindBlock)
 }
 

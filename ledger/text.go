@@ -91,6 +91,13 @@ func DescribeContract(t *sqlcontract.Tree, name string, version, current int) (C
 
 // Text formats the transaction in one line. at may be nil.
 func (b Body) Text(at contracts) string {
+	if b.Imported() {
+		return "imported: " + b.text(at)
+	}
+	return b.text(at)
+}
+
+func (b Body) text(at contracts) string {
 	if b.Header.Kind == sqlcontract.KindDeploy {
 		if origin, ok := b.Args[sqlcontract.OriginArg].(string); ok {
 			return "deploy " + b.Header.Contract + " from " + cellText(origin)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 )
 
 // execute runs an admitted transaction, raising the tier until its values fit. It gives the
@@ -22,7 +23,7 @@ func (s *Session) execute(tx VerifiedTransaction, accept func([]RowChange) strin
 		m.least = declaredGas(&tx.header)
 	}
 	for before := m.hashed(); ; m.keepHashed(before) {
-		r := &run{s: s, header: &tx.header, args: tx.args, account: tx.header.Account, txid: tx.id, created: tx.header.Created,
+		r := &run{s: s, header: &tx.header, args: tx.args, account: tx.header.Account, txid: sign.FirstID(tx.header.By, tx.id), created: tx.header.Created,
 			block: s.block, ledger: s.tree.ledger, meter: m, trace: trace,
 			activation: activation{caller: string(tx.header.Account), vars: s.vars}}
 		done, f, err = s.attempt(r, tx, accept)
@@ -176,7 +177,7 @@ func (s *Session) call(r *run, tx VerifiedTransaction) error {
 }
 
 func (s *Session) answer(r *run, tx VerifiedTransaction, rows []RowChange, f *failure) (Receipt, error) {
-	answer := Receipt{Transaction: r.txid, Status: StatusOK, Gas: r.meter.gas(), Changed: uint64(len(rows))}
+	answer := Receipt{Transaction: tx.id, Status: StatusOK, Gas: r.meter.gas(), Changed: uint64(len(rows))}
 	if r.fee > 0 {
 		answer.Fee, answer.Payer = r.fee, s.payer
 	}

@@ -180,6 +180,9 @@ func (v *run) onLine(part *ledger.Part, b branch.Block, rec branch.Record, prote
 			return err
 		}
 	}
+	if imported, err := v.importedOn(part, b, rec); imported || err != nil {
+		return err
+	}
 	if protection != nil {
 		if err := v.since(*protection, b, rec); err != nil {
 			return err

@@ -58,8 +58,9 @@ func native(h sqlcontract.Header, id branch.ID) bool {
 // source is a source block of picked transactions. Its producer had the right to make it.
 type source struct {
 	branch.Block
-	holds map[objectstore.Hash]bool             // ids of its transactions
-	from  map[objectstore.Hash]objectstore.Hash // source block of each transaction by its merge record; nil if it has no record
+	imported bool
+	holds    map[objectstore.Hash]bool             // ids of its transactions
+	from     map[objectstore.Hash]objectstore.Hash // source block of each transaction by its merge record; nil if it has no record
 }
 
 // sources caches the source blocks of one merge record, because many transactions usually come from
@@ -82,7 +83,7 @@ func (s *sources) follow(b branch.Block, verdict branch.Verdict, h sqlcontract.H
 		if !from.holds[verdict.Transaction] {
 			return fmt.Errorf("block %s does not have the transaction", at.Short())
 		}
-		if native(h, from.Branch) {
+		if native(h, from.Branch) || from.imported {
 			return nil
 		}
 		if from.from == nil {
@@ -115,7 +116,11 @@ func (s *sources) read(b branch.Block, at objectstore.Hash) (source, error) {
 	if err != nil {
 		return from, err
 	}
-	if _, err := s.v.permissions(part, from.Block, nil); err != nil {
+	state, err := s.v.permissions(part, from.Block, nil)
+	if err == nil {
+		from.imported, err = s.v.imported(from.Block, state)
+	}
+	if err != nil {
 		return from, fmt.Errorf("block %s: %w", at.Short(), err)
 	}
 	leaves, err := s.v.history.Leaves(from.Block, objectstore.KindTransactionList)

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -100,6 +101,11 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if imported, err := state.Importing(); err != nil {
+		return nil, err
+	} else if imported {
+		return nil, fault.New(fault.EarlierFormat, "Trace it with the old program, in the folder .aergo/format0.", "block %s was imported from format 0, so it cannot be executed again", b.ID.Short())
+	}
 	p.directory = state
 	rec, err := r.BranchByID(b.Branch)
 	if err != nil {
@@ -135,7 +141,7 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 		s.TrustGas(p.receipts)
 	}
 	s.Observe(func(step sqlcontract.Step) {
-		if step.Transaction == p.Id {
+		if step.Transaction == sign.FirstID(p.Header.By, p.Id) {
 			p.report.Observe(step)
 		}
 	})

@@ -45,6 +45,9 @@ func MayChoose(engine *sqlcontract.Engine, state *prolly.Map, account objectstor
 // admitted checks, without executing, that each transaction of a block was allowed to run: its
 // time, its branch and the rights of its account. Rebuild checks that no transaction runs twice.
 func (v *run) admitted(b branch.Block, state dd.State, txs []ledger.Body, verified []sqlcontract.VerifiedTransaction, receipts []sqlcontract.Receipt) error {
+	if imported, err := v.imported(b, state); imported || err != nil {
+		return errors.Join(err, allImported(txs))
+	}
 	rec, err := v.r.BranchByID(b.Branch)
 	if err != nil {
 		return err

@@ -57,6 +57,7 @@ type Report struct {
 	WithoutEVM   int // blocks that Options.Full could not execute, because this machine lacks their EVM module; then Verify fails
 	WithoutGas   int // blocks whose rows and results were compared, but whose gas was not recomputed: see sqlcontract.CheckSQLite
 	Unjudged     int // merges and cherry-picks whose record was not checked: only the headers of their sources are here
+	Imported     int // blocks of a migration from format 0; the owner vouches for their rights and results, so they are never executed
 	DirBlocks    int
 	Unproven     []string              // contracts whose rows were changed by those transactions of Unexecuted that did not run; ascending
 	Liars        []objectstore.Account // producers whom a block proves to have lied
@@ -334,6 +335,10 @@ func (v *run) executed(b branch.Block, parent branch.Header, state dd.State, txs
 		v.report.OtherEngine++
 		return nil
 	}
+	if imported, err := v.imported(b, state); imported || err != nil {
+		v.report.Imported++
+		return err
+	}
 	if err := CheckParent(v.r, state, b.Branch, branch.Block{ID: b.Parents[0], Header: parent}); err != nil {
 		return err
 	}
@@ -492,6 +497,9 @@ func (v *run) branch(id branch.ID) (branch.Record, error) {
 
 // mayMake checks that the producer of a block had the right to make it: alone, or in a round of a council.
 func (v *run) mayMake(part *ledger.Part, b branch.Block, rec branch.Record, state dd.State) error {
+	if imported, err := v.imported(b, state); imported || err != nil {
+		return err
+	}
 	if len(b.Parents) == 0 {
 		return ledger.May(state, dd.RightProduce, b.Producer, rec)
 	}

@@ -231,6 +231,12 @@ func keyEver(r *ledger.Ledger, i dd.Identity, key string) ([]byte, error) {
 	descriptors := [][]byte{i.Descriptor}
 	err := r.DirectoryLog(context.Background(), 0, func(o dd.Entry) error {
 		switch c := o.Change.(type) {
+		case dd.Import:
+			for _, k := range c.Descriptors() {
+				if k.Account == i.Account {
+					descriptors = append(descriptors, k.Descriptor)
+				}
+			}
 		case dd.SetKeys:
 			if c.Account == i.Account {
 				descriptors = append(descriptors, c.Descriptor)

@@ -98,6 +98,10 @@ func signersIn(genesis dd.Genesis, log []dd.Change) map[objectstore.Account][][]
 		switch c := c.(type) {
 		case dd.AddIdentity:
 			add("", c.Descriptor)
+		case dd.Import:
+			for _, k := range c.Descriptors() {
+				add(k.Account, k.Descriptor)
+			}
 		case dd.SetKeys:
 			add(c.Account, c.Descriptor)
 		case dd.RevokeKey:
@@ -138,6 +142,12 @@ func producersIn(id objectstore.Hash, log []dd.Change, b ledger.Branch) []KnownP
 			d, err := branch.Descriptor{Version: 1, Ledger: id, Creator: c.Creator, Salt: c.Salt}.Encode()
 			if err == nil && objectstore.Sum(objectstore.KindBranch, d) == b.ID {
 				list[0].Account = c.Producer
+			}
+		case dd.Import:
+			for _, known := range c.Branches() {
+				if known.ID == b.ID {
+					list[0].Account, list[0].Epoch = known.Producer, known.Epoch
+				}
 			}
 		case dd.BeginEpoch:
 			if c.Branch == b.ID {

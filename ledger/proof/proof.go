@@ -432,7 +432,9 @@ func (in *Proven) verifyTransaction(at dd.State, b branch.Block, rep *Report) er
 	if err != nil {
 		return err
 	}
-	if receipt.Status != sqlcontract.StatusExcluded {
+	if (ledger.Body{Header: tx.Header()}).Imported() {
+		rep.notice("", "the transaction was imported from format 0: the ledger's owner has signed it, not its account")
+	} else if receipt.Status != sqlcontract.StatusExcluded {
 		if err := ledger.MaySign(at, tx.Header().Account, tx.Keys()); err != nil {
 			return err
 		}
@@ -460,6 +462,10 @@ func (in *Proven) noteGivenKeys(who string, account objectstore.Account, descrip
 			op, change, err := dd.DecodeOperation(data)
 			if err != nil {
 				return err
+			}
+			if c, ok := change.(dd.Import); ok && c.HasKeysOf(account) {
+				rep.notice("", "the owner imported keys of %s from format 0: the proof does not show who holds them", who)
+				return nil
 			}
 			set, _ := change.(dd.SetKeys)
 			if revoked, ok := change.(dd.RevokeKey); ok {

@@ -44,7 +44,7 @@ func Unknown(what string, number any) error {
 
 // Format0 returns the error for data of format 0, such as "the ledger in shop".
 func Format0(what string) error {
-	return New(EarlierFormat, "Use the version of aergo that wrote it, commit 3b70cc67: see docs/how-to/upgrade.md. Nothing was changed.",
+	return New(EarlierFormat, "To convert a ledger: aergo migrate OLD NEW. Other files need the version that wrote them, commit 3b70cc67: see docs/how-to/upgrade.md. Nothing was changed.",
 		"%s is in format 0, an earlier format that this version cannot read", what)
 }
 

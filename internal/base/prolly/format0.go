@@ -23,7 +23,7 @@ func (m *Map) Format0Root() (objectstore.Hash, error) {
 }
 
 func (m *Map) format0ID(n *node) (objectstore.Hash, error) {
-	var entries, groups []byte
+	var entries []byte
 	for i, hash := range n.allHashes()[:n.count] {
 		if n.level > 0 {
 			kid, err := m.kid(n, i)
@@ -39,9 +39,28 @@ func (m *Map) format0ID(n *node) (objectstore.Hash, error) {
 		}
 		entries = append(entries, hash[:]...)
 	}
+	return n.format0Hash(entries), nil
+}
+
+// Format0NodeHash is NodeHash for a node that format 0 has stored.
+func Format0NodeHash(kind objectstore.Kind, stored []byte) (objectstore.Hash, error) {
+	n, err := parseNode(kind, stored)
+	if err != nil {
+		return objectstore.Hash{}, err
+	}
+	entries := make([]byte, 0, n.count*objectstore.HashSize)
+	for _, hash := range n.allHashes()[:n.count] {
+		entries = append(entries, hash[:]...)
+	}
+	return n.format0Hash(entries), nil
+}
+
+// format0Hash returns the id of a node from the joined hashes of its entries.
+func (n *node) format0Hash(entries []byte) objectstore.Hash {
+	var groups []byte
 	for group := range slices.Chunk(entries, format0Group*objectstore.HashSize) {
 		hash := objectstore.Sum(objectstore.KindPair, group)
 		groups = append(groups, hash[:]...)
 	}
-	return nodeID(n.level, n.count, groups), nil
+	return nodeID(n.level, n.count, groups)
 }
