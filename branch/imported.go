@@ -11,7 +11,7 @@ const importedKey = 21
 // ImportedFrom returns the id that the block claims to have had in a ledger of format 0, or zero. The claim counts only if the
 // directory lists the block under that id.
 func (h Header) ImportedFrom() (old objectstore.Hash) {
-	if data := h.Extensions[importedKey]; data == nil || wire.Unmarshal(data, &old) != nil {
+	if data := h.Extensions[importedKey]; data == nil || h.Engine < 2 || wire.Unmarshal(data, &old) != nil {
 		return objectstore.Hash{}
 	}
 	return old

@@ -76,7 +76,7 @@ func (c Import) records(s State, op Operation) (list []record, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if !migrated || m.Done || op.Account != s.Owner() {
+	if !migrated || m.End > 0 || op.Account != s.Owner() {
 		return nil, fault.New(fault.PermissionDenied, "", "only the owner of a migrated ledger may import records, and only during the migration")
 	}
 	for _, pair := range c.Records {
@@ -97,7 +97,7 @@ func (c Import) records(s State, op Operation) (list []record, err error) {
 	if l.Threshold == 0 || l.Threshold > MaxThreshold {
 		return nil, fault.New(fault.InvalidValue, "", "the threshold is %d, but must be 1 to %d", l.Threshold, MaxThreshold)
 	}
-	m.Done = true
+	m.End = s.block.Number + 1
 	return append(list, record{keyLedger(), l}, record{keyMigration(), m}), checkAccount("producer", l.Producer)
 }
 

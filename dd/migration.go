@@ -37,7 +37,15 @@ func (g *Genesis) SetMigration(m Migration) (err error) {
 }
 
 // Signer verifies the rotations, and returns the descriptor with which the owner signs after them. first is the owner's first descriptor.
-func (m Migration) Signer(first []byte) (sign.Descriptor, error) {
+func (m Migration) Signer(first []byte) ([]byte, error) {
+	d, err := m.signer(first)
+	if err != nil {
+		return nil, err
+	}
+	return d.Bytes(), nil
+}
+
+func (m Migration) signer(first []byte) (sign.Descriptor, error) {
 	d, err := sign.ParseDescriptor(first)
 	if err != nil {
 		return d, err
@@ -80,13 +88,13 @@ func (g Genesis) signer() (sign.Descriptor, error) {
 			return sign.Descriptor{}, fmt.Errorf("genesis: its migration: %w", err)
 		}
 	}
-	return m.Signer(g.Owner)
+	return m.signer(g.Owner)
 }
 
 // migrationRecord is the progress of a ledger's migration.
 type migrationRecord struct {
 	Signer []byte `cbor:"1,keyasint"`           // the descriptor that signs imported transactions
-	Done   bool   `cbor:"2,keyasint,omitempty"` // Invariant: once set, it stays
+	End    uint64 `cbor:"2,keyasint,omitempty"` // number of the directory block that ended it. Invariant: once set, it stays
 }
 
 func keyMigration() []any                    { return []any{"migration"} }
@@ -109,7 +117,13 @@ func (g Genesis) withMigration(list []record, signer sign.Descriptor) []record {
 // Importing reports whether the ledger's migration was still going on at this state. A block that names such a state is imported.
 func (s State) Importing() (bool, error) {
 	m, ok, err := get[migrationRecord](s, keyMigration())
-	return ok && !m.Done, err
+	return ok && m.End == 0, err
+}
+
+// MigrationEnd returns the number of the directory block that ended the ledger's migration, or 0.
+func (s State) MigrationEnd() (uint64, error) {
+	m, _, err := get[migrationRecord](s, keyMigration())
+	return m.End, err
 }
 
 // isImporter reports whether a descriptor has signed the ledger's migration.

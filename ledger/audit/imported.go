@@ -15,8 +15,12 @@ import (
 
 // imported reports whether a block is imported. state is that of the directory block that it names.
 func (v *run) imported(b branch.Block, state dd.State) (bool, error) {
-	if importing, err := state.Importing(); !importing || err != nil {
+	if importing, err := state.Importing(); err != nil {
 		return false, err
+	} else if !importing && !b.ImportedFrom().IsZero() {
+		return false, errors.New("it claims to be imported, but names no directory block of a migration")
+	} else if !importing {
+		return false, nil
 	}
 	listed, err := v.verified[b.Ledger].Imported(b.ImportedFrom())
 	if err == nil && (listed != b.ID || b.Producer != state.Owner() || b.Round > 0) {
@@ -45,9 +49,13 @@ func (v *run) importedOn(part *ledger.Part, b branch.Block, rec branch.Record) (
 	if err != nil || head.IsZero() {
 		return false, err
 	}
-	if b.Branch == rec.ID { // the head may be missing after an undo
-		listed, err := v.verified[part.Ledger].Imported(b.ImportedFrom())
-		return listed == b.ID, err
-	}
 	return ledger.OnLine(v.history, b.ID, head)
+}
+
+// signedFor returns the branch that the transactions of a verified block name.
+func signedFor(h branch.Header) branch.ID {
+	if h.ImportedFrom().IsZero() {
+		return h.Branch
+	}
+	return h.Ledger
 }

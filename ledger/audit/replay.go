@@ -9,7 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -141,7 +140,7 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 		s.TrustGas(p.receipts)
 	}
 	s.Observe(func(step sqlcontract.Step) {
-		if step.Transaction == sign.FirstID(p.Header.By, p.Id) {
+		if step.Transaction == p.FirstID() {
 			p.report.Observe(step)
 		}
 	})

@@ -269,7 +269,7 @@ func (w *whatIf) block(b ranBlock) error {
 	}
 	w.last = b.Block
 	w.run.Next(sqlcontract.Block{
-		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Engine: b.Engine,
+		Branch: signedFor(b.Header), Number: uint64(b.Number), Time: b.Time, Engine: b.Engine,
 		Merge: b.kind != 0, Cells: b.kind == branch.Consistent, Again: b.kind == branch.Picked, Invariants: w.invariants, Price: w.price,
 		May: func(objectstore.Account, []byte) error { return nil }, // the recorded block passed this check
 	})

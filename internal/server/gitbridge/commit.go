@@ -517,6 +517,11 @@ func (g *Projection) erased(in *folder, b branch.Block) error {
 		return err
 	}
 	newest := uint64(0)
+	if len(b.Parents) == 0 { // likewise, imported blocks would look forged without the directory blocks that list them
+		if newest, err = state.MigrationEnd(); err != nil {
+			return err
+		}
+	}
 	for _, kind := range []objectstore.Kind{objectstore.KindTransactionList, objectstore.KindReceiptList, objectstore.KindChangeList} {
 		leaves, err := g.ledger.History().Leaves(b, kind)
 		if err != nil {

@@ -82,6 +82,7 @@ type Verification struct {
 	Unproven     []string `json:"unproven,omitempty"`    // contracts whose rows were changed by their calls that did not run
 	Shallow      int      `json:"shallow,omitempty"`     // blocks of which only the headers were checked
 	Unjudged     int      `json:"unjudged,omitempty"`    // merges that did not run, because only the headers of their sources are here
+	Imported     int      `json:"imported,omitempty"`    // blocks of a migration, which are never executed
 	WithoutGas   int      `json:"without_gas,omitempty"` // blocks whose gas was not recomputed, because the program has another SQLite
 	DirBlocks    int      `json:"directory_blocks"`
 	Liars        []string `json:"liars,omitempty"`           // producers whose lies are proven by blocks
@@ -126,7 +127,7 @@ func editsOf(activity *audit.Activity) []Edit {
 func VerificationOf(ledger objectstore.Hash, r audit.Report, full bool) Verification {
 	return Verification{
 		OK: !full || r.Incomplete() == nil, Full: full, Ledger: ID(ledger), Blocks: r.Blocks, Signatures: r.Signatures, Transactions: r.Transactions,
-		Executed: r.Executed, OtherEngine: r.OtherEngine, Rows: r.Rows, Erased: r.Erased, Unexecuted: r.Unexecuted, Unproven: r.Unproven, Shallow: r.Shallow, Unjudged: r.Unjudged, WithoutGas: r.WithoutGas,
+		Executed: r.Executed, OtherEngine: r.OtherEngine, Rows: r.Rows, Erased: r.Erased, Unexecuted: r.Unexecuted, Unproven: r.Unproven, Shallow: r.Shallow, Unjudged: r.Unjudged, WithoutGas: r.WithoutGas, Imported: r.Imported,
 		DirBlocks: r.DirBlocks, Liars: Accounts(r.Liars), Unchecked: r.Unchecked, Notices: Notices(r.Notices), Edits: editsOf(r.Activity),
 	}
 }
