@@ -33,7 +33,7 @@ func (a *app) replay(c *ucli.Context, r *repo.Repository, t ledger.TransactionIn
 		return nil, "The steps of this transaction are not shown, because it takes long to execute it again: aergo show " + t.ID.Short() + " --trace", nil
 	case f != nil && f.ID == fault.PatchNotApplicable:
 		return nil, "This is the patch of a consistent merge. To see who chose which value: aergo show " + t.Block.Short(), nil
-	case f != nil && f.ID == fault.ArgumentsErased && !c.Bool("trace"):
+	case f != nil && (f.ID == fault.ArgumentsErased || f.ID == fault.EarlierFormat) && !c.Bool("trace"):
 		return nil, "The steps of this transaction cannot be shown: " + f.What + ".", nil
 	}
 	return trace, "", err

@@ -17,7 +17,7 @@ func (a *app) commands() []*ucli.Command {
 		Emit: a.emit, Document: a.document, EmitLine: a.emitLine, ReadContract: a.readContract, BranchError: a.branchError, NoteBlock: a.noteBlock, KeyBegin: a.keyBegin,
 	}
 	verbs := []*ucli.Command{
-		a.initCommand(), a.cloneCommand(), hosts.JoinCommand(), a.publishCommand(), a.loginCommand(), a.keyCommand(), a.demoCommand(),
+		a.initCommand(), a.cloneCommand(), a.migrateCommand(), hosts.JoinCommand(), a.publishCommand(), a.loginCommand(), a.keyCommand(), a.demoCommand(),
 		a.deployCommand(), a.callCommand(), a.sendCommand(), a.requestCommand(), a.submitCommand(), a.giveCommand(), a.fetchCommand(), a.pullCommand(), a.pushCommand(), a.followCommand(), a.syncCommand(), a.remoteCommand(), a.importCommand(), a.exportCommand(), a.queryCommand(), a.sqlCommand(), a.statusCommand(),
 		a.putCommand(), a.lsCommand(), a.getCommand(), a.catCommand(), a.rmCommand(),
 		a.logCommand(), a.showCommand(), past.DiffCommand(), past.BlameCommand(), past.GrepCommand(), past.BisectCommand(), past.WhatIfCommand(), past.EventsCommand(), a.onCommand(), a.dbCommand(), a.contractCommand(), a.testCommand(),

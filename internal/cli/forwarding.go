@@ -27,7 +27,7 @@ import (
 // neverForwarded has the commands that a daemon never runs, because they need no open repository or create
 // one.
 var neverForwarded = [...]string{
-	"aergo init", "aergo clone", "aergo db create", "aergo login", "aergo bundle verify", "aergo git verify", "aergo git import", "aergo demo", "aergo serve", "aergo config", "aergo test", "aergo explain", "aergo completion", "aergo version", "aergo help",
+	"aergo init", "aergo clone", "aergo migrate", "aergo db create", "aergo login", "aergo bundle verify", "aergo git verify", "aergo git import", "aergo demo", "aergo serve", "aergo config", "aergo test", "aergo explain", "aergo completion", "aergo version", "aergo help",
 	"aergo join", "aergo invite", "aergo org", "aergo team", "aergo device", "aergo db list", "aergo db rename", "aergo db archive", "aergo db unarchive", "aergo db delete",
 	"aergo node join", "aergo node leave", "aergo key new", "aergo contract get", "aergo contract fmt", "aergo store check", "aergo store attach", "aergo store take", "aergo store cache", "aergo store detach",
 }

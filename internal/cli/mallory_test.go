@@ -62,7 +62,7 @@ var unguarded = map[string]string{
 	"what comes is verified, and who may not read gets nothing: repo.TestLyingPeer, repo.TestStrangerLearnsNothing": `fetch pull`,
 	"they note where other copies are, and with whom this one exchanges": `remote remote_list remote_add remote_remove
 		follow sync sync_status ban`,
-	"they are about keys and ledgers of one's own":                                                          `key_new key_list key_show demo serve config db_create`,
+	"they are about keys and ledgers of one's own":                                                          `key_new key_list key_show demo migrate serve config db_create`,
 	"they use the credentials for a store that whoever runs them has, and change no ledger":                 `store_cache store_check store_detach store_mend`,
 	"they take what proves itself, or forget a local copy: repo.TestMethodsMatrix":                          `dd_import request_drop branch_restore gc`,
 	"they list links, or make calls that the engine judges: link.txtar, bridge.TestAccidentsOfOtherBridges": `link link_list link_add link_relay send`,

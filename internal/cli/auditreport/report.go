@@ -36,7 +36,7 @@ func Verdict(failed error, full bool) string {
 	case fault.Is(failed, fault.NewerFormat):
 		what = "THE LEDGER WAS NOT VERIFIED, because this program is too old for it."
 	case fault.Is(failed, fault.EarlierFormat):
-		what = "THE LEDGER WAS NOT VERIFIED, because it is in an earlier format."
+		what = "THE LEDGER WAS NOT VERIFIED, because it is in an earlier format. To convert it: aergo migrate OLD NEW"
 	case fault.IsLocalFailure(failed):
 		what = "THIS REPLICA OF THE LEDGER IS DAMAGED."
 	}
@@ -279,7 +279,7 @@ func Skipped(report audit.Report) (lines []string) {
 	for _, n := range []struct {
 		n    int
 		what string
-	}{{report.Shallow, "blocks of which this replica has only the headers; their signatures and rights are valid. To get the rest: aergo fetch --unshallow"}, {report.Unjudged, "merges whose choice of calls was not checked, because this replica lacks their source blocks; their signatures are valid, and their results may be wrong"}, {report.Erased, "transactions whose arguments were erased"}, {report.Unexecuted, "blocks executed again only in part, because arguments or rows were erased; the results of the other calls may be wrong"}, {report.WithoutEVM, "blocks not executed again, because this machine lacks the EVM module of their Solidity contracts; their signatures are valid, and their results may be wrong. See: aergo explain AG0446"}, {report.WithoutGas, "blocks whose rows and results are right, but whose gas was not recomputed, because this program was built with another SQLite. See: aergo explain AG0940"}, {report.OtherEngine, "blocks not executed again, because this program does not have their engine; their signatures are valid, and their results may be wrong"}} {
+	}{{report.Imported, "blocks imported from format 0; their signatures and rows are valid, and the owner vouches for their rights and results"}, {report.Shallow, "blocks of which this replica has only the headers; their signatures and rights are valid. To get the rest: aergo fetch --unshallow"}, {report.Unjudged, "merges whose choice of calls was not checked, because this replica lacks their source blocks; their signatures are valid, and their results may be wrong"}, {report.Erased, "transactions whose arguments were erased"}, {report.Unexecuted, "blocks executed again only in part, because arguments or rows were erased; the results of the other calls may be wrong"}, {report.WithoutEVM, "blocks not executed again, because this machine lacks the EVM module of their Solidity contracts; their signatures are valid, and their results may be wrong. See: aergo explain AG0446"}, {report.WithoutGas, "blocks whose rows and results are right, but whose gas was not recomputed, because this program was built with another SQLite. See: aergo explain AG0940"}, {report.OtherEngine, "blocks not executed again, because this program does not have their engine; their signatures are valid, and their results may be wrong"}} {
 		if n.n > 0 {
 			lines = append(lines, fmt.Sprintf("%d %s", n.n, n.what))
 		}

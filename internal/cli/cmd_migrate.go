@@ -1,0 +1,38 @@
+package cli
+
+import (
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/tool/migrate"
+)
+
+func (a *app) migrateCommand() *ucli.Command {
+	return &ucli.Command{Name: "migrate", Usage: "convert a ledger of format 0 into a new ledger", ArgsUsage: "OLD NEW", Category: "start", Action: a.migrate}
+}
+
+func (a *app) migrate(c *ucli.Context) error {
+	from, to := a.path(c.Args().Get(0)), c.Args().Get(1)
+	if err := c.Set("key", a.chosenKeyIn(from)); err != nil {
+		return err
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	did, err := migrate.Run(a.ctx, from, a.path(to), key, a.recordKey)
+	if err != nil {
+		return err
+	}
+	if a.JSON {
+		return a.emit(did)
+	}
+	a.Done("Imported %s, %s, %s and %s.  id %s", human.Plural(did.Blocks, "block"), human.Plural(did.Transactions, "transaction"),
+		human.Plural(did.Branches, "branch"), human.Plural(did.Tags, "tag"), did.Ledger)
+	a.Say("  Proofs, signed requests and idempotency keys of the old ledger do not count in the new one.")
+	for _, note := range did.Notes {
+		a.Say("  %s", human.Clean(note))
+	}
+	a.Next("cd %s && aergo status", human.ShellWord(to))
+	return nil
+}
