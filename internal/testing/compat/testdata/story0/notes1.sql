@@ -1,0 +1,9 @@
+DIALECT 1;
+USE bank AS b;
+CREATE TABLE note (id INTEGER PRIMARY KEY, price TEXT NOT NULL);
+
+CREATE ACTION put(:id INTEGER, :price TEXT) PUBLIC AS
+BEGIN
+  INSERT INTO note VALUES (:id, :price);
+  CALL b.pay(1);
+END;

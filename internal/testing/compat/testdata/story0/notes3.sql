@@ -1,0 +1,9 @@
+DIALECT 1;
+USE bank AS b;
+CREATE TABLE note (id INTEGER PRIMARY KEY, cents INTEGER NOT NULL, unit TEXT NOT NULL DEFAULT 'EUR');
+
+CREATE ACTION put(:id INTEGER, :cents INTEGER) PUBLIC AS
+BEGIN
+  INSERT INTO note(id, cents) VALUES (:id, :cents);
+  CALL b.pay(1);
+END;
