@@ -143,6 +143,9 @@ func (v *run) line(part *ledger.Part, rec branch.Record, from, was, head objects
 		if err := cmp.Or(err, v.ctx.Err()); err != nil {
 			return err
 		}
+		if imported, err := v.importedOn(part, b, rec); imported || err != nil {
+			return err // the directory vouches for the rest of the line
+		}
 		if protection != nil && b.ID == protection.From {
 			protection = nil // older blocks are not protected
 		}
@@ -179,9 +182,6 @@ func (v *run) onLine(part *ledger.Part, b branch.Block, rec branch.Record, prote
 		if err != nil {
 			return err
 		}
-	}
-	if imported, err := v.importedOn(part, b, rec); imported || err != nil {
-		return err
 	}
 	if protection != nil {
 		if err := v.since(*protection, b, rec); err != nil {

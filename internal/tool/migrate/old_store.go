@@ -44,7 +44,10 @@ func guard(err *error) {
 func openStore(dir string) (_ oldStore, err error) {
 	defer guard(&err)
 	filter := bloom.FilterPolicy(10) // that of format 0
-	db, err := pebble.Open(dir, &pebble.Options{ReadOnly: true, Logger: silent{}, CacheSize: 128 << 20, Filters: map[string]pebble.FilterPolicy{filter.Name(): filter}})
+	db, err := pebble.Open(dir, &pebble.Options{
+		ReadOnly: true, Logger: silent{}, CacheSize: 256 << 20, Filters: map[string]pebble.FilterPolicy{filter.Name(): filter},
+		MemTableSize: 64 << 20, // as in format 0; otherwise its log becomes many small tables, and each read searches them all
+	})
 	return oldStore{db}, unreadable(err)
 }
 
