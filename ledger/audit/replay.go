@@ -100,6 +100,11 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if imported, err := state.Importing(); err != nil {
+		return nil, err
+	} else if imported {
+		return nil, fault.New(fault.EarlierFormat, "Trace it with the old program, in the folder .aergo/format0.", "block %s was imported from format 0, so it cannot be executed again", b.ID.Short())
+	}
 	p.directory = state
 	rec, err := r.BranchByID(b.Branch)
 	if err != nil {
@@ -135,7 +140,7 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 		s.TrustGas(p.receipts)
 	}
 	s.Observe(func(step sqlcontract.Step) {
-		if step.Transaction == p.Id {
+		if step.Transaction == p.FirstID() {
 			p.report.Observe(step)
 		}
 	})
