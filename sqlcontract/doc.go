@@ -17,6 +17,7 @@
 // The databases are a cache: they can be deleted at any time, and moving to another state changes
 // only the rows that differ. [Session] makes one block on a tree. [Engine.Rebuild] computes the
 // roots of a block from its change list without executing anything, as a second way to verify it.
+// A [Workspace] runs the statements of a transaction that is not signed yet.
 //
 // # Structure
 //
@@ -30,6 +31,7 @@
 //	compiler    parser, compiler and authorizer
 //	deployplan  comparison of two versions of a contract
 //	adhoc       conversion of single SQL statements to calls and deploys
+//	query       queries on a working tree or a past state
 //	analysis    what a call depends on, and the rows to which it refers
 //
 // # Rows in the state map

@@ -56,12 +56,13 @@ var unguarded = map[string]string{
 	"the host and the directory judge them: host_people.txtar, host_merge_requests.txtar": `join publish invite team team_list team_add team_remove team_grant team_revoke
 		org_create device device_list device_add device_remove access remove db_list db_rename db_archive db_unarchive db_delete
 		request_list request_open request_comment request_withdraw request_enable request_reject`,
-	"they read what is in this folder, or nothing": `ls get cat query export sql status log reflog grep show diff blame bisect whatif events contract_list contract_new contract_get contract_fmt
+	"they read what is in this folder, or nothing": `checkout ls get cat query export sql status log reflog grep show diff blame bisect whatif events contract_list contract_new contract_get contract_fmt
 		contract_show contract_diff contract_abi bundle_verify test identity_list identity_show peers_list dd_show dd_log
 		dd_verify request_show verify proof_verify proof_promise licence_check explain completion version help`,
 	"what comes is verified, and who may not read gets nothing: repo.TestLyingPeer, repo.TestStrangerLearnsNothing": `fetch pull`,
 	"they note where other copies are, and with whom this one exchanges": `remote remote_list remote_add remote_remove
 		follow sync sync_status ban`,
+	"the engine judges the row changes that they sign: repo.TestRowChangesNeedTheRightToWrite":              `track commit`,
 	"they are about keys and ledgers of one's own":                                                          `key_new key_list key_show demo migrate serve config db_create`,
 	"they use the credentials for a store that whoever runs them has, and change no ledger":                 `store_cache store_check store_detach store_mend`,
 	"they take what proves itself, or forget a local copy: repo.TestMethodsMatrix":                          `dd_import request_drop branch_restore gc`,

@@ -214,7 +214,7 @@ func (o *opening) attach(name string) error {
 	return nil
 }
 
-func (o *opening) allow(a sqlite.Action, _, _, schema, _ string) sqlite.Verdict {
+func (o *opening) allow(a sqlite.Action, object, _, schema, _ string) sqlite.Verdict {
 	if a == sqlite.ActionRead && slices.Contains(o.contracts, schema) {
 		o.present = true
 		if o.refusal != nil && !o.typed {
@@ -228,6 +228,14 @@ func (o *opening) allow(a sqlite.Action, _, _, schema, _ string) sqlite.Verdict 
 	switch a {
 	case sqlite.ActionSelect, sqlite.ActionRead, sqlite.ActionFunction, sqlite.ActionRecursive:
 		return sqlite.Allow
+	case sqlite.ActionPragma:
+		if object == "data_version" && slices.Contains(o.contracts, schema) { // FTS5 reads it
+			return sqlite.Allow
+		}
+	case sqlite.ActionInsert, sqlite.ActionUpdate, sqlite.ActionDelete:
+		if slices.Contains(o.contracts, schema) && (strings.HasSuffix(object, "_node") || strings.HasSuffix(object, "_rowid") || strings.HasSuffix(object, "_parent")) { // an R-tree prepares its writes when it is opened; prepare refuses a query that would run one
+			return sqlite.Allow
+		}
 	}
 	return sqlite.Deny
 }
