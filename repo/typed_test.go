@@ -49,7 +49,7 @@ func (s *story) gives(got, want string) {
 }
 
 func TestTransactionLosesNoUpdate(t *testing.T) {
-	s := begin(t, fixed(1))
+	s := begin(t, fixedAt(1, 1))
 	s.deploy("", "shop", shop)
 	s.typed("", "INSERT INTO shop.item VALUES ('tea', 400, 10), ('milk', 90, 5)")
 	open := func() *repo.Transaction {
@@ -101,7 +101,9 @@ func TestTransactionLosesNoUpdate(t *testing.T) {
 
 	// Nobody could check an answer with the time in it. Without the answer the time is welcome.
 	e = open()
-	s.gives(s.in(e, "UPDATE item SET stock = @time % 2 + @time / 1000 RETURNING stock"), "AG0445")
+	s.in(e, "UPDATE item SET stock = @time % 2 + @time / 1000 RETURNING stock")
+	s.gives(commit(e), "AG0445")
+	e = open()
 	s.gives(s.in(e, "UPDATE item SET stock = min(8, @time)"), "[]")
 	s.gives(s.in(e, "SELECT stock FROM item"), "[[8]]")
 	s.gives(commit(e), "")

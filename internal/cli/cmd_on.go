@@ -129,7 +129,7 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 	h.Branch = cmp.Or(h.Branch, r.Ledger().Current())
 	b, err := r.As(account).Ledger().Branch(h.Branch)
 	if _, absent := r.Ledger().Branch(h.Branch); err != nil && absent == nil {
-		return h, fault.New(fault.PermissionDenied, "Name an account that can: aergo on … --as WHO", "a hook gets only what its account may read, and %s cannot read %s", cmp.Or(c.String("as"), "your account"), h.Branch)
+		return h, fault.New(fault.NoSuchBranch, "Name an account that can: aergo on … --as WHO", "a hook gets only what its account may read, and %s cannot read %s", cmp.Or(c.String("as"), "your account"), h.Branch)
 	} else if err != nil {
 		return h, err
 	}

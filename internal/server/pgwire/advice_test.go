@@ -10,11 +10,11 @@ import (
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
-// TestHintAfterOutOfGas runs a statement that needs too much gas, and then does what the hint says.
+// TestHintAfterOutOfGas runs a statement that needs too much gas for engine 1, and then does what the hint says.
 func TestHintAfterOutOfGas(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	m := open(t)
+	m := openOn(t, 1)
 	c := m.user("excel", "market")
 	const rows = "WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c LIMIT 60000) INSERT INTO sale SELECT n, 'tea' FROM c"
 	_, err := c.Exec(ctx, rows)

@@ -1,6 +1,7 @@
 package pgwire
 
 import (
+	"cmp"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
@@ -210,11 +212,9 @@ func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqlty
 		k.err = err
 		return
 	}
-	for _, o := range c.Schema {
-		if err := schema.Exec(o.SQL); err != nil {
-			k.err = err
-			return
-		}
+	if err := declareObjects(schema, c); err != nil {
+		k.err = err
+		return
 	}
 	space := k.next(c.Name)
 	k.schemas = append(k.schemas, c.Name)
@@ -223,7 +223,7 @@ func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqlty
 	abi := c.ABI()
 	tables, numbers := map[string]int64{}, map[string]map[string]int64{}
 	for _, o := range c.Schema {
-		if o.Type != "table" && o.Type != "view" {
+		if o.Type != "table" && o.Type != "view" || c.Plain() != nil && schema.Exec("SELECT * FROM "+aergosql.Name(o.Name)+" LIMIT 0") != nil { // it needs a virtual table
 			continue
 		}
 		oid := k.next(c.Name + "." + o.Name)
@@ -246,6 +246,9 @@ func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqlty
 		for i, x := range columns {
 			typ := columnType(all.Columns, len(columns), i, x[1].(string))
 			size := sqlvalue.Of(x[1].(string))
+			if c.Plain() != nil { // SQLite enforces no size
+				size = sqlvalue.Type{}
+			}
 			if size.Limited && size.Kind == sqlvalue.Text {
 				typ = typeVarchar
 			}
@@ -277,6 +280,23 @@ func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqlty
 		k.texts[oid] = strings.Join(params, ", ")
 		k.insert("pg_proc", "oid", oid, "proname", a.Name, "pronamespace", space, "pronargs", int64(len(params)))
 	}
+}
+
+// declareObjects gives an empty database the schema of a contract.
+func declareObjects(db *sqlite.Conn, c *sqlcontract.Contract) (err error) {
+	if c.Plain() != nil {
+		w, err := plaindb.NewWriter(db)
+		if err = cmp.Or(err, db.Exec("BEGIN")); err == nil {
+			_, err = w.Alter(&plaindb.Schema{}, c.Plain())
+		}
+		return err
+	}
+	for _, o := range c.Schema {
+		if err == nil {
+			err = db.Exec(o.SQL)
+		}
+	}
+	return err
 }
 
 // attribute adds a column of a table, a view or an index.
@@ -367,6 +387,9 @@ func (k *catalog) foreign(schema *sqlite.Conn, c *sqlcontract.Contract, table st
 	}
 	for i := range len(foreign) {
 		f := foreign[int64(i)]
+		if c.Table(strings.ToLower(f[2][0])) == nil { // a plain database allows that
+			continue
+		}
 		to, constraint := c.Table(strings.ToLower(f[2][0])).Name, k.next("")
 		k.texts[constraint] = fmt.Sprintf("FOREIGN KEY (%s) REFERENCES %s.%s(%s)", strings.Join(f[0], ", "), c.Name, to, strings.Join(f[1], ", "))
 		k.insert("pg_constraint", "oid", constraint, "conname", table+"_"+strings.Join(f[0], "_")+"_fkey", "connamespace", space, "contype", "f", "conrelid", oid, "confrelid", tables[to],

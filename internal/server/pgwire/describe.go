@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -51,7 +52,9 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 		return d, err
 	}
 	schema := sqlsession.NewLedgerSchema(c.view.Ledger(), c.revision(), has.list)
-	d, err = sqltype.Describe(sql, params, schema)
+	query, _ := sqlsession.CutLocking(sql)
+	d, err = sqltype.Describe(query, params, schema)
+	d.SQL += sql[len(query):]
 	if e, ok := errors.AsType[*sqltype.Error](err); ok {
 		if wrong, is := errors.AsType[*sqlvalue.Error](e); is {
 			return d, &sqlError{wrong.SQLState(), e.What, e.Advice}
@@ -98,6 +101,9 @@ func (c *session) invalid(w wordList, d sqltype.Description) (err error) {
 		return err
 	case w.hasData() && !w.isCatalogQuery():
 		_, err = c.view.Typed(c.rowsCtx, c.revision(), t.SQL, t.args...)
+		if fault.Is(err, fault.UnsupportedDatabase) || c.view.NeedsTransaction(t.SQL, err) { // it can run, but not as a call
+			return nil
+		}
 	}
 	return err
 }

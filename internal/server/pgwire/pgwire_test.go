@@ -63,9 +63,11 @@ type market struct {
 	gone    sync.Map // users whose tokens were removed
 }
 
-func open(t testing.TB) *market {
+func open(t testing.TB) *market { return openOn(t, 0) }
+
+func openOn(t testing.TB, engine uint64) *market {
 	t.Helper()
-	r, err := repo.InMemory(keyOf("alice"), repo.Options{})
+	r, err := repo.InMemory(keyOf("alice"), repo.Options{Engine: engine})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,9 +3,11 @@ package sqlsession
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
@@ -121,7 +123,13 @@ func (s *LedgerSchema) tableOf(c *sqlcontract.Contract, name string) *sqltype.Ta
 		found.Columns = slicesx.Map(t.Columns, func(x sqlcontract.Column) sqltype.Column {
 			return sqltype.Column{Name: x.Name, Type: sqltype.Named(x.Type), Declared: x.Type, Generated: x.Generated}
 		})
+		for i := 0; c.Plain() != nil && i < len(t.Columns); i++ {
+			found.Columns[i].Type = expectedType(c.Plain().Table(name).Columns[i])
+		}
 		found.Key = slicesx.Map(t.Key, func(i int) sqltype.Column { return found.Columns[i] })
+		if p := c.Plain(); p != nil && p.Table(name).Columns[len(t.Columns)-1].Hidden { // a star does not have the rowid
+			found.Columns = found.Columns[:len(t.Columns)-1]
+		}
 	} else if i := slices.IndexFunc(c.Schema, func(o sqlcontract.Object) bool { return o.Type == "view" && aergosql.Fold(o.Name) == name }); i >= 0 {
 		found.View = c.Schema[i].Statement()
 	} else {
@@ -129,6 +137,17 @@ func (s *LedgerSchema) tableOf(c *sqlcontract.Contract, name string) *sqltype.Ta
 	}
 	s.first = cmp.Or(s.first, c)
 	return found
+}
+
+// expectedType returns the type that the declaration of a plain database's column suggests.
+func expectedType(c plaindb.Column) sqltype.Type {
+	switch {
+	case c.Type == plaindb.Rowid, strings.Contains(strings.ToUpper(c.Declared), "INT"):
+		return sqltype.Integer
+	case strings.EqualFold(c.Declared, "BLOB"):
+		return sqltype.Blob
+	}
+	return map[plaindb.Affinity]sqltype.Type{plaindb.Real: sqltype.Real, plaindb.Text: sqltype.Text}[c.Type]
 }
 
 // variables are the values that every write can use.

@@ -60,6 +60,9 @@ var templates = []string{
 	"DELETE FROM item WHERE id = #",
 	"DELETE FROM item WHERE name = ~ RETURNING id, qty",
 	"DELETE FROM part",
+	"INSERT INTO part (id, item) VALUES (# + 0 * random(), #)", // no replay is possible
+	"UPDATE part SET item = # + 0 * random() WHERE id = # RETURNING id, item",
+	"SELECT count(*), 0 * random() FROM part",
 	"DELETE FROM item WHERE coalesce(qty, 0) < # AND id IN (#, #)",
 	"UPDATE item SET qty = # WHERE id * 2 BETWEEN # AND #",
 	"SELECT name, max(qty) FROM item GROUP BY name HAVING max(qty) > #",

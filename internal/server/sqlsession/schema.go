@@ -88,7 +88,7 @@ func (s *Session) Contracts(r *repo.Repository, deployed []*sqlcontract.Contract
 
 // Peek opens a query only for its columns.
 func (s *Session) Peek(ctx context.Context, t Target, sql string, args ...any) (*sqlcontract.Rows, error) {
-	if s.inPlain() {
+	if sql, _ = CutLocking(sql); s.inPlain() {
 		res, err := s.runPlain(ctx, t, Statement{Text: sql}, args)
 		return res.Rows, err
 	} else if s.tx == nil || len(s.tx.schema)+len(s.tx.Deployed()) == 0 {

@@ -2,6 +2,7 @@ package sqlsession_test
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 )
@@ -14,9 +15,28 @@ func TestSchemaChangesInATransaction(t *testing.T) {
 	gives(t, db, "7", "SELECT b FROM note")
 
 	refused(t, db, "AG0442", "BEGIN; ALTER TABLE note RENAME b TO c; ALTER TABLE note ADD CHECK (c > 7); COMMIT")
-	refused(t, db, "AG0113", "BEGIN; ALTER TABLE note RENAME b TO c; SELECT * FROM note; COMMIT")
-	refused(t, db, "AG0445", "BEGIN; ALTER TABLE note RENAME b TO c; CREATE TABLE other.tag (id INTEGER PRIMARY KEY); COMMIT")
 	gives(t, db, "7", "SELECT b FROM note")
+}
+
+func TestEngine1SignsNoRowChanges(t *testing.T) {
+	t.Parallel()
+	db := openOn(t, 1).db()
+	must(t, db, "CREATE TABLE crm.note (id INTEGER PRIMARY KEY); CREATE TABLE other.tag (id INTEGER PRIMARY KEY)")
+	refused(t, db, "AG0113", "BEGIN; ALTER TABLE note ADD a INT; SELECT * FROM note; COMMIT")
+	refused(t, db, "AG0445", "BEGIN; DELETE FROM note; SAVEPOINT a; DELETE FROM tag; COMMIT")
+	refused(t, db, "AG0445", "BEGIN; SELECT avg(id) FROM note; SAVEPOINT a; DELETE FROM note; COMMIT")
+	refused(t, db, "AG0302", "INSERT INTO note VALUES (random())")
+}
+
+func TestAScriptWritesSeveralContracts(t *testing.T) {
+	t.Parallel()
+	db := open(t).db()
+	must(t, db, "CREATE TABLE crm.note (id INTEGER PRIMARY KEY); CREATE TABLE other.tag (id INTEGER PRIMARY KEY)")
+	must(t, db, "BEGIN; INSERT INTO note VALUES (1); SELECT count(*) FROM log(); INSERT INTO tag VALUES (2); COMMIT")
+	refused(t, db, "AG0412", "DELETE FROM note; INSERT INTO tag VALUES (2)")
+	gives(t, db, "1,2", "SELECT * FROM note, tag")
+	must(t, db, strings.Repeat("UPDATE note SET id = id + 1;", 1100))
+	gives(t, db, "1101", "SELECT * FROM note")
 }
 
 func TestConcurrentSchemaChangesAllStay(t *testing.T) {

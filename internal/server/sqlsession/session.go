@@ -189,7 +189,7 @@ func (s *Session) write(ctx context.Context, t Target, st Statement, args []any)
 		return s.add(ctx, t, st, args)
 	}
 	res, err := s.writeCall(ctx, t, st, args)
-	if !t.Repository.NeedsTransaction(st.Text, err) {
+	if !t.Repository.NeedsTransaction(st.Text, err) && !(st.splits(t, args) && sqlcontract.MayRunOnce(err)) {
 		return res, err
 	} else if err := s.beginImplicit(t); err != nil {
 		return res, err
@@ -286,6 +286,9 @@ func (s *Session) add(ctx context.Context, t Target, st Statement, args []any) (
 	if err := s.beginImplicit(t); err != nil {
 		return Result{}, err
 	}
+	if st.splits(t, args) {
+		return s.addEach(ctx, t, st.Text)
+	}
 	rows, err := s.tx.Query(ctx, t.Repository, st.Text, args...)
 	if err != nil {
 		return Result{}, err
@@ -300,6 +303,29 @@ func (s *Session) add(ctx context.Context, t Target, st Statement, args []any) (
 		return res, rows.Close()
 	}
 	res.Rows = rows
+	return res, nil
+}
+
+// splits reports whether a transaction runs the statements of a Write one by one, so that they need not fit one call.
+func (st Statement) splits(t Target, args []any) bool {
+	return st.several && !st.steps && len(args) == 0 && hasEngine2(t)
+}
+
+// addEach runs all statements of a script in the open transaction, or none. The result is that of the last one.
+func (s *Session) addEach(ctx context.Context, t Target, script string) (res Result, err error) {
+	before := s.tx.progress
+	for _, span := range statementsOf(script) {
+		st, failed := Parse(script[span.Start:span.End])
+		if err = cmp.Or(failed, res.Drain()); err == nil && st.Kind == Query {
+			res, err = s.query(ctx, t, st, nil)
+		} else if err == nil {
+			res, err = s.add(ctx, t, st, nil)
+		}
+		if err != nil {
+			s.tx.progress = before
+			return Result{}, err
+		}
+	}
 	return res, nil
 }
 

@@ -29,12 +29,14 @@ type fixture struct {
 	key crypto.Signer
 }
 
-func open(t *testing.T) *fixture {
+func open(t *testing.T) *fixture { return openOn(t, 0) }
+
+func openOn(t *testing.T, engine uint64) *fixture {
 	key, err := keys.New(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := repo.InMemory(key, repo.Options{})
+	r, err := repo.InMemory(key, repo.Options{Engine: engine})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -183,7 +185,7 @@ func TestScripts(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(t, tx, "DELETE FROM note; SAVEPOINT a")
-	refused(t, tx, "AG0113 tables cannot be changed within a transaction", note)
+	must(t, tx, note)
 	refused(t, tx, "AG0134", "COMMIT")
 	if err := tx.Rollback(); err != nil {
 		t.Error(err)
@@ -286,14 +288,13 @@ CREATE ACTION size() PUBLIC READONLY RETURNS (n INTEGER) AS BEGIN RETURN SELECT 
 	db := l.db()
 	must(t, db, "INSERT INTO item VALUES (7)")
 	refused(t, db, "AG0403", "CALL shop.clear()", 7)
-	refused(t, db, "AG0445", "BEGIN; CALL shop.size(); SAVEPOINT a; DELETE FROM item; COMMIT")
 	tx, err := db.Begin()
 	if err != nil {
 		t.Fatal(err)
 	}
 	gives(t, tx, "7", "SELECT id FROM item")
 	gives(t, tx, "", "CALL shop.clear()")
-	refused(t, tx, "AG0445", "CALL shop.size()")
+	gives(t, tx, "0", "CALL shop.size()")
 	if err := tx.Commit(); err != nil {
 		t.Error(err)
 	}

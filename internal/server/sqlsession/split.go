@@ -1,6 +1,8 @@
 package sqlsession
 
 import (
+	"strings"
+
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -26,13 +28,22 @@ func Split(script string) (complete []Span, rest int) {
 	return complete, rest
 }
 
-// ParseScript parses all statements of a script. Neighbouring statements that read or write rows become one Write if one of them
-// writes, so that they are signed as one call and share the script's arguments.
-func ParseScript(script string) ([]Statement, error) {
+// statementsOf returns all statements of a script.
+func statementsOf(script string) []Span {
+	if !strings.Contains(script, ";") {
+		return []Span{{0, len(script)}}
+	}
 	spans, rest := Split(script)
 	if len(aergosql.Split(script[rest:])) > 0 {
 		spans = append(spans, Span{rest, len(script)})
 	}
+	return spans
+}
+
+// ParseScript parses all statements of a script. Neighbouring statements that read or write rows become one Write if one of them
+// writes, so that they are signed as one call and share the script's arguments.
+func ParseScript(script string) ([]Statement, error) {
+	spans := statementsOf(script)
 	if len(spans) <= 1 {
 		st, err := Parse(script)
 		return []Statement{st}, err
@@ -50,7 +61,7 @@ func ParseScript(script string) ([]Statement, error) {
 		}
 		last := &list[len(list)-1]
 		if last.Text = script[start:span.End]; st.Kind != Query || last.Kind != Query {
-			last.Kind, last.several = Write, true
+			last.Kind, last.several, last.steps = Write, true, last.steps || st.steps
 		}
 	}
 	return list, nil

@@ -49,6 +49,7 @@ type Statement struct {
 
 	message string // of SetMessage
 	several bool   // a Write of a script has more than one statement
+	steps   bool   // it has steps of an action, which may belong together
 	locks   bool   // BEGIN IMMEDIATE, or a query FOR UPDATE
 	local   bool
 }
@@ -59,8 +60,10 @@ func Parse(text string) (Statement, error) {
 	p := newParser(text)
 	st := Statement{Text: text}
 	switch verb := aergosql.Verb(p.Val); verb {
-	case "INSERT", "REPLACE", "UPDATE", "DELETE", "REQUIRE", "LET", "IF", "ELSE", "ELSEIF", "FOR", "EMIT", "RETURN":
+	case "INSERT", "REPLACE", "UPDATE", "DELETE":
 		st.Kind = Write
+	case "REQUIRE", "LET", "IF", "ELSE", "ELSEIF", "FOR", "EMIT", "RETURN":
+		st.Kind, st.steps = Write, true
 	case "CALL":
 		st.Kind = Call
 	case "CREATE", "ALTER", "DROP":
@@ -75,11 +78,12 @@ func Parse(text string) (Statement, error) {
 		err := p.control(&st)
 		return st, err
 	}
-	if st.Kind == Query {
-		st.Text, st.locks = CutLocking(text)
+	if st.Kind != Query {
+		return st, nil
 	}
+	st.Text, st.locks = CutLocking(text)
 	for i := range p.Tokens {
-		if strings.HasPrefix(p.Upper(i), "PRAGMA_") && p.Op(i+1, "(") && (p.Has(i-1, "FROM") || p.Has(i-1, "JOIN") || p.Op(i-1, ",")) && st.Kind == Query {
+		if strings.HasPrefix(p.Upper(i), "PRAGMA_") && p.Op(i+1, "(") && (p.Has(i-1, "FROM") || p.Has(i-1, "JOIN") || p.Op(i-1, ",")) {
 			return st, fault.New(fault.ReadOnlyQuery, "", "a ledger has no pragma functions: the source of a contract declares its tables")
 		}
 	}

@@ -56,11 +56,11 @@ var allowed = map[string]string{
 	"internal/engine/evm":          "internal/engine/wasm internal/base/wire",
 	"internal/testing/evmtest":     "internal/engine/evm internal/base/wire",
 	"internal/bft/lightclient":     "internal/bft/simplex dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire",
-	"sqlcontract":                  "internal/engine/evm internal/engine/function internal/engine/wasm internal/bft/lightclient internal/base/prolly objectstore internal/base/sign internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite internal/base/wire internal/engine/sqltype internal/engine/sqlvalue",
-	"merge":                        "internal/engine/aergosql internal/engine/sqlvalue sqlcontract branch internal/base/prolly objectstore internal/base/wire",
+	"sqlcontract":                  "internal/engine/evm internal/engine/function internal/engine/wasm internal/bft/lightclient internal/base/prolly objectstore internal/base/sign internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite internal/base/wire internal/engine/sqltype internal/engine/sqlvalue internal/engine/plaindb internal/engine/rowset",
+	"merge":                        "internal/engine/aergosql internal/engine/sqlvalue sqlcontract branch internal/base/prolly objectstore internal/base/wire internal/engine/plaindb",
 	"states":                       "sqlcontract branch internal/base/prolly objectstore",
 	"keys":                         "objectstore internal/base/sign",
-	"ledger":                       "states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue",
+	"ledger":                       "states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue internal/engine/rowset",
 	"internal/bft/validatorset":    "internal/bft/simplex ledger dd branch objectstore internal/base/sign internal/base/wire",
 	"ledger/audit":                 "internal/engine/evm internal/bft/validatorset request ledger merge sqlcontract dd branch internal/base/prolly objectstore internal/base/wire",
 	"internal/base/format0":        "dd",
@@ -70,7 +70,7 @@ var allowed = map[string]string{
 	"sync":                         "dd branch objectstore internal/base/fairshare internal/base/sign internal/base/wire",
 	"request":                      "ledger merge sqlcontract dd branch objectstore internal/base/fairshare internal/base/sign internal/base/wire",
 	"internal/bft/validator":       "internal/bft/validatorset internal/bft/simplex internal/engine/evm internal/base/fairshare internal/base/notify sync request ledger/audit ledger sqlcontract dd branch objectstore internal/base/wire",
-	"repo":                         "internal/base/format0 files internal/bft/validator internal/engine/evm internal/bft/validatorset internal/base/notify internal/base/fairshare sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/engine/aergosql internal/base/wire internal/engine/sqlvalue",
+	"repo":                         "internal/base/format0 files internal/bft/validator internal/engine/evm internal/bft/validatorset internal/base/notify internal/base/fairshare sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/engine/aergosql internal/base/wire internal/engine/sqlvalue internal/base/txlock internal/engine/plaindb internal/engine/rowset internal/engine/sqlite",
 	"aergofs":                      "repo request ledger files sqlcontract internal/engine/aergosql",
 	"internal/tool/bridge":         "repo sync ledger/proof ledger sqlcontract objectstore",
 	"internal/tool/contracttest":   "internal/bft/lightclient internal/base/prolly internal/base/sign internal/base/wire branch repo keys dd sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue",
@@ -79,8 +79,8 @@ var allowed = map[string]string{
 	"internal/tool/csvfile":        "",
 	"internal/tool/tablefile":      "internal/tool/csvfile internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/tool/importer":       "branch objectstore internal/base/wire internal/tool/tablefile internal/engine/sqlvalue internal/tool/csvfile repo sqlcontract internal/engine/aergosql internal/engine/sqlite",
-	"internal/server/sqlsession":   "internal/base/wire repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqltype internal/engine/sqlvalue ledger ledger/history",
-	"sqldriver":                    "internal/server/sqlsession repo sqlcontract keys internal/engine/sqlvalue",
+	"internal/server/sqlsession":   "internal/base/wire repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqltype internal/engine/sqlvalue ledger ledger/history internal/engine/plaindb internal/server/plainsql",
+	"sqldriver":                    "internal/server/sqlsession repo sqlcontract keys internal/engine/sqlvalue internal/engine/plaindb internal/engine/sqlite internal/server/plainsql objectstore",
 	"internal/server/jsonview":     "repo request ledger/proof ledger/audit ledger sqlcontract dd objectstore internal/engine/sqlvalue",
 	"internal/server/token":        "",
 	"internal/server/hook":         "",
@@ -89,7 +89,7 @@ var allowed = map[string]string{
 	"internal/server/gateway":      "internal/server/preview internal/server/token internal/base/fairshare repo sync request ledger sqlcontract keys branch objectstore",
 	"internal/testing/ssotest":     "",
 	"internal/server/sso":          "internal/server/token repo keys dd objectstore",
-	"internal/server/pgwire":       "internal/engine/sqlvalue internal/engine/sqltype ledger/history internal/server/sqlsession internal/server/gateway internal/server/preview internal/server/token internal/base/fairshare internal/server/jsonview internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite repo request ledger sqlcontract keys branch objectstore",
+	"internal/server/pgwire":       "internal/engine/sqlvalue internal/engine/sqltype ledger/history internal/server/sqlsession internal/server/gateway internal/server/preview internal/server/token internal/base/fairshare internal/server/jsonview internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite repo request ledger sqlcontract keys branch objectstore internal/base/txlock internal/engine/plaindb",
 	"internal/server/gossip":       "sync objectstore internal/base/fairshare internal/base/sign internal/base/wire",
 	"internal/server/control":      "internal/base/fairshare",
 	"internal/server/httpapi":      "internal/server/gateway internal/bft/validatorset internal/server/preview internal/base/fairshare internal/server/jsonview repo sync request ledger/proof ledger sqlcontract keys dd objectstore internal/base/sign internal/engine/sqlvalue",
@@ -109,6 +109,11 @@ var allowed = map[string]string{
 	"internal/cli":                 "*",
 	"internal/tool/templates":      "internal/base/sign sqlcontract",
 	"internal/tool/sim":            "internal/server/horde internal/server/tenant internal/tool/bridge internal/tool/templates repo sync keys objectstore",
+	"internal/base/txlock":         "",
+	"internal/engine/plaindb":      "internal/base/prolly internal/base/wire internal/engine/aergosql internal/engine/rowset internal/engine/sqlite",
+	"internal/engine/rowset":       "internal/base/wire",
+	"internal/server/plainsql":     "internal/base/txlock internal/engine/aergosql internal/engine/plaindb internal/engine/sqlite objectstore repo sqlcontract",
+	"internal/tool/workingcopy":    "internal/base/txlock internal/engine/plaindb internal/engine/sqlite internal/server/human objectstore repo request sqlcontract",
 	"cmd/aergo-sim":                "internal/tool/sim",
 	"cmd/aergo-git":                "internal/cli",
 	"cmd/aergo":                    "internal/cli",
@@ -291,7 +296,7 @@ func TestExportedSignaturesNameNoInternalType(t *testing.T) {
 			for _, d := range f.Decls {
 				switch d := d.(type) {
 				case *ast.FuncDecl:
-					if d.Name.IsExported() && exportedReceiver(d) {
+					if of := receiverOf(d); d.Name.IsExported() && (of == "" || ast.IsExported(of)) && !excused[of+".*"] && !excused[of+"."+d.Name.Name] {
 						report(d.Name.Name, d.Type)
 					}
 				case *ast.GenDecl:
@@ -320,20 +325,20 @@ func TestExportedSignaturesNameNoInternalType(t *testing.T) {
 
 // excused are fields whose internal type behaves as the plain map it is, and what
 // only the packages beside use.
-var excused = map[string]bool{"Header.Extensions": true, "Genesis.Extensions": true, "Nodes": true, "MayChoose": true, "PresentKeys": true, "Error": true}
+var excused = map[string]bool{"Header.Extensions": true, "Genesis.Extensions": true, "Nodes": true, "MayChoose": true, "PresentKeys": true, "Error": true,
+	"Plain.*": true, "Engine.Plain": true, "CompilePlain": true, "CopyPlain": true, "Workspace.*": true, "Effect.Log": true, "EncodeRowChanges": true, "Transaction.Lock": true}
 
-func exportedReceiver(d *ast.FuncDecl) bool {
+func receiverOf(d *ast.FuncDecl) (name string) {
 	if d.Recv == nil {
-		return true
+		return ""
 	}
-	name := ""
 	ast.Inspect(d.Recv.List[0].Type, func(n ast.Node) bool {
 		if id, ok := n.(*ast.Ident); ok && name == "" {
 			name = id.Name
 		}
 		return true
 	})
-	return ast.IsExported(name)
+	return name
 }
 
 // TestSizes keeps files and packages readable: a file over 600 lines, or a package over 16,000, has more than one job.

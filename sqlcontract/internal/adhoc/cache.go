@@ -3,15 +3,19 @@ package adhoc
 import (
 	"fmt"
 	"maps"
+	"reflect"
+	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
-// Cache remembers rewritten statements, for a program that repeats them with other arguments. It is valid while no contract changes. The zero value
+// Cache remembers rewritten statements, for a program that repeats them with other values. It is valid while no contract changes. The zero value
 // is empty.
 type Cache struct{ known map[cacheKey]rewritten }
 
@@ -22,8 +26,39 @@ type cacheKey struct {
 
 type rewritten struct {
 	Typed
-	sources map[string]int // for each parameter that takes an argument: its position
-	err     error
+	sources  map[string]int // for each parameter that takes an argument: its position
+	err      error
+	literals []literal
+}
+
+// literal is a number or a text of a statement, and the parameter that has replaced it or "".
+type literal struct{ text, parameter string }
+
+// shapeOf returns a statement with a mark in the place of each number and text, and these tokens.
+func shapeOf(sql string) (string, []aergosql.Token) {
+	literals := slices.DeleteFunc(aergosql.Lex(sql), func(t aergosql.Token) bool {
+		return t.Kind != aergosql.Integer && t.Kind != aergosql.Float && t.Kind != aergosql.String
+	})
+	shape, at := make([]byte, 0, len(sql)+2*len(literals)), 0
+	for _, t := range literals {
+		shape, at = append(append(shape, sql[at:t.Start]...), '\'', byte(t.Kind), '\''), t.End
+	}
+	return string(append(shape, sql[at:]...)), literals
+}
+
+// take gives r arguments of its own, with the literals of a statement of the same shape. It reports false if that needs another text.
+func (r *rewritten) take(sql string, literals []aergosql.Token) bool {
+	r.Args = maps.Clone(r.Args)
+	for i, t := range literals {
+		if was, text := r.literals[i], sql[t.Start:t.End]; text != was.text {
+			v, ok := valueOf(text, t.Kind, r.Dialect)
+			if !ok || was.parameter == "" || reflect.TypeOf(v) != reflect.TypeOf(r.Args[was.parameter]) || !utf8.ValidString(text) {
+				return false
+			}
+			r.Args[was.parameter] = v
+		}
+	}
+	return true
 }
 
 const (
@@ -42,9 +77,9 @@ func (c *Cache) Rewrite(state Catalog, once bool, sql string, args []any) (Typed
 			return newRewriter(state, sql, 0, args).rewrite(once)
 		}
 	}
-	key := cacheKey{sql, string(types), once}
-	if r, ok := c.known[key]; ok {
-		r.Args = maps.Clone(r.Args)
+	shape, literals := shapeOf(sql)
+	key := cacheKey{shape, string(types), once}
+	if r, ok := c.known[key]; ok && r.take(sql, literals) {
 		for name, i := range r.sources {
 			r.Args[name] = args[i]
 		}
@@ -56,7 +91,7 @@ func (c *Cache) Rewrite(state Catalog, once bool, sql string, args []any) (Typed
 		if c.known == nil || len(c.known) == maxCached {
 			c.known = map[cacheKey]rewritten{}
 		}
-		c.known[key] = rewritten{t, w.sources, err}
+		c.known[key] = rewritten{t, w.sources, err, slicesx.Map(literals, func(t aergosql.Token) literal { return literal{sql[t.Start:t.End], w.replaced[t.Start]} })}
 	}
 	return t, err
 }

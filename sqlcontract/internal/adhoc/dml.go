@@ -41,7 +41,7 @@ func Rewrite(state Catalog, sql string, after int, args []any) (Typed, error) {
 func newRewriter(state Catalog, sql string, after int, args []any) *rewriter {
 	s := aergosql.PlainText("statement", terminated(sql))
 	s.Tokens = aergosql.Split(s.Text)
-	return &rewriter{Source: s, state: state, given: args, used: make([]bool, len(args)), n: after, args: map[string]any{}, names: map[string]string{}, sources: map[string]int{}}
+	return &rewriter{Source: s, state: state, given: args, used: make([]bool, len(args)), n: after, args: map[string]any{}, names: map[string]string{}, sources: map[string]int{}, replaced: map[int]string{}}
 }
 
 func (w *rewriter) rewrite(once bool) (Typed, error) {
@@ -103,15 +103,16 @@ type rewriter struct {
 	out      strings.Builder
 	cuts     [][2]int // pairs of corresponding offsets in out and in the statement
 
-	given   []any             // arguments
-	named   map[string]int    // the positions of the named ones, from 1
-	used    []bool            // for each argument: a parameter has taken it
-	place   int               // the highest position of a parameter so far, as SQLite numbers them
-	n       int               // number of the last parameter
-	args    map[string]any    // by the names of the text's parameters
-	open    map[string]any    // the arguments whose cell depends on the type of their parameter
-	names   map[string]string // parameter as typed -> name in the text
-	sources map[string]int    // see rewritten
+	given    []any             // arguments
+	named    map[string]int    // the positions of the named ones, from 1
+	used     []bool            // for each argument: a parameter has taken it
+	place    int               // the highest position of a parameter so far, as SQLite numbers them
+	n        int               // number of the last parameter
+	args     map[string]any    // by the names of the text's parameters
+	open     map[string]any    // the arguments whose cell depends on the type of their parameter
+	names    map[string]string // parameter as typed -> name in the text
+	sources  map[string]int    // see rewritten
+	replaced map[int]string    // the parameters for literals, by their offsets
 }
 
 // find finds the contract: that of the written table, or of the first one that is read.
@@ -136,7 +137,23 @@ func (w *rewriter) find() (err error) {
 			return err
 		}
 	}
-	return w.use(first.Schema)
+	if err := w.use(first.Schema); err != nil {
+		return err
+	}
+	return w.checkOneContract(outline.Tables)
+}
+
+// checkOneContract refuses a table of another contract.
+func (w *rewriter) checkOneContract(tables []sqltype.TableName) error {
+	for _, t := range tables[1:] {
+		if t.Schema == "" && compiler.SchemaOf(w.contract).Table("", t.Name, "") == nil {
+			t.Schema, _ = w.state.ContractOfTable(t.Name) // the compiler reports an unknown table
+		}
+		if t.Schema != "" && t.Schema != w.contract.Name && !ir.IsSystem(t.Schema) {
+			return w.Fail(fault.UnknownName, w.Offset(0), "read it with a query of its own, and pass the values", "a statement that writes %s cannot read %s.%s, which belongs to another contract", w.contract.Name, t.Schema, t.Name)
+		}
+	}
+	return nil
 }
 
 // syntaxError shows the place of an error of the parser.
@@ -188,12 +205,13 @@ func (w *rewriter) write(outline sqltype.Outline) error {
 			}
 			list = append(list, replacement{t.Start, t.End, name})
 		case outline.Values[t.Start]:
-			v, ok := w.literal(i)
+			v, ok := valueOf(w.Val(i), t.Kind, w.contract.Dialect)
 			if x, _ := v.(string); !utf8.ValidString(x) {
 				return w.Fail(fault.ContractSyntax, t.Start, "save the script as UTF-8", "this text is not UTF-8")
 			}
 			if ok && (w.n < compiler.MaxArguments || !ir.CompilationOf(w.contract).Once) { // a text that is not signed may keep its values
-				list = append(list, replacement{t.Start, t.End, ":" + w.next(v)})
+				w.replaced[t.Start] = w.next(v)
+				list = append(list, replacement{t.Start, t.End, ":" + w.replaced[t.Start]})
 			}
 		}
 	}
@@ -217,13 +235,12 @@ func isNameByte(c byte) bool {
 	return c == '_' || c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z'
 }
 
-// literal returns the value of a literal. ok is false for one that the compiler must read or refuse.
-func (w *rewriter) literal(i int) (v any, ok bool) {
-	kind := w.Tokens[i].Kind
-	if v, ok = sqltext.Literal(w.Val(i), kind, false); ok || w.contract.Dialect < 2 || kind == aergosql.Blob || w.Val(i) == "9223372036854775808" {
+// valueOf returns the value of a literal. ok is false for one that the compiler must read or refuse.
+func valueOf(literal string, kind aergosql.Kind, dialect int) (v any, ok bool) {
+	if v, ok = sqltext.Literal(literal, kind, false); ok || dialect < 2 || kind == aergosql.Blob || literal == "9223372036854775808" {
 		return v, ok
 	}
-	d, err := decimal.Parse(strings.ReplaceAll(w.Val(i), "_", ""))
+	d, err := decimal.Parse(strings.ReplaceAll(literal, "_", ""))
 	_, fits := sqlvalue.Type{Kind: sqlvalue.Decimal}.Cell(d) // 1e300 is too long for an argument
 	return d, err == nil && fits
 }
