@@ -79,12 +79,9 @@ func TestRowChangesNeedTheRightToWrite(t *testing.T) {
 	t.Parallel()
 	s := vault(t)
 	for _, r := range append(chosenRows, chosenRow{"AG0444", "alice", "vault", "account", "a", int64(99), int64(1)}) {
-		res, err := s.Submit(ctx, s.key, "main", []sqlcontract.Transaction{r.signed(s)})
-		if err == nil {
-			err = res[0].Err
-		}
-		if code(err) != r.code {
-			t.Errorf("%v: %s %v", r, code(err), err)
+		answer := sure(s.Submit(ctx, s.key, "main", []sqlcontract.Transaction{r.signed(s)}))[0]
+		if got := code(answer.Err) + answer.Receipt.Code; got != r.code {
+			t.Errorf("%v: %s %v", r, got, answer.Err)
 		}
 	}
 	s.verify()

@@ -200,7 +200,7 @@ func (t *Transaction) eachCall(r *Repository, emit func(Call) error) (err error)
 
 // eachRowSet gives the net changes of a part, by contract, in sets that fit a transaction.
 func eachRowSet(p part, emit func(contract string, rows []rowset.Change) error) error {
-	sets := rowset.Parts{Emit: func(rows []rowset.Change) error {
+	sets := rowset.Parts{Whole: p.size <= 3*rowset.PartSize, Emit: func(rows []rowset.Change) error {
 		for len(rows) > 0 {
 			name, _, _, err1 := sqlcontract.RowKey(rows[0].Key)
 			prefix, err2 := wire.AppendKey(nil, name)

@@ -70,7 +70,8 @@ func Net(rows []Change) []Change {
 
 // Parts collects changes in the order of their time, and passes their net effect to Emit in parts of at most PartSize.
 type Parts struct {
-	Emit func([]Change) error
+	Emit  func([]Change) error
+	Whole bool // the changes may fit one part, so parts get the largest size; smaller ones need less memory
 
 	rows []Change
 	size int
@@ -81,9 +82,13 @@ func (p *Parts) Add(c Change) error {
 	if c.Size() > PartSize && c.Old != nil && c.New != nil { // the two values of a huge row
 		return cmp.Or(p.Add(Change{Key: c.Key, Old: c.Old}), p.Add(Change{Key: c.Key, New: c.New}))
 	}
-	if p.size+c.Size() > PartSize { // rows that have changed several times may make room
+	limit := PartSize / 4
+	if p.Whole {
+		limit = PartSize
+	}
+	if p.size+c.Size() > limit { // rows that have changed several times may make room
 		p.rows = Net(p.rows)
-		if p.size = sizeOf(p.rows); p.size+c.Size() > PartSize/2 {
+		if p.size = sizeOf(p.rows); p.size+c.Size() > limit/2 {
 			if err := p.Flush(); err != nil {
 				return err
 			}
