@@ -22,6 +22,7 @@ type Error struct {
 	Cause  Cause
 	What   string // a short clause that names the value and says what is accepted
 	Target string // "table.column", ":parameter" or ""
+	State string // the SQLSTATE, if Cause does not determine it
 
 	temporal bool // about a date, time or interval
 }
@@ -36,6 +37,8 @@ func (e *Error) Error() string {
 // SQLState returns the code that PostgreSQL gives to such an error.
 func (e *Error) SQLState() string {
 	switch {
+	case e.State != "":
+		return e.State
 	case e.Cause == DivisionByZero:
 		return "22012"
 	case e.Cause == TooLong:
