@@ -1,0 +1,122 @@
+package pgsql
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/sqlc-dev/oliphant/ast"
+
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+)
+
+// Catalog has what the statements of a session can name. An empty schema stands for the search path.
+type Catalog interface {
+	// Relation returns a table or view, or nil. revision is the text after AS OF, or empty.
+	Relation(schema, name, revision string) (*Relation, error)
+	// Enum returns an enum type, or nil.
+	Enum(schema, name string) *pgvalue.Type
+	// Functions returns the overloads that the session itself runs. They hide those of package pgvalue.
+	Functions(name string) []*pgvalue.Func
+	// Routine returns an action, a table function of the ledger, a function of a contract or a value such as @caller, or nil.
+	Routine(schema, name string) *sqltype.Routine
+	// Lookup and NameOf convert between the two forms of a type such as regclass.
+	Lookup(alias *pgvalue.Type, name string) (int64, error)
+	NameOf(alias *pgvalue.Type, oid int64) (string, error)
+	// Zone returns the time zone as AT TIME ZONE takes it, or "" for UTC.
+	Zone() string
+}
+
+// Relation is a table or a view.
+type Relation struct {
+	Schema, Name string
+	Stored       string // its name in SQLite, if that differs
+	Columns      []Column
+	Key          []string            // the columns of its primary key
+	Unique       map[string][]string // the columns of its primary key and UNIQUE constraints, by the constraint's name
+	View         bool
+	Local        bool // it is in the session's own database, and not in the ledger
+}
+
+// Column is a column of a relation or of a result.
+type Column struct {
+	Name    string
+	Stored  string // its name in SQLite, if that differs
+	Type    pgvalue.Sized
+	Loose   bool // its values can have any type, and are read as text
+	NotNull bool
+	Hidden  bool // a star and an INSERT without columns leave it out
+
+	Generated bool      // by an expression
+	Identity  bool      // the ledger generates its keys
+	Always    bool      // GENERATED ALWAYS AS IDENTITY
+	Default   *ast.Node // a default that the ledger cannot compute, such as nextval
+}
+
+func (r *Relation) sql() string { return Quote(r.Schema) + "." + Quote(cmp.Or(r.Stored, r.Name)) }
+
+func (c *Column) sql() string { return Quote(cmp.Or(c.Stored, c.Name)) }
+
+// Column returns a column by its name, or nil.
+func (r *Relation) Column(name string) *Column {
+	if i := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Name == name }); i >= 0 {
+		return &r.Columns[i]
+	}
+	return nil
+}
+
+// widest has the type that holds all values of each kind.
+var widest = []*pgvalue.Type{
+	pgvalue.Int8, pgvalue.Text, pgvalue.Bytea, pgvalue.Bool, pgvalue.Float8, pgvalue.Numeric, pgvalue.Date, pgvalue.Time, pgvalue.Timestamp,
+	pgvalue.TimestampTZ, pgvalue.Interval, pgvalue.UUID, pgvalue.JSON, pgvalue.JSONB,
+}
+
+// ColumnOf describes a column that was not declared through the port.
+func ColumnOf(c sqltype.Column) Column {
+	t, size := slicesx.Find(widest, func(t *pgvalue.Type) bool { return t.Kind == c.Type.Kind() }), sqlvalue.Of(c.Declared)
+	switch {
+	case t == nil:
+		return Column{Name: c.Name, Type: pgvalue.Text.Plain(), Loose: true}
+	case c.Type == sqltype.Bool:
+		t = pgvalue.Bool
+	case t == pgvalue.Text && size.Limited:
+		t = pgvalue.Varchar
+	}
+	return Column{Name: c.Name, Type: pgvalue.Sized{Type: t, Limited: size.Limited, Size: size.Size, Scale: size.Scale}, Generated: c.Generated}
+}
+
+// Input reads the text of a value in a session.
+func Input(c Catalog, t pgvalue.Sized, text string) (any, error) {
+	if t.IsAlias() && (text == "" || strings.Trim(text, "0123456789") != "") {
+		return c.Lookup(t.Type, text)
+	}
+	return t.Input(text, c.Zone())
+}
+
+// Output writes a value other than NULL in a session.
+func Output(c Catalog, t pgvalue.Sized, v any) (string, error) {
+	if oid, is := v.(int64); is && t.IsAlias() {
+		return c.NameOf(t.Type, oid)
+	} else if t.Elem != nil && t.Elem.IsAlias() {
+		return "", pgvalue.Unsupported("the text of a %s", t.SQL)
+	}
+	return t.Output(v, c.Zone())
+}
+
+// Quote writes a name so that both SQLite and PostgreSQL read it.
+func Quote(name string) string {
+	if plainName().MatchString(name) && !aergosql.ReservedWord(name) && !isKeyword(name) {
+		return name
+	}
+	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
+}
+
+var plainName = lazyregexp.New(`^[a-z_][a-z0-9_]*$`)
+
+// Literal writes a text as a constant.
+func Literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
