@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -208,6 +209,7 @@ func (t *Transaction) Peek(ctx context.Context, r *Repository, sql string, args 
 func (t *Transaction) writes() bool { return t.open.writes || len(t.parts) > 0 }
 
 func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args []any) (rows *sqlcontract.Rows, err error) {
+	ctx = sqltype.WithNow(ctx, t.created.Truncate(time.Millisecond)) // as in a signed header
 	if t.log == (rowset.Log{}) {
 		return r.Query(ctx, t.Block.String(), sql, args...)
 	}

@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -88,7 +89,8 @@ func NamesWithValues(columns []string, args map[string]any) []string {
 
 // MayRunOnce reports whether the compiler may have refused a statement only because a replay could give another result, or take too long.
 func MayRunOnce(err error) bool {
-	return fault.Is(err, fault.NotDeterministic) || fault.Is(err, fault.UnknownName) || fault.Is(err, fault.InvalidSchema) || fault.Is(err, fault.ContractTooLarge)
+	_, unbound := errors.AsType[adhoc.NeedsDialect2](err)
+	return unbound || fault.Is(err, fault.NotDeterministic) || fault.Is(err, fault.UnknownName) || fault.Is(err, fault.InvalidSchema) || fault.Is(err, fault.ContractTooLarge)
 }
 
 // TypedOnce is Typed for a statement of a Workspace. From engine 2 on it may have functions whose results differ between replicas. Then once is set, and only

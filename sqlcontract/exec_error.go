@@ -17,8 +17,18 @@ import (
 // node. Any other error of the executor is an error of this machine and ends the session.
 type failure struct {
 	code, text string
-	data       bool // see ofData
+	data       bool  // see ofData
+	cause      error // see Receipt.Cause
 }
+
+// because sets the cause of a new failure.
+func (f *failure) because(cause error) *failure {
+	f.cause = cause
+	return f
+}
+
+// errOverflow is the cause if SQLite's own arithmetic exceeds 64 bits.
+var errOverflow = &sqlvalue.Error{Cause: sqlvalue.OutOfRange, What: "bigint out of range"}
 
 func (f *failure) Error() string { return f.code + " " + f.text }
 
@@ -34,7 +44,9 @@ func (f *failure) ofData() bool {
 }
 
 // failOnData is fail for an expression, with a code that constraints have, too.
-func failOnData(code, text string) *failure { return &failure{code, clip(text), true} }
+func failOnData(code, text string) *failure {
+	return &failure{code: code, text: clip(text), data: true}
+}
 
 // maxText bounds a text in a receipt, in bytes. Longer texts are cut.
 const maxText = 1024
@@ -93,7 +105,11 @@ func failureOf(err error) error {
 		case sqlite.CodeConstraintTrigger:
 			return fail(fault.RequireFailed, e.Message)
 		case sqlite.CodeConstraintDatatype:
-			return fail(fault.UnstorableValue, after(e.Message, " column "))
+			f := fail(fault.UnstorableValue, after(e.Message, " column "))
+			if strings.HasPrefix(e.Message, "cannot store REAL value in INT") {
+				f.cause = errOverflow
+			}
+			return f
 		}
 		return fail(fault.StatementFailed, "constraint")
 	case sqlite.CodeMismatch:
@@ -103,7 +119,7 @@ func failureOf(err error) error {
 	case sqlite.CodeError:
 		switch {
 		case e.Message == "integer overflow":
-			return fail(fault.NumericOverflow, "")
+			return fail(fault.NumericOverflow, "").because(errOverflow)
 		case strings.Contains(e.Message, "JSON"): // invalid JSON, or an invalid path
 			return fail(fault.InvalidJSON, "")
 		}

@@ -1,12 +1,14 @@
 package sqlcontract
 
 import (
+	"context"
 	"errors"
 	"math"
 	"time"
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -87,12 +89,44 @@ var valueCodes = map[sqlvalue.Cause]string{
 }
 
 // valueFailure returns the failure for a value that a type or an operator refuses.
-func valueFailure(e *sqlvalue.Error) *failure { return failOnData(valueCodes[e.Cause], e.Error()) }
+func valueFailure(e *sqlvalue.Error) *failure {
+	return failOnData(valueCodes[e.Cause], e.Error()).because(e)
+}
+
+// widen prepares the connection for statements that run once, which may have dialect 2 in any contract.
+func (db *database) widen() error {
+	if compiler.Widen(db.conn); db.contract.Dialect > 1 || db.widened == db.conn {
+		return nil
+	}
+	db.widened = db.conn
+	return errors.Join(compiler.DefineTypes(db.conn), db.defineGenerators())
+}
+
+// stepContext returns the context of the running statement of a workspace, or nil.
+func (db *database) stepContext() context.Context {
+	if r := db.run; r != nil && r.s != nil && r.s.open != nil {
+		return r.s.open.ctx
+	}
+	return nil
+}
+
+// chargeWork charges the running transaction for what a function does within one step of SQLite.
+func (db *database) chargeWork(steps int) error {
+	if r := db.run; r != nil {
+		if r.meter.addWork(uint64(steps)); r.meter.used > r.meter.limit || r.cancelled() {
+			return fail(fault.OutOfGas, "")
+		}
+	}
+	return nil
+}
 
 // defineGenerators gives a contract of dialect 2 the SQL functions that depend on the running transaction.
 func (db *database) defineGenerators() error {
-	if db.contract.Dialect < 2 {
+	if db.contract.Dialect < 2 && db.widened != db.conn {
 		return nil
+	}
+	if err := (pgvalue.Host{Session: db.stepContext, Work: db.chargeWork}).Register(db.conn); err != nil {
+		return err
 	}
 	inRun := func(get func(r *run) (any, error)) (any, error) {
 		if db.run == nil {

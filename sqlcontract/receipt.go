@@ -56,7 +56,12 @@ type Receipt struct {
 	encodedOutput []byte // encoded Said
 
 	affected rowCount // not encoded, see RowsAffected
+	cause    error    // not encoded, see Cause
 }
+
+// Cause returns the error of the value on which the transaction has failed, or nil. It has a method SQLState. Only a receipt that comes straight
+// from running the transaction on engine 2 has one.
+func (r Receipt) Cause() error { return r.cause }
 
 // Output is what the contracts of a transaction return, emit, or give as the reason for a refusal. It may contain anything that
 // they were given or have read.

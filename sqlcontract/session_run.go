@@ -194,6 +194,9 @@ func (s *Session) answer(r *run, tx VerifiedTransaction, rows []RowChange, f *fa
 		answer.Status, answer.Code, said = StatusExcluded, f.code, Output{Text: f.text}
 	default:
 		answer.Status, answer.Code, said = StatusFailed, f.code, Output{Text: f.text}
+		if s.block.Engine > 1 {
+			answer.cause = f.cause
+		}
 	}
 	return answer, answer.setOutput(said, tx.raw.Blind)
 }

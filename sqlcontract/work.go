@@ -191,7 +191,7 @@ func (b *Block) undecidedError(subject string, f *failure, gas uint64) error {
 		return fault.Mark(undecidedError{fmt.Errorf("the merge has stopped, because %s does not finish on this branch, which is no reason to exclude it: %s", subject, what)},
 			fault.Undecided, "Nothing was merged. Merge the rows instead of running the calls again: aergo merge BRANCH --consistent")
 	}
-	refusal := &fault.Error{ID: f.code, What: what, Err: ErrUndecided}
+	refusal := &fault.Error{ID: f.code, What: what, Err: errors.Join(ErrUndecided, f.cause)}
 	if f.code == fault.OutOfGas {
 		refusal.Next = fmt.Sprintf("Do less at a time, or give a call up to %d gas: aergo call CONTRACT.ACTION --gas N", MaxGas)
 	}

@@ -16,7 +16,7 @@ type Env struct {
 	// Replayed marks SQL that decides a hash. Its numbers with a fraction are exact, its clock is the transaction's, and the
 	// result must not depend on SQLite's plan: the binder supplies the order of rows or refuses.
 	Replayed bool
-	// Once allows functions that depend on the machine although Replayed is set, because only the results are signed.
+	// Once allows results that depend on the machine or on the plan although Replayed is set, because only the results are signed.
 	Once bool
 
 	// Numbered writes each parameter as ?N. SQLite needs quadratic time for many names.
@@ -206,7 +206,7 @@ type parameter struct {
 
 // refuse records an error at an expression, which may be nil.
 func (b *binder) refuse(at *expr, cause Cause, what, advice string) {
-	if b.err == nil {
+	if b.err == nil && (cause != Unordered || !b.Once) {
 		if b.err = (&Error{Cause: cause, What: what, Advice: advice}); at != nil {
 			b.err.Offset = at.start
 		}

@@ -11,7 +11,7 @@
 //
 //   - [Bind] is for contracts, ad-hoc writes and queries. It turns the operators and conversions of the extended types, such as DECIMAL
 //     and DATE, into calls of package sqlvalue (extended.go, overload.go). For SQL that decides a hash it also supplies the order of rows
-//     (order.go).
+//     (order.go). It knows the functions pg_* of package pgvalue (postgres.go).
 //   - [Describe] is for clients of PostgreSQL, whose statement then goes to Bind. It gives the basic types PostgreSQL's meaning, too
 //     (coerce.go): SQLite would treat '5' as a text, and it sorts every number before every text.
 //   - [OutlineOf] finds the tables, literals and stars of statements that are about to be signed.

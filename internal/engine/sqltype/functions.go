@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
@@ -75,6 +76,9 @@ func (b *binder) function(e *expr, in *scope) value {
 	if strings.HasPrefix(e.text, "aergo_") && b.Schema.Routine("", e.text) == nil {
 		b.refuse(e, Syntax, "no such function: "+e.text, "")
 	}
+	if isPostgres(e.text) && b.Schema.Routine("", e.text) == nil {
+		return b.postgresFunction(e, args)
+	}
 	if isSQLite(e.text) || b.Schema.Routine("", e.text) == nil {
 		if v, ok := b.extendedFunction(e, args); ok {
 			return v
@@ -108,9 +112,10 @@ func (b *binder) function(e *expr, in *scope) value {
 	return value{}
 }
 
-// IsFunction tells whether the binder gives a name a meaning as a function that SQLite lacks.
+// IsFunction tells whether the binder gives a name a meaning as a function that SQLite lacks. The scalar functions of package pgvalue
+// do not count, because they yield to a routine of the schema.
 func IsFunction(name string) bool {
-	return name == "now" || name == "gen_random_uuid" || strings.HasPrefix(name, "aergo_") || len(sqlvalue.Overloads(name)) > 0
+	return name == "now" || name == "gen_random_uuid" || name == pgvalue.CollectFunction || strings.HasPrefix(name, "aergo_") || len(sqlvalue.Overloads(name)) > 0
 }
 
 // isSQLite tells whether SQLite has a function of this name.

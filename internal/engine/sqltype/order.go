@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
@@ -140,7 +141,7 @@ func keyOf(t *rangeTable) (columns []string) {
 
 // Functions whose result depends on the order of the rows.
 var (
-	collecting = []string{"group_concat", "string_agg", "json_group_array", "json_group_object"}
+	collecting = []string{"group_concat", "string_agg", "json_group_array", "json_group_object", pgvalue.CollectFunction}
 	counting   = []string{"row_number", "ntile", "lag", "lead", "first_value"} // rows that sort as equal do not matter to them
 	picking    = []string{"last_value", "nth_value"}
 )

@@ -206,7 +206,7 @@ func (b *binder) forSQLite(e *expr, args []value) {
 			b.wrap(v.at, "json(", ")")
 		case v.typ == TimestampTZ && slices.Contains(dateFunctions, e.text): // they do not read the offset +00
 			args[i] = b.convert(v, Timestamp)
-		case v.typ == Double && b.Replayed && !b.Once && e.text == "sum":
+		case v.typ == Double && b.Replayed && e.text == "sum":
 			b.refuse(e, Unordered, "a sum of REAL values depends on their order", "Cast them: sum(CAST(x AS DECIMAL)).")
 		}
 	}

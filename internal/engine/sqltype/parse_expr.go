@@ -235,7 +235,7 @@ func (p *parser) cases() *expr {
 
 func (p *parser) function() *expr {
 	called := p.name()
-	e := &expr{kind: callExpr, text: called.text, head: called.span}
+	e := &expr{kind: callExpr, text: called.text, head: called.span, open: p.offset()}
 	p.expect("(")
 	e.distinct = p.accept("DISTINCT")
 	p.accept("ALL")

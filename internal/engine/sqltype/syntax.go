@@ -55,6 +55,7 @@ type expr struct {
 	// Of a call:
 	distinct bool
 	order    []*expr // ORDER BY after the arguments
+	open     int     // offset of the opening parenthesis
 	close    int     // offset of the closing parenthesis
 	filter   *expr
 	window   *window

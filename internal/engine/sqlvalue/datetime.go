@@ -42,7 +42,7 @@ func (m moment) timeOfDay() moment { return (m%day + day) % day }
 func (m moment) format(k Kind) (string, error) {
 	switch {
 	case m < firstMoment || m >= endMoment:
-		return "", outOfRange(nil, k)
+		return "", unsupported(outOfRange(nil, k))
 	case k == Date:
 		return m.time().Format(time.DateOnly), nil
 	case k == Time:
@@ -136,13 +136,14 @@ func (s *scanner) offset() (sign int64, c clock, ok bool) {
 func parseMoment(text string, k Kind) (moment, error) {
 	s := scanner{trimSpace(text)}
 	var date, timeOfDay, offset moment
-	inRange, hasTime := true, true
+	inRange, offsetInRange, hasTime, farYear := true, true, true, false
 	if k != Time || strings.IndexByte(s.rest, '-') == 4 {
 		year, month, dayOfMonth, ok := s.date()
 		if !ok {
 			return 0, invalid(text, k)
 		}
 		date, inRange = dateOf(year, month, dayOfMonth)
+		farYear = year > 9999
 		hasTime = s.skip("Tt") || s.space() && !s.done() && '0' <= s.rest[0] && s.rest[0] <= '9' || k == Time
 	}
 	if hasTime {
@@ -160,7 +161,7 @@ func parseMoment(text string, k Kind) (moment, error) {
 			return 0, invalid(text, k)
 		}
 		offset, ok = c.timeOfDay()
-		offset, inRange = offset*moment(sign), inRange && ok && c.hour < 16 && c.second < 60
+		offset, offsetInRange = offset*moment(sign), ok && c.hour < 16 && c.second < 60
 	} else if zone := s.word(); zone != "" && !isUTC(zone) {
 		return 0, invalid(text, k)
 	}
@@ -176,8 +177,13 @@ func parseMoment(text string, k Kind) (moment, error) {
 	case TimestampTZ:
 		m -= offset
 	}
-	if !inRange || m < firstMoment || m >= endMoment {
+	switch {
+	case !inRange && !farYear:
 		return 0, outOfRange(text, k)
+	case !offsetInRange:
+		return 0, withState("22009", outOfRange(text, k))
+	case farYear || m < firstMoment || m >= endMoment:
+		return 0, unsupported(outOfRange(text, k))
 	}
 	return m, nil
 }
@@ -259,6 +265,9 @@ func age(a, b moment) interval {
 }
 
 func makeDate(year, month, dayOfMonth int64) (moment, error) {
+	if year < 0 || year > 9999 {
+		return 0, unsupported(outOfRange(nil, Date))
+	}
 	m, ok := dateOf(year, month, dayOfMonth)
 	if !ok {
 		return 0, outOfRange(nil, Date)

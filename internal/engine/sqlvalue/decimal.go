@@ -30,10 +30,13 @@ func toDecimal(v any) (decimal.Decimal, error) {
 
 // numberError translates the error of parsing v as a number of the kind k.
 func numberError(err error, v any, k Kind) error {
-	if errors.Is(err, strconv.ErrRange) {
-		return outOfRange(v, k)
+	switch {
+	case !errors.Is(err, strconv.ErrRange):
+		return invalid(v, k)
+	case k == Decimal:
+		return unsupported(outOfRange(v, k))
 	}
-	return invalid(v, k)
+	return outOfRange(v, k)
 }
 
 // realAsDecimal keeps the 15 digits that every finite REAL has, as PostgreSQL does.
@@ -59,7 +62,7 @@ func (t Type) fitDecimal(d decimal.Decimal, place Conversion) (decimal.Decimal, 
 		}
 		return d, newError(OutOfRange, Decimal, "%s is out of range for %s, which has at most %d digits before the point", show(d), t, t.Size-t.Scale)
 	case place == Assignment && precision(d) > MaxPrecision:
-		return d, newError(OutOfRange, Decimal, "%s has %d digits, but a stored DECIMAL has at most %d", show(d), precision(d), MaxPrecision)
+		return d, unsupported(newError(OutOfRange, Decimal, "%s has %d digits, but a stored DECIMAL has at most %d", show(d), precision(d), MaxPrecision))
 	}
 	return d, checkDecimal(d)
 }
@@ -67,7 +70,7 @@ func (t Type) fitDecimal(d decimal.Decimal, place Conversion) (decimal.Decimal, 
 // checkDecimal bounds the result of a calculation, and with it the time that the next one takes.
 func checkDecimal(d decimal.Decimal) error {
 	if text := d.Abs().String(); len(text) > decimal.MaxDigits && len(text)-strings.Count(text, ".") > decimal.MaxDigits {
-		return outOfRange(nil, Decimal)
+		return unsupported(outOfRange(nil, Decimal))
 	}
 	return nil
 }

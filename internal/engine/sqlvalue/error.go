@@ -22,7 +22,7 @@ type Error struct {
 	Cause  Cause
 	What   string // a short clause that names the value and says what is accepted
 	Target string // "table.column", ":parameter" or ""
-	State string // the SQLSTATE, if Cause does not determine it
+	State  string // the SQLSTATE, if Cause does not determine it
 
 	temporal bool // about a date, time or interval
 }
@@ -56,6 +56,15 @@ func (e *Error) SQLState() string {
 func newError(cause Cause, k Kind, format string, args ...any) error {
 	return &Error{Cause: cause, What: fmt.Sprintf(format, args...), temporal: Date <= k && k <= Interval}
 }
+
+// withState gives an error of this package another SQLSTATE than its cause has.
+func withState(state string, err error) error {
+	err.(*Error).State = state
+	return err
+}
+
+// unsupported marks the refusal of something that PostgreSQL may accept.
+func unsupported(err error) error { return withState("0A000", err) }
 
 func divisionByZero() error { return newError(DivisionByZero, Any, "division by zero") }
 

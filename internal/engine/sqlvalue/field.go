@@ -1,6 +1,8 @@
 package sqlvalue
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/decimal"
@@ -17,8 +19,15 @@ func wholePart[N ~int | ~int64](n N) part { return part{decimal.FromInt(int64(n)
 
 func secondsPart(micros int64) part { return part{decimal.New(micros, 6), float64(micros) / second} }
 
+// otherFields begin the names of the fields that PostgreSQL knows besides the units.
+var otherFields = strings.Fields("epoch dow doy iso j mm timezone microsecon millisecon millennium")
+
 func noField(field string, k Kind) error {
-	return newError(InvalidText, k, "%s is not a field of %s that this function takes", show(field), k)
+	name, err := lower(field), newError(InvalidText, k, "%s is not a field of %s that this function takes", show(field), k)
+	if unitNamed(name) != noUnit || slices.ContainsFunc(otherFields, func(start string) bool { return strings.HasPrefix(name, start) }) {
+		return unsupported(err)
+	}
+	return withState("22023", err)
 }
 
 // clockPart returns a field of a number of microseconds, if u is hours or less.

@@ -92,9 +92,9 @@ func temporalFunctions() []Overload {
 	toChar := func(k Kind) func(moment, string) (any, error) {
 		return func(m moment, format string) (any, error) { return momentToChar(m, format, k) }
 	}
-	fixedZones := form[zone]{kind: Text, read: fromText(Text, fixedZone)}
-	namedZones := form[zone]{kind: Text, read: fromText(Text, namedZone)}
-	intervalZones := form[zone]{kind: Interval, read: fromText(Interval, intervalZone)}
+	fixedZones := form[Zone]{kind: Text, read: fromText(Text, fixedZone)}
+	namedZones := form[Zone]{kind: Text, read: fromText(Text, namedZone)}
+	intervalZones := form[Zone]{kind: Interval, read: fromText(Interval, intervalZone)}
 	return []Overload{
 		checked("extract", texts, instants, exactParts, partOf(TimestampTZ)),
 		checked("extract", texts, timestamps, exactParts, partOf(Timestamp)),
@@ -127,15 +127,15 @@ func temporalFunctions() []Overload {
 		checked("to_char", dates, texts, textsOrNull, toChar(TimestampTZ)),
 		checked("to_char", intervals, texts, textsOrNull, intervalToChar),
 
-		local(binary("timezone", namedZones, instants, timestamps, zone.toLocal)),
-		local(binary("timezone", namedZones, timestamps, instants, zone.toUTC)),
-		local(binary("timezone", namedZones, dates, timestamps, zone.toLocal)),
-		binary("timezone", fixedZones, instants, timestamps, zone.toLocal),
-		binary("timezone", fixedZones, timestamps, instants, zone.toUTC),
-		binary("timezone", fixedZones, dates, timestamps, zone.toLocal),
-		binary("timezone", intervalZones, instants, timestamps, zone.toLocal),
-		binary("timezone", intervalZones, timestamps, instants, zone.toUTC),
-		binary("timezone", intervalZones, dates, timestamps, zone.toLocal),
+		local(binary("timezone", namedZones, instants, timestamps, Zone.toLocal)),
+		local(binary("timezone", namedZones, timestamps, instants, Zone.toUTC)),
+		local(binary("timezone", namedZones, dates, timestamps, Zone.toLocal)),
+		binary("timezone", fixedZones, instants, timestamps, Zone.toLocal),
+		binary("timezone", fixedZones, timestamps, instants, Zone.toUTC),
+		binary("timezone", fixedZones, dates, timestamps, Zone.toLocal),
+		binary("timezone", intervalZones, instants, timestamps, Zone.toLocal),
+		binary("timezone", intervalZones, timestamps, instants, Zone.toUTC),
+		binary("timezone", intervalZones, dates, timestamps, Zone.toLocal),
 
 		aggregate("sum", intervals, func() total[interval] { return &intervalSum{} }),
 		aggregate("avg", intervals, func() total[interval] { return &intervalSum{average: true} }),

@@ -23,6 +23,9 @@ func (v interval) inRange() bool {
 
 // format returns v in PostgreSQL's own style: "1 year 2 mons -3 days +04:05:06".
 func (v interval) format() (string, error) {
+	if v.micros == math.MaxInt64 || v.micros <= -math.MaxInt64 {
+		return "", unsupported(outOfRange(nil, Interval))
+	}
 	if !v.inRange() {
 		return "", outOfRange(nil, Interval)
 	}

@@ -87,7 +87,7 @@ func parseInterval(text string) (interval, error) {
 		return interval{}, invalid(text, Interval)
 	}
 	if p.overflow || !p.sum.inRange() {
-		return interval{}, outOfRange(text, Interval)
+		return interval{}, unsupported(outOfRange(text, Interval)) // PostgreSQL has a slightly wider range, and several codes
 	}
 	return p.sum, nil
 }

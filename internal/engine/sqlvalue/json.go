@@ -30,7 +30,7 @@ func checkJSON(text string, k Kind) error {
 		}
 	}
 	if depth > maxJSONDepth || len(text) > MaxLength {
-		return outOfRange(text, k)
+		return unsupported(outOfRange(text, k))
 	}
 	if !utf8.ValidString(text) || !json.Valid([]byte(text)) {
 		return invalid(text, k)
@@ -56,7 +56,7 @@ type document struct {
 
 // token is a value or a key.
 type token struct {
-	start, end int32 // the place in the text of a scalar, or of the opening bracket
+	start, end int32 // the place in the text
 	next       int32 // the first token that is no part of this one
 }
 
@@ -74,14 +74,17 @@ func parseJSON(text string) (document, error) {
 			at++
 			continue
 		case c == ']' || c == '}':
-			d.tokens[open[len(open)-1]].next = int32(len(d.tokens))
+			closed := &d.tokens[open[len(open)-1]]
+			closed.end, closed.next = int32(end), int32(len(d.tokens))
 			open, at = open[:len(open)-1], at+1
 			continue
 		case c == '[' || c == '{':
 			open = append(open, len(d.tokens))
 		case c == '"':
 			end = stringEnd(text, at)
-			if _, ok := unquote(text[at:end]); !ok {
+			if _, ok := unquote(text[at:end]); !ok && strings.Contains(text[at:end], `\u0000`) {
+				return d, withState("22P05", invalid(text, JSONB))
+			} else if !ok {
 				return d, invalid(text, JSONB)
 			}
 		default:
@@ -90,7 +93,7 @@ func parseJSON(text string) (document, error) {
 			}
 			if c <= '9' {
 				if _, err := decimal.Parse(text[at:end]); err != nil {
-					return d, outOfRange(text, JSONB)
+					return d, unsupported(outOfRange(text, JSONB))
 				}
 			}
 		}
@@ -99,7 +102,14 @@ func parseJSON(text string) (document, error) {
 	return d, nil
 }
 
-func (d document) source(i int32) string { return d.text[d.tokens[i].start:d.tokens[i].end] }
+// source returns the text of a scalar, or the opening bracket.
+func (d document) source(i int32) string {
+	text := d.text[d.tokens[i].start:d.tokens[i].end]
+	if text[0] == '[' || text[0] == '{' {
+		return text[:1]
+	}
+	return text
+}
 
 func (d document) string(i int32) string {
 	s, _ := unquote(d.source(i)) // parseJSON has checked it
@@ -141,7 +151,7 @@ func normalizeJSON(text string) (string, error) {
 	}
 	normal := d.append(make([]byte, 0, len(text)), 0)
 	if len(normal) > MaxLength {
-		return "", outOfRange(text, JSONB)
+		return "", unsupported(outOfRange(text, JSONB))
 	}
 	return string(normal), nil
 }
@@ -163,7 +173,7 @@ func (d document) append(text []byte, i int32) []byte {
 		}
 		return append(text, source[0]+2) // the closing bracket
 	case source[0] == '"':
-		return appendQuoted(text, d.string(i))
+		return AppendJSONString(text, d.string(i))
 	case source[0] <= '9':
 		return append(text, decimal.MustParse(source).String()...)
 	default:
@@ -177,7 +187,8 @@ const (
 	escapeLetters = `"\bfnrt/`
 )
 
-func appendQuoted(text []byte, s string) []byte {
+// AppendJSONString appends s in quotes, with the escapes that PostgreSQL writes.
+func AppendJSONString(text []byte, s string) []byte {
 	text = append(text, '"')
 	for _, c := range []byte(s) {
 		if c >= ' ' && c != '"' && c != '\\' {
@@ -254,7 +265,7 @@ func jsonScalar(text string, to Kind) (any, error) {
 	if d, err := decimal.Parse(text); err == nil && to != Boolean {
 		return d, nil
 	}
-	return nil, invalid(text, to)
+	return nil, withState("22023", invalid(text, to))
 }
 
 // rank orders the kinds of JSON values as PostgreSQL does: null, string, number, false, true, array, object.

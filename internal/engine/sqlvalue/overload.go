@@ -27,6 +27,9 @@ type Overload struct {
 // must not change them.
 func Overloads(name string) []Overload { return catalog().byName[name] }
 
+// Call computes the cell that an overload gives, unless it is an aggregate.
+func (o Overload) Call(args []any) (any, error) { return strict(o.call)(args) }
+
 type index struct {
 	all    []Overload
 	byName map[string][]Overload

@@ -51,19 +51,25 @@ func checkReal(f float64) (float64, error) {
 	return f, nil
 }
 
-// formatReal returns the shortest text that is nearer to f than to any other float.
-func formatReal(f float64) string {
-	if size := math.Abs(f); size == 0 || 1e-4 <= size && size < 1e15 {
-		return strconv.FormatFloat(f, 'f', -1, 64)
+func formatReal(f float64) string { return FormatFloat(f, 64) }
+
+// FormatFloat returns the shortest text that is nearer to f than to any other float of 32 or 64 bits.
+func FormatFloat(f float64, bits int) string {
+	least, most, mantissa := 1e-4, 1e15, 53
+	if bits == 32 {
+		least, most, mantissa = float64(float32(1e-4)), 1e6, 24
 	}
-	text := strconv.FormatFloat(f, 'e', -1, 64)
+	if size := math.Abs(f); size == 0 || least <= size && size < most {
+		return strconv.FormatFloat(f, 'f', -1, bits)
+	}
+	text := strconv.FormatFloat(f, 'e', -1, bits)
 	// Go also writes a number halfway between two floats if it rounds to f, such as 1e+23. PostgreSQL does not.
-	for digits := 1; math.Abs(f) >= 1<<53 && finite(f) && digits <= 16; digits++ {
+	for digits := 1; math.Abs(f) >= math.Ldexp(1, mantissa) && finite(f) && digits <= 16; digits++ {
 		exact, _, _ := big.ParseFloat(text, 10, 1100, big.ToNearestEven) // text is a whole number under 2^1025
-		if read, _ := exact.Float64(); read == f && exact.MinPrec() != 54 {
+		if read, _ := strconv.ParseFloat(text, bits); read == f && int(exact.MinPrec()) != mantissa+1 {
 			break
 		}
-		text = strconv.FormatFloat(f, 'e', digits, 64)
+		text = strconv.FormatFloat(f, 'e', digits, bits)
 	}
 	return text
 }

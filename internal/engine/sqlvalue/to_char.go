@@ -71,7 +71,7 @@ func momentToChar(m moment, format string, k Kind) (any, error) {
 
 func intervalToChar(v interval, format string) (any, error) {
 	if v.days < 0 || v.micros < 0 {
-		return nil, newError(OutOfRange, Interval, "to_char takes no INTERVAL with negative days or a negative time")
+		return nil, unsupported(newError(OutOfRange, Interval, "to_char takes no INTERVAL with negative days or a negative time"))
 	}
 	return written{kind: Interval, days: v.days, micros: v.micros}.toChar(format)
 }
@@ -97,12 +97,12 @@ func (w written) toChar(format string) (any, error) {
 		}
 		field, after, ok := w.field(rest)
 		if !ok {
-			return nil, newError(InvalidText, w.kind, "to_char has no pattern for %s at %s; it takes such as YYYY-MM-DD HH24:MI:SS, and other letters in double quotes", w.kind, show(rest))
+			return nil, unsupported(newError(InvalidText, w.kind, "to_char has no pattern for %s at %s; it takes such as YYYY-MM-DD HH24:MI:SS, and other letters in double quotes", w.kind, show(rest)))
 		}
 		text, rest = append(text, field...), after
 	}
 	if len(text) > MaxLength {
-		return nil, newError(TooLong, Text, "the result of to_char has more than %d bytes", MaxLength)
+		return nil, unsupported(newError(TooLong, Text, "the result of to_char has more than %d bytes", MaxLength))
 	}
 	return string(text), nil
 }

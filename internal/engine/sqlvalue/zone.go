@@ -7,11 +7,11 @@ import (
 	_ "time/tzdata" // for a machine without a zone database
 )
 
-// zone returns how far local time is ahead of UTC at a moment.
-type zone func(moment) moment
+// Zone returns how far local time is ahead of UTC at a moment.
+type Zone func(moment) moment
 
 // fixedZone reads UTC, or an offset such as '+03:00' or 'UTC+3'. As in POSIX and PostgreSQL, a plus is west of Greenwich here.
-func fixedZone(name string) (zone, error) {
+func fixedZone(name string) (Zone, error) {
 	s := scanner{name}
 	word := s.word()
 	if s.done() && isUTC(word) {
@@ -25,50 +25,88 @@ func fixedZone(name string) (zone, error) {
 			}
 		}
 	}
-	return nil, newError(InvalidText, TimestampTZ, "%s is not UTC or an offset such as '+03:00'; only a query can use a zone such as 'Asia/Seoul'", show(name))
+	return nil, unsupported(newError(InvalidText, TimestampTZ, "%s is not UTC or an offset such as '+03:00'; only a query can use a zone such as 'Asia/Seoul'", show(name)))
 }
 
 // locations has the zones that were loaded, by name.
 var locations sync.Map
 
 // namedZone is fixedZone that also reads a name such as Asia/Seoul. Its rules depend on the machine and on the release.
-func namedZone(name string) (zone, error) {
+func namedZone(name string) (Zone, error) {
 	if z, err := fixedZone(name); err == nil {
 		return z, nil
 	}
-	if z, ok := locations.Load(name); ok {
-		return z.(zone), nil
+	if hours, ok := abbreviations[lower(name)]; ok {
+		return func(moment) moment { return hours * hour }, nil
 	}
-	// A name without a slash may be an abbreviation, which PostgreSQL reads as a fixed offset.
-	if len(name) <= 64 && strings.Contains(name, "/") && !strings.Contains(name, ".") && !strings.Contains(name, "//") {
-		if location, err := time.LoadLocation(name); err == nil {
-			z := zone(func(m moment) moment {
-				_, seconds := m.time().In(location).Zone()
-				return moment(seconds) * second
-			})
-			locations.Store(name, z)
-			return z, nil
-		}
+	if !strings.Contains(name, "/") { // it may be another abbreviation
+		return nil, unknownZone(name)
 	}
-	return nil, newError(InvalidText, TimestampTZ, "%s is not a time zone, which is written as 'Asia/Seoul', 'UTC' or '+03:00'", show(name))
+	return loadZone(name)
 }
 
+// abbreviations has hours ahead of UTC. It lacks those such as CET, which are also the name of a zone with summer time.
+var abbreviations = map[string]moment{"est": -5, "edt": -4, "cst": -6, "cdt": -5, "mst": -7, "mdt": -6, "pst": -8, "pdt": -7, "cest": 2, "jst": 9}
+
+func loadZone(name string) (Zone, error) {
+	if z, ok := locations.Load(name); ok {
+		return z.(Zone), nil
+	}
+	if len(name) > 64 || name == "Local" || strings.Contains(name, ".") || strings.Contains(name, "//") {
+		return nil, unknownZone(name)
+	}
+	location, err := time.LoadLocation(name)
+	if err != nil {
+		return nil, unknownZone(name)
+	}
+	z := Zone(func(m moment) moment {
+		_, seconds := m.time().In(location).Zone()
+		return moment(seconds) * second
+	})
+	locations.Store(name, z)
+	return z, nil
+}
+
+func unknownZone(name string) error {
+	return unsupported(newError(InvalidText, TimestampTZ, "%s is not a time zone, which is written as 'Asia/Seoul', 'UTC' or '+03:00'", show(name)))
+}
+
+// IsFixedZone reports whether a zone is UTC or an offset, and so the same on every machine.
+func IsFixedZone(name string) bool {
+	_, err := fixedZone(name)
+	return err == nil
+}
+
+// SessionZone reads a value of PostgreSQL's setting TimeZone, such as Asia/Seoul, CET or <+03>-03.
+func SessionZone(name string) (Zone, error) {
+	if z, err := fixedZone(name[strings.IndexByte(name, '>')+1:]); err == nil {
+		return z, nil
+	}
+	return loadZone(name)
+}
+
+// Offset returns how many microseconds the zone is ahead of UTC at an instant, which is given as by [Micros].
+func (z Zone) Offset(instant int64) int64 { return int64(z(moment(instant))) }
+
+// FromClock returns the instant at which the zone has a local time.
+func (z Zone) FromClock(local int64) int64 { return int64(z.toUTC(moment(local))) }
+
 // intervalZone is the zone that is ahead of UTC by an interval.
-func intervalZone(text string) (zone, error) {
+func intervalZone(text string) (Zone, error) {
 	v, err := parseInterval(text)
 	if err != nil {
 		return nil, err
 	}
 	if v.months != 0 || v.days != 0 || max(v.micros, -v.micros) > day {
-		return nil, newError(InvalidText, Interval, "the INTERVAL of a time zone has no months or days, and at most 24 hours")
+		return nil, unsupported(newError(InvalidText, Interval, "the INTERVAL of a time zone has no months or days, and at most 24 hours"))
 	}
 	return func(moment) moment { return moment(v.micros - v.micros%second) }, nil
 }
 
-func (z zone) toLocal(m moment) moment { return m + z(m) }
+func (z Zone) toLocal(m moment) moment { return m + z(m) }
 
 // toUTC reads a local time that occurs twice as the later one, and one that is skipped with the offset before the change.
-func (z zone) toUTC(local moment) moment {
+func (z Zone) toUTC(local moment) moment {
 	if after := z(local + day); z(local-after) == after {
 		return local - after
 	}

@@ -45,13 +45,29 @@ func newRewriter(state Catalog, sql string, after int, args []any) *rewriter {
 }
 
 func (w *rewriter) rewrite(once bool) (Typed, error) {
-	s, state := w.Source, w.state
 	if err := w.find(); err != nil {
-		return Typed{}, locate(s, nil, err)
+		return Typed{}, locate(w.Source, nil, err)
 	}
 	if once {
 		w.contract = ir.RunOnce(w.contract)
 	}
+	w.dialect = compiler.AdhocDialect(w.contract, w.Text)
+	t, err := w.compile()
+	if err != nil && w.dialect < compiler.AdhocDialect(ir.RunOnce(w.contract), w.Text) {
+		err = NeedsDialect2{err}
+	}
+	return t, err
+}
+
+// NeedsDialect2 wraps the refusal of a statement for a contract of dialect 1 that has casts or functions of dialect 2.
+type NeedsDialect2 struct{ error }
+
+// Unwrap returns the refusal.
+func (e NeedsDialect2) Unwrap() error { return e.error }
+
+// compile writes the text for the contract that was found, and checks it.
+func (w *rewriter) compile() (Typed, error) {
+	s, state := w.Source, w.state
 	outline, unparsed := sqltype.OutlineOf(s.Text, compiler.SchemaOf(w.contract))
 	if err := w.write(outline); err != nil {
 		return Typed{}, locate(s, nil, err)
@@ -100,6 +116,7 @@ type rewriter struct {
 	*aergosql.Source
 	state    Catalog
 	contract *ir.Contract
+	dialect  int // of the statement
 	out      strings.Builder
 	cuts     [][2]int // pairs of corresponding offsets in out and in the statement
 
@@ -205,7 +222,7 @@ func (w *rewriter) write(outline sqltype.Outline) error {
 			}
 			list = append(list, replacement{t.Start, t.End, name})
 		case outline.Values[t.Start]:
-			v, ok := valueOf(w.Val(i), t.Kind, w.contract.Dialect)
+			v, ok := valueOf(w.Val(i), t.Kind, w.dialect)
 			if x, _ := v.(string); !utf8.ValidString(x) {
 				return w.Fail(fault.ContractSyntax, t.Start, "save the script as UTF-8", "this text is not UTF-8")
 			}

@@ -55,7 +55,7 @@ func (w *rewriter) parameter(i int) (string, error) {
 	}
 	w.used[k] = true
 	cell := ir.FromGo(v, "INTEGER")
-	if w.contract.Dialect > 1 {
+	if w.dialect > 1 {
 		cell = ir.FromGo(v, "ANY")
 	} else if n, whole := wholeNumber(v); whole {
 		cell = n
@@ -64,7 +64,7 @@ func (w *rewriter) parameter(i int) (string, error) {
 	}
 	name := w.next(cell)
 	w.sources[name] = k
-	if _, text := cell.(string); !text && w.contract.Dialect > 1 && ir.ParameterType(v) == sqltype.Open {
+	if _, text := cell.(string); !text && w.dialect > 1 && ir.ParameterType(v) == sqltype.Open {
 		if w.open == nil {
 			w.open = map[string]any{}
 		}

@@ -65,7 +65,7 @@ func (a *Authorizer) Authorize(action sqlite.Action, arg1, arg2, db, _ string) s
 		if own && a.noOwnFunctions {
 			return a.deny(arg2, onlyInActions+arg2, storeTheResult)
 		}
-		if own || a.Once && sqlfunc.AllowedOnce(aergosql.Fold(arg2)) || sqlfunc.Allowed(aergosql.Fold(arg2)) || a.dialect > 1 && strings.HasPrefix(arg2, ir.SystemPrefix) { // only the binder writes these
+		if own || a.Once && sqlfunc.AllowedOnce(aergosql.Fold(arg2)) || sqlfunc.Allowed(aergosql.Fold(arg2)) || (a.dialect > 1 || a.Once) && strings.HasPrefix(arg2, ir.SystemPrefix) { // only the binder writes these
 			return sqlite.Allow
 		}
 		why, next := sqlfunc.Refusal(aergosql.Fold(arg2))

@@ -102,10 +102,10 @@ func (c *compiler) open() (err error) {
 	if c.conn, err = sqlite.Open(":memory:", sqlite.Options{}); err != nil {
 		return err
 	}
-	if err := SetLimits(c.conn, c.contract.Dialect); err != nil {
+	if err := SetLimits(c.conn, c.Dialect); err != nil {
 		return err
 	}
-	if c.contract.Dialect > 1 {
+	if c.Dialect > 1 {
 		if err := DefineGenerators(c.conn, Generators{}); err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -16,7 +17,7 @@ import (
 // its parameters have no declared types. In dialect 2 the binder takes their types from args, so the result holds for all arguments
 // with the same [Signature]. Compiling stops when its work exceeds limit or [WorkLimit].
 func CompileAdhoc(c *ir.Contract, text string, args map[string]any, limit uint64) (with *ir.Contract, err error) {
-	s, err := aergosql.NewSourceIn(c.Dialect, "statement", text)
+	s, err := aergosql.NewSourceIn(AdhocDialect(c, text), "statement", text)
 	if err != nil {
 		return nil, err
 	}
@@ -74,9 +75,17 @@ func CompileAdhoc(c *ir.Contract, text string, args map[string]any, limit uint64
 	return with, nil
 }
 
+// AdhocDialect returns the dialect of ad-hoc statements. It is the contract's, except that statements which run once have dialect 2 if they need it.
+func AdhocDialect(c *ir.Contract, text string) int {
+	if c.Dialect < 2 && ir.CompilationOf(c).Once && sqltype.NeedsBinding(text, SchemaOf(c)) {
+		return 2
+	}
+	return c.Dialect
+}
+
 // Signature returns what CompileAdhoc uses of the arguments of ad-hoc statements.
 func Signature(c *ir.Contract, args map[string]any) string {
-	if c.Dialect < 2 {
+	if ir.LimitsOf(c) < 2 {
 		return ""
 	}
 	var b []byte

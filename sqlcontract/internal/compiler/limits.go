@@ -1,7 +1,11 @@
 package compiler
 
 import (
+	"errors"
+	"math"
+
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -103,15 +107,21 @@ func SetLimits(c *sqlite.Conn, dialect int) error {
 		c.Limit(l.id, l.value)
 	}
 	if dialect > 1 {
-		if err := sqlvalue.Register(c); err != nil {
+		if err := DefineTypes(c); err != nil {
 			return err
 		}
 	}
 	return sqlfunc.Replace(c)
 }
 
+// DefineTypes defines the functions and collations that the binder writes.
+func DefineTypes(c *sqlite.Conn) error {
+	return errors.Join(sqlvalue.Register(c), pgvalue.Register(c, nil))
+}
+
 // Widen lets a connection prepare statements as large as those of dialect 2. See ir.RunOnce.
 func Widen(conn *sqlite.Conn) {
+	conn.Limit(sqlite.LimitFunctionArg, math.MaxInt32) // SQLite lowers it to the most that it can
 	conn.Limit(sqlite.LimitVariable, maxArguments.in(2))
 	conn.Limit(sqlite.LimitVDBEOp, maxProgram.in(2))
 	conn.Limit(sqlite.LimitSQLLength, maxSQL.in(2))

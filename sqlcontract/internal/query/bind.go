@@ -1,20 +1,20 @@
 package query
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sequence"
@@ -91,8 +91,10 @@ func (o *opening) bind(functions []TableFunction, args []any) error {
 	if !o.bound.Extended {
 		return nil
 	}
-	now, err := ir.Timestamp(time.Now())
-	return errors.Join(err, defineTypes(o.conn), compiler.DefineGenerators(o.conn, compiler.Generators{
+	now, err := ir.Timestamp(sqltype.Now(o.ctx))
+	ctx := o.ctx
+	host := pgvalue.Host{Session: func() context.Context { return ctx }, Work: func(int) error { return ctx.Err() }}
+	return errors.Join(err, defineTypes(o.conn), host.Register(o.conn), compiler.DefineGenerators(o.conn, compiler.Generators{
 		Now: func() (any, error) { return now, nil },
 		UUID: func(string) (any, error) {
 			var random [16]byte
@@ -107,7 +109,7 @@ func defineTypes(conn *sqlite.Conn) error {
 	if st, _, err := conn.Prepare("SELECT aergo_unquote(NULL)"); err == nil {
 		return st.Finalize()
 	}
-	return sqlvalue.Register(conn)
+	return compiler.DefineTypes(conn)
 }
 
 func isJSONNumber(v any) bool { _, is := v.(json.Number); return is }
