@@ -1,0 +1,80 @@
+package pgcatalog
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
+	"github.com/aergo-git/aergo-git/internal/server/pgschema"
+	"github.com/aergo-git/aergo-git/internal/server/pgsql"
+)
+
+// Host is the session that a catalog describes.
+type Host interface {
+	pgschema.Host
+	User() string
+	// Databases returns the session's database first, and then the other branches.
+	Databases() ([]string, error)
+	Settings() map[string]string
+	Sequences() *pgschema.Sequences
+}
+
+// Catalog is the session's own database. It fills a table when a statement first reads it, and again after the schemas have changed.
+// Only one goroutine at a time may use it and its results.
+type Catalog struct {
+	host  Host
+	model *model // the last one, or nil
+	idle  *connection
+	open  map[*result]bool
+}
+
+// New returns a catalog, which opens nothing until it is used.
+func New(h Host) *Catalog { return &Catalog{host: h, open: map[*result]bool{}} }
+
+// current returns the model of what the session sees now.
+func (c *Catalog) current() (*model, error) {
+	schemas, err := c.host.Schemas()
+	if err != nil {
+		return nil, err
+	}
+	if path := c.host.Path(); c.model == nil || !slices.Equal(c.model.schemas, schemas) || !slices.Equal(c.model.setting, path) {
+		c.model = newModel(c.host, schemas, path)
+	}
+	return c.model, nil
+}
+
+// Relation returns a table of pg_catalog, also for an empty schema, one of information_schema, or a sequence. It returns nil if PostgreSQL has no such relation.
+func (c *Catalog) Relation(schema, name string) (*pgsql.Relation, error) {
+	m, err := c.current()
+	if err != nil {
+		return nil, err
+	}
+	switch r := m.relation(schema, name); {
+	case r == nil:
+	case r.sequence != nil:
+		return &pgsql.Relation{Schema: r.space.Name, Name: name, Stored: fmt.Sprint("pg_sequence_", r.oid), Columns: r.columns, Local: true}, nil
+	case r.isSystem() && !system()[name].known():
+		return nil, pgvalue.Unsupported("the relation %s.%s", r.space.Name, name)
+	case r.isSystem():
+		return &r.table.Relation, nil
+	}
+	return nil, nil
+}
+
+// Lookup returns the OID for the text of a type such as regclass.
+func (c *Catalog) Lookup(alias *pgvalue.Type, name string) (int64, error) {
+	m, err := c.current()
+	if err != nil {
+		return 0, err
+	}
+	return m.lookup(alias, name)
+}
+
+// NameOf is the inverse of Lookup.
+func (c *Catalog) NameOf(alias *pgvalue.Type, oid int64) (string, error) {
+	m, err := c.current()
+	if err != nil {
+		return "", err
+	}
+	return m.nameOf(alias, oid), nil
+}

@@ -1,0 +1,57 @@
+package pgcatalog
+
+// sources has the functions that give the rows of relations which depend only on the model.
+var sources = map[string]func(*model, emit){
+	"pg_attrdef":          (*model).pgAttrdef,
+	"pg_attribute":        (*model).pgAttribute,
+	"pg_authid":           (*model).pgRoles,
+	"pg_class":            (*model).pgClass,
+	"pg_constraint":       (*model).pgConstraint,
+	"pg_depend":           (*model).pgDepend,
+	"pg_description":      (*model).pgDescription,
+	"pg_enum":             (*model).pgEnum,
+	"pg_index":            (*model).pgIndex,
+	"pg_indexes":          (*model).pgIndexes,
+	"pg_namespace":        (*model).pgNamespace,
+	"pg_proc":             (*model).pgProc,
+	"pg_rewrite":          (*model).pgRewrite,
+	"pg_roles":            (*model).pgRoles,
+	"pg_sequence":         (*model).pgSequence,
+	"pg_stat_user_tables": (*model).pgStatUserTables,
+	"pg_tables":           (*model).pgTables,
+	"pg_type":             (*model).pgType,
+	"pg_user":             (*model).pgUser,
+	"pg_views":            (*model).pgViews,
+
+	"character_sets":                  (*model).characterSets,
+	"check_constraints":               (*model).checkConstraints,
+	"collations":                      (*model).collations,
+	"column_udt_usage":                (*model).columns,
+	"columns":                         (*model).columns,
+	"constraint_column_usage":         (*model).constraintColumnUsage,
+	"constraint_table_usage":          (*model).constraintTableUsage,
+	"element_types":                   (*model).elementTypes,
+	"enabled_roles":                   func(m *model, add emit) { add(row{"role_name": m.host.User()}) },
+	"information_schema_catalog_name": func(m *model, add emit) { add(row{"catalog_name": m.database}) },
+	"key_column_usage":                (*model).keyColumnUsage,
+	"parameters":                      (*model).parameters,
+	"referential_constraints":         (*model).referentialConstraints,
+	"role_routine_grants":             (*model).routinePrivileges,
+	"role_table_grants":               (*model).tablePrivileges,
+	"routine_privileges":              (*model).routinePrivileges,
+	"routines":                        (*model).routines,
+	"schemata":                        (*model).schemata,
+	"sequences":                       (*model).sequences,
+	"table_constraints":               (*model).tableConstraints,
+	"table_privileges":                (*model).tablePrivileges,
+	"tables":                          (*model).tables,
+	"view_table_usage":                (*model).viewTableUsage,
+	"views":                           (*model).views,
+}
+
+// sessionSources has those of the relations that each statement reads anew.
+var sessionSources = map[string]func(*model, emit) error{
+	"pg_database":  (*model).pgDatabase,
+	"pg_sequences": (*model).pgSequences,
+	"pg_settings":  (*model).pgSettings,
+}
