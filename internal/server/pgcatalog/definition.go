@@ -77,12 +77,12 @@ func (m *model) constraintDefinition(c *constraint, pretty bool) string {
 	if c.Kind == 'c' {
 		return "CHECK (" + m.expression(c.of, c.Check, nil, pretty) + ")"
 	}
-	text := constraintWords[c.Kind] + " (" + join(c.Columns, ", ", pgsql.Identifier) + ")"
+	text := constraintWords[c.Kind] + " (" + join(c.Columns, ", ", quote) + ")"
 	if c.parent != nil {
 		on := func(event, action string) string {
 			return choose(action == "" || action == noAction, "", " ON "+event+" "+action)
 		}
-		text += " REFERENCES " + m.relationName(c.parent) + "(" + join(c.ParentColumns, ", ", pgsql.Identifier) + ")" + on("UPDATE", c.OnUpdate) + on("DELETE", c.OnDelete)
+		text += " REFERENCES " + m.relationName(c.parent) + "(" + join(c.ParentColumns, ", ", quote) + ")" + on("UPDATE", c.OnUpdate) + on("DELETE", c.OnDelete)
 	}
 	return text + choose(c.Deferrable, " DEFERRABLE", "") + choose(c.Deferred, " INITIALLY DEFERRED", "")
 }
@@ -92,7 +92,7 @@ func (m *model) indexDefinition(r *relation, number int64, pretty bool) any {
 	x := r.index
 	key := func(k pgschema.IndexKey) string {
 		if k.Column != "" {
-			return pgsql.Identifier(k.Column)
+			return quote(k.Column)
 		}
 		text := m.expression(r.of, k.Expression, nil, pretty)
 		n := parseExpression(text)
@@ -106,7 +106,7 @@ func (m *model) indexDefinition(r *relation, number int64, pretty bool) any {
 	case number > 0:
 		return key(x.Keys[number-1])
 	}
-	text := fmt.Sprintf("CREATE %sINDEX %s ON %s USING btree (%s)", choose(x.Unique, "UNIQUE ", ""), pgsql.Identifier(r.name),
+	text := fmt.Sprintf("CREATE %sINDEX %s ON %s USING btree (%s)", choose(x.Unique, "UNIQUE ", ""), quote(r.name),
 		choose(pretty, m.relationName(r.of), qualified(r.space.Name, r.of.name)),
 		join(x.Keys, ", ", func(k pgschema.IndexKey) string { return key(k) + choose(k.Descending, " DESC", "") }))
 	if x.Where != "" {
@@ -124,7 +124,7 @@ func (m *model) viewDefinition(r *relation) any {
 }
 
 func (p *procedure) arguments() string {
-	return join(p.params, ", ", func(c pgsql.Column) string { return "IN " + pgsql.Identifier(c.Name) + " " + c.Type.SQL })
+	return join(p.params, ", ", func(c pgsql.Column) string { return "IN " + quote(c.Name) + " " + c.Type.SQL })
 }
 
 func (p *procedure) definition() string {

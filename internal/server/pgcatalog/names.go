@@ -61,14 +61,16 @@ func (m *model) visible(object any) bool {
 	return true
 }
 
+func quote(name string) string { return pgvalue.QuoteIdentifier(name) }
+
 func qualified(schema, name string) string {
-	return pgsql.Identifier(schema) + "." + pgsql.Identifier(name)
+	return quote(schema) + "." + quote(name)
 }
 
 // shortest writes the name of an object, with its schema if that is needed.
 func (m *model) shortest(object any, schema, name string) string {
 	if m.visible(object) {
-		return pgsql.Identifier(name)
+		return quote(name)
 	}
 	return qualified(schema, name)
 }
@@ -84,7 +86,7 @@ func (m *model) nameOf(alias *pgvalue.Type, oid int64) string {
 		}
 	case pgvalue.Regnamespace:
 		if s, is := x.(*namespace); is {
-			name = pgsql.Identifier(s.Name)
+			name = quote(s.Name)
 		}
 	case pgvalue.Regtype:
 		name = m.typeName(oid)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
-	"github.com/aergo-git/aergo-git/internal/server/pgsql"
 )
 
 // privileges has the names for the letters of an aclitem.
@@ -108,7 +107,7 @@ func (k guarded) schemaOf(m *model, a arguments) (_ string, err error) {
 			return "", pgvalue.Errorf("3D000", "database %q does not exist", name)
 		}
 	case k.alias == pgvalue.Regnamespace:
-		oid, err = m.lookup(k.alias, pgsql.Identifier(name))
+		oid, err = m.lookup(k.alias, quote(name))
 	case k.alias == pgvalue.Regproc:
 		oid, err = m.lookup(k.alias, strings.Split(name, "(")[0])
 	default:
@@ -127,7 +126,7 @@ func (k guarded) schemaOf(m *model, a arguments) (_ string, err error) {
 }
 
 func aclDefault(m *model, a arguments) (any, error) {
-	role := pgsql.Identifier(m.roles()[a.number(1)])
+	role := quote(m.roles()[a.number(1)])
 	var items []string
 	if letters := everyoneRights[a.text(0)]; letters != "" {
 		items = append(items, "="+letters+"/"+role)
@@ -141,7 +140,7 @@ func aclDefault(m *model, a arguments) (any, error) {
 func aclExplode(m *model, a arguments) (any, error) {
 	roles := m.roles()
 	oid := func(name string) int64 {
-		return slicesx.Find(slices.Collect(maps.Keys(roles)), func(oid int64) bool { return pgsql.Identifier(roles[oid]) == name })
+		return slicesx.Find(slices.Collect(maps.Keys(roles)), func(oid int64) bool { return quote(roles[oid]) == name })
 	}
 	return eachElement(pgvalue.Text.Array, a.text(0), func(_ int, item any) (rows [][]any) {
 		grantee, rest, _ := strings.Cut(fmt.Sprint(item), "=")

@@ -108,7 +108,7 @@ func (m *model) qualify(s *namespace, query string) string {
 	var done int32
 	for _, r := range m.references(s, query) {
 		if r.bare && !m.visible(m.objects[r.oid]) {
-			out.WriteString(query[done:r.offset] + pgsql.Identifier(s.Name) + ".")
+			out.WriteString(query[done:r.offset] + quote(s.Name) + ".")
 			done = r.offset
 		}
 	}

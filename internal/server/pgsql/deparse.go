@@ -11,13 +11,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 )
 
-// Identifier is quote_ident.
-func Identifier(name string) string {
-	list, _ := pgvalue.Functions("quote_ident")
-	quoted, _ := list[0].Call([]pgvalue.Sized{pgvalue.Text.Plain()}, []any{name})
-	return quoted.(string)
-}
-
 // Deparse writes an expression of a table as pg_get_expr does: each constant has its type, and each conversion is a cast. into is the column that
 // gets its value, or nil. It fails for the rarer forms.
 func Deparse(c Catalog, n *ast.Node, row *Relation, into *Column, pretty bool) (sql string, err error) {
@@ -97,7 +90,7 @@ func (d deparser) write(node *ast.Node, e *expr) phrase {
 	case *ast.Node_AConst:
 		return d.constant(e)
 	case *ast.Node_ColumnRef:
-		return atom(Identifier(scalar(e).column.Name))
+		return atom(pgvalue.QuoteIdentifier(scalar(e).column.Name))
 	case *ast.Node_TypeCast:
 		if list := n.TypeCast.Arg.GetAArrayExpr(); list != nil && len(list.Elements) == 0 {
 			return atom("ARRAY[]::" + d.typeName(e.Sized))
@@ -115,7 +108,7 @@ func (d deparser) write(node *ast.Node, e *expr) phrase {
 		return d.compound(bindsOperator, d.phrase(n.BooleanTest.Arg).inside(bindsAtom)+" "+words(n.BooleanTest.Booltesttype))
 	case *ast.Node_FuncCall:
 		if name := builtIn(n.FuncCall.Funcname); n.FuncCall.Funcformat != ast.CoercionForm_COERCE_SQL_SYNTAX {
-			return atom(Identifier(name) + "(" + commas(texts(d.arguments(name, d.phrases(n.FuncCall.Args)...))) + ")")
+			return atom(pgvalue.QuoteIdentifier(name) + "(" + commas(texts(d.arguments(name, d.phrases(n.FuncCall.Args)...))) + ")")
 		}
 		return d.standardCall(n.FuncCall)
 	case *ast.Node_CoalesceExpr:
