@@ -299,6 +299,8 @@ func (t *translator) indirection(n *ast.A_Indirection, in *scope) *expr {
 			key := t.known(t.expr(at.Uidx, in))
 			refuseIf(key.Type != pgvalue.Int4 && key.Type != pgvalue.Text, "a subscript of the type "+key.SQL)
 			e = t.call("#>", e, t.array([]*expr{t.cast(key, pgvalue.Text.Plain())}))
+		case e.Type == pgvalue.Name && !at.IsSlice && bound(at.Uidx, 0).cell == int64(0): // by this, pg_dump tells arrays
+			e = t.cast(t.coerce(e, pgvalue.Text), pgvalue.Char.Plain())
 		case e.Type == pgvalue.Name || e.Elem != nil && len(n.Indirection) > 1:
 			panic(unsupported("this subscript of the type %s", e.SQL))
 		case e.Elem == nil:

@@ -88,7 +88,7 @@ func (t *translator) subselect(n *ast.RangeSubselect, in *scope) source {
 	if n.Alias == nil {
 		panic(errorf("42601", "subquery in FROM must have an alias"))
 	} else if !n.Lateral {
-		return t.derived(t.closed(t.query(n.Subquery.GetSelectStmt(), in.outer)), n.Alias, in)
+		return t.derivedWithRows(t.query(n.Subquery.GetSelectStmt(), in.outer), n.Alias, in)
 	}
 	// In SQLite only the arguments of a function can see the tables to their left.
 	q := t.closed(t.query(n.Subquery.GetSelectStmt(), in))
