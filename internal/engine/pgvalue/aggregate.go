@@ -41,7 +41,11 @@ func aggregates() []definition {
 
 		template("row_number; rank(); dense_rank()", "$N$()", nil),
 		template("percent_rank(); cume_dist()", "($N$()::REAL)", nil),
-		template("ntile; lag; lead; first_value; last_value; nth_value", "$N$($*)", nil),
+		template("ntile", "ntile$(pg_buckets($1))", nil),
+		template("nth_value", "nth_value$($1, pg_nth($2))", nil),
+		template("lag(*,int4); lead(*,int4)", "$N$($1, pg_distance($2))", nil),
+		template("lag(*,int4,*); lead(*,int4,*)", "$N$($1, pg_distance($2), $3)", nil),
+		template("lag; lead; first_value; last_value", "$N$($*)", nil),
 	}
 	for _, s := range []spread{{"var_pop", 0, false}, {"var_samp", 1, false}, {"variance", 1, false}, {"stddev_pop", 0, true}, {"stddev_samp", 1, true}, {"stddev", 1, true}} {
 		list = append(list,
@@ -211,4 +215,17 @@ func continuous(c *call, sorted []any, fraction float64) any {
 	}
 	gap := c.apply("-", []*Type{t, t}, sorted[int(whole)+1], low)
 	return c.apply("+", []*Type{t, t}, low, c.apply("*", []*Type{t, Float8}, gap, share))
+}
+
+// atLeast checks the number that a window function takes. SQLite has other errors, and gives NULL and negative distances another meaning.
+func atLeast(least int64, state string) body {
+	return func(c *call) any {
+		switch {
+		case c.args[0] == nil:
+			return c.unsupported("NULL as the number of a window function")
+		case c.int(0) < least:
+			return c.fail(state, "the argument of this window function must be at least %d", least)
+		}
+		return c.args[0]
+	}
 }

@@ -110,7 +110,7 @@ func sendNumeric(d decimal.Decimal) []byte {
 
 func (t Sized) sendArray(array string) ([]byte, error) {
 	cells, err := t.Elements(array)
-	if len(cells) == 0 {
+	if len(cells) == 0 && !t.isVector() || err != nil {
 		return appendInts(nil, 4, 0, 0, int64(t.Elem.OID)), err
 	}
 	data := appendInts(nil, 4, 1, bit(slices.Contains(cells, nil)), int64(t.Elem.OID), int64(len(cells)), t.lowerBound(array))

@@ -54,7 +54,7 @@ func keepsCells(from, to Sized) bool {
 // castsNatively reports whether the cast of dialect 2 has the same meaning.
 func castsNatively(from, to Sized, explicit bool) bool {
 	switch {
-	case to.Limited && !to.Stored().Limited, from.Type == Float4, from.Elem != nil, from.Type == Bytea:
+	case to.Limited && !to.Stored().Limited, from.Type == Float4, from.Elem != nil, from.Type == Bytea, from.Type == Bpchar && to.Type != Varchar:
 		return false
 	case to.Type == Text, to.Type == Varchar:
 		return explicit || !to.Limited
@@ -74,7 +74,7 @@ func castSQL(from, to Sized, explicit bool) string {
 		return "($1::BOOLEAN::" + to.Stored().String() + ")"
 	case castsNatively(from, to, explicit):
 		return "($1::" + to.Stored().String() + ")"
-	case to.Type == Varchar && keepsCells(from, Text.Plain()):
+	case to.Type == Varchar && !explicit && keepsCells(from, Text.Plain()):
 		return fmt.Sprintf("pg_varchar($1, %d)", to.Size)
 	}
 	name := "pg_cast"
@@ -91,6 +91,8 @@ func convert(v any, from, to Sized, explicit bool) (any, error) {
 		return nil, err
 	case Converts(from.Type, to.Type) == sqlvalue.Never:
 		return nil, Errorf("42846", "cannot cast type %s to %s", from, to)
+	case from.element().Type == Char && to.element().Type == Bpchar && (cell == "" || from.Elem != nil), from.isVector() && to.Elem == Bpchar:
+		return nil, Unsupported("this cast from %s to %s", from, to)
 	case from.Elem != nil && to.Elem != nil:
 		return convertArray(stringOf(cell), from, to, explicit)
 	case from.Type == Char && to.Type == Int4:
@@ -102,7 +104,7 @@ func convert(v any, from, to Sized, explicit bool) (any, error) {
 		return nil, to.outOfRange()
 	case from.Kind == sqlvalue.Text || to.Kind == sqlvalue.Text:
 		text := sqlvalue.CellText(cell)
-		if direct := from.Type == Bpchar && to.Category == Strings || from.Type == Bool && to.Type != Name; !direct {
+		if direct := from.Type == Bpchar && to.isString() || from.Type == Bool && to.Type != Name; !direct {
 			if text, err = from.Output(cell, ""); err != nil {
 				return nil, err
 			}

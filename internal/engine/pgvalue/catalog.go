@@ -129,7 +129,7 @@ var implemented = sync.OnceValue(func() library {
 		l.routines[r.overload.Name] = []*Routine{r}
 	}
 	for _, d := range slices.Concat(numberFunctions(), textFunctions(), byteaFunctions(), likeFunctions(), dateFunctions(), jsonFunctions(), jsonBuilders(),
-		jsonEditors(), arrayFunctions(), seriesFunctions(), aggregates()) {
+		jsonEditors(), arrayFunctions(), seriesFunctions(), aggregates(), regexpFunctions(), mathFunctions(), formattingFunctions()) {
 		for selector := range strings.SplitSeq(d.overloads, "; ") {
 			for _, f := range l.selected(selector) {
 				l.implement(f, d)

@@ -67,6 +67,9 @@ func (r reader) read(t Sized, text string) (cell any, err error) {
 		if strings.HasPrefix(strings.TrimLeft(text, blanks), "[") && strings.Contains(text, "=") {
 			return nil, Unsupported("an array with explicit bounds")
 		}
+		if t.isVector() && strings.Trim(text, digits+" +-") != "" {
+			return nil, t.invalid(text)
+		}
 		cells, err := t.parseArray(text, func(text string) (any, error) { return r.read(t.element(), text) })
 		if err != nil {
 			return nil, err

@@ -71,8 +71,12 @@ func asUnquoted(n node) any {
 func (c *call) json(i int) node { return c.parseJSON(c.text(i)) }
 
 func (c *call) parseJSON(text string) (n node) {
-	if c.spend(parseSteps * len(text)) {
-		n, c.err = sqlvalue.ParseJSON(text)
+	if !c.spend(parseSteps * len(text)) {
+		return n
+	}
+	n, err := sqlvalue.ParseJSON(text)
+	if err != nil {
+		c.unsupported("%s of a json that is no valid jsonb", c.Name)
 	}
 	return n
 }

@@ -75,6 +75,9 @@ func helpers() []*Routine {
 		helper("zip", "any;record;svl", zipRows),
 		helper("limit", "int8;int8;l", rowCount("LIMIT", "2201W", -1)),
 		helper("offset", "int8;int8;l", rowCount("OFFSET", "2201X", 0)),
+		helper("buckets", "int4;int4;l", atLeast(1, "22014")),
+		helper("nth", "int4;int4;l", atLeast(1, "22016")),
+		helper("distance", "int4;int4;l", atLeast(0, "0A000")),
 		helper("one_row", "int8;int8;l", func(c *call) any {
 			if c.int(0) > 1 {
 				return c.fail("21000", "more than one row returned by a subquery used as an expression")
