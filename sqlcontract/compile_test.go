@@ -13,10 +13,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
 
 var update = flag.Bool("update", false, "write the golden files of contracts that compile")

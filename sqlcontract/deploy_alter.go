@@ -6,10 +6,10 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
 
 // judge runs actions on plain SQLite, with the contract's schema and nothing of

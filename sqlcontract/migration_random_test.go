@@ -16,10 +16,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 

@@ -3,7 +3,7 @@ package adhoc
 import (
 	"strings"
 
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
 
 // Additions gives the statements for Engine.Reshape that lead from one source of a contract to another: ALTER TABLE … ADD COLUMN,

@@ -7,8 +7,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
 
 // firstContract is the name of the contract that a CREATE TABLE makes in a ledger without contracts.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
 
 // A constraint is a clause with the definition that has it.

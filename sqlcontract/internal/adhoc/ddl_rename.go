@@ -5,8 +5,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
 
 // rename gives a new name to a column, or to the table if column is "".

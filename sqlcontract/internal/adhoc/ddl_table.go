@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
 
 // A declaredTable edits one CREATE TABLE of a source, and keeps its comments and layout.

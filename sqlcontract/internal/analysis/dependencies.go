@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
 
 // Dependencies has the parts of contracts that decide the effect of a call. It finds them by their names in the SQL text, so it

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
 
 // An outline has the declarations of a contract in the form of ir.Meaning, so that a rename changes none of them.

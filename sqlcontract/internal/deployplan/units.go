@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
 
 // units compares the unit comments of two versions. A comment decides how programs read the stored integers, but no deploy converts them.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
 
 // Contract is one compiled version of a contract. Every statement in it was prepared once against

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
 
 // String gives the keyword in lower case.

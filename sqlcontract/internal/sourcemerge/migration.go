@@ -7,7 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
 
 // migrations prepares the MIGRATION blocks of both sides for the merge. The block that ran in the deploy of theirs gets the number

@@ -11,9 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
 
 // A Reader lets a SQLite connection query a state through read-only virtual tables on the state map. It copies nothing, and
