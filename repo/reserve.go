@@ -66,8 +66,16 @@ func (s signer) keyWriter(q sqlcontract.Request) (w keyrange.Writer, ok bool, er
 		return w, false, err
 	}
 	w = keyrange.Writer{Branch: s.record.ID, State: s.state, Signer: keyrange.Signer{Account: q.Account, Created: q.Created.UnixMilli()}}
-	w.Produces, err = s.producesHere(state)
+	if w.Epoch, err = epochOf(state, w.Branch); err == nil {
+		w.Produces, err = s.producesHere(state)
+	}
 	return w, err == nil, err
+}
+
+// epochOf returns how often a branch has got another producer.
+func epochOf(state dd.State, branch objectstore.Hash) (uint64, error) {
+	registered, _, err := state.Branch(branch)
+	return registered.Epoch, err
 }
 
 // keysNeeded tells which keys a completed request generates.
@@ -194,10 +202,10 @@ func (d *draft) updateCursors(h sqlcontract.Header, void bool) error {
 }
 
 // reserveOne returns a function that reserves the next key of a sequence for the statements of an open transaction.
-func (s signer) reserveOne(q sqlcontract.Request) func(sqlcontract.Sequence) (sqlcontract.KeySpan, error) {
+func (s signer) reserveOne(q sqlcontract.Request) func(sqlcontract.KeyNeed) (sqlcontract.KeySpan, error) {
 	var w keyrange.Writer
 	var asked, may bool
-	return func(of sqlcontract.Sequence) (none sqlcontract.KeySpan, err error) {
+	return func(need sqlcontract.KeyNeed) (none sqlcontract.KeySpan, err error) {
 		if !asked {
 			if s.state, err = s.r.ledger.HeadState(s.record.ID); err == nil {
 				w, may, err = s.keyWriter(q)
@@ -206,6 +214,6 @@ func (s signer) reserveOne(q sqlcontract.Request) func(sqlcontract.Sequence) (sq
 		if asked = err == nil; !may {
 			return none, err
 		}
-		return s.r.cursors.Reserve(w, sqlcontract.KeyNeed{Sequence: of, Count: 1})
+		return s.r.cursors.Reserve(w, need)
 	}
 }

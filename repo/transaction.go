@@ -82,7 +82,7 @@ type openedOn struct {
 	signer
 	branch   string
 	isBranch bool
-	reserve  func(sqlcontract.Sequence) (sqlcontract.KeySpan, error)
+	reserve  func(sqlcontract.KeyNeed) (sqlcontract.KeySpan, error)
 	proposed map[string]objectstore.Account // by contract, see sqlcontract.Request.ProposedTo
 }
 

@@ -17,6 +17,11 @@ type Sequence = sequence.Sequence
 // SequenceName identifies an identity column by the names under which its table and the column are stored.
 type SequenceName = sequence.Name
 
+// SequenceOf returns the sequence of a column. ok is false if it is no identity column.
+func SequenceOf(c *Contract, t *Table, column int) (s Sequence, ok bool) {
+	return sequence.Of(c, t, column)
+}
+
 // HasIdentityKey tells whether the primary key of a table has an identity column. Two rows with the same key are then different
 // things, whatever their values.
 func HasIdentityKey(t *Table) bool {

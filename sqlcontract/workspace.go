@@ -144,7 +144,7 @@ type Input struct {
 	Once    bool // see Engine.TypedOnce
 	// Draws is the Effect.Draws of the previous statement with the same Reservation, or nil. Reserve gives it one more key, or none.
 	Draws   *Draws
-	Reserve func(Sequence) (KeySpan, error)
+	Reserve func(KeyNeed) (KeySpan, error)
 }
 
 // Effect is the result of a Input.

@@ -16,6 +16,7 @@ const (
 	Identity      = "IDENTITY"
 	StoredAs      = "STORED AS"
 	StoredDefault = "STORED DEFAULT"
+	Note          = "POSTGRESQL" // of a column; a table's constraint includes its notes
 )
 
 // A Clause is a constraint or another part of a definition after the type of its column: the tokens [From, To).
@@ -86,6 +87,8 @@ func clauseAt(s *aergosql.Source, i int, ofTable bool) string {
 		return ForeignKey
 	case ofTable, s.Has(i-1, "SET"), s.Has(i-1, "BY"), s.Has(i-1, "REFERENCES"):
 		return ""
+	case IsNote(s, i):
+		return Note
 	case word == "NULL", word == "DEFAULT", word == "COLLATE":
 		return word
 	case s.Has(i, "NOT", "NULL"):

@@ -1,8 +1,16 @@
-// Package pgschema shows a contract as a schema of PostgreSQL, and runs PostgreSQL's DDL on it. The contract's source is the only record of the schema.
 package pgschema
 
 import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/server/pgsql"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -14,6 +22,8 @@ type Schema struct {
 	Tables    []*Table // and views
 	Enums     []*pgvalue.Type
 	Sequences []*Sequence // also those of serial and identity columns
+
+	labels map[string]string // by the name of an enum: the view that has its labels
 }
 
 // Table is a table or a view.
@@ -24,6 +34,10 @@ type Table struct {
 	Constraints []Constraint
 	Indexes     []Index // also those of constraints
 	Query       string  // of a view
+
+	declaration
+	columnNotes map[string]sqltext.Notes
+	generators  map[string][]string // by generated column: those that it uses
 }
 
 // Constraint is a constraint of a table.
@@ -38,6 +52,9 @@ type Constraint struct {
 	ParentColumns        []string
 	OnUpdate, OnDelete   string // such as NO ACTION
 	Deferrable, Deferred bool
+
+	Comment string
+	declaration
 }
 
 // Index is an index of a table.
@@ -46,12 +63,18 @@ type Index struct {
 	Unique, Primary bool
 	Keys            []IndexKey
 	Where           string
+	Method          string // empty for btree
+	Comment         string
+
+	declaration          // zero for the index of a constraint
+	columns     []string // all that it uses
 }
 
 // IndexKey is a column or an expression of an index.
 type IndexKey struct {
 	Column, Expression string
 	Descending         bool
+	Class              string // its operator class, unless that is the default
 }
 
 // Sequence is a sequence.
@@ -62,4 +85,106 @@ type Sequence struct {
 	Cycle                      bool
 	Table, Column              string // that own it
 	Identity                   bool   // its column is GENERATED AS IDENTITY, and not serial
+
+	schema string
+	always bool // GENERATED ALWAYS
+	// The ledger generates the keys of its column, or else a table has its position.
+	keys *sqlcontract.Sequence
+	row  *sqlcontract.Table
+}
+
+// declaration is an object as the source has it.
+type declaration struct {
+	stored string // its name
+	body   string // what follows the name
+	notes  sqltext.Notes
+}
+
+func (d declaration) sql() string { return quote(d.stored) + " " + d.body + d.notes.String() }
+
+// firstOID is the lowest OID of an object that a user has created.
+const firstOID = 16384
+
+// OID returns the OID of an object, which depends only on its kind, such as "relation" or "type", and its names. It is at least 16384, and below 2^31.
+func OID(kind string, names ...string) uint32 {
+	sum := sha256.Sum256([]byte(kind + "\x00" + strings.Join(names, "\x00")))
+	return firstOID + binary.BigEndian.Uint32(sum[:])%(1<<31-firstOID)
+}
+
+// Table returns a table or view, or nil.
+func (s *Schema) Table(name string) *Table {
+	return slicesx.Find(s.Tables, func(t *Table) bool { return t.Name == name })
+}
+
+// Enum returns an enum type, or nil.
+func (s *Schema) Enum(name string) *pgvalue.Type {
+	return slicesx.Find(s.Enums, func(t *pgvalue.Type) bool { return t.Name == name })
+}
+
+// Sequence returns a sequence, or nil.
+func (s *Schema) Sequence(name string) *Sequence {
+	return slicesx.Find(s.Sequences, func(q *Sequence) bool { return q.Name == name })
+}
+
+// owned returns the sequence of a column, or nil.
+func (s *Schema) owned(table, column string) *Sequence {
+	return slicesx.Find(s.Sequences, func(q *Sequence) bool { return q.Table == table && q.Column == column })
+}
+
+// index returns an index with its table, or nil.
+func (s *Schema) index(name string) (*Table, *Index) {
+	for _, t := range s.Tables {
+		for i := range t.Indexes {
+			if t.Indexes[i].Name == name {
+				return t, &t.Indexes[i]
+			}
+		}
+	}
+	return nil, nil
+}
+
+// kindOf returns "table", "view", "sequence" or "index", or "" if no relation has the name.
+func (s *Schema) kindOf(name string) string {
+	if t := s.Table(name); t != nil && t.View {
+		return "view"
+	} else if t != nil {
+		return "table"
+	} else if s.Sequence(name) != nil {
+		return "sequence"
+	} else if t, _ := s.index(name); t != nil {
+		return "index"
+	}
+	return ""
+}
+
+// references returns the foreign keys that refer to a table, each with its own table.
+func (s *Schema) references(parent string) iter.Seq2[*Table, Constraint] {
+	return func(yield func(*Table, Constraint) bool) {
+		for _, t := range s.Tables {
+			for _, k := range slices.Backward(t.Constraints) { // dropping one then renumbers no other
+				if k.Parent == parent && !yield(t, k) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (t *Table) constraint(name string) *Constraint {
+	for i := range t.Constraints {
+		if t.Constraints[i].Name == name {
+			return &t.Constraints[i]
+		}
+	}
+	return nil
+}
+
+// storedColumn returns a column by its name in the source, or nil.
+func (t *Table) storedColumn(name string) *pgsql.Column {
+	for i := range t.Columns {
+		if c := &t.Columns[i]; strings.EqualFold(cmp.Or(c.Stored, c.Name), name) {
+			return c
+		}
+	}
+	return nil
 }

@@ -59,3 +59,9 @@ func (t *translator) nameOf(node *ast.Node) (name string, strong bool) {
 	}
 	return name, name != ""
 }
+
+// NameOf returns the name that an expression suggests for its column, or "".
+func NameOf(n *ast.Node) string {
+	name, _ := new(translator).nameOf(n)
+	return name
+}

@@ -113,8 +113,16 @@ func (s *LedgerSchema) Table(schema, name, revision string) *sqltype.Table {
 	return nil
 }
 
-// tableOf returns a table or view of a contract, or nil.
 func (s *LedgerSchema) tableOf(c *sqlcontract.Contract, name string) *sqltype.Table {
+	found := TableOf(c, name)
+	if found != nil {
+		s.first = cmp.Or(s.first, c)
+	}
+	return found
+}
+
+// TableOf returns a table or view of a contract, or nil.
+func TableOf(c *sqlcontract.Contract, name string) *sqltype.Table {
 	if c == nil {
 		return nil
 	}
@@ -135,7 +143,6 @@ func (s *LedgerSchema) tableOf(c *sqlcontract.Contract, name string) *sqltype.Ta
 	} else {
 		return nil
 	}
-	s.first = cmp.Or(s.first, c)
 	return found
 }
 

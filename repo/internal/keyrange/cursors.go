@@ -37,6 +37,7 @@ type Writer struct {
 	Branch   objectstore.Hash
 	State    objectstore.Hash // of the branch's head
 	Produces bool             // this replica makes the branch's blocks
+	Epoch    uint64           // of the branch's producer
 	Signer
 }
 
@@ -59,6 +60,7 @@ type Cursors struct {
 // cursor is the position of a writer in a sequence.
 type cursor struct {
 	position
+	exactness
 	last struct { // the last reservation, which Release can cancel
 		by   Signer
 		span sqlcontract.KeySpan
@@ -70,7 +72,7 @@ type cursor struct {
 type position struct {
 	_       struct{} `cbor:",toarray"`
 	Created bool     // the sequence was created on the cursor's branch
-	// First and Other are the next key as the first writer and as another one. Invariant: only Release lowers First.
+	// First and Other are the next key as the first writer and as another one. Invariant: only Release and Set lower First.
 	First, Other int64
 	// Passed is set if First is past the keys of all rows. It spares a scan of the table if the column does not lead its key.
 	Passed bool
@@ -158,7 +160,12 @@ func parts(s sqlcontract.Sequence) (first, unreserved, step int64) {
 func (c *Cursors) place(at *cursor, w Writer, need sqlcontract.KeyNeed) (*int64, error) {
 	s := need.Sequence
 	first, unreserved, step := parts(s)
-	if at.Created && w.Produces {
+	if at.isExact(w) && w.Produces {
+		if at.First+need.Count-1 > s.Max {
+			return nil, exhausted(s)
+		}
+		return &at.First, nil
+	} else if at.Created && w.Produces {
 		if at.First = max(at.First, s.Start); need.From != 0 && need.From <= first {
 			at.First = max(at.First, need.From)
 		}
@@ -175,7 +182,7 @@ func (c *Cursors) place(at *cursor, w Writer, need sqlcontract.KeyNeed) (*int64,
 			return &at.First, nil
 		}
 		if first > s.Max {
-			return nil, fault.New(fault.KeysExhausted, "", "column %s has too few keys left: its highest key is %d", s, s.Max)
+			return nil, exhausted(s)
 		}
 	}
 	if need.From > first {
@@ -197,6 +204,10 @@ func (c *Cursors) place(at *cursor, w Writer, need sqlcontract.KeyNeed) (*int64,
 		at.Other = first + int64(n%uint64((unreserved-first)/step))*step + 1
 	}
 	return nil, nil
+}
+
+func exhausted(s sqlcontract.Sequence) error {
+	return fault.New(fault.KeysExhausted, "", "column %s has too few keys left: its highest key is %d", s, s.Max)
 }
 
 // isFree tells whether no row is known to have a key from from up to to.
@@ -249,13 +260,17 @@ func (c *Cursors) Reserve(w Writer, need sqlcontract.KeyNeed) (sqlcontract.KeySp
 	if err != nil {
 		return span, err
 	}
+	if at.isExact(w) && need.From != 0 && need.From <= at.First { // it passes no key, so the statement fails
+		span.First, span.Count = need.From-1, 1
+		return span, nil
+	}
 	next, err := c.place(at, w, need)
 	if at.Passed = at.Passed && !need.Explicit; next == nil || err != nil || need.Count == 0 {
 		return span, err
 	}
 	span.First, span.Count = *next, need.Count
 	*next += need.Count
-	if at.last.next = nil; need.Leads() { // otherwise a key may be taken although the cursor cannot see that, and must not come again
+	if at.last.next = nil; need.Leads() && !at.isExact(w) { // otherwise a key may be taken although the cursor cannot see that, and must not come again
 		at.last.by, at.last.span, at.last.next = w.Signer, span, next
 	}
 	return span, nil
@@ -283,7 +298,13 @@ func (c *Cursors) Deployed(branch objectstore.Hash, contract *sqlcontract.Contra
 	check := func(key string) {
 		name, ok := strings.CutPrefix(key, prefix)
 		table, column, _ := strings.Cut(name, ".")
-		if ok && !(sqlcontract.SequenceName{Contract: contract.Name, Table: table, Column: column}).In(contract) {
+		if !ok {
+			return
+		}
+		lacks := !sqlcontract.SequenceName{Contract: contract.Name, Table: table, Column: column}.In(contract)
+		if at := c.cursors[key]; at != nil && at.undeployed { // a later deploy of the same transaction may bring it
+			at.undeployed = lacks
+		} else if lacks {
 			delete(c.cursors, key)
 			c.unsaved[key] = nil
 		}

@@ -2,8 +2,6 @@ package adhoc
 
 import (
 	"cmp"
-	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -11,57 +9,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
 
-// A constraint is a clause with the definition that has it.
-type constraint struct {
-	of sqltext.Definition
-	sqltext.Clause
-}
-
-// constraints returns the constraints of a table by name. Those without a name get the one that PostgreSQL gives them, such as item_pkey,
-// item_sku_key, item_price_check or item_maker_fkey.
-func (t declaredTable) constraints() (names []string, byName map[string]constraint) {
-	byName = map[string]constraint{}
-	var unnamed []constraint
-	for _, d := range t.definitions {
-		for _, c := range sqltext.Clauses(t.Source, d) {
-			if name := c.Name(t.Source); name != "" {
-				names, byName[name] = append(names, name), constraint{d, c}
-			} else if suffixes[c.Kind] != "" {
-				unnamed = append(unnamed, constraint{d, c})
-			}
-		}
-	}
-	for _, c := range unnamed {
-		base := strings.Join(slices.Concat([]string{t.Declaration.Name}, t.columnsOf(c), []string{suffixes[c.Kind]}), "_")
-		name := base
-		for n := 1; slices.Contains(names, name); n++ {
-			name = fmt.Sprint(base, n)
-		}
-		names, byName[name] = append(names, name), c
-	}
-	return names, byName
-}
-
-var suffixes = map[string]string{sqltext.PrimaryKey: "pkey", sqltext.Unique: "key", sqltext.Check: "check", sqltext.ForeignKey: "fkey"}
-
-// columnsOf returns the columns that belong into the name of a constraint.
-func (t declaredTable) columnsOf(c constraint) (columns []string) {
-	if c.Kind == sqltext.PrimaryKey {
-		return nil
-	}
-	if !c.of.Constraint && c.Kind != sqltext.Check {
-		return []string{aergosql.NameOf(t.Val(c.of.From))}
-	}
-	for i := c.Body + 1; i < c.To && !t.Has(i, "REFERENCES"); i++ {
-		name := aergosql.NameOf(t.Val(i))
-		if _, ok := t.column(name); ok && !t.Has(i-1, "FOREIGN") && !t.Op(i+1, "(") && !slices.Contains(columns, name) {
-			columns = append(columns, name)
-		}
-	}
-	if c.Kind == sqltext.Check && len(columns) > 1 {
-		return nil
-	}
-	return columns
+func (t declaredTable) constraints() (names []string, byName map[string]sqltext.Constraint) {
+	return sqltext.Constraints(t.Source, t.Declaration.Name, t.definitions)
 }
 
 // mayAdd refuses a second primary key, and a second constraint of a name.
@@ -78,7 +27,7 @@ func (a *alteration) mayAdd(t declaredTable, kind, name string) error {
 	return nil
 }
 
-func (a *alteration) constraint(t declaredTable, name string) (constraint, error) {
+func (a *alteration) constraint(t declaredTable, name string) (sqltext.Constraint, error) {
 	names, byName := t.constraints()
 	c, ok := byName[name]
 	if !ok {
@@ -107,15 +56,15 @@ func (a *alteration) dropKey() error {
 	t := a.table()
 	for _, d := range t.definitions {
 		if c, ok := t.clause(d, sqltext.PrimaryKey); ok {
-			a.remove(t, constraint{d, c})
+			a.remove(t, sqltext.Constraint{Of: d, Clause: c})
 		}
 	}
 	return a.done()
 }
 
 // remove drops a constraint. The columns of a primary key stay NOT NULL.
-func (a *alteration) remove(t declaredTable, c constraint) {
-	t.cut([]constraint{c})
+func (a *alteration) remove(t declaredTable, c sqltext.Constraint) {
+	t.cut([]sqltext.Constraint{c})
 	if a.text = t.Edited(); c.Kind != sqltext.PrimaryKey {
 		return
 	}
@@ -147,7 +96,7 @@ func (a *alteration) renameConstraint() error {
 	if err := cmp.Or(err, a.mayAdd(t, "", aergosql.NameOf(to))); err != nil {
 		return err
 	}
-	if c.Body > c.From {
+	if t.CutNote(c.From, c.To, sqltext.NameNote); c.Body > c.From {
 		t.Replace(c.From+1, c.From+2, to)
 	} else {
 		t.Insert(t.Offset(c.From), "CONSTRAINT "+to+" ")

@@ -20,6 +20,7 @@ type Draft struct {
 	Contract string // "" if the statements have had nothing to do, as after DROP … IF EXISTS
 	Source   string
 	Replaces int64 // the number of the active version, or 0
+	HasRows  bool  // a statement has altered or indexed a table with rows, which the deploy may refuse
 
 	base      *ir.Contract    // the active version; nil for a new contract
 	edited    *ir.Contract    // Source without the MIGRATION that the statements need
@@ -128,7 +129,19 @@ func (s *ddl) apply() error {
 	if body := d.migration(); body != "" || d.dropsRows {
 		d.Source = strings.TrimRight(d.Source, " \n") + fmt.Sprintf("\nMIGRATION FROM %d AS BEGIN%sEND;\n", d.Replaces, cmp.Or(body, " "))
 	}
-	return nil
+	return s.noteRows()
+}
+
+// noteRows sets Draft.HasRows.
+func (s *ddl) noteRows() error {
+	d := &s.draft
+	o := ir.FindObject(d.edited, s.kind, s.object)
+	if d.HasRows || o == nil || d.edited.Table(o.Table) == nil {
+		return nil
+	}
+	n, err := s.state.CountRows(s.contract, d.edited.Table(o.Table).StoredAs(), 1)
+	d.HasRows = n > 0
+	return err
 }
 
 // needed explains the error of a new source that does not compile.

@@ -38,6 +38,7 @@ func (a *alteration) renameIndex() error {
 	for _, d := range m.Declarations() {
 		if d.Kind == "index" && d.Name == a.object {
 			m.Replace(d.At, d.At+1, to)
+			m.CutNote(d.From, d.To, sqltext.NameNote)
 		}
 	}
 	a.text, a.object = m.Edited(), aergosql.NameOf(to)
@@ -55,6 +56,8 @@ func Rename(c *ir.Contract, table, column, to string, compile func(name, source 
 		if stored == aergosql.NameOf(to) {
 			stored = ""
 		}
+		from, end := t.options()
+		t.CutNote(from, end, sqltext.NameNote)
 		storeAs(t.Editor, t.Declaration.At+1, t.To, stored)
 	} else {
 		what, target = "column "+renamed.Name+"."+column, ir.FindColumn(renamed, column)
@@ -62,6 +65,7 @@ func Rename(c *ir.Contract, table, column, to string, compile func(name, source 
 		if other, taken := t.column(aergosql.NameOf(to)); taken && other != d {
 			return nil, fault.New(fault.InvalidSchema, "Choose another name.", "%s already has a column %s", renamed.Name, to)
 		}
+		t.CutNote(d.From, d.To, sqltext.NameNote)
 		switch marker, marked := t.clause(d, sqltext.StoredAs); {
 		case marked && target.StoredAs() == aergosql.NameOf(to):
 			t.Cut(marker.From, marker.To)

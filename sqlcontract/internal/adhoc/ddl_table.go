@@ -27,12 +27,7 @@ func tableIn(contract, source, name string) declaredTable {
 }
 
 func (t declaredTable) column(name string) (sqltext.Definition, bool) {
-	for _, d := range t.definitions {
-		if !d.Constraint && aergosql.NameOf(t.Val(d.From)) == aergosql.Fold(name) {
-			return d, true
-		}
-	}
-	return sqltext.Definition{}, false
+	return sqltext.Column(t.Source, t.definitions, name)
 }
 
 func (t declaredTable) columnNames() (names []string) {
@@ -42,6 +37,11 @@ func (t declaredTable) columnNames() (names []string) {
 		}
 	}
 	return names
+}
+
+// options returns the tokens between the columns and the semicolon.
+func (t declaredTable) options() (from, to int) {
+	return t.definitions[len(t.definitions)-1].To + 1, t.To - 1
 }
 
 // lastColumn returns the last column, which may be a dropped one.
@@ -84,11 +84,11 @@ func (t declaredTable) clause(d sqltext.Definition, kind string) (sqltext.Clause
 	return sqltext.Clause{}, false
 }
 
-// addClause adds a clause to a column, before those that say how it is stored.
+// addClause adds a clause to a column, before its notes and the clauses that say how it is stored.
 func (t declaredTable) addClause(d sqltext.Definition, text string) {
 	end := d.To
 	for _, c := range slices.Backward(sqltext.Clauses(t.Source, d)) {
-		if c.Kind == sqltext.StoredAs || c.Kind == sqltext.StoredDefault {
+		if c.Kind == sqltext.StoredAs || c.Kind == sqltext.StoredDefault || c.Kind == sqltext.Note {
 			end = c.From
 		}
 	}
@@ -104,10 +104,10 @@ func (t declaredTable) cutClauses(d sqltext.Definition, kind string) {
 }
 
 // cut removes constraints and whole definitions, with the commas that they needed.
-func (t declaredTable) cut(constraints []constraint, whole ...sqltext.Definition) {
+func (t declaredTable) cut(constraints []sqltext.Constraint, whole ...sqltext.Definition) {
 	for _, c := range constraints {
-		if c.From == c.of.From && c.To == c.of.To {
-			whole = append(whole, c.of)
+		if c.From == c.Of.From && c.To == c.Of.To {
+			whole = append(whole, c.Of)
 		} else {
 			t.Cut(c.From, c.To)
 		}
@@ -201,7 +201,7 @@ func storeAs(m *sqltext.Editor, open, end int, name string) {
 		return
 	}
 	text := " STORED AS " + aergosql.Name(name)
-	if closing < end-2 {
+	if closing < end-2 && !sqltext.IsNote(m.Source, closing+1) {
 		text += ","
 	}
 	m.Append(closing, text)

@@ -2,6 +2,7 @@ package adhoc
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -127,6 +128,7 @@ func (a *alteration) changeType(t declaredTable, d sqltext.Definition) error {
 		end = clauses[0].From
 	}
 	t.Replace(d.From+1, end, written)
+	t.CutNote(d.From, d.To, sqltext.TypeNote)
 	name := aergosql.NameOf(t.Val(d.From))
 	if ir.FindColumn(a.old.Table(a.object), name) == nil { // an earlier action of the statement has added it
 		if err := a.compile(); err != nil {
@@ -322,13 +324,13 @@ func (a *alteration) tryConversion(c conversion, f fill, value, inexact string) 
 	for i := range c.table.Key {
 		key = append(key, names[i]+" = "+values[i])
 	}
-	next, why := "Correct the row, or say with USING what becomes of such values.", "its value would not stay exactly the same"
+	next, why := "Correct the row, or say with USING what becomes of such values.", errors.New("its value would not stay exactly the same")
 	if cause != nil {
-		why = cause.Error()
+		why = cause
 	} else if c.scale > 0 {
-		next, why = c.statement(a.contract, false), "it counts "+aergosql.Unit(c.scale)+", and would become another amount"
+		next, why = c.statement(a.contract, false), fmt.Errorf("it counts %s, and would become another amount", aergosql.Unit(c.scale))
 	}
-	return fault.New(fault.DeployBreaksConstraint, next, "%s.%s cannot become %s: the row with %s has %s, and %s",
+	return fault.New(fault.DeployBreaksConstraint, next, "%s.%s cannot become %s: the row with %s has %s, and %w",
 		c.table.Name, c.column.Name, c.to, strings.Join(key, " and "), values[len(key)], why)
 }
 

@@ -24,7 +24,7 @@ func (c *compiler) boundSchema() error {
 	}
 	ordered := c.canonicalOrder()
 	for _, o := range ordered {
-		ir.SetDeclared(&o.Object, c.Text[c.Tokens[o.from].Start:c.Tokens[o.to-1].End])
+		ir.SetDeclared(&o.Object, c.Text[c.Tokens[o.from].Start:c.Tokens[o.to-1].End], c.Text[c.Tokens[o.to-1].End:c.Offset(o.to)])
 		c.contract.Schema = append(c.contract.Schema, o.Object)
 	}
 	for _, o := range c.objects {

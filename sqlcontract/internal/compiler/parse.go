@@ -84,6 +84,9 @@ type rowRef struct {
 
 func parse(s *aergosql.Source, system bool) (*parser, error) {
 	p := &parser{Source: s, system: system, contract: &ir.Contract{Name: s.Name, Source: s.Text}, offsets: map[any]int{}, migrations: map[*ir.Migration][]*pending{}}
+	if s.Dialect > 1 {
+		s.Tokens = sqltext.WithoutNotes(s)
+	}
 	if !p.is("DIALECT") {
 		return nil, p.unexpected("a contract must begin with DIALECT 2; or DIALECT 1;")
 	}

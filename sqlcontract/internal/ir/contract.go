@@ -45,6 +45,7 @@ type Object struct {
 	SQL   string // for tables with STRICT, WITHOUT ROWID
 
 	written string // see Declared
+	tail    string
 }
 
 // Use is a USE statement: an alias for another contract.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
 
 // A Mention is a name in the source of a contract that stands for a table or a column. The compiler records them for dialect 2,
@@ -23,12 +24,12 @@ func Mentions(c *Contract, start, end int) []Mention {
 	return all[at(start):at(end)]
 }
 
-// Meaning returns a part of the source in a form that a rename does not change: without comments, with single blanks, and with the
+// Meaning returns a part of the source in a form that a rename does not change: without comments and notes, with single blanks, and with the
 // identities of tables and columns in place of their names.
 func Meaning(c *Contract, start, end int) string {
 	var words []string
 	text, mentions := c.Source[start:end], Mentions(c, start, end)
-	for _, t := range aergosql.Split(text) {
+	for _, t := range sqltext.WithoutNotes(&aergosql.Source{Text: text, Tokens: aergosql.Split(text)}) {
 		word := text[t.Start:t.End]
 		switch {
 		case len(mentions) > 0 && mentions[0].Start == start+t.Start:

@@ -57,7 +57,10 @@ func (o Object) Statement() string {
 }
 
 // SetDeclared records the statement of an object whose SQL the compiler rewrites.
-func SetDeclared(o *Object, written string) { o.written = written }
+func SetDeclared(o *Object, written, tail string) { o.written, o.tail = written, tail }
+
+// Tail returns what a source of dialect 2 has between Statement and its semicolon: comments and POSTGRESQL notes.
+func (o Object) Tail() string { return o.tail }
 
 // Identity describes a column whose values are generated keys.
 type Identity struct {

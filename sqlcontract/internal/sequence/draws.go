@@ -41,7 +41,7 @@ func (e *Error) Error() string { return e.Code + " " + e.Text }
 type Draws struct {
 	Overflows bool // the reservation has no room for the keys of Continue
 
-	reserve   func(Sequence) (Span, error) // see Continue
+	reserve   func(Need) (Span, error) // see Continue
 	reserved  Reservation
 	account   objectstore.Account
 	sequences []*drawing
@@ -260,7 +260,7 @@ func (all *Draws) Lacking() (list []Need) {
 }
 
 // Continue returns the draws for the next statement of an open transaction, which reserves each key when it needs it. all stays as it is.
-func (all *Draws) Continue(reserve func(Sequence) (Span, error)) *Draws {
+func (all *Draws) Continue(reserve func(Need) (Span, error)) *Draws {
 	next := NewDraws(all.reserved, all.account)
 	next.reserve, next.Overflows = reserve, all.Overflows
 	for name, d := range all.byName {
@@ -275,8 +275,11 @@ func (all *Draws) Continue(reserve func(Sequence) (Span, error)) *Draws {
 
 // reserveKey reserves the next free key. ok is false if it has to come from the seed.
 func (all *Draws) reserveKey(host Host, d *drawing) (key int64, ok bool, err error) {
-	for {
-		span, err := all.reserve(d.Sequence)
+	for need := (Need{Sequence: d.Sequence, Count: 1}); ; {
+		span, err := all.reserve(need)
+		if fault.Is(err, fault.KeysExhausted) {
+			err = &Error{fault.KeysExhausted, d.String()}
+		}
 		if err != nil || span.Count == 0 {
 			return 0, false, err
 		}
@@ -285,7 +288,10 @@ func (all *Draws) reserveKey(host Host, d *drawing) (key int64, ok bool, err err
 			all.reserved, all.Overflows = with, all.Overflows || !fits
 			d.use(span.First, true)
 			return span.First, true, err
+		} else if need.From == span.First+1 { // the signer insists on this key
+			return 0, false, keyCollision(d, span.First)
 		}
+		need.From = span.First + 1
 	}
 }
 

@@ -1,0 +1,192 @@
+package pgschema
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// position is the state of a sequence.
+type position struct {
+	last   int64
+	called bool // last was given out
+}
+
+// positionColumns are those of a sequence's table. It has no row while the sequence is at its start.
+const positionColumns = "(id INTEGER PRIMARY KEY, last_value INTEGER NOT NULL, is_called INTEGER NOT NULL)"
+
+// after returns the position of a sequence after one more value.
+func (q *Sequence) after(at position) (position, error) {
+	next := at.last + q.Increment
+	switch overflows := next < at.last != (q.Increment < 0); {
+	case !at.called:
+		next = at.last
+	case !overflows && q.Min <= next && next <= q.Max:
+	case !q.Cycle:
+		return at, q.exhausted()
+	case q.Increment > 0:
+		next = q.Min
+	default:
+		next = q.Max
+	}
+	return position{next, true}, nil
+}
+
+func (q *Sequence) exhausted() error {
+	return pgvalue.Errorf("2200H", "nextval: reached the last value of sequence %q", q.Name)
+}
+
+// Counters has the positions of the sequences that are tables. They are kept outside of transactions, so that neither a concurrent one nor a rollback repeats a
+// value. A transaction that moves a sequence also writes its row, from which another server continues. The zero value is ready for use.
+type Counters struct {
+	mu       sync.Mutex // guards the map and its counters
+	counters map[counterKey]*counter
+}
+
+type counterKey struct {
+	branch        objectstore.Hash
+	schema, table string
+}
+
+type counter struct {
+	at     position
+	stored position // at the head of the branch, when it was last read
+}
+
+// maxCounters bounds the memory of Counters.
+const maxCounters = 1 << 20
+
+// counterOf returns the counter of a sequence, which has caught up with what merges and other servers have stored.
+func counterOf(h Host, q *Sequence) (*counter, error) {
+	r, revision, _ := h.Branch()
+	stored, err := storedPosition(r, revision, q)
+	record, noBranch := r.Ledger().Record(revision)
+	if err != nil || noBranch != nil {
+		return &counter{stored, stored}, err
+	}
+	all, key := h.Counters(), counterKey{record.ID, q.schema, q.row.StoredAs()}
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	c := all.counters[key]
+	if c == nil {
+		if all.counters == nil || len(all.counters) >= maxCounters {
+			all.counters = map[counterKey]*counter{}
+		}
+		c = &counter{stored, stored}
+		all.counters[key] = c
+	}
+	if ahead := cmp.Compare(stored.last, c.at.last) * cmp.Compare(q.Increment, 0); stored != c.stored && (ahead > 0 || ahead == 0 && stored.called) {
+		c.at = stored
+	}
+	c.stored = stored
+	return c, nil
+}
+
+// storedPosition reads the committed row of a sequence.
+func storedPosition(r *repo.Repository, revision string, q *Sequence) (position, error) {
+	at := position{last: q.Start}
+	c, _, err := r.Ledger().Contract(revision, q.schema)
+	if fault.Is(err, fault.NotDeployed) {
+		return at, nil
+	} else if err != nil {
+		return at, err
+	}
+	s, err := Of(c)
+	if err != nil {
+		return at, err
+	}
+	committed := slicesx.Find(s.Sequences, func(x *Sequence) bool { return x.row != nil && x.row.StoredAs() == q.row.StoredAs() })
+	if committed == nil {
+		return at, nil
+	}
+	rows, err := r.Query(context.Background(), revision, "SELECT last_value, is_called FROM "+qualified(q.schema, committed.row.Name)+" WHERE id = 1")
+	if err != nil {
+		return at, err
+	} else if rows.Next() {
+		at.last, _ = rows.Values()[0].(int64)
+		at.called = rows.Values()[1] != int64(0)
+	}
+	return at, cmp.Or(rows.Err(), rows.Close())
+}
+
+// locked runs a function that uses counters.
+func (all *Counters) locked(fn func()) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	fn()
+}
+
+// store writes the row of a sequence. With onward it stays if a concurrent transaction has come further.
+func store(h Host, q *Sequence, at position, onward bool) error {
+	last, called := "?1", int64(0)
+	if onward && !q.Cycle {
+		if last = "max(last_value, ?1)"; q.Increment < 0 {
+			last = "min(last_value, ?1)"
+		}
+	}
+	if at.called {
+		called = 1
+	}
+	_, _, err := h.Run("INSERT INTO "+qualified(q.schema, q.row.Name)+" VALUES (1, ?1, ?2) ON CONFLICT (id) DO UPDATE SET last_value = "+last+", is_called = ?2", at.last, called)
+	return err
+}
+
+func keyCounter(h Host, q *Sequence) (repo.KeyCounter, error) {
+	r, revision, account := h.Branch()
+	return r.KeyCounter(revision, account, *q.keys)
+}
+
+func positionOf(h Host, q *Sequence) (at position, err error) {
+	if q.keys != nil {
+		r, revision, _ := h.Branch()
+		next, err := r.NextKey(revision, *q.keys)
+		return position{max(next-1, q.Start), next > q.Start}, err
+	}
+	c, err := counterOf(h, q)
+	h.Counters().locked(func() { at = c.at })
+	return at, err
+}
+
+// move sets the position of a sequence, but does not store it.
+func move(h Host, q *Sequence, to position, isNew bool) (undo func(), err error) {
+	if !isNew {
+		if err := h.MayWrite(q.schema); err != nil {
+			return nil, err
+		}
+	}
+	if q.keys != nil {
+		return moveKeys(h, q, to, isNew)
+	}
+	c, err := counterOf(h, q)
+	swap := func() { h.Counters().locked(func() { c.at, to = to, c.at }) }
+	swap()
+	return swap, err
+}
+
+func moveKeys(h Host, q *Sequence, to position, isNew bool) (undo func(), err error) {
+	next := to.last
+	if to.called {
+		next++
+	}
+	if next < q.keys.Start || to.last > q.keys.Max {
+		return nil, pgvalue.Unsupported("a generated key outside of %d to %d", q.keys.Start, q.keys.Max)
+	}
+	keys, err := keyCounter(h, q)
+	if err != nil {
+		return nil, err
+	}
+	undo, ok, err := keys.Set(next, isNew)
+	if ok || err != nil {
+		return undo, err
+	} else if !isNew {
+		h.Notice(fmt.Sprintf("sequence %q stays in the range of this branch, so that its keys can be merged", q.Name))
+	}
+	return func() {}, nil
+}

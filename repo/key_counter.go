@@ -1,0 +1,74 @@
+package repo
+
+import (
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/keyrange"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// KeyCounter is the position of this replica in the keys of an identity column on one branch. It is local, and belongs to no transaction.
+type KeyCounter struct {
+	r      *Repository
+	writer keyrange.Writer
+	of     sqlcontract.Sequence
+}
+
+// KeyCounter returns a counter for an account that may write the branch. The caller checks its right to the contract.
+func (r *Repository) KeyCounter(branch string, who objectstore.Account, of sqlcontract.Sequence) (k KeyCounter, err error) {
+	s := signer{r: r, identity: identity{account: who}}
+	if s.record, err = r.ledger.Record(branch); err != nil {
+		return k, err
+	} else if s.state, err = r.ledger.HeadState(s.record.ID); err != nil {
+		return k, err
+	}
+	w, may, err := s.keyWriter(sqlcontract.Request{Account: who})
+	if err == nil && !may {
+		err = fault.New(fault.CallerNotAllowed, "", "%s cannot reserve keys on branch %s here", who, s.record.Name)
+	}
+	return KeyCounter{r, w, of}, err
+}
+
+// Next takes a key.
+func (k KeyCounter) Next() (int64, error) {
+	span, err := k.r.cursors.Reserve(k.writer, sqlcontract.KeyNeed{Sequence: k.of, Count: 1})
+	if err == nil && span.Count == 0 {
+		err = fault.New(fault.KeysExhausted, "", "column %s has no free keys left", k.of)
+	}
+	return span.First, err
+}
+
+// Set chooses the next key. Until the repository is closed or the branch gets another producer, the counter then ignores the keys of the rows. It does so only
+// for the producer of the branch on which the column was created; creates says that an open transaction is doing that. Elsewhere ok is false.
+func (k KeyCounter) Set(next int64, creates bool) (undo func(), ok bool, err error) {
+	return k.r.cursors.Set(k.writer, k.of, next, creates)
+}
+
+// Save stores the counter now. Otherwise the next block stores it.
+func (k KeyCounter) Save() error { return k.r.saveCursors() }
+
+// NextKey returns the key with which a copy of a revision can continue an identity column.
+func (r *Repository) NextKey(revision string, of sqlcontract.Sequence) (int64, error) {
+	state, err := r.ledger.StateOf(revision)
+	if err != nil {
+		return 0, err
+	}
+	directory, err := r.ledger.DD().Head()
+	if err != nil {
+		return 0, err
+	}
+	next, exact := of.Start, false
+	if record, err := r.ledger.Record(revision); err == nil { // other revisions have no counter
+		w := keyrange.Writer{Branch: record.ID, State: state}
+		if w.Epoch, err = epochOf(directory, record.ID); err != nil {
+			return 0, err
+		} else if next, exact, err = r.cursors.Position(w, of); exact || err != nil {
+			return next, err
+		}
+	}
+	highest, found, err := r.ledger.Engine().HighestKey(state, of, next, of.Max+1)
+	if found {
+		next = highest + 1
+	}
+	return next, err
+}
