@@ -69,6 +69,9 @@ func (t *Transaction) Alone() *Transaction {
 	return t
 }
 
+// Began returns the time of Begin, which is the value of now().
+func (t *Transaction) Began() time.Time { return t.created }
+
 // Rollback lets the transactions that wait for this one go on. After Commit it does nothing.
 func (t *Transaction) Rollback() {
 	if t.begun != nil && t.on != nil {

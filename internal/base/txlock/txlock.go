@@ -114,6 +114,13 @@ func WithYield(ctx context.Context, yield func(context.Context) (resume func()))
 	return context.WithValue(ctx, yieldKey{}, yield)
 }
 
+type timeoutKey struct{}
+
+// WithTimeout returns a context with which nobody waits longer than d for a lock. Zero sets no limit.
+func WithTimeout(ctx context.Context, d time.Duration) context.Context {
+	return context.WithValue(ctx, timeoutKey{}, d)
+}
+
 // Lock waits for a lock. A reader may return without it. The error is that of ctx, a timeout or a deadlock.
 func (o *Owner) Lock(ctx context.Context, k Key, mode Mode) error {
 	t, resume := o.table, func() {}
@@ -197,17 +204,21 @@ func (t *Table) await(ctx context.Context, o *Owner, mode Mode, keys ...Key) (fr
 			t.changed.Send()
 		}
 	}()
+	limit, _ := ctx.Value(timeoutKey{}).(time.Duration)
 	for since := time.Now(); ctx.Err() == nil; {
+		late := limit > 0 && time.Since(since) >= limit
 		holder, k := t.holderOf(keys)
 		switch {
 		case holder == nil && t.isNext(o):
 			return true, nil
 		case holder == nil:
-		case mode == Read && (holder.isLong() || t.waitsFor(holder, o)):
+		case mode == Read && (late || holder.isLong() || t.waitsFor(holder, o)):
 			return false, nil
 		case t.waitsFor(holder, o):
 			return false, fault.New(fault.Deadlock, "Roll back, and run the transaction again. Write contracts in the same order everywhere.",
 				"deadlock: another transaction has %s, and waits for this one", k.Contract)
+		case late:
+			return false, fault.New(fault.LockTimeout, "Try again when it has ended.", "lock timeout: another transaction has %s", k.Contract)
 		case min(time.Since(since), time.Since(holder.began)) > Timeout:
 			return false, fault.New(fault.LockTimeout, "Try again when it has ended.", "nothing was written, because another transaction has kept %s busy for more than %s", cmp.Or(k.Contract, "the branch"), Timeout)
 		}

@@ -5,9 +5,11 @@
 // contract. A client logs in with a token: its name is the user, its secret the password. Writes are signed with the token's
 // key.
 //
+// This package has the messages. On engine 2, package pgsession gives statements PostgreSQL's meaning. On engine 1, and for a [User] that selects it,
+// package pgsqlite gives them SQLite's. Package pgclient has what the two share.
+//
 // # Invariants
 //
-//   - An unsupported catalog query fails with the name of the missing table or function. An empty result would tell a tool that a table has no columns.
 //   - A write runs at Execute, and the statements up to a Sync are one transaction. Package sqlsession has the rules of transactions.
 //   - The columns of a prepared statement are computed once. Every row is converted to them, or the statement fails.
 //   - A client holds nothing open in the ledger between two messages, except the rows of a query that it is reading.

@@ -1,7 +1,6 @@
 package pgwire
 
 import (
-	"bufio"
 	"context"
 	"crypto/ed25519"
 	"io"
@@ -32,7 +31,8 @@ func FuzzStatement(f *testing.F) {
 		"SELECT 1 LIKE", "SELECT 1 LIKE a.", "SELECT 1 ~~* f(", "SELECT 1 = ANY('{')", "SELECT 1 = ANY('{\"}')", "SELECT x'", `SELECT E'\u'`, "/*/", "/* /*/", "SET", "RESET", "UPDATE OR RETURNING", "SELECT set_config('\"', '''')",
 		"CALL x(", "CALL x()", "SELECT (f(x)). FROM pg_class", "SELECT ('{1,2}'::text)[2:1], ('{1}')[9:], ('')[0:-5] FROM pg_class",
 	} {
-		f.Add(sql)
+		f.Add(sql, false)
+		f.Add(sql, true)
 	}
 	key := ed25519.NewKeyFromSeed(make([]byte, 32))
 	r, err := repo.InMemory(key, repo.Options{})
@@ -43,20 +43,21 @@ func FuzzStatement(f *testing.F) {
 		f.Fatal(err)
 	}
 	s := New(Options{Gateway: gateway.New(gateway.Options{}), Ledger: gateway.Ledger{Repository: r, Producer: key}, Name: "ledger", Log: slog.New(slog.DiscardHandler)})
-	f.Fuzz(func(t *testing.T, sql string) {
+	f.Fuzz(func(t *testing.T, sql string, released bool) {
 		conn, other := net.Pipe()
 		defer func() { _, _ = conn.Close(), other.Close() }()
-		c := &session{Server: s, Options: s.Options, conn: conn, Backend: pgproto3.NewBackend(conn, io.Discard), out: bufio.NewWriter(io.Discard), prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*result{}}
-		c.user = User{Key: key, May: func(string, string) error { return nil }}
-		if err := c.open("ledger", "x"); err != nil {
+		go func() { _, _ = io.Copy(io.Discard, other) }()
+		c := s.newSession(conn)
+		c.User = User{Key: key, May: func(string, string) error { return nil }, Released: released}
+		if err := c.open(s.Ledger, "ledger"); err != nil {
 			t.Fatal(err)
 		}
-		defer c.close()
+		defer c.Close()
 		ctx, stop := context.WithTimeout(t.Context(), time.Second)
 		defer stop()
 		do := func(fn func() error) {
 			began := time.Now()
-			if err := c.cancelable(ctx, fn); err != nil {
+			if err := fn(); err != nil {
 				c.fail(err)
 			}
 			if took := time.Since(began); took > 5*time.Second {
@@ -64,28 +65,11 @@ func FuzzStatement(f *testing.F) {
 			}
 			_ = c.ready()
 		}
-		do(func() error { return c.simple(sql) })
+		do(func() error { return c.simple(ctx, sql) })
 		for _, m := range []pgproto3.FrontendMessage{
 			&pgproto3.Parse{Query: sql}, &pgproto3.Describe{ObjectType: 'S'}, &pgproto3.Bind{Parameters: [][]byte{nil, []byte("1")}, ResultFormatCodes: []int16{1}}, &pgproto3.Describe{ObjectType: 'P'}, &pgproto3.Execute{MaxRows: 2}, &pgproto3.Execute{},
 		} {
-			do(func() error { return c.extended(m) })
-		}
-	})
-}
-
-// FuzzParameter reads any bytes as a value of any type.
-func FuzzParameter(f *testing.F) {
-	for typ := range typeNames {
-		f.Add([]byte{1}, typ, int16(1))
-		f.Add([]byte(`\x0`), typ, int16(0))
-	}
-	f.Fuzz(func(t *testing.T, b []byte, typ uint32, format int16) {
-		v, err := decode(b, typ, format)
-		if err != nil {
-			return
-		}
-		for _, format := range []int16{0, 1} {
-			_, _ = encode(v.(argument).value, column{"x", typ}, format)
+			do(func() error { return c.work(ctx, func() error { return c.extended(m) }) })
 		}
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
@@ -26,21 +25,13 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/pgclient"
+	"github.com/aergo-git/aergo-git/internal/server/pgsession"
 	"github.com/aergo-git/aergo-git/internal/server/token"
-	"github.com/aergo-git/aergo-git/keys"
 )
 
 // User is an account that can log in.
-type User struct {
-	Login token.Login
-	Key   crypto.Signer                       // signs the user's writes
-	May   func(contract, action string) error // returns an error if the user may not call the action
-}
-
-func (u User) client() (gateway.Client, error) {
-	public, err := keys.PublicKey(u.Key)
-	return gateway.Client{Key: public, Signer: u.Key, May: u.May}, err
-}
+type User = pgclient.User
 
 // Options configure a Server.
 type Options struct {
@@ -70,13 +61,9 @@ const (
 	maxSessions       = 200 // of all users
 	acceptPause       = 50 * time.Millisecond
 	loginTimeout      = 10 * time.Second // from the connection to the end of the login
-	statementTimeout  = 30 * time.Second // for a query to produce its next row, and for a client to read the rows
 	idlePortalTimeout = 10 * time.Minute // until a client asks for more rows of an open query
 	maxLogin          = 10_000           // bytes of a message before the login
 	maxMessage        = 33 << 20         // with the longest value in hexadecimal digits
-	maxStatement      = 1 << 20
-	maxPrepared       = 8 << 20 // bytes of all prepared statements of a session
-	maxOpenPortals    = 32      // queries with unread rows of a session
 )
 
 // Server answers clients. Its methods may be called by several goroutines.
@@ -84,6 +71,7 @@ type Server struct {
 	Options
 
 	connections fairshare.Pool
+	shared      pgsession.Shared
 
 	mu       sync.Mutex
 	sessions map[uint32]*session // by process id, which is what cancels a query
@@ -133,10 +121,11 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 		}
 		_ = conn.Close()
 	}()
+	ctx, end := context.WithCancel(ctx)
+	defer end()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	_ = conn.SetDeadline(time.Now().Add(loginTimeout))
-	c := &session{Server: s, Options: s.Options, prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*result{}}
-	c.attach(conn)
+	c := s.newSession(conn)
 	leave, ok := s.connections.Acquire(conn.RemoteAddr().String())
 	if !ok {
 		return c.refuse("53300", "too many connections", "Close some, or try again later.")
@@ -148,105 +137,64 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 	}
 	user, database := start.Parameters["user"], start.Parameters["database"]
 	place := "" // one ledger has the same users in all its databases
+	var hosted Hosted
 	if s.Host != nil {
 		revision := ""
 		if place = database; strings.Count(database, "/") > 1 { // OWNER/NAME/REVISION
 			parts := strings.SplitN(database, "/", 3)
 			place, revision = parts[0]+"/"+parts[1], parts[2]
 		}
-		c.hosted = s.Host(place)
-		c.Name, c.User, database = c.hosted.Name(), c.hosted.User, cmp.Or(revision, c.hosted.Name())
+		hosted = s.Host(place)
+		c.LedgerName, c.findUser, database = hosted.Name(), hosted.User, cmp.Or(revision, hosted.Name())
 	}
 	if err := c.login(place, user); err != nil {
 		return err
 	}
 	c.SetMaxBodyLen(maxMessage)
-	if c.hosted != nil {
-		c.Ledger, err = c.hosted.Open()
-		defer c.Ledger.Done()
-		defer closeOn(c.Ledger.Closing, conn)()
+	l := s.Ledger
+	if hosted != nil {
+		l, err = hosted.Open()
+		defer l.Done()
+		go endOn(ctx, l.Closing, end)
 	}
 	if err == nil {
-		err = c.open(database, user)
+		err = c.open(l, database)
 	}
 	if err == nil {
-		err = c.cancelable(ctx, func() error { return c.applyStartup(start.Parameters) })
+		defer c.Close()
+		err = c.work(ctx, func() error { return c.applyStartup(start.Parameters) })
 	}
 	if err != nil {
-		c.fail(err)
-		return errors.Join(err, c.Flush())
+		return c.endWith(err)
 	}
 	s.register(c)
 	defer s.unregister(c)
-	defer c.sql.Close()
-	defer c.close()
 	_ = conn.SetDeadline(time.Time{})
 	return c.run(ctx)
 }
 
-// closeOn closes a connection when a channel is closed, until stop is called.
-func closeOn(signal <-chan struct{}, conn net.Conn) (stop func()) {
-	stopped := make(chan struct{})
-	go func() {
-		select {
-		case <-signal:
-			_ = conn.Close() // the session ends at its next read
-		case <-stopped:
-		}
-	}()
-	return func() { close(stopped) }
-}
-
-// begin reads the first messages, and goes over to TLS. It returns nil after a request to cancel.
-func (c *session) begin() (*pgproto3.StartupMessage, error) {
-	secure := false
-	for {
-		m, err := c.ReceiveStartupMessage()
-		if err != nil {
-			return nil, err
-		}
-		switch m := m.(type) {
-		case *pgproto3.SSLRequest:
-			if c.TLS == nil || secure {
-				_, err = c.conn.Write([]byte("N"))
-				break
-			}
-			if _, err = c.conn.Write([]byte("S")); err != nil {
-				return nil, err
-			}
-			c.attach(tls.Server(c.conn, c.TLS))
-			secure = true
-		case *pgproto3.GSSEncRequest:
-			_, err = c.conn.Write([]byte("N"))
-		case *pgproto3.CancelRequest:
-			c.cancelOther(m.ProcessID, m.SecretKey)
-			return nil, nil
-		case *pgproto3.StartupMessage:
-			if c.TLS != nil && !secure {
-				return nil, c.refuse("28000", "this server requires TLS", "Connect with sslmode=require.")
-			}
-			return m, nil
-		}
-		if err != nil {
-			return nil, err
-		}
+// endOn calls end when a channel is closed before ctx ends.
+func endOn(ctx context.Context, signal <-chan struct{}, end func()) {
+	select {
+	case <-signal:
+		end()
+	case <-ctx.Done():
 	}
 }
 
 // refuse ends a connection with an error.
 func (c *session) refuse(state, what, next string) error {
-	c.Send(&pgproto3.ErrorResponse{Severity: "FATAL", SeverityUnlocalized: "FATAL", Code: state, Message: what, Hint: next})
-	return errors.Join(errors.New(what), c.Flush())
+	return c.endWith(pgclient.NewError(state, what, next))
 }
 
 // login asks for the password by SCRAM-SHA-256 (RFC 7677), so that it never crosses the network.
 func (c *session) login(place, name string) error {
-	user, known, err := c.User(name)
+	user, known, err := c.findUser(name)
 	if err != nil {
 		return err
 	}
 	if !known {
-		user.Login = c.mockLogin(place + "\x00" + name) // real users of two ledgers have different salts, too
+		user.Login = c.server.mockLogin(place + "\x00" + name) // real users of two ledgers have different salts, too
 	}
 	server, err := scram.SHA256.NewServer(func(string) (scram.StoredCredentials, error) { return user.Login, nil })
 	if err != nil {
@@ -284,7 +232,7 @@ func (c *session) login(place, name string) error {
 			c.Send(&pgproto3.AuthenticationSASLContinue{Data: []byte(reply)})
 		}
 	}
-	c.name, c.user = name, user
+	c.Name, c.User = name, user
 	return nil
 }
 
@@ -301,59 +249,20 @@ func (s *Server) mockLogin(name string) token.Login {
 
 // admit checks that the user still has access. The token or the role may have been revoked, or the account banned, since the last statement.
 func (c *session) admit() error {
-	user, known, err := c.User(c.name)
+	user, known, err := c.findUser(c.Name)
 	if err != nil {
 		return err
 	}
-	if !known || !bytes.Equal(user.Login.StoredKey, c.user.Login.StoredKey) {
-		return c.refuse("28000", "the token "+c.name+" is no longer valid", "Connect again with its new secret. If it was revoked, make a token with another name: aergo token new NAME")
+	if !known || !bytes.Equal(user.Login.StoredKey, c.User.Login.StoredKey) {
+		return c.refuse("28000", "the token "+c.Name+" is no longer valid", "Connect again with its new secret. If it was revoked, make a token with another name: aergo token new NAME")
 	}
-	c.user = user
-	client, err := user.client()
+	c.User = user
+	client, err := user.Client()
 	if err == nil {
-		err = c.gate.Renew(client)
+		err = c.Gate.Renew(client)
 	}
 	if err != nil {
-		c.fail(err)
-		return errors.Join(err, c.Flush())
-	}
-	return nil
-}
-
-// inSlot runs fn when the client's address has a free slot.
-func (c *session) inSlot(ctx context.Context, fn func() error) (err error) {
-	if c.gate.Slot, err = c.Gateway.Acquire(ctx, fairshare.Client(c.conn.RemoteAddr().String())); err != nil {
-		return err
-	}
-	defer c.gate.Slot.Release()
-	return fn()
-}
-
-// open admits the user, and finds the revision that a database name stands for.
-func (c *session) open(database, user string) error {
-	client, err := c.user.client()
-	if err != nil {
-		return err
-	}
-	if c.gate, err = gateway.Attach(c.Ledger, client); err != nil {
-		return err
-	}
-	c.Repository, c.account, c.view = c.gate.Repository, c.gate.Account, c.gate.View
-	if database == user { // what clients send if nobody has named one
-		database = c.Name
-	}
-	c.database = database
-	if database == c.Name {
-		database = ""
-	}
-	id, err := c.view.Ledger().Resolve(database)
-	if err != nil {
-		return err
-	}
-	if rec, err := c.view.Ledger().Record(database); err == nil {
-		c.branch = string(rec.Name)
-	} else { // the past, or a tag
-		c.branch, c.past = id.String(), true
+		return c.endWith(err)
 	}
 	return nil
 }
@@ -363,15 +272,15 @@ func (s *Server) register(c *session) {
 	defer s.mu.Unlock()
 	for s.last++; s.sessions[s.last] != nil; s.last++ {
 	}
-	c.process = s.last
+	c.Process = s.last
 	_, _ = rand.Read(c.key[:])
-	s.sessions[c.process] = c
+	s.sessions[c.Process] = c
 }
 
 func (s *Server) unregister(c *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.sessions, c.process)
+	delete(s.sessions, c.Process)
 }
 
 // cancelOther ends the running query of the session with this secret.
@@ -379,6 +288,6 @@ func (s *Server) cancelOther(process uint32, secret []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if c := s.sessions[process]; c != nil && subtle.ConstantTimeCompare(secret, c.key[:]) == 1 {
-		c.interrupt()
+		c.Interrupt()
 	}
 }

@@ -7,90 +7,46 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
-	"github.com/aergo-git/aergo-git/internal/server/gateway"
-	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
-	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 )
 
 // session is one connection of a client.
 type session struct {
-	*Server
-	Options // of the server, or of its ledger on a host
-	hosted  Hosted
+	pgclient.Client
 	*pgproto3.Backend
-	conn       net.Conn
-	out        *bufio.Writer
-	name       string // of the user
-	user       User
-	gate       *gateway.Session
-	Repository *repo.Repository
-	account    objectstore.Account
-	view       *repo.Repository // the view that the account may read
-
-	database        string
-	branch          string // or the id of a block
-	past            bool   // it is a block, which nobody can write
-	defaultReadOnly bool   // READ ONLY is the default for the session
-	startupReadOnly bool   // the client has asked for this default when it connected
-
-	sql       sqlsession.Session
-	more      bool // further statements may follow the running one before its batch ends
-	committed bool // a statement of this batch has had an effect that no error undoes
+	server   *Server
+	findUser func(name string) (User, bool, error) // of the server, or of its ledger on a host
+	conn     net.Conn
+	out      *bufio.Writer
+	key      [4]byte // with it, another connection can cancel a query
 
 	unread   []pgproto3.FrontendMessage // messages that were received ahead, see lookAhead
-	prepared map[string]*statement
 	portals  map[string]*portal
-	cursors  map[string]*result
-	has      *contracts
-	catalog  *catalog // nil before the first catalog query
-
-	process uint32
-	key     [4]byte // with it, another connection can cancel a query
-
-	mu         sync.Mutex              // guards what follows
-	rowsCtx    context.Context         // of the open rows
-	cancelRows context.CancelCauseFunc // cancels rowsCtx
-	timer      *time.Timer             // cancels rowsCtx if no row comes for too long
+	reported []pgclient.Setting // what the client knows
 }
 
-var (
-	errCancelled = &sqlError{"57014", "the statement was cancelled", ""}
-	errOpen      = &sqlError{"53200", fmt.Sprintf("%d queries have unread rows", maxOpenPortals), "Close some of them."}
-	errSlow      = &sqlError{"57014", "the query produced no row for " + statementTimeout.String(), "Select fewer rows, or filter by a key or an indexed column."}
-)
-
-// interrupt ends the running statement and all open rows.
-func (c *session) interrupt() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.cancelRows != nil {
-		c.cancelRows(errCancelled)
-	}
+func (s *Server) newSession(conn net.Conn) *session {
+	c := &session{server: s, findUser: s.User, portals: map[string]*portal{}}
+	c.Peer, c.Log, c.LedgerName = c, s.Log, s.Name
+	c.attach(conn)
+	return c
 }
 
-// cancelable runs fn so that a cancel request can interrupt it. Rows that fn opens can be read later.
-func (c *session) cancelable(ctx context.Context, fn func() error) error {
-	c.mu.Lock()
-	if c.rowsCtx == nil || c.rowsCtx.Err() != nil {
-		c.rowsCtx, c.cancelRows = context.WithCancelCause(ctx)
-	}
-	life, end := c.rowsCtx, c.cancelRows
-	c.timer = time.AfterFunc(statementTimeout, func() { end(errSlow) })
-	c.mu.Unlock()
-	err := c.inSlot(life, fn)
-	c.timer.Stop()
-	if err != nil && life.Err() != nil {
-		return context.Cause(life)
-	}
-	return err
+// work runs fn within the limits of a statement, when the client's address has a free slot.
+func (c *session) work(ctx context.Context, fn func() error) error {
+	return c.Watch(ctx, func() (err error) {
+		if c.Gate.Slot, err = c.server.Gateway.Acquire(c.Context(), fairshare.Client(c.conn.RemoteAddr().String())); err != nil {
+			return err
+		}
+		defer c.Gate.Slot.Release()
+		return fn()
+	})
 }
 
 // attach begins the protocol on a connection.
@@ -104,7 +60,7 @@ func (c *session) attach(conn net.Conn) {
 type deadlineConn struct{ net.Conn }
 
 func (p deadlineConn) Write(data []byte) (int, error) {
-	_ = p.SetWriteDeadline(time.Now().Add(statementTimeout))
+	_ = p.SetWriteDeadline(time.Now().Add(pgclient.MaxSilence))
 	return p.Conn.Write(data)
 }
 
@@ -119,86 +75,48 @@ func (c *session) Send(m pgproto3.BackendMessage) {
 // Flush sends the buffered messages.
 func (c *session) Flush() error { return c.out.Flush() }
 
-// push flushes the rows when enough are buffered, and renews the statement's timeout. size counts the buffered bytes.
-func (c *session) push(size *int, row [][]byte) error {
-	for _, v := range row {
-		*size += len(v) + 4
-	}
-	if *size < 64<<10 {
-		return nil
-	}
-	*size = 0
-	c.timer.Reset(statementTimeout)
-	return c.Flush()
-}
-
-// closeRows closes the portals and cursors at the end of a transaction. A cursor WITH HOLD stays open if its transaction commits.
-func (c *session) closeRows(commits bool) {
-	for name := range c.portals {
-		c.closePortal(name)
-	}
-	for name, a := range c.cursors {
-		if a.held = a.held || a.hold && commits; !a.held {
-			a.close()
-			delete(c.cursors, name)
-		}
-	}
-}
-
-func (c *session) close() {
-	c.closeCursors()
-	c.closeRows(false)
-	if c.catalog != nil {
-		_ = c.catalog.Close()
-	}
-}
-
-// endBatch commits the writes of a batch: of a simple query, or of the messages up to a Sync.
-func (c *session) endBatch() error { return c.sql.EndBatch(c.target()) }
-
 // ready tells the client that it can send the next statement.
 func (c *session) ready() error {
 	status := byte('T')
-	if c.sql.Err() != nil {
+	if c.SQL.Err() != nil {
 		status = 'E'
-	} else if !c.sql.InTransaction() {
+	} else if !c.SQL.InTransaction() {
 		status = 'I'
-		c.closeRows(true)
 	}
-	c.committed = false
+	c.Committed = false
+	c.report()
 	c.Send(&pgproto3.ReadyForQuery{TxStatus: status})
 	return c.Flush()
 }
 
-// receive reads the next message from the connection.
+// idleLimit returns how long the client may be silent, or 0, and the error after that.
+func (c *session) idleLimit() (limit time.Duration, state, what string) {
+	limit, state, what = c.Timeouts.Idle, "57P05", "terminating connection due to idle-session timeout"
+	if c.SQL.InTransaction() {
+		limit, state, what = c.Timeouts.IdleInTransaction, "25P03", "terminating connection due to idle-in-transaction timeout"
+	}
+	if (len(c.portals) > 0 || c.HasCursors()) && (limit == 0 || limit > idlePortalTimeout) {
+		return idlePortalTimeout, "25P03", "nobody has read the rows of an open query for " + idlePortalTimeout.String()
+	}
+	return limit, state, what
+}
+
+// receive reads the next message between two statements.
 func (c *session) receive() (pgproto3.FrontendMessage, error) {
-	until := time.Time{}
-	if len(c.portals)+len(c.cursors) > 0 {
-		until = time.Now().Add(idlePortalTimeout)
+	var until time.Time
+	limit, state, what := c.idleLimit()
+	if limit > 0 {
+		until = time.Now().Add(limit)
 	}
 	_ = c.conn.SetReadDeadline(until)
 	m, err := c.Receive()
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return nil, c.refuse("25P03", "nobody has read the rows of an open query for "+idlePortalTimeout.String(), "")
+		return nil, c.refuse(state, what, "")
 	}
 	if _, long := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); long {
 		return nil, c.refuse("54000", fmt.Sprintf("a message can have at most %d bytes", maxMessage), "")
 	}
-	if statementLength(m) > maxStatement {
-		return nil, c.refuse("54000", fmt.Sprintf("a statement can have at most %d bytes, without its parameters", maxStatement), "Split the statement, or load the rows into a new contract: aergo import FILE")
-	}
 	return m, err
-}
-
-// statementLength returns the bytes of SQL in a message.
-func statementLength(m pgproto3.FrontendMessage) int {
-	switch m := m.(type) {
-	case *pgproto3.Query:
-		return len(m.String)
-	case *pgproto3.Parse:
-		return len(m.Query)
-	}
-	return 0
 }
 
 // nextMessage returns the next message to answer.
@@ -218,11 +136,11 @@ func (c *session) nextMessage() (m pgproto3.FrontendMessage, err error) {
 // lookAhead finds out whether an Execute is the last one of its batch. Such a write needs no transaction, so it cannot conflict with
 // other clients. Waiting is safe: a client that wants the answer must send Sync or Flush first.
 func (c *session) lookAhead(p *portal) error {
-	c.more = true
-	if p == nil || p.result != nil || c.sql.InTransaction() {
+	c.More = true
+	if p == nil || p.Result != nil || c.SQL.InTransaction() {
 		return nil
 	}
-	for len(c.unread) < maxOpenPortals {
+	for len(c.unread) < pgclient.MaxOpen {
 		m, err := c.receive()
 		if err != nil {
 			return err
@@ -230,7 +148,7 @@ func (c *session) lookAhead(p *portal) error {
 		closing, ok := m.(*pgproto3.Close)
 		if !ok {
 			_, ends := m.(*pgproto3.Sync)
-			c.unread, c.more = append(c.unread, m), !ends
+			c.unread, c.More = append(c.unread, m), !ends
 			break
 		}
 		c.unread = append(c.unread, new(*closing))
@@ -242,16 +160,16 @@ func (c *session) lookAhead(p *portal) error {
 func (c *session) needsSlot(m pgproto3.FrontendMessage) bool {
 	switch m := m.(type) {
 	case *pgproto3.Bind:
-		st := c.prepared[m.PreparedStatement]
-		return st == nil || st.onlyReads
+		st, err := c.Prepared(m.PreparedStatement)
+		return err != nil || st.OnlyReads
 	case *pgproto3.Execute:
 		p := c.portals[m.Portal]
-		return p == nil || p.executed || p.result == nil // otherwise its Bind was admitted
+		return p == nil || p.executed || p.Result == nil // otherwise its Bind was admitted
 	case *pgproto3.Describe:
 		return m.ObjectType != 'P'
 	case *pgproto3.Sync:
-		return c.sql.InImplicitTransaction()
-	case *pgproto3.Flush, *pgproto3.Close, *pgproto3.Terminate:
+		return c.SQL.InImplicitTransaction()
+	case *pgproto3.Flush, *pgproto3.Close, *pgproto3.Terminate, *pgproto3.CopyData:
 		return false
 	}
 	return true
@@ -260,12 +178,8 @@ func (c *session) needsSlot(m pgproto3.FrontendMessage) bool {
 // run answers messages until the client leaves.
 func (c *session) run(ctx context.Context) error {
 	c.Send(&pgproto3.AuthenticationOk{})
-	for _, p := range settings {
-		if p.told {
-			c.Send(&pgproto3.ParameterStatus{Name: p.name, Value: p.value})
-		}
-	}
-	c.Send(&pgproto3.BackendKeyData{ProcessID: c.process, SecretKey: c.key[:]})
+	c.report()
+	c.Send(&pgproto3.BackendKeyData{ProcessID: c.Process, SecretKey: c.key[:]})
 	if err := c.ready(); err != nil {
 		return err
 	}
@@ -280,99 +194,124 @@ func (c *session) run(ctx context.Context) error {
 				return err
 			}
 		}
+		done := false // with a batch
 		switch m := m.(type) {
 		case *pgproto3.Terminate:
 			return nil
 		case *pgproto3.Query:
-			if err := c.cancelable(ctx, func() error { return c.simple(m.String) }); err != nil {
-				c.fail(err)
-			}
-			skip = false
-			if err := c.ready(); err != nil {
-				return err
-			}
+			done, err = true, c.simple(ctx, m.String)
 		case *pgproto3.Sync:
-			if c.sql.InImplicitTransaction() {
-				err = c.cancelable(ctx, c.endBatch)
-			} else {
-				err = c.endBatch() // it commits nothing, so it needs no time limit
-			}
-			if skip = false; err != nil {
-				c.fail(err)
-			}
-			if err := c.ready(); err != nil {
-				return err
-			}
+			done, err = true, c.endBatch(ctx)
 		case *pgproto3.Flush:
 			if err := c.Flush(); err != nil {
 				return err
 			}
+		case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail: // of a COPY that has failed
+		case *pgproto3.FunctionCall:
+			done, err = true, pgclient.NewError("0A000", "the fast-path interface for function calls is not supported", "")
 		default:
-			if skip {
-				continue
-			}
-			if err := c.cancelable(ctx, func() error { return c.extended(m) }); err != nil {
-				c.fail(err)
-				skip = true
+			if !skip {
+				err = c.work(ctx, func() error { return c.extended(m) })
 			}
 		}
+		if err != nil {
+			c.fail(err)
+			skip = true
+		}
+		if done {
+			skip, err = false, c.ready()
+		} else if err != nil {
+			err = c.Flush()
+		}
+		if err != nil {
+			return err
+		}
 	}
+}
+
+func (c *session) endBatch(ctx context.Context) error {
+	if !c.SQL.InImplicitTransaction() { // it commits nothing, so it needs no slot
+		return c.EndBatch()
+	}
+	return c.work(ctx, c.EndBatch)
 }
 
 // simple runs the statements of one message and sends their rows as text. If they write, all of them count or none, as
 // in PostgreSQL.
-func (c *session) simple(text string) error {
-	list := split(text)
-	if len(list) == 0 {
+func (c *session) simple(ctx context.Context, script string) error {
+	var list []pgclient.Statement
+	err := c.work(ctx, func() (err error) {
+		list, err = c.Dialect.Split(script)
+		return err
+	})
+	if err == nil && len(list) == 0 {
 		c.Send(&pgproto3.EmptyQueryResponse{})
+		return c.endBatch(ctx)
 	}
-	for i, sql := range list {
-		c.more = i+1 < len(list)
-		a, err := c.execute(sql, nil)
-		if err != nil {
-			return err
-		}
-		if a.columns != nil && a.copy == "" {
-			c.Send(&pgproto3.RowDescription{Fields: fields(a.columns, nil)})
-		}
-		err = c.send(&portal{result: a}, 0)
-		a.close()
-		if err != nil {
-			return err
-		}
+	for i := 0; i < len(list) && err == nil; i++ {
+		c.More = i+1 < len(list)
+		err = c.work(ctx, func() error { return c.runSimple(list[i]) })
 	}
-	return c.endBatch()
+	return err
 }
 
-// sqlError is an error with a SQLSTATE of PostgreSQL.
-type sqlError struct{ state, what, next string }
-
-func (e *sqlError) Error() string { return e.what }
-
-// fail tells the client of an error.
-func (c *session) fail(err error) {
-	if c.sql.Fail(); !c.sql.InTransaction() {
-		c.closeRows(false)
+// runSimple runs one statement of a simple query. The last one completes only if the batch commits.
+func (c *session) runSimple(st pgclient.Statement) error {
+	a, err := st.Run(nil)
+	if err != nil {
+		return err
 	}
-	e := &pgproto3.ErrorResponse{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: fault.Internal.SQLState}
-	if c.committed {
+	if a.Columns != nil && a.Copy == nil {
+		c.sendColumns(a.Columns, nil)
+	}
+	end, err := c.sendRows(&portal{Result: a}, 0)
+	if a.Close(); err == nil && !c.More {
+		err = c.EndBatch()
+	}
+	if err == nil {
+		c.Send(end)
+	}
+	return err
+}
+
+// fail tells the client of an error, and aborts its transaction.
+func (c *session) fail(err error) {
+	err = c.Dialect.Explain(err)
+	c.Abort()
+	c.sendError("ERROR", err)
+}
+
+// endWith tells the client of an error that ends the connection, and returns it.
+func (c *session) endWith(err error) error {
+	c.sendError("FATAL", err)
+	return errors.Join(err, c.Flush())
+}
+
+func (c *session) sendError(severity string, err error) {
+	e := pgclient.Public(err)
+	if e == nil {
+		c.Log.Error("a statement failed", "error", err)
+		e = &pgclient.Error{State: fault.Internal.SQLState, What: "the server could not run the statement; its log says why"}
+	}
+	if c.Committed {
 		e.Detail = "What was written before this error is committed, and is not rolled back."
 	}
-	if f := fault.Public(err); f != nil {
-		e.Code, e.Message, e.Hint = fault.StatusOf(f.ID).SQLState, f.ID+" "+f.What, hintOf(f)
-		if wrong, is := errors.AsType[*sqlvalue.Error](err); is {
-			e.Code = wrong.SQLState()
-		}
-	} else if known, ok := errors.AsType[*sqlError](err); ok {
-		e.Code, e.Message, e.Hint = known.state, known.what, known.next
-	} else {
-		c.Log.Error("a statement failed", "error", err)
-		e.Message = "the server could not run the statement; its log says why"
-	}
-	c.Send(e)
+	c.Send(&pgproto3.ErrorResponse{Severity: severity, SeverityUnlocalized: severity, Code: e.State, Message: e.What, Hint: e.Hint, Detail: e.Detail, Where: e.Where,
+		SchemaName: e.Schema, TableName: e.Table, ColumnName: e.Column, ConstraintName: e.Constraint})
 }
 
-// warn sends a warning.
-func (c *session) warn(state, what string) {
-	c.Send(&pgproto3.NoticeResponse{Severity: "WARNING", SeverityUnlocalized: "WARNING", Code: state, Message: what})
+// Notice implements [pgclient.Peer].
+func (c *session) Notice(severity, state, text string) {
+	c.Send(&pgproto3.NoticeResponse{Severity: severity, SeverityUnlocalized: severity, Code: state, Message: text})
+}
+
+// report tells the client of the settings that have changed.
+func (c *session) report() {
+	now := c.Dialect.Reported()
+	for i, s := range now {
+		if c.reported == nil || c.reported[i] != s {
+			c.Send(&pgproto3.ParameterStatus{Name: s.Name, Value: s.Value})
+		}
+	}
+	c.reported = now
 }

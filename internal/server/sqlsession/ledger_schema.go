@@ -54,8 +54,8 @@ func (s *LedgerSchema) Err() error { return s.err }
 // maxRevisions is how many revisions a query can read AS OF.
 const maxRevisions = 64
 
-// at returns the deployed contracts at a revision, or for "" those that the statement runs on.
-func (s *LedgerSchema) at(revision string) []*sqlcontract.Contract {
+// At returns the deployed contracts at a revision, or for "" those that the statement runs on.
+func (s *LedgerSchema) At(revision string) []*sqlcontract.Contract {
 	if revision == "" {
 		return s.present
 	}
@@ -71,10 +71,10 @@ func (s *LedgerSchema) at(revision string) []*sqlcontract.Contract {
 	return s.past[revision]
 }
 
-// contract returns a deployed or system contract, or nil.
-func (s *LedgerSchema) contract(name, revision string) *sqlcontract.Contract {
+// Contract returns a deployed or system contract, or nil.
+func (s *LedgerSchema) Contract(name, revision string) *sqlcontract.Contract {
 	if !slices.Contains(sqlcontract.SystemContracts(), name) {
-		list := s.at(revision)
+		list := s.At(revision)
 		if i := slices.IndexFunc(list, func(c *sqlcontract.Contract) bool { return c.Name == name }); i >= 0 {
 			return list[i]
 		}
@@ -98,15 +98,15 @@ func (s *LedgerSchema) Table(schema, name, revision string) *sqltype.Table {
 		return nil
 	}
 	if schema != "" {
-		return s.tableOf(s.contract(schema, revision), name)
+		return s.tableOf(s.Contract(schema, revision), name)
 	}
-	for _, c := range s.at(revision) {
+	for _, c := range s.At(revision) {
 		if t := s.tableOf(c, name); t != nil {
 			return t
 		}
 	}
 	for _, system := range sqlcontract.SystemContracts() {
-		if t := s.tableOf(s.contract(system, revision), name); t != nil && system != sqlcontract.LinkContract {
+		if t := s.tableOf(s.Contract(system, revision), name); t != nil && system != sqlcontract.LinkContract {
 			return t
 		}
 	}
@@ -116,7 +116,7 @@ func (s *LedgerSchema) Table(schema, name, revision string) *sqltype.Table {
 func (s *LedgerSchema) tableOf(c *sqlcontract.Contract, name string) *sqltype.Table {
 	found := TableOf(c, name)
 	if found != nil {
-		s.first = cmp.Or(s.first, c)
+		s.Use(c)
 	}
 	return found
 }
@@ -146,6 +146,9 @@ func TableOf(c *sqlcontract.Contract, name string) *sqltype.Table {
 	return found
 }
 
+// Use notes that the statement names a table of a contract. It can call the functions of the first such contract.
+func (s *LedgerSchema) Use(c *sqlcontract.Contract) { s.first = cmp.Or(s.first, c) }
+
 // expectedType returns the type that the declaration of a plain database's column suggests.
 func expectedType(c plaindb.Column) sqltype.Type {
 	switch {
@@ -166,7 +169,7 @@ var variables = map[string]sqltype.Type{
 // Routine implements [sqltype.Schema].
 func (s *LedgerSchema) Routine(schema, name string) *sqltype.Routine {
 	if schema != "" {
-		if c := s.contract(schema, ""); c != nil && c.Action(name) != nil {
+		if c := s.Contract(schema, ""); c != nil && c.Action(name) != nil {
 			return &sqltype.Routine{Params: typedColumns(c.Action(name).Params), Results: typedColumns(c.Action(name).Returns)}
 		}
 		return nil

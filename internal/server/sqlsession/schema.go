@@ -29,7 +29,7 @@ func (s *Session) alter(ctx context.Context, t Target, st Statement) error {
 	draft, err := s.tx.Alter(t.Repository, s.tx.draft, st.Text)
 	if err != nil && len(s.tx.schema) > 0 && hasEngine2(t) { // one deploy changes one contract, and not in every way
 		before := s.tx.progress
-		if err = s.applySchema(ctx, t); err == nil {
+		if err = s.ApplySchema(ctx, t); err == nil {
 			draft, err = s.tx.Alter(t.Repository, s.tx.draft, st.Text)
 		}
 		if err != nil {
@@ -42,13 +42,37 @@ func (s *Session) alter(ctx context.Context, t Target, st Statement) error {
 	return err
 }
 
+// Alter runs a CREATE, ALTER or DROP on one contract in the open transaction. It needs engine 2.
+func (s *Session) Alter(ctx context.Context, t Target, contract, sql string) error {
+	if s.inPlain() {
+		return errMixed
+	} else if err := s.Lock(ctx, t, contract); err != nil {
+		return err
+	}
+	before := s.tx.progress
+	err := s.alter(ctx, t, Statement{Text: sql})
+	if d := s.tx.draft; err == nil && d.Contract != contract && d.Contract != "" && d.Source != before.draft.Source {
+		s.tx.progress = before
+		return fault.New(fault.PermissionDenied, "", "the statement would change %s, and not %s", d.Contract, contract)
+	}
+	return err
+}
+
+// Validate is ApplySchema if stored rows could refuse the changes.
+func (s *Session) Validate(ctx context.Context, t Target) error {
+	if !s.tx.draft.HasRows {
+		return nil
+	}
+	return s.ApplySchema(ctx, t)
+}
+
 func hasEngine2(t Target) bool {
 	engine, _ := t.Repository.Ledger().CurrentEngine() // BEGIN has read it
 	return engine > 1
 }
 
-// applySchema lets the next statement of the transaction see the changed tables.
-func (s *Session) applySchema(ctx context.Context, t Target) error {
+// ApplySchema lets the next statement of the transaction see the changed tables.
+func (s *Session) ApplySchema(ctx context.Context, t Target) error {
 	switch {
 	case s.tx == nil || len(s.tx.schema) == 0:
 		return nil
@@ -93,7 +117,7 @@ func (s *Session) Peek(ctx context.Context, t Target, sql string, args ...any) (
 		return res.Rows, err
 	} else if s.tx == nil || len(s.tx.schema)+len(s.tx.Deployed()) == 0 {
 		return t.Repository.Query(ctx, s.Revision(t), sql, args...)
-	} else if err := s.applySchema(ctx, t); err != nil {
+	} else if err := s.ApplySchema(ctx, t); err != nil {
 		return nil, err
 	}
 	return s.tx.Peek(ctx, t.Repository, sql, args...)

@@ -30,7 +30,8 @@ type Target struct {
 
 	// Submit signs a call and commits it.
 	Submit func(repo.Call) (repo.Result, error)
-	// Alter runs CREATE, ALTER and DROP statements as one deploy, and signs [Session.Message] into it.
+	// Alter runs CREATE, ALTER and DROP statements as one deploy, and signs [Session.Message] into it. If it is nil, they need a
+	// transaction on engine 2, and Submit gets the deploy.
 	Alter func(statements ...string) error
 	// MayAlter is asked before such a statement. It may be nil.
 	MayAlter func() error
@@ -122,7 +123,7 @@ func (s *Session) admit(ctx context.Context, t Target, st Statement) error {
 		}
 		return t.MayAlter()
 	}
-	if err := s.applySchema(ctx, t); err != nil || s.tx == nil || st.Kind == Write || !st.locks && !s.tx.locks || s.mayWrite(t) != nil {
+	if err := s.ApplySchema(ctx, t); err != nil || s.tx == nil || st.Kind == Write || !st.locks && !s.tx.locks || s.mayWrite(t) != nil {
 		return err
 	}
 	state, err := t.Repository.Ledger().StateOf(s.Revision(t))
@@ -157,6 +158,11 @@ func (s *Session) IsReadOnly(byDefault bool) bool {
 		return s.access == ReadOnly
 	}
 	return byDefault
+}
+
+// MayWrite fails unless a transaction of the session may write a contract now.
+func (s *Session) MayWrite(t Target, contract string) error {
+	return cmp.Or(s.mayWrite(t), t.authorize(contract))
 }
 
 func (s *Session) mayWrite(t Target) error {

@@ -42,10 +42,11 @@ const (
 
 // Statement is a classified statement.
 type Statement struct {
-	Text   string
-	Kind   Kind
-	Access Access // of Begin and SetTransaction
-	name   string // of a savepoint
+	Text    string
+	Kind    Kind
+	Access  Access // of Begin and SetTransaction
+	Name    string // of a savepoint
+	Restore func() // of Savepoint: each ROLLBACK TO calls it, unless it is nil
 
 	message string // of SetMessage
 	several bool   // a Write of a script has more than one statement
@@ -159,7 +160,7 @@ func (p *parser) control(st *Statement) error {
 		if p.at >= len(p.Tokens) || !slices.Contains([]aergosql.Kind{aergosql.Word, aergosql.Quoted, aergosql.String}, p.Tokens[p.at].Kind) {
 			return p.Fail(fault.InvalidQuery, p.Offset(p.at), "", "expected the name of a savepoint")
 		}
-		st.name = aergosql.NameOf(strings.Trim(p.Val(p.at), "'"))
+		st.Name = aergosql.NameOf(strings.Trim(p.Val(p.at), "'"))
 		p.at++
 	}
 	for p.Op(p.at, ";") {

@@ -3,6 +3,7 @@ package sqlsession
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -33,7 +34,8 @@ type progress struct {
 type savepoint struct {
 	name string
 	progress
-	reads int // the length of transaction.reads
+	reads   int // the length of transaction.reads
+	restore func()
 }
 
 // read is a query whose answer the client has seen.
@@ -117,8 +119,48 @@ func (s *Session) control(ctx context.Context, t Target, st Statement) (Result, 
 		return Result{}, err
 	}
 	verb := map[Kind]string{Savepoint: "SAVEPOINT ", Release: "RELEASE ", RollbackTo: "ROLLBACK TO "}[st.Kind]
-	_, err := s.plain.Run(ctx, s.plainTarget(t), verb+aergosql.Name(st.name))
+	_, err := s.plain.Run(ctx, s.plainTarget(t), verb+aergosql.Name(st.Name))
 	return Result{}, err
+}
+
+// Atomic makes the following statements part of a transaction. If none is open, EndBatch commits them.
+func (s *Session) Atomic(t Target) error {
+	alone := s.tx == nil && !t.More
+	err := s.beginImplicit(t)
+	if err == nil && alone {
+		s.tx.Alone()
+	}
+	return err
+}
+
+// Refresh moves a transaction that has neither read nor written to the head of its branch, unless it is READ ONLY.
+func (s *Session) Refresh(t Target) error {
+	if s.tx == nil || s.tx.used || s.tx.readOnly {
+		return nil
+	}
+	head, err := t.Repository.Ledger().Resolve(t.Revision)
+	if err == nil {
+		s.tx.Block = head
+	}
+	return err
+}
+
+// Lock waits until the open transaction may write a contract.
+func (s *Session) Lock(ctx context.Context, t Target, contract string) error {
+	err := s.MayWrite(t, contract)
+	if err == nil {
+		s.tx.used = true
+		_, err = s.tx.Lock(ctx, t.Repository, contract)
+	}
+	return err
+}
+
+// Began returns the time of the open transaction, or zero.
+func (s *Session) Began() time.Time {
+	if s.tx == nil {
+		return time.Time{}
+	}
+	return s.tx.Began()
 }
 
 // beginImplicit begins a transaction unless one is open.
@@ -160,7 +202,7 @@ func (s *Session) commit(t Target) (Result, error) {
 	if tx.failed {
 		s.Reset()
 		return Result{RolledBack: true}, nil
-	} else if len(tx.schema) > 0 && tx.writes == 0 {
+	} else if len(tx.schema) > 0 && tx.writes == 0 && t.Alter != nil {
 		s.Reset()
 		return s.commitSchema(t, tx)
 	}
@@ -179,7 +221,7 @@ func (s *Session) submitWrites(ctx context.Context, t Target) (submitted bool, e
 		}
 		done, err := s.plain.Run(ctx, s.plainTarget(t), "COMMIT")
 		return done.Submitted, err
-	} else if err := s.applySchema(ctx, t); err != nil {
+	} else if err := s.ApplySchema(ctx, t); err != nil {
 		return false, err
 	}
 	call, writes, err := s.tx.Call(t.Repository)
@@ -212,20 +254,25 @@ func (tx *transaction) repeatReads(ctx context.Context, r *repo.Repository, read
 // savepoint runs SAVEPOINT, RELEASE or ROLLBACK TO. A name means the latest savepoint that has it.
 func (tx *transaction) savepoint(ctx context.Context, r *repo.Repository, st Statement) error {
 	if st.Kind == Savepoint {
-		tx.savepoints = append(tx.savepoints, savepoint{st.name, tx.progress, len(tx.reads)})
+		tx.savepoints = append(tx.savepoints, savepoint{st.Name, tx.progress, len(tx.reads), st.Restore})
 		return nil
 	}
 	for i, saved := range slices.Backward(tx.savepoints) {
 		switch {
-		case saved.name != st.name:
+		case saved.name != st.Name:
 			continue
 		case st.Kind == Release:
-			tx.savepoints = tx.savepoints[:i]
+			if tx.savepoints = tx.savepoints[:i]; i == 0 {
+				tx.reads = nil
+			}
 		default:
 			tx.progress, tx.failed, tx.savepoints = saved.progress, false, tx.savepoints[:i+1]
+			if saved.restore != nil {
+				saved.restore()
+			}
 			return tx.repeatReads(ctx, r, tx.reads[saved.reads:])
 		}
 		return nil
 	}
-	return fault.New(fault.NoSuchSavepoint, "", "there is no savepoint %s", st.name)
+	return fault.New(fault.NoSuchSavepoint, "", "there is no savepoint %s", st.Name)
 }

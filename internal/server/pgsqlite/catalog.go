@@ -1,4 +1,4 @@
-package pgwire
+package pgsqlite
 
 import (
 	"cmp"
@@ -10,11 +10,13 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -37,11 +39,11 @@ var settings = []struct {
 }
 
 func (c *session) setting(name string) (string, bool) {
-	if on, is := map[string]bool{readOnly: c.defaultReadOnly, "TRANSACTION_READ_ONLY": c.readsOnly()}[strings.ToUpper(name)]; is {
+	if on, is := map[string]bool{readOnly: c.ReadOnly, "TRANSACTION_READ_ONLY": c.IsReadOnly()}[strings.ToUpper(name)]; is {
 		return map[bool]string{true: "on", false: "off"}[on], true
 	}
 	if strings.EqualFold(strings.ReplaceAll(name, " ", ""), sqlsession.MessageSetting) {
-		return c.sql.Message(), true
+		return c.SQL.Message(), true
 	}
 	for _, s := range settings {
 		if strings.EqualFold(s.name, name) {
@@ -51,13 +53,13 @@ func (c *session) setting(name string) (string, bool) {
 	return "", false
 }
 
-func (c *session) show(w wordList) (*result, error) {
+func (c *session) show(w wordList) (*pgclient.Result, error) {
 	name := w[1:].String()
 	value, ok := c.setting(name)
 	if !ok {
-		return nil, &sqlError{"42704", "there is no setting " + name, ""}
+		return nil, pgclient.NewError("42704", "there is no setting "+name, "")
 	}
-	return rowsResult("SHOW", []column{{name, typeText}}, [][]any{{value}}), nil
+	return pgclient.Rows("SHOW", pgclient.TextColumns(name), [][]any{{value}}), nil
 }
 
 //go:embed catalog.sql
@@ -83,15 +85,15 @@ type catalog struct {
 
 // catalogOf returns the catalog, and makes it anew if a contract has changed.
 func (c *session) catalogOf() (*catalog, error) {
-	has, err := c.contractsOf()
+	has, err := c.Contracts()
 	if err != nil {
 		return nil, err
 	}
-	branches, err := c.view.Ledger().Branches()
+	branches, err := c.Gate.View.Ledger().Branches()
 	if err != nil {
 		return nil, err
 	}
-	of := fmt.Sprint(has.of, len(branches))
+	of := fmt.Sprint(has.ID, len(branches))
 	if c.catalog != nil && c.catalog.of == of {
 		return c.catalog, nil
 	}
@@ -103,7 +105,7 @@ func (c *session) catalogOf() (*catalog, error) {
 	k.exec("ATTACH ':memory:' AS pg_catalog; ATTACH ':memory:' AS information_schema")
 	k.exec(catalogTables)
 	k.functions(c)
-	k.insert("pg_database", "oid", int64(1), "datname", c.Name)
+	k.insert("pg_database", "oid", int64(1), "datname", c.LedgerName)
 	for i, b := range branches {
 		if !b.Current {
 			k.insert("pg_database", "oid", int64(i+2), "datname", b.Name)
@@ -112,8 +114,8 @@ func (c *session) catalogOf() (*catalog, error) {
 	for _, s := range settings {
 		k.insert("pg_settings", "name", s.name, "setting", s.value)
 	}
-	for _, contract := range has.list {
-		k.contract(c.database, contract, sqlsession.NewLedgerSchema(c.view.Ledger(), c.revision(), has.list))
+	for _, contract := range has.List {
+		k.contract(c.Database, contract, sqlsession.NewLedgerSchema(c.Gate.View.Ledger(), c.Revision(), has.List))
 	}
 	k.exec(informationTables)
 	k.readTables()
@@ -122,7 +124,7 @@ func (c *session) catalogOf() (*catalog, error) {
 		return nil, k.err
 	}
 	// From here on the database runs only untrusted queries.
-	db.SetProgress(10_000, func() bool { return c.rowsCtx.Err() != nil })
+	db.SetProgress(10_000, func() bool { return c.Context().Err() != nil })
 	db.SetAuthorizer(func(a sqlite.Action, _, _, _, _ string) sqlite.Verdict {
 		if slices.Contains([]sqlite.Action{sqlite.ActionSelect, sqlite.ActionRead, sqlite.ActionFunction, sqlite.ActionRecursive}, a) {
 			return sqlite.Allow
@@ -208,7 +210,7 @@ func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqlty
 		return
 	}
 	defer func() { _ = schema.Close() }()
-	if err := errors.Join(sqlfunc.Replace(schema), sqlvalue.Register(schema)); err != nil {
+	if err := errors.Join(sqlfunc.Replace(schema), sqlvalue.Register(schema), pgvalue.Register(schema, nil)); err != nil {
 		k.err = err
 		return
 	}

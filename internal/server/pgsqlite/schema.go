@@ -1,66 +1,17 @@
-package pgwire
+package pgsqlite
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
-	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
-	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
-
-// contracts has the contracts of a branch.
-type contracts struct {
-	state objectstore.Hash // the last state known to have these contracts
-	of    string
-	list  []*sqlcontract.Contract
-}
-
-// contractsOf returns the contracts that the next statement sees.
-func (c *session) contractsOf() (*contracts, error) {
-	has, err := c.committedContracts()
-	if err != nil {
-		return nil, err
-	}
-	list, err := c.sql.Contracts(c.view, has.list)
-	if err != nil || slices.Equal(list, has.list) {
-		return has, err
-	}
-	return &contracts{of: fmt.Sprint(slicesx.Map(list, func(x *sqlcontract.Contract) string { return x.Name + x.Code.String() })), list: list}, nil
-}
-
-// committedContracts returns the contracts of the branch. It reads them anew if one has changed.
-func (c *session) committedContracts() (*contracts, error) {
-	l, at := c.view.Ledger(), c.revision()
-	state, err := l.StateOf(at)
-	if err != nil || c.has != nil && c.has.state == state {
-		return c.has, err
-	}
-	infos, err := l.Contracts(at)
-	if err != nil {
-		return nil, err
-	}
-	of := fmt.Sprint(infos)
-	if c.has != nil && c.has.of == of {
-		c.has.state = state
-		return c.has, nil
-	}
-	list, err := sqlsession.Deployed(l, at, infos)
-	if err != nil {
-		return nil, err
-	}
-	c.has = &contracts{state, of, list}
-	return c.has, nil
-}
 
 // readTables reads the definitions of the catalog's own tables. A column of information_schema without a type has names.
 func (k *catalog) readTables() {
 	k.tables = map[string]*sqltype.Table{}
-	for _, x := range k.rows(k.Conn, "SELECT t.schema, t.name, c.name, c.type FROM pragma_table_list t, pragma_table_xinfo(t.name, t.schema) c") {
+	for _, x := range k.rows(k.Conn, "SELECT t.schema, t.name, c.Name, c.type FROM pragma_table_list t, pragma_table_xinfo(t.name, t.schema) c") {
 		name := x[1].(string)
 		if k.tables[name] == nil {
 			k.tables[name] = &sqltype.Table{Schema: x[0].(string)}

@@ -1,4 +1,4 @@
-package pgwire
+package pgsqlite
 
 import (
 	"bytes"
@@ -22,6 +22,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 )
 
 // OIDs of PostgreSQL's types, see pg_type.dat.
@@ -98,16 +99,6 @@ func called(name string) string {
 	return name
 }
 
-func formatOf(formats []int16, i int) int16 {
-	switch {
-	case len(formats) == 1:
-		return formats[0]
-	case i < len(formats):
-		return formats[i]
-	}
-	return 0
-}
-
 // encode writes a value in the type that was announced for its column: format 0 is text, 1 binary. SQLite lets an
 // expression have values of any type, so encode fails if the announced type cannot hold the value exactly.
 func encode(v any, of column, format int16) ([]byte, error) {
@@ -154,8 +145,8 @@ func encode(v any, of column, format int16) ([]byte, error) {
 	}
 	switch {
 	case !fits:
-		return nil, &sqlError{"42804", fmt.Sprintf("column %s has the type %s, which cannot hold its value %.40s", of.name, typeNames[of.typ][1], textValue(v)),
-			"Cast the column to a type that holds all its values, such as CAST(… AS text)."}
+		return nil, pgclient.NewError("42804", fmt.Sprintf("column %s has the type %s, which cannot hold its value %.40s", of.name, typeNames[of.typ][1], textValue(v)),
+			"Cast the column to a type that holds all its values, such as CAST(… AS text).")
 	case format == 1:
 		return packed, nil
 	}
@@ -304,10 +295,10 @@ func decode(b []byte, typ uint32, format int16) (any, error) {
 		text, ok = binaryText(b, typ)
 	}
 	if !ok {
-		return nil, &sqlError{"22P03", "a parameter of the type " + kind + " cannot be read in binary format", "Send it in text format."}
+		return nil, pgclient.NewError("22P03", "a parameter of the type "+kind+" cannot be read in binary format", "Send it in text format.")
 	}
 	if !utf8.ValidString(text) || strings.Contains(text, "\x00") {
-		return nil, &sqlError{"22021", "a parameter is not UTF-8, or has a zero byte", ""}
+		return nil, pgclient.NewError("22021", "a parameter is not UTF-8, or has a zero byte", "")
 	}
 	if as.Extended() || typ == typeNumeric {
 		v, err := extendedValue(text, as)
@@ -315,7 +306,7 @@ func decode(b []byte, typ uint32, format int16) (any, error) {
 	}
 	v, ok := sqltype.Parse(text, as)
 	if !ok {
-		return nil, &sqlError{"22P02", fmt.Sprintf("the parameter '%.40s' is not a value of the type %s", text, kind), ""}
+		return nil, pgclient.NewError("22P02", fmt.Sprintf("the parameter '%.40s' is not a value of the type %s", text, kind), "")
 	}
 	switch typ {
 	case typeInt4, typeInt2, typeOID:
@@ -329,7 +320,7 @@ func decode(b []byte, typ uint32, format int16) (any, error) {
 		}
 	}
 	if !ok {
-		return nil, &sqlError{"22003", fmt.Sprintf("the parameter '%.40s' is out of range for the type %s, or has more digits than a ledger computes with", text, kind), ""}
+		return nil, pgclient.NewError("22003", fmt.Sprintf("the parameter '%.40s' is out of range for the type %s, or has more digits than a ledger computes with", text, kind), "")
 	}
 	return argument{as, v}, nil
 }
@@ -345,7 +336,7 @@ func extendedValue(text string, t sqltype.Type) (any, error) {
 	}
 	v, err := sqlvalue.Assign(text, sqlvalue.Text, sqlvalue.Type{Kind: kind})
 	if wrong, is := errors.AsType[*sqlvalue.Error](err); is {
-		return nil, &sqlError{wrong.SQLState(), "the parameter " + wrong.What, ""}
+		return nil, pgclient.NewError(wrong.SQLState(), "the parameter "+wrong.What, "")
 	}
 	if d, is := v.(decimal.Decimal); is {
 		_, whole := d.Int64()

@@ -1,4 +1,4 @@
-package pgwire
+package pgsqlite
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 )
 
 // maxCatalogQuery is the most tokens in a catalog query. Rewriting takes quadratic time.
@@ -27,7 +28,7 @@ func (c *session) prepareCatalogQuery(w wordList, t translation) (*sqlite.Stmt, 
 			_ = st.Finalize()
 		}
 		c.Log.Warn("a client sent a catalog query that is not supported", "question", w.String(), "error", err)
-		return nil, nil, &sqlError{"0A000", "this catalog query is not supported: " + err.Error(), "Please report the query and the name of the client."}
+		return nil, nil, pgclient.NewError("0A000", "this catalog query is not supported: "+err.Error(), "Please report the query and the name of the client.")
 	}
 	columns := make([]column, st.ColumnCount())
 	for i := range columns {
@@ -39,7 +40,7 @@ func (c *session) prepareCatalogQuery(w wordList, t translation) (*sqlite.Stmt, 
 }
 
 // queryCatalog answers a query about the catalog or the server.
-func (c *session) queryCatalog(w wordList, args []any) (*result, error) {
+func (c *session) queryCatalog(w wordList, args []any) (*pgclient.Result, error) {
 	t, err := c.translate(w, args)
 	if err != nil {
 		return nil, err
@@ -64,7 +65,7 @@ func (c *session) queryCatalog(w wordList, args []any) (*result, error) {
 	for {
 		row, err := read()
 		if err != nil {
-			return nil, &sqlError{"0A000", "this catalog query is not supported: " + err.Error(), ""}
+			return nil, pgclient.NewError("0A000", "this catalog query is not supported: "+err.Error(), "")
 		}
 		if row == nil {
 			break
@@ -73,12 +74,12 @@ func (c *session) queryCatalog(w wordList, args []any) (*result, error) {
 			size += 32 + len(textValue(v))
 		}
 		if size > maxCatalogResult {
-			return nil, &sqlError{"54000", "the result of the catalog query is too long", "Ask the catalog for less."}
+			return nil, pgclient.NewError("54000", "the result of the catalog query is too long", "Ask the catalog for less.")
 		}
 		rows = append(rows, row)
 	}
-	a := rowsResult("SELECT", columns, rows)
-	a.count = true
+	a := pgclient.Rows("SELECT", described(columns), rows)
+	a.Count = true
 	return a, nil
 }
 

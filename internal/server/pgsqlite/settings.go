@@ -1,12 +1,12 @@
-package pgwire
+package pgsqlite
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 )
 
@@ -59,7 +59,7 @@ func (c *session) set(w wordList) error {
 	if modes := rest.skip("SESSION CHARACTERISTICS AS"); modes.upper(0) == "TRANSACTION" && len(modes) < len(rest) {
 		st, err := sqlsession.Parse("SET " + modes.String())
 		if err == nil && st.Access != sqlsession.Unspecified && !local {
-			c.defaultReadOnly = st.Access == sqlsession.ReadOnly
+			c.ReadOnly = st.Access == sqlsession.ReadOnly
 		}
 		return err
 	}
@@ -72,15 +72,15 @@ func (c *session) set(w wordList) error {
 		rest, phrase = rest[1:], true
 	}
 	if setting == "constraints" {
-		return &sqlError{"0A000", "a ledger has no SET CONSTRAINTS", ""}
+		return pgclient.NewError("0A000", "a ledger has no SET CONSTRAINTS", "")
 	}
 	if setting == "" || !phrase || len(rest) == 0 {
-		return &sqlError{"42601", "SET needs a name and a value", "SET application_name TO 'report'"}
+		return pgclient.NewError("42601", "SET needs a name and a value", "SET application_name TO 'report'")
 	}
 	var value strings.Builder
 	for i, x := range rest {
 		if i > 0 && x.kind != mark && rest[i-1].kind != mark && setting != "timezone" { // INTERVAL '+00:00' HOUR TO MINUTE
-			return &sqlError{"42601", "the value of " + setting + " cannot be followed by " + x.text, ""}
+			return pgclient.NewError("42601", "the value of "+setting+" cannot be followed by "+x.text, "")
 		}
 		if x.kind == text {
 			value.WriteString(strings.ReplaceAll(x.text[1:len(x.text)-1], "''", "'"))
@@ -101,69 +101,38 @@ func (c *session) assign(setting, value string, local bool) error {
 		if lower == "default" {
 			on = c.startupReadOnly
 		} else if !known {
-			return &sqlError{"22023", value + " is neither on nor off", ""}
+			return pgclient.NewError("22023", value+" is neither on nor off", "")
 		}
 		if setting == "transaction_read_only" {
 			_, err := c.control(words("SET TRANSACTION READ "+map[bool]string{true: "ONLY", false: "WRITE"}[on]), nil)
 			return err
 		}
 		if !local { // a local default would end before the next transaction
-			c.defaultReadOnly = on
+			c.ReadOnly = on
 		}
 	case setting == sqlsession.MessageSetting && lower == "default":
-		return c.sql.SetMessage("", local)
+		return c.SQL.SetMessage("", local)
 	case setting == sqlsession.MessageSetting:
-		return c.sql.SetMessage(value, local)
+		return c.SQL.SetMessage(value, local)
 	case setting == "role", setting == "session_authorization":
-		if lower != "none" && lower != "default" && value != c.name {
-			return &sqlError{"0A000", "a session has the rights of its token, and cannot take another role", "Connect with another token."}
+		if lower != "none" && lower != "default" && value != c.Name {
+			return pgclient.NewError("0A000", "a session has the rights of its token, and cannot take another role", "Connect with another token.")
 		}
 	case lower == "default", withoutEffect().MatchString(setting), slices.Contains(allowed, lower):
 	case setting == "search_path":
 		return c.checkSearchPath(lower)
 	case fixed:
-		return &sqlError{"0A000", setting + " is always " + allowed[0] + " here, and cannot be " + value, ""}
+		return pgclient.NewError("0A000", setting+" is always "+allowed[0]+" here, and cannot be "+value, "")
 	default:
-		return &sqlError{"0A000", "a ledger has no setting " + setting, ""}
+		return pgclient.NewError("0A000", "a ledger has no setting "+setting, "")
 	}
-	return nil
-}
-
-// startupOption matches one setting in the parameter "options": -c name=value or --name=value. A backslash escapes a space.
-var startupOption = lazyregexp.New(`^\s*(?:-c\s*|--)([\w.-]+)=((?:\\.|[^\s\\])*)`)
-
-// applyStartup applies the settings with which a client connects, as SET does.
-func (c *session) applyStartup(parameters map[string]string) error {
-	var list [][2]string
-	for options := parameters["options"]; strings.TrimSpace(options) != ""; {
-		m := startupOption().FindStringSubmatch(options)
-		if m == nil {
-			return &sqlError{"42601", "the connection's options cannot be read at " + strings.TrimSpace(options), "Write each as -c name=value."}
-		}
-		list = append(list, [2]string{strings.ReplaceAll(m[1], "-", "_"), strings.ReplaceAll(m[2], `\ `, " ")})
-		options = options[len(m[0]):]
-	}
-	for _, name := range slices.Sorted(maps.Keys(parameters)) {
-		if name != "user" && name != "database" && name != "options" {
-			list = append(list, [2]string{name, parameters[name]})
-		}
-	}
-	for _, setting := range list {
-		if strings.EqualFold(setting[0], "client_encoding") { // the server announces UTF8 next, and clients adopt that
-			continue
-		}
-		if err := c.assign(setting[0], setting[1], false); err != nil {
-			return err
-		}
-	}
-	c.startupReadOnly = c.defaultReadOnly
 	return nil
 }
 
 // checkSearchPath refuses a path that would hide a contract: a table without a schema is always looked for in all contracts. A path
 // of PostgreSQL's own schemas is accepted, because the tools that set it name the schema of every table.
 func (c *session) checkSearchPath(path string) error {
-	has, err := c.contractsOf()
+	has, err := c.Contracts()
 	if err != nil {
 		return err
 	}
@@ -173,13 +142,13 @@ func (c *session) checkSearchPath(path string) error {
 	}) {
 		return nil
 	}
-	refusal := &sqlError{"0A000", "search_path cannot choose a contract: a table without a schema is looked for in all contracts", "Write the contract before the table: shop.item"}
-	for _, contract := range has.list {
+	refusal := pgclient.NewError("0A000", "search_path cannot choose a contract: a table without a schema is looked for in all contracts", "Write the contract before the table: shop.item")
+	for _, contract := range has.List {
 		if !slices.Contains(schemas, contract.Name) {
 			return refusal
 		}
 	}
-	if len(has.list) == 0 { // CREATE TABLE would not use the path
+	if len(has.List) == 0 { // CREATE TABLE would not use the path
 		return refusal
 	}
 	return nil
@@ -189,10 +158,10 @@ func (c *session) checkSearchPath(path string) error {
 func (c *session) reset(w wordList) error {
 	setting, rest, _ := settingName(w[1:])
 	if setting == "" || len(rest) > 0 {
-		return &sqlError{"42601", "RESET needs the name of one setting, or ALL", ""}
+		return pgclient.NewError("42601", "RESET needs the name of one setting, or ALL", "")
 	}
 	if setting == "all" {
-		return cmp.Or(c.assign(readOnly, "default", false), c.sql.SetMessage("", false))
+		return cmp.Or(c.assign(readOnly, "default", false), c.SQL.SetMessage("", false))
 	}
 	return c.assign(setting, "default", false)
 }
@@ -205,25 +174,23 @@ func (c *session) discard(w wordList) error {
 	}
 	switch {
 	case !what.isName():
-		return &sqlError{"42601", w.upper(0) + " needs one name, or ALL", ""}
+		return pgclient.NewError("42601", w.upper(0)+" needs one name, or ALL", "")
 	case w[0].is("DISCARD") && what[0].is("ALL"):
-		if c.sql.InTransaction() {
-			return &sqlError{"25001", "DISCARD ALL cannot run in a transaction", ""}
+		if c.SQL.InTransaction() {
+			return pgclient.NewError("25001", "DISCARD ALL cannot run in a transaction", "")
 		}
-		c.closeCursors()
-		clear(c.prepared)
-		c.defaultReadOnly = c.startupReadOnly
-		return c.sql.SetMessage("", false)
+		c.CloseCursors()
+		c.DeallocateAll()
+		c.ReadOnly = c.startupReadOnly
+		return c.SQL.SetMessage("", false)
 	case w[0].is("DISCARD"):
 		if len(what.skip("PLANS", "SEQUENCES", "TEMP", "TEMPORARY")) > 0 {
-			return &sqlError{"42601", "DISCARD needs ALL, PLANS, SEQUENCES or TEMP", ""}
+			return pgclient.NewError("42601", "DISCARD needs ALL, PLANS, SEQUENCES or TEMP", "")
 		}
 	case what[0].is("ALL"):
-		clear(c.prepared)
-	case c.prepared[what[0].name()] == nil:
-		return &sqlError{"26000", "there is no prepared statement " + what[0].name(), ""}
+		c.DeallocateAll()
 	default:
-		delete(c.prepared, what[0].name())
+		return c.Deallocate(what[0].name())
 	}
 	return nil
 }
@@ -238,7 +205,7 @@ func checkNoOp(w wordList) error {
 			i = rest.close(i)
 		case rest.op(i, ","), rest.op(i, "."), rest.op(i, "*"):
 		case !rest[i:i+1].isName() || i > 0 && rest[i-1].kind != mark:
-			return &sqlError{"42601", w.upper(0) + " cannot be followed by " + rest.String(), ""}
+			return pgclient.NewError("42601", w.upper(0)+" cannot be followed by "+rest.String(), "")
 		}
 	}
 	return nil

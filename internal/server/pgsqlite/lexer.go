@@ -1,4 +1,4 @@
-package pgwire
+package pgsqlite
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 )
 
 // kind is the class of a word of SQL.
@@ -277,24 +278,24 @@ func (w wordList) check() error {
 		}
 		switch {
 		case x.kind == unclosed:
-			return &sqlError{"42601", "a quote or comment is not closed, or has an unknown escape: " + strings.ToValidUTF8(x.text[:min(len(x.text), 40)], ""), ""}
+			return pgclient.NewError("42601", "a quote or comment is not closed, or has an unknown escape: "+strings.ToValidUTF8(x.text[:min(len(x.text), 40)], ""), "")
 		case x.kind == text && i > 0 && w[i-1].kind == text: // SQLite would take the second one for an alias
-			return &sqlError{"42601", "two texts follow each other", "Join them with ||."}
+			return pgclient.NewError("42601", "two texts follow each other", "Join them with ||.")
 		case x.kind != mark:
 		case x.text == "(" || x.text == "[":
 			open = append(open, x.text[0])
 		case x.text == ")" || x.text == "]":
 			if len(open) == 0 || open[len(open)-1] != map[string]byte{")": '(', "]": '['}[x.text] {
-				return &sqlError{"42601", "the statement has a " + x.text + " too many", ""}
+				return pgclient.NewError("42601", "the statement has a "+x.text+" too many", "")
 			}
 			open = open[:len(open)-1]
 		}
 	}
 	if changes*len(w) > maxRewriting {
-		return &sqlError{"54001", "the statement is too long for so many casts and patterns", "Split it."}
+		return pgclient.NewError("54001", "the statement is too long for so many casts and patterns", "Split it.")
 	}
 	if len(open) > 0 {
-		return &sqlError{"42601", "a " + string(open[len(open)-1]) + " is not closed", ""}
+		return pgclient.NewError("42601", "a "+string(open[len(open)-1])+" is not closed", "")
 	}
 	return nil
 }
@@ -382,7 +383,7 @@ func (w wordList) forLedger() (string, error) {
 			w[i-1], w[i], w[i+2].text = word{name, "IN", true}, word{blank, "", true}, members(w[i+2].text)
 		case w.op(i, "~~"), w.op(i, "!~~"): // postgres_fdw's LIKE; it must be case-sensitive, as nothing rechecks it
 			if i+1 == len(w) || w[i+1].kind != text {
-				return "", &sqlError{"0A000", "~~ needs a text as its pattern", ""}
+				return "", pgclient.NewError("0A000", "~~ needs a text as its pattern", "")
 			}
 			w[i], w[i+1] = word{name, map[bool]string{true: "GLOB", false: "NOT GLOB"}[w[i].text == "~~"], true}, word{text, globs.Replace(w[i+1].text), true}
 		case (w[i].is("LIKE") || w[i].is("ILIKE")) && !w.names(i), likes[w[i].text] != "":
@@ -392,7 +393,7 @@ func (w wordList) forLedger() (string, error) {
 			}
 		case w.upper(i) == "COLLATE" && i+1 < len(w) && w[i+1].kind == quoted: // COLLATE "C"
 			if !slices.Contains([]string{"C", "POSIX", "default", "ucs_basic"}, w[i+1].name()) {
-				return "", &sqlError{"42704", "a ledger has no collation " + w[i+1].text, "Texts are ordered by their bytes, as with COLLATE \"C\"."}
+				return "", pgclient.NewError("42704", "a ledger has no collation "+w[i+1].text, "Texts are ordered by their bytes, as with COLLATE \"C\".")
 			}
 			w = w.replaced(i, i+2)
 			i--
@@ -404,7 +405,7 @@ func (w wordList) forLedger() (string, error) {
 				count, end = w[end:end+1], end+1
 			}
 			if w.upper(end) != "ROW" && w.upper(end) != "ROWS" || w.upper(end+1) != "ONLY" {
-				return "", &sqlError{"0A000", "FETCH FIRST needs a number and ROWS ONLY", "Write LIMIT 5."}
+				return "", pgclient.NewError("0A000", "FETCH FIRST needs a number and ROWS ONLY", "Write LIMIT 5.")
 			}
 			w = w.replaced(i, end+2, append(wordList{{name, "LIMIT", true}}, count...)...)
 		}

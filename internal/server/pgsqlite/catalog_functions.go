@@ -1,4 +1,4 @@
-package pgwire
+package pgsqlite
 
 import (
 	"encoding/json"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 )
 
 // functions registers PostgreSQL's functions about the catalog.
@@ -182,7 +183,7 @@ func (k *catalog) functions(c *session) {
 	})
 	fn("set_config", func(a []any) any {
 		if len(a) != 3 {
-			return &sqlError{"42883", "set_config takes a name, a value, and whether it is local", ""}
+			return pgclient.NewError("42883", "set_config takes a name, a value, and whether it is local", "")
 		}
 		value := "default"
 		if a[1] != nil {
@@ -218,7 +219,7 @@ func (k *catalog) functions(c *session) {
 			}
 			schema, _, _ := strings.Cut(strings.ReplaceAll(fmt.Sprint(table), `"`, ""), ".")
 			reads := strings.HasPrefix(right, "select")
-			return map[bool]int64{true: 1}[reads || !c.past && c.user.May(schema, ";") == nil]
+			return map[bool]int64{true: 1}[reads || !c.Past && c.User.May(schema, ";") == nil]
 		})
 	}
 	fn("current_setting", func(a []any) any {
@@ -237,7 +238,7 @@ func (k *catalog) functions(c *session) {
 	one(nil, "col_description", "obj_description", "shobj_description", "pg_get_serial_sequence", "pg_get_function_result", "pg_get_function_sqlbody", "pg_get_statisticsobjdef_columns", "pg_partition_ancestors", "pg_tablespace_location",
 		"pg_table_size", "pg_relation_size", "pg_total_relation_size", "pg_database_size", "pg_tablespace_size", "pg_size_pretty", "pg_get_triggerdef", "pg_get_partkeydef", "pg_get_ruledef", "pg_stat_get_numscans", "aclexplode")
 	one("PostgreSQL "+version+" (aergo-git)", "version")
-	one(c.database, "current_database")
+	one(c.Database, "current_database")
 	fn("current_schema", func([]any) any { // unqualified names are searched in all schemas; current only if there is one
 		if len(k.schemas) == 1 {
 			return k.schemas[0]
@@ -245,7 +246,7 @@ func (k *catalog) functions(c *session) {
 		return nil
 	})
 	fn("current_schemas", func([]any) any { return array(append([]string{"pg_catalog"}, k.schemas...)) })
-	one(int64(c.process), "pg_backend_pid")
+	one(int64(c.Process), "pg_backend_pid")
 }
 
 var (

@@ -1,10 +1,12 @@
-package pgwire
+package pgsqlite
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 )
 
 // skip returns the words after one of these phrases, or all words if they begin with none.
@@ -21,62 +23,34 @@ func (w wordList) skip(phrases ...string) wordList {
 func (w wordList) isName() bool { return len(w) == 1 && (w[0].kind == name || w[0].kind == quoted) }
 
 // declare runs DECLARE name [SCROLL] CURSOR [WITH HOLD] FOR query. A FETCH that goes backward is refused when it comes.
-func (c *session) declare(w wordList, args []any) (*result, error) {
+func (c *session) declare(w wordList, args []any) (*pgclient.Result, error) {
 	options := w[min(2, len(w)):].skip("ASENSITIVE", "INSENSITIVE").skip("NO SCROLL", "SCROLL").skip("ASENSITIVE", "INSENSITIVE")
 	if options.upper(0) == "BINARY" {
-		return nil, &sqlError{"0A000", "a cursor cannot be BINARY", "Ask for the binary format when you bind the FETCH."}
+		return nil, pgclient.NewError("0A000", "a cursor cannot be BINARY", "Ask for the binary format when you bind the FETCH.")
 	}
 	query := options.skip("CURSOR FOR", "CURSOR WITH HOLD FOR", "CURSOR WITHOUT HOLD FOR")
 	if len(query) == len(options) || !w[1:2].isName() || !query.isQuery() {
-		return nil, &sqlError{"42601", "DECLARE needs a name and a query", "DECLARE c CURSOR FOR SELECT …"}
+		return nil, pgclient.NewError("42601", "DECLARE needs a name and a query", "DECLARE c CURSOR FOR SELECT …")
 	}
-	if c.cursors[w[1].name()] != nil {
-		return nil, &sqlError{"42P03", "there is a cursor " + w[1].name() + " already", "CLOSE it first."}
-	}
-	a, err := c.execute(query.String(), args)
-	if err != nil {
-		return nil, err
-	}
-	a.hold = options.upper(1) == "WITH"
-	c.cursors[w[1].name()] = a
-	return tagResult("DECLARE CURSOR"), nil
+	return c.Declare(w[1].name(), options.upper(1) == "WITH", func() (*pgclient.Result, error) { return c.execute(query.String(), args) })
 }
 
-// cursorNamed returns the cursor that these words name.
-func (c *session) cursorNamed(w wordList) (*result, error) {
-	if !w.isName() {
-		return nil, &sqlError{"42601", "expected the name of a cursor at the end of the statement", ""}
-	}
-	if a := c.cursors[w[0].name()]; a != nil {
-		return a, nil
-	}
-	return nil, &sqlError{"34000", "there is no cursor " + w[0].name(), ""}
-}
+var errCursorName = pgclient.NewError("42601", "expected the name of a cursor at the end of the statement", "")
 
 // closeCursor runs CLOSE.
 func (c *session) closeCursor(w wordList) error {
-	if len(w) == 2 && w[1].is("ALL") {
-		c.closeCursors()
+	switch {
+	case !w[1:].isName():
+		return errCursorName
+	case w[1].is("ALL"):
+		c.CloseCursors()
 		return nil
 	}
-	a, err := c.cursorNamed(w[1:])
-	if err != nil {
-		return err
-	}
-	a.close()
-	delete(c.cursors, w[1].name())
-	return nil
-}
-
-func (c *session) closeCursors() {
-	for _, a := range c.cursors {
-		a.close()
-	}
-	clear(c.cursors)
+	return c.CloseCursor(w[1].name())
 }
 
 // direction reads a FETCH or MOVE: its cursor, and the number of rows, which is -1 for ALL.
-func (c *session) direction(w wordList) (a *result, most int, err error) {
+func (c *session) direction(w wordList) (a *pgclient.Cursor, most int, err error) {
 	rest := w[1:].skip("FORWARD")
 	switch most = 1; {
 	case len(rest) < 2:
@@ -89,44 +63,29 @@ func (c *session) direction(w wordList) (a *result, most int, err error) {
 		rest = rest[1:]
 	}
 	if rest = rest.skip("FROM", "IN"); err != nil || len(rest) > 1 || most == 0 && w[0].is("FETCH") { // FETCH 0 repeats the last row
-		return nil, 0, &sqlError{"0A000", "a cursor can only move forward", w.upper(0) + " FORWARD 10 FROM c"}
+		return nil, 0, pgclient.NewError("0A000", "a cursor can only move forward", w.upper(0)+" FORWARD 10 FROM c")
 	}
-	a, err = c.cursorNamed(rest)
+	if !rest.isName() {
+		return nil, 0, errCursorName
+	}
+	a, err = c.Cursor(rest[0].name())
 	return a, most, err
 }
 
 // fetch runs FETCH and MOVE.
-func (c *session) fetch(w wordList) (*result, error) {
+func (c *session) fetch(w wordList) (*pgclient.Result, error) {
 	a, most, err := c.direction(w)
 	if err != nil {
 		return nil, err
 	}
-	if w[0].is("MOVE") {
-		n := 0
-		for ; n != most; n++ {
-			if row, err := a.next(); row == nil || err != nil {
-				return tagResult(fmt.Sprint("MOVE ", n)), err
-			}
-		}
-		return tagResult(fmt.Sprint("MOVE ", n)), nil
-	}
-	part := *a
-	part.tag, part.count, part.close = "FETCH", true, func() {}
-	part.next = func() ([]any, error) {
-		if most == 0 {
-			return nil, nil
-		}
-		most--
-		return a.next()
-	}
-	return &part, nil
+	return c.Fetch(a, int64(most), w[0].is("MOVE"))
 }
 
 // copy runs COPY table (columns) TO STDOUT and COPY (query) TO STDOUT.
-func (c *session) copy(w wordList) (*result, error) {
+func (c *session) copy(w wordList) (*pgclient.Result, error) {
 	to := slices.IndexFunc(w, func(x word) bool { return x.is("TO") })
 	if to < 0 || to+1 >= len(w) || !w[to+1].is("STDOUT") {
-		return nil, &sqlError{"0A000", "COPY can only go TO STDOUT", "To load rows with an action: aergo call CONTRACT.ACTION --csv FILE. To load them into a new contract: aergo import FILE"}
+		return nil, pgclient.NewError("0A000", "COPY can only go TO STDOUT", "To load rows with an action: aergo call CONTRACT.ACTION --csv FILE. To load them into a new contract: aergo import FILE")
 	}
 	format, header, err := copyOptions(w[to+2:])
 	if err != nil {
@@ -140,7 +99,15 @@ func (c *session) copy(w wordList) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	a.tag, a.count, a.copy, a.header = "COPY", true, format, header
+	write := copyText
+	if format == "csv" {
+		write = copyCSV
+	}
+	out := &pgclient.CopyOut{Row: func(values []any) ([]byte, error) { return write(values), nil }}
+	if header {
+		out.Header = write(slicesx.Map(a.Columns, func(x pgclient.Column) any { return x.Name }))
+	}
+	a.Tag, a.Count, a.Copy = "COPY", true, out
 	return a, nil
 }
 
@@ -157,7 +124,7 @@ func copyQuery(from wordList) (string, error) {
 	case table.isName(), len(table) == 3 && table.op(1, "."):
 		return "SELECT " + inner.String() + " FROM " + table.String(), nil
 	}
-	return "", &sqlError{"42601", "COPY needs a table, or in parentheses a statement that returns rows", "COPY (SELECT …) TO STDOUT"}
+	return "", pgclient.NewError("42601", "COPY needs a table, or in parentheses a statement that returns rows", "COPY (SELECT …) TO STDOUT")
 }
 
 // copyOptions reads what follows TO STDOUT, with or without parentheses.
@@ -184,7 +151,7 @@ func copyOptions(w wordList) (format string, header bool, err error) {
 		case w[0].is("HEADER"):
 			header = true
 		default:
-			return "", false, &sqlError{"0A000", "COPY supports the formats text and csv, and HEADER, not " + w.String(), ""}
+			return "", false, pgclient.NewError("0A000", "COPY supports the formats text and csv, and HEADER, not "+w.String(), "")
 		}
 	}
 	return format, header, nil

@@ -1,4 +1,4 @@
-package pgwire
+package pgsqlite
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 )
 
@@ -47,19 +48,19 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 	if err != nil {
 		return d, err
 	}
-	has, err := c.contractsOf()
+	has, err := c.Contracts()
 	if err != nil {
 		return d, err
 	}
-	schema := sqlsession.NewLedgerSchema(c.view.Ledger(), c.revision(), has.list)
+	schema := sqlsession.NewLedgerSchema(c.Gate.View.Ledger(), c.Revision(), has.List)
 	query, _ := sqlsession.CutLocking(sql)
 	d, err = sqltype.Describe(query, params, schema)
 	d.SQL += sql[len(query):]
 	if e, ok := errors.AsType[*sqltype.Error](err); ok {
 		if wrong, is := errors.AsType[*sqlvalue.Error](e); is {
-			return d, &sqlError{wrong.SQLState(), e.What, e.Advice}
+			return d, pgclient.NewError(wrong.SQLState(), e.What, e.Advice)
 		}
-		if err = (&sqlError{typeStates[e.Cause], e.What, e.Advice}); e.Cause == sqltype.TooComplex || e.Cause == sqltype.UnknownType {
+		if err = pgclient.NewError(typeStates[e.Cause], e.What, e.Advice); e.Cause == sqltype.TooComplex || e.Cause == sqltype.UnknownType {
 			return d, err
 		}
 	}
@@ -73,7 +74,7 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 // types conflict here can be valid there. It runs as it is written.
 func (c *session) inferCatalogQuery(w wordList, params []sqltype.Type) (d sqltype.Description, err error) {
 	if len(w) > maxCatalogQuery {
-		return d, &sqlError{"54001", "the catalog query is too long", ""}
+		return d, pgclient.NewError("54001", "the catalog query is too long", "")
 	}
 	k, err := c.catalogOf()
 	if err != nil {
@@ -81,7 +82,7 @@ func (c *session) inferCatalogQuery(w wordList, params []sqltype.Type) (d sqltyp
 	}
 	d, err = sqltype.Describe(w.forCatalog(), params, k)
 	if e, ok := errors.AsType[*sqltype.Error](err); ok && e.Cause == sqltype.TooComplex {
-		return d, &sqlError{typeStates[e.Cause], e.What, e.Advice}
+		return d, pgclient.NewError(typeStates[e.Cause], e.What, e.Advice)
 	}
 	return d, nil
 }
@@ -94,14 +95,14 @@ func (c *session) invalid(w wordList, d sqltype.Description) (err error) {
 	case w.isQuery():
 		_, err = c.queryColumns(w, t)
 	case w.verb() == "CALL":
-		contract, _, err := c.view.Ledger().Contract(c.revision(), w[min(1, len(w)-1)].name())
+		contract, _, err := c.Gate.View.Ledger().Contract(c.Revision(), w[min(1, len(w)-1)].name())
 		if err == nil && len(w) > 3 && contract.Action(w[3].name()) == nil {
-			return &sqlError{"42883", "contract " + contract.Name + " has no action " + w[3].name(), ""}
+			return pgclient.NewError("42883", "contract "+contract.Name+" has no action "+w[3].name(), "")
 		}
 		return err
 	case w.hasData() && !w.isCatalogQuery():
-		_, err = c.view.Typed(c.rowsCtx, c.revision(), t.SQL, t.args...)
-		if fault.Is(err, fault.UnsupportedDatabase) || c.view.NeedsTransaction(t.SQL, err) { // it can run, but not as a call
+		_, err = c.Gate.View.Typed(c.Context(), c.Revision(), t.SQL, t.args...)
+		if fault.Is(err, fault.UnsupportedDatabase) || c.Gate.View.NeedsTransaction(t.SQL, err) { // it can run, but not as a call
 			return nil
 		}
 	}
@@ -117,7 +118,7 @@ func (c *session) queryColumns(w wordList, t translation) ([]column, error) {
 		}
 		return columns, st.Finalize()
 	}
-	rows, err := c.sql.Peek(c.rowsCtx, c.target(), t.SQL, t.args...)
+	rows, err := c.SQL.Peek(c.Context(), c.Target(), t.SQL, t.args...)
 	if err != nil {
 		return nil, err
 	}
@@ -140,33 +141,18 @@ func columnType(columns []sqltype.Column, n, i int, decl string) uint32 {
 	return cmp.Or(declared[strings.ToUpper(decl)], inferred[sqltype.Named(decl)])
 }
 
-// shape gives the columns of a prepared statement that has no values yet. It runs nothing.
-func (c *session) shape(st *statement) (*result, error) {
-	w, a := words(st.text), tagResult("")
+// shape gives the columns of a query, write or call that has no values yet. It runs nothing.
+func (c *session) shape(w wordList, params []uint32) ([]column, error) {
+	t, err := c.translate(w, slicesx.Map(params, func(typ uint32) any { return argument{typ: cmp.Or(ledgerTypes[typ], sqltype.Text)} }))
 	switch {
-	case w.verb() == "SHOW":
-		return c.show(w)
-	case w.isBranchStatement():
-		if w[3].is("MERGE") || w[3].is("REBASE") {
-			a.columns = leftOut
-		}
-		return a, nil
-	case !w.hasData():
-		return a, nil
-	}
-	t, err := c.translate(w, slicesx.Map(st.params, func(typ uint32) any { return argument{typ: cmp.Or(ledgerTypes[typ], sqltype.Text)} }))
-	if err != nil {
+	case err != nil:
 		return nil, err
+	case w.isQuery():
+		return c.queryColumns(w, t)
+	case t.Columns == nil && (w.verb() == "CALL" || w.has("RETURNING")):
+		return nil, c.invalid(w, t.Description)
 	}
-	if w.isQuery() {
-		a.columns, err = c.queryColumns(w, t)
-		return a, err
-	}
-	if t.Columns == nil && (w.verb() == "CALL" || w.has("RETURNING")) {
-		return a, c.invalid(w, t.Description)
-	}
-	a.columns = t.columns(slicesx.Map(t.Columns, func(x sqltype.Column) string { return x.Name }), make([]string, len(t.Columns)))
-	return a, nil
+	return t.columns(slicesx.Map(t.Columns, func(x sqltype.Column) string { return x.Name }), make([]string, len(t.Columns))), nil
 }
 
 // parameters returns the types of a statement's parameters: the type that the client has declared, or else the one that
@@ -180,7 +166,7 @@ func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
 		if x.kind == number && x.text[0] == '$' {
 			at, err := strconv.ParseUint(x.text[1:], 10, 16)
 			if err != nil || at == 0 {
-				return nil, &sqlError{"42P02", fmt.Sprintf("there is no parameter %.20s", x.text), ""}
+				return nil, pgclient.NewError("42P02", fmt.Sprintf("there is no parameter %.20s", x.text), "")
 			}
 			n = max(n, int(at))
 		}
@@ -194,7 +180,7 @@ func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
 	case w.isBranchStatement():
 		w = slices.Concat(words("SELECT"), w[5:len(w)-1])
 	case !w.hasData():
-		return nil, &sqlError{"42601", "only a query, INSERT, UPDATE, DELETE or CALL can have parameters", ""}
+		return nil, pgclient.NewError("42601", "only a query, INSERT, UPDATE, DELETE or CALL can have parameters", "")
 	}
 	list, types := make([]uint32, n), make([]sqltype.Type, n)
 	for i, typ := range told[:min(n, len(told))] {
@@ -202,8 +188,8 @@ func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
 			continue
 		}
 		if ledgerTypes[typ] == sqltype.Unknown && !w.isCatalogQuery() {
-			return nil, &sqlError{"0A000", fmt.Sprintf("parameter $%d has the type with the OID %d, which a ledger does not have", i+1, typ),
-				"Declare it as bigint, text, or another type of docs/reference/types.md."}
+			return nil, pgclient.NewError("0A000", fmt.Sprintf("parameter $%d has the type with the OID %d, which a ledger does not have", i+1, typ),
+				"Declare it as bigint, text, or another type of docs/reference/types.md.")
 		}
 		list[i], types[i] = typ, cmp.Or(ledgerTypes[typ], sqltype.Text)
 	}
@@ -216,8 +202,8 @@ func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
 			continue
 		}
 		if i >= len(d.Params) || d.Params[i] == sqltype.Unknown {
-			return nil, cmp.Or[error](c.invalid(w, d), &sqlError{"42P18", fmt.Sprintf("could not determine the type of parameter $%d", i+1),
-				fmt.Sprintf("Cast it: $%d::bigint, $%[1]d::float8, $%[1]d::text or $%[1]d::bytea.", i+1)})
+			return nil, cmp.Or(c.invalid(w, d), pgclient.NewError("42P18", fmt.Sprintf("could not determine the type of parameter $%d", i+1),
+				fmt.Sprintf("Cast it: $%d::bigint, $%[1]d::float8, $%[1]d::text or $%[1]d::bytea.", i+1)))
 		}
 		list[i] = inferred[d.Params[i]]
 	}

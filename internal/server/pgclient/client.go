@@ -1,0 +1,140 @@
+// Package pgclient has the state of one client of the PostgreSQL port, and the rules that hold in every dialect: rights, transactions, prepared
+// statements, cursors and time limits. Package pgwire speaks the protocol, and a [Dialect] gives statements their meaning.
+//
+// Only [Client.Interrupt] is safe for concurrent use.
+package pgclient
+
+import (
+	"crypto"
+	"log/slog"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// User is an account that can log in.
+type User struct {
+	Login token.Login
+	Key   crypto.Signer                       // signs the user's writes
+	May   func(contract, action string) error // returns an error if the user may not call the action
+
+	Schema   string // a contract whose tables and rows the user may change, whatever May says; or empty
+	Released bool   // statements have SQLite's meaning on engine 2, too
+}
+
+func (u User) may(contract, action string) error {
+	if u.Schema != "" && contract == u.Schema {
+		return nil
+	}
+	return u.May(contract, action)
+}
+
+// Client returns the user as the gateway knows it.
+func (u User) Client() (gateway.Client, error) {
+	public, err := keys.PublicKey(u.Key)
+	return gateway.Client{Key: public, Signer: u.Key, May: u.may}, err
+}
+
+// Login says who is connected to what.
+type Login struct {
+	Name    string // of the user
+	User    User
+	Gate    *gateway.Session
+	Process uint32 // identifies the session on its server
+
+	LedgerName string // the database of the main branch
+	Database   string
+	Branch     string // or the id of a block
+	Past       bool   // it is a block, which nobody can write
+}
+
+// Client is one session.
+type Client struct {
+	Login
+	Peer    Peer
+	Dialect Dialect
+	Log     *slog.Logger
+
+	SQL       sqlsession.Session
+	ReadOnly  bool // READ ONLY is the default
+	More      bool // further statements may follow the running one before its batch ends
+	Committed bool // a statement of this batch has had an effect that no error undoes
+	Quiet     bool // the client wants no warnings
+	Timeouts  Timeouts
+
+	watch    watch
+	prepared map[string]*Prepared
+	cursors  []*Cursor
+	has      *Contracts
+}
+
+// Open admits the user, and finds the revision that a database name stands for.
+func (c *Client) Open(l gateway.Ledger, database string) error {
+	client, err := c.User.Client()
+	if err != nil {
+		return err
+	}
+	if c.Gate, err = gateway.Attach(l, client); err != nil {
+		return err
+	}
+	if database == c.Name { // what clients send if nobody has named one
+		database = c.LedgerName
+	}
+	if c.Database = database; database == c.LedgerName {
+		database = ""
+	}
+	id, err := c.Gate.View.Ledger().Resolve(database)
+	if err != nil {
+		return err
+	}
+	if rec, err := c.Gate.View.Ledger().Record(database); err == nil {
+		c.Branch = string(rec.Name)
+	} else { // the past, or a tag
+		c.Branch, c.Past = id.String(), true
+	}
+	c.prepared = map[string]*Prepared{}
+	return nil
+}
+
+// Close rolls back the open transaction, and frees what the session holds.
+func (c *Client) Close() {
+	c.CloseCursors()
+	c.Peer.ClosePortals()
+	_ = c.SQL.Close() // nothing is left to commit
+	c.Dialect.Close()
+}
+
+// Warn sends a warning.
+func (c *Client) Warn(state, what string) {
+	if !c.Quiet {
+		c.Peer.Notice("WARNING", state, what)
+	}
+}
+
+// Target says where the client's statements run.
+func (c *Client) Target() sqlsession.Target {
+	t := sqlsession.Target{Repository: c.Gate.View, Revision: c.Branch, Account: c.Gate.Account, ReadOnly: c.ReadOnly, More: c.More, Authorize: c.authorize}
+	t.Submit = func(call repo.Call) (repo.Result, error) { return c.Gate.Commit(c.Context(), call) }
+	if c.Past {
+		t.Unwritable = NewError("25006", c.Database+" is an earlier revision, which is read-only", "")
+	}
+	return t
+}
+
+func (c *Client) authorize(contract string) error {
+	err := c.User.may(contract, ";") // COMMIT signs all statements as one
+	if f := fault.Of(err); f != nil {
+		return fault.New(f.ID, "Send each statement by itself, with autocommit. Or: "+f.Next, "a transaction or a batch needs the right to write the contract's tables: %w", f)
+	}
+	return err
+}
+
+// Revision returns the revision that the next statement reads.
+func (c *Client) Revision() string { return c.SQL.Revision(sqlsession.Target{Revision: c.Branch}) }
+
+// IsReadOnly reports whether the access mode of the next statement is READ ONLY.
+func (c *Client) IsReadOnly() bool { return c.SQL.IsReadOnly(c.ReadOnly) }

@@ -1,0 +1,73 @@
+package pgclient
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Contracts has the contracts of a branch.
+type Contracts struct {
+	state objectstore.Hash // the last state known to have these contracts
+	ID    string           // changes with any of them
+	List  []*sqlcontract.Contract
+}
+
+// Contracts returns the contracts that the next statement sees.
+func (c *Client) Contracts() (*Contracts, error) {
+	has, err := c.committedContracts()
+	if err != nil {
+		return nil, err
+	}
+	list, err := c.SQL.Contracts(c.Gate.View, has.List)
+	if err != nil || slices.Equal(list, has.List) {
+		return has, err
+	}
+	return &Contracts{ID: fmt.Sprint(slicesx.Map(list, func(x *sqlcontract.Contract) string { return x.Name + x.Code.String() })), List: list}, nil
+}
+
+// committedContracts returns the contracts of the branch. It reads them anew if one has changed.
+func (c *Client) committedContracts() (*Contracts, error) {
+	l, at := c.Gate.View.Ledger(), c.Revision()
+	state, err := l.StateOf(at)
+	if err != nil || c.has != nil && c.has.state == state {
+		return c.has, err
+	}
+	infos, err := l.Contracts(at)
+	if err != nil {
+		return nil, err
+	}
+	of := fmt.Sprint(infos)
+	if c.has != nil && c.has.ID == of {
+		c.has.state = state
+		return c.has, nil
+	}
+	list, err := sqlsession.Deployed(l, at, infos)
+	if err != nil {
+		return nil, err
+	}
+	c.has = &Contracts{state, of, list}
+	return c.has, nil
+}
+
+// ContractOfAction returns the name of the one contract that has an action.
+func ContractOfAction(contracts []*sqlcontract.Contract, action string) (string, error) {
+	var in []string
+	for _, contract := range contracts {
+		if contract.Action(action) != nil {
+			in = append(in, contract.Name)
+		}
+	}
+	switch len(in) {
+	case 0:
+		return "", NewError("42883", "no contract has an action "+action, "")
+	case 1:
+		return in[0], nil
+	}
+	return "", NewError("42725", "several contracts have an action "+action, "CALL "+in[0]+"."+action+"(…), or that of "+strings.Join(in[1:], ", "))
+}

@@ -1,0 +1,99 @@
+package pgclient
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/txlock"
+)
+
+// The limits of the server, which no setting raises.
+const (
+	// MaxSilence is how long a query may take for its next rows, and a client for reading them.
+	MaxSilence = 30 * time.Second
+	maxWait    = time.Hour // see Client.Wait
+)
+
+// Timeouts are the limits that a client has set. Zero means none.
+type Timeouts struct{ Statement, Lock, IdleInTransaction, Idle time.Duration }
+
+var (
+	errCancelled = NewError("57014", "canceling statement due to user request", "")
+	errTimeout   = NewError("57014", "canceling statement due to statement timeout", "")
+	errSlow      = NewError("57014", "the query produced no row for "+MaxSilence.String(), "Select fewer rows, or filter by a key or an indexed column.")
+)
+
+// watch ends the running statement. Each has a context of its own, so that the open rows of others stay readable.
+type watch struct {
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	silence *time.Timer
+	unlink  []func() bool // see Client.Use
+
+	mu        sync.Mutex              // guards interrupt
+	interrupt context.CancelCauseFunc // nil between statements
+}
+
+// Watch runs fn within the time limits. Interrupt and the end of ctx cancel it. Rows that fn opens can be read later.
+func (c *Client) Watch(ctx context.Context, fn func() error) error {
+	w := &c.watch
+	own, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	w.ctx, w.cancel = txlock.WithTimeout(txlock.WithYield(own, c.yield), c.Timeouts.Lock), cancel
+	w.silence = time.AfterFunc(MaxSilence, func() { cancel(errSlow) })
+	w.unlink = append(w.unlink[:0], w.silence.Stop, context.AfterFunc(ctx, func() { cancel(ctx.Err()) }))
+	if c.Timeouts.Statement > 0 {
+		w.unlink = append(w.unlink, time.AfterFunc(c.Timeouts.Statement, func() { cancel(errTimeout) }).Stop)
+	}
+	w.onInterrupt(cancel)
+	err := fn()
+	w.onInterrupt(nil)
+	for _, stop := range w.unlink {
+		stop()
+	}
+	if err != nil && own.Err() != nil && !fault.Is(err, fault.OutcomeUnknown) {
+		return context.Cause(own)
+	}
+	return err
+}
+
+func (w *watch) onInterrupt(cancel context.CancelCauseFunc) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.interrupt = cancel
+}
+
+func (c *Client) yield(ctx context.Context) (resume func()) { return c.Gate.Slot.Yield(ctx) }
+
+// Interrupt ends the running statement, if there is one.
+func (c *Client) Interrupt() {
+	c.watch.mu.Lock()
+	defer c.watch.mu.Unlock()
+	if c.watch.interrupt != nil {
+		c.watch.interrupt(errCancelled)
+	}
+}
+
+// Context returns the context of the running statement.
+func (c *Client) Context() context.Context { return c.watch.ctx }
+
+// Use ties a result that outlives its statement to the running one: what ends the statement also ends the result. The statement that opens it calls Use first.
+func (c *Client) Use(a *Result) {
+	if w, ctx := &c.watch, c.watch.ctx; a.cancel == nil {
+		a.cancel = w.cancel
+	} else {
+		w.unlink = append(w.unlink, context.AfterFunc(ctx, func() { a.cancel(context.Cause(ctx)) }))
+	}
+}
+
+// Progress notes that the running statement has produced rows.
+func (c *Client) Progress() { c.watch.silence.Reset(MaxSilence) }
+
+// Wait runs fn, which only waits, and holds nothing of the ledger. Meanwhile the statement needs no slot and no progress.
+func (c *Client) Wait(fn func() error) error {
+	c.watch.silence.Reset(maxWait)
+	defer c.Progress()
+	defer c.yield(c.Context())()
+	return fn()
+}

@@ -1,0 +1,70 @@
+package pgsession
+
+import (
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/internal/server/pgclient"
+	"github.com/aergo-git/aergo-git/internal/server/pgschema"
+	"github.com/aergo-git/aergo-git/internal/server/pgsql"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
+)
+
+// apply runs DDL. Consecutive statements become one deploy, except that a statement which the rows of a table can refuse is deployed at once.
+func (s *session) apply(p pgsql.Parsed) (*pgclient.Result, error) {
+	if err := s.atomic(); err != nil {
+		return nil, err
+	}
+	tag, err := pgschema.Apply(s, p)
+	return pgclient.Tag(tag), err
+}
+
+func (s *session) Validate() error {
+	return s.client.SQL.Validate(s.client.Context(), s.client.Target())
+}
+
+func (s *session) MayWrite(contract string) error {
+	return s.client.SQL.MayWrite(s.client.Target(), contract)
+}
+
+func (s *session) Alter(contract, sql string) error {
+	c := s.client
+	if isCatalog(contract) || contract != c.User.Schema && !c.Past && c.Owns(c.Branch) != nil {
+		return pgclient.NewError("42501", "permission denied for schema "+contract,
+			"A token can change tables in its own schema, and on a branch that it has created: aergo token new NAME --schema "+contract)
+	}
+	s.names = nil
+	return c.SQL.Alter(c.Context(), c.Target(), contract, sql)
+}
+
+func (s *session) Run(sql string, args ...any) (rows [][]any, written int, err error) {
+	c := s.client
+	st, err := sqlsession.Parse(sql)
+	if err != nil {
+		return nil, 0, err
+	} else if !st.Kind.HasData() {
+		return nil, 0, fmt.Errorf("running %.40q: it is neither a query nor a write", sql)
+	}
+	res, err := c.SQL.Run(c.Context(), c.Target(), st, args...)
+	if err != nil {
+		return nil, 0, err
+	}
+	a, err := c.ResultOf("", nil, res)
+	if err != nil {
+		return nil, 0, err
+	} else if rows, err = collect(a); err == nil {
+		written, err = res.RowsAffected()
+	}
+	return rows, written, err
+}
+
+func (s *session) Exec(p pgsql.Parsed) (rows [][]any, written int, err error) {
+	q := &query{Parsed: p}
+	if err := s.translate(q); err != nil {
+		return nil, 0, err
+	}
+	a, written, err := s.run(q, nil)
+	if err == nil {
+		rows, err = collect(a)
+	}
+	return rows, written, err
+}

@@ -1,0 +1,20 @@
+package pgsqlite
+
+import "testing"
+
+// FuzzParameter reads any bytes as a value of any type.
+func FuzzParameter(f *testing.F) {
+	for typ := range typeNames {
+		f.Add([]byte{1}, typ, int16(1))
+		f.Add([]byte(`\x0`), typ, int16(0))
+	}
+	f.Fuzz(func(t *testing.T, b []byte, typ uint32, format int16) {
+		v, err := decode(b, typ, format)
+		if err != nil {
+			return
+		}
+		for _, format := range []int16{0, 1} {
+			_, _ = encode(v.(argument).value, column{"x", typ}, format)
+		}
+	})
+}
