@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -41,6 +42,19 @@ func (r *restorer) take() (space, token string) {
 // castNames has the types of dialect 2 that PostgreSQL calls otherwise.
 var castNames = map[string]string{"INTEGER": Int8.SQL, "REAL": Float8.SQL, "BLOB": Bytea.SQL, "DECIMAL": Numeric.SQL, "VARCHAR": Varchar.SQL}
 
+// synonyms has the operators and functions of SQLite that PostgreSQL calls otherwise.
+var synonyms = map[string]string{"==": "=", "like": "ILIKE", "ifnull()": "coalesce", "instr()": "strpos", "unicode()": "ascii"}
+
+// globPart matches what is special in a pattern of GLOB or of SIMILAR TO.
+var globPart = lazyregexp.New(`\[\^?\]?[^]]*\]|[*?%_|+(){}\\]`)
+
+func similarPart(part string) string {
+	if part[0] == '[' {
+		return strings.ReplaceAll(part, `\`, `\\`)
+	}
+	return cmp.Or(map[string]string{"*": "%", "?": "_"}[part], `\`+part)
+}
+
 // list restores expressions with commas between them, up to a closing parenthesis.
 func (r *restorer) list(depth int) (items []string) {
 	var item strings.Builder
@@ -53,8 +67,17 @@ func (r *restorer) list(depth int) (items []string) {
 			continue
 		case token == "(":
 			token += strings.Join(r.arguments(depth), ", ") + ")"
-		case strings.HasPrefix(token, "x'"):
+		case strings.HasPrefix(lower(token), "x'"):
 			token = `'\x` + token[2:] + "::bytea"
+		case lower(token) == "glob" && strings.HasPrefix(r.peek(), "'"):
+			_, pattern := r.take()
+			token = "SIMILAR TO " + globPart().ReplaceAllStringFunc(pattern, similarPart)
+		case synonyms[lower(token)] != "":
+			token = synonyms[lower(token)]
+		case r.peek() == "(" && synonyms[lower(token)+"()"] != "":
+			token = synonyms[lower(token)+"()"]
+		case r.peek() == ")" && castNames[strings.ToUpper(token)] != "" && strings.HasSuffix(lower(item.String()), " as"):
+			token = castNames[strings.ToUpper(token)]
 		case token == "::":
 			_, name := r.take()
 			token += cmp.Or(castNames[name], lower(name))
