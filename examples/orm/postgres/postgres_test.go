@@ -24,7 +24,7 @@ type Post struct {
 	ID, AuthorID uint
 	Title        string         `gorm:"index:,sort:desc"`
 	Draft        bool           `gorm:"default:false"`
-	Price        float64        `gorm:"precision:8;scale:2"`
+	Price        float64        `gorm:"type:numeric(8,2)"`
 	Extra        map[string]int `gorm:"type:jsonb;serializer:json"`
 	Score        float64
 	Photo        []byte

@@ -47,13 +47,27 @@ func (m *model) expressionOf(oid int64, keys, pretty bool) any {
 
 // expression writes an expression of a table. One for which the wording is not known stays as its author wrote it.
 func (m *model) expression(r *relation, sql string, into *pgsql.Column, pretty bool) string {
-	sql = m.qualify(r.space, selectWord+sql)[len(selectWord):]
+	sql = m.qualifyExpression(r, sql)
 	if n := parseExpression(sql); n != nil {
 		if text, err := pgsql.Deparse(m.host, n, &r.table.Relation, into, pretty); err == nil {
 			return text
 		}
 	}
 	return choose(pretty, sql, "("+sql+")")
+}
+
+func (m *model) qualifyExpression(r *relation, sql string) string {
+	return m.qualify(r.space, selectWord+sql)[len(selectWord):]
+}
+
+// portable reports whether PostgreSQL takes an expression of a table. One in a contract's source may need SQLite's functions or its loose types.
+func (m *model) portable(r *relation, sql string, into *pgsql.Column) bool {
+	n := parseExpression(m.qualifyExpression(r, sql))
+	if n == nil {
+		return false
+	}
+	x, err := pgsql.TranslateExpression(m.host, n, "definitions", &r.table.Relation, into)
+	return err == nil && !x.Extension
 }
 
 // keyExpression describes the column that an index has for an expression.
@@ -106,9 +120,11 @@ func (m *model) indexDefinition(r *relation, number int64, pretty bool) any {
 	case number > 0:
 		return key(x.Keys[number-1])
 	}
-	text := fmt.Sprintf("CREATE %sINDEX %s ON %s USING btree (%s)", choose(x.Unique, "UNIQUE ", ""), quote(r.name),
-		choose(pretty, m.relationName(r.of), qualified(r.space.Name, r.of.name)),
-		join(x.Keys, ", ", func(k pgschema.IndexKey) string { return key(k) + choose(k.Descending, " DESC", "") }))
+	text := fmt.Sprintf("CREATE %sINDEX %s ON %s USING %s (%s)", choose(x.Unique, "UNIQUE ", ""), quote(r.name),
+		choose(pretty, m.relationName(r.of), qualified(r.space.Name, r.of.name)), r.method(),
+		join(x.Keys, ", ", func(k pgschema.IndexKey) string {
+			return strings.TrimSpace(key(k)+" "+k.Class) + choose(k.Descending, " DESC", "")
+		}))
 	if x.Where != "" {
 		text += " WHERE " + m.expression(r.of, x.Where, nil, pretty)
 	}

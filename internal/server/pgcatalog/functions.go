@@ -88,6 +88,8 @@ func (l library) addDefinitions() {
 		switch x := object.(type) {
 		case *relation:
 			return when(len(a) == 1 || a[1] == "pg_class", x.comment(0))
+		case *constraint:
+			return when(len(a) == 1 || a[1] == "pg_constraint", orNull(x.Comment))
 		case *namespace:
 			return when(x.isPublic() && (len(a) == 1 || a[1] == "pg_namespace"), publicComment)
 		}

@@ -1,6 +1,7 @@
 package pgcatalog
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -91,16 +92,14 @@ func newModel(h Host, schemas []*pgschema.Schema, path []string) *model {
 	for _, s := range schemas {
 		m.addSchema(s)
 	}
-	if len(path) > 0 && m.space(path[0]) == nil && h.MayWrite(path[0]) == nil { // its first table will create it
-		m.addSchema(&pgschema.Schema{Name: path[0]})
-	}
 	if !slices.Contains(path, catalogSchema) {
 		m.path = append(m.path, m.space(catalogSchema))
 	}
 	for _, name := range path {
-		if s := m.space(name); s != nil && !slices.Contains(m.path, s) {
-			m.path = append(m.path, s)
+		if m.space(name) == nil { // its first table will create it
+			m.addSchema(&pgschema.Schema{Name: name})
 		}
+		m.path = append(m.path, m.space(name))
 	}
 	return m
 }
@@ -180,9 +179,7 @@ func (m *model) addConstraints(r *relation) {
 		case 'p', 'u':
 			c.index = slicesx.Find(r.indexes, func(x *relation) bool { return x.name == c.Name })
 		case 'f':
-			if c.parent = r.space.relations[c.Parent]; c.parent == nil { // a plain database allows that
-				continue
-			}
+			c.parent = r.space.relations[c.Parent]
 			r.referenced, c.parent.referenced = true, true
 			c.index = slicesx.Find(c.parent.indexes, func(x *relation) bool {
 				return x.index.Unique && x.index.Where == "" && maps.Equal(slicesx.Set(x.keyColumns()), slicesx.Set(c.ParentColumns))
@@ -243,6 +240,14 @@ func (r *relation) identity(column string) *pgschema.Sequence {
 // keyColumns returns the columns of an index, with "" for an expression.
 func (r *relation) keyColumns() []string {
 	return slicesx.Map(r.index.Keys, func(k pgschema.IndexKey) string { return k.Column })
+}
+
+// method returns the access method of an index or table, or "".
+func (r *relation) method() string {
+	if r.index != nil {
+		return cmp.Or(r.index.Method, "btree")
+	}
+	return choose(r.kind == "r", "heap", "")
 }
 
 func choose[T any](condition bool, yes, no T) T {

@@ -34,9 +34,7 @@ func (m *model) relation(schema, name string) *relation {
 }
 
 func (m *model) enum(schema, name string) *pgvalue.Type {
-	return search(m, schema, func(s *namespace) *pgvalue.Type {
-		return slicesx.Find(s.Enums, func(e *pgvalue.Type) bool { return e.Name == name })
-	})
+	return search(m, schema, func(s *namespace) *pgvalue.Type { return s.Enum(name) })
 }
 
 func (m *model) procedure(schema, name string) *procedure {

@@ -50,7 +50,7 @@ func (m *model) pgClass(add emit) {
 	}
 	for _, r := range m.relations {
 		add(row{"oid": r.oid, "relname": r.name, "relnamespace": r.space.oid, "reltype": r.rowType, "relowner": ownerOID, "relkind": r.kind,
-			"relam": map[string]int{"r": heapOID, "i": btreeOID}[r.kind], "relfilenode": when(r.kind != "v", r.oid), "reltuples": -1, "relpersistence": "p",
+			"relam": builtIn("pg_am", "amname", r.method())["oid"], "relfilenode": when(r.kind != "v", r.oid), "reltuples": -1, "relpersistence": "p",
 			"relhasindex": r.indexes != nil, "relnatts": len(m.attributes(r)), "relchecks": checks[r], "relhasrules": r.kind == "v", "relhastriggers": r.referenced,
 			"relispopulated": true, "relreplident": choose(r.kind == "r", "d", "n")})
 	}
@@ -77,18 +77,23 @@ func typeRow(t *pgvalue.Type) row {
 	return builtIn("pg_type", "oid", int64(t.OID))
 }
 
+// hasDefault leaves out the expressions that are not portable, so that a dump has the table and the values of such a column.
+func (m *model) hasDefault(r *relation, c pgsql.Column) bool {
+	return r.defaults[c.Name] != 0 && m.portable(r, r.table.Defaults[c.Name], &c)
+}
+
 func (m *model) pgAttribute(add emit) {
 	ofType := map[*pgvalue.Type]row{}
 	for _, r := range m.relations {
 		for i, c := range m.attributes(r) {
-			t := c.Type.Type
+			t, filled := c.Type.Type, m.hasDefault(r, c)
 			if ofType[t] == nil {
 				stored := typeRow(t)
 				ofType[t] = row{"atttypid": t.OID, "attlen": stored["typlen"], "attbyval": stored["typbyval"], "attalign": stored["typalign"], "attstorage": stored["typstorage"],
 					"attcollation": stored["typcollation"], "attndims": t.Elem != nil, "attstattarget": -1, "attcacheoff": -1, "attislocal": true}
 			}
 			add(ofType[t], row{"attrelid": r.oid, "attname": c.Name, "attnum": i + 1, "atttypmod": int(c.Type.Modifier()), "attnotnull": c.NotNull && r.kind != "v",
-				"atthasdef": r.defaults[c.Name] != 0, "attgenerated": when(c.Generated, "s"), "attidentity": when(r.identity(c.Name) != nil, choose(c.Always, "a", "d"))})
+				"atthasdef": filled, "attgenerated": when(c.Generated && filled, "s"), "attidentity": when(r.identity(c.Name) != nil, choose(c.Always, "a", "d"))})
 		}
 	}
 }
@@ -96,7 +101,7 @@ func (m *model) pgAttribute(add emit) {
 func (m *model) pgAttrdef(add emit) {
 	for _, r := range m.relations {
 		for i, c := range r.columns {
-			if oid := r.defaults[c.Name]; oid != 0 {
+			if oid := r.defaults[c.Name]; m.hasDefault(r, c) {
 				add(row{"oid": oid, "adrelid": r.oid, "adnum": i + 1, "adbin": tree(oid, false)})
 			}
 		}
@@ -128,13 +133,18 @@ func (m *model) pgEnum(add emit) {
 	}
 }
 
-// operatorClass returns the OID of the default class for a column of an index.
-func operatorClass(c pgsql.Column) any {
-	name := strings.Replace(c.Type.Name, "varchar", "text", 1)
-	if c.Type.Elem != nil || c.Type.Schema != "" {
-		name = choose(c.Type.Elem != nil, "array", "enum")
+// operatorClasses returns the rows in pg_opclass for the columns of an index.
+func (r *relation) operatorClasses(columns []pgsql.Column) (classes []row) {
+	method := builtIn("pg_am", "amname", r.method())["oid"]
+	for i, c := range columns {
+		name := strings.Replace(c.Type.Name, "varchar", "text", 1)
+		if c.Type.Elem != nil || c.Type.Schema != "" {
+			name = choose(c.Type.Elem != nil, "array", "enum")
+		}
+		name = cmp.Or(r.index.Keys[i].Class, name+choose(r.method() == "brin", "_minmax_ops", "_ops"))
+		classes = append(classes, slicesx.Find(system()["pg_opclass"].rows, func(class row) bool { return class["opcname"] == name && class["opcmethod"] == method }))
 	}
-	return cmp.Or(builtIn("pg_opclass", "opcname", name+"_ops")["oid"], 0)
+	return classes
 }
 
 func (m *model) pgIndex(add emit) {
@@ -145,7 +155,7 @@ func (m *model) pgIndex(add emit) {
 			"indimmediate": true, "indisvalid": true, "indisready": true, "indislive": true,
 			"indkey":       join(r.keyColumns(), " ", r.of.number),
 			"indcollation": join(columns, " ", func(c pgsql.Column) any { return typeRow(c.Type.Type)["typcollation"] }),
-			"indclass":     join(columns, " ", operatorClass),
+			"indclass":     join(r.operatorClasses(columns), " ", func(class row) any { return cmp.Or(class["oid"], 0) }),
 			"indoption":    join(x.Keys, " ", func(k pgschema.IndexKey) int { return choose(k.Descending, descendingNullsFirst, 0) }),
 			"indexprs":     when(slices.Contains(r.keyColumns(), ""), tree(r.oid, true)),
 			"indpred":      when(x.Where != "", tree(r.oid, false))})
@@ -156,6 +166,7 @@ const noAction = "NO ACTION"
 
 var actionCodes = map[string]string{"": "a", noAction: "a", "RESTRICT": "r", "CASCADE": "c", "SET NULL": "n", "SET DEFAULT": "d"}
 
+// pgConstraint shows a check that is not portable as not validated. A dump then adds it after the rows, so that its failure loses none of them.
 func (m *model) pgConstraint(add emit) {
 	for _, c := range m.constraints {
 		foreign := row{"confupdtype": " ", "confdeltype": " ", "confmatchtype": " "}
@@ -163,7 +174,7 @@ func (m *model) pgConstraint(add emit) {
 			foreign = row{"confrelid": c.parent.oid, "confkey": c.parent.numbers(c.ParentColumns), "confupdtype": actionCodes[c.OnUpdate], "confdeltype": actionCodes[c.OnDelete], "confmatchtype": "s"}
 		}
 		add(foreign, row{"oid": c.oid, "conname": c.Name, "connamespace": c.of.space.oid, "contype": string(c.Kind), "condeferrable": c.Deferrable, "condeferred": c.Deferred,
-			"convalidated": true, "conrelid": c.of.oid, "conindid": c.index.id(), "conislocal": true, "connoinherit": c.Kind != 'c', "conkey": c.of.numbers(c.Columns),
+			"convalidated": c.Kind != 'c' || m.portable(c.of, c.Check, &pgsql.Column{Type: pgvalue.Bool.Plain()}), "conrelid": c.of.oid, "conindid": c.index.id(), "conislocal": true, "connoinherit": c.Kind != 'c', "conkey": c.of.numbers(c.Columns),
 			"conbin": when(c.Kind == 'c', tree(c.oid, false))})
 	}
 }
@@ -200,7 +211,9 @@ func (m *model) pgRewrite(add emit) {
 
 // comment returns that of a column by its number, or for 0 that of the relation.
 func (r *relation) comment(number int64) any {
-	if r.table == nil || number < 0 || number > int64(len(r.columns)) {
+	if r.index != nil && number == 0 {
+		return orNull(r.index.Comment)
+	} else if r.table == nil || number < 0 || number > int64(len(r.columns)) {
 		return nil
 	} else if number == 0 {
 		return orNull(r.table.Comments[""])
@@ -211,6 +224,11 @@ func (r *relation) comment(number int64) any {
 func (m *model) pgDescription(add emit) {
 	if s := m.space("public"); s != nil {
 		add(row{"objoid": s.oid, "classoid": system()["pg_namespace"].oid, "description": publicComment})
+	}
+	for _, c := range m.constraints {
+		if c.Comment != "" {
+			add(row{"objoid": c.oid, "classoid": system()["pg_constraint"].oid, "description": c.Comment})
+		}
 	}
 	for _, r := range m.relations {
 		for number := range int64(len(r.columns) + 1) {

@@ -31,9 +31,7 @@ const (
 
 // OIDs that PostgreSQL has fixed.
 const (
-	heapOID          = 2
 	ownerOID         = 10
-	btreeOID         = 403
 	tablespaceOID    = 1663
 	databaseOwnerOID = 6171
 	utf8Encoding     = 6

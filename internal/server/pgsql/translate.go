@@ -215,12 +215,13 @@ func (t *translator) numberArguments(sql string) {
 
 // Expression is a translated expression of a table's definition.
 type Expression struct {
-	SQL      string
-	Type     pgvalue.Sized
-	Constant bool
-	Value    any      // if it is constant
-	Columns  []string // those that it names
-	Session  bool     // only a session can compute it, so a contract cannot have it
+	SQL       string
+	Type      pgvalue.Sized
+	Constant  bool
+	Value     any      // if it is constant
+	Columns   []string // those that it names
+	Session   bool     // only a session can compute it, so a contract cannot have it
+	Extension bool     // it calls a function that PostgreSQL lacks
 }
 
 // TranslateExpression translates an expression at a place such as "check constraints". It sees the columns of row, and is assigned to into. Both may be nil.
@@ -237,7 +238,7 @@ func TranslateExpression(c Catalog, n *ast.Node, place string, row *Relation, in
 		if e = t.known(e); len(t.Params) > 0 {
 			panic(errorf("42P02", "there is no parameter $%d", len(t.Params)))
 		}
-		x = Expression{e.sql, e.Sized, e.constant, e.cell, slicesx.Map(t.refs, func(e *expr) string { return e.column.Name }), len(t.calls) > 0}
+		x = Expression{e.sql, e.Sized, e.constant, e.cell, slicesx.Map(t.refs, func(e *expr) string { return e.column.Name }), len(t.calls) > 0, t.ledger}
 	})
 	return x, err
 }

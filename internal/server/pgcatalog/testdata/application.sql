@@ -28,6 +28,10 @@ CREATE TABLE keyless (
   a bool, b bytea, c smallint, d int, e bigint, f real, g float8, h numeric, i char(3), j varchar, k text, l date, m time, n timestamp, o timestamptz,
   p interval DEFAULT '1 day', q uuid, r json, s jsonb DEFAULT '{}', t int[], u text[] DEFAULT '{}', v mood[]
 );
+CREATE INDEX by_pattern ON keyless (j varchar_pattern_ops);
+CREATE INDEX by_member ON keyless USING gin (s);
+COMMENT ON INDEX by_pattern IS 'for LIKE';
+COMMENT ON CONSTRAINT plausible ON author IS 'so far';
 CREATE VIEW glad AS SELECT a.name, count(p.id) AS posts FROM author a LEFT JOIN post p ON p.author_id = a.id WHERE a.mood > 'sad'::mood GROUP BY a.name;
 CREATE VIEW busy AS WITH post AS (SELECT * FROM glad) SELECT name FROM post WHERE posts > 0;
 COMMENT ON TABLE author IS 'who writes';

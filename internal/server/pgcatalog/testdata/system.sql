@@ -6,17 +6,18 @@ WITH ours AS (
     anyenum,cstring,internal,trigger}')
 ) SELECT * FROM pg_type WHERE oid IN (SELECT oid FROM ours UNION SELECT typarray FROM ours);
 
-CREATE TEMP VIEW classes AS SELECT * FROM pg_opclass WHERE opcmethod = 403 AND opcintype IN (SELECT oid FROM types);
+CREATE TEMP VIEW methods AS SELECT * FROM pg_am WHERE amname IN ('heap', 'btree', 'hash', 'gin', 'brin');
+CREATE TEMP VIEW classes AS SELECT * FROM pg_opclass WHERE opcmethod IN (SELECT oid FROM methods) AND opcname !~ 'bloom|multi' AND opcintype IN (SELECT oid FROM types);
 
 CREATE TEMP TABLE kept (relation regclass, condition text);
 INSERT INTO kept VALUES
-  ('pg_am', 'oid IN (2, 403)'),
+  ('pg_am', 'oid IN (SELECT oid FROM methods)'),
   ('pg_collation', 'oid < 1000'),
   ('pg_conversion', $$conname = 'iso_8859_1_to_utf8'$$),
   ('pg_language', 'true'),
   ('pg_opclass', 'oid IN (SELECT oid FROM classes)'),
   ('pg_opfamily', 'oid IN (SELECT opcfamily FROM classes)'),
-  ('pg_proc', $$proname ~ '^enum_(in|out|recv|send)$' OR oid IN (3, 330)
+  ('pg_proc', $$proname ~ '^enum_(in|out|recv|send)$' OR oid IN (SELECT amhandler FROM methods)
     OR oid IN (SELECT unnest(ARRAY[typinput, typoutput, typreceive, typsend, typmodin, typmodout, typanalyze, typsubscript]) FROM types)$$),
   ('pg_tablespace', 'true'),
   ('pg_type', 'oid IN (SELECT oid FROM types)');
