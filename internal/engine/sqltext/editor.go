@@ -24,6 +24,9 @@ func NewEditor(name, text string) *Editor {
 	return ed
 }
 
+// Clone returns an editor with the same edits so far.
+func (ed *Editor) Clone() *Editor { return &Editor{ed.Source, ed.Prefix, slices.Clone(ed.edits)} }
+
 // edit replaces a range of bytes.
 type edit struct {
 	from, to int

@@ -147,6 +147,10 @@ func (d *ddl) renameLabel(t *Table, c *pgsql.Column, from, to string) {
 func (d *ddl) renameEnum(e *pgvalue.Type, to string) {
 	s := d.schema(e.Schema)
 	s.claimType(to)
+	for t := range s.columnsOf(e) {
+		texts := slices.Concat(slicesx.Map(t.Constraints, func(k Constraint) string { return k.body }), slicesx.Map(t.Indexes, func(x Index) string { return x.body }))
+		refuseIf(strings.Contains(commas(texts), pgvalue.Signature([]pgvalue.Sized{e.Plain()})), "renaming an enum that a check or an index converts or orders")
+	}
 	d.addLabels(s.Name, d.removeLabels(e), to, e.Labels)
 	edit := func(tree *ast.Node) {
 		eachCastTo(e, tree, func(n *ast.TypeName) { n.Names[1] = oliphant.MakeStrNode(to) })

@@ -30,24 +30,25 @@ type version struct {
 var described struct {
 	sync.Mutex
 	schemas map[version]*Schema
+	latest  *Schema
 	bytes   int
 }
 
 // Of describes a contract, also one of dialect 1, a system contract or a plain database. It caches its results.
 func Of(c *sqlcontract.Contract) (*Schema, error) {
 	described.Lock()
-	s := described.schemas[version{c.Name, c.Code}]
+	s, latest := described.schemas[version{c.Name, c.Code}], described.latest
 	described.Unlock()
 	if s != nil {
 		return s, nil
 	}
-	s = read(c)
+	s = read(c, cmp.Or(latest, &Schema{}))
 	described.Lock()
 	defer described.Unlock()
 	if described.bytes += len(c.Source); described.schemas == nil || described.bytes > maxDescribed {
 		described.schemas, described.bytes = map[version]*Schema{}, len(c.Source)
 	}
-	described.schemas[version{c.Name, c.Code}] = s
+	described.schemas[version{c.Name, c.Code}], described.latest = s, s
 	return s, nil
 }
 
@@ -57,7 +58,7 @@ type object struct {
 	declaration
 }
 
-func objectOf(o sqlcontract.Object) object {
+func objectOf(o *sqlcontract.Object) object {
 	ed, tail := sqltext.NewEditor("", o.Statement()), sqltext.NewEditor("", o.Tail())
 	body := 3
 	if ed.Has(1, "UNIQUE") {
@@ -76,46 +77,51 @@ func (o object) names(i int) []string {
 	return slicesx.Map(o.list(i), func(d sqltext.Definition) string { return unquote(o.Val(d.From)) })
 }
 
-func read(c *sqlcontract.Contract) *Schema {
-	s := &Schema{Name: c.Name, Contract: c, labels: map[string]string{}}
-	objects, tables := map[string]object{}, map[string]*Table{}
-	for _, o := range c.Schema {
-		x := objectOf(o)
-		if objects[o.Name] = x; o.Type == "view" && x.notes[sqltext.TypeNote] != "" {
-			s.readEnum(x)
+// read describes a contract. The drafts of a transaction share the tables that a statement has not changed, so it takes these from an earlier schema.
+func read(c *sqlcontract.Contract, earlier *Schema) *Schema {
+	s := &Schema{Name: c.Name, Contract: c, labels: map[string]string{}, tables: map[*sqlcontract.Table]*Table{}}
+	var views []object
+	objects := map[string][]*sqlcontract.Object{} // by table: itself, and then its indexes
+	for i, o := range c.Schema {
+		if table := aergosql.Fold(o.Table); o.Type == "table" {
+			objects[table] = slices.Insert(objects[table], 0, &c.Schema[i])
+		} else if o.Type == "index" {
+			objects[table] = append(objects[table], &c.Schema[i])
+		} else if x := objectOf(&o); o.Type == "view" && !s.readEnum(x) {
+			views = append(views, x)
 		}
 	}
+	tables, unread := map[string]*Table{}, map[*Table][]object{}
 	for _, stored := range c.Tables {
-		if o, declared := objects[stored.Name]; declared && !s.readSequence(o, stored) {
-			tables[aergosql.Fold(stored.Name)] = s.readTable(o, stored)
+		t, name := earlier.tables[stored], aergosql.Fold(stored.Name)
+		if t == nil {
+			own := slicesx.Map(objects[name], objectOf)
+			if len(own) == 0 || s.readSequence(own[0], stored) {
+				continue
+			}
+			t = s.readTable(own[0], stored)
+			unread[t] = own
 		}
+		s.Tables, s.Sequences, s.tables[stored], tables[name] = append(s.Tables, t), append(s.Sequences, t.sequences...), t, t
 	}
-	for _, t := range s.Tables {
-		t.readConstraints(objects[t.stored], tables)
-	}
-	for _, o := range c.Schema {
-		if x, t := objects[o.Name], tables[aergosql.Fold(o.Table)]; o.Type == "index" && t != nil {
-			t.readIndex(x)
-		} else if o.Type == "view" && x.notes[sqltext.TypeNote] == "" {
-			s.readView(x)
+	for t, own := range unread {
+		t.readConstraints(own[0], tables)
+		for _, o := range own[1:] {
+			t.readIndex(o)
 		}
 	}
 	s.readOwners()
+	s.Tables = append(s.Tables, slicesx.Map(views, s.readView)...)
 	return s
 }
 
 func (s *Schema) newTable(d declaration) *Table {
-	return &Table{
+	t := &Table{
 		Relation: pgsql.Relation{Schema: s.Name, Name: d.name(), Stored: unless(d.stored, d.name()), Unique: map[string][]string{}},
 		Defaults: map[string]string{}, Comments: map[string]string{},
 		declaration: d, columnNotes: map[string]sqltext.Notes{}, generators: map[string][]string{},
 	}
-}
-
-func (s *Schema) addTable(d declaration) *Table {
-	t := s.newTable(d)
 	t.readComment("", d.notes)
-	s.Tables = append(s.Tables, t)
 	return t
 }
 
@@ -129,7 +135,7 @@ func (t *Table) readComment(column string, notes sqltext.Notes) {
 const hiddenKey = "the number of the row in a table that was declared without a primary key"
 
 func (s *Schema) readTable(o object, stored *sqlcontract.Table) *Table {
-	t, definitions := s.addTable(o.declaration), o.list(0)
+	t, definitions := s.newTable(o.declaration), o.list(0)
 	clauses := map[string][]sqltext.Clause{}
 	for i, x := range (ownTables{s.Contract}).Table("", stored.Name, "").Columns {
 		d, _ := sqltext.Column(o.Source, definitions, x.Name)
@@ -151,6 +157,9 @@ func (s *Schema) readTable(o object, stored *sqlcontract.Table) *Table {
 	for i, c := range t.Columns {
 		t.readFilling(o, &t.Columns[i], clauses[c.Name], stored.Columns[i].Default)
 	}
+	for _, q := range t.sequences {
+		q.always = t.Column(q.Column).Always
+	}
 	t.Key = t.named(stored.KeyNames())
 	return t
 }
@@ -170,7 +179,11 @@ func (t *Table) readFilling(o object, c *pgsql.Column, clauses []sqltext.Clause,
 			t.Defaults[c.Name], _ = new(Table).original(o, x.Body+1, x.To)
 		}
 	}
-	if text := t.columnNotes[c.Name][sqltext.ValueNote]; text != "" {
+	notes := t.columnNotes[c.Name]
+	if name := notes[sqltext.SequenceNote]; name != "" && !c.Identity {
+		c.Always = notes[sqltext.ValueNote] == always
+		c.Default, _ = parseExpression((&Sequence{schema: t.Schema, Name: name}).nextval()) // it is valid for every name of the port
+	} else if text := notes[sqltext.ValueNote]; text != "" {
 		if n, err := parseExpression(text); err == nil {
 			if t.Defaults[c.Name] = text; constant == nil {
 				c.Default = n
@@ -297,8 +310,8 @@ func (ownTables) Routine(_, _ string) *sqltype.Routine { return nil }
 
 var notedColumn = lazyregexp.New(`("(?:[^"]|"")+"|\w+) (\S+?)(?:, |$)`)
 
-func (s *Schema) readView(o object) {
-	t, as := s.addTable(o.declaration), 3
+func (s *Schema) readView(o object) *Table {
+	t, as := s.newTable(o.declaration), 3
 	if o.Op(as, "(") {
 		as = sqltext.Closing(o.Source, as) + 1
 	}
@@ -310,15 +323,20 @@ func (s *Schema) readView(o object) {
 		}
 	}
 	if _, err := parseQuery(t.Query); err == nil && len(t.Columns) == len(stored) {
-		return
+		return t
 	}
 	d, _ := sqltype.Describe("SELECT * FROM "+quote(o.stored), nil, ownTables{s.Contract}) // it has what could be inferred
 	t.Query, t.Columns = pgvalue.Original(o.Text[o.Offset(as+1):]), slicesx.Map(d.Columns, pgsql.ColumnOf)
 	t.notes = t.notes.With(sqltext.QueryNote, "")
+	return t
 }
 
-func (s *Schema) readEnum(o object) {
+// readEnum adds the enum whose labels a view has, and reports whether there is one.
+func (s *Schema) readEnum(o object) bool {
 	name, labels := o.notes[sqltext.TypeNote], []string{}
+	if name == "" {
+		return false
+	}
 	for i, token := range o.Tokens {
 		if token.Kind == aergosql.String {
 			label, _ := sqltext.Literal(o.Val(i), token.Kind, false)
@@ -326,6 +344,7 @@ func (s *Schema) readEnum(o object) {
 		}
 	}
 	s.Enums, s.labels[name] = append(s.Enums, pgvalue.NewEnum(OID("type", s.Name, name), OID("type", s.Name, "_"+name), s.Name, name, labels)), o.stored
+	return true
 }
 
 // readKeys adds the sequence of a column whose keys the ledger generates.
@@ -340,16 +359,16 @@ func (s *Schema) readKeys(t *Table, c pgsql.Column, notes sqltext.Notes, keys sq
 	if q.Table, q.Column, q.Start, q.keys, q.Identity = t.Name, c.Name, keys.Start, &keys, notes[sqltext.SerialNote] == ""; !q.Identity {
 		t.Defaults[c.Name] = q.nextval()
 	}
-	s.Sequences = append(s.Sequences, q)
+	t.sequences = append(t.sequences, q)
 }
 
 // sequenceFormat is the note of a sequence's table.
-const sequenceFormat = "%s start %d increment %d min %d max %d cycle %t always %t"
+const sequenceFormat = "%s start %d increment %d min %d max %d cycle %t"
 
 // readSequence adds the sequence whose position a table has, and reports whether there is one.
 func (s *Schema) readSequence(o object, row *sqlcontract.Table) bool {
 	q, typ := &Sequence{Name: o.name(), schema: s.Name, row: row}, ""
-	_, err := fmt.Sscanf(o.notes[sqltext.SequenceNote], sequenceFormat, &typ, &q.Start, &q.Increment, &q.Min, &q.Max, &q.Cycle, &q.always)
+	_, err := fmt.Sscanf(o.notes[sqltext.SequenceNote], sequenceFormat, &typ, &q.Start, &q.Increment, &q.Min, &q.Max, &q.Cycle)
 	if q.Type = pgvalue.Named(typ); err != nil || largest[q.Type] == 0 {
 		return false
 	}
@@ -357,21 +376,19 @@ func (s *Schema) readSequence(o object, row *sqlcontract.Table) bool {
 	return true
 }
 
-// readOwners connects the sequences with their columns.
+// readOwners connects the sequences that are tables with their columns.
 func (s *Schema) readOwners() {
+	if !slices.ContainsFunc(s.Sequences, func(q *Sequence) bool { return q.row != nil }) {
+		return
+	}
 	for _, t := range s.Tables {
 		for i := range t.Columns {
 			c := &t.Columns[i]
 			serial, identity := t.columnNotes[c.Name][sqltext.SerialNote], t.columnNotes[c.Name][sqltext.SequenceNote]
-			if c.Identity && !c.Hidden {
-				s.owned(t.Name, c.Name).always = c.Always
-			} else if serial+identity == "" {
+			if c.Identity || serial+identity == "" {
 				continue
 			} else if q := s.Sequence(serial + identity); q != nil && q.row != nil {
-				if q.Table, q.Column, q.Identity = t.Name, c.Name, identity != ""; q.Identity {
-					c.Always = q.always
-					c.Default, _ = parseExpression(q.nextval())
-				}
+				q.Table, q.Column, q.Identity, q.always = t.Name, c.Name, identity != "", c.Always
 			}
 		}
 	}

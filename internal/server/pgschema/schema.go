@@ -24,6 +24,7 @@ type Schema struct {
 	Sequences []*Sequence // also those of serial and identity columns
 
 	labels map[string]string // by the name of an enum: the view that has its labels
+	tables map[*sqlcontract.Table]*Table
 }
 
 // Table is a table or a view.
@@ -38,6 +39,7 @@ type Table struct {
 	declaration
 	columnNotes map[string]sqltext.Notes
 	generators  map[string][]string // by generated column: those that it uses
+	sequences   []*Sequence         // of the columns whose keys the ledger generates
 }
 
 // Constraint is a constraint of a table.

@@ -155,6 +155,9 @@ func (q *Sequence) identityClause() string {
 	return clause
 }
 
+// always is the noted value of a column that is GENERATED ALWAYS AS IDENTITY, if its sequence is a table.
+const always = "always"
+
 // ownerNote returns the key of the note with which a column names the sequence.
 func (q *Sequence) ownerNote() string {
 	if q.Identity {
@@ -229,6 +232,8 @@ func (d *ddl) detach(q *Sequence) {
 	if t := d.schema(q.schema).Table(q.Table); q.keys != nil {
 		d.alterColumn(t, t.column(q.Column), "DROP IDENTITY", setNote(sqltext.ValueNote, t.Defaults[q.Column]))
 		return
+	} else if q.Identity {
+		d.alterColumn(t, t.column(q.Column), setNote(q.ownerNote(), ""), setNote(sqltext.ValueNote, ""))
 	} else if t != nil {
 		d.alterColumn(t, t.column(q.Column), setNote(q.ownerNote(), ""))
 	}
@@ -241,6 +246,8 @@ func (d *ddl) attach(q *Sequence, at position) {
 		c, actions := t.column(q.Column), []string{setNote(q.ownerNote(), q.Name)}
 		if q.countsKeys(c) && at.last >= q.Start && (q.Identity || t.Defaults[c.Name] == q.nextval()) {
 			actions = append(actions, setNote(sqltext.ValueNote, ""), "ADD "+q.identityClause())
+		} else if q.always {
+			actions = append(actions, setNote(sqltext.ValueNote, always))
 		}
 		d.alterColumn(t, c, actions...)
 	}
@@ -251,7 +258,7 @@ func (d *ddl) attach(q *Sequence, at position) {
 func (d *ddl) startSequence(q *Sequence, at position) {
 	if s := d.schema(q.schema); s.Sequence(q.Name) == nil {
 		row := s.declare(q.Name)
-		row.body, row.notes[sqltext.SequenceNote] = positionColumns, fmt.Sprintf(sequenceFormat, q.Type.Name, q.Start, q.Increment, q.Min, q.Max, q.Cycle, q.always)
+		row.body, row.notes[sqltext.SequenceNote] = positionColumns, fmt.Sprintf(sequenceFormat, q.Type.Name, q.Start, q.Increment, q.Min, q.Max, q.Cycle)
 		d.alter(s.Name, "CREATE TABLE "+quote(s.Name)+"."+row.sql())
 	}
 	if now := d.schema(q.schema).Sequence(q.Name); q.keys == nil || now.keys == nil { // a column that still generates keys keeps its counter

@@ -87,6 +87,8 @@ func (d *ddl) define(t *Table, c *newColumn) (supplied bool) {
 	case q != nil:
 		if c.notes[q.ownerNote()] = q.Name; !q.Identity {
 			c.notes[sqltext.ValueNote] = q.nextval()
+		} else if q.always {
+			c.notes[sqltext.ValueNote] = always
 		}
 		return true
 	case c.Generated:

@@ -208,15 +208,8 @@ func (s *ddl) source() (string, error) {
 		return text, nil
 	}
 	if s.command == "CREATE" {
-		if s.kind == "table" {
-			convertTypes(s.Editor, 0, s.end, s.dialect)
-			end, err := s.options()
-			if err != nil {
-				return "", err
-			}
-			s.storeNewTable(end)
-		}
-		return strings.TrimRight(text, " \n") + "\n" + strings.Trim(s.Edited(), "; \n") + ";\n", nil
+		added, err := s.created()
+		return strings.TrimRight(text, " \n") + "\n" + added, err
 	}
 	if old == nil {
 		return "", s.missing(s.object)
@@ -232,6 +225,19 @@ func (s *ddl) source() (string, error) {
 		return text, nil
 	}
 	return s.addColumn(text)
+}
+
+// created returns the declarations of a CREATE for the source. It leaves the statement as it is.
+func (s ddl) created() (string, error) {
+	if s.Editor = s.Clone(); s.kind == "table" {
+		convertTypes(s.Editor, 0, s.end, s.dialect)
+		end, err := s.options()
+		if err != nil {
+			return "", err
+		}
+		s.storeNewTable(end)
+	}
+	return strings.Trim(s.Edited(), "; \n") + ";\n", nil
 }
 
 // storeNewTable gives a new table another identity than its name, if that belongs to the rows of another table. The statement ends

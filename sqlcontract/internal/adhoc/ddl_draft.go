@@ -26,7 +26,11 @@ type Draft struct {
 	edited    *ir.Contract    // Source without the MIGRATION that the statements need
 	fills     map[string]fill // by the identity of a table
 	dropsRows bool
+	extended  bool // edited was not compiled as a whole, see extend
 }
+
+// Described returns the contract of a draft with statements. Use it only to look at its declarations.
+func (d Draft) Described() *ir.Contract { return d.edited }
 
 // ApplyDDL returns a draft after one more CREATE, DROP or ALTER. From engine 2 on, a new contract has dialect 2, and a contract of
 // dialect 1 moves to it if the statement needs that.
@@ -105,7 +109,15 @@ func (s *ddl) move() (err error) {
 }
 
 // apply changes the draft.
-func (s *ddl) apply() error {
+func (s *ddl) apply() (err error) {
+	if s.extend() {
+		return s.noteRows()
+	}
+	if s.draft.extended && s.command == "ALTER" {
+		if s.old, err = s.state.Compile(s.contract, s.old.Source); err != nil {
+			return err
+		}
+	}
 	text, err := s.source()
 	if err != nil {
 		return locate(s.Source, nil, err)
@@ -119,7 +131,7 @@ func (s *ddl) apply() error {
 	if d.edited, err = s.state.Compile(s.contract, text); err != nil {
 		return s.needed(text, err)
 	}
-	d.Source = text
+	d.Source, d.extended = text, false
 	if d.base == nil || text == d.base.Source && len(d.fills) == 0 {
 		return nil
 	}

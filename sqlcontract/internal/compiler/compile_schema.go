@@ -1,7 +1,6 @@
 package compiler
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,9 +11,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
-
-// typeOrder is the canonical order for creating objects.
-var typeOrder = map[string]int{"table": 0, "index": 1, "view": 2, "trigger": 3}
 
 // schema creates the contract's objects in canonical order and reads the layout of its tables back from
 // SQLite, so that both agree.
@@ -66,7 +62,7 @@ func (c *compiler) schema() error {
 // canonicalOrder returns the objects in the order in which they are created.
 func (c *compiler) canonicalOrder() []*object {
 	return slices.SortedStableFunc(slices.Values(c.objects), func(a, b *object) int {
-		return cmp.Or(cmp.Compare(typeOrder[a.Type], typeOrder[b.Type]), cmp.Compare(a.Name, b.Name))
+		return ir.CompareObjects(a.Object, b.Object)
 	})
 }
 

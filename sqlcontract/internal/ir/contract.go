@@ -1,6 +1,7 @@
 package ir
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -46,6 +47,14 @@ type Object struct {
 
 	written string // see Declared
 	tail    string
+}
+
+// typeOrder is the canonical order for creating objects.
+var typeOrder = map[string]int{"table": 0, "index": 1, "view": 2, "trigger": 3}
+
+// CompareObjects gives the order of Contract.Schema.
+func CompareObjects(a, b Object) int {
+	return cmp.Or(cmp.Compare(typeOrder[a.Type], typeOrder[b.Type]), cmp.Compare(a.Name, b.Name))
 }
 
 // Use is a USE statement: an alias for another contract.
