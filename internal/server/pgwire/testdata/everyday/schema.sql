@@ -1,3 +1,4 @@
+-- Serial columns
 CREATE TABLE maker (id serial PRIMARY KEY, name varchar(20) NOT NULL UNIQUE, code char(3) DEFAULT 'ab', rank smallint DEFAULT -1, weight real DEFAULT 0.1) WITH (fillfactor = 90)
 CREATE TABLE maker (id int)
 CREATE TABLE IF NOT EXISTS maker (id int)
@@ -23,6 +24,7 @@ TRUNCATE maker RESTART IDENTITY
 INSERT INTO maker (name) VALUES ('k') RETURNING id
 ROLLBACK
 INSERT INTO maker (name) VALUES ('k') RETURNING id
+-- CREATE TABLE
 CREATE TABLE wrong (a int, a text)
 CREATE TABLE wrong (a nosuch)
 CREATE TABLE wrong (a int PRIMARY KEY, b int PRIMARY KEY)
@@ -43,6 +45,7 @@ INSERT INTO part (maker_id) VALUES (999)
 INSERT INTO part (qty) VALUES (500)
 SELECT conname, contype, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'part'::regclass ORDER BY 1
 SELECT table_name, column_name, data_type, is_nullable, column_default, is_identity FROM information_schema.columns WHERE table_name IN ('maker', 'part') ORDER BY 1, ordinal_position
+-- ALTER TABLE
 ALTER TABLE part ALTER price TYPE numeric(6,2)
 SELECT price FROM part ORDER BY id
 ALTER TABLE part ALTER price TYPE int
@@ -82,6 +85,7 @@ ALTER TABLE part ALTER id ADD GENERATED ALWAYS AS IDENTITY (START 1000 INCREMENT
 INSERT INTO part (ok) VALUES (true), (false) RETURNING id
 ALTER TABLE IF EXISTS nosuch ADD a int
 ALTER TABLE part OWNER TO CURRENT_USER
+-- Indexes
 CREATE INDEX ON part (maker_id, price DESC)
 CREATE INDEX ON part (maker_id, price)
 CREATE INDEX ON part USING gin (doc)
@@ -101,6 +105,7 @@ SELECT indexname, indexdef FROM pg_indexes WHERE tablename IN ('part', 'maker') 
 DROP INDEX maker_name
 DROP INDEX nosuch
 DROP INDEX "maker like", maker_top
+-- Views
 CREATE VIEW ranked AS SELECT * FROM maker WHERE rank > 0
 CREATE VIEW totals ("Maker name", parts, mean) AS SELECT m.name, count(p.id), avg(p.price) FROM ranked m LEFT JOIN part p ON p.maker_id = m.id GROUP BY m.name
 SELECT * FROM totals
@@ -114,6 +119,7 @@ INSERT INTO "Maker" (title) VALUES ('y') RETURNING id
 ALTER TABLE "Maker" DROP code
 DROP VIEW ranked
 DROP TABLE ranked
+-- COMMENT, CREATE TABLE AS, TRUNCATE and DROP
 COMMENT ON TABLE part IS 'It''s a "part"'
 COMMENT ON COLUMN part.ok IS E'two\nlines'
 COMMENT ON VIEW ranked IS 'the best'
@@ -128,6 +134,7 @@ DROP TABLE "Maker"
 DROP TABLE IF EXISTS nosuch, "Maker", copied CASCADE
 SELECT * FROM sums
 DROP TABLE part
+-- Tables without a key
 CREATE TABLE heap (a int, b text)
 INSERT INTO heap VALUES (2, 'x'), (2, 'x'), (1, NULL)
 SELECT * FROM heap
@@ -143,6 +150,7 @@ INSERT INTO heap VALUES (3, 'z') RETURNING id
 ALTER TABLE heap DROP CONSTRAINT heap_pkey, ADD PRIMARY KEY (a, id)
 ALTER TABLE heap DROP a
 SELECT * FROM heap ORDER BY id
+-- Quoted and long names
 CREATE TABLE "_odd name" (oid int PRIMARY KEY, "first name" text CHECK ("first name" <> ''), "A" int, a int, type text, "größe" int, "order" int, stored int, dropped int, "1" int, "true" bool DEFAULT true, rollback int CHECK (rollback > 0), _row int)
 INSERT INTO "_odd name" VALUES (1, 'x', 2, 3, 't', 4, 5, 6, 7, 8) RETURNING *
 ALTER TABLE "_odd name" RENAME "first name" TO "last name"
@@ -151,6 +159,7 @@ SELECT * FROM json_data
 SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'json_data'::regclass ORDER BY 1
 CREATE TABLE a_table_with_a_name_that_is_long_enough_to_be_cut (a_column_with_a_name_that_is_also_long serial UNIQUE)
 SELECT relname, relkind FROM pg_class WHERE relname LIKE 'a\_table%' ORDER BY 1
+-- Deferred foreign keys
 BEGIN
 CREATE TABLE hen (id int PRIMARY KEY, egg_id int)
 CREATE TABLE egg (id int PRIMARY KEY, hen_id int REFERENCES hen)
@@ -169,6 +178,7 @@ COMMIT
 ALTER TABLE hen ALTER CONSTRAINT laid NOT DEFERRABLE
 TRUNCATE hen, egg
 DROP TABLE hen, egg, heap, json_data
+-- Enum types
 CREATE TYPE feeling AS ENUM ('sad', 'glad')
 CREATE TYPE feeling AS ENUM ()
 CREATE TABLE diary (day date PRIMARY KEY, felt feeling NOT NULL DEFAULT 'sad' CHECK (felt <= 'glad'))
@@ -191,6 +201,7 @@ SELECT * FROM diary ORDER BY felt
 DROP TYPE feeling
 DROP TYPE feeling CASCADE
 SELECT * FROM diary ORDER BY 1
+-- Sequences
 CREATE SEQUENCE ticket START 5 INCREMENT 5 MAXVALUE 25
 SELECT currval('ticket')
 SELECT nextval('ticket'), nextval('ticket'), currval('ticket')
@@ -219,6 +230,7 @@ ALTER TABLE queue ALTER n DROP DEFAULT
 SELECT nextval('queue_n_seq')
 DROP TABLE queue, diary
 SELECT nextval('queue_n_seq')
+-- DDL in transactions, and schemas
 BEGIN
 CREATE TABLE again (id serial PRIMARY KEY, a numeric UNIQUE)
 INSERT INTO again (a) VALUES (1), (2)
