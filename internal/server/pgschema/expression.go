@@ -97,8 +97,11 @@ func (t *Table) original(o object, from, to int) (text string, columns []string)
 	ed := sqltext.NewEditor("", o.Between(from, to))
 	for i, token := range ed.Tokens {
 		name := unquote(ed.Val(i))
+		if digits := strings.Trim(name, "'"); token.Kind == aergosql.String && ed.Op(i+1, "::") && ed.Has(i+2, "DECIMAL") && strings.Trim(digits, "0123456789") == "" {
+			ed.Replace(i, i+1, digits) // it was an integer
+		}
 		if token.Kind != aergosql.Quoted && (token.Kind != aergosql.Word || aergosql.ReservedWord(name) || name == "end") ||
-			ed.Op(i+1, "(") || strings.HasSuffix(ed.Text[:token.Start], "::") || ed.Has(i-1, "AS") {
+			ed.Op(i+1, "(") || ed.Op(i-1, "::") || ed.Has(i-1, "AS") {
 			continue
 		}
 		if c := t.storedColumn(name); c != nil {
@@ -212,7 +215,7 @@ func (d *ddl) defaultOf(n *ast.Node, c *pgsql.Column) (sql, note string) {
 		return "", note
 	}
 	literal := cmp.Or(n.GetTypeCast().GetArg(), n).GetAConst().GetSval() != nil
-	if x.Constant && (literal || strings.HasPrefix(note, "-") || note == constantText(x.Value, c.Type)) || note == sql {
+	if x.Constant && (literal || note == constantText(x.Value, c.Type)) || note == sql {
 		return sql, ""
 	}
 	return sql, note

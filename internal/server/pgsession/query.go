@@ -137,7 +137,7 @@ func (s *session) start(q *query, cells []any) (a *pgclient.Result, written int,
 	if err != nil {
 		return nil, 0, err
 	}
-	if res.Inserted && t.Verb == "INSERT" {
+	if res.Inserted && t.Verb == "INSERT" && !t.ChoosesKeys {
 		s.sequences.Inserted(t.Reads[0], res.LastInsertID)
 	}
 	if !res.Submitted { // only the steps of a transaction need the number

@@ -53,7 +53,7 @@ func (t *translator) apply(f *pgvalue.Func, result pgvalue.Sized, args []*expr) 
 	switch cells := slicesx.Map(args, func(e *expr) any { return e.cell }); {
 	case f.SQL == "$1":
 		return constant(cells[0], result)
-	case f.Call == nil:
+	case f.Call == nil, f.Name == "ORDER" && t.stored != "": // a definition keeps the label of an enum
 	case !f.Lax && slices.ContainsFunc(cells, func(v any) bool { return v == nil }):
 		return constant(nil, result)
 	default: // an error waits until the call is evaluated

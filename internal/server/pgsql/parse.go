@@ -138,7 +138,7 @@ func cutRevisions(script string, tokens []*ast.ScanToken) (string, map[int32]str
 // keywords has the words that need quotes in PostgreSQL or in some place of SQLite, besides those that SQLite reserves.
 var keywords = slicesx.Set(strings.Fields(`analyse analyze any array asc asymmetric authorization binary both cast collation column concurrently cross
 	current_catalog current_date current_role current_schema current_time current_timestamp current_user desc do end false fetch filter for freeze full glob grant
-	if ilike indexed initially inner lateral leading left like localtime localtimestamp match natural offset only outer over overlaps placing raise recursive regexp right
+	if ilike indexed initially inner lateral leading left like localtime localtimestamp match natural offset only outer over overlaps placing raise recursive regexp right rollback
 	session_user similar some symmetric system_user tablesample trailing true user variadic verbose window with`))
 
 func isKeyword(name string) bool { return keywords[name] }

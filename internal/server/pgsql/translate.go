@@ -17,13 +17,14 @@ import (
 
 // Statement is a translated query, write or call. It stays valid while the Catalog gives the same answers.
 type Statement struct {
-	SQL     string
-	Verb    string          // SELECT, INSERT, UPDATE, DELETE or CALL
-	Params  []*pgvalue.Type // of $1, $2, …
-	Columns []Column        // nil if it returns no rows; a row of SQL may have more values
-	Reads   []*Relation     // also the one that it writes
-	Local   bool            // it needs nothing of the ledger, so the session's own database runs it
-	Effects bool            // it calls a function such as nextval, so it must run only once, and only when the client says so
+	SQL         string
+	Verb        string          // SELECT, INSERT, UPDATE, DELETE or CALL
+	Params      []*pgvalue.Type // of $1, $2, …
+	Columns     []Column        // nil if it returns no rows; a row of SQL may have more values
+	Reads       []*Relation     // also the one that it writes
+	Local       bool            // it needs nothing of the ledger, so the session's own database runs it
+	Effects     bool            // it calls a function such as nextval, so it must run only once, and only when the client says so
+	ChoosesKeys bool            // it gives values to a column whose keys the ledger generates
 	// Distinct is the number of values after Columns that identify a written row. If two rows have the same, the statement must be undone, and
 	// fail with ErrAffectedTwice.
 	Distinct int

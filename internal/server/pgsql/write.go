@@ -59,6 +59,7 @@ func (t *translator) store(e *expr, c *Column, overrides bool) *expr {
 		panic(errorf("428C9", "column %q is generated, and can only be set to DEFAULT", c.Name))
 	}
 	if c.Identity { // the ledger would generate a key in place of NULL
+		t.ChoosesKeys = true
 		missing := errorf("23502", "null value in column %q violates not-null constraint", c.Name)
 		if t.required[e.param-1] = missing.error; e.constant && e.cell == nil {
 			panic(missing)

@@ -93,13 +93,14 @@ func (s *Session) Contracts(r *repo.Repository, deployed []*sqlcontract.Contract
 	if s.tx == nil {
 		return deployed, nil
 	}
-	changed, name, source := s.tx.Deployed(), s.tx.draft.Contract, s.tx.draft.Source
+	changed := s.tx.Deployed()
 	if s.inPlain() {
-		name = s.plain.Name
-		source, err = s.plain.Source()
-	}
-	if source != "" {
-		changed[name], err = r.Ledger().Engine().Compile(name, source)
+		var source string
+		if source, err = s.plain.Source(); source != "" {
+			changed[s.plain.Name], err = r.Ledger().Engine().Compile(s.plain.Name, source)
+		}
+	} else if d := s.tx.draft; d.Source != "" {
+		changed[d.Contract] = d.Described()
 	}
 	if len(changed) == 0 || err != nil {
 		return deployed, err

@@ -9,6 +9,7 @@ BEGIN
 INSERT INTO maker (name) VALUES ('d')
 ROLLBACK
 INSERT INTO maker (id, name) VALUES (7, 'e'), (100, 'f')
+SELECT lastval()
 INSERT INTO maker (name) VALUES ('g') RETURNING id
 INSERT INTO maker (name) VALUES ('h') RETURNING id
 INSERT INTO maker (name) VALUES ('h')
@@ -239,7 +240,7 @@ CREATE TABLE again (id serial, a numeric PRIMARY KEY)
 INSERT INTO again (a) VALUES (3) RETURNING id
 COMMIT
 INSERT INTO again (a) VALUES (4) RETURNING id
-CREATE SCHEMA annex
-CREATE SCHEMA annex
-CREATE TABLE annex.again (LIKE again)
-SELECT * FROM annex.again
+CREATE SCHEMA public
+CREATE SCHEMA IF NOT EXISTS public
+CREATE TABLE public.twin (LIKE again)
+SELECT * FROM public.twin
