@@ -110,9 +110,7 @@ func TestApplicationDumpOfContracts(t *testing.T) {
 	theirs, l := postgres(t), serve(t)
 	deploy := func(file string) {
 		_, err := l.Deploy(t.Context(), l.key, "", strings.TrimSuffix(filepath.Base(file), ".sql"), read(t, file))
-		if err != nil {
-			t.Log(file, err)
-		}
+		ok(t, err)
 	}
 	for _, file := range []string{"testdata/first.sql", "testdata/second.sql", "../../../examples/books/books.sql"} {
 		deploy(file)

@@ -61,6 +61,16 @@ func (c *Catalog) Relation(schema, name string) (*pgsql.Relation, error) {
 	return nil, nil
 }
 
+// ShowsExpression reports whether pg_attrdef has the expression of a column. If not, a dump copies the values even of a generated one.
+func (c *Catalog) ShowsExpression(table *pgsql.Relation, column pgsql.Column) bool {
+	m, err := c.current()
+	if err != nil {
+		return false
+	}
+	r := m.relation(table.Schema, table.Name)
+	return r != nil && m.hasDefault(r, column)
+}
+
 // Lookup returns the OID for the text of a type such as regclass.
 func (c *Catalog) Lookup(alias *pgvalue.Type, name string) (int64, error) {
 	m, err := c.current()

@@ -35,7 +35,7 @@ func (s *session) copy(p pgsql.Parsed, n *ast.CopyStmt) (*pgclient.Result, error
 	columns, err := columnsOf(r, n.Attlist)
 	if err != nil {
 		return nil, err
-	} else if i := slices.IndexFunc(columns, func(c pgsql.Column) bool { return c.Generated }); i >= 0 {
+	} else if i := slices.IndexFunc(columns, func(c pgsql.Column) bool { return c.Generated && (n.IsFrom || s.catalog.ShowsExpression(r, c)) }); i >= 0 {
 		return nil, pgvalue.Errorf("42P10", "column %q is a generated column", columns[i].Name)
 	} else if len(columns) == 0 {
 		return nil, pgvalue.Unsupported("COPY without columns")

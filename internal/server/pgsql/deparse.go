@@ -7,6 +7,7 @@ import (
 
 	"github.com/sqlc-dev/oliphant/ast"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 )
@@ -18,11 +19,7 @@ func Deparse(c Catalog, n *ast.Node, row *Relation, into *Column, pretty bool) (
 		d := deparser{t, &scope{clause: "definitions", bare: true}, pretty}
 		t.stored = d.in.clause
 		d.in.add(t.rangeOf(row, nil, d.in))
-		p := d.phrase(n)
-		if into != nil && p.Type == pgvalue.Unknown {
-			p = d.as(p, into.Type.Type)
-		}
-		sql = p.text
+		sql = d.assigned(n, into)
 	})
 	return sql, err
 }
@@ -76,6 +73,31 @@ func (d deparser) compound(b binds, text string) phrase {
 	return atom("(" + text + ")")
 }
 
+// assigned leaves out a cast between numbers that the column would apply anyway.
+func (d deparser) assigned(n *ast.Node, into *Column) string {
+	p := d.phrase(n)
+	switch cast := n.GetTypeCast(); {
+	case into == nil:
+	case p.Type == pgvalue.Unknown:
+		p = d.as(p, into.Type.Type)
+	case cast != nil && (p.Sized == into.Type || p.Sized == into.Type.Plain()) && p.Category == pgvalue.Numbers:
+		if arg := d.operand(cast, p.Type); arg.Category == pgvalue.Numbers {
+			return arg.inside(bindsAtom)
+		}
+	}
+	return p.text
+}
+
+// operand returns what a cast converts. A contract has each constant in its final type, so a quoted number is taken for the plain one that was most likely written.
+func (d deparser) operand(cast *ast.TypeCast, to *pgvalue.Type) phrase {
+	if text := cast.Arg.GetAConst().GetSval().GetSval(); to.Category == pgvalue.Numbers && plainNumber().MatchString(text) {
+		return d.constant(literal(&ast.A_Const{Val: &ast.A_Const_Fval{Fval: &ast.Float{Fval: text}}}))
+	}
+	return d.phrase(cast.Arg)
+}
+
+var plainNumber = lazyregexp.New(`^-?\d+(\.\d+)?$`)
+
 func (d deparser) phrases(list []*ast.Node) []phrase { return slicesx.Map(list, d.phrase) }
 
 func (d deparser) phrase(n *ast.Node) phrase {
@@ -94,7 +116,7 @@ func (d deparser) write(node *ast.Node, e *expr) phrase {
 	case *ast.Node_TypeCast:
 		if list := n.TypeCast.Arg.GetAArrayExpr(); list != nil && len(list.Elements) == 0 {
 			return atom("ARRAY[]::" + d.typeName(e.Sized))
-		} else if arg := d.phrase(n.TypeCast.Arg); arg.Type != pgvalue.Unknown {
+		} else if arg := d.operand(n.TypeCast, e.Type); arg.Type != pgvalue.Unknown {
 			return d.cast(arg, e.Sized)
 		}
 		return d.constant(e)

@@ -58,7 +58,7 @@ SELECT check_clause FROM information_schema.check_constraints WHERE constraint_s
 SELECT relname, relkind, relam, relnatts, relchecks, relhasindex, relhasrules, relhastriggers, reltype::regtype, tableoid FROM pg_class WHERE relnamespace = 2200 ORDER BY 1;
 SELECT attname, atttypid::regtype, atttypmod, attlen, attndims, attbyval, attalign, attcollation FROM pg_attribute WHERE attrelid = 'keyless'::regclass AND attnum > 0 ORDER BY attnum;
 SELECT conname, conkey, confkey, conindid::regclass, confupdtype, confdeltype, pg_get_constraintdef(oid), pg_get_expr(conbin, conrelid) FROM pg_constraint WHERE connamespace = 2200 ORDER BY 1;
-SELECT indexrelid::regclass::text, indkey, indoption, (SELECT opcname FROM pg_opclass WHERE oid = indclass[0]), pg_get_expr(indexprs, indrelid) FROM pg_index WHERE indrelid > 16383 ORDER BY 1;
+SELECT indexrelid::regclass::text, indkey, indoption, (SELECT opcname FROM pg_opclass WHERE oid = indclass[0]), pg_get_expr(indexprs, indrelid) FROM pg_index WHERE indrelid::regclass::text !~ '^pg_' ORDER BY 1;
 SELECT typname, typtype, typcategory, typlen, typinput, typelem::regtype, typarray::regtype FROM pg_type WHERE typname ~ 'mood' ORDER BY 1;
 SELECT (k).n, (x.k).x FROM (SELECT information_schema._pg_expandarray(indkey) AS k FROM pg_index WHERE indrelid = '"Order"'::regclass) x ORDER BY 1;
 SELECT format_type(t, m) FROM unnest('{1042,1043,1015,1700}'::oid[]) t, unnest('{NULL,-1,655366}'::int[]) m ORDER BY t, m;
