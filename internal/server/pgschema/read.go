@@ -15,7 +15,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/server/pgsql"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
