@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
@@ -69,20 +68,25 @@ func (t *Type) parseArray(text string, read func(string) (any, error)) (cells []
 	if t.isVector() && !strings.HasPrefix(text, "{") { // a slice of a vector has braces
 		text = "{" + strings.Join(strings.Fields(text), ",") + "}"
 	}
-	cells, err = splitArray(text)
-	for i, size := 0, 0; i < len(cells) && err == nil; i++ {
-		if cells[i] != nil {
-			cells[i], err = read(stringOf(cells[i]))
+	if cells, err = splitArray(text); err != nil {
+		return nil, err
+	}
+	return mapElements(cells, func(v any) (any, error) { return read(stringOf(v)) })
+}
+
+// mapElements replaces the elements that are not NULL. It bounds their size, since a short exponent gives a number many digits.
+func mapElements(cells []any, fn func(any) (any, error)) (_ []any, err error) {
+	size := 0
+	for i, v := range cells {
+		if v == nil {
+			continue
 		}
-		if d, ok := cells[i].(decimal.Decimal); ok { // an exponent makes a number longer
-			size += len(d.String())
+		if cells[i], err = fn(v); err != nil {
+			return nil, err
 		}
 		if size += sizeOf(cells[i]); size > maxLength {
-			err = tooLarge()
+			return nil, tooLarge()
 		}
-	}
-	if err != nil {
-		return nil, err
 	}
 	return cells, nil
 }

@@ -262,12 +262,16 @@ func (m *message) array(t Sized) (any, error) {
 	for ; count > 0 && !m.short; count-- {
 		var cell any
 		if length := m.int(4); length != -1 {
-			var err error
-			if cell, err = t.element().Receive(m.take(int(length))); err != nil {
-				return nil, err
-			}
+			cell = m.take(int(length))
 		}
 		cells = append(cells, cell)
+	}
+	if t.isVector() && slices.Contains(cells, nil) {
+		return nil, invalidBinary()
+	}
+	cells, err := mapElements(cells, func(data any) (any, error) { return t.element().Receive(data.([]byte)) })
+	if err != nil {
+		return nil, err
 	}
 	return t.Plain().formatArray(cells, "")
 }

@@ -120,6 +120,7 @@ func (c *call) output(t Sized, cell any) string {
 	}
 	text, err := t.Output(cell, "")
 	c.check(err)
+	c.spend(len(text))
 	return text
 }
 
@@ -155,6 +156,7 @@ func (c *call) readArguments() bool {
 			list := c.collected(v)
 			for j := 0; j < len(list) && c.err == nil; j++ {
 				list[j] = c.value(t.cell(list[j]))
+				c.spend(sizeOf(list[j]))
 			}
 			c.args[i] = list
 		default:
@@ -186,10 +188,13 @@ func (c *call) finish(result any) any {
 	return c.value(c.Result.cell(result))
 }
 
-// sizeOf returns the length of a text or a BLOB, and 0 for other values.
+// sizeOf returns the length of a text, a BLOB or a decimal, and 0 for other values.
 func sizeOf(v any) int {
-	if data, ok := v.([]byte); ok {
-		return len(data)
+	switch x := v.(type) {
+	case []byte:
+		return len(x)
+	case decimal.Decimal:
+		return len(x.String())
 	}
 	return len(stringOf(v))
 }

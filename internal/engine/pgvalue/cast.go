@@ -91,7 +91,7 @@ func convert(v any, from, to Sized, explicit bool) (any, error) {
 		return nil, err
 	case Converts(from.Type, to.Type) == sqlvalue.Never:
 		return nil, Errorf("42846", "cannot cast type %s to %s", from, to)
-	case from.element().Type == Char && to.element().Type == Bpchar && (cell == "" || from.Elem != nil), from.isVector() && to.Elem == Bpchar:
+	case from.element().Type == Char && to.element().Type == Bpchar && (sizeOf(cell) != 1 || from.Elem != nil), from.isVector() && to.Elem == Bpchar:
 		return nil, Unsupported("this cast from %s to %s", from, to)
 	case from.Elem != nil && to.Elem != nil:
 		return convertArray(stringOf(cell), from, to, explicit)
@@ -143,8 +143,8 @@ func convertArray(array string, from, to Sized, explicit bool) (any, error) {
 	if from.Elem == Bpchar && len(cells) > maxRows/max(from.Size, 1) || len(cells) > maxSteps/max(len(to.Elem.Labels), 1) {
 		return nil, tooLarge()
 	}
-	for i := 0; i < len(cells) && err == nil; i++ {
-		cells[i], err = convert(cells[i], from.element(), to.element(), explicit)
+	if err == nil {
+		cells, err = mapElements(cells, func(v any) (any, error) { return convert(v, from.element(), to.element(), explicit) })
 	}
 	if err != nil {
 		return nil, err

@@ -67,6 +67,12 @@ func (d drawer) odd(t *pgvalue.Type) string {
 	switch {
 	case t.Elem == pgvalue.Text:
 		return "{" + d.some(6, `a¦null¦,¦,¦ ¦"¦""¦\¦{¦}`) + "}"
+	case t == pgvalue.Interval && d.IntN(4) == 0:
+		return d.one("P¦P¦ P") + d.some(4, "1Y¦1.5M¦-2W¦.5D¦T¦1H¦2.S¦ ")
+	case t == pgvalue.Interval:
+		return d.some(4, "1 ¦- ¦-¦1.5 days ¦0.3 mon ¦2 d¦1y¦5.5 s ¦3 ms ¦4 us ¦1:02 ¦1:02:03.5 ¦1-2 ¦1.5 ¦.5h¦2. min ¦ago¦@¦1 week ")
+	case t.Category == pgvalue.Moments && d.IntN(2) == 0:
+		return d.one("2026-03-08¦20260308¦0099-1-2¦02026-01-02¦") + d.one("¦ ¦T") + d.one("¦040506¦256199¦4:5¦04:05:06.¦240000.5¦23:59:60") + d.one("¦ ") + d.one("¦-08¦+0530¦z¦UTC¦-8:1¦+15:60")
 	case t.Category == pgvalue.Moments:
 		return d.one("2026-03-08¦2026-11-01¦1/8/1999¦Jan 8, 1999¦8 march 1850¦08-Jan-1999¦1999/01/08¦12345-01-01¦epoch¦today¦infinity¦soon¦") +
 			d.one("¦ 02:30¦ 1:30:00¦ 12:05 AM¦ 4:05:06pm") + d.one("¦¦¦ PST¦ Europe/Berlin¦ BC¦ +16¦Z¦ -03")

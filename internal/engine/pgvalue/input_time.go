@@ -18,6 +18,32 @@ var (
 	dateLayouts   = []string{"1/2/2006", "2006/1/2", "Jan 2 2006", "January 2 2006", "2 Jan 2006", "2 January 2006", "2-Jan-2006", "2006-Jan-2"}
 )
 
+// Forms that dialect 2 and PostgreSQL may read differently.
+var (
+	doubtfulInterval = lazyRegexp(`(?is)` + strings.Join([]string{
+		`^\s+P`, `^P.*\s`, // blanks around ISO 8601
+		`^[^P]*([a-z][-+.]|[-+]\s*\.)`,                                         // a sign or a point that follows a unit, or a point that follows a sign
+		`^[^P]*([a-z]{2}|[cw])\d`,                                              // no blank after a unit
+		`\.\d+\s*s.*(ms|us|milli|micro)`, `(ms|us|milli|micro).*\.\d+\s*(s|$)`, // two fractions of a second
+		`\..*:`, // a fraction before a time, which PostgreSQL may drop
+	}, "|"))
+	compactTime = lazyRegexp(`(^|[\sTt])\d{6}(\D|$)`)
+)
+
+// isDoubtful reports whether PostgreSQL may not agree with the result of readISO.
+func isDoubtful(t *Type, text string, failed bool) bool {
+	switch {
+	case len(text) >= maxTemporal:
+		return true
+	case t == Interval:
+		return !failed && doubtfulInterval().MatchString(text)
+	case t == Time && strings.Count(text, "-") > 1 && (strings.ContainsAny(text, "Tt") || compactTime().MatchString(text)):
+		return true
+	}
+	isUsual := len(text) > len("2006-01-02 15:") && text[4] == '-' && text[len("2006-01-02 15")] == ':'
+	return !isUsual && (failed || strings.Contains(text, ":")) && compactTime().MatchString(text)
+}
+
 // maxTemporal is the length from which a date or time may not fit PostgreSQL's buffer.
 const maxTemporal = 120
 
@@ -27,10 +53,10 @@ func (r reader) temporal(t *Type, text string) (any, error) {
 	if stateOf(err) == "22007" && t != Interval && len(text) < maxTemporal {
 		cell, err = r.otherForm(t, strings.Trim(text, blanks))
 	}
-	switch {
-	case stateOf(err) != "22007":
+	switch doubtful := isDoubtful(t, text, err != nil); {
+	case stateOf(err) != "22007" && !doubtful:
 		return cell, err
-	case strings.ContainsAny(text, digits+"./"), t != Interval && specialMoment().MatchString(text), t == Interval && strings.HasPrefix(text, "PT"):
+	case doubtful, strings.ContainsAny(text, digits+"./"), t != Interval && specialMoment().MatchString(text), t == Interval && strings.HasPrefix(text, "PT"):
 		return nil, Unsupported("the input %s for type %s", quoted(text), t.SQL)
 	}
 	return nil, t.invalid(text)

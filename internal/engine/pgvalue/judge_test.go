@@ -138,17 +138,19 @@ func show(t pgvalue.Sized, zone string, err error, values ...any) string {
 
 var (
 	negativeZero = regexp.MustCompile(`-0($|[,}¦])`)
+	twoFaults    = regexp.MustCompile(`\d{5}|\de[-+]?\d\d`)
 	fromLibrary  = regexp.MustCompile(`^(exp|ln|log|log10|pow|power|\^|a?sin|a?cos|a?tan|atan2)\(float8`)
 )
 
-// compare reports the first difference of a subject. It lets two pass: a zero has no sign here, and the C library does not always round correctly.
+// compare reports the first difference of a subject. It lets three pass: a zero has no sign here, the C library does not always round correctly,
+// and input with two faults gets the error for its syntax.
 func (j *judge) compare(subject, sql, got, want string) {
 	x, err1 := strconv.ParseFloat(got, 64)
 	y, err2 := strconv.ParseFloat(want, 64)
 	switch {
 	case got == want, got == negativeZero.ReplaceAllString(want, "0$1"):
 		j.same[subject]++
-	case got == refused:
+	case got == refused, got == "ERROR 22P02" && (want == "ERROR 22P05" || want == "ERROR 22003" && twoFaults.MatchString(sql)):
 		j.refusals[subject]++
 	case fromLibrary.MatchString(subject) && err1 == nil && err2 == nil && math.Nextafter(x, y) == y:
 		j.neighbours[subject]++

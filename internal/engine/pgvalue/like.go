@@ -25,7 +25,6 @@ func (c *call) subject() string {
 	if c.Params[0] != Bpchar {
 		return c.text(0)
 	}
-	c.spend(c.typeOf(0).Size)
 	return c.shown(0)
 }
 
@@ -36,12 +35,17 @@ func (c *call) like(text, pattern string) bool {
 		literal := strings.TrimPrefix(pattern, `\`)
 		switch {
 		case pattern == `\`:
-			c.fail("22025", "LIKE pattern must not end with escape character")
-			return false
-		case pattern == "%":
-			return true
+			return c.endsWithEscape()
 		case strings.HasPrefix(pattern, "%"):
-			pattern = pattern[1:]
+			rest := strings.TrimLeft(pattern, "%_")
+			needed := int64(strings.Count(pattern[:len(pattern)-len(rest)], "_"))
+			skipped := c.offset(text, needed)
+			if enough := c.count(text[:skipped]) == needed; !enough || rest == "" {
+				return enough
+			} else if rest == `\` {
+				return c.endsWithEscape()
+			}
+			text, pattern = text[skipped:], rest
 			retryText, retryPattern = text, pattern
 		case strings.HasPrefix(pattern, "_"):
 			text, pattern = text[c.offset(text, 1):], pattern[1:]
@@ -55,6 +59,10 @@ func (c *call) like(text, pattern string) bool {
 		}
 	}
 	return strings.Trim(pattern, "%") == ""
+}
+
+func (c *call) endsWithEscape() bool {
+	return c.check(Errorf("22025", "LIKE pattern must not end with escape character"))
 }
 
 // escapeCharacter returns the character after ESCAPE, or -1 if there is none.

@@ -150,5 +150,5 @@ func widthBucket(c *call) any {
 	}
 	quotient, _ := offset.Mul(decimal.FromInt(count)).Div(width) // the width is not zero
 	before, _ := quotient.Int64()
-	return min(before+1, count)
+	return before + 1
 }

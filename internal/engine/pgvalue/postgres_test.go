@@ -40,7 +40,11 @@ func TestSameAsPostgreSQL(t *testing.T) {
 		j.generatedFile("characters")
 	}
 	for _, from := range j.types {
-		for range 3 * j.rounds {
+		rounds := 3 * j.rounds
+		if from.Category == pgvalue.Moments || from == pgvalue.Interval || from.Elem == pgvalue.Text { // they have the most forms
+			rounds *= j.rounds / 4
+		}
+		for range rounds {
 			j.inputAndOutput(j.sized(from))
 		}
 		for _, to := range j.types {
@@ -51,7 +55,11 @@ func TestSameAsPostgreSQL(t *testing.T) {
 		if strings.Contains(f.SQL, "now()") || slices.Contains([]string{"random", "gen_random_uuid", "clock_timestamp", "ROW", "ORDER"}, f.Name) {
 			continue
 		}
-		for range j.rounds {
+		rounds := j.rounds
+		if slices.Contains([]string{"regexp_matches", "regexp_replace", "to_char", "similar_to_escape", "~~", "^"}, f.Name) { // they have the most cases
+			rounds *= j.rounds / 4
+		}
+		for range rounds {
 			j.function(f)
 		}
 		if name := nameOf(f); allJudges() && j.refusals[name] > 4*j.same[name] {

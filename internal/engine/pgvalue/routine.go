@@ -47,7 +47,14 @@ func helpers() []*Routine {
 			if len(c.types) != 2 {
 				return c.fail("22023", "%s takes the names of two types", c.Name)
 			}
-			c.spend(parseSteps * sizeOf(c.args[0]))
+			elements := int64(1)
+			if c.types[0].Elem != nil {
+				elements += int64(strings.Count(c.text(0), ","))
+			}
+			each := int64(c.types[0].Size + len(c.types[1].element().Labels)) // for padding, and to find a label
+			if !c.spend(parseSteps*sizeOf(c.args[0]) + int(min(elements*each/16, maxSteps))) {
+				return nil
+			}
 			return c.value(convert(c.args[0], c.types[0], c.types[1], explicit))
 		})
 		r.typed = true

@@ -43,5 +43,6 @@ func integerSeries(c *call) any {
 }
 
 func momentSeries(c *call) any {
+	c.micros(c.Result, c.args[1]) // the series compares texts, so it would never reach an invalid end
 	return c.series(c.length(c.text(2)).Sign(), 100, func(v any) any { return c.apply("+", c.Params[1:], v, c.args[2]) })
 }

@@ -2,6 +2,7 @@ package sqltype
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -14,7 +15,7 @@ func isPostgres(name string) bool {
 	return name == pgvalue.CollectFunction || name == pgvalue.SessionFunction || name == pgvalue.ZoneFunction || pgvalue.IsRoutine(name)
 }
 
-// NeedsBinding tells whether a statement has a :: or a function that only [Bind] gives a meaning.
+// NeedsBinding tells whether a statement has a ::, a DEFAULT as a value, or a function that only [Bind] gives a meaning.
 func NeedsBinding(sql string, schema Schema) bool {
 	previous := ""
 	for _, t := range aergosql.Split(sql) {
@@ -25,9 +26,10 @@ func NeedsBinding(sql string, schema Schema) bool {
 				return true
 			}
 		}
-		if previous = text; text == "::" {
+		if text == "::" || strings.EqualFold(previous, "DEFAULT") && !strings.EqualFold(text, "VALUES") {
 			return true
 		}
+		previous = text
 	}
 	return false
 }

@@ -102,6 +102,9 @@ func TableRelation(c *Contract, t *Table) *sqltype.Table {
 		id := x.filling.Identity
 		r.Columns[i] = sqltype.Column{Name: x.Name, Type: sqltype.Named(x.Type), Generated: x.Generated, Default: x.filling.SQL, Identity: id != nil, Always: id != nil && id.Always,
 			Supplied: x.storage.HasDefault}
+		if c.Dialect < 2 && x.Default != nil {
+			r.Columns[i].Default = sqltype.Literal(x.Default)
+		}
 		if !IsBasicType(x.Type) {
 			r.Columns[i].Declared = x.Type
 		}
