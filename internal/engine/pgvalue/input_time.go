@@ -25,7 +25,7 @@ var (
 		`^[^P]*([a-z][-+.]|[-+]\s*\.)`,                                         // a sign or a point that follows a unit, or a point that follows a sign
 		`^[^P]*([a-z]{2}|[cw])\d`,                                              // no blank after a unit
 		`\.\d+\s*s.*(ms|us|milli|micro)`, `(ms|us|milli|micro).*\.\d+\s*(s|$)`, // two fractions of a second
-		`\..*:`, // a fraction before a time, which PostgreSQL may drop
+		`:.*\s.*\.`, // a fraction after a time, which PostgreSQL drops
 	}, "|"))
 	compactTime = lazyRegexp(`(^|[\sTt])\d{6}(\D|$)`)
 )

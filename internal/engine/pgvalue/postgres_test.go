@@ -236,9 +236,16 @@ var aggregateArguments = regexp.MustCompile(`\$\(((?:[^()]|\([^()]*\))*)\)`)
 // aggregate judges an aggregate or a window function over a few rows, or none.
 func (j *judge) aggregate(f *pgvalue.Func, types []pgvalue.Sized, draw func() []operand, result pgvalue.Sized) {
 	var ourRows, theirRows, ours, theirs []string
+	var seen []any
 	for n := range 1 + j.IntN(5) {
 		a, b := strconv.Itoa(n), strconv.Itoa(n)
 		for _, o := range draw() {
+			isOtherForm := func(v any) bool {
+				return result.Kind.Compare(v, o.cell) == 0 && sqlvalue.CellText(v) != sqlvalue.CellText(o.cell)
+			}
+			if seen = append(seen, o.cell); slices.ContainsFunc(seen, isOtherForm) { // which of 1 and 1.0 is the least depends on the plan
+				return
+			}
 			a, b = a+", "+o.ours, b+", "+o.theirs
 		}
 		ourRows, theirRows = append(ourRows, a), append(theirRows, b)

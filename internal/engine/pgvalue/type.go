@@ -1,8 +1,3 @@
-// Package pgvalue has the types, casts, operators and functions of PostgreSQL 15, on top of the kinds of package sqlvalue. Each gives PostgreSQL's
-// result or error, or fails with SQLSTATE 0A000.
-//
-// A value is a cell of its type's Kind. An array is its text in PostgreSQL's output form for UTC, an enum its label, a real the float64 that equals it,
-// and a character(n) its text without the blanks at its end.
 package pgvalue
 
 import (
@@ -135,7 +130,9 @@ func (t *Type) IsPreferred() bool {
 }
 
 // IsPolymorphic reports whether the type stands for that of an argument.
-func (t *Type) IsPolymorphic() bool { return t == Any || t == AnyElement || t == AnyNonArray || t == AnyArray }
+func (t *Type) IsPolymorphic() bool {
+	return t == Any || t == AnyElement || t == AnyNonArray || t == AnyArray
+}
 
 // IsAlias reports whether the type is an OID whose text is a name.
 func (t *Type) IsAlias() bool { return t.Kind == sqlvalue.Integer && strings.HasPrefix(t.Name, "reg") }
