@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/preview"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -28,13 +29,18 @@ import (
 
 func (a *app) tokenCommand() *ucli.Command {
 	expires := &ucli.StringFlag{Name: "expires", Usage: "the token expires after `TIME`, such as 90d, or on a day, or never"}
+	semantics := &ucli.StringFlag{Name: "semantics", Usage: "at the PostgreSQL port, statements mean what they do in `SYSTEM`: postgresql (the default) or sqlite"}
 	return &ucli.Command{
 		Name: "token", Usage: "manage access tokens for HTTP and PostgreSQL clients", ArgsUsage: "[list]", Category: "trust", Action: a.withTokens(a.tokens),
 		Subcommands: []*ucli.Command{
 			{Name: "list", Usage: "list the tokens", Action: a.withTokens(a.tokens)},
 			{
 				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: a.withTokens(a.tokenNew),
-				Flags: []ucli.Flag{&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated"}, expires},
+				Flags: []ucli.Flag{
+					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated"},
+					&ucli.StringFlag{Name: "schema", Usage: "let the token create and write the tables of the new contract `NAME`, at the PostgreSQL port"},
+					expires, semantics,
+				},
 			},
 			{
 				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: a.withTokens(a.tokenEdit),
@@ -42,7 +48,7 @@ func (a *app) tokenCommand() *ucli.Command {
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`, and no others; may be repeated"},
 					&ucli.BoolFlag{Name: "new-secret", Usage: "give the token a new secret; the old one stops working immediately"},
 					&ucli.StringFlag{Name: "sender", Usage: "accept only Standard Webhooks messages signed with `KEY`: whsec_… or whpk_…"},
-					expires,
+					expires, semantics,
 				},
 			},
 			{Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Action: a.withTokens(a.tokenRevoke)},
@@ -55,6 +61,9 @@ func (a *app) withTokens(action func(*ucli.Context, *repo.Repository, token.Stor
 	return a.inRepo(func(c *ucli.Context, r *repo.Repository) error {
 		if _, err := flags.Expiry(c, time.Now()); c.IsSet("expires") && err != nil {
 			return err
+		}
+		if s := c.String("semantics"); c.IsSet("semantics") && s != token.PostgreSQL && s != token.SQLite {
+			return fault.New(fault.InvalidArgument, "", "--semantics is %s or %s, not %q", token.PostgreSQL, token.SQLite, s)
 		}
 		if !a.direct() {
 			return action(c, r, token.Folder(metadir.Path(r.Dir(), "")))
@@ -84,10 +93,14 @@ type tokenJSON struct {
 	Calls   []string            `json:"calls"`
 	Secret  string              `json:"secret,omitempty"` // of a new token
 	Expires time.Time           `json:"expires,omitzero"`
+
+	Schema    string `json:"schema,omitempty"`
+	Semantics string `json:"semantics,omitempty"`
+	URL       string `json:"url,omitempty"` // for an application, with a new secret
 }
 
 func tokenOf(t token.Token) tokenJSON {
-	return tokenJSON{Name: t.Name, Account: keys.Account(t.Key), Calls: append([]string{}, t.Calls...), Expires: t.Expires}
+	return tokenJSON{Name: t.Name, Account: keys.Account(t.Key), Calls: append([]string{}, t.Calls...), Expires: t.Expires, Schema: t.Schema, Semantics: t.Semantics}
 }
 
 func (a *app) tokens(c *ucli.Context, r *repo.Repository, store token.Store) error {
@@ -103,7 +116,7 @@ func (a *app) tokens(c *ucli.Context, r *repo.Repository, store token.Store) err
 			return err
 		}
 		roles := slicesx.Map(grants, func(g dd.RoleRecord) string { return string(g.Role) + " of " + human.Clean(g.Pattern) })
-		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing"), a.expiryText(t)})
+		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing") + sqlText(t), a.expiryText(t)})
 	}
 	a.Columns(lines)
 	return a.document(records)
@@ -130,7 +143,13 @@ func (a *app) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) e
 	if t.Hash != nil {
 		return fault.New(fault.AlreadyExists, fmt.Sprintf("To change what it may call: aergo token edit %s --call CONTRACT.ACTION\nFor a new secret: aergo token edit %[1]s --new-secret", name), "there is a token %s already", name)
 	}
-	err = a.issueToken(r, store, t, actions, true)
+	if c.IsSet("schema") {
+		t.Schema = c.String("schema")
+		err = checkSchema(r, t)
+	}
+	if err == nil {
+		err = a.issueToken(r, store, t, actions, true)
+	}
 	if i, known, e := r.Ledger().Identity(name); err != nil && e == nil && (!known || i.Account != keys.Account(t.Key)) {
 		err = errors.Join(err, token.Remove(store, name))
 	}
@@ -143,8 +162,8 @@ func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Store) 
 	if err != nil {
 		return err
 	}
-	if !c.IsSet("call") && !c.Bool("new-secret") && !c.IsSet("sender") && !c.IsSet("expires") {
-		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --expires, --new-secret or --sender")
+	if !c.IsSet("call") && !c.Bool("new-secret") && !c.IsSet("sender") && !c.IsSet("expires") && !c.IsSet("semantics") {
+		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --expires, --new-secret, --semantics or --sender")
 	}
 	if c.IsSet("sender") {
 		if t, err = token.SignedBy(store, name, c.String("sender")); err != nil {
@@ -211,7 +230,11 @@ func (a *app) issueToken(r *repo.Repository, store token.Store, t token.Token, a
 	if err != nil {
 		return err
 	}
-	if done, err := a.admit(r, t, r.Ledger().Current(), len(actions) > 0); done || err != nil {
+	if done, err := a.admit(r, t, r.Ledger().Current(), len(actions) > 0 || t.Schema != ""); done || err != nil {
+		return err
+	}
+	database, err := a.configureSQL(r, store, t)
+	if err != nil {
 		return err
 	}
 	calls, example := []string{}, "/status"
@@ -241,7 +264,7 @@ func (a *app) issueToken(r *repo.Repository, store token.Store, t token.Token, a
 	}
 	if a.JSON {
 		j := tokenOf(t)
-		j.Secret = secret
+		j.Secret, j.URL = secret, database.url(t, secret)
 		return a.emit(j)
 	}
 	if what := cmp.Or(strings.Join(calls, ", "), "nothing"); t.Sender != "" {
@@ -249,19 +272,26 @@ func (a *app) issueToken(r *repo.Repository, store token.Store, t token.Token, a
 	} else {
 		a.Done("Token %s can read, and call %s.", t.Name, what)
 	}
+	a.saySQL(t)
 	if text := a.expiryText(t); text != "" {
 		a.Say("  It %s.", text)
 	}
 	if renew {
 		a.Say("  Its secret is shown only now: %s", secret)
-		if curl != "" {
+		if t.Schema != "" {
+			a.Say("  DATABASE_URL=%s", database.url(t, secret))
+		} else if curl != "" {
 			a.Say("  curl -u %s:%s %s%s", t.Name, secret, curl, example)
 		}
 	}
 	if err := a.missingRoles(r, t, actions); err != nil {
 		return err
 	}
-	if curl == "" {
+	if t.Schema != "" {
+		if database.next != "" {
+			a.Next("%s", database.next)
+		}
+	} else if curl == "" {
 		a.Next("aergo serve --listen :7070, because the server does not accept connections from other machines now")
 	} else if a.forwarded == nil && !a.hosted() {
 		a.Next("aergo serve")
@@ -333,6 +363,9 @@ func (a *app) admit(r *repo.Repository, t token.Token, branch string, calls bool
 	}
 	if !slices.ContainsFunc(grants, func(g dd.RoleRecord) bool { return !calls || g.Role == dd.Writer || g.Role == dd.Producer }) {
 		list = append(list, dd.Grant{Role: role, Pattern: branch, Account: account})
+		if t.Schema != "" {
+			list = append(list, dd.Grant{Role: role, Pattern: preview.Folder + "*", Account: account})
+		}
 	}
 	return a.changes(r.WithMessage(repo.TokenGrant), list)
 }
@@ -366,7 +399,7 @@ func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository, store token.Store
 	return a.revoking(r, keys.Account(t.Key), func() error { return a.removeToken(r, store, t) })
 }
 
-// removeToken revokes the roles of a stopped token, and then deletes its key.
+// removeToken revokes the roles of a stopped token, and then deletes its key unless that owns a schema.
 func (a *app) removeToken(r *repo.Repository, store token.Store, t token.Token) error {
 	name := t.Name
 	grants, err := grantsOf(r, keys.Account(t.Key))
@@ -379,9 +412,14 @@ func (a *app) removeToken(r *repo.Repository, store token.Store, t token.Token) 
 	if done, err := a.changes(r, list); done || err != nil {
 		return err
 	}
-	if err := token.Remove(store, name); err != nil {
-		return err
+	if t.Schema == "" {
+		if err := token.Remove(store, name); err != nil {
+			return err
+		}
 	}
 	a.Done("Token %s is revoked. Its transactions remain in the ledger under its name.", name)
+	if t.Schema != "" {
+		a.Say("  The server keeps its key, because no other can change the schema %s. To use it again: aergo token new %s", t.Schema, name)
+	}
 	return a.document(tokenOf(t))
 }

@@ -152,7 +152,20 @@ func (s *server) sqlAddress() string {
 	if s.sql == nil {
 		return ""
 	}
-	at, host := s.sql.Addr().(*net.TCPAddr), "localhost"
+	return SQLAddress(s.sql.Addr().(*net.TCPAddr))
+}
+
+// sqlPort returns the port for tools of PostgreSQL, or 0.
+func (s *server) sqlPort() int {
+	if s.sql == nil {
+		return 0
+	}
+	return s.sql.Addr().(*net.TCPAddr).Port
+}
+
+// SQLAddress returns the HOST:PORT with which tools of PostgreSQL reach a server that listens at an address.
+func SQLAddress(at *net.TCPAddr) string {
+	host := "localhost"
 	if !at.IP.IsLoopback() {
 		host, _ = os.Hostname()
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net"
 	"net/http"
 	"path"
 	"path/filepath"
@@ -59,7 +58,7 @@ func (m hostService) setPassword(s *server, w http.ResponseWriter, q *http.Reque
 		http.Error(w, "", http.StatusInternalServerError)
 		return
 	}
-	fmt.Fprint(w, s.sql.Addr().(*net.TCPAddr).Port)
+	fmt.Fprint(w, s.sqlPort())
 }
 
 func ownedBy(r *repo.Repository, key []byte) bool {

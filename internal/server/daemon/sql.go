@@ -48,5 +48,6 @@ func sqlUser(list []token.Token, name string) (pgwire.User, bool) {
 	if i < 0 {
 		return pgwire.User{}, false
 	}
-	return pgwire.User{Login: list[i].Login, Key: list[i].Key, May: list[i].May}, true
+	t := list[i]
+	return pgwire.User{Login: t.Login, Key: t.Key, May: t.May, Schema: t.Schema, Released: t.Semantics == token.SQLite}, true
 }

@@ -27,6 +27,8 @@ const (
 
 // Service answers for one host. It is safe for concurrent use.
 type Service struct {
+	SQLPort int // for PostgreSQL's protocol, or 0; set it before Mount
+
 	host       *tenant.Host
 	operations map[string]func(c caller, request []byte) (any, error)
 }
@@ -53,6 +55,7 @@ func New(h *tenant.Host) *Service {
 	handle(s, hosting.OpDelete, void(caller.delete))
 	handle(s, hosting.OpTokens, caller.listTokens)
 	handle(s, hosting.OpPutToken, void(caller.putToken))
+	handle(s, hosting.OpSQLPort, caller.sqlPort)
 	handle(s, hosting.OpInvite, void(caller.invite))
 	handle(s, hosting.OpInvited, caller.invited)
 	handle(s, hosting.OpUninvite, caller.uninvite)

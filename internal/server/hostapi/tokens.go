@@ -99,6 +99,10 @@ func (c caller) listTokens(place string) (list []token.Token, err error) {
 	return list, err
 }
 
+func (c caller) sqlPort(place string) (int, error) {
+	return c.SQLPort, c.admin(place, func(string, *gateway.Session) error { return nil })
+}
+
 func (c caller) putToken(change hosting.TokenChange) error {
 	return c.admin(change.Place, func(place string, s *gateway.Session) error {
 		if err := dd.CheckIdentityName(change.Name); err != nil {

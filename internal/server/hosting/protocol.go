@@ -70,6 +70,7 @@ const (
 	OpDelete    Operation[string, None]          = "delete"
 	OpTokens    Operation[string, []token.Token] = "tokens" // without their private keys
 	OpPutToken  Operation[TokenChange, None]     = "put-token"
+	OpSQLPort   Operation[string, int]           = "sql-port" // for PostgreSQL's protocol, or 0
 
 	OpInvite     Operation[SignedInvitation, None]   = "invite"
 	OpInvited    Operation[string, []Invited]        = "invited"

@@ -9,6 +9,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/pgschema"
@@ -18,7 +20,13 @@ import (
 // Explain gives the errors of the ledger PostgreSQL's SQLSTATE and words.
 func (s *session) Explain(err error) error {
 	e, f := pgclient.Public(err), fault.Public(err)
-	if _, final := errors.AsType[*pgclient.Error](err); final || f == nil {
+	if _, final := errors.AsType[*pgclient.Error](err); final {
+		return err
+	} else if refusal, is := errors.AsType[*sqlite.Error](err); is && e == nil && s.running.Statement != nil && s.running.Local {
+		return explainLocal(refusal)
+	} else if _, is := errors.AsType[*sqltype.Error](err); is && e == nil {
+		return pgvalue.Errorf("0A000", "this form of statement is not supported: %v", err)
+	} else if f == nil {
 		return err
 	} else if wrong, is := errors.AsType[*sqlvalue.Error](err); is {
 		return wrong
@@ -36,6 +44,19 @@ func (s *session) Explain(err error) error {
 		e.State = "22003"
 	case f.ID == fault.InvalidQuery, f.ID == fault.DeployDoesNotCompile, f.ID == fault.StatementFailed, fault.ClassOf(f.ID) == fault.ClassSource:
 		e.State, e.What = "0A000", "this form of "+s.running.Verb+" is not supported: "+e.What
+	}
+	return e
+}
+
+// explainLocal returns the error for a query that the session's own database has refused.
+func explainLocal(e *sqlite.Error) error {
+	switch {
+	case e.Primary() == sqlite.CodeTooBig:
+		return pgvalue.Errorf("54000", "%s", e.Message)
+	case e.Message == "integer overflow":
+		return pgvalue.Errorf("22003", "bigint out of range")
+	case e.Primary() == sqlite.CodeError:
+		return pgvalue.Errorf("0A000", "this form of SELECT is not supported: %s", e.Message)
 	}
 	return e
 }

@@ -2,6 +2,7 @@ package pgwire
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"encoding/binary"
 	"fmt"
@@ -59,7 +60,11 @@ func (c *session) begin() (*pgproto3.StartupMessage, error) {
 // receiveStartup reads a message without a type. If it asks for a later minor version of the protocol, it is read as one of 3.0.
 func (c *session) receiveStartup() (m pgproto3.FrontendMessage, later bool, err error) {
 	var head [8]byte // the length, the major and the minor version
-	if _, err := io.ReadFull(c.conn, head[:]); err != nil {
+	_, err = io.ReadFull(c.conn, head[:4])
+	length := int64(binary.BigEndian.Uint32(head[:]))
+	if err != nil || length < int64(len(head)) || length > maxLogin {
+		return nil, false, cmp.Or(err, fmt.Errorf("the first message has the length %d", length))
+	} else if _, err := io.ReadFull(c.conn, head[4:]); err != nil {
 		return nil, false, err
 	}
 	const requests = 1234 // the major version of the requests for encryption and for a cancellation
@@ -71,7 +76,7 @@ func (c *session) receiveStartup() (m pgproto3.FrontendMessage, later bool, err 
 	default:
 		return nil, false, c.refuse("0A000", fmt.Sprintf("unsupported frontend protocol %d.%d: server supports 3.0 to 3.0", major, minor), "")
 	}
-	whole := io.LimitReader(io.MultiReader(bytes.NewReader(head[:]), c.conn), int64(binary.BigEndian.Uint32(head[:])))
+	whole := io.LimitReader(io.MultiReader(bytes.NewReader(head[:]), c.conn), length)
 	m, err = pgproto3.NewBackend(whole, nil).ReceiveStartupMessage()
 	return m, later, err
 }

@@ -45,6 +45,9 @@ type Token struct {
 
 	Sender string `json:"sender,omitempty"` // the key of the sender of signed messages, see SignedBy
 
+	Schema    string `json:"schema,omitempty"`    // the contract whose tables and rows it may change at the PostgreSQL port
+	Semantics string `json:"semantics,omitempty"` // of its statements there; absent: PostgreSQL
+
 	Expires time.Time `json:"expires,omitzero"`  // zero: never
 	Holders []string  `json:"holders,omitempty"` // on a host: the accounts that have seen its key or a secret
 }
@@ -73,6 +76,12 @@ const (
 
 // All lets a token call whatever its account may call.
 const All = "*"
+
+// The values of Token.Semantics. Engine 1 has only SQLite's.
+const (
+	PostgreSQL = "postgresql"
+	SQLite     = "sqlite"
+)
 
 // file is in the folder .aergo. Only its owner can read it.
 const file = "tokens.json"
@@ -202,6 +211,11 @@ func Issue(store Store, name string) (secret string, err error) {
 // Allow replaces the actions that a token may call.
 func Allow(store Store, name string, calls []string) (Token, error) {
 	return edit(store, name, func(t *Token) { t.Calls = calls })
+}
+
+// SetSQL sets how a token uses the PostgreSQL port.
+func SetSQL(store Store, name, schema, semantics string) (Token, error) {
+	return edit(store, name, func(t *Token) { t.Schema, t.Semantics = schema, semantics })
 }
 
 // Expire sets the end of a token. Zero means never.

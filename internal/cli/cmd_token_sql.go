@@ -1,0 +1,132 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"net/url"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/hostcmd"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/hosting"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// checkSchema fails unless a token can have its schema. Only the owner of a contract changes its tables, and that is who has created it.
+func checkSchema(r *repo.Repository, t token.Token) error {
+	l := r.Ledger()
+	if engine, err := l.CurrentEngine(); err != nil {
+		return err
+	} else if engine < 2 {
+		return fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "a token can have a schema only on engine 2")
+	}
+	if _, err := l.Engine().Compile(t.Schema, "DIALECT 2;"); err != nil {
+		return err
+	} else if strings.HasPrefix(t.Schema, "pg_") || t.Schema == "information_schema" {
+		return fault.New(fault.InvalidArgument, "Choose another name.", "PostgreSQL reserves the schema %s", t.Schema)
+	}
+	contracts, err := l.Contracts("")
+	for _, c := range contracts {
+		if c.Name == t.Schema && c.Owner != keys.Account(t.Key) {
+			return fault.New(fault.AlreadyExists, "Choose another schema. To write only the rows of this one, use --call '"+c.Name+".*'.", "the contract %s exists, and only its owner can change its tables", c.Name)
+		}
+	}
+	return err
+}
+
+// configureSQL stores the schema of a token, and the value of --semantics. For a token with a schema it returns the database.
+func (a *app) configureSQL(r *repo.Repository, store token.Store, t token.Token) (d sqlDatabase, err error) {
+	if a.cmd.IsSet("schema") || a.cmd.IsSet("semantics") {
+		_, err = token.SetSQL(store, t.Name, t.Schema, cmp.Or(a.cmd.String("semantics"), t.Semantics))
+	}
+	switch current := r.Ledger().Current(); {
+	case err != nil || t.Schema == "":
+		return d, err
+	case a.forwarded == nil && a.hosted():
+		return a.hostedDatabase(current)
+	default:
+		return a.localDatabase(r.Dir(), current)
+	}
+}
+
+// defaultSQLPort is PostgreSQL's.
+const defaultSQLPort = 5432
+
+// sqlDatabase is where an application reaches a branch.
+type sqlDatabase struct {
+	address, name string
+	next          string // what must happen before it can connect
+}
+
+// url returns the connection string for a token with a schema and a new secret, or else "".
+func (d sqlDatabase) url(t token.Token, secret string) string {
+	if t.Schema == "" || secret == "" {
+		return ""
+	}
+	return (&url.URL{Scheme: "postgresql", User: url.UserPassword(t.Name, secret), Host: d.address, Path: "/" + d.name}).String()
+}
+
+func (a *app) localDatabase(dir, on string) (d sqlDatabase, err error) {
+	if a.forwarded != nil && a.forwarded.SQLAddress != "" {
+		return sqlDatabase{address: a.forwarded.SQLAddress, name: on}, nil
+	}
+	set, err := daemon.ReadSettings(dir)
+	if err != nil {
+		return d, err
+	}
+	listen := cmp.Or(set.Serve.SQL, fmt.Sprint("localhost:", defaultSQLPort))
+	at, err := net.ResolveTCPAddr("tcp", listen)
+	if err != nil {
+		return d, fault.New(fault.InvalidArgument, "aergo config serve.sql localhost:5432", "the server cannot listen at %s: %w", listen, err)
+	}
+	return sqlDatabase{daemon.SQLAddress(at), on, "aergo serve --sql " + listen}, nil
+}
+
+func (a *app) hostedDatabase(on string) (d sqlDatabase, err error) {
+	at, err := a.hosts().Locate("")
+	if err != nil {
+		return d, err
+	}
+	host, err := url.Parse(at.Host.URL)
+	if err != nil {
+		return d, err
+	}
+	port := 0
+	err = a.hosts().With(at, func(s hostcmd.Session) (err error) {
+		port, err = hosting.OpSQLPort.Do(a.ctx, s.Client, at.Path())
+		return err
+	})
+	if port == 0 {
+		port, d.next = defaultSQLPort, fmt.Sprint("ask the operator of the host to start it with --sql :", defaultSQLPort)
+	}
+	if d.address, d.name = net.JoinHostPort(host.Hostname(), fmt.Sprint(port)), at.Path(); on != string(branch.Main) {
+		d.name += "/" + on
+	}
+	return d, err
+}
+
+// sqlText continues the line of a token in a list.
+func sqlText(t token.Token) (text string) {
+	if t.Schema != "" {
+		text += "; schema " + human.Clean(t.Schema)
+	}
+	if t.Semantics == token.SQLite {
+		text += "; SQLite's semantics"
+	}
+	return text
+}
+
+// saySQL says what is special about a token at the PostgreSQL port.
+func (a *app) saySQL(t token.Token) {
+	if t.Semantics == token.SQLite {
+		a.Say("  At the PostgreSQL port its statements have SQLite's semantics.")
+	} else if t.Schema != "" {
+		a.Say("  At the PostgreSQL port it can create and write the tables of the schema %s.", t.Schema)
+	}
+}
