@@ -2,6 +2,8 @@ package pgvalue
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
@@ -22,6 +24,7 @@ type restorer struct {
 	sql    string
 	tokens []aergosql.Token // the unread ones
 	at     int              // the end of the last read one
+	last   string           // the word that list has read last
 }
 
 func (r *restorer) peek() string {
@@ -55,18 +58,44 @@ func similarPart(part string) string {
 	return cmp.Or(map[string]string{"*": "%", "?": "_"}[part], `\`+part)
 }
 
+// afterTable has what can follow an entry of FROM without an alias.
+var afterTable = append(strings.Fields(") , where group order limit union except intersect join left inner cross on using"), "")
+
+// choice writes SQLite's iif, and its min and max of two values, which unlike LEAST and GREATEST give NULL for a NULL.
+func choice(name string, args []string) string {
+	const maxRepeated = 500
+	switch list := strings.Join(args, ", "); {
+	case name == "iif" && len(args) == 3:
+		return "CASE WHEN " + args[0] + " THEN " + args[1] + " ELSE " + args[2] + " END"
+	case name != "iif" && len(args) == 2 && len(list) < maxRepeated:
+		return "CASE WHEN (" + list + ") IS NOT NULL THEN " + map[string]string{"min": "LEAST", "max": "GREATEST"}[name] + "(" + list + ") END"
+	default:
+		return name + "(" + list + ")"
+	}
+}
+
 // list restores expressions with commas between them, up to a closing parenthesis.
 func (r *restorer) list(depth int) (items []string) {
 	var item strings.Builder
 	for r.peek() != "" && r.peek() != ")" && depth < maxNesting {
+		before := r.last
 		space, token := r.take()
+		if r.last = lower(token); before == "distinct" { // its FROM has no table
+			r.last = ""
+		}
 		switch {
 		case token == ",":
 			items = append(items, strings.TrimSpace(item.String()))
 			item.Reset()
 			continue
 		case token == "(":
-			token += strings.Join(r.arguments(depth), ", ") + ")"
+			isTable := lower(r.peek()) == "select" && (before == "from" || before == "join")
+			if token += strings.Join(r.arguments(depth), ", ") + ")"; isTable && slices.Contains(afterTable, lower(r.peek())) {
+				token += fmt.Sprint(" AS query_", r.at) // PostgreSQL 15 needs a name
+			}
+		case r.peek() == "(" && slices.Contains([]string{"iif", "min", "max"}, lower(token)):
+			r.take()
+			token = choice(lower(token), r.arguments(depth))
 		case strings.HasPrefix(lower(token), "x'"):
 			token = `'\x` + token[2:] + "::bytea"
 		case lower(token) == "glob" && strings.HasPrefix(r.peek(), "'"):
@@ -76,7 +105,7 @@ func (r *restorer) list(depth int) (items []string) {
 			token = synonyms[lower(token)]
 		case r.peek() == "(" && synonyms[lower(token)+"()"] != "":
 			token = synonyms[lower(token)+"()"]
-		case r.peek() == ")" && castNames[strings.ToUpper(token)] != "" && strings.HasSuffix(lower(item.String()), " as"):
+		case r.peek() == ")" && castNames[strings.ToUpper(token)] != "" && before == "as":
 			token = castNames[strings.ToUpper(token)]
 		case token == "::":
 			_, name := r.take()

@@ -75,7 +75,7 @@ func contents(t *testing.T, address string) string {
 	ask := connect(t, address)
 	rows := strings.Split(ask("SELECT sequencename, last_value FROM pg_sequences"), "\n")
 	for table := range strings.SplitSeq(ask(`SELECT format('%I.%I', table_schema, table_name) FROM information_schema.tables WHERE table_schema !~ '^(pg_|information_)'`), "\n") {
-		rows = append(rows, strings.Split(ask("SELECT '"+table+"', * FROM "+table), "\n")...)
+		rows = append(rows, strings.FieldsFunc(ask("SELECT '"+table+"', * FROM "+table), func(r rune) bool { return r == '\n' })...)
 	}
 	slices.Sort(rows)
 	return strings.Join(rows, "\n")
@@ -105,6 +105,11 @@ func TestApplicationDump(t *testing.T) {
 	}
 }
 
+// notPortable has the errors for a view and a check that only SQLite takes.
+const notPortable = `ERROR:  column "t.name" must appear in the GROUP BY clause or be used in an aggregate function
+ERROR:  relation "books.chart" does not exist
+ERROR:  function typeof(bytea) does not exist`
+
 func TestApplicationDumpOfContracts(t *testing.T) {
 	judge(t)
 	theirs, l := postgres(t), serve(t)
@@ -124,8 +129,8 @@ func TestApplicationDumpOfContracts(t *testing.T) {
 	}
 	for _, flags := range [][]string{nil, {"--inserts"}} {
 		restored, errors := restore(t, theirs, dump(t, l.url, flags...))
-		same(t, "errors", errors, "ERROR:  function typeof(bytea) does not exist")
-		same(t, "rows", contents(t, restored), contents(t, l.url))
+		same(t, "errors", errors, notPortable)
+		same(t, "rows", contents(t, restored), regexp.MustCompile(`books.chart.*\n`).ReplaceAllString(contents(t, l.url), ""))
 	}
 }
 

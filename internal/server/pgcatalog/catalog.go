@@ -13,6 +13,8 @@ import (
 type Host interface {
 	pgschema.Host
 	User() string
+	// ChosenPath returns the schemas that the setting search_path names. Path may go on with the other contracts.
+	ChosenPath() []string
 	// Databases returns the session's database first, and then the other branches.
 	Databases() ([]string, error)
 	Settings() map[string]string
@@ -37,8 +39,9 @@ func (c *Catalog) current() (*model, error) {
 	if err != nil {
 		return nil, err
 	}
-	if path := c.host.Path(); c.model == nil || !slices.Equal(c.model.schemas, schemas) || !slices.Equal(c.model.setting, path) {
-		c.model = newModel(c.host, schemas, path)
+	path, chosen := c.host.Path(), c.host.ChosenPath()
+	if m := c.model; m == nil || !slices.Equal(m.schemas, schemas) || !slices.Equal(m.setting, path) || !slices.Equal(m.chosen, chosen) {
+		c.model = newModel(c.host, schemas, path, chosen)
 	}
 	return c.model, nil
 }

@@ -25,7 +25,8 @@ func TestSession(t *testing.T) {
 		{"SELECT typname FROM pg_type WHERE typlen = 64::float8 AND typlen = 64.0", "name"},
 
 		// An open result keeps its rows, and a rollback takes a table away.
-		{"CREATE TABLE a (id int); BEGIN; DECLARE c CURSOR FOR " + tables + "; FETCH c", "a"},
+		{"CREATE TABLE a (id int)", ""},
+		{"BEGIN; DECLARE c CURSOR FOR " + tables + "; FETCH c", "a"},
 		{"CREATE TABLE b (id int); " + tables, "a\nb"},
 		{"FETCH c", ""},
 		{"ROLLBACK; " + tables, "a"},

@@ -150,6 +150,7 @@ func (l library) addAbsent() {
 
 // addHelpers adds the functions that need no catalog, but that only queries on it use.
 func (l library) addHelpers() {
+	l.define("parse_ident(text bool?) _text", parseIdent)
 	l.define("pg_size_pretty(int8) text", func(_ *model, a arguments) (any, error) { return prettySize(a.number(0)), nil })
 	l.define("pg_get_keywords() word:text catcode:char barelabel:bool catdesc:text baredesc:text", func(*model, arguments) (any, error) { return pgvalue.Rows(keywords()) })
 	l.define("pg_options_to_table(_text) option_name:text option_value:text", func(_ *model, a arguments) (any, error) {

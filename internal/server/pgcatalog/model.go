@@ -17,7 +17,8 @@ import (
 type model struct {
 	host     Host
 	schemas  []*pgschema.Schema
-	setting  []string // the search path as the host gives it
+	setting  []string // Host.Path
+	chosen   []string // Host.ChosenPath
 	database string   // empty until a table is filled
 
 	spaces      []*namespace
@@ -81,8 +82,8 @@ type procedure struct {
 	params []pgsql.Column
 }
 
-func newModel(h Host, schemas []*pgschema.Schema, path []string) *model {
-	m := &model{host: h, schemas: slices.Clone(schemas), setting: slices.Clone(path), objects: map[int64]any{}, filled: map[string]*table{}}
+func newModel(h Host, schemas []*pgschema.Schema, path, chosen []string) *model {
+	m := &model{host: h, schemas: schemas, setting: path, chosen: chosen, objects: map[int64]any{}, filled: map[string]*table{}}
 	m.addSchema(&pgschema.Schema{Name: catalogSchema})
 	m.addSchema(&pgschema.Schema{Name: informationSchema})
 	for _, name := range slices.Sorted(maps.Keys(system())) {

@@ -3,6 +3,7 @@ package pgcatalog
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -65,9 +66,14 @@ func qualified(schema, name string) string {
 	return quote(schema) + "." + quote(name)
 }
 
+// needsSchema reports whether an object is written with its schema. Beyond the chosen path, a name alone may be ambiguous.
+func (m *model) needsSchema(object any, schema string) bool {
+	return !m.visible(object) || schema != catalogSchema && !slices.Contains(m.chosen, schema)
+}
+
 // shortest writes the name of an object, with its schema if that is needed.
 func (m *model) shortest(object any, schema, name string) string {
-	if m.visible(object) {
+	if !m.needsSchema(object, schema) {
 		return quote(name)
 	}
 	return qualified(schema, name)
@@ -143,14 +149,32 @@ const namePart = `\s*("(?:[^"]|"")+"|[^\s."][^\s.]*)\s*`
 
 var dottedName = lazyregexp.New(`^(?:(?:` + namePart + `\.)?` + namePart + `\.)?` + namePart + `$`)
 
+func unquote(name string) string {
+	if strings.HasPrefix(name, `"`) {
+		return strings.ReplaceAll(name[1:len(name)-1], `""`, `"`)
+	}
+	return aergosql.Fold(name)
+}
+
+var leadingIdentifier = lazyregexp.New(`^\s*("(?:[^"]|"")+"|[A-Za-z_[:^ascii:]][\w$[:^ascii:]]*)\s*(\.?)`)
+
+func parseIdent(_ *model, a arguments) (any, error) {
+	const maxParts = 1000
+	var names []string
+	for rest := a.text(0); len(names) < maxParts; {
+		part := leadingIdentifier().FindStringSubmatch(rest)
+		if part == nil || part[2] == "" && part[0] != rest && (len(a) == 1 || a.flag(1)) {
+			return nil, pgvalue.Errorf("22023", "string is not a valid identifier: %.80q", a[0])
+		} else if names, rest = append(names, unquote(part[1])), rest[len(part[0]):]; part[2] == "" {
+			return pgvalue.ArrayOf(pgvalue.Text, cells(names))
+		}
+	}
+	return nil, pgvalue.Unsupported("a name of more than %d parts", maxParts)
+}
+
 // splitName reads a name that may have a schema.
 func splitName(text string) (schema, name string, err error) {
-	parts := slicesx.Map(dottedName().FindStringSubmatch(text), func(part string) string {
-		if strings.HasPrefix(part, `"`) {
-			return strings.ReplaceAll(part[1:len(part)-1], `""`, `"`)
-		}
-		return aergosql.Fold(part)
-	})
+	parts := slicesx.Map(dottedName().FindStringSubmatch(text), unquote)
 	if len(parts) == 0 {
 		return "", "", pgvalue.Errorf("42602", "invalid name syntax")
 	} else if parts[1] != "" {

@@ -107,7 +107,7 @@ func (m *model) qualify(s *namespace, query string) string {
 	var out strings.Builder
 	var done int32
 	for _, r := range m.references(s, query) {
-		if r.bare && !m.visible(m.objects[r.oid]) {
+		if r.bare && m.needsSchema(m.objects[r.oid], s.Name) {
 			out.WriteString(query[done:r.offset] + quote(s.Name) + ".")
 			done = r.offset
 		}

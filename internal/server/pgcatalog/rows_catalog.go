@@ -17,8 +17,10 @@ func join[T, U any](list []T, separator string, value func(T) U) string {
 	return strings.Join(slicesx.Map(list, func(x T) string { return fmt.Sprint(value(x)) }), separator)
 }
 
+func cells(list []string) []any { return slicesx.Map(list, func(s string) any { return s }) }
+
 func textArray(list []string) string {
-	array, _ := pgvalue.ArrayOf(pgvalue.Text, slicesx.Map(list, func(s string) any { return s })) // a list of names is below every limit
+	array, _ := pgvalue.ArrayOf(pgvalue.Text, cells(list)) // a list of names is below every limit
 	return array
 }
 

@@ -214,7 +214,7 @@ func (d *ddl) defaultOf(n *ast.Node, c *pgsql.Column) (sql, note string) {
 	if _, err := aergosql.NewSourceIn(2, "", sql); err != nil || x.Session {
 		return "", note
 	}
-	literal := cmp.Or(n.GetTypeCast().GetArg(), n).GetAConst().GetSval() != nil
+	literal := cmp.Or(n.GetTypeCast().GetArg(), n).GetAConst().GetSval() != nil && c.Type.Category != pgvalue.Numbers
 	if x.Constant && (literal || note == constantText(x.Value, c.Type)) || note == sql {
 		return sql, ""
 	}

@@ -75,6 +75,8 @@ func (s *session) Path() (path []string) {
 	return path
 }
 
+func (s *session) ChosenPath() []string { return s.derived.path }
+
 // beyondPath returns where a name is looked for that the search path lacks: in all contracts, unless somebody has chosen the path.
 func (s *session) beyondPath(contracts []*sqlcontract.Contract) []string {
 	if s.derived.onlyPath {
