@@ -92,9 +92,14 @@ func joined(row [][]byte) (b []byte) {
 // TestQuestions asks a ledger for what Grafana, Metabase, DBeaver, pgAdmin, Power BI and SQLAlchemy 2 need when they connect and show its tables.
 func TestQuestions(t *testing.T) {
 	tier.Slow(t)
-	c := open(t).user("excel", "market")
-	answered(t, c)
-	// What the catalog does not know has an error with its name.
+	for _, engine := range []uint64{1, 2} {
+		c := openOn(t, engine).user("excel", "market")
+		answered(t, c)
+		namesWhatIsMissing(t, c)
+	}
+}
+
+func namesWhatIsMissing(t *testing.T, c *pgx.Conn) {
 	for sql, missing := range map[string]string{
 		"SELECT relname FROM pg_catalog.pg_unheard_of": "pg_unheard_of", "SELECT c.relunheard FROM pg_class c": "relunheard", "SELECT pg_unheard_of(1)": "pg_unheard_of", `SELECT "unheard" FROM pg_class`: "unheard",
 		"SELECT (pg_unheard_of(oid)).x FROM pg_class": "pg_unheard_of",
@@ -148,9 +153,9 @@ CREATE PROCEDURE shop.sell(sku TEXT, n BIGINT) LANGUAGE sql AS ''`); err != nil 
 	}
 	answered(t, c)
 
-	// psql describes the tables of both alike, but for the names of CHECKs, and the word IN before a parameter.
-	ours := strings.NewReplacer("item_price_check", "item_check1", "IN sku text, IN n", "sku text, n")
-	ledger := open(t)
+	// psql describes the tables of both alike. Engine 1 has other names for CHECKs, and no word IN before a parameter.
+	released := strings.NewReplacer("item_price_check", "item_check1", "IN sku text, IN n", "sku text, n")
+	ledgers := map[*market]*strings.Replacer{openOn(t, 1): released, openOn(t, 2): strings.NewReplacer()}
 	for _, command := range []string{`\d shop.item`, `\d+ shop.item`, `\d shop.sale`, `\d db.note`, `\d shop.cheap`, `\d shop.sale_by_sku`, `\dt shop.*`, `\di shop.*`, `\dv shop.*`, `\df shop.sell`, `\dn shop`} {
 		psql := func(to string) string {
 			out, err := exec.Command("psql", "-XA", "-c", command, to).CombinedOutput()
@@ -159,8 +164,10 @@ CREATE PROCEDURE shop.sell(sku TEXT, n BIGINT) LANGUAGE sql AS ''`); err != nil 
 			}
 			return string(out)
 		}
-		if got, want := psql("postgres://excel:open%20sesame@"+ledger.address+"/market"), ours.Replace(psql("host="+dir+" user=ledger dbname=market")); got != want {
-			t.Errorf("%s:\n%s\nwant:\n%s", command, got, want)
+		for ledger, ours := range ledgers {
+			if got, want := psql("postgres://excel:open%20sesame@"+ledger.address+"/market"), ours.Replace(psql("host="+dir+" user=ledger dbname=market")); got != want {
+				t.Errorf("%s:\n%s\nwant:\n%s", command, got, want)
+			}
 		}
 	}
 }

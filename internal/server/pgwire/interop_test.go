@@ -15,6 +15,15 @@ import (
 // machine does not have.
 func TestJudges(t *testing.T) {
 	tier.Needs(t)
+	t.Run("engine 1", func(t *testing.T) { judges(t, 1, strings.NewReplacer()) })
+	t.Run("engine 2", func(t *testing.T) {
+		judges(t, 2, strings.NewReplacer("item_check1", "item_price_check", "sku text, n", "IN sku text, IN n", "|C|C|", "|C.UTF-8|C.UTF-8|", "[490]", "[490.0]",
+			"11.25 tea", "11.2500000000000000 tea", "glob,ilike,limit,offset,returning", "abort,access"))
+	})
+}
+
+// judges runs the tools on one engine. differences turns what they say on engine 1 into what they say there.
+func judges(t *testing.T, engine uint64, differences *strings.Replacer) {
 	for _, j := range []struct{ name, wants, run, says string }{
 		{"psql", "psql --version", `psql -XA "$URL" -c '\d+ shop.item' -c '\d shop.sale' -c '\d shop.cheap' -c '\dt' -c '\di' -c '\df' -c '\df+' -c '\l'`, `
 sku|text||not null||extended|||
@@ -83,7 +92,7 @@ bytes|tea`},
 				}
 				t.Skipf("NOT JUDGED: %s is not installed. This runs where it is, and make judges fails without it", j.name)
 			}
-			m, dir, as := open(t), "", ""
+			m, dir, as := openOn(t, engine), "", ""
 			if j.name == "postgres_fdw" {
 				dir, as = forPostgreSQL(t)
 			}
@@ -94,7 +103,7 @@ bytes|tea`},
 			if err != nil {
 				t.Errorf("%v", err)
 			}
-			for line := range strings.Lines(strings.TrimSpace(j.says)) {
+			for line := range strings.Lines(strings.TrimSpace(differences.Replace(j.says))) {
 				if !strings.Contains(string(out), strings.TrimSpace(line)) {
 					t.Errorf("%s does not say %s", j.name, line)
 				}
