@@ -67,6 +67,7 @@ var (
 	Regproc      = define(24, 1008, "regproc", "", sqlvalue.Integer, Numbers, 4)
 	Regclass     = define(2205, 2210, "regclass", "", sqlvalue.Integer, Numbers, 4)
 	Regtype      = define(2206, 2211, "regtype", "", sqlvalue.Integer, Numbers, 4)
+	Regrole      = define(4096, 4097, "regrole", "", sqlvalue.Integer, Numbers, 4)
 	Regnamespace = define(4089, 4090, "regnamespace", "", sqlvalue.Integer, Numbers, 4)
 
 	// These are arrays that begin at 0, and are written as 1 2 3.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
@@ -52,7 +53,7 @@ func (l library) addNames() {
 		return when(a[0] != nil, m.formatType(a.number(0), a[1])), nil
 	})
 	l["format_type"][0].Lax = true
-	for _, alias := range []*pgvalue.Type{pgvalue.Regclass, pgvalue.Regtype, pgvalue.Regnamespace, pgvalue.Regproc} {
+	for _, alias := range []*pgvalue.Type{pgvalue.Regclass, pgvalue.Regtype, pgvalue.Regnamespace, pgvalue.Regproc, pgvalue.Regrole} {
 		l.define("to_"+alias.Name+"(text) "+alias.Name, func(m *model, a arguments) (any, error) {
 			oid, err := m.lookup(alias, a.text(0))
 			if e, is := errors.AsType[*sqlvalue.Error](err); is && slices.Contains([]string{"3F000", "42P01", "42704", "42883"}, e.State) {
@@ -80,6 +81,7 @@ func (l library) addDefinitions() {
 	l.define("pg_get_viewdef(oid bool|int4?) text", view)
 	l.define("pg_get_viewdef(text bool?) text", byName(view))
 	l.define("pg_get_serial_sequence(text text) text", byName(serialSequence))
+	l.define("pg_sequence_last_value(regclass) int8", lastValue)
 	l.define("pg_get_function_arguments|pg_get_function_identity_arguments(oid) text", about(func(_ *model, p *procedure, _ arguments) any { return p.arguments() }))
 	l.define("pg_get_functiondef(oid) text", about(func(_ *model, p *procedure, _ arguments) any { return p.definition() }))
 	l.define("pg_get_ruledef(oid bool?) text", func(*model, arguments) (any, error) { return nil, pgvalue.Unsupported("pg_get_ruledef") })
@@ -123,6 +125,15 @@ func serialSequence(m *model, a arguments) (any, error) {
 	return nil, nil
 }
 
+func lastValue(m *model, a arguments) (any, error) {
+	r, is := m.objects[a.number(0)].(*relation)
+	if !is || r.sequence == nil {
+		return nil, pgvalue.Errorf("42809", "%s is not a sequence", m.nameOf(pgvalue.Regclass, a.number(0)))
+	}
+	last, called, err := m.host.Sequences().State(r.space.Name, r.sequence)
+	return when(called, last), err
+}
+
 // addAbsent adds the functions on things that a ledger does not have or does not measure.
 func (l library) addAbsent() {
 	for signature, result := range map[string]any{
@@ -152,6 +163,13 @@ func (l library) addAbsent() {
 func (l library) addHelpers() {
 	l.define("parse_ident(text bool?) _text", parseIdent)
 	l.define("pg_size_pretty(int8) text", func(_ *model, a arguments) (any, error) { return prettySize(a.number(0)), nil })
+	l.define("pg_size_pretty(numeric) text", func(_ *model, a arguments) (any, error) {
+		bytes, err := strconv.ParseInt(sqlvalue.CellText(a[0]), 10, 64)
+		if err != nil {
+			return nil, pgvalue.Unsupported("pg_size_pretty of a number that is no bigint")
+		}
+		return prettySize(bytes), nil
+	})
 	l.define("pg_get_keywords() word:text catcode:char barelabel:bool catdesc:text baredesc:text", func(*model, arguments) (any, error) { return pgvalue.Rows(keywords()) })
 	l.define("pg_options_to_table(_text) option_name:text option_value:text", func(_ *model, a arguments) (any, error) {
 		return eachElement(pgvalue.Text.Array, a.text(0), func(_ int, option any) [][]any {

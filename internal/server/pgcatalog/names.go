@@ -92,6 +92,10 @@ func (m *model) nameOf(alias *pgvalue.Type, oid int64) string {
 		if s, is := x.(*namespace); is {
 			name = quote(s.Name)
 		}
+	case pgvalue.Regrole:
+		if role, exists := m.roles()[oid]; exists {
+			name = quote(role)
+		}
 	case pgvalue.Regtype:
 		name = m.typeName(oid)
 	default:
@@ -173,15 +177,19 @@ func parseIdent(_ *model, a arguments) (any, error) {
 }
 
 // splitName reads a name that may have a schema.
-func splitName(text string) (schema, name string, err error) {
+func (m *model) splitName(text string) (schema, name string, err error) {
 	parts := slicesx.Map(dottedName().FindStringSubmatch(text), unquote)
 	if len(parts) == 0 {
-		return "", "", pgvalue.Errorf("42602", "invalid name syntax")
+		return "", "", errNameSyntax
 	} else if parts[1] != "" {
-		return "", "", pgvalue.Unsupported("a name with a database")
+		if databases, err := m.host.Databases(); err != nil || databases[0] != parts[1] {
+			return "", "", cmp.Or(err, pgvalue.Unsupported("a reference to another database"))
+		}
 	}
 	return parts[2], parts[3], nil
 }
+
+var errNameSyntax = pgvalue.Errorf("42602", "invalid name syntax")
 
 func errNoSchema(name string) error { return pgvalue.Errorf("3F000", "schema %q does not exist", name) }
 
@@ -191,11 +199,15 @@ func (m *model) lookup(alias *pgvalue.Type, text string) (int64, error) {
 	} else if alias == pgvalue.Regtype {
 		return m.lookupType(text)
 	}
-	switch schema, name, err := splitName(text); {
+	switch schema, name, err := m.splitName(text); {
 	case err != nil:
 		return 0, err
+	case schema != "" && (alias == pgvalue.Regrole || alias == pgvalue.Regnamespace):
+		return 0, errNameSyntax
+	case alias == pgvalue.Regrole:
+		return m.role(name)
 	case alias == pgvalue.Regnamespace:
-		if s := m.space(name); s != nil && schema == "" {
+		if s := m.space(name); s != nil {
 			return s.oid, nil
 		}
 		return 0, errNoSchema(name)

@@ -47,7 +47,7 @@ func (m *model) role(v any) (int64, error) {
 			return oid, nil
 		}
 	}
-	if name, is := v.(string); is && name != "" && name != "public" {
+	if name, is := v.(string); is && name != "public" {
 		return 0, pgvalue.Errorf("42704", "role %q does not exist", name)
 	}
 	return 0, nil

@@ -59,7 +59,7 @@ func (m *model) references(s *namespace, query string) (list []reference) {
 		case *ast.FuncCall:
 			if _, function := pgsql.Qualified(n.Funcname); function == "nextval" && len(n.Args) == 1 {
 				text := cmp.Or(n.Args[0].GetTypeCast().GetArg(), n.Args[0]).GetAConst()
-				if schema, name, err := splitName(text.GetSval().GetSval()); err == nil && query[text.Location] == '\'' {
+				if schema, name, err := m.splitName(text.GetSval().GetSval()); err == nil && query[text.Location] == '\'' {
 					relation(schema, name, text.Location+1)
 				}
 			}

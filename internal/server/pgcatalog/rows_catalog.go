@@ -247,11 +247,13 @@ func (m *model) pgTables(add emit) {
 	}
 }
 
-// pgStatUserTables leaves the counters NULL.
-func (m *model) pgStatUserTables(add emit) {
-	for _, r := range m.ofKind("r") {
-		if !r.isSystem() {
-			add(row{"relid": r.oid, "schemaname": r.space.Name, "relname": r.name})
+// statistics lists the relations of a kind, and leaves their counters NULL.
+func statistics(kind string, withSystem bool) func(*model, emit) {
+	return func(m *model, add emit) {
+		for _, r := range m.ofKind(kind) {
+			if table := cmp.Or(r.of, r); withSystem || !r.isSystem() {
+				add(row{"relid": table.oid, "schemaname": r.space.Name, "relname": table.name, "indexrelid": r.oid, "indexrelname": r.name})
+			}
 		}
 	}
 }

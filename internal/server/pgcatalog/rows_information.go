@@ -228,6 +228,16 @@ func (m *model) tablePrivileges(add emit) {
 	}
 }
 
+func (m *model) columnPrivileges(add emit) {
+	for _, r := range m.ofKind("r", "v") {
+		for _, c := range r.columns {
+			for _, code := range "arwx" {
+				add(m.tableNames(r), ownerMay(privileges[code]), row{"column_name": c.Name})
+			}
+		}
+	}
+}
+
 func (m *model) routinePrivileges(add emit) {
 	for _, p := range m.procedures {
 		add(m.specificNames(p), m.names("routine", p.space.Name, p.name), ownerMay("EXECUTE"))

@@ -54,12 +54,12 @@ func (m *model) pgSettings(add emit) error {
 func (m *model) pgSequences(add emit) error {
 	for _, r := range m.ofKind("S") {
 		q := r.sequence
-		last, called, err := m.host.Sequences().State(r.space.Name, q)
+		last, err := lastValue(m, arguments{r.oid})
 		if err != nil {
 			return err
 		}
 		add(row{"schemaname": r.space.Name, "sequencename": q.Name, "sequenceowner": owner, "data_type": q.Type.OID, "start_value": q.Start, "min_value": q.Min,
-			"max_value": q.Max, "increment_by": q.Increment, "cycle": q.Cycle, "cache_size": 1, "last_value": when(called, last)})
+			"max_value": q.Max, "increment_by": q.Increment, "cycle": q.Cycle, "cache_size": 1, "last_value": last})
 	}
 	return nil
 }

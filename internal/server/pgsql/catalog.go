@@ -94,6 +94,8 @@ func ColumnOf(c sqltype.Column) Column {
 func Input(c Catalog, t pgvalue.Sized, text string) (any, error) {
 	if t.IsAlias() && (text == "" || strings.Trim(text, "0123456789") != "") {
 		return c.Lookup(t.Type, text)
+	} else if t.Elem != nil && t.Elem.IsAlias() {
+		return mapArray(text, pgvalue.Text, t.Elem, func(v any) (any, error) { return c.Lookup(t.Elem, v.(string)) })
 	}
 	return t.Input(text, c.Zone())
 }
@@ -103,9 +105,23 @@ func Output(c Catalog, t pgvalue.Sized, v any) (string, error) {
 	if oid, is := v.(int64); is && t.IsAlias() {
 		return c.NameOf(t.Type, oid)
 	} else if t.Elem != nil && t.Elem.IsAlias() {
-		return "", pgvalue.Unsupported("the text of a %s", t.SQL)
+		return mapArray(v.(string), t.Elem, pgvalue.Text, func(v any) (any, error) { return c.NameOf(t.Elem, v.(int64)) })
 	}
 	return t.Output(v, c.Zone())
+}
+
+// mapArray converts the elements of an array other than NULL.
+func mapArray(array string, from, to *pgvalue.Type, convert func(any) (any, error)) (string, error) {
+	cells, err := from.Array.Elements(array)
+	for i, v := range cells {
+		if v != nil && err == nil {
+			cells[i], err = convert(v)
+		}
+	}
+	if err != nil {
+		return "", err
+	}
+	return pgvalue.ArrayOf(to, cells)
 }
 
 // Quote writes a name so that both SQLite and PostgreSQL read it.

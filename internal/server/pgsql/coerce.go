@@ -52,9 +52,9 @@ func (t *translator) convert(e *expr, to pgvalue.Sized, explicit bool) *expr {
 	switch {
 	case e.Is(to.Type) && (!to.Limited || e.Sized == to):
 		return e
-	case (e.IsAlias() || zoned) && to.Category == pgvalue.Strings:
+	case (cmp.Or(e.Elem, e.Type).IsAlias() || zoned) && to.Category == pgvalue.Strings:
 		return t.convert(t.inSession(pgvalue.Text, e, func(v any) (any, error) { return Output(t.catalog, e.Sized, v) }), to, explicit)
-	case (to.IsAlias() || zoned) && e.Category == pgvalue.Strings:
+	case (cmp.Or(to.Elem, to.Type).IsAlias() || zoned) && e.Category == pgvalue.Strings:
 		return t.inSession(to.Type, e, func(v any) (any, error) { return Input(t.catalog, to, v.(string)) })
 	case zoned:
 		return t.convert(t.changeZone(e), to, explicit)
@@ -74,8 +74,15 @@ func (t *translator) cast(e *expr, to pgvalue.Sized) *expr {
 	if !converts(scalar(e).Type, to.Type, sqlvalue.Explicit) {
 		panic(errorf("42846", "cannot cast type %s to %s", e.SQL, to.SQL))
 	}
-	return t.convert(e, to, true)
+	result := t.convert(e, to, true)
+	if form := widenings[to.Type]; t.stored != "" && form != "" && result.sql == e.sql && e.Type != to.Type && !e.constant {
+		return t.node(to, fmt.Sprintf(form, e.sql), e)
+	}
+	return result
 }
+
+// widenings has casts that change no value. A contract keeps them, because the operator around one depends on it when the definition is read back.
+var widenings = map[*pgvalue.Type]string{pgvalue.Int4: "pg_int4(%s)", pgvalue.Int8: "pg_int8(%s)", pgvalue.Float8: "%s::FLOAT8"}
 
 // intervalUnits has the fields that can follow a whole number, as in INTERVAL '3' DAY, by their modifiers.
 var intervalUnits = map[int32]string{1 << 1: "months", 1 << 2: "years", 1 << 3: "days", 1 << 10: "hours", 1 << 11: "minutes", 1 << 12: "seconds"}

@@ -17,12 +17,15 @@ import (
 func Deparse(c Catalog, n *ast.Node, row *Relation, into *Column, pretty bool) (sql string, err error) {
 	err = run(c, func(t *translator) {
 		d := deparser{t, &scope{clause: "definitions", bare: true}, pretty}
-		t.stored = d.in.clause
+		t.stored, t.budget = d.in.clause, maxDeparsed
 		d.in.add(t.rangeOf(row, nil, d.in))
 		sql = d.assigned(n, into)
 	})
 	return sql, err
 }
+
+// maxDeparsed is the budget of Deparse, which translates each part once for every part around it.
+const maxDeparsed = 256 << 10
 
 type deparser struct {
 	t      *translator
@@ -267,6 +270,9 @@ func (d deparser) operation(n *ast.A_Expr) phrase {
 		}
 	case ast.A_Expr_Kind_AEXPR_OP_ANY, ast.A_Expr_Kind_AEXPR_OP_ALL:
 		return d.overArray(op, n.Kind == ast.A_Expr_Kind_AEXPR_OP_ALL, left, d.phrase(n.Rexpr))
+	case ast.A_Expr_Kind_AEXPR_DISTINCT:
+		args := d.arguments(op, left, d.phrase(n.Rexpr))
+		return d.compound(bindsOperator, args[0].inside(bindsAtom)+" IS DISTINCT FROM "+args[1].inside(bindsAtom))
 	case ast.A_Expr_Kind_AEXPR_NULLIF:
 		return atom("NULLIF(" + commas(texts(d.arguments(op, left, d.phrase(n.Rexpr)))) + ")")
 	}

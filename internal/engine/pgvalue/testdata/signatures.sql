@@ -2,7 +2,7 @@
 WITH base AS (
 	SELECT * FROM pg_type WHERE typname = ANY (string_to_array(
 		'bool bytea char name int8 int2 int4 text oid json float4 float8 bpchar varchar date time timestamp timestamptz interval numeric uuid jsonb '
-		'regproc regclass regtype regnamespace int2vector oidvector void record any anyelement anynonarray anyarray '
+		'regproc regclass regtype regnamespace regrole int2vector oidvector void record any anyelement anynonarray anyarray '
 		'anycompatible anycompatiblenonarray anycompatiblearray', ' '))
 ), ours AS (
 	SELECT oid, replace(regexp_replace(typname, 'compatible$', 'element'), 'compatible', '') AS name FROM base

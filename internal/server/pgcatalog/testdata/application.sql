@@ -18,6 +18,7 @@ CREATE TABLE post (
   price numeric(8, 2) DEFAULT 0.50 CHECK (price >= 0),
   twice numeric(9, 2) GENERATED ALWAYS AS (price * 2) STORED,
   draft boolean NOT NULL DEFAULT false,
+  CONSTRAINT wide CHECK (author_id::bigint * author_id IS DISTINCT FROM 0),
   UNIQUE (author_id, title)
 );
 ALTER TABLE post ADD CONSTRAINT written_by FOREIGN KEY (author_id) REFERENCES author (id) ON UPDATE CASCADE DEFERRABLE INITIALLY DEFERRED;
