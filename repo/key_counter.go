@@ -1,6 +1,8 @@
 package repo
 
 import (
+	"cmp"
+
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/keyrange"
@@ -14,19 +16,42 @@ type KeyCounter struct {
 	of     sqlcontract.Sequence
 }
 
+// MayWriteRows fails unless an account may write the rows of a contract on a branch with SQL, or propose that.
+func (r *Repository) MayWriteRows(branch string, who objectstore.Account, contract string) error {
+	s, _, err := r.writerOn(branch, who)
+	if err != nil {
+		return err
+	}
+	q := sqlcontract.Request{Kind: sqlcontract.KindCall, Contract: contract, Action: ";", Account: who}
+	owner, err := r.ledger.ProposedTo(s.state, q)
+	if err = cmp.Or(err, s.markProposal(&q)); err != nil {
+		return err
+	}
+	c, _ := r.ledger.Engine().ContractAt(s.state, contract) // an open transaction may be creating it
+	if owner != q.ProposedTo || c != nil && !c.OwnerMay("WRITE") {
+		return fault.New(fault.PermissionDenied, "", "%s may not write the rows of %s", who, contract)
+	}
+	return nil
+}
+
 // KeyCounter returns a counter for an account that may write the branch. The caller checks its right to the contract.
-func (r *Repository) KeyCounter(branch string, who objectstore.Account, of sqlcontract.Sequence) (k KeyCounter, err error) {
-	s := signer{r: r, identity: identity{account: who}}
+func (r *Repository) KeyCounter(branch string, who objectstore.Account, of sqlcontract.Sequence) (KeyCounter, error) {
+	_, w, err := r.writerOn(branch, who)
+	return KeyCounter{r, w, of}, err
+}
+
+func (r *Repository) writerOn(branch string, who objectstore.Account) (s signer, w keyrange.Writer, err error) {
+	s = signer{r: r, identity: identity{account: who}}
 	if s.record, err = r.ledger.Record(branch); err != nil {
-		return k, err
+		return s, w, err
 	} else if s.state, err = r.ledger.HeadState(s.record.ID); err != nil {
-		return k, err
+		return s, w, err
 	}
 	w, may, err := s.keyWriter(sqlcontract.Request{Account: who})
 	if err == nil && !may {
-		err = fault.New(fault.CallerNotAllowed, "", "%s cannot reserve keys on branch %s here", who, s.record.Name)
+		err = fault.New(fault.PermissionDenied, "", "%s may not write branch %s here", who, s.record.Name)
 	}
-	return KeyCounter{r, w, of}, err
+	return s, w, err
 }
 
 // Next takes a key.

@@ -39,6 +39,7 @@ type Transaction struct {
 	open     part
 	unsigned string              // a query that no replay could check
 	last     sqlcontract.Receipt // of its last write
+	deferred bool
 }
 
 // begun is what all copies of a transaction share.
@@ -321,6 +322,9 @@ func (t *Transaction) Deployed() map[string]*sqlcontract.Contract {
 	}
 	return deployed
 }
+
+// HasDeferred reports whether a deferred foreign key was violated after one of the statements. A later one may have repaired that.
+func (t *Transaction) HasDeferred() bool { return t.deferred }
 
 // LastInsertID is [sqlcontract.Receipt.LastInsertID] for the last statement that has written.
 func (t *Transaction) LastInsertID() (key int64, ok bool) { return t.last.LastInsertID() }

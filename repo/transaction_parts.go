@@ -154,7 +154,7 @@ func (t *Transaction) run(ctx context.Context, r *Repository, step sqlcontract.I
 			t.used = append(t.used, name)
 		}
 	}
-	t.log = e.Log
+	t.log, t.deferred = e.Log, t.deferred || e.Deferred
 	return e, nil
 }
 

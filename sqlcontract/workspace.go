@@ -95,12 +95,16 @@ func (w *Workspace) flush() error {
 	if err != nil {
 		return errors.Join(err, w.rollback())
 	}
-	if w.session = nil; slices.ContainsFunc(s.began, func(db *database) bool { return db.conn != nil && db.conn.DeferredFKs() }) {
+	if w.session = nil; s.violatesDeferred() {
 		err, w.tree.state = s.Rollback(), state // SQLite would not commit, so the next use writes the rows again
 		return err
 	}
 	s.sealed = &Sealed{state: state}
 	return s.Commit()
+}
+
+func (s *Session) violatesDeferred() bool {
+	return slices.ContainsFunc(s.began, func(db *database) bool { return db.conn != nil && db.conn.DeferredFKs() })
 }
 
 func (w *Workspace) catalog() catalog { return catalog{engine: w.tree.engine, state: w.tree.state} }
@@ -149,14 +153,15 @@ type Input struct {
 
 // Effect is the result of a Input.
 type Effect struct {
-	Receipt Receipt
-	Answer  Answer
-	Log     rowset.Log // with its changes
-	Draws   *Draws
-	Used    []string // the contracts that it has used
-	Size    int      // of its changes, see rowset.Change.Size
-	Gas     uint64   // with the work that no receipt counts
-	NoRows  string   // why its changes cannot be signed as row changes, or ""
+	Receipt  Receipt
+	Answer   Answer
+	Log      rowset.Log // with its changes
+	Draws    *Draws
+	Used     []string // the contracts that it has used
+	Size     int      // of its changes, see rowset.Change.Size
+	Gas      uint64   // with the work that no receipt counts
+	NoRows   string   // why its changes cannot be signed as row changes, or ""
+	Deferred bool     // it leaves a deferred foreign key violated
 }
 
 // flushRows is the number of changed rows from which the state map, which is more compact, takes them.
@@ -196,7 +201,7 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 		s.lay(row)
 		w.log, e.Size = w.log.With(rowset.Change(row)), e.Size+rowset.Change(row).Size()
 	}
-	if e.Log = w.log; step.Kind == KindDeploy || len(s.laid) > flushRows {
+	if e.Log, e.Deferred = w.log, s.violatesDeferred(); step.Kind == KindDeploy || len(s.laid) > flushRows {
 		w.rewritten, err = adhoc.Cache{}, w.flush()
 	}
 	return e, err

@@ -22,6 +22,7 @@ import (
 type ddl struct {
 	Host
 	cascade bool // the statement, or its current action, drops what depends on an object
+	locked  []string
 }
 
 type failure struct{ error }
@@ -179,9 +180,20 @@ func (d *ddl) deployed(name string) *Schema {
 	return slicesx.Find(must(d.Schemas()), func(s *Schema) bool { return s.Name == name })
 }
 
+// lock keeps other transactions from changing a schema, so that the statement is checked against the version that it changes. It reports whether it had to.
+func (d *ddl) lock(schema string) bool {
+	if slices.Contains(d.locked, schema) || d.MayWrite(schema) != nil {
+		return false
+	}
+	check(d.Lock(schema))
+	d.locked = append(d.locked, schema)
+	return true
+}
+
 // schema returns a schema, or for "" the one in which CREATE works.
 func (d *ddl) schema(name string) *Schema {
 	first := cmp.Or(d.Path()...)
+	d.lock(cmp.Or(name, first))
 	switch s := d.deployed(cmp.Or(name, first)); {
 	case s != nil:
 		refuseIf(s.Contract.Plain() != nil, "changing the schema of a plain database")
@@ -215,7 +227,9 @@ func (d *ddl) creating(n *ast.RangeVar, conditional bool) *Schema {
 func (d *ddl) find(n *ast.RangeVar) *Schema {
 	refuseIf(n.Catalogname != "", "a name with a database")
 	for _, s := range d.searched(n.Schemaname) {
-		if s.hasRelation(n.Relname) {
+		if has := s.hasRelation(n.Relname); has && d.lock(s.Name) {
+			return d.find(n)
+		} else if has {
 			return s
 		}
 	}

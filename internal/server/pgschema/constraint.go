@@ -2,7 +2,6 @@ package pgschema
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -221,64 +220,4 @@ func (d *ddl) alterConstraint(t *Table, n *ast.ATAlterConstraint) {
 	k.Deferrable, k.Deferred = n.Deferrable, n.Initdeferred
 	k.body = k.referenceSQL(t, d.schema(t.Schema).Table(k.Parent))
 	d.redeclare(t, k, k.declaration)
-}
-
-// setConstraints checks deferred foreign keys now. It cannot change when later statements are checked.
-func (d *ddl) setConstraints(n *ast.ConstraintsSetStmt) {
-	if n.Constraints == nil {
-		for _, s := range must(d.Schemas()) {
-			d.setTiming(s, n.Deferred, func(k *Constraint) bool { return k.Deferrable })
-		}
-	}
-	for _, item := range n.Constraints {
-		name := item.GetRangeVar()
-		if !slices.ContainsFunc(d.searched(name.Schemaname), func(s *Schema) bool {
-			return d.setTiming(s, n.Deferred, func(k *Constraint) bool { return k.Name == name.Relname })
-		}) {
-			panic(errorf("42704", "constraint %q does not exist", name.Relname))
-		}
-	}
-}
-
-// maxProbes is how many foreign keys one query checks.
-const maxProbes = 100
-
-// setTiming is setConstraints for some constraints of a schema, and reports whether there are any.
-func (d *ddl) setTiming(s *Schema, deferred bool, chosen func(*Constraint) bool) (found bool) {
-	var probes []string
-	var violations []failure
-	writable := d.MayWrite(s.Name) == nil // otherwise the timing does not matter
-	for _, t := range s.Tables {
-		for _, k := range t.Constraints {
-			if !chosen(&k) {
-				continue
-			}
-			switch found = true; {
-			case deferred && !k.Deferrable:
-				panic(errorf("42809", "constraint %q is not deferrable", k.Name))
-			case deferred:
-				refuseIf(writable && !k.Deferred, "deferring a constraint that is INITIALLY IMMEDIATE")
-			case writable && k.Deferred:
-				probes = append(probes, fmt.Sprintf("WHEN EXISTS (%s) THEN %d", k.dangling(t, s.Table(k.Parent)), len(probes)))
-				violations = append(violations, k.violation(t))
-			}
-		}
-	}
-	for some := range slices.Chunk(probes, maxProbes) {
-		if i, broken := d.run("SELECT CASE " + strings.Join(some, " ") + " END")[0][0].(int64); broken {
-			panic(violations[i])
-		}
-	}
-	return found
-}
-
-// dangling returns a query for the rows that break a foreign key.
-func (k Constraint) dangling(t, parent *Table) string {
-	var present, equal []string
-	for i, name := range k.Columns {
-		column := "c." + columnSQL(t.column(name))
-		present, equal = append(present, column+" IS NOT NULL"), append(equal, "p."+columnSQL(parent.column(k.ParentColumns[i]))+" = "+column)
-	}
-	return fmt.Sprintf("SELECT 1 FROM %s AS c WHERE %s AND NOT EXISTS (SELECT 1 FROM %s AS p WHERE %s)",
-		t.path(), strings.Join(present, " AND "), parent.path(), strings.Join(equal, " AND "))
 }

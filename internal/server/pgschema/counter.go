@@ -154,13 +154,14 @@ func positionOf(h Host, q *Sequence) (at position, err error) {
 	return at, err
 }
 
+// mayMove checks the right to a sequence. No transaction does, because counters are outside of them.
+func mayMove(h Host, q *Sequence) error {
+	r, revision, account := h.Branch()
+	return cmp.Or(h.MayWrite(q.schema), r.MayWriteRows(revision, account, q.schema))
+}
+
 // move sets the position of a sequence, but does not store it.
 func move(h Host, q *Sequence, to position, isNew bool) (undo func(), err error) {
-	if !isNew {
-		if err := h.MayWrite(q.schema); err != nil {
-			return nil, err
-		}
-	}
 	if q.keys != nil {
 		return moveKeys(h, q, to, isNew)
 	}

@@ -3,6 +3,7 @@ package pgschema
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/sqlc-dev/oliphant/ast"
 
@@ -34,12 +35,15 @@ func (d *ddl) dropRelations(n *ast.DropStmt) {
 	var tables []*Table
 	for _, item := range n.Objects {
 		name := rangeVar(item.GetList().Items)
-		if n.RemoveType == ast.ObjectType_OBJECT_INDEX && d.find(name) == nil {
-			d.skip(n.MissingOk, errorf("42704", "index %q does not exist", name.Relname))
-			continue
-		}
-		s := d.existing(name, n.MissingOk)
+		s := d.find(name)
 		if s == nil {
+			state := "42P01"
+			if name.Schemaname != "" && name.Schemaname != "public" && d.deployed(name.Schemaname) == nil {
+				state = "3F000"
+			} else if n.RemoveType == ast.ObjectType_OBJECT_INDEX {
+				state = "42704"
+			}
+			d.skip(n.MissingOk, errorf(state, "%s %q does not exist", strings.ToLower(keyword(n.RemoveType)), name.Relname))
 			continue
 		}
 		switch s.expect(name.Relname, n.RemoveType); n.RemoveType {

@@ -22,7 +22,9 @@ import (
 func (d *ddl) enum(names []*ast.Node, conditional bool) *pgvalue.Type {
 	schema, name := pgsql.Qualified(names)
 	e := d.Enum(schema, name)
-	if e == nil {
+	if e != nil && d.lock(e.Schema) {
+		return d.enum(names, conditional)
+	} else if e == nil {
 		refuseIf(pgvalue.HasType(name) || d.find(rangeVar(names)) != nil, "changing a type that is no enum")
 		d.skip(conditional, errorf("42704", "type %q does not exist", name))
 	}

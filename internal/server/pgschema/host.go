@@ -26,6 +26,11 @@ type Host interface {
 	Validate() error
 	// OnRollback registers a function that runs if the statement is undone, also with its transaction.
 	OnRollback(undo func())
+	// Lock waits until no other transaction writes a contract.
+	Lock(contract string) error
+	// Timing returns the same value until the transaction ends. HasDeferred is [repo.Transaction.HasDeferred].
+	Timing() *Timing
+	HasDeferred() bool
 	// Counters returns the same value for all sessions of a server.
 	Counters() *Counters
 }

@@ -72,7 +72,18 @@ func (d declaration) renamed(as declaration) declaration {
 	return declaration{as.stored, d.body, d.notes.With(sqltext.NameNote, as.notes[sqltext.NameNote])}
 }
 
-func (d declaration) name() string { return cmp.Or(d.notes[sqltext.NameNote], d.stored) }
+// name returns the name for clients. A note does not count after somebody has given the object an unrelated name in the source.
+func (d declaration) name() string {
+	noted := d.notes[sqltext.NameNote]
+	if noted == "" {
+		return d.stored
+	}
+	stem := strings.TrimLeft(strings.TrimRight(d.stored, "_0123456789"), "_")
+	if !strings.HasPrefix(strings.TrimLeft(foreignLetters().ReplaceAllString(noted, "_"), "_"), stem) {
+		return d.stored
+	}
+	return noted
+}
 
 func (s *Schema) declare(name string) declaration {
 	return declare(name, reservedRelation(), func(stored string) bool {

@@ -98,7 +98,7 @@ func (s *Sequences) use(oid int64) (u *use, err error) {
 	u = &use{}
 	if u.Sequence, err = sequenceWithOID(s.schemas, oid); err != nil {
 		return nil, err
-	} else if err = s.host.MayWrite(u.schema); err != nil {
+	} else if err = mayMove(s.host, u.Sequence); err != nil {
 		return nil, err
 	}
 	if u.keys != nil {

@@ -143,12 +143,12 @@ func (s *Schema) readTable(o object, stored *sqlcontract.Table) *Table {
 		if exact, ok := s.notedType(notes[sqltext.TypeNote]); ok && exact.Kind == c.Type.Kind {
 			c.Type = exact
 		}
-		if c.Name, c.Hidden = cmp.Or(notes[sqltext.NameNote], x.Name), notes[sqltext.HiddenNote] != ""; c.Hidden {
+		keys, generates := sqlcontract.SequenceOf(s.Contract, stored, i)
+		if c.Name, c.Hidden = (declaration{stored: x.Name, notes: notes}).name(), generates && notes[sqltext.HiddenNote] != ""; c.Hidden {
 			c.Name = hiddenKey
 		}
 		c.Stored, c.NotNull, c.Generated = unless(x.Name, c.Name), stored.Columns[i].NotNull, x.Generated
-		if keys, is := sqlcontract.SequenceOf(s.Contract, stored, i); is {
-			c.Identity = true
+		if c.Identity = generates; generates {
 			s.readKeys(t, c, notes, keys)
 		}
 		t.readComment(c.Name, notes)
@@ -315,14 +315,14 @@ func (s *Schema) readView(o object) *Table {
 	if o.Op(as, "(") {
 		as = sqltext.Closing(o.Source, as) + 1
 	}
-	t.View, t.Query = true, o.notes[sqltext.QueryNote]
+	t.View, t.Query, t.OnlyUTC = true, o.notes[sqltext.QueryNote], o.notes[sqltext.ZoneNote] != ""
 	stored, noted := o.names(0), notedColumn().FindAllStringSubmatch(o.notes[sqltext.ColumnsNote], -1)
 	for i, m := range noted[:min(len(noted), len(stored))] {
 		if typ, ok := s.notedType(m[2]); ok {
 			t.Columns = append(t.Columns, pgsql.Column{Name: unquote(m[1]), Stored: unless(stored[i], unquote(m[1])), Type: typ})
 		}
 	}
-	if _, err := parseQuery(t.Query); err == nil && len(t.Columns) == len(stored) {
+	if _, err := parseQuery(t.Query); err == nil && t.Columns != nil && len(t.Columns) == len(stored) {
 		return t
 	}
 	d, _ := sqltype.Describe("SELECT * FROM "+quote(o.stored), nil, ownTables{s.Contract}) // it has what could be inferred

@@ -268,6 +268,7 @@ func (d *ddl) startSequence(q *Sequence, at position) {
 
 // restart moves a sequence. Unlike setval, it is undone with its transaction.
 func (d *ddl) restart(q *Sequence, at position, isNew bool) {
+	check(mayMove(d, q))
 	d.OnRollback(must(move(d, q, at, isNew)))
 	if q.row != nil && (!isNew || at != position{last: q.Start}) {
 		check(store(d, q, at, false))

@@ -36,7 +36,7 @@ func (d *ddl) createView(n *ast.ViewStmt) {
 }
 
 func (d *ddl) newView(s *Schema, as declaration, query *ast.Node, aliases []*ast.Node) *Table {
-	st, _ := forEveryZone(d, func(c pgsql.Catalog) (*pgsql.Statement, error) {
+	st, zoneMatters := forEveryZone(d, func(c pgsql.Catalog) (*pgsql.Statement, error) {
 		return pgsql.Translate(c, pgsql.Parsed{Node: query}, nil)
 	}, func(st *pgsql.Statement) string { return st.SQL })
 	refuseIf(st.UsesSession(), "a function that depends on the session or the machine in a view")
@@ -49,6 +49,9 @@ func (d *ddl) newView(s *Schema, as declaration, query *ast.Node, aliases []*ast
 	}
 	v.body = v.list(names) + " AS " + withoutSchemas(st.SQL)
 	v.notes = v.notes.With(sqltext.ColumnsNote, commas(noted)).With(sqltext.QueryNote, d.queryText(query, st.Columns, names))
+	if v.notes[sqltext.ZoneNote] = ""; zoneMatters {
+		v.notes[sqltext.ZoneNote] = "UTC"
+	}
 	return v
 }
 

@@ -116,6 +116,9 @@ func (s *session) run(q *query, cells []any) (a *pgclient.Result, written int, e
 	if err == nil && effects {
 		err = s.sequences.After()
 	}
+	if err == nil && t.Verb != "SELECT" {
+		err = s.batch.timing.Check(s)
+	}
 	return a, written, err
 }
 

@@ -22,6 +22,15 @@ func (s *session) Validate() error {
 	return s.client.SQL.Validate(s.client.Context(), s.client.Target())
 }
 
+func (s *session) Timing() *pgschema.Timing { return &s.batch.timing }
+
+func (s *session) HasDeferred() bool { return s.client.SQL.HasDeferred() }
+
+func (s *session) Lock(contract string) error {
+	s.names = nil
+	return s.client.SQL.Lock(s.client.Context(), s.client.Target(), contract)
+}
+
 func (s *session) MayWrite(contract string) error {
 	return s.client.SQL.MayWrite(s.client.Target(), contract)
 }

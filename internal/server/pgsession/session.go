@@ -59,6 +59,7 @@ type batch struct {
 	queried bool
 	several bool     // it has more than one statement
 	undo    []func() // see OnRollback
+	timing  pgschema.Timing
 }
 
 // Shared is what all sessions of a server have in common. The zero value is ready.

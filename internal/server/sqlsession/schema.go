@@ -66,6 +66,9 @@ func (s *Session) Validate(ctx context.Context, t Target) error {
 	return s.ApplySchema(ctx, t)
 }
 
+// HasDeferred is [repo.Transaction.HasDeferred] for the open transaction.
+func (s *Session) HasDeferred() bool { return s.tx != nil && s.tx.HasDeferred() }
+
 func hasEngine2(t Target) bool {
 	engine, _ := t.Repository.Ledger().CurrentEngine() // BEGIN has read it
 	return engine > 1
