@@ -16,6 +16,9 @@ type KeyCounter struct {
 	of     sqlcontract.Sequence
 }
 
+// KeyPosition is the state of a KeyCounter.
+type KeyPosition = keyrange.Setting
+
 // MayWriteRows fails unless an account may write the rows of a contract on a branch with SQL, or propose that.
 func (r *Repository) MayWriteRows(branch string, who objectstore.Account, contract string) error {
 	s, _, err := r.writerOn(branch, who)
@@ -65,35 +68,35 @@ func (k KeyCounter) Next() (int64, error) {
 
 // Set chooses the next key. Until the repository is closed or the branch gets another producer, the counter then ignores the keys of the rows. It does so only
 // for the producer of the branch on which the column was created; creates says that an open transaction is doing that. Elsewhere ok is false.
-func (k KeyCounter) Set(next int64, creates bool) (undo func(), ok bool, err error) {
-	return k.r.cursors.Set(k.writer, k.of, next, creates)
+func (k KeyCounter) Set(to KeyPosition, creates bool) (undo func(), ok bool, err error) {
+	return k.r.cursors.Set(k.writer, k.of, to, creates)
 }
 
 // Save stores the counter now. Otherwise the next block stores it.
 func (k KeyCounter) Save() error { return k.r.saveCursors() }
 
 // NextKey returns the key with which a copy of a revision can continue an identity column.
-func (r *Repository) NextKey(revision string, of sqlcontract.Sequence) (int64, error) {
+func (r *Repository) NextKey(revision string, of sqlcontract.Sequence) (at KeyPosition, err error) {
 	state, err := r.ledger.StateOf(revision)
 	if err != nil {
-		return 0, err
+		return at, err
 	}
 	directory, err := r.ledger.DD().Head()
 	if err != nil {
-		return 0, err
+		return at, err
 	}
-	next, exact := of.Start, false
+	at, exact := KeyPosition{Next: of.Start}, false
 	if record, err := r.ledger.Record(revision); err == nil { // other revisions have no counter
 		w := keyrange.Writer{Branch: record.ID, State: state}
 		if w.Epoch, err = epochOf(directory, record.ID); err != nil {
-			return 0, err
-		} else if next, exact, err = r.cursors.Position(w, of); exact || err != nil {
-			return next, err
+			return at, err
+		} else if at, exact, err = r.cursors.Position(w, of); exact || err != nil {
+			return at, err
 		}
 	}
-	highest, found, err := r.ledger.Engine().HighestKey(state, of, next, of.Max+1)
+	highest, found, err := r.ledger.Engine().HighestKey(state, of, at.Next, of.Max+1)
 	if found {
-		next = highest + 1
+		at = KeyPosition{Next: highest + 1, Called: true}
 	}
-	return next, err
+	return at, err
 }

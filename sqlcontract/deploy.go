@@ -345,7 +345,7 @@ func (db *database) mustBeEmpty(l *statetable.Layout) error {
 func (d *deploy) refused(err error) error {
 	var f *failure
 	if err = failureOf(err); errors.As(err, &f) {
-		return fail(fault.DeployBreaksConstraint, f.text)
+		return fail(fault.DeployBreaksConstraint, f.text).because(f.cause)
 	}
 	return err
 }

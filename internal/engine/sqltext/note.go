@@ -23,7 +23,7 @@ const (
 	HiddenNote   = "HIDDEN"   // on the key of a table that was declared without one
 	QueryNote    = "QUERY"    // a view in PostgreSQL's SQL
 	ColumnsNote  = "COLUMNS"  // the names and types of a view's columns, or the operator classes of an index
-	ZoneNote     = "ZONE"     // the time zone for which a view was translated, if its result depends on that
+	ZoneNote     = "ZONE"     // the time zone for which a view or a check was translated, if its result depends on that
 	MethodNote   = "METHOD"   // of an index
 	CommentNote  = "COMMENT"
 )

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sqlc-dev/oliphant/ast"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
@@ -194,15 +195,23 @@ func (d *ddl) changeType(t *Table, c *pgsql.Column, n *ast.ColumnDef) {
 			if q != nil && (q.Identity || q.keys != nil && largest[next.Type.Type] != 0) {
 				q.setType(next.Type.Type)
 			}
-			d.alterColumn(t, c, actions...)
+			if d.alterColumn(t, c, actions...); using != "" {
+				d.convertRows(t)
+			}
 		})
-		check(d.Validate())
 	}
 	if next.Type.Is(c.Type.Type) {
 		change()
 	} else {
 		d.retranslate(t, c.Name, change)
 	}
+}
+
+// convertRows deploys a conversion now, even for a table without rows, because only a deploy compiles it.
+func (d *ddl) convertRows(t *Table) {
+	_, _, err := d.Run("SELECT 1 FROM " + t.path() + " LIMIT 0")
+	refuseIf(fault.Is(err, fault.DeployDoesNotCompile), "a conversion that depends on the machine or on the order of rows")
+	check(err)
 }
 
 // conversion returns the USING clause that gives a column the values for its next type, or "" if they stay.
@@ -213,6 +222,8 @@ func (d *ddl) conversion(t *Table, c, next *pgsql.Column, using *ast.Node) strin
 	}
 	x := must(pgsql.TranslateExpression(d, using, place, &t.Relation, next))
 	refuseIf(x.Session, "a function that depends on the session or the machine in "+place)
+	refuseIf(slices.ContainsFunc(x.Columns, func(name string) bool { return slices.Contains(d.retyped, name) }), "USING with a column that the same statement converts")
+	d.retyped = append(d.retyped, c.Name)
 	from, to := c.Type, next.Type
 	if cast := using.GetTypeCast(); cast != nil && must(pgsql.TypeOf(d, cast.TypeName)) == to {
 		using = cast.Arg

@@ -23,6 +23,7 @@ type ddl struct {
 	Host
 	cascade bool // the statement, or its current action, drops what depends on an object
 	locked  []string
+	retyped []string // the columns whose types the statement has changed
 }
 
 type failure struct{ error }
@@ -148,11 +149,11 @@ func setNote(key, text string) string { return "SET " + sqltext.NoteClause(key, 
 
 // validate checks the stored rows now, and fails with broken if one does not fit.
 func (d *ddl) validate(broken failure) {
-	if err := d.Validate(); fault.Is(err, fault.DeployBreaksConstraint) {
+	err := d.Validate()
+	if _, ofValue := errors.AsType[*sqlvalue.Error](err); !ofValue && fault.Is(err, fault.DeployBreaksConstraint) {
 		panic(broken)
-	} else {
-		check(err)
 	}
+	check(err)
 }
 
 // run runs a query or write of dialect 2.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/pgsql"
 )
@@ -66,7 +67,8 @@ func (d *ddl) newConstraint(s *Schema, t *Table, n *ast.Constraint) (k Constrain
 func (d *ddl) newCheck(t *Table, n *ast.Node) Constraint {
 	const place = "check constraints"
 	x := d.translate(n, place, &t.Relation, condition()).replayed(place)
-	return Constraint{Kind: 'c', Columns: slices.Compact(x.Columns), declaration: declaration{body: "CHECK (" + x.SQL + ")"}}
+	notes := sqltext.Notes{sqltext.ZoneNote: zoneNote(x.zoneMatters)}
+	return Constraint{Kind: 'c', Columns: slices.Compact(x.Columns), declaration: declaration{body: "CHECK (" + x.SQL + ")", notes: notes}}
 }
 
 // list writes columns in parentheses.

@@ -146,8 +146,11 @@ func keyCounter(h Host, q *Sequence) (repo.KeyCounter, error) {
 func positionOf(h Host, q *Sequence) (at position, err error) {
 	if q.keys != nil {
 		r, revision, _ := h.Branch()
-		next, err := r.NextKey(revision, *q.keys)
-		return position{max(next-1, q.Start), next > q.Start}, err
+		key, err := r.NextKey(revision, *q.keys)
+		if key.Called {
+			return position{key.Next - 1, true}, err
+		}
+		return position{last: key.Next}, err
 	}
 	c, err := counterOf(h, q)
 	h.Counters().locked(func() { at = c.at })
@@ -183,7 +186,7 @@ func moveKeys(h Host, q *Sequence, to position, isNew bool) (undo func(), err er
 	if err != nil {
 		return nil, err
 	}
-	undo, ok, err := keys.Set(next, isNew)
+	undo, ok, err := keys.Set(repo.KeyPosition{Next: next, Called: to.called}, isNew)
 	if ok || err != nil {
 		return undo, err
 	} else if !isNew {

@@ -214,9 +214,20 @@ func (d *ddl) defaultOf(n *ast.Node, c *pgsql.Column) (sql, note string) {
 	if _, err := aergosql.NewSourceIn(2, "", sql); err != nil || x.Session {
 		return "", note
 	}
-	literal := cmp.Or(n.GetTypeCast().GetArg(), n).GetAConst().GetSval() != nil && c.Type.Category != pgvalue.Numbers
+	if cast := n.GetTypeCast(); cast != nil && must(pgsql.TypeOf(d, cast.TypeName)).Is(c.Type.Type) {
+		n = cast.Arg
+	}
+	literal := n.GetAConst().GetSval() != nil && c.Type.Category != pgvalue.Numbers
 	if x.Constant && (literal || note == constantText(x.Value, c.Type)) || note == sql {
 		return sql, ""
 	}
 	return sql, note
+}
+
+// zoneNote returns the note of a view or a check that forEveryZone has translated.
+func zoneNote(zoneMatters bool) string {
+	if zoneMatters {
+		return "UTC"
+	}
+	return ""
 }

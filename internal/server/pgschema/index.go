@@ -136,7 +136,8 @@ func (d *ddl) retranslate(t *Table, column string, change func()) {
 	change()
 	t = d.fresh(t)
 	for _, k := range checks {
-		k.body = d.newCheck(t, must(parseExpression(k.Check))).body
+		again := d.newCheck(t, must(parseExpression(k.Check)))
+		k.body, k.notes = again.body, k.notes.With(sqltext.ZoneNote, again.notes[sqltext.ZoneNote])
 		d.alterTable(t, k.add())
 		d.validate(k.violation(t))
 	}

@@ -232,6 +232,7 @@ func (t *Table) readConstraints(o object, tables map[string]*Table) {
 }
 
 func (t *Table) addConstraint(k Constraint) {
+	t.OnlyUTC = t.OnlyUTC || k.notes[sqltext.ZoneNote] != ""
 	if t.Constraints = append(t.Constraints, k); k.Kind == 'p' || k.Kind == 'u' {
 		keys := slicesx.Map(k.Columns, func(name string) IndexKey { return IndexKey{Column: name} })
 		t.Unique[k.Name], t.Indexes = k.Columns, append(t.Indexes, Index{Name: k.Name, Unique: true, Primary: k.Kind == 'p', Keys: keys, columns: k.Columns})

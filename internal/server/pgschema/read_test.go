@@ -44,7 +44,7 @@ func TestOf(t *testing.T) {
 	for source, want := range map[string]string{
 		`DIALECT 1; CREATE TABLE Item (sku TEXT NOT NULL PRIMARY KEY, n INTEGER DEFAULT 1 CHECK (n > 0), up TEXT REFERENCES item ON DELETE SET NULL);
 		CREATE INDEX few ON item (n DESC, lower(sku)) WHERE n < 5; CREATE VIEW v AS SELECT sku, n + 1 AS m FROM item;`: "item.sku text; item.n bigint 1; item.up text; " +
-			"item_pkey [sku]; item_n_check [n] n > 0; item_up_fkey [up] item sku SET NULL; few [n sku] n < 5; v.sku text; v.m bigint",
+			"item_pkey [sku]; item_n_check [n] n > 0; item_up_fkey [up] item sku SET NULL; few [n sku n] n < 5; v.sku text; v.m bigint",
 
 		`DIALECT 2; CREATE TABLE t (id SERIAL PRIMARY KEY, "At" DATE DEFAULT '2026-01-01', n DECIMAL(4,1), m DECIMAL AS (n * 2));`: "t.id bigint; " +
 			"t.At date '2026-01-01'::date; t.n numeric(4,1); t.m numeric n * 2; t_pkey [id]; t_id_seq 1",

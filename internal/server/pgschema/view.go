@@ -49,9 +49,7 @@ func (d *ddl) newView(s *Schema, as declaration, query *ast.Node, aliases []*ast
 	}
 	v.body = v.list(names) + " AS " + withoutSchemas(st.SQL)
 	v.notes = v.notes.With(sqltext.ColumnsNote, commas(noted)).With(sqltext.QueryNote, d.queryText(query, st.Columns, names))
-	if v.notes[sqltext.ZoneNote] = ""; zoneMatters {
-		v.notes[sqltext.ZoneNote] = "UTC"
-	}
+	v.notes[sqltext.ZoneNote] = zoneNote(zoneMatters)
 	return v
 }
 

@@ -40,7 +40,7 @@ type Relation struct {
 	Key          []string            // the columns of its primary key
 	Unique       map[string][]string // the columns of its primary key and UNIQUE constraints, by the constraint's name
 	View         bool
-	OnlyUTC      bool // it is a view whose result would differ in another time zone
+	OnlyUTC      bool // its query or one of its checks would differ in another time zone
 	Local        bool // it is in the session's own database, and not in the ledger
 }
 

@@ -47,7 +47,7 @@ func (t *translator) relation(n *ast.RangeVar) *Relation {
 	if r == nil {
 		panic(errorf("42P01", "relation %q does not exist", strings.TrimPrefix(n.Schemaname+"."+n.Relname, ".")))
 	}
-	refuseIf(r.OnlyUTC && t.catalog.Zone() != "", "a view that depends on the time zone, outside of UTC,")
+	refuseIf(r.View && r.OnlyUTC && t.catalog.Zone() != "", "a view that depends on the time zone, outside of UTC,")
 	t.Reads, t.ledger = append(t.Reads, r), t.ledger || !r.Local
 	return r
 }

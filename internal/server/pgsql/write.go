@@ -20,6 +20,7 @@ type target struct {
 func (t *translator) target(verb string, n *ast.RangeVar, with *ast.WithClause) target {
 	w := target{Relation: t.relation(n), in: &scope{}}
 	refuseIf(w.Local, "writing a system catalog")
+	refuseIf(w.OnlyUTC && verb != "DELETE" && t.catalog.Zone() != "", "a check that depends on the time zone, outside of UTC,")
 	t.Verb, w.own = verb, t.rangeOf(w.Relation, n.Alias, w.in)
 	w.with, w.in.outer = t.with(with, nil)
 	w.in.add(w.own)

@@ -10,6 +10,8 @@
 // and past the keys that rows have already. Every other writer counts up from a random round number in the middle part, and chooses
 // a new one when it sees a key of somebody else ahead.
 //
+// For a sequence of PostgreSQL, [Cursors.Set] lets the first writer count without regard to the rows.
+//
 // Cursors are local: no hash depends on them. If one is lost, the first writer continues after the highest stored key, and any other
 // chooses a new start. So they are kept in memory, and [Cursors.Save] adds them to a batch that is written anyway.
 package keyrange

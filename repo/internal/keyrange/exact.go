@@ -8,13 +8,20 @@ type exactness struct {
 	exact      bool
 	epoch      uint64 // of the writer that has set the cursor
 	undeployed bool   // an open transaction creates the sequence
+	chosen     int64  // the Next of a Setting that is not Called
+}
+
+// Setting is a position of the first writer.
+type Setting struct {
+	Next   int64
+	Called bool // the key before Next counts as given out
 }
 
 func (e exactness) isExact(w Writer) bool { return e.exact && e.epoch == w.Epoch }
 
 // Set chooses the next key of the first writer. Any other writer keeps its own part of the keys, and ok is false. creates says that an open transaction of
 // the writer creates the sequence.
-func (c *Cursors) Set(w Writer, s sqlcontract.Sequence, next int64, creates bool) (undo func(), ok bool, err error) {
+func (c *Cursors) Set(w Writer, s sqlcontract.Sequence, to Setting, creates bool) (undo func(), ok bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	at, err := c.load(w, s)
@@ -22,7 +29,10 @@ func (c *Cursors) Set(w Writer, s sqlcontract.Sequence, next int64, creates bool
 		return nil, false, err
 	}
 	key, before := indexKey(w.Branch, s.Name), cursor{position: at.position, exactness: at.exactness}
-	*at = cursor{position: position{Created: true, First: next}, exactness: exactness{true, w.Epoch, creates || at.undeployed}}
+	*at = cursor{position: position{Created: true, First: to.Next}, exactness: exactness{exact: true, epoch: w.Epoch, undeployed: creates || at.undeployed}}
+	if !to.Called {
+		at.chosen = to.Next
+	}
 	return func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -31,12 +41,12 @@ func (c *Cursors) Set(w Writer, s sqlcontract.Sequence, next int64, creates bool
 }
 
 // Position returns the next key as the first writer, and whether that holds whatever keys the rows have.
-func (c *Cursors) Position(w Writer, s sqlcontract.Sequence) (next int64, exact bool, err error) {
+func (c *Cursors) Position(w Writer, s sqlcontract.Sequence) (now Setting, exact bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	at, err := c.load(w, s)
 	if err != nil {
-		return 0, false, err
+		return now, false, err
 	}
-	return at.First, at.isExact(w), nil
+	return Setting{at.First, at.First > s.Start && at.First != at.chosen}, at.isExact(w), nil
 }

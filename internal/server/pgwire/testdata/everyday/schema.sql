@@ -19,6 +19,7 @@ INSERT INTO maker (name) VALUES ('a') ON CONFLICT DO NOTHING
 INSERT INTO maker (name) VALUES ('i') RETURNING id
 SELECT last_value, is_called FROM maker_id_seq
 ALTER SEQUENCE maker_id_seq RESTART WITH 50
+SELECT last_value, is_called FROM maker_id_seq
 INSERT INTO maker (name) VALUES ('j') RETURNING id
 BEGIN
 TRUNCATE maker RESTART IDENTITY
@@ -68,6 +69,7 @@ INSERT INTO part (qty) VALUES (7)
 INSERT INTO part (qty, ok) VALUES (7, true)
 SELECT id, note, ok, n, luck < 1, seen <= now() FROM part ORDER BY id
 ALTER TABLE part ADD CHECK (qty > 6)
+ALTER TABLE part ADD CHECK (1 / (qty - 5) >= 0)
 ALTER TABLE part ADD UNIQUE (ok)
 ALTER TABLE part ADD FOREIGN KEY (qty) REFERENCES maker
 ALTER TABLE part ADD CONSTRAINT part_check CHECK (true)
