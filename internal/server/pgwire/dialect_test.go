@@ -30,7 +30,7 @@ func last(c *pgx.Conn, messages ...string) (got string) {
 
 // TestTextsMeanTheSame holds that a statement means what it means to PostgreSQL, or is refused.
 func TestTextsMeanTheSame(t *testing.T) {
-	m := open(t)
+	m := openReleased(t)
 	m.exec("", "INSERT INTO note VALUES (1, 'a_b'), (2, 'axb'), (3, ''), (4, 'NULL'), (5, 'it'''), (6, '6'), (7, 'a, \"b\"')")
 	c := m.user("excel", "market")
 	const ids = "SELECT id FROM note WHERE "
@@ -85,7 +85,7 @@ func TestTextsMeanTheSame(t *testing.T) {
 
 // TestNoClauseIsIgnored holds that no write stays which the client has rolled back, or has forbidden itself.
 func TestNoClauseIsIgnored(t *testing.T) {
-	m := open(t)
+	m := openReleased(t)
 	c := m.user("excel", "market")
 	const write, count = "INSERT INTO sale SELECT count(*), 'tea' FROM sale", "SELECT count(*) FROM sale"
 	m.is(last(c, "BEGIN", "COMMIT AND CHAIN", write, "ROLLBACK", count), "0")

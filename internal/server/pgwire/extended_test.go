@@ -58,7 +58,7 @@ func TestAWriteRunsAtExecute(t *testing.T) {
 	t.Parallel()
 	m := open(t)
 	c, other := m.user("excel", "market"), m.user("excel", "market")
-	const items = "SELECT count(*), sum(stock) FROM item"
+	const items = "SELECT count(*), sum(stock)::bigint FROM item"
 	for _, sql := range []string{
 		"DELETE FROM item", "DELETE FROM item RETURNING sku", "CALL shop.sell('tea', 1)", "COPY (DELETE FROM item RETURNING sku) TO STDOUT",
 		"BEGIN READ ONLY", "SELECT set_config('default_transaction_read_only', 'on', false)",
@@ -72,8 +72,15 @@ func TestAWriteRunsAtExecute(t *testing.T) {
 	m.is(m.exchange(c, &parse{Query: "UPDATE item SET stock = stock + 1"}, &bind{}, &execute{}, &execute{}, syncs), "UPDATE 2, 55000")
 	m.is(m.exchange(c, &parse{Query: "DELETE FROM item WHERE sku = $1"}, &bind{}, &execute{}, syncs), "08P01")
 	m.is(one(other, items), "2 17")
+}
 
-	// Sync commits, and says if it cannot.
+// Sync commits, and says if it cannot. On engine 1 the other client does not wait for the batch.
+func TestSyncCommits(t *testing.T) {
+	t.Parallel()
+	m := openOn(t, 1)
+	c, other := m.user("excel", "market"), m.user("excel", "market")
+	const items = "SELECT count(*), sum(stock) FROM item"
+	m.exec("", "UPDATE item SET stock = stock + 1")
 	m.is(m.exchange(c, &parse{Query: "DELETE FROM item WHERE stock = 6"}, &bind{}, &execute{}, flushes), "DELETE 1")
 	m.is(last(other, items, "UPDATE item SET stock = 7 WHERE stock = 6"), "UPDATE 1")
 	m.is(m.exchange(c, syncs), "40001")
@@ -126,7 +133,7 @@ func TestAPreparedStatementKeepsItsColumns(t *testing.T) {
 	t.Parallel()
 	m := open(t)
 	c := m.user("excel", "market")
-	for sql, want := range map[string]string{"SELECT price * 1.5 FROM item WHERE sku = $1": "600", "SELECT max(price) AS p FROM item WHERE sku = $1": "400"} {
+	for sql, want := range map[string]string{"SELECT price * 1.5::float8 FROM item WHERE sku = $1": "600", "SELECT max(price) AS p FROM item WHERE sku = $1": "400"} {
 		if got := one(c, sql, "tea"); got != want {
 			t.Errorf("%s: got %q, want %q", sql, got, want)
 		}
@@ -149,7 +156,7 @@ func TestAPreparedStatementKeepsItsColumns(t *testing.T) {
 func TestEveryWordTakesEffect(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	m := open(t)
+	m := openReleased(t)
 	c := m.user("excel", "market")
 	const cursor = "DECLARE c CURSOR FOR SELECT sku FROM item ORDER BY sku; "
 	for sql, want := range map[string]string{

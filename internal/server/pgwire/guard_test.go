@@ -20,7 +20,11 @@ import (
 
 // TestFence has a reader of main try to learn of the branch secret, and to leave the catalog.
 func TestFence(t *testing.T) {
-	m := open(t)
+	t.Run("postgresql", func(t *testing.T) { testFence(t, open(t)) })
+	t.Run("sqlite", func(t *testing.T) { testFence(t, openReleased(t)) })
+}
+
+func testFence(t *testing.T, m *market) {
 	m.exec("secret", "INSERT INTO item (sku, price) VALUES ('hidden gold', 1)")
 	head, err := m.Ledger().Resolve("secret")
 	if err != nil {
@@ -50,13 +54,13 @@ func TestFence(t *testing.T) {
 		}
 		_, _ = c.Exec(ctx, "ROLLBACK")
 	}
-	m.is(one(m.user("excel", "market"), "SELECT count(*), sum(price) FROM item"), "2 490")
+	m.is(one(m.user("excel", "market"), "SELECT count(*), sum(price)::bigint FROM item"), "2 490")
 }
 
 // TestCatalogHasLimits asks the catalog for more than it may give.
 func TestCatalogHasLimits(t *testing.T) {
 	tier.Slow(t)
-	m := open(t)
+	m := openReleased(t)
 	c := m.user("view", "market")
 	m.is(one(c, "SELECT length(randomblob(1000000000)) FROM pg_class"), "0A000")
 	m.is(one(c, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT i, hex(zeroblob(1000)) FROM pg_class, n"), "54000")
@@ -168,14 +172,14 @@ func TestTransactionsKeepTheirWord(t *testing.T) {
 	m.is(do("UPDATE item SET stock = 1; UPDATE item SET price = 0"), "23514")
 	m.is(one(c, stock), "10")
 	m.is(do("BEGIN; UPDATE item SET stock = 8; SAVEPOINT a; UPDATE item SET stock = 7"), "UPDATE 2")
-	m.is(do("SELECT nonsense"), "42601")
+	m.is(do("SELECT nonsense"), "42703")
 	m.is(do("ROLLBACK TO SAVEPOINT a; COMMIT"), "COMMIT")
 	m.is(one(c, stock), "8")
 }
 
 // TestValues holds that a value arrives as what it is.
 func TestValues(t *testing.T) {
-	m := open(t)
+	m := openReleased(t)
 	m.exec("", "CREATE TABLE db.release (version INTEGER PRIMARY KEY, data BLOB)")
 	c := m.user("excel", "market")
 	m.is(one(c, "SELECT version FROM db.release"), "")
@@ -235,7 +239,7 @@ func TestBranchesOfATool(t *testing.T) {
 	}
 	m.is(one(b, "ALTER TABLE shop.item ADD COLUMN x TEXT"), "") // a proposal, because alice owns the contract
 	m.is(one(main, "CALL aergo_branch.merge('agent/a')"), "42501")
-	m.is(one(main, "CREATE TABLE mine.t (id INTEGER PRIMARY KEY)"), "42501")
+	m.is(one(main, "CREATE TABLE t (id INTEGER PRIMARY KEY)"), "42501")
 	m.is(one(m.user("excel", "market"), "CALL aergo_branch.create('agent/c')"), "42501") // its token has a list of calls
 	for i := 2; i < 500; i++ {                                                           // the owner's copies get them all
 		m.is(one(main, "CALL aergo_branch.create($1)", fmt.Sprint("agent/", i)), "")

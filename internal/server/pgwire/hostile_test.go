@@ -70,7 +70,7 @@ func TestSessionHasLimits(t *testing.T) {
 	}
 
 	// The server does not keep answers until the client asks for them.
-	long := []pgproto3.FrontendMessage{&pgproto3.Parse{Query: "SELECT 1 AS " + strings.Repeat("a", 50_000)}, &pgproto3.Bind{}}
+	long := []pgproto3.FrontendMessage{&pgproto3.Parse{Query: "SELECT 1" + strings.Repeat(", 1 AS "+strings.Repeat("a", 60), 800)}, &pgproto3.Bind{}}
 	for range 4 {
 		long = append(long, &pgproto3.Describe{ObjectType: 'P'})
 	}

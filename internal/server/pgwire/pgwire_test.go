@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -61,9 +62,19 @@ type market struct {
 	*repo.Repository
 	address string
 	gone    sync.Map // users whose tokens were removed
+
+	released atomic.Bool // new sessions have SQLite's semantics
+	admitApp sync.Once
 }
 
 func open(t testing.TB) *market { return openOn(t, 0) }
+
+// openReleased is open for tokens with SQLite's semantics.
+func openReleased(t testing.TB) *market {
+	m := open(t)
+	m.released.Store(true)
+	return m
+}
 
 func openOn(t testing.TB, engine uint64) *market {
 	t.Helper()
@@ -100,9 +111,11 @@ func serve(t testing.TB, r *repo.Repository) *market {
 		may := token.Token{Name: name, Calls: []string{"shop.sell", "shop.stock_of", "shop.*"}}.May
 		if name == "agent" {
 			may = token.Token{Calls: []string{token.All}}.May
+		} else if name == "app" {
+			return pgwire.User{Login: login, Key: keyOf(name), May: token.Token{}.May, Schema: "public", Released: m.released.Load()}, true, nil
 		}
 		_, gone := m.gone.Load(name)
-		return pgwire.User{Login: login, Key: keyOf(name), May: may}, !gone && (name == "excel" || name == "view" || name == "agent"), nil
+		return pgwire.User{Login: login, Key: keyOf(name), May: may, Released: m.released.Load()}, !gone && (name == "excel" || name == "view" || name == "agent"), nil
 	}})
 	l, err := net.Listen("tcp", "localhost:0")
 	if err != nil {
@@ -204,7 +217,11 @@ func (m *market) is(got, want string) {
 // TestDriver has PostgreSQL's driver for Go read and write.
 func TestDriver(t *testing.T) {
 	tier.Slow(t)
-	m := open(t)
+	t.Run("postgresql", func(t *testing.T) { testDriver(t, open(t)) })
+	t.Run("sqlite", func(t *testing.T) { testDriver(t, openReleased(t)) })
+}
+
+func testDriver(t *testing.T, m *market) {
 	c := m.user("excel", "market")
 	m.is(one(c, "SELECT sku, price FROM shop.item WHERE price > $1 ORDER BY sku", 50), "milk 90 tea 400")
 	m.is(one(c, "SELECT sku FROM shop.item WHERE price > CAST($1 AS INTEGER) ORDER BY sku LIMIT $2 OFFSET $3::bigint", 50, 1, 1), "tea")
@@ -238,8 +255,8 @@ func TestDriver(t *testing.T) {
 		"SELEC 1":                                                "42601",
 		"DROP TABLE item":                                        "42501",
 		"UPDATE note SET text = ''":                              "42501", // of another contract
-		"SELECT pg_ls_dir(1)":                                    "0A000", // the catalog says what it does not know
-		"COPY item FROM STDIN":                                   "0A000",
+		"SELECT pg_ls_dir('x')":                                  "0A000", // the catalog says what it does not know
+		"COPY item FROM 'x'":                                     "0A000",
 		"SELECT * FROM shop.item; DELETE FROM aergo_role.member": "42601",
 	} {
 		m.is(one(c, sql)+" "+sql, want+" "+sql)
@@ -248,6 +265,9 @@ func TestDriver(t *testing.T) {
 		"UPDATE item SET price = 0": "CHECK would break: price > 0",
 		"WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c) DELETE FROM item WHERE price IN (SELECT n FROM c)": "out of gas",
 	} {
+		if !m.released.Load() { // TestSession has PostgreSQL's words
+			break
+		}
 		if _, err := c.Exec(ctx, sql); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", sql, err, want)
 		}
@@ -262,6 +282,7 @@ func TestDriver(t *testing.T) {
 // TestDriverTransactions holds that a transaction sees one state, that nobody else sees it before COMMIT, and that an
 // update is never lost.
 func TestDriverTransactions(t *testing.T) {
+	t.Parallel()
 	m := open(t)
 	a, b := m.user("excel", "market"), m.user("excel", "market")
 	const stock = "SELECT stock FROM item WHERE sku = 'tea'"
@@ -273,8 +294,12 @@ func TestDriverTransactions(t *testing.T) {
 	m.is(one(x, "UPDATE item SET stock = 9 WHERE sku = 'tea' RETURNING stock"), "9")
 	m.is(one(x, stock), "9")
 	m.is(one(b, stock), "10")
+	m.is(state(x.Rollback(ctx)), "<nil>")
+
+	// Others wait only briefly for a transaction that has not written yet.
+	m.is(last(a, "BEGIN", stock), "10")
 	m.is(one(b, "UPDATE item SET stock = 4 WHERE sku = 'tea' RETURNING stock"), "4")
-	m.is(state(x.Commit(ctx)), "40001")
+	m.is(last(a, "UPDATE item SET stock = 9 WHERE sku = 'tea'", "COMMIT"), "40001")
 	m.is(one(a, stock), "4")
 
 	if x, err = a.Begin(ctx); err != nil {

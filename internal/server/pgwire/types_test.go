@@ -30,7 +30,7 @@ var typedTables = []string{
 }
 
 func typedMarket(t *testing.T) *market {
-	m := open(t)
+	m := openReleased(t)
 	for _, sql := range typedTables {
 		m.exec("", sql)
 	}
@@ -235,7 +235,7 @@ func TestAdviceAboutTypes(t *testing.T) {
 // TestDeclaredValues sends values of declared types in text and in binary format.
 func TestDeclaredValues(t *testing.T) {
 	t.Parallel()
-	c := open(t).user("view", "market")
+	c := openReleased(t).user("view", "market")
 	numeric := func(text string) (n pgtype.Numeric) {
 		if err := n.Scan(text); err != nil {
 			t.Fatal(err)
@@ -292,7 +292,7 @@ func TestDriverTypes(t *testing.T) {
 // A text column would store the numeric 12.00 as 12.
 func TestNumericIsNotStoredAsText(t *testing.T) {
 	t.Parallel()
-	c := open(t).user("excel", "market")
+	c := openReleased(t).user("excel", "market")
 	res := c.PgConn().ExecParams(ctx, "INSERT INTO item (sku, price) VALUES ($1, 1)", [][]byte{[]byte("12.00")}, []uint32{pgtype.NumericOID}, nil, nil).Read()
 	if state(res.Err) != "42883" {
 		t.Errorf("got %v", res.Err)
