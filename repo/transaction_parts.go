@@ -36,16 +36,17 @@ type textNode struct {
 	before *textNode
 }
 
-// Limits of the text of one call. Dialect 2 allows more values.
+// Limits of the text of one call.
 const (
-	maxSteps  = 1024
-	maxValues = 1024
+	maxSteps            = 1024
+	maxValues           = 1024
+	maxValuesOfDialect2 = 32766
 )
 
 // addText adds a statement to the text, or notes that the part has none any more.
 func (p *part) addText(s statement, engine uint64) {
 	p.steps, p.values = p.steps+s.Steps, p.values+len(s.Args)
-	full := p.steps > maxSteps || p.values > maxValues && s.Dialect < 2 || p.size > rowset.PartSize && (!p.noRows || p.text != nil)
+	full := p.steps > maxSteps || p.values > maxValues && s.Dialect < 2 || p.values > maxValuesOfDialect2 || p.size > rowset.PartSize && (!p.noRows || p.text != nil)
 	if p.noText = p.noText || s.once || p.text != nil && p.text.Contract != s.Contract || engine > 1 && (full || p.draws != nil && p.draws.Overflows); p.noText {
 		p.text = nil
 	} else {

@@ -34,7 +34,7 @@ func checkSchema(r *repo.Repository, t token.Token) error {
 	contracts, err := l.Contracts("")
 	for _, c := range contracts {
 		if c.Name == t.Schema && c.Owner != keys.Account(t.Key) {
-			return fault.New(fault.AlreadyExists, "Choose another schema. To write only the rows of this one, use --call '"+c.Name+".*'.", "the contract %s exists, and only its owner can change its tables", c.Name)
+			return fault.New(fault.AlreadyExists, "Choose another schema. To write only the rows of this one: aergo token new "+t.Name+" --call '"+c.Name+".*'", "the contract %s exists, and only its owner can change its tables", c.Name)
 		}
 	}
 	return err
@@ -103,7 +103,7 @@ func (a *app) hostedDatabase(on string) (d sqlDatabase, err error) {
 		return err
 	})
 	if port == 0 {
-		port, d.next = defaultSQLPort, fmt.Sprint("ask the operator of the host to start it with --sql :", defaultSQLPort)
+		port, d.next = defaultSQLPort, fmt.Sprint("the host has no port for PostgreSQL yet. Its operator can open one: aergo serve --root DIR --sql :", defaultSQLPort)
 	}
 	if d.address, d.name = net.JoinHostPort(host.Hostname(), fmt.Sprint(port)), at.Path(); on != string(branch.Main) {
 		d.name += "/" + on

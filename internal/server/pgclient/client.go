@@ -5,6 +5,7 @@
 package pgclient
 
 import (
+	"cmp"
 	"crypto"
 	"log/slog"
 
@@ -22,21 +23,8 @@ type User struct {
 	Key   crypto.Signer                       // signs the user's writes
 	May   func(contract, action string) error // returns an error if the user may not call the action
 
-	Schema   string // a contract whose tables and rows the user may change, whatever May says; or empty
+	Schema   string // a contract whose tables and rows the user may change, unless the branch is protected; or empty
 	Released bool   // statements have SQLite's meaning on engine 2, too
-}
-
-func (u User) may(contract, action string) error {
-	if u.Schema != "" && contract == u.Schema {
-		return nil
-	}
-	return u.May(contract, action)
-}
-
-// Client returns the user as the gateway knows it.
-func (u User) Client() (gateway.Client, error) {
-	public, err := keys.PublicKey(u.Key)
-	return gateway.Client{Key: public, Signer: u.Key, May: u.may}, err
 }
 
 // Login says who is connected to what.
@@ -74,7 +62,7 @@ type Client struct {
 
 // Open admits the user, and finds the revision that a database name stands for.
 func (c *Client) Open(l gateway.Ledger, database string) error {
-	client, err := c.User.Client()
+	client, err := c.Identity()
 	if err != nil {
 		return err
 	}
@@ -125,8 +113,52 @@ func (c *Client) Target() sqlsession.Target {
 	return t
 }
 
+// Identity returns the user as the gateway knows it.
+func (c *Client) Identity() (gateway.Client, error) {
+	public, err := keys.PublicKey(c.User.Key)
+	return gateway.Client{Key: public, Signer: c.User.Key, May: c.may}, err
+}
+
+func (c *Client) may(contract, action string) error {
+	err := c.User.May(contract, action)
+	if err != nil && c.isOwn(contract) {
+		return c.checkUnprotected()
+	}
+	return err
+}
+
+func (c *Client) isOwn(contract string) bool { return contract != "" && contract == c.User.Schema }
+
+// MayAlter fails unless the user may change the tables of a contract.
+func (c *Client) MayAlter(contract string) error {
+	switch {
+	case c.Past:
+		return c.Target().Unwritable
+	case c.isOwn(contract):
+		return c.checkUnprotected()
+	case c.Owns(c.Branch) != nil:
+		return NewError("42501", "permission denied for schema "+contract,
+			"A token can change tables on a branch that it has created, and in its own schema: aergo token new NAME --schema SCHEMA")
+	}
+	return nil
+}
+
+func (c *Client) checkUnprotected() error {
+	rec, err1 := c.Gate.Repository.Ledger().Record(c.Branch)
+	state, err2 := c.Gate.Repository.Ledger().DD().Head()
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	protection, err := state.Protection(rec.ID)
+	if protection != nil {
+		return NewError("42501", "permission denied for schema "+c.User.Schema+", because the branch "+c.Branch+" is protected",
+			"Work on another branch, and merge it. To let the token write rows here: aergo token edit "+c.Name+" --call '*'")
+	}
+	return err
+}
+
 func (c *Client) authorize(contract string) error {
-	err := c.User.may(contract, ";") // COMMIT signs all statements as one
+	err := c.may(contract, ";") // COMMIT signs all statements as one
 	if f := fault.Of(err); f != nil {
 		return fault.New(f.ID, "Send each statement by itself, with autocommit. Or: "+f.Next, "a transaction or a batch needs the right to write the contract's tables: %w", f)
 	}

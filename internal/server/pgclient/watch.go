@@ -20,7 +20,7 @@ const (
 type Timeouts struct{ Statement, Lock, IdleInTransaction, Idle time.Duration }
 
 var (
-	errCancelled = NewError("57014", "canceling statement due to user request", "")
+	errCancelled = NewError("57014", "the statement was cancelled", "")
 	errTimeout   = NewError("57014", "canceling statement due to statement timeout", "")
 	errSlow      = NewError("57014", "the query produced no row for "+MaxSilence.String(), "Select fewer rows, or filter by a key or an indexed column.")
 )

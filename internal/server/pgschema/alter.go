@@ -108,7 +108,7 @@ func (d *ddl) tableAction(t *Table, a *ast.AlterTableCmd) {
 }
 
 func (t *Table) hasNulls(c *pgsql.Column) failure {
-	return errorf("23502", "column %q of relation %q contains null values", c.Name, t.Name)
+	return t.violated("23502", "", c.Name, "column %q of relation %q contains null values", c.Name, t.Name)
 }
 
 func (d *ddl) addColumn(t *Table, n *ast.ColumnDef) {

@@ -2,6 +2,7 @@ package pgschema
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/pgsql"
 )
 
@@ -161,15 +163,20 @@ func (k Constraint) drop() string { return "DROP CONSTRAINT " + quote(k.stored) 
 func (k Constraint) violation(t *Table) failure {
 	switch k.Kind {
 	case 'c':
-		return errorf("23514", "check constraint %q of relation %q is violated by some row", k.Name, t.Name)
+		return t.violated("23514", k.Name, "", "check constraint %q of relation %q is violated by some row", k.Name, t.Name)
 	case 'f':
-		return errorf("23503", "insert or update on table %q violates foreign key constraint %q", t.Name, k.Name)
+		return t.violated("23503", k.Name, "", "insert or update on table %q violates foreign key constraint %q", t.Name, k.Name)
 	}
-	return notUnique(k.Name)
+	return t.notUnique(k.Name)
 }
 
-func notUnique(index string) failure {
-	return errorf("23505", "could not create unique index %q", index)
+// violated returns the error for stored rows that break a constraint, or the NOT NULL of a column.
+func (t *Table) violated(state, constraint, column, format string, args ...any) failure {
+	return failure{&pgclient.Error{State: state, What: fmt.Sprintf(format, args...), Schema: t.Schema, Table: t.Name, Column: column, Constraint: constraint}}
+}
+
+func (t *Table) notUnique(index string) failure {
+	return t.violated("23505", index, "", "could not create unique index %q", index)
 }
 
 func (d *ddl) addConstraint(t *Table, n *ast.Constraint) {

@@ -109,7 +109,7 @@ func (x Index) create(schema string, as declaration) string {
 
 func (d *ddl) addIndex(t *Table, x Index) {
 	if d.alter(t.Schema, x.create(t.Schema, x.declaration)); x.Unique {
-		d.validate(notUnique(x.name()))
+		d.validate(t.notUnique(x.name()))
 	} else {
 		check(d.Validate())
 	}

@@ -9,10 +9,12 @@ import (
 
 	"github.com/sqlc-dev/oliphant/ast"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/pgcopy"
+	"github.com/aergo-git/aergo-git/internal/server/pgschema"
 	"github.com/aergo-git/aergo-git/internal/server/pgsql"
 )
 
@@ -106,6 +108,10 @@ func (s *session) copyFrom(n *ast.CopyStmt, l *loader) (*pgclient.Result, error)
 	if err = cmp.Or(err, s.MayWrite(l.table.Schema), s.atomic()); err != nil {
 		return nil, err
 	}
+	scale := 1
+	if s.refersToItself(l.table) {
+		scale = selfReferenceScale
+	}
 	in := f.NewReader(s.client.Peer.CopyIn(len(l.columns), valueFormat(f)))
 	for {
 		fields, err := in.Read()
@@ -118,10 +124,12 @@ func (s *session) copyFrom(n *ast.CopyStmt, l *loader) (*pgclient.Result, error)
 		if e := pgclient.Public(err); e != nil {
 			e.Where = fmt.Sprintf("COPY %s, line %d", l.table.Name, in.Line)
 			return nil, e
-		} else if err == nil && (len(l.cells) >= batchValues || l.size >= batchBytes) {
+		} else if err == nil && (len(l.cells) >= scale*batchValues || l.size >= scale*batchBytes) {
 			err = l.flush()
 		}
-		if err != nil {
+		if scale > 1 && fault.Is(err, fault.ForeignKeyViolation) {
+			return nil, pgclient.NewError("0A000", "a row refers to one that is missing so far, which is not supported in a COPY of this size", "Put the referenced rows first, or add the foreign key afterwards.")
+		} else if err != nil {
 			return nil, err
 		}
 	}
@@ -130,8 +138,18 @@ func (s *session) copyFrom(n *ast.CopyStmt, l *loader) (*pgclient.Result, error)
 // The size of one INSERT of a COPY.
 const (
 	batchValues = 512
-	batchBytes  = 1 << 20
+	batchBytes  = 256 << 10
+	// Foreign keys are checked after each INSERT, so it is larger if a row may refer to a later one.
+	selfReferenceScale = 16
 )
+
+func (s *session) refersToItself(r *pgsql.Relation) bool {
+	schemas, _ := s.Schemas() // the statement has read them already
+	return slices.ContainsFunc(schemas, func(schema *pgschema.Schema) bool {
+		t := schema.Table(r.Name)
+		return schema.Name == r.Schema && t != nil && slices.ContainsFunc(t.Constraints, func(c pgschema.Constraint) bool { return c.Parent == t.Name && !c.Deferred })
+	})
+}
 
 // loader inserts the rows of a COPY in batches.
 type loader struct {

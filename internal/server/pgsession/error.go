@@ -73,7 +73,7 @@ func (s *session) explainViolation(e *pgclient.Error, subject string) {
 		}
 	}
 	if len(found) == 1 {
-		found[0].Detail = e.What
+		found[0].Detail, found[0].Hint = e.What, e.Hint
 		*e = found[0]
 	} else if e.State == "23503" {
 		e.Detail, e.What = e.What, "insert, update or delete violates foreign key constraint"
@@ -114,8 +114,8 @@ func (s *session) violations(t *pgschema.Table, state, subject string) (list []p
 		switch target := s.running.target(); {
 		case state == "23514" && c.Kind == 'c' && (strings.EqualFold(subject, c.Name) || subject == c.Check):
 			add(c.Name, "", "new row for relation %q violates check constraint %q", t.Name, c.Name)
-		case state != "23503" || c.Kind != 'f':
-		case target == nil && c.Deferrable, target != nil && target.Name == t.Name && s.running.Verb != "DELETE":
+		case state != "23503" || c.Kind != 'f', c.Deferred && s.client.SQL.InTransaction(): // it is checked at the end
+		case c.Deferred, target != nil && target.Name == t.Name && s.running.Verb != "DELETE":
 			add(c.Name, "", "insert or update on table %q violates foreign key constraint %q", t.Name, c.Name)
 		case target != nil && target.Name == c.Parent && s.running.Verb != "INSERT" && c.OnDelete != "CASCADE":
 			add(c.Name, "", "update or delete on table %q violates foreign key constraint %q on table %q", c.Parent, c.Name, t.Name)

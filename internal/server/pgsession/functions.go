@@ -25,6 +25,7 @@ func (s *session) ownFunctions() map[string][]*pgvalue.Func {
 	define("current_setting", pgvalue.Text, s.currentSetting, pgvalue.Text, pgvalue.Bool)
 	define("set_config", pgvalue.Text, s.setConfig, pgvalue.Text, pgvalue.Text, pgvalue.Bool).Lax = true
 	define("pg_backend_pid", pgvalue.Int4, func([]any) (any, error) { return int64(int32(s.client.Process)), nil })
+	define("statement_timestamp", pgvalue.TimestampTZ, s.statementTimestamp)
 	define("pg_sleep", pgvalue.Void, s.sleep, pgvalue.Float8)
 	define("pg_advisory_unlock_all", pgvalue.Void, func([]any) (any, error) {
 		s.locks.ReleaseAll()
@@ -69,6 +70,12 @@ func (s *session) setConfig(args []any) (any, error) {
 		return nil, err
 	}
 	return s.setting(name)
+}
+
+func (s *session) statementTimestamp([]any) (any, error) {
+	// The transaction of a single write begins after its statement.
+	began := time.UnixMilli(max(s.running.began.UnixMilli(), s.now().UnixMilli()))
+	return pgvalue.TimestampTZ.Plain().Input(began.UTC().Format(time.RFC3339Nano), "")
 }
 
 // wait runs fn, which waits. Only a statement that holds nothing of the ledger may do so for long.

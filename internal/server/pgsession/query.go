@@ -3,11 +3,13 @@ package pgsession
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/sqlc-dev/oliphant/ast"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/pgsql"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
@@ -84,7 +86,9 @@ func (s *session) declaredTypes(oids []uint32) ([]*pgvalue.Type, error) {
 // qualified gives a CALL the name of its contract.
 func (s *session) qualified(n *namespace, p pgsql.Parsed) (pgsql.Parsed, error) {
 	call := p.GetCallStmt().GetFunccall()
-	if len(call.GetFuncname()) != 1 {
+	if names := pgsql.Names(call.GetFuncname()); len(names) == 2 && n.contract(names[0]) != nil && n.contract(names[0]).Action(names[1]) == nil {
+		return p, pgclient.NewError("42883", "procedure "+strings.Join(names, ".")+" does not exist", "To list the actions: aergo contract show "+names[0])
+	} else if len(names) != 1 {
 		return p, nil
 	}
 	_, action := pgsql.Qualified(call.Funcname)
@@ -125,7 +129,7 @@ func (s *session) run(q *query, cells []any) (a *pgclient.Result, written int, e
 // start hands a query to the session's own database or to the ledger.
 func (s *session) start(q *query, cells []any) (a *pgclient.Result, written int, err error) {
 	t, c := q.translated, s.client
-	ctx, args, err := t.Bind(c.Context(), cells)
+	ctx, args, err := t.Bind(sqltype.WithNow(c.Context(), s.now()), cells)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -3,6 +3,7 @@ package pgsession
 import (
 	"fmt"
 
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/pgschema"
 	"github.com/aergo-git/aergo-git/internal/server/pgsql"
@@ -37,9 +38,10 @@ func (s *session) MayWrite(contract string) error {
 
 func (s *session) Alter(contract, sql string) error {
 	c := s.client
-	if isCatalog(contract) || contract != c.User.Schema && !c.Past && c.Owns(c.Branch) != nil {
-		return pgclient.NewError("42501", "permission denied for schema "+contract,
-			"A token can change tables in its own schema, and on a branch that it has created: aergo token new NAME --schema "+contract)
+	if isCatalog(contract) {
+		return pgvalue.Errorf("42501", "permission denied for schema %s", contract)
+	} else if err := c.MayAlter(contract); err != nil {
+		return err
 	}
 	s.names = nil
 	return c.SQL.Alter(c.Context(), c.Target(), contract, sql)

@@ -17,6 +17,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/server/advisory"
@@ -51,6 +52,7 @@ type session struct {
 type running struct {
 	*pgsql.Statement      // nil until it runs
 	readsPast        bool // it has AS OF
+	began            time.Time
 }
 
 // batch is what lasts until the end of a transaction, or of a batch outside one.
@@ -123,7 +125,9 @@ func (s *session) Split(script string) ([]pgclient.Statement, error) {
 }
 
 // forget drops what was looked up for the last statement.
-func (s *session) forget() { s.names, s.running = nil, running{} }
+func (s *session) forget() {
+	s.names, s.running = nil, running{began: s.client.Gate.View.Ledger().Now()}
+}
 
 // enter begins the work on a statement other than the end of a transaction.
 func (s *session) enter() error {
@@ -134,15 +138,13 @@ func (s *session) enter() error {
 // atomic makes the running statement part of a transaction.
 func (s *session) atomic() error {
 	s.names = nil
-	return s.client.SQL.Atomic(s.client.Target())
+	return s.client.SQL.Atomic(s.client.Target(), s.running.Statement != nil)
 }
 
 // now returns the time of the transaction.
 func (s *session) now() time.Time {
-	if s.batch.now.IsZero() {
-		s.batch.now = s.client.Gate.View.Ledger().Now()
-	}
-	return cmp.Or(s.client.SQL.Began(), s.batch.now)
+	s.batch.now = cmp.Or(s.batch.now, s.running.began)
+	return cmp.Or(s.client.SQL.Began(), s.batch.now).Truncate(time.Millisecond) // as in a signed header
 }
 
 func (s *session) User() string { return s.client.Name }
@@ -158,8 +160,8 @@ func (s *session) Branch() (*repo.Repository, string, objectstore.Account) {
 func (s *session) Databases() ([]string, error) {
 	branches, err := s.client.Gate.View.Ledger().Branches()
 	names := slicesx.Map(branches, func(b ledger.Branch) string { return string(b.Name) })
-	if !slices.Contains(names, s.client.LedgerName) {
-		names = append(names, s.client.LedgerName)
+	if i := slices.Index(names, string(branch.Main)); i >= 0 {
+		names[i] = s.client.LedgerName
 	}
 	return slices.Insert(slices.DeleteFunc(names, func(name string) bool { return name == s.client.Database }), 0, s.client.Database), err
 }

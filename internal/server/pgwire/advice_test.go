@@ -25,3 +25,17 @@ func TestHintAfterOutOfGas(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestWordsOfTheLedger(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	c := openOn(t, 1).user("excel", "market")
+	for sql, want := range map[string]string{
+		"UPDATE item SET price = 0": "CHECK would break: price > 0",
+		"WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c) DELETE FROM item WHERE price IN (SELECT n FROM c)": "out of gas",
+	} {
+		if _, err := c.Exec(ctx, sql); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %s", sql, err, want)
+		}
+	}
+}

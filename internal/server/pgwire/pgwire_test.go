@@ -218,7 +218,7 @@ func (m *market) is(got, want string) {
 func TestDriver(t *testing.T) {
 	tier.Slow(t)
 	t.Run("postgresql", func(t *testing.T) { testDriver(t, open(t)) })
-	t.Run("sqlite", func(t *testing.T) { testDriver(t, openReleased(t)) })
+	t.Run("sqlite", func(t *testing.T) { testDriver(t, openOn(t, 1)) })
 }
 
 func testDriver(t *testing.T, m *market) {
@@ -253,24 +253,13 @@ func testDriver(t *testing.T, m *market) {
 		"INSERT INTO sale VALUES (1, 'gold')":                    "23503",
 		"SELECT * FROM nowhere":                                  "42P01",
 		"SELEC 1":                                                "42601",
-		"DROP TABLE item":                                        "42501",
+		"DROP TABLE sale":                                        "42501",
 		"UPDATE note SET text = ''":                              "42501", // of another contract
 		"SELECT pg_ls_dir('x')":                                  "0A000", // the catalog says what it does not know
 		"COPY item FROM 'x'":                                     "0A000",
 		"SELECT * FROM shop.item; DELETE FROM aergo_role.member": "42601",
 	} {
 		m.is(one(c, sql)+" "+sql, want+" "+sql)
-	}
-	for sql, want := range map[string]string{
-		"UPDATE item SET price = 0": "CHECK would break: price > 0",
-		"WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c) DELETE FROM item WHERE price IN (SELECT n FROM c)": "out of gas",
-	} {
-		if !m.released.Load() { // TestSession has PostgreSQL's words
-			break
-		}
-		if _, err := c.Exec(ctx, sql); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %s", sql, err, want)
-		}
 	}
 	m.is(one(c, "SELECT 'still here'"), "still here")
 	m.is(one(m.user("view", "market"), "UPDATE item SET price = 1"), "42501")

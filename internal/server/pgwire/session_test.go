@@ -149,7 +149,7 @@ func TestOwnSchema(t *testing.T) {
 	m.is(last(c, "SELECT * FROM sale"), "42P01")
 	m.is(last(excel, "SELECT count(*) FROM item"), "0") // public comes first
 	m.is(last(excel, "SET search_path = shop", "SELECT count(*) FROM item"), "2")
-	m.is(last(excel, "SELECT count(*) FROM item AS OF 'main~1', aergo_role.member WHERE EXISTS (SELECT 1 FROM dd.identities)"), "2")
+	m.is(last(excel, "SELECT count(*) FROM item AS OF 'main~1', aergo_role.role WHERE EXISTS (SELECT 1 FROM dd.identities)"), "2")
 	m.is(last(excel, "DROP TABLE public.item"), "42501")
 	described, err := c.Prepare(ctx, "", "SELECT price FROM item")
 	if err != nil || described.Fields[0].TypeModifier != 5<<16+2+4 {
@@ -236,7 +236,7 @@ func TestCopyIsAtomic(t *testing.T) {
 		rows.Data = fmt.Appendf(rows.Data, "%d,0\n", 500+i)
 	}
 	m.is(m.exchange(c, &pgproto3.Query{String: load}, rows, &pgproto3.CopyFail{}), "57014")
-	m.is(m.exchange(c, &pgproto3.Query{String: "SET statement_timeout = 50;" + load}, rows), "57014")
+	m.is(m.exchange(c, &pgproto3.Query{String: "SET statement_timeout = 50;" + load}, rows), "SET, 57014")
 	m.is(m.exchange(c, &parse{Query: load}, &bind{}, &execute{}, syncs, rows, &pgproto3.CopyDone{}, syncs), "COPY 600")
 	m.is(one(c, "SELECT count(*) FROM account"), "1100")
 
@@ -257,7 +257,7 @@ func BenchmarkCopy(b *testing.B) {
 // BenchmarkSemantics compares the two dialects, with prepared statements and with simple queries.
 func BenchmarkSemantics(b *testing.B) {
 	const read, write = "SELECT balance FROM account WHERE id = $1", "UPDATE account SET balance = balance + 1 WHERE id = $1"
-	for name, script := range map[string][]string{"read": {read}, "tpcb": {"BEGIN", write, read, write + " + 1", write + " + 2", "INSERT INTO entry VALUES ($1, 1)", "COMMIT"}} {
+	for name, script := range map[string][]string{"read": {read}, "tpcb": {"BEGIN", write, read, write + " + 1", write + " + 2", "INSERT INTO entry (account, amount) VALUES ($1, 1)", "COMMIT"}} {
 		for _, mode := range []pgx.QueryExecMode{pgx.QueryExecModeCacheStatement, pgx.QueryExecModeSimpleProtocol} {
 			for _, released := range []bool{false, true} {
 				b.Run(fmt.Sprintf("%s/%s/released=%t", name, mode, released), func(b *testing.B) {

@@ -123,9 +123,10 @@ func (s *Session) control(ctx context.Context, t Target, st Statement) (Result, 
 	return Result{}, err
 }
 
-// Atomic makes the following statements part of a transaction. If none is open, EndBatch commits them.
-func (s *Session) Atomic(t Target) error {
-	alone := s.tx == nil && !t.More
+// Atomic makes the following statements part of a transaction. If none is open, EndBatch commits them. single says that one
+// statement follows, see [repo.Transaction.Alone].
+func (s *Session) Atomic(t Target, single bool) error {
+	alone := single && s.tx == nil && !t.More
 	err := s.beginImplicit(t)
 	if err == nil && alone {
 		s.tx.Alone()
