@@ -12,9 +12,10 @@ import (
 
 // Client is an authenticated sender. The zero value is an anonymous client.
 type Client struct {
-	Key    []byte                              // public key
-	Signer crypto.Signer                       // for a token: the key with which the server signs
-	May    func(contract, action string) error // for a token: returns an error if the action is not allowed
+	Key       []byte                              // public key
+	Signer    crypto.Signer                       // for a token: the key with which the server signs
+	May       func(contract, action string) error // for a token: returns an error if the action is not allowed
+	HasSchema bool                                // for a token: it belongs to an application with its own schema
 
 	// Signed is set for a token that accepts only signed messages. It fails if the sender's signature is missing or wrong.
 	Signed func(h http.Header, body []byte) error
@@ -22,7 +23,7 @@ type Client struct {
 
 // TokenClient returns the client that has proven to hold a token.
 func TokenClient(t token.Token) Client {
-	c := Client{Key: t.Key.Public().(ed25519.PublicKey), Signer: t.Key, May: t.May}
+	c := Client{Key: t.Key.Public().(ed25519.PublicKey), Signer: t.Key, May: t.May, HasSchema: t.Schema != ""}
 	if t.Sender != "" {
 		c.Signed = func(h http.Header, body []byte) error { return t.Signed(h, body, time.Now()) }
 	}

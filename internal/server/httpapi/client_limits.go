@@ -38,7 +38,7 @@ func limitClient(ctx huma.Context, next func(huma.Context)) {
 	case "call", "receive", "preview", "preview-deploy", "preview-end": // the same
 		if c.client.Signer == nil {
 			err = &problem{status: http.StatusUnauthorized, Code: fault.PermissionDenied, What: "only a token can call without a signature", Next: "Sign the call yourself, or ask the person who runs the server for a token: aergo token new NAME"}
-		} else if strings.HasPrefix(op.OperationID, "preview") && c.client.May("*", "*") != nil { // the owner's key signs what it deploys
+		} else if strings.HasPrefix(op.OperationID, "preview") && !c.mayPreview(op.OperationID) {
 			err = fault.New(fault.PermissionDenied, "A preview is a temporary branch for a pull request. Use the token that aergo db preview shows.", "only the token for previews can make or change a preview")
 		}
 	case "events": // A stream takes a slot for each block.

@@ -38,3 +38,9 @@ func previewRoutes(api huma.API) {
 		return Ended{preview.Folder + in.Name}, preview.Delete(c.Repository, c.Account, in.Name)
 	})
 }
+
+// mayPreview reports whether the client's token may use one of these routes. An application may create and delete previews. It may not deploy
+// here, because the owner's key signs that.
+func (c *call) mayPreview(operation string) bool {
+	return c.client.May("*", "*") == nil || c.client.HasSchema && operation != "preview-deploy"
+}

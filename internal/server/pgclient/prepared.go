@@ -15,22 +15,19 @@ type Prepared struct {
 	columns   []Column // of every portal and row
 }
 
-// Prepare gives a name to a statement, which may be nil. The empty name can be given again.
-func (c *Client) Prepare(name string, st Statement, declared []uint32) (err error) {
-	p := &Prepared{Statement: st, size: len(name), announced: st == nil}
-	if st != nil {
-		p.size += len(st.String())
-	}
+// Prepare gives a name to a statement, which may be nil. The empty name can be given again. size is the length of the text that it keeps in memory.
+func (c *Client) Prepare(name string, st Statement, size int, declared []uint32) (err error) {
+	p := &Prepared{Statement: st, size: len(name) + size, announced: st == nil}
 	if name != "" {
-		size := p.size
+		total := p.size
 		for otherName, other := range c.prepared {
 			if otherName != "" {
-				size += other.size + 4*len(other.Params) + 32*len(other.columns)
+				total += other.size + 4*len(other.Params) + 32*len(other.columns)
 			}
 		}
 		if c.prepared[name] != nil {
 			return NewError("42P05", "there is a prepared statement "+name+" already", "")
-		} else if size > maxPrepared {
+		} else if total > maxPrepared {
 			return NewError("53200", "the session has too many prepared statements", "DEALLOCATE ALL;")
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -21,6 +22,19 @@ func (s *session) hasPlain() bool {
 func (s *session) isPlain(schema string) bool {
 	n, err := s.namespace()
 	return err == nil && n.contract(schema) != nil && n.contract(schema).Plain() != nil
+}
+
+// inPlain reports whether a name stands for a table of a plain database, where case does not matter.
+func (s *session) inPlain(schema, name string) bool {
+	n, err := s.namespace()
+	if err != nil || schema != "" {
+		return s.isPlain(schema)
+	} else if r, _ := s.Relation("", name, ""); r != nil { // the statement reports the error
+		return s.isPlain(r.Schema)
+	}
+	return slices.ContainsFunc(slices.Concat(s.derived.path, s.beyondPath(n.List)), func(schema string) bool {
+		return s.isPlain(schema) && slices.ContainsFunc(n.contract(schema).Plain().Objects, func(o sqlite.SchemaRow) bool { return strings.EqualFold(o.Name, name) })
+	})
 }
 
 // withPlain hands the statements on plain databases to their dialect. list and syntax are the results of PostgreSQL's grammar for the script.
@@ -53,13 +67,9 @@ func (s *session) namesPlain(st pgclient.Statement) bool {
 	if words.Tokens = aergosql.Split(words.Text); words.Has(0, "LOCK") {
 		return false
 	}
-	inPlain := func(schema, name string) bool {
-		r, _ := s.Relation(schema, name, "") // the statement reports the error
-		return s.isPlain(schema) || r != nil && s.isPlain(r.Schema)
-	}
 	if outline, _ := sqltype.OutlineOf(words.Text, nil); len(outline.Tables) > 0 {
 		for _, t := range outline.Tables {
-			if inPlain(t.Schema, t.Name) {
+			if s.inPlain(t.Schema, t.Name) {
 				return true
 			}
 		}
@@ -71,7 +81,7 @@ func (s *session) namesPlain(st pgclient.Statement) bool {
 		case !on && !beforeTable[words.Upper(i-1)]:
 		case words.Op(i+1, "."):
 			return s.isPlain(name)
-		case on == creates && inPlain("", name):
+		case on == creates && s.inPlain("", name):
 			return true
 		}
 	}

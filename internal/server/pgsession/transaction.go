@@ -2,6 +2,7 @@ package pgsession
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sqlc-dev/oliphant/ast"
@@ -28,7 +29,7 @@ func (s *session) control(n *ast.TransactionStmt) (*pgclient.Result, error) {
 	case ast.TransactionStmtKind_TRANS_STMT_ROLLBACK:
 		return s.end("ROLLBACK", sqlsession.Rollback, n.Chain)
 	case ast.TransactionStmtKind_TRANS_STMT_SAVEPOINT:
-		return c.Control(ctx, "SAVEPOINT", sqlsession.Statement{Kind: sqlsession.Savepoint, Name: n.SavepointName, Restore: s.save()})
+		return c.Control(ctx, "SAVEPOINT", sqlsession.Statement{Kind: sqlsession.Savepoint, Name: strings.Clone(n.SavepointName), Restore: s.save()})
 	case ast.TransactionStmtKind_TRANS_STMT_RELEASE:
 		return c.Control(ctx, "RELEASE", sqlsession.Statement{Kind: sqlsession.Release, Name: n.SavepointName})
 	case ast.TransactionStmtKind_TRANS_STMT_ROLLBACK_TO:

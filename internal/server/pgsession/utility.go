@@ -29,7 +29,7 @@ func (s *session) utility(p pgsql.Parsed) (*pgclient.Result, error) {
 		s.client.CloseCursors()
 		return pgclient.Tag("CLOSE CURSOR ALL"), nil
 	case *ast.Node_PrepareStmt:
-		return pgclient.Tag("PREPARE"), s.prepare(p, n.PrepareStmt)
+		return pgclient.Tag("PREPARE"), s.prepare(p.Text)
 	case *ast.Node_ExecuteStmt:
 		return s.execute(p, n.ExecuteStmt)
 	case *ast.Node_DeallocateStmt:
@@ -88,7 +88,12 @@ func (s *session) fetch(n *ast.FetchStmt) (*pgclient.Result, error) {
 	return s.client.Fetch(cursor, n.HowMany, n.Ismove)
 }
 
-func (s *session) prepare(p pgsql.Parsed, n *ast.PrepareStmt) error {
+func (s *session) prepare(text string) error {
+	own, err := pgsql.Parse(strings.Clone(text)) // a part of the message would keep all of it in memory
+	if err != nil {
+		return err
+	}
+	p, n := own[0], own[0].GetPrepareStmt()
 	var declared []uint32
 	for _, name := range n.Argtypes {
 		t, err := pgsql.TypeOf(s, name.GetTypeName())
@@ -100,7 +105,7 @@ func (s *session) prepare(p pgsql.Parsed, n *ast.PrepareStmt) error {
 	st := s.statementOf(p.Part(n.Query))
 	if st.query == nil {
 		return pgvalue.Unsupported("PREPARE of this %s", pgsql.Feature(n.Query))
-	} else if err := s.client.Prepare(n.Name, st, declared); err != nil {
+	} else if err := s.client.Prepare(n.Name, st, len(text), declared); err != nil {
 		return err
 	}
 	prepared, err := s.client.Prepared(n.Name)

@@ -97,7 +97,7 @@ func ofTransaction(key string) bool { return key == Isolation || key == Deferrab
 
 // Set changes a setting for the session, or else (local) for the transaction. nil stands for the default.
 func (s *Settings) Set(name string, value *string, local bool) error {
-	key := strings.ToLower(name)
+	key := strings.Clone(strings.ToLower(name)) // a part of a message would keep all of it in memory
 	d, err := s.define(key)
 	if err != nil {
 		return err
@@ -140,7 +140,7 @@ func (s *Settings) check(d definition, text string) (*string, error) {
 	if len(d.name)+len(text) > maxLength {
 		return nil, pgvalue.Errorf("54000", "a setting can have at most %d bytes", maxLength)
 	}
-	value, err := d.parse(text)
+	value, err := d.parse(strings.Clone(text))
 	if (d.name == "role" && value != "none" || d.name == "session_authorization") && value != s.defaults["session_authorization"] {
 		err = errRefused // a session has the rights of its token
 	}

@@ -59,7 +59,7 @@ func (c *session) parse(m *pgproto3.Parse) error {
 	case len(list) == 1:
 		st = list[0]
 	}
-	if err := c.Prepare(m.Name, st, m.ParameterOIDs); err != nil {
+	if err := c.Prepare(m.Name, st, len(m.Query), m.ParameterOIDs); err != nil {
 		return err
 	}
 	c.Send(&pgproto3.ParseComplete{})
