@@ -138,7 +138,7 @@ func (c *Client) MayAlter(contract string) error {
 		return c.checkUnprotected()
 	case c.Owns(c.Branch) != nil:
 		return NewError("42501", "permission denied for schema "+contract,
-			"A token can change tables on a branch that it has created, and in its own schema: aergo token new NAME --schema SCHEMA")
+			`aergo sql "CREATE TABLE …", or aergo deploy FILE.sql. For an application with its own tables: aergo token new NAME --schema SCHEMA`)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ type Reader struct {
 // NewReader returns a reader of the format.
 func (f *Format) NewReader(in io.Reader) *Reader { return &Reader{format: f, in: bufio.NewReader(in)} }
 
-// Read returns the next row. It returns io.EOF when it has read the whole stream.
+// Read returns the next row. It returns io.EOF when it has read the whole stream. If fields are missing, it returns the others with the error.
 func (r *Reader) Read() ([][]byte, error) {
 	f := r.format
 	if r.Line++; f.Binary {
@@ -47,8 +47,10 @@ func (r *Reader) Read() ([][]byte, error) {
 		return r.Read()
 	}
 	fields, err := f.split(line)
-	if err != nil || !isHeader {
+	if !isHeader {
 		return fields, err
+	} else if err != nil {
+		return nil, err
 	}
 	for i, name := range f.columns {
 		if string(fields[i]) != name {
@@ -122,7 +124,7 @@ func (f *Format) split(line []byte) (fields [][]byte, err error) {
 	for i, name := range f.columns {
 		var n int
 		if at > len(line) {
-			return nil, malformed("missing data for column %q", name)
+			return fields[:i], malformed("missing data for column %q", name)
 		} else if !f.csv {
 			buffer, n = f.cutEscaped(buffer, line[at:])
 		} else if buffer, n, err = f.cutQuoted(buffer, line[at:]); err != nil {

@@ -118,9 +118,8 @@ func (s *session) copyFrom(n *ast.CopyStmt, l *loader) (*pgclient.Result, error)
 		if err == io.EOF {
 			err := l.flush()
 			return pgclient.Tag(fmt.Sprint("COPY ", l.written)), err
-		} else if err == nil {
-			err = l.add(fields, valueFormat(f))
 		}
+		err = cmp.Or(l.add(fields, valueFormat(f)), err)
 		if e := pgclient.Public(err); e != nil {
 			e.Where = fmt.Sprintf("COPY %s, line %d", l.table.Name, in.Line)
 			return nil, e
