@@ -356,7 +356,7 @@ func TestCancel(t *testing.T) {
 
 // TestCatalog asks what psql asks for \d, and what drivers ask for the columns of a table.
 func TestCatalog(t *testing.T) {
-	m := open(t)
+	m := openReleased(t)
 	c := m.user("view", "market")
 	m.is(one(c, "SELECT table_schema, table_name, table_type FROM information_schema.tables ORDER BY 1, 2"), "db note BASE TABLE shop cheap VIEW shop item BASE TABLE shop sale BASE TABLE")
 	m.is(one(c, `SELECT a.attname, pg_catalog.format_type(a.atttypid, a.atttypmod), a.attnotnull FROM pg_catalog.pg_attribute a WHERE a.attrelid = 'shop.item'::regclass AND a.attnum > 0 ORDER BY a.attnum`),
