@@ -1,6 +1,7 @@
 package pgwire_test
 
 import (
+	"crypto"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -52,7 +53,10 @@ func succeeds[T any](v T, err error) T {
 
 // applicationPort serves a new ledger to an application that has the schema public, and returns its URL.
 func applicationPort(t *testing.T) (*repo.Repository, string) {
-	key := succeeds(keys.New(nil))
+	return applicationPortOf(t, succeeds(keys.New(nil)))
+}
+
+func applicationPortOf(t *testing.T, key crypto.Signer) (*repo.Repository, string) {
 	r, listener := succeeds(repo.Init(t.TempDir(), key, repo.Options{})), succeeds(net.Listen("tcp", "localhost:0"))
 	user := pgwire.User{Login: succeeds(token.NewLogin("secret")), Key: key, May: token.Token{Calls: []string{token.All}}.May, Schema: "public"}
 	server := pgwire.New(pgwire.Options{
