@@ -22,6 +22,9 @@ const Name = "aergo"
 // name. This is the only init function of this module.
 func init() { sql.Register(Name, ledgerDriver{}) }
 
+// opened belongs to the process, as the registered driver and the lock of a ledger do.
+var opened folders
+
 // Options say what a Connector reads. The zero value means the head of the current
 // branch.
 type Options struct {
@@ -30,6 +33,10 @@ type Options struct {
 	Key    crypto.Signer // signs the writes; nil: the DB only reads
 	// Database names a plain database. The DB is then that one SQLite database, and its first write creates it.
 	Database string
+	// Pragmas are set on each connection to a plain database, such as "foreign_keys = ON".
+	Pragmas []string
+	// Immediate begins the transactions on a plain database with BEGIN IMMEDIATE, unless they are read-only.
+	Immediate bool
 }
 
 func (o Options) revision() string {
@@ -42,13 +49,13 @@ func (o Options) revision() string {
 // Connector connects sql.OpenDB to a repository that is open already. Closing the DB does
 // not close the repository. Close the DB first.
 func Connector(r *repo.Repository, o Options) driver.Connector {
-	return &connector{repo: r, rev: o.revision(), branch: o.Branch, key: o.Key, database: o.Database}
+	return &connector{repo: r, rev: o.revision(), branch: o.Branch, key: o.Key, plain: o.plain()}
 }
 
 // ledgerDriver implements driver.Driver and driver.DriverContext.
 type ledgerDriver struct{}
 
-// Open opens a connection with its own ledger. database/sql calls OpenConnector instead.
+// Open opens a connection with its own connector. database/sql calls OpenConnector instead.
 func (d ledgerDriver) Open(source string) (driver.Conn, error) {
 	c, err := parse(source)
 	if err != nil {
@@ -72,10 +79,11 @@ type connector struct {
 	dir    string        // folder of the ledger; empty if the caller has opened it
 	wait   time.Duration
 
-	database, setup string // see plainsql.Conn
+	plain plainOptions
 
-	mu   sync.Mutex // guards repo
-	repo *repo.Repository
+	mu      sync.Mutex // guards the fields below
+	repo    *repo.Repository
+	release func() error // nil unless the connector has opened repo
 }
 
 func parse(source string) (*connector, error) {
@@ -98,9 +106,13 @@ func parse(source string) (*connector, error) {
 		case "branch":
 			o.Branch = v[0]
 		case "database":
-			c.database = v[0]
+			o.Database = v[0]
 		case "_pragma":
-			c.setup = "PRAGMA " + strings.Join(v, "; PRAGMA ")
+			o.Pragmas = v
+		case "_txlock":
+			if o.Immediate = v[0] == "immediate" || v[0] == "exclusive"; !o.Immediate && v[0] != "deferred" {
+				return nil, fault.New(fault.InvalidDataSource, form, "_txlock= is deferred, immediate or exclusive, and not %q", v[0])
+			}
 		case "at":
 			o.At = v[0]
 		case "key":
@@ -115,9 +127,9 @@ func parse(source string) (*connector, error) {
 			return nil, fault.New(fault.InvalidDataSource, form, "there is no option %q for a data source", name)
 		}
 	}
-	c.rev, c.branch = o.revision(), o.Branch
-	if c.setup != "" && c.database == "" {
-		return nil, fault.New(fault.InvalidDataSource, form, "_pragma= needs database=, because only a plain database has PRAGMAs")
+	c.rev, c.branch, c.plain = o.revision(), o.Branch, o.plain()
+	if (o.Pragmas != nil || o.Immediate) && o.Database == "" {
+		return nil, fault.New(fault.InvalidDataSource, form, "_pragma= and _txlock= need database=, because they are settings of a plain database")
 	}
 	if c.key != nil && o.At != "" {
 		return nil, fault.New(fault.InvalidDataSource, form, "a data source cannot have both key= and at=, because an older state cannot be written")
@@ -130,11 +142,11 @@ func (c *connector) open() (*repo.Repository, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.repo == nil {
-		r, err := repo.Open(c.dir, repo.Options{Wait: c.wait})
+		r, release, err := opened.open(c.dir, c.wait)
 		if err != nil {
 			return nil, err
 		}
-		c.repo = r
+		c.repo, c.release = r, release
 	}
 	return c.repo, nil
 }
@@ -152,7 +164,7 @@ func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
 
 func (c *connector) connect(r *repo.Repository, closes *connector) driver.Conn {
 	base := &conn{connector: c, repo: r, closes: closes}
-	if c.database != "" {
+	if c.plain.name != "" {
 		return newPlainConn(base)
 	}
 	return base
@@ -160,16 +172,16 @@ func (c *connector) connect(r *repo.Repository, closes *connector) driver.Conn {
 
 func (c *connector) Driver() driver.Driver { return ledgerDriver{} }
 
-// Close closes the ledger that the connector opened. DB.Close calls it after closing all
+// Close releases the ledger that the connector opened. DB.Close calls it after closing all
 // connections.
 func (c *connector) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.dir == "" || c.repo == nil {
+	if c.release == nil {
 		return nil
 	}
-	err := c.repo.Close()
-	c.repo = nil
+	err := c.release()
+	c.repo, c.release = nil, nil
 	return err
 }
 

@@ -20,6 +20,20 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// plainOptions are the Options for a plain database.
+type plainOptions struct {
+	name, setup string // see plainsql.Conn
+	immediate   bool
+}
+
+func (o Options) plain() plainOptions {
+	p := plainOptions{name: o.Database, immediate: o.Immediate}
+	for _, pragma := range o.Pragmas {
+		p.setup += "PRAGMA " + pragma + ";"
+	}
+	return p
+}
+
 // plainConn is a connection to a plain database. It converts values as the usual drivers for SQLite do.
 type plainConn struct {
 	*conn
@@ -29,7 +43,7 @@ type plainConn struct {
 }
 
 func newPlainConn(base *conn) *plainConn {
-	c := &plainConn{conn: base, sql: plainsql.Conn{Name: base.database, Setup: base.setup}}
+	c := &plainConn{conn: base, sql: plainsql.Conn{Name: base.plain.name, Setup: base.plain.setup}}
 	// Once it is signed, a transaction is committed whatever becomes of its context.
 	c.submit = func(call repo.Call) (repo.Result, error) { return c.repo.Call(context.Background(), c.key, call) }
 	return c
@@ -62,9 +76,13 @@ func (c *plainConn) Begin() (driver.Tx, error) {
 }
 
 func (c *plainConn) BeginTx(ctx context.Context, o driver.TxOptions) (driver.Tx, error) {
+	begin := "BEGIN"
+	if c.plain.immediate && !o.ReadOnly && c.unwritable() == nil {
+		begin = "BEGIN IMMEDIATE"
+	}
 	if err := checkIsolation(o); err != nil {
 		return nil, err
-	} else if _, err := c.run(ctx, "BEGIN", nil); err != nil {
+	} else if _, err := c.run(ctx, begin, nil); err != nil {
 		return nil, err
 	}
 	c.readOnly = o.ReadOnly

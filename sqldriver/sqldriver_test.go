@@ -342,7 +342,7 @@ func TestDataSources(t *testing.T) {
 			t.Errorf("%s: %v, want %s", source, err, want)
 		}
 	}
-	// The ledger is in use while a DB has a connection, and free after Close.
+	// The DBs of a process share the ledger, which is free after the last Close.
 	db, err := sql.Open(sqldriver.Name, dir)
 	if err != nil || db.Ping() != nil {
 		t.Fatal(err)
@@ -351,13 +351,16 @@ func TestDataSources(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := other.Ping(); coded(err) != "AG0901" {
+	if err := errors.Join(other.Ping(), db.Close()); err != nil {
 		t.Error(err)
 	}
-	if err := db.Close(); err != nil {
+	if _, err := repo.Open(dir, repo.Options{Wait: time.Millisecond}); coded(err) != "AG0901" {
 		t.Error(err)
 	}
 	if err := errors.Join(other.Ping(), other.Close()); err != nil {
+		t.Error(err)
+	}
+	if r, err = repo.Open(dir, repo.Options{Wait: time.Millisecond}); err != nil || r.Close() != nil {
 		t.Error(err)
 	}
 }
