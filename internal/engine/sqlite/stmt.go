@@ -85,6 +85,9 @@ func (s *Stmt) Step() (row bool, err error) {
 	if c.failure != nil && (rc == sqlite3.SQLITE_ROW || rc == sqlite3.SQLITE_DONE) {
 		rc = sqlite3.SQLITE_ABORT // SQLite ignored the error of a callback
 	}
+	if !s.busy && s.columns > 0 { // after a change of the schema, the first step prepares the statement again
+		s.columns = int(sqlite3.Xsqlite3_column_count(c.tls, s.h))
+	}
 	if s.busy = rc == sqlite3.SQLITE_ROW; s.busy {
 		return true, nil
 	}
