@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -52,8 +53,22 @@ func (p Plain) Head() (branch.Block, error) {
 
 // Shared returns the object that all its sessions share. open makes it, with the path of a new file. The repository closes it.
 func (p Plain) Shared(open func(path string) (io.Closer, error)) (io.Closer, error) {
-	return p.r.pipeline.Scratch().Shared(p.key, open)
+	type gateKey txlock.Key
+	scratch := p.r.pipeline.Scratch()
+	shared, err := scratch.Shared(gateKey(p.key), func(string) (io.Closer, error) { return &gate{}, nil })
+	if err != nil {
+		return nil, err
+	}
+	g := shared.(*gate)
+	g.Lock()
+	defer g.Unlock()
+	return scratch.Shared(p.key, open)
 }
+
+// gate keeps the first connections of a pool from each copying the database and drawing its own range of keys.
+type gate struct{ sync.Mutex }
+
+func (*gate) Close() error { return nil }
 
 // Copy writes some version with a schema to a new file, if a working tree has one. That is faster than writing its rows.
 func (p Plain) Copy(s *plaindb.Schema, path string) (v plaindb.Version, err error) {

@@ -43,7 +43,7 @@ type plainConn struct {
 }
 
 func newPlainConn(base *conn) *plainConn {
-	c := &plainConn{conn: base, sql: plainsql.Conn{Name: base.plain.name, Setup: base.plain.setup}}
+	c := &plainConn{conn: base, sql: plainsql.Conn{Name: base.plain.name, Setup: base.plain.setup, AsMain: true}}
 	// Once it is signed, a transaction is committed whatever becomes of its context.
 	c.submit = func(call repo.Call) (repo.Result, error) { return c.repo.Call(context.Background(), c.key, call) }
 	return c

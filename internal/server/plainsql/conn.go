@@ -28,8 +28,10 @@ type Target struct {
 // Conn is a connection to a plain database, which its first commit creates if it is missing. It is not safe for concurrent use.
 type Conn struct {
 	Name string
-	// Setup is SQL that runs when the connection opens, such as a PRAGMA.
+	// Setup has the PRAGMAs that run when the connection opens. They cannot write.
 	Setup string
+	// AsMain calls the schema "main", as in any SQLite file, and not Name.
+	AsMain bool
 
 	mu   sync.Mutex // held by each method, because a writer that has waited too long rolls this connection back
 	db   database
@@ -96,7 +98,10 @@ func (c *Conn) attach(t Target) (err error) {
 	conn.Limit(sqlite.LimitLength, maxValue)
 	conn.SetProgress(10_000, func() bool { return c.ctx != nil && c.ctx.Err() != nil })
 	conn.SetAuthorizer(c.authorize)
-	if err := errors.Join(conn.SetName(c.Name), conn.SetPreupdate(c.changed), c.setUp()); err != nil {
+	if !c.AsMain {
+		err = conn.SetName(c.Name)
+	}
+	if err := errors.Join(err, conn.SetPreupdate(c.changed), c.setUp()); err != nil {
 		return err
 	}
 	c.file = f
@@ -115,14 +120,21 @@ func (c *Conn) Run(ctx context.Context, t Target, sql string, args ...any) (res 
 	defer c.owner.Rest()
 	defer func() { c.ctx = nil }()
 	for given := (arguments{all: args}); ; {
+		var behind error
+		if c.written == nil && !c.reading {
+			behind = c.follow()
+		}
 		s, err := c.prepare(sql)
 		if s == nil {
-			return res, cmp.Or(c.explain(err), given.checkUsed())
+			return res, cmp.Or(behind, c.explain(err), given.checkUsed())
+		}
+		if s.control == "COMMIT" || s.control == "ROLLBACK" { // a transaction can always end
+			behind = nil
 		}
 		if err = given.bind(s.Stmt); err == nil && s.tail == "" {
 			err = given.checkUsed()
 		}
-		if err == nil {
+		if err = cmp.Or(behind, err); err == nil {
 			res, err = c.run(t, s)
 		}
 		if !s.streaming {
@@ -161,7 +173,7 @@ func (c *Conn) run(t Target, s *statement) (res Result, err error) {
 		if c.conn.InTransaction() {
 			res.Submitted, failed = c.commit(t)
 		}
-		err = cmp.Or(err, failed, c.end())
+		err = cmp.Or(failed, err, c.end()) // OR FAIL keeps its rows only if they can be committed
 	}
 	return res, err
 }

@@ -18,13 +18,14 @@ type statement struct {
 	*sqlite.Stmt
 	conn      *sqlite.Conn
 	sql, tail string // the script that begins with it, and the rest of that
+	verb      string // its first word, folded
 	writes    bool
 	streaming bool // its rows are being read
 
 	control, savepoint string   // BEGIN, COMMIT or ROLLBACK, or SAVEPOINT with BEGIN, RELEASE or ROLLBACK
 	alters             bool     // it may change the schema
 	tables             []string // that it creates, alters or drops
-	pragma, value      string
+	pragma             string
 }
 
 // statements has the prepared statements of a connection.
@@ -42,11 +43,6 @@ const (
 
 // prepare returns the first statement of a script, or nil if it has none.
 func (c *Conn) prepare(sql string) (*statement, error) {
-	if c.written == nil && !c.reading {
-		if err := c.follow(); err != nil {
-			return nil, err
-		}
-	}
 	if s := c.cached[sql]; s != nil {
 		delete(c.cached, sql)
 		return s, nil
@@ -55,18 +51,30 @@ func (c *Conn) prepare(sql string) (*statement, error) {
 	if text == "" {
 		return nil, nil
 	}
-	s := &statement{conn: c.conn, sql: sql, tail: tail}
-	if len(text) >= len("VACUUM") && strings.EqualFold(text[:len("VACUUM")], "VACUUM") && len(aergosql.Split(text)) <= 2 {
-		text = "PRAGMA incremental_vacuum" // the ledger has no free pages, and its rows keep their rowids
-	}
+	_, n := aergosql.Next(text)
+	s := &statement{conn: c.conn, sql: sql, tail: tail, verb: aergosql.Fold(text[:n])}
 	c.preparing, c.refusal = s, nil
 	st, rest, err := c.conn.Prepare(text)
 	if c.preparing = nil; err != nil {
 		return nil, err
 	}
-	if s.Stmt, s.tail = st, rest+s.tail; s.pragma == "journal_mode" && s.value != "" { // as for any file whose mode cannot change, the result says which it has
+	s.Stmt, s.tail = st, rest+s.tail
+	switch {
+	case s.verb == "explain": // it does not do what the authorizer has seen
+		s.control, s.alters = "", false
+		return s, nil
+	case slices.Contains(schemaVerbs, s.verb):
+		s.alters = true
+	case s.verb == "vacuum" && len(aergosql.Split(text)) > 2:
 		st.Finalize()
-		if s.Stmt, _, err = c.conn.Prepare("PRAGMA journal_mode"); err != nil {
+		c.refuse("VACUUM INTO is")
+		return nil, c.refusal
+	case s.verb == "vacuum":
+		s.pragma = "incremental_vacuum"
+	}
+	if other := substitutes[s.pragma]; other != "" {
+		st.Finalize()
+		if s.Stmt, _, err = c.conn.Prepare(other); err != nil {
 			return nil, err
 		}
 	}
@@ -74,9 +82,19 @@ func (c *Conn) prepare(sql string) (*statement, error) {
 	return s, nil
 }
 
+// schemaVerbs begin the statements that may change the schema. SQLite cannot tell in advance: DROP TRIGGER IF EXISTS is read-only until it finds its trigger.
+var schemaVerbs = strings.Fields("create alter drop analyze reindex")
+
+// substitutes run in place of the PRAGMAs that maintain a file, which would collide with its writer.
+var substitutes = map[string]string{
+	"journal_mode":       "PRAGMA journal_mode", // as for any file whose mode cannot change, the result says which it has
+	"wal_checkpoint":     "PRAGMA wal_checkpoint(PASSIVE)",
+	"incremental_vacuum": "PRAGMA shrink_memory", // the ledger has no free pages, and its rows keep their rowids
+}
+
 // release resets a statement, and keeps it unless preparing it has an effect.
 func (c *Conn) release(s *statement) {
-	if s.streaming = false; s.Reset() != nil || s.conn != c.conn || s.alters || s.pragma != "" || len(s.sql) > maxCachedText || c.cached[s.sql] != nil {
+	if s.streaming = false; s.Reset() != nil || s.conn != c.conn || s.alters || s.pragma != "" || s.verb == "explain" || len(s.sql) > maxCachedText || c.cached[s.sql] != nil {
 		s.Finalize()
 		return
 	}
@@ -102,15 +120,23 @@ func (c *Conn) setUp() error {
 	for name, value := range c.pragmas {
 		sql += ";PRAGMA " + name + " = " + aergosql.Name(value)
 	}
-	for sql != "" {
-		text, tail := aergosql.FirstStatement(sql)
-		if sql = tail; !strings.Contains(aergosql.Fold(text), "journal_mode") {
-			if err := c.conn.Exec(text); err != nil {
-				return c.explain(err)
-			}
+	for {
+		s, err := c.prepare(sql)
+		if s == nil {
+			return c.explain(err)
 		}
+		switch {
+		case s.pragma == "optimize": // a hint, whose statistics nobody would sign
+		case s.pragma == "" || s.writes:
+			err = fault.New(fault.UnsupportedDatabase, "Run it as a statement.", "%s is no setting of a connection", strings.TrimSuffix(sql, s.tail))
+		default:
+			err = s.Run()
+		}
+		if c.release(s); err != nil {
+			return c.explain(err)
+		}
+		sql = s.tail
 	}
-	return nil
 }
 
 // authorize describes the statement that is being prepared. A virtual table also prepares statements while another one runs.
@@ -125,18 +151,13 @@ func (c *Conn) authorize(a sqlite.Action, first, second, _, _ string) sqlite.Ver
 	case sqlite.ActionSavepoint:
 		s.control, s.savepoint = "SAVEPOINT "+first, aergosql.Fold(second)
 	case sqlite.ActionAttach:
-		return c.refuse("ATTACH and VACUUM INTO are")
+		return c.refuse("ATTACH is")
 	case sqlite.ActionPragma:
 		return c.authorizePragma(s, aergosql.Fold(first), second)
 	case sqlite.ActionCreateTable, sqlite.ActionDropTable, sqlite.ActionAlterTable:
 		table := cmp.Or(second, first)
-		if s.alters, s.tables = true, append(s.tables, table); c.preparing == nil && c.written != nil {
+		if s.tables = append(s.tables, table); c.preparing == nil && c.written != nil {
 			c.noteSchema(table)
-		}
-	case sqlite.ActionCreateIndex, sqlite.ActionCreateTrigger, sqlite.ActionCreateView, sqlite.ActionCreateVTable, sqlite.ActionAnalyze,
-		sqlite.ActionDropIndex, sqlite.ActionDropTrigger, sqlite.ActionDropView, sqlite.ActionDropVTable:
-		if s.alters = true; c.preparing == nil && c.written != nil { // SQLite has prepared an IF EXISTS again
-			c.noteSchema()
 		}
 	}
 	return sqlite.Allow
@@ -146,6 +167,8 @@ func (c *Conn) authorizePragma(s *statement, name, value string) sqlite.Verdict 
 	switch {
 	case value != "" && slices.Contains(fixedPragmas, name):
 		return c.refuse("changing PRAGMA " + name + " is")
+	case name == "optimize" && c.written == nil && c.preparing == nil: // a query of pragma_optimize must not write
+		return sqlite.Ignore
 	case name == "optimize", value != "" && (name == "user_version" || name == "application_id"):
 		s.alters = true
 	case value != "" && slices.Contains(keptPragmas, name) && !c.open:
@@ -154,8 +177,8 @@ func (c *Conn) authorizePragma(s *statement, name, value string) sqlite.Verdict 
 		}
 		c.pragmas[name] = value
 	}
-	if text, _ := aergosql.FirstStatement(s.sql); strings.HasPrefix(aergosql.Fold(text), "pragma") || strings.HasPrefix(aergosql.Fold(text), "vacuum") {
-		s.pragma, s.value = cmp.Or(s.pragma, name), cmp.Or(s.value, value)
+	if s.verb == "pragma" {
+		s.pragma = cmp.Or(s.pragma, name)
 	}
 	return sqlite.Allow
 }

@@ -47,11 +47,26 @@ func (c *Conn) noteSchema(tables ...string) {
 	}
 }
 
-// follow brings the file to the head of the branch.
+// follow brings the file to the head of the branch. An idle writer that a merge has overtaken is rolled back, because it cannot commit any more, and would
+// keep the new rows from all readers.
 func (c *Conn) follow() error {
-	c.file.mu.Lock()
-	defer c.file.mu.Unlock()
-	return c.file.follow(c.db)
+	f := c.file
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if w := f.writer; w != nil {
+		head, err := c.db.Head()
+		if err != nil || head.State == f.version.Rows.Root() || !w.mu.TryLock() {
+			return err
+		}
+		version := f.version
+		f.mu.Unlock()
+		if err := c.db.Check(version, head.State); fault.Is(err, fault.SerializationFailure) {
+			w.abort(err)
+		}
+		w.mu.Unlock()
+		f.mu.Lock()
+	}
+	return f.follow(c.db)
 }
 
 // beginRead waits for the turn of a transaction that may write later.
@@ -84,8 +99,11 @@ func (c *Conn) beginWrite(t Target) error {
 		other.abortIfWriting(f)
 	}
 	err := f.follow(c.db)
-	if err == nil && !c.open {
-		err = c.conn.Exec("BEGIN")
+	// SQLite refuses its write lock to a connection that reads an older version, whose rows a commit would take for changes.
+	if err == nil && c.open {
+		err = c.conn.Exec("PRAGMA main.incremental_vacuum(1)") // it takes that lock, and changes no row
+	} else if err == nil {
+		err = c.conn.Exec("BEGIN IMMEDIATE")
 	}
 	if err == nil {
 		f.writer, c.base, c.written = c, f.version.Rows.Root(), plaindb.NewWritten(f.version.Schema)
