@@ -12,6 +12,8 @@
 //	db := sql.OpenDB(sqldriver.Connector(r, sqldriver.Options{Key: key}))
 //	_, err := db.Exec("UPDATE shop.item SET price = ? WHERE sku = ?", 900, "tea")
 //
+// Such a DB has the tables of all contracts. With Options.Database it is one ordinary SQLite database instead: see "Plain databases".
+//
 // # Data source
 //
 // The data source is the path of the folder with .aergo, or of a folder below it. After a
@@ -23,17 +25,25 @@
 //	wait=2s      how long to wait for another process that has the ledger open
 //	key=FILE     write, and sign with this key
 //
+//	database=site            use this plain database
+//	_pragma=foreign_keys(1)  see Options.Pragmas; it may be repeated
+//	_txlock=immediate        see Options.Immediate
+//
 // Escape the options as in a URL's query: %20 for a space, %23 for #, which also works
-// unescaped. The first connection opens the ledger, and DB.Close closes it. Meanwhile no
-// other process can open the ledger.
+// unescaped. All DBs that sql.Open returns for one ledger share it. The first connection opens it, and the last DB.Close closes it.
+// Meanwhile no other process can open the ledger.
 //
 // # Consistency
 //
 // Each query reads the state at the head when the query begins, so two queries may read two states. In a transaction (DB.Begin,
-// any isolation level) all queries read the same state and what the transaction itself has written. A transaction blocks nobody.
-// Commit fails with AG0444 if a row that the transaction has read has changed since: begin again.
+// any isolation level) all queries read the same state and what the transaction itself has written. SAVEPOINT, RELEASE and
+// ROLLBACK TO work in a transaction.
 //
-// SAVEPOINT, RELEASE and ROLLBACK TO work in a transaction. CREATE, ALTER and DROP do not.
+// On engine 2 a transaction waits for earlier ones that use the same contracts, so always end it. It may contain DDL, the clock and any query. It is signed as
+// its statements if they can be replayed, and otherwise as the rows that it has changed. [repo.Transaction] says when others stop waiting for it.
+// On engine 1 nobody waits, and a transaction cannot contain CREATE, ALTER or DROP.
+//
+// Commit fails with AG0444 if a row that the transaction has read has changed since: begin again.
 //
 // # Scripts and row counts
 //
@@ -53,6 +63,23 @@
 // sql.Named. Each parameter needs a value, and each value a parameter. An argument named
 // time or height takes the place of the system's @time or @height. A prepared statement is
 // checked when it runs.
+//
+// # Plain databases
+//
+// A plain database needs engine 2, and its first write creates it. SQLite runs each statement as it is, so the two sections above do not apply. Each COMMIT
+// that has changed something is one signed transaction of row changes, and so is a write outside a transaction. A very large one is signed in
+// parts that take effect together. The rights of the key are checked then.
+//
+// A time.Time is stored as text, and comes back from a column that is declared DATE, DATETIME or TIMESTAMP. Errors have SQLite's message. Foreign keys are
+// off unless a PRAGMA turns them on. These things differ from a SQLite file:
+//
+//   - Transactions wait for their turn, as on contracts, unless they have sql.TxOptions.ReadOnly. One that reads first can lose its turn if it is slow, or
+//     follows many that have only read. Its first write then fails with AG0444 if the database has changed. Options.Immediate prevents this.
+//   - A merge does not wait. If it changes the database, an open write transaction fails with AG0444.
+//   - A failed COMMIT ends the transaction. After OR ROLLBACK or an interrupted write, its statements fail until the program ends it.
+//   - On another branch or clone, AUTOINCREMENT continues in a range of its own.
+//   - ATTACH, VACUUM INTO and PRAGMAs that could damage the file are refused. VACUUM and setting journal_mode do nothing.
+//   - A DB that only reads cannot write temporary tables either. A program cannot add functions or collations.
 //
 // A DB and a Connector are safe for concurrent use.
 package sqldriver
