@@ -24,7 +24,7 @@ func (a *app) commands() []*ucli.Command {
 		a.deployCommand(), a.callCommand(), a.sendCommand(), a.requestCommand(), copies.Following(a.submitCommand()), a.giveCommand(), copies.Following(a.fetchCommand()), copies.Guarded(a.pullCommand()), copies.Following(a.pushCommand()), a.followCommand(), a.syncCommand(), a.remoteCommand(), a.importCommand(), a.exportCommand(), a.queryCommand(), copies.Following(a.sqlCommand()), a.statusCommand(),
 		a.putCommand(), a.lsCommand(), a.getCommand(), a.catCommand(), a.rmCommand(),
 		copies.CommitCommand(), copies.CheckoutCommand(), a.logCommand(), a.showCommand(), past.DiffCommand(), past.BlameCommand(), past.GrepCommand(), past.BisectCommand(), past.WhatIfCommand(), past.EventsCommand(), a.onCommand(), a.dbCommand(), a.contractCommand(), a.testCommand(),
-		a.branchCommand(), copies.Following(a.switchCommand()), a.tagCommand(), a.approveCommand(), copies.Guarded(a.mergeCommand()), a.conflictsCommand(), a.resolveCommand(),
+		a.branchCommand(), copies.Following(a.switchCommand()), a.tagCommand(), a.approveCommand(), copies.Guarded(a.mergeCommand()), a.conflictsCommand(), copies.Guarded(a.resolveCommand()),
 		copies.Guarded(a.cherryPickCommand()), copies.Guarded(a.revertCommand()), copies.Guarded(a.rebaseCommand()), copies.Guarded(a.undoCommand()), past.ReflogCommand(), a.gcCommand(),
 		hosts.InviteCommand(), hosts.TeamCommand(), hosts.OrgCommand(), hosts.DeviceCommand(),
 		a.withContractRoles(a.orLocal(hosts.AccessCommand(), a.localAccess)), a.orLocal(hosts.RemoveCommand(), a.localRemove),
