@@ -145,7 +145,8 @@ func TestRandomMerges(t *testing.T) {
 			out, ok = s.try("resolve", "--theirs")
 		}
 		if !ok && !strings.Contains(out, fault.NotMergeableByCell) {
-			s.Fatal(out)
+			conflicts, _ := s.try("conflicts")
+s.Fatal(out, conflicts, s.dump())
 		}
 		s.checkClean()
 		s.equal("the clone", s.clone().dump(), s.dump())

@@ -12,7 +12,7 @@ import (
 
 var oddValues = []string{
 	"NULL", "0", "1", "-1", "1.0", "0.1", "-0.0", "1e999", "-1e999", "5e-324", "9223372036854775807", "-9223372036854775808", "9223372036854775808", "-9223372036854775808.0", "9007199254740993", "1e18",
-	"''", "'a'", "'A'", "'a '", "'1'", "' 1 '", "'1e5'", "'1e'", "'0x10'", "'.'", "'1e999'", "'é😀'", "char(65535)", "char(65535)||'-0'", "'a'||char(0)||'b'", "'1'||char(0)", "CAST(x'ff' AS TEXT)", "char(13,10)", "x''", "x'00'", "x'31'",
+	"''", "'a'", "'A'", "'a '", "'1'", "' 1 '", "'1e5'", "'1e'", "'0x10'", "'.'", "'1e999'", "'é😀'", "char(65535)", "char(65535)||'-0'", "'a'||char(0)||'b'", "CAST(x'ff' AS TEXT)", "char(13,10)", "x''", "x'00'", "x'31'",
 }
 
 var odd = "(VALUES (" + strings.Join(oddValues, "), (") + "))"
@@ -155,7 +155,8 @@ func TestRefusalsNameTheCause(t *testing.T) {
 		"UTF-16":       "PRAGMA encoding = 'UTF-16'; CREATE TABLE t (a)",
 		"uint":         "CREATE TABLE t (a COLLATE uint)",
 		"sha3":         "CREATE TABLE t (a); CREATE INDEX i ON t (sha3(a))",
-		"random":       "CREATE TABLE t (a CHECK (a < random()))",
+		"random":       "CREATE TABLE t (a DEFAULT (random()) CHECK (a < random()))",
+		"t.n": "CREATE TABLE t (n); INSERT INTO t VALUES ('1'||char(0)); PRAGMA writable_schema = 1; UPDATE sqlite_schema SET sql = 'CREATE TABLE t (n INT)'",
 		"aergo_meta":   "CREATE TABLE aergo_meta (a)",
 		"three names":  "CREATE TABLE t (rowid, oid, _rowid_)",
 		`table "long"`: "CREATE TABLE long (a PRIMARY KEY) WITHOUT ROWID; INSERT INTO long VALUES (zeroblob(9000))",

@@ -95,6 +95,7 @@ func (a Affinity) Holds(cell any) bool {
 	case float64:
 		return a == Blob || a == Real || a == Numeric && !isWhole(v)
 	case string:
+		v, _, _ = strings.Cut(v, "\x00") // SQLite reads a number only up to there
 		return a == Text || a == Blob || a != Rowid && !numberText().MatchString(v)
 	case []byte:
 		return a != Rowid

@@ -68,6 +68,22 @@ func varies(function string) bool {
 		slices.Contains([]string{"random", "randomblob", "changes", "total_changes", "last_insert_rowid", "rtreecheck"}, function)
 }
 
+// callsOutsideDefault reports whether a statement may call a function elsewhere than in a DEFAULT. No replica computes a default, because rows have all their values.
+func callsOutsideDefault(sql, function string) bool {
+	words, depth := wordsOf(sql), 0
+	for i := 1; i < len(words)-1; i++ {
+		switch inDefault := depth > 0 || strings.EqualFold(words[i-1], "DEFAULT"); {
+		case inDefault && words[i] == "(":
+			depth++
+		case depth > 0 && words[i] == ")":
+			depth--
+		case !inDefault && strings.EqualFold(unquote(words[i]), function) && (words[i+1] == "(" || strings.HasPrefix(aergosql.Fold(words[i]), "current_")):
+			return true
+		}
+	}
+	return false
+}
+
 // declare creates an object, and fills in its Table.
 func declare(conn *sqlite.Conn, o *sqlite.SchemaRow) error {
 	what, name := fmt.Sprintf("%s %q", o.Type, o.Name), aergosql.Fold(o.Name)
@@ -82,7 +98,7 @@ func declare(conn *sqlite.Conn, o *sqlite.SchemaRow) error {
 		switch {
 		case (a == sqlite.ActionCreateIndex || a == sqlite.ActionCreateTrigger) && object == o.Name:
 			o.Table = arg
-		case a == sqlite.ActionFunction && varies(aergosql.Fold(arg)):
+		case a == sqlite.ActionFunction && varies(aergosql.Fold(arg)) && callsOutsideDefault(o.SQL, arg):
 			refusal = unsupported("", "%s has a constraint with %s, which replicas cannot check", what, arg)
 			return sqlite.Deny
 		case a == sqlite.ActionSelect: // CREATE TABLE … AS

@@ -44,6 +44,8 @@ func virtualOf(o sqlite.SchemaRow) *Virtual {
 var indexTables = map[string][]string{
 	"fts5":      {"data", "idx", "docsize"},
 	"fts5vocab": {},
+	"fts4":      {"content", "segments", "segdir", "docsize", "stat"},
+	"fts3":      {"content", "segments", "segdir", "stat"},
 	"rtree":     {"node", "parent", "rowid"},
 }
 
