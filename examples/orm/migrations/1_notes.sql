@@ -1,0 +1,6 @@
+-- +goose Up
+CREATE TABLE note (id INTEGER PRIMARY KEY AUTOINCREMENT, body TEXT NOT NULL, created DATETIME DEFAULT CURRENT_TIMESTAMP);
+INSERT INTO note (body) VALUES ('green tea');
+
+-- +goose Down
+DROP TABLE note;
