@@ -26,7 +26,7 @@ CREATE TABLE a <shape>; CREATE TABLE b <shape>; CREATE TABLE c <shape>; COMMIT`
 var grammar = map[string][]string{
 	"statement": {"<insert>", "<insert>", "<insert>", "<change>", "<change>", "<ddl>", "<control>"},
 	"insert": {
-		"INSERT <or> INTO <table> (k, v) VALUES (<value>, <value>), (<n>, <value>)", "REPLACE INTO <table> (k, v) VALUES (<n>, <value>)",
+		"INSERT <or> INTO <table> (k, v) VALUES (<n>, <value>), (<value>, <value>)", "REPLACE INTO <table> (k, v) VALUES (<n>, <value>)",
 		"INSERT INTO <table> (v) VALUES (<value>) RETURNING quote(k)", "INSERT <or> INTO <table> (k, v) SELECT <n>, <n> FROM <table> LIMIT 3",
 		"INSERT INTO <table> (k, v) VALUES (<value>, <value>) ON CONFLICT DO UPDATE SET v = <value>",
 	},
@@ -95,13 +95,13 @@ func outcomeWhileReading(q runner, query string) string {
 	return fmt.Sprint(outcomes, rows, err != nil)
 }
 
-// dump returns the schema and all rows with their types and rowids. Our ANALYZE takes no samples for sqlite_stat4.
-func (s site) dump(q runner) []string {
+// dump returns the schema and all rows with their types and rowids. It leaves out the objects whose names match a pattern.
+func (s site) dump(q runner, except string) []string {
 	s.Helper()
-	lines := []string{s.rows(q, "PRAGMA user_version"), s.rows(q, "SELECT sql FROM main.sqlite_schema WHERE name <> 'sqlite_stat4' ORDER BY name"), outcome(q, "SELECT rowid FROM words('tea')")}
+	lines := []string{s.rows(q, "PRAGMA user_version"), s.rows(q, "SELECT sql FROM main.sqlite_schema WHERE name NOT GLOB ? ORDER BY name", except), outcome(q, "SELECT rowid FROM words('tea')")}
 	queries := s.rows(q, `SELECT printf('SELECT %s%s FROM main.%s ORDER BY 1', iif(wr, '', 'rowid||'' ''||'),
 		(SELECT group_concat('quote(' || name || ')', '||'' ''||') FROM pragma_table_info(t.name, 'main')), name)
-		FROM pragma_table_list t WHERE schema <> 'temp' AND type <> 'view' AND (name NOT GLOB '*_*' OR name = 'sqlite_stat1') ORDER BY name`)
+		FROM pragma_table_list t WHERE schema <> 'temp' AND type <> 'view' AND name NOT GLOB ? ORDER BY name`, except)
 	for query := range strings.SplitSeq(queries, ";") {
 		lines = append(lines, query+": "+s.rows(q, query))
 	}
@@ -137,10 +137,12 @@ func playRandom(s site, random *rand.Rand) {
 			s.exec(theirs, "ROLLBACK")
 		}
 	}
-	compare := func(q runner) {
+	// Statistics and the segments of an index depend on when SQLite reloads its schema, so only the ledger must have the same.
+	const internal, unstored = "*_*", "sqlite_s[ce]*"
+	compare := func(q, with runner, except string) {
 		s.Helper()
-		got := s.dump(q)
-		for i, want := range s.dump(theirs) {
+		got := s.dump(q, except)
+		for i, want := range s.dump(with, except) {
 			same(got[i], want)
 		}
 	}
@@ -153,12 +155,12 @@ func playRandom(s site, random *rand.Rand) {
 			both(outcomeWhileReading, expand(random, "<insert>"))
 		}
 		both(outcome, "COMMIT")
-		compare(ours)
-		compare(s.open(sqldriver.Options{At: s.head()}))
+		compare(ours, theirs, internal)
+		compare(s.open(sqldriver.Options{At: s.head()}), ours, unstored)
 	}
 	s.verify() // it also deletes the SQLite files, so the rows below come from the ledger
 	s.ok(s.repo.Close())
 	s.repo, err = repo.Open(s.repo.Dir(), repo.Options{})
 	s.ok(err)
-	compare(s.open(sqldriver.Options{}))
+	compare(s.open(sqldriver.Options{}), theirs, internal)
 }

@@ -217,6 +217,14 @@ func TestPlainSchemaChangesUnderStatement(t *testing.T) {
 	s.stored("SELECT name FROM sqlite_schema WHERE type = 'trigger'", "")
 }
 
+func TestPlainFailedStatementIsAtomic(t *testing.T) {
+	s := newSite(t)
+	s.refused(s.db, "REPLACE INTO t VALUES (1, 1), ('no key', 2)", fault.UnstorableValue)
+	s.refused(s.db, "CREATE TABLE u (n INT) STRICT; INSERT INTO u VALUES (1), ('text')", fault.UnstorableValue)
+	s.refused(s.db, "INSERT OR FAIL INTO t VALUES (2, 2), (1, 1)", fault.UniqueViolation)
+	s.stored("SELECT n FROM t UNION ALL SELECT n FROM u", "0;2")
+}
+
 func TestPlainGuardsItsFile(t *testing.T) {
 	s := newSite(t)
 	path := filepath.Join(t.TempDir(), "other")

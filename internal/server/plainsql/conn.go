@@ -170,12 +170,19 @@ func (c *Conn) run(t Target, s *statement) (res Result, err error) {
 	}
 	if !c.open && c.written != nil {
 		var failed error
-		if c.conn.InTransaction() {
+		if c.conn.InTransaction() && keepsRows(err) {
 			res.Submitted, failed = c.commit(t)
 		}
 		err = cmp.Or(failed, err, c.end()) // OR FAIL keeps its rows only if they can be committed
 	}
 	return res, err
+}
+
+// keepsRows reports whether a statement outside a transaction commits what it has left. After a constraint that obeys a conflict clause, SQLite has undone what that
+// clause asks for. After another error it may have undone nothing, because it runs the statement in our transaction.
+func keepsRows(err error) bool {
+	e, is := errors.AsType[*sqlite.Error](err)
+	return err == nil || is && e.Primary() == sqlite.CodeConstraint && e.Code != sqlite.CodeConstraintDatatype && e.Code != sqlite.CodeConstraintForeignKey
 }
 
 // step runs a statement to its end. Only the last query of a script stops at its first row.
