@@ -127,6 +127,11 @@ func TestGuide(t *testing.T) {
 		t.Errorf("main has %d", n)
 	}
 
+	site := sql.OpenDB(sqldriver.Connector(r, sqldriver.Options{Database: "site", Key: key, Pragmas: []string{"foreign_keys = ON"}}))
+	defer site.Close()
+	_, err = site.Exec("CREATE TABLE post (id INTEGER PRIMARY KEY AUTOINCREMENT, title)")
+	check(err)
+
 	code, hint := "", ""
 	_, err = r.Call(ctx, key, add(-100))
 	refused := errors.Is(err, repo.ErrRefused)
