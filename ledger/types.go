@@ -49,6 +49,7 @@ type RowDiff struct {
 	Columns  []string // names; the first len(Key) are the key columns
 	Old      []any    // nil if there is no row; only the key if the other values were erased
 	New      []any
+	Internal bool // the row belongs to the statistics or a full-text index of a plain database
 }
 
 // Entry is one block in a log.

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -27,6 +28,8 @@ type plainMerge struct {
 	base, ours, theirs plaindb.Version
 	merged             *plaindb.Schema
 	rowids             map[*plaindb.Table]*rowids
+
+	ourOrphans, theirOrphans plaindb.Orphans
 }
 
 // rowids hands out the rowids of a table that has another key.
@@ -68,6 +71,7 @@ func (in Input) plainMerges(s *sqlcontract.Session, p Plan, ours, theirs *prolly
 		m.base, err = in.Engine.Plain(base, name)
 		m.ours, err1 = in.Engine.Plain(ours.Root(), name)
 		m.theirs, err2 = in.Engine.Plain(theirs.Root(), name)
+		m.ourOrphans.Of, m.theirOrphans.Of = m.ours, m.theirs
 		if all[name], err = m, cmp.Or(err, err1, err2); err == nil {
 			err = cmp.Or(m.checkSchema(p.Outcomes), m.checkTables())
 		}
@@ -161,12 +165,15 @@ func (m *plainMerge) renumber(t *plaindb.Table, r *Row) (err error) {
 	return err
 }
 
-// wasOrphan reports whether the merged row lacked a parent on the side from which it comes.
+// wasOrphan reports whether the merged row lacked a parent on a side from which it has cells.
 func (m *plainMerge) wasOrphan(r Row) (bool, error) {
-	if equalRow(r.Merged, r.Theirs) {
-		return m.theirs.IsOrphan(r.Table.Name, r.Key)
+	ours, theirs := equalRow(r.Merged, r.Ours), equalRow(r.Merged, r.Theirs)
+	if ours || !theirs {
+		if orphan, err := m.ourOrphans.Has(r.Table.Name, r.Key); orphan || err != nil || ours && !theirs {
+			return orphan, err
+		}
 	}
-	return m.ours.IsOrphan(r.Table.Name, r.Key)
+	return m.theirOrphans.Has(r.Table.Name, r.Key)
 }
 
 func (m *plainMerge) changed(side plaindb.Version, tables ...*plaindb.Table) (bool, error) {
@@ -246,4 +253,52 @@ func (o Outcome) Conflicting() bool {
 	code := o.Receipt.Code
 	return o.Code == branch.Excluded && o.Transaction.Arguments()[sqlcontract.RowsArg] != nil && fault.ClassOf(code) != fault.ClassDenied &&
 		!slices.Contains([]string{StaysCode, fault.CallerNotAllowed, fault.RowChangesForbidden, fault.ContractOwnerChanged, sqlcontract.CodeMeaningChanged}, code)
+}
+
+// Unindexed names a full-text index over another table that only one of two states has, or returns "". A replay of the outcomes would leave the rows of
+// the other side out of it.
+func Unindexed(e *sqlcontract.Engine, ours, theirs objectstore.Hash, outcomes []Outcome) (string, error) {
+	names := map[string]bool{}
+	for _, o := range outcomes {
+		if o.Code != branch.Excluded && o.Transaction.Arguments()[sqlcontract.RowsArg] != nil {
+			names[o.Transaction.Header().Contract] = true
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		a, err1 := e.Plain(ours, name)
+		b, err2 := e.Plain(theirs, name)
+		if err := cmp.Or(err1, err2); err != nil && !fault.Is(err, fault.UnsupportedDatabase) { // a contract has no such index
+			return "", err
+		} else if a.Source == "" || b.Source == "" {
+			continue
+		}
+		for _, v := range slices.Concat(a.Virtual, b.Virtual) {
+			if v.External && v.Root != nil && (a.Table(v.Index[0].Name) == nil || b.Table(v.Index[0].Name) == nil) {
+				return name + "." + v.Name, nil
+			}
+		}
+	}
+	return "", nil
+}
+
+// rebuildableIndex returns the full-text index to which a reverted row belongs, if that can be rebuilt.
+func rebuildableIndex(c *sqlcontract.Contract, r Reverted) *plaindb.Virtual {
+	if c.Plain() == nil {
+		return nil
+	}
+	return slicesx.Find(c.Plain().Virtual, func(v *plaindb.Virtual) bool {
+		return v.Root != nil && slices.Contains(v.Index, c.Plain().Table(r.Table.Name))
+	})
+}
+
+// markStale replaces the changes of an index by one whose revert deletes its root.
+func markStale(changes []sqlcontract.RowChange, v *plaindb.Virtual, root []byte) []sqlcontract.RowChange {
+	changes = slices.DeleteFunc(slices.Clone(changes), func(c sqlcontract.RowChange) bool {
+		return slices.ContainsFunc(v.Index, func(t *plaindb.Table) bool { return bytes.HasPrefix(c.Key, t.Prefix) })
+	})
+	if root != nil {
+		changes = append(changes, sqlcontract.RowChange{Key: v.Root, New: root})
+		slices.SortFunc(changes, func(a, b sqlcontract.RowChange) int { return bytes.Compare(a.Key, b.Key) })
+	}
+	return changes
 }

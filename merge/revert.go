@@ -20,7 +20,7 @@ type Reverted struct {
 // after the change, theirs the value before it, ours the value now. A cell that has not
 // changed since gets its old value. In a column with the rule DELTA the difference is
 // subtracted, if the result fits the column. Any other cell is a conflict; a row that was
-// inserted or deleted is in conflict as a whole.
+// inserted or deleted is in conflict as a whole. A full-text index with a conflict becomes stale.
 //
 // changes are in order of key, without system contracts. get reads the present state; contract
 // and rule give the contracts and merge rules in force now.
@@ -59,6 +59,13 @@ func Revert(changes []sqlcontract.RowChange, get func(key []byte) ([]byte, bool,
 		}
 		if err := r.compute(l, delta); err != nil {
 			return nil, err
+		}
+		if v := rebuildableIndex(in, r); v != nil && len(r.Conflicts) > 0 {
+			if root, _, err := get(v.Root); err != nil {
+				return nil, err
+			} else if rest := markStale(changes, v, root); len(rest) > 0 {
+				return Revert(rest, get, contract, rule)
+			}
 		}
 		list = append(list, r)
 	}

@@ -68,6 +68,11 @@ func (d *draft) checkReplay(res *MergeResult, part objectstore.Hash, outcomes []
 		return &mismatch{reason: "row changes of the source do not fit the rows of " + string(d.record.Name), byCell: byCell, noRebase: true, rowChanges: true,
 			excluded: slices.DeleteFunc(slices.Clone(res.Verdicts), func(v ledger.Verdict) bool { return v.Included })}
 	}
+	if index, err := merge.Unindexed(d.r.ledger.Engine(), d.Parent().State, source.State, outcomes); err != nil {
+		return err
+	} else if index != "" && o.contained.IsZero() {
+		return &mismatch{reason: "only one branch has the full-text index " + index, byCell: byCell, noRebase: true, rowChanges: true}
+	}
 	// The same calls in the same order on the same rows differ only by what they read of their block, such as its time.
 	all := !o.contained.IsZero() && (!sameOrder || res.Excluded > 0)
 	if all && !sameOrder && part != res.Source {

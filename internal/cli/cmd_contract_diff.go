@@ -105,8 +105,10 @@ func (a *app) compareSources(name string, from, to side, exitCode bool) error {
 		a.Say("%s and %s are identical.", from.title, to.title)
 		return nil
 	}
-	a.Say("%s", strings.TrimSpace(human.CleanLines(plan.String())))
-	a.Say("")
+	if newer.Plain() == nil {
+		a.Say("%s", strings.TrimSpace(human.CleanLines(plan.String())))
+		a.Say("")
+	}
 	if a.OutTerminal {
 		lines = human.CleanLines(lines)
 	}

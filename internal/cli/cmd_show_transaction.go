@@ -83,7 +83,10 @@ func (a *app) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.Tran
 		a.Say("arguments erased")
 	}
 	for _, n := range slices.Sorted(maps.Keys(t.Args)) {
-		if s, ok := t.Args[n].(string); ok && t.Kind == "deploy" {
+		if rows, ok := t.Args[n].([]byte); ok && n == sqlcontract.RowsArg {
+			a.Say("  %s  (%d bytes of row changes)", n, len(rows))
+			continue
+		} else if s, ok := t.Args[n].(string); ok && t.Kind == "deploy" {
 			a.Say("  %s  (%d bytes: aergo contract show %s)", n, len(s), t.Contract)
 			continue
 		}

@@ -23,7 +23,7 @@ type Status struct {
 	Database string `json:"database"`
 	File     string `json:"file"`
 	workingcopy.Status
-	Rows    map[string]int `json:"rows"`              // the number of uncommitted rows, by table
+	Rows    map[string]int `json:"rows"`              // the number of uncommitted rows, by table; internal tables only if no other has any
 	Problem string         `json:"problem,omitempty"` // why the file cannot be compared
 }
 
@@ -31,10 +31,18 @@ type Status struct {
 func (e Env) Statuses() (list []Status, err error) {
 	return list, e.each(func(_ *repo.Repository, c *workingcopy.Copy) (err error) {
 		s := Status{Database: c.Name, File: c.Path, Rows: map[string]int{}}
+		internal := map[string]int{}
 		s.Status, err = c.Changes(func(r plaindb.RowChange) error {
-			s.Rows[r.Table().Name]++
+			if t := r.Table(); t.Internal {
+				internal[t.Name]++
+			} else {
+				s.Rows[t.Name]++
+			}
 			return nil
 		})
+		if len(s.Rows) == 0 {
+			s.Rows = internal
+		}
 		if f := fault.Of(err); f != nil {
 			s.Problem, err = f.What, nil
 		}

@@ -79,7 +79,8 @@ func (e Env) Guarded(command *ucli.Command) *ucli.Command {
 	action := e.Following(command).Action
 	command.Action = func(c *ucli.Context) error {
 		err := e.each(func(r *repo.Repository, file *workingcopy.Copy) error {
-			into := cmp.Or(c.String("into"), c.String("branch"), r.Ledger().Current())
+			branch, _ := c.Value("branch").(string) // that of pull is a list of what to fetch
+			into := cmp.Or(c.String("into"), branch, r.Ledger().Current())
 			if c.Bool("preview") || c.Bool("dry-run") || c.Bool("abort") || into != r.Ledger().Current() || command.Name == "merge" && leaves(r, c.Args().First(), file.Name) {
 				return nil
 			}

@@ -60,8 +60,9 @@ func TestMerges(t *testing.T) {
 		"we delete parent": {ours: "DELETE FROM author WHERE id = 2", theirs: "UPDATE post SET author = 2", stops: "FOREIGN KEY", want: "zoe|by ann"},
 		"they delete it":   {ours: "UPDATE post SET author = 2", theirs: "DELETE FROM author WHERE id = 2", stops: "FOREIGN KEY", want: "ann|by ann"},
 		"parent in deploy": {ours: "DELETE FROM author WHERE id = 2", theirs: "CREATE TABLE x (a); UPDATE post SET author = 2", stops: "FOREIGN KEY", want: "zoe|by ann"},
-		"old orphan":       {ours: writes("ben"), theirs: writes("cat") + "INSERT INTO post VALUES (NULL, 99, 'lost')", want: three},
+		"old orphan":       {ours: writes("ben"), theirs: writes("cat") + "INSERT INTO post VALUES (NULL, 99, 'lost'), (NULL, '', 'lost')", want: three},
 		"one rowid":        {ours: "INSERT INTO tag (name) VALUES ('a')", theirs: "INSERT INTO tag (name) VALUES ('b')\n\nINSERT INTO label VALUES ('b', 1)", stops: "conflict", query: labels, want: "b|b"},
+		"two families":     {ours: "INSERT INTO tag VALUES (1, 'a'); INSERT INTO label VALUES ('a', 1)", theirs: "INSERT INTO tag VALUES (1, 'b'); INSERT INTO label VALUES ('b', 1)", stops: "CONFLICT (key)"},
 		"hidden rowid":     {ours: "INSERT INTO label (name) VALUES ('a')", theirs: "INSERT INTO label (name) VALUES ('b')", query: "SELECT name FROM label", want: "a, b"},
 		"their column":     {ours: writes("ben"), theirs: "ALTER TABLE post ADD n DEFAULT 2;" + writes("cat"), query: "SELECT sum(n) FROM post", want: "6"},
 		"our column":       {ours: "ALTER TABLE post ADD n DEFAULT 2;" + writes("ben"), theirs: writes("cat"), query: "SELECT sum(n) FROM post", want: "6"},
@@ -113,17 +114,31 @@ func TestRepeatedMergesBothWays(t *testing.T) {
 }
 
 func TestRewritingCommands(t *testing.T) {
-	for name, base := range map[string]string{"tables": blog, "full text": blog + search} {
-		for command, want := range map[string]string{"cherry-pick other": "ann, ben, cat, dan", "rebase other --yes": "ann, ben, cat, dan", "revert main --yes": "ann, ben", "revert main~1 --yes": "ann, dan", "undo --yes": "ann, ben"} {
-			t.Run(name+"/"+command, func(t *testing.T) {
-				s := tracked(t, base)
-				s.diverge(writes("ben")+"\n\n"+writes("dan"), writes("cat"))
-				s.aergo(strings.Fields(strings.TrimSuffix(command, " --yes"))...)
-				s.has("SELECT name FROM post JOIN author ON author.id = author ORDER BY 1", want)
-				s.aergo("verify", "--full")
-			})
-		}
+	const authors = "SELECT name FROM post JOIN author ON author.id = author ORDER BY 1"
+	s := tracked(t, blog)
+	s.diverge(writes("ben")+"\n\nALTER TABLE post ADD n", writes("cat"))
+	s.refuses("aergo checkout app --at", "revert", "main")
+	for _, step := range [][2]string{
+		{"cherry-pick other", "ann, ben, cat"}, {"undo", "ann, ben"}, {"switch other", "ann, cat"}, {"rebase main", "ann, ben, cat"}, {"revert main~1", "ann, cat"}, {"checkout app --at main~2", "ann"},
+	} {
+		s.aergo(strings.Fields(step[0])...)
+		s.has(authors, step[1])
 	}
+	s.aergo("track", s.file, "--force")
+	s.checkedOut("other").has(authors, "ann")
+	s.aergo("verify", "--full")
+}
+
+func TestRevertRebuildsAFullTextIndex(t *testing.T) {
+	s := tracked(t, blog+search)
+	s.commit(writes("ben"))
+	s.commit(writes("cat"))
+	for _, want := range []string{"2", "1"} {
+		s.aergo("revert", "main~1")
+		s.has(found, want)
+	}
+	s.commit(writes("dan"))
+	s.clone().has(found, "2")
 }
 
 // A merge of random changes either stops with a reason, or gives a sound file that a clone also gets.
@@ -144,9 +159,9 @@ func TestRandomMerges(t *testing.T) {
 		for i := 0; !ok && strings.Contains(out, "aergo resolve") && i < 3; i++ {
 			out, ok = s.try("resolve", "--theirs")
 		}
-		if !ok && !strings.Contains(out, fault.NotMergeableByCell) {
+		if !ok && !strings.Contains(out, fault.NotMergeableByCell) && !strings.Contains(out, "each branch has its own row") {
 			conflicts, _ := s.try("conflicts")
-s.Fatal(out, conflicts, s.dump())
+			s.Fatal(out, conflicts, s.dump())
 		}
 		s.checkClean()
 		s.equal("the clone", s.clone().dump(), s.dump())

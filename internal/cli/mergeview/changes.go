@@ -13,12 +13,15 @@ import (
 // DiffLines prints a line for each row: table, key and changes.
 func (p View) DiffLines(rows []ledger.RowDiff) {
 	var lines [][]string
+	rows, note := human.WithoutInternal(rows)
 	for _, r := range rows {
 		mark, text, _ := strings.Cut(p.RowText(r), " ")
 		parts := strings.SplitN(text, "  ", 3)
 		lines = append(lines, append([]string{mark + " " + r.Contract + "." + parts[0]}, parts[1:]...))
 	}
-	p.Columns(lines)
+	if p.Columns(lines); note != "" {
+		p.Say("  %s", note)
+	}
 }
 
 // Overwritten prints the first changes of branch into that a merge, cherry-pick or rebase overwrites, and their authors. does is

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -94,7 +95,7 @@ func (c *Comparison) Each(fn func(RowChange) error) error {
 	of := func(was, is *Table) func(key, old, new []byte) error {
 		relaid := was != nil && is != nil && was != is && !is.Layout.Extends(was.Layout)
 		return func(key, old, new []byte) error {
-			if !relaid && bytes.Equal(old, new) {
+			if hash, erased := wire.ErasedHash(old); !relaid && (bytes.Equal(old, new) || erased && hash == prolly.HashValue(new)) {
 				return nil
 			}
 			changed = true
@@ -104,7 +105,7 @@ func (c *Comparison) Each(fn func(RowChange) error) error {
 	for _, t := range c.Old.Tables {
 		if err == nil && c.New.Table(t.Name) == nil {
 			emit := of(t, nil)
-			err = c.Old.Rows.Scan(t.Prefix, wire.KeyPrefixEnd(t.Prefix), func(key, value []byte) error { return emit(key, value, nil) })
+			err = c.Old.scan(t, func(key, value []byte) error { return emit(key, value, nil) })
 		}
 	}
 	for _, t := range c.New.Tables {
@@ -171,25 +172,24 @@ func (r *rowReader) read(row *sqlite.Stmt) (err error) {
 
 // compareAll walks through the rows of a table and the stored ones together.
 func (c *Comparison) compareAll(t *Table, emit func(key, old, new []byte) error) error {
-	stored := c.Old.Rows.Cursor()
-	more, err := stored.Seek(t.Prefix, wire.KeyPrefixEnd(t.Prefix))
+	rows := c.Old.readAhead(t)
+	defer rows.close()
+	stored, err := rows.next()
 	if err != nil {
 		return err
 	}
 	apart := map[string][2][]byte{} // the old and new values of the keys that do not sort alike
 	// pass gives the stored rows before a key as deleted, and returns the value of the key. nil passes all.
 	pass := func(key []byte) (old []byte, err error) {
-		for err == nil && more && old == nil && (key == nil || bytes.Compare(stored.Key(), key) <= 0) {
-			value, failed := stored.Value()
-			if failed != nil || bytes.Equal(stored.Key(), key) {
-				old = value
-			} else if cells, _ := wire.DecodeKey(stored.Key()); slices.ContainsFunc(cells[2:], func(cell any) bool { return !sortsAlike(cell) }) {
-				apart[string(stored.Key())] = [2][]byte{value, apart[string(stored.Key())][1]}
-			} else {
-				failed = emit(stored.Key(), value, nil)
+		for err == nil && stored.Key != nil && old == nil && (key == nil || bytes.Compare(stored.Key, key) <= 0) {
+			if bytes.Equal(stored.Key, key) {
+				old = stored.Old
+			} else if cells, _ := wire.DecodeKey(stored.Key); slices.ContainsFunc(cells[2:], func(cell any) bool { return !sortsAlike(cell) }) {
+				apart[string(stored.Key)] = [2][]byte{stored.Old, apart[string(stored.Key)][1]}
+			} else if err := emit(stored.Key, stored.Old, nil); err != nil {
+				return nil, err
 			}
-			more, err = stored.Next()
-			err = cmp.Or(failed, err)
+			stored, err = rows.next()
 		}
 		return old, err
 	}

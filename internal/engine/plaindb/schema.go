@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
@@ -187,66 +185,10 @@ func (s *Schema) add(t *Table) {
 	s.Tables, s.byName[aergosql.Fold(t.Name)] = append(s.Tables, t), t
 }
 
-// Parent is a foreign key.
-type Parent struct {
-	Table    *Table
-	From, To []int // places in the columns of the two tables
-}
-
-// readParents reads the foreign keys of a table, without those whose table or columns are missing.
-func (s *Schema) readParents(conn *sqlite.Conn, t *Table) error {
-	err := conn.Each("PRAGMA foreign_key_list("+quote(t.Name)+")", func(row *sqlite.Stmt) error {
-		n := int(row.ColumnInt64(1))
-		if n == 0 {
-			t.Parents = append(t.Parents, Parent{Table: cmp.Or(s.Table(row.ColumnText(2)), &Table{})})
-		}
-		p := &t.Parents[len(t.Parents)-1]
-		to := p.Table.column(row.ColumnText(4))
-		if row.ColumnType(4) == sqlite.Null && n < len(p.Table.primary) {
-			to = p.Table.primary[n]
-		}
-		p.From, p.To = append(p.From, t.column(row.ColumnText(3))), append(p.To, to)
-		return nil
-	})
-	t.Parents = slices.DeleteFunc(t.Parents, func(p Parent) bool { return slices.Contains(p.To, -1) })
-	return err
-}
-
 // Declaration returns the type of a column that compares values as column i of a table or view does. declared is the type that SQLite reports for it.
 func (s *Schema) Declaration(relation string, i int, declared string) string {
 	if t := s.Table(relation); t != nil {
 		return string(t.Columns[i].Type) + " COLLATE " + quote(cmp.Or(t.Columns[i].Collation, "BINARY"))
 	}
 	return string(AffinityOf(declared))
-}
-
-// IsOrphan reports whether a row refers to the key of a row that the version lacks.
-func (v Version) IsOrphan(table string, key []byte) (bool, error) {
-	t := v.Table(table)
-	if t == nil || len(t.Parents) == 0 {
-		return false, nil
-	}
-	value, found, err1 := v.Rows.Get(key)
-	keyCells, err2 := wire.DecodeKey(key[len(t.Prefix):])
-	cells, err3 := t.Layout.Cells(value)
-	if err := cmp.Or(err1, err2, err3); err != nil || !found {
-		return false, err
-	}
-	row, places := make([]any, len(t.Columns)), slices.Concat(t.Key, t.Values)
-	for i, cell := range slices.Concat(keyCells, cells) {
-		row[places[i]] = cell
-	}
-	for _, p := range t.Parents {
-		exact := slices.Equal(p.To, p.Table.Key)
-		for i, to := range p.To { // otherwise only SQLite can compare them
-			c := p.Table.Columns[to]
-			exact = exact && c.Type.Holds(row[p.From[i]]) && sortsAlike(row[p.From[i]]) && strings.EqualFold(c.Collation, "BINARY")
-		}
-		if parent, err := wire.AppendKey(p.Table.Prefix, slicesx.Map(p.From, func(i int) any { return row[i] })...); err == nil && exact {
-			if _, has, err := v.Rows.Hash(parent); !has {
-				return true, err
-			}
-		}
-	}
-	return false, nil
 }

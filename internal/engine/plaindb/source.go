@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -96,7 +97,9 @@ func readDefinition(source string) (definition, error) {
 // add adds a statement of at least three words, if it has a known form.
 func (d *definition) add(sql string, words []string) {
 	if m := settingLine().FindStringSubmatch(sql); m != nil {
-		d.settings[m[1]] = m[2]
+		if n, _ := strconv.ParseInt(m[2], 10, 32); m[2] == strconv.FormatInt(n, 10) || m[1] == "journal_mode" && m[2] == "wal" {
+			d.settings[m[1]] = m[2]
+		}
 	} else if words[0] == "ROWID" {
 		d.byRowid[aergosql.Fold(unquote(words[2]))] = true
 	} else if strings.EqualFold(words[0], "CREATE") {
@@ -221,6 +224,9 @@ func (s *Schema) ChangesSince(earlier *Schema) (list []SchemaChange) {
 func (d definition) pragma(s setting) string {
 	return "PRAGMA " + s.name + " = " + cmp.Or(d.settings[s.name], s.usual)
 }
+
+// ErrNoDeploy refuses to treat a plain database as a version of a contract.
+var ErrNoDeploy = unsupported("Change the SQLite file, and run aergo commit.", "a plain database cannot be deployed, or replaced by a contract")
 
 // Named is the cause of NeedsSession, with the name of the database.
 type Named string

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -18,12 +19,15 @@ type Virtual struct {
 	Name, Module string
 	Index        []*Table // the tables that only the module understands
 	Root         []byte   // the state key of the index's root; nil if the index cannot be rebuilt
+	External     bool     // it indexes the rows of another table
 
-	contentless bool
+	opaque bool // the ledger lacks its content or its tokenizer
 }
 
 // ftsRoot is the id of the structure record in the table NAME_data.
 const ftsRoot = 10
+
+var builtinTokenizer = lazyregexp.New(`^\W*(porter\W*$|(porter\W+)?(unicode61|ascii|trigram)\b)`)
 
 // virtualOf returns nil unless an object is a virtual table.
 func virtualOf(o sqlite.SchemaRow) *Virtual {
@@ -35,7 +39,13 @@ func virtualOf(o sqlite.SchemaRow) *Virtual {
 	words := slicesx.Map(aergosql.Split(o.SQL), func(t aergosql.Token) string { return aergosql.Fold(unquote(o.SQL[t.Start:t.End])) })
 	for i := 5; i < len(words); i++ { // CREATE VIRTUAL TABLE name USING module
 		v.Module = words[5]
-		v.contentless = v.contentless || words[i-2] == "content" && words[i-1] == "=" && strings.Contains(",)", words[i])
+		switch words[i-2] + words[i-1] {
+		case "content=":
+			v.External = !strings.Contains(",)", words[i])
+			v.opaque = v.opaque || !v.External
+		case "tokenize=":
+			v.opaque = v.opaque || !builtinTokenizer().MatchString(words[i])
+		}
 	}
 	return v
 }
@@ -53,7 +63,8 @@ func (v *Virtual) findIndex(s *Schema) {
 	ends, known := indexTables[v.Module]
 	for _, t := range s.Tables {
 		if end, is := strings.CutPrefix(t.Name, v.Name+"_"); is && (!known || slices.Contains(ends, end)) {
-			if t.Derived, v.Index = true, append(v.Index, t); v.Module == "fts5" && end == "data" && !v.contentless {
+			t.Internal = t.Internal || v.Module == "fts5"
+			if t.Derived, v.Index = true, append(v.Index, t); v.Module == "fts5" && end == "data" && !v.opaque {
 				v.Root = wire.AppendKeyInt(t.Prefix, ftsRoot)
 			}
 		}

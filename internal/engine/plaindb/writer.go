@@ -233,25 +233,6 @@ func (v Version) Excerpt(query string) (conn *sqlite.Conn, erased bool, err erro
 	return conn, erased, nil
 }
 
-// scan gives the rows of a table in the order of their keys. An erased value is its mark.
-func (v Version) scan(t *Table, fn func(key, value []byte) error) error {
-	rows := v.Rows.Cursor()
-	ok, err := rows.Seek(t.Prefix, wire.KeyPrefixEnd(t.Prefix))
-	for ; ok; ok, err = rows.Next() {
-		value, err := rows.Value()
-		if errors.Is(err, prolly.ErrErased) {
-			value, err = wire.Erased([32]byte{}), nil
-		}
-		if err == nil {
-			err = fn(rows.Key(), value)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return err
-}
-
 // reachedBy tells which tables a query names, also through views and virtual tables.
 func (s *Schema) reachedBy(query string) func(name string) bool {
 	through, named := map[string]string{}, map[string]bool{}

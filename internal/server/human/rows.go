@@ -2,6 +2,7 @@ package human
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/merge"
@@ -11,11 +12,27 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// WithoutInternal leaves out the rows of full-text indexes and statistics, unless there are no others. note says so, or is "".
+func WithoutInternal(rows []ledger.RowDiff) (shown []ledger.RowDiff, note string) {
+	internal := func(r ledger.RowDiff) bool { return r.Internal }
+	if slices.ContainsFunc(rows, internal) {
+		shown = slices.DeleteFunc(slices.Clone(rows), internal)
+	}
+	if len(shown) == 0 {
+		return rows, ""
+	}
+	return shown, fmt.Sprintf("(and %s of full-text indexes or statistics)", Plural(len(rows)-len(shown), "row"))
+}
+
+// maxNamedTables is the number of tables up to which a summary names them.
+const maxNamedTables = 6
+
 // ChangeSummary summarises changed rows: "+1 row in item, 2 rows changed in account".
 func ChangeSummary(rows []ledger.RowDiff) string {
 	type count struct{ added, changed, removed int }
 	counts := map[string]*count{}
 	var order []string
+	rows, _ = WithoutInternal(rows)
 	for _, r := range rows {
 		if sqlcontract.IsFeeTable(r.Table) {
 			continue
@@ -34,6 +51,13 @@ func ChangeSummary(rows []ledger.RowDiff) string {
 		default:
 			c.changed++
 		}
+	}
+	if len(order) > maxNamedTables {
+		var all count
+		for _, c := range counts {
+			all = count{all.added + c.added, all.changed + c.changed, all.removed + c.removed}
+		}
+		return fmt.Sprintf("%s added, %d changed and %d deleted in %d tables", Plural(all.added, "row"), all.changed, all.removed, len(order))
 	}
 	var parts []string
 	for _, t := range order {

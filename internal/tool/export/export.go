@@ -134,6 +134,10 @@ func Run(ctx context.Context, j Job) (Result, error) {
 // choose returns the tables of the job, if the format can hold them.
 func (e *exporter) choose() (tables []table, err error) {
 	for _, c := range e.Contracts {
+		if c.Plain() != nil && (e.Format == SQLite || e.Format == PostgreSQL) {
+			return nil, fault.New(fault.UnsupportedDatabase, "For a SQLite file: aergo checkout "+c.Name+" FILE. To export a contract, add --contract NAME.",
+				"%s is a plain database, which can be exported only as CSV, JSON Lines or a workbook", c.Name)
+		}
 		units := aergosql.UnitsOf(c.Source)
 		for _, t := range c.Tables {
 			tables = append(tables, table{t, c, slicesx.Map(t.Columns, func(c sqlcontract.Column) int { return units.Scale(t.Name, c.Name) })})

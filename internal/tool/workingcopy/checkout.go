@@ -77,7 +77,9 @@ func fill(conn *sqlite.Conn, from plaindb.Version, to target) error {
 	if err == nil {
 		err = w.Update(from, to.Version)
 	}
-	if err != nil {
+	if fault.Is(err, fault.Erased) {
+		return fault.New(fault.Erased, "Use a later revision. aergo query --at reads the other rows.", "%s cannot be written as of block %.7s, because a row of that version was erased", to.Name, to.block)
+	} else if err != nil {
 		return err
 	}
 	return to.AssignRanges(conn, to.Version)

@@ -73,7 +73,7 @@ func (c *Copy) Commit(submit Submit) error {
 			if err := c.checkClean(conn); !fault.Is(err, fault.UncommittedChanges) {
 				return err
 			}
-			return fault.New(fault.WorkingCopyBehind, fmt.Sprintf("Commit them on a branch, and merge that: aergo switch -c NAME %.12s && aergo commit", c.Block),
+			return fault.New(fault.WorkingCopyBehind, fmt.Sprintf("Commit them on a branch: aergo switch -c NAME %.12s && aergo commit\nThen merge that: aergo switch - && aergo merge NAME", c.Block),
 				"%s has changes, but %s has changed on this branch since the file was written", c.Path, c.Name)
 		}
 		changes, err := c.compare(conn)

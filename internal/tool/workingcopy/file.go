@@ -91,6 +91,7 @@ func read(ctx context.Context, path string, fn func(*sqlite.Conn) error) (err er
 }
 
 // write calls fn in a transaction on a file, and commits it. If alone is set, no other program may have the file open.
+// Deleted rows are overwritten, because the ledger may have erased them.
 func write(ctx context.Context, path string, alone bool, fn func(*sqlite.Conn) error) error {
 	sql, wait := "BEGIN IMMEDIATE", lockWait
 	if alone { // this also fails for an idle connection to a write-ahead log
@@ -103,7 +104,7 @@ func write(ctx context.Context, path string, alone bool, fn func(*sqlite.Conn) e
 	if err != nil {
 		return err
 	}
-	if err = begin(ctx, conn, "PRAGMA temp_store = FILE; PRAGMA synchronous = EXTRA; "+sql, wait); err == nil {
+	if err = begin(ctx, conn, "PRAGMA temp_store = FILE; PRAGMA synchronous = EXTRA; PRAGMA secure_delete = ON; "+sql, wait); err == nil {
 		err = fn(conn)
 	}
 	if err == nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
@@ -72,6 +73,11 @@ type Plan struct {
 // CompileMigration.
 func Compare(old, new *ir.Contract, from int) (Plan, error) {
 	p := Plan{Contract: new.Name, New: old == nil, From: from, replaced: map[string]bool{}}
+	if old != nil && old.Plain() != nil && new.Plain() != nil { // its deploy has the changed rows, so there is nothing to plan
+		return p, nil
+	} else if new.Plain() != nil || old != nil && old.Plain() != nil {
+		return p, plaindb.ErrNoDeploy
+	}
 	if old == nil {
 		old = &ir.Contract{}
 	} else {

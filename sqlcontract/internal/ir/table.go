@@ -20,6 +20,7 @@ type Table struct {
 	Line    int   // line of the CREATE TABLE in Source, from 1
 
 	AppendOnly bool // rows can be inserted, but never updated or deleted
+	Internal   bool // it has the statistics or a full-text index of a plain database
 	foreign    []ForeignKey
 	storage    tableStorage
 }
