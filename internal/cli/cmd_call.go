@@ -426,6 +426,9 @@ func changeText(call repo.Call, res repo.Result) string {
 	} else if res.Changes == nil && call.Action != "" {
 		text = human.Plural(int(res.Receipt.Changed), "row") + " changed"
 	}
+	if call.Args[sqlcontract.BaseArg] != nil {
+		text = "new schema, " + text
+	}
 	return text + ", signed as row changes"
 }
 

@@ -40,6 +40,9 @@ func (e Env) track(c *ucli.Context) error {
 	}
 	name := cmp.Or(c.String("as"), strings.TrimSuffix(filepath.Base(given), filepath.Ext(given)))
 	return e.with(e.Current, func(r *repo.Repository, s *workingcopy.Set) error {
+		if known := s.At(e.Path(given)); known != nil && !c.IsSet("as") {
+			name = known.Name
+		}
 		return e.Extended(func() (any, error) {
 			signed := false
 			err := s.Track(name, e.Path(given), c.Bool("force"), e.submit(r, &signed))
@@ -58,12 +61,12 @@ func (e Env) track(c *ucli.Context) error {
 }
 
 func (e Env) stop(s *workingcopy.Set, name string) error {
-	c := s.Named(name)
+	c := cmp.Or(s.Named(name), s.At(e.Path(name)))
 	if c == nil {
 		return fault.New(fault.NoSuchEntry, "To list them: aergo status", "there is no working copy of a database %s", human.Clean(name))
 	} else if err := s.Forget(c); err != nil {
 		return err
 	}
-	e.Done("%s is no longer the working copy of %s.", human.Clean(c.Path), name)
-	return e.Document(copyJSON{name, c.File(), false})
+	e.Done("%s is no longer the working copy of %s.", human.Clean(c.Path), c.Name)
+	return e.Document(copyJSON{c.Name, c.File(), false})
 }

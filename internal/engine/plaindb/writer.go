@@ -147,7 +147,11 @@ func (w *Writer) Put(t *Table, key, value []byte) error {
 	if err := cmp.Or(err, t.bindKey(st, key)); err != nil {
 		return err
 	}
-	return st.Run()
+	err = st.Run()
+	if e, is := errors.AsType[*sqlite.Error](err); is && e.Code == sqlite.CodeConstraintRowid { // here the rowid is a unique column like any other
+		e.Code = sqlite.CodeConstraintUnique
+	}
+	return err
 }
 
 // Fill inserts the rows that a table has in a state.

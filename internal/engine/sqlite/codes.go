@@ -30,6 +30,7 @@ const (
 	CodeConstraintForeignKey Code = sqlite3.SQLITE_CONSTRAINT_FOREIGNKEY
 	CodeConstraintNotNull    Code = sqlite3.SQLITE_CONSTRAINT_NOTNULL
 	CodeConstraintPrimaryKey Code = sqlite3.SQLITE_CONSTRAINT_PRIMARYKEY
+	CodeConstraintRowid      Code = sqlite3.SQLITE_CONSTRAINT_ROWID
 	CodeConstraintTrigger    Code = sqlite3.SQLITE_CONSTRAINT_TRIGGER
 	CodeConstraintUnique     Code = sqlite3.SQLITE_CONSTRAINT_UNIQUE
 	CodeConstraintDatatype   Code = sqlite3.SQLITE_CONSTRAINT_DATATYPE

@@ -48,7 +48,11 @@ func tablePage(v *visit) (page, error) {
 		return page{}, err
 	}
 	name := is.Name + "." + t.Name
-	sql, args := "SELECT * FROM "+aergosql.Name(is.Name)+"."+aergosql.Name(t.Name), []any(nil)
+	columns := "*"
+	if p := is.Plain(); p != nil && p.Table(t.Name).Columns[t.Key[0]].Hidden { // the link to a row needs its key
+		columns = aergosql.Names(t.KeyNames()...) + ", *"
+	}
+	sql, args := "SELECT "+columns+" FROM "+aergosql.Name(is.Name)+"."+aergosql.Name(t.Name), []any(nil)
 	units := aergosql.UnitsOf(is.Source)
 	column := func(name string) (*sqlcontract.Column, error) {
 		if c := columnOf(t, name); c != nil {

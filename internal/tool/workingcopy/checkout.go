@@ -115,7 +115,7 @@ func (c *Copy) update(to target, force bool) error {
 // force discards the uncommitted changes of a working copy.
 func (s *Set) Checkout(name, path, revision string, force bool) (tracked bool, err error) {
 	to, err := s.target(revision, name)
-	old, c := s.Named(name), s.at(path)
+	old, c := s.Named(name), s.At(path)
 	switch {
 	case err != nil:
 		return false, err

@@ -105,7 +105,7 @@ func (c *Copy) sign(head target, changes *plaindb.Comparison, submit Submit) err
 // Track makes a file the working copy of a new plain database, and commits it. If the database exists, the file must be equal to it, unless force is set.
 func (s *Set) Track(name, path string, force bool, submit Submit) error {
 	head, err := s.target("", name)
-	old, same := s.Named(name), s.at(path)
+	old, same := s.Named(name), s.At(path)
 	switch {
 	case err != nil:
 		return err

@@ -124,8 +124,8 @@ func (s *Set) Named(name string) *Copy {
 	return slicesx.Find(s.Copies, func(c *Copy) bool { return c.Name == name })
 }
 
-// at returns the working copy in a file, or nil.
-func (s *Set) at(path string) *Copy {
+// At returns the working copy in a file, or nil.
+func (s *Set) At(path string) *Copy {
 	file, _ := os.Stat(path) // a missing file is the same as no other
 	return slicesx.Find(s.Copies, func(c *Copy) bool {
 		other, _ := os.Stat(c.File())
