@@ -85,7 +85,7 @@ func (a *app) prepare(parent string, c *ucli.Command) {
 // workingCopies returns what the commands for working copies need.
 func (a *app) workingCopies() copycmd.Env {
 	return copycmd.Env{
-		Printer: &a.Printer, Ctx: a.ctx, Open: a.open, Current: a.openCurrent, Close: a.close, Submit: a.submitOrAsk, Extended: a.extended, Document: a.document,
+		Printer: &a.Printer, Ctx: a.ctx, Output: a.output, Open: a.open, Current: a.openCurrent, Close: a.close, Submit: a.submitOrAsk, Extended: a.extended, Document: a.document,
 		Dir: func() string { return a.absolutePath(cmp.Or(a.cmd.String("repo"), ".")) }, // a daemon has another current folder
 		Path: func(given string) string {
 			path, _ := filepath.Abs(a.absolutePath(given)) // without a current folder, no ledger was found either

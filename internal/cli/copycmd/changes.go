@@ -68,6 +68,8 @@ func (s Status) String() string {
 		text = s.Problem
 	case s.Missing:
 		text = "the file is missing: aergo checkout " + s.Database
+	case s.Behind && s.Absent:
+		text = "which this branch lacks: aergo track " + human.ShellWord(s.File)
 	case len(changes) > 0 && s.Behind:
 		text = "behind the branch, with uncommitted changes (" + strings.Join(changes, ", ") + "): aergo commit says how to go on"
 	case len(changes) > 0:

@@ -1,6 +1,8 @@
 package copycmd
 
 import (
+	"cmp"
+
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -25,14 +27,21 @@ func (e Env) checkout(c *ucli.Context) error {
 	if given == "" && !e.isDatabase(name) {
 		return fault.New(fault.UnknownCommand, "aergo switch BRANCH · aergo switch -c NEW", "switch changes the branch; checkout writes a plain database to a SQLite file")
 	}
-	return e.with(e.Open, func(_ *repo.Repository, s *workingcopy.Set) error {
+	return e.with(e.Open, func(r *repo.Repository, s *workingcopy.Set) error {
 		path, own := e.Path(given), s.Named(name)
 		if given == "" && own == nil {
 			return fault.New(fault.InvalidArgument, "aergo checkout "+name+" FILE", "%s has no working copy yet, so it needs a file", name)
 		} else if given == "" {
 			path, given = own.File(), own.Path
 		}
-		tracked, err := s.Checkout(name, path, c.String("at"), c.Bool("force"))
+		at := c.String("at")
+		if c.Bool("read-only") {
+			if _, err := e.Output(path); err != nil || s.At(path) != nil {
+				return cmp.Or(err, r.Ledger().Store().Writable())
+			}
+			at = cmp.Or(at, r.Ledger().Current()) // then the file does not become a working copy
+		}
+		tracked, err := s.Checkout(name, path, at, c.Bool("force"))
 		if err != nil {
 			return err
 		}

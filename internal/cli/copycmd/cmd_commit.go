@@ -20,7 +20,7 @@ import (
 // CommitCommand returns aergo commit.
 func (e Env) CommitCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "commit", Usage: "sign what has changed in the tracked SQLite files", Category: "work", Action: e.commit,
+		Name: "commit", Usage: "sign what has changed in the tracked SQLite files", Category: "work", Action: e.writing(e.commit),
 		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "watch", Usage: "commit whenever a file changes, until Ctrl-C"}},
 	}
 }

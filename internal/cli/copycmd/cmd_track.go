@@ -16,7 +16,7 @@ import (
 // TrackCommand returns aergo track.
 func (e Env) TrackCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "track", Usage: "keep the SQLite file of an application in the ledger", ArgsUsage: "FILE | --stop NAME", Category: "start", Action: e.track,
+		Name: "track", Usage: "keep the SQLite file of an application in the ledger", ArgsUsage: "FILE | --stop NAME", Category: "start", Action: e.writing(e.track),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "as", Usage: "call the plain database `NAME` (default: the name of the file)"},
 			&ucli.BoolFlag{Name: "force", Usage: "if the database exists, make it equal to the file"},

@@ -24,6 +24,8 @@ type Env struct {
 	// Dir returns the folder of the command, and Path the absolute path of an argument.
 	Dir  func() string
 	Path func(string) string
+	// Output fails for a file that --read-only protects.
+	Output func(string) (string, error)
 	// Open opens the repository. Current also fetches from its host.
 	Open, Current func() (*repo.Repository, error)
 	Close         func() error
@@ -49,6 +51,16 @@ func (e Env) with(open func() (*repo.Repository, error), fn func(*repo.Repositor
 		return err
 	}
 	return workingcopy.With(e.Ctx, r, func(s *workingcopy.Set) error { return fn(r, s) })
+}
+
+// writing refuses --read-only for an action that changes the list of working copies.
+func (e Env) writing(action ucli.ActionFunc) ucli.ActionFunc {
+	return func(c *ucli.Context) error {
+		if !c.Bool("read-only") {
+			return action(c)
+		}
+		return e.with(e.Open, func(r *repo.Repository, _ *workingcopy.Set) error { return r.Ledger().Store().Writable() })
+	}
 }
 
 // each calls fn for each working copy, also after an error.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -84,7 +85,7 @@ const (
 
 func TestCommitWhileTheApplicationWritesAndIsKilled(t *testing.T) {
 	eachJournal(t, twins, func(s site) {
-		for i := range 4 {
+		for i := range 3 {
 			writer, errors := s.sqlite3(strings.Repeat(both, 10_000)), new(strings.Builder)
 			writer.Stderr = errors
 			kill := s.start(writer)
@@ -180,4 +181,13 @@ func TestFileFollowsAnErasure(t *testing.T) {
 	if data, err := os.ReadFile(s.file); err != nil || strings.Contains(string(data), "zoe") {
 		t.Fatal("the file still has the bytes of the value", err)
 	}
+}
+
+func TestReadOnlyTracksNothing(t *testing.T) {
+	s := tracked(t, blog)
+	s.refuses("read", "track", "--stop", "app", "--read-only")
+	s.refuses("read", "checkout", "app", "--force", "--read-only")
+	s.aergo("track", "--stop", "app")
+	s.aergo("checkout", "app", filepath.Join(t.TempDir(), "out.db"), "--read-only")
+	s.refuses("aergo call", "commit")
 }

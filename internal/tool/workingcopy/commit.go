@@ -23,6 +23,7 @@ func (c *Copy) compare(conn *sqlite.Conn) (*plaindb.Comparison, error) {
 type Status struct {
 	Missing bool                   `json:"missing"` // the file does not exist
 	Behind  bool                   `json:"behind"`  // the branch has another version than its base
+	Absent  bool                   `json:"absent"`  // the branch lacks the database
 	Schema  []plaindb.SchemaChange `json:"schema"`
 
 	Base, Source string `json:"-"` // the sources of its base and of the file
@@ -33,10 +34,11 @@ func (c *Copy) Changes(fn func(plaindb.RowChange) error) (s Status, err error) {
 	if s.Schema, s.Missing = []plaindb.SchemaChange{}, !exists(c.File()); s.Missing {
 		return s, nil
 	}
-	_, current, err := c.compareWith("")
-	if s.Behind = !current; err != nil {
+	head, current, err := c.compareWith("")
+	if err != nil {
 		return s, err
 	}
+	s.Behind, s.Absent = !current, head.Source == ""
 	err = read(c.set.ctx, c.File(), func(conn *sqlite.Conn) error {
 		changes, err := c.compare(conn)
 		if err != nil {
