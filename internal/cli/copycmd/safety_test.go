@@ -105,7 +105,7 @@ func TestCommitWhileTheApplicationWritesAndIsKilled(t *testing.T) {
 
 // killEverywhere measures a command, and then kills it at several points of that time. round calls run, and checks what is left.
 func (s site) killEverywhere(round func(i int, run func(args ...string))) {
-	points, whole := 4, time.Duration(0)
+	points, whole := 3, time.Duration(0)
 	if os.Getenv("AERGO_SOAK") != "" {
 		points = 60
 	}

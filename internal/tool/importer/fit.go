@@ -109,7 +109,9 @@ func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (
 
 // fit adapts the draft to a deployed contract, which may be nil.
 func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sqlcontract.Contract) error {
-	if c != nil && c.Dialect != f.Draft.Dialect {
+	if c != nil && c.Plain() != nil {
+		return fault.New(fault.ImportMismatch, "Choose another name with --as, or load the rows into its working copy.", "%s is a plain database, and an import needs a contract", c.Name)
+	} else if c != nil && c.Dialect != f.Draft.Dialect {
 		return fault.New(fault.ImportMismatch, "Import the file again.", "the deployed contract %s has dialect %d, and the file was read for dialect %d", c.Name, c.Dialect, f.Draft.Dialect)
 	}
 	_, sheets := f.source.(*sheetSource)
