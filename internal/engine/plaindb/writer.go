@@ -147,7 +147,11 @@ func (w *Writer) Put(t *Table, key, value []byte) error {
 	if err := cmp.Or(err, t.bindKey(st, key)); err != nil {
 		return err
 	}
-	return st.Run()
+	err = st.Run()
+	if e, is := errors.AsType[*sqlite.Error](err); is && e.Code == sqlite.CodeConstraintRowid { // here the rowid is a unique column like any other
+		e.Code = sqlite.CodeConstraintUnique
+	}
+	return err
 }
 
 // Fill inserts the rows that a table has in a state.
@@ -231,25 +235,6 @@ func (v Version) Excerpt(query string) (conn *sqlite.Conn, erased bool, err erro
 		return nil, false, errors.Join(err, conn.Close())
 	}
 	return conn, erased, nil
-}
-
-// scan gives the rows of a table in the order of their keys. An erased value is its mark.
-func (v Version) scan(t *Table, fn func(key, value []byte) error) error {
-	rows := v.Rows.Cursor()
-	ok, err := rows.Seek(t.Prefix, wire.KeyPrefixEnd(t.Prefix))
-	for ; ok; ok, err = rows.Next() {
-		value, err := rows.Value()
-		if errors.Is(err, prolly.ErrErased) {
-			value, err = wire.Erased([32]byte{}), nil
-		}
-		if err == nil {
-			err = fn(rows.Key(), value)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return err
 }
 
 // reachedBy tells which tables a query names, also through views and virtual tables.

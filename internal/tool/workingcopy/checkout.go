@@ -77,7 +77,9 @@ func fill(conn *sqlite.Conn, from plaindb.Version, to target) error {
 	if err == nil {
 		err = w.Update(from, to.Version)
 	}
-	if err != nil {
+	if fault.Is(err, fault.Erased) {
+		return fault.New(fault.Erased, "Use a later revision. aergo query --at reads the other rows.", "%s cannot be written as of block %.7s, because a row of that version was erased", to.Name, to.block)
+	} else if err != nil {
 		return err
 	}
 	return to.AssignRanges(conn, to.Version)
@@ -113,7 +115,7 @@ func (c *Copy) update(to target, force bool) error {
 // force discards the uncommitted changes of a working copy.
 func (s *Set) Checkout(name, path, revision string, force bool) (tracked bool, err error) {
 	to, err := s.target(revision, name)
-	old, c := s.Named(name), s.at(path)
+	old, c := s.Named(name), s.At(path)
 	switch {
 	case err != nil:
 		return false, err

@@ -23,6 +23,7 @@ func (c *Copy) compare(conn *sqlite.Conn) (*plaindb.Comparison, error) {
 type Status struct {
 	Missing bool                   `json:"missing"` // the file does not exist
 	Behind  bool                   `json:"behind"`  // the branch has another version than its base
+	Absent  bool                   `json:"absent"`  // the branch lacks the database
 	Schema  []plaindb.SchemaChange `json:"schema"`
 
 	Base, Source string `json:"-"` // the sources of its base and of the file
@@ -33,10 +34,11 @@ func (c *Copy) Changes(fn func(plaindb.RowChange) error) (s Status, err error) {
 	if s.Schema, s.Missing = []plaindb.SchemaChange{}, !exists(c.File()); s.Missing {
 		return s, nil
 	}
-	_, current, err := c.compareWith("")
-	if s.Behind = !current; err != nil {
+	head, current, err := c.compareWith("")
+	if err != nil {
 		return s, err
 	}
+	s.Behind, s.Absent = !current, head.Source == ""
 	err = read(c.set.ctx, c.File(), func(conn *sqlite.Conn) error {
 		changes, err := c.compare(conn)
 		if err != nil {
@@ -73,7 +75,7 @@ func (c *Copy) Commit(submit Submit) error {
 			if err := c.checkClean(conn); !fault.Is(err, fault.UncommittedChanges) {
 				return err
 			}
-			return fault.New(fault.WorkingCopyBehind, fmt.Sprintf("Commit them on a branch, and merge that: aergo switch -c NAME %.12s && aergo commit", c.Block),
+			return fault.New(fault.WorkingCopyBehind, fmt.Sprintf("Commit them on a branch: aergo switch -c NAME %.12s && aergo commit\nThen merge that: aergo switch - && aergo merge NAME", c.Block),
 				"%s has changes, but %s has changed on this branch since the file was written", c.Path, c.Name)
 		}
 		changes, err := c.compare(conn)
@@ -105,7 +107,7 @@ func (c *Copy) sign(head target, changes *plaindb.Comparison, submit Submit) err
 // Track makes a file the working copy of a new plain database, and commits it. If the database exists, the file must be equal to it, unless force is set.
 func (s *Set) Track(name, path string, force bool, submit Submit) error {
 	head, err := s.target("", name)
-	old, same := s.Named(name), s.at(path)
+	old, same := s.Named(name), s.At(path)
 	switch {
 	case err != nil:
 		return err
