@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: build quick test race served processes limits judges evm languages starlark modules engines released freeze other-sqlite kills fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
+.PHONY: build quick test race served processes limits judges applications evm languages starlark modules engines released freeze other-sqlite kills fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -32,6 +32,10 @@ limits: ## the stories that reach a large limit or a long timeout
 judges: engines languages evm ## PostgreSQL's tools, rclone, LibreOffice and Firefox read and write a ledger, OpenLDAP lets people in, Varnish caches and Mosquitto carries messages; says which program is missing
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestDocs/use-the-http-api' -v ./internal/cli
 	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/server/pgwire ./internal/server/sso ./internal/server/webdav ./internal/tool/importer
+
+applications: ## Django and Gitea run on working copies, and GORM on the Go driver; says which program is missing
+	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run TestApplications -v ./internal/cli/copycmd
+	go -C examples/orm test -count=1 ./...
 
 languages: starlark modules ## the pages on functions, with Go, npm, clang and rustc; the whole WebAssembly test suite
 	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestDocs/write-functions' -v ./internal/cli
