@@ -83,7 +83,7 @@ func (s Status) String() string {
 // Uncommitted returns what has changed in the working copies. It fails if there is none.
 func (e Env) Uncommitted() (schema []plaindb.SchemaChange, rows []ledger.RowDiff, err error) {
 	if paths, err := e.paths(); len(paths) == 0 {
-		return nil, nil, cmp.Or[error](err, fault.New(fault.InvalidArgument, "aergo diff A B [TABLE] | A...B [TABLE]", "diff needs revisions, because this ledger has no working copy"))
+		return nil, nil, cmp.Or[error](err, fault.New(fault.InvalidArgument, "aergo diff A B [TABLE] · aergo diff A...B [TABLE]", "diff needs revisions, because this ledger has no working copy"))
 	}
 	err = e.each(func(r *repo.Repository, c *workingcopy.Copy) error {
 		var changes []sqlcontract.RowChange

@@ -22,7 +22,7 @@ import (
 // DiffCommand returns aergo diff.
 func (a Env) DiffCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "diff", Usage: "show rows that differ; without revisions, those of the working copies", ArgsUsage: "[A B [TABLE] | A...B [TABLE]]", Category: "work",
+		Name: "diff", Usage: "show rows that differ; without revisions, those of the working copies", ArgsUsage: "[A B [TABLE]] | A...B [TABLE]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "exit-code", Usage: "exit with status 1 if there is a difference"},
 			&ucli.BoolFlag{Name: "stat", Usage: "print only how many rows differ"},
