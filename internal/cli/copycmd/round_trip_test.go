@@ -155,7 +155,7 @@ func TestRefusalsNameTheCause(t *testing.T) {
 		"uint":         "CREATE TABLE t (a COLLATE uint)",
 		"sha3":         "CREATE TABLE t (a); CREATE INDEX i ON t (sha3(a))",
 		"random":       "CREATE TABLE t (a DEFAULT (random()) CHECK (a < random()))",
-		"t.n": "CREATE TABLE t (n); INSERT INTO t VALUES ('1'||char(0)); PRAGMA writable_schema = 1; UPDATE sqlite_schema SET sql = 'CREATE TABLE t (n INT)'",
+		"t.n":          "CREATE TABLE t (n); INSERT INTO t VALUES ('1'||char(0)); PRAGMA writable_schema = 1; UPDATE sqlite_schema SET sql = 'CREATE TABLE t (n INT)'",
 		"aergo_meta":   "CREATE TABLE aergo_meta (a)",
 		"three names":  "CREATE TABLE t (rowid, oid, _rowid_)",
 		`table "long"`: "CREATE TABLE long (a PRIMARY KEY) WITHOUT ROWID; INSERT INTO long VALUES (zeroblob(9000))",
