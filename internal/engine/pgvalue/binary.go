@@ -75,6 +75,8 @@ func (t Sized) Send(v any) ([]byte, error) {
 		return []byte(jsonbVersion + text), nil
 	case t.Type == Char:
 		return []byte{parseChar(text)}, nil
+	case t.Type == Inet:
+		return sendInet(text)
 	case t.Type == Record:
 		return nil, Unsupported("a record in the binary format")
 	}
@@ -202,6 +204,8 @@ func (m *message) value(t Sized) (any, error) {
 		return t.parse(hex.EncodeToString(m.take(size)))
 	case t.Type == Char:
 		return formatChar(byte(m.int(size))), nil
+	case t.Type == Inet:
+		return m.inet()
 	case t.Type == Bytea:
 		return append([]byte{}, m.take(len(m.rest))...), nil
 	case t.Type == Name && len(m.rest) > maxName:

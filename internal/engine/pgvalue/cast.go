@@ -44,7 +44,7 @@ func keepsCells(from, to Sized) bool {
 	case to.Limited && !(from.Is(to.Type) && from.Limited && from.Size <= to.Size && from.Scale == to.Scale):
 		return from.Is(to.Type) && from.Kind >= sqlvalue.Date && to.Size == maxFraction
 	case to.Type == Text, to.Type == Varchar:
-		return from.Kind == sqlvalue.Text && from.Elem != Bpchar
+		return from.Kind == sqlvalue.Text && from.Elem != Bpchar && from.Type != Inet
 	case from.isInteger() && to.isInteger():
 		return from.Type.Size <= to.Type.Size
 	}
@@ -54,7 +54,7 @@ func keepsCells(from, to Sized) bool {
 // castsNatively reports whether the cast of dialect 2 has the same meaning.
 func castsNatively(from, to Sized, explicit bool) bool {
 	switch {
-	case to.Limited && !to.Stored().Limited, from.Type == Float4, from.Elem != nil, from.Type == Bytea, from.Type == Bpchar && to.Type != Varchar:
+	case to.Limited && !to.Stored().Limited, from.Type == Float4, from.Elem != nil, from.Type == Bytea, from.Type == Inet, from.Type == Bpchar && to.Type != Varchar:
 		return false
 	case to.Type == Text, to.Type == Varchar:
 		return explicit || !to.Limited
@@ -95,6 +95,12 @@ func convert(v any, from, to Sized, explicit bool) (any, error) {
 		return nil, Unsupported("this cast from %s to %s", from, to)
 	case from.Elem != nil && to.Elem != nil:
 		return convertArray(stringOf(cell), from, to, explicit)
+	case from.Type == Inet && to.isString() && to.Type != Name: // unlike the output, it always has the length of the network
+		p, err := parseInet(stringOf(cell))
+		if err != nil {
+			return nil, err
+		}
+		return to.fit(p.String(), explicit)
 	case from.Type == Char && to.Type == Int4:
 		return int64(int8(parseChar(stringOf(cell)))), nil
 	case from.Type == Int4 && to.Type == Char:

@@ -129,7 +129,7 @@ var implemented = sync.OnceValue(func() library {
 		l.routines[r.overload.Name] = []*Routine{r}
 	}
 	for _, d := range slices.Concat(numberFunctions(), textFunctions(), byteaFunctions(), likeFunctions(), dateFunctions(), jsonFunctions(), jsonBuilders(),
-		jsonEditors(), arrayFunctions(), seriesFunctions(), aggregates(), regexpFunctions(), mathFunctions(), formattingFunctions()) {
+		jsonEditors(), arrayFunctions(), seriesFunctions(), aggregates(), regexpFunctions(), mathFunctions(), formattingFunctions(), inetFunctions()) {
 		for selector := range strings.SplitSeq(d.overloads, "; ") {
 			for _, f := range l.selected(selector) {
 				l.implement(f, d)
@@ -147,7 +147,9 @@ func (l library) selected(selector string) (list []*Func) {
 	}
 	for _, f := range l.functions[name] {
 		params := strings.Join(slicesx.Map(f.Params, func(t *Type) string { return t.Name }), ",")
-		if matches, _ := path.Match(pattern, params); (matches || !restricted) && !f.isImplemented() {
+		// Like the operators of numbers, those of inet are +, & and so on, but they have another meaning.
+		all := !restricted && (len(l.functions[name]) == 1 || !slices.Contains(f.Params, Inet))
+		if matches, _ := path.Match(pattern, params); (matches || all) && !f.IsImplemented() {
 			list = append(list, f)
 		}
 	}
@@ -176,7 +178,8 @@ func (l library) implement(f *Func, d definition) {
 	}
 }
 
-func (f *Func) isImplemented() bool { return f.SQL != "" || f.Call != nil }
+// IsImplemented reports whether the overload has SQL or Call.
+func (f *Func) IsImplemented() bool { return f.SQL != "" || f.Call != nil }
 
 // Functions returns the overloads that PostgreSQL has of an operator or function for the types of this package. exists is false if it lacks the name.
 // The caller must not change them. These names stand for syntax:
@@ -200,7 +203,7 @@ func Implemented() (list []*Func) {
 	all := implemented().functions
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		for _, f := range all[name] {
-			if f.isImplemented() && constructs[name] == "" {
+			if f.IsImplemented() && constructs[name] == "" {
 				list = append(list, f)
 			}
 		}

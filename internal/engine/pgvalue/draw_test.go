@@ -40,6 +40,8 @@ func (d drawer) input(t *pgvalue.Type) string {
 		return d.one("0¦-1¦32767¦-32768¦2147483647¦-2147483648¦4294967295¦9223372036854775807¦-9223372036854775808¦0.5¦2.5¦-1.5¦100¦1.0001¦1e-4¦3.4e38¦1e-45¦16777217")
 	case t.Category == pgvalue.Numbers && d.IntN(2) == 0:
 		return strconv.Itoa(d.IntN(8) - 2)
+	case t == pgvalue.Inet:
+		return d.one("10.0.0.1¦10.128.0.9¦9.1.1.1¦10.0.0.0¦10.1¦010.0.0.1¦1.2.3.256¦::1¦::¦2001:DB8:0:0:1::1¦1:0:1:1:1:1:1:1¦::ffff:1.2.3.4¦::1:2¦fe80::1%e") + d.one("¦¦¦/8¦/9¦/32¦/64¦/0")
 	case t == pgvalue.Bytea:
 		return d.some(4, `a¦b¦\000¦\377¦\\¦%¦_¦é`)
 	case t.Kind == sqlvalue.Text && edge:

@@ -97,6 +97,9 @@ func (t *Type) parse(text string) (any, error) {
 		return strings.ToValidUTF8(text[:maxName], ""), nil
 	case t == Char:
 		return formatChar(parseChar(text)), nil
+	case t == Inet:
+		p, err := parseInet(text)
+		return formatInet(p), err
 	case t == Bytea:
 		return parseBytea(text)
 	case t.Kind == sqlvalue.Text:

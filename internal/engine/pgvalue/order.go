@@ -20,7 +20,7 @@ func (c *call) compareAs(t *Type, a, b any) int {
 	switch {
 	case !c.spend(steps):
 		return 0
-	case a != nil && b != nil && (t.Elem != nil || t.Category == Enums || t == JSON):
+	case a != nil && b != nil && (t.HasOwnOrder() || t == JSON):
 		return bytes.Compare(c.appendKey(nil, t, a), c.appendKey(nil, t, b))
 	}
 	return t.Kind.Compare(a, b)
@@ -54,6 +54,10 @@ func (c *call) appendKey(key []byte, t *Type, cell any) []byte {
 			c.value(t.parse(text))
 		}
 		return appendInts(key, 4, int64(position))
+	case t == Inet:
+		p, err := parseInet(text)
+		c.check(err)
+		return appendInetKey(key, p)
 	case t == Interval:
 		return appendNumericKey(key, c.length(text))
 	case t == JSON:

@@ -31,6 +31,7 @@ const (
 	Booleans  Category = 'B'
 	Moments   Category = 'D'
 	Enums     Category = 'E'
+	Networks  Category = 'I'
 	Numbers   Category = 'N'
 	Pseudo    Category = 'P'
 	Strings   Category = 'S'
@@ -61,6 +62,7 @@ var (
 	Interval    = define(1186, 1187, "interval", "", sqlvalue.Interval, Timespans, 16)
 	Numeric     = define(1700, 1231, "numeric", "", sqlvalue.Decimal, Numbers, -1)
 	UUID        = define(2950, 2951, "uuid", "", sqlvalue.UUID, Others, 16)
+	Inet        = define(869, 1041, "inet", "", sqlvalue.Text, Networks, -1)
 	JSONB       = define(3802, 3807, "jsonb", "", sqlvalue.JSONB, Others, -1)
 
 	// These are OIDs whose text is a name. Only a catalog can convert between the two.
@@ -129,6 +131,9 @@ func (t *Type) Is(other *Type) bool { return t.OID == other.OID }
 func (t *Type) IsPreferred() bool {
 	return t == Bool || t == Text || t == OID || t == Float8 || t == TimestampTZ || t == Interval
 }
+
+// HasOwnOrder reports whether the values of the type sort otherwise than their cells. The function ORDER gives their keys.
+func (t *Type) HasOwnOrder() bool { return t.Elem != nil || t.Category == Enums || t == Inet }
 
 // IsPolymorphic reports whether the type stands for that of an argument.
 func (t *Type) IsPolymorphic() bool {

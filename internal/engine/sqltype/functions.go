@@ -79,12 +79,12 @@ func (b *binder) function(e *expr, in *scope) value {
 	if isPostgres(e.text) && b.Schema.Routine("", e.text) == nil {
 		return b.postgresFunction(e, args)
 	}
-	if isSQLite(e.text) || b.Schema.Routine("", e.text) == nil {
+	if IsSQLite(e.text) || b.Schema.Routine("", e.text) == nil {
 		if v, ok := b.extendedFunction(e, args); ok {
 			return v
 		}
 	}
-	if b.forSQLite(e, args); e.text == "sum" || e.text == "abs" || strings.HasPrefix(e.text, "json") || !isSQLite(e.text) {
+	if b.forSQLite(e, args); e.text == "sum" || e.text == "abs" || strings.HasPrefix(e.text, "json") || !IsSQLite(e.text) {
 		b.mayFail()
 	}
 	if e.text == "count" {
@@ -118,8 +118,8 @@ func IsFunction(name string) bool {
 	return name == "now" || name == "gen_random_uuid" || name == pgvalue.CollectFunction || strings.HasPrefix(name, "aergo_") || len(sqlvalue.Overloads(name)) > 0
 }
 
-// isSQLite tells whether SQLite has a function of this name.
-func isSQLite(name string) bool {
+// IsSQLite tells whether SQLite has a function of this name.
+func IsSQLite(name string) bool {
 	_, fixed := signatures[name]
 	return fixed || slices.Contains(polymorphicFunctions, name)
 }
@@ -213,3 +213,6 @@ func (b *binder) polymorphic(name string, args []value) (value, bool) {
 	}
 	return value{}, false
 }
+
+// IsAggregate reports whether a function is an aggregate, whatever its arguments are.
+func IsAggregate(name string) bool { return isAggregate(&expr{kind: callExpr, text: name}) }

@@ -178,7 +178,7 @@ func (b *binder) extendedFunction(e *expr, args []value) (value, bool) {
 	case len(sqlvalue.Overloads(e.text)) == 0:
 		return value{}, false
 	}
-	released := isSQLite(e.text)
+	released := IsSQLite(e.text)
 	if released && !anyExtended(args) && !(b.Replayed && slices.Contains(inexactFunctions, e.text)) {
 		return value{}, false
 	}

@@ -22,7 +22,7 @@ func NeedsBinding(sql string, schema Schema) bool {
 		text := sql[t.Start:t.End]
 		if text == "(" {
 			name := aergosql.Fold(previous)
-			if (isPostgres(name) || IsFunction(name) && !isSQLite(name)) && schema.Routine("", name) == nil {
+			if (isPostgres(name) || IsFunction(name) && !IsSQLite(name)) && schema.Routine("", name) == nil {
 				return true
 			}
 		}

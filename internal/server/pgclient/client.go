@@ -76,6 +76,9 @@ func (c *Client) Open(l gateway.Ledger, database string) error {
 		database = ""
 	}
 	id, err := c.Gate.View.Ledger().Resolve(database)
+	if f := fault.Of(err); database == "postgres" && f != nil && fault.StatusOf(f.ID).SQLState == "3D000" { // where tools look for the other databases
+		return c.Open(l, c.LedgerName)
+	}
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/sqlc-dev/oliphant"
 	"github.com/sqlc-dev/oliphant/ast"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
@@ -114,6 +115,7 @@ func (d *ddl) alterEnum(n *ast.AlterEnumStmt) {
 	}
 	if n.OldVal == "" {
 		labels = slices.Insert(labels, at, n.NewVal)
+		d.AddLabel(e, n.NewVal)
 	} else {
 		labels[at] = n.NewVal
 	}
@@ -143,7 +145,9 @@ func (d *ddl) renameLabel(t *Table, c *pgsql.Column, from, to string) {
 	if t.Defaults[c.Name] == constantText(from, c.Type) {
 		d.alterColumn(t, c, "SET DEFAULT "+pgsql.Literal(to))
 	}
-	d.run(fmt.Sprintf("UPDATE %s SET %s = ?2 WHERE %[2]s = ?1", t.path(), columnSQL(c)), from, to)
+	_, _, err := d.Run(fmt.Sprintf("UPDATE %s SET %s = ?2 WHERE %[2]s = ?1", t.path(), columnSQL(c)), from, to)
+	refuseIf(fault.Is(err, fault.ForeignKeyViolation), "renaming an enum label to which a foreign key refers")
+	check(err)
 }
 
 func (d *ddl) renameEnum(e *pgvalue.Type, to string) {

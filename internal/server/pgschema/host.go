@@ -1,6 +1,7 @@
 package pgschema
 
 import (
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/server/pgsql"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -26,6 +27,8 @@ type Host interface {
 	Validate() error
 	// OnRollback registers a function that runs if the statement is undone, also with its transaction.
 	OnRollback(undo func())
+	// AddLabel makes IsNewLabel true until the transaction ends.
+	AddLabel(enum *pgvalue.Type, label string)
 	// Lock waits until no other transaction writes a contract.
 	Lock(contract string) error
 	// Timing returns the same value until the transaction ends. HasDeferred is [repo.Transaction.HasDeferred].

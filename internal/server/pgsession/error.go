@@ -42,7 +42,7 @@ func (s *session) Explain(err error) error {
 		return pgvalue.Errorf("42P10", "there is no unique or exclusion constraint matching the ON CONFLICT specification")
 	case f.ID == fault.NumericOverflow, strings.HasSuffix(f.What, "integer overflow"):
 		e.State = "22003"
-	case f.ID == fault.InvalidQuery, f.ID == fault.DeployDoesNotCompile, f.ID == fault.StatementFailed, fault.ClassOf(f.ID) == fault.ClassSource:
+	case f.ID == fault.InvalidQuery, f.ID == fault.UnstorableValue, f.ID == fault.DeployDoesNotCompile, f.ID == fault.StatementFailed, fault.ClassOf(f.ID) == fault.ClassSource:
 		e.State, e.What = "0A000", "this form of "+s.running.Verb+" is not supported: "+e.What
 	}
 	return e

@@ -2,6 +2,7 @@ package pgsession
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/server/pgclient"
@@ -78,4 +79,20 @@ func (s *session) Exec(p pgsql.Parsed) (rows [][]any, written int, err error) {
 		rows, err = collect(a)
 	}
 	return rows, written, err
+}
+
+// label is a value of the enum with an OID.
+type label struct {
+	enum uint32
+	text string
+}
+
+func (s *session) AddLabel(enum *pgvalue.Type, text string) {
+	before := s.batch.labels
+	s.batch.labels = append(before, label{enum.OID, text})
+	s.OnRollback(func() { s.batch.labels = before })
+}
+
+func (s *session) IsNewLabel(enum *pgvalue.Type, text string) bool {
+	return slices.Contains(s.batch.labels, label{enum.OID, text})
 }

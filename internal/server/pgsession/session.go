@@ -61,6 +61,7 @@ type batch struct {
 	queried bool
 	several bool     // it has more than one statement
 	undo    []func() // see OnRollback
+	labels  []label  // see IsNewLabel
 	timing  pgschema.Timing
 }
 

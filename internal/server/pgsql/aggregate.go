@@ -37,7 +37,7 @@ func (t *translator) aggregate(n *ast.FuncCall, f *pgvalue.Func, result pgvalue.
 		if f.Form == pgvalue.Collecting || f.Form == pgvalue.OrderedSet && i == len(args)-1 {
 			args[i] = t.node(e.Sized, "pg_collect"+clauses(e.sql))
 		} else if f.Form == pgvalue.OrderedSet {
-			refuseIf(e.has(func(e *expr) bool { return e.table != nil }), "a column as a direct argument of "+f.Name)
+			refuseIf(e.varies(), "a column as a direct argument of "+f.Name)
 		}
 	}
 	e := t.node(result, "("+t.expand(f, result, args, clauses)+")", parts...)

@@ -1,6 +1,7 @@
 package pgsql
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -47,6 +48,11 @@ func (t *translator) apply(f *pgvalue.Func, result pgvalue.Sized, args []*expr) 
 		e.volatile = true
 		t.effects++
 	}
+	if !f.Lax && f.Form == pgvalue.Scalar && t.stored == "" && slices.ContainsFunc(args, (*expr).isNull) && !e.has(func(e *expr) bool { return e.aggregate }) {
+		e = constant(nil, result) // PostgreSQL does not compute the other arguments
+		e.args = args
+		return e
+	}
 	if e.volatile || f.Form != pgvalue.Scalar || f.SQL == "" || len(args) == 0 || slices.ContainsFunc(args, func(e *expr) bool { return !e.constant }) {
 		return e
 	}
@@ -56,16 +62,27 @@ func (t *translator) apply(f *pgvalue.Func, result pgvalue.Sized, args []*expr) 
 	case f.Call == nil, f.Name == "ORDER" && t.stored != "": // a definition keeps the label of an enum
 	case !f.Lax && slices.ContainsFunc(cells, func(v any) bool { return v == nil }):
 		return constant(nil, result)
-	default: // an error waits until the call is evaluated
-		if cell, err := f.Call(sizesOf(args), cells); err == nil {
-			if folded := constant(cell, result); len(folded.sql) <= max(len(e.sql), maxFolded) {
-				return folded
-			} else if t.budget -= len(folded.sql); t.budget < 0 {
-				check(errTooComplex)
-			}
+	default:
+		if cell, err := f.Call(sizesOf(args), cells); err != nil {
+			t.folding = cmp.Or(t.folding, err)
+		} else if folded := constant(cell, result); len(folded.sql) <= max(len(e.sql), maxFolded) {
+			return folded
+		} else if t.budget -= len(folded.sql); t.budget < 0 {
+			check(errTooComplex)
 		}
 	}
 	return e
+}
+
+// guardedBy returns a function that takes the conditions of a construct such as CASE. If one of them is constant, PostgreSQL may never reach the
+// constants that were folded since, so their errors wait until they are evaluated.
+func (t *translator) guardedBy() func(conditions ...*expr) {
+	before := t.folding
+	return func(conditions ...*expr) {
+		if t.folding != before && slices.ContainsFunc(conditions, func(e *expr) bool { return !e.varies() || e.has((*expr).isNull) }) {
+			t.folding = before
+		}
+	}
 }
 
 func sizesOf(args []*expr) []pgvalue.Sized {
@@ -159,7 +176,9 @@ func (t *translator) rowAsJSON(e *expr) *expr {
 func (t *translator) funcCall(n *ast.FuncCall, in *scope) *expr {
 	name, before := builtIn(n.Funcname), in.counts
 	args, names := t.callArguments(n, in)
-	if len(args) == 1 && args[0].Type == pgvalue.Record && name == "row_to_json" {
+	ofRow := len(args) > 0 && args[0].Type == pgvalue.Record
+	if ofRow && name == "row_to_json" {
+		refuseIf(len(args) > 1, "row_to_json with line breaks")
 		name = "to_json"
 	}
 	if jsonBuilders().MatchString(name) {
@@ -173,6 +192,9 @@ func (t *translator) funcCall(n *ast.FuncCall, in *scope) *expr {
 		args = append(args, slicesx.Map(n.AggOrder, func(n *ast.Node) *expr { return t.expr(n.GetSortBy().Node, in) })...)
 	}
 	f, args, result := t.function(name, args, names)
+	if ofRow && name == "json_agg" { // it gives each row a line
+		args[0] = t.node(pgvalue.Record.Plain(), args[0].sql, args[0])
+	}
 	switch {
 	case f.Form > pgvalue.Set:
 		return t.aggregate(n, f, result, args, in, before)
@@ -193,7 +215,7 @@ func (t *translator) function(name string, args []*expr, names []string) (*pgval
 		}
 	}
 	if (name == "min" || name == "max") && len(args) == 1 {
-		refuseIf(args[0].Elem != nil || args[0].Category == pgvalue.Enums, name+" of the type "+args[0].SQL)
+		refuseIf(args[0].HasOwnOrder(), name+" of the type "+args[0].SQL)
 	}
 	return t.resolve(name, args, names)
 }

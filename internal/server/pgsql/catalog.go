@@ -21,6 +21,8 @@ type Catalog interface {
 	Relation(schema, name, revision string) (*Relation, error)
 	// Enum returns an enum type, or nil.
 	Enum(schema, name string) *pgvalue.Type
+	// IsNewLabel reports whether the open transaction has added a label to an enum.
+	IsNewLabel(enum *pgvalue.Type, label string) bool
 	// Functions returns the overloads that the session itself runs. They hide those of package pgvalue.
 	Functions(name string) []*pgvalue.Func
 	// Routine returns an action, a table function of the ledger, a function of a contract or a value such as @caller, or nil.
@@ -97,6 +99,8 @@ func Input(c Catalog, t pgvalue.Sized, text string) (any, error) {
 		return c.Lookup(t.Type, text)
 	} else if t.Elem != nil && t.Elem.IsAlias() {
 		return mapArray(text, pgvalue.Text, t.Elem, func(v any) (any, error) { return c.Lookup(t.Elem, v.(string)) })
+	} else if t.Category == pgvalue.Enums && c.IsNewLabel(t.Type, text) {
+		return nil, pgvalue.Errorf("55P04", "unsafe use of new value %q of enum type %s: it must be committed first", text, t.Name)
 	}
 	return t.Input(text, c.Zone())
 }

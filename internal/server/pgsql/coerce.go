@@ -60,7 +60,7 @@ func (t *translator) convert(e *expr, to pgvalue.Sized, explicit bool) *expr {
 		return t.convert(t.changeZone(e), to, explicit)
 	}
 	f := pgvalue.Cast(e.Sized, to, explicit)
-	refuseIf(f == nil || f.SQL == "" && f.Call == nil, "a cast from "+e.SQL+" to "+to.SQL)
+	refuseIf(f == nil || !f.IsImplemented(), "a cast from "+e.SQL+" to "+to.SQL)
 	return t.apply(f, to, []*expr{e})
 }
 
@@ -164,7 +164,7 @@ func (t *translator) unify(construct string, list []*expr) ([]*expr, pgvalue.Siz
 		panic(errorf("42804", "%s types %s and %s cannot be matched", construct, common.SQL, other.SQL))
 	}
 	list = slicesx.Map(list, func(e *expr) *expr { return t.coerce(e, common) })
-	values := slices.DeleteFunc(slices.Clone(list), func(e *expr) bool { return e.constant && e.cell == nil })
+	values := slices.DeleteFunc(slices.Clone(list), (*expr).isNull)
 	if len(values) == 0 || slices.ContainsFunc(values, func(e *expr) bool { return e.Sized != values[0].Sized }) {
 		refuseIf(common == pgvalue.Bpchar && len(values) > 0, construct+" over character values of different lengths")
 		return list, common.Plain()

@@ -59,6 +59,11 @@ func (e *expr) has(match func(*expr) bool) bool {
 	return match(e) || slices.ContainsFunc(e.args, func(arg *expr) bool { return arg.has(match) })
 }
 
+// varies reports whether the expression names a column.
+func (e *expr) varies() bool { return e.has(func(e *expr) bool { return e.table != nil }) }
+
+func (e *expr) isNull() bool { return e.constant && e.cell == nil }
+
 // repeatable returns an expression that the translation writes several times.
 func repeatable(e *expr) *expr {
 	refuseIf(e.volatile, "a volatile function in this place")
@@ -124,8 +129,10 @@ func (t *translator) expr(node *ast.Node, in *scope) *expr {
 	case *ast.Node_AExpr:
 		return t.operation(n.AExpr, in)
 	case *ast.Node_BoolExpr:
-		op := strings.TrimSuffix(n.BoolExpr.Boolop.String(), "_EXPR")
-		return t.logical(op, slicesx.Map(n.BoolExpr.Args, func(n *ast.Node) *expr { return t.boolean(t.expr(n, in), op) })...)
+		op, guarded := strings.TrimSuffix(n.BoolExpr.Boolop.String(), "_EXPR"), t.guardedBy()
+		args := slicesx.Map(n.BoolExpr.Args, func(n *ast.Node) *expr { return t.boolean(t.expr(n, in), op) })
+		guarded(args[:len(args)-1]...)
+		return t.logical(op, args...)
 	case *ast.Node_NullTest:
 		form := "%s " + words(n.NullTest.Nulltesttype)
 		return t.logical("AND", slicesx.Map(t.expr(n.NullTest.Arg, in).members(), func(e *expr) *expr { return t.test(form, scalar(e)) })...)
@@ -140,7 +147,9 @@ func (t *translator) expr(node *ast.Node, in *scope) *expr {
 		return t.cases(n.CaseExpr, in)
 	case *ast.Node_CoalesceExpr:
 		defer in.withoutSets("COALESCE")()
-		return t.coalesce(t.exprs(n.CoalesceExpr.Args, in)...)
+		guarded, args := t.guardedBy(), t.exprs(n.CoalesceExpr.Args, in)
+		defer guarded(args[:len(args)-1]...)
+		return t.coalesce(args...)
 	case *ast.Node_MinMaxExpr:
 		name := strings.TrimPrefix(n.MinMaxExpr.Op.String(), "IS_")
 		args, _ := t.unify(name, t.exprs(n.MinMaxExpr.Args, in))
@@ -223,6 +232,7 @@ func (t *translator) cases(c *ast.CaseExpr, in *scope) *expr {
 	if c.Arg != nil {
 		subject = repeatable(t.known(t.expr(c.Arg, in)))
 	}
+	guarded := t.guardedBy()
 	tests, results := []*expr{}, []*expr{null()} // ELSE counts first for the type
 	for _, n := range c.Args {
 		test := t.expr(n.GetCaseWhen().Expr, in)
@@ -235,6 +245,7 @@ func (t *translator) cases(c *ast.CaseExpr, in *scope) *expr {
 		results[0] = t.expr(c.Defresult, in)
 	}
 	results, typ := t.unify("CASE", results)
+	guarded(tests...)
 	var sql strings.Builder
 	for i, test := range tests {
 		sql.WriteString(" WHEN " + test.sql + " THEN " + results[i+1].sql)

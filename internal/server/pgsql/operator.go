@@ -124,7 +124,7 @@ func (t *translator) comparable(e *expr) *expr {
 
 // sortKey returns a value that SQLite sorts as PostgreSQL sorts e.
 func (t *translator) sortKey(e *expr) *expr {
-	if e.Category == pgvalue.Enums || e.Elem != nil {
+	if e.HasOwnOrder() {
 		return t.call("ORDER", e)
 	}
 	return e
@@ -186,11 +186,10 @@ func (t *translator) between(op string, e *expr, bounds []*expr) *expr {
 
 // in translates IN with a list. Several values without columns first get their common type.
 func (t *translator) in(e *expr, list []*expr) *expr {
-	varies := func(e *expr) bool { return e.has(func(e *expr) bool { return e.table != nil }) }
-	fixed := slices.DeleteFunc(slices.Clone(list), varies)
+	fixed := slices.DeleteFunc(slices.Clone(list), (*expr).varies)
 	if common, other := commonType(append([]*pgvalue.Type{e.Type}, typesOf(fixed)...)); len(fixed) > 1 && other == nil && common.Array != nil {
 		for i, v := range list {
-			if !varies(v) {
+			if !v.varies() {
 				list[i] = t.coerce(v, common)
 			}
 		}

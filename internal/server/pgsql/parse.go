@@ -38,7 +38,9 @@ func Parse(script string) ([]Parsed, error) {
 	}
 	standard, revisions := cutRevisions(script, scanned.Tokens)
 	tree, err := parser.ParseToTree(standard)
-	if err != nil {
+	if err != nil && strings.HasSuffix(strings.ToUpper(err.Error()), `"IS"`) && chainedTests().MatchString(script) {
+		return nil, pgvalue.Unsupported("IS after another IS without parentheses")
+	} else if err != nil {
 		return nil, syntaxError(err)
 	}
 	list, offsets := make([]Parsed, len(tree.Stmts)), slices.Sorted(maps.Keys(revisions))
@@ -59,6 +61,9 @@ func (p Parsed) Part(n *ast.Node) Parsed {
 	p.Node = n
 	return p
 }
+
+// chainedTests matches a form that PostgreSQL takes, and the parser does not.
+var chainedTests = lazyregexp.New(`(?i)\bIS\s+(NOT\s+)?(NULL|TRUE|FALSE|UNKNOWN)\s+IS\b`)
 
 func syntaxError(err error) error {
 	for words, state := range map[string]string{"frame ": "42P20", "precision for type float": "22023", "invalid byte sequence": "22021", "not yet implemented": "0A000"} {

@@ -48,9 +48,9 @@ func (t *translator) resolve(name string, args []*expr, names []string) (*pgvalu
 	switch list = best(list, types, isOperator(name)); {
 	case len(list) > 1:
 		panic(errorf("42725", "%s is not unique", signature(name, args)))
-	case len(list) == 0 && (!exists || len(all) > 0 && !allUnknown(types)):
+	case len(list) == 0 && (!exists && !pgvalue.HasType(name) || slices.ContainsFunc(all, (*pgvalue.Func).IsImplemented) && !allUnknown(types)):
 		panic(errorf("42883", "%s does not exist", signature(name, args)))
-	case len(list) == 0, list[0].SQL == "" && list[0].Call == nil:
+	case len(list) == 0, !list[0].IsImplemented():
 		panic(unsupported("%s", signature(name, args)))
 	}
 	args, result := t.arguments(list[0], args)
@@ -156,7 +156,8 @@ func best(list []candidate, types []*pgvalue.Type, operator bool) []candidate {
 	}
 	list = keepBest(list, types, (*pgvalue.Type).Is)
 	list = keepBest(list, types, func(arg, p *pgvalue.Type) bool { return arg.Is(p) || p.IsPreferred() && p.Category == arg.Category })
-	return prefer(byCategory(list, types), func(c candidate) bool { return c.accepts(assumed) })
+	list = prefer(byCategory(list, types), func(c candidate) bool { return c.accepts(assumed) })
+	return prefer(list, func(c candidate) bool { return !c.Variadic })
 }
 
 // byCategory keeps the candidates that take each unknown argument as a string, or as the preferred type of the only category.

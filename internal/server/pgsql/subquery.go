@@ -21,9 +21,11 @@ func (t *translator) subquery(n *ast.SubLink, in *scope) (q *query, outer *expr)
 }
 
 func (t *translator) subLink(n *ast.SubLink, in *scope) *expr {
+	folding := t.folding
 	q, outer := t.subquery(n, in)
 	switch kind := n.SubLinkType; {
 	case kind == ast.SubLinkType_EXISTS_SUBLINK:
+		t.folding = folding // its columns are not computed
 		return t.node(pgvalue.Bool.Plain(), "(EXISTS ("+q.sql()+"))", outer)
 	case n.Testexpr != nil && n.OperName == nil:
 		return t.overQuery("=", false, t.expr(n.Testexpr, in), q, outer)

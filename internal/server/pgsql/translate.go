@@ -89,6 +89,7 @@ type translator struct {
 	ledger     bool                    // it needs the ledger
 	locks      bool                    // it has FOR UPDATE
 	effects    int                     // counts the calls with effects
+	folding    error                   // the first from computing a constant; it fails the statement even if there are no rows
 	depth      int
 	budget     int // of bytes that expressions may still have
 }
@@ -166,6 +167,7 @@ func Translate(c Catalog, p Parsed, declared []*pgvalue.Type) (s *Statement, err
 			panic(errorf("42P18", "could not determine data type of parameter $%d", i+1))
 		}
 		refuseIf(t.ledger && slices.ContainsFunc(t.Reads, func(r *Relation) bool { return r.Local }), "a statement on both system catalogs and tables")
+		check(t.folding)
 		t.Local, t.Effects = !t.ledger, t.effects > 0
 		s = new(t.Statement)
 	})

@@ -62,7 +62,7 @@ func (t *translator) store(e *expr, c *Column, overrides bool) *expr {
 	if c.Identity { // the ledger would generate a key in place of NULL
 		t.ChoosesKeys = true
 		missing := errorf("23502", "null value in column %q violates not-null constraint", c.Name)
-		if t.required[e.param-1] = missing.error; e.constant && e.cell == nil {
+		if t.required[e.param-1] = missing.error; e.isNull() {
 			panic(missing)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"log/slog"
 	"net"
 	"os"
@@ -77,7 +76,7 @@ func applicationPortOf(t *testing.T, key crypto.Signer) (*repo.Repository, strin
 
 // emptyDatabase creates a database with the locale C.UTF-8, and returns its address.
 func emptyDatabase(t *testing.T, judge *pgtest.Server) string {
-	name := fmt.Sprintf("d%x", crc32.ChecksumIEEE([]byte(t.Name())))
+	name := "d" + judge.Ask("SELECT count(*) FROM pg_database").Values[0]
 	if a := judge.Ask("CREATE DATABASE " + name + " TEMPLATE template0 LOCALE 'C.UTF-8'"); a.State != "" {
 		t.Fatal(a.Error)
 	}

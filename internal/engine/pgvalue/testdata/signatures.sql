@@ -1,7 +1,7 @@
 -- The lines of signatures.txt. See parseOverload for their form.
 WITH base AS (
 	SELECT * FROM pg_type WHERE typname = ANY (string_to_array(
-		'bool bytea char name int8 int2 int4 text oid json float4 float8 bpchar varchar date time timestamp timestamptz interval numeric uuid jsonb '
+		'bool bytea char name int8 int2 int4 text oid json float4 float8 bpchar varchar date time timestamp timestamptz interval numeric uuid jsonb inet '
 		'regproc regclass regtype regnamespace regrole int2vector oidvector void record any anyelement anynonarray anyarray '
 		'anycompatible anycompatiblenonarray anycompatiblearray', ' '))
 ), ours AS (

@@ -2,7 +2,7 @@
 CREATE TEMP VIEW types AS
 WITH ours AS (
   SELECT oid, typarray FROM pg_type WHERE typname = ANY ('{bool,bytea,char,name,int8,int2,int4,text,oid,json,float4,float8,bpchar,varchar,date,time,timestamp,
-    timestamptz,interval,numeric,uuid,jsonb,regproc,regclass,regtype,regnamespace,regrole,int2vector,oidvector,unknown,void,record,any,anyelement,anynonarray,anyarray,
+    timestamptz,interval,numeric,uuid,jsonb,inet,regproc,regclass,regtype,regnamespace,regrole,int2vector,oidvector,unknown,void,record,any,anyelement,anynonarray,anyarray,
     anyenum,cstring,internal,trigger}')
 ) SELECT * FROM pg_type WHERE oid IN (SELECT oid FROM ours UNION SELECT typarray FROM ours);
 
