@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: build quick test race served processes limits judges applications evm languages starlark modules engines released freeze other-sqlite kills fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
+.PHONY: build quick test race served processes limits judges applications regression evm languages starlark modules engines released freeze other-sqlite kills fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -33,9 +33,14 @@ judges: engines languages evm ## PostgreSQL's tools, rclone, LibreOffice and Fir
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestDocs/use-the-http-api' -v ./internal/cli
 	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/server/pgwire ./internal/server/sso ./internal/server/webdav ./internal/tool/importer
 
-applications: ## Django and Gitea run on working copies, and GORM on the Go driver; says which program is missing
-	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run TestApplications -v ./internal/cli/copycmd
+# It needs Debian's python3-django, python3-psycopg2 and alembic, Gitea, and the npm packages knex and pg in NODE_PATH.
+applications: ## unmodified applications run on working copies, the Go driver and the SQL port; says which program is missing
+	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run TestApplication -v ./internal/cli/copycmd ./internal/server/pgwire ./internal/server/pgcatalog
 	go -C examples/orm test -count=1 ./...
+
+regression: ## the tests of others, on the SQL port and on PostgreSQL 15: make regression POSTGRESQL_TESTS=src/test/regress/sql DJANGO_SOURCE=DIR
+	@[ -n '$(POSTGRESQL_TESTS)$(DJANGO_SOURCE)' ] || { echo 'Name POSTGRESQL_TESTS, DJANGO_SOURCE or both.'; exit 1; }
+	AERGO_REQUIRE_JUDGES=1 POSTGRESQL_TESTS=$(abspath $(POSTGRESQL_TESTS)) DJANGO_SOURCE=$(abspath $(DJANGO_SOURCE)) go test -count=1 -run 'TestRegressionFiles|TestDjangosOwnTests' -v ./internal/server/pgwire
 
 languages: starlark modules ## the pages on functions, with Go, npm, clang and rustc; the whole WebAssembly test suite
 	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestDocs/write-functions' -v ./internal/cli
@@ -143,7 +148,7 @@ corpus: ## every record of SQLite's own test corpus: some minutes; SLT_DIR=… f
 
 EXPRESSIONS ?= 100000
 expressions: ## PostgreSQL 15 judges EXPRESSIONS random expressions over the types of dialect 2
-	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_EXPRESSIONS=$(EXPRESSIONS) go test -count=1 -timeout 1h -run 'SameAsPostgreSQL' -v ./internal/engine/sqlvalue ./sqlcontract
+	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_EXPRESSIONS=$(EXPRESSIONS) go test -count=1 -timeout 1h -run 'SameAsPostgreSQL|GeneratedStatements' -v ./internal/engine/sqlvalue ./internal/engine/pgvalue ./sqlcontract ./internal/server/pgwire
 
 CROSS = -count=1 -run 'Vectors|Golden' ./internal/base/wire ./internal/base/prolly ./internal/base/sign ./internal/engine/wasm ./internal/engine/function ./internal/engine/sqlvalue ./dd ./sqlcontract ./repo ./internal/testing/corpus ./internal/server/gitbridge ./internal/tool/bridge
 cross: ## golden vectors on other processors, a big-endian one too; needs qemu-user, takes some minutes

@@ -52,6 +52,10 @@ type begun struct {
 
 	stateAt, state objectstore.Hash // the block that it sees, and its state
 
+	follows bool // see Refresh
+	earlier []reading
+	locked  []string // the contracts that it may write
+
 	owner *txlock.Owner
 	used  []string  // the contracts that it has read or written
 	on    *openedOn // nil until its first statement
@@ -145,19 +149,14 @@ func (t *Transaction) lock(ctx context.Context, r *Repository, mode txlock.Mode,
 			fresh = append(fresh, name)
 		}
 	}
-	if len(fresh) == 0 {
-		return nil
+	var err error
+	if len(fresh) > 0 || mode == txlock.Write && t.follows && !t.writes() && t.on.isBranch {
+		err = t.advance(r)
 	}
-	head, err := r.ledger.History().ReadHead(r.ledger.Store(), t.on.record.ID)
-	if err == nil {
-		err = r.checkUnchanged(t.state, head.State, t.used)
+	if t.used = append(t.used, fresh...); mode == txlock.Write {
+		t.locked = slices.Compact(append(t.locked, contracts...))
 	}
-	if t.used = append(t.used, fresh...); err == nil {
-		t.Block, t.stateAt, t.state = head.ID, head.ID, head.State
-	} else if !fault.Is(err, fault.SerializationFailure) {
-		return err
-	}
-	return nil
+	return err
 }
 
 func (t *Transaction) authorize(contract string) error {

@@ -39,6 +39,10 @@ func (t *Transaction) Call(r *Repository) (call Call, writes bool, err error) {
 		return call, false, err
 	}
 	defer t.owner.Rest()
+	if err := t.checkEarlier(r); err != nil {
+		return call, false, err
+	}
+	t.earlier = nil
 	whole := *t
 	if whole.endPart(); len(whole.parts) == 1 && whole.parts[0].text != nil && (whole.unsigned == "" || whole.parts[0].noRows) {
 		p := &whole.parts[0]
@@ -78,7 +82,7 @@ func (t *Transaction) Check(r *Repository) error {
 	if err != nil {
 		return err
 	}
-	return r.checkUnchanged(t.state, head, t.used)
+	return cmp.Or(r.checkUnchanged(t.state, head, t.used), t.checkEarlier(r))
 }
 
 func (r *Repository) checkUnchanged(state, head objectstore.Hash, contracts []string) error {

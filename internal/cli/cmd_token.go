@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/preview"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
@@ -145,7 +146,7 @@ func (a *app) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) e
 	}
 	if c.IsSet("schema") {
 		t.Schema = c.String("schema")
-		err = checkSchema(r, t)
+		err = pgclient.CheckSchema(r, t)
 	}
 	if err == nil {
 		err = a.issueToken(r, store, t, actions, true)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -14,31 +13,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/token"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
-
-// checkSchema fails unless a token can have its schema. Only the owner of a contract changes its tables, and that is who has created it.
-func checkSchema(r *repo.Repository, t token.Token) error {
-	l := r.Ledger()
-	if engine, err := l.CurrentEngine(); err != nil {
-		return err
-	} else if engine < 2 {
-		return fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "a token can have a schema only on engine 2")
-	}
-	if _, err := l.Engine().Compile(t.Schema, "DIALECT 2;"); err != nil {
-		return err
-	} else if strings.HasPrefix(t.Schema, "pg_") || t.Schema == "information_schema" {
-		return fault.New(fault.InvalidArgument, "Choose another name.", "PostgreSQL reserves the schema %s", t.Schema)
-	}
-	contracts, err := l.Contracts("")
-	for _, c := range contracts {
-		if c.Name == t.Schema && c.Owner != keys.Account(t.Key) {
-			return fault.New(fault.AlreadyExists, "Choose another schema. To write only the rows of this one: aergo token new "+t.Name+" --call '"+c.Name+".*'", "the contract %s exists, and only its owner can change its tables", c.Name)
-		}
-	}
-	return err
-}
 
 // configureSQL stores the schema of a token, and the value of --semantics. For a token with a schema it returns the database.
 func (a *app) configureSQL(r *repo.Repository, store token.Store, t token.Token) (d sqlDatabase, err error) {

@@ -386,7 +386,7 @@ func (b *binder) castValue(e *expr, in *scope) value {
 		v.typ = Unknown
 	}
 	out := b.convertTo(v, e.to, conversion{explicit: true})
-	return value{typ: t, declared: out.declared, collated: true}
+	return value{typ: t, declared: out.declared, collated: t.Kind().Collation() != ""}
 }
 
 // basicCast writes a cast between basic types as SQLite's, which dialect 1 has too.

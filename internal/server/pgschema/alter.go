@@ -210,7 +210,7 @@ func (d *ddl) changeType(t *Table, c *pgsql.Column, n *ast.ColumnDef) {
 // convertRows deploys a conversion now, even for a table without rows, because only a deploy compiles it.
 func (d *ddl) convertRows(t *Table) {
 	_, _, err := d.Run("SELECT 1 FROM " + t.path() + " LIMIT 0")
-	refuseIf(fault.Is(err, fault.DeployDoesNotCompile), "a conversion that depends on the machine or on the order of rows")
+	refuseIf(fault.Is(err, fault.DeployDoesNotCompile), "a conversion that depends on the time zone, on the machine or on the order of rows")
 	check(err)
 }
 

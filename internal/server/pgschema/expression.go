@@ -78,7 +78,9 @@ func (d *ddl) qualify(tree *ast.Node) *ast.Node {
 		}
 	})
 	each(tree, func(n *ast.FuncCall) {
-		if _, name := pgsql.Qualified(n.Funcname); name == "nextval" && len(n.Args) == 1 {
+		if name := pgsql.FunctionName(n); name == "gen_random_uuid" { // a dump then needs no extension
+			n.Funcname = []*ast.Node{oliphant.MakeStrNode(name)}
+		} else if name == "nextval" && len(n.Args) == 1 {
 			if text := cmp.Or(n.Args[0].GetTypeCast().GetArg(), n.Args[0]).GetAConst().GetSval(); text != nil {
 				q := must(sequenceWithOID(must(d.Schemas()), must(d.Lookup(pgvalue.Regclass, text.Sval))))
 				call := must(parseExpression(q.nextval())).GetFuncCall()

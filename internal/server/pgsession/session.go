@@ -13,6 +13,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
@@ -133,7 +134,7 @@ func (s *session) forget() {
 // enter begins the work on a statement other than the end of a transaction.
 func (s *session) enter() error {
 	s.forget()
-	return cmp.Or(s.client.SQL.Err(), s.client.SQL.Refresh(s.client.Target()))
+	return cmp.Or(s.client.SQL.Err(), s.client.SQL.Refresh(s.client.Target(), strings.HasPrefix(s.settings.Value(pgsetting.Isolation), "read ")))
 }
 
 // atomic makes the running statement part of a transaction.

@@ -46,6 +46,8 @@ func (s *session) utility(p pgsql.Parsed) (*pgclient.Result, error) {
 		return s.copy(p, n.CopyStmt)
 	case *ast.Node_VacuumStmt:
 		return s.vacuum(n.VacuumStmt)
+	case *ast.Node_CreateExtensionStmt:
+		return pgclient.Tag("CREATE EXTENSION"), s.extension(n.CreateExtensionStmt.Extname)
 	case *ast.Node_UnlistenStmt: // nobody listens
 		return pgclient.Tag("UNLISTEN"), nil
 	}
@@ -193,4 +195,13 @@ func (s *session) vacuum(n *ast.VacuumStmt) (*pgclient.Result, error) {
 		return pgclient.Tag("VACUUM"), s.checkAlone("VACUUM")
 	}
 	return pgclient.Tag("ANALYZE"), nil
+}
+
+// extension takes the extensions that migrations create for their random UUIDs, which are built in.
+func (s *session) extension(name string) error {
+	if name != "uuid-ossp" && name != "pgcrypto" {
+		return pgvalue.Unsupported("the extension %s", name)
+	}
+	s.Notice("of the extension " + name + ", only the function for random UUIDs is supported, and it is built in")
+	return nil
 }

@@ -31,7 +31,7 @@ type definition struct {
 
 var definitions = sync.OnceValue(func() map[string]definition {
 	byKey := map[string]definition{}
-	for _, d := range slices.Concat(obeyed(), fixed(), withoutEffect()) {
+	for _, d := range slices.Concat(obeyed(), fixed(), otherSettings()) {
 		byKey[strings.ToLower(d.name)] = d
 	}
 	return byKey
@@ -91,12 +91,12 @@ func fixed() []definition {
 	}
 }
 
-// withoutEffect returns the settings for PostgreSQL's planner, its log, and features that are refused. Every transaction is serializable and durable, which
-// satisfies each weaker level.
-func withoutEffect() []definition {
+// otherSettings returns the modes of transactions, and the settings for PostgreSQL's planner, its log, and features that are refused. Only the isolation level
+// has an effect. Every transaction is durable.
+func otherSettings() []definition {
 	level := oneOf("serializable", "repeatable read", "read committed", "read uncommitted")
 	list := []definition{
-		{"default_" + Isolation, "serializable", level},
+		{"default_" + Isolation, "read committed", level},
 		{Isolation, "", level},
 		{"default_" + Deferrable, "off", boolean},
 		{Deferrable, "", boolean},

@@ -173,8 +173,17 @@ func (t *translator) rowAsJSON(e *expr) *expr {
 	return t.node(object.Sized, "(CASE WHEN "+present.sql+" IS NOT NULL THEN "+object.sql+" END)", object)
 }
 
+// FunctionName returns the name of the function that a call runs.
+func FunctionName(n *ast.FuncCall) string {
+	name := builtIn(n.Funcname)
+	if strings.TrimPrefix(name, "public.") == "uuid_generate_v4" { // of the extension uuid-ossp
+		return "gen_random_uuid"
+	}
+	return name
+}
+
 func (t *translator) funcCall(n *ast.FuncCall, in *scope) *expr {
-	name, before := builtIn(n.Funcname), in.counts
+	name, before := FunctionName(n), in.counts
 	args, names := t.callArguments(n, in)
 	ofRow := len(args) > 0 && args[0].Type == pgvalue.Record
 	if ofRow && name == "row_to_json" {

@@ -164,7 +164,7 @@ func (t *translator) nullIf(a, b *expr) *expr {
 	if a.Type != pgvalue.Unknown && a.Kind == x.Kind && a.Category == pgvalue.Numbers { // PostgreSQL has an operator for the two types
 		typ = a.Sized
 	}
-	refuseIf(hasForms(a.Type) || a.Category == pgvalue.Moments && a.Type != x.Type, "NULLIF of "+a.SQL+" and "+b.SQL)
+	refuseIf(hasForms(a.Type) || (a.Category == pgvalue.Moments || x.Type == pgvalue.Bpchar) && a.Type != x.Type, "NULLIF of "+a.SQL+" and "+b.SQL)
 	return t.node(typ, "nullif("+x.sql+", "+y.sql+")", x, y)
 }
 

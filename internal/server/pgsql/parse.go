@@ -165,5 +165,11 @@ var wordStart = lazyregexp.New(`([a-z])([A-Z])`)
 func Feature(n *ast.Node) string {
 	_, kind, _ := strings.Cut(fmt.Sprintf("%T", n.GetNode()), "Node_")
 	kind = strings.TrimSuffix(strings.TrimSuffix(strings.TrimPrefix(kind, "Range"), "Stmt"), "Expr")
-	return strings.ToUpper(wordStart().ReplaceAllString(kind, "$1 $2"))
+	if define := n.GetDefineStmt(); define != nil {
+		return "CREATE " + strings.TrimPrefix(define.Kind.String(), "OBJECT_")
+	}
+	return cmp.Or(featureNames[kind], strings.ToUpper(wordStart().ReplaceAllString(kind, "$1 $2")))
 }
+
+// featureNames has the kinds of nodes whose names are not those of SQL.
+var featureNames = map[string]string{"CreateTrig": "CREATE TRIGGER", "Createdb": "CREATE DATABASE", "Dropdb": "DROP DATABASE", "GroupingSet": "ROLLUP, CUBE or GROUPING SETS"}

@@ -164,3 +164,25 @@ func TestDefinitionsInAnotherZone(t *testing.T) {
 		m.gives(sql, "0A000")
 	}
 }
+
+func TestReadCommitted(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ before, after, want string }{
+		"a query sees the commit":      {"BEGIN; SELECT v FROM t", "SELECT v FROM t", "5"},
+		"also in READ ONLY":            {"BEGIN READ ONLY; SELECT v FROM t", "SELECT v FROM t", "5"},
+		"REPEATABLE READ does not":     {"BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT v FROM t", "SELECT v FROM t", "0"},
+		"a write builds on the commit": {"BEGIN; SELECT count(*) FROM u; SAVEPOINT s", "SELECT v FROM t FOR UPDATE; ROLLBACK TO s; UPDATE t SET v = v + 1 RETURNING v", "5 6"},
+		"no update is lost":            {"BEGIN; SELECT v FROM t", "UPDATE t SET v = 1", "40001"},
+		"nor after an unsigned query":  {"BEGIN; SELECT v FROM t ORDER BY random()", "UPDATE t SET v = 1", "40001"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			_, url := applicationPort(t)
+			a, b := newMigrator(t, url), newMigrator(t, url)
+			b.gives("CREATE TABLE t (id int PRIMARY KEY, v int); CREATE TABLE u (id int); INSERT INTO t VALUES (1, 0)", "")
+			a.gives(c.before, "0")
+			b.gives("UPDATE t SET v = 5", "")
+			a.gives(c.after+"; COMMIT", c.want)
+		})
+	}
+}

@@ -154,7 +154,7 @@ type topic struct {
 	refusals []string
 }
 
-// TestEverydayStatements also compares docs/reference/postgresql.md with its results. UPDATE=1 writes that page.
+// TestEverydayStatements also compares docs/reference/postgresql.md with its results.
 func TestEverydayStatements(t *testing.T) {
 	t.Parallel()
 	judge := pgtest.Start(t)
@@ -177,14 +177,18 @@ func TestEverydayStatements(t *testing.T) {
 		})
 	}
 	same, refused := slicesx.Sum(topics, func(x topic) int { return x.same }), slicesx.Sum(topics, func(x topic) int { return len(x.refusals) })
-	if same+refused < 500 || same < 9*refused {
-		t.Errorf("%d statements are the same, and %d are refused", same, refused)
+	if t.Logf("counted: %d are the same, and %d are refused", same, refused); same+refused < 500 || same < 9*refused {
+		t.Fail()
 	}
+	checkReference(t, topics)
 }
 
 // regressionFiles are those of PostgreSQL's own tests that are about the supported types and statements.
 const regressionFiles = `boolean char varchar text int2 int4 int8 float4 float8 numeric uuid enum strings date time timestamp timestamptz interval json jsonb
 	arrays case union`
+
+// documented matches the differences that docs/reference/postgresql.md lists, in a statement and its detail: negative zero, sizes, and the numbers of labels.
+var documented = regexp.MustCompile(`(?s)^\s*\w+ .*(trunc|round|ceil).*PostgreSQL: .*[\[|]-0 |pg_relation_size|enumsortorder`)
 
 // TestRegressionFiles needs the folder src/test/regress/sql of PostgreSQL in POSTGRESQL_TESTS.
 func TestRegressionFiles(t *testing.T) {
@@ -207,7 +211,7 @@ func TestRegressionFiles(t *testing.T) {
 				if !slices.Contains(setup, sql) {
 					total[v]++
 				}
-				if v == silent {
+				if v == silent && !documented.MatchString(sql+detail) {
 					t.Fail()
 				}
 				if v == silent || v == otherError {

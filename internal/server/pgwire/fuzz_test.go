@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"strings"
 	"testing"
 	"time"
 
@@ -29,6 +30,9 @@ func FuzzStatement(f *testing.F) {
 		"SELECT ARRAY(SELECT a[1:2] FROM unnest(b[0:", "SELECT pg_x, CAST(x AS FROM pg_class", "SELECT ARRAY(", "SELECT array_agg(", "SELECT 1 FROM pg_class, string_to_array('a', ',') s, f(x) WITH ORDINALITY AS k(a", "SELECT substring(x from 1 for FROM pg_class",
 		"SELECT CAST() FROM pg_class", "SELECT CAST(AS) FROM pg_class", "SELECT CAST(x) FROM pg_class", "SELECT ARRAY(), ARRAY[], array_agg(), unnest(), string_to_array() x FROM pg_class", "SELECT substring() FROM pg_class, unnest() WITH",
 		"SELECT 1 LIKE", "SELECT 1 LIKE a.", "SELECT 1 ~~* f(", "SELECT 1 = ANY('{')", "SELECT 1 = ANY('{\"}')", "SELECT x'", `SELECT E'\u'`, "/*/", "/* /*/", "SET", "RESET", "UPDATE OR RETURNING", "SELECT set_config('\"', '''')",
+		"SELECT " + strings.Repeat("(", 1e5), "SELECT 1" + strings.Repeat("::int", 1e4), "SELECT 1" + strings.Repeat(" UNION SELECT 1", 1e4), "SELECT " + strings.Repeat("NOT ", 1e5),
+		"SELECT a, sum(a) OVER (ORDER BY b), json_agg(t) FROM t JOIN unnest('{1}'::int[]) a USING (a) GROUP BY t.a, 1", "INSERT INTO t VALUES (1) ON CONFLICT (a) DO UPDATE SET (b) = (SELECT 'x')",
+		"BEGIN; ALTER TABLE t ADD c serial UNIQUE, ALTER b TYPE inet USING b::inet; CREATE VIEW v AS TABLE t; CREATE INDEX ON t (abs(a))",
 		"CALL x(", "CALL x()", "SELECT (f(x)). FROM pg_class", "SELECT ('{1,2}'::text)[2:1], ('{1}')[9:], ('')[0:-5] FROM pg_class",
 	} {
 		f.Add(sql, false)
@@ -48,7 +52,7 @@ func FuzzStatement(f *testing.F) {
 		defer func() { _, _ = conn.Close(), other.Close() }()
 		go func() { _, _ = io.Copy(io.Discard, other) }()
 		c := s.newSession(conn)
-		c.User = User{Key: key, May: func(string, string) error { return nil }, Released: released}
+		c.User = User{Key: key, May: func(string, string) error { return nil }, Released: released, Schema: "db"}
 		if err := c.open(s.Ledger, "ledger"); err != nil {
 			t.Fatal(err)
 		}

@@ -47,6 +47,11 @@ var grammar = map[string]string{
 		UPDATE t SET i = <N>, o = <O> RETURNING id, i, o;DELETE FROM t WHERE <O> RETURNING id;INSERT INTO t (id, v, at) SELECT id + 10, <X>, <D> FROM t RETURNING id, v, at`,
 }
 
+// SQL leaves open whether a part is computed that the result does not need, so its error may come on only one side.
+const unneeded verdict = "an error in an unneeded part"
+
+var skippable = regexp.MustCompile(`NULL|CASE|coalesce|AND|OR |IN `)
+
 var symbol = regexp.MustCompile(`<\w>`)
 
 func generate(random *rand.Rand, name string, depth int) string {
@@ -70,13 +75,16 @@ func TestGeneratedStatements(t *testing.T) {
 	for range cmp.Or(n, 1000) {
 		w.agree("BEGIN")
 		sql := generate(random, "S", 4)
-		v, detail := w.agree(sql)
-		if counts[v]++; v == refusal {
-			t.Logf("refused: %s\n%s", sql, detail)
+		v, detail := w.compare(sql)
+		if v != sameAnswer && strings.Contains(detail, "SQLSTATE 22") && skippable.MatchString(sql) {
+			v = unneeded
+		}
+		if counts[v]++; v == silent || v == otherError {
+			t.Errorf("%s: %s\n%s", v, sql, detail)
 		}
 		w.agree("ROLLBACK")
 	}
-	if t.Log("counted:", counts); counts[sameAnswer] < 9*counts[refusal] {
-		t.Error("more than a tenth is refused")
+	if t.Log("counted:", counts); counts[sameAnswer] < 9*counts[refusal] || counts[sameAnswer] < 200*counts[unneeded] {
+		t.Error("too many statements are refused, or fail on only one side")
 	}
 }

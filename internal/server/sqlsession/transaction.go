@@ -134,9 +134,14 @@ func (s *Session) Atomic(t Target, single bool) error {
 	return err
 }
 
-// Refresh moves a transaction that has neither read nor written to the head of its branch, unless it is READ ONLY.
-func (s *Session) Refresh(t Target) error {
-	if s.tx == nil || s.tx.used || s.tx.readOnly {
+// Refresh moves a transaction to the head of its branch before its first statement, unless it is READ ONLY. With readCommitted it is [repo.Transaction.Refresh].
+func (s *Session) Refresh(t Target, readCommitted bool) error {
+	switch {
+	case s.tx == nil || s.tx.plain || s.tx.failed:
+		return nil
+	case readCommitted:
+		return s.tx.Refresh(t.Repository)
+	case s.tx.used || s.tx.readOnly:
 		return nil
 	}
 	head, err := t.Repository.Ledger().Resolve(t.Revision)

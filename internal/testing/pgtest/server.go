@@ -25,7 +25,7 @@ type Server struct {
 	conn *pgconn.PgConn
 }
 
-// Start starts a server that ends with the test. Without PostgreSQL 15 it skips the test, or fails if AERGO_REQUIRE_ALL_JUDGES is set.
+// Start starts a server that ends with the test. Without PostgreSQL 15 it calls [tier.Missing], or fails if AERGO_REQUIRE_ALL_JUDGES is set.
 func Start(t testing.TB) *Server {
 	t.Helper()
 	tier.Needs(t)
@@ -33,7 +33,7 @@ func Start(t testing.TB) *Server {
 		if os.Getenv("AERGO_REQUIRE_ALL_JUDGES") != "" {
 			t.Fatalf("this machine does not have PostgreSQL 15: %v", err)
 		}
-		t.Skip("NOT JUDGED: PostgreSQL 15 is not installed. This runs where it is, and make expressions fails without it")
+		tier.Missing(t, "PostgreSQL 15")
 	}
 	dir, err := os.MkdirTemp("/var/tmp", "aergo") // the user postgres may not enter our own folder
 	if err != nil {

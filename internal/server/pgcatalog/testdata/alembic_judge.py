@@ -65,7 +65,7 @@ def migrate(name):
     inspector = sa.inspect(engine)
     print("saw", inspector.get_enums(), sorted(inspector.get_sequence_names()), inspector.get_view_names())
     for table in sorted(inspector.get_table_names()):
-        for part in "columns pk_constraint foreign_keys indexes unique_constraints check_constraints table_comment".split():
+        for part in ["columns", "pk_constraint", "foreign_keys", "indexes", "unique_constraints", "check_constraints", "table_comment"]:
             print("saw", table, getattr(inspector, "get_" + part)(table))
 
 

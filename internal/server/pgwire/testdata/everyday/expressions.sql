@@ -37,6 +37,7 @@ SELECT width_bucket(5.35, 0, 10, 5)
 SELECT random() < 1
 SELECT 'NaN'::float8
 -- Casts
+SELECT (n + 0.5)::text, to_jsonb(n)::varchar < '5', (n * interval '1 day')::text < '5 days' FROM (VALUES (9), (10)) t(n) ORDER BY 1
 SELECT '42'::int, ' 42 '::int, 42::text, CAST('1.50' AS numeric), int4('7')
 SELECT '4.2'::int
 SELECT ''::int
@@ -182,3 +183,33 @@ SELECT sum(n) FROM generate_series(1, 100, 3) n
 SELECT d::date FROM generate_series(date '2026-01-30', '2026-02-02', interval '1 day') d ORDER BY 1
 SELECT ARRAY(SELECT n FROM generate_series(1, 3) n ORDER BY n DESC), ARRAY(SELECT 1 WHERE false)
 SELECT ARRAY[[1, 2], [3, 4]]
+
+-- Network addresses and extensions
+CREATE EXTENSION IF NOT EXISTS "uuid-ossp"
+CREATE TABLE login (id uuid PRIMARY KEY DEFAULT uuid_generate_v4(), ip inet UNIQUE)
+INSERT INTO login (ip) VALUES ('10.0.0.1'), ('9.0.0.0/8'), ('2001:DB8::0:1'), (NULL)
+INSERT INTO login (ip) VALUES ('10.0.0.1/32')
+SELECT ip, ip::text, host(ip), ip << '10.0.0.0/8', ip > '9.9.9.9' FROM login ORDER BY ip
+SELECT '10.0.0.0/8'::cidr
+CREATE EXTENSION citext
+
+-- Errors in constants
+SELECT CASE WHEN ip = '::1' THEN 1 / 0 END FROM login
+SELECT CASE WHEN 1 = 0 THEN 1 / 0 END, coalesce(1, 1 / 0), EXISTS (SELECT 1 / 0)
+
+-- Other objects
+CREATE FUNCTION one() RETURNS int LANGUAGE sql AS 'SELECT 1'
+CREATE TRIGGER t BEFORE UPDATE ON login FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()
+CREATE TEMP TABLE scratch (a int)
+CREATE TABLE parted (a int) PARTITION BY RANGE (a)
+CREATE TABLE child () INHERITS (login)
+CREATE TABLE late (a int UNIQUE DEFERRABLE)
+CREATE TABLE sorted (a text COLLATE "POSIX")
+CREATE MATERIALIZED VIEW kept AS SELECT 1
+CREATE DOMAIN positive AS int
+CREATE DATABASE other
+DROP SCHEMA public CASCADE
+GRANT SELECT ON login TO PUBLIC
+ALTER TABLE login ENABLE ROW LEVEL SECURITY
+PREPARE TRANSACTION 'a'
+SELECT relname FROM pg_class, login
