@@ -33,8 +33,8 @@ type Options struct {
 	Key    crypto.Signer // signs the writes; nil: the DB only reads
 	// Database names a plain database. The DB is then that one SQLite database, and its first write creates it.
 	Database string
-	// Pragmas are set on each connection to a plain database, such as "foreign_keys = ON".
-	Pragmas []string
+	// Pragmas are set on each connection to a plain database, such as "foreign_keys = ON; recursive_triggers = ON".
+	Pragmas string
 	// Immediate begins the transactions on a plain database with BEGIN IMMEDIATE, unless they are read-only.
 	Immediate bool
 }
@@ -108,7 +108,7 @@ func parse(source string) (*connector, error) {
 		case "database":
 			o.Database = v[0]
 		case "_pragma":
-			o.Pragmas = v
+			o.Pragmas = strings.Join(v, ";")
 		case "_txlock":
 			if o.Immediate = v[0] == "immediate" || v[0] == "exclusive"; !o.Immediate && v[0] != "deferred" {
 				return nil, fault.New(fault.InvalidDataSource, form, "_txlock= is deferred, immediate or exclusive, and not %q", v[0])
@@ -128,7 +128,7 @@ func parse(source string) (*connector, error) {
 		}
 	}
 	c.rev, c.branch, c.plain = o.revision(), o.Branch, o.plain()
-	if (o.Pragmas != nil || o.Immediate) && o.Database == "" {
+	if (o.Pragmas != "" || o.Immediate) && o.Database == "" {
 		return nil, fault.New(fault.InvalidDataSource, form, "_pragma= and _txlock= need database=, because they are settings of a plain database")
 	}
 	if c.key != nil && o.At != "" {

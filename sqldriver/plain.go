@@ -28,8 +28,10 @@ type plainOptions struct {
 
 func (o Options) plain() plainOptions {
 	p := plainOptions{name: o.Database, immediate: o.Immediate}
-	for _, pragma := range o.Pragmas {
-		p.setup += "PRAGMA " + pragma + ";"
+	for pragma := range strings.SplitSeq(o.Pragmas, ";") {
+		if strings.TrimSpace(pragma) != "" {
+			p.setup += "PRAGMA " + pragma + ";"
+		}
 	}
 	return p
 }

@@ -237,9 +237,9 @@ func TestPlainGuardsItsFile(t *testing.T) {
 	s.exec(s.db, "CREATE INDEX by_n ON t (n)")
 	reader := s.open(sqldriver.Options{})
 	s.exec(reader, "SELECT * FROM pragma_optimize(0x10002)")
-	s.exec(s.open(sqldriver.Options{Pragmas: []string{"optimize = 0x10002"}}), "SELECT 1")
-	s.refused(s.open(sqldriver.Options{Pragmas: []string{"user_version = 5"}}), "SELECT 1", fault.UnsupportedDatabase)
-	s.refused(s.open(sqldriver.Options{Pragmas: []string{"foreign_keys; DELETE FROM t"}}), "SELECT 1", fault.UnsupportedDatabase)
+	s.exec(s.open(sqldriver.Options{Pragmas: "optimize = 0x10002"}), "SELECT 1")
+	s.refused(s.open(sqldriver.Options{Pragmas: "user_version = 5"}), "SELECT 1", fault.UnsupportedDatabase)
+	s.refused(s.open(sqldriver.Options{Pragmas: "foreign_keys; user_version = 5"}), "SELECT 1", fault.UnsupportedDatabase)
 	s.stored("SELECT name FROM sqlite_schema WHERE name LIKE '%stat%'", "")
 	s.stored("SELECT * FROM t, pragma_user_version", "1 0 0")
 

@@ -127,7 +127,7 @@ func TestGuide(t *testing.T) {
 		t.Errorf("main has %d", n)
 	}
 
-	site := sql.OpenDB(sqldriver.Connector(r, sqldriver.Options{Database: "site", Key: key, Pragmas: []string{"foreign_keys = ON"}}))
+	site := sql.OpenDB(sqldriver.Connector(r, sqldriver.Options{Database: "site", Key: key, Pragmas: "foreign_keys = ON"}))
 	defer site.Close()
 	_, err = site.Exec("CREATE TABLE post (id INTEGER PRIMARY KEY AUTOINCREMENT, title)")
 	check(err)

@@ -25,7 +25,7 @@ func newLedger(t *testing.T) ledger {
 	l.ok(err)
 	l.repo, err = repo.Init(t.TempDir(), key, repo.Options{})
 	l.ok(err)
-	l.db = sql.OpenDB(sqldriver.Connector(l.repo, sqldriver.Options{Database: "site", Key: key, Pragmas: []string{"foreign_keys = ON"}}))
+	l.db = sql.OpenDB(sqldriver.Connector(l.repo, sqldriver.Options{Database: "site", Key: key, Pragmas: "foreign_keys = ON"}))
 	t.Cleanup(func() {
 		_, err := l.repo.Verify(context.Background(), audit.Options{Full: true})
 		l.ok(errors.Join(err, l.db.Close(), l.repo.Close()))
