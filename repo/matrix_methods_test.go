@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -32,6 +33,11 @@ type method struct {
 
 // methods are all that change the ledger or sign something.
 var methods = []method{
+	{"MayWriteRows", "AG0501", func(s *story, k crypto.Signer) error { return s.MayWriteRows("main", keys.Account(k), "bank") }},
+	{"KeyCounter", "AG0501", func(s *story, k crypto.Signer) error {
+		_, err := s.KeyCounter("main", keys.Account(k), sqlcontract.Sequence{})
+		return err
+	}},
 	{"Change: register", "AG0501", func(s *story, k crypto.Signer) error { return s.registerBy(k, "dev") }},
 	{"SetPolicy", "AG0501", func(s *story, k crypto.Signer) error { return s.SetPolicy(ctx, k, "main", "automatic") }},
 	{"Tag", "AG0501", func(s *story, k crypto.Signer) error { _, err := s.Tag(ctx, k, "v1", "main", ""); return err }},
@@ -178,6 +184,7 @@ var harmless = map[string]string{
 	"it needs a branch that has diverged: TestOnlyTheProducerReconciles":                                              `Reconcile`,
 	"it puts a head back to where this package had it":                                                                `RestoreHead`,
 	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore MendStore RepairStore`,
+	"it only reads a counter of this replica":                                                                         `NextKey`,
 	"the tests' own": `Append Beside ServedPatience ChangesAt CheckStore Contents Direct MayBring Meet MergeCarelessly MergeUnseen Order Queued SetBudget State Store TakeFrom Transactions Unseen`,
 }
 

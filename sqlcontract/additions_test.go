@@ -12,6 +12,7 @@ func TestAdditions(t *testing.T) {
 	for after, want := range map[string]string{
 		"DIALECT 1;\nCREATE TABLE t (id INTEGER, a TEXT, b TEXT CHECK (b IN ('x', 'y')), c INTEGER, PRIMARY KEY (id));\n": "ALTER TABLE db.t ADD COLUMN b TEXT CHECK (b IN ('x', 'y'))|ALTER TABLE db.t ADD COLUMN c INTEGER",
 		before + "CREATE TABLE u (id INTEGER PRIMARY KEY);\nCREATE INDEX by_a ON t (a);\n":                                "CREATE TABLE db.u (id INTEGER PRIMARY KEY);|CREATE INDEX by_a ON t (a);",
+		"DIALECT 1;\nCREATE TABLE t (id INTEGER, a TEXT,\n  b TEXT,\n  PRIMARY KEY (id));\n":                              "ALTER TABLE db.t ADD COLUMN b TEXT",
 		before:                            "",
 		"DIALECT 1;\n":                    "",
 		before + "OWNER MAY NOT (WRITE);": "",

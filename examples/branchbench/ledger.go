@@ -83,9 +83,9 @@ func (l *ledger) Commit(branch string, sql ...string) (string, error) {
 }
 
 func (l *ledger) Diff(from, to string) (rows int, err error) {
-	tables, err := l.run(to, "SELECT table_name FROM information_schema.tables WHERE table_schema = 'db'")
+	tables, err := l.run(to, "SELECT table_name FROM information_schema.tables WHERE table_schema = 'public'")
 	for _, table := range strings.Fields(tables) {
-		keys, e := l.run(to, fmt.Sprintf("SELECT key FROM diff('db.%s', '%s', '%s')", table, from, to))
+		keys, e := l.run(to, fmt.Sprintf("SELECT key FROM diff('public.%s', '%s', '%s')", table, from, to))
 		rows, err = rows+len(slices.Collect(strings.Lines(keys))), errors.Join(err, e)
 	}
 	return rows, err

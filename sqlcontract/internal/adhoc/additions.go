@@ -27,11 +27,11 @@ func Additions(contract, before, after string) (list []string) {
 			continue
 		}
 		_, to := was.Statement(i)
-		old, now := was.Between(i, to), is.Between(j, end)
+		old, now := compact(was.Between(i, to)), compact(is.Between(j, end))
 		if table {
 			for _, column := range newColumns(was.ColumnTexts(i, to), is.ColumnTexts(j, end)) {
 				list = append(list, "ALTER TABLE "+contract+"."+is.Val(j+2)+" ADD COLUMN "+column)
-				now = strings.Replace(now, ", "+column, "", 1)
+				now = strings.Replace(now, compact(", "+column), "", 1)
 			}
 		}
 		if now != old {
@@ -41,5 +41,8 @@ func Additions(contract, before, after string) (list []string) {
 	}
 	return list
 }
+
+// compact returns SQL with one blank before each token, because a new column may get a line of its own.
+func compact(sql string) string { return " " + strings.Join(sqltext.Significant(sql), " ") }
 
 func newColumns(before, after []string) []string { return after[min(len(before), len(after)):] }
