@@ -32,7 +32,7 @@ func (r *Repository) MayWriteRows(branch string, who objectstore.Account, contra
 	}
 	c, _ := r.ledger.Engine().ContractAt(s.state, contract) // an open transaction may be creating it
 	if owner != q.ProposedTo || c != nil && !c.OwnerMay("WRITE") {
-		return fault.New(fault.PermissionDenied, "", "%s may not write the rows of %s", who, contract)
+		return fault.New(fault.PermissionDenied, "Call an action of the contract, or ask its owner for a role that may write.", "%s may not write the rows of %s", who, contract)
 	}
 	return nil
 }
@@ -52,7 +52,7 @@ func (r *Repository) writerOn(branch string, who objectstore.Account) (s signer,
 	}
 	w, may, err := s.keyWriter(sqlcontract.Request{Account: who})
 	if err == nil && !may {
-		err = fault.New(fault.PermissionDenied, "", "%s may not write branch %s here", who, s.record.Name)
+		err = fault.New(fault.PermissionDenied, "Ask an admin for the role writer on this branch.", "%s may not write branch %s here", who, s.record.Name)
 	}
 	return s, w, err
 }

@@ -1,6 +1,7 @@
 package repo_test
 
 import (
+	"cmp"
 	"crypto"
 	"fmt"
 	"os"
@@ -15,7 +16,6 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -33,10 +33,14 @@ type method struct {
 
 // methods are all that change the ledger or sign something.
 var methods = []method{
-	{"MayWriteRows", "AG0501", func(s *story, k crypto.Signer) error { return s.MayWriteRows("main", keys.Account(k), "bank") }},
+	{"MayWriteRows", "AG0501", func(s *story, k crypto.Signer) error {
+		who, err := s.Ledger().AccountFor(k)
+		return cmp.Or(err, s.MayWriteRows("main", who, "bank"))
+	}},
 	{"KeyCounter", "AG0501", func(s *story, k crypto.Signer) error {
-		_, err := s.KeyCounter("main", keys.Account(k), sqlcontract.Sequence{})
-		return err
+		who, err1 := s.Ledger().AccountFor(k)
+		_, err2 := s.KeyCounter("main", who, sqlcontract.Sequence{})
+		return cmp.Or(err1, err2)
 	}},
 	{"Change: register", "AG0501", func(s *story, k crypto.Signer) error { return s.registerBy(k, "dev") }},
 	{"SetPolicy", "AG0501", func(s *story, k crypto.Signer) error { return s.SetPolicy(ctx, k, "main", "automatic") }},
