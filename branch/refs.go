@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -74,9 +75,15 @@ func NotFound(name Name) error {
 	return &fault.Error{ID: notFoundCode, What: "there is no branch " + string(name), Next: "To list the branches: aergo branch", Err: objectstore.ErrNotFound}
 }
 
+// records has decoded records by their bytes, because every statement looks up its branch.
+var records = memo.Map[string, Record]{Limit: 4096}
+
 func decodeRecord(name Name, data []byte) (Record, error) {
-	var r Record
-	if err := wire.UnmarshalLimit(data, &r, maxRecord); err != nil {
+	r, err := records.Do(string(data), func() (r Record, err error) {
+		err = wire.UnmarshalLimit(data, &r, maxRecord)
+		return r, err
+	})
+	if err != nil {
 		return Record{}, fmt.Errorf("record of branch %s: %w", name, err)
 	}
 	if r.Name != name {

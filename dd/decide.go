@@ -120,6 +120,24 @@ type Question struct {
 // Decide reads nothing but s and q. An error that is not a fault means that the state
 // could not be read.
 func Decide(s State, q Question) error {
+	kept := s.kept()
+	if kept == nil || q.Right != RightRead && q.Right != RightWrite && q.Right != RightProduce && q.Right != RightSign {
+		return s.decide(q)
+	}
+	asked := access{q.Right, q.Account, q.Creator, q.Branch, q.Salt, q.Name, string(q.Keys)}
+	_, err := kept.allowed.Do(asked, func() (struct{}, error) { return struct{}{}, s.decide(q) })
+	return err
+}
+
+// access is a Question about one of the rights that every statement needs. A state remembers those that it has allowed.
+type access struct {
+	right            Right
+	account, creator objectstore.Account
+	branch, salt     objectstore.Hash
+	name, keys       string
+}
+
+func (s State) decide(q Question) error {
 	switch q.Right {
 	case RightDirect:
 		if q.Account != s.Producer() {

@@ -177,7 +177,10 @@ func checkAccount(what string, a objectstore.Account) error {
 	return nil
 }
 
-func encodeKey(key []any) ([]byte, error) { return wire.AppendKey(make([]byte, 0, 160), key...) }
+// keyRoom is enough bytes for most keys.
+const keyRoom = 160
+
+func encodeKey(key []any) ([]byte, error) { return wire.AppendKey(make([]byte, 0, keyRoom), key...) }
 
 // Package dd does not import branch, but must compute the same names and ids. A test
 // compares both.

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -33,6 +34,8 @@ type State struct {
 type decoded struct {
 	mu      sync.RWMutex
 	records map[string]any
+
+	allowed memo.Map[access, struct{}] // see Decide
 }
 
 // present marks a record that exists but was not decoded.
@@ -73,7 +76,8 @@ func (d *decoded) put(key []byte, record any) {
 
 // remember caches the result of find for a state, because every call asks the same few questions.
 func remember[T any](s State, question, about string, find func() (T, error)) (T, error) {
-	key, kept := []byte(question+" "+about), s.kept() // cannot collide with a record key, which begins with a tag
+	kept := s.kept()
+	key := append(append(append(make([]byte, 0, keyRoom), question...), ' '), about...) // cannot collide with a record key, which begins with a tag
 	if known, ok := kept.get(key); ok {
 		return known.(T), nil
 	}
@@ -188,11 +192,16 @@ func get[T any](s State, key []any) (value T, ok bool, err error) {
 	if err != nil {
 		return value, false, nil // a key that cannot be encoded has no record
 	}
-	kept := s.kept()
-	if known, ok := kept.get(k); ok && known != any(present{}) {
+	if known, ok := s.kept().get(k); ok && known != any(present{}) {
 		value, ok = known.(T)
 		return value, ok, nil
 	}
+	return decodeRecord[T](s, bytes.Clone(k))
+}
+
+// decodeRecord is get for a record that is not cached. It is a function of its own, so that get allocates nothing.
+func decodeRecord[T any](s State, k []byte) (value T, ok bool, err error) {
+	kept := s.kept()
 	data, ok, err := s.value(k)
 	if err != nil {
 		return value, false, err
@@ -202,6 +211,7 @@ func get[T any](s State, key []any) (value T, ok bool, err error) {
 		return value, false, nil
 	}
 	if err := wire.Unmarshal(data, &value); err != nil {
+		key, _ := wire.DecodeKey(k) // get has encoded it
 		return value, false, fmt.Errorf("directory record %q: %w", key, err)
 	}
 	kept.put(k, value)

@@ -68,6 +68,15 @@ func (r *Ledger) Contract(rev, name string) (*sqlcontract.Contract, ContractInfo
 	return c, info, err
 }
 
+// ActiveContract returns the contract that runs the calls at a revision. It is much faster than Contract.
+func (r *Ledger) ActiveContract(rev, name string) (*sqlcontract.Contract, error) {
+	state, err := r.StateOf(rev)
+	if err != nil {
+		return nil, err
+	}
+	return r.engine.ContractAt(state, name)
+}
+
 // ContractState returns a state that has the contracts of a block. It picks the newest such state on the block's branch, because
 // the state of an old block may have to be computed again.
 func (r *Ledger) ContractState(b branch.Block) (objectstore.Hash, error) {

@@ -24,11 +24,10 @@ func (db *DB) Load(objects []Loaded) (err error) {
 	if db.remote != nil {
 		return db.loadBatch(objects)
 	}
-	end, err := db.health.reads.begin()
-	if err != nil {
+	if err := db.health.reads.begin(); err != nil {
 		return err
 	}
-	defer end()
+	defer db.end()
 	db.commit.Lock()
 	defer db.commit.Unlock()
 	fs, path := db.witness.fs, db.witness.fs.PathJoin(db.witness.dir, loadName)

@@ -175,15 +175,15 @@ type reads struct {
 	open   sync.WaitGroup
 }
 
-func (r *reads) begin() (end func(), err error) {
+func (r *reads) begin() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closed {
-		return nil, errClosed
+		return errClosed
 	}
 	r.begun++
 	r.open.Add(1)
-	return r.open.Done, nil
+	return nil
 }
 
 // close refuses new reads, and waits for the running ones.

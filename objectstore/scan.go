@@ -28,11 +28,10 @@ func (db *DB) Refs(prefix string, fn func(name string, value []byte) error) (err
 		_, err = read()
 		return err
 	}
-	end, err := db.begin()
-	if err != nil {
+	if err := db.begin(); err != nil {
 		return err
 	}
-	defer end()
+	defer db.end()
 	return db.small.scan(prefix, read)
 }
 
@@ -51,24 +50,25 @@ func (db *DB) ScanIndex(prefix []byte, fn func(key, value []byte) error) (err er
 }
 
 // begin begins a read. Close waits until end is called.
-func (db *DB) begin() (end func(), err error) {
+func (db *DB) begin() error {
 	if err := db.health.broken(); err != nil {
-		return nil, err
+		return err
 	}
 	return db.health.reads.begin()
 }
 
+func (db *DB) end() { db.health.reads.open.Done() }
+
 // get returns a copy of a key's value. The copy is never nil.
 func (db *DB) get(key []byte) ([]byte, error) {
-	end, err := db.begin()
-	if err != nil {
+	if err := db.begin(); err != nil {
 		return nil, err
 	}
-	defer end()
+	defer db.end()
 	if db.over == nil && isSmall(key) {
 		return db.small.get(key, db.load)
 	}
-	return db.load(key)
+	return db.load(bytes.Clone(key)) // so the caller's key can stay on its stack
 }
 
 // load is get in Pebble.
@@ -88,15 +88,21 @@ func (db *DB) load(key []byte) ([]byte, error) {
 }
 
 func (db *DB) value(space byte, name string) ([]byte, error) {
-	v, err := db.get(append([]byte{space}, name...))
+	v, err := db.get(append(append(make([]byte, 0, 128), space), name...))
 	if errors.Is(err, pebble.ErrNotFound) {
-		return nil, fmt.Errorf("%q: %w", name, ErrNotFound)
+		return nil, absentError(name)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read %q: %w", name, damage(Hash{}, err))
 	}
 	return v, nil
 }
+
+// absentError is ErrNotFound for a ref or an index key. Most callers never ask for its text.
+type absentError string
+
+func (e absentError) Error() string { return fmt.Sprintf("%q: %v", string(e), ErrNotFound) }
+func (e absentError) Unwrap() error { return ErrNotFound }
 
 func (db *DB) scan(space byte, prefix string, fn func(key, value []byte) error) (err error) {
 	from := append([]byte{space}, prefix...)
@@ -119,13 +125,12 @@ func (db *DB) scan(space byte, prefix string, fn func(key, value []byte) error) 
 
 // iter opens an iterator. The caller ends it with done, for which Close waits.
 func (db *DB) iter(from, to []byte) (iter *pebble.Iterator, done func() error, err error) {
-	end, err := db.begin()
-	if err != nil {
+	if err := db.begin(); err != nil {
 		return nil, nil, err
 	}
 	if iter, err = db.read.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to}); err != nil {
-		end()
+		db.end()
 		return nil, nil, fmt.Errorf("read store: %w", damage(Hash{}, err))
 	}
-	return iter, func() error { defer end(); return damage(Hash{}, iter.Close()) }, nil
+	return iter, func() error { defer db.end(); return damage(Hash{}, iter.Close()) }, nil
 }

@@ -41,7 +41,7 @@ func (s *smallValues) get(key []byte, read func(key []byte) ([]byte, error)) ([]
 	if known {
 		return bytes.Clone(value), nil
 	}
-	value, err := read(key)
+	value, err := read(bytes.Clone(key))
 	if err != nil && !errors.Is(err, pebble.ErrNotFound) || began%2 == 1 {
 		return value, err
 	}

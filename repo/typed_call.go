@@ -15,7 +15,7 @@ type queryFunc func(sql string, args ...any) (*sqlcontract.Rows, error)
 
 // callOfStatement gives the call of a CALL statement.
 func (r *Repository) callOfStatement(c *sqlcontract.CallStatement, branch string, params []any, query queryFunc) (Call, error) {
-	contract, _, err := r.ledger.Contract(branch, c.Contract)
+	contract, err := r.ledger.ActiveContract(branch, c.Contract)
 	if err != nil {
 		return Call{}, err
 	}

@@ -31,7 +31,7 @@ func (e *Engine) catalogAt(root objectstore.Hash) catalog {
 
 // Contract returns the contract that is deployed under a name and its version number, or nil.
 func (c catalog) Contract(name string) (*Contract, int64, error) {
-	return versionFinder(func(name string) (*deployed, error) { return c.engine.find(c.state.Get, name, "") })(name)
+	return versionFinder(func(name string) (*deployed, error) { return c.engine.findIn(c.state, name) })(name)
 }
 
 // versionFinder converts a lookup of deployed contracts to the form that package deployplan takes.

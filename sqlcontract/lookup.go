@@ -53,7 +53,7 @@ func (e *Engine) ContractIn(get func(key []byte) (value []byte, ok bool, err err
 
 // ContractAt is ContractIn for a state in the store.
 func (e *Engine) ContractAt(state objectstore.Hash, name string) (*Contract, error) {
-	return e.ContractIn(prolly.Load(e.nodes, state).Get, name)
+	return e.called(prolly.Load(e.nodes, state), name)
 }
 
 // IDs gives the ids of the transactions recorded so far, in order.

@@ -23,13 +23,13 @@ func (e *Engine) Complete(state objectstore.Hash, r *Request) error {
 }
 
 func (e *Engine) complete(rows *prolly.Map, r *Request) error {
-	state, get := rows.Root(), rows.Get
+	active, get := e.activeAt(rows.Root()), rows.Get
 	if err := e.convert(rows, r); err != nil {
 		return err
 	}
 	owner := func(name string) (objectstore.Account, error) {
-		if last := e.lastCalled.Load(); last.is(state, name) && !IsSystem(name) {
-			return last.owner, nil
+		if d, _ := active.Get(name); d != nil && !IsSystem(name) {
+			return d.owner, nil
 		}
 		c, ok, err := currentIn(get, name)
 		if !ok {
@@ -175,29 +175,14 @@ func (e *Engine) convert(state *prolly.Map, r *Request) error {
 	return ir.CheckAccounts(r.Action, r.Args)
 }
 
-// calledContract is a contract with a state in which it is active.
-type calledContract struct {
-	state objectstore.Hash
-	owner objectstore.Account
-	*Contract
-}
-
-func (c *calledContract) is(state objectstore.Hash, name string) bool {
-	return c != nil && c.state == state && c.Name == name
-}
-
-// called returns a contract of a state. It remembers the last answer, because a batch signs many calls for one state.
+// called returns a contract of a state, or AG0401.
 func (e *Engine) called(state *prolly.Map, name string) (*Contract, error) {
-	if last := e.lastCalled.Load(); last.is(state.Root(), name) {
-		return last.Contract, nil
-	}
-	d, err := e.find(state.Get, name, "")
+	d, err := e.findIn(state, name)
 	if err != nil {
 		return nil, err
 	}
 	if d == nil {
 		return nil, ir.NoContractError(name)
 	}
-	e.lastCalled.Store(&calledContract{state.Root(), d.owner, d.contract})
 	return d.contract, nil
 }

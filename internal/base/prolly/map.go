@@ -24,7 +24,9 @@ type Map struct {
 
 // EmptyRoot returns the root of an empty map: the id of a leaf without entries. That leaf
 // is never stored.
-func EmptyRoot() objectstore.Hash { return nodeID(0, 0, nil) }
+func EmptyRoot() objectstore.Hash { return emptyRoot }
+
+var emptyRoot = nodeID(0, 0, nil)
 
 // Empty returns an empty map.
 func Empty(c *Cache) *Map { return &Map{cache: c, id: EmptyRoot()} }

@@ -12,6 +12,7 @@ import (
 	"github.com/btcsuite/btcd/btcutil/bech32"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
@@ -126,9 +127,21 @@ func (d Descriptor) Bytes() []byte {
 	return data
 }
 
+// Every call and block converts the same few keys and accounts.
+var (
+	descriptors    memo.Map[string, Descriptor] // by their bytes
+	accounts       memo.Map[[32]byte, string]   // of single plain keys
+	parsedAccounts memo.Map[string, parsedAccount]
+)
+
+type parsedAccount struct {
+	kind byte
+	hash [32]byte
+}
+
 // ParseDescriptor reads the canonical form. It accepts no other form.
 func ParseDescriptor(data []byte) (Descriptor, error) {
-	d, err := parseDescriptor(data)
+	d, err := descriptors.Do(string(data), func() (Descriptor, error) { return parseDescriptor(data) })
 	if err != nil {
 		return Descriptor{}, fmt.Errorf("read account descriptor: %w", err)
 	}
@@ -228,6 +241,14 @@ const accountLength = 3 + 53 + 6
 // "ag", of the kind byte and the SHA-256 of 0x60 and the descriptor's bytes. It has 62
 // characters and begins with ag1. For the zero Descriptor it is empty.
 func AccountOf(d Descriptor) string {
+	if d.kind != KindKey || isHardware(d.keys[0]) {
+		return d.account()
+	}
+	account, _ := accounts.Do([32]byte(d.keys[0]), func() (string, error) { return d.account(), nil })
+	return account
+}
+
+func (d Descriptor) account() string {
 	if d.kind == 0 {
 		return ""
 	}
@@ -258,10 +279,14 @@ func IsAccountOf(account string, descriptor []byte) (bool, error) {
 // ParseAccount returns an account's kind and the hash of its descriptor. It refuses upper
 // case, a wrong prefix or checksum, and unknown kinds.
 func ParseAccount(account string) (kind byte, hash [32]byte, err error) {
+	if a, ok := parsedAccounts.Get(account); ok {
+		return a.kind, a.hash, nil
+	}
 	kind, hash, err = parseAccount(account)
 	if err != nil {
 		return 0, hash, fmt.Errorf("read account %.80q: %w", account, err)
 	}
+	parsedAccounts.Put(strings.Clone(account), parsedAccount{kind, hash})
 	return kind, hash, nil
 }
 

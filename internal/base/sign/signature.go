@@ -5,15 +5,16 @@ import (
 	"crypto"
 	"crypto/ed25519"
 	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/oasisprotocol/curve25519-voi/curve"
 	voi "github.com/oasisprotocol/curve25519-voi/primitives/ed25519"
 	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519/extra/cache"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
@@ -102,7 +103,7 @@ func CheckKey(key []byte) error {
 		}
 	}
 	pub := Point(key)
-	if valid.has([32]byte(pub)) {
+	if _, ok := valid.Get([32]byte(pub)); ok {
 		return nil
 	}
 	var y curve.CompressedEdwardsY
@@ -116,36 +117,27 @@ func CheckKey(key []byte) error {
 	if p.IsSmallOrder() {
 		return fmt.Errorf("public key %x is of small order: anybody could sign for it", pub)
 	}
-	valid.add([32]byte(pub))
+	valid.Put([32]byte(pub), struct{}{})
 	return nil
 }
 
 // valid has points that CheckKey accepted. A key is checked with each of its signatures, and the check
 // costs as much as a signature.
-var valid points
+var valid = memo.Map[[32]byte, struct{}]{Limit: 10_000}
 
-type points struct {
-	mu    sync.RWMutex
-	known map[[32]byte]struct{}
-}
+// sound tells for the hash of a private key whether its public half belongs to its seed.
+var sound memo.Map[[sha256.Size]byte, bool]
 
-// mostPoints is the size limit of the cache of points. A full cache is cleared.
-const mostPoints = 10_000
-
-func (p *points) has(point [32]byte) bool {
-	p.mu.RLock()
-	defer p.mu.RUnlock()
-	_, ok := p.known[point]
-	return ok
-}
-
-func (p *points) add(point [32]byte) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if len(p.known) >= mostPoints || p.known == nil {
-		p.known = map[[32]byte]struct{}{}
+// IsSound reports whether all signatures that Sign makes with a signer are valid. Those of a damaged private key are not.
+func IsSound(signer crypto.Signer) bool {
+	key, ok := signer.(ed25519.PrivateKey)
+	if !ok {
+		return true // Sign verifies them
 	}
-	p.known[point] = struct{}{}
+	is, _ := sound.Do(sha256.Sum256(key), func() (bool, error) {
+		return len(key) == ed25519.PrivateKeySize && key.Equal(ed25519.NewKeyFromSeed(key.Seed())), nil
+	})
+	return is
 }
 
 // Deputy is a signer that asks another program to sign. That program must know what it signs.
@@ -168,6 +160,10 @@ func Sign(signer crypto.Signer, p Purpose, ledger, hash [32]byte) (Signature, er
 	if isHardware(key) {
 		s.Scheme, data = SchemeSSHSIG, SSHSIGData(data)
 	}
+	if private, ours := signer.(ed25519.PrivateKey); ours {
+		s.Bytes = voi.Sign(voi.PrivateKey(private), data) // the same bytes as the standard library's, in less time
+		return s, nil
+	}
 	if d, ok := signer.(Deputy); ok {
 		s.Bytes, err = d.SignFor(p, ledger, hash)
 	} else {
@@ -175,9 +171,6 @@ func Sign(signer crypto.Signer, p Purpose, ledger, hash [32]byte) (Signature, er
 	}
 	if err != nil {
 		return Signature{}, fmt.Errorf("sign %s: %w", p, err)
-	}
-	if _, ours := signer.(ed25519.PrivateKey); ours {
-		return s, nil
 	}
 	// A signer may be a device or another program, so check its signature.
 	if err := s.check(); err != nil && isHardware(key) {

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"unicode/utf8"
 
@@ -70,7 +71,8 @@ func AppendKey(dst []byte, vals ...any) ([]byte, error) {
 		case nil:
 			return nil, fmt.Errorf("key element %d is NULL, which a key cannot contain", i)
 		default:
-			return nil, fmt.Errorf("key element %d is a %T; a key can contain int64, string, []byte, bool, float64 and decimal.Decimal", i, v)
+			// With %T, the elements of all keys would escape to the heap.
+			return nil, fmt.Errorf("key element %d is a %v; a key can contain int64, string, []byte, bool, float64 and decimal.Decimal", i, reflect.TypeOf(v))
 		}
 	}
 	if len(dst) > MaxKey {

@@ -34,8 +34,9 @@ func (s *server) serveSQL(ctx context.Context, opts pgwire.Options) error {
 
 // serveSQL runs the PostgreSQL port until ctx ends.
 func (o ledgerService) serveSQL(ctx context.Context, s *server) error {
+	tokens := token.Folder(metadir.Path(o.Dir(), ""))
 	opts := pgwire.Options{Ledger: o.gatewayLedger(s), Name: o.place, Log: s.Log, User: func(name string) (u pgwire.User, ok bool, err error) {
-		list, err := token.Folder(metadir.Path(o.Dir(), "")).Load()
+		list, err := tokens.Load()
 		u, ok = sqlUser(list, name)
 		return u, ok, err
 	}}

@@ -1,9 +1,8 @@
 package gateway
 
 import (
-	"errors"
+	"crypto"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,22 +14,23 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// bannedFile returns the file that lists the banned accounts, one on each line.
-func bannedFile(dir string) string { return filepath.Join(dir, ".aergo", "banned") }
+// bans has the files that list the banned accounts, one on each line.
+var bans = atomicfile.Cache[[]objectstore.Account]{Name: ".aergo/banned", Parse: func(data []byte) (list []objectstore.Account, _ error) {
+	for who := range strings.FieldsSeq(string(data)) {
+		list = append(list, objectstore.Account(who))
+	}
+	return list, nil
+}}
 
 // Banned lists the accounts that the repository in dir has banned.
 func Banned(dir string) (list []objectstore.Account, err error) {
 	if dir == "" { // a repository in memory
 		return nil, nil
 	}
-	data, err := atomicfile.Read(bannedFile(dir))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if list, err = bans.Load(dir); err != nil {
 		return nil, fmt.Errorf("reading the list of banned accounts: %w", err)
 	}
-	for who := range strings.FieldsSeq(string(data)) {
-		list = append(list, objectstore.Account(who))
-	}
-	return list, nil
+	return slices.Clone(list), nil
 }
 
 // Ban replaces that list.
@@ -39,7 +39,7 @@ func Ban(dir string, list []objectstore.Account) error {
 	for _, who := range list {
 		text.WriteString(string(who) + "\n")
 	}
-	if err := atomicfile.Replace(bannedFile(dir), []byte(text.String()), 0o644); err != nil {
+	if err := atomicfile.Replace(filepath.Join(dir, bans.Name), []byte(text.String()), 0o644); err != nil {
 		return fmt.Errorf("saving the list of banned accounts: %w", err)
 	}
 	return nil
@@ -61,9 +61,10 @@ func Identify(r *repo.Repository, key []byte) (objectstore.Account, error) {
 	if key == nil {
 		return "", nil
 	}
-	account, err := r.Ledger().AccountFor(keys.Public(key))
+	signer := crypto.Signer(keys.Public(key))
+	account, err := r.Ledger().AccountFor(signer)
 	if err != nil {
 		return "", err
 	}
-	return account, CheckBan(r.Dir(), account, keys.Account(keys.Public(key)))
+	return account, CheckBan(r.Dir(), account, keys.Account(signer))
 }

@@ -193,7 +193,7 @@ func (w CallRequest) Read(l *ledger.Ledger) (repo.Call, error) {
 			return out, fault.New(fault.ArgumentMismatch, "Arguments are a JSON object, for example {\"sku\": \"tea\"}.", "the arguments cannot be read: %w", err)
 		}
 	}
-	contract, _, err := l.Contract(w.Branch, w.Contract)
+	contract, err := l.ActiveContract(w.Branch, w.Contract)
 	if err != nil {
 		return out, err
 	}

@@ -242,7 +242,7 @@ func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) 
 		return Result{}, err
 	}
 	revision, refusal := s.Revision(t), s.mayWrite(t)
-	contract, _, err := t.Repository.Ledger().Contract(revision, parsed.Contract)
+	contract, err := t.Repository.Ledger().ActiveContract(revision, parsed.Contract)
 	if err != nil {
 		return Result{}, err
 	}

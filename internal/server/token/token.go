@@ -9,24 +9,20 @@
 // # Invariants
 //
 //   - The secret is stored nowhere. The file has its hash.
-//   - Each Find reads the file, so a change takes effect from the next request on.
+//   - Each Find checks whether the file has changed, so a change takes effect from the next request on.
 package token
 
 import (
-	"bytes"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/xdg-go/scram"
@@ -98,13 +94,11 @@ func (t Token) May(contract, action string) error {
 	return fault.New(fault.PermissionDenied, "Ask the person who runs the server: aergo token edit "+t.Name+" --call "+strings.Join(append(slices.Clone(t.Calls), name), " --call "), "the token may not call %s", name)
 }
 
-// cache is the file that Load has parsed last. A server asks for each statement, and parsing takes longer than a small query.
-var cache atomic.Pointer[tokens]
-
-type tokens struct {
-	data []byte
-	list []Token
-}
+// files has the parsed tokens, because a server asks for each statement.
+var files = atomicfile.Cache[[]Token]{Name: file, Parse: func(data []byte) (list []Token, err error) {
+	err = json.Unmarshal(data, &list)
+	return list, err
+}}
 
 // A Store keeps the tokens of one ledger.
 type Store interface {
@@ -130,21 +124,11 @@ func (dir Folder) Save(list []Token, _ string) error {
 }
 
 // Load implements Store.
-func (dir Folder) Load() (list []Token, err error) {
-	data, err := atomicfile.Read(filepath.Join(string(dir), file))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if last := cache.Load(); err == nil && last != nil && bytes.Equal(last.data, data) {
-		return last.list, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(data, &list)
-	}
+func (dir Folder) Load() ([]Token, error) {
+	list, err := files.Load(string(dir))
 	if err != nil {
 		return nil, fault.Mark(fmt.Errorf("reading the tokens in .aergo/%s: %w", file, err), fault.LocalFailure, "Correct the file, or copy it from a backup.")
 	}
-	cache.Store(&tokens{data, list})
 	return list, nil
 }
 

@@ -1,0 +1,65 @@
+package atomicfile
+
+import (
+	"bytes"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/memo"
+)
+
+// timeGrain is the coarsest resolution of the times of files, that of FAT.
+const timeGrain = 2 * time.Second
+
+// A Cache parses the files of one name, and reads each again only when it has changed. Every Load asks the file system, so a change by any
+// process takes effect at once. It is safe for concurrent use.
+type Cache[T any] struct {
+	Name  string // relative to a folder
+	Parse func(data []byte) (T, error)
+
+	files memo.Map[string, parsed[T]] // by folder
+}
+
+type parsed[T any] struct {
+	path  string
+	data  []byte // nil if there is no file
+	value T
+	// info is nil if the file was so young when it was read that another write could get the same time.
+	info fs.FileInfo
+}
+
+// Load returns the parsed file in a folder, or the zero value if there is none. Callers share the value, so none may change it.
+func (c *Cache[T]) Load(dir string) (none T, _ error) {
+	last, known := c.files.Get(dir)
+	if !known {
+		last.path = filepath.Join(dir, c.Name)
+	}
+	info, err := os.Stat(last.path)
+	if err == nil && isSame(last.info, info) || known && last.data == nil && os.IsNotExist(err) {
+		return last.value, nil
+	}
+	now := parsed[T]{path: last.path}
+	if err == nil && time.Since(info.ModTime()) > timeGrain {
+		now.info = info
+	}
+	switch now.data, err = Read(now.path); {
+	case os.IsNotExist(err):
+		now.info, err = nil, nil
+	case err != nil:
+	case last.data != nil && bytes.Equal(last.data, now.data):
+		now.value = last.value
+	default:
+		now.value, err = c.Parse(now.data)
+	}
+	if err != nil {
+		return none, err
+	}
+	c.files.Put(dir, now)
+	return now.value, nil
+}
+
+func isSame(was, is fs.FileInfo) bool {
+	return was != nil && was.ModTime().Equal(is.ModTime()) && was.Size() == is.Size() && was.Mode() == is.Mode() && os.SameFile(was, is)
+}

@@ -1,0 +1,34 @@
+package atomicfile
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+func TestCacheSeesEveryChange(t *testing.T) {
+	dir, parses := t.TempDir(), 0
+	c := Cache[string]{Name: "file", Parse: func(data []byte) (string, error) { parses++; return string(data), nil }}
+	path := filepath.Join(dir, c.Name)
+	expect := func(want string, errs ...error) {
+		t.Helper()
+		for range 2 {
+			if got, err := c.Load(dir); got != want || errors.Join(append(errs, err)...) != nil {
+				t.Fatalf("got %q, want %q; errors: %v, %v", got, want, err, errs)
+			}
+		}
+	}
+	young, old := time.Now().Add(time.Hour), time.Now().Add(-time.Hour)
+	expect("")
+	expect("a", os.WriteFile(path, []byte("a"), 0o600), os.Chtimes(path, young, young))
+	expect("b", os.WriteFile(path, []byte("b"), 0o600), os.Chtimes(path, young, young))
+	expect("b", os.Chtimes(path, old, old))
+	expect("c", Replace(path, []byte("c"), 0o600), os.Chtimes(path, old, old))
+	expect("d", os.WriteFile(path, []byte("d"), 0o600))
+	expect("", os.Remove(path))
+	if parses != 4 {
+		t.Errorf("4 texts were parsed %d times", parses)
+	}
+}

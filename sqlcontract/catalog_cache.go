@@ -1,0 +1,50 @@
+package sqlcontract
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+)
+
+// activeContracts has the contracts that were looked up in a state, by name. A block without a deploy shares it with its parent.
+type activeContracts = memo.Map[string, *deployed]
+
+func (e *Engine) activeAt(state objectstore.Hash) *activeContracts {
+	active, _ := e.active.Do(state, func() (*activeContracts, error) { return new(activeContracts), nil })
+	return active
+}
+
+// findIn is find in a whole state. The result is shared, and has no owner for a system contract.
+func (e *Engine) findIn(state *prolly.Map, name string) (*deployed, error) {
+	if len(name) > maxName {
+		return nil, nil
+	}
+	active := e.activeAt(state.Root())
+	d, known := active.Get(name)
+	if known {
+		return d, nil
+	}
+	d, err := e.find(state.Get, name, "")
+	if err == nil {
+		active.Put(strings.Clone(name), d)
+	}
+	return d, err
+}
+
+// SharesContracts reports whether two states are known to have the same contracts. It reads nothing, so false proves no difference.
+func (e *Engine) SharesContracts(a, b objectstore.Hash) bool {
+	return a == b || e.activeAt(a) == e.activeAt(b)
+}
+
+// passContracts gives the state after the block the contracts of its parent, unless the block has changed one.
+func (s *Session) passContracts(next objectstore.Hash) {
+	e, prefix := s.tree.engine, statetable.ContractPrefix(systemContract)
+	if !slices.ContainsFunc(s.laid, func(r *RowChange) bool { return bytes.HasPrefix(r.Key, prefix) }) {
+		e.active.Put(next, e.activeAt(s.base.Root()))
+	}
+}
