@@ -56,6 +56,7 @@ var parts = []part{
 	{"sql", overSQL},
 	{"agents", agents},
 	{"rivals", rivals},
+	{"overhead", overhead},
 	{"functions", functions},
 	{"costs", costs},
 	{"scale", scale},

@@ -33,10 +33,8 @@ func startPostgres(b *bench) *postgreSQL {
 		fmt.Println("PostgreSQL is left out: its programs (initdb, pg_ctl, pgbench) are not in the PATH.")
 		return nil
 	}
-	free := must(net.Listen("tcp", "localhost:0"))
-	check(free.Close())
 	// The folder is outside of bench.dir, which only its user may enter.
-	p := &postgreSQL{dir: must(os.MkdirTemp("", "aergo-postgres")), port: strconv.Itoa(free.Addr().(*net.TCPAddr).Port)}
+	p := &postgreSQL{dir: must(os.MkdirTemp("", "aergo-postgres")), port: freePort()}
 	b.stops = append(b.stops, p.stop)
 	if os.Geteuid() == 0 { // PostgreSQL refuses to run as root
 		p.as = []string{"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"}
@@ -45,6 +43,12 @@ func startPostgres(b *bench) *postgreSQL {
 	must(p.do("initdb", "-D", "data", "-U", "bench", "--auth=trust"))
 	must(p.do("pg_ctl", "-D", "data", "-w", "-l", "log", "-o", "-k "+p.dir, "start"))
 	return p
+}
+
+func freePort() string {
+	free := must(net.Listen("tcp", "localhost:0"))
+	check(free.Close())
+	return strconv.Itoa(free.Addr().(*net.TCPAddr).Port)
 }
 
 // do runs a program of PostgreSQL.

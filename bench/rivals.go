@@ -1,11 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,19 +22,21 @@ const rivalRows, rivalBalance = 100_000, 1000
 
 // rival is a server with the empty table account. It syncs each commit, and keeps the history if it can.
 type rival struct {
-	name  string
-	db    *sql.DB
-	data  string      // its folder
-	call  bool        // it has the procedure transfer
-	merge func(n int) // nil, or: changes 100 rows on a new branch and one on main, and merges
+	name    string
+	db      *sql.DB
+	data    string      // its folder
+	call    bool        // it has the procedure transfer
+	command *shell      // nil for the other products
+	api     string      // its address, with the token
+	merge   func(n int) // nil, or: changes 100 rows on a new branch and one on main, and merges
 }
 
 // rivals gives the same work to aergo-git, Dolt, immudb and PostgreSQL, each a process with its usual settings, and prints one table.
 // DOLT and IMMUDB name the programs. Rows are measured in turns, so that a change of the machine's speed hits all.
 func rivals(b *bench) {
 	var all []rival
-	for _, start := range []func(*bench) *rival{ourServer, doltServer, immudbServer, postgresServer} {
-		if r := start(b); r != nil {
+	for _, r := range []*rival{ourServer(b, 1), ourServer(b, 2), doltServer(b), immudbServer(b), postgresServer(b)} {
+		if r != nil {
 			all = append(all, *r)
 		}
 	}
@@ -45,25 +47,36 @@ func rivals(b *bench) {
 		}
 		fmt.Println(" |")
 	}
-	row("", func(r rival) any { return r.name })
-	row("---", func(rival) any { return "---" })
-	row("load 100,000 rows, 500 in each INSERT", func(r rival) any { return repeat(1, r.load).Round(10 * time.Millisecond) })
-	for _, clients := range []int{1, 8} {
-		row(fmt.Sprint("BEGIN, two UPDATEs, COMMIT; clients: ", clients), func(r rival) any { return r.busy(clients, typedTransfer) })
-		row(fmt.Sprint("the same by CALL; clients: ", clients), func(r rival) any {
-			if !r.call {
-				return "has none"
+	rates := func(what string, measure func(r rival) rate) {
+		of := map[string]rate{}
+		for _, r := range all {
+			of[r.name] = measure(r)
+		}
+		row(what, func(r rival) any {
+			if them := of[r.name]; r.command == nil && them.perSecond > 0 {
+				return fmt.Sprintf("%v; ours is %.2f / %.2f of that", them, of[all[0].name].perSecond/them.perSecond, of[all[1].name].perSecond/them.perSecond)
 			}
-			return r.busy(clients, func(c *sql.Conn, from, to int) error {
-				return send(c, fmt.Sprintf("CALL transfer(%d, %d, 1)", from, to))
-			})
-		})
-		row(fmt.Sprint("a row by its key; clients: ", clients), func(r rival) any {
-			return r.busy(clients, func(c *sql.Conn, id, _ int) error {
-				return c.QueryRowContext(context.Background(), fmt.Sprint("SELECT balance FROM account WHERE id = ", id)).Scan(&id)
-			})
+			return of[r.name]
 		})
 	}
+	row("", func(r rival) any { return r.name })
+	row("---", func(rival) any { return "---" })
+	rates("load 100,000 rows, 500 in each INSERT", func(r rival) rate { return rate{perSecond: rivalRows / repeat(1, r.load).Seconds()} })
+	for _, clients := range []int{1, 8} {
+		rates(fmt.Sprint("a row by its key; clients: ", clients), func(r rival) rate { return r.busy(clients, readBalance) })
+		rates(fmt.Sprint("BEGIN, two UPDATEs, COMMIT; clients: ", clients), func(r rival) rate { return r.busy(clients, typedTransfer) })
+	}
+	for _, clients := range []int{1, 8, 64} {
+		rates(fmt.Sprint("the same by CALL; clients: ", clients), func(r rival) rate { return r.calls(clients) })
+	}
+	writes := map[string]rate{}
+	rates("4 readers beside 4 writers: reads", func(r rival) rate {
+		written := make(chan rate)
+		go func() { defer close(written); written <- r.calls(4) }()
+		defer func() { writes[r.name] = <-written }()
+		return r.busy(4, readBalance)
+	})
+	rates("4 readers beside 4 writers: calls", func(r rival) rate { return writes[r.name] })
 	row("sum of all rows", func(r rival) any { return repeat(5, func() { r.sum() }).Round(100 * time.Microsecond) })
 	row("money made or lost by the transfers", func(r rival) any { return r.sum() - rivalRows*rivalBalance })
 	row("branch, change both sides, merge", func(r rival) any {
@@ -91,27 +104,61 @@ func (r rival) sum() (sum int64) {
 	return int64(f)
 }
 
-// busy has clients work for five seconds, on two different accounts of the first thousand each time.
-func (r rival) busy(clients int, work func(c *sql.Conn, from, to int) error) string {
+// rate is how often some work has succeeded.
+type rate struct {
+	perSecond float64
+	refused   int64
+}
+
+func (r rate) String() string {
+	if r == (rate{}) {
+		return "has none"
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%.0f/s, %d refused", r.perSecond, r.refused), ", 0 refused")
+}
+
+// movement is an amount between two of the first thousand accounts. The lower one comes first, so that no server meets a deadlock.
+type movement struct{ from, to, n int }
+
+// busy has clients work for three seconds.
+func (r rival) busy(clients int, work func(*sql.Conn, movement) error) rate {
+	conns := make([]*sql.Conn, clients)
+	for i := range conns {
+		conns[i] = must(r.db.Conn(context.Background()))
+		defer conns[i].Close()
+	}
 	var done, refused atomic.Int64
 	began := time.Now()
-	sideBySide(clients, func(int) {
-		c := must(r.db.Conn(context.Background()))
-		defer c.Close()
-		for time.Since(began) < 5*time.Second {
-			from := rand.IntN(1000)
-			if err := work(c, from, (from+1+rand.IntN(999))%1000); err == nil {
+	sideBySide(clients, func(i int) {
+		for time.Since(began) < 3*time.Second {
+			a := rand.IntN(1000)
+			b := (a + 1 + rand.IntN(999)) % 1000
+			if err := work(conns[i], movement{min(a, b), max(a, b), cmp.Compare(a, b)}); err == nil {
 				done.Add(1)
 			} else if refused.Add(1); clients == 1 {
 				check(fmt.Errorf("%s: %w", r.name, err))
 			}
 		}
 	})
-	return strings.TrimSuffix(fmt.Sprintf("%s, %d refused", perSecond(int(done.Load()), time.Since(began)), refused.Load()), ", 0 refused")
+	return rate{float64(done.Load()) / time.Since(began).Seconds(), refused.Load()}
 }
 
-func typedTransfer(c *sql.Conn, from, to int) error {
-	return send(c, "BEGIN", fmt.Sprint("UPDATE account SET balance = balance - 1 WHERE id = ", from), fmt.Sprint("UPDATE account SET balance = balance + 1 WHERE id = ", to), "COMMIT")
+func (r rival) calls(clients int) rate {
+	if !r.call {
+		return rate{}
+	}
+	return r.busy(clients, func(c *sql.Conn, m movement) error {
+		return send(c, fmt.Sprintf("CALL transfer(%d, %d, %d)", m.from, m.to, m.n))
+	})
+}
+
+func readBalance(c *sql.Conn, _ movement) error {
+	return c.QueryRowContext(context.Background(), fmt.Sprint("SELECT balance FROM account WHERE id = ", rand.IntN(rivalRows))).Scan(new(int))
+}
+
+func typedTransfer(c *sql.Conn, m movement) error {
+	const update = "UPDATE account SET balance = balance + (%d) WHERE id = %d"
+	return send(c, "BEGIN", fmt.Sprintf(update, -m.n, m.from), fmt.Sprintf(update, m.n, m.to), "COMMIT")
 }
 
 // send runs statements one by one, and rolls back after an error.
@@ -127,9 +174,7 @@ func send(c *sql.Conn, statements ...string) error {
 
 // launch starts a server, and waits until it answers. PORT in url and in the arguments becomes a free port.
 func (b *bench) launch(name string, s shell, driver, url, args string) *rival {
-	free := must(net.Listen("tcp", "localhost:0"))
-	check(free.Close())
-	port := strings.NewReplacer("PORT", fmt.Sprint(free.Addr().(*net.TCPAddr).Port))
+	port := strings.NewReplacer("PORT", freePort())
 	cmd := exec.Command(s.bin, strings.Fields(port.Replace(args))...)
 	cmd.Dir, cmd.Env = s.dir, s.env
 	check(cmd.Start())
@@ -152,14 +197,16 @@ const (
 	onMain      = "UPDATE account SET balance = balance - 100 WHERE id = 6000"
 )
 
-func ourServer(b *bench) *rival {
+func ourServer(b *bench, dialect int) *rival {
 	s := newShell(b, build(b))
-	check(os.WriteFile(filepath.Join(s.dir, "money.sql"), []byte(transferSource+"ROLE (clerk) MAY WRITE;"), 0o600))
+	check(os.WriteFile(filepath.Join(s.dir, "money.sql"), []byte(strings.Replace(transferSource, "DIALECT 1", fmt.Sprint("DIALECT ", dialect), 1)+"ROLE (clerk) MAY WRITE;"), 0o600))
 	steps(s, "init .", "deploy money.sql --yes")
-	secret := regexp.MustCompile(`only now: (\w+)`).FindStringSubmatch(s.run("token", "new", "tool", "--call", "money.transfer", "--call", "money.*"))
+	secret := regexp.MustCompile(`only now: (\w+)`).FindStringSubmatch(s.run("token", "new", "tool", "--call", "*"))
 	steps(s, "grant clerk --contract money --to tool")
-	r := b.launch("aergo-git", s, "pgx", "postgres://tool:"+secret[1]+"@localhost:PORT/main"+plainSQL, "serve --listen localhost:0 --sql localhost:PORT")
-	r.call, r.merge = true, func(n int) { // four processes, because SQL has no merge here
+	listen := "localhost:" + freePort()
+	r := b.launch(fmt.Sprint("aergo-git, dialect ", dialect), s, "pgx", "postgres://tool:"+secret[1]+"@localhost:PORT/main"+plainSQL, "serve --listen "+listen+" --sql localhost:PORT")
+	r.command, r.api = &s, "http://tool:"+secret[1]+"@"+listen+"/api/v1/"+filepath.Base(s.dir)
+	r.call, r.merge = true, func(n int) { // four processes, because a connection cannot change its branch
 		s.run("branch", fmt.Sprint("b", n))
 		s.run("sql", "--branch", fmt.Sprint("b", n), onTheBranch)
 		s.run("sql", onMain)

@@ -9,9 +9,11 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -252,16 +254,15 @@ func (n *node) dropCommitted(after, last objectstore.Hash) error {
 		if err != nil {
 			return err
 		}
-		txs, _, err := l.Bodies(block)
+		txs, _, err := l.RecentBodies(block) // the callers read them next
 		if err != nil {
 			return err
 		}
-		for _, t := range txs {
-			if err := request.Drop(l, b, t.Id); err != nil {
-				return err
-			}
-			n.calls.remove(t.Id)
+		ids := slicesx.Map(txs, func(t ledger.Body) objectstore.Hash { return t.Id })
+		if err := request.Drop(l, b, ids...); err != nil {
+			return err
 		}
+		n.calls.remove(ids...)
 		if err := n.dropCommittedMerge(b, block); err != nil {
 			return err
 		}

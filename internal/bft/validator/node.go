@@ -113,8 +113,6 @@ const (
 	// messages are dropped, which the protocol tolerates. So no member can fill the memory or crowd out the others.
 	maxLoad     = syncing.MaxSpoken + messageLoad
 	messageLoad = 1 << 20
-	// refreshInterval is the shortest interval between two calls of refresh, so that calls are batched. The interval grows under load.
-	refreshInterval = 2 * time.Millisecond
 	// maxRefusals is how many refusals are remembered.
 	maxRefusals = 10_000
 	// maxForwarded is how many requests go in one message.
@@ -143,15 +141,17 @@ func (n *node) run(ctx context.Context) {
 			n.log(err)
 			n.retryLater()
 		}
-		pause := min(max(refreshInterval, 4*time.Since(refreshed)), RoundTime/20)
+		pause := min(4*time.Since(refreshed), RoundTime/20) // so calls are batched under load
 		n.step(ctx, simplex.Input{})
 		n.resetTimer(timer)
+		var paused <-chan time.Time
 		for again := false; !again; {
 			select {
 			case <-ctx.Done():
 				return
-			case <-moved:
-				time.Sleep(min(pause, time.Until(refreshed.Add(pause))))
+			case <-moved: // votes and calls are still taken during the pause
+				moved, paused = nil, time.After(time.Until(refreshed.Add(pause)))
+			case <-paused:
 				again = true
 			case <-arrived:
 				again = true
