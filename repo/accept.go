@@ -152,20 +152,29 @@ func (ac *acceptor) acceptAll(ctx context.Context, requests []request.Request) (
 		}
 		answers, requests = append(answers, more...), requests[len(more):]
 	}
-	refused, err := ac.storeForeignRequests(waiting)
-	soon, cancel := context.WithTimeout(ctx, finalityTimeout)
-	defer cancel()
-	for i, why := range refused {
-		if why != nil {
-			answers[at[i]] = Answer{Err: why}
-		} else if err == nil {
-			answers[at[i]], err = ac.awaitIfValidating(soon, waiting[i], answers[at[i]])
-		}
-	}
+	err := ac.storeWaiting(ctx, waiting, func(i int) *Answer { return &answers[at[i]] })
 	if err == nil && slices.ContainsFunc(answers, func(a Answer) bool { return a.Approval != nil }) {
 		err = ac.runStored(ctx, ac.key) // a stored merge may have waited for this approval
 	}
 	return answers, err
+}
+
+// storeWaiting stores requests for their producer, and updates their answers. A validator waits until they are final.
+func (ac *acceptor) storeWaiting(ctx context.Context, waiting []request.Request, answer func(i int) *Answer) error {
+	if len(waiting) == 0 {
+		return nil
+	}
+	refused, err := ac.storeForeignRequests(waiting)
+	soon, cancel := context.WithTimeout(ctx, finalityTimeout)
+	defer cancel()
+	for i, why := range refused {
+		if a := answer(i); why != nil {
+			*a = Answer{Err: why}
+		} else if err == nil {
+			*a, err = ac.awaitIfValidating(soon, waiting[i], *a)
+		}
+	}
+	return err
 }
 
 // submitBatch runs the requests at the beginning of a list that can share a block: transactions with a single
@@ -177,21 +186,22 @@ func (ac *acceptor) submitBatch(ctx context.Context, list []request.Request) ([]
 	if ac.fileCheck.Check(list[0]) != nil {
 		return nil, nil //nolint:nilerr // acceptOne says why
 	}
-	txs, on, err := ac.leadingTransactions(list[:min(DefaultBlockSize, len(list))])
-	if err != nil || len(txs) == 0 {
+	b, err := ac.batchOf(list[:min(DefaultBlockSize, len(list))])
+	if err != nil || len(b.txs) == 0 {
 		return nil, err
 	}
 	state, err := ac.ledger.DD().Head()
 	if err != nil {
 		return nil, err
 	}
-	if reads, err := ledger.Reads(state, ac.account, on); err != nil || !reads { // acceptOne gives the denial
+	if reads, err := ledger.Reads(state, ac.account, b.on); err != nil || !reads { // acceptOne gives the denial
 		return nil, err
 	}
-	if i := slices.IndexFunc(list[1:len(txs)], func(q request.Request) bool { return ac.fileCheck.Check(q) != nil }); i >= 0 {
-		txs = txs[:1+i]
+	if i := slices.IndexFunc(list[1:len(b.txs)], func(q request.Request) bool { return ac.fileCheck.Check(q) != nil }); i >= 0 {
+		b.txs = b.txs[:1+i]
 	}
-	answers, err := ac.submit(ctx, ac.key, on, txs)
+	b.brief = ac.brief
+	answers, err := ac.submit(ctx, ac.key, b)
 	if fault.Is(err, fault.NotProducer) || fault.Is(err, fault.NotDirectoryProducer) { // another producer, or none
 		return nil, nil
 	}

@@ -27,9 +27,10 @@ func (s Node) RunValidator(ctx context.Context, send func(to objectstore.Account
 	var running sync.WaitGroup
 	defer running.Wait()
 	for {
-		moved := s.changed.Next()
+		moved, retry := s.Reconfigured(), s.Moved()
 		if err := s.startValidators(ctx, &running, s.key, send, log); err != nil {
 			log(err)
+			moved = retry
 		}
 		select {
 		case <-moved:
@@ -62,7 +63,10 @@ func (r *Repository) startValidators(ctx context.Context, running *sync.WaitGrou
 			return err
 		}
 		if run != nil {
-			running.Go(func() { run(ctx) })
+			running.Go(func() {
+				run(ctx)
+				r.reconfigured.Send() // another node may take the branch
+			})
 		}
 	}
 	return nil

@@ -180,7 +180,7 @@ func (r *Repository) Submit(ctx context.Context, producer crypto.Signer, branch 
 	if err != nil {
 		return nil, err
 	}
-	return r.submit(ctx, producer, rec, txs)
+	return r.submit(ctx, producer, batch{on: rec, txs: txs})
 }
 
 // Inspect says what transactions ask for. Nothing runs.

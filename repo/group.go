@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
@@ -80,13 +79,14 @@ func (s signer) awaitTurn(ctx context.Context, c Call) (release func(), err erro
 }
 
 // awaitTurnOf is awaitTurn for signed transactions. A timeout is no verdict on them, so their sender is told to try again.
-func (s signer) awaitTurnOf(ctx context.Context, txs []sqlcontract.Transaction) (release func(), err error) {
-	keys := map[txlock.Key]bool{s.wholeBranch(): true}
-	for _, t := range txs {
-		h, _ := sqlcontract.DecodeHeader(t.Data) // verifying it reports the error
-		keys[txlock.Key{Branch: s.record.ID, Contract: h.Contract}] = true
+func (s signer) awaitTurnOf(ctx context.Context, b batch) (release func(), err error) {
+	keys := []txlock.Key{s.wholeBranch()}
+	for i := range b.txs {
+		if key := (txlock.Key{Branch: s.record.ID, Contract: b.header(i).Contract}); !slices.Contains(keys, key) {
+			keys = append(keys, key)
+		}
 	}
-	if release, err = s.r.locks.Share(ctx, txs[0].ID(), slices.Collect(maps.Keys(keys))...); fault.Is(err, fault.LockTimeout) {
+	if release, err = s.r.locks.Share(ctx, b.txs[0].ID(), keys...); fault.Is(err, fault.LockTimeout) {
 		err = &sync.Busy{After: time.Second, Why: fault.Of(err)}
 	}
 	return release, err

@@ -19,7 +19,9 @@ type Node struct {
 	key         crypto.Signer
 	unpublished bool // also send unpublished heads, to somebody who can read the folder
 
-	noQueue bool // see WithoutQueue
+	noQueue bool     // see WithoutQueue
+	brief   bool     // see Brief
+	own     *ownCall // see Sign
 }
 
 // Node returns the repository as a node with a key, which may be nil. The node refuses calls and deploys of others (AG0439)
@@ -38,6 +40,12 @@ func (r *Repository) Node(key crypto.Signer) Node {
 // still accepts the requests for its own branch.
 func (s Node) WithoutQueue() Node {
 	s.noQueue = true
+	return s
+}
+
+// Brief returns a node whose Accept may leave out Answer.Changes, Answer.Call and all of Answer.Summary but the id, which saves decoding the rows.
+func (s Node) Brief() Node {
+	s.brief = true
 	return s
 }
 

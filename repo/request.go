@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"cmp"
 	"context"
 	"crypto"
 	"fmt"
@@ -119,14 +118,7 @@ func (r *Repository) askTransaction(ctx context.Context, s dd.State, as objectst
 	if by.state, err = r.ledger.HeadState(rec.ID); err != nil {
 		return request.Request{}, err
 	}
-	if q, err = by.complete(q); err != nil {
-		return request.Request{}, err
-	}
-	needs, err := by.keysNeeded(q)
-	if err == nil {
-		err = by.reserveAhead(ctx, &q, needs)
-	}
-	if err = cmp.Or(err, by.saveCursorsFor(q)); err != nil {
+	if q, err = by.completeAhead(ctx, q); err != nil {
 		return request.Request{}, err
 	}
 	if q.Basis, err = r.basisOf(ctx, s, by, q); err != nil {

@@ -52,7 +52,7 @@ func (r *Repository) Run(ctx context.Context, key crypto.Signer, list ...request
 			answers = append(answers, a)
 			continue
 		}
-		more, err := r.submit(ctx, key, on, txs)
+		more, err := r.submit(ctx, key, batch{on: on, txs: txs})
 		if answers = append(answers, more...); err != nil {
 			return answers, err
 		}
@@ -115,7 +115,7 @@ func (r *Repository) runOne(ctx context.Context, key crypto.Signer, q request.Re
 		if err != nil {
 			return a, err
 		}
-		if answers, err = r.submit(ctx, key, rec, []sqlcontract.Transaction{st.Transaction()}); err == nil {
+		if answers, err = r.submit(ctx, key, batch{on: rec, txs: []sqlcontract.Transaction{st.Transaction()}}); err == nil {
 			return answers[0], nil
 		}
 	case request.Merge:
@@ -151,45 +151,70 @@ func (r *Repository) runChange(key crypto.Signer, st request.Status, a *Answer) 
 	return err
 }
 
-// submit runs transactions that others have signed, in order, in blocks of the producer, which they
-// may share with other callers. It
-// verifies each transaction first, and the signer must have the right to write on the branch.
+// A batch has signed transactions for one branch.
+type batch struct {
+	on    branch.Record
+	txs   []sqlcontract.Transaction
+	own   *sqlcontract.VerifiedTransaction // the only one of txs, if this process has signed it
+	brief bool                             // see Node.Brief
+}
+
+// header returns the header of a transaction. It is empty if it is invalid, which verifying it reports.
+func (b batch) header(i int) sqlcontract.Header {
+	if b.own != nil {
+		return b.own.Header()
+	}
+	h, _ := sqlcontract.DecodeHeader(b.txs[i].Data)
+	return h
+}
+
+// submit runs a batch in order, in blocks of the producer, which it may share with other callers. It
+// first verifies what others have signed, and the signer must have the right to write on the branch.
 // Answer i belongs to transaction i. If the contract refused the transaction, the answer has a
 // failed receipt. If the transaction was not admitted, the answer has an Err, and no block has the
 // transaction. If no transaction is admitted, there is no block. If submit returns an error, it
 // also returns the answers of the earlier blocks.
-func (r *Repository) submit(ctx context.Context, producer crypto.Signer, on branch.Record, txs []sqlcontract.Transaction) ([]Answer, error) {
+func (r *Repository) submit(ctx context.Context, producer crypto.Signer, b batch) ([]Answer, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	by, err := r.signerOn(producer, on)
+	by, err := r.signerOn(producer, b.on)
 	if err != nil {
 		return nil, err
 	}
-	release, err := by.awaitTurnOf(ctx, txs)
+	release, err := by.awaitTurnOf(ctx, b)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
-	h, _ := sqlcontract.DecodeHeader(txs[0].Data) // an invalid header is reported below
+	h, txs := b.header(0), b.txs
 	answers, verified := make([]Answer, len(txs)), make([]sqlcontract.VerifiedTransaction, len(txs))
-	stored, err := r.enqueue(by, commit.Submission{
+	s := commit.Submission{
 		Account: h.Account, Len: len(txs), Unverified: txs,
 		Verified: func(i int, t sqlcontract.VerifiedTransaction, err error) {
-			answers[i], verified[i] = initialAnswer(t, err), t
+			if verified[i] = t; b.brief && err == nil {
+				answers[i].Summary.Transaction = t.ID()
+			} else {
+				answers[i] = initialAnswer(t, err)
+			}
 		},
 		Stored: func(i int, block objectstore.Hash) {
 			if answers[i].Err == nil {
 				answers[i].Block = block
 			}
 		},
-	}, func(d *draft, i int) error {
+	}
+	if b.own != nil {
+		s.Unverified = nil
+		s.Verified(0, *b.own, nil)
+	}
+	stored, err := r.enqueue(by, s, func(d *draft, i int) error {
 		a := &answers[i]
 		if a.Err != nil {
 			return nil
 		}
 		out, err := d.runTransaction(verified[i], r.timeout)
-		if err == nil {
+		if err == nil && !b.brief {
 			err = d.addChanges(&out)
 		}
 		if err != nil {

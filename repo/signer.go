@@ -2,6 +2,7 @@ package repo
 
 import (
 	"cmp"
+	"context"
 	"crypto"
 	"crypto/ed25519"
 	"io"
@@ -135,6 +136,19 @@ func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
 		err = s.addDeployBasis(&q)
 	}
 	return q, err
+}
+
+// completeAhead is complete for a transaction that is signed before its block begins. It also reserves the generated keys.
+func (s signer) completeAhead(ctx context.Context, q sqlcontract.Request) (sqlcontract.Request, error) {
+	q, err := s.complete(q)
+	if err != nil {
+		return q, err
+	}
+	needs, err := s.keysNeeded(q)
+	if err == nil {
+		err = s.reserveAhead(ctx, &q, needs)
+	}
+	return q, cmp.Or(err, s.saveCursorsFor(q))
 }
 
 func (s signer) sign(q sqlcontract.Request) (sqlcontract.VerifiedTransaction, error) {

@@ -21,7 +21,7 @@ func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any)
 		if err != nil {
 			return Call{}, err
 		}
-		return r.callOfStatement(c, branch, args, func(sql string, args ...any) (*sqlcontract.Rows, error) { return r.Query(ctx, branch, sql, args...) })
+		return r.ParsedCall(ctx, branch, c, args...)
 	}
 	state, err := r.ledger.StateOf(branch)
 	if err != nil {

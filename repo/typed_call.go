@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -12,6 +13,11 @@ import (
 
 // queryFunc runs a query on the rows that a statement sees.
 type queryFunc func(sql string, args ...any) (*sqlcontract.Rows, error)
+
+// ParsedCall is Typed for a CALL statement that is parsed already.
+func (r *Repository) ParsedCall(ctx context.Context, branch string, c *sqlcontract.CallStatement, args ...any) (Call, error) {
+	return r.callOfStatement(c, branch, args, func(sql string, args ...any) (*sqlcontract.Rows, error) { return r.Query(ctx, branch, sql, args...) })
+}
 
 // callOfStatement gives the call of a CALL statement.
 func (r *Repository) callOfStatement(c *sqlcontract.CallStatement, branch string, params []any, query queryFunc) (Call, error) {
@@ -30,47 +36,55 @@ func (r *Repository) callOfStatement(c *sqlcontract.CallStatement, branch string
 // argumentsOf computes the arguments of a CALL statement for its action. The expressions can read the tables of a
 // revision. params are as in Query.
 func argumentsOf(c *sqlcontract.CallStatement, query queryFunc, action *sqlcontract.Action, params ...any) (args map[string]any, err error) {
-	form := callForm(c, action)
 	args = map[string]any{}
 	for i, name := range c.Names {
 		if name == "" {
 			if i >= len(action.Params) {
-				return nil, fault.New(fault.ArgumentMismatch, form, "%s takes %d arguments, but got %d", action.Name, len(action.Params), len(c.Names))
+				return nil, fault.New(fault.ArgumentMismatch, callForm(c, action), "%s takes %d arguments, but got %d", action.Name, len(action.Params), len(c.Names))
 			}
 			name = action.Params[i].Name
 			c.Names[i] = name
 		}
 		if _, twice := args[name]; twice {
-			return nil, fault.New(fault.InvalidArgument, form, "argument %s is given twice", name)
+			return nil, fault.New(fault.InvalidArgument, callForm(c, action), "argument %s is given twice", name)
 		}
 		args[name] = nil
 	}
 	if len(args) == 0 && len(params) > 0 {
-		return nil, fault.New(fault.ArgumentMismatch, form, "the statement has no parameters, but got %d values", len(params))
+		return nil, fault.New(fault.ArgumentMismatch, callForm(c, action), "the statement has no parameters, but got %d values", len(params))
 	}
 	if len(args) == 0 {
 		return args, action.CheckArgs(args)
 	}
-	rows, err := query(c.SelectFor(action), params...)
-	if err != nil {
-		return nil, asWritten(err, c.Select, c.Text)
-	}
-	defer func() { err = errors.Join(err, rows.Close()) }()
-	if len(rows.Columns()) != len(c.Names) || !rows.Next() {
-		return nil, errors.Join(rows.Err(), fault.New(fault.InvalidArgument, form, "each argument must be a single expression in a CALL statement"))
-	}
-	row := rows.Values()
-	if rows.Next() {
-		return nil, fault.New(fault.InvalidArgument, form, "each argument must be a single expression in a CALL statement")
+	row, constant := c.Constants(action, params)
+	if !constant {
+		if row, err = computeArguments(c, query, action, params); err != nil {
+			return nil, err
+		}
 	}
 	for i, v := range row {
 		args[c.Names[i]] = v
 	}
 	err = action.CheckArgs(args)
 	if f := fault.Of(err); f != nil && f.Next == "" {
-		f.Next = form
+		f.Next = callForm(c, action)
 	}
-	return args, errors.Join(rows.Err(), err)
+	return args, err
+}
+
+// computeArguments runs the query for the expressions of a CALL statement.
+func computeArguments(c *sqlcontract.CallStatement, query queryFunc, action *sqlcontract.Action, params []any) (row []any, err error) {
+	rows, err := query(c.SelectFor(action), params...)
+	if err != nil {
+		return nil, asWritten(err, c.Select, c.Text)
+	}
+	defer func() { err = errors.Join(rows.Err(), err, rows.Close()) }()
+	if len(rows.Columns()) == len(c.Names) && rows.Next() {
+		if row = rows.Values(); !rows.Next() {
+			return row, nil
+		}
+	}
+	return nil, fault.New(fault.InvalidArgument, callForm(c, action), "each argument must be a single expression in a CALL statement")
 }
 
 // callForm shows how to write a call.

@@ -98,6 +98,14 @@ func KindOf(data []byte) Kind {
 	return Kind(data[4]) // canonical CBOR begins with the map, and with the fields 1 and 2
 }
 
+// OfCall is Of for a call that is decoded already.
+func OfCall(t sqlcontract.VerifiedTransaction) (Request, error) {
+	raw := t.Raw()
+	r := New(Transaction, raw.Data)
+	r.Blind, r.Arguments = raw.Blind, raw.Arguments
+	return r.sealed(t.Header().Account, raw.Seal)
+}
+
 // sealed returns the request with the signatures of a seal.
 func (r Request) sealed(account objectstore.Account, data []byte) (Request, error) {
 	seal, err := sign.ParseSeal(data)

@@ -77,7 +77,7 @@ func (f *Follower) run(ctx context.Context) {
 // watchDirectory signals each new directory block, until ctx ends.
 func (f *Follower) watchDirectory(ctx context.Context, changed chan<- struct{}) {
 	for last := (objectstore.Hash{}); ; {
-		moved := f.repo.Node(nil).Moved()
+		moved := f.repo.Node(nil).Reconfigured()
 		if state, err := f.repo.Ledger().DD().Head(); err == nil && state.Block().ID != last {
 			last = state.Block().ID
 			select {

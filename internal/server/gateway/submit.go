@@ -58,12 +58,12 @@ func (s *Session) Call(ctx context.Context, call repo.Call) (repo.Answer, error)
 	return s.call(ctx, s.nodeFor(call.Branch), call)
 }
 
-// Commit is Call for protocols that know only success and failure. It succeeds only if a block has applied the call.
+// Commit is Call for protocols that know only success and failure. It succeeds only if a block has applied the call. The result may lack Changes.
 //
 // If the producer is not connected, the call is not stored (AG0809): a client that gets an error must not find its write applied
 // hours later. If the producer has the call and does not answer in time, the outcome is unknown (AG0808).
 func (s *Session) Commit(ctx context.Context, call repo.Call) (repo.Result, error) {
-	node := s.nodeFor(call.Branch)
+	node := s.nodeFor(call.Branch).Brief()
 	if !s.connected() {
 		node = node.WithoutQueue()
 	}
@@ -90,11 +90,11 @@ func (s *Session) call(ctx context.Context, node repo.Node, call repo.Call) (rep
 	if call.IsGroup() {
 		return s.callGroup(ctx, node, call)
 	}
-	st, err := s.Ask(ctx, s.Client.Signer, call, "")
+	node, signed, err := node.Sign(ctx, s.Client.Signer, call)
 	if err != nil {
 		return repo.Answer{}, err
 	}
-	answers, err := s.run(ctx, node, []request.Request{st.Request})
+	answers, err := s.run(ctx, node, []request.Request{signed})
 	if err != nil {
 		return repo.Answer{}, err
 	}

@@ -248,7 +248,7 @@ func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) 
 	}
 	action := contract.Action(parsed.Action)
 	switch {
-	case action == nil: // Typed reports it
+	case action == nil: // ParsedCall reports it
 	case !action.ReadOnly && refusal != nil:
 		return Result{}, refusal
 	case !action.ReadOnly && (s.tx != nil || t.More):
@@ -260,7 +260,7 @@ func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) 
 	case s.tx != nil && refusal == nil && t.authorize(parsed.Contract) == nil: // a check that COMMIT repeats
 		return s.add(ctx, t, st, args)
 	}
-	call, err := t.Repository.Typed(ctx, revision, st.Text, args...)
+	call, err := t.Repository.ParsedCall(ctx, revision, parsed, args...)
 	if err != nil {
 		return Result{}, err
 	}

@@ -2,10 +2,13 @@ package adhoc
 
 import (
 	"slices"
+	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
@@ -19,23 +22,83 @@ type CallStatement struct {
 	Names  []string // of the arguments; "" for an argument by position
 	Select string   // a query that computes the expressions, each at its old offset in Text
 
-	spans [][2]int // of the expressions in Select
+	expressions [][]aergosql.Token
 }
 
 // SelectFor is Select for an action. It casts the arguments for decimals, dates and times, so that a number keeps all its digits and a
 // time.Time its meaning.
 func (c *CallStatement) SelectFor(a *ir.Action) string {
 	sql := c.Select
-	for i, s := range slices.Backward(c.spans) {
-		for k, p := range a.Params {
-			kind := sqlvalue.Of(p.Type).Kind
-			if (p.Name == c.Names[i] || c.Names[i] == "" && k == i) && kind >= sqlvalue.Decimal && kind <= sqlvalue.Interval {
-				sql = sql[:s[0]] + " CAST(" + sql[s[0]:s[1]] + " AS " + kind.String() + ")" + sql[s[1]:]
-			}
+	for i, e := range slices.Backward(c.expressions) {
+		if kind, ok := c.cast(a, i); ok {
+			from, to := e[0].Start, e[len(e)-1].End
+			sql = sql[:from] + " CAST(" + sql[from:to] + " AS " + kind.String() + ")" + sql[to:]
 		}
 	}
 	return sql
 }
+
+// cast returns the kind to which argument i is cast, if it is.
+func (c *CallStatement) cast(a *ir.Action, i int) (kind sqlvalue.Kind, ok bool) {
+	for k, p := range a.Params {
+		if p.Name == c.Names[i] || c.Names[i] == "" && k == i {
+			kind = sqlvalue.Of(p.Type).Kind
+			return kind, kind >= sqlvalue.Decimal && kind <= sqlvalue.Interval
+		}
+	}
+	return kind, false
+}
+
+// Constants returns the row of SelectFor without running it, if each argument is an integer, a text or NULL. Each may be a literal or the next of params.
+func (c *CallStatement) Constants(a *ir.Action, params []any) (row []any, ok bool) {
+	row, used := make([]any, len(c.expressions)), 0
+	for i, e := range c.expressions {
+		if _, isCast := c.cast(a, i); isCast {
+			return nil, false
+		}
+		if word := c.word(e[0]); len(e) == 1 && used < len(params) && isParameter(word, used+1) {
+			row[i] = params[used]
+			used++
+		} else if row[i], ok = c.literal(e); !ok {
+			return nil, false
+		}
+		switch v := row[i].(type) {
+		case nil, int64:
+		case int:
+			row[i] = int64(v)
+		case string:
+			if !utf8.ValidString(v) || strings.IndexByte(v, 0) >= 0 {
+				return nil, false
+			}
+		default:
+			return nil, false
+		}
+	}
+	return row, used == len(params)
+}
+
+func isParameter(word string, number int) bool {
+	return word == "?" || (word[0] == '?' || word[0] == '$') && word[1:] == strconv.Itoa(number)
+}
+
+// literal returns the value of an expression that is a text, NULL or an integer in decimal digits, perhaps in parentheses.
+func (c *CallStatement) literal(e []aergosql.Token) (v any, ok bool) {
+	if len(e) > 2 && c.word(e[0]) == "(" && c.word(e[len(e)-1]) == ")" {
+		e = e[1 : len(e)-1]
+	}
+	last := e[len(e)-1]
+	text := c.Text[e[0].Start:last.End]
+	switch {
+	case last.Kind == aergosql.Integer:
+		n, err := strconv.ParseInt(text, 10, 64)
+		return n, err == nil
+	case last.Kind == aergosql.String && len(e) == 1:
+		return sqltext.Literal(text, last.Kind, false)
+	}
+	return nil, strings.EqualFold(text, "NULL")
+}
+
+func (c *CallStatement) word(t aergosql.Token) string { return c.Text[t.Start:t.End] }
 
 // ParseCall parses a CALL. It returns nil for any other statement.
 func ParseCall(text string) (*CallStatement, error) {
@@ -92,7 +155,7 @@ func ParseCall(text string) (*CallStatement, error) {
 			return wrong("an argument is missing")
 		}
 		c.Names = append(c.Names, name)
-		c.spans = append(c.spans, [2]int{toks[from].Start, toks[i-1].End})
+		c.expressions = append(c.expressions, toks[from:i])
 		stop := toks[i].Start
 		sql = append(sql, blanked(text[toks[at].Start:toks[from].Start])...)
 		sql = append(sql, text[toks[from].Start:stop]...)
