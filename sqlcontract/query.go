@@ -24,7 +24,7 @@ func (t *Tree) Query(ctx context.Context, sql string, args ...any) (*Rows, error
 // QueryAt is Query on another state (zero: the committed one), which can also read the past. The
 // tree moves to that state, unless the tree is in use (ErrBusy).
 func (t *Tree) QueryAt(ctx context.Context, root objectstore.Hash, past Past, sql string, args ...any) (*Rows, error) {
-	return t.query(ctx, root, func() *query.Stored { return t.engine.states()(cmp.Or(root, t.Root())) }, past, sql, args)
+	return t.query(ctx, root, func() *query.Stored { return t.engine.states().At(cmp.Or(root, t.Root())) }, past, sql, args)
 }
 
 func (t *Tree) query(ctx context.Context, root objectstore.Hash, now func() *query.Stored, past Past, sql string, args []any) (*Rows, error) {

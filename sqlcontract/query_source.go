@@ -9,19 +9,18 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
 
 // pastState returns a state map as the source of a query.
 func (e *Engine) pastState(state *prolly.Map) *query.Stored {
-	return query.NewStored(state, func() ([]string, error) { return namesOf(state) }, func(name string) (*Contract, error) {
+	return e.queries.Stored(state, func() ([]string, error) { return namesOf(state) }, func(name string) (*Contract, error) {
 		c, _, err := catalog{e, state}.Contract(name)
 		return c, err
 	})
 }
 
 func (e *Engine) states() query.States {
-	return func(root objectstore.Hash) *query.Stored { return e.pastState(prolly.Load(e.nodes, root)) }
+	return query.States{Cache: e.queries, At: func(root objectstore.Hash) *query.Stored { return e.pastState(prolly.Load(e.nodes, root)) }}
 }
 
 func namesOf(state *prolly.Map) ([]string, error) {
@@ -44,15 +43,9 @@ type headState struct {
 	tree *Tree
 }
 
-func (h *headState) Prepare(conn *sqlite.Conn) error {
-	return conn.Exec("BEGIN")
-}
-
-// Readers gives the connections that are kept for queries of a contract, or nil if there is no such contract.
-func (h *headState) Readers(name string) (*treefile.Readers, error) {
-	c, err := h.Contract(name)
-	if err != nil || c == nil || !h.hasFile(c) {
-		return nil, err
+func (h *headState) Readers(c *Contract) (*query.Readers, error) {
+	if !h.hasFile(c) {
+		return nil, nil
 	}
 	db, err := h.tree.ready(c)
 	if err != nil {
@@ -66,21 +59,12 @@ func (h *headState) Attach(conn *sqlite.Conn, name, sql string) (ok bool, err er
 	if err != nil || c == nil {
 		return false, err
 	}
-	if err := conn.Exec("COMMIT"); err != nil { // ATTACH does not work inside a transaction
-		return false, err
-	}
 	if !h.hasFile(c) {
-		if err = h.Stored.Prepare(conn); err == nil {
-			_, err = h.Stored.Attach(conn, name, sql)
-		}
-	} else {
-		var db *database
-		if db, err = h.tree.ready(c); err == nil {
-			err = conn.Exec("ATTACH " + quoteText(db.path) + " AS " + aergosql.Name(name))
-		}
+		return h.Stored.Attach(conn, name, sql)
 	}
+	db, err := h.tree.ready(c)
 	if err == nil {
-		err = conn.Exec("BEGIN")
+		err = conn.Exec("ATTACH " + quoteText(db.path) + " AS " + aergosql.Name(name))
 	}
 	return err == nil, err
 }

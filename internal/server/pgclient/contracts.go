@@ -35,8 +35,11 @@ func (c *Client) Contracts() (*Contracts, error) {
 func (c *Client) committedContracts() (*Contracts, error) {
 	l, at := c.Gate.View.Ledger(), c.Revision()
 	state, err := l.StateOf(at)
-	if err != nil || c.has != nil && c.has.state == state {
-		return c.has, err
+	if err != nil {
+		return nil, err
+	} else if c.has != nil && (c.has.state == state || l.Engine().SharesContracts(c.has.state, state)) {
+		c.has.state = state
+		return c.has, nil
 	}
 	infos, err := l.Contracts(at)
 	if err != nil {

@@ -6,34 +6,34 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
-	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
-// bindQuery gives each parameter exactly one value. types has the extended types that the binder has given to parameters.
-func bindQuery(st *sqlite.Stmt, args []any, types map[int]sqltype.Type) error {
-	wrong := fault.New(fault.ArgumentMismatch, "Give one value for each parameter.", "the query has %d parameters, but got %d values", st.ParamCount(), len(args))
-	if len(args) != st.ParamCount() {
-		return wrong
+// bind gives each parameter exactly one value.
+func (s *statement) bind(args []any) error {
+	wrong := func() error {
+		return fault.New(fault.ArgumentMismatch, "Give one value for each parameter.", "the query has %d parameters, but got %d values", s.ParamCount(), len(args))
+	}
+	if len(args) != s.ParamCount() {
+		return wrong()
 	}
 	bound := make([]bool, len(args)+1)
-	numbered := numberedParameters(st)
 	for i, v := range args {
-		at := cmp.Or(numbered[i+1], i+1)
+		at := cmp.Or(s.places[i+1], i+1)
 		if named, ok := v.(ir.Named); ok {
 			v, at = named.Value, 0
 			for _, sigil := range []string{":", "@", "$"} {
-				at = max(at, st.ParamIndex(sigil+named.Name))
+				at = max(at, s.ParamIndex(sigil+named.Name))
 			}
 			if at == 0 {
 				return fault.New(fault.ArgumentMismatch, "", "the query has no parameter :%s", named.Name)
 			}
 		}
 		if bound[at] {
-			return wrong
+			return wrong()
 		}
 		bound[at] = true
-		if err := st.Bind(at, queryArgument(v, types[at])); err != nil {
+		if err := s.Bind(at, queryArgument(v, s.params[at])); err != nil {
 			return queryError("", err)
 		}
 	}

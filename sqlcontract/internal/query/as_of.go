@@ -21,6 +21,9 @@ type Past struct {
 	// State gives the state root of a revision, for the tables that the query reads AS OF this revision. It fails if the
 	// reader may not read the revision.
 	State func(revision string) (objectstore.Hash, error)
+	// Load, unless it is nil, gives the Past that replaces this one. It is called before the working tree is locked, and not at all for a
+	// query that is known to read only the tables of one contract.
+	Load func() Past
 }
 
 // oldTable is a table or view of a contract in a state.
@@ -85,7 +88,7 @@ func (o *opening) tablesAsOf(e States, now func() *Stored, past Past) error {
 		}
 		n := slices.IndexFunc(o.old, func(x oldTable) bool { return x.root == t.root && x.contract == t.contract && x.name == t.name })
 		if n < 0 {
-			n, t.state = len(o.old), e(t.root)
+			n, t.state = len(o.old), e.At(t.root)
 			o.states = append(o.states, t.state)
 			if n == MaxAsOf {
 				return fail(first, fault.New(fault.ContractTooLarge, "Split the query.", "a query can read at most %d tables AS OF other revisions", MaxAsOf))
@@ -132,7 +135,7 @@ func (e States) nameThen(t oldTable, now *Stored) (oldTable, error) {
 		contract, _ = ContractOfTable(present, t.name) // without one, the name is looked up in the other state alone
 	}
 	is, err1 := present.find(contract)
-	was, err2 := e(t.root).find(contract)
+	was, err2 := e.At(t.root).find(contract)
 	if is == nil || was == nil || is.Table(t.name) == nil {
 		return t, cmp.Or(err1, err2)
 	}
@@ -144,7 +147,7 @@ func (e States) nameThen(t oldTable, now *Stored) (oldTable, error) {
 
 // contractOf finds the contract of a table, and fails if there is none.
 func (e States) contractOf(t oldTable) (string, error) {
-	state := e(t.root)
+	state := e.At(t.root)
 	if t.contract == "" {
 		return ContractOfTable(state, t.name)
 	}
@@ -159,15 +162,15 @@ func (e States) contractOf(t oldTable) (string, error) {
 func (o *opening) openOld(e States, t oldTable, name string) error {
 	c, err := t.state.find(t.contract)
 	if err == nil && c.Dialect > 1 {
-		o.typed, err = true, defineTypes(o.conn)
+		o.typed, err = true, o.conn.defineTypes()
 	}
 	if err != nil {
 		return err
 	}
-	if table := c.Table(t.name); table != nil && c.Plain() == nil && !statetable.NewLayout(c.Name, table).HasGenerated() {
+	if table := c.Table(t.name); table != nil && c.Plain() == nil && !statetable.IsCopied(table) {
 		return o.conn.CreateModule(name, oneTable(t))
 	}
-	rows, err := e.Query(o.ctx, e(t.root), Past{}, "SELECT * FROM "+aergosql.Name(t.contract)+"."+aergosql.Name(t.name))
+	rows, err := e.Query(o.ctx, e.At(t.root), Past{}, "SELECT * FROM "+aergosql.Name(t.contract)+"."+aergosql.Name(t.name))
 	if err != nil {
 		return err
 	}

@@ -1,8 +1,6 @@
 package query
 
 import (
-	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -12,12 +10,9 @@ import (
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/sequence"
 )
 
 // querySchema shows the state of a query to the binder.
@@ -43,6 +38,7 @@ func (s *querySchema) Table(schema, name, revision string) *sqltype.Table {
 		return s.relation(s.old[n].state, schema, name, revision)
 	}
 	if schema == "" {
+		s.unqualified = append(s.unqualified, name)
 		var err error
 		if schema, err = ContractOfTable(s.on, name); err != nil {
 			return nil // preparing the query says why
@@ -79,11 +75,7 @@ func (s *querySchema) Routine(_, name string) *sqltype.Routine {
 func (o *opening) bind(functions []TableFunction, args []any) error {
 	schema := &querySchema{opening: o, functions: functions}
 	o.bound, o.refusal = sqltype.Bind(o.sql, sqltype.Env{Schema: schema, Param: func(written string, number int) sqltype.Type {
-		v := argumentFor(args, written, number)
-		if t := ir.ParameterType(v); t != sqltype.Decimal || !isJSONNumber(v) {
-			return t
-		}
-		return sqltype.Real // as a number in the text is
+		return argumentType(argumentFor(args, written, number))
 	}})
 	if schema.err != nil {
 		return schema.err
@@ -91,30 +83,20 @@ func (o *opening) bind(functions []TableFunction, args []any) error {
 	if !o.bound.Extended {
 		return nil
 	}
-	now, err := ir.Timestamp(sqltype.Now(o.ctx))
-	ctx := o.ctx
-	host := pgvalue.Host{Session: func() context.Context { return ctx }, Work: func(int) error { return ctx.Err() }}
-	return errors.Join(err, defineTypes(o.conn), host.Register(o.conn), compiler.DefineGenerators(o.conn, compiler.Generators{
-		Now: func() (any, error) { return now, nil },
-		UUID: func(string) (any, error) {
-			var random [16]byte
-			_, err := rand.Read(random[:])
-			return sequence.FormatUUID(random), err
-		},
-	}))
+	return o.conn.defineHost()
 }
 
-// defineTypes gives a connection the functions and collations of dialect 2, unless it has them.
-func defineTypes(conn *sqlite.Conn) error {
-	if st, _, err := conn.Prepare("SELECT aergo_unquote(NULL)"); err == nil {
-		return st.Finalize()
+// argumentType returns the type that the binder assumes for an argument.
+func argumentType(v any) sqltype.Type {
+	if t := ir.ParameterType(v); t != sqltype.Decimal || !isJSONNumber(v) {
+		return t
 	}
-	return compiler.DefineTypes(conn)
+	return sqltype.Real // as a number in the text is
 }
 
 func isJSONNumber(v any) bool { _, is := v.(json.Number); return is }
 
-// argumentFor returns the argument of a parameter, as bindQuery will choose it, or nil.
+// argumentFor returns the argument of a parameter, as statement.bind will choose it, or nil.
 func argumentFor(args []any, written string, number int) any {
 	if n, err := strconv.Atoi(written[1:]); err == nil {
 		number = n

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -33,72 +34,75 @@ const maxAttached = 10
 // Open opens a query. with calls its argument with the queried state, and may lock that state. So the tables AS OF other
 // revisions are opened first, because their states may have to be computed again.
 func (e States) Open(ctx context.Context, now func() *Stored, past Past, sql string, args []any, with func(open func(Source) error) error) (*Rows, error) {
-	o := &opening{Rows: &Rows{ctx: ctx}, original: sql}
-	err := o.tablesAsOf(e, now, past)
-	if err == nil {
-		err = with(func(on Source) error {
-			o.on, o.states = on, append(o.states, on)
-			return o.open(past.Functions, args)
-		})
+	o, key := &opening{Rows: Rows{ctx: ctx}, original: sql}, keyOf(sql, args)
+	var err error
+	if contract, known := e.Cache.contracts.Get(sql); known {
+		err = with(func(on Source) error { return o.repeat(on, contract, key, args) })
+	}
+	if err == nil && o.prepared == nil {
+		if past.Load != nil {
+			past = past.Load()
+		}
+		if err = o.tablesAsOf(e, now, past); err == nil {
+			err = with(func(on Source) error { return o.open(on, past.Functions, args) })
+		}
+		if err == nil {
+			o.keep(e.Cache, key)
+		}
 	}
 	if err != nil {
+		o.home = nil
 		return nil, errors.Join(err, o.Close())
 	}
-	return o.Rows, nil
+	return &o.Rows, nil
 }
 
-// connect gives the query its connection: one that has read the same contract before, or a new one.
+// connect gives the query its connection: one that has read the first of these contracts before, or a new one.
 func (o *opening) connect(names []string) error {
 	if o.conn != nil {
 		return nil // tablesAsOf has already opened it
 	}
-	head, ok := o.on.(pooled)
 	for _, name := range names {
-		if !ok {
-			break
-		}
-		home, err := head.Readers(name)
+		home, c, err := poolOf(o.on, name)
 		if err != nil {
-			return fmt.Errorf("opening contract %s for a query: %w", name, err)
-		}
-		if home == nil {
+			return err
+		} else if o.home = home; home == nil {
 			continue
 		}
-		o.home = home
-		if o.conn = home.Take(); o.conn != nil {
-			o.attached, o.contracts = []string{name}, []string{name}
-			o.guard()
-			return nil
+		if r := home.take(c); r != nil {
+			o.use(r)
+		} else if err = o.openNew(); err == nil {
+			o.conn.contract = c
 		}
-		break
+		return err
 	}
 	return o.openNew()
 }
 
-func (o *opening) openNew() (err error) {
-	if o.conn, err = sqlite.Open(":memory:", sqlite.Options{NoPreupdate: true, BoundTemporary: true}); err == nil {
-		err = sqlfunc.Add(o.conn)
-	}
+func (o *opening) openNew() error {
+	r, err := newReader()
 	if err != nil {
 		return fmt.Errorf("opening a query: %w", err)
 	}
-	o.guard()
+	o.use(r)
 	return nil
 }
 
-// guard limits the resources of the query, since it may come from an untrusted user.
-func (o *opening) guard() {
-	o.conn.Limit(sqlite.LimitLength, maxQueryValue)
-	o.conn.SetProgress(10_000, func() bool { return o.ctx.Err() != nil })
+// use makes a reader the connection of the query.
+func (o *opening) use(r *reader) {
+	if o.conn, r.query = r, o; r.contract != nil {
+		o.attached, o.contracts = []string{r.contract.Name}, []string{r.contract.Name}
+	}
+	r.Limit(sqlite.LimitLength, maxQueryValue)
 }
 
-func (o *opening) open(functions []TableFunction, args []any) (err error) {
-	r, sql := o.Rows, o.sql
-	defer func() {
-		if err != nil || len(o.attached) > 1 {
-			r.home = nil
-		}
-	}()
+// show makes the virtual tables of the connection read the queried state.
+func (o *opening) show(on Source) { o.conn.tables, o.states = on.tables(), append(o.states, on) }
+
+// open prepares and starts the query.
+func (o *opening) open(on Source, functions []TableFunction, args []any) error {
+	o.on = on
+	sql := o.sql
 	if slices.ContainsFunc(aergosql.Split(sql), func(t aergosql.Token) bool {
 		name := nameOf(sql, t)
 		return t.Kind != aergosql.String && (name == "sqlite_master" || name == "sqlite_schema")
@@ -111,20 +115,29 @@ func (o *opening) open(functions []TableFunction, args []any) (err error) {
 	if err := o.bind(functions, args); err != nil {
 		return err
 	}
-	r.conn.SetAuthorizer(o.allow)
 	if err := o.prepare(); err != nil {
 		return err
 	}
-	// After BEGIN, the first read of a schema takes its snapshot, which the connection keeps until
-	// it is closed.
+	if len(o.attached) > 1 {
+		o.home = nil
+	}
+	return o.start(args)
+}
+
+// start takes the snapshot of the prepared query, and binds its arguments. It limits the memory, since the query may come from an
+// untrusted user.
+func (o *opening) start(args []any) error {
+	r, st := &o.Rows, o.prepared
 	for _, name := range o.attached {
-		if err := r.conn.Exec("SELECT 1 FROM " + aergosql.Name(name) + ".sqlite_schema LIMIT 1"); err != nil {
+		if err := r.conn.pin(name); err != nil {
 			return fmt.Errorf("opening contract %s for a query: %w", name, err)
 		}
 	}
-	r.reads = o.attached
+	r.st, r.reads, r.present = st.Stmt, o.attached, len(o.contracts) > 0
+	r.columns, r.types, r.kinds = slices.Clone(st.columns), slices.Clone(st.types), st.kinds
 	o.guarded = true // virtual tables and views may still prepare statements
-	if err := bindQuery(r.st, args, o.bound.Params); err != nil {
+	o.began = sqltype.Now(o.ctx)
+	if err := st.bind(args); err != nil {
 		return err
 	}
 	longest := maxQueryMemory / max(r.st.Registers(), 1)
@@ -135,13 +148,12 @@ func (o *opening) open(functions []TableFunction, args []any) (err error) {
 		longest = rowset.MaxRow
 	}
 	r.conn.Limit(sqlite.LimitLength, min(longest, maxQueryValue))
-	r.describe(o.bound.Columns)
 	return nil
 }
 
 // opening prepares a query and finds the contracts that it reads.
 type opening struct {
-	*Rows
+	Rows
 	original  string // the query
 	sql       string // the query for SQLite; see tablesAsOf
 	on        Source
@@ -152,6 +164,10 @@ type opening struct {
 	attached  []string      // schemas of the connection
 	contracts []string      // the attached schemas that are deployed contracts
 	guarded   bool          // statements may only read
+
+	unqualified []string // the tables that the binder has looked for in all contracts
+	prepared    *statement
+	began       time.Time // the value of now()
 }
 
 // schemas attaches each name that precedes a dot in the query: schemas of table functions, and contracts.
@@ -160,8 +176,9 @@ func (o *opening) schemas(functions []TableFunction, sql string) error {
 	if err := o.connect(names); err != nil {
 		return err
 	}
-	for _, name := range names { // before on.prepare, because ATTACH does not work inside a transaction
-		ok, err := attachTables(o.ctx, o.conn, functions, name)
+	o.show(o.on)
+	for _, name := range names {
+		ok, err := attachTables(o.ctx, o.conn.Conn, functions, name)
 		if err != nil {
 			return fmt.Errorf("opening the tables of %s for a query: %w", name, err)
 		}
@@ -169,10 +186,7 @@ func (o *opening) schemas(functions []TableFunction, sql string) error {
 			o.attached = append(o.attached, name)
 		}
 	}
-	if err := o.on.Prepare(o.conn); err != nil {
-		return fmt.Errorf("opening a query: %w", err)
-	}
-	called, err := register(o.ctx, o.conn, functions, sql)
+	called, err := register(o.ctx, o.conn.Conn, functions, sql)
 	if err != nil {
 		return err
 	}
@@ -196,11 +210,11 @@ func (o *opening) attach(name string) error {
 	}
 	c, err := o.on.Contract(name)
 	if err == nil && c != nil && c.Dialect > 1 {
-		err = defineTypes(o.conn)
+		err = o.conn.defineTypes()
 	}
 	ok := false
 	if err == nil {
-		ok, err = o.on.Attach(o.conn, name, o.sql)
+		ok, err = o.on.Attach(o.conn.Conn, name, o.sql)
 	}
 	if err != nil {
 		return fmt.Errorf("opening contract %s for a query: %w", name, err)
@@ -214,13 +228,10 @@ func (o *opening) attach(name string) error {
 	return nil
 }
 
-func (o *opening) allow(a sqlite.Action, object, _, schema, _ string) sqlite.Verdict {
-	if a == sqlite.ActionRead && slices.Contains(o.contracts, schema) {
-		o.present = true
-		if o.refusal != nil && !o.typed {
-			c, err := o.on.Contract(schema)
-			o.typed = err != nil || c.Dialect > 1
-		}
+func (o *opening) allow(a sqlite.Action, object, schema string) sqlite.Verdict {
+	if a == sqlite.ActionRead && o.refusal != nil && !o.typed && slices.Contains(o.contracts, schema) {
+		c, err := o.on.Contract(schema)
+		o.typed = err != nil || c.Dialect > 1
 	}
 	if !o.guarded {
 		return sqlite.Allow
@@ -281,7 +292,7 @@ func (o *opening) prepare() error {
 		case !st.ReadOnly() || st.ColumnCount() == 0:
 			return errNotRead()
 		}
-		o.st = st
+		o.prepared = newStatement(st, o.bound, o.unqualified)
 		return nil
 	}
 }
@@ -369,7 +380,7 @@ func missingTable(err error) (string, bool) {
 
 // unnamed gives the contract of a query's first table, if the query leaves the contract out: such a query gets a kept connection, too.
 func (o *opening) unnamed() []string {
-	if _, head := o.on.(pooled); !head || o.conn != nil {
+	if o.conn != nil {
 		return nil
 	}
 	outline, _ := sqltype.OutlineOf(o.sql, nil) // prepare says what is wrong

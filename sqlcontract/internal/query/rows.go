@@ -10,7 +10,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
 
 // Rows is the result of a query, read row by row. It has its own connection and always shows the
@@ -18,8 +17,8 @@ import (
 type Rows struct {
 	states  []Source // that the query reads
 	ctx     context.Context
-	conn    *sqlite.Conn
-	home    *treefile.Readers // pool that gets the connection back; nil: the connection is closed
+	conn    *reader
+	home    *Readers // pool that gets the connection back; nil: the connection is closed
 	st      *sqlite.Stmt
 	columns []string
 	types   []string
@@ -58,22 +57,6 @@ func TypeNames(columns []sqltype.Column, n int) []string {
 		return make([]string, n)
 	}
 	return slicesx.Map(columns, ir.TypeName)
-}
-
-// describe reads the names and types of the prepared query's columns.
-func (r *Rows) describe(columns []sqltype.Column) {
-	r.columns = r.st.ColumnNames()
-	r.types = TypeNames(columns, len(r.columns))
-	for i, typ := range r.types {
-		if typ == "" {
-			r.types[i] = r.st.ColumnDecltype(i)
-			continue
-		}
-		if r.kinds == nil {
-			r.kinds = make([]sqlvalue.Kind, len(r.types))
-		}
-		r.kinds[i] = columns[i].Type.Kind()
-	}
 }
 
 // Changed gives the number of rows that a statement in a transaction has matched, see Receipt.RowsAffected.
@@ -119,7 +102,6 @@ func (r *Rows) Next() bool {
 		return false
 	}
 	if !row {
-		r.st.Finalize()
 		r.st = nil
 	}
 	return row
@@ -153,18 +135,15 @@ func (r *Rows) Close() error {
 		r.stream = nil
 		return stream.Close()
 	}
-	st, conn := r.st, r.conn
+	conn := r.conn
 	r.st, r.held, r.conn = nil, nil, nil
 	if conn == nil {
 		return nil
 	}
-	if r.home == nil {
+	if r.home == nil || conn.release() != nil {
 		return conn.Close()
 	}
-	if st != nil {
-		st.Finalize()
-	}
-	return r.home.Put(conn)
+	return r.home.put(conn)
 }
 
 // SawErased tells whether the query has so far read a row whose values were erased. Such a row has its key, "(erased)" for its texts,

@@ -13,14 +13,14 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
 
 // Source is a state for queries: the files of a branch's head, or the state map.
 type Source interface {
 	SawErased() bool
-	// Prepare prepares the connection.
-	Prepare(conn *sqlite.Conn) error
+	tables() statetable.Reader
+	// Readers gives the pool of connections for the queries of a contract, or nil if such connections cannot be used again.
+	Readers(c *ir.Contract) (*Readers, error)
 	// Attach attaches a contract as a schema for a query. It gives false if there is no such contract.
 	Attach(conn *sqlite.Conn, name, query string) (bool, error)
 	// Contracts lists all names, system contracts too.
@@ -65,26 +65,45 @@ func ContractOfTable(on Source, table string) (string, error) {
 	return "", fault.New(fault.NoSuchEntry, fmt.Sprintf("Write %s.%s, for instance.", found[0], table), "table %s is in several contracts: %s", table, strings.Join(found, ", "))
 }
 
-// pooled is a Source that keeps connections.
-type pooled interface {
-	// Readers gives the connections that are kept for queries of a contract, or nil if there is no such contract.
-	Readers(name string) (*treefile.Readers, error)
+// poolOf returns the pool for the queries of a contract, or nil.
+func poolOf(on Source, name string) (pool *Readers, c *ir.Contract, err error) {
+	if c, err = on.Contract(name); err == nil && c != nil && !ir.IsSystem(name) {
+		pool, err = on.Readers(c)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("opening contract %s for a query: %w", name, err)
+	}
+	return pool, c, nil
 }
 
 // Stored is the Source for a state that has no working tree.
 type Stored struct {
 	*statetable.Reader
-	names func() ([]string, error)
-	find  func(name string) (*ir.Contract, error)
+	readers *Readers
+	names   func() ([]string, error)
+	find    func(name string) (*ir.Contract, error)
 }
 
-// NewStored returns the source for a state map. names and find are as Source.Contracts and Source.Contract.
-func NewStored(state *prolly.Map, names func() ([]string, error), find func(name string) (*ir.Contract, error)) *Stored {
-	return &Stored{statetable.NewReader(state, find), names, find}
+// Stored returns the source for a state map. names and find are as Source.Contracts and Source.Contract.
+func (c *Cache) Stored(state *prolly.Map, names func() ([]string, error), find func(name string) (*ir.Contract, error)) *Stored {
+	return &Stored{statetable.NewReader(state, find), &c.readers, names, find}
 }
 
-// States returns the state with a root.
-type States func(root objectstore.Hash) *Stored
+// States runs queries on the states of an engine.
+type States struct {
+	At    func(root objectstore.Hash) *Stored
+	Cache *Cache
+}
+
+func (p *Stored) tables() statetable.Reader { return *p.Reader }
+
+// Readers implements Source. A connection can show another state unless it has copies of rows.
+func (p *Stored) Readers(c *ir.Contract) (*Readers, error) {
+	if c.Plain() != nil || slices.ContainsFunc(c.Tables, statetable.IsCopied) {
+		return nil, nil
+	}
+	return p.readers, nil
+}
 
 // Attach implements Source. A plain database needs SQLite's own tables, so the query gets a copy of those that it names.
 func (p *Stored) Attach(conn *sqlite.Conn, name, query string) (bool, error) {

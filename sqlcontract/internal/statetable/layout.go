@@ -168,11 +168,6 @@ func RowKey(key []byte) (contract, table string, primary []any, err error) {
 	return contract, table, k[2:], nil
 }
 
-// HasGenerated reports whether the table has a generated column.
-func (l *Layout) HasGenerated() bool {
-	return slices.ContainsFunc(l.Columns, func(c ir.Column) bool { return c.Generated })
-}
-
 // erasedValue returns the value that a query shows for an erased row.
 func (l *Layout) erasedValue() ([]byte, error) {
 	return l.AppendRow(nil, slicesx.Map(l.Values, func(i int) any {

@@ -3,6 +3,7 @@ package statetable
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
@@ -23,19 +24,19 @@ type Reader struct {
 	state *prolly.Map
 	find  func(name string) (*ir.Contract, error)
 
-	sawErased bool
+	sawErased *bool // shared by the copies of a Reader
 }
 
 // SawErased tells whether an erased row was read. Its texts are ErasedText, and its other values NULL. A table with generated columns
 // leaves the row out.
-func (r *Reader) SawErased() bool { return r.sawErased }
+func (r *Reader) SawErased() bool { return *r.sawErased }
 
 // ErasedText stands for the texts of an erased row.
 const ErasedText = "(erased)"
 
 // NewReader returns a reader of a state. find returns the contract that is deployed under a name, or nil.
 func NewReader(state *prolly.Map, find func(name string) (*ir.Contract, error)) *Reader {
-	return &Reader{state: state, find: find}
+	return &Reader{state: state, find: find, sawErased: new(bool)}
 }
 
 // stateModule is the name of the virtual tables' module.
@@ -56,9 +57,8 @@ func (r *Reader) Attach(conn *sqlite.Conn, name string) (bool, error) {
 		return false, err
 	}
 	for _, t := range c.Tables {
-		l := NewLayout(name, t)
-		if l.HasGenerated() {
-			err = r.copyTable(conn, c, l)
+		if IsCopied(t) {
+			err = r.copyTable(conn, c, NewLayout(name, t))
 		} else {
 			err = conn.Exec(fmt.Sprintf("CREATE VIRTUAL TABLE %s.%s USING %s(%s, %s)", aergosql.Name(name), aergosql.Name(t.Name), stateModule, name, t.Name))
 		}
@@ -74,6 +74,11 @@ func (r *Reader) Attach(conn *sqlite.Conn, name string) (bool, error) {
 		}
 	}
 	return true, nil
+}
+
+// IsCopied reports whether a Reader copies the rows of a table.
+func IsCopied(t *ir.Table) bool {
+	return slices.ContainsFunc(t.Columns, func(c ir.Column) bool { return c.Generated })
 }
 
 func (r *Reader) copyTable(conn *sqlite.Conn, c *ir.Contract, l *Layout) error {
@@ -94,7 +99,7 @@ func (r *Reader) copyTable(conn *sqlite.Conn, c *ir.Contract, l *Layout) error {
 	for ; ok; ok, err = rows.Next() {
 		value, err := rows.Value()
 		if errors.Is(err, prolly.ErrErased) {
-			r.sawErased = true
+			*r.sawErased = true
 			continue
 		} else if err == nil {
 			err = l.InsertRow(st, rows.Key(), value)
@@ -145,6 +150,6 @@ func (r *Reader) AttachPlain(conn *sqlite.Conn, s *plaindb.Schema, query string)
 	if err != nil {
 		return err
 	}
-	r.sawErased = r.sawErased || erased
+	*r.sawErased = *r.sawErased || erased
 	return errors.Join(conn.AttachCopy(s.Name, excerpt), excerpt.Close())
 }

@@ -144,7 +144,7 @@ func (c *cursor) Column(r *sqlite.Result, i int) error {
 	if c.cells == nil {
 		value, err := c.c.Value()
 		if errors.Is(err, prolly.ErrErased) {
-			c.t.reader.sawErased = true
+			*c.t.reader.sawErased = true
 			value, err = c.t.erasedValue()
 		}
 		if err != nil {

@@ -1,4 +1,4 @@
-// Package treefile looks after the SQLite files of a working tree: their checksums, and the connections that read them.
+// Package treefile looks after the SQLite files of a working tree and their checksums.
 package treefile
 
 import (
