@@ -27,26 +27,34 @@ var (
 
 // watch ends the running statement. Each has a context of its own, so that the open rows of others stay readable.
 type watch struct {
+	session context.Context // has the values of all statements, and never ends
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
-	silence *time.Timer
+	silence *time.Timer   // runs only during a statement
 	unlink  []func() bool // see Client.Use
 
 	mu        sync.Mutex              // guards interrupt
 	interrupt context.CancelCauseFunc // nil between statements
 }
 
-// Watch runs fn within the time limits. Interrupt and the end of ctx cancel it. Rows that fn opens can be read later.
+// Watch runs fn within the time limits. Interrupt and the end of ctx, which is the same in each call, cancel it. Rows that fn opens can be read later.
 func (c *Client) Watch(ctx context.Context, fn func() error) error {
 	w := &c.watch
-	own, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
-	w.ctx, w.cancel = txlock.WithTimeout(txlock.WithYield(own, c.yield), c.Timeouts.Lock), cancel
-	w.silence = time.AfterFunc(MaxSilence, func() { cancel(errSlow) })
-	w.unlink = append(w.unlink[:0], w.silence.Stop, context.AfterFunc(ctx, func() { cancel(ctx.Err()) }))
+	if w.session == nil {
+		w.session = txlock.WithYield(context.WithoutCancel(ctx), c.yield)
+		w.silence = time.AfterFunc(MaxSilence, func() { w.end(errSlow) })
+		context.AfterFunc(ctx, func() { w.end(ctx.Err()) })
+	}
+	own, cancel := context.WithCancelCause(w.session)
+	w.ctx, w.cancel, w.unlink = txlock.WithTimeout(own, c.Timeouts.Lock), cancel, w.unlink[:0]
+	c.Progress()
+	defer w.silence.Stop()
 	if c.Timeouts.Statement > 0 {
 		w.unlink = append(w.unlink, time.AfterFunc(c.Timeouts.Statement, func() { cancel(errTimeout) }).Stop)
 	}
-	w.onInterrupt(cancel)
+	if w.onInterrupt(cancel); ctx.Err() != nil {
+		cancel(ctx.Err())
+	}
 	err := fn()
 	w.onInterrupt(nil)
 	for _, stop := range w.unlink {
@@ -67,11 +75,13 @@ func (w *watch) onInterrupt(cancel context.CancelCauseFunc) {
 func (c *Client) yield(ctx context.Context) (resume func()) { return c.Gate.Slot.Yield(ctx) }
 
 // Interrupt ends the running statement, if there is one.
-func (c *Client) Interrupt() {
-	c.watch.mu.Lock()
-	defer c.watch.mu.Unlock()
-	if c.watch.interrupt != nil {
-		c.watch.interrupt(errCancelled)
+func (c *Client) Interrupt() { c.watch.end(errCancelled) }
+
+func (w *watch) end(cause error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.interrupt != nil {
+		w.interrupt(cause)
 	}
 }
 

@@ -20,6 +20,9 @@ type query struct {
 	pgsql.Parsed
 	params []uint32 // the OIDs of its parameters, or 0 for each
 
+	shape    pgsql.Shape // zero unless it is a whole script, and the session has had one like it
+	unparsed bool        // its Node tells only the verb
+
 	translated *pgsql.Statement
 	classified sqlsession.Statement
 	columns    []pgclient.Column
@@ -49,6 +52,15 @@ func (s *session) translate(q *query) error {
 	if q.validFor == now {
 		return nil
 	}
+	if filled, err := s.fill(q, now); filled || err != nil {
+		return err
+	} else if q.unparsed {
+		list, err := pgsql.Parse(q.Text)
+		if err != nil {
+			return err
+		}
+		q.Parsed, q.unparsed = list[0], false
+	}
 	declared, err1 := s.declaredTypes(q.params)
 	p, err2 := s.qualified(n, q.Parsed)
 	if err := cmp.Or(err1, err2); err != nil {
@@ -67,6 +79,7 @@ func (s *session) translate(q *query) error {
 	}
 	if !s.running.readsPast { // the name of a revision can come to mean other tables
 		q.validFor = now
+		s.remember(q, func() *pgsql.Template { return pgsql.NewTemplate(s, p, declared, q.shape, t) })
 	}
 	return nil
 }

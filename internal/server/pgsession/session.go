@@ -45,6 +45,7 @@ type session struct {
 	settings pgsetting.Settings
 	derived  derived
 	names    *namespace // see namespace
+	recent   recent
 	running  running
 	batch    batch
 }
@@ -118,8 +119,7 @@ func (s *session) Split(script string) ([]pgclient.Statement, error) {
 		return nil, pgclient.NewError("54000", fmt.Sprintf("a message can have at most %d words and signs of SQL", maxTokens), "Pass long values as parameters, and many rows with COPY.")
 	}
 	s.forget()
-	parsed, err := pgsql.Parse(script)
-	list := slicesx.Map(parsed, func(p pgsql.Parsed) pgclient.Statement { return s.statementOf(p) })
+	list, err := s.parse(script)
 	if s.hasPlain() {
 		return s.withPlain(script, list, err)
 	}

@@ -57,12 +57,14 @@ func (s *session) begin(modes []pgclient.Setting) error {
 // end runs COMMIT or ROLLBACK. With chain, a transaction with the same modes follows.
 func (s *session) end(tag string, kind sqlsession.Kind, chain bool) (*pgclient.Result, error) {
 	c := s.client
-	if chain && (!c.SQL.InTransaction() || c.SQL.InImplicitTransaction()) {
+	if !chain {
+		return c.Control(c.Context(), tag, sqlsession.Statement{Kind: kind})
+	} else if !c.SQL.InTransaction() || c.SQL.InImplicitTransaction() {
 		return nil, errNoBlock(tag + " AND CHAIN")
 	}
 	modes := s.values(pgsetting.Isolation, pgsetting.ReadOnly, pgsetting.Deferrable)
-	a, err := c.Control(c.Context(), tag, sqlsession.Statement{Kind: kind})
-	if err == nil && chain {
+	a, err := s.end(tag, kind, false)
+	if err == nil {
 		err = s.begin(modes)
 	}
 	return a, err

@@ -35,6 +35,8 @@ func (t *translator) settle(e *expr, to *pgvalue.Type) *expr {
 		}
 		t.Params[e.param-1] = to
 		return t.parameter(e.param)
+	case e.hole != nil:
+		return t.convertHole(e.hole, to.Plain(), false)
 	case e.cell == nil:
 		return constant(nil, to.Plain())
 	}
@@ -52,6 +54,10 @@ func (t *translator) convert(e *expr, to pgvalue.Sized, explicit bool) *expr {
 	switch {
 	case e.Is(to.Type) && (!to.Limited || e.Sized == to):
 		return e
+	case e.hole != nil:
+		return t.convertHole(e.hole, to, explicit)
+	case e.constant && e.cell != nil && e.Type == pgvalue.Int4 && to.Type == pgvalue.Int8: // the most frequent conversion needs no function
+		return &expr{Sized: to, sql: e.sql, constant: true, cell: e.cell}
 	case (cmp.Or(e.Elem, e.Type).IsAlias() || zoned) && to.Category == pgvalue.Strings:
 		return t.convert(t.inSession(pgvalue.Text, e, func(v any) (any, error) { return Output(t.catalog, e.Sized, v) }), to, explicit)
 	case (cmp.Or(to.Elem, to.Type).IsAlias() || zoned) && e.Category == pgvalue.Strings:
@@ -125,7 +131,7 @@ func (t *translator) assign(e *expr, c *Column) *expr {
 	switch {
 	case !converts(scalar(e).Type, to.Type, sqlvalue.Assignment):
 		panic(errorf("42804", "column %q is of type %s but expression is of type %s", c.Name, to.SQL, e.SQL))
-	case t.stored != "" || e.constant:
+	case t.stored != "" || e.constant || e.hole != nil:
 	case to.Type == pgvalue.Int8 && strings.HasPrefix(e.sql, "pg_int8(") && len(e.args) == 2: // the column refuses an overflow, also in dialect 1
 		return t.node(to, strings.TrimPrefix(e.sql, "pg_int8"), e.args...)
 	case to.Stored().Limited && to.Type != pgvalue.Bpchar: // the column applies the modifier

@@ -3,6 +3,8 @@
 //
 //	text -> Parse -> syntax tree -> Translate -> SQL of dialect 2, with the types of its parameters and columns
 //
+// A [Template] skips both steps for a statement that differs from an earlier one only in its values.
+//
 // # Invariants
 //
 //   - A translation gives PostgreSQL's result. What has none fails with SQLSTATE 0A000, and what PostgreSQL refuses fails with its SQLSTATE.

@@ -23,9 +23,10 @@ type expr struct {
 	args []*expr // of a row: its values; of a subquery: the columns that it names
 
 	constant bool
-	cell     any  // of a constant; a quoted literal has the type Unknown until its context gives it one
-	param    int  // its number, if it is a parameter
-	volatile bool // each evaluation gives another value, or has an effect
+	cell     any   // of a constant; a quoted literal has the type Unknown until its context gives it one
+	param    int   // its number, if it is a parameter
+	volatile bool  // each evaluation gives another value, or has an effect
+	hole     *hole // if it is a literal of a Template, which is not constant
 
 	aggregate bool     // it is the call of one
 	names     []string // of the values of a row
@@ -119,6 +120,9 @@ func (t *translator) expr(node *ast.Node, in *scope) *expr {
 	defer t.enter()()
 	switch n := node.Node.(type) {
 	case *ast.Node_AConst:
+		if i, open := t.open[n.AConst]; open {
+			return t.newHole(i, literal(n.AConst).Sized, nil)
+		}
 		return literal(n.AConst)
 	case *ast.Node_ParamRef:
 		return t.parameter(int(n.ParamRef.Number))
@@ -188,16 +192,20 @@ func literal(c *ast.A_Const) *expr {
 	case *ast.A_Const_Ival:
 		return integer(int64(v.Ival.Ival))
 	case *ast.A_Const_Fval:
-		if n, err := strconv.ParseInt(v.Fval.Fval, 10, 64); err == nil {
-			return integer(n)
-		}
-		return constant(must(pgvalue.Numeric.Plain().Input(v.Fval.Fval, "")), pgvalue.Numeric.Plain())
+		return numeral(v.Fval.Fval)
 	case *ast.A_Const_Boolval:
 		return constant(v.Boolval.Boolval, pgvalue.Bool.Plain())
 	case *ast.A_Const_Sval:
 		return constant(v.Sval.Sval, pgvalue.Unknown.Plain())
 	}
 	panic(unsupported("the type bit"))
+}
+
+func numeral(digits string) *expr {
+	if n, err := strconv.ParseInt(digits, 10, 64); err == nil {
+		return integer(n)
+	}
+	return constant(must(pgvalue.Numeric.Plain().Input(digits, "")), pgvalue.Numeric.Plain())
 }
 
 func (t *translator) parameter(n int) *expr {

@@ -30,6 +30,7 @@ type Statement struct {
 	Distinct int
 
 	args     []int         // for ?1, ?2, …: the index in Params
+	literals []any         // the further arguments, see Template.UseArguments
 	required map[int]error // by index in Params: the error for NULL
 	calls    []sessionCall
 }
@@ -45,13 +46,13 @@ type sessionCall struct {
 
 // Bind returns the context and the arguments with which SQL runs. cells are the values of Params.
 func (s *Statement) Bind(ctx context.Context, cells []any) (context.Context, []any, error) {
-	args := make([]any, len(s.args))
+	args := make([]any, len(s.args), len(s.args)+len(s.literals))
 	for i, at := range s.args {
 		if args[i] = argument(cells[at]); args[i] == nil && s.required[at] != nil {
 			return nil, nil, s.required[at]
 		}
 	}
-	return pgvalue.WithSession(ctx, s.call), args, nil
+	return pgvalue.WithSession(ctx, s.call), append(args, s.literals...), nil
 }
 
 // argument returns a cell in a form that every dialect takes. The statement casts it.
@@ -81,6 +82,9 @@ type translator struct {
 	catalog   Catalog
 	revisions map[int32]string
 	stored    string // the place of an expression that a contract stores, or ""
+
+	open  map[*ast.A_Const]int // see openLiterals; nil unless it makes a Template
+	holes []*hole
 
 	aliases    map[string]int          // how often each name of a table was given out
 	refs       []*expr                 // the columns that were named so far
@@ -157,21 +161,23 @@ func (p Parsed) HasData() bool {
 
 // Translate translates a SELECT, INSERT, UPDATE, DELETE or CALL. declared has the types that the client has chosen for parameters, or nil for each.
 func Translate(c Catalog, p Parsed, declared []*pgvalue.Type) (s *Statement, err error) {
-	err = run(c, func(t *translator) {
-		t.Params, t.revisions = slices.Clone(declared), p.revisions
-		t.numberArguments(t.statement(p.Node))
-		if t.pasts < len(t.revisions) {
-			check(errMisplacedAsOf)
-		}
-		if i := slices.Index(t.Params, nil); i >= 0 {
-			panic(errorf("42P18", "could not determine data type of parameter $%d", i+1))
-		}
-		refuseIf(t.ledger && slices.ContainsFunc(t.Reads, func(r *Relation) bool { return r.Local }), "a statement on both system catalogs and tables")
-		check(t.folding)
-		t.Local, t.Effects = !t.ledger, t.effects > 0
-		s = new(t.Statement)
-	})
+	err = run(c, func(t *translator) { s = t.translate(p, declared) })
 	return s, err
+}
+
+func (t *translator) translate(p Parsed, declared []*pgvalue.Type) *Statement {
+	t.Params, t.revisions = slices.Clone(declared), p.revisions
+	t.numberArguments(t.statement(p.Node))
+	if t.pasts < len(t.revisions) {
+		check(errMisplacedAsOf)
+	}
+	if i := slices.Index(t.Params, nil); i >= 0 {
+		panic(errorf("42P18", "could not determine data type of parameter $%d", i+1))
+	}
+	refuseIf(t.ledger && slices.ContainsFunc(t.Reads, func(r *Relation) bool { return r.Local }), "a statement on both system catalogs and tables")
+	check(t.folding)
+	t.Local, t.Effects = !t.ledger, t.effects > 0
+	return new(t.Statement)
 }
 
 func (t *translator) statement(n *ast.Node) string {

@@ -51,11 +51,11 @@ func succeeds[T any](v T, err error) T {
 }
 
 // applicationPort serves a new ledger to an application that has the schema public, and returns its URL.
-func applicationPort(t *testing.T) (*repo.Repository, string) {
+func applicationPort(t testing.TB) (*repo.Repository, string) {
 	return applicationPortOf(t, succeeds(keys.New(nil)))
 }
 
-func applicationPortOf(t *testing.T, key crypto.Signer) (*repo.Repository, string) {
+func applicationPortOf(t testing.TB, key crypto.Signer) (*repo.Repository, string) {
 	r, listener := succeeds(repo.Init(t.TempDir(), key, repo.Options{})), succeeds(net.Listen("tcp", "localhost:0"))
 	user := pgwire.User{Login: succeeds(token.NewLogin("secret")), Key: key, May: token.Token{Calls: []string{token.All}}.May, Schema: "public"}
 	server := pgwire.New(pgwire.Options{

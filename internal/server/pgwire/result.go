@@ -1,7 +1,7 @@
 package pgwire
 
 import (
-	"fmt"
+	"strconv"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
@@ -47,7 +47,7 @@ func (c *session) sendRows(p *portal, most int) (end pgproto3.BackendMessage, er
 
 func (p *portal) complete() *pgproto3.CommandComplete {
 	if p.Count {
-		return &pgproto3.CommandComplete{CommandTag: fmt.Append(nil, p.Tag, " ", p.sent)}
+		return &pgproto3.CommandComplete{CommandTag: []byte(p.Tag + " " + strconv.Itoa(p.sent))}
 	}
 	return &pgproto3.CommandComplete{CommandTag: []byte(p.Tag)}
 }

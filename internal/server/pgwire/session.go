@@ -23,6 +23,7 @@ type session struct {
 	server   *Server
 	findUser func(name string) (User, bool, error) // of the server, or of its ledger on a host
 	conn     net.Conn
+	address  string // of the client, as the gateway counts its slots
 	out      *bufio.Writer
 	key      [4]byte // with it, another connection can cancel a query
 
@@ -32,7 +33,7 @@ type session struct {
 }
 
 func (s *Server) newSession(conn net.Conn) *session {
-	c := &session{server: s, findUser: s.User, portals: map[string]*portal{}}
+	c := &session{server: s, findUser: s.User, address: fairshare.Client(conn.RemoteAddr().String()), portals: map[string]*portal{}}
 	c.Peer, c.Log, c.LedgerName = c, s.Log, s.Name
 	c.attach(conn)
 	return c
@@ -41,7 +42,7 @@ func (s *Server) newSession(conn net.Conn) *session {
 // work runs fn within the limits of a statement, when the client's address has a free slot.
 func (c *session) work(ctx context.Context, fn func() error) error {
 	return c.Watch(ctx, func() (err error) {
-		if c.Gate.Slot, err = c.server.Gateway.Acquire(c.Context(), fairshare.Client(c.conn.RemoteAddr().String())); err != nil {
+		if c.Gate.Slot, err = c.server.Gateway.Acquire(c.Context(), c.address); err != nil {
 			return err
 		}
 		defer c.Gate.Slot.Release()
@@ -240,17 +241,22 @@ func (c *session) endBatch(ctx context.Context) error {
 // in PostgreSQL.
 func (c *session) simple(ctx context.Context, script string) error {
 	var list []pgclient.Statement
-	err := c.work(ctx, func() (err error) {
-		list, err = c.Dialect.Split(script)
-		return err
-	})
-	if err == nil && len(list) == 0 {
-		c.Send(&pgproto3.EmptyQueryResponse{})
-		return c.endBatch(ctx)
+	next := func() error {
+		st := list[0]
+		list, c.More = list[1:], len(list) > 1
+		return c.runSimple(st)
 	}
-	for i := 0; i < len(list) && err == nil; i++ {
-		c.More = i+1 < len(list)
-		err = c.work(ctx, func() error { return c.runSimple(list[i]) })
+	err := c.work(ctx, func() (err error) {
+		if list, err = c.Dialect.Split(script); err != nil {
+			return err
+		} else if len(list) > 0 {
+			return next()
+		}
+		c.Send(&pgproto3.EmptyQueryResponse{})
+		return c.EndBatch()
+	})
+	for err == nil && len(list) > 0 {
+		err = c.work(ctx, next)
 	}
 	return err
 }
