@@ -146,6 +146,20 @@ func ChangedAnywhere(db *objectstore.DB, key []byte) (blocks []objectstore.Hash,
 	return blocks, err
 }
 
+// ChangedKeys returns the state keys with a prefix that any block has changed.
+func ChangedKeys(db *objectstore.DB, prefix []byte) (keys [][]byte, err error) {
+	err = db.ScanIndex(append([]byte(changedRow), prefix...), func(entry, _ []byte) error {
+		end := len(entry) - numberSize - idSize
+		if end <= len(changedRow)+len(prefix) {
+			return fmt.Errorf("the index of changed rows is damaged: key %x", entry)
+		}
+		keys = append(keys, bytes.Clone(entry[len(changedRow):end]))
+		return nil
+	})
+	slices.SortFunc(keys, bytes.Compare)
+	return slices.CompactFunc(keys, bytes.Equal), err
+}
+
 // maxAlike is how many objects may have ids that begin with the same idSize bytes.
 const maxAlike = 8
 

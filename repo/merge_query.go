@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -40,6 +41,9 @@ func (r *Repository) conflictsFunction(ctx context.Context, into, sql string) sq
 
 // namesConflicts tells whether a query has the word conflicts before a parenthesis.
 func namesConflicts(sql string) bool {
+	if !strings.Contains(strings.ToLower(sql), "conflicts") {
+		return false
+	}
 	tokens := aergosql.Split(sql)
 	for i := 1; i < len(tokens); i++ {
 		if sql[tokens[i].Start:tokens[i].End] == "(" && aergosql.NameOf(sql[tokens[i-1].Start:tokens[i-1].End]) == "conflicts" {

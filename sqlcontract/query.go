@@ -35,7 +35,7 @@ func (t *Tree) query(ctx context.Context, root objectstore.Hash, now func() *que
 			return err
 		}
 		if t.dir == "" {
-			return open(t.engine.pastState(t.state))
+			return open(t.engine.queried(t.state))
 		}
 		return open(&headState{t.engine.pastState(t.state), t})
 	})

@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
@@ -9,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // pastState returns a state map as the source of a query.
@@ -19,8 +21,42 @@ func (e *Engine) pastState(state *prolly.Map) *query.Stored {
 	})
 }
 
+// RowIndex finds single rows of a state without its map. If the store of an engine has a method RowIndex(root) that returns one, queries use it.
+// No hash covers it, so execution and verification never do.
+type RowIndex = statetable.Index
+
+type indexingStore interface {
+	RowIndex(root objectstore.Hash) RowIndex
+}
+
+// queried is pastState for a state whose map may have to be computed. A query that reads rows by their keys avoids that.
+func (e *Engine) queried(state *prolly.Map) *query.Stored {
+	var index RowIndex
+	if e.indexes != nil {
+		index = e.indexes.RowIndex(state.Root())
+	}
+	if index == nil {
+		return e.pastState(state)
+	}
+	rows := statetable.NewIndexed(state, index)
+	s := e.queries.Stored(state, func() ([]string, error) {
+		names, err := rows.Names(systemContract, "current")
+		return append(SystemContracts(), names...), err
+	}, func(name string) (*Contract, error) {
+		d, err := e.find(rows.Get, name, "")
+		return cmp.Or(d, &deployed{}).contract, err
+	})
+	s.Indexed = rows
+	return s
+}
+
+// QueriedContracts returns the deployed contracts that a query sees in a state, by name.
+func (e *Engine) QueriedContracts(root objectstore.Hash) ([]*Contract, error) {
+	return e.states().At(root).Deployed()
+}
+
 func (e *Engine) states() query.States {
-	return query.States{Cache: e.queries, At: func(root objectstore.Hash) *query.Stored { return e.pastState(prolly.Load(e.nodes, root)) }}
+	return query.States{Cache: e.queries, At: func(root objectstore.Hash) *query.Stored { return e.queried(prolly.Load(e.nodes, root)) }}
 }
 
 func namesOf(state *prolly.Map) ([]string, error) {

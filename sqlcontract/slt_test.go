@@ -210,7 +210,9 @@ func (r *sltRun) temporary(sql string) bool {
 
 // ask runs a SELECT as aergo query does.
 func (r *sltRun) ask(sql string) (names []string, list [][]any, err error) {
-	rows, err := query.States(nil).Open(r.t.Context(), nil, Past{}, sql, nil, func(open func(query.Source) error) error { return open((*sltState)(r)) })
+	states := query.States{Cache: query.NewCache()}
+	on := &sltState{states.Cache.Stored(prolly.Empty(nil), nil, nil), r}
+	rows, err := states.Open(r.t.Context(), nil, Past{}, sql, nil, func(open func(query.Source) error) error { return open(on) })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -266,15 +268,16 @@ func (r *sltRun) statement(rec sltRecord) {
 }
 
 // sltState shows the plain database to queries as the contract "plain".
-type sltState sltRun
-
-func (s *sltState) Prepare(*sqlite.Conn) error { return nil }
+type sltState struct {
+	*query.Stored
+	run *sltRun
+}
 
 func (s *sltState) Attach(conn *sqlite.Conn, name, _ string) (bool, error) {
 	if name != "plain" {
 		return false, nil // an alias or a table
 	}
-	return true, conn.Exec("ATTACH " + quoteText(s.path) + " AS plain")
+	return true, conn.Exec("ATTACH " + quoteText(s.run.path) + " AS plain")
 }
 
 func (s *sltState) Contract(string) (*Contract, error) { return nil, nil }
@@ -282,7 +285,7 @@ func (s *sltState) Contract(string) (*Contract, error) { return nil, nil }
 func (s *sltState) Contracts() ([]string, error) { return []string{"plain"}, nil }
 
 func (s *sltState) HasRelation(name, table string) (bool, error) {
-	return len((*sltRun)(s).rows("SELECT 1 FROM sqlite_schema WHERE lower(name) = "+quoteText(table))) > 0, nil
+	return len(s.run.rows("SELECT 1 FROM sqlite_schema WHERE lower(name) = "+quoteText(table))) > 0, nil
 }
 
 // stateOf lists a table of the contract in the state map as the plain database
@@ -302,5 +305,3 @@ func (b *sltBatch) stateOf(c *Contract, table string) (list [][]any) {
 	}
 	return list
 }
-
-func (*sltState) SawErased() bool { return false }

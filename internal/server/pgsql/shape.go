@@ -92,7 +92,7 @@ func number(s string) (n int, kind byte) {
 	} else if err == nil {
 		kind = int8Literal
 	}
-	if n < len(s) && (isNameByte(s[n]) || s[n] == '.') {
+	if n < len(s) && (isNameByte(s[n]) || s[n] == '.') || s[0] == '-' && strings.HasPrefix(strings.TrimLeft(s[n:], blanks), "::") { // a cast comes before the minus
 		return 0, noLiteral
 	}
 	return n, kind
@@ -132,8 +132,10 @@ func lastByte(s string) byte {
 	return s[len(s)-1]
 }
 
+const blanks = " \t\n\r\f\v"
+
 // lastSign returns the last byte that is not blank.
-func lastSign(s string) byte { return lastByte(strings.TrimRight(s, " \t\n\r\f\v")) }
+func lastSign(s string) byte { return lastByte(strings.TrimRight(s, blanks)) }
 
 // value translates the literal.
 func (w written) value() *expr {

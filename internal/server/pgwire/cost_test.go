@@ -68,3 +68,15 @@ func BenchmarkReadBesideWriters(b *testing.B) {
 		read()
 	}
 }
+
+// The counts are those of the process, so they include the client, and the test is not parallel.
+func TestRepeatedReadIsNotPreparedAgain(t *testing.T) {
+	for protocol, read := range pointReads(bank(t)()) {
+		for range 3 {
+			read()
+		}
+		if n := testing.AllocsPerRun(200, read); n > 220 {
+			t.Errorf("%s: a read makes %v allocations", protocol, n)
+		}
+	}
+}

@@ -212,7 +212,7 @@ func (c *session) run(ctx context.Context) error {
 			done, err = true, pgclient.NewError("0A000", "the fast-path interface for function calls is not supported", "")
 		default:
 			if !skip {
-				err = c.work(ctx, func() error { return c.extended(m) })
+				err = c.answer(ctx, m)
 			}
 		}
 		if err != nil {
@@ -228,6 +228,14 @@ func (c *session) run(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// answer answers a message of the extended protocol. Describing an open query makes no work.
+func (c *session) answer(ctx context.Context, m pgproto3.FrontendMessage) error {
+	if d, is := m.(*pgproto3.Describe); is && d.ObjectType == 'P' && c.portals[d.Name] != nil && c.portals[d.Name].st.OnlyReads {
+		return c.describePortal(d.Name)
+	}
+	return c.work(ctx, func() error { return c.extended(m) })
 }
 
 func (c *session) endBatch(ctx context.Context) error {

@@ -63,9 +63,9 @@ func (s *LedgerSchema) At(revision string) []*sqlcontract.Contract {
 		s.past = map[string][]*sqlcontract.Contract{}
 	}
 	if _, read := s.past[revision]; !read && s.err == nil && len(s.past) < maxRevisions {
-		var infos []ledger.ContractInfo
-		if infos, s.err = s.ledger.Contracts(revision); s.err == nil {
-			s.past[revision], s.err = Deployed(s.ledger, revision, infos)
+		var state objectstore.Hash
+		if state, s.err = s.ledger.StateOf(revision); s.err == nil {
+			s.past[revision], s.err = s.ledger.Engine().QueriedContracts(state)
 		}
 	}
 	return s.past[revision]

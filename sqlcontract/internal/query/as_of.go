@@ -30,7 +30,7 @@ type Past struct {
 type oldTable struct {
 	root           objectstore.Hash
 	contract, name string
-	state          *Stored // set once the table is open
+	state          *Stored
 }
 
 // MaxAsOf is how many tables a query can read AS OF other revisions. It is SQLite's limit for the tables of a join.
@@ -75,20 +75,20 @@ func (o *opening) tablesAsOf(e States, now func() *Stored, past Past) error {
 		if err != nil {
 			return fail(i, err)
 		}
-		t := oldTable{root: root, name: nameOf(o.original, toks[first])}
+		t := oldTable{root: root, state: e.At(root), name: nameOf(o.original, toks[first])}
 		if text(first-1) == "." && first > 1 {
 			first -= 2
 			t.contract = nameOf(o.original, toks[first])
 		}
-		if t, err = e.nameThen(t, now()); err == nil {
-			t.contract, err = e.contractOf(t)
+		if t, err = t.nameThen(now()); err == nil {
+			t.contract, err = t.findContract()
 		}
 		if err != nil {
 			return fail(first, err)
 		}
 		n := slices.IndexFunc(o.old, func(x oldTable) bool { return x.root == t.root && x.contract == t.contract && x.name == t.name })
 		if n < 0 {
-			n, t.state = len(o.old), e.At(t.root)
+			n = len(o.old)
 			o.states = append(o.states, t.state)
 			if n == MaxAsOf {
 				return fail(first, fault.New(fault.ContractTooLarge, "Split the query.", "a query can read at most %d tables AS OF other revisions", MaxAsOf))
@@ -129,13 +129,13 @@ func aliasAt(sql string, t aergosql.Token) bool {
 }
 
 // nameThen gives a table of the queried state the name that it has in its own state. It leaves any other name as it is.
-func (e States) nameThen(t oldTable, now *Stored) (oldTable, error) {
+func (t oldTable) nameThen(now *Stored) (oldTable, error) {
 	present, contract := now, t.contract
 	if contract == "" {
 		contract, _ = ContractOfTable(present, t.name) // without one, the name is looked up in the other state alone
 	}
 	is, err1 := present.find(contract)
-	was, err2 := e.At(t.root).find(contract)
+	was, err2 := t.state.find(contract)
 	if is == nil || was == nil || is.Table(t.name) == nil {
 		return t, cmp.Or(err1, err2)
 	}
@@ -145,9 +145,9 @@ func (e States) nameThen(t oldTable, now *Stored) (oldTable, error) {
 	return t, nil
 }
 
-// contractOf finds the contract of a table, and fails if there is none.
-func (e States) contractOf(t oldTable) (string, error) {
-	state := e.At(t.root)
+// findContract finds the contract of a table, and fails if there is none.
+func (t oldTable) findContract() (string, error) {
+	state := t.state
 	if t.contract == "" {
 		return ContractOfTable(state, t.name)
 	}

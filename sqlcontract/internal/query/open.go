@@ -70,6 +70,7 @@ func (o *opening) connect(names []string) error {
 			continue
 		}
 		if r := home.take(c); r != nil {
+			r.unpin() // the query may attach more schemas
 			o.use(r)
 		} else if err = o.openNew(); err == nil {
 			o.conn.contract = c
@@ -128,10 +129,8 @@ func (o *opening) open(on Source, functions []TableFunction, args []any) error {
 // untrusted user.
 func (o *opening) start(args []any) error {
 	r, st := &o.Rows, o.prepared
-	for _, name := range o.attached {
-		if err := r.conn.pin(name); err != nil {
-			return fmt.Errorf("opening contract %s for a query: %w", name, err)
-		}
+	if err := r.conn.pin(o.attached); err != nil {
+		return err
 	}
 	r.st, r.reads, r.present = st.Stmt, o.attached, len(o.contracts) > 0
 	r.columns, r.types, r.kinds = slices.Clone(st.columns), slices.Clone(st.types), st.kinds

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sequence"
@@ -27,6 +29,8 @@ type reader struct {
 	contract   *ir.Contract // the only attached one, if the reader belongs to a pool
 	statements map[statementKey]*statement
 	pins       map[string]*sqlite.Stmt // by schema, see pin
+	pinned     objectstore.Hash        // the state of its snapshots, or zero
+	generation uint64                  // of its pool, when the reader left it
 
 	hasTypes, hasHost bool // see defineTypes and defineHost
 }
@@ -76,20 +80,41 @@ func (r *reader) defineHost() error {
 	}))
 }
 
-// pin takes the snapshot of a schema's file. SQLite keeps it while a statement has unread rows, and so until release.
-func (r *reader) pin(schema string) (err error) {
-	if r.pins[schema] == nil {
-		if r.pins[schema], _, err = r.Prepare("SELECT 1 FROM " + aergosql.Name(schema) + ".sqlite_schema"); err != nil {
-			return err
+// pin takes the snapshots of the schemas' files, unless the reader still has those of the queried state. SQLite keeps a snapshot while a
+// statement has unread rows.
+func (r *reader) pin(schemas []string) (err error) {
+	if r.pinned == r.tables.Root() {
+		return nil
+	}
+	r.unpin()
+	for _, name := range schemas {
+		if r.pins[name] == nil {
+			r.pins[name], _, err = r.Prepare("SELECT 1 FROM " + aergosql.Name(name) + ".sqlite_schema")
+		}
+		if err == nil {
+			_, err = r.pins[name].Step()
+		}
+		if err != nil {
+			return fmt.Errorf("opening contract %s for a query: %w", name, err)
 		}
 	}
-	_, err = r.pins[schema].Step()
-	return err
+	r.pinned = r.tables.Root()
+	return nil
+}
+
+func (r *reader) unpin() {
+	for _, st := range r.pins {
+		_ = st.Reset() // only a callback could fail, and the statement has none
+	}
+	r.pinned = objectstore.Hash{}
 }
 
 // release ends the running query of a pool's reader. Afterwards the reader refers to nothing of it.
 func (r *reader) release() error {
-	err := errors.Join(r.query.prepared.release(), r.pins[r.contract.Name].Reset())
+	err := r.query.prepared.release()
+	if r.query.err != nil { // SQLite may have ended the transaction
+		r.unpin()
+	}
 	r.query, r.tables = nil, statetable.Reader{}
 	return err
 }
@@ -100,9 +125,10 @@ const maxReaders = 8
 // Readers is a pool of idle connections. Opening one and attaching a contract takes far longer than looking up a row. The zero value
 // is ready, and it is safe for concurrent use.
 type Readers struct {
-	mu     sync.Mutex // guards the following fields
-	idle   []*reader  // the least recently used first
-	closed bool
+	mu         sync.Mutex // guards the following fields
+	idle       []*reader  // the least recently used first
+	generation uint64     // counts the calls of Unpin
+	closed     bool
 }
 
 // take returns an idle reader of a contract, or nil.
@@ -111,7 +137,7 @@ func (p *Readers) take(c *ir.Contract) *reader {
 	defer p.mu.Unlock()
 	for i, r := range slices.Backward(p.idle) {
 		if r.contract.Name == c.Name && r.contract.Code == c.Code {
-			p.idle = slices.Delete(p.idle, i, i+1)
+			p.idle, r.generation = slices.Delete(p.idle, i, i+1), p.generation
 			return r
 		}
 	}
@@ -124,9 +150,21 @@ func (p *Readers) put(r *reader) error {
 	defer p.mu.Unlock()
 	if p.closed {
 		return r.Close()
+	} else if r.generation != p.generation {
+		r.unpin()
 	}
 	p.idle = append(p.idle, r)
 	return p.shrink(maxReaders)
+}
+
+// Unpin ends the snapshots that readers keep between queries. Call it for each commit to the file, or its write-ahead log grows without end.
+func (p *Readers) Unpin() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.generation++
+	for _, r := range p.idle {
+		r.unpin()
+	}
 }
 
 // shrink closes all but the last n readers. The caller holds mu.

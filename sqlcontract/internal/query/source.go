@@ -122,6 +122,19 @@ func (p *Stored) Contracts() ([]string, error) { return p.names() }
 // Contract implements Source.
 func (p *Stored) Contract(name string) (*ir.Contract, error) { return p.find(name) }
 
+// Deployed returns the contracts other than those of the system.
+func (p *Stored) Deployed() (list []*ir.Contract, err error) {
+	names, err := p.names()
+	for _, name := range slices.DeleteFunc(names, ir.IsSystem) {
+		c, err := p.find(name)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, c)
+	}
+	return list, err
+}
+
 // HasRelation implements Source.
 func (p *Stored) HasRelation(name, table string) (bool, error) {
 	c, err := p.find(name)

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -21,6 +22,8 @@ import (
 // seeks by conditions on the leading key columns. Only tables with generated columns are copied into memory, so that SQLite
 // can compute these columns.
 type Reader struct {
+	Indexed *Indexed // finds rows by their whole key; may be nil
+
 	state *prolly.Map
 	find  func(name string) (*ir.Contract, error)
 
@@ -30,6 +33,9 @@ type Reader struct {
 // SawErased tells whether an erased row was read. Its texts are ErasedText, and its other values NULL. A table with generated columns
 // leaves the row out.
 func (r *Reader) SawErased() bool { return *r.sawErased }
+
+// Root returns the root of the state.
+func (r *Reader) Root() objectstore.Hash { return r.state.Root() }
 
 // ErasedText stands for the texts of an erased row.
 const ErasedText = "(erased)"
@@ -141,7 +147,7 @@ func (r *Reader) Connect(_ string, args []string) (string, sqlite.Table, error) 
 	}
 	columns := slicesx.Map(t.Columns, func(c ir.Column) string { return aergosql.Name(c.Name) + " " + StorageType(c.Type) })
 	sql := "CREATE TABLE x(" + strings.Join(columns, ",") + ", PRIMARY KEY (" + aergosql.Names(t.KeyNames()...) + ")) WITHOUT ROWID"
-	return sql, &virtualTable{NewLayout(args[0], t), r}, nil
+	return sql, &virtualTable{NewLayout(args[0], t), r, ir.IsSystem(args[0])}, nil
 }
 
 // AttachPlain attaches a copy of what a query can read of a plain database.

@@ -15,6 +15,7 @@ import (
 type virtualTable struct {
 	*Layout
 	reader *Reader
+	system bool // an Index may lack its rows
 }
 
 // A plan is a text with a letter for each argument of Filter. 'e' fixes the next key column. After
@@ -94,7 +95,7 @@ func (t *virtualTable) Open() (sqlite.Cursor, error) { return &cursor{t: t}, nil
 
 type cursor struct {
 	t     *virtualTable
-	c     *prolly.Cursor
+	c     *prolly.Cursor // nil if an Index has given the only row
 	ok    bool
 	cells []any // decoded cells of the current row, or nil
 }
@@ -102,7 +103,7 @@ type cursor struct {
 // Filter implements sqlite.Cursor. SQLite checks every condition again. So Filter may ignore a
 // bound whose value has another type than the column; the scan is only longer.
 func (c *cursor) Filter(plan string, args []any) error {
-	c.c, c.cells = c.t.reader.state.Cursor(), nil
+	c.c, c.cells = nil, nil
 	head := c.t.Prefix // prefix, then the fixed columns
 	from, to := head, wire.KeyPrefixEnd(head)
 	fixed := 0
@@ -128,7 +129,21 @@ func (c *cursor) Filter(plan string, args []any) error {
 			to = bound
 		}
 	}
+	if x := c.t.reader.Indexed; x != nil && fixed == len(c.t.Key) && !c.t.system {
+		if value, known := x.lookUp(head); known {
+			return c.only(head, value)
+		}
+	}
+	c.c = c.t.reader.state.Cursor()
 	return c.arrive(c.c.Seek(from, to))
+}
+
+// only gives the cursor one row, or none if value is nil.
+func (c *cursor) only(key, value []byte) (err error) {
+	if c.ok = value != nil; c.ok {
+		c.cells, err = c.t.Cells(key, value)
+	}
+	return err
 }
 
 func (c *cursor) arrive(ok bool, err error) error {
@@ -136,7 +151,12 @@ func (c *cursor) arrive(ok bool, err error) error {
 	return err
 }
 
-func (c *cursor) Next() error { return c.arrive(c.c.Next()) }
+func (c *cursor) Next() error {
+	if c.c == nil {
+		return c.arrive(false, nil)
+	}
+	return c.arrive(c.c.Next())
+}
 
 func (c *cursor) EOF() bool { return !c.ok }
 
