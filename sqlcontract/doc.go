@@ -33,6 +33,7 @@
 //	adhoc       conversion of single SQL statements to calls and deploys
 //	query       queries on a working tree or a past state
 //	analysis    what a call depends on, and the rows to which it refers
+//	probe       queries that show why a statement has failed
 //
 // # Rows in the state map
 //

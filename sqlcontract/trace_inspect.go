@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/probe"
 )
 
 // inspector reads rows for the explanation of a failure: on the same connection, in the same
@@ -135,127 +136,39 @@ func (l inspector) values(q *Query) []NamedValue {
 // subqueries gives the rows that the subqueries of a condition read, with all columns, and the
 // results of computed subqueries such as sum(n).
 func (l inspector) subqueries(sql string) (all []Looked, values []NamedValue) {
-	t := tokensOf(sql)
-	for t.i = 1; t.i < len(t.list); t.i++ { // the first SELECT wraps the condition
-		if !t.is(t.i, "SELECT") || !t.is(t.i-1, "(") {
+	for _, q := range probe.Subqueries(sql) {
+		if columns, rows, more, ok := l.ask(q.Rows); ok {
+			all = append(all, Looked{q.From, columns, rows, more})
+		}
+		if q.Value == "" {
 			continue
 		}
-		at := t.i
-		list, title, look := subquery(t)
-		if look == "" {
-			continue
-		}
-		if columns, rows, more, ok := l.ask(look); ok {
-			all = append(all, Looked{title, columns, rows, more})
-		}
-		if strings.Contains(list, "(") && !t.is(at-2, "EXISTS") && !t.is(at-2, "IN") {
-			if _, rows, more, ok := l.ask(t.text(at, t.i)); ok && len(rows) == 1 && len(rows[0]) == 1 && !more {
-				values = append(values, NamedValue{list, rows[0][0]})
-			}
+		if _, rows, more, ok := l.ask(q.Value); ok && len(rows) == 1 && len(rows[0]) == 1 && !more {
+			values = append(values, NamedValue{q.Columns, rows[0][0]})
 		}
 	}
 	return all, values
 }
 
-// subquery parses "SELECT … FROM …" up to its closing parenthesis. look is a SELECT of the rows
-// that the subquery reads, or "" if they cannot be determined.
-func subquery(t *tokens) (list, title, look string) {
-	t.i++
-	list = t.upTo("FROM")
-	if !t.take("FROM") {
-		return "", "", ""
-	}
-	from := t.upTo("WHERE", "GROUP", "HAVING", "ORDER", "LIMIT", "WINDOW", "UNION", "EXCEPT", "INTERSECT")
-	where := ""
-	if t.take("WHERE") {
-		where = " WHERE " + t.upTo("GROUP", "HAVING", "ORDER", "LIMIT", "WINDOW", "UNION", "EXCEPT", "INTERSECT")
-	}
-	var order string
-	if t.is(t.i, "ORDER") {
-		order = " " + t.upTo("LIMIT", "UNION", "EXCEPT", "INTERSECT")
-	}
-	if t.is(t.i, "LIMIT") {
-		if strings.Contains(list, "(") {
-			return "", "", "" // the LIMIT may apply to the result of an aggregate, not to the rows read
-		}
-		order += " " + t.upTo("UNION", "EXCEPT", "INTERSECT")
-	}
-	if t.is(t.i, "GROUP") {
-		t.upTo("UNION", "EXCEPT", "INTERSECT")
-	}
-	if !t.is(t.i, ")") {
-		return "", "", "" // a compound SELECT, or a window
-	}
-	return oneLine(list), oneLine(from), "SELECT * FROM " + from + where + order
-}
-
-func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
-
-// findCheck finds the CHECK that SQLite names by its name or text: its table, condition and offset.
-func findCheck(c *Contract, text string) (table *Table, check string, off int) {
-	t := tokensOf(c.Source)
-	for ; t.i < len(t.list); t.i++ {
-		if !t.is(t.i, "CREATE") || !t.is(t.i+1, "TABLE") {
-			continue
-		}
-		t.i += 2
-		t.take("IF", "NOT", "EXISTS")
-		in := c.Table(t.name())
-		for ; t.i < len(t.list) && !t.is(t.i, ";"); t.i++ {
-			if !t.is(t.i, "CHECK") || !t.is(t.i+1, "(") {
-				continue
-			}
-			at, name := t.i, ""
-			if t.is(t.i-2, "CONSTRAINT") {
-				name = aergosql.NameOf(t.val(t.i - 1))
-			}
-			t.i += 2
-			condition := t.upTo()
-			if name == "" { // SQLite reports CHECK ("to" >= 0) under the name to
-				if name = condition; strings.ContainsAny(condition[:min(1, len(condition))], "\"`[") {
-					_, n := aergosql.Next(condition)
-					name = condition[1 : n-1]
-				}
-			}
-			if name == text {
-				if table != nil {
-					return nil, "", 0 // ambiguous: two CHECKs match
-				}
-				table, check, off = in, condition, t.list[at].Start
-			}
-		}
-	}
-	return table, check, off
-}
-
-// joinCondition formats the two sides of a comparison with the aliases of their tables.
-func joinCondition(k ir.ForeignKey, from, to string) string {
-	var parts []string
-	for i := range k.From {
-		parts = append(parts, from+"."+aergosql.Name(k.From[i])+" = "+to+"."+aergosql.Name(k.To[i]))
-	}
-	return strings.Join(parts, " AND ")
-}
-
 // readForeignKeys says which FOREIGN KEY a statement violates. It shows new rows that refer to a
 // missing row, or rows that refer to a deleted row.
-func (f *Refusal) foreignKeys(l inspector, w write) {
-	if w.verb != "DELETE" {
-		for _, ref := range ir.ForeignKeys(w.table) {
-			if ref.Parent == w.table.Name {
+func (f *Refusal) foreignKeys(l inspector, w probe.Write) {
+	if w.Verb != "DELETE" {
+		for _, ref := range ir.ForeignKeys(w.Table) {
+			if ref.Parent == w.Table.Name {
 				continue // the row may be its own parent
 			}
-			f.Looked = append(f.Looked, l.found(ref.Parent+" has no row for this "+w.table.Name, orphansQuery(ref, "("+w.made("")+")"))...)
+			f.Looked = append(f.Looked, l.found(ref.Parent+" has no row for this "+w.Table.Name, probe.OrphansQuery(ref, "("+w.Made("")+")"))...)
 		}
 		return
 	}
 	for _, t := range l.contract.Tables {
 		for _, ref := range ir.ForeignKeys(t) {
-			if ref.Parent != w.table.Name || ref.OnDelete != "NO ACTION" && ref.OnDelete != "RESTRICT" {
+			if ref.Parent != w.Table.Name || ref.OnDelete != "NO ACTION" && ref.OnDelete != "RESTRICT" {
 				continue
 			}
 			f.Looked = append(f.Looked, l.found("still referred to by "+t.Name,
-				"SELECT c.* FROM "+aergosql.Name(t.Name)+" AS c WHERE EXISTS (SELECT 1 FROM (SELECT * FROM "+aergosql.Name(w.table.Name)+w.where+") AS d WHERE "+joinCondition(ref, "c", "d")+")")...)
+				"SELECT c.* FROM "+aergosql.Name(t.Name)+" AS c WHERE EXISTS (SELECT 1 FROM (SELECT * FROM "+aergosql.Name(w.Table.Name)+w.Where+") AS d WHERE "+probe.JoinCondition(ref, "c", "d")+")")...)
 		}
 	}
 }
@@ -277,20 +190,11 @@ func (f *Refusal) dangling(l inspector) {
 		for _, t := range l.contract.Tables {
 			for _, ref := range ir.ForeignKeys(t) {
 				if t.Name == row[0] && ref.Parent == row[2] {
-					f.Looked = append(f.Looked, l.found(t.Name+" has", orphansQuery(ref, aergosql.Name(t.Name)))...)
+					f.Looked = append(f.Looked, l.found(t.Name+" has", probe.OrphansQuery(ref, aergosql.Name(t.Name)))...)
 				}
 			}
 		}
 	}
-}
-
-// orphansQuery is a query for the rows of a table or subquery that refer to no row.
-func orphansQuery(k ir.ForeignKey, from string) string {
-	given := ""
-	for _, column := range k.From {
-		given += "n." + aergosql.Name(column) + " IS NOT NULL AND "
-	}
-	return "SELECT n.* FROM " + from + " AS n WHERE " + given + "NOT EXISTS (SELECT 1 FROM " + aergosql.Name(k.Parent) + " AS p WHERE " + joinCondition(k, "n", "p") + ")"
 }
 
 // stored shows which stored rows break a new version of their contract.
@@ -329,12 +233,8 @@ func (f *Refusal) invariant(l inspector) {
 		return
 	}
 	v := b.v
-	t := tokensOf(l.contract.Source)
-	for ; t.i < len(t.list); t.i++ {
-		if t.is(t.i, "INVARIANT") && aergosql.NameOf(t.val(t.i+1)) == v.Name {
-			f.place(l.contract, t.list[t.i].Start)
-			break
-		}
+	if off, ok := probe.FindInvariant(l.contract, v.Name); ok {
+		f.place(l.contract, off)
 	}
 	if v.Check != nil {
 		f.Looked = l.broken(v, b)
