@@ -39,6 +39,7 @@ var parts = []part{
 	{"transfers", transfers},
 	{"disk", disk},
 	{"together", together},
+	{"parallel", parallel},
 	{"pool", pool},
 	{"load", load},
 	{"merge", merging},

@@ -53,7 +53,7 @@ func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, cont
 		}
 		return r.callBFT(ctx, t)
 	}
-	return r.enqueueOwn(ctx, by, func(d *draft) (outcome, error) { return d.deploy(ctx, request, opts) })
+	return r.enqueueOwn(ctx, by, "", func(d *draft) (outcome, error) { return d.deploy(ctx, request, opts) })
 }
 
 // deploy signs a deploy and runs it in a block of its own. The transaction names the version that it replaces, so it is signed

@@ -28,10 +28,10 @@ func (r *Repository) enqueue(by signer, s commit.Submission, run func(d *draft, 
 }
 
 // enqueueOwn is enqueue for one transaction that this process signs, whose signature therefore needs no check. run returns only
-// local errors; those of the transaction are in the outcome.
-func (r *Repository) enqueueOwn(ctx context.Context, by signer, run func(*draft) (outcome, error)) (Result, error) {
+// local errors; those of the transaction are in the outcome. called is its contract if it is a call, or else "".
+func (r *Repository) enqueueOwn(ctx context.Context, by signer, called string, run func(*draft) (outcome, error)) (Result, error) {
 	var out outcome
-	s := commit.Submission{Account: by.account, Len: 1, Stored: func(_ int, block objectstore.Hash) { out.setBlock(block) }}
+	s := commit.Submission{Account: by.account, Len: 1, Contract: called, Stored: func(_ int, block objectstore.Hash) { out.setBlock(block) }}
 	_, err := r.enqueue(by, s, func(d *draft, _ int) (err error) {
 		if out = (outcome{err: ctx.Err()}); out.err != nil {
 			return nil
@@ -45,6 +45,14 @@ func (r *Repository) enqueueOwn(ctx context.Context, by signer, run func(*draft)
 		return Result{}, err
 	}
 	return out.res, out.err
+}
+
+// calledContract returns the contract of a transaction if it is a call, or else "".
+func calledContract(kind sqlcontract.TransactionKind, contract string) string {
+	if kind != sqlcontract.KindCall {
+		return ""
+	}
+	return contract
 }
 
 // outcome is what a caller gets for a transaction: its result, or the reason why it was not admitted or has failed.
@@ -65,7 +73,7 @@ func (a *outcome) setBlock(block objectstore.Hash) {
 }
 
 // runTransaction executes a transaction in an ordinary block, within a timeout unless that is zero. It returns only
-// sqlcontract.ErrFull and local errors. If the transaction is not admitted, the outcome says why.
+// sqlcontract.ErrFull, a sqlcontract.LongCall and local errors. If the transaction is not admitted, the outcome says why.
 func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.Duration) (outcome, error) {
 	if timeout != 0 {
 		d.Session().SetTimeout(timeout)

@@ -189,8 +189,12 @@ func (r *Repository) submit(ctx context.Context, producer crypto.Signer, b batch
 	defer release()
 	h, txs := b.header(0), b.txs
 	answers, verified := make([]Answer, len(txs)), make([]sqlcontract.VerifiedTransaction, len(txs))
+	called := ""
+	if len(txs) == 1 {
+		called = calledContract(h.Kind, h.Contract)
+	}
 	s := commit.Submission{
-		Account: h.Account, Len: len(txs), Unverified: txs,
+		Account: h.Account, Len: len(txs), Contract: called, Unverified: txs,
 		Verified: func(i int, t sqlcontract.VerifiedTransaction, err error) {
 			if verified[i] = t; b.brief && err == nil {
 				answers[i].Summary.Transaction = t.ID()

@@ -17,7 +17,8 @@
 // The databases are a cache: they can be deleted at any time, and moving to another state changes
 // only the rows that differ. [Session] makes one block on a tree. [Engine.Rebuild] computes the
 // roots of a block from its change list without executing anything, as a second way to verify it.
-// A [Workspace] runs the statements of a transaction that is not signed yet.
+// A [Workspace] runs the statements of a transaction that is not signed yet. [Session.RunAll] and [LongCall] execute calls to unrelated
+// contracts in parallel, with the results of serial execution.
 //
 // # Structure
 //

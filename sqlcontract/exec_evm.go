@@ -89,7 +89,7 @@ func (r *run) answerEVM(question, values []any) ([]any, error) {
 	switch what, _ := question[0].(string); {
 	case what == "request":
 		uses := strings.Join(slicesx.Map(c.Uses, func(u Use) string { return u.Contract }), " ")
-		return append([]any{c.Name, uses, c.EVM.Declarations, r.caller, string(r.account), r.ledger[:], r.value("@height"), r.block.Time, truthOf(r.running.ReadOnly)}, values...), nil
+		return append([]any{c.Name, uses, c.EVM.Declarations, r.caller, string(r.account), r.ledger[:], r.value("@height"), r.value("@time"), truthOf(r.running.ReadOnly)}, values...), nil
 	case what == "knows":
 		r.meter.add(gasCall)
 		if _, _, err := sign.ParseAccount(text(0)); err == nil {

@@ -127,6 +127,7 @@ func (db *database) callFunction(f *Function, args []any) (any, error) {
 
 	// One step more than the gas pays for, so that a function that runs out leaves the meter over its limit.
 	v, steps, err := library.Call(ir.LinkageOf(f).Signature, args, wasm.Budget{Steps: (m.limit-m.used)*stepsPerCost + 1, Stop: m.stopIfLate})
+	m.inFunction = 0
 	if err != nil && !function.Judged(err) && !m.late {
 		return nil, fault.MarkOS(fmt.Errorf("running the function %s of contract %s: %w", f.Name, db.contract.Name, err))
 	}
@@ -197,6 +198,7 @@ func (m *meter) extendDeadline(loading time.Duration) {
 }
 
 func (m *meter) stopIfLate() error {
+	m.inFunction += 1000 * gasUnit // it is called about once a millisecond
 	if m.checkDeadline() {
 		return late
 	}

@@ -119,8 +119,10 @@ type meter struct {
 	scans           bool                      // see ir.ProgramOf
 	calls           map[objectstore.Hash]bool // of functions; see called
 
-	deadline time.Time // the producer's deadline; zero for no limit
-	late     bool      // the deadline has passed, so the transaction stops and is refused
+	deadline   time.Time // the producer's deadline; zero for no limit
+	late       bool      // the deadline has passed or the transaction yields, so it stops and is not recorded
+	run        *run      // is asked whether it yields; may be nil
+	inFunction uint64    // estimate of what the running function has used
 
 	libraries libraries
 }
@@ -157,10 +159,13 @@ func (m *meter) raise() bool {
 
 func (m *meter) over() bool { return m.used > m.limit || m.checkDeadline() }
 
-// checkDeadline checks whether the producer's deadline has passed.
+// checkDeadline checks whether the producer's deadline has passed, or the transaction yields.
 func (m *meter) checkDeadline() bool {
 	if !m.deadline.IsZero() && !m.late {
 		m.late = time.Now().After(m.deadline)
+	}
+	if m.used+m.steps*m.price+m.inFunction > longWork*gasUnit && m.run != nil && !m.late {
+		m.late = m.run.yields()
 	}
 	return m.late
 }

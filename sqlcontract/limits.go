@@ -31,6 +31,8 @@ const (
 	maxName          = aergosql.MaxName // of contracts and actions
 	maxPreconditions = 64
 
+	longWork = 20_000 // gas and work from which a call may yield: 3 to 20 ms. It decides no result.
+
 	maxCachedKeys   = 4096 // parsed keys of signers in one Verifier, about 6 MB
 	maxCachedHeader = 1024 // bytes of a header that DecodeHeader remembers
 

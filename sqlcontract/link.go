@@ -317,7 +317,7 @@ func (r *run) countTaken(key []byte, name string, weight, limit int64) error {
 	if _, err := r.systemRow(key, &last, &used, &trail); err != nil {
 		return err
 	}
-	today := day(r.block.Time)
+	today := day(r.readBlock().Time)
 	if last != today {
 		used = 0
 	}

@@ -143,14 +143,19 @@ func (s *Session) Assume(tx VerifiedTransaction, receipt Receipt, rows []RowChan
 	return nil
 }
 
-// end returns the files to the tree. The caller holds the tree's lock.
+// end frees the tree for the next session. The caller holds the tree's lock.
 func (s *Session) end() {
+	s.returnFiles()
+	s.tree.session = nil
+}
+
+// returnFiles ends a session or a fork. The caller holds the tree's lock.
+func (s *Session) returnFiles() {
 	for _, db := range s.began {
 		db.lent = false
 		db.limitRows(maxLongRow)
 	}
 	s.ended = true
-	s.tree.session = nil
 	s.touched, s.began, s.contracts, s.overlay, s.laid, s.base = nil, nil, nil, nil, nil, nil
 }
 

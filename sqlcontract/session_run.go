@@ -26,6 +26,7 @@ func (s *Session) execute(tx VerifiedTransaction, accept func([]RowChange) strin
 		r := &run{s: s, header: &tx.header, args: tx.args, account: tx.header.Account, txid: sign.FirstID(tx.header.By, tx.id), created: tx.header.Created,
 			block: s.block, ledger: s.tree.ledger, meter: m, trace: trace,
 			activation: activation{caller: string(tx.header.Account), vars: s.vars}}
+		r.meter.run = r
 		done, f, err = s.attempt(r, tx, accept)
 		if m = r.meter; f != tooLong || !m.raise() {
 			s.libraries.loaded += m.libraries.loaded

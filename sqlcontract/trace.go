@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
@@ -19,6 +20,13 @@ import (
 // An observer does not change the result: gas, receipts and rows are the same without it. It runs
 // inside the session, which it must not use.
 type Observer func(Step)
+
+// discard tells an observer, which may be nil, that the steps of a transaction so far do not count.
+func (o Observer) discard(tx VerifiedTransaction) {
+	if o != nil {
+		o(Step{Transaction: sign.FirstID(tx.header.By, tx.id), Again: true, Discarded: true})
+	}
+}
 
 // Step is one execution of a statement of an action.
 type Step struct {
@@ -42,6 +50,8 @@ type Step struct {
 	// Again is set in a Step without a Statement: a value was too long for the tier of this run.
 	// The transaction was undone and runs again from its beginning.
 	Again bool
+	// Discarded is set with Again if the reason is that the transaction is a LongCall. Its earlier steps count for nothing.
+	Discarded bool
 
 	// Code and Text say why the step failed, as in a receipt. Code is empty if the step succeeded.
 	// If an inner statement fails, the statements around it and the last Step fail, too. The first
@@ -198,6 +208,9 @@ func (t *trace) close(r *run, err error) {
 }
 
 func (t *trace) report(r *run, s Step, err error) {
+	if r.s != nil && r.s.long.yielded {
+		return
+	}
 	if f, ok := errors.AsType[*failure](err); ok {
 		if f != tooLong || r.meter.last() {
 			s.Code, s.Text = f.code, f.text
@@ -244,6 +257,10 @@ type Line struct {
 
 // Observe adds a step.
 func (r *Report) Observe(s Step) {
+	if s.Discarded {
+		*r = Report{}
+		return
+	}
 	first := s.Code != "" && r.Refusal == nil
 	if first {
 		f := s.Refusal()

@@ -66,6 +66,8 @@ type Store struct {
 	batch int                                   // bytes of a batch of Save
 	lose  func() bool                           // see Lose
 
+	pinned map[objectstore.Hash]int // number of pins, by root
+
 	// told has the blocks of the states that Need was last called for, by root. When it is full it becomes
 	// toldBefore.
 	told, toldBefore map[objectstore.Hash]objectstore.Hash
@@ -79,7 +81,7 @@ type object struct {
 
 // New gives the states of the blocks in a store.
 func New(db *objectstore.DB) *Store {
-	s := &Store{Store: db, db: db, history: branch.Distrusting(db), limit: db.Share(), most: db.Share(), batch: batchBytes,
+	s := &Store{Store: db, db: db, history: branch.Distrusting(db), limit: db.Share(), most: db.Share(), batch: batchBytes, pinned: map[objectstore.Hash]int{},
 		held: map[objectstore.Hash]object{}, tips: map[objectstore.Hash]objectstore.Hash{}, told: map[objectstore.Hash]objectstore.Hash{}}
 	s.engine = sqlcontract.NewEngine(s)
 	return s
@@ -278,6 +280,10 @@ func (s *Store) save(all, must bool) error {
 	var made []stored
 	left := 0 // bytes in newest
 	s.mu.Lock()
+	pinned := s.pinned
+	if must { // an erasure relies on old states being dropped
+		pinned = nil
+	}
 	must = must || s.open > mostAfterKill
 	newest := map[objectstore.Hash]object{}
 	collect := func(root, block objectstore.Hash, write bool) error {
@@ -305,10 +311,14 @@ func (s *Store) save(all, must bool) error {
 			err = errors.Join(err, collect(root, block, all))
 		}
 	}
+	must = must || left > s.limit
+	for root := range pinned {
+		err = errors.Join(err, collect(root, objectstore.Hash{}, false))
+	}
 	if err == nil {
 		s.held, s.size = newest, left
 		s.most = max(s.limit, left+s.limit/2)
-		if must = must || left > s.limit; must {
+		if must {
 			s.open, s.long = 0, false
 		}
 	}

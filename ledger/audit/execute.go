@@ -24,42 +24,80 @@ const IncompleteCode = fault.VerificationIncomplete
 // spare is the key in run.trees of a tree in memory, for a run that was given the tree of a branch.
 var spare objectstore.Hash
 
+// An execution is a block with all that is needed to execute it.
+type execution struct {
+	part     *ledger.Part
+	b        branch.Block
+	parent   branch.Header
+	state    dd.State
+	m        *merged // nil for an ordinary block
+	txs      []sqlcontract.VerifiedTransaction
+	receipts []sqlcontract.Receipt
+}
+
 // begin opens a session for a block on its parent's state. tree is a key of run.trees.
-func (v *run) begin(part *ledger.Part, tree objectstore.Hash, b branch.Block, parent branch.Header, state dd.State, m *merged) (*sqlcontract.Session, error) {
-	rec, err := v.branch(b.Branch)
-	if err != nil {
-		return nil, err
-	}
-	keep, err := KeepsInvariants(state, b.Branch)
-	if err != nil {
-		return nil, err
-	}
-	price, err := priceIn(v.history, part, state, b)
-	if err != nil {
-		return nil, err
-	}
-	margin, err := workMargin()
+func (v *run) begin(e *execution, tree objectstore.Hash) (*sqlcontract.Session, error) {
+	block, err := v.blockOf(e)
 	if err != nil {
 		return nil, err
 	}
 	if v.trees[tree] == nil {
-		fresh, err := v.r.TreeIn(part, parent.State)
+		fresh, err := v.r.TreeIn(e.part, block.Parent)
 		if err != nil {
 			return nil, err
 		}
 		v.trees[tree] = fresh
 	}
-	return v.trees[tree].Begin(sqlcontract.Block{
-		Parent: parent.State, Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Engine: b.Engine, Margin: margin, Invariants: keep, Price: price,
+	return v.trees[tree].Begin(block)
+}
+
+// blockOf returns the rules by which a block runs.
+func (v *run) blockOf(e *execution) (none sqlcontract.Block, _ error) {
+	b, state, m := e.b, e.state, e.m
+	rec, err := v.branch(b.Branch)
+	if err != nil {
+		return none, err
+	}
+	keep, err := KeepsInvariants(state, b.Branch)
+	if err != nil {
+		return none, err
+	}
+	price, err := priceIn(v.history, e.part, state, b)
+	if err != nil {
+		return none, err
+	}
+	margin, err := workMargin()
+	if err != nil {
+		return none, err
+	}
+	return sqlcontract.Block{
+		Parent: e.parent.State, Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Engine: b.Engine, Margin: margin, Invariants: keep, Price: price,
 		Merge: m != nil, Cells: m != nil && m.Kind == branch.Consistent, Again: m != nil && m.Kind == branch.Picked,
 		May: func(account objectstore.Account, keys []byte) error { return ledger.Runs(state, account, keys, rec) },
-	})
+	}, nil
+}
+
+// executeOrSkip executes a block as far as this copy and this machine can, and counts it in the report.
+func (v *run) executeOrSkip(e *execution) error {
+	err := v.execute(e)
+	if errors.Is(err, prolly.ErrErased) {
+		err = v.partly(e)
+	}
+	if errors.Is(err, evm.ErrMissing) {
+		return v.withoutEVM(e.b, err)
+	}
+	if fault.Is(err, branch.ShallowCode) {
+		v.report.Unjudged++
+		return nil
+	}
+	return err
 }
 
 // execute runs a block's transactions again on its parent's state and compares
 // every root.
-func (v *run) execute(part *ledger.Part, b branch.Block, parent branch.Header, state dd.State, m *merged, txs []sqlcontract.VerifiedTransaction, receipts []sqlcontract.Receipt) error {
-	s, err := v.begin(part, b.Ledger, b, parent, state, m)
+func (v *run) execute(e *execution) error {
+	b, m, txs, receipts := e.b, e.m, e.txs, e.receipts
+	s, err := v.begin(e, b.Ledger)
 	if err != nil {
 		return err
 	}
@@ -69,14 +107,16 @@ func (v *run) execute(part *ledger.Part, b branch.Block, parent branch.Header, s
 	var sealed *sqlcontract.Sealed
 	switch err = ranked(s, b); {
 	case err != nil:
-	case m != nil && m.Kind == branch.Consistent:
-		sealed, err = v.mergeAgain(part, s, b, parent, state, m, txs)
-	case m != nil && m.Kind == branch.Picked:
-		sealed, err = v.pickAgain(s, b, state, m, txs, receipts)
+	case m == nil:
+		sealed, err = runOrdinary(s, txs, receipts)
+	case m.Kind == branch.Consistent:
+		sealed, err = v.mergeAgain(e.part, s, b, e.parent, e.state, m, txs)
+	case m.Kind == branch.Picked:
+		sealed, err = v.pickAgain(s, b, e.state, m, txs, receipts)
 	default:
-		sealed, err = v.again(part, s, b.Parents[0], state, m, txs, receipts)
+		sealed, err = v.replayAgain(s, e)
 	}
-	if err == nil && (sealed.State != b.State || sealed.Receipts != b.Receipts.Root || sealed.Changes != b.Changes.Root || sealed.Transactions != b.Transactions.Root) {
+	if err == nil && !hasRoots(b, sealed) {
 		err = errors.New("executing the block again gives results that differ from those in the block")
 	}
 	if err != nil {
@@ -87,7 +127,7 @@ func (v *run) execute(part *ledger.Part, b branch.Block, parent branch.Header, s
 		return undecided(b, s, err)
 	}
 	if v.late {
-		if err := v.r.States().Hold(branch.Block{ID: b.Parents[0], Header: parent}, b, sealed); err != nil {
+		if err := v.r.States().Hold(branch.Block{ID: b.Parents[0], Header: e.parent}, b, sealed); err != nil {
 			_ = s.Rollback()
 			return err
 		}
@@ -105,40 +145,48 @@ func (v *run) execute(part *ledger.Part, b branch.Block, parent branch.Header, s
 	return s.Commit()
 }
 
-// again executes the transactions of a block in a session, as its maker did.
-func (v *run) again(part *ledger.Part, s *sqlcontract.Session, parent objectstore.Hash, state dd.State, m *merged, txs []sqlcontract.VerifiedTransaction, receipts []sqlcontract.Receipt) (*sqlcontract.Sealed, error) {
-	if m != nil {
-		outcomes, err := merge.Automatic(v.ctx, v.pastOf(parent, state).Recorded(receipts), s, part.Verifier, m.candidates, merge.Options{Strict: m.Strict})
-		if err != nil {
-			return nil, err
-		}
-		if !slices.EqualFunc(outcomes, m.Verdicts, func(o merge.Outcome, was branch.Verdict) bool { return o.Verdict == was }) {
-			return nil, fmt.Errorf("merging again gives verdicts that differ from the merge record")
-		}
-		return s.Seal()
+func hasRoots(b branch.Block, sealed *sqlcontract.Sealed) bool {
+	return sealed.State == b.State && sealed.Receipts == b.Receipts.Root && sealed.Changes == b.Changes.Root && sealed.Transactions == b.Transactions.Root
+}
+
+// replayAgain computes an automatic merge again.
+func (v *run) replayAgain(s *sqlcontract.Session, e *execution) (*sqlcontract.Sealed, error) {
+	outcomes, err := merge.Automatic(v.ctx, v.pastOf(e.b.Parents[0], e.state).Recorded(e.receipts), s, e.part.Verifier, e.m.candidates, merge.Options{Strict: e.m.Strict})
+	if err != nil {
+		return nil, err
 	}
-	for i, t := range txs {
-		if t.Arguments() == nil {
-			return nil, prolly.ErrErased
-		}
-		receipt, err := s.Run(t)
-		if fault.IsLocalFailure(err) || errors.Is(err, evm.ErrMissing) {
-			return nil, err
-		}
-		if err != nil {
-			return nil, fmt.Errorf("transaction %s is not allowed in this block: %w", t.ID().Short(), err)
-		}
-		if receipt.Status != receipts[i].Status || receipt.Code != receipts[i].Code {
-			return nil, fmt.Errorf("executing transaction %s again gives the result %s %s, but its receipt has %s %s", t.ID().Short(),
-				receipt.Status, receipt.Code, receipts[i].Status, receipts[i].Code)
-		}
+	if !slices.EqualFunc(outcomes, e.m.Verdicts, func(o merge.Outcome, was branch.Verdict) bool { return o.Verdict == was }) {
+		return nil, fmt.Errorf("merging again gives verdicts that differ from the merge record")
 	}
 	return s.Seal()
 }
 
+func lacksArguments(t sqlcontract.VerifiedTransaction) bool { return t.Arguments() == nil }
+
+// runOrdinary executes the transactions of an ordinary block.
+func runOrdinary(s *sqlcontract.Session, txs []sqlcontract.VerifiedTransaction, receipts []sqlcontract.Receipt) (*sqlcontract.Sealed, error) {
+	again, err := s.RunAll(txs)
+	for i, receipt := range again {
+		if receipt.Status != receipts[i].Status || receipt.Code != receipts[i].Code {
+			return nil, fmt.Errorf("executing transaction %s again gives the result %s %s, but its receipt has %s %s", txs[i].ID().Short(),
+				receipt.Status, receipt.Code, receipts[i].Status, receipts[i].Code)
+		}
+	}
+	switch {
+	case err == nil:
+		return s.Seal()
+	case lacksArguments(txs[len(again)]):
+		return nil, prolly.ErrErased
+	case fault.IsLocalFailure(err) || errors.Is(err, evm.ErrMissing):
+		return nil, err
+	}
+	return nil, fmt.Errorf("transaction %s is not allowed in this block: %w", txs[len(again)].ID().Short(), err)
+}
+
 // partly executes those transactions of a block that need nothing erased, and compares their receipts and rows. For the others
 // it believes the block, and notes the contracts whose rows they change. It does not compute a merge again.
-func (v *run) partly(part *ledger.Part, b branch.Block, parent branch.Header, state dd.State, m *merged, txs []sqlcontract.VerifiedTransaction, receipts []sqlcontract.Receipt) error {
+func (v *run) partly(e *execution) error {
+	b, txs, receipts := e.b, e.txs, e.receipts
 	if !v.erases {
 		if ids, err := v.r.ErasedIDs(); err != nil || len(ids) == 0 {
 			return cmp.Or(err, errors.New("it needs a value that is missing, but the directory did not erase anything"))
@@ -153,7 +201,7 @@ func (v *run) partly(part *ledger.Part, b branch.Block, parent branch.Header, st
 	if v.late {
 		tree = spare
 	}
-	s, err := v.begin(part, tree, b, parent, state, m)
+	s, err := v.begin(e, tree)
 	if err != nil {
 		return err
 	}

@@ -11,10 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
-	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -124,6 +122,7 @@ func verification(ctx context.Context, r *ledger.Ledger, o Options) *run {
 }
 
 func (v *run) close() {
+	v.workers.close()
 	for _, t := range v.trees {
 		_ = t.Close() // it is in memory
 	}
@@ -135,19 +134,25 @@ func (v *run) blocks(heads []objectstore.Hash, progress func(done, total int)) e
 	if err != nil {
 		return ledger.Failed("the history", err)
 	}
+	if v.workers, err = v.startWorkers(); err != nil {
+		return err
+	}
 	for i, id := range order {
 		if err := v.ctx.Err(); err != nil {
 			return err
 		}
 		if err := v.block(id); err != nil {
-			return ledger.Failed("block "+id.Short(), err)
+			return cmp.Or(v.workers.settleBefore(id), ledger.Failed("block "+id.Short(), err))
+		}
+		if err := v.workers.catchUp(); err != nil {
+			return err
 		}
 		v.checked[id] = true
 		if progress != nil {
 			progress(i+1, len(order))
 		}
 	}
-	return nil
+	return v.workers.settleBefore(objectstore.Hash{})
 }
 
 // reachable returns all blocks that the heads reach, parents first.
@@ -176,6 +181,7 @@ type run struct {
 	unsure    map[objectstore.Hash]bool // blocks whose revocation names a last accepted block that has not arrived yet
 	history   *branch.History
 	lineage   branch.Lineage
+	workers   *workers // nil unless Verify executes blocks in parallel
 	report    Report
 	missing   error                                   // why a block was counted in Report.WithoutEVM
 	work      int                                     // executed work, in units of callGas
@@ -366,20 +372,14 @@ func (v *run) executed(b branch.Block, parent branch.Header, state dd.State, txs
 		return nil
 	}
 	part, err := v.r.PartOf(b.Ledger)
-	if err == nil {
-		err = v.execute(part, b, parent, state, m, txs, receipts)
+	if err != nil {
+		return err
 	}
-	if errors.Is(err, prolly.ErrErased) {
-		err = v.partly(part, b, parent, state, m, txs, receipts)
-	}
-	if errors.Is(err, evm.ErrMissing) {
-		return v.withoutEVM(b, err)
-	}
-	if fault.Is(err, branch.ShallowCode) {
-		v.report.Unjudged++
+	e := &execution{part, b, parent, state, m, txs, receipts}
+	if v.workers.take(e) {
 		return nil
 	}
-	return err
+	return v.executeOrSkip(e)
 }
 
 // place notes in which block each transaction is, if the index does not have it. The index is

@@ -17,6 +17,9 @@
 // In a group commit (group_commit.go) the stages overlap: while one batch is synced, the next blocks are executed and sealed on top
 // of it, and are then stored with one sync. It never waits for a block to fill, so a single caller gets a block at once.
 //
+// A call that takes long yields (long_calls.go). It runs in the background, and calls to unrelated contracts get their blocks before it. All other
+// transactions wait for it, and the branch stays locked.
+//
 // # Crash safety
 //
 // Pebble is the source of truth. A block and the move of its head are in one batch, so after a crash the store has both or

@@ -19,7 +19,9 @@ type groupCommit struct {
 	disk    chan<- func() // to the disk goroutine
 	builder *Builder
 	began   time.Time
-	entries []entry // of the block under construction
+	entries []entry      // of the block under construction
+	last    branch.Block // its parent
+	long    longCalls
 
 	mu       sync.Mutex    // guards the following fields, and is held while a block is sealed
 	sealed   *group        // the blocks that wait for the disk, or nil
@@ -44,42 +46,61 @@ func (p *Pipeline) runGroupCommit(q *queue, disk chan<- func(), entries []entry)
 		q.respond(entries, objectstore.Hash{}, err)
 		return
 	}
-	c.builder, b.parentStored = b, c.wait
-	defer func() {
-		b.end(errors.Join(c.wait(), b.session.Rollback()))
-		c.respondDeferred(false)
-	}()
+	c.builder, c.last, b.parentStored = b, b.parent, c.wait
+	if c.build(entries) && c.long.pending() {
+		c.serveLongCalls()
+	}
+	c.long.close(q)
+	b.end(errors.Join(c.wait(), b.session.Rollback()))
+	c.respondDeferred(false)
+}
+
+// build builds blocks, beginning with the open one. It stops early for long calls, and reports whether the group commit can go on.
+func (c *groupCommit) build(entries []entry) bool {
+	b, q := c.builder, c.queue
 	for len(entries) > 0 {
 		full, ok := c.execute(entries)
 		if !ok {
-			return
+			return false
 		}
 		// Add new entries to the block until the earlier blocks are stored, unless a caller wants a promise.
-		if !full && len(c.entries) < BlockSize && len(b.promises) == 0 {
+		if !full && len(c.entries) < BlockSize && len(b.promises) == 0 && !c.long.pending() {
 			if entries = q.next(c.stored); len(entries) > 0 {
 				continue
 			}
 		}
-		if b.session.Len() == 0 { // no new block, but a result may name an earlier block, so wait for the disk
-			q.respond(c.entries, objectstore.Hash{}, c.wait())
-			return
-		}
-		block, ok := c.seal()
-		if !ok {
-			return
-		}
-		// SQLite commits now, usually before Pebble. The package comment explains why this is safe.
-		if err := b.session.Commit(); err != nil || time.Since(c.began) > MaxGroupTime {
-			return
+		empty := b.session.Len() == 0
+		if ok := c.finishBlock(); !ok || empty || c.long.pending() || time.Since(c.began) > MaxGroupTime {
+			return ok
 		}
 		if entries = q.next(c.stored); len(entries) > 0 {
 			c.respondDeferred(true)
-			if err := b.next(block, entries[0].Block.Time); err != nil {
+			if err := b.next(c.last, entries[0].Block.Time); err != nil {
 				q.requeue(entries)
-				return
+				return false
 			}
 		}
 	}
+	return true
+}
+
+// finishBlock seals the open block unless it is empty, and reports whether the group commit can go on.
+func (c *groupCommit) finishBlock() (ok bool) {
+	s := c.builder.session
+	if s.Len() == 0 { // no new block, but a result may name an earlier block, so wait for the disk
+		c.queue.respond(c.entries, objectstore.Hash{}, c.wait())
+		c.entries = nil
+		return true
+	}
+	c.last, ok = c.seal()
+	return ok && s.Commit() == nil // SQLite commits now, usually before Pebble. The package comment explains why this is safe.
+}
+
+// reopen begins a block after a pause, and reports whether that has worked.
+func (c *groupCommit) reopen() bool {
+	b := c.builder
+	c.began = time.Now()
+	return b.session.Rollback() == nil && b.next(c.last, b.p.ledger.Now()) == nil
 }
 
 // execute runs entries, and reports whether the block is full. If an entry has a local error, the group commit ends (ok is false),
@@ -89,24 +110,26 @@ func (c *groupCommit) execute(entries []entry) (full, ok bool) {
 	if !b.p.verify(entries) {
 		b.p.verifySinglyUntil.Store(entries[len(entries)-1].Block.Time.Add(time.Second).UnixMilli())
 	}
-	last := 0
-	to, err := b.RunAll(0, len(entries), func(i int) error {
-		if entries[i].failed() {
-			return nil
+	to, err := b.RunAll(0, len(entries), func(i int) (err error) {
+		ran := true
+		if !entries[i].failed() {
+			ran, err = c.run(entries[i])
 		}
-		last = i
-		return entries[i].Run(b, entries[i].i)
+		if ran && err == nil {
+			c.entries = append(c.entries, entries[i])
+		}
+		return err
 	})
+	c.queue.requeue(entries[to:])
 	if err == nil {
-		c.queue.requeue(entries[to:])
-		c.entries = append(c.entries, entries[:to]...)
 		return to < len(entries) || b.cut, true
 	}
-	if c.allStored() { // otherwise the error may come from an unstored state, so the entry gets another try
-		c.queue.respond(entries[last:last+1], objectstore.Hash{}, err)
-		entries = slices.Delete(slices.Clone(entries), last, last+1)
+	if failed := entries[to-1 : to]; c.allStored() {
+		c.queue.respond(failed, objectstore.Hash{}, err)
+	} else { // the error may come from an unstored state, so the entry gets another try
+		c.queue.requeue(failed)
 	}
-	c.queue.requeue(append(c.entries, entries...))
+	c.queue.requeue(c.entries)
 	return false, false
 }
 

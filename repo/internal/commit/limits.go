@@ -8,8 +8,12 @@ const BlockSize = 1000
 // MaxQueued is how many transactions can wait for the blocks of a branch. One account can have half of them.
 const MaxQueued = 20_000
 
-// MaxGroupTime is how long a group commit can delay merges and changes of the directory. Only tests change it.
+// MaxGroupTime is how long a group commit can delay merges and changes of the directory, besides the time of its calls. Only tests change it.
 var MaxGroupTime = 50 * time.Millisecond
+
+// mixedTime is how long after calls to different contracts the long calls of a queue yield. Yielding repeats a call's work so far, so it does
+// not pay for one contract alone, and is cheapest before another call arrives.
+const mixedTime = time.Minute
 
 // pipelineDepth is the number of queued transactions at which the next block starts while its parent is still being synced.
 const pipelineDepth = 32

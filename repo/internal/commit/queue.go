@@ -25,6 +25,8 @@ type Submission struct {
 	Block   Spec
 	Account objectstore.Account // whose share of the queue the submission uses
 	Len     int
+	// Contract is set if all transactions are calls to this contract. Only then can they pass a long call to another one.
+	Contract string
 	// WantsPromises is set if Run calls Builder.Promise. The block then does not wait for more transactions.
 	WantsPromises bool
 
@@ -33,8 +35,8 @@ type Submission struct {
 	Unverified []sqlcontract.Transaction
 	Verified   func(i int, t sqlcontract.VerifiedTransaction, err error)
 
-	// Run executes a transaction. It returns only sqlcontract.ErrFull and local errors, which end the submission. It is called again
-	// if its block is given up.
+	// Run executes a transaction. It returns only sqlcontract.ErrFull, a sqlcontract.LongCall, and local errors, which end the submission.
+	// It is called again if its block is given up, and must then run the same transaction.
 	Run func(b *Builder, i int) error
 	// Stored is called when the block is durable. The block is zero if it admitted no transaction and was not made.
 	Stored func(i int, block objectstore.Hash)
@@ -45,6 +47,10 @@ type ticket struct {
 	Submission
 	verified []bool        // for each of Unverified, so that a requeued entry is not verified again
 	done     chan struct{} // closed when pending is zero
+
+	// Only the worker uses the following fields.
+	long   *sqlcontract.LongCall // set once its call has yielded
+	serial bool                  // its call must not yield
 
 	mu      sync.Mutex // guards the following fields
 	pending int
@@ -71,7 +77,25 @@ type queue struct {
 	pending      atomic.Int64  // entries without a response
 	timePerEntry atomic.Int64  // of the last block, in ns
 	promiseDue   atomic.Bool   // a waiting caller wants a promise
-	hasWorker    bool          // guarded by Pipeline.mu
+	mixed        atomic.Bool   // it has had calls to different contracts within mixedTime, so long calls yield
+	isMixed      func() bool   // mixed.Load, allocated once
+
+	// Pipeline.mu guards the following fields.
+	hasWorker  bool
+	contract   string // of the last call
+	mixedUntil time.Time
+}
+
+// noteContract updates mixed for a new submission.
+func (q *queue) noteContract(t *ticket) {
+	if t.Contract == "" {
+		return
+	}
+	if q.contract != "" && q.contract != t.Contract {
+		q.mixedUntil = t.Block.Time.Add(mixedTime)
+	}
+	q.contract = t.Contract
+	q.mixed.Store(t.Block.Time.Before(q.mixedUntil))
 }
 
 // Submit queues transactions for the group commit, and waits until all are in durable blocks or a local error occurs. It returns
@@ -102,8 +126,9 @@ func (p *Pipeline) enqueue(t *ticket, entries []entry) error {
 	q := l.queues[producer]
 	if q == nil {
 		q = &queue{waiting: fairshare.NewQueue[entry](MaxQueued), arrived: make(chan struct{}, 1)}
-		l.queues[producer] = q
+		q.isMixed, l.queues[producer] = q.mixed.Load, q
 	}
+	q.noteContract(t)
 	if !q.waiting.Add(string(t.Account), entries...) {
 		after := time.Duration(q.timePerEntry.Load()*q.pending.Load()).Round(time.Millisecond) + time.Millisecond // never 0
 		return &protocol.Busy{After: after, Why: fault.New(fault.TooManyRequests, fmt.Sprintf("Try again in %v.", after), "too many calls are queued for branch %s", t.Block.Branch.Name)}
@@ -116,11 +141,16 @@ func (p *Pipeline) enqueue(t *ticket, entries []entry) error {
 		q.hasWorker = true
 		go p.work(q)
 	}
+	q.signal()
+	return nil
+}
+
+// signal wakes the worker.
+func (q *queue) signal() {
 	select {
 	case q.arrived <- struct{}{}:
 	default:
 	}
-	return nil
 }
 
 // Queued returns the number of submitted transactions of a branch that have no response yet.
