@@ -129,6 +129,9 @@ func (t *Transaction) replayed(r *Repository, p part) (Call, error) {
 	call, now := t.textCall(p), r.ledger.Now()
 	if t.alone && !t.reads {
 		return call, nil
+	} else if !p.mustTry {
+		call.Preconditions = answerIs(p.answer)
+		return call, nil
 	}
 	answer, err := t.try(r, call, now)
 	if err == nil && strings.Contains(call.Action, "@") { // @time, for instance

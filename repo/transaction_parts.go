@@ -3,10 +3,13 @@ package repo
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -28,6 +31,9 @@ type part struct {
 	gas            uint64
 	seed           objectstore.Hash
 	draws          *sqlcontract.Draws
+
+	answer  objectstore.Hash // of the results of its writes
+	mustTry bool             // only running the text as one call shows whether it succeeds, and with which answer
 }
 
 // textNode is a list of statements that copies of a transaction share.
@@ -42,6 +48,9 @@ const (
 	maxValues           = 1024
 	maxValuesOfDialect2 = 32766
 )
+
+// maxUntriedGas is the gas up to which statements cannot exceed a limit of a call together, since their text, values, results and compiling all cost gas.
+const maxUntriedGas = 50_000
 
 // addText adds a statement to the text, or notes that the part has none any more.
 func (p *part) addText(s statement, engine uint64) {
@@ -59,6 +68,7 @@ func (t *Transaction) noteRead(sql string, s statement, compiled bool) error {
 	next := t.open
 	switch next.addText(s, t.engine); {
 	case compiled && !next.noText:
+		next.mustTry = true
 		t.open = next
 	case t.engine < 2 && t.writes():
 		return cannotRepeat(sql)
@@ -123,13 +133,24 @@ func (t *Transaction) add(ctx context.Context, r *Repository, s statement) (e sq
 	if err := r.seedIf(t.engine > 1, &q); err != nil {
 		return e, err
 	}
-	if e, err = t.run(ctx, r, sqlcontract.Input{Request: q, Once: s.once, Draws: p.draws, Reserve: t.on.reserve}); err != nil {
+	if e, err = t.run(ctx, r, sqlcontract.Input{Request: q, Once: s.once, After: p.answer, Draws: p.draws, Reserve: t.on.reserve}); err != nil {
 		return e, err
 	}
 	p.to, p.writes, p.seed, p.draws, p.size, p.gas = t.log, true, q.Reservation.Seed, e.Draws, p.size+e.Size, p.gas+e.Gas
 	p.noRows = p.noRows || s.Acts || e.NoRows != "" || t.engine < 2
+	p.answer, p.mustTry = e.Answer.Hash, p.mustTry || t.engine < 2 || !e.Settled || p.gas > maxUntriedGas || !s.joins()
 	p.addText(s, t.engine)
 	return e, nil
+}
+
+// joins reports whether the statement does within a signed call what it does alone: it is one INSERT, UPDATE or DELETE, uses no value of the block such
+// as @time, and its values can be signed.
+func (s statement) joins() bool {
+	if s.Steps != 1 || !s.Writes || s.Acts || strings.Contains(s.Text, "@") {
+		return false
+	}
+	_, err := wire.AppendRow(nil, slices.Collect(maps.Values(s.Args)))
+	return err == nil
 }
 
 // run runs a step in the workspace, and adds its changes to the log.

@@ -16,7 +16,13 @@ import (
 // contract's version: the columns of an INSERT and of a star. So a merge into another version runs the same statement or
 // excludes it. args bind the parameters as in a query. Parameters are numbered after the given number of earlier ones.
 func (e *Engine) Typed(state objectstore.Hash, sql string, after int, args ...any) (Typed, error) {
-	return adhoc.Rewrite(e.catalogAt(state), sql, after, args)
+	c := e.catalogAt(state)
+	if after == 0 {
+		if t, err := e.rewritten.Rewrite(c, false, sql, args); !errors.Is(err, adhoc.ErrNotDeterministic) {
+			return t, err
+		}
+	}
+	return adhoc.Rewrite(c, sql, after, args)
 }
 
 // Reshape gives the source of a contract after a statement that shapes tables by hand: CREATE or DROP
@@ -96,11 +102,15 @@ func MayRunOnce(err error) bool {
 // TypedOnce is Typed for a statement of a Workspace. From engine 2 on it may have functions whose results differ between replicas. Then once is set, and only
 // its changes can be signed.
 func (e *Engine) TypedOnce(state objectstore.Hash, engine uint64, sql string, args ...any) (t Typed, once bool, err error) {
-	return e.catalogAt(state).typed(&adhoc.Cache{}, engine, sql, args)
+	return e.catalogAt(state).typed(engine, sql, args)
 }
 
-func (c catalog) typed(cache *adhoc.Cache, engine uint64, sql string, args []any) (t Typed, once bool, err error) {
-	if t, err = cache.Rewrite(c, false, sql, args); engine < 2 || !MayRunOnce(err) || !Writes(sql) {
+func (c catalog) typed(engine uint64, sql string, args []any) (t Typed, once bool, err error) {
+	cache := &c.engine.rewritten
+	if t, err = cache.Rewrite(c, false, sql, args); engine < 2 && errors.Is(err, adhoc.ErrNotDeterministic) {
+		t, err = adhoc.Rewrite(c, sql, 0, args)
+	}
+	if engine < 2 || !MayRunOnce(err) || !Writes(sql) {
 		return t, false, err
 	}
 	t, err = cache.Rewrite(c, true, sql, args)

@@ -64,8 +64,10 @@ func (r *run) compileAdhoc(text string) error {
 		return err
 	} else if d.contract.Plain() != nil {
 		return fail(fault.UnsupportedDatabase, "a plain database takes only row changes")
-	} else if r.s.open != nil && r.s.open.Once {
-		d.contract = ir.RunOnce(d.contract)
+	} else if step := r.s.open; step != nil {
+		if r.answers, step.tier = step.After, r.meter.tier; step.Once {
+			d.contract = ir.RunOnce(d.contract)
+		}
 	}
 	r.meter.add(uint64(len(text)) * gasSource)
 	if r.meter.addWork(uint64(len(d.contract.Schema)) * gasObject); r.meter.over() {

@@ -26,8 +26,6 @@ type Workspace struct {
 	block   Block      // its Parent is the stored state; zero if the tree's state is unknown
 	log     rowset.Log // the changes since then
 	session *Session   // has the last of these changes, which the tree's state lacks; may be nil
-
-	rewritten adhoc.Cache
 }
 
 // OpenWorkspace opens a workspace. Its folder is of no use afterwards.
@@ -80,7 +78,7 @@ func (w *Workspace) MoveTo(b Block, log rowset.Log, from *Tree) (err error) {
 	})
 	state, failed := w.tree.state.Apply(edits)
 	if err = cmp.Or(err, failed); err == nil {
-		w.tree.state, w.tree.from, w.block, w.log, w.rewritten = state, from, b, log, adhoc.Cache{}
+		w.tree.state, w.tree.from, w.block, w.log = state, from, b, log
 	}
 	return err
 }
@@ -111,7 +109,7 @@ func (w *Workspace) catalog() catalog { return catalog{engine: w.tree.engine, st
 
 // Typed is Engine.TypedOnce in the workspace.
 func (w *Workspace) Typed(sql string, args ...any) (t Typed, once bool, err error) {
-	return w.catalog().typed(&w.rewritten, w.block.Engine, sql, args)
+	return w.catalog().typed(w.block.Engine, sql, args)
 }
 
 // CallReadOnly is Tree.CallReadOnly in the workspace.
@@ -146,6 +144,8 @@ type Draws = sequence.Draws
 type Input struct {
 	Request      // needs no Complete
 	Once    bool // see Engine.TypedOnce
+	// After is the Answer.Hash of the statements before it in the same call.
+	After objectstore.Hash
 	// Draws is the Effect.Draws of the previous statement with the same Reservation, or nil. Reserve gives it one more key, or none.
 	Draws   *Draws
 	Reserve func(KeyNeed) (KeySpan, error)
@@ -162,6 +162,8 @@ type Effect struct {
 	Gas      uint64   // with the work that no receipt counts
 	NoRows   string   // why its changes cannot be signed as row changes, or ""
 	Deferred bool     // it leaves a deferred foreign key violated
+	// Settled says that the end of a call has nothing left to check for it, and that it does not raise the price of other statements.
+	Settled bool
 }
 
 // flushRows is the number of changed rows from which the state map, which is more compact, takes them.
@@ -192,6 +194,8 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 		e.Used = slices.Sorted(maps.Keys(s.touched))
 	}
 	db, prefix := s.touched[step.Contract], []byte{0xff}
+	e.Deferred = s.violatesDeferred()
+	e.Settled = step.Kind == KindCall && len(s.touched) == 1 && len(db.contract.Invariants) == 0 && !e.Deferred && e.Draws == nil && s.open.tier == 0
 	for _, row := range done.rows {
 		if !bytes.HasPrefix(row.Key, prefix) {
 			if l := db.layoutOf(row.Key); l != nil {
@@ -201,8 +205,8 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 		s.lay(row)
 		w.log, e.Size = w.log.With(rowset.Change(row)), e.Size+rowset.Change(row).Size()
 	}
-	if e.Log, e.Deferred = w.log, s.violatesDeferred(); step.Kind == KindDeploy || len(s.laid) > flushRows {
-		w.rewritten, err = adhoc.Cache{}, w.flush()
+	if e.Log = w.log; step.Kind == KindDeploy || len(s.laid) > flushRows {
+		err = w.flush()
 	}
 	return e, err
 }
@@ -212,6 +216,7 @@ type openStep struct {
 	Input
 	ctx   context.Context
 	drawn *Draws // by its last attempt
+	tier  int    // of its last attempt
 }
 
 // transactionOf returns a transaction without a signature. That of a statement is not even encoded.

@@ -1,43 +1,117 @@
 package adhoc
 
 import (
-	"fmt"
-	"maps"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
-// Cache remembers rewritten statements, for a program that repeats them with other values. It is valid while no contract changes. The zero value
-// is empty.
-type Cache struct{ known map[cacheKey]rewritten }
+// Cache remembers rewritten statements, for programs that repeat them with other values. An entry holds for every state in which the statement names a
+// contract with the same code. The zero value is empty. It is safe for concurrent use.
+type Cache struct {
+	mu    sync.Mutex
+	known map[cacheKey]*template
+	bytes int // of the statements
+}
+
+// Limits of a Cache, in bytes of statements. A full cache is emptied.
+const (
+	maxCached     = 1 << 20
+	maxCachedText = 128 << 10
+)
 
 type cacheKey struct {
-	sql, types string
-	once       bool
+	shape, types string
+	once         bool
 }
 
-type rewritten struct {
+// template is a rewritten statement without the values of its parameters.
+type template struct {
 	Typed
+	table    string         // by which the contract was found; "" if the statement names the contract
+	dialect  int            // of the statement
 	sources  map[string]int // for each parameter that takes an argument: its position
-	err      error
 	literals []literal
+	err      error // nil or ErrNotDeterministic
 }
 
-// literal is a number or a text of a statement, and the parameter that has replaced it or "".
-type literal struct{ text, parameter string }
+// literal is a constant of a statement. Either a parameter of some type has replaced it, or its text has stayed.
+type literal struct {
+	parameter string
+	typ       reflect.Type
+	text      string
+}
 
-// shapeOf returns a statement with a mark in the place of each number and text, and these tokens.
+// ErrNotDeterministic is what a Cache remembers of such a refusal, whose own text may quote the values of another client. The function Rewrite explains it.
+var ErrNotDeterministic error = fault.New(fault.NotDeterministic, "", "the statement is not deterministic")
+
+// Rewrite is the function Rewrite for the first statement of a call. For once, see ir.RunOnce.
+func (c *Cache) Rewrite(state Catalog, once bool, sql string, args []any) (Typed, error) {
+	types, basic := typesOf(args)
+	if !basic || len(sql) > maxCachedText {
+		return newRewriter(state, sql, 0, args).rewrite(once)
+	}
+	shape, literals := shapeOf(sql)
+	key := cacheKey{shape, types, once}
+	if known := c.get(key); known != nil && known.holdsIn(state) {
+		if t, ok := known.fill(sql, literals, args); ok {
+			return t, known.err
+		}
+	}
+	w := newRewriter(state, sql, 0, args)
+	t, err := w.rewrite(once)
+	if made := w.template(t, err, literals); made != nil {
+		c.put(key, made, len(sql)+len(t.Text))
+	}
+	return t, err
+}
+
+// Clear empties the cache.
+func (c *Cache) Clear() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.known = nil
+}
+
+func (c *Cache) get(key cacheKey) *template {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.known[key]
+}
+
+func (c *Cache) put(key cacheKey, t *template, bytes int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.bytes += bytes; c.known == nil || c.bytes > maxCached {
+		c.known, c.bytes = map[cacheKey]*template{}, bytes
+	}
+	c.known[key] = t
+}
+
+// typesOf returns a byte for the type of each argument. basic is false unless all arguments are their own cells.
+func typesOf(args []any) (_ string, basic bool) {
+	types := make([]byte, len(args))
+	for i, v := range args {
+		if !wire.Basic(v) {
+			return "", false
+		}
+		types[i] = byte(ir.ParameterType(v))
+	}
+	return string(types), true
+}
+
+// shapeOf returns a statement with a mark in the place of each literal, and these tokens.
 func shapeOf(sql string) (string, []aergosql.Token) {
 	literals := slices.DeleteFunc(aergosql.Lex(sql), func(t aergosql.Token) bool {
-		return t.Kind != aergosql.Integer && t.Kind != aergosql.Float && t.Kind != aergosql.String
+		return t.Kind != aergosql.Integer && t.Kind != aergosql.Float && t.Kind != aergosql.String && t.Kind != aergosql.Blob
 	})
 	shape, at := make([]byte, 0, len(sql)+2*len(literals)), 0
 	for _, t := range literals {
@@ -46,73 +120,56 @@ func shapeOf(sql string) (string, []aergosql.Token) {
 	return string(append(shape, sql[at:]...)), literals
 }
 
-// take gives r arguments of its own, with the literals of a statement of the same shape. It reports false if that needs another text.
-func (r *rewritten) take(sql string, literals []aergosql.Token) bool {
-	r.Args = maps.Clone(r.Args)
-	for i, t := range literals {
-		if was, text := r.literals[i], sql[t.Start:t.End]; text != was.text {
-			v, ok := valueOf(text, t.Kind, r.Dialect)
-			if !ok || was.parameter == "" || reflect.TypeOf(v) != reflect.TypeOf(r.Args[was.parameter]) || !utf8.ValidString(text) {
-				return false
-			}
-			r.Args[was.parameter] = v
-		}
+// template returns the template for the result of rewrite, or nil if the statement must be rewritten each time.
+func (w *rewriter) template(t Typed, err error, literals []aergosql.Token) *template {
+	if fault.Is(err, fault.NotDeterministic) && t.Args != nil && !ir.CompilationOf(w.contract).Once &&
+		slices.Contains([]string{"SELECT", "INSERT", "REPLACE", "UPDATE", "DELETE"}, aergosql.Verb(w.Val)) {
+		err = ErrNotDeterministic
+	} else if err != nil || t.Acts { // the accounts of a CALL are checked each time
+		return nil
 	}
-	return true
+	made := &template{Typed: t, table: strings.Clone(w.table), dialect: w.dialect, sources: w.sources, err: err}
+	made.Args, made.Types = nil, slices.Clone(t.Types)
+	made.literals = slicesx.Map(literals, func(l aergosql.Token) literal {
+		if name := w.replaced[l.Start]; name != "" {
+			return literal{parameter: name, typ: reflect.TypeOf(t.Args[name])}
+		}
+		return literal{text: strings.Clone(w.Text[l.Start:l.End])}
+	})
+	return made
 }
 
-const (
-	maxCached     = 256
-	maxCachedText = 16 << 10
-)
-
-// Rewrite is the function Rewrite for the first statement of a call. For once, see ir.RunOnce.
-func (c *Cache) Rewrite(state Catalog, once bool, sql string, args []any) (Typed, error) {
-	types := make([]byte, len(args))
-	for i, v := range args {
-		switch v.(type) {
-		case nil, int64, string, []byte: // these are their own cells
-			types[i] = byte(ir.ParameterType(v))
-		default:
-			return newRewriter(state, sql, 0, args).rewrite(once)
+// holdsIn reports whether the statement names the same code in a state.
+func (p *template) holdsIn(state Catalog) bool {
+	if p.table != "" {
+		if name, err := state.ContractOfTable(p.table); err != nil || name != p.Contract {
+			return false
 		}
 	}
-	shape, literals := shapeOf(sql)
-	key := cacheKey{shape, string(types), once}
-	if r, ok := c.known[key]; ok && r.take(sql, literals) {
-		for name, i := range r.sources {
-			r.Args[name] = args[i]
-		}
-		return r.Typed, r.err
-	}
-	w := newRewriter(state, sql, 0, args)
-	t, err := w.rewrite(once)
-	if (err == nil || fault.Is(err, fault.NotDeterministic) && t.Args != nil) && len(sql) <= maxCachedText && w.open == nil && !t.Acts { // the accounts of a CALL are checked each time
-		if c.known == nil || len(c.known) == maxCached {
-			c.known = map[cacheKey]rewritten{}
-		}
-		c.known[key] = rewritten{t, w.sources, err, slicesx.Map(literals, func(t aergosql.Token) literal { return literal{sql[t.Start:t.End], w.replaced[t.Start]} })}
-	}
-	return t, err
+	c, _, err := state.Contract(p.Contract)
+	return err == nil && c != nil && c.Code == p.Code
 }
 
-// Join returns statements of one contract as one call. Each has numbered its parameters from 1.
-func Join(list []Typed) Typed {
-	all := Typed{Args: map[string]any{}}
-	var texts []string
-	for _, t := range list {
-		var text strings.Builder
-		before, at := len(all.Args), 0
-		for _, token := range aergosql.Split(t.Text) {
-			if v, is := t.Args[t.Text[token.Start+1:token.End]]; is && token.Kind == aergosql.Variable {
-				n, _ := strconv.Atoi(t.Text[token.Start+len(":p") : token.End]) // see rewriter.next
-				name := fmt.Sprint("p", before+n)
-				text.WriteString(t.Text[at:token.Start+1] + name)
-				all.Args[name], at = v, token.End
-			}
-		}
-		all.Contract, all.Writes, texts = t.Contract, all.Writes || t.Writes, append(texts, text.String()+t.Text[at:])
+// fill returns the template with the values of a statement of its shape. It reports false if they need another text.
+func (p *template) fill(sql string, literals []aergosql.Token, args []any) (Typed, bool) {
+	t := p.Typed
+	if len(literals) != len(p.literals) {
+		return t, false
 	}
-	all.Text = strings.Join(texts, "\n")
-	return all
+	t.Args, t.Types = make(map[string]any, len(literals)+len(p.sources)), slices.Clone(t.Types)
+	for i, l := range literals {
+		was, text := p.literals[i], sql[l.Start:l.End]
+		if text == was.text {
+			continue
+		}
+		v, ok := valueOf(text, l.Kind, p.dialect)
+		if !ok || reflect.TypeOf(v) != was.typ || !utf8.ValidString(text) {
+			return t, false
+		}
+		t.Args[was.parameter] = v
+	}
+	for name, i := range p.sources {
+		t.Args[name] = args[i]
+	}
+	return t, true
 }

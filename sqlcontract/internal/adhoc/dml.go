@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
@@ -23,13 +24,14 @@ import (
 // Typed is an ad-hoc statement in the form that a call signs.
 type Typed struct {
 	Contract string
-	Text     string         // the action, see sqlcontract.IsTyped
-	Args     map[string]any // the values of its parameters
-	Writes   bool           // it can change rows or emit events
-	Acts     bool           // it has a CALL or an EMIT, which row changes cannot stand for
-	Steps    int            // the statements of the action
-	Dialect  int            // of the contract
-	Types    []string       // of the columns that it returns, as sqlcontract.Rows.Types gives those of dialect 2
+	Code     objectstore.Hash // of the version for which it was prepared
+	Text     string           // the action, see sqlcontract.IsTyped
+	Args     map[string]any   // the values of its parameters
+	Writes   bool             // it can change rows or emit events
+	Acts     bool             // it has a CALL or an EMIT, which row changes cannot stand for
+	Steps    int              // the statements of the action
+	Dialect  int              // of the contract
+	Types    []string         // of the columns that it returns, as sqlcontract.Rows.Types gives those of dialect 2
 }
 
 // Rewrite converts one statement to the form that a call signs. It moves the values into parameters, and spells out the columns of
@@ -72,7 +74,7 @@ func (w *rewriter) compile() (Typed, error) {
 	if err := w.write(outline); err != nil {
 		return Typed{}, locate(s, nil, err)
 	}
-	t := Typed{Contract: w.contract.Name, Dialect: w.contract.Dialect, Text: w.out.String(), Args: w.args}
+	t := Typed{Contract: w.contract.Name, Code: w.contract.Code, Dialect: w.contract.Dialect, Text: w.out.String(), Args: w.args}
 	if most := compiler.ArgumentLimit(ir.LimitsOf(w.contract)); len(t.Args) > most {
 		return t, fault.New(fault.ContractTooLarge, "Split the statement, or load the rows into a new contract: aergo import FILE", "the statement has %d values, but a transaction can have at most %d", len(t.Args), most)
 	}
@@ -116,7 +118,8 @@ type rewriter struct {
 	*aergosql.Source
 	state    Catalog
 	contract *ir.Contract
-	dialect  int // of the statement
+	table    string // see template
+	dialect  int    // of the statement
 	out      strings.Builder
 	cuts     [][2]int // pairs of corresponding offsets in out and in the statement
 
@@ -128,7 +131,7 @@ type rewriter struct {
 	args     map[string]any    // by the names of the text's parameters
 	open     map[string]any    // the arguments whose cell depends on the type of their parameter
 	names    map[string]string // parameter as typed -> name in the text
-	sources  map[string]int    // see rewritten
+	sources  map[string]int    // see template
 	replaced map[int]string    // the parameters for literals, by their offsets
 }
 
@@ -150,6 +153,7 @@ func (w *rewriter) find() (err error) {
 	}
 	first := outline.Tables[0]
 	if first.Schema == "" {
+		w.table = first.Name
 		if first.Schema, err = w.state.ContractOfTable(first.Name); err != nil {
 			return err
 		}

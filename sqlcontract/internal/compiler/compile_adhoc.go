@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -88,11 +89,27 @@ func Signature(c *ir.Contract, args map[string]any) string {
 	if ir.LimitsOf(c) < 2 {
 		return ""
 	}
-	var b []byte
+	if types, ok := numberedTypes(args); ok {
+		return "#" + types
+	}
+	b := []byte{':'}
 	for _, name := range slices.Sorted(maps.Keys(args)) {
 		b = append(append(binary.AppendUvarint(b, uint64(len(name))), name...), byte(ir.ParameterType(args[name])))
 	}
 	return string(b)
+}
+
+// numberedTypes returns the types of arguments that are named p1, p2 and so on, as a rewritten statement has them. These need no sorting.
+func numberedTypes(args map[string]any) (string, bool) {
+	types, name := make([]byte, len(args)), [24]byte{'p'}
+	for i := range types {
+		v, ok := args[string(strconv.AppendInt(name[:1], int64(i+1), 10))]
+		if !ok {
+			return "", false
+		}
+		types[i] = byte(ir.ParameterType(v))
+	}
+	return string(types), true
 }
 
 // openSchema opens a scratch database with the schema of a compiled contract.
