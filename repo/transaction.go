@@ -21,7 +21,7 @@ import (
 // Commit signs the statements as one call if they can be replayed. A merge runs them again, and excludes the call if a statement then returns other rows or
 // changes another number of rows. On engine 2, any other transaction is signed as the rows that it has changed.
 //
-// On engine 2 a transaction waits for those before it that use the same contracts, and sees the block after them. So end it with Commit or Rollback. If it is
+// On engine 2 a transaction waits for those before it that use the same contracts, and misses none of their writes. So end it with Commit or Rollback. If it is
 // idle for five seconds, or has only read and is older than one second, others go ahead. Commit then fails (AG0444) if they have changed what it has read,
 // so no update is lost. On engine 1 nobody waits.
 //
@@ -57,6 +57,7 @@ type begun struct {
 	locked  []string // the contracts that it may write
 
 	owner *txlock.Owner
+	claim *rowClaim // nil unless all its statements have updated one row each
 	used  []string  // the contracts that it has read or written
 	on    *openedOn // nil until its first statement
 }
@@ -134,6 +135,10 @@ func (t *Transaction) Lock(ctx context.Context, r *Repository, contracts ...stri
 
 // lock waits for contracts, and moves on to the head of the branch unless that changes what the transaction has seen.
 func (t *Transaction) lock(ctx context.Context, r *Repository, mode txlock.Mode, contracts ...string) error {
+	if err := t.catchUp(ctx, r); err != nil {
+		return err
+	}
+	t.claim = nil
 	var fresh []string
 	for _, name := range contracts {
 		known := slices.Contains(t.used, name)

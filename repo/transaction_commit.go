@@ -43,6 +43,9 @@ func (t *Transaction) Call(r *Repository) (call Call, writes bool, err error) {
 		return call, false, err
 	}
 	t.earlier = nil
+	if c := t.claim; c != nil {
+		t.owner.KeepRows(c.lock, c.own)
+	}
 	whole := *t
 	if whole.endPart(); len(whole.parts) == 1 && whole.parts[0].text != nil && (whole.unsigned == "" || whole.parts[0].noRows) {
 		p := &whole.parts[0]

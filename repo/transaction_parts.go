@@ -95,11 +95,10 @@ func (t *Transaction) write(ctx context.Context, r *Repository, s statement) (*s
 	} else if t.engine < 2 && t.open.text != nil && t.open.text.Contract != s.Contract {
 		return nil, fault.New(fault.NotInTransaction, "Commit first. Or write the other contract through an action that the first one may CALL."+upgradeAdvice,
 			"a transaction writes the tables of one contract, and this one has used %s", t.open.text.Contract)
-	} else if err := t.lock(ctx, r, txlock.Write, s.Contract); err != nil {
+	} else if err := t.lockFor(ctx, r, s); err != nil {
 		return nil, err
 	}
-	next := *t
-	e, err := next.add(ctx, r, s)
+	next, e, err := t.with(ctx, r, s)
 	if err == nil && next.open.noText && next.open.noRows { // the generated keys of a part depend on its seed, so the statement runs again
 		next = *t
 		next.endPart()

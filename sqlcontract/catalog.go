@@ -133,10 +133,26 @@ func (e *Engine) SameContract(a, b objectstore.Hash, name string) (bool, error) 
 		return true, nil
 	}
 	x, y, prefix := prolly.Load(e.nodes, a), prolly.Load(e.nodes, b), statetable.ContractPrefix(name)
-	was, err1 := replacedIn(x.Get, name)
-	is, err2 := replacedIn(y.Get, name)
-	if err := cmp.Or(err1, err2); err != nil || cmp.Or(was, &Replaced{}).Code != cmp.Or(is, &Replaced{}).Code {
+	if same, err := sameCode(x, y, name); !same {
 		return false, err
 	}
 	return prolly.Same(x, y, prefix, wire.KeyPrefixEnd(prefix))
+}
+
+// SameRows is SameContract for the rows with some state keys.
+func (e *Engine) SameRows(a, b objectstore.Hash, name string, keys []string) (bool, error) {
+	x, y := prolly.Load(e.nodes, a), prolly.Load(e.nodes, b)
+	for _, key := range keys {
+		if same, err := prolly.Same(x, y, []byte(key), []byte(key+"\x00")); !same {
+			return false, err
+		}
+	}
+	return sameCode(x, y, name)
+}
+
+func sameCode(x, y *prolly.Map, name string) (bool, error) {
+	was, err1 := replacedIn(x.Get, name)
+	is, err2 := replacedIn(y.Get, name)
+	err := cmp.Or(err1, err2)
+	return err == nil && cmp.Or(was, &Replaced{}).Code == cmp.Or(is, &Replaced{}).Code, err
 }

@@ -164,6 +164,8 @@ type Effect struct {
 	Deferred bool     // it leaves a deferred foreign key violated
 	// Settled says that the end of a call has nothing left to check for it, and that it does not raise the price of other statements.
 	Settled bool
+	Row     string           // the state key of the row that it has updated, if it has matched and changed no other
+	Code    objectstore.Hash // of the contract, if Row is set
 }
 
 // flushRows is the number of changed rows from which the state map, which is more compact, takes them.
@@ -196,6 +198,9 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 	db, prefix := s.touched[step.Contract], []byte{0xff}
 	e.Deferred = s.violatesDeferred()
 	e.Settled = step.Kind == KindCall && len(s.touched) == 1 && len(db.contract.Invariants) == 0 && !e.Deferred && e.Draws == nil && s.open.tier == 0
+	if rows := done.rows; len(rows) == 1 && e.Answer.Changed == 1 && rows[0].Old != nil && rows[0].New != nil {
+		e.Row, e.Code = string(rows[0].Key), db.contract.Code
+	}
 	for _, row := range done.rows {
 		if !bytes.HasPrefix(row.Key, prefix) {
 			if l := db.layoutOf(row.Key); l != nil {

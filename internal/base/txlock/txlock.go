@@ -4,6 +4,8 @@
 //
 // A transaction that reads and then writes would fail if another one wrote in between. So its first read takes the lock, too. Such a reader waits for
 // no long transaction, and nobody waits long for it.
+//
+// A transaction that commits may keep only some rows of its lock. It then excludes everybody except a transaction that undertakes to avoid these rows.
 package txlock
 
 import (
@@ -14,7 +16,6 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/notify"
 )
 
 const (
@@ -44,6 +45,7 @@ type Mode int
 const (
 	Read Mode = iota
 	Write
+	exceptRows
 	shared
 )
 
@@ -54,7 +56,14 @@ type Table struct {
 	sharers map[Key]int
 	readers map[Key]streak
 	queue   []*Owner
-	changed notify.Signal
+	keepers []keeper
+}
+
+// keeper is a committing transaction with the rows that it keeps of a lock.
+type keeper struct {
+	*Owner
+	key  Key
+	rows []string
 }
 
 // streak counts the last transactions on a contract that have only read.
@@ -71,6 +80,9 @@ type Owner struct {
 	busy        int
 	began, last time.Time // its first lock; the end of its last statement
 	commits     [32]byte  // see Commits
+
+	wantsAs Mode
+	wake    chan struct{} // nil unless it sleeps in the queue
 }
 
 // NewOwner returns an owner without locks.
@@ -93,11 +105,43 @@ func (o *Owner) Rest() {
 	o.busy, o.last = o.busy-1, time.Now()
 }
 
-// Holds reports whether the owner has a lock for writing.
+// Holds reports whether the owner has a lock for writing, or keeps rows of it.
 func (o *Owner) Holds(k Key) bool {
 	o.table.mu.Lock()
 	defer o.table.mu.Unlock()
-	return o.table.holders[k] == o && o.mode == Write
+	return o.mode == Write && o.table.has(k, func(x *Owner) bool { return x == o })
+}
+
+// has reports whether the holder of a lock or a keeper of its rows satisfies a condition.
+func (t *Table) has(k Key, is func(*Owner) bool) bool {
+	return t.holders[k] != nil && is(t.holders[k]) || slices.ContainsFunc(t.keepers, func(x keeper) bool { return x.key == k && is(x.Owner) })
+}
+
+// KeepRows gives up a lock, except for some rows. The owner keeps these until Release.
+func (o *Owner) KeepRows(k Key, rows []string) {
+	t := o.table
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.holders[k] == o {
+		delete(t.holders, k)
+		t.keepers = append(t.keepers, keeper{o, k, rows})
+		t.wakeNext()
+	}
+}
+
+// LockExceptRows is Lock for writing, but does not wait for those that only keep rows. It returns these rows. To use one of them, call Lock.
+func (o *Owner) LockExceptRows(ctx context.Context, k Key) (kept []string, err error) {
+	if err := o.Lock(ctx, k, exceptRows); err != nil {
+		return nil, err
+	}
+	o.table.mu.Lock()
+	defer o.table.mu.Unlock()
+	for _, x := range o.table.keepers {
+		if x.key == k && x.Owner != o {
+			kept = append(kept, x.rows...)
+		}
+	}
+	return kept, nil
 }
 
 // Commits names the signed transaction that commits the owner's. Share does not let it wait for these locks.
@@ -127,18 +171,19 @@ func (o *Owner) Lock(ctx context.Context, k Key, mode Mode) error {
 	defer func() { resume() }()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if o.mode = max(o.mode, mode); !slices.Contains(o.used, k) {
+	if o.mode = max(o.mode, min(mode, Write)); !slices.Contains(o.used, k) {
 		o.used = append(o.used, k)
 	}
-	if s := t.readers[k]; mode == Write {
+	if s := t.readers[k]; mode != Read {
 		delete(t.readers, k)
 	} else if o.mode == Read && s.n >= onlyReaders && time.Since(s.last) < Brief {
 		return nil
 	}
-	if t.holders[k] == o {
+	taken := t.has(k, func(x *Owner) bool { return x != o && (mode != exceptRows || x == t.holders[k]) })
+	if t.holders[k] == o && !taken {
 		return nil
 	}
-	if yield, is := ctx.Value(yieldKey{}).(func(context.Context) func()); is && (t.holders[k] != nil || t.sharers[k]+len(t.queue) > 0) {
+	if yield, is := ctx.Value(yieldKey{}).(func(context.Context) func()); is && (taken || t.sharers[k]+len(t.queue) > 0) {
 		resume = yield(ctx)
 	}
 	free, err := t.await(ctx, o, mode, k)
@@ -147,6 +192,7 @@ func (o *Owner) Lock(ctx context.Context, k Key, mode Mode) error {
 			o.began = o.last
 		}
 	}
+	t.wakeNext()
 	return err
 }
 
@@ -167,14 +213,16 @@ func (o *Owner) Release() {
 		}
 	}
 	o.used, o.mode, o.began, o.commits = nil, Read, time.Time{}, [32]byte{}
-	t.changed.Send()
+	t.keepers = slices.DeleteFunc(t.keepers, func(x keeper) bool { return x.Owner == o })
+	t.wakeNext()
 }
 
 // Share waits until no transaction holds the locks, and keeps all of them out until release. id is that of a signed transaction, or zero.
 func (t *Table) Share(ctx context.Context, id [32]byte, keys ...Key) (release func(), err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	keys = slices.DeleteFunc(keys, func(k Key) bool { return t.holders[k] != nil && t.holders[k].commits == id && id != [32]byte{} })
+	defer t.wakeNext()
+	keys = slices.DeleteFunc(keys, func(k Key) bool { return id != [32]byte{} && t.has(k, func(x *Owner) bool { return x.commits == id }) })
 	if _, err := t.await(ctx, &Owner{mode: shared}, shared, keys...); err != nil {
 		return nil, err
 	}
@@ -187,27 +235,25 @@ func (t *Table) Share(ctx context.Context, id [32]byte, keys ...Key) (release fu
 		for _, k := range keys {
 			if t.sharers[k]--; t.sharers[k] == 0 {
 				delete(t.sharers, k)
-				t.changed.Send()
+				t.wakeNext()
 			}
 		}
 	}, nil
 }
 
-// await waits in the queue until some locks are free. The caller holds mu.
+// await waits in the queue until some locks are free. The caller holds mu, and calls wakeNext when it has taken them.
 func (t *Table) await(ctx context.Context, o *Owner, mode Mode, keys ...Key) (free bool, err error) {
 	if t.holders == nil {
 		t.holders, t.sharers, t.readers = map[Key]*Owner{}, map[Key]int{}, map[Key]streak{}
 	}
-	o.wants, t.queue = keys, append(t.queue, o)
+	o.wants, o.wantsAs, t.queue = keys, mode, append(t.queue, o)
 	defer func() {
-		if o.wants, t.queue = nil, slices.DeleteFunc(t.queue, func(x *Owner) bool { return x == o }); len(t.queue) > 0 {
-			t.changed.Send()
-		}
+		o.wants, o.wake, t.queue = nil, nil, slices.DeleteFunc(t.queue, func(x *Owner) bool { return x == o })
 	}()
 	limit, _ := ctx.Value(timeoutKey{}).(time.Duration)
 	for since := time.Now(); ctx.Err() == nil; {
 		late := limit > 0 && time.Since(since) >= limit
-		holder, k := t.holderOf(keys)
+		holder, k := t.blockerOf(o)
 		switch {
 		case holder == nil && t.isNext(o):
 			return true, nil
@@ -222,10 +268,11 @@ func (t *Table) await(ctx context.Context, o *Owner, mode Mode, keys ...Key) (fr
 		case min(time.Since(since), time.Since(holder.began)) > Timeout:
 			return false, fault.New(fault.LockTimeout, "Try again when it has ended.", "nothing was written, because another transaction has kept %s busy for more than %s", cmp.Or(k.Contract, "the branch"), Timeout)
 		}
-		changed := t.changed.Next()
+		wake := make(chan struct{})
+		o.wake = wake
 		t.mu.Unlock()
 		select {
-		case <-changed:
+		case <-wake:
 		case <-time.After(poll):
 		case <-ctx.Done():
 		}
@@ -234,18 +281,43 @@ func (t *Table) await(ctx context.Context, o *Owner, mode Mode, keys ...Key) (fr
 	return false, ctx.Err()
 }
 
+// wakeNext wakes the waiters whose turn has come.
+func (t *Table) wakeNext() {
+	for _, o := range t.queue {
+		if o.wake == nil {
+			continue
+		} else if blocker, _ := t.blockerOf(o); blocker == nil && t.isNext(o) {
+			close(o.wake)
+			o.wake = nil
+		}
+	}
+}
+
 // isLong reports whether readers have waited enough for the owner.
 func (o *Owner) isLong() bool {
 	return time.Since(o.began) > Idle || time.Since(o.began) > Brief && o.busy == 0
 }
 
-// holderOf returns the holder of one of the locks, or nil. It takes them from abandoned transactions.
-func (t *Table) holderOf(keys []Key) (*Owner, Key) {
-	for _, k := range keys {
-		if o := t.holders[k]; o != nil && (o.mode == Read && !o.isLong() || o.mode == Write && (o.busy > 0 || time.Since(o.last) < Idle)) {
-			return o, k
+// isAbandoned reports whether others may take the owner's locks.
+func (o *Owner) isAbandoned() bool {
+	return o.mode == Read && o.isLong() || o.mode == Write && o.busy == 0 && time.Since(o.last) >= Idle
+}
+
+// blockerOf returns a transaction that has one of the locks that a waiter wants, or nil. It takes them from abandoned transactions.
+func (t *Table) blockerOf(waiter *Owner) (*Owner, Key) {
+	for _, k := range waiter.wants {
+		if o := t.holders[k]; o != nil && o != waiter {
+			if !o.isAbandoned() {
+				return o, k
+			}
+			delete(t.holders, k)
 		}
-		delete(t.holders, k)
+	}
+	t.keepers = slices.DeleteFunc(t.keepers, keeper.isAbandoned)
+	for _, x := range t.keepers {
+		if waiter.wantsAs != exceptRows && x.Owner != waiter && slices.Contains(waiter.wants, x.key) {
+			return x.Owner, x.key
+		}
 	}
 	return nil, Key{}
 }

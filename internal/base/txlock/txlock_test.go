@@ -157,6 +157,25 @@ func TestCallsShareALock(t *testing.T) {
 	})
 }
 
+func TestKeptRowsAdmitOnlyWhoAvoidsThem(t *testing.T) {
+	play(t, func(s story) {
+		first, second := s.lock(a, Write), s.NewOwner()
+		time.AfterFunc(time.Second, func() { first.KeepRows(a, []string{"x"}) })
+		s.takes(time.Second, func() {
+			if kept, err := second.LockExceptRows(s.Context(), a); err != nil || !slices.Equal(kept, []string{"x"}) {
+				s.Error(kept, err)
+			}
+		})
+		first.Commits([32]byte{1})
+		s.takes(0, func() { s.share(1, a)() })
+		time.AfterFunc(time.Second, first.Release)
+		s.takes(time.Second, func() { _ = second.Lock(s.Context(), a, Write) })
+		second.KeepRows(a, []string{"y"})
+		s.takes(0, func() { s.lock(b, Write) })
+		s.takes(Idle, func() { s.share(0, a)() })
+	})
+}
+
 func TestAbandonedOwnerReleasesNoLockOfAnother(t *testing.T) {
 	play(t, func(s story) {
 		first, second := s.lock(a, Write), s.lock(a, Write)

@@ -12,6 +12,8 @@ type Outline struct {
 	Qualified map[int]bool
 	// Values has the offset of each literal that a parameter can replace.
 	Values map[int]bool
+	// Fixed has the columns that the WHERE requires to equal a literal or a parameter, if the SQL is one UPDATE without a FROM, also in its subqueries.
+	Fixed []string
 
 	// These need a schema:
 	Stars []Star
@@ -69,6 +71,11 @@ func OutlineOf(sql string, schema Schema) (Outline, error) {
 	if p.failed {
 		return o, p.failure
 	}
+	if len(list) == 1 && len(o.Tables) == 1 && len(p.outline.read) == 0 {
+		if s := list[0]; s.set != nil && !s.insert && s.body.from == nil {
+			o.Fixed = fixedBy(s.body.where)
+		}
+	}
 	if schema == nil {
 		return o, nil
 	}
@@ -80,6 +87,18 @@ func OutlineOf(sql string, schema Schema) (Outline, error) {
 		return o, errTooComplex
 	}
 	return o, nil
+}
+
+// fixedBy returns the columns for which a condition, which may be nil, allows only one value.
+func fixedBy(e *expr) []string {
+	switch {
+	case e == nil || e.kind != operatorExpr:
+	case e.text == "AND":
+		return append(fixedBy(e.args[0]), fixedBy(e.args[1])...)
+	case e.text == "=" && e.args[0].kind == columnExpr && slices.Contains([]exprKind{constantExpr, literalExpr, paramExpr}, e.args[1].kind):
+		return []string{e.args[0].text}
+	}
+	return nil
 }
 
 // selecting returns a query of expressions.

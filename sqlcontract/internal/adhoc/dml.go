@@ -29,6 +29,7 @@ type Typed struct {
 	Args     map[string]any   // the values of its parameters
 	Writes   bool             // it can change rows or emit events
 	Acts     bool             // it has a CALL or an EMIT, which row changes cannot stand for
+	OneRow   bool             // it is an UPDATE that depends only on the row with one primary key
 	Steps    int              // the statements of the action
 	Dialect  int              // of the contract
 	Types    []string         // of the columns that it returns, as sqlcontract.Rows.Types gives those of dialect 2
@@ -96,6 +97,7 @@ func (w *rewriter) compile() (Typed, error) {
 			t.Types = slicesx.Map(ir.TypingOf(st.Query).Results, ir.TypeName)
 		}
 	}
+	t.OneRow = updatesOneRow(w.contract, outline)
 	if w.Upper(0) == "CALL" {
 		return t, ir.CheckAccounts(w.name(3), t.Args)
 	}
