@@ -24,7 +24,9 @@ type List struct {
 }
 
 // EmptyList returns the List without leaves.
-func EmptyList() List { return List{Root: objectstore.ListRoot(nil)} }
+func EmptyList() List { return emptyList }
+
+var emptyList = List{Root: objectstore.ListRoot(nil)}
 
 // Header is the signed part of a block; its hash is the block's id. The encoding omits
 // optional hashes that are zero.

@@ -58,9 +58,10 @@ func (h Header) Ancestors() (a Ancestors, err error) {
 // A Lineage computes the Ancestors of headers. It remembers the last tree, so it reads no headers while each block is the child of
 // the one before. The zero value is ready. It is not safe for concurrent use.
 type Lineage struct {
-	size  uint64
-	peaks []objectstore.Hash
-	root  objectstore.Hash
+	size    uint64
+	peaks   []objectstore.Hash
+	root    objectstore.Hash
+	encoded string // the Ancestors of this tree, or ""
 }
 
 // Commit adds the Ancestors to a header that needs them. parent is its first parent, and zero for a genesis.
@@ -111,11 +112,16 @@ func (l *Lineage) extension(h Header, history *History, parent Header) ([]byte, 
 	if l.size%peaksEvery == 0 {
 		a.Peaks = l.peaks
 	}
-	return wire.Marshal(a)
+	data, err := wire.Marshal(a)
+	l.encoded = string(data)
+	return data, err
 }
 
 // load makes the tree that of a header's ancestors.
 func (l *Lineage) load(history *History, h Header) error {
+	if l.encoded != "" && l.encoded == string(h.Extensions[ancestorsKey]) && l.size <= uint64(h.Number) {
+		return nil
+	}
 	var later []objectstore.Hash
 	for {
 		a, err := h.Ancestors()
@@ -156,5 +162,5 @@ func (l *Lineage) add(id objectstore.Hash) {
 
 // treeHash is the hash of a leaf (prefix 0) or of a node (prefix 1) of RFC 6962.
 func treeHash(prefix byte, parts ...[]byte) objectstore.Hash {
-	return sha256.Sum256(append([]byte{prefix}, slices.Concat(parts...)...))
+	return objectstore.Sum(objectstore.Kind(prefix), parts...)
 }

@@ -2,6 +2,7 @@ package branch
 
 import (
 	"bytes"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"strings"
@@ -260,7 +261,9 @@ func SetCurrent(b objectstore.Batch, refs objectstore.Refs, name Name) error {
 	return objectstore.ReplaceRef(b, refs, refCurrent, []byte(name))
 }
 
-func headRef(id ID) string { return refHead + id.String() }
+func headRef(id ID) string {
+	return string(hex.AppendEncode(append(make([]byte, 0, len(refHead)+2*len(id)), refHead...), id[:]))
+}
 
 // CheckPolicy fails if a policy is neither automatic nor consistent.
 func CheckPolicy(policy string) error {

@@ -21,7 +21,7 @@ type Hash [HashSize]byte
 type Account string
 
 // String returns the hash as 64 hex digits.
-func (h Hash) String() string { return hex.EncodeToString(h[:]) }
+func (h Hash) String() string { return string(hex.AppendEncode(make([]byte, 0, 2*HashSize), h[:])) }
 
 // Short returns the first 7 hex digits, for people.
 func (h Hash) Short() string { return hex.EncodeToString(h[:4])[:7] }

@@ -26,6 +26,9 @@ type Leaf struct {
 // ListRoot returns the id of a list: the RFC 6962 Merkle tree hash over the Data of its
 // leaves. An empty list is never stored; its root is the SHA-256 of no bytes.
 func ListRoot(leaves []Leaf) Hash {
+	if len(leaves) == 1 {
+		return Sum(0, leaves[0].Data) // 0 is the prefix of a leaf
+	}
 	t := newTree(leaves)
 	return t.root(0, len(leaves))
 }

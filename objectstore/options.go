@@ -165,6 +165,7 @@ type health struct {
 	// ever.
 	failing chan error
 	reads   reads
+	syncs   atomic.Uint64
 }
 
 // reads counts running reads, because Pebble can be closed only after them.

@@ -88,7 +88,7 @@ func (db *DB) load(key []byte) ([]byte, error) {
 }
 
 func (db *DB) value(space byte, name string) ([]byte, error) {
-	v, err := db.get(append(append(make([]byte, 0, 128), space), name...))
+	v, err := db.get(append(append(make([]byte, 0, keyRoom), space), name...))
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, absentError(name)
 	}

@@ -43,7 +43,8 @@ func (s Node) WithoutQueue() Node {
 	return s
 }
 
-// Brief returns a node whose Accept may leave out Answer.Changes, Answer.Call and all of Answer.Summary but the id, which saves decoding the rows.
+// Brief returns a node whose Accept may leave out Answer.Changes, Answer.Call and all of Answer.Summary but the id.
+// That saves decoding the rows.
 func (s Node) Brief() Node {
 	s.brief = true
 	return s

@@ -48,3 +48,12 @@ func (s *Session) passContracts(next objectstore.Hash) {
 		e.active.Put(next, e.activeAt(s.base.Root()))
 	}
 }
+
+// findNow is Tree.find for the state inside the block. Only a deploy of the block can make it differ from the parent's.
+func (s *Session) findNow(name string) (*deployed, error) {
+	key, err := currentKey(name)
+	if err != nil || IsSystem(name) || s.capture.find(key) >= 0 || s.overlay[string(key)] != nil {
+		return s.tree.find(s.get, name)
+	}
+	return s.tree.engine.findIn(s.base, name)
+}

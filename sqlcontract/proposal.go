@@ -12,11 +12,13 @@ const proposalExtension = 12
 
 // ProposedTo returns "" unless the transaction is a proposal. A proposal runs with the rights that this account has as the owner of a
 // contract. A Session runs it anywhere; package audit decides which blocks may have it.
-func (h Header) ProposedTo() (owner objectstore.Account) {
-	if data := h.Extensions[proposalExtension]; data != nil && wire.Unmarshal(data, &owner) != nil {
-		return "" // checkExtensions refuses the header
+func (h Header) ProposedTo() objectstore.Account {
+	if data := h.Extensions[proposalExtension]; data != nil {
+		if owner := new(objectstore.Account); wire.Unmarshal(data, owner) == nil { // otherwise checkExtensions refuses the header
+			return *owner
+		}
 	}
-	return owner
+	return ""
 }
 
 // authority returns the account whose rights as an owner the transaction has.

@@ -10,11 +10,15 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/memo"
 )
 
-// timeGrain is the coarsest resolution of the times of files, that of FAT.
-const timeGrain = 2 * time.Second
+const (
+	// lease is how long a Cache trusts what it has seen of a file.
+	lease = time.Millisecond
+	// timeGrain is the coarsest resolution of the times of files, that of FAT.
+	timeGrain = 2 * time.Second
+)
 
-// A Cache parses the files of one name, and reads each again only when it has changed. Every Load asks the file system, so a change by any
-// process takes effect at once. It is safe for concurrent use.
+// A Cache parses the files of one name, and reads each again only when it has changed. When Replace returns, the Caches of all processes see
+// the change. They see other writes after a millisecond. A Cache is safe for concurrent use.
 type Cache[T any] struct {
 	Name  string // relative to a folder
 	Parse func(data []byte) (T, error)
@@ -26,6 +30,7 @@ type parsed[T any] struct {
 	path  string
 	data  []byte // nil if there is no file
 	value T
+	seen  time.Time // before the file system was asked
 	// info is nil if the file was so young when it was read that another write could get the same time.
 	info fs.FileInfo
 }
@@ -35,12 +40,16 @@ func (c *Cache[T]) Load(dir string) (none T, _ error) {
 	last, known := c.files.Get(dir)
 	if !known {
 		last.path = filepath.Join(dir, c.Name)
-	}
-	info, err := os.Stat(last.path)
-	if err == nil && isSame(last.info, info) || known && last.data == nil && os.IsNotExist(err) {
+	} else if time.Since(last.seen).Abs() < lease {
 		return last.value, nil
 	}
-	now := parsed[T]{path: last.path}
+	now := parsed[T]{path: last.path, seen: time.Now()}
+	info, err := os.Stat(last.path)
+	if err == nil && isSame(last.info, info) || known && last.data == nil && os.IsNotExist(err) {
+		last.seen = now.seen
+		c.files.Put(dir, last)
+		return last.value, nil
+	}
 	if err == nil && time.Since(info.ModTime()) > timeGrain {
 		now.info = info
 	}
@@ -58,6 +67,15 @@ func (c *Cache[T]) Load(dir string) (none T, _ error) {
 	}
 	c.files.Put(dir, now)
 	return now.value, nil
+}
+
+// Replace writes the file in a folder, and waits until every lease on the old one has ended.
+func (c *Cache[T]) Replace(dir string, data []byte, mode fs.FileMode) error {
+	err := Replace(filepath.Join(dir, c.Name), data, mode)
+	for written := time.Now(); time.Since(written) < lease; { // by the clock of Load, which may be coarser than that of Sleep
+		time.Sleep(lease)
+	}
+	return err
 }
 
 func isSame(was, is fs.FileInfo) bool {

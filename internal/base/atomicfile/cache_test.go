@@ -14,6 +14,7 @@ func TestCacheSeesEveryChange(t *testing.T) {
 	path := filepath.Join(dir, c.Name)
 	expect := func(want string, errs ...error) {
 		t.Helper()
+		time.Sleep(20 * lease) // a tick of the coarsest clock
 		for range 2 {
 			if got, err := c.Load(dir); got != want || errors.Join(append(errs, err)...) != nil {
 				t.Fatalf("got %q, want %q; errors: %v, %v", got, want, err, errs)
@@ -30,5 +31,18 @@ func TestCacheSeesEveryChange(t *testing.T) {
 	expect("", os.Remove(path))
 	if parses != 4 {
 		t.Errorf("4 texts were parsed %d times", parses)
+	}
+}
+
+func TestCacheSeesReplaceAtOnce(t *testing.T) {
+	parse := func(data []byte) (int, error) { return len(data), nil }
+	dir, writer, reader := t.TempDir(), &Cache[int]{Name: "file", Parse: parse}, &Cache[int]{Name: "file", Parse: parse}
+	for n := range 20 {
+		if err := writer.Replace(dir, make([]byte, n), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := reader.Load(dir); got != n || err != nil {
+			t.Fatalf("got %d bytes and %v, want %d", got, err, n)
+		}
 	}
 }

@@ -43,7 +43,9 @@ func (m *Map) Apply(edits []Edit) (*Map, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &applier{m: m, top: top}
+	a := appliers.Get().(*applier)
+	defer a.release()
+	a.m, a.top = m, top
 	for level := 0; ; level++ {
 		if work, err = a.level(level, work); err != nil {
 			return nil, fmt.Errorf("edit state map: %w", err)
@@ -108,6 +110,25 @@ type applier struct {
 	next  []edit // edits for the level above
 }
 
+// appliers keeps the buffers of small edits, which are larger than the nodes that they make.
+var appliers = sync.Pool{New: func() any { return new(applier) }}
+
+// pooledItems is the largest buffer in appliers.
+const pooledItems = 512
+
+// release returns the applier to the pool, without any key or value.
+func (a *applier) release() {
+	if max(cap(a.arena), cap(a.jobs)) > pooledItems {
+		return
+	}
+	clear(a.arena[:cap(a.arena)])
+	clear(a.jobs)
+	a.arena, a.jobs = a.arena[:0], a.jobs[:0]
+	clear(a.spare[:cap(a.spare)])
+	a.m, a.top, a.next = nil, nil, nil
+	appliers.Put(a)
+}
+
 // job is a new node to encode and hash: from items, or from src with some new values.
 type job struct {
 	items []item
@@ -120,7 +141,7 @@ type job struct {
 // level applies the edits of one level and returns those for the level above.
 func (a *applier) level(level int, work []edit) ([]edit, error) {
 	a.cut.level = level
-	a.next = nil
+	a.next = make([]edit, 0, min(len(work), jobsPerWorker))
 	if a.top != nil && level <= a.top.level {
 		if err := a.plain(level, work); err != nil {
 			return nil, err
@@ -176,13 +197,14 @@ func (a *applier) plain(level int, work []edit) error {
 		from, to int
 		keep     bool
 	}
-	var all []stretch
+	all := make([]stretch, 0, 8)
+	var room [128]byte // for most keys
 	for from := 0; from < len(work); {
 		p, err := a.m.seekNode(a.top, level, work[from].key)
 		if err != nil {
 			return err
 		}
-		after, _ := p.nextKey(nil)
+		after, _ := p.nextKey(room[:0])
 		to := from + countBelow(work[from:], after)
 		all = append(all, stretch{p.node(), from, to, find(p.node(), work[from:to])})
 		from = to

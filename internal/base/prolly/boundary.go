@@ -36,7 +36,7 @@ func weightOf(key []byte) int { return len(key) + entryWeight }
 // rankOf uses 4 bytes of SHA-256(level/8, key) for each of 8 levels, so that a boundary
 // on one level is not more likely to be one on the next.
 func rankOf(level int, key []byte) rank {
-	var short [96]byte // enough for most keys; a larger array takes longer to clear than to hash
+	var short [160]byte // enough for most keys; a larger array takes longer to clear than to hash
 	sum := sha256.Sum256(append(append(short[:0], byte(level/8)), key...))
 	h := binary.BigEndian.Uint32(sum[4*(level%8):])
 	return rank(uint64(h) << rankScale / uint64(weightOf(key)))

@@ -6,12 +6,11 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
-
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
-
 	"golang.org/x/crypto/ssh"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // The flags of a hardware key's signature, as in PROTOCOL.u2f of OpenSSH and the
@@ -92,6 +91,9 @@ func Point(key []byte) []byte { return key[:min(len(key), ed25519.PublicKeySize)
 func KeyOf(signer crypto.Signer) ([]byte, error) {
 	if signer == nil {
 		return nil, fault.New(fault.InvalidValue, "Make a key with: aergo key new NAME", "this operation needs a key, but none was given")
+	}
+	if k, ok := signer.(ed25519.PrivateKey); ok && len(k) == ed25519.PrivateKeySize {
+		return bytes.Clone(k[ed25519.SeedSize:]), nil
 	}
 	switch k := signer.Public().(type) {
 	case ed25519.PublicKey:

@@ -60,8 +60,20 @@ func SealBytes(d Descriptor, signatures ...Signature) ([]byte, error) {
 // Bytes returns the canonical form of the seal.
 func (s Seal) Bytes() ([]byte, error) { return wire.Marshal(s) }
 
+// Nearly every seal is {1: [[SchemeEd25519, key, signature]]}. These are the other bytes of its CBOR.
+const (
+	beforeKey       = "\xa1\x01\x81\x83\x01\x58\x20"
+	beforeSignature = "\x58\x40"
+)
+
 // ParseSeal reads the canonical form. It does not verify the signatures.
 func ParseSeal(data []byte) (Seal, error) {
+	const key, keyEnd = len(beforeKey), len(beforeKey) + ed25519.PublicKeySize
+	const sig = keyEnd + len(beforeSignature)
+	if len(data) == sig+ed25519.SignatureSize && string(data[:key]) == beforeKey && string(data[keyEnd:sig]) == beforeSignature {
+		data = bytes.Clone(data)
+		return Seal{Signatures: []Signature{{Scheme: SchemeEd25519, Key: data[key:keyEnd:keyEnd], Bytes: data[sig:]}}}, nil
+	}
 	var s Seal
 	if err := wire.UnmarshalLimit(data, &s, MaxSeal); err != nil {
 		return Seal{}, fmt.Errorf("read signatures: %w", err)
@@ -219,7 +231,11 @@ func (b *Batch) Len() int { return len(b.items) }
 // any is invalid. An empty batch is valid.
 func (b *Batch) Verify() error {
 	items := b.items
+	if len(items) == 0 {
+		return nil
+	}
 	b.items = nil
+	checked.Add(uint64(len(items)))
 	bad := make([]bool, len(items))
 	var wait sync.WaitGroup
 	slots := make(chan struct{}, runtime.GOMAXPROCS(0))

@@ -8,6 +8,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/oasisprotocol/curve25519-voi/curve"
 	voi "github.com/oasisprotocol/curve25519-voi/primitives/ed25519"
@@ -217,6 +218,11 @@ func Verify(s Signature, p Purpose, ledger, hash [32]byte) error {
 	return none.Verify(s, p, ledger, hash)
 }
 
+var checked atomic.Uint64
+
+// Checked returns how many signatures this process has verified. Tests use it to compare the cost of operations.
+func Checked() uint64 { return checked.Load() }
+
 // KeyCache stores keys in a form that verifies faster. It is safe for concurrent use. A
 // nil KeyCache stores nothing.
 type KeyCache struct {
@@ -234,6 +240,7 @@ func (c *KeyCache) Verify(s Signature, p Purpose, ledger, hash [32]byte) error {
 	if err := s.check(); err != nil {
 		return err
 	}
+	checked.Add(1)
 	data, sig := s.onCurve(Message(p, ledger, hash)), s.Bytes[:ed25519.SignatureSize]
 	if c == nil {
 		if !voi.VerifyWithOptions(Point(s.Key), data, sig, verifyOptions) {

@@ -41,6 +41,9 @@ var errKeyLong = fmt.Errorf("key is longer than %d bytes", MaxKey)
 // text, and 0x00. A blob is 0x03, the bytes, and 0x00; each 0x00 inside the blob is
 // followed by 0xff. Booleans, floats and decimals sort by value, and equal decimals by scale.
 func AppendKey(dst []byte, vals ...any) ([]byte, error) {
+	if dst == nil && len(vals) > 0 {
+		dst = make([]byte, 0, keySize(vals))
+	}
 	for i, v := range vals {
 		switch v := v.(type) {
 		case int64:
@@ -79,6 +82,21 @@ func AppendKey(dst []byte, vals ...any) ([]byte, error) {
 		return nil, errKeyLong
 	}
 	return dst, nil
+}
+
+// keySize estimates the bytes of a key.
+func keySize(vals []any) (size int) {
+	for _, v := range vals {
+		switch v := v.(type) {
+		case string:
+			size += len(v) + 2
+		case []byte:
+			size += len(v) + 2
+		default:
+			size += 9
+		}
+	}
+	return size
 }
 
 // AppendKeyInt is AppendKey for one integer. It cannot fail, so the caller checks MaxKey.

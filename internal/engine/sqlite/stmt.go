@@ -3,6 +3,7 @@ package sqlite
 import (
 	"errors"
 	"strings"
+	"sync/atomic"
 
 	sqlite3 "modernc.org/sqlite/lib"
 
@@ -33,7 +34,13 @@ func (c *Conn) Prepare(sql string) (*Stmt, string, error) {
 	return c.prepare(sql, sqlite3.SQLITE_PREPARE_PERSISTENT)
 }
 
+var prepared atomic.Uint64
+
+// Prepared returns how many statements this process has compiled. Tests use it to compare the cost of operations.
+func Prepared() uint64 { return prepared.Load() }
+
 func (c *Conn) prepare(sql string, flags uint32) (*Stmt, string, error) {
+	prepared.Add(1)
 	if c.closed {
 		return nil, "", errClosed()
 	}

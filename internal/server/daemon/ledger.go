@@ -99,7 +99,7 @@ func (o ledgerService) gatewayLedger(s *server) gateway.Ledger {
 }
 
 func (o ledgerService) gateway(s *server) gateway.Options {
-	l := o.gatewayLedger(s)
+	l, tokens := o.gatewayLedger(s), token.Folder(metadir.Path(o.Dir(), ""))
 	return gateway.Options{
 		Find: func(path string, key []byte) (gateway.Ledger, string, error) {
 			place, rest, _ := strings.Cut(path, "/")
@@ -109,7 +109,7 @@ func (o ledgerService) gateway(s *server) gateway.Options {
 			return l, "/" + rest, nil
 		},
 		Authenticate: gateway.Authenticator(func(_ *http.Request, name, secret string) (token.Token, error) {
-			return token.Find(token.Folder(metadir.Path(o.Dir(), "")), name, secret)
+			return token.Find(tokens, name, secret)
 		}, s.handshake),
 	}
 }

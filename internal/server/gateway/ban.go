@@ -3,7 +3,6 @@ package gateway
 import (
 	"crypto"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -39,7 +38,7 @@ func Ban(dir string, list []objectstore.Account) error {
 	for _, who := range list {
 		text.WriteString(string(who) + "\n")
 	}
-	if err := atomicfile.Replace(filepath.Join(dir, bans.Name), []byte(text.String()), 0o644); err != nil {
+	if err := bans.Replace(dir, []byte(text.String()), 0o644); err != nil {
 		return fmt.Errorf("saving the list of banned accounts: %w", err)
 	}
 	return nil

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/aergo-git/aergo-git/internal/base/jsontext"
 )
@@ -16,44 +15,49 @@ func Check(data []byte) error {
 	if err := jsontext.Check(data); err != nil {
 		return err
 	}
-	var object map[string]json.RawMessage
-	var wrong *json.UnmarshalTypeError
-	if err := json.Unmarshal(data, &object); errors.As(err, &wrong) || err == nil && object == nil {
+	if !json.Valid(data) {
+		return fmt.Errorf("it is not JSON: %w", json.Unmarshal(data, new(json.RawMessage)))
+	}
+	if bytes.TrimSpace(data)[0] != '{' {
 		return errors.New("it is JSON, but not an object {…}")
-	} else if err != nil {
-		return fmt.Errorf("it is not JSON: %w", err)
 	}
-	d := json.NewDecoder(bytes.NewReader(data))
-	d.UseNumber()              // a number may be larger than a float
-	var open []map[string]bool // names seen in each open object; nil for an array
-	name := false              // the next token is a name, not a value
-	for {
-		t, err := d.Token()
-		if err == io.EOF {
-			return nil
-		}
-		if err != nil {
-			return fmt.Errorf("it is not JSON: %w", err)
-		}
-		switch t {
-		case json.Delim('{'):
-			open, name = append(open, map[string]bool{}), true
-			continue
-		case json.Delim('['):
-			open, name = append(open, nil), false
-			continue
-		case json.Delim('}'), json.Delim(']'):
+	return checkNames(data)
+}
+
+// checkNames looks for a duplicate name in valid JSON.
+func checkNames(data []byte) error {
+	var open []map[string]bool // names seen in each open object
+	var last []byte            // the last string, with its quotes
+	for i := 0; i < len(data); i++ {
+		switch data[i] {
+		case '{':
+			open = append(open, map[string]bool{})
+		case '}':
 			open = open[:len(open)-1]
-		default:
-			if name {
-				s, _ := t.(string)
-				if open[len(open)-1][s] {
-					return fmt.Errorf("it has the field %q twice", s)
+		case '"':
+			start := i
+			for i++; data[i] != '"'; i++ {
+				if data[i] == '\\' {
+					i++
 				}
-				open[len(open)-1][s], name = true, false
-				continue
 			}
+			last = data[start : i+1]
+		case ':':
+			name, seen := unquote(last), open[len(open)-1]
+			if seen[name] {
+				return fmt.Errorf("it has the field %q twice", name)
+			}
+			seen[name] = true
 		}
-		name = len(open) > 0 && open[len(open)-1] != nil
 	}
+	return nil
+}
+
+func unquote(quoted []byte) string {
+	if bytes.IndexByte(quoted, '\\') < 0 {
+		return string(quoted[1 : len(quoted)-1])
+	}
+	var text string
+	_ = json.Unmarshal(quoted, &text) // it is valid
+	return text
 }

@@ -9,7 +9,7 @@
 // # Invariants
 //
 //   - The secret is stored nowhere. The file has its hash.
-//   - Each Find checks whether the file has changed, so a change takes effect from the next request on.
+//   - A saved change takes effect from the next request on, in every process.
 package token
 
 import (
@@ -19,7 +19,6 @@ import (
 	"crypto/subtle"
 	"encoding/json"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -115,7 +114,7 @@ type Folder string
 func (dir Folder) Save(list []Token, _ string) error {
 	data, err := json.MarshalIndent(list, "", " ")
 	if err == nil {
-		err = atomicfile.Replace(filepath.Join(string(dir), file), data, 0o600)
+		err = files.Replace(string(dir), data, 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("writing the tokens: %w", err)

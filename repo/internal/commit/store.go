@@ -180,13 +180,5 @@ func (b *Builder) writeLocalChanges(batch objectstore.Batch) error {
 
 // PutBlock signs a header and adds the block to a batch, without its lists.
 func PutBlock(l *ledger.Ledger, batch objectstore.Batch, h branch.Header, by Producer) (branch.Block, error) {
-	block, err := branch.NewBlock(h)
-	if err != nil {
-		return branch.Block{}, err
-	}
-	seal, err := branch.SignBlock(block, by.Keys, by.Key)
-	if err != nil {
-		return branch.Block{}, err
-	}
-	return block, l.History().Put(batch, block, seal)
+	return l.History().Add(batch, h, func(b branch.Block) ([]byte, error) { return branch.SignBlock(b, by.Keys, by.Key) })
 }

@@ -1,0 +1,90 @@
+package pgwire_test
+
+import (
+	"crypto"
+	"crypto/ed25519"
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+const transfers = `
+CREATE TABLE account (id INTEGER PRIMARY KEY, balance INTEGER NOT NULL);
+CREATE ACTION transfer(:from INTEGER, :to INTEGER, :n INTEGER, :why TEXT DEFAULT NULL) PUBLIC AS BEGIN
+  UPDATE account SET balance = balance - :n WHERE id = :from;
+  UPDATE account SET balance = balance + :n WHERE id = :to;
+END;`
+
+// transferPort serves a ledger with two accounts.
+func transferPort(t *testing.T, dialect int) (*repo.Repository, crypto.Signer, string) {
+	key := succeeds(keys.New(nil))
+	r, url := applicationPortOf(t, key)
+	succeeds(r.Deploy(ctx, key, "main", "money", fmt.Sprint("DIALECT ", dialect, ";", transfers)))
+	succeeds(r.Exec(ctx, key, "main", "INSERT INTO money.account VALUES (1, 0), (2, 0)"))
+	return r, key, url
+}
+
+// TestCostOfACall counts the work for a CALL that has a block of its own. The counters are those of the process, so it cannot be parallel.
+func TestCostOfACall(t *testing.T) {
+	const calls, maxAllocations = 50, 700
+	for dialect := 1; dialect <= 2; dialect++ {
+		r, _, url := transferPort(t, dialect)
+		c, n := succeeds(pgconn.Connect(ctx, url)), 0
+		defer c.Close(ctx)
+		call := func() {
+			n++
+			succeeds(c.Exec(ctx, fmt.Sprintf("CALL money.transfer(1, 2, -%d, 'rent')", n)).ReadAll())
+		}
+		call()
+		store, reconfigured := r.Ledger().Store(), r.Node(nil).Reconfigured()
+		checks, prepares, syncs := sign.Checked(), sqlite.Prepared(), store.Syncs()
+		allocations := testing.AllocsPerRun(calls-1, call) // it makes one more
+		checks, prepares, syncs = sign.Checked()-checks, sqlite.Prepared()-prepares, store.Syncs()-syncs
+		t.Logf("dialect %d: %v allocations for each call", dialect, allocations)
+		if checks != 0 || prepares != 0 || syncs != calls || allocations > maxAllocations {
+			t.Errorf("dialect %d: %d calls took %d signature checks, %d prepares and %d syncs", dialect, calls, checks, prepares, syncs)
+		}
+		select {
+		case <-reconfigured:
+			t.Error("a call has woken the watchers that look at all branches")
+		default:
+		}
+	}
+}
+
+// TestConstantArguments compares the arguments that are read without SQLite with those that SQLite computes.
+func TestConstantArguments(t *testing.T) {
+	r, _, _ := transferPort(t, 2)
+	for _, rest := range []string{
+		"2, 007", "+2, (-3)", "2, - 3", "2, -9223372036854775808", "2, 9223372036854775808", "0x10, 1_000", "(1)+(2), 1-2", "2, '3'", "2, NULL",
+		"2, 3, 'it''s'", "2, 3, ('')", "2, 3, null", "2, 3, 4", "2, 3, 'a' 'b'", "n => 3, to => 2", "?, ?", "?2, ?1", "$1, $2", "$2, $1", "?1, ?1", "2, ?, ?2",
+	} {
+		for _, params := range [][]any{nil, {5}, {5, int64(6)}, {5, "six"}, {5, nil}, {true, 6.0}} {
+			got, err1 := r.Typed(ctx, "main", "CALL money.transfer(1, "+rest+")", params...)
+			want, err2 := r.Typed(ctx, "main", "CALL money.transfer(1+0, "+rest+")", params...)
+			if (err1 == nil) != (err2 == nil) || !maps.Equal(got.Args, want.Args) {
+				t.Errorf("%s with %v: got %v, %v; want %v, %v", rest, params, got.Args, err1, want.Args, err2)
+			}
+		}
+	}
+}
+
+// TestDamagedKeySignsNothing: a server does not verify its own signatures, so it must notice a key that makes invalid ones.
+func TestDamagedKeySignsNothing(t *testing.T) {
+	r, key, _ := transferPort(t, 2)
+	damaged := slices.Clone(key.(ed25519.PrivateKey))
+	damaged[0]++
+	node, signed, err := r.Node(key).Sign(ctx, damaged, succeeds(r.Typed(ctx, "main", "CALL money.transfer(1, 2, 3)")))
+	if err == nil && succeeds(node.Accept(ctx, keys.Account(key), []request.Request{signed}))[0].Err == nil {
+		t.Error("the call was admitted")
+	}
+}
