@@ -19,6 +19,7 @@ race: ## the tests of what runs at once, with the race detector
 	CGO_ENABLED=1 go test -vet=off -race -short ./objectstore
 	CGO_ENABLED=1 go test -vet=off -race -short -run 'Batch|ReadersWhileEditing' ./internal/base/sign ./internal/base/prolly
 	CGO_ENABLED=1 go test -vet=off -race -short -run 'TheSameStock|TestSubmit|TestObserve|ManyAtOnce|CallersShare|WatchWaits' ./repo
+	CGO_ENABLED=1 go test -vet=off -race -run LongCall ./repo/internal/commit
 
 served: ## all stories of the command once more, with a daemon in each repository
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestScriptsServed' ./internal/cli

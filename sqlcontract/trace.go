@@ -8,8 +8,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/probe"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
@@ -288,7 +288,7 @@ func (r *Report) Observe(s Step) {
 		}
 		r.known[s.Statement] = i
 		r.Lines = append(r.Lines, Line{Contract: s.Contract.Name, Action: s.Action.Name, Depth: s.Depth,
-			Line: s.Statement.Line, Text: statementText(s.Statement, s.Contract.Source), offset: s.Statement.Offset})
+			Line: s.Statement.Line, Text: probe.StatementText(s.Statement, s.Contract.Source), offset: s.Statement.Offset})
 	}
 	l := &r.Lines[i]
 	l.Runs++
@@ -321,37 +321,4 @@ func (r *Report) sort() {
 		return cmp.Or(cmp.Compare(a.Depth, b.Depth), strings.Compare(a.Contract, b.Contract),
 			strings.Compare(a.Action, b.Action), cmp.Compare(a.offset, b.offset))
 	})
-}
-
-// statementText gives the statement as in the source, on one line; for an IF or a FOR only the head.
-func statementText(st *Statement, source string) string {
-	rest := source[min(st.Offset, len(source)):]
-	var b strings.Builder
-	cases, blank := 0, false
-	for len(rest) > 0 {
-		k, n := aergosql.Next(rest)
-		word := rest[:n]
-		rest = rest[n:]
-		if k == aergosql.Space {
-			blank = true
-			continue
-		}
-		if k == aergosql.Word {
-			switch strings.ToUpper(word) {
-			case "CASE":
-				cases++
-			case "END":
-				cases--
-			}
-		}
-		if blank && b.Len() > 0 {
-			b.WriteByte(' ')
-		}
-		blank = false
-		b.WriteString(word)
-		if word == ";" || cases <= 0 && k == aergosql.Word && (st.If != nil && strings.EqualFold(word, "THEN") || st.For != nil && strings.EqualFold(word, "DO")) {
-			break
-		}
-	}
-	return b.String()
 }

@@ -212,7 +212,7 @@ func (f *Refusal) stored(l inspector) {
 		b.row[i] = sqlvalue.Of(b.l.Columns[at].Type).Kind.Result(b.row[i])
 	}
 	in := Looked{Title: b.l.Name + " has", Columns: b.l.Names(b.l.Stored()), Rows: [][]any{b.row}}
-	if _, unique := keyNames(f.Text); unique != nil { // also show the earlier rows with the same key
+	if _, unique := probe.KeyNames(f.Text); unique != nil { // also show the earlier rows with the same key
 		var where []string
 		for _, name := range unique {
 			if i := slices.Index(in.Columns, name); i >= 0 {

@@ -121,35 +121,12 @@ func (s Step) Refusal() Refusal {
 		f.place(c, q.Offset)
 		looked, values := l.subqueries(ir.Written(q))
 		f.Looked, f.Values = looked, append(l.values(q), values...)
-	case mainQuery(s.Statement) != nil && s.Code != fault.OutOfGas:
-		q := mainQuery(s.Statement)
+	case probe.MainQuery(s.Statement) != nil && s.Code != fault.OutOfGas:
+		q := probe.MainQuery(s.Statement)
 		f.Values = l.values(q)
 		f.constraint(l, q)
 	}
 	return f
-}
-
-// mainQuery gives the query that a statement itself runs, or nil.
-func mainQuery(st *Statement) *Query {
-	switch {
-	case st.Query != nil:
-		return st.Query
-	case st.Require != nil:
-		return st.Require.Cond
-	case st.Let != nil:
-		return st.Let.Value
-	case st.If != nil:
-		return st.If.Cond
-	case st.For != nil:
-		return st.For.Rows
-	case st.Emit != nil:
-		return st.Emit.Values
-	case st.Call != nil:
-		return st.Call.Values
-	case st.Return != nil:
-		return st.Return.Value
-	}
-	return nil
 }
 
 // place sets the line and excerpt for an offset in the source.
@@ -171,13 +148,13 @@ func (f *Refusal) constraint(l inspector, q *Query) {
 		if t == nil {
 			return
 		}
-		f.Notes = append(f.Notes, fmt.Sprintf("line %d violates it: %s", f.Line, abbreviatedSQL(q)))
+		f.Notes = append(f.Notes, fmt.Sprintf("line %d violates it: %s", f.Line, probe.AbbreviatedSQL(q)))
 		f.place(l.contract, off)
 		if written && w.Table == t {
 			f.Looked = l.found(t.Name+" would have", w.Breaks(check))
 		}
 	case fault.UniqueViolation:
-		table, columns := keyNames(f.Text)
+		table, columns := probe.KeyNames(f.Text)
 		if table == "" {
 			return
 		}
@@ -201,27 +178,6 @@ func (f *Refusal) constraint(l inspector, q *Query) {
 	}
 }
 
-// abbreviatedSQL gives a statement's SQL on one line, as in the source.
-func abbreviatedSQL(q *Query) string {
-	text := []rune(probe.OneLine(ir.Written(q)))
-	if len(text) > 80 {
-		text = append(text[:80], '…')
-	}
-	return strings.ReplaceAll(string(text), "$", ".")
-}
-
-// keyNames parses SQLite's names of a duplicate key: "item.sku, item.shop".
-func keyNames(text string) (table string, columns []string) {
-	for _, part := range strings.Split(text, ", ") {
-		t, c, ok := strings.Cut(part, ".")
-		if !ok || table != "" && t != table {
-			return "", nil
-		}
-		table, columns = t, append(columns, c)
-	}
-	return table, columns
-}
-
 // outside explains a failure outside the statements.
 func (f *Refusal) outside(l inspector) {
 	r := l.run
@@ -238,7 +194,7 @@ func (f *Refusal) outside(l inspector) {
 	case fault.ArgumentMismatch:
 		if a := l.contract.Action(r.called); a != nil {
 			f.Action = a.Name
-			f.Rule = actionSignature(a)
+			f.Rule = probe.ActionSignature(a)
 			f.argument(r, a)
 		}
 	case fault.ForeignKeyViolation:
@@ -276,7 +232,7 @@ func (f *Refusal) called(l inspector, k *Call) {
 			f.Notes = append(f.Notes, "the contract "+f.Caller+" called the action, so the rights of this contract apply, not those of the signer")
 		}
 	case fault.ArgumentMismatch:
-		f.Rule = d.contract.Name + "." + actionSignature(a)
+		f.Rule = d.contract.Name + "." + probe.ActionSignature(a)
 	}
 }
 
@@ -334,18 +290,6 @@ func (f *Refusal) argument(r *run, a *Action) {
 		return
 	}
 	f.Notes = append(f.Notes, "there is no argument "+f.Text)
-}
-
-// actionSignature gives the beginning of an action's declaration.
-func actionSignature(a *Action) string {
-	parts := make([]string, len(a.Params))
-	for i, p := range a.Params {
-		parts[i] = ":" + p.Name + " " + p.Declared()
-		if p.HasDefault {
-			parts[i] += " DEFAULT " + ir.ShowValue(p.Default)
-		}
-	}
-	return a.Name + "(" + strings.Join(parts, ", ") + ")"
 }
 
 // outOfGas names the statement that used the most gas.

@@ -1,4 +1,4 @@
-// Package probe writes the queries that show why a statement has failed, and finds constraints in a contract's source. It runs nothing.
+// Package probe writes the queries that show why a statement has failed, and quotes the parts of a contract's source that are involved. It runs nothing.
 package probe
 
 import (
@@ -63,11 +63,11 @@ func subquery(t *tokens) (list, title, look string) {
 	if !t.is(t.i, ")") {
 		return "", "", "" // a compound SELECT, or a window
 	}
-	return OneLine(list), OneLine(from), "SELECT * FROM " + from + where + order
+	return oneLine(list), oneLine(from), "SELECT * FROM " + from + where + order
 }
 
-// OneLine replaces each run of white space by one blank.
-func OneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
+// oneLine replaces each run of white space by one blank.
+func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
 // FindCheck finds the CHECK that SQLite names by its name or text: its table, condition and offset.
 func FindCheck(c *ir.Contract, text string) (table *ir.Table, check string, off int) {
