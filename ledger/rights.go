@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto"
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -126,31 +125,45 @@ func (r *Ledger) CheckRead(account objectstore.Account, block objectstore.Hash) 
 		return err
 	}
 	if err == nil {
-		records, err := branch.Branches(r.db)
-		if err != nil {
+		if ok, err := r.readsBlock(state, account, made); ok || err != nil {
 			return err
-		}
-		// Try the branch on which the block was made first. It is nearly always the right one.
-		slices.SortStableFunc(records, func(x, y branch.Record) int { return Rank(y.ID == made.Branch) - Rank(x.ID == made.Branch) })
-		for _, rec := range records {
-			if ok, err := Reads(state, account, rec); err != nil {
-				return err
-			} else if !ok {
-				continue
-			}
-			head, err := branch.Head(r.db, rec.ID)
-			if err != nil {
-				return err
-			}
-			if ok, err := Before(r.history, block, head); err != nil || ok {
-				return err
-			}
 		}
 	}
 	if err := MayRead(state, "", nil); err != nil {
 		return err // the same denial as for a reader without any permission
 	}
 	return fault.New(fault.NoSuchBranch, "", "no branch has block %s in its history", block.Short())
+}
+
+// readsBlock reports whether an account may read a branch that has a block.
+func (r *Ledger) readsBlock(state dd.State, account objectstore.Account, b branch.Block) (bool, error) {
+	through := func(rec branch.Record) (bool, error) {
+		if ok, err := Reads(state, account, rec); !ok {
+			return false, err
+		}
+		head, err := branch.Head(r.db, rec.ID)
+		if err != nil {
+			return false, err
+		}
+		return Before(r.history, b.ID, head)
+	}
+	// The branch on which the block was made is nearly always the right one. Then the other branches cost nothing.
+	all := *r
+	all.asks = nil
+	own, ok, err := all.named(b.Branch)
+	if ok {
+		ok, err = through(own)
+	}
+	if ok || err != nil {
+		return ok, err
+	}
+	records, err := branch.Branches(r.db)
+	for i := 0; i < len(records) && !ok && err == nil; i++ {
+		if records[i].ID != b.Branch {
+			ok, err = through(records[i])
+		}
+	}
+	return ok, err
 }
 
 // MayRead checks the right to read a branch. A nil branch stands for the directory and general

@@ -70,6 +70,13 @@ var methods = []method{
 		}
 		return err
 	}},
+	{"SignCall", "AG0501", func(s *story, k crypto.Signer) error {
+		node, signed, err := s.Node(s.key).SignCall(ctx, k, pay("main"))
+		if err == nil {
+			_, err = node.Accept(ctx, "", []request.Request{signed})
+		}
+		return err
+	}},
 	{"Ask", "AG0501", func(s *story, k crypto.Signer) error {
 		for _, what := range []repo.RequestBody{pay("main"), repo.Deploy{Branch: "main", Contract: "shop", Source: shop}, repo.Merge{Source: "dev", MergeOptions: repo.MergeOptions{Into: "main"}}, repo.Approve{Source: "dev", Into: "main"}} {
 			if _, err := s.Ask(ctx, k, what, ""); code(err) != "AG0501" {
@@ -177,13 +184,14 @@ var methods = []method{
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
 	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotSign ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close ConflictsWhere Dir GitDir Inspect Ledger
+		Brief ParsedCall
 		AllowChanged Failed RetryFailed Observe OnErase OnMerge Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
 	"it changes what only this repository has: names, an open merge, what is kept of files": `AbortMerge Collect DeleteBranch Drop
 		RenameBranch Switch Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile TakeDirectory`,
-	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable Take Unpublished WriteBundle`,
+	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable Reconfigured Take Unpublished WriteBundle`,
 	"it executes blocks that are here, to note that they are right":                                                   `ExecuteBranch`,
 	"it needs a branch that has diverged: TestOnlyTheProducerReconciles":                                              `Reconcile`,
 	"it puts a head back to where this package had it":                                                                `RestoreHead`,

@@ -59,6 +59,10 @@ var questions = []question{
 	{"Log", func(l *ledger.Ledger, x asked) (any, error) { return logOf(l, "main.."+x.branch) }},
 	{"Log: all", func(l *ledger.Ledger, x asked) (any, error) { return logOf(l, "--all") }},
 	{"Contracts", func(l *ledger.Ledger, x asked) (any, error) { return l.Contracts(x.branch) }},
+	{"ActiveContract", func(l *ledger.Ledger, x asked) (any, error) {
+		c, err := l.ActiveContract(x.branch, "bank")
+		return c != nil, err
+	}},
 	{"Contract", func(l *ledger.Ledger, x asked) (any, error) {
 		_, info, err := l.Contract(x.branch, "bank")
 		return info, err

@@ -21,7 +21,7 @@ type Node struct {
 
 	noQueue bool     // see WithoutQueue
 	brief   bool     // see Brief
-	own     *ownCall // see Sign
+	own     *ownCall // see SignCall
 }
 
 // Node returns the repository as a node with a key, which may be nil. The node refuses calls and deploys of others (AG0439)

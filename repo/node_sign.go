@@ -18,9 +18,9 @@ type ownCall struct {
 	on branch.Record
 }
 
-// Sign is Ask for a call that a server signs for its client. Pass the request to Accept of the returned node. If that node makes the
+// SignCall is Ask for a call that a server signs for its client. Pass the request to Accept of the returned node. If that node makes the
 // block, it neither decodes the request nor verifies its signature.
-func (s Node) Sign(ctx context.Context, key crypto.Signer, c Call) (Node, request.Request, error) {
+func (s Node) SignCall(ctx context.Context, key crypto.Signer, c Call) (Node, request.Request, error) {
 	q := c.request()
 	by, err := s.signer(key, c.Branch)
 	if err != nil || c.IsGroup() || q.Kind != sqlcontract.KindCall || !s.runsAtOnce(by) {
@@ -56,7 +56,7 @@ func (s Node) runsAtOnce(by signer) bool {
 		s.ledger.MayProduce(state, producer.sealer.account, by.record) == nil && s.ledger.MayRun(state, by.account, by.keys, by.record) == nil
 }
 
-// batchOf is leadingTransactions, but knows the call of Sign.
+// batchOf is leadingTransactions, but knows the call of SignCall.
 func (s Node) batchOf(list []request.Request) (batch, error) {
 	if s.own != nil && bytes.Equal(s.own.Raw().Data, list[0].Data) {
 		return batch{on: s.own.on, txs: []sqlcontract.Transaction{s.own.Raw()}, own: &s.own.VerifiedTransaction}, nil

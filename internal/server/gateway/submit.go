@@ -90,7 +90,7 @@ func (s *Session) call(ctx context.Context, node repo.Node, call repo.Call) (rep
 	if call.IsGroup() {
 		return s.callGroup(ctx, node, call)
 	}
-	node, signed, err := node.Sign(ctx, s.Client.Signer, call)
+	node, signed, err := node.SignCall(ctx, s.Client.Signer, call)
 	if err != nil {
 		return repo.Answer{}, err
 	}

@@ -35,7 +35,7 @@ func transferPort(t *testing.T, dialect int) (*repo.Repository, crypto.Signer, s
 
 // TestCostOfACall counts the work for a CALL that has a block of its own. The counters are those of the process, so it cannot be parallel.
 func TestCostOfACall(t *testing.T) {
-	const calls, maxAllocations = 50, 700
+	const calls, maxAllocations = 50, 540
 	for dialect := 1; dialect <= 2; dialect++ {
 		r, _, url := transferPort(t, dialect)
 		c, n := succeeds(pgconn.Connect(ctx, url)), 0
@@ -61,6 +61,25 @@ func TestCostOfACall(t *testing.T) {
 	}
 }
 
+// TestIdleBranchesCostNothing counts allocations, because listing the branches allocates for each of them.
+func TestIdleBranchesCostNothing(t *testing.T) {
+	const branches = 300
+	r, key, url := transferPort(t, 2)
+	c := succeeds(pgconn.Connect(ctx, url))
+	defer c.Close(ctx)
+	write := func() {
+		succeeds(c.Exec(ctx, "CALL money.transfer(1, 2, 3)").ReadAll())
+		succeeds(c.Exec(ctx, "BEGIN; UPDATE money.account SET balance = balance + 1 WHERE id = 1; COMMIT").ReadAll())
+	}
+	before := testing.AllocsPerRun(20, write)
+	for i := range branches {
+		succeeds(r.CreateBranch(fmt.Sprint("idle", i), "main", key, false))
+	}
+	if after := testing.AllocsPerRun(20, write); after > before+branches {
+		t.Errorf("two writes allocate %v times, and %v times beside idle branches", before, after)
+	}
+}
+
 // TestConstantArguments compares the arguments that are read without SQLite with those that SQLite computes.
 func TestConstantArguments(t *testing.T) {
 	r, _, _ := transferPort(t, 2)
@@ -83,7 +102,7 @@ func TestDamagedKeySignsNothing(t *testing.T) {
 	r, key, _ := transferPort(t, 2)
 	damaged := slices.Clone(key.(ed25519.PrivateKey))
 	damaged[0]++
-	node, signed, err := r.Node(key).Sign(ctx, damaged, succeeds(r.Typed(ctx, "main", "CALL money.transfer(1, 2, 3)")))
+	node, signed, err := r.Node(key).SignCall(ctx, damaged, succeeds(r.Typed(ctx, "main", "CALL money.transfer(1, 2, 3)")))
 	if err == nil && succeeds(node.Accept(ctx, keys.Account(key), []request.Request{signed}))[0].Err == nil {
 		t.Error("the call was admitted")
 	}
