@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
@@ -22,9 +23,21 @@ func (t *Tree) Query(ctx context.Context, sql string, args ...any) (*Rows, error
 }
 
 // QueryAt is Query on another state (zero: the committed one), which can also read the past. The
-// tree moves to that state, unless the tree is in use (ErrBusy).
+// tree moves to that state, unless the tree is in use (ErrBusy). A repeated lookup by key reads the state map instead.
 func (t *Tree) QueryAt(ctx context.Context, root objectstore.Hash, past Past, sql string, args ...any) (*Rows, error) {
+	if t.hasFilesBeside(root) { // a busy writer is often ahead of the last durable block
+		if rows := t.engine.states().Lookup(ctx, t.engine.pastState(prolly.Load(t.engine.nodes, root)), sql, args); rows != nil {
+			return rows, nil
+		}
+	}
 	return t.query(ctx, root, func() *query.Stored { return t.engine.states().At(cmp.Or(root, t.Root())) }, past, sql, args)
+}
+
+// hasFilesBeside reports whether the tree has open files, and another state than root.
+func (t *Tree) hasFilesBeside(root objectstore.Hash) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.dir != "" && len(t.open) > 0 && !root.IsZero() && root != t.state.Root()
 }
 
 func (t *Tree) query(ctx context.Context, root objectstore.Hash, now func() *query.Stored, past Past, sql string, args []any) (*Rows, error) {

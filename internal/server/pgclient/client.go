@@ -58,6 +58,7 @@ type Client struct {
 	prepared map[string]*Prepared
 	cursors  []*Cursor
 	has      *Contracts
+	hasFor   lookup
 }
 
 // Open admits the user, and finds the revision that a database name stands for.

@@ -1,6 +1,7 @@
 package pgclient
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,31 +32,48 @@ func (c *Client) Contracts() (*Contracts, error) {
 	return &Contracts{ID: fmt.Sprint(slicesx.Map(list, func(x *sqlcontract.Contract) string { return x.Name + x.Code.String() })), List: list}, nil
 }
 
-// committedContracts returns the contracts of the branch. It reads them anew if one has changed.
+// lookup identifies the revision that one statement reads.
+type lookup struct {
+	statement context.Context
+	revision  string
+}
+
+// committedContracts returns the contracts of the branch. It looks at its head once for each statement.
 func (c *Client) committedContracts() (*Contracts, error) {
-	l, at := c.Gate.View.Ledger(), c.Revision()
+	if now := (lookup{c.Context(), c.Revision()}); now != c.hasFor {
+		if err := c.refreshContracts(now.revision); err != nil {
+			return nil, err
+		}
+		c.hasFor = now
+	}
+	return c.has, nil
+}
+
+// refreshContracts reads the contracts anew if one has changed.
+func (c *Client) refreshContracts(at string) error {
+	l := c.Gate.View.Ledger()
 	state, err := l.StateOf(at)
 	if err != nil {
-		return nil, err
-	} else if c.has != nil && (c.has.state == state || l.Engine().SharesContracts(c.has.state, state)) {
+		return err
+	} else if c.has != nil && l.Engine().SharesContracts(c.has.state, state) {
 		c.has.state = state
-		return c.has, nil
+		return nil
 	}
 	infos, err := l.Contracts(at)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	of := fmt.Sprint(infos)
 	if c.has != nil && c.has.ID == of {
 		c.has.state = state
-		return c.has, nil
+		return nil
 	}
 	list, err := sqlsession.Deployed(l, at, infos)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	c.has = &Contracts{state, of, list}
-	return c.has, nil
+	return nil
 }
 
 // ContractOfAction returns the name of the one contract that has an action.

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 const accounts = 1000
@@ -75,8 +77,9 @@ func TestRepeatedReadIsNotPreparedAgain(t *testing.T) {
 		for range 3 {
 			read()
 		}
-		if n := testing.AllocsPerRun(200, read); n > 220 {
-			t.Errorf("%s: a read makes %v allocations", protocol, n)
+		before := sqlite.Prepared()
+		if n := testing.AllocsPerRun(200, read); n > 220 || sqlite.Prepared() != before {
+			t.Errorf("%s: a read makes %v allocations, and SQLite has prepared %d statements", protocol, n, sqlite.Prepared()-before)
 		}
 	}
 }

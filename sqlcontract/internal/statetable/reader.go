@@ -23,10 +23,12 @@ import (
 // can compute these columns.
 type Reader struct {
 	Indexed *Indexed // finds rows by their whole key; may be nil
+	MaxRows int      // unless it is zero, the virtual tables fail when they have looked for more rows
 
 	state *prolly.Map
 	find  func(name string) (*ir.Contract, error)
 
+	visited   int   // see MaxRows
 	sawErased *bool // shared by the copies of a Reader
 }
 

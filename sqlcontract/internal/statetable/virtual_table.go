@@ -146,8 +146,14 @@ func (c *cursor) only(key, value []byte) (err error) {
 	return err
 }
 
+var errTooManyRows = errors.New("the query reads too many rows of the state map")
+
 func (c *cursor) arrive(ok bool, err error) error {
 	c.ok, c.cells = ok, nil
+	r := c.t.reader
+	if r.visited++; r.MaxRows > 0 && r.visited > r.MaxRows {
+		return errTooManyRows
+	}
 	return err
 }
 

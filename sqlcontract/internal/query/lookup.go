@@ -1,0 +1,36 @@
+package query
+
+import (
+	"context"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
+)
+
+// maxVisited is how many rows of a state Lookup reads before it gives up.
+const maxVisited = 16
+
+// Lookup tries to answer a repeated query from a state map, which has no secondary indexes. It returns nil, and has had no effect, unless
+// the query reads only a few rows, gives at most one, and succeeds.
+func (e States) Lookup(ctx context.Context, on *Stored, sql string, args []any) *Rows {
+	contract, known := e.Cache.contracts.Get(sql)
+	if !known || strings.Contains(sql, pgvalue.SessionFunction) {
+		return nil
+	} else if pool, _, _ := poolOf(on, contract); pool == nil {
+		return nil
+	}
+	on.MaxRows = maxVisited
+	rows, err := e.Query(ctx, on, Past{}, sql, args...)
+	if err != nil {
+		return nil
+	}
+	held := [][]any{nil}
+	if rows.Next() {
+		held = append(held, rows.Values())
+	}
+	if more := rows.Next(); rows.Close() != nil || rows.Err() != nil || more {
+		return nil
+	}
+	rows.held = held
+	return rows
+}
