@@ -52,7 +52,7 @@ func (c *Client) committedContracts() (*Contracts, error) {
 // refreshContracts reads the contracts anew if one has changed.
 func (c *Client) refreshContracts(at string) error {
 	l := c.Gate.View.Ledger()
-	state, err := l.StateOf(at)
+	state, err := c.SQL.State(sqlsession.Target{Repository: c.Gate.View, Revision: c.Branch})
 	if err != nil {
 		return err
 	} else if c.has != nil && l.Engine().SharesContracts(c.has.state, state) {

@@ -126,7 +126,7 @@ func (s *Session) admit(ctx context.Context, t Target, st Statement) error {
 	if err := s.ApplySchema(ctx, t); err != nil || s.tx == nil || st.Kind == Write || !st.locks && !s.tx.locks || s.mayWrite(t) != nil {
 		return err
 	}
-	state, err := t.Repository.Ledger().StateOf(s.Revision(t))
+	state, err := s.State(t)
 	if err == nil {
 		names := t.Repository.Ledger().Engine().ContractsIn(state, st.Text)
 		_, err = s.tx.Lock(ctx, t.Repository, slices.DeleteFunc(names, func(name string) bool { return t.authorize(name) != nil })...)
@@ -147,6 +147,18 @@ func (s *Session) Revision(t Target) string {
 		return s.tx.Block.String()
 	}
 	return t.Revision
+}
+
+// State returns the state of Revision.
+func (s *Session) State(t Target) (objectstore.Hash, error) {
+	l := t.Repository.Ledger()
+	if s.tx != nil {
+		if _, err := l.Resolve(s.tx.Branch); err == nil { // the client may still read the branch, so the block needs no search
+			at, err := l.History().Read(s.tx.Block)
+			return at.State, err
+		}
+	}
+	return l.StateOf(s.Revision(t))
 }
 
 // IsReadOnly reports whether the access mode for the next statement is READ ONLY. byDefault is Target.ReadOnly.

@@ -58,6 +58,9 @@ type Statement struct {
 // Parse classifies one statement. It reads a statement that controls the transaction to its end. The other kinds are read when
 // they run.
 func Parse(text string) (Statement, error) {
+	if strings.HasPrefix(text, "INSERT ") { // it may have thousands of tokens
+		return Statement{Text: text, Kind: Write}, nil
+	}
 	p := newParser(text)
 	st := Statement{Text: text}
 	switch verb := aergosql.Verb(p.Val); verb {

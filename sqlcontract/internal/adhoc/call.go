@@ -102,6 +102,11 @@ func (c *CallStatement) word(t aergosql.Token) string { return c.Text[t.Start:t.
 
 // ParseCall parses a CALL. It returns nil for any other statement.
 func ParseCall(text string) (*CallStatement, error) {
+	if text != "" {
+		if kind, n := aergosql.Next(text); kind == aergosql.Word && !strings.EqualFold(text[:n], "CALL") {
+			return nil, nil // without reading the rest
+		}
+	}
 	toks := aergosql.Split(text)
 	word := func(i int) string {
 		if i < len(toks) {
