@@ -32,6 +32,9 @@ func (t *translator) aggregate(n *ast.FuncCall, f *pgvalue.Func, result pgvalue.
 	}
 	in.countCall(n.Over != nil, before, &expr{args: parts})
 	clauses := func(list string) string { return "(" + distinct + list + order + ")" + after }
+	if sql := integerSums[f.Name]; sql != "" && result.Type == pgvalue.Numeric && args[0].Kind == sqlvalue.Integer && !n.AggDistinct && !t.node(result, "", parts...).volatile {
+		f = &pgvalue.Func{Form: f.Form, Result: f.Result, SQL: sql}
+	}
 	args = slices.Clone(args)
 	for i, e := range args {
 		if f.Form == pgvalue.Collecting || f.Form == pgvalue.OrderedSet && i == len(args)-1 {
@@ -44,6 +47,11 @@ func (t *translator) aggregate(n *ast.FuncCall, f *pgvalue.Func, result pgvalue.
 	e.aggregate = n.Over == nil
 	return e
 }
+
+// sumOfHalves adds the upper and the lower bits of integers separately, so that SQLite's own sum does not overflow. That is much faster than adding decimals.
+const sumOfHalves = "((sum$($1 >> 32))::DECIMAL * 4294967296 + (sum$($1 & 4294967295)))"
+
+var integerSums = map[string]string{"sum": sumOfHalves, "avg": sumOfHalves + " / (count$($1))"}
 
 func checkClauses(n *ast.FuncCall, f *pgvalue.Func) {
 	switch {

@@ -84,6 +84,7 @@ SELECT DISTINCT ON (customer) customer, sku FROM orders ORDER BY customer, at DE
 SELECT DISTINCT ON (customer) sku FROM orders ORDER BY at
 SELECT qty FROM orders ORDER BY qty FETCH FIRST 1 ROW WITH TIES
 -- Aggregates
+SELECT sum(n), avg(n), sum(DISTINCT n), sum(n) FILTER (WHERE n < 0), avg(n) FILTER (WHERE n = 0) FROM unnest(ARRAY[9223372036854775807, 9223372036854775807, -1, -4294967297, NULL]) n
 SELECT count(*), count(city), count(DISTINCT city) FROM customer
 SELECT sum(qty), avg(qty), min(qty), sum(id), max(at) FROM orders
 SELECT sum(price), avg(price), max(price), min(sku), max(unit) FROM product
