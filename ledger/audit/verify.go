@@ -142,7 +142,7 @@ func (v *run) blocks(heads []objectstore.Hash, progress func(done, total int)) e
 			return err
 		}
 		if err := v.block(id); err != nil {
-			return cmp.Or(v.workers.settleBefore(id), ledger.Failed("block "+id.Short(), err))
+			return cmp.Or(v.workers.settle(), ledger.Failed("block "+id.Short(), err))
 		}
 		if err := v.workers.catchUp(); err != nil {
 			return err
@@ -152,7 +152,7 @@ func (v *run) blocks(heads []objectstore.Hash, progress func(done, total int)) e
 			progress(i+1, len(order))
 		}
 	}
-	return v.workers.settleBefore(objectstore.Hash{})
+	return v.workers.settle()
 }
 
 // reachable returns all blocks that the heads reach, parents first.
@@ -285,6 +285,7 @@ func (v *run) block(id objectstore.Hash) error {
 	// depend on timing.
 	if other := <-rebuilt; other != nil {
 		err = other
+		v.workers.withdraw(id)
 	}
 	if err != nil {
 		return err

@@ -32,6 +32,8 @@ type workers struct {
 	of      map[string]int // index in all, by contract
 	pending []*job         // in the order of verification
 	added   int            // transactions and changed rows of all jobs so far
+
+	withdrawn objectstore.Hash
 }
 
 type worker struct {
@@ -158,9 +160,16 @@ func (w *workers) catchUp() error {
 	})
 }
 
-// settleBefore settles the blocks before the given one, or all if that is not pending.
-func (w *workers) settleBefore(id objectstore.Hash) error {
-	return w.settleWhile(func(j *job) bool { return j.b.ID != id })
+// withdraw ignores the execution of a block that has failed a more specific check.
+func (w *workers) withdraw(id objectstore.Hash) {
+	if w != nil {
+		w.withdrawn = id
+	}
+}
+
+// settle settles the pending blocks, up to a withdrawn one.
+func (w *workers) settle() error {
+	return w.settleWhile(func(j *job) bool { return j.b.ID != w.withdrawn })
 }
 
 // settleWhile adds the oldest pending blocks to the report, and returns the error of the first false one.
