@@ -18,7 +18,7 @@ import (
 
 func judged(t *testing.T) site {
 	if os.Getenv("AERGO_REQUIRE_ALL_JUDGES") == "" {
-		t.Skip("NOT JUDGED: make judges runs Django and Gitea")
+		t.Skip("NOT JUDGED: this needs Django and Gitea; make applications runs it")
 	}
 	return newSite(t)
 }

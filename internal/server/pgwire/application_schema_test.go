@@ -14,7 +14,7 @@ import (
 func runClient(t *testing.T, input, program string, args ...string) string {
 	t.Helper()
 	if os.Getenv("AERGO_REQUIRE_ALL_JUDGES") == "" {
-		t.Skip("NOT JUDGED: set AERGO_REQUIRE_ALL_JUDGES=1")
+		t.Skip("NOT JUDGED: this needs client programs that CI lacks; make applications runs it")
 	}
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	cmd.Stdin = strings.NewReader(input)

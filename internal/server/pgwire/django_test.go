@@ -82,7 +82,7 @@ atexit.register(lambda: pathlib.Path(__file__ + ".json").write_text(json.dumps(o
 func TestDjangosOwnTests(t *testing.T) {
 	source := os.Getenv("DJANGO_SOURCE")
 	if source == "" {
-		t.Skip("NOT JUDGED: see make regression")
+		t.Skip("NOT JUDGED: DJANGO_SOURCE is not set; make regression runs this")
 	}
 	judge, total := pgtest.Start(t), map[string]int{}
 	for suite := range strings.FieldsSeq(cmp.Or(os.Getenv("DJANGO_SUITES"), "basic queries aggregation transactions lookup")) {

@@ -194,7 +194,7 @@ var documented = regexp.MustCompile(`(?s)^\s*\w+ .*(trunc|round|ceil).*PostgreSQ
 func TestRegressionFiles(t *testing.T) {
 	dir := os.Getenv("POSTGRESQL_TESTS")
 	if dir == "" {
-		t.Skip("NOT JUDGED: see make regression")
+		t.Skip("NOT JUDGED: POSTGRESQL_TESTS is not set; make regression runs this")
 	}
 	judge, total := pgtest.Start(t), map[verdict]int{}
 	psqlOnly := regexp.MustCompile(`(?ims)^\\[^\n]*|^COPY [^\n]* FROM stdin[^\n]*;\n.*?^\\\.|^\s*--[^\n]*`)
