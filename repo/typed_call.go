@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -81,7 +82,7 @@ func computeArguments(c *sqlcontract.CallStatement, query queryFunc, action *sql
 	defer func() { err = errors.Join(rows.Err(), err, rows.Close()) }()
 	if len(rows.Columns()) == len(c.Names) && rows.Next() {
 		if row = rows.Values(); !rows.Next() {
-			return row, nil
+			return slicesx.Map(row, sqlvalue.Canonical), nil
 		}
 	}
 	return nil, fault.New(fault.InvalidArgument, callForm(c, action), "each argument must be a single expression in a CALL statement")

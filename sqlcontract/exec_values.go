@@ -18,7 +18,7 @@ import (
 // that is not a REAL of dialect 2.
 func (st *statement) cell(i int) (any, error) {
 	kind := ir.ResultKind(st.q, i)
-	v := kind.Result(st.Column(i))
+	v := sqlvalue.Canonical(kind.Result(st.Column(i)))
 	if f, is := v.(float64); is && kind == sqlvalue.Real && !math.IsInf(f, 0) {
 		return v, nil
 	}

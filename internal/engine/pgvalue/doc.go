@@ -19,7 +19,7 @@
 //
 // # Differences that are not refused
 //
-//   - A float has no negative zero.
+//   - A negative zero loses its sign in a text, an array and JSON; see [sqlvalue.Canonical].
 //   - The transcendental functions of doubles round correctly, where PostgreSQL's C library rarely gives the neighbouring double.
 //   - A character whose length is not known loses the blanks at its end.
 //   - Of equal values such as 1 and 1.0, min and max may give another one.

@@ -72,7 +72,7 @@ func (c *call) fixedPoint(scale int) string {
 	if scale > 0 && len(strconv.FormatFloat(math.Abs(c.float(0)), 'f', 0, 64))+scale > certain {
 		c.unsupported("to_char with more digits than a %s has", c.Params[0].SQL)
 	}
-	return strconv.FormatFloat(c.float(0), 'f', scale, 64)
+	return strconv.FormatFloat(sqlvalue.Canonical(c.float(0)).(float64), 'f', scale, 64)
 }
 
 // fillPlaces writes digits into a format from the right, and zeros up to its first 0. It returns the part that it has used.

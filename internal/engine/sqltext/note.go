@@ -17,7 +17,7 @@ type Notes map[string]string
 const (
 	NameNote     = "NAME"     // a name that a contract cannot have
 	TypeNote     = "TYPE"     // the exact type of a column, or the enum whose labels a view has
-	ValueNote    = "VALUE"    // the default of a column in PostgreSQL's SQL
+	ValueNote    = "VALUE"    // the default of a column in PostgreSQL's SQL, or the sort positions of an enum's labels
 	SerialNote   = "SERIAL"   // the sequence that a column owns
 	SequenceNote = "SEQUENCE" // the sequence of an identity column, or the options of the one whose position a table has
 	HiddenNote   = "HIDDEN"   // on the key of a table that was declared without one

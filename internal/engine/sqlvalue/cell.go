@@ -12,7 +12,7 @@ func (t Type) Cell(v any) (cell any, ok bool) {
 	if v == nil || t.Kind == Any {
 		return v, true
 	}
-	cell = t.Kind.Result(v)
+	cell = Canonical(t.Kind.Result(v))
 	switch c := cell.(type) {
 	case int64:
 		ok = t.Kind == Integer
@@ -53,10 +53,6 @@ func (k Kind) Result(v any) any {
 			return float64(x)
 		case k == Decimal:
 			return decimal.FromInt(x)
-		}
-	case float64:
-		if k == Real && x == 0 {
-			return 0.0 // not -0
 		}
 	case string:
 		if k == Decimal {

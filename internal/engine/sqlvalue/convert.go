@@ -53,7 +53,10 @@ func Converts(from, to Kind) Conversion {
 //
 // Assign rounds a DECIMAL to the scale, and a second to the precision. Unlike [Cast], it refuses a text that is too long, a DECIMAL
 // of more than [MaxPrecision] digits, an integer other than 0 and 1 for a BOOLEAN, and a fraction for an INTEGER.
-func Assign(v any, from Kind, to Type) (cell any, err error) { return convert(v, from, to, Assignment) }
+func Assign(v any, from Kind, to Type) (cell any, err error) {
+	cell, err = convert(v, from, to, Assignment)
+	return Canonical(cell), err
+}
 
 // Cast is [Assign] for CAST(v AS to).
 func Cast(v any, from Kind, to Type) (cell any, err error) { return convert(v, from, to, Explicit) }

@@ -40,13 +40,19 @@ func parseReal(s string) (float64, error) {
 	return checkReal(f)
 }
 
-// checkReal returns the result of a calculation as a REAL, which is finite and has only one zero.
+// Canonical returns v, but zero for a negative zero. Arithmetic keeps the sign of a zero, and a query's result has it. Columns, receipts and conversions
+// to text do not, because the query plan decides which of two equal values min or DISTINCT keeps.
+func Canonical(v any) any {
+	if v == 0.0 {
+		return 0.0
+	}
+	return v
+}
+
+// checkReal returns the result of a calculation as a REAL, which is finite.
 func checkReal(f float64) (float64, error) {
 	if !finite(f) {
 		return 0, outOfRange(nil, Real)
-	}
-	if f == 0 {
-		return 0, nil
 	}
 	return f, nil
 }
@@ -59,7 +65,9 @@ func FormatFloat(f float64, bits int) string {
 	if bits == 32 {
 		least, most, mantissa = float64(float32(1e-4)), 1e6, 24
 	}
-	if size := math.Abs(f); size == 0 || least <= size && size < most {
+	if size := math.Abs(f); size == 0 {
+		return "0" // see Canonical
+	} else if least <= size && size < most {
 		return strconv.FormatFloat(f, 'f', -1, bits)
 	}
 	text := strconv.FormatFloat(f, 'e', -1, bits)
@@ -92,3 +100,6 @@ func divideReal(a, b float64) (float64, error) {
 	}
 	return quotient, nil
 }
+
+// IsNegativeZero reports whether [Canonical] changes v.
+func IsNegativeZero(v any) bool { return v == 0.0 && math.Signbit(v.(float64)) }

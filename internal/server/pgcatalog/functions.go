@@ -140,11 +140,7 @@ func (l library) addAbsent() {
 		"pg_get_function_result|pg_get_function_sqlbody|pg_get_partkeydef(oid) text":                       nil,
 		"pg_get_partition_constraintdef|pg_get_statisticsobjdef|pg_get_statisticsobjdef_columns(oid) text": nil,
 
-		"pg_table_size|pg_indexes_size|pg_total_relation_size(regclass) int8": nil,
-		"pg_relation_size(regclass text?) int8":                               nil,
-		"pg_database_size|pg_tablespace_size(oid|name) int8":                  nil,
-		"pg_stat_get_numscans(oid) int8":                                      nil,
-
+		"pg_stat_get_numscans(oid) int8":                  nil,
 		"pg_get_triggerdef(oid bool?) text":               nil,
 		"shobj_description(oid name) text":                nil,
 		"pg_tablespace_location(oid) text":                "",

@@ -40,6 +40,7 @@ var functions = sync.OnceValue(func() library {
 	l.addSession()
 	l.addNames()
 	l.addDefinitions()
+	l.addSizes()
 	l.addAbsent()
 	l.addHelpers()
 	l.addPrivileges()

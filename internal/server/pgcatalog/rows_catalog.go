@@ -128,9 +128,11 @@ func (m *model) pgType(add emit) {
 }
 
 func (m *model) pgEnum(add emit) {
-	for _, e := range m.enums() {
-		for i, label := range e.Labels { // some clients sort labels by their OIDs
-			add(row{"oid": int64(e.OID) + int64(i+1), "enumtypid": e.OID, "enumsortorder": i + 1, "enumlabel": label})
+	for _, s := range m.spaces {
+		for _, e := range s.Enums {
+			for i, label := range e.Labels { // some clients sort labels by their OIDs
+				add(row{"oid": int64(e.OID) + int64(i+1), "enumtypid": e.OID, "enumsortorder": float64(s.Positions[e.Name][i]), "enumlabel": label})
+			}
 		}
 	}
 }

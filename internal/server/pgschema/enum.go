@@ -2,6 +2,7 @@ package pgschema
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"iter"
 	"maps"
@@ -38,11 +39,11 @@ func (d *ddl) createEnum(n *ast.CreateEnumStmt) {
 	if s.claimType(name); len(slicesx.Set(labels)) < len(labels) {
 		panic(errorf("23505", "an enum label is used more than once"))
 	}
-	d.addLabels(s.Name, s.declare(name).stored, name, labels)
+	d.addLabels(s.Name, s.declare(name).stored, name, labels, firstPositions(len(labels)))
 }
 
 // addLabels creates the view of an enum.
-func (d *ddl) addLabels(schema, view, name string, labels []string) {
+func (d *ddl) addLabels(schema, view, name string, labels []string, positions []float32) {
 	query := "VALUES " + commas(slicesx.Map(labels, func(label string) string {
 		if len(label) > aergosql.MaxName {
 			panic(errorf("42602", "invalid enum label %q", label))
@@ -52,7 +53,44 @@ func (d *ddl) addLabels(schema, view, name string, labels []string) {
 	if len(labels) == 0 {
 		query = "SELECT NULL WHERE FALSE"
 	}
-	d.addView(schema, declaration{view, "(label) AS " + query, sqltext.Notes{sqltext.TypeNote: name}})
+	notes := sqltext.Notes{sqltext.TypeNote: name}
+	if !slices.Equal(positions, firstPositions(len(labels))) {
+		notes[sqltext.ValueNote] = string(must(json.Marshal(positions)))
+	}
+	d.addView(schema, declaration{view, "(label) AS " + query, notes})
+}
+
+// firstPositions returns the sort positions of the labels of a new enum.
+func firstPositions(n int) (list []float32) {
+	for i := range n {
+		list = append(list, float32(i+1))
+	}
+	return list
+}
+
+// parsePositions returns nil unless the note is an ascending list of numbers.
+func parsePositions(note string) (list []float32) {
+	if json.Unmarshal([]byte(note), &list) != nil || !slices.IsSorted(list) {
+		return nil
+	}
+	return list
+}
+
+// insertPosition numbers a new label as PostgreSQL does: halfway between its neighbours, which are renumbered if no float lies between them.
+func insertPosition(list []float32, at int) []float32 {
+	position := float32(1)
+	switch {
+	case len(list) == 0:
+	case at == 0:
+		position = list[0] - 1
+	case at == len(list):
+		position = list[at-1] + 1
+	default:
+		if position = (list[at-1] + list[at]) / 2; position == list[at-1] || position == list[at] {
+			return insertPosition(firstPositions(len(list)), at)
+		}
+	}
+	return slices.Insert(slices.Clone(list), at, position)
 }
 
 // removeLabels drops the view of an enum, and returns its name.
@@ -113,13 +151,14 @@ func (d *ddl) alterEnum(n *ast.AlterEnumStmt) {
 			at++
 		}
 	}
+	positions := s.Positions[e.Name]
 	if n.OldVal == "" {
-		labels = slices.Insert(labels, at, n.NewVal)
+		labels, positions = slices.Insert(labels, at, n.NewVal), insertPosition(positions, at)
 		d.AddLabel(e, n.NewVal)
 	} else {
 		labels[at] = n.NewVal
 	}
-	d.addLabels(s.Name, d.removeLabels(e), e.Name, labels)
+	d.addLabels(s.Name, d.removeLabels(e), e.Name, labels, positions)
 	// A translation has the labels where it orders or checks them.
 	for t, c := range s.columnsOf(e) {
 		refuseIf(c.Generated || t.generatedFrom(c.Name) != nil, "changing an enum that a generated column uses")
@@ -157,7 +196,7 @@ func (d *ddl) renameEnum(e *pgvalue.Type, to string) {
 		texts := slices.Concat(slicesx.Map(t.Constraints, func(k Constraint) string { return k.body }), slicesx.Map(t.Indexes, func(x Index) string { return x.body }))
 		refuseIf(strings.Contains(commas(texts), pgvalue.Signature([]pgvalue.Sized{e.Plain()})), "renaming an enum that a check or an index converts or orders")
 	}
-	d.addLabels(s.Name, d.removeLabels(e), to, e.Labels)
+	d.addLabels(s.Name, d.removeLabels(e), to, e.Labels, s.Positions[e.Name])
 	edit := func(tree *ast.Node) {
 		eachCastTo(e, tree, func(n *ast.TypeName) { n.Names[1] = oliphant.MakeStrNode(to) })
 	}

@@ -79,7 +79,7 @@ func (o object) names(i int) []string {
 
 // read describes a contract. The drafts of a transaction share the tables that a statement has not changed, so it takes these from an earlier schema.
 func read(c *sqlcontract.Contract, earlier *Schema) *Schema {
-	s := &Schema{Name: c.Name, Contract: c, labels: map[string]string{}, tables: map[*sqlcontract.Table]*Table{}}
+	s := &Schema{Name: c.Name, Contract: c, Positions: map[string][]float32{}, labels: map[string]string{}, tables: map[*sqlcontract.Table]*Table{}}
 	var views []object
 	objects := map[string][]*sqlcontract.Object{} // by table: itself, and then its indexes
 	for i, o := range c.Schema {
@@ -343,6 +343,9 @@ func (s *Schema) readEnum(o object) bool {
 			label, _ := sqltext.Literal(o.Val(i), token.Kind, false)
 			labels = append(labels, label.(string))
 		}
+	}
+	if s.Positions[name] = parsePositions(o.notes[sqltext.ValueNote]); len(s.Positions[name]) != len(labels) {
+		s.Positions[name] = firstPositions(len(labels))
 	}
 	s.Enums, s.labels[name] = append(s.Enums, pgvalue.NewEnum(OID("type", s.Name, name), OID("type", s.Name, "_"+name), s.Name, name, labels)), o.stored
 	return true

@@ -23,6 +23,9 @@ type Schema struct {
 	Enums     []*pgvalue.Type
 	Sequences []*Sequence // also those of serial and identity columns
 
+	// Positions has pg_enum.enumsortorder of the labels, by the name of their enum.
+	Positions map[string][]float32
+
 	labels map[string]string // by the name of an enum: the view that has its labels
 	tables map[*sqlcontract.Table]*Table
 }

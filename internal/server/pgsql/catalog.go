@@ -111,6 +111,8 @@ func Output(c Catalog, t pgvalue.Sized, v any) (string, error) {
 		return c.NameOf(t.Type, oid)
 	} else if t.Elem != nil && t.Elem.IsAlias() {
 		return mapArray(v.(string), t.Elem, pgvalue.Text, func(v any) (any, error) { return c.NameOf(t.Elem, v.(int64)) })
+	} else if sqlvalue.IsNegativeZero(v) {
+		return "-0", nil
 	}
 	return t.Output(v, c.Zone())
 }

@@ -96,7 +96,9 @@ func constant(cell any, t pgvalue.Sized) *expr {
 			e.sql = "(" + e.sql + ")"
 		}
 	default:
-		e.sql = typed(Literal(sqlvalue.CellText(v)), t.Type)
+		if e.sql = typed(Literal(sqlvalue.CellText(v)), t.Type); sqlvalue.IsNegativeZero(v) {
+			e.sql = "(- " + e.sql + ")"
+		}
 	}
 	return e
 }

@@ -200,13 +200,22 @@ func (t *translator) in(e *expr, list []*expr) *expr {
 // anyOf tests whether an operator holds for any value of a list.
 func (t *translator) anyOf(op string, e *expr, list []*expr) *expr {
 	if op != "=" || len(list) < 2 || e.Type == pgvalue.Record || slices.ContainsFunc(list, func(v *expr) bool { return !v.Is(list[0].Type) }) {
-		return t.logical("OR", slicesx.Map(list, func(v *expr) *expr { return t.boolean(t.operator(op, repeatable(e), v), "ANY") })...)
+		return t.logical("OR", slicesx.Map(list, func(v *expr) *expr { return t.quantified(op, e, v) })...)
 	}
 	all := make([]*expr, len(list)+1)
 	for i, v := range list {
 		all[0], all[i+1] = t.operands(op, e, v)
 	}
 	return t.test("%s IN (%s"+strings.Repeat(", %s", len(list)-1)+")", all...)
+}
+
+// quantified applies the operator of an ANY or ALL to one value.
+func (t *translator) quantified(op string, e, value *expr) *expr {
+	test := t.operator(op, repeatable(e), value)
+	if test.Type != pgvalue.Bool {
+		panic(errorf("42809", "op ANY/ALL (array) requires operator to yield boolean"))
+	}
+	return test
 }
 
 // overArray translates an operator with ANY or ALL of an array.

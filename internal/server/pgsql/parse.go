@@ -32,7 +32,7 @@ func Parse(script string) ([]Parsed, error) {
 	}
 	scanned, err := oliphant.Scan(script)
 	if err != nil {
-		return nil, syntaxError(err)
+		return nil, syntaxError(script, err)
 	} else if err := checkTokens(script, scanned.Tokens); err != nil {
 		return nil, err
 	}
@@ -41,7 +41,7 @@ func Parse(script string) ([]Parsed, error) {
 	if err != nil && strings.HasSuffix(strings.ToUpper(err.Error()), `"IS"`) && chainedTests().MatchString(script) {
 		return nil, pgvalue.Unsupported("IS after another IS without parentheses")
 	} else if err != nil {
-		return nil, syntaxError(err)
+		return nil, syntaxError(script, err)
 	}
 	list, offsets := make([]Parsed, len(tree.Stmts)), slices.Sorted(maps.Keys(revisions))
 	for i, s := range tree.Stmts {
@@ -65,11 +65,17 @@ func (p Parsed) Part(n *ast.Node) Parsed {
 // chainedTests matches a form that PostgreSQL takes, and the parser does not.
 var chainedTests = lazyregexp.New(`(?i)\bIS\s+(NOT\s+)?(NULL|TRUE|FALSE|UNKNOWN)\s+IS\b`)
 
-func syntaxError(err error) error {
+// escapeString matches the start of a string in which a backslash has a meaning.
+var escapeString = lazyregexp.New(`(?i)\bE'`)
+
+func syntaxError(sql string, err error) error {
 	for words, state := range map[string]string{"frame ": "42P20", "precision for type float": "22023", "invalid byte sequence": "22021", "not yet implemented": "0A000"} {
 		if text := err.Error(); strings.Contains(text, words) && !strings.Contains(text, "at or near") {
 			return pgvalue.Errorf(state, "%v", err)
 		}
+	}
+	if err.Error() == "invalid Unicode escape" && escapeString().MatchString(sql) {
+		return pgvalue.Errorf("22025", "%v", err)
 	}
 	return pgvalue.Errorf("42601", "%v", err)
 }

@@ -187,9 +187,6 @@ func TestEverydayStatements(t *testing.T) {
 const regressionFiles = `boolean char varchar text int2 int4 int8 float4 float8 numeric uuid enum strings date time timestamp timestamptz interval json jsonb
 	arrays case union`
 
-// documented matches the differences that docs/reference/postgresql.md lists, in a statement and its detail: negative zero, sizes, and the numbers of labels.
-var documented = regexp.MustCompile(`(?s)^\s*\w+ .*(trunc|round|ceil).*PostgreSQL: .*[\[|]-0 |pg_relation_size|enumsortorder`)
-
 // TestRegressionFiles needs the folder src/test/regress/sql of PostgreSQL in POSTGRESQL_TESTS.
 func TestRegressionFiles(t *testing.T) {
 	dir := os.Getenv("POSTGRESQL_TESTS")
@@ -211,7 +208,7 @@ func TestRegressionFiles(t *testing.T) {
 				if !slices.Contains(setup, sql) {
 					total[v]++
 				}
-				if v == silent && !documented.MatchString(sql+detail) {
+				if v == silent {
 					t.Fail()
 				}
 				if v == silent || v == otherError {

@@ -186,6 +186,19 @@ COMMIT
 ALTER TABLE hen ALTER CONSTRAINT laid NOT DEFERRABLE
 TRUNCATE hen, egg
 DROP TABLE hen, egg, heap, json_data
+-- Negative zero and sizes
+CREATE TABLE reading (id int PRIMARY KEY, v float8, raw bytea)
+SELECT pg_relation_size('reading')
+INSERT INTO reading VALUES (1, -0.4, 'ab'), (2, '-0', NULL), (3, round(-0.2::float8), NULL)
+INSERT INTO reading VALUES (4, $1) \bind -0
+UPDATE reading SET v = v * -1 WHERE id > 1 RETURNING v = 0
+BEGIN; UPDATE reading SET v = $$-0$$ WHERE id = 2; SELECT round(v) FROM reading WHERE id = 1; COMMIT
+SELECT round(v), ceil(v), v * 0, -round(v), round(v) = 0, round(v)::numeric, round(v)::int, '-0'::float4 FROM reading WHERE id = 1
+SELECT count(DISTINCT round(v)) FROM reading
+CREATE TABLE rounded AS SELECT round(v) FROM reading
+SELECT pg_relation_size('reading') > 0, pg_total_relation_size('reading') > pg_table_size('reading'), pg_indexes_size('reading') = pg_relation_size('reading_pkey')
+DROP TABLE reading, rounded
+
 -- Enum types
 CREATE TYPE feeling AS ENUM ('sad', 'glad')
 CREATE TYPE feeling AS ENUM ()
@@ -193,6 +206,7 @@ CREATE TABLE diary (day date PRIMARY KEY, felt feeling NOT NULL DEFAULT 'sad' CH
 CREATE VIEW good_days AS SELECT day FROM diary WHERE felt >= 'glad'
 INSERT INTO diary VALUES ('2026-01-01', 'mad')
 ALTER TYPE feeling ADD VALUE 'mad' BEFORE 'glad'
+SELECT enumlabel, enumsortorder FROM pg_enum WHERE enumtypid = 'feeling'::regtype ORDER BY 2
 ALTER TYPE feeling ADD VALUE 'mad'
 ALTER TYPE feeling ADD VALUE IF NOT EXISTS 'mad'
 INSERT INTO diary VALUES ('2026-01-01', 'mad'), ('2026-01-02', 'glad'), ('2026-01-03', DEFAULT)
