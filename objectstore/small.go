@@ -25,6 +25,14 @@ const (
 	maxSetting = 16     // bytes in the key of a setting
 )
 
+// RefsVersion returns a number that changes whenever a ref may have changed. What is derived from refs after the call stays true while later calls
+// return the same number. ok is false if there is no such number, as during a write.
+func (db *DB) RefsVersion() (version int, ok bool) {
+	db.small.mu.Lock()
+	defer db.small.mu.Unlock()
+	return db.small.writes, db.over == nil && db.small.writes%2 == 0
+}
+
 func isSmall(key []byte) bool {
 	return key[0] == spaceRef || key[0] == spaceIndex && len(key) <= maxSetting
 }

@@ -10,11 +10,14 @@ type Limiter struct {
 	most    int
 	mu      sync.Mutex
 	clients map[string]*clientSlots
+	spare   *clientSlots // of the last client that has left, or nil
 }
 
 type clientSlots struct {
-	taken chan struct{}
-	users int // operations that have a slot or wait for one
+	client string
+	taken  chan struct{}
+	done   func()
+	users  int // operations that have a slot or wait for one
 }
 
 // NewLimiter allows each client up to most concurrent operations.
@@ -22,26 +25,46 @@ func NewLimiter(most int) *Limiter { return &Limiter{most: most, clients: map[st
 
 // Acquire waits for one of a client's slots. After it, call done.
 func (t *Limiter) Acquire(ctx context.Context, client string) (done func(), err error) {
-	t.mu.Lock()
-	c := t.clients[client]
-	if c == nil {
-		c = &clientSlots{taken: make(chan struct{}, t.most)}
-		t.clients[client] = c
-	}
-	c.users++
-	t.mu.Unlock()
-	leave := func() {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		if c.users--; c.users == 0 {
-			delete(t.clients, client)
-		}
+	c := t.enter(client)
+	select {
+	case c.taken <- struct{}{}: // without ctx.Done, which allocates
+		return c.done, nil
+	default:
 	}
 	select {
 	case c.taken <- struct{}{}:
-		return func() { <-c.taken; leave() }, nil
+		return c.done, nil
 	case <-ctx.Done():
-		leave()
+		t.leave(c)
 		return nil, ctx.Err()
+	}
+}
+
+func (t *Limiter) enter(client string) *clientSlots {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	c := t.clients[client]
+	if c == nil {
+		if c, t.spare = t.spare, nil; c == nil {
+			c = t.newSlots()
+		}
+		c.client, t.clients[client] = client, c
+	}
+	c.users++
+	return c
+}
+
+func (t *Limiter) newSlots() *clientSlots {
+	c := &clientSlots{taken: make(chan struct{}, t.most)}
+	c.done = func() { <-c.taken; t.leave(c) }
+	return c
+}
+
+func (t *Limiter) leave(c *clientSlots) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if c.users--; c.users == 0 {
+		delete(t.clients, c.client)
+		t.spare = c
 	}
 }

@@ -1,7 +1,10 @@
 package gateway
 
 import (
+	"bytes"
+
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -19,6 +22,9 @@ type Session struct {
 
 	// Slot is the slot that the client holds while it works in this session, or nil. A write releases it while it waits.
 	Slot *Slot
+
+	renewedAt  objectstore.Hash    // the directory block of the last successful Renew
+	keyAccount objectstore.Account // the own account of the key that it has checked
 }
 
 // Open starts a session on the ledger at the beginning of an escaped path, for a client that may read it. It also returns the
@@ -99,6 +105,15 @@ func (s *Session) Renew(c Client) error {
 			return err
 		}
 	}
+	state, err := s.Repository.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	at := state.Block().ID
+	if at == s.renewedAt && bytes.Equal(c.Key, s.Client.Key) && c.Signed == nil { // these determine the account and its rights
+		s.Client = c
+		return CheckBan(s.Dir(), s.Account, s.keyAccount)
+	}
 	now := Session{Ledger: s.Ledger, Client: c, View: s.View}
 	if err := now.identify(); err != nil {
 		return err
@@ -110,6 +125,9 @@ func (s *Session) Renew(c Client) error {
 		return err
 	}
 	s.Client, s.Member = c, now.Member
+	if s.renewedAt, s.keyAccount = at, ""; c.Key != nil {
+		s.keyAccount = keys.Account(keys.Public(c.Key))
+	}
 	return nil
 }
 

@@ -98,6 +98,7 @@ func (c *Client) Close() {
 	c.Peer.ClosePortals()
 	_ = c.SQL.Close() // nothing is left to commit
 	c.Dialect.Close()
+	c.watch.close()
 }
 
 // Warn sends a warning.

@@ -32,20 +32,28 @@ func (c *Client) Contracts() (*Contracts, error) {
 	return &Contracts{ID: fmt.Sprint(slicesx.Map(list, func(x *sqlcontract.Contract) string { return x.Name + x.Code.String() })), List: list}, nil
 }
 
-// lookup identifies the revision that one statement reads.
+// lookup says when the head of a revision was last read.
 type lookup struct {
 	statement context.Context
 	revision  string
+	refs      int // their version in the store
 }
 
-// committedContracts returns the contracts of the branch. It looks at its head once for each statement.
+// committedContracts returns the contracts of the branch. It looks at its head at most once for each statement, and only if a ref has changed.
+// That includes the directory's head, and so the right to read the branch.
 func (c *Client) committedContracts() (*Contracts, error) {
-	if now := (lookup{c.Context(), c.Revision()}); now != c.hasFor {
+	now := lookup{statement: c.Context(), revision: c.Revision(), refs: c.hasFor.refs}
+	if now == c.hasFor {
+		return c.has, nil
+	}
+	var stable bool
+	now.refs, stable = c.Gate.View.Ledger().Store().RefsVersion()
+	if !stable || now.refs != c.hasFor.refs || now.revision != c.hasFor.revision {
 		if err := c.refreshContracts(now.revision); err != nil {
 			return nil, err
 		}
-		c.hasFor = now
 	}
+	c.hasFor = now
 	return c.has, nil
 }
 

@@ -30,11 +30,12 @@ type watch struct {
 	session context.Context // has the values of all statements, and never ends
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
-	silence *time.Timer   // runs only during a statement
 	unlink  []func() bool // see Client.Use
 
-	mu        sync.Mutex              // guards interrupt
+	mu        sync.Mutex              // guards the following fields
 	interrupt context.CancelCauseFunc // nil between statements
+	due       time.Time               // when the running statement has been silent for too long
+	silence   *time.Timer             // nil, or calls checkSilence within MaxSilence; setting it for each statement would wake a thread
 }
 
 // Watch runs fn within the time limits. Interrupt and the end of ctx, which is the same in each call, cancel it. Rows that fn opens can be read later.
@@ -42,13 +43,11 @@ func (c *Client) Watch(ctx context.Context, fn func() error) error {
 	w := &c.watch
 	if w.session == nil {
 		w.session = txlock.WithYield(context.WithoutCancel(ctx), c.yield)
-		w.silence = time.AfterFunc(MaxSilence, func() { w.end(errSlow) })
 		context.AfterFunc(ctx, func() { w.end(ctx.Err()) })
 	}
 	own, cancel := context.WithCancelCause(w.session)
 	w.ctx, w.cancel, w.unlink = txlock.WithTimeout(own, c.Timeouts.Lock), cancel, w.unlink[:0]
 	c.Progress()
-	defer w.silence.Stop()
 	if c.Timeouts.Statement > 0 {
 		w.unlink = append(w.unlink, time.AfterFunc(c.Timeouts.Statement, func() { cancel(errTimeout) }).Stop)
 	}
@@ -69,7 +68,37 @@ func (c *Client) Watch(ctx context.Context, fn func() error) error {
 func (w *watch) onInterrupt(cancel context.CancelCauseFunc) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.interrupt = cancel
+	if w.interrupt = cancel; cancel != nil && w.silence == nil {
+		w.silence = time.AfterFunc(MaxSilence, w.checkSilence)
+	}
+}
+
+// allowSilence gives the running statement more time, at least MaxSilence.
+func (w *watch) allowSilence(d time.Duration) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.due = time.Now().Add(d)
+}
+
+func (w *watch) checkSilence() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.silence = nil; w.interrupt == nil {
+		return
+	} else if left := time.Until(w.due); left > 0 {
+		w.silence = time.AfterFunc(min(left, MaxSilence), w.checkSilence)
+	} else {
+		w.interrupt(errSlow)
+	}
+}
+
+// close stops the timer, which would keep the session in memory.
+func (w *watch) close() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.silence != nil {
+		w.silence.Stop()
+	}
 }
 
 func (c *Client) yield(ctx context.Context) (resume func()) { return c.Gate.Slot.Yield(ctx) }
@@ -98,11 +127,11 @@ func (c *Client) Use(a *Result) {
 }
 
 // Progress notes that the running statement has produced rows.
-func (c *Client) Progress() { c.watch.silence.Reset(MaxSilence) }
+func (c *Client) Progress() { c.watch.allowSilence(MaxSilence) }
 
 // Wait runs fn, which only waits, and holds nothing of the ledger. Meanwhile the statement needs no slot and no progress.
 func (c *Client) Wait(fn func() error) error {
-	c.watch.silence.Reset(maxWait)
+	c.watch.allowSilence(maxWait)
 	defer c.Progress()
 	defer c.yield(c.Context())()
 	return fn()

@@ -169,7 +169,6 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 	}
 	s.register(c)
 	defer s.unregister(c)
-	_ = conn.SetDeadline(time.Time{})
 	return c.run(ctx)
 }
 

@@ -52,16 +52,22 @@ func (c *session) work(ctx context.Context, fn func() error) error {
 
 // attach begins the protocol on a connection.
 func (c *session) attach(conn net.Conn) {
-	c.conn, c.out = conn, bufio.NewWriterSize(deadlineConn{conn}, 128<<10)
+	c.conn, c.out = conn, bufio.NewWriterSize(&deadlineConn{Conn: conn}, 128<<10)
 	c.Backend = pgproto3.NewBackend(conn, c.out)
 	c.SetMaxBodyLen(maxLogin)
 }
 
 // deadlineConn is a connection whose writes fail if the client does not read in time.
-type deadlineConn struct{ net.Conn }
+type deadlineConn struct {
+	net.Conn
+	renewed time.Time // the deadline; at most once a second, because that moves a timer
+}
 
-func (p deadlineConn) Write(data []byte) (int, error) {
-	_ = p.SetWriteDeadline(time.Now().Add(pgclient.MaxSilence))
+func (p *deadlineConn) Write(data []byte) (int, error) {
+	if time.Since(p.renewed) > time.Second {
+		p.renewed = time.Now()
+		_ = p.SetWriteDeadline(p.renewed.Add(pgclient.MaxSilence))
+	}
 	return p.Conn.Write(data)
 }
 
