@@ -19,11 +19,13 @@ func BranchColumns(verb string) []Column {
 	return nil
 }
 
-// CallBranch runs a procedure of aergo_branch with the only value of a result. create and delete name their branch. The others change that of the session.
+// CallBranch runs a procedure of aergo_branch with the only value of a result. create, delete and switch name their branch. The others change that of the session.
 func (c *Client) CallBranch(verb string, argument *Result) (_ *Result, err error) {
 	given, err := onlyText(argument)
 	if err != nil {
 		return nil, err
+	} else if verb == "switch" {
+		return Tag("CALL"), c.switchTo(given)
 	}
 	defer func() { c.Committed = c.Committed || err == nil }()
 	r, key := c.Gate.Repository, c.User.Key
@@ -66,7 +68,7 @@ func (c *Client) CallBranch(verb string, argument *Result) (_ *Result, err error
 	case "rebase":
 		verdicts, err = preview.Rebase(c.Context(), r, key, c.Branch, id.String())
 	default:
-		err = NewError("42883", "aergo_branch has no "+verb, "The procedures are create, delete, merge, rebase, reset and revert.")
+		err = NewError("42883", "aergo_branch has no "+verb, "The procedures are create, delete, merge, rebase, reset, revert and switch.")
 	}
 	var rows [][]any
 	for _, v := range verdicts {
@@ -75,6 +77,27 @@ func (c *Client) CallBranch(verb string, argument *Result) (_ *Result, err error
 		}
 	}
 	return Rows("CALL", BranchColumns(verb), rows), err
+}
+
+// switchTo moves the session to a branch. There it has the same rights as a new connection.
+func (c *Client) switchTo(name string) error {
+	rec, err := c.Gate.View.Ledger().Record(name)
+	if err = cmp.Or(c.mayBranch(), err); err != nil {
+		return err
+	}
+	c.CloseCursors()
+	c.Place = Place{Database: name, Branch: string(rec.Name)}
+	if c.Branch == c.first.Branch {
+		c.Place = c.first
+	}
+	return nil
+}
+
+// Discard does the part of DISCARD ALL that every dialect has. It undoes a switch, since a pool hands the connection to another client next.
+func (c *Client) Discard() {
+	c.CloseCursors()
+	c.DeallocateAll()
+	c.Place = c.first
 }
 
 // onlyText reads and closes a result that must have one text.

@@ -35,9 +35,15 @@ type Login struct {
 	Process uint32 // identifies the session on its server
 
 	LedgerName string // the database of the main branch
-	Database   string
-	Branch     string // or the id of a block
-	Past       bool   // it is a block, which nobody can write
+	Place
+	first Place // where the client has connected
+}
+
+// Place is the revision on which a session works.
+type Place struct {
+	Database string
+	Branch   string // or the id of a block
+	Past     bool   // it is a block, which nobody can write
 }
 
 // Client is one session.
@@ -88,7 +94,7 @@ func (c *Client) Open(l gateway.Ledger, database string) error {
 	} else { // the past, or a tag
 		c.Branch, c.Past = id.String(), true
 	}
-	c.prepared = map[string]*Prepared{}
+	c.first, c.prepared = c.Place, map[string]*Prepared{}
 	return nil
 }
 

@@ -30,7 +30,7 @@ type query struct {
 }
 
 // environment is what a translation depends on.
-type environment struct{ contracts, settings string }
+type environment struct{ database, contracts, settings string }
 
 // queryOf translates a statement that the session has written itself.
 func (s *session) queryOf(sql string) (*query, error) {
@@ -48,7 +48,7 @@ func (s *session) translate(q *query) error {
 	if err != nil {
 		return err
 	}
-	now := environment{n.ID, s.derived.id}
+	now := environment{s.client.Database, n.ID, s.derived.id}
 	if q.validFor == now {
 		return nil
 	}

@@ -133,7 +133,9 @@ func (s *session) forget() {
 
 // enter begins the work on a statement other than the end of a transaction.
 func (s *session) enter() error {
-	s.forget()
+	if s.forget(); !s.client.SQL.InTransaction() {
+		return nil
+	}
 	return cmp.Or(s.client.SQL.Err(), s.client.SQL.Refresh(s.client.Target(), strings.HasPrefix(s.settings.Value(pgsetting.Isolation), "read ")))
 }
 

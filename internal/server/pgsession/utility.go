@@ -168,8 +168,7 @@ func (s *session) discard(what ast.DiscardMode) error {
 		if err := s.checkAlone("DISCARD ALL"); err != nil {
 			return err
 		}
-		s.client.CloseCursors()
-		s.client.DeallocateAll()
+		s.client.Discard()
 		s.locks.ReleaseAll()
 		s.settings.ResetAll()
 		s.applySettings()

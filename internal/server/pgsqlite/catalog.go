@@ -93,7 +93,7 @@ func (c *session) catalogOf() (*catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	of := fmt.Sprint(has.ID, len(branches))
+	of := fmt.Sprint(has.ID, len(branches), c.Place)
 	if c.catalog != nil && c.catalog.of == of {
 		return c.catalog, nil
 	}

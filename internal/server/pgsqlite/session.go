@@ -36,7 +36,11 @@ func (c *session) Start(settings []pgclient.Setting) error {
 	return nil
 }
 
-func (c *session) Reported() (list []pgclient.Setting) {
+func (c *session) Reported() []pgclient.Setting { return reported }
+
+var reported = reportedSettings()
+
+func reportedSettings() (list []pgclient.Setting) {
 	for _, s := range settings {
 		if s.told {
 			list = append(list, pgclient.Setting{Name: s.name, Value: s.value})

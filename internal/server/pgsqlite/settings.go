@@ -179,8 +179,7 @@ func (c *session) discard(w wordList) error {
 		if c.SQL.InTransaction() {
 			return pgclient.NewError("25001", "DISCARD ALL cannot run in a transaction", "")
 		}
-		c.CloseCursors()
-		c.DeallocateAll()
+		c.Discard()
 		c.ReadOnly = c.startupReadOnly
 		return c.SQL.SetMessage("", false)
 	case w[0].is("DISCARD"):

@@ -1,0 +1,29 @@
+package pgclient
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestSilenceCountsFromTheLastProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c Client
+		defer c.watch.close()
+		for _, idle := range []time.Duration{0, MaxSilence / 3, 2 * MaxSilence} {
+			_ = c.Watch(t.Context(), func() error { return nil })
+			time.Sleep(idle)
+			began := time.Now()
+			err := c.Watch(t.Context(), func() error {
+				c.watch.allowSilence(maxWait)
+				time.Sleep(100 * time.Second)
+				c.Progress()
+				<-c.Context().Done()
+				return c.Context().Err()
+			})
+			if took := time.Since(began); err != errSlow || took != 100*time.Second+MaxSilence {
+				t.Errorf("after %v without a statement: %v after %v", idle, err, took)
+			}
+		}
+	})
+}
