@@ -20,7 +20,8 @@ func disk(b *bench) {
 	l.reopen()
 	figure("empty ledger", fmt.Sprintf("%d KB", used(r.Dir())>>10), "")
 	l.singleBlocks()
-	l.oldState()
+	l.oldState("a row at block 12,000", "main#12000", "SELECT balance FROM money.account WHERE id = 7")
+	l.oldState(fmt.Sprintf("query %d blocks back", diskSingle-1), fmt.Sprint("main~", diskSingle-1), "SELECT sum(balance) FROM money.account WHERE id < 10")
 	l.fullBlocks(b)
 }
 
@@ -32,7 +33,7 @@ type diskLedger struct {
 
 const (
 	diskRows   = 10_000 // accounts
-	diskSingle = 10_000 // transfers, each in a block of its own
+	diskSingle = 24_000 // transfers, each in a block of its own
 	diskMany   = 50_000 // transfers in blocks of 1000
 )
 
@@ -55,18 +56,20 @@ func (l *diskLedger) singleBlocks() {
 	figure("a block of one transfer", fmt.Sprintf("%d bytes", (l.stored()-before)/diskSingle), fmt.Sprintf("%d blocks", diskSingle))
 }
 
-// oldState asks twice for the state before the single transfers.
-func (l *diskLedger) oldState() {
+// oldState runs a query twice at a revision, in a ledger that has just been opened.
+func (l *diskLedger) oldState(what, revision, query string) {
+	l.reopen()
 	var took [2]time.Duration
 	for i := range took {
 		began := time.Now()
-		rows := must(l.Query(context.Background(), fmt.Sprintf("main~%d", diskSingle-1), "SELECT sum(balance) FROM money.account WHERE id < 10"))
+		rows := must(l.Query(context.Background(), revision, query))
 		for rows.Next() {
 		}
 		took[i] = time.Since(began)
+		check(rows.Err())
 		check(rows.Close())
 	}
-	figure(fmt.Sprintf("query %d blocks back", diskSingle-1), took[0].Round(time.Millisecond), fmt.Sprintf("then %v", took[1].Round(time.Millisecond)))
+	figure(what, took[0].Round(time.Millisecond), fmt.Sprintf("then %v", took[1].Round(time.Millisecond)))
 }
 
 func (l *diskLedger) fullBlocks(b *bench) {

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	_ "github.com/go-sql-driver/mysql"
-	_ "github.com/jackc/pgx/v5/stdlib"
 )
 
 const rivalRows, rivalBalance = 100_000, 1000
@@ -24,11 +23,13 @@ const rivalRows, rivalBalance = 100_000, 1000
 type rival struct {
 	name    string
 	db      *sql.DB
-	data    string      // its folder
-	call    bool        // it has the procedure transfer
-	command *shell      // nil for the other products
-	api     string      // its address, with the token
-	merge   func(n int) // nil, or: changes 100 rows on a new branch and one on main, and merges
+	data    string // its folder
+	call    bool   // it has the procedure transfer
+	command *shell // nil for the other products
+	api     string // its address, with the token
+	// merge is nil, or returns statements that change 100 rows on a new branch and one on its origin, and merge.
+	merge        func(branch string) []string
+	beforeMerges []string
 }
 
 // rivals gives the same work to aergo-git, Dolt, immudb and PostgreSQL, each a process with its usual settings, and prints one table.
@@ -79,12 +80,7 @@ func rivals(b *bench) {
 	rates("4 readers beside 4 writers: calls", func(r rival) rate { return writes[r.name] })
 	row("sum of all rows", func(r rival) any { return repeat(5, func() { r.sum() }).Round(100 * time.Microsecond) })
 	row("money made or lost by the transfers", func(r rival) any { return r.sum() - rivalRows*rivalBalance })
-	row("branch, change both sides, merge", func(r rival) any {
-		if n := 0; r.merge != nil {
-			return repeat(5, func() { n++; r.merge(n) }).Round(time.Millisecond)
-		}
-		return "has none"
-	})
+	rates("branch, change both sides, merge, over one connection", rival.merges)
 	row("disk afterwards; the faster wrote more", func(r rival) any { return fmt.Sprint(size(r.data)>>20, " MB") })
 }
 
@@ -152,24 +148,27 @@ func (r rival) calls(clients int) rate {
 	})
 }
 
+// merges takes the median of 25 merges, and checks that both sides have arrived.
+func (r rival) merges() rate {
+	if r.merge == nil {
+		return rate{}
+	}
+	c, n := must(r.db.Conn(context.Background())), 0
+	defer c.Close()
+	check(send(c, r.beforeMerges...))
+	took := repeat(25, func() { n++; check(send(c, r.merge(fmt.Sprint("work/b", n))...)) })
+	check(readRow(c, fmt.Sprint("SELECT id FROM account WHERE id = 5099 AND balance = ", rivalBalance+n)))
+	check(readRow(c, fmt.Sprint("SELECT id FROM account WHERE id = 6000 AND balance = ", rivalBalance-n)))
+	return rate{perSecond: 1 / took.Seconds()}
+}
+
 func readBalance(c *sql.Conn, _ movement) error {
-	return c.QueryRowContext(context.Background(), fmt.Sprint("SELECT balance FROM account WHERE id = ", rand.IntN(rivalRows))).Scan(new(int))
+	return readRow(c, fmt.Sprint("SELECT balance FROM account WHERE id = ", rand.IntN(rivalRows)))
 }
 
 func typedTransfer(c *sql.Conn, m movement) error {
 	const update = "UPDATE account SET balance = balance + (%d) WHERE id = %d"
 	return send(c, "BEGIN", fmt.Sprintf(update, -m.n, m.from), fmt.Sprintf(update, m.n, m.to), "COMMIT")
-}
-
-// send runs statements one by one, and rolls back after an error.
-func send(c *sql.Conn, statements ...string) error {
-	for _, s := range statements {
-		if _, err := c.ExecContext(context.Background(), s); err != nil {
-			_, _ = c.ExecContext(context.Background(), "ROLLBACK")
-			return err
-		}
-	}
-	return nil
 }
 
 // launch starts a server, and waits until it answers. PORT in url and in the arguments becomes a free port.
@@ -194,7 +193,7 @@ const (
 	plainTable  = "CREATE TABLE account (id INTEGER PRIMARY KEY, balance INTEGER NOT NULL CHECK (balance >= 0))"
 	twoUpdates  = "UPDATE account SET balance = balance - n WHERE id = a; UPDATE account SET balance = balance + n WHERE id = b;"
 	onTheBranch = "UPDATE account SET balance = balance + 1 WHERE id >= 5000 AND id < 5100"
-	onMain      = "UPDATE account SET balance = balance - 100 WHERE id = 6000"
+	onItsOrigin = "UPDATE account SET balance = balance - 1 WHERE id = 6000"
 )
 
 func ourServer(b *bench, dialect int) *rival {
@@ -202,15 +201,15 @@ func ourServer(b *bench, dialect int) *rival {
 	check(os.WriteFile(filepath.Join(s.dir, "money.sql"), []byte(strings.Replace(transferSource, "DIALECT 1", fmt.Sprint("DIALECT ", dialect), 1)+"ROLE (clerk) MAY WRITE;"), 0o600))
 	steps(s, "init .", "deploy money.sql --yes")
 	secret := regexp.MustCompile(`only now: (\w+)`).FindStringSubmatch(s.run("token", "new", "tool", "--call", "*"))
-	steps(s, "grant clerk --contract money --to tool")
+	steps(s, "grant clerk --contract money --to tool", "grant writer --to tool --branch work/*")
 	listen := "localhost:" + freePort()
 	r := b.launch(fmt.Sprint("aergo-git, dialect ", dialect), s, "pgx", "postgres://tool:"+secret[1]+"@localhost:PORT/main"+plainSQL, "serve --listen "+listen+" --sql localhost:PORT")
 	r.command, r.api = &s, "http://tool:"+secret[1]+"@"+listen+"/api/v1/"+filepath.Base(s.dir)
-	r.call, r.merge = true, func(n int) { // four processes, because a connection cannot change its branch
-		s.run("branch", fmt.Sprint("b", n))
-		s.run("sql", "--branch", fmt.Sprint("b", n), onTheBranch)
-		s.run("sql", onMain)
-		s.run("merge", "--disclose", fmt.Sprint("b", n))
+	const origin = "work/origin" // a token merges only into its own branches
+	call := func(verb, branch string) string { return fmt.Sprintf("CALL aergo_branch.%s('%s')", verb, branch) }
+	r.beforeMerges = []string{call("create", origin), call("switch", origin)}
+	r.call, r.merge = true, func(branch string) []string {
+		return []string{call("create", branch), call("switch", branch), onTheBranch, call("switch", origin), onItsOrigin, call("merge", branch)}
 	}
 	return r
 }
@@ -235,10 +234,8 @@ func doltServer(b *bench) *rival {
 	must(r.db.Exec(plainTable))
 	// Dolt 2.3 does not find a parameter behind SET, but it finds a variable.
 	must(r.db.Exec("CREATE PROCEDURE transfer(a INT, b INT, n INT) BEGIN SET @n = n; START TRANSACTION; " + strings.ReplaceAll(twoUpdates, " n ", " @n ") + " COMMIT; END"))
-	r.call, r.merge = true, func(n int) {
-		c := must(r.db.Conn(context.Background()))
-		defer c.Close()
-		check(send(c, fmt.Sprintf("CALL dolt_checkout('-b', 'b%d')", n), onTheBranch, "CALL dolt_checkout('main')", onMain, fmt.Sprintf("CALL dolt_merge('b%d')", n)))
+	r.call, r.merge = true, func(branch string) []string {
+		return []string{"CALL dolt_checkout('-b', '" + branch + "')", onTheBranch, "CALL dolt_checkout('main')", onItsOrigin, "CALL dolt_merge('" + branch + "')"}
 	}
 	return r
 }
