@@ -1,6 +1,9 @@
 // Command aergo is a Git-style ledger with SQL contracts: see package internal/cli.
 package main
 
-import "github.com/aergo-git/aergo-git/internal/cli"
+import (
+	_ "github.com/aergo-git/aergo-git/internal/base/gcpace/delay"
+	"github.com/aergo-git/aergo-git/internal/cli"
+)
 
 func main() { cli.Main() }

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"runtime/debug"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/importview"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -177,7 +177,7 @@ func (a *app) importLoad(c *ucli.Context, r *repo.Repository, file *importer.Fil
 		return err
 	}
 	// The heap of a load is mostly large buffers without pointers, so more collections cost little and save a third of the memory.
-	defer debug.SetGCPercent(debug.SetGCPercent(40))
+	defer gcpace.Set(40)()
 	total := int(file.Rows())
 	bar := a.Progress("rows", total)
 	o.Progress = func(rows int64) { bar.Set(int(rows), total) }

@@ -27,6 +27,8 @@ var allowed = map[string]string{
 	"internal/base/fault":          "",
 	"internal/base/fairshare":      "",
 	"internal/base/atomicfile":     "",
+	"internal/base/gcpace":         "",
+	"internal/base/gcpace/delay":   "internal/base/gcpace",
 	"internal/base/health":         "",
 	"internal/base/memo":           "",
 	"internal/base/notify":         "",
@@ -127,8 +129,8 @@ var allowed = map[string]string{
 	"internal/server/pgsql":        "internal/engine/aergosql internal/engine/pgvalue internal/engine/sqltype internal/engine/sqlvalue",
 	"internal/server/pgsqlite":     "internal/engine/aergosql internal/engine/pgvalue internal/engine/plaindb internal/engine/sqlfunc internal/engine/sqlite internal/engine/sqltype internal/engine/sqlvalue internal/server/jsonview internal/server/pgclient internal/server/sqlsession sqlcontract",
 	"cmd/aergo-sim":                "internal/tool/sim",
-	"cmd/aergo-git":                "internal/cli",
-	"cmd/aergo":                    "internal/cli",
+	"cmd/aergo-git":                "internal/cli internal/base/gcpace/delay",
+	"cmd/aergo":                    "internal/cli internal/base/gcpace/delay",
 	"bench":                        "*",
 }
 
