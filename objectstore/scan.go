@@ -17,22 +17,15 @@ func (db *DB) Ref(name string) (value []byte, err error) {
 // Refs implements Refs.
 func (db *DB) Refs(prefix string, fn func(name string, value []byte) error) (err error) {
 	defer guard(&err)
-	read := func() (some bool, err error) {
-		err = db.scan(spaceRef, prefix, func(key, value []byte) error {
-			some = true
-			return fn(string(key), bytes.Clone(value))
-		})
-		return some, err
-	}
+	give := func(name string, value []byte) error { return fn(name, bytes.Clone(value)) }
 	if db.over != nil {
-		_, err = read()
-		return err
+		return db.scan(spaceRef, prefix, func(name, value []byte) error { return give(string(name), value) })
 	}
 	if err := db.begin(); err != nil {
 		return err
 	}
 	defer db.end()
-	return db.small.scan(prefix, read)
+	return db.small.scan(prefix, db.scan, give)
 }
 
 // Index returns the value of an index key, or ErrNotFound.

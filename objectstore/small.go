@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"maps"
-	"strings"
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -13,15 +12,14 @@ import (
 // smallValues caches refs and settings (index entries with short keys), including absent ones. Making a block reads a dozen of
 // them, and Pebble searches every table for an absent key.
 type smallValues struct {
-	mu     sync.Mutex
-	values map[string][]byte // by key; nil: absent
-	none   map[string]bool   // prefixes that no ref has
-	writes int               // how often a batch began or ended; odd while one is written
+	mu       sync.Mutex
+	values   map[string][]byte   // by key; nil: absent
+	listings map[string]*listing // by prefix
+	writes   int                 // how often a batch began or ended; odd while one is written
 }
 
 const (
 	mostSmall  = 50_000 // values in memory
-	mostNone   = 100    // prefixes in memory
 	maxSetting = 16     // bytes in the key of a setting
 )
 
@@ -61,25 +59,39 @@ func (s *smallValues) get(key []byte, read func(key []byte) ([]byte, error)) ([]
 	return value, err
 }
 
-// scan calls read, unless the cache knows that no ref has the prefix. read reports whether it found a ref.
-func (s *smallValues) scan(prefix string, read func() (some bool, err error)) error {
+// scan calls fn for each ref with a prefix. Unless their listing is cached, it gets them from read. fn must not keep or change a value.
+func (s *smallValues) scan(prefix string, read func(space byte, prefix string, fn func(key, value []byte) error) error, fn func(name string, value []byte) error) error {
 	s.mu.Lock()
-	none, began := s.none[prefix], s.writes
+	list, began := s.listings[prefix], s.writes
+	if list != nil {
+		list.unread = 0
+	}
 	s.mu.Unlock()
-	if none {
+	if list != nil {
+		for _, ref := range list.refs {
+			if err := fn(ref.key[1:], ref.value); err != nil {
+				return err
+			}
+		}
 		return nil
 	}
-	some, err := read()
-	if some || err != nil || began%2 == 1 {
+	list = &listing{}
+	err := read(spaceRef, prefix, func(name, value []byte) error {
+		if list.fits() {
+			list.add(smallValue{string([]byte{spaceRef}) + string(name), bytes.Clone(value)})
+		}
+		return fn(string(name), value)
+	})
+	if err != nil || !list.fits() || began%2 == 1 {
 		return err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.writes == began {
-		if s.none == nil || len(s.none) >= mostNone {
-			s.none = map[string]bool{}
+		if s.listings == nil || len(s.listings) >= maxListings {
+			s.listings = map[string]*listing{}
 		}
-		s.none[prefix] = true
+		s.listings[prefix] = list
 	}
 	return nil
 }
@@ -90,25 +102,39 @@ type smallValue struct {
 	value []byte
 }
 
-// write drops the cached values that a batch sets, and suspends caching until done is called. If the batch was stored, done
-// caches its values.
+// write drops the cached values and listings that a batch changes, and suspends caching until done is called. If the batch was stored, done
+// caches the new ones.
 func (s *smallValues) write(set []smallValue) (done func(stored bool)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.writes++
 	for _, v := range set {
 		delete(s.values, v.key)
-		maps.DeleteFunc(s.none, func(prefix string, _ bool) bool { return v.key[0] == spaceRef && strings.HasPrefix(v.key[1:], prefix) })
+	}
+	changed := map[string]*listing{}
+	for prefix, list := range s.listings {
+		changes := refsWithPrefix(set, prefix)
+		if len(changes) == 0 {
+			continue
+		}
+		delete(s.listings, prefix)
+		if list.unread < maxUnread {
+			if next := list.with(changes); next.fits() {
+				changed[prefix] = next
+			}
+		}
 	}
 	return func(stored bool) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.writes++
-		for _, v := range set {
-			if stored {
-				s.keep(v.key, v.value)
-			}
+		if !stored {
+			return
 		}
+		for _, v := range set {
+			s.keep(v.key, v.value)
+		}
+		maps.Copy(s.listings, changed)
 	}
 }
 
