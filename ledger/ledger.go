@@ -43,6 +43,14 @@ func New(db *objectstore.DB, now func() time.Time) *Ledger {
 	return &Ledger{states: kept, recent: &recent{}, names: new(sync.Map), now: now, db: db, history: branch.NewHistory(db, db.Index), engine: engine, nodes: prolly.Shared(engine)}
 }
 
+// Over returns a view that also reads the unsaved blocks in db, which is a result of Store().Over. It shares the directories and
+// the states with r, so it cannot compute the state of an unsaved block again.
+func (r *Ledger) Over(db *objectstore.DB) *Ledger {
+	view := *r
+	view.db, view.history, view.recent = db, branch.NewHistory(db, db.Index), &recent{}
+	return &view
+}
+
 // Load finds the ledger in the store.
 func (r *Ledger) Load() error {
 	directory, err := dd.Open(r.db, r.db)

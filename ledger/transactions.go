@@ -45,12 +45,13 @@ func (r *Ledger) Ran(tx objectstore.Hash, id branch.ID) (bool, error) {
 	if err != nil || len(places) == 0 {
 		return false, err
 	}
-	records, err := r.records()
+	own, here, err := r.named(id)
+	records := []branch.Record{own}
+	if err == nil && !here {
+		records, err = r.records()
+	}
 	if err != nil {
 		return false, err
-	}
-	if i := slices.IndexFunc(records, func(rec branch.Record) bool { return rec.ID == id }); i >= 0 {
-		records = records[i : i+1]
 	}
 	for _, rec := range records {
 		head, err := branch.Head(r.db, rec.ID)
@@ -281,6 +282,7 @@ type recent struct {
 	receipts []sqlcontract.Receipt
 	changed  objectstore.Hash // the block of changes
 	changes  map[int][]sqlcontract.RowChange
+	deploys  Deploys // in changes
 }
 
 // Forget clears the cache. Call it after an erasure.
@@ -289,22 +291,32 @@ func (r *Ledger) Forget() {
 	r.recent.mu.Lock()
 	defer r.recent.mu.Unlock()
 	r.recent.block, r.recent.txs, r.recent.receipts = objectstore.Hash{}, nil, nil
-	r.recent.changed, r.recent.changes = objectstore.Hash{}, nil
+	r.recent.changed, r.recent.changes, r.recent.deploys = objectstore.Hash{}, nil, nil
 }
 
 // RecentChanges is Changes with a cache for the last block. Callers share the result, and must not change it.
 func (r *Ledger) RecentChanges(b branch.Block) (map[int][]sqlcontract.RowChange, error) {
+	changes, _, err := r.RecentLayouts(nil, b)
+	return changes, err
+}
+
+// RecentLayouts returns RecentChanges, and their LayoutsOf. state has the contracts after the block.
+func (r *Ledger) RecentLayouts(state contracts, b branch.Block) (map[int][]sqlcontract.RowChange, Layouts, error) {
 	c := r.recent
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.changed != b.ID {
 		changes, err := r.Changes(b)
 		if err != nil {
-			return nil, err
+			return nil, Layouts{}, err
 		}
-		c.changed, c.changes = b.ID, changes
+		deploys, err := DeploysIn(changes)
+		if err != nil {
+			return nil, Layouts{}, err
+		}
+		c.changed, c.changes, c.deploys = b.ID, changes, deploys
 	}
-	return c.changes, nil
+	return c.changes, Layouts{state, c.deploys}, nil
 }
 
 // RecentBodies is Bodies with a cache for the last block.

@@ -58,7 +58,7 @@ func (r *Repository) startValidators(ctx context.Context, running *sync.WaitGrou
 		return err
 	}
 	for _, rec := range records {
-		run, err := r.validators.Join(r.ledger, rec, validator.Config{Account: by.account, Key: key, Send: send, Log: log}, bftAdapter{r, key, rec})
+		run, err := r.validators.Join(r.ledger, rec, validator.Config{Account: by.account, Key: key, Send: send, Log: log}, bftAdapter{r, key, rec, new(branch.Lineage)})
 		if err != nil {
 			return err
 		}
@@ -151,12 +151,26 @@ func (r *Repository) awaitFinal(ctx context.Context, q request.Request) (a Answe
 	return a, err
 }
 
-// submitToValidators stores a call for a branch with a validator set.
-func (r *Repository) submitToValidators(ctx context.Context, on branch.ID, q request.Request) error {
-	if kept, err := r.validators.Submit(ctx, on, q); kept || err != nil {
-		return err
+// submitToValidators stores a call for a branch with a validator set, and waits for its answer like awaitFinal.
+func (r *Repository) submitToValidators(ctx context.Context, on branch.ID, q request.Request) (a Answer, err error) {
+	soon, cancel := context.WithTimeout(ctx, finalityTimeout)
+	defer cancel()
+	found, stored, err := r.validators.Submit(ctx, on, q)
+	if err == nil && !stored {
+		err = r.storeNewRequest(q)
 	}
-	return r.storeNewRequest(q)
+	if err != nil {
+		return a, err
+	}
+	if found == nil {
+		return r.awaitFinal(soon, q)
+	}
+	effects := changeReader{l: r.ledger}
+	defer effects.close()
+	a.Result = Result{Transaction: found.Id, Block: found.Block.ID, Branch: string(r.ledger.SignedFor(on[:]).Name), Receipt: found.Receipt}
+	a.Final = true
+	a.Changes, err = effects.read(*found)
+	return a, err
 }
 
 func (r *Repository) storeNewRequest(q request.Request) error {
@@ -165,22 +179,13 @@ func (r *Repository) storeNewRequest(q request.Request) error {
 
 // callBFT is Call on a branch with a validator set.
 func (r *Repository) callBFT(ctx context.Context, t sqlcontract.VerifiedTransaction) (Result, error) {
-	q, err := request.Of(t.Raw())
+	q, err := request.OfCall(t)
 	if err != nil {
 		return Result{}, err
 	}
-	st, err := request.Look(r.ledger, q)
-	if err == nil && st.Problem == nil {
-		err = r.submitToValidators(ctx, branch.ID(t.Header().Branch), st.Request)
-	}
-	if err != nil {
-		return Result{}, err
-	}
-	a := Answer{Err: st.Problem}
+	a := Answer{Err: request.MayRun(r.ledger, t)}
 	if a.Err == nil {
-		soon, cancel := context.WithTimeout(ctx, finalityTimeout)
-		defer cancel()
-		a, err = r.awaitFinal(soon, q)
+		a, err = r.submitToValidators(ctx, t.BranchID(), q)
 	}
 	if err == nil && fault.Is(a.Err, fault.IdempotencyKeyReused) { // another call used the idempotency key first, perhaps elsewhere
 		ac := &acceptor{Node: Node{Repository: r}, visible: r.ledger.For(t.Header().Account)}

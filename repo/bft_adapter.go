@@ -30,6 +30,8 @@ type bftAdapter struct {
 	r   *Repository
 	key crypto.Signer
 	rec branch.Record
+
+	lineage *branch.Lineage // of the last proposal; the validator takes one at a time
 }
 
 func (s bftAdapter) Changed() <-chan struct{} { return s.r.changed.Next() }
@@ -127,6 +129,9 @@ func (s bftAdapter) Encode(ctx context.Context, id objectstore.Hash, has ...obje
 }
 
 func (s bftAdapter) Take(ctx context.Context, last objectstore.Hash, body []byte, as validator.Purpose) error {
+	if as == validator.Proposal && s.r.replica().ConfirmProposal(ctx, s.rec, last, body, s.lineage, s.r.slow) == nil {
+		return nil
+	}
 	for {
 		blocks, err := s.r.replica().ReceiveBlocks(ctx, s.rec, last, body, as == validator.Proposal)
 		if err == nil && as != validator.Missed {

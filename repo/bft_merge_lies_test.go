@@ -33,6 +33,7 @@ type lyingLeader struct {
 	false  map[simplex.ID]simplex.Proposal // by the honest block
 	votes  int                             // that others gave him
 	merges int                             // that he proposed
+	calls  bool                            // he lies about blocks of calls instead
 }
 
 // says is council.says.
@@ -110,7 +111,7 @@ func (l *lyingLeader) lie(p simplex.Proposal) {
 	if err != nil {
 		l.T.Fatal(err)
 	}
-	if honest.MergeRecord.IsZero() {
+	if honest.MergeRecord.IsZero() != l.calls {
 		return
 	}
 	db := l.Ledger().Store().Over()
@@ -180,6 +181,37 @@ func TestALyingLeaderMerges(t *testing.T) {
 		for _, name := range []string{"acme", "bolt", "cargo"} {
 			machines[name].verify()
 		}
+	})
+}
+
+// TestFalseCallsGetNoVote: a leader proposes blocks of calls that differ from their execution.
+func TestFalseCallsGetNoVote(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	virtually(t, func(t *testing.T) {
+		_, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		l := &lyingLeader{T: t, story: machines["dock"], calls: true, false: map[simplex.ID]simplex.Proposal{}, left: []func(c *cells){
+			func(c *cells) { c.rows[0] = nil },
+			func(c *cells) { c.receipts[0].Gas++ },
+			func(c *cells) { // the roots stay right
+				c.h.Time++
+				c.txs[0].Seal = slices.Clone(c.txs[0].Seal)
+				c.txs[0].Seal[len(c.txs[0].Seal)-3] ^= 1
+			},
+		}}
+		c.mu.Lock()
+		c.says = l.says
+		c.mu.Unlock()
+		for range 16 {
+			sure(machines["acme"].Call(ctx, keyOf("acme"), sells(1)))
+		}
+		c.stands(machines, "84")
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if len(l.left) > 0 || l.votes > 0 {
+			t.Errorf("%d false blocks were not proposed, and the others got %d votes", len(l.left), l.votes)
+		}
+		machines["acme"].verify()
 	})
 }
 

@@ -46,7 +46,7 @@ func (r *Repository) TakeFrom(other *Repository, proposed bool) error {
 	if proposed {
 		as = validator.Proposal
 	}
-	return bftAdapter{r: r, rec: rec}.Take(context.Background(), last, body, as)
+	return bftAdapter{r: r, rec: rec, lineage: new(branch.Lineage)}.Take(context.Background(), last, body, as)
 }
 
 // MayBring is what a voter checks of a stored merge block, beyond what every verifier checks.

@@ -96,13 +96,10 @@ type changeReader struct {
 func (e *changeReader) read(f ledger.Found) (rows []ledger.RowDiff, err error) {
 	if f.Block.ID != e.block {
 		e.close()
-		if e.groups, err = e.l.RecentChanges(f.Block); err != nil {
-			return nil, err
-		}
 		if e.tree, err = e.l.TreeOf(f.Block.State); err != nil {
 			return nil, err
 		}
-		if e.layouts, err = ledger.LayoutsOf(e.tree, e.groups); err != nil {
+		if e.groups, e.layouts, err = e.l.RecentLayouts(e.tree, f.Block); err != nil {
 			return nil, err
 		}
 		e.block = f.Block.ID

@@ -135,6 +135,21 @@ func Look(l *ledger.Ledger, r Request) (Status, error) {
 	return st, nil
 }
 
+// MayRun returns the Problem that Look would find with a transaction, without decoding and verifying it again.
+func MayRun(l *ledger.Ledger, t sqlcontract.VerifiedTransaction) error {
+	state, err := l.DD().Head()
+	if err != nil {
+		return err
+	}
+	st := Status{Request: Request{Kind: Transaction}, ID: t.ID()}
+	st.setHeader(l, t.Header())
+	keys, err := state.Described(st.Account)
+	if err != nil {
+		return err
+	}
+	return cmp.Or(st.mayRun(l, state, keys))
+}
+
 // settle says whether the request can run. signed tells whether it came with signatures.
 func (s *Status) settle(signed bool) {
 	if s.Problem == nil && signed && len(s.Request.Signatures) == 0 {
@@ -162,13 +177,18 @@ func (r Request) unsigned(l *ledger.Ledger) (sqlcontract.Header, map[string]any,
 	return sqlcontract.ReadUnsigned(l.ID(), t)
 }
 
+func (s *Status) setHeader(l *ledger.Ledger, h sqlcontract.Header) {
+	s.header, s.Account, s.Kind, s.Message = h, h.Account, ledger.KindName(h.Kind), h.Message()
+	s.Created, s.Expires = time.UnixMilli(h.Created).UTC(), time.UnixMilli(h.Expiry).UTC()
+	s.Branch = string(l.SignedFor(h.Branch).Name)
+}
+
 func (s *Status) readTransaction(l *ledger.Ledger) error {
 	h, args, err := s.Request.unsigned(l)
 	if err != nil {
 		return err
 	}
-	s.header, s.Account, s.Kind, s.Message = h, h.Account, ledger.KindName(h.Kind), h.Message()
-	s.Created, s.Expires = time.UnixMilli(h.Created).UTC(), time.UnixMilli(h.Expiry).UTC()
+	s.setHeader(l, h)
 	s.text = "deploy contract " + h.Contract
 	switch h.Kind {
 	case sqlcontract.KindCall:
@@ -180,7 +200,7 @@ func (s *Status) readTransaction(l *ledger.Ledger) error {
 		s.text = "revert rows of contract " + h.Contract
 	}
 	where := "any branch"
-	if s.Branch = string(l.SignedFor(h.Branch).Name); string(h.Branch) != sqlcontract.AnyBranch {
+	if string(h.Branch) != sqlcontract.AnyBranch {
 		where = "branch " + cmp.Or(s.Branch, objectstore.Hash(h.Branch).Short())
 	}
 	s.where = " on " + where

@@ -12,7 +12,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // These prefixes, with the id of a request, name refs. refRequest has a stored request, and refRefused a request
@@ -77,54 +76,6 @@ func Each(l *ledger.Ledger, fn func(id objectstore.Hash, data []byte) error) err
 		}
 		return fn(id, data)
 	})
-}
-
-// Waiting returns the stored transactions for a branch that can run, the oldest first. It does
-// not verify their signatures, so that the caller can verify many transactions together.
-func Waiting(l *ledger.Ledger, branch objectstore.Hash) (list []sqlcontract.Transaction, err error) {
-	state, err := l.DD().Head()
-	if err != nil {
-		return nil, err
-	}
-	type made struct {
-		sqlcontract.Transaction
-		at   int64
-		salt objectstore.Hash
-	}
-	var found []made // by id
-	err = l.Store().Refs(refRequest, func(name string, data []byte) error {
-		r, err := Parse(data)
-		if err != nil || r.Kind != Transaction {
-			return err
-		}
-		t, quick, err := r.Quick(state)
-		if fault.Is(err, fault.KeyRotated) { // the account has changed its keys; this must not block other calls
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		h, err := sqlcontract.DecodeHeader(r.transaction().Data) // t is empty unless the request is quick
-		if err != nil || !bytes.Equal(h.Branch, branch[:]) {
-			return err
-		}
-		if !quick {
-			st, err := Look(l, r)
-			if err != nil || !st.Ready {
-				return err
-			}
-			t = st.Transaction()
-		} else if ran, err := l.Ran(t.ID(), branch); err != nil || ran {
-			return err
-		}
-		found = append(found, made{t, h.Created, h.Salt})
-		return nil
-	})
-	slices.SortStableFunc(found, func(a, b made) int { return cmp.Or(cmp.Compare(a.at, b.at), bytes.Compare(a.salt[:], b.salt[:])) })
-	for _, m := range found {
-		list = append(list, m.Transaction)
-	}
-	return list, err
 }
 
 // Keep stores a request. If the request is stored already, Keep adds the new signatures.

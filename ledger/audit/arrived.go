@@ -51,7 +51,7 @@ func (a *Arrival) Block(id objectstore.Hash) (executed bool, err error) {
 	v := a.run
 	v.full = v.work < a.most
 	skipped, before := v.report.WithoutEVM, v.report.skipped()
-	if err := errors.Join(v.ctx.Err(), v.block(id)); err != nil {
+	if err := errors.Join(v.ctx.Err(), v.block(id, nil)); err != nil {
 		if v.full { // its receipts may understate its gas, so charge a full block
 			v.work += sqlcontract.BlockGas / callGas
 		}
@@ -118,18 +118,14 @@ func (v *run) later(id objectstore.Hash) error {
 	if err != nil {
 		return err
 	}
-	txs, receipts, err := v.r.Bodies(b)
-	if err != nil {
-		return err
-	}
-	verified, err := v.transactions(part, txs, receipts)
-	if err != nil {
+	c := v.readContents(b)
+	if err := v.transactions(c); err != nil {
 		return err
 	}
 	if err := v.r.States().Need(parent); err != nil {
 		return err
 	}
-	return v.executed(b, parent.Header, state, verified, txs, receipts)
+	return v.executed(b, parent.Header, state, c.verified, c.txs, c.receipts)
 }
 
 // Maker verifies that the producer of a block had the right to make it. It reads only the header

@@ -111,7 +111,7 @@ func (v *run) all(o Options) error {
 
 func verification(ctx context.Context, r *ledger.Ledger, o Options) *run {
 	v := &run{
-		r: r, full: o.Full, ctx: ctx, outdated: map[branch.ID]bool{}, branches: map[branch.ID]branch.Record{}, checked: map[objectstore.Hash]bool{}, unlisted: map[objectstore.Hash][]objectstore.Hash{}, reverts: map[objectstore.Hash][]objectstore.Hash{}, states: map[objectstore.Hash]dd.State{},
+		r: r, full: o.Full, checksIndex: o.Full, ctx: ctx, outdated: map[branch.ID]bool{}, branches: map[branch.ID]branch.Record{}, checked: map[objectstore.Hash]bool{}, unlisted: map[objectstore.Hash][]objectstore.Hash{}, reverts: map[objectstore.Hash][]objectstore.Hash{}, states: map[objectstore.Hash]dd.State{},
 		history:  branch.Distrusting(r.Store()),
 		verified: map[objectstore.Hash]dd.State{}, trees: map[objectstore.Hash]*sqlcontract.Tree{},
 	}
@@ -137,11 +137,12 @@ func (v *run) blocks(heads []objectstore.Hash, progress func(done, total int)) e
 	if v.workers, err = v.startWorkers(); err != nil {
 		return err
 	}
-	for i, id := range order {
+	for i, c := range v.readAhead(order) {
+		id := order[i]
 		if err := v.ctx.Err(); err != nil {
 			return err
 		}
-		if err := v.block(id); err != nil {
+		if err := v.block(id, c); err != nil {
 			return cmp.Or(v.workers.settle(), ledger.Failed("block "+id.Short(), err))
 		}
 		if err := v.workers.catchUp(); err != nil {
@@ -169,34 +170,37 @@ func (v *run) reachable(heads []objectstore.Hash) ([]objectstore.Hash, error) {
 }
 
 type run struct {
-	r         *ledger.Ledger
-	ctx       context.Context
-	full      bool
-	arriving  bool // see Arrival
-	late      bool // see Execute
-	erases    bool // a directory is known to have erased something
-	branches  map[branch.ID]branch.Record
-	maker     objectstore.Hash          // the block whose seal was verified last
-	ahead     time.Duration             // how far the latest block is ahead of this machine's clock
-	unsure    map[objectstore.Hash]bool // blocks whose revocation names a last accepted block that has not arrived yet
-	history   *branch.History
-	lineage   branch.Lineage
-	workers   *workers // nil unless Verify executes blocks in parallel
-	report    Report
-	missing   error                                   // why a block was counted in Report.WithoutEVM
-	work      int                                     // executed work, in units of callGas
-	activity  *recorder                               // nil unless Options.Activity is set
-	directory dd.State                                // the verified chain's end
-	verified  map[objectstore.Hash]dd.State           // the verified chain's end of each part, by ledger
-	trees     map[objectstore.Hash]*sqlcontract.Tree  // working trees for re-execution, by ledger
-	outdated  map[branch.ID]bool                      // unregistered branches that heads has skipped
-	checked   map[objectstore.Hash]bool               // blocks
-	reverts   map[objectstore.Hash][]objectstore.Hash // reverts in verified blocks, by the id that they revert
-	unlisted  map[objectstore.Hash][]objectstore.Hash // blocks that list a transaction but are missing in the index, by transaction
-	states    map[objectstore.Hash]dd.State
+	r           *ledger.Ledger
+	ctx         context.Context
+	full        bool
+	checksIndex bool
+	proposal    *Proposal // if set, it gets the block in place of the checks of its results
+	arriving    bool      // see Arrival
+	late        bool      // see Execute
+	erases      bool      // a directory is known to have erased something
+	branches    map[branch.ID]branch.Record
+	maker       objectstore.Hash          // the block whose seal was verified last
+	ahead       time.Duration             // how far the latest block is ahead of this machine's clock
+	unsure      map[objectstore.Hash]bool // blocks whose revocation names a last accepted block that has not arrived yet
+	history     *branch.History
+	lineage     branch.Lineage
+	workers     *workers // nil unless Verify executes blocks in parallel
+	report      Report
+	missing     error                                   // why a block was counted in Report.WithoutEVM
+	work        int                                     // executed work, in units of callGas
+	activity    *recorder                               // nil unless Options.Activity is set
+	directory   dd.State                                // the verified chain's end
+	verified    map[objectstore.Hash]dd.State           // the verified chain's end of each part, by ledger
+	trees       map[objectstore.Hash]*sqlcontract.Tree  // working trees for re-execution, by ledger
+	outdated    map[branch.ID]bool                      // unregistered branches that heads has skipped
+	checked     map[objectstore.Hash]bool               // blocks
+	reverts     map[objectstore.Hash][]objectstore.Hash // reverts in verified blocks, by the id that they revert
+	unlisted    map[objectstore.Hash][]objectstore.Hash // blocks that list a transaction but are missing in the index, by transaction
+	states      map[objectstore.Hash]dd.State
 }
 
-func (v *run) block(id objectstore.Hash) error {
+// block verifies a block. c is nil unless its contents were read ahead.
+func (v *run) block(id objectstore.Hash, c *contents) error {
 	r := v.r
 	b, err := r.History().Read(id)
 	if err != nil {
@@ -242,14 +246,13 @@ func (v *run) block(id objectstore.Hash) error {
 		v.report.Shallow++
 		return errors.Join(v.counts(part, b, nil, nil), v.noted(b, nil, nil))
 	}
-	txs, receipts, err := r.Bodies(b)
-	if err != nil {
+	if c == nil {
+		c = v.readContents(b)
+	}
+	if err := v.transactions(c); err != nil {
 		return err
 	}
-	verified, err := v.transactions(part, txs, receipts)
-	if err != nil {
-		return err
-	}
+	txs, receipts, verified := c.txs, c.receipts, c.verified
 	if err := v.place(id, txs); err != nil {
 		return err
 	}
@@ -268,6 +271,9 @@ func (v *run) block(id objectstore.Hash) error {
 	} else if err != nil {
 		return err
 	}
+	if v.proposal != nil {
+		return v.executed(b, parents[0], state, verified, txs, receipts)
+	}
 	if v.arriving { // its state is not here yet
 		if err := v.rebuild(b, parents[0], txs, receipts); err != nil {
 			return err
@@ -275,7 +281,7 @@ func (v *run) block(id objectstore.Hash) error {
 		if err := v.executed(b, parents[0], state, verified, txs, receipts); err != nil {
 			return err
 		}
-		return v.counted(b, txs, receipts)
+		return v.counted(b, c)
 	}
 	// Rebuild the state and execute the transactions at the same time.
 	rebuilt := make(chan error, 1)
@@ -290,7 +296,7 @@ func (v *run) block(id objectstore.Hash) error {
 	if err != nil {
 		return err
 	}
-	return v.counted(b, txs, receipts)
+	return v.counted(b, c)
 }
 
 // ancestors checks the root of a block's first-parent history.
@@ -303,17 +309,15 @@ func (v *run) ancestors(b branch.Block, parents []branch.Header) error {
 }
 
 // counted adds a verified block to the report.
-func (v *run) counted(b branch.Block, txs []ledger.Body, receipts []sqlcontract.Receipt) error {
-	if v.full && !v.arriving {
-		if err := v.r.Index(indexed{db: v.r.Store(), of: b.ID}, b); err != nil {
-			return err
-		}
+func (v *run) counted(b branch.Block, c *contents) error {
+	if c.index != nil {
+		return c.index
 	}
-	for _, receipt := range receipts {
+	for _, receipt := range c.receipts {
 		v.report.Rows += receipt.Changed
 	}
 	v.report.Blocks++
-	return v.noted(b, txs, receipts)
+	return v.noted(b, c.txs, c.receipts)
 }
 
 // rebuild checks that the change lists lead from the state of the parent to the state of the block.
@@ -377,6 +381,10 @@ func (v *run) executed(b branch.Block, parent branch.Header, state dd.State, txs
 		return err
 	}
 	e := &execution{part, b, parent, state, m, txs, receipts}
+	if v.proposal != nil {
+		v.proposal.execution = e
+		return nil
+	}
 	if v.workers.take(e) {
 		return nil
 	}
@@ -544,30 +552,4 @@ func (v *run) stateAt(part *ledger.Part, id objectstore.Hash) (dd.State, error) 
 	}
 	v.states[id] = state
 	return state, nil
-}
-
-// transactions verifies every signature, and checks that each receipt belongs to its transaction.
-func (v *run) transactions(part *ledger.Part, txs []ledger.Body, receipts []sqlcontract.Receipt) ([]sqlcontract.VerifiedTransaction, error) {
-	raw := make([]sqlcontract.Transaction, len(txs))
-	for i, t := range txs {
-		raw[i] = t.Raw
-		if receipts[i].Transaction != t.Id {
-			return nil, fmt.Errorf("receipt %d is for transaction %s, not for %s", i, receipts[i].Transaction.Short(), t.Id.Short())
-		}
-		if t.Args == nil {
-			if err := v.mayLack(t.Id); err != nil {
-				return nil, err
-			}
-			v.report.Erased++
-		}
-	}
-	verified, errs := part.Verifier.VerifyAll(raw)
-	for _, err := range errs {
-		if err != nil {
-			return nil, err
-		}
-	}
-	v.report.Signatures += len(raw)
-	v.report.Transactions += len(raw)
-	return verified, nil
 }

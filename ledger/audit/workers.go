@@ -86,16 +86,7 @@ func (k *worker) confirm(j *job) bool {
 	if j.refresh {
 		k.tree.Refresh(j.block.Parent)
 	}
-	s, err := k.tree.Begin(j.block)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = s.Rollback() }() // the tree is in memory
-	if ranked(s, j.b) != nil {
-		return false
-	}
-	sealed, err := runOrdinary(s, j.txs, j.receipts)
-	return err == nil && hasRoots(j.b, sealed) && s.Commit() == nil
+	return j.confirm(k.tree, j.block, func(*sqlcontract.Sealed) error { return nil }) == nil
 }
 
 // take gives a block to a worker. If it returns false, the workers are idle, and the caller has to execute the block.
@@ -104,7 +95,7 @@ func (w *workers) take(e *execution) bool {
 		return false
 	}
 	block, err := w.v.blockOf(e)
-	if err != nil || e.m != nil || e.b.Ledger != w.v.r.ID() || otherSQLite(e.b) || slices.ContainsFunc(e.txs, lacksArguments) {
+	if err != nil || !w.v.isPlain(e) {
 		w.wait()
 		if j := w.newJob(w.all[0], e); j.refresh {
 			w.all[0].tree.Refresh(e.parent.State)

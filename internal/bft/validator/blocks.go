@@ -9,11 +9,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -125,7 +123,7 @@ func (n *node) propose(ctx context.Context, set validatorset.Set, p simplex.Prop
 	if err != nil || !ok || next.Epoch != set.Epoch || set.HandoverDue(n.ledger.Now().UnixMilli()) { // the epoch is over
 		return onto, nil, err
 	}
-	waiting, err := request.Waiting(n.ledger, n.rec.ID)
+	calls, waiting, err := n.callsAfter(onto)
 	if err != nil {
 		return id, nil, err
 	}
@@ -134,7 +132,6 @@ func (n *node) propose(ctx context.Context, set validatorset.Set, p simplex.Prop
 		return id, nil, err
 	}
 	merges = slices.DeleteFunc(merges, func(st request.Status) bool { return !n.quorumHasSource(set, st.Merging().Source) })
-	calls := n.calls.mergeWith(waiting)
 	if len(calls)+len(merges) == 0 {
 		return onto, nil, nil
 	}
@@ -244,21 +241,21 @@ func (n *node) maybeCommit() error {
 	return err
 }
 
-// dropCommitted deletes the stored requests that ran in the blocks of the range (after, last].
+// dropCommitted deletes the stored requests that ran in the blocks of the range (after, last], and answers their callers.
 func (n *node) dropCommitted(after, last objectstore.Hash) error {
 	l := n.ledger
 	b := l.Store().NewBatch()
 	defer b.Close()
+	var blocks []branch.Block
 	for id := last; id != after; {
 		block, err := l.History().Read(id)
 		if err != nil {
 			return err
 		}
-		txs, _, err := l.RecentBodies(block) // the callers read them next
+		ids, err := n.callsIn(id)
 		if err != nil {
 			return err
 		}
-		ids := slicesx.Map(txs, func(t ledger.Body) objectstore.Hash { return t.Id })
 		if err := request.Drop(l, b, ids...); err != nil {
 			return err
 		}
@@ -266,11 +263,17 @@ func (n *node) dropCommitted(after, last objectstore.Hash) error {
 		if err := n.dropCommittedMerge(b, block); err != nil {
 			return err
 		}
-		id = block.Parents[0]
+		id, blocks = block.Parents[0], append(blocks, block)
 	}
 	if err := b.Commit(); err != nil {
 		return err
 	}
+	n.backlog.Advance(after, last)
 	n.registry.decided.Send()
+	for _, block := range blocks {
+		if err := n.answerCallers(block); err != nil {
+			return err
+		}
+	}
 	return nil
 }

@@ -28,6 +28,7 @@ type callPool struct {
 
 type forwardedCall struct {
 	sqlcontract.Transaction
+	id      objectstore.Hash
 	from    objectstore.Account
 	account objectstore.Account
 	created int64
@@ -49,7 +50,8 @@ func (c *callPool) add(from objectstore.Account, on branch.ID, state dd.State, d
 		return errors.Join(err, errors.New("a pending request is not a transaction"))
 	}
 	t, quick, err := q.Quick(state)
-	if err != nil || !quick || refused(t.ID()) { // a call with several signers is included only by the validator that stores it
+	id := t.ID()
+	if err != nil || !quick || refused(id) { // a call with several signers is included only by the validator that stores it
 		return err
 	}
 	h, err := sqlcontract.DecodeHeader(t.Data)
@@ -58,7 +60,7 @@ func (c *callPool) add(from objectstore.Account, on branch.ID, state dd.State, d
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	was, known := c.by[t.ID()]
+	was, known := c.by[id]
 	if known && reflect.DeepEqual(was.Transaction, t) || c.bytes[from]+len(data) > maxPoolBytes {
 		return nil
 	}
@@ -71,7 +73,7 @@ func (c *callPool) add(from objectstore.Account, on branch.ID, state dd.State, d
 	if c.by == nil {
 		c.by, c.bytes = map[objectstore.Hash]forwardedCall{}, map[objectstore.Account]int{}
 	}
-	c.by[t.ID()] = forwardedCall{t, from, h.Account, h.Created, len(data)}
+	c.by[id] = forwardedCall{t, id, from, h.Account, h.Created, len(data)}
 	c.bytes[from] += len(data)
 	return nil
 }
@@ -93,6 +95,17 @@ func (c *callPool) len() int {
 	return len(c.by)
 }
 
+func (c *callPool) hasOtherThan(ids map[objectstore.Hash]bool) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for id := range c.by {
+		if !ids[id] {
+			return true
+		}
+	}
+	return false
+}
+
 // mergeWith returns own together with the forwarded transactions, without duplicates. It takes from the accounts round-robin, so
 // that no account can fill the next blocks alone. The forwarded transactions of an account are ordered by the times that it
 // has signed.
@@ -110,8 +123,7 @@ func (c *callPool) mergeWith(own []sqlcontract.Transaction) []sqlcontract.Transa
 		}
 	}
 	slices.SortFunc(more, func(a, b forwardedCall) int {
-		x, y := a.ID(), b.ID()
-		return cmp.Or(cmp.Compare(a.created, b.created), slices.Compare(x[:], y[:]))
+		return cmp.Or(cmp.Compare(a.created, b.created), bytes.Compare(a.id[:], b.id[:]))
 	})
 	all := fairshare.NewQueue[sqlcontract.Transaction](3 * (len(own) + len(more))) // all fit, also if one account has most of them
 	for _, t := range own {

@@ -1,6 +1,7 @@
 package validator
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"errors"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
@@ -41,6 +43,11 @@ type node struct {
 	results     chan taskResult
 	startedAt   time.Time // start of the node, by the ledger's clock
 	startedMono time.Time // the same moment by the machine's monotonic clock
+
+	backlog    request.Backlog
+	callers    map[objectstore.Hash]chan<- *ledger.Found      // see submission.final; by id of the call
+	blockCalls memo.Map[objectstore.Hash, []objectstore.Hash] // see callsIn
+	inFlight   inFlight
 
 	// Of the current epoch:
 	set                 validatorset.Set
@@ -103,6 +110,7 @@ func (n *node) member(account objectstore.Account) *member {
 // taskResult is the result of a Build or a Check in an epoch.
 type taskResult struct {
 	epoch uint64
+	calls []objectstore.Hash // of the block, if it is valid
 	simplex.Input
 }
 
@@ -117,6 +125,11 @@ const (
 	maxRefusals = 10_000
 	// maxForwarded is how many requests go in one message.
 	maxForwarded = 1000
+	// gatherPerCaller is how long new calls gather, for each call that waits already, so that they share a sync and a message. It is a
+	// fraction of the time that the waiting calls will take anyway.
+	gatherPerCaller = 40 * time.Microsecond
+	// recentBlocks is for how many blocks the ids of the calls are remembered.
+	recentBlocks = 16
 	// silentRounds is after how many times RoundTime a member that does not respond counts as silent.
 	silentRounds = 5
 )
@@ -133,6 +146,8 @@ func (n *node) run(ctx context.Context) {
 	defer n.workers.Wait()
 	defer close(n.stopped)
 	defer end()
+	submissions := n.submissions // nil until gathered fires
+	var gathered <-chan time.Time
 	for ctx.Err() == nil {
 		refreshed := time.Now()
 		moved, arrived := n.repo.Changed(), n.arrived.Next()
@@ -159,10 +174,16 @@ func (n *node) run(ctx context.Context) {
 				again = true
 			case result := <-n.results:
 				if result.epoch == n.set.Epoch {
+					n.setInFlight(false, result.calls)
 					n.step(ctx, result.Input)
 				}
-			case b := <-n.submissions:
-				n.storeSubmissions(b)
+			case s := <-submissions:
+				n.storeSubmissions(s)
+				if again = true; len(n.callers) > 1 {
+					submissions, gathered = nil, time.After(min(time.Duration(len(n.callers))*gatherPerCaller, RoundTime/100))
+				}
+			case <-gathered:
+				submissions = n.submissions
 			case <-n.inboxReady:
 				h := n.nextMessage()
 				if err := n.handleMessage(ctx, h); err != nil {
@@ -177,8 +198,11 @@ func (n *node) run(ctx context.Context) {
 }
 
 // retryLater schedules another refresh after RoundTime, because something failed or has not arrived.
-func (n *node) retryLater() {
-	if at := time.Now().Add(RoundTime); n.wake.IsZero() || at.Before(n.wake) {
+func (n *node) retryLater() { n.wakeBy(time.Now().Add(RoundTime)) }
+
+// wakeBy schedules a refresh, unless an earlier one is scheduled.
+func (n *node) wakeBy(at time.Time) {
+	if n.wake.IsZero() || at.Before(n.wake) {
 		n.wake = at
 	}
 }
@@ -217,29 +241,6 @@ func (n *node) nextMessage() inbound {
 	return h
 }
 
-// submission is a call that a local caller hands to a node.
-type submission struct {
-	request.Request
-	stored chan error // gets nil when it is stored
-}
-
-// storeSubmissions stores a call with all others that come at the same time.
-func (n *node) storeSubmissions(first submission) {
-	all, list := []submission{first}, []request.Request{first.Request}
-	for more := true; more && len(all) < maxForwarded; {
-		select {
-		case b := <-n.submissions:
-			all, list = append(all, b), append(list, b.Request)
-		default:
-			more = false
-		}
-	}
-	err := n.repo.Update(func(b objectstore.Batch) error { return request.KeepNew(n.ledger, b, list) })
-	for _, b := range all {
-		b.stored <- err
-	}
-}
-
 // refresh starts a new epoch if the head of the branch requires one, and forwards the stored requests to the other validators.
 func (n *node) refresh(ctx context.Context) error {
 	l := n.ledger
@@ -273,14 +274,14 @@ func (n *node) refresh(ctx context.Context) error {
 		n.requestedAt = time.Now()
 		n.requestBlock(n.set.Members, objectstore.Hash(n.pendingFinal.Block))
 	}
-	if n.localCalls, err = request.Waiting(l, n.rec.ID); err != nil {
+	if n.localCalls, err = n.backlog.Waiting(l, n.rec.ID, id); err != nil {
 		return err
 	}
 	var list [][]byte
 	waits := map[objectstore.Hash]bool{}
 	for _, t := range n.localCalls {
-		waits[t.ID()] = true
-		if n.forwarded[t.ID()] || len(list) == maxForwarded {
+		id := t.ID()
+		if waits[id] = true; n.forwarded[id] || len(list) == maxForwarded {
 			continue
 		}
 		q, err := request.Of(t)
@@ -291,8 +292,9 @@ func (n *node) refresh(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		n.forwarded[t.ID()], list = true, append(list, data)
+		n.forwarded[id], list = true, append(list, data)
 	}
+	n.releaseCallers(waits)
 	merges, err := n.refreshMerges(ctx)
 	if err != nil {
 		return err
@@ -421,7 +423,7 @@ func (n *node) step(ctx context.Context, in simplex.Input) {
 	if n.core == nil {
 		return
 	}
-	in.Now, in.Work = uint64(n.startedAt.Add(time.Since(n.startedMono)).UnixMilli()), len(n.localCalls)+n.calls.len()+n.readyMerges > 0 && !n.set.HandoverDue(n.ledger.Now().UnixMilli())
+	in.Now, in.Work = uint64(n.startedAt.Add(time.Since(n.startedMono)).UnixMilli()), n.hasWork()
 	out := n.core.Step(in)
 	if n.signErr != nil { // the core has counted votes that could not be signed
 		n.log(fmt.Errorf("this validator cannot vote: %w", n.signErr))
@@ -466,6 +468,7 @@ func (n *node) step(ctx context.Context, in simplex.Input) {
 		})
 	}
 	if p := out.Check; p != nil {
+		n.setInFlight(true, nil)
 		n.startTask(ctx, by.Epoch, func() (in simplex.Input, err error) {
 			if err = n.checkProposal(ctx, by, *p); err == nil {
 				in.Checked = p
@@ -482,9 +485,7 @@ func (n *node) step(ctx context.Context, in simplex.Input) {
 		}
 	}
 	if out.Wake > 0 {
-		if at := time.Now().Add(time.Duration(out.Wake-min(in.Now, out.Wake)) * time.Millisecond); at.Before(n.wake) || !n.wake.After(time.Now()) {
-			n.wake = at
-		}
+		n.wakeBy(time.Now().Add(time.Duration(out.Wake-min(in.Now, out.Wake)) * time.Millisecond))
 	}
 }
 
@@ -518,8 +519,12 @@ func (n *node) startTask(ctx context.Context, epoch uint64, do func() (simplex.I
 			}
 			return
 		}
+		result := taskResult{epoch: epoch, Input: in}
+		if p := cmp.Or(in.Built, in.Checked); p != nil {
+			result.calls, _ = n.callsIn(objectstore.Hash(p.Block)) // without them, all calls count as work
+		}
 		select {
-		case n.results <- taskResult{epoch, in}:
+		case n.results <- result:
 		case <-ctx.Done():
 		}
 	})

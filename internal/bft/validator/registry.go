@@ -55,7 +55,9 @@ func (r *Registry) Join(l *ledger.Ledger, rec branch.Record, by Config, repo Rep
 		inboxReady: make(chan struct{}, 1), submissions: make(chan submission), stopped: make(chan struct{}), results: make(chan taskResult, 2),
 		ahead: map[objectstore.Account]claim{}, oldest: map[objectstore.Account]claim{}, forwarded: map[objectstore.Hash]bool{},
 		members: map[objectstore.Account]*member{}, blockRequests: map[blockRequest]bool{},
+		callers: map[objectstore.Hash]chan<- *ledger.Found{},
 	}
+	n.blockCalls.Limit = recentBlocks
 	if r.nodes == nil {
 		r.nodes = map[branch.ID]*node{}
 	}
@@ -122,24 +124,6 @@ func (r *Registry) Receive(from objectstore.Account, message []byte) error {
 // NotValidatorError returns the error for a message from an account that is not a validator of the branch.
 func NotValidatorError() error {
 	return fault.New(fault.PermissionDenied, "Ask the owner to appoint you: aergo branch protect --producers", "you are not one of the validators of this branch")
-}
-
-// Submit lets the node of a branch store a call, so that callers who come at the same time share the sync of the disk. It returns
-// false if the branch has no node.
-func (r *Registry) Submit(ctx context.Context, id branch.ID, q request.Request) (bool, error) {
-	n := r.lookup(id)
-	if n == nil {
-		return false, nil
-	}
-	b := submission{q, make(chan error, 1)}
-	select {
-	case n.submissions <- b:
-		return true, <-b.stored
-	case <-n.stopped:
-		return false, nil
-	case <-ctx.Done():
-		return false, ctx.Err()
-	}
 }
 
 // Await calls poll now, and whenever a request may have been decided, until poll is done or fails. poll gets the reason for

@@ -2,6 +2,7 @@ package replicate
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/bft/validator"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -63,14 +65,7 @@ func (r *Replica) ReceiveBlocks(ctx context.Context, rec branch.Record, last obj
 	if err := r.ledger.States().Save(); err != nil { // or the states before the blocks would have to be computed again
 		return nil, err
 	}
-	from := sync.NewReader(bytes.NewReader(body))
-	list, next, err := readChains(from)
-	if _, ok := next.(sync.Head); err == nil && (!ok || len(list) == 0 || list[0].ledger != r.ledger.ID()) {
-		err = errors.New("it has no branch of this ledger")
-	}
-	if err == nil {
-		err = r.receiveDirectory(list[0])
-	}
+	from, err := r.openMessage(body)
 	if err != nil {
 		return nil, err
 	}
@@ -82,6 +77,7 @@ func (r *Replica) ReceiveBlocks(ctx context.Context, rec branch.Record, last obj
 	in.target = rec.ID
 	var blocks []objectstore.Hash
 	for n := 0; err == nil; n++ {
+		var next any
 		if next, err = from.Next(); err == io.EOF && n > 0 {
 			break
 		} else if err != nil {
@@ -119,6 +115,59 @@ func (r *Replica) ReceiveBlocks(ctx context.Context, rec branch.Record, last obj
 	}
 	defer r.pipeline.Exclusive()()
 	return blocks, in.db.Save()
+}
+
+// openMessage takes the directory blocks in a message of EncodeBlocks, and returns a reader of its other blocks.
+func (r *Replica) openMessage(body []byte) (*sync.Reader, error) {
+	from := sync.NewReader(bytes.NewReader(body))
+	list, next, err := readChains(from)
+	if err != nil {
+		return nil, err
+	}
+	if _, ok := next.(sync.Head); !ok || len(list) == 0 || list[0].ledger != r.ledger.ID() {
+		return nil, errors.New("it has no branch of this ledger")
+	}
+	return from, r.receiveDirectory(list[0])
+}
+
+var errUnusual = errors.New("the message is not one new, ordinary block on a stored parent")
+
+// ConfirmProposal verifies, executes and stores the usual proposal in one pass and with one sync; see audit.Proposal. An error is no
+// verdict: the block was not stored, and has to go through ReceiveBlocks. slow is as for commit.Pipeline.WithTree.
+func (r *Replica) ConfirmProposal(ctx context.Context, rec branch.Record, id objectstore.Hash, body []byte, lineage *branch.Lineage, slow func(string)) error {
+	if here, err := r.ledger.History().Whole(id); err != nil || here {
+		return cmp.Or(err, errUnusual)
+	}
+	from, err := r.openMessage(body)
+	if err != nil {
+		return err
+	}
+	next, err := from.Next()
+	b, ok := next.(sync.Block)
+	if err != nil || !ok || b.Part != sync.Whole || b.Is.ID != id || b.Is.Branch != rec.ID || !b.Is.MergeRecord.IsZero() {
+		return cmp.Or(err, errUnusual)
+	}
+	db := r.ledger.Store().Over()
+	in := &receiver{db: db, ledger: r.ledger.Over(db), store: r.ledger.Store(), local: r.ledger}
+	if err := in.start(ctx, 0); err != nil {
+		return errors.Join(err, db.Close())
+	}
+	defer in.close()
+	if err := in.putBlock(b, from); err != nil {
+		return err
+	}
+	if _, err := from.Next(); err != io.EOF {
+		return errUnusual
+	}
+	proposal, err := in.audit.Proposal(id, lineage)
+	if err != nil {
+		return err
+	}
+	return r.pipeline.WithTree(rec.ID, rec.ID, slow, func(tree *sqlcontract.Tree) error {
+		return proposal.Confirm(tree, func() error {
+			return r.pipeline.Update(func(objectstore.Batch) error { return db.Save() }) // for its lock: the block may set local names
+		})
+	})
 }
 
 // hasSource returns a validator.MissingSourceError if the source of a merge block that arrives is not here.

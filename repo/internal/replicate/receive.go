@@ -75,15 +75,20 @@ func (r *Replica) newReceiver(ctx context.Context, execute int, load func(*ledge
 	a.ledger = ledger.New(a.db, r.clock)
 	err := load(a.ledger)
 	if err == nil {
-		err = a.readErased()
-	}
-	if err == nil {
-		a.audit, err = audit.Arriving(ctx, a.ledger, execute)
+		err = a.start(ctx, execute)
 	}
 	if err != nil {
 		return nil, errors.Join(err, a.db.Close())
 	}
 	return a, nil
+}
+
+// start begins the verification, once the ledger is loaded.
+func (a *receiver) start(ctx context.Context, execute int) (err error) {
+	if err = a.readErased(); err == nil {
+		a.audit, err = audit.Arriving(ctx, a.ledger, execute)
+	}
+	return err
 }
 
 // readErased reads which values the directory erases. Another replica may still send such values, so
@@ -177,8 +182,26 @@ func (a *receiver) skip(b sync.Block, from *sync.Reader) error {
 	})
 }
 
-// verifyBlock verifies a block. It checks the producer before it reads the lists.
+// verifyBlock writes a block to memory and verifies it.
 func (a *receiver) verifyBlock(b sync.Block, from *sync.Reader) error {
+	if err := a.putBlock(b, from); err != nil {
+		return err
+	}
+	if !b.Part.InHistory() {
+		return a.audit.Signed(b.Is)
+	}
+	executed, err := a.audit.Block(b.Is.ID)
+	if err == nil && !executed && (b.Is.Transactions.Count > 0 || !b.Is.MergeRecord.IsZero() || b.Is.Round > 0) { // only execution shows what a block has left out
+		err = a.db.Update(marks.Unexecuted(b.Is.ID).Set)
+	}
+	if err != nil || b.Part != sync.WithState {
+		return err
+	}
+	return a.receiveState(b.Is, from)
+}
+
+// putBlock writes a block with its lists and index entries to memory. It checks the producer before it reads the lists.
+func (a *receiver) putBlock(b sync.Block, from *sync.Reader) error {
 	for _, p := range b.Is.Parents {
 		if here, err := a.hasHistory(p); err != nil {
 			return err
@@ -202,9 +225,9 @@ func (a *receiver) verifyBlock(b sync.Block, from *sync.Reader) error {
 		return err
 	}
 	if !b.Part.InHistory() {
-		return a.audit.Signed(b.Is)
+		return nil
 	}
-	if err := a.db.Update(func(batch objectstore.Batch) error {
+	return a.db.Update(func(batch objectstore.Batch) error {
 		if shallow {
 			return branch.SetShallow(batch, b.Is.ID, true)
 		}
@@ -213,17 +236,7 @@ func (a *receiver) verifyBlock(b sync.Block, from *sync.Reader) error {
 			wanting.Admit = func(name objectstore.Hash) error { return a.mayNameFile(b.Is, name) }
 		}
 		return errors.Join(a.ledger.Index(wanting, b.Is), a.markComplete(batch, b.Is))
-	}); err != nil {
-		return err
-	}
-	executed, err := a.audit.Block(b.Is.ID)
-	if err == nil && !executed && (b.Is.Transactions.Count > 0 || !b.Is.MergeRecord.IsZero() || b.Is.Round > 0) { // only execution shows what a block has left out
-		err = a.db.Update(marks.Unexecuted(b.Is.ID).Set)
-	}
-	if err != nil || b.Part != sync.WithState {
-		return err
-	}
-	return a.receiveState(b.Is, from)
+	})
 }
 
 // markComplete marks a shallow block as complete after its lists have arrived.

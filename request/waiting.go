@@ -1,0 +1,108 @@
+package request
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"sync"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Waiting returns the stored transactions for a branch that can run, the oldest first. It does
+// not verify their signatures, so that the caller can verify many transactions together.
+func Waiting(l *ledger.Ledger, branch objectstore.Hash) (list []sqlcontract.Transaction, err error) {
+	return new(Backlog).Waiting(l, branch, objectstore.Hash{})
+}
+
+// A Backlog lists the waiting transactions of one branch repeatedly. It checks a request again only if its bytes, the directory or
+// the head have changed. The zero value is ready, and safe for concurrent use.
+type Backlog struct {
+	mu              sync.Mutex
+	directory, head objectstore.Hash
+	known           map[string]*waiting // of the last list, by ref
+}
+
+type waiting struct {
+	sqlcontract.Transaction
+	created int64
+	salt    objectstore.Hash
+	stored  []byte // nil if the request has to be checked each time
+}
+
+// Advance notes that the head has moved, and that the requests which ran in the new blocks are deleted. So the others still wait.
+func (b *Backlog) Advance(from, to objectstore.Hash) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.head == from {
+		b.head = to
+	}
+}
+
+// Waiting is like the function Waiting. head is the present head of the branch.
+func (b *Backlog) Waiting(l *ledger.Ledger, branch, head objectstore.Hash) (list []sqlcontract.Transaction, err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	state, err := l.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	known := b.known
+	if b.directory != state.Block().ID || b.head != head {
+		known = nil
+	}
+	b.directory, b.head, b.known = state.Block().ID, head, make(map[string]*waiting, len(known))
+	var found []*waiting // by id
+	err = l.Store().Refs(refRequest, func(name string, data []byte) (err error) {
+		w := known[name]
+		if w == nil || !bytes.Equal(w.stored, data) {
+			w, err = readWaiting(l, state, branch, data)
+		}
+		if w != nil {
+			b.known[name], found = w, append(found, w)
+		}
+		return err
+	})
+	slices.SortStableFunc(found, func(a, b *waiting) int {
+		return cmp.Or(cmp.Compare(a.created, b.created), bytes.Compare(a.salt[:], b.salt[:]))
+	})
+	list = slices.Grow(list, len(found))
+	for _, w := range found {
+		list = append(list, w.Transaction)
+	}
+	return list, err
+}
+
+// readWaiting returns nil unless a stored request is a transaction that can run on a branch.
+func readWaiting(l *ledger.Ledger, state dd.State, branch objectstore.Hash, data []byte) (*waiting, error) {
+	r, err := Parse(data)
+	if err != nil || r.Kind != Transaction {
+		return nil, err
+	}
+	t, quick, err := r.Quick(state)
+	if fault.Is(err, fault.KeyRotated) { // the account has changed its keys; this must not block other calls
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	h, err := sqlcontract.DecodeHeader(r.Data) // t is empty unless the request is quick
+	if err != nil || !bytes.Equal(h.Branch, branch[:]) {
+		return nil, err
+	}
+	if !quick {
+		st, err := Look(l, r)
+		if err != nil || !st.Ready {
+			return nil, err
+		}
+		return &waiting{st.Transaction(), h.Created, h.Salt, nil}, nil
+	}
+	if ran, err := l.Ran(t.ID(), branch); err != nil || ran {
+		return nil, err
+	}
+	return &waiting{t, h.Created, h.Salt, data}, nil
+}
