@@ -233,6 +233,21 @@ func (r *Ledger) Block(rev string) (BlockInfo, error) {
 	return info, nil
 }
 
+// PutExecuted is Ledger.Index for a block that a session has just executed.
+func PutExecuted(batch objectstore.Batch, block branch.Block, s *sqlcontract.Session) error {
+	if err := branch.PutPlaces(batch, block.ID, s.IDs()); err != nil {
+		return err
+	}
+	for i := range s.Len() {
+		if err := PutChanged(batch, block, func() (sqlcontract.Transaction, error) { return s.Transaction(i), nil }, s.Changes(i)); err != nil {
+			return err
+		}
+	}
+	return s.Reverts(func(revert objectstore.Hash, of []objectstore.Hash) error {
+		return branch.PutReverts(batch, revert, of)
+	})
+}
+
 // PutChanged adds the rows that a transaction of a block changed to the index, and the files in them. It reads the transaction only
 // if there may be files.
 func PutChanged(batch objectstore.Batch, b branch.Block, by func() (sqlcontract.Transaction, error), rows []sqlcontract.RowChange) error {

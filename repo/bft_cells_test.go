@@ -89,9 +89,9 @@ func TestAMergeThatBringsNothing(t *testing.T) {
 		}
 		c.stands(machines, "90")
 		dock := machines["dock"]
-		if !sure(dock.Ledger().History().IsAncestor(sure(acme.Ledger().Resolve("eu")), sure(dock.Ledger().Resolve("main")))) {
-			t.Error("the validators have not joined the two histories")
-		}
+		until(t, "the validators join the two histories", func() bool { // the stock was 90 before, and dock may commit after acme
+			return sure(dock.Ledger().History().IsAncestor(sure(acme.Ledger().Resolve("eu")), sure(dock.Ledger().Resolve("main"))))
+		})
 		dock.verify()
 		time.Sleep(5 * repo.RoundTime)
 		c.mu.Lock()

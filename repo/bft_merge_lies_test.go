@@ -193,7 +193,7 @@ func TestFalseCallsGetNoVote(t *testing.T) {
 		l := &lyingLeader{T: t, story: machines["dock"], calls: true, false: map[simplex.ID]simplex.Proposal{}, left: []func(c *cells){
 			func(c *cells) { c.rows[0] = nil },
 			func(c *cells) { c.receipts[0].Gas++ },
-			func(c *cells) { // the roots stay right
+			func(c *cells) { // the results stay right
 				c.h.Time++
 				c.txs[0].Seal = slices.Clone(c.txs[0].Seal)
 				c.txs[0].Seal[len(c.txs[0].Seal)-3] ^= 1

@@ -14,8 +14,8 @@ import (
 var errUnconfirmed = errors.New("executing the block does not confirm it")
 
 // A Proposal is a received block that has passed all checks but those of its results. A validator has to execute it anyway. If that gives
-// the same roots and the same lists, byte for byte, then the validator would have made this block itself, and need not also compute the
-// state from the change list.
+// the same roots and the same lists, byte for byte, then the validator would have made this block itself, and need not
+// decode the change list or compute the state from it.
 type Proposal struct {
 	run *run
 	*execution
@@ -40,17 +40,20 @@ func (a *Arrival) Proposal(id objectstore.Hash, lineage *branch.Lineage) (*Propo
 func isNoCall(t sqlcontract.VerifiedTransaction) bool { return t.Header().Kind != sqlcontract.KindCall }
 
 // Confirm executes the block on an idle tree. Only if that confirms the block, it calls store and keeps the new state.
-func (p *Proposal) Confirm(tree *sqlcontract.Tree, store func() error) error {
+func (p *Proposal) Confirm(tree *sqlcontract.Tree, store func(*sqlcontract.Session) error) error {
 	r := p.run.r
 	block, err := p.run.blockOf(p.execution)
 	if err != nil {
 		return err
 	}
-	return p.confirm(tree, block, func(sealed *sqlcontract.Sealed) error {
+	return p.confirm(tree, block, func(s *sqlcontract.Session, sealed *sqlcontract.Sealed) error {
+		if sealed.Leaves != p.b.Changes.Count { // nobody has read this list
+			return errUnconfirmed
+		}
 		if err := sealed.WriteLists(sameLists{db: r.Store()}); err != nil {
 			return err
 		}
-		if err := store(); err != nil {
+		if err := store(s); err != nil {
 			return err
 		}
 		return r.States().Hold(branch.Block{ID: p.b.Parents[0], Header: p.parent}, p.b, sealed)
@@ -63,7 +66,7 @@ func (v *run) isPlain(e *execution) bool {
 }
 
 // confirm executes an ordinary block. It commits the tree if the roots are those of the block, and accept agrees.
-func (e *execution) confirm(tree *sqlcontract.Tree, block sqlcontract.Block, accept func(*sqlcontract.Sealed) error) error {
+func (e *execution) confirm(tree *sqlcontract.Tree, block sqlcontract.Block, accept func(*sqlcontract.Session, *sqlcontract.Sealed) error) error {
 	s, err := tree.Begin(block)
 	if err != nil {
 		return err
@@ -76,7 +79,7 @@ func (e *execution) confirm(tree *sqlcontract.Tree, block sqlcontract.Block, acc
 	if err != nil || !hasRoots(e.b, sealed) {
 		return cmp.Or(err, errUnconfirmed)
 	}
-	if err := accept(sealed); err != nil {
+	if err := accept(s, sealed); err != nil {
 		return err
 	}
 	return s.Commit()

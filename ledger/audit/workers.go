@@ -86,7 +86,7 @@ func (k *worker) confirm(j *job) bool {
 	if j.refresh {
 		k.tree.Refresh(j.block.Parent)
 	}
-	return j.confirm(k.tree, j.block, func(*sqlcontract.Sealed) error { return nil }) == nil
+	return j.confirm(k.tree, j.block, func(*sqlcontract.Session, *sqlcontract.Sealed) error { return nil }) == nil
 }
 
 // take gives a block to a worker. If it returns false, the workers are idle, and the caller has to execute the block.

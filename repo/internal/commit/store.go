@@ -55,7 +55,7 @@ func (b *Builder) seal(g *group, record *branch.MergeRecord) error {
 	if err := l.States().Hold(b.parent, block, sealed); err != nil {
 		return fmt.Errorf("keeping the state of block %s: %w", block.ID.Short(), err)
 	}
-	if err := b.index(g.batch, block); err != nil {
+	if err := ledger.PutExecuted(g.batch, block, b.session); err != nil {
 		return err
 	}
 	if b.sealed = block; !b.keepHead {
@@ -145,22 +145,6 @@ func (b *Builder) header(batch objectstore.Batch, record *branch.MergeRecord) (b
 	}
 	err := b.lane.lineage.Commit(&h, l.History(), b.parent.Header)
 	return h, err
-}
-
-// index adds the entries that lead from transactions, rows and reverts to the block.
-func (b *Builder) index(batch objectstore.Batch, block branch.Block) error {
-	s := b.session
-	if err := branch.PutPlaces(batch, block.ID, s.IDs()); err != nil {
-		return err
-	}
-	for i := range s.Len() {
-		if err := ledger.PutChanged(batch, block, func() (sqlcontract.Transaction, error) { return s.Transaction(i), nil }, s.Changes(i)); err != nil {
-			return err
-		}
-	}
-	return s.Reverts(func(revert objectstore.Hash, of []objectstore.Hash) error {
-		return branch.PutReverts(batch, revert, of)
-	})
 }
 
 // writeLocalChanges deletes the stored requests for the block's transactions, and runs the writes of AlsoWrite.

@@ -153,7 +153,7 @@ func (r *Replica) ConfirmProposal(ctx context.Context, rec branch.Record, id obj
 		return errors.Join(err, db.Close())
 	}
 	defer in.close()
-	if err := in.putBlock(b, from); err != nil {
+	if err := in.putBlock(b, from, putRootedList); err != nil { // Confirm compares the unhashed parts
 		return err
 	}
 	if _, err := from.Next(); err != io.EOF {
@@ -164,7 +164,10 @@ func (r *Replica) ConfirmProposal(ctx context.Context, rec branch.Record, id obj
 		return err
 	}
 	return r.pipeline.WithTree(rec.ID, rec.ID, slow, func(tree *sqlcontract.Tree) error {
-		return proposal.Confirm(tree, func() error {
+		return proposal.Confirm(tree, func(s *sqlcontract.Session) error {
+			if err := db.Update(func(batch objectstore.Batch) error { return ledger.PutExecuted(ledger.Wanting{Batch: batch}, b.Is, s) }); err != nil {
+				return err
+			}
 			return r.pipeline.Update(func(objectstore.Batch) error { return db.Save() }) // for its lock: the block may set local names
 		})
 	})

@@ -184,11 +184,23 @@ func (a *receiver) skip(b sync.Block, from *sync.Reader) error {
 
 // verifyBlock writes a block to memory and verifies it.
 func (a *receiver) verifyBlock(b sync.Block, from *sync.Reader) error {
-	if err := a.putBlock(b, from); err != nil {
+	if err := a.putBlock(b, from, a.putList); err != nil {
 		return err
 	}
 	if !b.Part.InHistory() {
 		return a.audit.Signed(b.Is)
+	}
+	if err := a.db.Update(func(batch objectstore.Batch) error {
+		if b.Part != sync.Whole {
+			return branch.SetShallow(batch, b.Is.ID, true)
+		}
+		wanting := ledger.Wanting{Batch: batch}
+		if a.mayNameFile != nil {
+			wanting.Admit = func(name objectstore.Hash) error { return a.mayNameFile(b.Is, name) }
+		}
+		return errors.Join(a.ledger.Index(wanting, b.Is), a.markComplete(batch, b.Is))
+	}); err != nil {
+		return err
 	}
 	executed, err := a.audit.Block(b.Is.ID)
 	if err == nil && !executed && (b.Is.Transactions.Count > 0 || !b.Is.MergeRecord.IsZero() || b.Is.Round > 0) { // only execution shows what a block has left out
@@ -200,8 +212,8 @@ func (a *receiver) verifyBlock(b sync.Block, from *sync.Reader) error {
 	return a.receiveState(b.Is, from)
 }
 
-// putBlock writes a block with its lists and index entries to memory. It checks the producer before it reads the lists.
-func (a *receiver) putBlock(b sync.Block, from *sync.Reader) error {
+// putBlock writes a block with its lists to memory. It checks the producer before it reads the lists.
+func (a *receiver) putBlock(b sync.Block, from *sync.Reader, putList func(objectstore.Batch, objectstore.Kind, branch.List, []byte) error) error {
 	for _, p := range b.Is.Parents {
 		if here, err := a.hasHistory(p); err != nil {
 			return err
@@ -219,23 +231,8 @@ func (a *receiver) putBlock(b sync.Block, from *sync.Reader) error {
 	if err := a.audit.Maker(b.Is); err != nil {
 		return err
 	}
-	if err := a.db.Update(func(batch objectstore.Batch) error {
-		return from.Lists(func(kind objectstore.Kind, l branch.List, data []byte) error { return a.putList(batch, kind, l, data) })
-	}); err != nil {
-		return err
-	}
-	if !b.Part.InHistory() {
-		return nil
-	}
 	return a.db.Update(func(batch objectstore.Batch) error {
-		if shallow {
-			return branch.SetShallow(batch, b.Is.ID, true)
-		}
-		wanting := ledger.Wanting{Batch: batch}
-		if a.mayNameFile != nil {
-			wanting.Admit = func(name objectstore.Hash) error { return a.mayNameFile(b.Is, name) }
-		}
-		return errors.Join(a.ledger.Index(wanting, b.Is), a.markComplete(batch, b.Is))
+		return from.Lists(func(kind objectstore.Kind, l branch.List, data []byte) error { return putList(batch, kind, l, data) })
 	})
 }
 
@@ -276,22 +273,27 @@ func putHeader(batch objectstore.Batch, history *branch.History, b sync.Block) e
 	return batch.PutSeal(b.Is.ID, b.Seal)
 }
 
+// putRootedList writes a list of a block, and checks only its root.
+func putRootedList(batch objectstore.Batch, kind objectstore.Kind, l branch.List, data []byte) error {
+	root, err := batch.Put(kind, data)
+	if err == nil && root != l.Root {
+		err = fmt.Errorf("its %s should have the id %s, but has %s", kind, l.Root.Short(), root.Short())
+	}
+	return err
+}
+
 // putList writes a list of a block with the unhashed parts of its leaves. An unhashed part can be
 // missing without changing the root, so check that the directory has erased every missing part.
 func (a *receiver) putList(batch objectstore.Batch, kind objectstore.Kind, l branch.List, data []byte) error {
-	root, err := batch.Put(kind, data)
-	if err != nil {
+	if err := putRootedList(batch, kind, l, data); err != nil {
 		return err
-	}
-	if root != l.Root {
-		return fmt.Errorf("its %s should have the id %s, but has %s", kind, l.Root.Short(), root.Short())
 	}
 	leaves, err := objectstore.DecodeList(data)
 	if err != nil {
 		return err
 	}
 	// A block that enters an erased row again shares its change list with an older one. What no head has is erased after the fetch.
-	filled, err := a.db.BesideReplaced(root)
+	filled, err := a.db.BesideReplaced(l.Root)
 	if err != nil {
 		return err
 	}
