@@ -26,7 +26,9 @@ func (s *session) statementOf(p pgsql.Parsed) *statement {
 	call := p.GetCallStmt().GetFunccall()
 	switch names := pgsql.Names(call.GetFuncname()); {
 	case len(names) == 2 && names[0] == "aergo_branch":
-		st.branch, st.query = names[1], &query{Parsed: p.Part(selectOf(call.Args...))}
+		if st.branch = names[1]; len(call.Args) != 1 || call.Args[0].GetAConst().GetSval() == nil { // a literal needs no query
+			st.query = &query{Parsed: p.Part(selectOf(call.Args...))}
+		}
 	case p.GetDeclareCursorStmt() != nil:
 		st.query = &query{Parsed: p.Part(p.GetDeclareCursorStmt().Query)}
 	case p.HasData() && !pgschema.Handles(p):
@@ -114,6 +116,9 @@ func (st *statement) Run(args []any) (*pgclient.Result, error) {
 	}
 	s.batch.several = s.batch.several || s.client.More
 	switch {
+	case st.query == nil && st.branch != "":
+		literal := st.GetCallStmt().Funccall.Args[0].GetAConst().GetSval().Sval
+		return s.client.CallBranch(st.branch, pgclient.Rows("SELECT", nil, [][]any{{literal}}))
 	case st.query == nil:
 		return s.utility(st.Parsed)
 	case st.GetDeclareCursorStmt() != nil:
