@@ -78,7 +78,7 @@ func TestRepeatedReadIsNotPreparedAgain(t *testing.T) {
 			read()
 		}
 		before := sqlite.Prepared()
-		if n := testing.AllocsPerRun(200, read); n > 220 || sqlite.Prepared() != before {
+		if n := testing.AllocsPerRun(200, read); n > 180 || sqlite.Prepared() != before {
 			t.Errorf("%s: a read makes %v allocations, and SQLite has prepared %d statements", protocol, n, sqlite.Prepared()-before)
 		}
 	}

@@ -35,7 +35,7 @@ type session struct {
 func (s *Server) newSession(conn net.Conn) *session {
 	c := &session{server: s, findUser: s.User, address: fairshare.Client(conn.RemoteAddr().String()), portals: map[string]*portal{}}
 	c.Peer, c.Log, c.LedgerName = c, s.Log, s.Name
-	c.attach(conn)
+	c.attach(direct(conn))
 	return c
 }
 
