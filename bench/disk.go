@@ -86,6 +86,8 @@ func (l *diskLedger) fullBlocks(b *bench) {
 	figure(fmt.Sprintf("verify %d transfers in %d blocks", diskMany+diskSingle, diskMany/1000+diskSingle), took.wall.Round(time.Millisecond), fmt.Sprintf("%v of CPU", took.cpu.Round(time.Millisecond)))
 	took = costOf(1, func() {
 		left := must(repo.Open(killed, repo.Options{}))
+		_, _, err := left.RestoreHead("main") // a copied folder signs nothing before that
+		check(err)
 		must(left.Call(ctx, l.key, randomTransfer(diskRows)))
 		check(left.Close())
 	})
