@@ -12,6 +12,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -95,7 +96,7 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 }
 
 func (a *app) bundleVerify(c *ucli.Context) error {
-	ledger, err := givenLedger(c)
+	ledger, err := flags.Ledger(c)
 	if err != nil {
 		return err
 	}

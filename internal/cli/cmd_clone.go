@@ -45,7 +45,7 @@ func (a *app) clone(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	id, err := givenLedger(c)
+	id, err := flags.Ledger(c)
 	if err != nil {
 		return err
 	}

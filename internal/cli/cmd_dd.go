@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/proofcmd"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -42,7 +43,7 @@ func (a *app) directoryVerify(c *ucli.Context) error {
 	}
 	var rep dd.Report
 	if c.NArg() == 1 {
-		data, err := a.readText(c.Args().First(), maxProof)
+		data, err := a.readText(c.Args().First(), proofcmd.MaxFile)
 		if err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/proofcmd"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -22,7 +23,7 @@ func (a *app) directoryImportCommand() *ucli.Command {
 }
 
 func (a *app) directoryImport(c *ucli.Context) error {
-	data, err := a.readText(c.Args().First(), maxProof)
+	data, err := a.readText(c.Args().First(), proofcmd.MaxFile)
 	if err != nil {
 		return err
 	}

@@ -102,7 +102,7 @@ func (a *app) erasure(r *repo.Repository, reason dd.Reason, args []string) (chan
 	}
 	key, found, err := change.RowNamed(r.Ledger(), contract, table, args[1:])
 	if err == nil && !found {
-		_, err = a.rowKey(r, "", contract, table, args[1:]) // says what is missing
+		_, err = a.keyBegin(r, "", contract, table, args[1:], true) // says what is missing
 	}
 	if err != nil {
 		return change.Erasure{}, err

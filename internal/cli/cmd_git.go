@@ -171,7 +171,7 @@ func (a *app) gitPush(c *ucli.Context) (err error) {
 }
 
 func (a *app) gitVerify(c *ucli.Context) error {
-	id, err := givenLedger(c)
+	id, err := flags.Ledger(c)
 	if err != nil {
 		return err
 	}

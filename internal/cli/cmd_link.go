@@ -17,7 +17,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/cli/proofcmd"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/tool/bridge"
 	"github.com/aergo-git/aergo-git/ledger/proof"
@@ -130,7 +132,7 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	if !known && !decides {
 		return fault.New(fault.CallerNotAllowed, "Ask its owner to run this command. If the owner is an account of several keys: aergo request --as OWNER link add …", "only the owner of a ledger can add links to other ledgers")
 	}
-	want, err := givenLedger(c)
+	want, err := flags.Ledger(c)
 	if err != nil {
 		return err
 	}
@@ -225,7 +227,7 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 }
 
 func (a *app) splitProof(file string) (proof.Parts, error) {
-	data, err := a.readText(file, maxProof)
+	data, err := a.readText(file, proofcmd.MaxFile)
 	if err != nil {
 		return proof.Parts{}, err
 	}

@@ -7,11 +7,14 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // namesTable tells whether the arguments of log name a table: CONTRACT.TABLE [KEY…]. If a revision
@@ -81,4 +84,18 @@ func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit 
 		}
 	}
 	return err
+}
+
+// keyBegin parses the first values of a key; with whole it requires all of them.
+func (a *app) keyBegin(r *repo.Repository, rev, contract, table string, text []string, whole bool) ([]any, error) {
+	k, err := a.contract(r, rev, contract)
+	if err != nil {
+		return nil, err
+	}
+	t := k.Table(table)
+	if t == nil {
+		names := slicesx.Map(k.Tables, func(t *sqlcontract.Table) string { return t.Name })
+		return nil, fault.New(fault.NoSuchTable, suggest.JoinHints(suggest.DidYouMean(table, names), "Its tables: "+strings.Join(names, ", ")), "contract %s has no table %s", contract, table)
+	}
+	return t.ParseKey(text, whole)
 }

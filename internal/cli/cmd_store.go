@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -134,7 +135,7 @@ func (a *app) cloneStore(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	id, err := givenLedger(c)
+	id, err := flags.Ledger(c)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/copycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
+	"github.com/aergo-git/aergo-git/internal/cli/proofcmd"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // commands returns all commands, by family and in the order of aergo help -a.
@@ -19,6 +21,11 @@ func (a *app) commands() []*ucli.Command {
 	hosts, past := a.hosts(), historycmd.Env{
 		Printer: &a.Printer, Ctx: a.ctx, Status: &a.status, Open: a.open, Close: a.close, InRepo: a.inRepo, Merges: a.merges, Uncommitted: copies.Uncommitted,
 		Emit: a.emit, Document: a.document, EmitLine: a.emitLine, ReadContract: a.readContract, BranchError: a.branchError, NoteBlock: a.noteBlock, KeyBegin: a.keyBegin,
+	}
+	proofs := proofcmd.Env{
+		Printer: &a.Printer, Ctx: a.ctx, Disk: a.disk, Open: a.open, Opened: func() *repo.Repository { return a.repo }, InRepo: a.inRepo, Key: a.key,
+		Emit: a.emit, Document: a.document, Path: a.path, Output: a.output, ReadText: a.readText, WriteBinary: a.writeBinary,
+		ExpectedLedger: a.expectedLedger, KeyBegin: a.keyBegin, AtRevision: a.atRevision, OpenFile: a.openFile,
 	}
 	verbs := []*ucli.Command{
 		a.initCommand(), a.cloneCommand(), copies.TrackCommand(), a.migrateCommand(), hosts.JoinCommand(), a.publishCommand(), a.loginCommand(), a.keyCommand(), a.demoCommand(),
@@ -29,7 +36,7 @@ func (a *app) commands() []*ucli.Command {
 		copies.Guarded(a.cherryPickCommand()), copies.Guarded(a.revertCommand()), copies.Guarded(a.rebaseCommand()), copies.Guarded(a.undoCommand()), past.ReflogCommand(), a.gcCommand(),
 		hosts.InviteCommand(), hosts.TeamCommand(), hosts.OrgCommand(), hosts.DeviceCommand(),
 		a.withContractRoles(a.orLocal(hosts.AccessCommand(), a.localAccess)), a.orLocal(hosts.RemoveCommand(), a.localRemove),
-		a.identityCommand(), a.grantCommand(), a.revokeCommand(), a.visibilityCommand(), a.eraseCommand(), a.peersCommand(), a.banCommand(), a.serveCommand(), a.nodeCommand(), a.storeCommand(), a.tokenCommand(), a.directoryCommand(), a.verifyCommand(), a.proofCommand(), a.licenceCommand(), a.bundleCommand(), a.gitCommand(), a.linkCommand(),
+		a.identityCommand(), a.grantCommand(), a.revokeCommand(), a.visibilityCommand(), a.eraseCommand(), a.peersCommand(), a.banCommand(), a.serveCommand(), a.nodeCommand(), a.storeCommand(), a.tokenCommand(), a.directoryCommand(), a.verifyCommand(), proofs.ProofCommand(), proofs.LicenceCommand(), a.bundleCommand(), a.gitCommand(), a.linkCommand(),
 		a.explainCommand(), a.configCommand(), a.completionCommand(), a.versionCommand(), a.helpCommand(),
 	}
 	for _, c := range verbs {

@@ -6,8 +6,6 @@ const (
 	// maxSource is the largest size of a contract or query from a file or standard input. The
 	// compiler has a lower limit of its own.
 	maxSource = 4 << 20
-	// maxProof is the largest size of a proof file; a path of a state map has about a dozen nodes.
-	maxProof = 64 << 20
 	// maxSigned is the largest size of a file of requests: the calls of a full block.
 	maxSigned = 64 << 20
 	// watchPoll is how often aergo test --watch polls the files. It acts on a change when two polls in a row agree.

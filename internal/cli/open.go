@@ -5,6 +5,7 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"time"
 
@@ -13,10 +14,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -147,4 +150,20 @@ func (a *app) close() error {
 	err := a.repo.Close()
 	a.repo = nil
 	return err
+}
+
+// expectedLedger returns --ledger, or the ledger of the current repository, or nil.
+func (a *app) expectedLedger(c *ucli.Context) (*objectstore.Hash, error) {
+	if h, err := flags.Ledger(c); err != nil || !h.IsZero() {
+		return &h, err
+	}
+	r, err := a.open()
+	switch {
+	case err == nil:
+		h := r.Ledger().ID()
+		return &h, nil
+	case fault.ExitStatus(err) == 3 || errors.Is(err, fs.ErrNotExist):
+		return nil, nil
+	}
+	return nil, err
 }

@@ -37,3 +37,23 @@ func (a *app) output(name string) (string, error) {
 	}
 	return path, nil
 }
+
+// writeBinary writes data to the file of --output. Without that flag it writes to standard output and returns done.
+func (a *app) writeBinary(data []byte, form, what, it string) (out string, done bool, err error) {
+	out = a.cmd.String("output")
+	if out == "" || out == "-" {
+		if a.OutTerminal {
+			return out, true, fault.New(fault.InvalidArgument, form, "%s is binary data and cannot be printed on a terminal", what)
+		}
+		_, err := a.Out.Write(data)
+		return out, true, err
+	}
+	path, err := a.output(out)
+	if err != nil {
+		return out, false, err
+	}
+	if err := a.disk.WriteFile(path, data, 0o644); err != nil {
+		return out, false, fault.New(fault.FileAccess, "", "%s cannot be written: %w", it, err)
+	}
+	return out, false, nil
+}

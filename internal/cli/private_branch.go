@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -21,7 +22,7 @@ import (
 func (a *app) initPrivate(c *ucli.Context, dir string, key crypto.Signer, o repo.Options) (r *repo.Repository, taken *repo.Copied, err error) {
 	from := parseFrom(a.path(c.String("origin")))
 	from.Final = c.Bool("final")
-	if h, err := givenLedger(c); err != nil {
+	if h, err := flags.Ledger(c); err != nil {
 		return nil, nil, err
 	} else if !h.IsZero() {
 		from.Ledger = &h

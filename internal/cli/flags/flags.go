@@ -4,6 +4,8 @@ package flags
 import (
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -39,4 +41,14 @@ func Global() []ucli.Flag {
 		&ucli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "print only results and errors"},
 		&ucli.BoolFlag{Name: "version", Usage: "print the version"},
 	}
+}
+
+// Ledger returns --ledger, or zero.
+func Ledger(c *ucli.Context) (h objectstore.Hash, err error) {
+	if text := c.String("ledger"); text != "" {
+		if h, err = objectstore.ParseHash(text); err != nil {
+			return h, fault.New(fault.InvalidFlagValue, "Write all 64 digits of the ledger id: aergo status --json prints them.", "--ledger: %w", err)
+		}
+	}
+	return h, nil
 }

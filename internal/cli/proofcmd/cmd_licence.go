@@ -1,4 +1,4 @@
-package cli
+package proofcmd
 
 import (
 	"encoding/hex"
@@ -7,18 +7,20 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 )
 
-func (a *app) licenceCommand() *ucli.Command {
+// LicenceCommand returns aergo licence.
+func (e Env) LicenceCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "licence", Usage: "check a licence from a market contract offline", Category: "trust",
 		Subcommands: []*ucli.Command{
-			{Name: "answer", Usage: "sign a challenge as the holder of a licence", ArgsUsage: "FILE CHALLENGE", Action: a.licenceAnswer},
+			{Name: "answer", Usage: "sign a challenge as the holder of a licence", ArgsUsage: "FILE CHALLENGE", Action: e.licenceAnswer},
 			{
-				Name: "check", Usage: "check a licence file, and its holder's response to a challenge", ArgsUsage: "FILE CHALLENGE ANSWER", Action: a.licenceCheck,
+				Name: "check", Usage: "check a licence file, and its holder's response to a challenge", ArgsUsage: "FILE CHALLENGE ANSWER", Action: e.licenceCheck,
 				Flags: []ucli.Flag{
 					&ucli.StringFlag{Name: "ledger", Usage: "the licence must belong to ledger `ID`"},
 					&ucli.StringFlag{Name: "offer", Usage: "the licence must be for offer `ID`"},
@@ -30,12 +32,12 @@ func (a *app) licenceCommand() *ucli.Command {
 	}
 }
 
-func (a *app) licenceAnswer(c *ucli.Context) error {
-	file, err := a.readText(c.Args().First(), maxProof)
+func (e Env) licenceAnswer(c *ucli.Context) error {
+	file, err := e.ReadText(c.Args().First(), MaxFile)
 	if err != nil {
 		return err
 	}
-	key, err := a.key()
+	key, err := e.Key()
 	if err != nil {
 		return err
 	}
@@ -43,19 +45,19 @@ func (a *app) licenceAnswer(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	a.Say("%x", answer)
-	return a.document(map[string]any{"answer": hex.EncodeToString(answer)})
+	e.Say("%x", answer)
+	return e.Document(map[string]any{"answer": hex.EncodeToString(answer)})
 }
 
-func (a *app) licenceCheck(c *ucli.Context) error {
-	ledger, err := givenLedger(c)
+func (e Env) licenceCheck(c *ucli.Context) error {
+	ledger, err := flags.Ledger(c)
 	if err != nil {
 		return err
 	}
 	if ledger.IsZero() || c.String("offer") == "" {
 		return fault.New(fault.InvalidArgument, "aergo licence check FILE CHALLENGE ANSWER --ledger ID --offer ID", "--ledger and --offer are needed, because anybody can issue licences in their own ledger or for their own offer")
 	}
-	file, err := a.readText(c.Args().First(), maxProof)
+	file, err := e.ReadText(c.Args().First(), MaxFile)
 	if err != nil {
 		return err
 	}
@@ -68,6 +70,6 @@ func (a *app) licenceCheck(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	a.Done("Licence %s for %s: %s of %s, until %s. This file is valid until %s.", human.Clean(l.ID), human.Clean(l.Offer), human.Plural(int(l.Seats), "seat"), human.ShortAccount(l.Holder), a.Date(l.Until), a.Date(l.Renew))
-	return a.document(map[string]any{"licence": l.ID, "offer": l.Offer, "holder": l.Holder, "seats": l.Seats, "until": jsonview.Time(l.Until), "renew": jsonview.Time(l.Renew)})
+	e.Done("Licence %s for %s: %s of %s, until %s. This file is valid until %s.", human.Clean(l.ID), human.Clean(l.Offer), human.Plural(int(l.Seats), "seat"), human.ShortAccount(l.Holder), e.Date(l.Until), e.Date(l.Renew))
+	return e.Document(map[string]any{"licence": l.ID, "offer": l.Offer, "holder": l.Holder, "seats": l.Seats, "until": jsonview.Time(l.Until), "renew": jsonview.Time(l.Renew)})
 }

@@ -1,4 +1,4 @@
-package cli
+package proofcmd
 
 import (
 	"errors"
@@ -15,10 +15,10 @@ import (
 )
 
 // proofPromise shows what a server promised and, in a copy of the ledger, whether it kept its word.
-func (a *app) proofPromise(c *ucli.Context) error {
+func (e Env) proofPromise(c *ucli.Context) error {
 	text := ""
 	for _, file := range c.Args().Slice() {
-		more, err := a.readText(file, maxProof)
+		more, err := e.ReadText(file, MaxFile)
 		if err != nil {
 			return err
 		}
@@ -32,7 +32,7 @@ func (a *app) proofPromise(c *ucli.Context) error {
 		return fault.New(fault.InvalidProof, "To get a promise, send a call to the API with until=ordered, and save the promise in the response.", "the file has no promise (a producer's signed commitment to put a transaction into a block)")
 	}
 	var l *ledger.Ledger
-	if r, err := a.open(); err == nil && r.Ledger().ID() == file.List[0].Ledger {
+	if r, err := e.Open(); err == nil && r.Ledger().ID() == file.List[0].Ledger {
 		l = r.Ledger()
 	} else if err != nil && fault.ExitStatus(err) != 3 {
 		return err
@@ -46,9 +46,9 @@ func (a *app) proofPromise(c *ucli.Context) error {
 		return err
 	}
 	if out := c.String("output"); out != "" && evidence != "" {
-		path, err := a.output(out)
+		path, err := e.Output(out)
 		if err == nil {
-			err = a.disk.WriteFile(path, []byte(evidence), 0o644)
+			err = e.Disk.WriteFile(path, []byte(evidence), 0o644)
 		}
 		if err != nil {
 			return err
@@ -56,23 +56,23 @@ func (a *app) proofPromise(c *ucli.Context) error {
 	}
 	p := file.List[0]
 	if evidence != "" {
-		return fault.New(fault.PromiseBroken, "Anybody can check this: aergo proof promise FILE. To write the evidence to a file, add -o FILE.", "%s broke a promise: transaction %s was promised for block %s, number %d", a.WhoFull(p.By), p.Transaction.Short(), p.Block.Short(), p.Header.Number)
+		return fault.New(fault.PromiseBroken, "Anybody can check this: aergo proof promise FILE. To write the evidence to a file, add -o FILE.", "%s broke a promise: transaction %s was promised for block %s, number %d", e.WhoFull(p.By), p.Transaction.Short(), p.Block.Short(), p.Header.Number)
 	}
-	if len(file.List) > 1 && !a.JSON {
-		a.Done("The %d promises do not contradict each other. The first one:", len(file.List))
+	if len(file.List) > 1 && !e.JSON {
+		e.Done("The %d promises do not contradict each other. The first one:", len(file.List))
 	}
 	kept, err := keptPromise(l, p)
 	if err != nil {
 		return err
 	}
-	a.Done("Promised: transaction %s, %s", p.Transaction.Short(), p.Receipt.Status)
-	a.Columns([][]string{
+	e.Done("Promised: transaction %s, %s", p.Transaction.Short(), p.Receipt.Status)
+	e.Columns([][]string{
 		{"  place", "number " + strconv.FormatUint(p.Position+1, 10) + " in block " + p.Block.Short() + " (number " + strconv.FormatUint(uint64(p.Header.Number), 10) + ")"},
-		{"  promised by", a.WhoFull(p.By) + ", " + a.Date(p.When())}, {"  ledger", jsonview.ID(p.Ledger)}, {"  kept", map[string]string{
+		{"  promised by", e.WhoFull(p.By) + ", " + e.Date(p.When())}, {"  ledger", jsonview.ID(p.Ledger)}, {"  kept", map[string]string{
 			"yes": "yes, a branch has the block", "no": "not yet, or the server crashed before it could store the block", "": "unknown here: run the command in a replica of the ledger",
 		}[kept]},
 	})
-	return a.document(jsonview.PromiseOf(p, kept))
+	return e.Document(jsonview.PromiseOf(p, kept))
 }
 
 // keptPromise tells whether a branch here has the promised block: "yes", "no", or "" if l is nil.

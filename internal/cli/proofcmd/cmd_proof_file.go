@@ -1,4 +1,4 @@
-package cli
+package proofcmd
 
 import (
 	"slices"
@@ -15,12 +15,12 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-func (a *app) proofFile(c *ucli.Context, r *repo.Repository) error {
-	_, rev, path, err := a.atRevision(r, c.Args().First())
+func (e Env) proofFile(c *ucli.Context, r *repo.Repository) error {
+	_, rev, path, err := e.AtRevision(r, c.Args().First())
 	if err != nil {
 		return err
 	}
-	f, err := aergofs.Find(a.ctx, r, rev, path)
+	f, err := aergofs.Find(e.Ctx, r, rev, path)
 	if err != nil {
 		return err
 	}
@@ -29,20 +29,20 @@ func (a *app) proofFile(c *ucli.Context, r *repo.Repository) error {
 		cell, err := request.ParsePath(path)
 		if err == nil {
 			contract, table = cell.Contract, cell.Table
-			key, err = a.rowKey(r, rev, contract, table, cell.Key)
+			key, err = e.KeyBegin(r, rev, contract, table, cell.Key, true)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	data, err := a.proveRow(r, rev, contract, table, key)
+	data, err := e.proveRow(r, rev, contract, table, key)
 	if err != nil || !c.IsSet("part") {
 		if err == nil {
-			err = a.writeProof(data, "file "+path)
+			err = e.writeProof(r, data, "file "+path)
 		}
 		return err
 	}
-	in, err := a.openFile(r, f)
+	in, err := e.OpenFile(r, f)
 	if err != nil {
 		return err
 	}
@@ -53,11 +53,11 @@ func (a *app) proofFile(c *ucli.Context, r *repo.Repository) error {
 	if data, err = (proof.FilePart{Row: data, Part: part}).Encode(); err != nil {
 		return err
 	}
-	return a.writeProof(data, "a part of file "+path)
+	return e.writeProof(r, data, "a part of file "+path)
 }
 
 // judgeFile compares a proven row with a file of the user, and with the part of a file that the proof has.
-func (a *app) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart bool) error {
+func (e Env) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart bool) error {
 	given, output := c.String("file"), c.String("output")
 	if given == "" && !isPart {
 		if output != "" {
@@ -79,12 +79,12 @@ func (a *app) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart
 		if err != nil {
 			return fault.New(fault.InvalidProof, "Ask for a new proof. This one proves nothing.", "the proof is not valid: %w", err)
 		}
-		a.Done("Proven: bytes %d to %d of the %d bytes of the file.", part.Offset, part.Offset+uint64(len(part.Data)), part.Size)
+		e.Done("Proven: bytes %d to %d of the %d bytes of the file.", part.Offset, part.Offset+uint64(len(part.Data)), part.Size)
 	}
 	if output != "" {
-		path, err := a.output(output)
+		path, err := e.Output(output)
 		if err == nil {
-			err = a.disk.WriteNew(path, part.Data)
+			err = e.Disk.WriteNew(path, part.Data)
 		}
 		if err != nil {
 			return fault.New(fault.FileAccess, "", "the part cannot be written: %w", err)
@@ -93,7 +93,7 @@ func (a *app) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart
 	if given == "" {
 		return nil
 	}
-	in, err := a.disk.Open(a.path(given))
+	in, err := e.Disk.Open(e.Path(given))
 	if err != nil {
 		return fault.New(fault.FileAccess, "", "%s cannot be read: %w", given, err)
 	}
@@ -105,6 +105,6 @@ func (a *app) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart
 	if !slices.Contains(names, is.Name) {
 		return fault.New(fault.InvalidProof, "Ask for the file, or for a proof of this version.", "%s is not the proven file: its contents differ", given)
 	}
-	a.Done("%s is identical to the proven file.", given)
+	e.Done("%s is identical to the proven file.", given)
 	return nil
 }

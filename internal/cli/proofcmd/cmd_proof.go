@@ -1,0 +1,227 @@
+package proofcmd
+
+import (
+	"cmp"
+	"crypto"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger/proof"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// ProofCommand returns aergo proof.
+func (e Env) ProofCommand() *ucli.Command {
+	output := &ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the proof to `FILE`"}
+	return &ucli.Command{
+		Name: "proof", Usage: "create and verify proofs of rows, files and transactions", Category: "trust",
+		Subcommands: []*ucli.Command{
+			{
+				Name: "row", Usage: "prove that a row exists, or that it does not", ArgsUsage: "CONTRACT.TABLE KEY…",
+				Flags: []ucli.Flag{output, &ucli.StringFlag{Name: "at", Usage: "prove the row at revision `REV`"}}, Action: e.InRepo(e.proofRow),
+			},
+			{
+				Name: "file", Usage: "prove which file the ledger has at a path", ArgsUsage: "PATH[@REV]",
+				Flags: []ucli.Flag{output, &ucli.Int64Flag{Name: "part", Usage: "include the 1 MB part of the file that contains byte `N`"}}, Action: e.InRepo(e.proofFile),
+			},
+			{Name: "tx", Usage: "prove a transaction and its result", ArgsUsage: "ID", Flags: []ucli.Flag{output}, Action: e.InRepo(e.proofTransaction)},
+			{
+				Name: "verify", Usage: "verify a proof", ArgsUsage: "FILE",
+				Flags: []ucli.Flag{
+					&ucli.StringFlag{Name: "ledger", Usage: "the proof must belong to ledger `ID` (default: the ledger of this folder)"},
+					&ucli.StringFlag{Name: "directory", Usage: "use the newer directory in `FILE`, written by aergo dd export"},
+					&ucli.BoolFlag{Name: "final", Usage: "a quorum of validators must have signed the block"},
+					&ucli.StringFlag{Name: "file", Usage: "the proof must be about the file `F`"},
+					&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the proven part of a file to `FILE`"},
+				},
+				Action: e.proofVerify,
+			},
+			{Name: "promise", Usage: "check a server's signed promises to order transactions", ArgsUsage: "FILE [LATER]", Flags: []ucli.Flag{&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the evidence of a broken promise to `FILE`"}}, Action: e.proofPromise},
+		},
+	}
+}
+
+func (e Env) proofRow(c *ucli.Context, r *repo.Repository) error {
+	name, table, ok := strings.Cut(c.Args().First(), ".")
+	if !ok {
+		return fault.New(fault.InvalidArgument, "aergo proof row "+cmp.Or(historycmd.TableNamed(r, c.String("at"), c.Args().First()), "CONTRACT.TABLE")+" KEY… -o FILE", "%q does not name a table: write CONTRACT.TABLE", c.Args().First())
+	}
+	key, err := e.KeyBegin(r, c.String("at"), name, table, c.Args().Tail(), true)
+	if err != nil {
+		return err
+	}
+	proof, err := e.proveRow(r, c.String("at"), name, table, key)
+	if err != nil {
+		return err
+	}
+	return e.writeProof(r, proof, "row "+c.Args().First()+" "+strings.Join(c.Args().Tail(), " "))
+}
+
+func (e Env) proveRow(r *repo.Repository, rev, contract, table string, key []any) ([]byte, error) {
+	return e.prove(r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
+		return r.ProveRow(e.Ctx, by, rev, contract, table, key)
+	})
+}
+
+// prove makes a proof. The producer publishes the head of its branch for the proof. Every other reader proves
+// what the producer has published before.
+func (e Env) prove(r *repo.Repository, with func(*repo.Repository, crypto.Signer) ([]byte, error)) ([]byte, error) {
+	key, err := e.Key()
+	if err != nil {
+		return nil, err
+	}
+	data, err := with(r, key)
+	if !fault.Is(err, fault.PermissionDenied) && !fault.Is(err, fault.NotProducer) {
+		return data, err
+	}
+	account, unknown := r.Ledger().AccountFor(key)
+	if unknown != nil || r.Ledger().CheckRead(account, objectstore.Hash{}) != nil {
+		return nil, err
+	}
+	return with(r.As(account), nil)
+}
+
+func (e Env) proofTransaction(c *ucli.Context, r *repo.Repository) error {
+	proof, err := e.prove(r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
+		return r.ProveTransaction(e.Ctx, by, c.Args().First())
+	})
+	if err != nil {
+		return err
+	}
+	return e.writeProof(r, proof, "transaction "+c.Args().First())
+}
+
+func (e Env) writeProof(r *repo.Repository, proof []byte, what string) error {
+	out, done, err := e.WriteBinary(proof, "aergo proof … -o FILE", "a proof", "the proof")
+	if done || err != nil {
+		return err
+	}
+	e.Done("Proof of %s in %s, %d bytes.", human.Clean(what), out, len(proof))
+	e.Next("aergo proof verify %s --ledger %s", out, jsonview.ID(r.Ledger().ID()))
+	return e.Document(map[string]any{"file": out, "bytes": len(proof), "ledger": jsonview.ID(r.Ledger().ID())})
+}
+
+func (e Env) proofVerify(c *ucli.Context) error {
+	file := c.Args().First()
+	data, err := e.ReadText(file, MaxFile)
+	if err != nil {
+		return err
+	}
+	ledger, err := e.ExpectedLedger(c)
+	if err != nil {
+		return err
+	}
+	part, isPart := proof.ReadFilePart([]byte(data))
+	if isPart {
+		data = string(part.Row)
+	}
+	p, err := e.judge(c, []byte(data), ledger)
+	if err != nil {
+		return err
+	}
+	if c.Bool("final") && len(p.Quorum) == 0 {
+		return fault.New(fault.NotFinal, "Ask for a proof from a branch with a validator set. To trust this one producer, leave --final out.",
+			"the proof is valid, but block %s is not final: it was signed by a single producer, who could also sign a different history", p.Block.Short())
+	}
+	if err := e.judgeFile(c, p, part.Part, isPart); err != nil {
+		return err
+	}
+	if e.JSON {
+		return e.Emit(jsonview.ProofOf(p, ledger != nil))
+	}
+	e.Done("%s", proofText(p))
+	at := "block " + p.Block.Short() + " (number " + strconv.FormatUint(p.Number, 10) + ", " + e.Date(p.Time) + ")"
+	var lines [][]string
+	if p.Account != "" {
+		lines = append(lines, []string{"  signed by", e.WhoFull(p.Account)})
+	}
+	published := []string{"  published", "block " + p.Published.Short() + ", statement " + strconv.FormatUint(p.Statement, 10)}
+	if len(p.Producers) > 0 {
+		published = []string{"  final", fmt.Sprintf("block %s, signed by %d of %d validators: %s", p.Published.Short(), len(p.Quorum), len(p.Producers), e.WhoAll(p.Quorum))}
+	}
+	lines = append(lines, []string{"  at", at + " of branch " + human.Clean(p.Branch)}, []string{"  block made by", e.WhoFull(p.Producer)}, published, []string{"  ledger", jsonview.ID(p.Ledger)})
+	if !p.Origin.IsZero() {
+		lines = append(lines, []string{"  origin", "ledger " + jsonview.ID(p.Origin) + ", which did not sign this proof"})
+	}
+	lines = append(lines, []string{"  rights checked at", fmt.Sprintf("directory block #%d %s, %s", p.DirectoryNumber, p.Directory.Short(), e.age(p.DirectoryTime))})
+	e.Columns(lines)
+	for _, n := range p.Notices {
+		e.Say("  %s %s", e.Paint("33", "!"), human.Clean(strings.TrimSpace(n.Code+" "+n.Text)))
+	}
+	if len(p.Row) > 0 {
+		columns := p.Columns
+		for i := len(columns); i < len(p.Row); i++ {
+			columns = append(columns, "column "+strconv.Itoa(i+1))
+		}
+		if err := e.PrintRows(columns, [][]any{p.Row}); err != nil {
+			return err
+		}
+	}
+	if ledger == nil {
+		e.Say("  Ask somebody you trust for the ledger id and compare it, or add --ledger ID.")
+	}
+	return nil
+}
+
+// judge verifies a proof. It uses the directory in --directory, or that of the current repository
+// if it has the same ledger.
+func (e Env) judge(c *ucli.Context, data []byte, ledger *objectstore.Hash) (proof.Report, error) {
+	o := proof.Options{Ledger: ledger, Now: time.Now()}
+	if file := c.String("directory"); file != "" {
+		text, err := e.ReadText(file, MaxFile)
+		if err != nil {
+			return proof.Report{}, err
+		}
+		o.Directory = []byte(text)
+		return proof.Judge(data, o)
+	}
+	if r := e.Opened(); r != nil && ledger != nil && r.Ledger().ID() == *ledger {
+		return proof.JudgeHere(r.Ledger(), data)
+	}
+	return proof.Judge(data, o)
+}
+
+func (e Env) age(t time.Time) string {
+	switch d := time.Since(t); {
+	case d < 0:
+		return "ahead of this machine's clock: " + e.Date(t)
+	case d < time.Hour:
+		return "less than an hour old: " + e.Date(t)
+	case d < 48*time.Hour:
+		return human.Plural(int(d.Hours()), "hour") + " old: " + e.Date(t)
+	default:
+		return human.Plural(int(d.Hours())/24, "day") + " old: " + e.Date(t)
+	}
+}
+
+func proofText(p proof.Report) string {
+	key := slicesx.Map(p.Key, human.Cell)
+	row := fmt.Sprintf("%s.%s %s", p.Contract, p.Table, strings.Join(key, " "))
+	switch p.Kind {
+	case "transaction":
+		s := "Proven: transaction " + p.Transaction.Short()
+		if p.Call != "" {
+			s += ", " + human.Clean(p.Call)
+		}
+		if p.Receipt != nil {
+			s += ", " + p.Receipt.Status.String()
+			if why := jsonview.ReasonOf(*p.Receipt); why != "" {
+				s += ": " + human.Clean(why) + " [" + p.Receipt.Code + "]"
+			}
+		}
+		return s
+	case "absent":
+		return "Proven: there is no row " + row
+	}
+	return "Proven: row " + row
+}
