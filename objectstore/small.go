@@ -104,12 +104,17 @@ type smallValue struct {
 
 // write drops the cached values and listings that a batch changes, and suspends caching until done is called. If the batch was stored, done
 // caches the new ones.
+//
+// If the batch changes only one value, usually a head, get returns the cached old one until the batch is durable. With several, a reader could
+// then get a new value that was not cached, and an old one after it.
 func (s *smallValues) write(set []smallValue) (done func(stored bool)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.writes++
-	for _, v := range set {
-		delete(s.values, v.key)
+	if len(set) > 1 {
+		for _, v := range set {
+			delete(s.values, v.key)
+		}
 	}
 	changed := map[string]*listing{}
 	for prefix, list := range s.listings {
@@ -129,6 +134,7 @@ func (s *smallValues) write(set []smallValue) (done func(stored bool)) {
 		defer s.mu.Unlock()
 		s.writes++
 		if !stored {
+			clear(s.values)
 			return
 		}
 		for _, v := range set {
