@@ -31,7 +31,16 @@ type edit struct {
 // Apply returns the map with the edits made. Keys must be unique, in any order. Deleting
 // an absent key changes nothing. The cost depends on the edits, not on the size of the
 // map. New nodes stay in memory until Write. Apply copies all slices.
-func (m *Map) Apply(edits []Edit) (*Map, error) {
+func (m *Map) Apply(edits []Edit) (*Map, error) { return m.apply(edits, (*node).allHashes) }
+
+// Advance is Apply for a map that is unlikely to be edited again, such as the state before a new block. It allocates about half as
+// much, because new nodes take over the cached hashes of those that they replace. m stays valid.
+func (m *Map) Advance(edits []Edit) (*Map, error) { return m.apply(edits, (*node).takeHashes) }
+
+// hashSource returns the tree of hashes of a node, for the caller to keep.
+type hashSource func(*node) []objectstore.Hash
+
+func (m *Map) apply(edits []Edit, hashesOf hashSource) (*Map, error) {
 	work, err := leafEdits(edits)
 	if err != nil {
 		return nil, fmt.Errorf("edit state map: %w", err)
@@ -45,7 +54,7 @@ func (m *Map) Apply(edits []Edit) (*Map, error) {
 	}
 	a := appliers.Get().(*applier)
 	defer a.release()
-	a.m, a.top = m, top
+	a.m, a.top, a.hashesOf = m, top, hashesOf
 	for level := 0; ; level++ {
 		if work, err = a.level(level, work); err != nil {
 			return nil, fmt.Errorf("edit state map: %w", err)
@@ -108,6 +117,8 @@ type applier struct {
 	spare []item
 	jobs  []job
 	next  []edit // edits for the level above
+
+	hashesOf hashSource
 }
 
 // appliers keeps the buffers of small edits, which are larger than the nodes that they make.
@@ -296,7 +307,7 @@ func (a *applier) encode(level int) {
 	workers := min(runtime.GOMAXPROCS(0), len(a.jobs)/jobsPerWorker)
 	if workers < 2 {
 		for i := range a.jobs {
-			a.jobs[i].run(level)
+			a.jobs[i].run(level, a.hashesOf)
 		}
 	} else {
 		var wg sync.WaitGroup
@@ -304,7 +315,7 @@ func (a *applier) encode(level int) {
 			part := a.jobs[k*len(a.jobs)/workers : (k+1)*len(a.jobs)/workers]
 			wg.Go(func() {
 				for i := range part {
-					part[i].run(level)
+					part[i].run(level, a.hashesOf)
 				}
 			})
 		}
@@ -317,14 +328,14 @@ func (a *applier) encode(level int) {
 
 const (
 	// jobsPerWorker is the fewest nodes for which a goroutine pays off.
-	jobsPerWorker = 8
+	jobsPerWorker = 32
 	// arenaItems is how many entries to collect before making their nodes.
 	arenaItems = 1 << 16
 )
 
-func (j *job) run(level int) {
+func (j *job) run(level int, hashesOf hashSource) {
 	if j.src != nil {
-		j.node.patch(j.src, j.edits)
+		j.node.patch(j.src, hashesOf(j.src), j.edits)
 	} else {
 		j.node.encode(level, j.items)
 		j.node.finish(j.items)

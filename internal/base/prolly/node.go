@@ -61,7 +61,7 @@ type node struct {
 	stored atomic.Bool
 
 	// hashes caches the tree of hashes, see tree.go. It is nil until needed.
-	hashes atomic.Pointer[[]objectstore.Hash]
+	hashes atomic.Pointer[hashTree]
 }
 
 func kindOf(level int) objectstore.Kind {
@@ -272,7 +272,9 @@ func (n *node) appendItems(dst []item) []item {
 	keys := make([]byte, 0, n.count*len(p)+n.values-n.rests)
 	var hashes []objectstore.Hash
 	if h := n.hashes.Load(); h != nil {
-		hashes = *h
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		hashes = h.all
 	}
 	for i := range n.count {
 		begin := len(keys)
@@ -305,29 +307,7 @@ func (n *node) finish(items []item) {
 		}
 	}
 	growTree(hashes, n.count)
-	n.hashes.Store(&hashes)
-	n.id = n.hash()
-}
-
-// allHashes returns the tree of hashes. It computes them only once.
-func (n *node) allHashes() []objectstore.Hash {
-	if h := n.hashes.Load(); h != nil {
-		return *h
-	}
-	hashes := make([]objectstore.Hash, treeSize(n.count))
-	var s scratch
-	for i := range n.count {
-		hashes[i] = n.entryHash(i, &s)
-	}
-	growTree(hashes, n.count)
-	n.hashes.Store(&hashes)
-	return hashes
-}
-
-// hash computes the node's id.
-func (n *node) hash() objectstore.Hash {
-	hashes := n.allHashes()
-	return nodeID(n.level, n.count, hashes[len(hashes)-1][:])
+	n.setHashes(hashes)
 }
 
 // scratch is a buffer for bytes to hash. It is large, so make one for many entries.

@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
+
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // patch fills an empty node with the entries of src and some new values. This is the
 // usual edit, and it does not decode the node. The edits are sorted by their index at.
-func (n *node) patch(src *node, edits []edit) {
+// hashes is the tree of hashes of src, which patch changes and keeps.
+func (n *node) patch(src *node, hashes []objectstore.Hash, edits []edit) {
 	n.level, n.count = src.level, src.count
 	n.prefixEnd, n.keyEnds, n.valueEnds, n.rests, n.values = src.prefixEnd, src.keyEnds, src.valueEnds, src.rests, src.values
 	if n.level > 0 {
@@ -17,14 +20,12 @@ func (n *node) patch(src *node, edits []edit) {
 		n.patchLeaf(src, edits)
 	}
 	n.sum()
-	hashes := slices.Clone(src.allHashes())
 	var s scratch
 	for i := range edits {
 		hashes[edits[i].at] = n.entryHash(edits[i].at, &s)
 	}
 	patchTree(hashes, n.count, edits)
-	n.hashes.Store(&hashes)
-	n.id = n.hash()
+	n.setHashes(hashes)
 }
 
 func (n *node) patchInner(src *node, edits []edit) {
