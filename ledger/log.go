@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -238,10 +239,20 @@ func PutExecuted(batch objectstore.Batch, block branch.Block, s *sqlcontract.Ses
 	if err := branch.PutPlaces(batch, block.ID, s.IDs()); err != nil {
 		return err
 	}
+	var keys [][]byte
 	for i := range s.Len() {
-		if err := PutChanged(batch, block, func() (sqlcontract.Transaction, error) { return s.Transaction(i), nil }, s.Changes(i)); err != nil {
+		rows := s.Changes(i)
+		if err := putFiles(batch, block, func() (sqlcontract.Transaction, error) { return s.Transaction(i), nil }, rows); err != nil {
 			return err
 		}
+		keys = slices.Grow(keys, len(rows))
+		for _, r := range rows {
+			keys = append(keys, r.Key)
+		}
+	}
+	slices.SortFunc(keys, bytes.Compare) // so each row and each table is entered once
+	if err := branch.PutChanged(batch, block, slices.CompactFunc(keys, bytes.Equal)); err != nil {
+		return err
 	}
 	return s.Reverts(func(revert objectstore.Hash, of []objectstore.Hash) error {
 		return branch.PutReverts(batch, revert, of)
