@@ -15,7 +15,7 @@
 //  6. Respond. No reader sees a block, and no caller gets a result, before stage 5. Only a promise (promise.go) comes earlier.
 //
 // In a group commit (group_commit.go) the stages overlap: while one batch is synced, the next blocks are executed and sealed on top
-// of it, and are then stored with one sync. It never waits for a block to fill, so a single caller gets a block at once.
+// of it, and are then stored with one sync. A single caller gets a block at once; concurrent ones wait briefly for each other (gather.go).
 //
 // A call that takes long yields (long_calls.go). It runs in the background, and calls to unrelated contracts get their blocks before it. All other
 // transactions wait for it, and the branch stays locked.

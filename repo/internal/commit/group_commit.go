@@ -65,10 +65,11 @@ func (c *groupCommit) build(entries []entry) bool {
 		}
 		// Add new entries to the block until the earlier blocks are stored, unless a caller wants a promise.
 		if !full && len(c.entries) < BlockSize && len(b.promises) == 0 && !c.long.pending() {
-			if entries = q.next(c.stored); len(entries) > 0 {
+			if entries = q.more(c.stored); len(entries) > 0 {
 				continue
 			}
 		}
+		q.gatherer.endBlock()
 		empty := b.session.Len() == 0
 		if ok := c.finishBlock(); !ok || empty || c.long.pending() || time.Since(c.began) > MaxGroupTime {
 			return ok
@@ -210,6 +211,7 @@ func (c *groupCommit) flush(done chan struct{}) {
 			c.builder.p.breakPromises(g)
 		}
 		respond := func() {
+			c.queue.gatherer.expectCallers()
 			for _, block := range g.blocks {
 				c.queue.respond(block.entries, block.id, err)
 			}

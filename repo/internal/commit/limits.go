@@ -18,7 +18,14 @@ const mixedTime = time.Minute
 // pipelineDepth is the number of queued transactions at which the next block starts while its parent is still being synced.
 const pipelineDepth = 32
 
-// idleTimeout is how long the goroutines of a queue stay alive while it is empty. New goroutines would first have to grow their
+// A block waits at most gatherTime for at most maxGathered callers. If that is in vain, one of maxGatherBackoff blocks still tries.
+const (
+	gatherTime       = 2 * time.Millisecond
+	maxGathered      = 16
+	maxGatherBackoff = 128
+)
+
+// idleTimeout is how long at least the goroutines of a queue stay alive while it is empty. New goroutines would first have to grow their
 // stacks for SQLite and Pebble.
 const idleTimeout = 10 * time.Millisecond
 

@@ -84,13 +84,19 @@ func (p *Pipeline) lock(l *lane) (unlock func()) {
 // acquireSlot waits while maxTrees blocks are being built, so that thousands of active branches can share a few working trees. If
 // no block ends within slotTimeout, it admits one more.
 func (p *Pipeline) acquireSlot() (release func()) {
+	release = func() {
+		p.slotsFreed.Add(1)
+		<-p.slots
+	}
+	select {
+	case p.slots <- struct{}{}: // the usual case needs no timer
+		return release
+	default:
+	}
 	for freed := p.slotsFreed.Load(); ; {
 		select {
 		case p.slots <- struct{}{}:
-			return func() {
-				p.slotsFreed.Add(1)
-				<-p.slots
-			}
+			return release
 		case <-time.After(slotTimeout):
 			now := p.slotsFreed.Load()
 			if now == freed {

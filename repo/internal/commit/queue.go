@@ -79,6 +79,7 @@ type queue struct {
 	promiseDue   atomic.Bool   // a waiting caller wants a promise
 	mixed        atomic.Bool   // it has had calls to different contracts within mixedTime, so long calls yield
 	isMixed      func() bool   // mixed.Load, allocated once
+	gatherer     gatherer
 
 	// Pipeline.mu guards the following fields.
 	hasWorker  bool
@@ -134,6 +135,7 @@ func (p *Pipeline) enqueue(t *ticket, entries []entry) error {
 		return &protocol.Busy{After: after, Why: fault.New(fault.TooManyRequests, fmt.Sprintf("Try again in %v.", after), "too many calls are queued for branch %s", t.Block.Branch.Name)}
 	}
 	q.pending.Add(int64(len(entries)))
+	q.gatherer.callers.Add(1)
 	if t.WantsPromises {
 		q.promiseDue.Store(true)
 	}
@@ -172,16 +174,24 @@ func (p *Pipeline) work(q *queue) {
 			store()
 		}
 	}()
-	for {
+	ticker := time.NewTicker(idleTimeout) // cheaper than a timer after each block
+	defer ticker.Stop()
+	for worked := false; ; {
 		if entries := q.waiting.Take(BlockSize); len(entries) > 0 {
 			p.runGroupCommit(q, disk, entries)
+			worked = true
 			continue
 		}
 		select {
 		case <-q.arrived:
 			continue
-		case <-time.After(idleTimeout):
+		case <-ticker.C:
 		}
+		if worked {
+			worked = false
+			continue
+		}
+		q.gatherer.expectCallers() // the earlier ones have left
 		p.mu.Lock()
 		more := q.waiting.Len() > 0
 		q.hasWorker = more
@@ -214,7 +224,9 @@ func (p *Pipeline) verify(entries []entry) (allValid bool) {
 // Waiting pays, because signatures are verified faster in large batches.
 func (q *queue) next(stored <-chan struct{}) []entry {
 	take := func() []entry {
-		runtime.Gosched() // let runnable callers queue first: a block costs about the same whatever its size
+		if q.gatherer.concurrent() {
+			runtime.Gosched() // let runnable callers queue first: a block costs about the same whatever its size
+		}
 		return q.waiting.Take(BlockSize)
 	}
 	for {
@@ -229,6 +241,15 @@ func (q *queue) next(stored <-chan struct{}) []entry {
 			return take()
 		}
 	}
+}
+
+// more is next for a block that has entries already. It also waits for the callers that are expected back.
+func (q *queue) more(stored <-chan struct{}) []entry {
+	entries := q.next(stored)
+	for len(entries) == 0 && q.gatherer.wait(q.arrived) {
+		entries = q.next(stored)
+	}
+	return entries
 }
 
 // requeue puts entries back, in front of the other entries of their accounts.
@@ -251,6 +272,7 @@ func (q *queue) respond(entries []entry, block objectstore.Hash, err error) {
 		}
 		q.pending.Add(-1)
 		if e.pending--; e.pending == 0 {
+			q.gatherer.callers.Add(-1)
 			close(e.done)
 		}
 		e.mu.Unlock()
