@@ -44,6 +44,7 @@ func (t *Transaction) Call(r *Repository) (call Call, writes bool, err error) {
 	}
 	t.earlier = nil
 	if c := t.claim; c != nil {
+		r.pipeline.Scratch().Forget(t.begun) // so the next one needs no other workspace, which would have to catch up too
 		t.owner.KeepRows(c.lock, c.own)
 	}
 	whole := *t

@@ -144,6 +144,21 @@ func (o *Owner) LockExceptRows(ctx context.Context, k Key) (kept []string, err e
 	return kept, nil
 }
 
+// Advancing reports whether transactions on a branch wait for their turn, and none of them for a commit.
+func (t *Table) Advancing(branch [32]byte) (some bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, o := range t.queue {
+		if len(o.wants) == 0 || o.wants[0].Branch != branch {
+			continue
+		} else if holder := t.holders[o.wants[0]]; o.wantsAs != exceptRows || holder != nil && holder.commits != [32]byte{} {
+			return false
+		}
+		some = true
+	}
+	return some
+}
+
 // Commits names the signed transaction that commits the owner's. Share does not let it wait for these locks.
 func (o *Owner) Commits(id [32]byte) {
 	o.table.mu.Lock()

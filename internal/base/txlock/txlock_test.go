@@ -230,3 +230,24 @@ func TestRandomWritersExcludeEachOther(t *testing.T) {
 		}
 	})
 }
+
+// A block may wait for transactions that queue for their turn, but not once one of them waits for that block.
+func TestAdvancing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var table Table
+		k := Key{Contract: "shop"}
+		lock := func(o *Owner, mode Mode, want bool) {
+			t.Helper()
+			go func() { _ = o.Lock(t.Context(), k, mode) }()
+			if synctest.Wait(); table.Advancing(k.Branch) != want || table.Advancing([32]byte{1}) {
+				t.Errorf("Advancing should be %t on this branch, and false on another", want)
+			}
+		}
+		committing, running := table.NewOwner(), table.NewOwner()
+		lock(committing, exceptRows, false)
+		committing.KeepRows(k, []string{"tea"})
+		lock(running, exceptRows, false)
+		lock(table.NewOwner(), exceptRows, true)
+		lock(running, Write, false)
+	})
+}

@@ -8,10 +8,13 @@ import (
 // A gatherer lets a block wait briefly for the callers of the block before it. Busy clients send their next call as soon as they have a
 // response, and a block costs as much as several calls. Without the wait, they would split into groups that take turns with small blocks.
 //
+// Transactions that queue for a lock commit one after another, so the block waits for each of them in turn.
+//
 // A single caller never waits. If the callers do not return in time, more and more blocks are made without waiting.
 type gatherer struct {
-	callers  atomic.Int64 // submissions without a response
-	expected atomic.Int64 // callers when the last block became durable
+	callers     atomic.Int64 // submissions without a response
+	expected    atomic.Int64 // callers when the last block became durable
+	approaching func() bool  // see Config.Approaching
 
 	// Only the worker uses the following fields.
 	timeout *time.Timer // nil unless the open block has waited
@@ -27,11 +30,15 @@ func (g *gatherer) concurrent() bool { return max(g.expected.Load(), g.callers.L
 
 // wait waits for a signal on arrived if the open block lacks callers. It reports whether it got one.
 func (g *gatherer) wait(arrived <-chan struct{}) bool {
-	if g.skip > 0 || g.callers.Load() >= g.expected.Load() {
+	callers := g.callers.Load()
+	inTurns := callers < maxGathered && g.approaching != nil && g.approaching()
+	if g.skip > 0 || callers >= g.expected.Load() && !inTurns {
 		return false
 	}
 	if g.timeout == nil {
 		g.timeout = time.NewTimer(gatherTime)
+	} else if inTurns { // transactions come one after another
+		g.timeout.Reset(gatherTime)
 	}
 	select {
 	case <-arrived:

@@ -24,6 +24,8 @@ type Config struct {
 	TreeDir   string
 	TempTrees bool
 
+	// Approaching reports whether open transactions on a branch will soon commit without waiting for the open block. It may be nil.
+	Approaching func(branch.ID) bool
 	// ChangesErased reports whether a sealed block changes a row with an erased value.
 	ChangesErased func(*sqlcontract.Session) bool
 	// Stored is called with the last block of each batch when the batch is durable. changesErased is true if ChangesErased was

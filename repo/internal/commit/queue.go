@@ -128,6 +128,9 @@ func (p *Pipeline) enqueue(t *ticket, entries []entry) error {
 	if q == nil {
 		q = &queue{waiting: fairshare.NewQueue[entry](MaxQueued), arrived: make(chan struct{}, 1)}
 		q.isMixed, l.queues[producer] = q.mixed.Load, q
+		if id := t.Block.Branch.ID; p.config.Approaching != nil {
+			q.gatherer.approaching = func() bool { return p.config.Approaching(id) }
+		}
 	}
 	q.noteContract(t)
 	if !q.waiting.Add(string(t.Account), entries...) {
