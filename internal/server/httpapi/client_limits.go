@@ -21,10 +21,14 @@ import (
 type sharedLimits struct {
 	streams fairshare.Pool
 	memory  fairshare.Pool // for request bodies
+	ahead   aheadCache
 }
 
 func newSharedLimits() *sharedLimits {
-	return &sharedLimits{streams: fairshare.Pool{Limit: maxStreams}, memory: fairshare.Pool{Limit: maxBodyMemory}}
+	return &sharedLimits{
+		streams: fairshare.Pool{Limit: maxStreams}, memory: fairshare.Pool{Limit: maxBodyMemory},
+		ahead: aheadCache{memory: fairshare.Pool{Limit: maxAheadMemory}, kept: map[aheadKey]*readAhead{}},
+	}
 }
 
 // limitClient runs an operation when its client has a slot. The server does not read the body before that.

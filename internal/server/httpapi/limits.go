@@ -22,6 +22,16 @@ const (
 	// listTimeout is the time limit for a response with a million rows, including the transfer.
 	listTimeout = 10 * time.Minute
 
+	// defaultPage is the number of rows in a page of a query that names no limit.
+	defaultPage = 1000
+
+	// A pager reads aheadFactor times as many rows ahead as it had to skip, so all pages together cost little more than two runs of the query.
+	// All clients share maxAheadMemory bytes for that. A query and each of its rows count with a cost besides their text.
+	aheadFactor             = 8
+	aheadLifetime           = time.Minute
+	maxAheadMemory          = 160 << 20
+	aheadCost, aheadRowCost = 1024, 32
+
 	// listBuffer is how many bytes of a list the server holds before the client gets them.
 	listBuffer = 256 << 10
 

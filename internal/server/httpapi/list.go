@@ -68,6 +68,11 @@ func (l *list) entry(v any) error {
 	if err != nil {
 		return err
 	}
+	return l.line(text)
+}
+
+// line adds an entry that is JSON already.
+func (l *list) line(text string) error {
 	if l.entries++; l.entries > 1 {
 		l.text.WriteByte(',')
 	}

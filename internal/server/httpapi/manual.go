@@ -7,7 +7,7 @@ A revision names a block: a branch, a tag, a prefix of a block id, main~3, #12 o
 
 In JSON, an SQL INTEGER is a 64-bit number. JavaScript is exact only up to 2^53, so select larger values with CAST(x AS TEXT). A BLOB is a hexadecimal string that begins with 0x, NULL is null, and times are RFC 3339 in UTC. Fields may be added, but never renamed or removed.
 
-GET /log is paginated: if a response has the field next, pass its value as page to get more. Queries and diffs are not paginated. The server streams their rows, one per line. If an error occurs during streaming, the server aborts the connection.
+GET /log and queries with a limit are paginated: if a response has the field next, pass its value as page to get more. The server streams the rows of queries and diffs, one per line. If an error occurs during streaming, the server aborts the connection.
 
 The body of an HTTP request may hold 1 MB of JSON. A file of signed requests for POST /transactions may hold 2 MB, or 32 MB if the sender is a member of the ledger and authenticates. The server runs at most 16 operations per client address at a time, across all protocols, and queues the rest. Signed requests and calls bypass this queue.
 
@@ -41,7 +41,7 @@ var manual = map[string]entry{
 	"contracts": {"Read", `curl URL/contracts`, ""},
 	"contract":  {"Read", `curl URL/contracts/CONTRACT`, ""},
 	"query": {"Read", `curl URL/query -d '{"sql": "SELECT * FROM TABLE WHERE COLUMN = ?1", "params": [VALUE]}'`,
-		"A query can also use the history functions log(), txs(), events(), history(), blame() and diff(). To paginate, use LIMIT and OFFSET, and set the field at to the first response's block, so that all pages read the same state."},
+		"A query can also use the history functions log(), txs(), events(), history(), blame() and diff(). For the next page, repeat the request with the field page. All pages read the block of the first one, also on another replica. Use an ORDER BY without ties: if the order changes, the page is refused."},
 	"query-table": {"Read", `curl -G URL/query --data-urlencode 'sql=SELECT * FROM TABLE' -d format=csv`,
 		"In CSV, an empty field is NULL and \"\" is the empty string. With a single column, NULL is an empty line, so pandas needs skip_blank_lines=False. Text that a spreadsheet would run as a formula gets a leading apostrophe, unless you add raw=1."},
 	"events": {"Follow", `curl -N 'URL/events?since=0'`,

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Query is a read-only query.
@@ -19,6 +20,8 @@ type Query struct {
 	SQL    string            `json:"sql" doc:"one SELECT statement; write tables as contract.table" example:"SELECT stock FROM shop.item WHERE sku = ?1"`
 	Params []json.RawMessage `json:"params,omitempty" doc:"values for ?1, ?2 …: numbers, strings, booleans or null; a number for a DECIMAL keeps all its digits"`
 	At     string            `json:"at,omitempty" doc:"revision (default: the head of main)"`
+	Limit  int               `json:"limit,omitempty" minimum:"0" doc:"return a page of at most this many rows (default: all rows, or 1000 with page)"`
+	Page   string            `json:"page,omitempty" doc:"the next field of the previous page"`
 }
 
 // queryRoutes adds the routes that run read-only queries.
@@ -30,7 +33,7 @@ func queryRoutes(api huma.API) {
 				return err
 			}
 		}
-		return out.query(ctx, in.Body.SQL, in.Body.At, params, nil)
+		return out.query(ctx, in.Body, params, nil)
 	})
 	answers := jsonOf[Rows](api)
 	answers["text/csv"] = &huma.MediaType{Schema: &huma.Schema{Type: "string"}}
@@ -40,6 +43,8 @@ func queryRoutes(api huma.API) {
 		Params []string `query:"p,explode" doc:"values for ?1, ?2 …; a whole number is bound as INTEGER, anything else as a text, which is converted if the parameter is a DECIMAL, a DATE or the like"`
 		Format string   `query:"format" enum:"json,csv" doc:"response format (default: chosen by the Accept header)"`
 		Raw    bool     `query:"raw" doc:"in CSV, do not add an apostrophe before text that a spreadsheet would run as a formula"`
+		Limit  int      `query:"limit" minimum:"0" doc:"return a page of at most this many rows (default: all rows, or 1000 with page)"`
+		Page   string   `query:"page" doc:"the next field of the previous page"`
 		Accept string   `header:"Accept" hidden:"true"`
 	}, out *list) error {
 		params := make([]any, len(in.Params))
@@ -53,7 +58,7 @@ func queryRoutes(api huma.API) {
 		if in.Format == "csv" || in.Format == "" && strings.HasPrefix(in.Accept, "text/csv") {
 			csv = jsonview.Download(in.Raw)
 		}
-		return out.query(ctx, in.SQL, in.At, params, csv)
+		return out.query(ctx, Query{SQL: in.SQL, At: in.At, Limit: in.Limit, Page: in.Page}, params, csv)
 	})
 }
 
@@ -81,12 +86,17 @@ func value(raw json.RawMessage) (v any, err error) {
 }
 
 // query writes the rows of a query, with csv or, if that is nil, as JSON.
-func (l *list) query(ctx context.Context, sql, at string, params []any, csv func([]any) string) error {
-	block, err := l.view.Ledger().Resolve(at)
+func (l *list) query(ctx context.Context, q Query, params []any, csv func([]any) string) error {
+	if paged := q.Limit > 0 || q.Page != ""; paged && csv != nil {
+		return fault.New(fault.InvalidArgument, "Ask for JSON, or leave out limit and page.", "CSV has no pages")
+	} else if paged {
+		return l.page(ctx, q, params)
+	}
+	block, err := l.view.Ledger().Resolve(q.At)
 	if err != nil {
 		return err
 	}
-	rows, err := l.view.Query(ctx, block.String(), sql, params...)
+	rows, err := l.view.Query(ctx, block.String(), q.SQL, params...)
 	if err != nil {
 		return err
 	}
@@ -99,10 +109,7 @@ func (l *list) query(ctx context.Context, sql, at string, params []any, csv func
 		names := slicesx.Map(columns, func(name string) any { return name })
 		err = row(names)
 	} else {
-		err = l.head(struct {
-			Block   string   `json:"block"`
-			Columns []string `json:"columns"`
-		}{jsonview.ID(block), columns}, "rows")
+		err = l.rowsHead(block, columns)
 	}
 	for err == nil && rows.Next() {
 		err = row(jsonview.Values(rows))
@@ -111,4 +118,12 @@ func (l *list) query(ctx context.Context, sql, at string, params []any, csv func
 		return err
 	}
 	return rows.Err()
+}
+
+// rowsHead begins the JSON of [Rows].
+func (l *list) rowsHead(block objectstore.Hash, columns []string) error {
+	return l.head(struct {
+		Block   string   `json:"block"`
+		Columns []string `json:"columns"`
+	}{jsonview.ID(block), columns}, "rows")
 }
