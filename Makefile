@@ -1,4 +1,4 @@
-# CONTRIBUTING.md says when to run which job. A newcomer needs only: make quick
+# CONTRIBUTING.md says when to run which job. A newcomer container needs only: make quick
 export CGO_ENABLED ?= 0
 
 .PHONY: build quick test race served processes limits judges applications regression evm languages starlark modules engines released freeze other-sqlite kills fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
@@ -164,11 +164,14 @@ scale: ## new cost tables for aergo-sim, and the real run that checks them; Linu
 	AERGO_TABLES=internal/tool/sim/tables.json go run ./bench costs scale 10000
 
 # packaging/README.md has the steps of a release.
-release: ## archives, Debian packages, SBOMs and signed checksums in dist/: make release VERSION=1.0.0 KEY=FILE
+release: ## archives, Debian packages, OCI images, SBOMs and signed checksums in dist/: make release VERSION=1.0.0 KEY=FILE
 	packaging/release.sh
 
 newcomer: ## installs dist/ on two bare Debian machines, plays the tutorial, serves and clones; as root, some minutes
 	packaging/newcomer.sh
+
+container: ## serves from the OCI image in dist/, as its user; as root, with skopeo and umoci
+	packaging/container.sh
 
 abroad: ## the tutorial, a server and clones with the programs in dist/ for Windows and arm64; needs Wine 10 and qemu-user
 	packaging/abroad.sh

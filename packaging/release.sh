@@ -14,6 +14,8 @@ git diff --quiet HEAD || fail "A release is built from a commit, but some files 
 for tool in go tar gzip zip jq dpkg-deb sha256sum ssh-keygen; do
   command -v $tool >/dev/null || fail "A release needs the program $tool. Install it."
 done
+roots=/usr/share/ca-certificates/mozilla # without the authorities that were added on this machine
+[ -d $roots ] || fail "A release needs Debian's package ca-certificates. Install it."
 : "${TARGETS:=linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64 evm}"
 
 # The commit decides all bytes. No setting of this machine may count, and an empty variable would let go env -w count.
@@ -71,13 +73,16 @@ settle() {
   find "$1" -exec touch -hd "@$SOURCE_DATE_EPOCH" {} +
 }
 
+# archive is tar with the same bytes on every machine.
+archive() { tar --format=gnu --sort=name --owner=0 --group=0 --numeric-owner "$@"; }
+
 # pack NAME tar.gz|zip makes an archive of the folder $work/NAME.
 pack() (
   cd "$work"
   settle "$1"
   case $2 in
     zip) find "$1" | sort | zip -qX -@ "dist/$1.zip" ;;
-    *) tar --format=gnu --sort=name --owner=0 --group=0 --numeric-owner -c "$1" | gzip -n >"dist/$1.tar.gz" ;;
+    *) archive -c "$1" | gzip -n >"dist/$1.tar.gz" ;;
   esac
 )
 
@@ -101,7 +106,49 @@ program() {
   } | sbom aergo-git "$to/$file" >"$work/dist/$name.cdx.json"
 
   pack "$name" $kind
-  [ "$GOOS" != linux ] || deb "$to"
+  if [ "$GOOS" = linux ]; then
+    deb "$to"
+    image "$to"
+  fi
+}
+
+# blob DIR TYPE stores standard input in the OCI layout DIR, and prints its descriptor.
+blob() {
+  local hash
+  hash=$(tee "$1/new" | sha256sum | cut -c1-64)
+  jq -nc --arg type "application/vnd.oci.image.$2" --arg digest "sha256:$hash" --argjson size "$(wc -c <"$1/new")" '{mediaType: $type, $digest, $size}'
+  mv "$1/new" "$1/blobs/sha256/$hash"
+}
+
+# image DIR makes the OCI image from the folder of an archive. It has no shell, and all that it writes is in the volume.
+image() {
+  local root=$work/root-$GOARCH to=$work/oci-$GOARCH user=65532 layer config
+  install -D "$1/aergo" "$root/usr/bin/aergo"
+  install -Dm644 -t "$root/usr/share/doc/aergo-git" "$1"/{LICENSE,THIRD-PARTY-NOTICES}
+  install -Dm644 /usr/share/doc/ca-certificates/copyright "$root/usr/share/doc/ca-certificates/copyright"
+  mkdir -p "$root"/{etc/ssl/certs,data} "$to/blobs/sha256"
+  awk 1 "$roots"/*.crt >"$root/etc/ssl/certs/ca-certificates.crt"
+  echo "aergo:x:$user:$user::/data:/sbin/nologin" >"$root/etc/passwd"
+  echo "aergo:x:$user:" >"$root/etc/group"
+  settle "$root"
+  archive -C "$root" -cf "$root.tar" etc usr
+  archive -C "$root" -rf "$root.tar" --owner=$user --group=$user --mode=700 data
+
+  layer=$(gzip -n <"$root.tar" | blob "$to" layer.v1.tar+gzip)
+  config=$(jq -nc --arg layer "sha256:$(sha256sum <"$root.tar" | cut -c1-64)" --arg user "$user:$user" --arg version "$VERSION" --arg commit "$commit" '{
+    created: (env.SOURCE_DATE_EPOCH | tonumber | todate), os: "linux", architecture: env.GOARCH, rootfs: {type: "layers", diff_ids: [$layer]},
+    config: {
+      User: $user, Entrypoint: ["/usr/bin/aergo"], Cmd: ["serve", "--root", "/data/ledgers"], WorkingDir: "/data",
+      Env: ["PATH=/usr/bin", "HOME=/data", "USER=aergo", "TMPDIR=/data"], Volumes: {"/data": {}}, ExposedPorts: {"7070/tcp": {}},
+      Labels: {"org.opencontainers.image.version": $version, "org.opencontainers.image.revision": $commit}}}' | blob "$to" config.v1+json)
+  jq -nc "{schemaVersion: 2, mediaType: \"application/vnd.oci.image.manifest.v1+json\", config: $config, layers: [$layer]}" | blob "$to" manifest.v1+json |
+    jq -c --arg name "aergo-git:$VERSION" '{schemaVersion: 2, manifests: [. + {annotations: {"org.opencontainers.image.ref.name": $name}}]}' >"$to/index.json"
+  echo '{"imageLayoutVersion":"1.0.0"}' >"$to/oci-layout"
+  # docker load reads this list instead of the index.
+  jq -nc --arg name "aergo-git:$VERSION" --argjson config "$config" --argjson layer "$layer" '
+    def file: "blobs/" + (.digest | sub(":"; "/")); [{RepoTags: [$name], Config: ($config | file), Layers: [$layer | file]}]' >"$to/manifest.json"
+  settle "$to"
+  archive -C "$to" -cf "$work/dist/aergo-git_${VERSION}_$GOARCH.oci.tar" oci-layout index.json manifest.json blobs
 }
 
 # deb DIR makes the Debian package from the folder of an archive.
