@@ -30,8 +30,8 @@ processes: ## the stories and guides with a new process for each command; the us
 limits: ## the stories that reach a large limit or a long timeout
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestLimits' ./internal/cli
 
-judges: engines languages evm ## PostgreSQL's tools, rclone, LibreOffice and Firefox read and write a ledger, OpenLDAP lets people in, Varnish caches and Mosquitto carries messages; says which program is missing
-	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestDocs/use-the-http-api' -v ./internal/cli
+judges: engines languages evm ## PostgreSQL's tools, rclone, LibreOffice and Firefox read and write a ledger, OpenLDAP lets people in, nginx proxies, Varnish caches and Mosquitto carries messages; says which program is missing
+	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestBehindNginx|TestDocs/use-the-http-api' -v ./internal/cli
 	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/server/pgwire ./internal/server/sso ./internal/server/webdav ./internal/tool/importer
 
 # It needs Debian's python3-django, python3-psycopg2 and alembic, Gitea, and the npm packages knex and pg in NODE_PATH.

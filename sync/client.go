@@ -6,6 +6,7 @@ import (
 	"crypto"
 	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/hex"
 	"errors"
 	"io"
@@ -22,16 +23,39 @@ type Client struct {
 	Address Address
 	Key     crypto.Signer    // authenticates the client; nil: anonymous
 	Now     func() time.Time // nil: the machine's clock
+	// Peer also accepts the certificate of a known authority, if the key of Address.Server confirms the host name.
+	Peer bool
 
-	waits *pace // shorter timeouts, for tests
+	waits *pace          // shorter timeouts, for tests
+	roots *x509.CertPool // the known authorities; nil: those of this machine
 
-	mu    sync.Mutex // guards the following fields
-	http  *http.Client
-	token string
+	mu       sync.Mutex // guards the following fields
+	http     *http.Client
+	token    string
+	endorsed bool // the peer is recognized by its host name
+}
+
+// pin returns the key that the server's certificate must have, or zero if an authority vouches for it. The caller holds mu.
+func (c *Client) pin() Pin {
+	if c.endorsed {
+		return Pin{}
+	}
+	return c.Address.Server
+}
+
+// setEndorsed changes how a peer is recognized, and starts a new session.
+func (c *Client) setEndorsed(endorsed bool) {
+	c.Close()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.endorsed, c.http, c.token = endorsed, nil, ""
 }
 
 // errOtherKey means that the server's key is not the one in the address.
 var errOtherKey = errors.New("its key is not the one in the address")
+
+// errUntrusted means that no known authority vouches for the server's certificate.
+var errUntrusted = errors.New("is not accepted")
 
 func (c *Client) client() *http.Client {
 	c.mu.Lock()
@@ -40,9 +64,9 @@ func (c *Client) client() *http.Client {
 		return c.http
 	}
 	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.DisableCompression = true // the answers are mostly hashes and signatures, which cannot be compressed
-	t.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS13}
-	if pin := c.Address.Server; pin != (Pin{}) {
+	t.DisableCompression = true                                                     // the answers are mostly hashes and signatures, which cannot be compressed
+	t.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: c.roots} // many proxies have no TLS 1.3
+	if pin := c.pin(); pin != (Pin{}) {
 		t.TLSClientConfig.InsecureSkipVerify = true // VerifyConnection checks the key instead
 		t.TLSClientConfig.VerifyConnection = func(s tls.ConnectionState) error {
 			if len(s.PeerCertificates) == 0 || PinOf(s.PeerCertificates[0]) != pin {
@@ -91,8 +115,25 @@ func bytesOf(data []byte) body {
 	return body{func() io.ReadCloser { return io.NopCloser(bytes.NewReader(data)) }, int64(len(data))}
 }
 
-// ask sends a request for the ledger, with a valid token.
+// ask sends a request for the ledger. A peer may have changed between its own certificate and that of an authority.
 func (c *Client) ask(ctx context.Context, what string, b body, p pace) (Answer, error) {
+	a, err := c.askWithToken(ctx, what, b, p)
+	switch {
+	case c.Peer && errors.Is(err, errOtherKey):
+		if err := c.checkEndorsement(ctx); err != nil {
+			return Answer{}, err
+		}
+		c.setEndorsed(true)
+	case c.Peer && errors.Is(err, errUntrusted):
+		c.setEndorsed(false)
+	default:
+		return a, err
+	}
+	return c.askWithToken(ctx, what, b, p)
+}
+
+// askWithToken sends a request with a valid token.
+func (c *Client) askWithToken(ctx context.Context, what string, b body, p pace) (Answer, error) {
 	for again := false; ; again = true {
 		token, err := c.greet(ctx)
 		if err != nil {
@@ -110,10 +151,10 @@ func (c *Client) ask(ctx context.Context, what string, b body, p pace) (Answer, 
 	}
 }
 
-func (c *Client) known() string {
+func (c *Client) known() (token string, server Pin) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.token
+	return c.token, c.pin()
 }
 
 func (c *Client) forget(token string) {
@@ -126,8 +167,9 @@ func (c *Client) forget(token string) {
 
 // greet returns a token for the key. It is empty without a key.
 func (c *Client) greet(ctx context.Context) (string, error) {
-	if token := c.known(); c.Key == nil || token != "" {
-		return token, nil
+	known, server := c.known()
+	if c.Key == nil || known != "" {
+		return known, nil
 	}
 	u, err := url.Parse(c.Address.URL)
 	if err != nil {
@@ -137,7 +179,7 @@ func (c *Client) greet(ctx context.Context) (string, error) {
 	if c.Now != nil {
 		now = c.Now
 	}
-	body, err := greet(c.Key, u.Host, c.Address.Server, now(), rand.Reader)
+	body, err := greet(c.Key, u.Host, server, now(), rand.Reader)
 	if err != nil {
 		return "", err
 	}
@@ -212,10 +254,31 @@ func (c *Client) post(ctx context.Context, to, token string, b body, p pace) (An
 		defer end()
 		return Answer{}, 0, c.cut(ctx, err)
 	}
+	if err := c.proxyError(resp); err != nil {
+		_ = resp.Body.Close()
+		end()
+		return Answer{}, 0, err
+	}
 	p.left = p.pause // the answer has begun
 	late.Stop()
 	from := &paced{resp.Body, p, func(left time.Duration) { late.Reset(left) }, func() { late.Stop() }}
 	return Answer{&Reader{Live: true, from: reading{from, func(err error) error { return c.cut(ctx, err) }}}, func() { _ = resp.Body.Close(); end() }}, resp.StatusCode, nil
+}
+
+// proxyError returns an error if a response is the error page of a proxy.
+func (c *Client) proxyError(resp *http.Response) error {
+	if resp.Header.Get("Content-Type") == answerType {
+		return nil
+	}
+	next := "Try again when the server behind the proxy runs."
+	switch resp.StatusCode {
+	case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+	case http.StatusRequestEntityTooLarge:
+		next = "The operator of the proxy must lift its limit. In nginx: client_max_body_size 0"
+	default:
+		return nil
+	}
+	return fault.New(fault.Unreachable, next, "%s does not answer: its proxy says %d %s", c.Address.URL, resp.StatusCode, http.StatusText(resp.StatusCode))
 }
 
 // sending is the body of a request. It calls moves at each read, and sent at the end.
@@ -261,7 +324,7 @@ func (c *Client) cut(ctx context.Context, err error) error {
 		err = u.Err
 	}
 	if e := (*tls.CertificateVerificationError)(nil); errors.As(err, &e) {
-		return fault.New(fault.Unreachable, "If the server made its own certificate, the address needs the part after # that aergo serve prints.", "the certificate of %s is not accepted: %w", c.Address.URL, e.Err)
+		return fault.New(fault.Unreachable, "If the server made its own certificate, the address needs the part after # that aergo serve prints.", "the certificate of %s %w: %w", c.Address.URL, errUntrusted, e.Err)
 	}
 	return fault.New(fault.Unreachable, "Try again. Blocks that have arrived are stored.", "%s does not answer: %w", c.Address.URL, err)
 }

@@ -3,6 +3,7 @@ package sync
 import (
 	"bufio"
 	"context"
+	"crypto"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
@@ -54,6 +55,8 @@ type Options struct {
 	// Named tells whether a host and port are this server's own. Without a pin, only the name keeps another server from passing a
 	// client's greeting on to this one. nil: the server has the names of localhost, with any port.
 	Named func(at *url.URL) bool
+	// Signer is the key by which peers know a server without a pin. It confirms the server's names to them. It may be nil.
+	Signer crypto.Signer
 
 	Now    func() time.Time // nil: the machine's clock
 	Random io.Reader        // nil: crypto/rand
@@ -69,6 +72,7 @@ type Options struct {
 // Handler answers the requests of clients:
 //
 //	POST /v1/session        a signed greeting gives a token
+//	POST /v1/endorse        the server's key confirms its host name
 //	POST /PLACE/v1/fetch    what the client lacks of a ledger
 //	POST /PLACE/v1/push     requests for the producer, each of which gets a verdict
 //	POST /PLACE/v1/blocks   blocks of branches that the client produces
@@ -124,8 +128,12 @@ func Denied() error { return denied }
 // denied is the answer both if a ledger does not exist and if the client cannot read it.
 var denied = fault.New(fault.PermissionDenied, "Ask the owner of the ledger for the role reader.", "there is no such ledger on this host, or you may not read it")
 
+// answerType is the media type of all answers.
+const answerType = "application/octet-stream"
+
 func (h *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header().Set("Content-Type", answerType)
+	w.Header().Set("X-Accel-Buffering", "no") // nginx would hold back news and verdicts
 	w.Header().Set("Cache-Control", "no-store")
 	w = &patient{w, http.NewResponseController(w), pace{left: frameWait, pause: frameWait}}
 	conn := http.NewResponseController(w)
@@ -139,6 +147,8 @@ func (h *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.refuse(w, http.StatusNotFound, denied)
 	case r.URL.Path == "/v1/session":
 		h.session(w, r)
+	case r.URL.Path == "/v1/endorse":
+		h.endorse(w, r)
 	case fetch:
 		h.answer(w, r, conn, strings.Trim(place, "/"), &h.answers, h.fetch)
 	case push:

@@ -79,7 +79,7 @@ func (s *sessions) token(body []byte, host string, now time.Time) ([]byte, error
 	}
 	off := now.Sub(time.UnixMilli(g.Time))
 	switch {
-	case g.Version != 1 || g.Host != host || g.Server != s.server:
+	case g.Version != 1 || bareHost(g.Host) != bareHost(host) || g.Server != s.server:
 		return nil, lie("the handshake was made for another server, %q", g.Host)
 	case off > clockAhead || off < -clockAhead:
 		return nil, fault.New(fault.Unauthenticated, "Set the clock of the machine that is wrong.", "the clock of your machine differs from the server's by %v, which is too much to sign in", off.Abs().Round(time.Second))

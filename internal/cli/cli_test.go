@@ -65,6 +65,24 @@ func TestLimits(t *testing.T) {
 	testscript.Run(t, p)
 }
 
+// TestBehindNginx plays the story of a certificate once more, with each server behind the manual's block for nginx.
+func TestBehindNginx(t *testing.T) {
+	if os.Getenv("AERGO_REQUIRE_ALL_JUDGES") == "" {
+		t.Skip("NOT JUDGED: make judges runs this test, with nginx")
+	}
+	manual, err := filepath.Abs("../../docs/how-to/serve-a-ledger.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := scripts()
+	p.Dir, p.Files = "", []string{"testdata/script/certificate.txtar"}
+	p.Setup = func(e *testscript.Env) error {
+		e.Setenv("NGINX_BLOCK", manual)
+		return scripts().Setup(e)
+	}
+	testscript.Run(t, p)
+}
+
 func scripts() testscript.Params {
 	return testscript.Params{
 		Dir:                 "testdata/script",
@@ -75,6 +93,7 @@ func scripts() testscript.Params {
 			e.Setenv("AERGO_KEYS", filepath.Join(e.WorkDir, "keys"))
 			e.Setenv("TZ", "UTC")
 			e.Setenv("NO_COLOR", "1")
+			e.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 			for name, value := range commandGC {
 				e.Setenv(name, value)
 			}
@@ -105,7 +124,7 @@ func scripts() testscript.Params {
 // storyEnv returns the environment of a story that is no script, and starts its worker.
 func storyEnv(t *testing.T) []string {
 	t.Helper()
-	env := append(os.Environ(), "AERGO_KEY=", "TZ=UTC")
+	env := append(os.Environ(), "AERGO_KEY=", "TZ=UTC", "AWS_EC2_METADATA_DISABLED=true")
 	vars, stop, err := startWorker(append(slices.Clip(env), "GOMAXPROCS=1"))
 	if err != nil {
 		t.Fatal(err)

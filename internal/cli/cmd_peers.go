@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
@@ -110,6 +111,9 @@ func peerAddresses(r *repo.Repository, given []string) ([]string, error) {
 		}
 		if id, _, _ := strings.Cut(about, "."); id != "" && id != r.Ledger().ID().String() {
 			return nil, fault.New(fault.BadSignature, "Copy the address from the server of this ledger.", "%s serves the ledger %s, not %s", address, id, r.Ledger().ID())
+		}
+		if about != "" { // a server prints the address of its proxy without port 443
+			address = daemon.WithPort(address)
 		}
 		addresses[i] = address
 	}

@@ -49,7 +49,10 @@ func (s *server) listen() (err error) {
 		return fault.New(fault.AddressUnusable, "Choose another port: aergo serve --listen :7071. For the commands of this machine only: --listen off", "the address %s cannot be used: %w", set.Listen, err)
 	}
 	s.tcp = s.listener.Addr().(*net.TCPAddr)
-	return s.chooseCertificate()
+	if err = s.chooseCertificate(); err == nil && s.cert == nil && strings.HasPrefix(s.url(), "https://") {
+		s.endorser, err = repo.MachineKey(s.dir)
+	}
+	return err
 }
 
 // chooseCertificate finds the certificate for the address.
@@ -92,6 +95,9 @@ func (s *server) url() string {
 			if !at.IP.IsLoopback() {
 				if host, _ = os.Hostname(); host == "" || !at.IP.IsUnspecified() {
 					host = at.IP.String()
+				}
+				if names := s.certifiedNames(); len(names) > 0 && !slices.Contains(names, host) {
+					host = names[0]
 				}
 			}
 		}
@@ -185,21 +191,30 @@ func (s *server) ownURL() func(*url.URL) bool {
 	return func(at *url.URL) bool {
 		names := []string{own.Hostname()}
 		if s.Settings.Serve.Certificate != "" && s.Settings.Serve.Address == "" {
-			c, err := s.web.TLS.GetCertificate(nil)
-			if err != nil {
-				return false
-			}
-			names = slices.Clone(c.Leaf.DNSNames)
-			for _, ip := range c.Leaf.IPAddresses {
-				names = append(names, ip.String())
-			}
+			names = s.certifiedNames()
 		}
 		return cmp.Or(at.Port(), "443") == cmp.Or(own.Port(), "443") && slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, at.Hostname()) })
 	}
 }
 
-// withPort adds the usual port to the URL of a proxy.
-func withPort(url string) string {
+// certifiedNames returns the host names and IP addresses in the certificate of --tls-cert, without wildcards.
+func (s *server) certifiedNames() []string {
+	if s.Settings.Serve.Certificate == "" || s.web.TLS == nil {
+		return nil
+	}
+	c, err := s.web.TLS.GetCertificate(nil)
+	if err != nil {
+		return nil
+	}
+	names := slices.DeleteFunc(slices.Clone(c.Leaf.DNSNames), func(name string) bool { return strings.HasPrefix(name, "*") })
+	for _, ip := range c.Leaf.IPAddresses {
+		names = append(names, ip.String())
+	}
+	return names
+}
+
+// WithPort adds the usual port to the URL of a proxy.
+func WithPort(url string) string {
 	host, path, _ := strings.Cut(strings.TrimPrefix(url, "https://"), "/")
 	if _, _, err := net.SplitHostPort(host); err != nil {
 		host += ":443"

@@ -35,7 +35,6 @@ const maxPeers = 8
 type Follower struct {
 	repo   *repo.Repository
 	Key    crypto.Signer // nil: anonymous
-	own    sync.Pin      // of this server
 	gossip *gossip.List  // the user's other machines
 	log    *slog.Logger
 	ctx    context.Context
@@ -121,7 +120,7 @@ func (f *Follower) Refresh() {
 			continue
 		}
 		ctx, end := context.WithCancel(f.ctx)
-		client := &sync.Client{Address: at, Key: f.Key}
+		client := &sync.Client{Address: at, Key: f.Key, Peer: !r.chosen && !r.member}
 		l := &followedRemote{r, f.repo.Node(f.Key).Follow(client, func(did repo.Pushed) { f.logChanges(r.Name, did) }), end}
 		f.links[address] = l
 		f.ended.Go(func() {
@@ -182,7 +181,7 @@ func (f *Follower) wanted() (map[string]Remote, error) {
 	})
 	for _, p := range peers {
 		address, err := addressOf(p, f.repo)
-		if err != nil || address.Server == f.own || slices.Contains(banned, p.Account) {
+		if err != nil || p.Account == keys.Account(machine) || slices.Contains(banned, p.Account) {
 			continue // the peer has no address, or is this machine
 		}
 		if slices.ContainsFunc(slices.Collect(maps.Keys(wanted)), func(known string) bool { return strings.HasPrefix(known, address.URL) }) {

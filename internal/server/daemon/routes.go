@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"net/url"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 
@@ -51,7 +53,23 @@ func (s *server) routes(copies *sync.Server, pages webui.Options, follows *Follo
 		}
 		replication.ServeHTTP(w, r)
 	})
-	return mux
+	return s.restorePort(mux)
+}
+
+// restorePort puts the port of the server's address back into the Host header, from which a proxy may have dropped it. Logins,
+// cookies and WebDAV's destinations depend on it.
+func (s *server) restorePort(next http.Handler) http.Handler {
+	own, err := url.Parse(s.Settings.Serve.Address)
+	if err != nil || own.Port() == "" || own.Port() == "443" {
+		return next
+	}
+	name := strings.TrimSuffix(own.Host, ":"+own.Port())
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.EqualFold(r.Host, name) {
+			r.Host += ":" + own.Port()
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 // serveNames serves sync.NamesPath with the ledger that is asked for, if it is public. A private ledger looks like none.
@@ -82,6 +100,7 @@ func (s *server) syncOptions() sync.Options {
 	return sync.Options{
 		Server: s.pin(),
 		Named:  s.ownURL(),
+		Signer: s.endorser,
 		Ending: s.ending,
 		Failed: s.logFailure,
 	}

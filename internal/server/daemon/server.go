@@ -3,6 +3,7 @@ package daemon
 import (
 	"cmp"
 	"context"
+	"crypto"
 	"crypto/x509"
 	"errors"
 	"net"
@@ -34,6 +35,7 @@ type server struct {
 	health      *health.Board     // the problems of background work
 	dir         string            // the served folder
 	cert        *x509.Certificate // certificate that clients recognize by its key; nil if a known authority has signed the certificate, or a proxy has it
+	endorser    crypto.Signer     // the machine key, if a known authority vouches for this server or its proxy
 	web         *httpServer       // nil if the server does not listen
 	listener    net.Listener
 	tcp         *net.TCPAddr      // the address of listener
@@ -174,7 +176,7 @@ func (s *server) announce(what service) (err error) {
 	if s.web != nil {
 		started.URL, started.CloneAddress = s.url(), s.address(started.Place, started.Ledger)
 		started.Invite = func(key []byte) string { return s.url() + s.pages.Invite(key, started.Place) }
-		if at, _, _ := strings.Cut(started.CloneAddress, "#"); strings.HasPrefix(at, "https://") && dd.CheckAddress(withPort(at)) != nil {
+		if at, _, _ := strings.Cut(started.CloneAddress, "#"); strings.HasPrefix(at, "https://") && dd.CheckAddress(WithPort(at)) != nil {
 			return fault.New(fault.InvalidArgument, "aergo serve --address HOST:PORT", "others cannot reach a server at %s", at)
 		}
 	}

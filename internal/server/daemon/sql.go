@@ -22,12 +22,14 @@ func (s *server) serveSQL(ctx context.Context, opts pgwire.Options) error {
 	if err != nil {
 		return err
 	}
-	if !s.sql.Addr().(*net.TCPAddr).IP.IsLoopback() {
-		if s.web != nil && s.web.TLS != nil {
-			opts.TLS = s.web.TLS
-		} else if _, opts.TLS, err = tlscert.SelfSigned(key); err != nil {
-			return err
-		}
+	opts.TLSOptional = s.sql.Addr().(*net.TCPAddr).IP.IsLoopback()
+	if set := s.Settings.Serve; set.Certificate != "" {
+		opts.TLS, err = tlscert.Load(set.Certificate, set.Key)
+	} else if !opts.TLSOptional {
+		_, opts.TLS, err = tlscert.SelfSigned(key)
+	}
+	if err != nil {
+		return err
 	}
 	return pgwire.New(opts).Serve(ctx, s.sql)
 }

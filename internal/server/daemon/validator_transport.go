@@ -63,7 +63,7 @@ func (v *validatorTransport) send(to objectstore.Account, message []byte) {
 // deliver sends the messages for one producer, in order.
 func (v *validatorTransport) deliver(to objectstore.Account, line chan []byte) {
 	var client *sync.Client
-	silent := false
+	advised := "" // the advice for the present failure; a new reason is logged again
 	for {
 		var message []byte
 		select {
@@ -77,14 +77,19 @@ func (v *validatorTransport) deliver(to objectstore.Account, line chan []byte) {
 			err = client.Speak(ctx, message)
 			cancel()
 		}
-		if err != nil && !silent && v.ctx.Err() == nil {
+		if err != nil && v.ctx.Err() == nil {
 			next := "The messages that this validator misses are sent again."
 			if f := fault.Of(err); f != nil { // else the connection broke
 				next = f.Next
 			}
-			v.log.Warn("a validator does not answer", "account", to, "error", err, "next", next)
+			if next != advised {
+				v.log.Warn("a validator does not answer", "account", to, "error", err, "next", next)
+			}
+			advised = next
 		}
-		if silent = err != nil; silent && client != nil {
+		if err == nil {
+			advised = ""
+		} else if client != nil {
 			client.Close()
 			client = nil // perhaps it has another address now
 		}
@@ -106,7 +111,7 @@ func (v *validatorTransport) connect(to objectstore.Account, client **sync.Clien
 	}
 	at, err := addressOf(peers[i], v.repo)
 	if err == nil {
-		*client = &sync.Client{Address: at, Key: v.key}
+		*client = &sync.Client{Address: at, Key: v.key, Peer: true}
 	}
 	return err
 }

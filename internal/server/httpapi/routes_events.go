@@ -50,6 +50,7 @@ func eventRoutes(api huma.API) {
 		return &huma.StreamResponse{Body: func(to huma.Context) {
 			to.SetHeader("Content-Type", "text/event-stream")
 			to.SetHeader("Cache-Control", "no-store")
+			to.SetHeader("X-Accel-Buffering", "no") // nginx would hold the events back
 			r, w := humago.Unwrap(to)
 			if r.Method == http.MethodHead {
 				return

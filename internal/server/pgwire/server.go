@@ -45,9 +45,10 @@ type Options struct {
 	// Secret is the seed of the fake logins for unknown users. It must be the same after a restart, as the real logins are.
 	Secret []byte
 
-	// TLS is nil if a server answers this machine alone.
-	TLS *tls.Config
-	Log *slog.Logger
+	// TLS is required of all clients, unless it is nil or TLSOptional is set. Both are for a server that answers this machine alone.
+	TLS         *tls.Config
+	TLSOptional bool
+	Log         *slog.Logger
 }
 
 // Hosted is one session's use of a ledger on a host, which need not exist. One goroutine calls its methods.

@@ -45,7 +45,7 @@ func (c *session) begin() (*pgproto3.StartupMessage, error) {
 			c.server.cancelOther(m.ProcessID, m.SecretKey)
 			return nil, nil
 		case *pgproto3.StartupMessage:
-			if c.server.TLS != nil && !secure {
+			if c.server.TLS != nil && !c.server.TLSOptional && !secure {
 				return nil, c.refuse("28000", "this server requires TLS", "Connect with sslmode=require.")
 			}
 			c.negotiate(m, later)

@@ -46,8 +46,7 @@ func SelfSigned(key crypto.Signer) (*x509.Certificate, *tls.Config, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	config := &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{forPrograms}}
-	browsers := &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{forBrowsers}}
+	config, browsers := newConfig(forPrograms), newConfig(forBrowsers)
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		if slices.Contains(hello.SignatureSchemes, tls.Ed25519) {
 			return config, nil
@@ -64,7 +63,19 @@ func Load(cert, key string) (*tls.Config, error) {
 	if _, err := f.get(nil); err != nil {
 		return nil, fault.New(fault.InvalidValue, "--tls-cert takes the certificate with its chain, --tls-key the private key, both as PEM.", "the certificate cannot be used: %w", err)
 	}
-	return &tls.Config{MinVersion: tls.VersionTLS13, GetCertificate: f.get}, nil
+	config := newConfig()
+	config.GetCertificate = f.get
+	return config, nil
+}
+
+// newConfig accepts TLS 1.2, because Windows 10 and many SQL tools have nothing newer. Its ciphers are those that TLS 1.3 has
+// kept: with forward secrecy and authenticated encryption.
+func newConfig(certificates ...tls.Certificate) *tls.Config {
+	return &tls.Config{MinVersion: tls.VersionTLS12, Certificates: certificates, CipherSuites: []uint16{
+		tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
+		tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
+		tls.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256, tls.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
+	}}
 }
 
 // ownCertificate creates the certificate of a key, signed by the key itself.
