@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -21,7 +22,7 @@ include %[1]s/core.schema
 include %[1]s/cosine.schema
 include %[1]s/nis.schema
 include %[1]s/inetorgperson.schema
-include %[1]s/msuser.schema
+include %[2]s/msuser.schema
 pidfile %[2]s/pid
 database ldif
 directory %[2]s/data
@@ -29,10 +30,12 @@ suffix dc=example,dc=org
 rootdn cn=root,dc=example,dc=org
 rootpw root
 access to attrs=userPassword by anonymous auth by * none
+access to dn.subtree="ou=people,dc=example,dc=org" by dn.exact="cn=narrow,dc=example,dc=org" read by * break
+access to dn.subtree="ou=groups,dc=example,dc=org" by dn.exact="cn=narrow,dc=example,dc=org" read by * break
 access to * by dn.exact="cn=reader,dc=example,dc=org" read by anonymous auth by * none
 `
 
-// slapd starts a server with an empty company, which listens at a loopback address and, without encryption, at another one.
+// slapd starts a server with an empty company, which listens at a loopback address without encryption.
 func slapd(t *testing.T) (url string, admin *ldap.Conn) {
 	t.Helper()
 	tier.Needs(t)
@@ -56,6 +59,15 @@ func slapd(t *testing.T) (url string, admin *ldap.Conn) {
 	if err := os.WriteFile(dir+"/conf", fmt.Appendf(nil, people, schema, dir), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	// OpenLDAP's copy of Active Directory's schema lacks the rule by which names are searched.
+	microsoft, err := os.ReadFile(schema + "/msuser.schema")
+	if err == nil {
+		names := regexp.MustCompile(`NAME '(userPrincipalName|sAMAccountName)'(\s+EQUALITY \w+)?`)
+		err = os.WriteFile(dir+"/msuser.schema", names.ReplaceAll(microsoft, []byte("NAME '$1' EQUALITY caseIgnoreMatch")), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	l, err := net.Listen("tcp", "localhost:0")
 	if err != nil {
 		t.Fatal(err)
@@ -63,7 +75,7 @@ func slapd(t *testing.T) (url string, admin *ldap.Conn) {
 	port := l.Addr().(*net.TCPAddr).Port
 	_ = l.Close()
 	url = fmt.Sprintf("ldap://127.0.0.1:%d", port)
-	c := exec.Command(program, "-f", dir+"/conf", "-h", fmt.Sprintf("ldap://0.0.0.0:%d", port), "-d", "0")
+	c := exec.Command(program, "-f", dir+"/conf", "-h", url, "-d", "0")
 	c.Stderr = os.Stderr
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
@@ -204,15 +216,9 @@ func TestJudges(t *testing.T) {
 	blind := c
 	blind.Reader = "cn=blind,dc=example,dc=org"
 	refusal(blind)
-	if addresses, err := net.InterfaceAddrs(); err == nil {
-		for _, a := range addresses {
-			if ip := a.(*net.IPNet).IP; !ip.IsLoopback() && ip.To4() != nil {
-				open := c
-				open.LDAP = strings.Replace(url, "127.0.0.1", ip.String(), 1)
-				trouble(open)
-			}
-		}
-	}
+	remote := c
+	remote.LDAP = strings.Replace(url, "127.0.0.1", "LOCALHOST", 1) // isLoopback does not know this name, so StartTLS is required
+	trouble(remote)
 	elsewhere := c
 	elsewhere.Groups = "ou=missing,dc=example,dc=org"
 	refusal(elsewhere)
@@ -243,4 +249,36 @@ func TestJudges(t *testing.T) {
 	change("cn=sales,ou=groups,", "memberUid")
 	o.must(o.SyncRoles(ctx))
 	o.wants("tablet")
+
+	// Fay's team is in a region, which is in Legal. The team and the region also contain each other.
+	const suffix = ",dc=example,dc=org"
+	person("fay", "mail=fay.li@example.org", "mail=office@example.org", "objectClass=extensibleObject", "userPrincipalName=fli@corp.example")
+	person("gus", "mail=office@example.org", "mail=fli@corp.example", "mail=fay")
+	add("ou=teams,", "objectClass=organizationalUnit")
+	add("cn=team (north),ou=teams,", "objectClass=groupOfNames", "member=uid=fay,ou=people"+suffix, "member=cn=region,ou=hers,ou=groups"+suffix)
+	add("cn=region,ou=hers,ou=groups,", "objectClass=groupOfUniqueNames", "uniqueMember=cn=team (north),ou=teams"+suffix)
+	add("cn=Legal,ou=groups,", "objectClass=groupOfNames", "member=CN=Region,ou=hers,ou=groups"+suffix)
+	for _, name := range []string{"FAY", "Fay.Li@example.org", "fli@corp.example"} {
+		if w, err := o.End(ctx, public("phone"), Response{User: name, Password: "secret of fay"}); err != nil || w.Name != "fay" {
+			t.Errorf("%s is %+v: %v", name, w, err)
+		}
+	}
+	o.wants("phone", "reader on eu/books")
+	if _, err := o.End(ctx, public("phone"), Response{User: "office@example.org", Password: "secret of fay"}); err == nil {
+		t.Error("an address of two people names one of them")
+	}
+	change("cn=region,ou=hers,ou=groups,", "uniqueMember", "uid=gus,ou=people"+suffix)
+	o.must(o.SyncRoles(ctx))
+	o.wants("phone")
+
+	// A reader that may search only people and groups finds the nested groups there.
+	add("cn=narrow,", "objectClass=person", "sn=x", "userPassword=reader")
+	change("cn=region,ou=hers,ou=groups,", "uniqueMember", "uid=fay,ou=people"+suffix)
+	c.Reader, c.Rights = "cn=narrow"+suffix, map[string]string{"LEGAL": "reader on eu/books"}
+	o.starts(c, o.Dir, o.Repository)
+	o.must(o.SyncRoles(ctx))
+	o.wants("phone", "reader on eu/books")
+	change("uid=fay,ou=people,", "shadowExpire", "19000")
+	o.must(o.SyncRoles(ctx))
+	o.wants("phone")
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -22,7 +23,14 @@ type ldapBackend struct {
 	Config
 	url    *url.URL
 	secret string
+	top    string // DN below which nested groups are searched
 }
+
+// nameAttributes are the attributes by which a user can log in.
+var nameAttributes = []string{"uid", "sAMAccountName", "userPrincipalName", "mail"}
+
+// stateAttributes are the attributes that isDisabled reads.
+var stateAttributes = []string{"userAccountControl", "accountExpires", "pwdAccountLockedTime", "nsAccountLock", "shadowExpire"}
 
 // stableIDAttributes are the attributes with a user's immutable id. OpenLDAP has the first one, Active Directory only the second.
 var stableIDAttributes = []string{"entryUUID", "objectGUID"}
@@ -41,21 +49,31 @@ func (d *ldapBackend) end(ctx context.Context, _ []byte, a Response) (p userReco
 		return p, err
 	}
 	defer c.Close()
-	is, err := d.findUser(c, fmt.Sprintf("(|(uid=%s)(sAMAccountName=%[1]s))", ldap.EscapeFilter(a.User)))
+	is, err := d.findByName(c, a.User)
 	if err != nil || is == nil {
 		return p, errors.Join(err, no)
-	}
-	if p, err = d.read(c, is); err != nil {
-		return p, err
 	}
 	err = c.Bind(is.DN, a.Password)
 	if ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials) || err == nil && isDisabled(is) {
 		return p, no
 	}
+	if err == nil {
+		err = c.Bind(d.Reader, d.secret)
+	}
 	if err != nil {
 		return p, d.wrapError(err)
 	}
-	return p, nil
+	return d.read(c, is)
+}
+
+// findByName returns the entry of a user, or nil. Mail addresses come last, because users can often change their own.
+func (d *ldapBackend) findByName(c *ldap.Conn, name string) (*ldap.Entry, error) {
+	for _, filter := range []string{"(|(uid=%s)(sAMAccountName=%[1]s))", "(userPrincipalName=%s)", "(mail=%s)"} {
+		if is, err := d.findUser(c, fmt.Sprintf(filter, ldap.EscapeFilter(name))); is != nil || err != nil {
+			return is, err
+		}
+	}
+	return nil, nil
 }
 
 func (d *ldapBackend) refresh(ctx context.Context, p *userRecord) error {
@@ -85,7 +103,7 @@ func (d *ldapBackend) refresh(ctx context.Context, p *userRecord) error {
 // seesUsers fails if the reader account finds no user at all. LDAP reports an unreadable entry as missing, so the operator has to
 // learn that the reader may have lost its rights.
 func (d *ldapBackend) seesUsers(c *ldap.Conn) error {
-	found, err := c.Search(ldap.NewSearchRequest(d.People, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 1, 0, false, "(|(uid=*)(sAMAccountName=*))", []string{"1.1"}, nil))
+	found, err := c.Search(ldap.NewSearchRequest(d.People, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 1, 0, false, "(|(uid=*)(sAMAccountName=*)(mail=*))", []string{"1.1"}, nil))
 	if ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) || err == nil && len(found.Entries) > 0 {
 		return nil
 	}
@@ -127,7 +145,7 @@ func (d *ldapBackend) wrapError(err error) error {
 // findUser returns the only entry of a user that a filter finds, or nil.
 func (d *ldapBackend) findUser(c *ldap.Conn, filter string) (*ldap.Entry, error) {
 	found, err := c.Search(ldap.NewSearchRequest(d.People, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 2, 0, false, filter,
-		append([]string{"uid", "sAMAccountName", "userAccountControl", "accountExpires", "pwdAccountLockedTime", "nsAccountLock", "shadowExpire"}, stableIDAttributes...), nil))
+		slices.Concat(nameAttributes, stateAttributes, stableIDAttributes), nil))
 	if err != nil {
 		return nil, d.wrapError(err)
 	}
@@ -142,35 +160,33 @@ func (d *ldapBackend) findUser(c *ldap.Conn, filter string) (*ldap.Entry, error)
 
 // isDisabled tells whether an account is disabled, or has expired.
 func isDisabled(e *ldap.Entry) bool {
-	flags, _ := strconv.Atoi(e.GetAttributeValue("userAccountControl")) // Active Directory
+	flags, _ := strconv.Atoi(e.GetEqualFoldAttributeValue("userAccountControl")) // Active Directory
 	const disabled = 2
-	end, _ := strconv.ParseInt(e.GetAttributeValue("accountExpires"), 10, 64) // in steps of 100 ns since 1601; 0: never
+	end, _ := strconv.ParseInt(e.GetEqualFoldAttributeValue("accountExpires"), 10, 64) // in steps of 100 ns since 1601; 0: never
 	const since1601 = 11_644_473_600
-	day, _ := strconv.ParseInt(e.GetAttributeValue("shadowExpire"), 10, 64) // days since 1970; absent or -1: never
+	day, _ := strconv.ParseInt(e.GetEqualFoldAttributeValue("shadowExpire"), 10, 64) // days since 1970; absent or -1: never
 	return flags&disabled != 0 || end > 0 && end/10_000_000-since1601 < time.Now().Unix() ||
 		day > 0 && day <= time.Now().Unix()/(24*60*60) ||
-		e.GetAttributeValue("pwdAccountLockedTime") == "000001010000Z" || // OpenLDAP: until an admin unlocks it
-		strings.EqualFold(e.GetAttributeValue("nsAccountLock"), "true") // 389 Directory Server
+		e.GetEqualFoldAttributeValue("pwdAccountLockedTime") == "000001010000Z" || // OpenLDAP: until an admin unlocks it
+		strings.EqualFold(e.GetEqualFoldAttributeValue("nsAccountLock"), "true") // 389 Directory Server
 }
 
-// read finds the groups of a user.
+// read returns the identity and the groups of a user.
 func (d *ldapBackend) read(c *ldap.Conn, e *ldap.Entry) (p userRecord, err error) {
-	p = userRecord{Issuer: d.People, name: cmp.Or(e.GetAttributeValue("uid"), e.GetAttributeValue("sAMAccountName"))}
+	p.Issuer = d.People
+	for _, name := range nameAttributes {
+		p.name = cmp.Or(p.name, e.GetEqualFoldAttributeValue(name))
+	}
 	for _, name := range stableIDAttributes {
-		if id := e.GetRawAttributeValue(name); len(id) > 0 && p.Subject == "" {
+		if id := e.GetEqualFoldRawAttributeValue(name); len(id) > 0 && p.Subject == "" {
 			p.Subject = fmt.Sprintf("(%s=%s)", name, ldap.EscapeFilter(string(id))) // the filter that finds this user
 		}
 	}
 	if p.Subject == "" || p.name == "" {
 		return p, d.wrapError(refusal{fmt.Errorf("%s may not read entryUUID or objectGUID of %s", d.Reader, e.DN)})
 	}
-	filter := fmt.Sprintf("(|(member=%s)(uniqueMember=%[1]s)(memberUid=%s))", ldap.EscapeFilter(e.DN), ldap.EscapeFilter(p.name))
-	found, err := c.Search(ldap.NewSearchRequest(d.Groups, ldap.ScopeSingleLevel, ldap.NeverDerefAliases, 0, 0, false, filter, []string{"cn"}, nil))
-	if err != nil {
+	if p.groups, err = d.groupsOf(c, e); err != nil {
 		return p, d.wrapError(err)
-	}
-	for _, g := range found.Entries {
-		p.groups = append(p.groups, g.GetAttributeValues("cn")...)
 	}
 	return p, nil
 }

@@ -1,6 +1,7 @@
 package sso
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"encoding/json"
@@ -74,6 +75,7 @@ type userRecord struct {
 
 	name   string // display name; not unique
 	groups []string
+	claims []string // names of the claims that an issuer has sent
 }
 
 // Identity tells a user's identity in the ledger after a login.
@@ -168,7 +170,7 @@ func (d *Provider) End(ctx context.Context, key []byte, a Response) (Identity, e
 		return Identity{}, err
 	}
 	if len(d.rolesOf(p.groups)) == 0 {
-		return Identity{}, refused("Ask the person who runs the server, or who manages the groups at the identity provider.", "no group of %s has rights here", p.name)
+		return Identity{}, noRights(p)
 	}
 	if needs, err := d.SetupCommands(); err != nil {
 		return Identity{}, err
@@ -182,6 +184,19 @@ func (d *Provider) End(ctx context.Context, key []byte, a Response) (Identity, e
 
 func refused(next, what string, args ...any) error {
 	return fault.New(fault.LoginRefused, next, what, args...)
+}
+
+// noRights refuses a user whose groups have no roles. It tells what the identity provider has sent, which [rights] must match.
+func noRights(p userRecord) error {
+	const maxShown = 2000 // characters
+	sent := "no groups"
+	if len(p.groups) > 0 {
+		sent = fmt.Sprintf("the groups %q", p.groups)
+	} else if len(p.claims) > 0 {
+		sent = fmt.Sprintf("no groups; groups_claim can name one of the claims %q", p.claims)
+	}
+	return refused("Ask the person who runs the server, or who manages the groups at the identity provider.",
+		"no group of %s has rights here: the identity provider reports %.*s", cmp.Or(p.name, "this user"), maxShown, sent)
 }
 
 // enroll is called with the lock.

@@ -10,9 +10,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -35,6 +35,7 @@ type oidcBackend struct {
 }
 
 func newOIDCBackend(c Config, secret, back string) *oidcBackend {
+	c.GroupsClaim = cmp.Or(c.GroupsClaim, "groups")
 	return &oidcBackend{Config: c, secret: secret, redirectURL: back, macKey: []byte(rand.Text()), http: &http.Client{Timeout: checkTimeout}}
 }
 
@@ -64,7 +65,7 @@ func (i *oidcBackend) connect(ctx context.Context) (context.Context, *oidc.Provi
 	if err := i.provider.Claims(&knows); err != nil {
 		return ctx, nil, oauth2.Config{}, i.wrapError(err)
 	}
-	scopes := []string{oidc.ScopeOpenID}
+	scopes := append([]string{oidc.ScopeOpenID}, i.Scopes...)
 	for _, s := range []string{"profile", "groups", oidc.ScopeOfflineAccess} {
 		if slices.Contains(knows.Scopes, s) { // some issuers reject unknown scopes
 			scopes = append(scopes, s)
@@ -130,7 +131,9 @@ func (i *oidcBackend) end(ctx context.Context, key []byte, a Response) (p userRe
 		}
 		wait, cancel := context.WithTimeout(ctx, deviceWait)
 		defer cancel()
-		t, err = config.DeviceAccessToken(wait, &oauth2.DeviceAuthResponse{DeviceCode: d.Code, Interval: d.Every})
+		t, _, err = asEitherClient(config, false, func(c oauth2.Config) (*oauth2.Token, error) {
+			return c.DeviceAccessToken(wait, &oauth2.DeviceAuthResponse{DeviceCode: d.Code, Interval: d.Every})
+		})
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 			return p, ErrPending
 		}
@@ -171,10 +174,10 @@ func (i *oidcBackend) read(ctx context.Context, provider *oidc.Provider, t *oaut
 			return nil, errors.New("the ID token is about somebody else")
 		}
 	}
-	if says.Groups == nil && says.Elsewhere["groups"] != "" {
+	if says.omitted(i.GroupsClaim) {
 		return nil, refusal{errors.New("it omits the groups of users who are in many groups. Configure it to send only the groups that have rights here")}
 	}
-	if says.Groups == nil && provider.UserInfoEndpoint() != "" {
+	if says.get(i.GroupsClaim) == nil && provider.UserInfoEndpoint() != "" {
 		info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(t))
 		if err != nil {
 			var status int
@@ -190,28 +193,12 @@ func (i *oidcBackend) read(ctx context.Context, provider *oidc.Provider, t *oaut
 			return nil, refusal{err}
 		}
 	}
-	if says.Groups == nil && is == nil { // at login, the groups came from an ID token
+	if says.get(i.GroupsClaim) == nil && is == nil { // at login, the groups came from an ID token
 		return nil, refusal{errors.New("it does not report the user's groups")}
 	}
-	p.groups, p.name = says.Groups, says.Name
-	return is, nil
-}
-
-// claims are what an issuer says of somebody.
-type claims struct {
-	Name      string            `json:"preferred_username"`
-	Groups    stringList        `json:"groups"`
-	Elsewhere map[string]string `json:"_claim_names"` // of claims that are too long
-}
-
-// stringList is a JSON list of strings, or a single string.
-type stringList []string
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (n *stringList) UnmarshalJSON(data []byte) error {
-	if strings.HasPrefix(string(data), `"`) {
-		*n = stringList{""}
-		return json.Unmarshal(data, &(*n)[0])
+	if p.groups, err = says.texts(i.GroupsClaim); err != nil {
+		return nil, refusal{err}
 	}
-	return json.Unmarshal(data, (*[]string)(n))
+	p.name, p.claims = says.userName(i.NameClaim), slices.Sorted(maps.Keys(says))
+	return is, nil
 }

@@ -17,14 +17,9 @@ func (i *oidcBackend) refresh(ctx context.Context, p *userRecord) error {
 	if err != nil {
 		return err
 	}
-	// Entra ID renews a token of the device flow only without the client secret, and Keycloak only with it. So a refusal of the
-	// client is followed by an attempt in the other way, which is kept if it succeeds.
-	t, err := renew(ctx, config, p.Refresh, p.Public)
-	if no := refusedBy(err); no != nil && !aboutUser(no) && i.secret != "" {
-		if t, err = renew(ctx, config, p.Refresh, !p.Public); err == nil {
-			p.Public = !p.Public
-		}
-	}
+	t, public, err := asEitherClient(config, p.Public, func(c oauth2.Config) (*oauth2.Token, error) {
+		return c.TokenSource(ctx, &oauth2.Token{RefreshToken: p.Refresh}).Token()
+	})
 	switch no := refusedBy(err); {
 	case no != nil && aboutUser(no):
 		if no.ErrorCode == "invalid_grant" {
@@ -36,19 +31,31 @@ func (i *oidcBackend) refresh(ctx context.Context, p *userRecord) error {
 	case err != nil:
 		return i.wrapError(err)
 	}
-	p.Refresh = t.RefreshToken
+	p.Refresh, p.Public = t.RefreshToken, public
 	if _, err = i.read(ctx, provider, t, p); err != nil {
 		return i.wrapError(err)
 	}
 	return nil
 }
 
-// renew exchanges a refresh token for new tokens. A public client sends no secret.
-func renew(ctx context.Context, config oauth2.Config, refresh string, public bool) (*oauth2.Token, error) {
-	if public {
-		config.ClientSecret, config.Endpoint.AuthStyle = "", oauth2.AuthStyleInParams
+// asEitherClient requests tokens as a public client, which sends no secret, or as a confidential one. If the issuer refuses the
+// client, it tries the other way: for the device flow, Entra ID forbids the secret and Keycloak requires it.
+func asEitherClient(config oauth2.Config, publicFirst bool, request func(oauth2.Config) (*oauth2.Token, error)) (t *oauth2.Token, public bool, err error) {
+	var withSecret error // tells the operator more than the complaint about a missing secret
+	for _, public := range []bool{publicFirst, !publicFirst} {
+		c := config
+		if public {
+			c.ClientSecret, c.Endpoint.AuthStyle = "", oauth2.AuthStyleInParams
+		}
+		t, err := request(c)
+		if no := refusedBy(err); no == nil || aboutUser(no) || config.ClientSecret == "" {
+			return t, public, err
+		}
+		if !public {
+			withSecret = err
+		}
 	}
-	return config.TokenSource(ctx, &oauth2.Token{RefreshToken: refresh}).Token()
+	return nil, false, withSecret
 }
 
 // refusedBy returns the response with which the issuer has refused a renewal. It returns nil if err is no definite response: a
