@@ -24,6 +24,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/stdwebhook"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -272,7 +273,7 @@ func (a *app) hookRecord(r *repo.Repository, h hook.Hook) (j hookJSON, err error
 		if err != nil {
 			return j, err
 		}
-		j.Key = hook.PublicKey(key)
+		j.Key = stdwebhook.PublicKey(key)
 	}
 	if t, err := hook.ParseSchedule(h.On); err == nil {
 		j.Next = t.Next(time.Now())
@@ -305,6 +306,11 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 			if j.Resting {
 				how = "paused after failing for a day"
 			}
+		}
+		if j.Hold.Gone {
+			how = "stopped by the receiver"
+		} else if !j.Hold.Until.IsZero() {
+			how = "paused by the receiver until " + a.Date(j.Hold.Until)
 		}
 		if j.Failures > 0 {
 			how += fmt.Sprintf(", %d failed", j.Failures)

@@ -49,6 +49,7 @@ func (a *app) tokenCommand() *ucli.Command {
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`, and no others; may be repeated"},
 					&ucli.BoolFlag{Name: "new-secret", Usage: "give the token a new secret; the old one stops working immediately"},
 					&ucli.StringFlag{Name: "sender", Usage: "accept only Standard Webhooks messages signed with `KEY`: whsec_… or whpk_…"},
+					&ucli.StringFlag{Name: "endpoint", Usage: "with --sender: the endpoint `ID` that v2a signatures name, such as those of another ledger"},
 					expires, semantics,
 				},
 			},
@@ -166,8 +167,8 @@ func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Store) 
 	if !c.IsSet("call") && !c.Bool("new-secret") && !c.IsSet("sender") && !c.IsSet("expires") && !c.IsSet("semantics") {
 		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --expires, --new-secret, --semantics or --sender")
 	}
-	if c.IsSet("sender") {
-		if t, err = token.SignedBy(store, name, c.String("sender")); err != nil {
+	if c.IsSet("sender") || c.IsSet("endpoint") {
+		if t, err = token.SignedBy(store, name, c.String("sender"), c.String("endpoint")); err != nil {
 			return err
 		}
 	}
@@ -270,6 +271,9 @@ func (a *app) issueToken(r *repo.Repository, store token.Store, t token.Token, a
 	}
 	if what := cmp.Or(strings.Join(calls, ", "), "nothing"); t.Sender != "" {
 		a.Done("Token %s can deliver signed messages to %s, and do nothing else.", t.Name, what)
+		if strings.HasPrefix(t.Sender, "whpk_") && t.Endpoint == "" {
+			a.Say("  If the sender is a ledger or signs with v2a, repeat --sender together with --endpoint.")
+		}
 	} else {
 		a.Done("Token %s can read, and call %s.", t.Name, what)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"strings"
@@ -83,7 +84,12 @@ func (t *Trial) fail(h Hook, err error) time.Time {
 	if f := fault.Of(err); f != nil && f.Next != "" {
 		t.Error += ". Next: " + strings.ReplaceAll(f.Next, "\n", " · ")
 	}
-	return now.Add(min(max(lasts, minBackoff), maxBackoff))
+	pause := min(max(lasts, minBackoff), maxBackoff)
+	pause += rand.N(pause / 10)
+	if no, ok := errors.AsType[*rejection](err); ok {
+		pause, t.Resting = max(pause, no.hold.Until.Sub(now)), t.Resting || no.hold.Gone
+	}
+	return now.Add(pause)
 }
 
 // save does not wait for the disk: if a power cut takes the state, messages come again.
@@ -109,8 +115,12 @@ func (f *follower) run(ctx context.Context) {
 	}
 	f.noteChange()
 	var pause time.Time // until then the hook gets no new messages
-	for ctx.Err() == nil {
+	for ctx.Err() == nil && !f.state.Hold.Gone {
 		due := f.retry(ctx)
+		if f.state.Hold.active() {
+			sleep(ctx, time.Until(f.state.Hold.Until))
+			continue
+		}
 		if wait := time.Until(pause); wait > 0 {
 			if !due.IsZero() {
 				wait = min(wait, time.Until(due))
@@ -210,6 +220,9 @@ func (f *follower) retry(ctx context.Context) (due time.Time) {
 	if now := time.Now(); len(f.retries) > 0 && !now.Before(f.due) {
 		slices.SortStableFunc(f.retries, byTime)
 		for failures, n := 0, len(f.retries); n > 0 && failures < maxRetries && !f.retries[0].at.After(now) && time.Since(now) < retrySlice && ctx.Err() == nil; n-- {
+			if f.state.Hold.active() {
+				break
+			}
 			number := f.retries[0].number
 			f.retries = f.retries[1:]
 			if next := f.retryOne(ctx, number); !next.IsZero() {
@@ -282,7 +295,11 @@ func (f *follower) deliver(ctx context.Context, m Message, t *Trial, keep func()
 		return nil
 	}
 	if h.URL != "" {
-		return f.post(ctx, h, m)
+		err := f.post(ctx, h, m)
+		if no, ok := errors.AsType[*rejection](err); ok {
+			f.state.Hold = no.hold
+		}
+		return err
 	}
 	if t.Message != m.ID || t.Calls == nil {
 		if h.Signs {

@@ -28,7 +28,9 @@ func Failing(dir string) error {
 			oldest = s.Failed[0].Trial
 		}
 		what := cmp.Or(oldest.Error, "a failed event cannot be read")
-		if oldest.Resting {
+		if s.Hold.Gone {
+			what = "the receiver answered 410 Gone, so it gets no messages until the hook is set again"
+		} else if oldest.Resting {
 			what += "; it is not tried again until the hook is set again or the server restarts"
 		}
 		p := health.Failure("hook "+h.Name, fault.New(fault.HookFailed, "To see the details: aergo on", "%s", what))

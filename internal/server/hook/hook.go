@@ -67,6 +67,7 @@ type State struct {
 	Hook  string    `json:"hook"`         // its ID
 	Last  string    `json:"last"`         // the position at which to resume, see Message.At
 	Ran   time.Time `json:"ran,omitzero"` // time of the last delivery
+	Hold  Hold      `json:"hold,omitzero"`
 	Trial           // of the next message
 
 	// These fields are not in the file of the state. Each failed event has a file of its own.
@@ -165,6 +166,9 @@ func stored(dir string, h Hook) State {
 	var s State
 	if err := read(stateOf(dir, h), &s); err != nil || s.Hook != h.ID { // another ID: an earlier hook with this name
 		return State{Last: h.After}
+	}
+	if !s.Hold.Set.Equal(h.Set) || !s.Hold.active() {
+		s.Hold = Hold{}
 	}
 	return s
 }

@@ -3,7 +3,6 @@ package hook
 import (
 	"context"
 	"crypto/ed25519"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,27 +19,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
-
-// The example of the specification, version 1.4.
-func TestSignatureOfTheStandard(t *testing.T) {
-	seed, err := base64.StdEncoding.DecodeString("4uKPjji/dhB8w6GW3YYDnIMYvXcdHrvH6lidTr4Z+EY=")
-	if err != nil {
-		t.Fatal(err)
-	}
-	key := ed25519.NewKeyFromSeed(seed)
-	if got := PublicKey(key.Public().(ed25519.PublicKey)); got != "whpk_uWKK13PfwqyOgrqT0OrWKcS2uVD7e89+oUKnkoPjx7w=" {
-		t.Error(got)
-	}
-	const id, at = "msg_2KWPBgLlAfxdpx2AI54pPJ85f4W", "1674087231"
-	const message = `{"type":"contact.created","timestamp":"2022-11-03T20:26:10.344522Z","data":{"id":"1f81eb52-5198-4599-803e-771906343485"}}`
-	got, err := sign(key, "ep_2fVZdC8Kx9TR4ZoCqHWt3NnLgRb", id, at, []byte(message))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got != "v2a,kG9XaxZjAEpKB8KeQQb5G1Xp73YH5Rf5gxoWe7cg1kYMiyspdtZXe9w+dAwKeOurAwxfqmlOG/QR4m9s37DzAg==" {
-		t.Error(got)
-	}
-}
 
 // receiver is the other side: a function that sees each attempt.
 type receiver func(id string) (status int, err error)

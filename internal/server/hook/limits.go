@@ -18,12 +18,14 @@ const (
 	// maxLogTail is how many bytes are kept from the end of a program's text output.
 	maxLogTail = 1000
 	// minBackoff and maxBackoff bound the pause after a failure. Within these bounds, the pause equals the time since the first
-	// failure.
+	// failure. Up to a tenth is added at random, so that the retries of many hooks spread out.
 	minBackoff = time.Second
 	maxBackoff = time.Hour
 	// retryPeriod is how long a message is tried again. Then the hook is suspended until somebody sets it again, or until the
 	// server starts again.
 	retryPeriod = 24 * time.Hour
+	// maxHold is the longest pause that a receiver can ask for with Retry-After.
+	maxHold = 24 * time.Hour
 	// maxListed is how many failed events StateOf describes. Any number can wait.
 	maxListed = 100
 	// maxRetries is how many retries may fail in one retrySlice. So a receiver that is down gets few requests, however many

@@ -35,7 +35,7 @@ type Ledger interface {
 type Runner struct {
 	Dir       string // the folder .aergo
 	Ledger    Ledger
-	Key       crypto.Signer     // ed25519; receivers know it, see [PublicKey]
+	Key       crypto.Signer     // ed25519; receivers know it
 	Transport http.RoundTripper // nil: that of net/http
 	Log       *slog.Logger
 	Health    *health.Board // gets the problems of the hooks; nil: only Log does

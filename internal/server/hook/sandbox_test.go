@@ -36,6 +36,9 @@ func TestModules(t *testing.T) {
 		}
 	})
 	byName := strings.Replace(server.URL, "127.0.0.1", "localhost", 1)
+	other := httptest.NewTLSServer(server.Config.Handler)
+	t.Cleanup(other.Close)
+	unlisted := other.URL + "/"
 	for name, c := range map[string]struct {
 		module []byte
 		want   string
@@ -47,7 +50,7 @@ func TestModules(t *testing.T) {
 		"recurses":   {wasmtest.Recurse(), "f.wasm was stopped, because it ran longer than 1s"},
 		"grows":      {wasmtest.Grow(), "f.wasm was stopped, because it asked for more than 128 MB of memory"},
 		"tables":     {wasmtest.Tables(), "f.wasm was stopped, because its process needed more than 1024 MB of memory or crashed"},
-		"unlisted":   {wasmtest.Fetch("https://example.org/", ""), `f.wasm was stopped, because it asked for "https://example.org/", and may ask only the hosts of --fetch, by https`},
+		"unlisted":   {wasmtest.Fetch(unlisted, ""), `f.wasm was stopped, because it asked for "` + unlisted + `", and may ask only the hosts of --fetch, by https`},
 		"private":    {wasmtest.Fetch(server.URL, ""), "which is a private address"},
 		"by name":    {wasmtest.Fetch(byName, ""), "which is a private address"},
 		"no command": {[]byte("\x00asm\x01\x00\x00\x00"), "it is not a WASI command"},

@@ -3,16 +3,14 @@ package hook
 import (
 	"bytes"
 	"context"
-	"crypto"
-	"crypto/sha256"
-	"encoding/base64"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"strconv"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/server/stdwebhook"
 )
 
 // post sends one message to a URL. Any answer but 2xx is an error, also a redirection.
@@ -21,15 +19,11 @@ func (s *Runner) post(ctx context.Context, h Hook, m Message) error {
 	if err != nil {
 		return err
 	}
-	at := strconv.FormatInt(time.Now().Unix(), 10)
-	signature, err := sign(s.Key, h.ID, m.ID, at, m.Text)
-	if err != nil {
+	if r.Header, err = stdwebhook.Sign(s.Key, h.ID, m.ID, time.Now(), m.Text); err != nil {
 		return err
 	}
-	r.Header = http.Header{
-		"Content-Type": {"application/json"}, "User-Agent": {"aergo-git"},
-		"Webhook-Id": {m.ID}, "Webhook-Timestamp": {at}, "Webhook-Signature": {signature},
-	}
+	r.Header.Set("Content-Type", "application/json")
+	r.Header.Set("User-Agent", "aergo-git")
 	client := http.Client{Transport: s.Transport, Timeout: postTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	if s.Strangers {
 		client.Transport = publicOnly
@@ -44,23 +38,40 @@ func (s *Runner) post(ctx context.Context, h Hook, m Message) error {
 	_, _ = io.CopyN(io.Discard, answer.Body, 64<<10) // so that the connection can be used again
 	_ = answer.Body.Close()
 	if answer.StatusCode/100 != 2 {
-		return fmt.Errorf("the receiver answered %s", answer.Status)
+		return &rejection{answer.Status, Hold{Set: h.Set, Gone: answer.StatusCode == http.StatusGone, Until: time.Now().UTC().Add(pauseAfter(answer))}}
 	}
 	return nil
 }
 
-// PublicKey formats a key for receivers of webhooks.
-func PublicKey(key []byte) string { return "whpk_" + base64.StdEncoding.EncodeToString(key) }
+// rejection is a response of a receiver other than 2xx.
+type rejection struct {
+	status string
+	hold   Hold
+}
 
-// sign returns the asymmetric signature of Standard Webhooks. It names the receiver, so that nobody can pass the
-// message on to another one.
-//
-// The same key also signs for ledgers. That is safe: these 32 bytes cannot be a valid signed message of a ledger.
-func sign(key crypto.Signer, endpoint, id, at string, message []byte) (string, error) {
-	hash := sha256.Sum256(append([]byte(endpoint+"."+id+"."+at+"."), message...))
-	signature, err := key.Sign(nil, hash[:], crypto.Hash(0))
-	if err != nil {
-		return "", fmt.Errorf("signing a message: %w", err)
+func (r *rejection) Error() string { return "the receiver answered " + r.status }
+
+// Hold is a receiver's request to get no messages. It outlasts a restart, and ends when the user sets the hook again.
+type Hold struct {
+	Set   time.Time `json:"set"` // Hook.Set at the time of the request
+	Until time.Time `json:"until"`
+	Gone  bool      `json:"gone,omitempty"` // the status was 410, so Until does not end the hold
+}
+
+func (h Hold) active() bool { return h.Gone || time.Now().Before(h.Until) }
+
+// pauseAfter returns for how long a response asks for no messages.
+func pauseAfter(answer *http.Response) time.Duration {
+	after := answer.Header.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(after, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		return min(time.Duration(seconds)*time.Second, maxHold)
 	}
-	return "v2a," + base64.StdEncoding.EncodeToString(signature), nil
+	if at, err := http.ParseTime(after); err == nil {
+		return min(time.Until(at), maxHold)
+	}
+	switch answer.StatusCode {
+	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusGatewayTimeout:
+		return minBackoff
+	}
+	return 0
 }

@@ -49,11 +49,11 @@ func TestSignedMessages(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, key := range []string{"whsec_", "secret", "whpk_AAAA", "whsec_?", "sk_AAAA"} {
-		if _, err := SignedBy(dir, "payments", key); !fault.Is(err, "AG0113") {
+		if _, err := SignedBy(dir, "payments", key, ""); !fault.Is(err, "AG0113") {
 			t.Errorf("%s is a key: %v", key, err)
 		}
 	}
-	if k, err := SignedBy(dir, "payments", secret); err != nil || k.Sender != secret {
+	if k, err := SignedBy(dir, "payments", secret, ""); err != nil || k.Sender != secret {
 		t.Error(k.Sender, err)
 	}
 }

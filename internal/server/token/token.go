@@ -38,7 +38,8 @@ type Token struct {
 	Login Login              `json:"login"`          // the secret's SCRAM credentials, for SQL clients
 	Key   ed25519.PrivateKey `json:"key"`
 
-	Sender string `json:"sender,omitempty"` // the key of the sender of signed messages, see SignedBy
+	Sender   string `json:"sender,omitempty"`   // the key of the sender of signed messages, see SignedBy
+	Endpoint string `json:"endpoint,omitempty"` // the id by which that sender knows this receiver
 
 	Schema    string `json:"schema,omitempty"`    // the contract whose tables and rows it may change at the PostgreSQL port
 	Semantics string `json:"semantics,omitempty"` // of its statements there; absent: PostgreSQL
