@@ -3,6 +3,7 @@ package webdav
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"io/fs"
 	"mime"
@@ -16,18 +17,22 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // tree shows the files of a ledger to one client.
 type tree struct {
 	*gateway.Session
-	desk *ledgerState
-	at   string // revision
+	desk   *ledgerState
+	at     string       // revision
+	prefix string       // of the URL paths of the ledger
+	head   branch.Block // see pinHead
 
 	seen   aergofs.File // the version for which the conditions of the request were true
 	source *info        // what the request copies or moves; nil for other requests
@@ -36,16 +41,15 @@ type tree struct {
 // info describes a file, or a folder, whose hash is zero.
 type info struct {
 	aergofs.File
-	folder bool
+	folder   bool
+	modified time.Time // set only by readFile.Stat
 }
 
-func (i info) Name() string { return path.Base(i.Path) }
-func (i info) Size() int64  { return i.File.Size }
-func (i info) IsDir() bool  { return i.folder }
-func (i info) Sys() any     { return nil }
-
-// ModTime returns a constant: a file has a hash instead of a time, and blame tells when it was added.
-func (i info) ModTime() time.Time { return time.Unix(0, 0) }
+func (i info) Name() string       { return path.Base(i.Path) }
+func (i info) Size() int64        { return i.File.Size }
+func (i info) IsDir() bool        { return i.folder }
+func (i info) Sys() any           { return nil }
+func (i info) ModTime() time.Time { return i.modified }
 
 func (i info) Mode() fs.FileMode {
 	if i.folder {
@@ -55,9 +59,9 @@ func (i info) Mode() fs.FileMode {
 }
 
 // ETag implements webdav.ETager.
-func (i info) ETag(context.Context) (string, error) {
-	return `"` + i.File.Name.String() + `"`, nil
-}
+func (i info) ETag(context.Context) (string, error) { return i.etag(), nil }
+
+func (i info) etag() string { return `"` + i.File.Name.String() + `"` }
 
 // ContentType implements webdav.ContentTyper, so that a list of files reads none of them.
 func (i info) ContentType(context.Context) (string, error) {
@@ -74,11 +78,43 @@ func (t *tree) Stat(ctx context.Context, name string) (os.FileInfo, error) {
 	if err == nil || !fault.Is(err, fault.NoSuchPath) {
 		return info{File: f}, err
 	}
-	list, folders, err := aergofs.Folder(ctx, t.View, t.at, name)
-	if err == nil && name != "/" && len(list)+len(folders)+len(t.emptyFolders(name)) == 0 {
+	filled, err := t.hasFiles(name)
+	if err == nil && name != "/" && !filled && len(t.emptyFolders(name)) == 0 {
 		err = &fs.PathError{Op: "stat", Path: name, Err: fs.ErrNotExist} // a list of files goes on after such an error
 	}
 	return info{File: aergofs.File{Path: name}, folder: true}, err
+}
+
+// hasFiles reports whether any file is below a path. It does not list them, because each new file asks this about its folder.
+func (t *tree) hasFiles(folder string) (bool, error) {
+	b, err := t.block()
+	if err != nil {
+		return false, err
+	}
+	found := errors.New("found")
+	err = t.View.Ledger().FilesIn(b.State, folder+"/", folder+"0", func(string, sqlcontract.File) error { return found }) // 0 comes after /
+	if errors.Is(err, found) {
+		return true, nil
+	}
+	return false, err
+}
+
+// block returns the block that the tree shows now.
+func (t *tree) block() (branch.Block, error) {
+	id, err := t.View.Ledger().Resolve(t.at)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	return t.View.Ledger().History().Read(id)
+}
+
+// lookup is Stat for a path that need not exist.
+func (t *tree) lookup(ctx context.Context, name string) (_ info, exists bool, err error) {
+	is, err := t.Stat(ctx, name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return is.(info), false, nil
+	}
+	return is.(info), err == nil, err
 }
 
 // emptyFolders returns what desk.below does. An earlier block has none.
@@ -212,6 +248,9 @@ func (t *tree) OpenFile(ctx context.Context, name string, flag int, _ os.FileMod
 	if flag&os.O_CREATE != 0 {
 		return t.create(ctx, clean(name))
 	}
+	if err := t.pinHead(); err != nil {
+		return nil, err
+	}
 	is, err := t.Stat(ctx, name)
 	if err != nil {
 		return nil, err
@@ -244,8 +283,13 @@ func (o *readFile) ReadAt(p []byte, at int64) (int, error) {
 }
 
 func (o *readFile) Close() error                { return nil }
-func (o *readFile) Stat() (fs.FileInfo, error)  { return o.info, nil }
 func (o *readFile) Write(p []byte) (int, error) { return 0, fs.ErrPermission }
+
+// Stat implements http.File.
+func (o *readFile) Stat() (_ fs.FileInfo, err error) {
+	o.modified, err = o.t.modified(o.info)
+	return o.info, err
+}
 
 // Readdir implements http.File.
 func (o *readFile) Readdir(int) (all []fs.FileInfo, err error) {
@@ -257,8 +301,11 @@ func (o *readFile) Readdir(int) (all []fs.FileInfo, err error) {
 	for _, f := range list {
 		all = append(all, info{File: f})
 	}
+	isFile := func(name string) bool { // another protocol can store a file under the name of an empty folder
+		return slices.ContainsFunc(list, func(f aergofs.File) bool { return path.Base(f.Path) == name })
+	}
 	for _, rest := range o.t.emptyFolders(o.Path) {
-		if name, _, _ := strings.Cut(rest, "/"); name != "" && !slices.Contains(folders, name) {
+		if name, _, _ := strings.Cut(rest, "/"); name != "" && !slices.Contains(folders, name) && !isFile(name) {
 			folders = append(folders, name)
 		}
 	}

@@ -28,6 +28,7 @@ import (
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -41,8 +42,13 @@ const Prefix = "/-/files/"
 const (
 	// maxXML is the largest request without a file, in bytes.
 	maxXML = 64 << 10
-	// lockTime is how long a lock lasts at most. Clients renew it.
-	lockTime = "Second-600"
+	// maxLockTime is how long a lock lasts at most. Clients renew it.
+	maxLockTime = 10 * time.Minute
+	// maxLocks is how many locks an account holds in a ledger, and maxOwner how many bytes describe the owner of each.
+	maxLocks = 1000
+	maxOwner = 1000
+	// maxConditions is the longest If header, in bytes. Each of its lists can cost a lookup.
+	maxConditions = 16 << 10
 	// maxFolders is how many folders without files a server remembers of a ledger.
 	maxFolders = 1000
 	// maxPath is the longest path that the contract of files takes, in bytes.
@@ -68,7 +74,8 @@ func NewServer(g *gateway.Gateway, authenticate func(*http.Request) (gateway.Cli
 
 // ledgerState is what the clients of a ledger share, and what the ledger does not keep. It lasts as long as the server runs.
 type ledgerState struct {
-	locks webdav.LockSystem
+	locks        lockTable
+	shallowTimes memo.Map[objectstore.Hash, int64] // by head; see modified
 
 	mu      gosync.Mutex
 	folders []string // which are there also without a file, each with / at its end
@@ -78,7 +85,7 @@ func (s *Server) stateOf(ledger objectstore.Hash) *ledgerState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.states[ledger] == nil {
-		s.states[ledger] = &ledgerState{locks: webdav.NewMemLS()}
+		s.states[ledger] = &ledgerState{}
 	}
 	return s.states[ledger]
 }
@@ -130,8 +137,24 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// Announce answers OPTIONS for the root of a server, where Windows asks whether it speaks WebDAV.
+func Announce(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Allow", "OPTIONS, GET, HEAD")
+	w.Header().Set("DAV", "1, 2")
+	w.Header().Set("MS-Author-Via", "DAV")
+}
+
+// statusError is a refusal whose status RFC 4918 prescribes.
+type statusError int
+
+func (s statusError) Error() string { return http.StatusText(int(s)) }
+
 // refuse answers with an error.
 func (s *Server) refuse(w http.ResponseWriter, r *http.Request, client gateway.Client, err error) {
+	if status, ok := errors.AsType[statusError](err); ok {
+		http.Error(w, status.Error(), int(status))
+		return
+	}
 	refusal := s.gateway.Refuse(r.URL.Path, client, err).Challenge(client)
 	switch refusal.Status {
 	case http.StatusBadRequest, http.StatusConflict, http.StatusUnprocessableEntity: // RFC 4918 gives these other meanings
@@ -177,7 +200,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, session *gateway.
 		}
 		return t.send(w, r, f)
 	}
-	if client.Key != nil && !slices.Contains([]string{http.MethodGet, http.MethodHead, "OPTIONS", "PROPFIND"}, r.Method) {
+	if client.Key != nil && !onlyReads(r) {
 		state, err := t.Repository.Ledger().DD().Head()
 		if err != nil {
 			return err
@@ -218,28 +241,30 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, session *gateway.
 		if err := t.may("put"); err != nil && t.may("remove") != nil { // a lock makes no call, but keeps the writers out
 			return err
 		}
-		if to, err := url.Parse(r.Header.Get("Destination")); err == nil && to.Path != "" { // of COPY and MOVE
-			if a, b := clean(r.URL.Path)+"/", clean(to.Path)+"/"; strings.HasPrefix(a, b) || strings.HasPrefix(b, a) {
-				return fault.New(fault.InvalidArgument, "Choose another name.", "%s cannot be copied or moved onto itself, into itself, or over its parent folder", name)
-			}
-		}
-		if status, err := t.admit(r, clean(name)); err != nil {
-			return err
-		} else if status != 0 {
-			http.Error(w, http.StatusText(status), status)
-			return nil
-		}
-		r.Header.Set("Timeout", lockTime)
 	}
 	if r.Method == http.MethodPut {
 		r.Body = deadlineReader{r.Body, http.NewResponseController(w)}
 	} else {
 		r.Body = http.MaxBytesReader(w, r.Body, maxXML)
 	}
-	u := *r.URL
-	u.Path, u.RawPath = strings.TrimSuffix(r.URL.Path, name)+name, ""
-	r.URL = &u
-	h := webdav.Handler{Prefix: strings.TrimSuffix(strings.TrimSuffix(u.Path, name), "/"), FileSystem: t, LockSystem: t.desk.locks}
+	t.prefix = strings.TrimSuffix(strings.TrimSuffix(r.URL.Path, name), "/")
+	if onlyReads(r) {
+		s.delegate(w, r, t)
+		return nil
+	}
+	return s.write(w, r, t, clean(name))
+}
+
+func onlyReads(r *http.Request) bool {
+	return slices.Contains([]string{http.MethodGet, http.MethodHead, http.MethodOptions, "PROPFIND"}, r.Method)
+}
+
+// delegate lets package webdav answer a request whose conditions and locks were checked. It reports whether the request succeeded.
+func (s *Server) delegate(w http.ResponseWriter, r *http.Request, t *tree) bool {
+	r.Header.Del("If")
+	r.Header.Del("If-Modified-Since") // two versions can share a second, and an undo turns the time back
+	r.Header.Set("Overwrite", cmp.Or(strings.ToUpper(r.Header.Get("Overwrite")), "T"))
+	h := webdav.Handler{Prefix: t.prefix, FileSystem: t, LockSystem: webdav.NewMemLS()} // it requires one; see lockTable
 	held := &heldError{ResponseWriter: w}
 	var cause error
 	h.Logger = func(_ *http.Request, err error) { cause = err }
@@ -248,11 +273,11 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, session *gateway.
 		if fault.IsLocalFailure(cause) {
 			s.gateway.Failed(r.URL.Path, cause)
 		}
-		return nil
+		return true
 	}
 	message := webdav.StatusText(held.status)
 	if fault.Shown(cause) != nil {
-		refusal := s.gateway.Refuse(r.URL.Path, client, cause)
+		refusal := s.gateway.Refuse(r.URL.Path, t.Client, cause)
 		if refusal.Status >= http.StatusTooManyRequests { // package webdav blames the client for every error of a write
 			held.status = refusal.Status
 			refusal.SetHeaders(w.Header())
@@ -260,7 +285,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, session *gateway.
 		message = refusal.Fault.Error() + "\n" + refusal.Fault.Next
 	}
 	http.Error(w, message, held.status)
-	return nil
+	return false
 }
 
 // heldError holds back an error response of package webdav, which reports the cause only afterwards.
@@ -282,35 +307,6 @@ func (h *heldError) Write(data []byte) (int, error) {
 		return len(data), nil
 	}
 	return h.ResponseWriter.Write(data)
-}
-
-// admit makes the checks before a write that golang.org/x/net/webdav leaves out. It returns the status of a refusal, or 0.
-func (t *tree) admit(r *http.Request, name string) (int, error) {
-	is, err := t.Stat(r.Context(), name)
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return 0, err
-	}
-	there, file := err == nil, is.(info)
-	names := func(header string) bool {
-		list := strings.Join(r.Header.Values(header), ",")
-		return there && (list == "*" || strings.Contains(list, `"`+file.File.Name.String()+`"`))
-	}
-	switch {
-	case r.Header.Get("Content-Range") != "": // the part would replace the whole file
-		return http.StatusBadRequest, nil
-	case r.Header.Get("If-Match") != "" && !names("If-Match"), names("If-None-Match"):
-		return http.StatusPreconditionFailed, nil
-	case r.Header.Get("If-Match")+r.Header.Get("If-None-Match") != "":
-		t.seen = file.File
-	}
-	if r.Method != "MOVE" && r.Method != "COPY" {
-		return 0, nil
-	}
-	if !there {
-		return http.StatusNotFound, nil
-	}
-	t.source = &file
-	return 0, t.may("put")
 }
 
 // store stores an uploaded file, and answers with the argument value that passes the file to a call.

@@ -50,9 +50,11 @@ func (d deals) must(err error) {
 	}
 }
 
-func serve(t *testing.T) deals {
+func serve(t *testing.T) deals { return serveWith(t, repo.Options{}) }
+
+func serveWith(t *testing.T, o repo.Options) deals {
 	tool := keyOf("tool")
-	r, err := repo.Init(t.TempDir(), alice, repo.Options{})
+	r, err := repo.Init(t.TempDir(), alice, o)
 	d := deals{T: t, Repository: r}
 	d.must(err)
 	t.Cleanup(func() { _ = r.Close() })
