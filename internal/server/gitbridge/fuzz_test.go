@@ -29,7 +29,7 @@ func FuzzRequest(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if q.depth < 0 || len(q.prefixes) > maxPrefixes+1 || q.filter != "" && q.filter != "blob:none" && q.filter != "tree:0" {
+		if q.depth < 0 || len(q.prefixes) > maxPrefixes+1 || len(q.exclude) > maxPrefixes || !q.filter.active && q.filter != (filter{}) {
 			t.Errorf("%q is the request %+v", data, q)
 		}
 		if n := len(q.want) + len(q.have) + len(q.shallow); n*2*len(ID{}) > len(data) {

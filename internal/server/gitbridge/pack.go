@@ -23,7 +23,7 @@ type plan struct {
 	ready   bool // negotiation has found enough common commits
 	commits []step
 	loose   []ID // objects that the client requests directly
-	filter  string
+	filter  filter
 
 	shallow, deeper []ID // commits that lose or get back their parents in the clone
 }
@@ -86,8 +86,12 @@ func (g *Projection) plan(ctx context.Context, q request, refs []ref) (p plan, e
 	if p.ready, err = g.negotiationDone(list, want, have); err != nil {
 		return p, err
 	}
-	if q.depth > 0 || len(cut) > 0 {
-		return p, g.someOf(ctx, &p, want, have, cut, q.depth)
+	if q.deepens() || len(cut) > 0 {
+		ends, err := g.boundaryOf(ctx, q.deepening, refs, want, cut)
+		if err == nil {
+			err = g.someOf(ctx, &p, want, have, cut, ends)
+		}
+		return p, err
 	}
 	for _, b := range slices.Backward(list) {
 		p.commits = append(p.commits, step{block: b})
@@ -217,76 +221,6 @@ func (g *Projection) negotiationDone(lacking []objectstore.Hash, want, have set)
 	return true, nil
 }
 
-// someOf plans a fetch for a client that has or wants a shallow history.
-func (g *Projection) someOf(ctx context.Context, p *plan, want, have, cut set, depth int) error {
-	// walk calls fn for blocks and their ancestors, the nearest first, with the distance from 1 on, until fn returns false.
-	walk := func(from []objectstore.Hash, fn func(b objectstore.Hash, far int) bool) error {
-		seen := map[objectstore.Hash]bool{}
-		for far := 1; len(from) > 0; far++ {
-			var next []objectstore.Hash
-			for _, id := range from {
-				if seen[id] {
-					continue
-				}
-				seen[id] = true
-				if !fn(id, far) {
-					continue
-				}
-				b, err := g.ledger.History().Read(id)
-				if err != nil {
-					return err
-				}
-				next = append(next, b.Parents...)
-			}
-			if err := ctx.Err(); err != nil {
-				return err
-			}
-			from = next
-		}
-		return nil
-	}
-	known := map[objectstore.Hash]bool{}
-	if err := walk(have.list(), func(b objectstore.Hash, _ int) bool {
-		known[b] = true
-		return !cut[b]
-	}); err != nil {
-		return err
-	}
-	var list []objectstore.Hash
-	ends := map[objectstore.Hash]bool{}
-	if err := walk(want.list(), func(b objectstore.Hash, far int) bool {
-		if depth == 0 && known[b] {
-			return false
-		}
-		list = append(list, b)
-		ends[b] = far == depth
-		return far != depth
-	}); err != nil {
-		return err
-	}
-	for _, id := range slices.Backward(list) {
-		b, err := g.ledger.History().Read(id)
-		if err != nil {
-			return err
-		}
-		commit, _, err := g.objects.commit(id)
-		if err != nil {
-			return err
-		}
-		wasCut := cut[id]
-		if ends[id] && len(b.Parents) > 0 && !wasCut {
-			p.shallow = append(p.shallow, commit)
-		} else if !ends[id] && wasCut {
-			p.deeper = append(p.deeper, commit)
-		}
-		if !known[id] {
-			p.commits = append(p.commits, step{id, len(b.Parents) > 0 && !known[b.Parents[0]]})
-			known[id] = true
-		}
-	}
-	return nil
-}
-
 // reach fails unless commits reach all these files and folders.
 func (g *Projection) reach(ctx context.Context, heads []objectstore.Hash, ids []ID) error {
 	if len(ids) == 0 {
@@ -326,11 +260,12 @@ func (g *Projection) objectsOf(ctx context.Context, p plan) ([]sent, error) {
 			return nil
 		}
 		listed[id] = true
-		if p.filter != "" {
-			e, err := g.objects.entry(id)
-			if err != nil || e.kind == kindBlob || p.filter == "tree:0" && e.kind == kindTree {
+		if p.filter.active {
+			k, omitted, err := p.filter.omits(g.objects, id)
+			if err != nil || omitted {
 				return err
 			}
+			whole = whole || k == kindBlob // the base of its delta may be omitted
 		}
 		list = append(list, sent{id, whole})
 		return nil

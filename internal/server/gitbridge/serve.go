@@ -240,7 +240,7 @@ func advertiseRefs(w io.Writer, refs []ref) error {
 	if err := errors.Join(e.EncodeString("# service=git-upload-pack\n"), e.Flush()); err != nil {
 		return err
 	}
-	can := " multi_ack_detailed side-band-64k thin-pack ofs-delta shallow no-progress include-tag allow-reachable-sha1-in-want filter object-format=sha1 " + agent
+	can := " multi_ack_detailed side-band-64k thin-pack ofs-delta shallow deepen-since deepen-not deepen-relative no-progress include-tag allow-reachable-sha1-in-want filter object-format=sha1 " + agent
 	if len(refs) > 0 && refs[0].to != "" {
 		can += " symref=HEAD:" + refs[0].to
 	}
@@ -271,8 +271,8 @@ type request struct {
 	command    string
 	want, have []ID
 	shallow    []ID // commits whose parents the client lacks
-	depth      int  // depth of a shallow fetch; 0: full history
-	filter     string
+	deepening
+	filter     filter
 	done       bool
 	thin       bool // the client accepts a thin pack
 	quiet      bool // the client shows no progress
@@ -299,6 +299,7 @@ func readRequest(body io.Reader, second bool) (q request, err error) {
 			rest, can, _ = strings.Cut(rest, " ")
 			q.multiAck = q.multiAck || strings.Contains(can, "multi_ack_detailed")
 			q.quiet = q.quiet || strings.Contains(can, "no-progress")
+			q.relative = q.relative || strings.Contains(can, "deepen-relative")
 			q.thin = q.thin || strings.Contains(can, "thin-pack")
 			if id, err = parseID(rest); err != nil {
 				return q, err
@@ -315,11 +316,21 @@ func readRequest(body io.Reader, second bool) (q request, err error) {
 			if q.depth, err = strconv.Atoi(rest); err != nil || q.depth < 1 {
 				return q, fmt.Errorf("a history cannot have the depth %q", rest)
 			}
-		case "deepen-since", "deepen-not", "deepen-relative":
-			return q, errors.New("this server can shorten a history only by --depth")
+		case "deepen-relative":
+			q.relative = true
+		case "deepen-since":
+			seconds, err := strconv.ParseInt(rest, 10, 64)
+			if err != nil {
+				return q, fmt.Errorf("a history cannot begin at %q", rest)
+			}
+			q.since = time.Unix(seconds, 0)
+		case "deepen-not":
+			if q.exclude = append(q.exclude, rest); len(q.exclude) > maxPrefixes {
+				return q, fmt.Errorf("it excludes more than %d refs", maxPrefixes)
+			}
 		case "filter":
-			if q.filter = rest; rest != "blob:none" && rest != "tree:0" {
-				return q, errors.New("this server supports only the filters blob:none and tree:0")
+			if q.filter, err = parseFilter(rest); err != nil {
+				return q, err
 			}
 		case "thin-pack":
 			q.thin = true
@@ -438,7 +449,7 @@ func (g *Projection) fetch(ctx context.Context, w io.Writer, q request, refs []r
 				return err
 			}
 		}
-		if q.depth > 0 {
+		if q.deepens() {
 			if err := errors.Join(e.EncodeString("shallow-info\n"), p.boundary(e)); err != nil {
 				return err
 			}
@@ -450,7 +461,7 @@ func (g *Projection) fetch(ctx context.Context, w io.Writer, q request, refs []r
 			return err
 		}
 	} else {
-		if q.depth > 0 {
+		if q.deepens() {
 			if err := errors.Join(p.boundary(e), e.Flush()); err != nil || !q.done && len(q.have) == 0 { // the client asks for this first
 				return err
 			}
