@@ -29,12 +29,34 @@ func (f *Local) Agent() []Key {
 	return list
 }
 
-// fromAgent returns the key for a name that begins with agent:. For other names ok is false.
+// fromAgent returns the key for a name that begins with agent:, or for a .pub file whose private key is in the agent. For other
+// names ok is false.
 func (f *Local) fromAgent(name string) (key crypto.Signer, ok bool, err error) {
 	which, ok := strings.CutPrefix(name, AgentPrefix)
 	if !ok {
-		return nil, false, nil
+		key = f.agentKeyOf(name)
+		return key, key != nil, nil
 	}
 	key, err = keys.Agent(f.agentSocket(), which)
 	return key, true, err
+}
+
+// agentKeyOf returns the agent's key for a .pub file, or nil.
+func (f *Local) agentKeyOf(name string) crypto.Signer {
+	if !strings.HasSuffix(name, ".pub") || f.agentSocket() == "" {
+		return nil
+	}
+	path, err := f.File(name)
+	if err != nil {
+		return nil
+	}
+	public, err := ReadPublic(strings.TrimSuffix(path, ".pub"))
+	if err != nil {
+		return nil
+	}
+	key, err := keys.Agent(f.agentSocket(), public.Line)
+	if err != nil {
+		return nil
+	}
+	return key
 }

@@ -184,7 +184,7 @@ func (f *Local) Own(name string) Key {
 
 // Known returns the public part of a key, or nothing if the key must be unlocked first.
 func (f *Local) Known(name string) Key {
-	if strings.HasPrefix(name, AgentPrefix) {
+	if strings.HasPrefix(name, AgentPrefix) || f.agentKeyOf(name) != nil {
 		k, _ := f.Find(name)
 		return k
 	}
