@@ -16,6 +16,7 @@ func SystemdUnit(dir, keys string, command []string) string {
 		command[i] = strings.NewReplacer("%", "%%", "$", "$$").Replace(string(quoted))
 	}
 	return fmt.Sprintf(`# Save as ~/.config/systemd/user/aergo-%s.service, then: systemctl --user enable --now aergo-%[1]s
+# To start it at boot and keep it running after you log out: loginctl enable-linger
 [Unit]
 Description=aergo serve %[2]s
 
