@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer container needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: build quick test race served processes limits judges applications regression evm languages starlark modules engines released freeze other-sqlite kills fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
+.PHONY: build quick test race served processes limits judges applications regression evm languages starlark modules engines released freeze other-sqlite kills vulnerabilities vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -104,6 +104,10 @@ other-sqlite: ## builds the command with another SQLite, which must make the sam
 	go build -mod=mod -modfile bin/other-sqlite.mod -o bin/aergo-other-sqlite ./cmd/aergo
 	AERGO_OTHER_SQLITE=$(CURDIR)/bin/aergo-other-sqlite go test -count=1 -run TestAnotherSQLite -v $(FROZEN)
 	go test -mod=mod -modfile bin/other-sqlite.mod -count=1 -v ./internal/testing/corpus
+
+VULNDB ?= https://vuln.go.dev
+vulnerabilities: ## known vulnerabilities in the Go code that the programs call; VULNDB=file:///DIR reads a copy of the database
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -db $(VULNDB) ./cmd/...
 
 KILLS ?= 1000
 kills: ## the machine that writes to an S3 engine is killed and replaced, KILLS times
