@@ -280,25 +280,3 @@ func Unindexed(e *sqlcontract.Engine, ours, theirs objectstore.Hash, outcomes []
 	}
 	return "", nil
 }
-
-// rebuildableIndex returns the full-text index to which a reverted row belongs, if that can be rebuilt.
-func rebuildableIndex(c *sqlcontract.Contract, r Reverted) *plaindb.Virtual {
-	if c.Plain() == nil {
-		return nil
-	}
-	return slicesx.Find(c.Plain().Virtual, func(v *plaindb.Virtual) bool {
-		return v.Root != nil && slices.Contains(v.Index, c.Plain().Table(r.Table.Name))
-	})
-}
-
-// markStale replaces the changes of an index by one whose revert deletes its root.
-func markStale(changes []sqlcontract.RowChange, v *plaindb.Virtual, root []byte) []sqlcontract.RowChange {
-	changes = slices.DeleteFunc(slices.Clone(changes), func(c sqlcontract.RowChange) bool {
-		return slices.ContainsFunc(v.Index, func(t *plaindb.Table) bool { return bytes.HasPrefix(c.Key, t.Prefix) })
-	})
-	if root != nil {
-		changes = append(changes, sqlcontract.RowChange{Key: v.Root, New: root})
-		slices.SortFunc(changes, func(a, b sqlcontract.RowChange) int { return bytes.Compare(a.Key, b.Key) })
-	}
-	return changes
-}

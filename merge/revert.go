@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 	"strings"
@@ -20,7 +21,7 @@ type Reverted struct {
 // after the change, theirs the value before it, ours the value now. A cell that has not
 // changed since gets its old value. In a column with the rule DELTA the difference is
 // subtracted, if the result fits the column. Any other cell is a conflict; a row that was
-// inserted or deleted is in conflict as a whole. A full-text index with a conflict becomes stale.
+// inserted or deleted is in conflict as a whole.
 //
 // changes are in order of key, without system contracts. get reads the present state; contract
 // and rule give the contracts and merge rules in force now.
@@ -37,39 +38,40 @@ func Revert(changes []sqlcontract.RowChange, get func(key []byte) ([]byte, bool,
 		if err != nil {
 			return nil, err
 		}
-		l := &layout{contract: name, Table: in.TableStoredAs(table)}
-		if l.Table == nil {
+		t := in.TableStoredAs(table)
+		if t == nil {
 			return nil, fault.New(fault.RevertSchemaChanged, "Correct the rows with a new call.", "contract %s no longer has table %s, so the changes of its rows cannot be reverted", name, table)
 		}
 		now, _, err := get(c.Key)
 		if err != nil {
 			return nil, err
 		}
-		r := Reverted{Row: Row{Key: c.Key, Contract: name, Table: l.Table}}
-		var errs [3]error
-		r.Theirs, errs[0] = l.row(c.Old)
-		r.Base, errs[1] = l.row(c.New)
-		r.Ours, errs[2] = l.row(now)
-		if err := cmp.Or(errs[:]...); err != nil {
-			return nil, err
-		}
-		delta := func(column int) (bool, error) {
-			by, err := rule(name, l.Name, l.Columns[l.Values[column]].Name)
+		r, err := RevertRow(name, t, c, now, func(column int) (bool, error) {
+			by, err := rule(name, t.Name, t.Columns[t.Values[column]].Name)
 			return by.By == "DELTA", err
-		}
-		if err := r.compute(l, delta); err != nil {
+		})
+		if err != nil {
 			return nil, err
-		}
-		if v := rebuildableIndex(in, r); v != nil && len(r.Conflicts) > 0 {
-			if root, _, err := get(v.Root); err != nil {
-				return nil, err
-			} else if rest := markStale(changes, v, root); len(rest) > 0 {
-				return Revert(rest, get, contract, rule)
-			}
 		}
 		list = append(list, r)
 	}
 	return list, nil
+}
+
+// RevertRow is Revert for one row, whose present value is now. delta tells whether a value cell has the rule DELTA.
+func RevertRow(contract string, t *sqlcontract.Table, c sqlcontract.RowChange, now []byte, delta func(cell int) (bool, error)) (Reverted, error) {
+	l, r := &layout{contract: contract, Table: t}, Reverted{Row: Row{Key: c.Key, Contract: contract, Table: t}}
+	var errs [3]error
+	r.Theirs, errs[0] = l.row(c.Old)
+	r.Base, errs[1] = l.row(c.New)
+	if r.Ours = r.Base; !bytes.Equal(now, c.New) {
+		r.Ours, errs[2] = l.row(now)
+	}
+	err := cmp.Or(errs[:]...)
+	if err == nil {
+		err = r.compute(l, delta)
+	}
+	return r, err
 }
 
 // compute sets the patch, or the conflicts.

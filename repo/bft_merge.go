@@ -19,7 +19,6 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/request"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // A merge into a branch with a validator set is a signed request that goes to all of them. The leader of a round
@@ -408,38 +407,6 @@ func (r *Repository) runRequestedPick(ctx context.Context, by signer, m request.
 	block, err := d.finish(ctx, &record)
 	res.Block = block.ID
 	return res, err
-}
-
-// revertBFT is Revert on a branch with a validator set. It submits the patch like a call. If
-// other calls change the rows first, the patch fails and revertBFT computes it again.
-func (r *Repository) revertBFT(ctx context.Context, by signer, rev string, o RevertOptions) (res RevertResult, err error) {
-	for range 3 {
-		var patch sqlcontract.VerifiedTransaction
-		if res, patch, err = r.tryRevert(by, rev, o.Transaction); err != nil || len(res.Conflicts) > 0 || o.DryRun {
-			return res, err
-		}
-		var done Result
-		done, err = r.callBFT(ctx, patch)
-		if res.Block = done.Block; done.Receipt.Status != sqlcontract.StatusFailed {
-			return res, err
-		}
-	}
-	return res, err
-}
-
-// tryRevert computes the patch of a revert on the head of a branch.
-func (r *Repository) tryRevert(by signer, rev, transaction string) (res RevertResult, patch sqlcontract.VerifiedTransaction, err error) {
-	ask, err := r.previewSigner(string(by.record.Name))
-	if err != nil {
-		return res, patch, err
-	}
-	d, err := r.begin(ask, r.ledger.Now(), commit.Ordinary)
-	if err != nil {
-		return res, patch, err
-	}
-	defer d.Abort()
-	d.identity, d.state = by.identity, by.state
-	return d.revert(rev, transaction)
 }
 
 // awaitMergeIfValidating returns the answer to a merge that waits here for the validators of its branch.

@@ -20,7 +20,7 @@
 //   - [Repository.Query] reads with SQL, at the head or at any earlier block.
 //   - [Repository.Watch] delivers each new block with its rows and events.
 //   - [Repository.Merge] merges a branch that [Repository.CreateBranch] has made.
-//   - [Repository.Revert] undoes a block with a new one.
+//   - [Repository.Revert] undoes a block with a new one, and [Repository.RestoreRows] brings back the rows of an earlier time.
 //   - [Clone] makes a replica. [Repository.Fetch] and [Repository.Push] keep it current.
 //   - [Repository.Verify] checks the whole ledger, and [Repository.ProveRow] proves one row to somebody who does not have it.
 //

@@ -69,6 +69,19 @@ func (c Call) announce(id objectstore.Hash) error {
 // wholeBranch is the lock that every call shares, and that a group of several blocks holds.
 func (s signer) wholeBranch() txlock.Key { return txlock.Key{Branch: s.record.ID} }
 
+// lockBranch keeps other calls out between several blocks. If there is an owner of locks, the lock is released with its others.
+func (s signer) lockBranch(ctx context.Context, owner *txlock.Owner) (release func(), err error) {
+	if release = func() {}; !owner.Of(&s.r.locks) {
+		owner = s.r.locks.NewOwner()
+		owner.Busy()
+		release = owner.Release
+	}
+	if err = owner.Lock(ctx, s.wholeBranch(), txlock.Write); err != nil {
+		release()
+	}
+	return release, err
+}
+
 // awaitTurn lets a call wait for the open transactions on its contract, unless it commits one.
 func (s signer) awaitTurn(ctx context.Context, c Call) (release func(), err error) {
 	keys := []txlock.Key{s.wholeBranch()}
@@ -97,15 +110,11 @@ func (s signer) callGroup(ctx context.Context, c Call) (res Result, err error) {
 	if bft, err := s.r.validates(s.record.ID); bft || err != nil {
 		return res, cmp.Or[error](err, errGroup)
 	}
-	owner := c.owner
-	if !owner.Of(&s.r.locks) {
-		owner = s.r.locks.NewOwner()
-		owner.Busy()
-		defer owner.Release()
-	}
-	if err := owner.Lock(ctx, s.wholeBranch(), txlock.Write); err != nil {
+	release, err := s.lockBranch(ctx, c.owner)
+	if err != nil {
 		return res, err
 	}
+	defer release()
 	d, err := s.r.begin(s, s.r.ledger.Now(), commit.Ordinary)
 	if err != nil {
 		return res, err

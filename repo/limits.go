@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"math"
 	"time"
 
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
@@ -24,3 +25,13 @@ const servedTimeout = 10 * time.Second
 
 // maxDailyChanges is how many directory changes a server runs per day for an account that is not an admin of all branches.
 const maxDailyChanges = 100
+
+// briefRows is the number of changed rows that a brief result lists. A listed row takes about 500 bytes.
+const briefRows = 10_000
+
+func listedRows(brief bool) int {
+	if brief {
+		return briefRows
+	}
+	return math.MaxInt
+}

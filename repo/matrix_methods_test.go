@@ -142,6 +142,10 @@ var methods = []method{
 		_, err := s.Revert(ctx, k, "main", repo.RevertOptions{})
 		return err
 	}},
+	{"RestoreRows", "AG0502", func(s *story, k crypto.Signer) error {
+		_, err := s.RestoreRows(ctx, k, "main~1", repo.RestoreOptions{})
+		return err
+	}},
 	{"Undo", "AG0725", func(s *story, k crypto.Signer) error { _, err := s.Undo(ctx, k, "main", 1, ""); return err }},
 	{"Deploy", "AG0502", func(s *story, k crypto.Signer) error { _, err := s.Deploy(ctx, k, "main", "shop", shop); return err }},
 	{"Rebase", "AG05", func(s *story, k crypto.Signer) error { _, err := s.Rebase(ctx, k, "main", "late", false); return err }},
@@ -189,7 +193,7 @@ var harmless = map[string]string{
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
 	"it changes what only this repository has: names, an open merge, what is kept of files": `AbortMerge Collect DeleteBranch Drop
-		RenameBranch Switch Unsettle`,
+		RenameBranch Switch SwitchAt Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile TakeDirectory`,
 	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable Reconfigured Take Unpublished WriteBundle`,
 	"it executes blocks that are here, to note that they are right":                                                   `ExecuteBranch`,

@@ -231,45 +231,41 @@ func violationKind(code string) string {
 
 // addConflictAuthors adds to each conflict the calls that wrote the row on each side.
 func (d *draft) addConflictAuthors(res *MergeResult) error {
-	keys := map[string][]int{}
-	for i, c := range res.Conflicts {
-		keys[string(c.key)] = append(keys[string(c.key)], i)
+	ours, err1 := d.r.ledger.History().Only(d.Parent().ID, res.Source)
+	theirs, err2 := d.r.ledger.History().Only(res.Source, d.Parent().ID)
+	return errors.Join(err1, err2,
+		d.r.eachWriter(res.Conflicts, ours, func(c *Conflict, _ branch.Place, by ledger.CallSummary) { c.OursBy = append(c.OursBy, by) }),
+		d.r.eachWriter(res.Conflicts, theirs, func(c *Conflict, _ branch.Place, by ledger.CallSummary) { c.TheirsBy = append(c.TheirsBy, by) }))
+}
+
+// eachWriter calls fn for each transaction of the blocks that wrote the row of a conflict.
+func (r *Repository) eachWriter(conflicts []Conflict, blocks []objectstore.Hash, fn func(*Conflict, branch.Place, ledger.CallSummary)) error {
+	byKey := map[string][]*Conflict{}
+	for i, c := range conflicts {
+		byKey[string(c.key)] = append(byKey[string(c.key)], &conflicts[i])
 	}
-	side := func(head, other objectstore.Hash, add func(c *Conflict, by ledger.CallSummary)) error {
-		blocks, err := d.r.ledger.History().Only(head, other)
+	for _, id := range blocks {
+		b, err := r.ledger.History().Read(id)
 		if err != nil {
 			return err
 		}
-		for _, id := range blocks {
-			b, err := d.r.ledger.History().Read(id)
-			if err != nil {
-				return err
-			}
-			changes, err := d.r.ledger.Changes(b)
-			if err != nil {
-				return err
-			}
-			var calls []ledger.CallSummary
-			for _, position := range slices.Sorted(maps.Keys(changes)) {
-				for _, row := range changes[position] {
-					for _, i := range keys[string(row.Key)] {
-						if calls == nil {
-							e, err := d.r.ledger.Entry(b, ledger.Names{}, -1)
-							if err != nil {
-								return err
-							}
-							calls = e.Calls
+		changes, err := r.ledger.Changes(b)
+		if err != nil {
+			return err
+		}
+		var e ledger.Entry
+		for _, position := range slices.Sorted(maps.Keys(changes)) {
+			for _, row := range changes[position] {
+				for _, c := range byKey[string(row.Key)] {
+					if e.Calls == nil {
+						if e, err = r.ledger.Entry(b, ledger.Names{}, -1); err != nil {
+							return err
 						}
-						add(&res.Conflicts[i], calls[position])
 					}
+					fn(c, branch.Place{Block: id, Position: position}, e.Calls[position])
 				}
 			}
 		}
-		return nil
 	}
-	err := side(d.Parent().ID, res.Source, func(c *Conflict, by ledger.CallSummary) { c.OursBy = append(c.OursBy, by) })
-	if err != nil {
-		return err
-	}
-	return side(res.Source, d.Parent().ID, func(c *Conflict, by ledger.CallSummary) { c.TheirsBy = append(c.TheirsBy, by) })
+	return nil
 }

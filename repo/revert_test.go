@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
@@ -306,8 +305,7 @@ func TestWhoMayRevert(t *testing.T) {
 	s.verify()
 }
 
-// TestLargeReverts reverts calls with many rows. A revert that no transaction can hold is refused
-// with advice that can be followed.
+// TestLargeReverts reverts calls with many rows. A revert that no transaction can hold takes several blocks.
 func TestLargeReverts(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -336,9 +334,9 @@ CREATE ACTION clear() PUBLIC AS BEGIN DELETE FROM row; END;`)
 		}
 	}
 	fill(300, strings.Repeat("x", sqlcontract.MaxPatch/300))
-	_, err := s.Revert(ctx, s.key, "", repo.RevertOptions{})
-	if f := fault.Of(err); f == nil || f.ID != "AG0723" || !strings.Contains(f.Next, "aergo undo") {
-		t.Errorf("a revert that is too large: %v", err)
+	res := s.revert("", repo.RevertOptions{})
+	if got := s.query("", "SELECT count(*) FROM big.row"); got != "0\n" || len(res.Changes) != 300 {
+		t.Errorf("%s rows after a revert in parts, which lists %d", got, len(res.Changes))
 	}
 	s.verify()
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -88,10 +89,7 @@ func (d *draft) checkHasEffect(b branch.Block, of []objectstore.Hash) error {
 	if err != nil {
 		return err
 	}
-	there, err := d.r.ledger.Changes(b)
-	if err != nil {
-		return err
-	}
+	changesThere := sync.OnceValues(func() (map[int][]sqlcontract.RowChange, error) { return d.r.ledger.Changes(b) })
 	var here map[int][]sqlcontract.RowChange
 	var read branch.Block // the block whose changes were read last
 	for _, id := range of {
@@ -118,9 +116,10 @@ func (d *draft) checkHasEffect(b branch.Block, of []objectstore.Hash) error {
 					return err
 				}
 			}
+			there, err := changesThere()
 			was, err1 := merge.Convert(d.r.ledger.Engine(), sqlcontract.WithoutDerived(there[i]), b.State, d.Parent().State)
 			is, err2 := merge.Convert(d.r.ledger.Engine(), sqlcontract.WithoutDerived(here[position]), read.State, d.Parent().State)
-			if err := cmp.Or(err1, err2); err != nil {
+			if err := cmp.Or(err, err1, err2); err != nil {
 				return err
 			}
 			if !slices.EqualFunc(was, is, d.sameDifference) {
@@ -165,22 +164,4 @@ func (d *draft) sameDifference(a, b sqlcontract.RowChange) bool {
 		}
 	}
 	return bytes.Equal(a.Key, b.Key)
-}
-
-// setsDeltaColumn reports whether a revert sets a cell of a column with MERGE RULE DELTA.
-func setsDeltaColumn(rows []merge.Reverted, rule func(contract, table, column string) (merge.Rule, error)) (bool, error) {
-	asked := map[[3]string]bool{}
-	for _, r := range rows {
-		for _, cell := range r.Patch.Cells {
-			at := [3]string{r.Contract, r.Table.Name, cell.Column}
-			if asked[at] {
-				continue
-			}
-			asked[at] = true
-			if by, err := rule(at[0], at[1], at[2]); err != nil || by.By == "DELTA" {
-				return err == nil, err
-			}
-		}
-	}
-	return false, nil
 }

@@ -26,7 +26,9 @@ import (
 func (a *app) cloneCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "clone", Usage: "clone a ledger from a server, a folder or a file", ArgsUsage: "SOURCE [DIR]", Category: "start",
-		Flags: append(flags.Fetch(), &ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}), Action: a.clone,
+		Flags: append(flags.Fetch(), &ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"},
+			&ucli.StringFlag{Name: "at", Usage: "begin on a new branch with the rows of revision `REV`"}),
+		Action: a.clone,
 	}
 }
 
@@ -35,11 +37,17 @@ func (a *app) clone(c *ucli.Context) error {
 		if err := flags.RefuseFetch(c, "a clone of a store is always complete"); err != nil {
 			return err
 		}
+		if c.IsSet("at") {
+			return fault.New(fault.InvalidArgument, "Clone the store, and then its folder: aergo clone DIR OTHER --at REV", "a clone of a store follows it, so it cannot stay at a revision")
+		}
 		return a.cloneStore(c)
 	}
 	o, err := flags.FetchOptions(c, quickExecute)
 	if err != nil {
 		return err
+	}
+	if c.IsSet("at") && (c.String("at") == "" || o.Depth != 0 || o.Headers) {
+		return fault.New(fault.InvalidArgument, "aergo clone SOURCE DIR --at REV", "--at needs a revision, and a clone that is not shallow")
 	}
 	key, err := a.reader()
 	if err != nil {
@@ -102,6 +110,14 @@ func (a *app) clone(c *ucli.Context) error {
 	a.sayFetched(did)
 	if a.failRefused(did) {
 		a.Note("The clone in %s is incomplete. To try the missing branches again: aergo -C %s fetch", given, human.ShellWord(given))
+	}
+	if c.IsSet("at") {
+		b, err := r.SwitchAt(c.String("at"), key)
+		if err != nil {
+			a.Note("The clone in %s has the newest rows, not those of the revision.", given)
+			return err
+		}
+		a.Say("The current branch is %s, which begins at block %s.", b.Name, b.Head.Short())
 	}
 	if a.JSON || did.Err() != nil {
 		return a.document(jsonview.FetchedOf(r.Ledger().ID(), did))

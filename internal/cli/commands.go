@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/copycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/proofcmd"
+	"github.com/aergo-git/aergo-git/internal/cli/restorecmd"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -21,6 +22,10 @@ func (a *app) commands() []*ucli.Command {
 	hosts, past := a.hosts(), historycmd.Env{
 		Printer: &a.Printer, Ctx: a.ctx, Status: &a.status, Open: a.open, Close: a.close, InRepo: a.inRepo, Merges: a.merges, Uncommitted: copies.Uncommitted,
 		Emit: a.emit, Document: a.document, EmitLine: a.emitLine, ReadContract: a.readContract, BranchError: a.branchError, NoteBlock: a.noteBlock, KeyBegin: a.keyBegin,
+	}
+	back := restorecmd.Env{
+		Printer: &a.Printer, Ctx: a.ctx, Status: &a.status, OpenSigning: a.openSigning, Pushes: a.pushes, NextPush: a.nextPush,
+		Merges: a.merges, Emit: a.emit, Confirm: a.confirm, BranchError: a.branchError,
 	}
 	proofs := proofcmd.Env{
 		Printer: &a.Printer, Ctx: a.ctx, Disk: a.disk, Open: a.open, Opened: func() *repo.Repository { return a.repo }, InRepo: a.inRepo, Key: a.key,
@@ -33,7 +38,7 @@ func (a *app) commands() []*ucli.Command {
 		a.putCommand(), a.lsCommand(), a.getCommand(), a.catCommand(), a.rmCommand(),
 		copies.CommitCommand(), copies.CheckoutCommand(), a.logCommand(), a.showCommand(), past.DiffCommand(), past.BlameCommand(), past.GrepCommand(), past.BisectCommand(), past.WhatIfCommand(), past.EventsCommand(), a.onCommand(), a.dbCommand(), a.contractCommand(), a.testCommand(),
 		a.branchCommand(), copies.Following(a.switchCommand()), a.tagCommand(), a.approveCommand(), copies.Guarded(a.mergeCommand()), a.conflictsCommand(), copies.Guarded(a.resolveCommand()),
-		copies.Guarded(a.cherryPickCommand()), copies.Guarded(a.revertCommand()), copies.Guarded(a.rebaseCommand()), copies.Guarded(a.undoCommand()), past.ReflogCommand(), a.gcCommand(),
+		copies.Guarded(a.cherryPickCommand()), copies.Guarded(back.RevertCommand()), copies.Guarded(back.RestoreCommand()), copies.Guarded(a.rebaseCommand()), copies.Guarded(a.undoCommand()), past.ReflogCommand(), a.gcCommand(),
 		hosts.InviteCommand(), hosts.TeamCommand(), hosts.OrgCommand(), hosts.DeviceCommand(),
 		a.withContractRoles(a.orLocal(hosts.AccessCommand(), a.localAccess)), a.orLocal(hosts.RemoveCommand(), a.localRemove),
 		a.identityCommand(), a.grantCommand(), a.revokeCommand(), a.visibilityCommand(), a.eraseCommand(), a.peersCommand(), a.banCommand(), a.serveCommand(), a.nodeCommand(), a.storeCommand(), a.tokenCommand(), a.directoryCommand(), a.verifyCommand(), proofs.ProofCommand(), proofs.LicenceCommand(), a.bundleCommand(), a.gitCommand(), a.linkCommand(),

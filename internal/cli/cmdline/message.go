@@ -10,7 +10,7 @@ import (
 )
 
 // explained are the commands that sign a transaction, a merge or a change of rights, and so take a message.
-var explained = strings.Fields(`track commit call sql deploy import send put rm merge resolve pull revert cherry-pick rebase grant revoke visibility erase request_reject request_withdraw`)
+var explained = strings.Fields(`track commit call sql deploy import send put rm merge resolve pull revert restore cherry-pick rebase grant revoke visibility erase request_reject request_withdraw`)
 
 // AddMessageFlag gives --message to a command that takes it. The flag stores its value in message.
 func AddMessageFlag(name string, c *ucli.Command, message *string) {

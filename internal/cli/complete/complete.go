@@ -189,7 +189,7 @@ func (cp *Completer) arguments(t Line, verb string, verbs []*ucli.Command) (list
 		if n == 0 {
 			return branchWords(cp.ledgerWords(t)), ""
 		}
-	case "log", "show", "diff", "branch", "tag", "cherry-pick", "revert", "undo":
+	case "log", "show", "diff", "branch", "tag", "cherry-pick", "revert", "restore", "undo":
 		w := cp.ledgerWords(t)
 		list = append(branchWords(w), plainWords(w.Tags)...)
 		if verb == "diff" { // main..eu, main...eu

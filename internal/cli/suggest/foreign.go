@@ -19,7 +19,7 @@ var habits = []habit{
 	{"select with values find", "to read tables write query before the SQL", `aergo query "SELECT …"`},
 	{"checkout co", "switch changes the branch", "aergo switch BRANCH · aergo switch -c NEW"},
 	{"reset", "undo removes blocks that nobody else has, and revert undoes the changes of any block", "aergo undo · aergo revert BLOCK"},
-	{"restore rollback", "revert undoes the changes of a block with a new block", "aergo revert BLOCK"},
+	{"rollback", "revert undoes the changes of a block, and restore brings back the rows of an earlier time", "aergo revert BLOCK · aergo restore REV"},
 	{"stash", "use a scratch branch for work that you will not publish", "aergo branch NEW --scratch"},
 	{"history shortlog whatchanged notes", "the log keeps all blocks, and blame shows who changed a row", "aergo log · aergo blame CONTRACT.TABLE"},
 	{"rev-parse cat-file rev-list merge-base", "show prints a block with its id and calls", "aergo show BLOCK"},

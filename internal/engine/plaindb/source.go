@@ -196,6 +196,17 @@ func MergeSources(base, ours, theirs string) (merged string, conflicts []string,
 	return o.text(), conflicts, nil
 }
 
+// SourceWith returns the source with some tables of an earlier schema added, and with their indexes and triggers.
+func (s *Schema) SourceWith(earlier *Schema, wanted func(table string) bool) string {
+	d := definition{s.settings, maps.Clone(s.byRowid), slices.Clone(s.Objects)}
+	for _, o := range earlier.Objects {
+		if name := aergosql.Fold(o.Table); wanted(o.Table) {
+			d.Objects, d.byRowid[name] = append(d.Objects, o), earlier.byRowid[name]
+		}
+	}
+	return d.text()
+}
+
 // SchemaChange is an object or setting that differs between two schemas. Old and New are its SQL, or "" if it is missing.
 type SchemaChange struct {
 	Name string `json:"name"` // such as "table post"

@@ -29,27 +29,26 @@ const maxNamedTables = 6
 
 // ChangeSummary summarises changed rows: "+1 row in item, 2 rows changed in account".
 func ChangeSummary(rows []ledger.RowDiff) string {
-	type count struct{ added, changed, removed int }
-	counts := map[string]*count{}
-	var order []string
-	rows, _ = WithoutInternal(rows)
+	var counts ledger.ChangeCounts
 	for _, r := range rows {
-		if sqlcontract.IsFeeTable(r.Table) {
+		counts.Add(r)
+	}
+	return CountSummary(counts)
+}
+
+// CountSummary is ChangeSummary for counted rows. Like WithoutInternal, it leaves out full-text indexes and statistics.
+func CountSummary(tables ledger.ChangeCounts) string {
+	type count struct{ added, changed, removed int }
+	counts := map[string]count{}
+	var order []string
+	visible := slices.ContainsFunc(tables, func(t ledger.TableCount) bool { return !t.Internal })
+	for _, t := range tables {
+		if sqlcontract.IsFeeTable(t.Table) || t.Internal && visible {
 			continue
 		}
-		c := counts[r.Table]
-		if c == nil {
-			c = &count{}
-			counts[r.Table] = c
-			order = append(order, r.Table)
-		}
-		switch {
-		case r.Old == nil:
-			c.added++
-		case r.New == nil:
-			c.removed++
-		default:
-			c.changed++
+		c, known := counts[t.Table]
+		if counts[t.Table] = (count{c.added + t.Added, c.changed + t.Changed, c.removed + t.Removed}); !known {
+			order = append(order, t.Table)
 		}
 	}
 	if len(order) > maxNamedTables {

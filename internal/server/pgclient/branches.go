@@ -56,7 +56,7 @@ func (c *Client) CallBranch(verb string, argument *Result) (_ *Result, err error
 	case "reset":
 		return Tag("CALL"), preview.Reset(c.Context(), r, key, c.Branch, id.String())
 	case "revert":
-		res, err := r.Revert(c.Context(), key, id.String(), repo.RevertOptions{Into: c.Branch})
+		res, err := r.Revert(c.Context(), key, id.String(), repo.RevertOptions{Into: c.Branch, Brief: true})
 		if err == nil && len(res.Conflicts) > 0 {
 			err = NewError("40001", "nothing was reverted, because later blocks have changed the same rows", "To see their changes: aergo diff "+id.Short()+" "+c.Branch)
 		}

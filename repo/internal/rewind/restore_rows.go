@@ -1,0 +1,127 @@
+package rewind
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// earlierRows compares the earlier rows of a table with the present ones.
+type earlierRows struct {
+	*restorer
+	was, is           *sqlcontract.Table
+	oldPrefix, prefix []byte
+
+	cells     []int    // for each present value cell, the earlier one or -1
+	lost      []string // the earlier columns without a place
+	sameBytes bool     // equal keys and values are equal rows
+
+	rowidShift int64 // see keepRowidsApart
+	erased     int   // the rows that each has left out
+}
+
+func (r *restorer) newEarlierRows(v versions, was *sqlcontract.Table) (*earlierRows, error) {
+	e := &earlierRows{restorer: r, was: was, is: v.successor(was)}
+	var err1, err2 error
+	e.oldPrefix, err1 = wire.AppendKey(nil, v.is.Name, was.StoredAs())
+	e.prefix, err2 = wire.AppendKey(nil, v.is.Name, e.is.StoredAs())
+	err := cmp.Or(err1, err2, e.matchColumns(v))
+	if plain := v.is.Plain(); err == nil && r.Deleted && plain != nil && plain.Table(e.is.Name).HasRowidValue() {
+		err = e.keepRowidsApart()
+	}
+	return e, err
+}
+
+// keepRowidsApart gives the rows that come back rowids above the present ones, because SQLite may have used theirs again. It is for a
+// table whose rowid is not its key, so nothing refers to it.
+func (e *earlierRows) keepRowidsApart() error {
+	return e.head.Scan(e.prefix, wire.KeyPrefixEnd(e.prefix), func(_, value []byte) error {
+		cells, err := e.is.DecodeRow(value)
+		if err == nil {
+			e.rowidShift = max(e.rowidShift, rowidOf(cells))
+		}
+		return err
+	})
+}
+
+func rowidOf(cells []any) int64 {
+	rowid, _ := cells[0].(int64)
+	return rowid
+}
+
+// each gives the changes from the earlier rows to the present ones.
+func (e *earlierRows) each(fn func(sqlcontract.RowChange, []byte) error) error {
+	e.erased = 0
+	return e.pairs(func(key, old, now []byte) error {
+		if e.Deleted && now != nil {
+			return nil
+		}
+		if old != nil {
+			erased, err := e.directory.Erased(sqlcontract.ValueID(rekey(key, e.prefix, e.oldPrefix), old))
+			if erased || err != nil {
+				e.erased++
+				return err
+			} else if old, err = e.convert(old, now); err != nil || bytes.Equal(old, now) {
+				return err
+			}
+		}
+		return fn(sqlcontract.RowChange{Key: key, Old: old, New: now}, now)
+	})
+}
+
+// pairs gives the present key, and the earlier and the present value, of each row that may differ.
+func (e *earlierRows) pairs(fn func(key, old, now []byte) error) error {
+	end := wire.KeyPrefixEnd(e.prefix)
+	if e.sameBytes {
+		return prolly.Diff(e.then, e.head, e.prefix, end, fn)
+	}
+	none := prolly.Load(e.l.Nodes(), prolly.EmptyRoot()) // unlike a scan, a comparison also gives erased rows
+	err := prolly.Diff(e.then, none, e.oldPrefix, wire.KeyPrefixEnd(e.oldPrefix), func(key, old, _ []byte) error {
+		key = rekey(key, e.oldPrefix, e.prefix)
+		now, _, err := e.head.Get(key)
+		if err != nil {
+			return err
+		}
+		return fn(key, old, now)
+	})
+	if err != nil {
+		return err
+	}
+	return e.head.Scan(e.prefix, end, func(key, now []byte) error {
+		if _, existed, err := e.then.Hash(rekey(key, e.prefix, e.oldPrefix)); existed || err != nil {
+			return err
+		}
+		return fn(key, nil, now)
+	})
+}
+
+func rekey(key, from, to []byte) []byte { return slices.Concat(to, key[len(from):]) }
+
+// convert returns an earlier value in the present layout. A column that was added since keeps its present cell.
+func (e *earlierRows) convert(old, now []byte) ([]byte, error) {
+	if e.was == e.is && e.rowidShift == 0 {
+		return old, nil
+	}
+	row := slicesx.Map(e.is.Values, func(at int) any { return e.is.Columns[at].StoredDefault() })
+	cells, err := e.was.DecodeRow(old)
+	if err == nil && now != nil {
+		row, err = e.is.DecodeRow(now)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for i, cell := range e.cells {
+		if cell >= 0 {
+			row[i] = cells[cell]
+		}
+	}
+	if e.rowidShift != 0 {
+		row[0] = rowidOf(row) + e.rowidShift
+	}
+	return e.is.AppendRow(nil, row)
+}

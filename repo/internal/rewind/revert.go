@@ -1,0 +1,192 @@
+package rewind
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Range is what a revert undoes: the blocks after Since up to Last, or one transaction of Last.
+type Range struct {
+	Since, Last branch.Block
+	Position    int // of the transaction; -1 for all
+}
+
+// reverter makes the plan of a revert.
+type reverter struct {
+	*Plan
+	Range
+	onto    branch.Block
+	written []sqlcontract.RowChange // by the transaction at Position
+}
+
+// Revert plans the revert of a range on a head, see merge.Revert. The plan lists up to listed rows. The caller sets TakesBack.
+func Revert(ctx context.Context, l *ledger.Ledger, head branch.Block, of Range, listed int) (*Plan, error) {
+	r := reverter{Plan: newPlan(l, head, listed), Range: of, onto: head}
+	if of.Position >= 0 {
+		groups, err := l.Changes(of.Last)
+		if err != nil {
+			return nil, err
+		}
+		r.written = groups[of.Position]
+	}
+	tables, err := r.changedTables()
+	if err == nil {
+		tables, err = r.withStaleIndexes(ctx, tables)
+	}
+	for i := 0; i < len(tables) && err == nil; i++ {
+		err = r.add(ctx, tables[i])
+	}
+	if err == nil && r.IsEmpty() && len(r.Conflicts) == 0 {
+		err = fault.New(fault.NothingToPick, "aergo show "+of.Last.ID.Short(), "there is nothing to revert: the transactions of block %s changed no row", of.Last.ID.Short())
+	}
+	return r.Plan, err
+}
+
+// each gives the changes of the range whose keys have a prefix, in key order. Rows that the engine manages are left out.
+func (r *reverter) each(prefix []byte, fn func(sqlcontract.RowChange) error) error {
+	give := func(key, old, new []byte) error {
+		if c := (sqlcontract.RowChange{Key: key, Old: old, New: new}); bytes.HasPrefix(key, prefix) && !c.Derived() {
+			return fn(c)
+		}
+		return nil
+	}
+	if r.Position < 0 {
+		var end []byte
+		if prefix != nil {
+			end = wire.KeyPrefixEnd(prefix)
+		}
+		return prolly.Diff(prolly.Load(r.l.Nodes(), r.Since.State), prolly.Load(r.l.Nodes(), r.Last.State), prefix, end, give)
+	}
+	for _, c := range r.written {
+		if err := give(c.Key, c.Old, c.New); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// changedTables returns the tables that the range has changed. It fails if a patch cannot revert the changes.
+func (r *reverter) changedTables() (tables []*table, err error) {
+	directory, err := r.l.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	var prefix []byte // of the last table
+	err = r.each(nil, func(c sqlcontract.RowChange) error {
+		if erased, err := directory.Erased(sqlcontract.ValueID(c.Key, c.Old)); err != nil {
+			return err
+		} else if erased { // the value may still be here, while another branch has it
+			return fault.New(fault.Erased, "Correct the other rows with a new call.", "%s cannot be restored: %w", r.l.RowName(r.Last.ID, ledger.HeldRow{Key: c.Key}), prolly.ErrErased)
+		} else if prefix != nil && bytes.HasPrefix(c.Key, prefix) {
+			return nil
+		}
+		contract, name, key, err := sqlcontract.RowKey(c.Key)
+		if err != nil {
+			return err
+		} else if sqlcontract.IsSystem(contract) {
+			return fault.New(fault.NotRevertible, r.systemAdvice(contract, key)+" To revert other transactions: aergo revert "+r.Last.ID.Short()+" --tx ID.",
+				"block %s changed the system contract %s, and a revert cannot change it", r.Last.ID.Short(), contract)
+		} else if prefix, err = wire.AppendKey(nil, contract, name); err != nil {
+			return err
+		}
+		t, err := r.table(contract, name, prefix)
+		tables = append(tables, t)
+		return err
+	})
+	return tables, err
+}
+
+// table returns a table by its storage name.
+func (r *reverter) table(contract, name string, prefix []byte) (*table, error) {
+	engine := r.l.Engine()
+	migratedSince := engine.Migrated
+	if r.onto.Engine >= 2 { // the block may be on a merged branch, whose versions have other numbers
+		migratedSince = engine.MigratedApart
+	}
+	migrated, err1 := migratedSince(prolly.Load(r.l.Nodes(), r.Since.State).Get, r.head.Get, contract, name)
+	was, err2 := engine.ContractAt(r.Last.State, contract)
+	is, err3 := engine.ContractAt(r.onto.State, contract)
+	if err := cmp.Or(err1, err2, err3); err != nil {
+		return nil, err
+	} else if migrated || is.TableStoredAs(name) == nil {
+		return nil, fault.New(fault.RevertSchemaChanged, "Correct the rows with a new call. To revert other transactions of the block: aergo revert "+r.Last.ID.Short()+" --tx ID",
+			"a later version of %s changed or dropped table %s, so the old rows cannot be restored", contract, name)
+	}
+	return r.newTable(is, is.TableStoredAs(name), func(fn func(sqlcontract.RowChange, []byte) error) error {
+		return r.each(prefix, func(c sqlcontract.RowChange) error {
+			if was.Code != is.Code {
+				converted, err := merge.Convert(engine, []sqlcontract.RowChange{c}, r.Last.State, r.onto.State)
+				if err != nil {
+					return err
+				}
+				c = converted[0]
+			}
+			now, _, err := r.head.Get(c.Key)
+			if err != nil {
+				return err
+			}
+			return fn(c, now)
+		})
+	})
+}
+
+// withStaleIndexes replaces the tables of each full-text index that has a conflict by the deletion of its root.
+func (r *reverter) withStaleIndexes(ctx context.Context, tables []*table) (list []*table, err error) {
+	stale := map[*plaindb.Virtual]bool{}
+	for _, t := range tables {
+		v := indexOf(t.contract, t.Name)
+		if v == nil || v.Root == nil || stale[v] {
+			continue
+		}
+		err := t.each(ctx, func(r row) error {
+			if len(r.Conflicts) > 0 {
+				return fault.ErrEnough
+			}
+			return nil
+		})
+		if stale[v] = errors.Is(err, fault.ErrEnough); stale[v] {
+			t, err = r.staleIndex(t.contract, v)
+			list = append(list, t)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	for _, t := range tables {
+		if !stale[indexOf(t.contract, t.Name)] {
+			list = append(list, t)
+		}
+	}
+	return list, nil
+}
+
+// systemAdvice names the command that undoes a change of a system contract's row.
+func (r *reverter) systemAdvice(contract string, key []any) string {
+	switch contract {
+	case "aergo_contract":
+		name, _ := key[0].(string)
+		if v, _ := r.l.Engine().Plain(r.Last.State, name); v.Source != "" {
+			return fmt.Sprintf("To return to the earlier schema and rows: aergo checkout %s --at %s && aergo track FILE --force.", name, r.Since.ID.Short())
+		}
+		return fmt.Sprintf("To return to an earlier version deploy its source: aergo contract show NAME@VERSION prints it. To bring back a dropped table: aergo restore %s CONTRACT.TABLE.", r.Since.ID.Short())
+	case "aergo_role":
+		return "Revoke the role, or grant it again: aergo revoke ROLE --from WHO --contract C."
+	case sqlcontract.LinkContract:
+		return "To stop a link: aergo call aergo_link.freeze name=NAME."
+	case "aergo_merge":
+		return "Deploy the source with the earlier MERGE RULE."
+	}
+	return ""
+}

@@ -1,0 +1,233 @@
+package repo
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/repo/internal/rewind"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A rewinder signs and runs the plan of a revert or restore, whoever makes the blocks of the branch.
+type rewinder struct {
+	signer
+	dryRun    bool
+	resumable bool // running it again completes it, so validators may get it in parts
+	makePlan  func(*draft) (*rewind.Plan, error)
+	whole     bool // even a large plan must not run in parts
+
+	rewound
+}
+
+// rewound is the result of one attempt.
+type rewound struct {
+	plan               *rewind.Plan
+	signed             []sqlcontract.VerifiedTransaction // unless it runs in parts
+	block, transaction objectstore.Hash                  // the last ones
+	violations         []Conflict
+	failed             bool // a transaction has failed, and none has taken effect
+}
+
+func (w *rewinder) inParts() bool { return !w.whole && w.plan.IsLarge() }
+
+// writes reports whether the plan is to be stored, after prepare.
+func (w *rewinder) writes() bool {
+	return !w.dryRun && !w.plan.IsEmpty() && len(w.plan.Conflicts) == 0
+}
+
+// bftAttempts is how often a plan is made for validators. It fails if other calls change its rows first.
+const bftAttempts = 3
+
+func (w *rewinder) run(ctx context.Context) error {
+	if err := w.r.checkNoOpenMerge(w.record); err != nil && !(w.dryRun && fault.Is(err, fault.OpenConflicts)) {
+		return err
+	}
+	bft, err1 := w.r.validates(w.record.ID)
+	waits, err2 := w.r.needsOtherProducer(w.signer)
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	attempt := w.produce
+	if bft {
+		attempt, w.whole = w.sendToValidators, !w.resumable
+	} else if waits {
+		attempt, w.whole = w.keepForProducer, true
+	}
+	for n := 1; ; n++ {
+		switch err := attempt(ctx); {
+		case !w.failed:
+			return err
+		case bft && n < bftAttempts && (fault.Is(err, fault.PatchNotApplicable) || fault.Is(err, fault.SerializationFailure)):
+		case w.inParts() && w.plan.FitsBlock(): // the constraints may hold only after all rows
+			w.whole = true
+		case w.inParts():
+			return fault.New(fault.RevertTooLarge, "Go back in several smaller steps, or drop the constraint meanwhile.",
+				"nothing was changed: %d rows are signed in parts, and the constraints must hold after each: %v", w.plan.Counts.Rows(), err)
+		case len(w.violations) > 0:
+			return nil
+		default:
+			return err
+		}
+		w.rewound = rewound{}
+	}
+}
+
+// prepare makes the plan. It runs the plan in the draft, unless that takes several blocks.
+func (w *rewinder) prepare(ctx context.Context, d *draft) (err error) {
+	d.identity = w.identity // a preview has no key of its own
+	if w.plan, err = w.makePlan(d); err != nil || len(w.plan.Conflicts) > 0 {
+		return err
+	}
+	if w.inParts() {
+		table, err := w.plan.Forbidden(w.account)
+		if err == nil && table != "" {
+			err = fault.New(fault.PermissionDenied, "That needs a role of the columns' RESOLVE ROLE, or the owner of a contract without OWNER MAY NOT (WRITE).", "%s may not set the rows of %s to other values", w.account, table)
+		}
+		return err
+	}
+	if err = sqlcontract.ErrFull; w.plan.FitsBlock() {
+		err = w.plan.Steps(ctx, false, func(s rewind.Step) error { return w.runStep(d, s) })
+	}
+	if errors.Is(err, sqlcontract.ErrFull) || fault.Is(err, fault.RevertTooLarge) {
+		return fault.New(fault.RevertTooLarge, "Revert the transactions one by one: aergo revert --tx ID. Or let the producer or a validator sign the rows in parts: aergo restore REV",
+			"%d rows would have to change at once, and are too large for one transaction", w.plan.Counts.Rows())
+	}
+	return err
+}
+
+// runStep signs a step, and runs it in a draft.
+func (w *rewinder) runStep(d *draft, s rewind.Step) error {
+	t, err := d.sign(s.Request)
+	if err != nil {
+		return err
+	}
+	receipt, err := d.runSigned(t)
+	if err != nil {
+		return err
+	} else if w.failed = receipt.Status != sqlcontract.StatusOK; w.failed {
+		w.violations, err = d.violations(s.Rows(), receipt)
+		return cmp.Or(err, receiptError(receipt))
+	}
+	if w.transaction = t.ID(); !w.inParts() {
+		w.signed = append(w.signed, t)
+	}
+	return nil
+}
+
+// violations returns the declarations that a failed patch would break, as conflicts.
+func (d *draft) violations(rows []merge.Row, receipt sqlcontract.Receipt) (list []Conflict, err error) {
+	found := d.Session().Violations()
+	if len(found) == 0 && receipt.Code == fault.InvariantViolation {
+		found = []sqlcontract.Violation{{Code: receipt.Code, Text: receipt.Text}}
+	}
+	for _, v := range found {
+		c, err := d.violationConflict(merge.Plan{Rows: rows}, v)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, c)
+	}
+	return list, nil
+}
+
+// produce makes the blocks here. As for a group, the head moves once, after the last one.
+func (w *rewinder) produce(ctx context.Context) error {
+	release, err := w.lockBranch(ctx, nil)
+	if err != nil {
+		return err
+	}
+	defer release()
+	d, err := w.r.begin(w.signer, w.r.ledger.Now(), commit.Ordinary)
+	if err != nil {
+		return err
+	}
+	defer func() { d.Abort() }()
+	if err = w.prepare(ctx, d); err == nil && w.writes() && w.inParts() {
+		err = w.plan.Steps(ctx, true, func(s rewind.Step) error {
+			if d.Session().Len() > 0 {
+				next, err := d.finishPart(ctx, nil)
+				if err != nil {
+					return err
+				}
+				d = next
+			}
+			return w.runStep(d, s)
+		})
+	}
+	if err != nil || !w.writes() {
+		return err
+	}
+	block, err := d.finish(ctx, nil)
+	w.block = block.ID
+	return err
+}
+
+// keepForProducer stores the transactions until Push sends them.
+func (w *rewinder) keepForProducer(ctx context.Context) error {
+	_, err := w.r.runPending(ctx, string(w.record.Name), func(d *draft) error { return w.prepare(ctx, d) })
+	if err != nil || !w.writes() {
+		return err
+	}
+	list := make([]request.Request, len(w.signed))
+	for i, t := range w.signed {
+		if list[i], err = request.Of(t.Raw()); err == nil {
+			_, err = w.r.Keep(list[i])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	answers := slicesx.Map(list, func(request.Request) *outcome { return &outcome{} })
+	err = w.r.awaitProducer(ctx, list, answers...)
+	for _, a := range answers {
+		w.block, err = a.res.Block, cmp.Or(err, a.err)
+	}
+	return err
+}
+
+// sendToValidators submits the transactions like calls, each when the one before is final.
+func (w *rewinder) sendToValidators(ctx context.Context) error {
+	preview, err := w.r.previewSigner(string(w.record.Name))
+	if err != nil {
+		return err
+	}
+	d, err := w.r.begin(preview, w.r.ledger.Now(), commit.Ordinary)
+	if err != nil {
+		return err
+	}
+	err = w.prepare(ctx, d)
+	if d.Abort(); err != nil || !w.writes() {
+		return err
+	}
+	send := func(t sqlcontract.VerifiedTransaction) error {
+		res, err := w.r.callBFT(ctx, t)
+		if w.failed = res.Receipt.Status == sqlcontract.StatusFailed || fault.Is(err, fault.SerializationFailure); err == nil {
+			w.block, w.transaction = res.Block, t.ID()
+		}
+		return err
+	}
+	if w.inParts() {
+		err = w.plan.Steps(ctx, true, func(s rewind.Step) error {
+			t, err := d.sign(s.Request)
+			if err != nil {
+				return err
+			}
+			return send(t)
+		})
+	}
+	for i := 0; i < len(w.signed) && err == nil; i++ {
+		err = send(w.signed[i])
+	}
+	if err != nil && !w.block.IsZero() {
+		w.failed = false
+		return fault.New(fault.OutcomeUnknown, "To restore the other rows, run the restore again.", "only a part of the rows is restored, up to block %s: %v", w.block.Short(), err)
+	}
+	return err
+}
