@@ -62,6 +62,7 @@ func (r *Ledger) Diff(ctx context.Context, a, b string, fn func(RowDiff) error) 
 const (
 	fewBlocks = 100
 	fewRows   = 100_000
+	fewLeaves = 200 // full leaves in the change list of one block, with about fewRows small rows
 )
 
 // changesSince returns the rows changed by the blocks after from, up to and including to, in key order. An old state may have to
@@ -74,7 +75,7 @@ func (r *Ledger) changesSince(from, to branch.Block) (rows []sqlcontract.RowChan
 	changed := map[string]sqlcontract.RowChange{}
 	for b := to; b.ID != from.ID; {
 		shallow, err := r.history.Shallow(b.ID)
-		if err != nil || shallow || b.Number <= from.Number || len(changed) > fewRows {
+		if err != nil || shallow || b.Number <= from.Number || len(changed) > fewRows || b.Changes.Count > b.Transactions.Count+fewLeaves {
 			return nil, false, err
 		}
 		groups, err := r.Changes(b)

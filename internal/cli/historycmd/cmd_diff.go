@@ -68,21 +68,20 @@ func (a Env) diff(c *ucli.Context) error {
 	if table != "" && TableNamed(r, x.String(), table) == "" && TableNamed(r, y.String(), table) == "" {
 		return fault.New(fault.NoSuchTable, "To list the contracts: aergo contract list", "neither revision has a table or contract %q", table)
 	}
-	var rows []ledger.RowDiff
-	if err := r.Ledger().Diff(a.Ctx, x.String(), y.String(), func(d ledger.RowDiff) error {
-		named := slices.ContainsFunc([]string{"", d.Contract, d.Table, d.Contract + "." + d.Table}, func(name string) bool { return strings.EqualFold(name, table) })
-		if named && (!c.Bool("files") || d.Contract == ledger.FilesContract && d.Table == ledger.FilesTable) {
-			rows = append(rows, d)
-		}
-		return nil
-	}); err != nil {
-		return err
-	}
-	if c.Bool("exit-code") && len(rows) > 0 {
-		*a.Status = 1
+	rows := func(fn func(ledger.RowDiff) error) error {
+		files, exitCode := c.Bool("files"), c.Bool("exit-code")
+		return r.Ledger().Diff(a.Ctx, x.String(), y.String(), func(d ledger.RowDiff) error {
+			named := table == "" || slices.ContainsFunc([]string{d.Contract, d.Table, d.Contract + "." + d.Table}, func(name string) bool { return strings.EqualFold(name, table) })
+			if !named || files && (d.Contract != ledger.FilesContract || d.Table != ledger.FilesTable) {
+				return nil
+			} else if exitCode {
+				*a.Status = 1
+			}
+			return fn(d)
+		})
 	}
 	if a.JSON {
-		return a.Emit(jsonview.Diff{From: jsonview.ID(x), To: jsonview.ID(y), Changes: jsonview.Rows(rows)})
+		return jsonview.WriteDiff(a.Out, x, y, rows)
 	} else if listed, err := a.printDiff(c, rows); !listed || !sinceBase {
 		return err
 	}
@@ -120,30 +119,69 @@ func (a Env) diffUncommitted(c *ucli.Context) error {
 			}
 		}
 	}
-	_, err = a.printDiff(c, rows)
+	_, err = a.printDiff(c, sourceOf(rows))
 	return err
 }
 
+// rowSource gives changed rows to fn. They may be too many to hold.
+type rowSource func(fn func(ledger.RowDiff) error) error
+
+func sourceOf(rows []ledger.RowDiff) rowSource {
+	return func(fn func(ledger.RowDiff) error) (err error) {
+		for i := 0; i < len(rows) && err == nil; i++ {
+			err = fn(rows[i])
+		}
+		return err
+	}
+}
+
 // printDiff prints rows as the flags ask. listed is true if that is a list for people.
-func (a Env) printDiff(c *ucli.Context, rows []ledger.RowDiff) (listed bool, err error) {
-	switch format, err := a.RowFormat(); {
+func (a Env) printDiff(c *ucli.Context, rows rowSource) (listed bool, err error) {
+	if format, err := a.RowFormat(); err != nil {
+		return false, err
+	} else if format != "table" {
+		return false, a.diffTable(rows)
+	}
+	stat, what, list := c.Bool("stat"), "rows", a.Merges().DiffLines
+	if c.Bool("files") {
+		what, list = "files", a.diffFiles
+	}
+	counts, shown, err := rows.inPages(func(d ledger.RowDiff) bool { return !stat && !d.Internal }, list)
+	switch {
 	case err != nil:
 		return false, err
-	case format != "table":
-		return false, a.diffTable(rows)
-	case len(rows) == 0 && c.Bool("files"):
-		a.Say("No files differ.")
-	case len(rows) == 0:
-		a.Say("No rows differ.")
-	case c.Bool("stat"):
-		a.Say("%s", human.ChangeSummary(rows))
-	case c.Bool("files"):
-		a.diffFiles(rows)
-	default:
-		a.Merges().DiffLines(rows)
-		return true, nil
+	case len(counts) == 0:
+		a.Say("No %s differ.", what)
+	case stat:
+		a.Say("%s", human.CountSummary(counts))
+	case shown == 0:
+		_, shown, err = rows.inPages(func(d ledger.RowDiff) bool { return d.Internal }, list)
+	case shown < counts.Rows():
+		a.Say("  %s", human.InternalNote(counts.Rows()-shown))
 	}
-	return false, nil
+	return shown > 0 && !c.Bool("files") && err == nil, err
+}
+
+// pageRows is the number of rows whose columns are aligned with each other.
+const pageRows = 10_000
+
+// inPages counts all rows, and gives the wanted ones to list, a page at a time.
+func (rows rowSource) inPages(wanted func(ledger.RowDiff) bool, list func([]ledger.RowDiff)) (all ledger.ChangeCounts, shown int, err error) {
+	var page []ledger.RowDiff
+	err = rows(func(d ledger.RowDiff) error {
+		if all.Add(d); wanted(d) {
+			page, shown = append(page, d), shown+1
+		}
+		if len(page) == pageRows {
+			list(page)
+			page = page[:0]
+		}
+		return nil
+	})
+	if err == nil {
+		list(page)
+	}
+	return all, shown, err
 }
 
 // diffCalls prints the number of calls between the revisions. If the log lists all of them, it also
@@ -173,12 +211,12 @@ func (a Env) diffCalls(r *repo.Repository, base, head objectstore.Hash) error {
 }
 
 // diffTable prints one line for each cell that differs, for spreadsheets.
-func (a Env) diffTable(rows []ledger.RowDiff) error {
+func (a Env) diffTable(rows rowSource) error {
 	w, err := a.Rows([]string{"contract", "table", "key", "column", "old", "new"})
 	if err != nil {
 		return err
 	}
-	for _, r := range rows {
+	err = rows(func(r ledger.RowDiff) error {
 		for i := len(r.Key); i < len(r.Columns); i++ {
 			before, after := human.CellAt(r.Old, i), human.CellAt(r.New, i)
 			if r.Old != nil && r.New != nil && human.SameCell(r.Old, r.New, i) {
@@ -193,10 +231,12 @@ func (a Env) diffTable(rows []ledger.RowDiff) error {
 			if r.New == nil {
 				what[0], what[1] = what[1], what[0]
 			}
-			if err := w.Row([]any{r.Contract, r.Table, human.KeyText(r), "", what[0], what[1]}); err != nil {
-				return err
-			}
+			return w.Row([]any{r.Contract, r.Table, human.KeyText(r), "", what[0], what[1]})
 		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	return w.Close()
 }

@@ -74,7 +74,7 @@ func (a Env) whatIf(c *ucli.Context) error {
 	case a.JSON:
 		return a.Emit(jsonview.WhatIfOf(w))
 	case format != "table":
-		return a.diffTable(w.Rows)
+		return a.diffTable(sourceOf(w.Rows))
 	}
 	a.Say("%s after block #%d ran again. Nothing was stored.", human.Plural(w.Calls, "call"), w.Since.Number)
 	for _, g := range w.Answers {

@@ -21,7 +21,12 @@ func WithoutInternal(rows []ledger.RowDiff) (shown []ledger.RowDiff, note string
 	if len(shown) == 0 {
 		return rows, ""
 	}
-	return shown, fmt.Sprintf("(and %s of full-text indexes or statistics)", Plural(len(rows)-len(shown), "row"))
+	return shown, InternalNote(len(rows)-len(shown))
+}
+
+// InternalNote says that a list leaves out n such rows.
+func InternalNote(n int) string {
+	return fmt.Sprintf("(and %s of full-text indexes or statistics)", Plural(n, "row"))
 }
 
 // maxNamedTables is the number of tables up to which a summary names them.
