@@ -56,6 +56,9 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 		}
 	}
 	rows := sourceRows{Past: past, schemas: s.MergesSchemas()}
+	if past.Guard != nil {
+		rows.blocks = past.Guard.rows.blocks // both read the same blocks
+	}
 	if len(candidates) > 0 {
 		past.Guard.expect(candidates[len(candidates)-1].Block)
 	}

@@ -54,11 +54,11 @@ func insertedRows(changes []sqlcontract.RowChange) (list []sqlcontract.NewRow, e
 	return list, nil
 }
 
-// noteFirstChanges records for each row that changes for the first time whether it existed before.
-func noteFirstChanges(existed map[string]bool, changes []sqlcontract.RowChange) {
+// noteFirstChanges records for each row that is inserted or deleted for the first time whether it was missing before.
+func noteFirstChanges(missing map[string]bool, changes []sqlcontract.RowChange) {
 	for _, c := range changes {
-		if _, known := existed[string(c.Key)]; !known && !c.Derived() {
-			existed[string(c.Key)] = len(c.Old) > 0
+		if _, known := missing[string(c.Key)]; !known && (len(c.Old) == 0 || len(c.New) == 0) && !c.Derived() {
+			missing[string(c.Key)] = len(c.Old) == 0
 		}
 	}
 }
@@ -176,7 +176,7 @@ func (g *Guard) index(s *sqlcontract.Session) error {
 		t := s.Transaction(g.indexed)
 		g.positions[t.ID()] = g.indexed
 		changes := s.Changes(g.indexed)
-		noteFirstChanges(g.existed, changes)
+		noteFirstChanges(g.missing, changes)
 		list, err := insertionsOf(t, g.indexed, changes)
 		if err != nil {
 			return err
@@ -256,7 +256,7 @@ type origin struct {
 	contracts objectstore.Hash // a state with the contracts after the block; zero until it is needed
 	deploys   []deployAt
 	inserted  map[string][]insertion // by state key, newest first
-	existed   map[string]bool        // for each row that the block changed, whether it existed before
+	missing   map[string]bool        // tells of a row that the block changed whether it was missing before
 }
 
 type deployAt struct {
@@ -276,7 +276,7 @@ func (g *Guard) origin(block objectstore.Hash) (*origin, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &origin{number: b.Number, inserted: map[string][]insertion{}, existed: map[string]bool{}}
+	o := &origin{number: b.Number, inserted: map[string][]insertion{}, missing: map[string]bool{}}
 	for i, leaf := range leaves {
 		rows, err := g.rows.of(block, i)
 		if err != nil {
@@ -291,7 +291,7 @@ func (g *Guard) origin(block objectstore.Hash) (*origin, error) {
 		if err != nil {
 			return nil, err
 		}
-		noteFirstChanges(o.existed, rows)
+		noteFirstChanges(o.missing, rows)
 		list, err := insertionsOf(t, i, rows)
 		if err != nil {
 			return nil, err

@@ -187,8 +187,11 @@ type sourceRows struct {
 	*Past
 	schemas bool // a comparison matches columns by their storage names
 	own     own  // cells with the target's own value, after the last comparison
-	blocks  map[objectstore.Hash]map[uint64][]sqlcontract.RowChange
+	blocks  changeLists
 }
+
+// changeLists has changed rows by block and position.
+type changeLists map[objectstore.Hash]map[uint64][]sqlcontract.RowChange
 
 // of gives the rows that the transaction at a position of a block changed.
 func (s *sourceRows) of(block objectstore.Hash, position int) ([]sqlcontract.RowChange, error) {
@@ -211,8 +214,10 @@ func (s *sourceRows) of(block objectstore.Hash, position int) ([]sqlcontract.Row
 		}
 		rows[g.Transaction] = append(rows[g.Transaction], g.Rows...)
 	}
-	if s.blocks == nil || len(s.blocks) == keptBlocks {
-		s.blocks = map[objectstore.Hash]map[uint64][]sqlcontract.RowChange{}
+	if s.blocks == nil {
+		s.blocks = changeLists{}
+	} else if len(s.blocks) == keptBlocks {
+		clear(s.blocks)
 	}
 	s.blocks[block] = rows
 	return rows[uint64(position)], nil

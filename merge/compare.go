@@ -28,7 +28,7 @@ type Unlike map[string][]string
 
 // own is the set of cells that a transaction changed on the source but not in the merge. The target set these values itself,
 // even if they equal the source's. So a later call that changes such a cell overwrites a value of the target.
-type own map[string]map[string]bool // state key of the row, column
+type own map[string][]string // columns, by the state key of the row
 
 // A comparison compares the two executions of one transaction, on the source and on the target.
 type comparison struct {
@@ -38,7 +38,13 @@ type comparison struct {
 	tables map[[2]string]*version
 
 	own     own
-	changed own // cells that this transaction changes on the source; false if it changes them on the target too
+	changed []changedCell
+}
+
+// A changedCell is one that the transaction changes on the source.
+type changedCell struct {
+	row, column string
+	own         bool // it does not change on the target
 }
 
 // comparison prepares to compare a transaction that stands at a position of a source block. contracts is a state with the
@@ -55,7 +61,15 @@ func (s *sourceRows) comparison(block, contracts objectstore.Hash, position int,
 	if contracts.IsZero() {
 		contracts = b.State
 	}
-	return s.comparisonWith(sqlcontract.WithoutDerived(there), contracts, at-b.Time, table)
+	return s.comparisonWith(withoutDerived(there), contracts, at-b.Time, table)
+}
+
+// withoutDerived is sqlcontract.WithoutDerived, but makes no needless copy.
+func withoutDerived(rows []sqlcontract.RowChange) []sqlcontract.RowChange {
+	if slices.ContainsFunc(rows, sqlcontract.RowChange.Derived) {
+		return sqlcontract.WithoutDerived(rows)
+	}
+	return rows
 }
 
 // comparisonWith prepares to compare rows with there, which were written later ms earlier under the contracts of a state.
@@ -103,9 +117,9 @@ func (s *sourceRows) sameTable(here *sqlcontract.Table, state objectstore.Hash, 
 // whose values stay the same. different reports whether the effect differs from that on the source. with returns wire.ErrErased
 // if it needs an erased value.
 func (x *comparison) with(here []sqlcontract.RowChange) (unlike Unlike, different bool, err error) {
-	unlike, here = Unlike{}, sqlcontract.WithoutDerived(here)
+	unlike, here = Unlike{}, withoutDerived(here)
 	there := x.there
-	x.changed = own{}
+	x.changed = nil
 	for len(here) > 0 || len(there) > 0 {
 		order := 0
 		switch {
@@ -187,9 +201,9 @@ func (x *comparison) row(there, here sqlcontract.RowChange) (columns []string, d
 		}
 		name, changes := t.Columns[at].Name, !equal(c[2], c[3])
 		if !equal(c[0], c[1]) {
-			x.changed.set(key, name, !changes)
+			x.changed = append(x.changed, changedCell{key, name, !changes})
 		}
-		if x.alike(c[0], c[1], c[2], c[3]) && !(changes && x.own[key][name] && equal(c[0], c[2])) {
+		if x.alike(c[0], c[1], c[2], c[3]) && !(changes && slices.Contains(x.own[key], name) && equal(c[0], c[2])) {
 			continue
 		}
 		if changes {
@@ -200,18 +214,15 @@ func (x *comparison) row(there, here sqlcontract.RowChange) (columns []string, d
 	return columns, different, nil
 }
 
-func (o own) set(row, column string, is bool) {
-	if o[row] == nil {
-		o[row] = map[string]bool{}
-	}
-	o[row][column] = is
-}
-
 // done updates x.own for the next comparisons with the cells that this transaction changed.
 func (x *comparison) done(included bool) {
-	for row, columns := range x.changed {
-		for column, own := range columns {
-			x.own.set(row, column, own || !included)
+	for _, c := range x.changed {
+		columns := slices.DeleteFunc(x.own[c.row], func(column string) bool { return column == c.column })
+		if c.own || !included {
+			columns = append(columns, c.column)
+		}
+		if x.own[c.row] = columns; len(columns) == 0 {
+			delete(x.own, c.row)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,9 @@ type Input struct {
 	// May tells whether a transaction may run on the target if the account signed it with
 	// these keys (VerifiedTransaction.Keys). The error says why not.
 	May func(account objectstore.Account, keys []byte) error
+	// Compact lets a large plan without choices keep most of its rows only in their stored form. If such a plan has a conflict or breaks a
+	// declaration, the error is ErrCompact.
+	Compact bool
 
 	nodes   *prolly.Cache
 	schemas bool // see sqlcontract.Session.MergesSchemas
@@ -158,13 +162,16 @@ func begins(is, was *sqlcontract.Table) bool {
 type Plan struct {
 	Bases    []objectstore.Hash
 	Outcomes []Outcome // of the replayed transactions on system contracts
-	Rows     []Row     // every row that the merge touches, in key order
+	Rows     []Row     // every row that the merge touches, in key order; of a compact plan only those that a person should see
+	Touched  int       // number of the rows that the merge touches
 	Open     int       // number of conflicts in Rows
 	Unused   []Choice  // choices that match no conflict
 	Nothing  bool      // set by Write: the target already has every change, so no patch was written
 	// AllowEmpty lets Write record a patch without changes, which only makes the source an ancestor. It needs engine 2.
 	AllowEmpty bool
 
+	compact *patchRows       // nil if Rows has all rows
+	touches map[string]touch // by contract
 	choices []Choice
 	plain   map[string]*plainMerge
 	table   func(key []byte) (*layout, error)
@@ -180,7 +187,7 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 	in.nodes, in.schemas = prolly.Shared(in.Engine), s.MergesSchemas()
 	history, source, target := in.History, in.Source, in.Target
 
-	p := Plan{choices: choices}
+	p := Plan{choices: choices, touches: map[string]touch{}}
 	var err error
 	if p.Bases, err = history.MergeBases(source, target); err != nil {
 		return p, err
@@ -258,14 +265,8 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 		return p, err
 	}
 	p.table = m.table
-	p.Unused, err = m.each(ctx, func(r Row) error {
-		if len(p.Rows) == MaxRows {
-			return fmt.Errorf("the consistent merge changes more than %d rows", MaxRows)
-		}
-		p.Rows = append(p.Rows, r)
-		p.Open += len(r.Conflicts)
-		return nil
-	})
+	mayCompact := in.Compact && len(choices) == 0 && (len(p.plain) == 0 || len(p.Outcomes) == 0) // a replayed deploy converts the rows of a plain database
+	p.Unused, err = m.each(ctx, func(r Row) error { return p.add(r, mayCompact) })
 	p.fees = m.fees
 	if err == nil {
 		err = p.checkCollisions(s)
@@ -276,7 +277,7 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 	return p, err
 }
 
-// MaxRows bounds the memory of one merge: about 1 KiB a row.
+// MaxRows bounds the memory of one merge: about 1 KiB a row, or a quarter of that in a compact plan.
 const MaxRows = 2_000_000
 
 // Write writes the merged rows into the session as one patch, the last transaction of the
@@ -286,28 +287,9 @@ func (p *Plan) Write(in Input, s *sqlcontract.Session, patch sqlcontract.Verifie
 	if p.Open > 0 || len(p.Unused) > 0 {
 		return nil, fmt.Errorf("writing a merge: %d conflicts are open, %d choices match no conflict", p.Open, len(p.Unused))
 	}
-	rows, err := p.plainChanges(s)
+	rows, touched, err := p.takeRows(s)
 	if err != nil {
 		return nil, err
-	}
-	touched := make([][]byte, 0, len(p.Rows))
-	for _, r := range p.Rows {
-		if plain := p.plain[r.Contract]; plain != nil {
-			if orphan, err := plain.wasOrphan(r); err != nil {
-				return nil, err
-			} else if !orphan && r.Merged != nil {
-				touched = append(touched, r.Key)
-			}
-			continue
-		}
-		touched = append(touched, r.Key)
-		c, changed, err := r.Change()
-		if err != nil {
-			return nil, err
-		}
-		if changed {
-			rows = append(rows, c)
-		}
 	}
 	for _, r := range p.seen {
 		if !r.Overrules.IsZero() {
@@ -328,7 +310,12 @@ func (p *Plan) Write(in Input, s *sqlcontract.Session, patch sqlcontract.Verifie
 	if p.Nothing = len(rows)+len(p.Outcomes)+len(p.choices) == 0 && !p.AllowEmpty; p.Nothing {
 		return nil, nil
 	}
-	return s.Patch(patch, rows, append(touched, p.fees...))
+	slices.SortFunc(rows, func(a, b sqlcontract.RowChange) int { return bytes.Compare(a.Key, b.Key) })
+	violations, err := s.Patch(patch, rows, append(touched, p.fees...))
+	if len(violations) > 0 && p.compact != nil {
+		return nil, fmt.Errorf("%w: %s %s, contract %s", ErrCompact, violations[0].Code, violations[0].Text, violations[0].Contract)
+	}
+	return violations, err
 }
 
 // System keeps the candidates on system contracts, deploys among them. A consistent merge

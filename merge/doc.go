@@ -36,6 +36,7 @@
 //	rows.go       merges one row, rules.go one cell by its MERGE RULE
 //	story.go      tells by which execution a transaction counts in the state of a block
 //	marks.go      finds special cells in the history: written twice, not permitted
+//	compact.go    keeps the rows of a large merge in little memory
 //	choice.go     the choices of people for conflicts
 //	involved.go   finds the rows that break a constraint together
 //	side_effects.go  finds what else the calls of a conflict have written

@@ -41,7 +41,7 @@ type Guard struct {
 	indexed   int
 	positions map[objectstore.Hash]int
 	inserted  map[string]insertion
-	existed   map[string]bool                             // for each changed row, whether it existed before the session
+	missing   map[string]bool                             // tells of a changed row whether it was missing before the session
 	effects   map[objectstore.Hash]map[string]tableEffect // cache of effectOf
 
 	// About the blocks from which calls come:
@@ -76,10 +76,10 @@ type Stop struct {
 // NewGuard returns a guard for a block on past.Target.
 func NewGuard(past *Past, sources Sources) *Guard {
 	return &Guard{
-		past: past, sources: sources, rows: sourceRows{Past: past},
+		past: past, sources: sources, rows: sourceRows{Past: past, blocks: changeLists{}},
 		positions: map[objectstore.Hash]int{}, inserted: map[string]insertion{}, effects: map[objectstore.Hash]map[string]tableEffect{},
 		origins: map[objectstore.Hash]*origin{}, versions: map[versionsKey][]sqlcontract.ContractVersion{}, insertions: map[string]rowHistory{},
-		existed: map[string]bool{}, histories: map[string]targetHistory{},
+		missing: map[string]bool{}, histories: map[string]targetHistory{},
 	}
 }
 

@@ -37,16 +37,16 @@ type touch struct {
 	ours, theirs bool // this side has changed a row
 }
 
+func (t touch) with(r Row) touch {
+	return touch{t.brings || !equalRow(r.Ours, r.Merged), t.appends || r.Table.AppendOnly, t.decides || len(r.Conflicts) > 0,
+		t.ours || r.Unknown != nil || !equalRow(r.Base, r.Ours), t.theirs || r.Unknown != nil || !equalRow(r.Base, r.Theirs)}
+}
+
 // keepsPromises protects the contracts that say OWNER MAY NOT (WRITE) and have APPEND ONLY tables. Another ledger takes such a row
 // for the word of the version in force that a whole action has run, for example that coins were paid. It protects Solidity
 // contracts, too.
 func (in Input) keepsPromises(s *sqlcontract.Session, p Plan, theirs *prolly.Map) error {
-	touched := map[string]touch{}
-	for _, r := range p.Rows {
-		t := touched[r.Contract]
-		touched[r.Contract] = touch{t.brings || !equalRow(r.Ours, r.Merged), t.appends || r.Table.AppendOnly, t.decides || len(r.Conflicts) > 0,
-			t.ours || r.Unknown != nil || !equalRow(r.Base, r.Ours), t.theirs || r.Unknown != nil || !equalRow(r.Base, r.Theirs)}
-	}
+	touched := maps.Clone(p.touches)
 	for _, c := range p.choices {
 		if name, _, _, err := sqlcontract.RowKey(c.Key); err == nil && touched[name] != (touch{}) {
 			t := touched[name]

@@ -232,7 +232,7 @@ func (p *Plan) plainChanges(s *sqlcontract.Session) (rows []sqlcontract.RowChang
 		}
 	}
 	for _, r := range p.Rows {
-		if edited = edited || r.Renumbered; p.plain[r.Contract] != nil && err == nil {
+		if edited = edited || r.Renumbered; p.plain[r.Contract] != nil && p.compact == nil && err == nil {
 			values[string(r.Key)], err = (&layout{Table: r.Table}).value(r.Merged)
 		}
 	}

@@ -44,7 +44,7 @@ func (g *Guard) unseen(from viewpoint, key string) (u unseenChanges, err error) 
 	if stored != nil {
 		u = *stored
 	} else {
-		u.existed = g.existed[key]
+		u.existed = !g.missing[key]
 	}
 	if in, ok := g.inserted[key]; ok {
 		u.inserted = &in
@@ -149,7 +149,7 @@ func (g *Guard) changeIn(b blockAt, key string) (blockChange, error) {
 	if err != nil {
 		return c, err
 	}
-	if c.existed = o.existed[key]; len(o.inserted[key]) > 0 {
+	if c.existed = !o.missing[key]; len(o.inserted[key]) > 0 {
 		c.inserted = &o.inserted[key][0]
 	}
 	return c, nil

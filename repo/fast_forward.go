@@ -44,7 +44,7 @@ func (d *draft) fastForward(ctx context.Context, res *MergeResult, dryRun bool) 
 	l := d.r.ledger
 	if res.Kind, res.Block = "fast-forward", res.Source; dryRun {
 		return l.Diff(ctx, res.Target.String(), res.Source.String(), func(row ledger.RowDiff) error {
-			res.Changes = ledger.AppendLean(res.Changes, []ledger.RowDiff{row})
+			d.listRows(res, row)
 			return nil
 		})
 	}

@@ -192,6 +192,7 @@ func (r *Repository) effectOn(ctx context.Context, by signer, head, source objec
 		tries, viewer.choosers = []MergeOptions{previewOf(st)}, []objectstore.Account{st.Account}
 	}
 	for _, try := range tries {
+		try.forReview, viewer.brief = true, true
 		res, err := r.mergeExactly(ctx, viewer, source, "", at, try)
 		if err == nil && len(res.Conflicts)+len(res.unused) == 0 {
 			return &res.effect, nil

@@ -20,11 +20,23 @@ import (
 
 // mergeByCell turns the draft into a consistent merge, if no conflict is open.
 func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, o MergeOptions) error {
+	before := *res
+	err := d.mergeCells(ctx, res, o, true)
+	if errors.Is(err, merge.ErrCompact) {
+		if *res, err = before, d.Restart(nil); err == nil {
+			err = d.mergeCells(ctx, res, o, false)
+		}
+	}
+	return err
+}
+
+func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions, compact bool) error {
 	directory, err := d.r.ledger.DD().At(d.Directory())
 	if err != nil {
 		return err
 	}
 	in := d.r.ledger.MergeInput(directory, d.record, res.Source, d.Parent().ID)
+	in.Compact = compact
 	plan, err := merge.Consistent(ctx, in, d.Session(), o.choices)
 	if errors.Is(err, sqlcontract.ErrFull) {
 		return d.tooLargeError(res.Source)
@@ -38,7 +50,7 @@ func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, o MergeOption
 	if res.choices, err = d.settleSideEffects(in, &plan, o.choices, !o.requested, res); err != nil {
 		return err
 	}
-	if err := d.describePlan(plan, res); err != nil {
+	if err := d.describePlan(plan, res, o); err != nil {
 		return err
 	}
 	if o.AllOrNothing {
@@ -94,12 +106,12 @@ func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, o MergeOption
 }
 
 // describePlan adds to res the row changes that a merge by cell makes on the target.
-func (d *draft) describePlan(plan merge.Plan, res *MergeResult) error {
+func (d *draft) describePlan(plan merge.Plan, res *MergeResult, o MergeOptions) error {
 	state := prolly.Load(d.r.ledger.Nodes(), d.Parent().State)
 	if res.effect = (merge.Effect{State: d.Parent().State, Time: d.Time()}); d.Session().MergesSchemas() {
 		res.touched = plan.Rows
 	}
-	res.Kind, res.Bases, res.Rows = branch.Consistent.String(), plan.Bases, len(plan.Rows)
+	res.Kind, res.Bases, res.Rows = branch.Consistent.String(), plan.Bases, plan.Touched
 	l, err := d.addVerdicts(plan.Outcomes, res)
 	if err != nil {
 		return err
@@ -118,15 +130,14 @@ func (d *draft) describePlan(plan merge.Plan, res *MergeResult) error {
 			}
 			res.Conflicts = append(res.Conflicts, c...)
 		}
-		c, ok, err := row.Change()
-		if err != nil {
-			return err
-		}
-		if ok {
-			res.effect.Rows = append(res.effect.Rows, c)
-		}
 	}
-	if err := res.addChanges(tables); err != nil {
+	changes, err := plan.Changes()
+	if err != nil {
+		return err
+	} else if o.forReview || len(d.reviewed) > 0 {
+		res.effect.Rows = slices.Clone(changes)
+	}
+	if err := d.listChanges(res, changes, tables); err != nil {
 		return err
 	}
 	res.Overwritten, err = d.r.ledger.OverwrittenByCell(plan.Bases, tables, plan.Rows)

@@ -26,6 +26,9 @@ const _ = uint(branch.MaxVerdicts - sqlcontract.MaxTransactions)
 // which there is no room (AG0423).
 func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, strict bool) (branch.MergeRecord, []merge.Outcome, error) {
 	part, steps, err := d.r.largestFittingPart(source, d.Parent().ID, false, d.maxTransactions())
+	if err == nil && (d.inParts || part.ID != source) {
+		part, steps, err = d.r.smallerPart(part, steps)
+	}
 	if err != nil {
 		return branch.MergeRecord{}, nil, err
 	}
@@ -50,6 +53,24 @@ func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, stri
 			return record, nil, err
 		}
 	}
+}
+
+// partLeaves is the number of full leaves in the change lists of one part: some 80,000 small rows. A merge that needs several blocks
+// anyway does not fill them, because that takes five times as much memory.
+const partLeaves = 150
+
+// smallerPart shortens a part of some source blocks to partLeaves, or to its first block.
+func (r *Repository) smallerPart(last branch.Block, steps int) (branch.Block, int, error) {
+	var part branch.Block
+	leaves := uint64(0)
+	for n := range steps {
+		b, err := r.ancestorAt(last, steps-1-n)
+		if leaves += b.Changes.Count - min(b.Changes.Count, b.Transactions.Count); err != nil || n > 0 && leaves > partLeaves {
+			return part, n, err
+		}
+		part = b
+	}
+	return last, steps, nil
 }
 
 // maxTransactions is how many transactions a merge should bring at once; 0: as many as fit.

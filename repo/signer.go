@@ -34,6 +34,8 @@ type signer struct {
 	onto      objectstore.Hash // the first parent, if it is not the head
 	restarts  bool             // the source is the head of the branch, which begins again at onto
 	reviewed  reviewed         // what the approvers saw
+	brief     bool             // see MergeOptions.Brief
+	inParts   bool             // the merge has needed more than one block
 	onRequest bool             // somebody else has asked for it, so the key accepts no proposal
 }
 

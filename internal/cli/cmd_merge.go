@@ -80,7 +80,7 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	if err != nil {
 		return err
 	}
-	o.Keep = true
+	o.Keep, o.Brief = true, !a.JSON
 	m, err := r.Merge(a.ctx, key, source, o)
 	if fault.Is(err, fault.NotProducer) && a.hosted() {
 		return a.mergeOnHost(source, o, err)

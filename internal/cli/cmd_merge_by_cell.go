@@ -29,7 +29,7 @@ func (a *app) byCells(m repo.MergeResult, into string) error {
 		return err
 	}
 	if len(m.Conflicts) == 0 {
-		a.Done("Merge block %s on %s: %s by cell, %s.", m.Block.Short(), into, human.Plural(m.Rows, "row"), human.ChangeSummary(m.Changes))
+		a.Done("Merge block %s on %s: %s by cell, %s.", m.Block.Short(), into, human.Plural(m.Rows, "row"), human.CountSummary(m.Counts))
 		_, err := a.joined(m, into)
 		return err
 	}

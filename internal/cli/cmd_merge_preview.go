@@ -8,7 +8,7 @@ import (
 
 // preview is merge --preview: it shows what the merge would do, and writes nothing.
 func (a *app) preview(r *repo.Repository, source string, o repo.MergeOptions) error {
-	o.DryRun = true
+	o.DryRun, o.Brief = true, !a.JSON
 	p, err := r.Merge(a.ctx, nil, source, o)
 	if err != nil {
 		return a.branchError(r, source, err)

@@ -81,7 +81,7 @@ func (a *app) requestMerge(r *repo.Repository, source string, o repo.MergeOption
 	if a.asksHost() && a.decides(o.Into) {
 		return a.mergeOnHost(source, o, nil)
 	}
-	if _, err := r.Ledger().Branch(source); err == nil && a.asksHost() && reflect.DeepEqual(o, repo.MergeOptions{Into: o.Into, NoFF: o.NoFF}) {
+	if _, err := r.Ledger().Branch(source); err == nil && a.asksHost() && reflect.DeepEqual(o, repo.MergeOptions{Into: o.Into, NoFF: o.NoFF, Brief: o.Brief}) {
 		title, description, _ := strings.Cut(a.message, "\n")
 		return e.Open(source, o.Into, title, strings.TrimSpace(description))
 	}

@@ -64,6 +64,7 @@ func (v *run) mergeAgain(part *ledger.Part, s *sqlcontract.Session, b branch.Blo
 	}
 	in := v.r.MergeInput(state, rec, m.Source, b.Parents[0])
 	in.Past, in.Verifier = v.pastOf(b.Parents[0], state), part.Verifier
+	in.Compact = true
 	plan, err := merge.Consistent(v.ctx, in, s, choices)
 	if err != nil {
 		return nil, err

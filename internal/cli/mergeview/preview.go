@@ -23,7 +23,7 @@ func WouldBe(m repo.MergeResult) string {
 	if len(m.Conflicts) > 0 {
 		conflicts = human.Plural(len(m.Conflicts), "conflict")
 	}
-	return fmt.Sprintf("%s by cell, %s, %s", human.Plural(m.Rows, "row"), human.ChangeSummary(m.Changes), conflicts)
+	return fmt.Sprintf("%s by cell, %s, %s", human.Plural(m.Rows, "row"), human.CountSummary(m.Counts), conflicts)
 }
 
 // callCounts prints a line with the calls of the source and their signers.
@@ -105,5 +105,5 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 // Changes prints the first rows that a merge changes on its target. all is the command that lists all.
 func (p View) Changes(m repo.MergeResult, all string) {
 	p.DiffLines(m.Changes[:min(len(m.Changes), maxChanges)])
-	p.omitted(len(m.Changes)-maxChanges, all)
+	p.omitted(m.Counts.Rows()-maxChanges, all)
 }

@@ -138,7 +138,7 @@ func (e Env) landed(preview repo.MergeResult, st request.Status) (m repo.MergeRe
 		}
 		if block.Merge != nil && block.Merge.Source == preview.Source {
 			if m.Merged = *block.Merge; m.Target == preview.Target {
-				m.Overwritten, m.Rows, m.Changes = preview.Overwritten, preview.Rows, preview.Changes
+				m.Overwritten, m.Rows, m.Changes, m.Counts = preview.Overwritten, preview.Rows, preview.Changes, preview.Counts
 			}
 			return m, nil
 		}

@@ -63,7 +63,7 @@ func (c *Client) CallBranch(verb string, argument *Result) (_ *Result, err error
 		return Tag("CALL"), err
 	case "merge":
 		var merged repo.MergeResult
-		merged, err = r.Merge(c.Context(), key, id.String(), repo.MergeOptions{Into: c.Branch, Automatic: true})
+		merged, err = r.Merge(c.Context(), key, id.String(), repo.MergeOptions{Into: c.Branch, Automatic: true, Brief: true})
 		verdicts = merged.Verdicts
 	case "rebase":
 		verdicts, err = preview.Rebase(c.Context(), r, key, c.Branch, id.String())
