@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer container needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: build quick test race served processes limits judges applications regression evm languages starlark modules engines released freeze other-sqlite kills vulnerabilities vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
+.PHONY: build quick test race served processes limits judges applications regression evm languages starlark modules engines released freeze other-sqlite kills vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -30,9 +30,10 @@ processes: ## the stories and guides with a new process for each command; the us
 limits: ## the stories that reach a large limit or a long timeout
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestLimits' ./internal/cli
 
-judges: engines languages evm ## PostgreSQL's tools, rclone, LibreOffice and Firefox read and write a ledger, OpenLDAP lets people in, nginx proxies, Varnish caches and Mosquitto carries messages; says which program is missing
+# It needs the npm package standardwebhooks, 1.4 or later, in NODE_PATH.
+judges: engines languages evm ## PostgreSQL's tools, rclone, litmus, LibreOffice and Firefox read and write a ledger, OpenLDAP lets people in, nginx proxies, Varnish caches and Mosquitto carries messages; says which program is missing
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestBehindNginx|TestDocs/use-the-http-api' -v ./internal/cli
-	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/server/pgwire ./internal/server/sso ./internal/server/webdav ./internal/tool/importer
+	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/server/pgwire ./internal/server/sso ./internal/server/stdwebhook ./internal/server/webdav ./internal/tool/importer
 
 # It needs Debian's python3-django, python3-psycopg2 and alembic, Gitea, and the npm packages knex and pg in NODE_PATH.
 applications: ## unmodified applications run on working copies, the Go driver and the SQL port; says which program is missing
