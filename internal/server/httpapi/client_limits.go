@@ -68,6 +68,7 @@ func limitClient(ctx huma.Context, next func(huma.Context)) {
 		} else if b.json {
 			b.limit = maxJSON
 		}
+		b.discards = c.Member && r.Header.Get("Expect") == ""
 		defer func() { c.memory.Hold(c.sender, -b.held) }()
 		r.Body = b
 	}
@@ -87,6 +88,8 @@ type limitedBody struct {
 	limit     int64       // bytes
 	came      int64       // bytes
 	held      int         // bytes of memory
+	refused   bool
+	discards  bool // see Close
 
 	json              bool
 	structure         int64 // bytes of JSON outside strings
@@ -130,10 +133,20 @@ func (b *limitedBody) Read(p []byte) (n int, err error) {
 		b.held += memory
 		return n, err
 	}
+	b.refused = true
 	if !b.c.Hidden { // the headers would reveal that the ledger exists
 		maps.Copy(b.headers, refused.GetHeaders())
 	}
 	return 0, refused
+}
+
+// Close skips the rest of a refused body. Many clients read the response only after they have sent everything, and would
+// otherwise see a broken connection.
+func (b *limitedBody) Close() error {
+	if b.refused && b.discards && b.c.conn.SetReadDeadline(time.Now().Add(discardTimeout)) == nil {
+		_, _ = io.Copy(io.Discard, b.ReadCloser) // after an error the connection is closed
+	}
+	return b.ReadCloser.Close()
 }
 
 func tooLarge(what string) *problem {

@@ -1,10 +1,12 @@
 package httpapi
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -251,5 +253,25 @@ func TestStreams(t *testing.T) {
 	}
 	if refused != 1 {
 		t.Errorf("%d streams were refused", refused)
+	}
+}
+
+// TestALargeBodyGetsItsError sends all before it reads, as Python's urllib does.
+func TestALargeBodyGetsItsError(t *testing.T) {
+	tier.Slow(t)
+	server := httptest.NewServer(open(t))
+	defer server.Close()
+	conn, err := net.Dial("tcp", server.Listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	r := httptest.NewRequest("POST", server.URL+"/api/v1/shop/query", strings.NewReader(strings.Repeat(" ", maxMemberText+1)))
+	r.SetBasicAuth("alice", "secret")
+	if err := r.Write(conn); err != nil {
+		t.Fatal(err)
+	}
+	if status, err := bufio.NewReader(conn).ReadString('\n'); !strings.Contains(status, " 413 ") {
+		t.Errorf("%q, %v", status, err)
 	}
 }

@@ -41,6 +41,9 @@ const (
 	maxText       = 2 << 20
 	maxMemberText = 33 << 20
 
+	// discardTimeout is how long a member may go on sending a body that was refused.
+	discardTimeout = 5 * time.Second
+
 	// keepAliveInterval is how often a stream without news shows that it is still open.
 	keepAliveInterval = 15 * time.Second
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
@@ -282,5 +283,19 @@ func TestResetAndRebase(t *testing.T) {
 	}
 	if list, err := m.Ledger().Branches(); err != nil || len(list) != 5 {
 		t.Errorf("the branches are %+v: %v", list, err)
+	}
+}
+
+// TestALongMessageGetsItsError sends all before it reads, as libpq does.
+func TestALongMessageGetsItsError(t *testing.T) {
+	tier.Slow(t)
+	f := open(t).app().PgConn().Frontend()
+	f.Send(&pgproto3.Query{String: strings.Repeat(" ", 34<<20)})
+	if err := f.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	m, err := f.Receive()
+	if e, ok := m.(*pgproto3.ErrorResponse); !ok || e.Code != "54000" {
+		t.Errorf("%+v, %v", m, err)
 	}
 }

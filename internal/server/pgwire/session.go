@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"time"
@@ -120,8 +121,11 @@ func (c *session) receive() (pgproto3.FrontendMessage, error) {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil, c.refuse(state, what, "")
 	}
-	if _, long := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); long {
-		return nil, c.refuse("54000", fmt.Sprintf("a message can have at most %d bytes", maxMessage), "")
+	if long, ok := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); ok {
+		err = c.refuse("54000", fmt.Sprintf("a message can have at most %d bytes", maxMessage), "")
+		// A client reads the error only after it has sent the whole message.
+		_ = c.conn.SetReadDeadline(time.Now().Add(discardTimeout))
+		_, _ = io.CopyN(io.Discard, c.conn, int64(long.ActualBodyLen))
 	}
 	return m, err
 }
