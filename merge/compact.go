@@ -8,13 +8,14 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A Row has four decoded versions. They serve to explain and settle conflicts, so a large plan without any keeps only what its patch needs.
+// A Row has four decoded versions. They serve to explain and settle conflicts, so a large plan keeps of most rows only what its patch
+// needs. If it needs more of them later, it merges the rows again.
 
 // compactFrom is the number of rows from which a plan becomes compact.
 const compactFrom = 10_000
 
-// ErrCompact means that a compact plan cannot describe its conflicts. Compute it again without Input.Compact, in a new session.
-var ErrCompact = errors.New("the merge has conflicts")
+// ErrCompact means that a compact plan cannot describe the rows that break a declaration. Compute it again without Input.Compact, in a new session.
+var ErrCompact = errors.New("the merged rows break a rule of a contract")
 
 // patchRows are the arguments of Session.Patch.
 type patchRows struct {
@@ -22,38 +23,40 @@ type patchRows struct {
 	touched [][]byte
 }
 
-// add appends the next row of the merge.
-func (p *Plan) add(r Row, mayCompact bool) error {
-	if p.Touched++; p.Touched > MaxRows {
-		return fmt.Errorf("the consistent merge changes more than %d rows", MaxRows)
+// walk merges the rows, with the present choices.
+func (p *Plan) walk(mayCompact bool) (err error) {
+	p.Rows, p.Touched, p.Open, p.compact, p.touches = nil, 0, 0, nil, map[string]touch{}
+	for _, plain := range p.plain {
+		clear(plain.rowids)
 	}
-	p.touches[r.Contract] = p.touches[r.Contract].with(r)
-	p.Open += len(r.Conflicts)
-	if p.compact != nil {
-		return p.addCompact(r)
-	}
-	if p.Rows = append(p.Rows, r); !mayCompact || p.Open > 0 || len(p.Rows) < compactFrom {
-		return nil
-	}
-	rows := p.Rows
-	p.Rows, p.compact = nil, &patchRows{}
-	for _, r := range rows {
-		if err := p.addCompact(r); err != nil {
-			return err
+	cascades := slices.ContainsFunc(p.choices, func(c Choice) bool { return c.Column == "" })
+	kept := 0 // the rows of a compact plan before this one are in its patch
+	p.Unused, err = p.each(p.choices, func(r Row) error {
+		if p.Touched++; p.Touched > MaxRows {
+			return fmt.Errorf("the consistent merge changes more than %d rows", MaxRows)
 		}
-	}
-	return nil
+		p.Rows, p.Open, p.touches[r.Contract] = append(p.Rows, r), p.Open+len(r.Conflicts), p.touches[r.Contract].with(r)
+		if !mayCompact || p.Touched < compactFrom {
+			return nil
+		} else if p.compact == nil {
+			p.compact = &patchRows{}
+		}
+		for _, r := range p.Rows[kept:] {
+			if err := errors.Join(p.compact.touch(r, p.plain[r.Contract]), p.compact.change(r)); err != nil {
+				return err
+			}
+			if r.contested() || r.Renumbered || r.mayOverwrite() || p.wanted[string(r.Key)] || cascades && r.Merged == nil {
+				p.Rows[kept], kept = r, kept+1
+			}
+		}
+		p.Rows = p.Rows[:kept]
+		return nil
+	})
+	return err
 }
 
-func (p *Plan) addCompact(r Row) error {
-	if len(r.Conflicts) > 0 {
-		return ErrCompact
-	}
-	if r.Renumbered || r.mayOverwrite() {
-		p.Rows = append(p.Rows, r)
-	}
-	return errors.Join(p.compact.touch(r, p.plain[r.Contract]), p.compact.change(r))
-}
+// contested reports whether the row has a conflict, settled or not.
+func (r Row) contested() bool { return len(r.Conflicts)+len(r.settled) > 0 }
 
 // mayOverwrite reports whether the merge may replace a value that the target has written since the merge base.
 func (r Row) mayOverwrite() bool {

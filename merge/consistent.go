@@ -25,8 +25,7 @@ type Input struct {
 	// May tells whether a transaction may run on the target if the account signed it with
 	// these keys (VerifiedTransaction.Keys). The error says why not.
 	May func(account objectstore.Account, keys []byte) error
-	// Compact lets a large plan without choices keep most of its rows only in their stored form. If such a plan has a conflict or breaks a
-	// declaration, the error is ErrCompact.
+	// Compact lets a large plan keep most of its rows only in their stored form. If they break a declaration, Write fails with ErrCompact.
 	Compact bool
 
 	nodes   *prolly.Cache
@@ -170,8 +169,10 @@ type Plan struct {
 	// AllowEmpty lets Write record a patch without changes, which only makes the source an ancestor. It needs engine 2.
 	AllowEmpty bool
 
-	compact *patchRows       // nil if Rows has all rows
-	touches map[string]touch // by contract
+	each    func([]Choice, func(Row) error) (unused []Choice, err error) // see threeWay.each
+	wanted  map[string]bool                                              // keys of more rows that a compact plan keeps in Rows
+	compact *patchRows                                                   // nil if Rows has all rows
+	touches map[string]touch                                             // by contract
 	choices []Choice
 	plain   map[string]*plainMerge
 	table   func(key []byte) (*layout, error)
@@ -187,7 +188,7 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 	in.nodes, in.schemas = prolly.Shared(in.Engine), s.MergesSchemas()
 	history, source, target := in.History, in.Source, in.Target
 
-	p := Plan{choices: choices, touches: map[string]touch{}}
+	p := Plan{choices: choices}
 	var err error
 	if p.Bases, err = history.MergeBases(source, target); err != nil {
 		return p, err
@@ -265,8 +266,14 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 		return p, err
 	}
 	p.table = m.table
-	mayCompact := in.Compact && len(choices) == 0 && (len(p.plain) == 0 || len(p.Outcomes) == 0) // a replayed deploy converts the rows of a plain database
-	p.Unused, err = m.each(ctx, func(r Row) error { return p.add(r, mayCompact) })
+	p.each = func(choices []Choice, fn func(Row) error) ([]Choice, error) {
+		m.Choices, m.fees = choices, nil
+		return m.each(ctx, fn)
+	}
+	err = p.walk(in.Compact && (len(p.plain) == 0 || len(p.Outcomes) == 0)) // a replayed deploy converts the rows of a plain database
+	if err == nil && p.compact != nil && slices.ContainsFunc(p.Rows, func(r Row) bool { return r.collided && len(r.Conflicts) == 0 }) {
+		err = p.walk(false) // any row may refer to such a one
+	}
 	p.fees = m.fees
 	if err == nil {
 		err = p.checkCollisions(s)
@@ -313,7 +320,7 @@ func (p *Plan) Write(in Input, s *sqlcontract.Session, patch sqlcontract.Verifie
 	slices.SortFunc(rows, func(a, b sqlcontract.RowChange) int { return bytes.Compare(a.Key, b.Key) })
 	violations, err := s.Patch(patch, rows, append(touched, p.fees...))
 	if len(violations) > 0 && p.compact != nil {
-		return nil, fmt.Errorf("%w: %s %s, contract %s", ErrCompact, violations[0].Code, violations[0].Text, violations[0].Contract)
+		return nil, fmt.Errorf("%w (%s %s, contract %s)", ErrCompact, violations[0].Code, violations[0].Text, violations[0].Contract)
 	}
 	return violations, err
 }

@@ -38,16 +38,51 @@ type CellChange struct {
 // SideEffects returns the side effects of the calls that have written a cell with a conflict, whether it is settled or not.
 // violating has the state keys of the rows that break a declaration.
 func (p *Plan) SideEffects(in Input, violating map[string]bool) (list []SideEffect, err error) {
-	rows, contested := map[string]*Row{}, map[string]bool{}
-	for i, r := range p.Rows {
-		if rows[string(r.Key)] = &p.Rows[i]; len(r.Conflicts)+len(r.settled) > 0 || violating[string(r.Key)] {
+	contested := map[string]bool{}
+	for _, r := range p.Rows {
+		if r.contested() || violating[string(r.Key)] {
 			contested[string(r.Key)] = true
 		}
 	}
 	if len(contested) == 0 {
 		return nil, nil
 	}
-	changes := sourceRows{Past: in.Past}
+	calls, err := in.writersOf(contested)
+	if err == nil && p.compact != nil {
+		p.wanted = map[string]bool{}
+		for _, call := range calls {
+			for _, c := range call.written {
+				p.wanted[string(c.Key)] = true
+			}
+		}
+		err = p.walk(true)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, call := range calls {
+		cells, err := p.cellsOf(call.written, prolly.Load(prolly.Shared(in.Engine), call.state))
+		if err != nil {
+			return nil, err
+		}
+		if e := sideEffectOf(call.side, cells, violating); len(e.Cells) > 0 && (e.Open || e.Lost) {
+			e.Block, e.Position = call.block, call.position
+			list = append(list, e)
+		}
+	}
+	return list, nil
+}
+
+// A writer is a call of one side with its changes.
+type writer struct {
+	side         Side
+	block, state objectstore.Hash
+	position     int
+	written      []sqlcontract.RowChange
+}
+
+// writersOf returns the calls of both sides that have changed one of some rows.
+func (in Input) writersOf(keys map[string]bool) (list []writer, err error) {
 	for side, heads := range [][2]objectstore.Hash{{in.Target, in.Source}, {in.Source, in.Target}} {
 		blocks, err := readLine(in.History, heads[0], heads[1])
 		if err != nil {
@@ -55,6 +90,7 @@ func (p *Plan) SideEffects(in Input, violating map[string]bool) (list []SideEffe
 		}
 		own := chain(blocks)
 		for _, b := range blocks {
+			changes := sourceRows{Past: in.Past}
 			for position, call := range b.entries {
 				if !own[b.ID] || call.ofMerge {
 					continue
@@ -63,16 +99,8 @@ func (p *Plan) SideEffects(in Input, violating map[string]bool) (list []SideEffe
 				if err != nil {
 					return nil, err
 				}
-				if !slices.ContainsFunc(written, func(c sqlcontract.RowChange) bool { return contested[string(c.Key)] }) {
-					continue
-				}
-				cells, err := p.cellsOf(written, prolly.Load(prolly.Shared(in.Engine), b.State), rows)
-				if err != nil {
-					return nil, err
-				}
-				if e := sideEffectOf(Ours+Side(side), cells, violating); len(e.Cells) > 0 && (e.Open || e.Lost) {
-					e.Block, e.Position = b.ID, position
-					list = append(list, e)
+				if slices.ContainsFunc(written, func(c sqlcontract.RowChange) bool { return keys[string(c.Key)] }) {
+					list = append(list, writer{Ours + Side(side), b.ID, b.State, position, written})
 				}
 			}
 		}
@@ -82,9 +110,9 @@ func (p *Plan) SideEffects(in Input, violating map[string]bool) (list []SideEffe
 
 // cellsOf splits the changes of a call into cells. state is that of its block. It leaves out erased values, and the rows that the merge
 // does not touch.
-func (p *Plan) cellsOf(written []sqlcontract.RowChange, state *prolly.Map, rows map[string]*Row) (cells []CellChange, err error) {
+func (p *Plan) cellsOf(written []sqlcontract.RowChange, state *prolly.Map) (cells []CellChange, err error) {
 	for _, c := range written {
-		row := rows[string(c.Key)]
+		row := p.Row(c.Key)
 		if row == nil {
 			continue
 		}
@@ -174,6 +202,9 @@ func (p *Plan) Withdrawals(effects []SideEffect) ([]Choice, error) {
 
 // Add applies more choices to the plan, as if Consistent had been given them.
 func (p *Plan) Add(more []Choice) error {
+	if p.choices, p.indexes = slices.Concat(p.choices, more), nil; p.compact != nil {
+		return p.walk(true)
+	}
 	chosen := indexChoices(more)
 	chosen.forces = true
 	for i := range p.Rows {
@@ -185,6 +216,5 @@ func (p *Plan) Add(more []Choice) error {
 			return err
 		}
 	}
-	p.choices, p.indexes = slices.Concat(p.choices, more), nil
 	return nil
 }
