@@ -17,9 +17,9 @@ import (
 
 // The tasks of a store with a bucket.
 const (
-	readTask  = "reading the store"
+	readTask  = tasks.ReadingStore
 	coldTask  = "reading cold files from the store"
-	writeTask = "writing to the store"
+	writeTask = tasks.WritingStore
 	baseTask  = "writing a base snapshot to the store"
 	sweepTask = "deleting old objects from the store"
 )

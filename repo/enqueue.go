@@ -106,3 +106,6 @@ func (d *draft) addChanges(out *outcome) (err error) {
 	}
 	return err
 }
+
+// QueueLength returns how many calls wait for a block that this repository makes alone, on all branches together.
+func (s Node) QueueLength() int { return s.pipeline.Queued() }

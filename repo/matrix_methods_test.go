@@ -187,7 +187,7 @@ var methods = []method{
 
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
-	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotSign ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close ConflictsWhere Dir GitDir Inspect Ledger
+	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotSign QueueLength ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close ConflictsWhere Dir GitDir Inspect Ledger
 		Brief ParsedCall
 		AllowChanged Failed RetryFailed Observe OnErase OnMerge Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,

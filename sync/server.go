@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -135,7 +136,7 @@ func (h *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", answerType)
 	w.Header().Set("X-Accel-Buffering", "no") // nginx would hold back news and verdicts
 	w.Header().Set("Cache-Control", "no-store")
-	w = &patient{w, http.NewResponseController(w), pace{left: frameWait, pause: frameWait}}
+	w = &patient{w, http.NewResponseController(w), pace{left: frameWait, pause: frameWait}, activity.From(r.Context())}
 	conn := http.NewResponseController(w)
 	place, fetch := strings.CutSuffix(r.URL.Path, "/v1/fetch")
 	to, push := strings.CutSuffix(r.URL.Path, "/v1/push")
@@ -175,6 +176,9 @@ func (h *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (h *Server) refuse(w http.ResponseWriter, status int, why *fault.Error) {
+	if p, is := w.(*patient); is {
+		p.session.Fail(why)
+	}
 	deadlines(http.NewResponseController(w))(firstWait) // package http reads the rest of the request first
 	w.WriteHeader(status)
 	_ = refuse(w, why) // the client may have disconnected
@@ -211,6 +215,16 @@ func (h *Server) session(w http.ResponseWriter, r *http.Request) {
 // Greeted reads a client's signed greeting, and returns a new token for its key. It fails with AG0803 if
 // the greeting is invalid.
 func (h *Server) Greeted(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	session := activity.From(r.Context())
+	token, err := h.readGreeting(w, r)
+	if key, ok := h.sessions.key(hex.EncodeToString(token), h.Now()); ok && err == nil {
+		session.Proved(key)
+	}
+	session.Login("", activity.OutcomeOf(err))
+	return token, err
+}
+
+func (h *Server) readGreeting(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	if h.Server == (Pin{}) && !h.Named(&url.URL{Host: r.Host}) { // the sender writes this header
 		return nil, fault.New(fault.Unauthenticated, "Use the address that aergo serve prints. Behind a proxy or another port, or with a wildcard certificate, the server needs: aergo serve --address https://HOST", "this server does not have the name %q, which the client used to reach it", r.Host)
 	}
@@ -267,6 +281,7 @@ func (h *Server) Key(r *http.Request) ([]byte, error) {
 	if !ok {
 		return nil, fault.New(fault.Unauthenticated, "Connect again.", "the session has expired on the ledger's server")
 	}
+	activity.From(r.Context()).Proved(key)
 	return key, nil
 }
 
@@ -420,6 +435,7 @@ func (h *Server) push(w http.ResponseWriter, a *asked) {
 	a.ends(from)
 	err = judge(a.Context(), list, func(verdicts []Verdict) error {
 		for _, v := range verdicts {
+			activity.From(a.Context()).Fail(v.Err)
 			if err := writeVerdict(w, v); err != nil {
 				return err
 			}
@@ -451,6 +467,7 @@ func (h *Server) blocks(w http.ResponseWriter, a *asked) {
 	a.ends(from)
 	sent := map[objectstore.Hash]bool{}
 	for _, v := range verdicts {
+		activity.From(a.Context()).Fail(v.Err)
 		sent[v.Block] = true
 		if err = writeVerdict(w, v); err != nil {
 			break
@@ -514,6 +531,7 @@ type patient struct {
 	http.ResponseWriter
 	conn *http.ResponseController
 	pace
+	session *activity.Session // of the request
 }
 
 func (p *patient) Write(data []byte) (int, error) {

@@ -6,6 +6,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/repo"
@@ -40,6 +41,7 @@ func (a *app) query(c *ucli.Context) (err error) {
 	}
 	at := c.String("at")
 	a.noteBlock(r, at)
+	defer activity.Query(a.ctx, sql)()
 	rows, err := a.ahead(r, at).Query(a.ctx, at, sql)
 	if begin := strings.ToLower(strings.TrimSpace(sql)); fault.Is(err, fault.InvalidQuery) && !strings.HasPrefix(begin, "select") && !strings.HasPrefix(begin, "with") {
 		err = cmp.Or(suggest.ForeignCommand("aergo query", sql), err) // SHOW TABLES, \dt

@@ -9,6 +9,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/server/human"
@@ -88,6 +89,7 @@ func (a *app) keepGoing(err error) bool {
 
 // runStatement runs an SQL statement in the shell's session, and prints its result.
 func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsession.Statement) error {
+	defer activity.Query(ctx, st.Text)()
 	if st.Kind == sqlsession.Call {
 		if err := s.findAction(r, st); err != nil {
 			return err

@@ -42,7 +42,7 @@ func (a *app) commands() []*ucli.Command {
 		hosts.InviteCommand(), hosts.TeamCommand(), hosts.OrgCommand(), hosts.DeviceCommand(),
 		a.withContractRoles(a.orLocal(hosts.AccessCommand(), a.localAccess)), a.orLocal(hosts.RemoveCommand(), a.localRemove),
 		a.identityCommand(), a.grantCommand(), a.revokeCommand(), a.visibilityCommand(), a.eraseCommand(), a.peersCommand(), a.banCommand(), a.serveCommand(), a.nodeCommand(), a.storeCommand(), a.tokenCommand(), a.directoryCommand(), a.verifyCommand(), proofs.ProofCommand(), proofs.LicenceCommand(), a.bundleCommand(), a.gitCommand(), a.linkCommand(),
-		a.explainCommand(), a.configCommand(), a.completionCommand(), a.versionCommand(), a.helpCommand(),
+		a.sessions().Command(), a.explainCommand(), a.configCommand(), a.completionCommand(), a.versionCommand(), a.helpCommand(),
 	}
 	for _, c := range verbs {
 		a.prepare("aergo", c)
@@ -83,7 +83,7 @@ func (a *app) prepare(parent string, c *ucli.Command) {
 			if done, err := a.forward(name, ctx.String("repo")); done || err != nil {
 				return err
 			}
-			err := action(ctx)
+			err := a.tracked(name, func() error { return action(ctx) })
 			if err == nil {
 				a.nextPushChange()
 			}

@@ -2,16 +2,20 @@ package cli
 
 import (
 	"context"
+	"crypto"
 	"os"
 	"os/signal"
 	"strings"
 	"syscall"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/activitycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/keys"
 )
 
 // forwardedCommand has the additional state of a command that the daemon runs.
@@ -46,6 +50,31 @@ func RunInDaemon(ctx context.Context, t daemon.Target, l *control.Link, signals 
 	a := newApp(ctx, stdin, stdout, stderr, l.Terminals, f.user.Env)
 	a.Zone, a.disk, a.keyring, a.forwarded = zoneOf(a.env("TZ")), f.user.Disk(), f.user.Keys(), &f
 	return a.main(l.Args)
+}
+
+// sessions returns what aergo activity needs.
+func (a *app) sessions() activitycmd.Env {
+	e := activitycmd.Env{Printer: &a.Printer}
+	if a.forwarded != nil {
+		e.Sessions, e.Own = a.forwarded.Activity, activity.From(a.ctx)
+	}
+	return e
+}
+
+// tracked runs a command. In a daemon, it reports the name and the error; the arguments may be secret.
+func (a *app) tracked(name string, run func() error) error {
+	session := activity.From(a.ctx)
+	session.Update(func(i *activity.Info) { i.Request = name })
+	err := run()
+	session.Fail(err)
+	return err
+}
+
+// trackKey tells a daemon with whose key its command signs.
+func (a *app) trackKey(key crypto.Signer) {
+	if public, err := keys.PublicKey(key); err == nil { // otherwise signing fails
+		activity.From(a.ctx).Proved(public)
+	}
 }
 
 // takeSignals passes the interrupts of the user to the command, which may continue after them. The

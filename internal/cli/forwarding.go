@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
+	"github.com/aergo-git/aergo-git/internal/server/tenant"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 
@@ -39,7 +40,11 @@ func (a *app) forward(name, dir string) (done bool, err error) {
 	if a.forwarded != nil || never || (name == "aergo access" || name == "aergo remove") && a.cmd.IsSet("on") {
 		return false, nil
 	}
-	found, err := repo.Find(a.path(cmp.Or(dir, ".")))
+	dir = a.path(cmp.Or(dir, "."))
+	found, err := repo.Find(dir)
+	if name == "aergo activity" && tenant.Is(dir) { // it needs no ledger
+		found, err = filepath.Abs(dir)
+	}
 	if err != nil {
 		return false, nil // if the command needs a repository, it will report the error itself
 	}

@@ -75,6 +75,7 @@ func (a *app) key() (crypto.Signer, error) {
 			a.keyed = map[string]crypto.Signer{}
 		}
 		a.keyed[name] = key
+		a.trackKey(key)
 	}
 	return key, err
 }

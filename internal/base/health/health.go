@@ -27,6 +27,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
+// The tasks without which a ledger with a bucket cannot commit.
+const (
+	ReadingStore = "reading the store"
+	WritingStore = "writing to the store"
+)
+
 // Problem is a task whose last attempt has failed.
 type Problem struct {
 	Ledger string    `json:"ledger,omitempty"` // the place of the ledger on a host; empty for a task of the whole server

@@ -85,9 +85,9 @@ func (r *Registry) lookup(id branch.ID) *node {
 }
 
 // Receive passes the message of an authenticated account to its node. It fails with AG0501 if the account is not one of the branch's
-// validators, and with AG0805 if the message is damaged. With a nil message it only checks whether the account may send any.
+// validators, and with AG0805 if the message is damaged. With an empty message it only checks whether the account may send any.
 func (r *Registry) Receive(from objectstore.Account, message []byte) error {
-	if message == nil {
+	if len(message) == 0 {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		for id, n := range r.nodes {

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/horde"
@@ -39,10 +40,11 @@ type Target struct {
 	SQLAddress   string // HOST:PORT, or empty
 	Curl         string // the end of a command line with which curl reaches the API, or empty
 
-	Follower     *Follower        // nil on a host of many ledgers
-	Replication  *sync.Server     // nil if the server does not listen
-	HooksChanged func()           // makes the server read the hooks again; nil on a node
-	Problems     []health.Problem // of the server, when the command began
+	Follower     *Follower         // nil on a host of many ledgers
+	Replication  *sync.Server      // nil if the server does not listen
+	Activity     *activity.Tracker // the sessions of the whole server
+	HooksChanged func()            // makes the server read the hooks again; nil on a node
+	Problems     []health.Problem  // of the server, when the command began
 }
 
 // Started says how clients reach a server.

@@ -11,5 +11,5 @@
 //
 // The package prints nothing and parses no command line. Commands that arrive at the socket go to [Config].RunCommand.
 //
-// routes.go says which package serves which path, and metrics.go has the metrics.
+// routes.go says which package serves which path. metrics.go and gauges.go have the metrics, and ready.go says when writes can succeed.
 package daemon

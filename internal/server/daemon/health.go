@@ -9,18 +9,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
-	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // retryEvery is how often a server repeats rare background work that has failed.
 const retryEvery = time.Minute
 
 const sqlTask = "serving the SQL port"
-
-// healthOf returns the health check of a server: the ledger or host is usable, and no background work fails.
-func (s *server) healthOf(what service) func() error {
-	return func() error { return errors.Join(what.healthy(), s.health.Err()) }
-}
 
 // healthy checks that the ledger is readable, and also writable unless another machine is its writer.
 func (o ledgerService) healthy() error {
@@ -33,12 +27,7 @@ func (o ledgerService) healthy() error {
 
 // watchHealth keeps the problems of the repository, of its logins and of following on the server's board, until ctx ends.
 func (o ledgerService) watchHealth(ctx context.Context, s *server) {
-	var signers []objectstore.Account
-	if o.key != nil {
-		if account, err := o.Ledger().AccountFor(o.key); err == nil { // otherwise the key signs for no account
-			signers = append(signers, account)
-		}
-	}
+	signers := o.signers()
 	s.health.Watch(ctx, func() error {
 		err := errors.Join(o.Node(nil).Failed(), o.Node(nil).CannotSign(signers...), o.follower.failed())
 		if o.sso != nil {

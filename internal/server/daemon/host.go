@@ -20,6 +20,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/internal/server/webdav"
 	"github.com/aergo-git/aergo-git/internal/server/webui"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -113,6 +115,13 @@ func (m hostService) handler(s *server) http.Handler {
 }
 
 func (m hostService) healthy() error { return m.Healthy() }
+
+func (m hostService) failed() error { return m.Health.Err() }
+
+func (m hostService) eachOpen(fn func(*repo.Repository)) { m.EachOpen(fn) }
+
+// accountOf returns the key's own account, because it can sign for another one in each ledger.
+func (hostService) accountOf(key []byte) string { return string(keys.Account(keys.Public(key))) }
 
 func (m hostService) work(ctx context.Context, s *server) {
 	var beside gosync.WaitGroup

@@ -11,18 +11,18 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
-	"github.com/aergo-git/aergo-git/internal/base/health"
 )
 
 // httpServer is the HTTP server.
 type httpServer struct {
-	Handler http.Handler // of all but /healthz
-	// Healthy returns an error if the repository cannot be used. It is called for /healthz.
-	Healthy func() error
-	TLS     *tls.Config // nil: plain HTTP
-	Log     *slog.Logger
-	Metrics *metrics
+	Handler  http.Handler // of all but the checks
+	Checks   checks
+	Activity *activity.Tracker
+	TLS      *tls.Config // nil: plain HTTP
+	Log      *slog.Logger
+	Metrics  *metrics
 
 	made atomic.Pointer[http.Server] // see server
 }
@@ -41,19 +41,12 @@ const (
 
 // Serve accepts connections at a listener until Stop.
 func (w *httpServer) Serve(l net.Listener) error {
-	mux, checks := http.NewServeMux(), health.Board{Log: w.Log}
-	mux.HandleFunc("GET /healthz", func(out http.ResponseWriter, _ *http.Request) {
-		err := w.Healthy()
-		if checks.Report("the health check", err); err != nil {
-			http.Error(out, "not healthy", http.StatusServiceUnavailable) // the reason is only in the log
-			return
-		}
-		_, _ = out.Write([]byte("ok\n"))
-	})
+	mux := http.NewServeMux()
+	w.Checks.mount(mux)
 	mux.Handle("/", w.Handler)
 	server := w.server()
 	server.Handler = w.instrumented(mux)
-	l = &fairListener{l, fairshare.Pool{Limit: maxConnections}}
+	l = &fairListener{l, fairshare.Pool{Limit: maxConnections}, w.Activity}
 	if w.TLS != nil {
 		l = tls.NewListener(l, w.TLS)
 	}
@@ -75,7 +68,8 @@ func (w *httpServer) server() *http.Server {
 // fairListener is a listener whose clients share a limited number of connections.
 type fairListener struct {
 	net.Listener
-	places fairshare.Pool
+	places   fairshare.Pool
+	activity *activity.Tracker
 }
 
 // Accept implements net.Listener.
@@ -88,6 +82,7 @@ func (s *fairListener) Accept() (net.Conn, error) {
 		if leave, ok := s.places.Acquire(c.RemoteAddr().String()); ok {
 			return &fairConn{c, leave}, nil
 		}
+		s.activity.RefuseConnection(activity.HTTPPort, fairshare.Client(c.RemoteAddr().String()))
 		_ = c.Close()
 	}
 }
@@ -109,45 +104,3 @@ func (w *httpServer) Stop(ctx context.Context) {
 		_ = w.server().Close()
 	}
 }
-
-// instrumented logs and counts requests.
-func (w *httpServer) instrumented(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		began, answer := time.Now(), &responseRecorder{ResponseWriter: out, status: http.StatusOK}
-		if r.ContentLength != 0 { // net/http drains the unread body. Without a body, the deadline would abort a long answer
-			_ = http.NewResponseController(out).SetReadDeadline(began.Add(idleWait))
-		}
-		defer func() { // deferred, so that it also runs after a panic, with which a handler cuts off its answer
-			took := time.Since(began)
-			w.Metrics.request(answer.status, answer.bytes, took)
-			w.Log.Info("request", "method", r.Method, "path", r.URL.Path, "from", r.RemoteAddr, "status", answer.status, "bytes", answer.bytes, "took", took)
-		}()
-		next.ServeHTTP(answer, r)
-	})
-}
-
-// responseRecorder records the response for the log. It sets a write deadline, unless the handler sets its own.
-type responseRecorder struct {
-	http.ResponseWriter
-	status int
-	bytes  int64
-	begun  bool
-}
-
-func (w *responseRecorder) WriteHeader(status int) {
-	w.status = status
-	w.ResponseWriter.WriteHeader(status)
-}
-
-func (w *responseRecorder) Write(p []byte) (int, error) {
-	if !w.begun {
-		w.begun = true
-		_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(idleWait))
-	}
-	n, err := w.ResponseWriter.Write(p)
-	w.bytes += int64(n)
-	return n, err
-}
-
-// Unwrap is for http.ResponseController.
-func (w *responseRecorder) Unwrap() http.ResponseWriter { return w.ResponseWriter }

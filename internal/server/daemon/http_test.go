@@ -9,9 +9,11 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/server/tlscert"
 	"github.com/aergo-git/aergo-git/keys"
 )
@@ -43,11 +45,20 @@ type client struct {
 
 func (c *client) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.from), Port: 1} }
 
+// refusals is a log that notes whether it has named a refused address.
+type refusals struct{ atomic.Bool }
+
+func (r *refusals) Write(line []byte) (int, error) {
+	r.CompareAndSwap(false, bytes.Contains(line, []byte(`msg="too many connections" port=http from=192.0.2.1`)))
+	return len(line), nil
+}
+
 // TestConnectionsAreShared: somebody opens as many connections as he can, and uses none. Others still reach the server, and
 // a connection that ends makes room.
 func TestConnectionsAreShared(t *testing.T) {
 	d := &fakeListener{clients: make(chan net.Conn), closed: make(chan struct{})}
-	w := &httpServer{Handler: http.NotFoundHandler(), Healthy: func() error { return nil }, Log: slog.New(slog.DiscardHandler), Metrics: newMetrics()}
+	var log refusals
+	w := &httpServer{Handler: http.NotFoundHandler(), Checks: checks{healthy: func() error { return nil }}, Activity: activity.New(activity.Options{Log: slog.New(slog.NewTextHandler(&log, nil))}), Log: slog.New(slog.DiscardHandler), Metrics: newMetrics()}
 	done := make(chan error, 1)
 	go func() { done <- w.Serve(d) }()
 	connects := func(from string) (ours net.Conn, ok bool) {
@@ -70,6 +81,9 @@ func TestConnectionsAreShared(t *testing.T) {
 	}
 	if len(all) == 3000 {
 		t.Errorf("one address has %d connections", len(all))
+	}
+	if !log.Load() {
+		t.Error("the log does not name the address")
 	}
 	if _, ok := connects("192.0.2.2"); !ok {
 		t.Error("the others have none")
@@ -117,7 +131,7 @@ func TestTimeLimits(t *testing.T) {
 		ours, theirs := net.Pipe()
 		c := &limited{Conn: theirs}
 		d := &fakeListener{clients: make(chan net.Conn), closed: make(chan struct{})}
-		w := &httpServer{Healthy: func() error { return nil }, Log: slog.New(slog.DiscardHandler), Metrics: newMetrics()}
+		w := &httpServer{Activity: activity.New(activity.Options{}), Log: slog.New(slog.DiscardHandler), Metrics: newMetrics()}
 		w.Handler = http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
 			_, _ = out.Write([]byte("x"))
 			c.mu.Lock()

@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/internal/server/webui"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -68,7 +69,7 @@ func (s *server) openLedger(open func() (Ledger, error)) (service, error) {
 		return nil, err
 	}
 	mergerequest.EnforceRefusals(l.Repository)
-	o := ledgerService{Repository: l.Repository, place: PlaceOf(s.dir), key: cmp.Or(l.Key, machine), closer: l.Close}
+	o := ledgerService{Repository: l.Repository, place: PlaceOf(s.dir), key: cmp.Or(l.Key, machine), closer: l.Close, answering: &answering{}}
 	o.follower = &Follower{repo: o.Repository, Key: o.key, log: s.Log}
 	o.hooks = newHookRunner(o.Repository, o.key, machine, o.follower.connected, s.Log)
 	o.hooks.Health = s.health
@@ -87,6 +88,8 @@ type ledgerService struct {
 	follower *Follower
 	sso      *sso.Provider // company login; nil if none is configured
 	hooks    *hook.Runner
+
+	answering *answering // the other validators
 }
 
 // gatewayLedger returns the ledger as the gateway offers it.
@@ -163,6 +166,15 @@ func (o ledgerService) work(ctx context.Context, s *server) {
 	follows.Go(func() { o.runValidator(ctx, o.hooks.Key, s.Log) })
 	follows.Go(func() { o.runValidator(ctx, o.key, s.Log) })
 	o.hooks.Run(ctx)
+}
+
+func (ledgerService) failed() error { return nil }
+
+func (o ledgerService) eachOpen(fn func(*repo.Repository)) { fn(o.Repository) }
+
+func (o ledgerService) accountOf(key []byte) string {
+	account, _ := o.Ledger().AccountFor(keys.Public(key)) // the request itself reports the error
+	return string(cmp.Or(account, keys.Account(keys.Public(key))))
 }
 
 func (o ledgerService) describe(_ *server, s *Started) error {

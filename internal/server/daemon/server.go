@@ -6,6 +6,7 @@ import (
 	"crypto"
 	"crypto/x509"
 	"errors"
+	"log/slog"
 	"net"
 	"net/http"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
@@ -22,6 +24,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
 	"github.com/aergo-git/aergo-git/internal/server/gossip"
 	"github.com/aergo-git/aergo-git/internal/server/webui"
+	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -32,6 +35,8 @@ const shutdownTimeout = 20 * time.Second
 type server struct {
 	Config
 	metrics     *metrics
+	checks      checks
+	activity    *activity.Tracker
 	health      *health.Board     // the problems of background work
 	dir         string            // the served folder
 	cert        *x509.Certificate // certificate that clients recognize by its key; nil if a known authority has signed the certificate, or a proxy has it
@@ -53,12 +58,22 @@ type server struct {
 type service interface {
 	gateway(*server) gateway.Options // says how to find the ledgers and to authenticate clients
 	handler(*server) http.Handler    // serves all HTTP requests
-	healthy() error
+	monitored
 	describe(*server, *Started) error
 	// target returns what a command in a repository's folder works on. done is called after the command.
 	target(s *server, dir string) (t Target, done func())
 	work(ctx context.Context, s *server) // runs background work until ctx ends
 	close() error
+}
+
+// monitored is what the checks, the metrics and the log ask of a service.
+type monitored interface {
+	healthy() error
+	ready(*server) error
+	failed() error // joins the problems that are not on the server's board
+	eachOpen(func(*repo.Repository))
+	measure(*server, gauges) error // reports the metrics of its own kind
+	accountOf(key []byte) string
 }
 
 // errStuck ends a server so that it opens its ledger again.
@@ -72,6 +87,9 @@ func newServer(dir string, c Config) *server {
 // start opens the ports, then calls open, and serves until ctx ends.
 func (s *server) start(ctx context.Context, open func() (service, error)) (err error) {
 	if at := s.Settings.Serve.SQL; at != "" {
+		if _, err := s.Settings.sqlConnections(); err != nil {
+			return err
+		}
 		if s.sql, err = net.Listen("tcp", at); err != nil {
 			return fault.New(fault.AddressUnusable, "aergo serve --sql localhost:5433", "the address %s cannot be used: %w", at, err)
 		}
@@ -108,14 +126,15 @@ func (s *server) run(ctx context.Context, what service, socket *control.Socket) 
 	ending, end := context.WithCancel(ctx)
 	defer end()
 	s.ending, s.failed = ending, make(chan error, 3)
+	s.checks, s.activity = s.checksOf(what), activity.New(activity.Options{Log: s.Log, Counters: s.metrics, AccountOf: what.accountOf})
 	admit := what.gateway(s)
-	admit.Certificate, admit.Ending, admit.Failed = s.cert, ending.Done(), s.logFailure
+	admit.Certificate, admit.Ending, admit.Failed, admit.Activity = s.cert, ending.Done(), s.logFailure, s.activity
 	s.gateway = gateway.New(admit)
 	if s.web != nil {
-		s.web.Handler, s.web.Healthy = what.handler(s), s.healthOf(what)
+		s.web.Handler, s.web.Checks, s.web.Activity = what.handler(s), s.checks, s.activity
 		go func() { s.failed <- s.web.Serve(s.listener) }()
 	}
-	stopMetrics, err := s.serveMetrics()
+	stopMetrics, err := s.serveMetrics(what)
 	if err == nil {
 		defer stopMetrics()
 		err = s.announce(what)
@@ -154,8 +173,13 @@ func (s *server) serveCommands(ctx context.Context, what service, socket *contro
 		began := time.Now()
 		t, done := what.target(s, l.Repository)
 		defer done()
-		t.Replication = s.replication
-		status := s.RunCommand(ctx, t, l, signals)
+		t.Replication, t.Activity = s.replication, s.activity
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		session := s.activity.Open(activity.Info{Protocol: activity.Command, Ledger: l.Repository}, cancel, cancel)
+		defer session.Close()
+		status := s.RunCommand(activity.With(ctx, session), t, l, signals)
+		session.Log(slog.LevelInfo, "command", slog.String("name", session.Info().Request), slog.Int("status", status), slog.Duration("took", time.Since(began)))
 		s.metrics.Command(status, time.Since(began))
 		return status
 	})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"strconv"
 	"strings"
 
 	"github.com/BurntSushi/toml"
@@ -23,6 +24,7 @@ type Settings struct {
 		Certificate string `toml:"tls-cert" json:"tls-cert"`
 		Key         string `toml:"tls-key" json:"tls-key"`
 		SQL         string `toml:"sql" json:"sql"`
+		Connections string `toml:"sql-connections" json:"sql-connections"`
 		Metrics     string `toml:"metrics" json:"metrics"`
 		GossipKey   string `toml:"gossip-key" json:"gossip-key"`
 		Join        string `toml:"join" json:"join"`
@@ -45,11 +47,21 @@ func (s *Settings) List() []Setting {
 		{"tls-cert", &s.Serve.Certificate, "certificate from a known authority, with its chain"},
 		{"tls-key", &s.Serve.Key, "private key of tls-cert"},
 		{"sql", &s.Serve.SQL, "address to listen on for psql, dashboards and other tools for PostgreSQL"},
+		{"sql-connections", &s.Serve.Connections, "how many SQL connections the server accepts"},
 		{"metrics", &s.Serve.Metrics, "where Prometheus finds /metrics"},
 		{"gossip-key", &s.Serve.GossipKey, "file of gossip keys; servers that share a key discover each other"},
 		{"join", &s.Serve.Join, "servers to contact first for gossip: HOST,HOST"},
 		{"gossip", &s.Serve.Gossip, "gossip address of this server: :PORT or HOST:PORT"},
 	}
+}
+
+// sqlConnections returns the limit of the SQL port, or 0 for its default.
+func (s *Settings) sqlConnections() (int, error) {
+	n, err := strconv.ParseUint(s.Serve.Connections, 10, 16)
+	if s.Serve.Connections != "" && (err != nil || n == 0) {
+		return 0, fault.New(fault.InvalidArgument, "aergo serve --sql-connections 500", "sql-connections is %q, and must be a number from 1 to 65535", s.Serve.Connections)
+	}
+	return int(n), nil
 }
 
 // SettingsFile returns the path of the settings of a repository or a host.

@@ -15,6 +15,7 @@ import (
 
 func (s *server) serveSQL(ctx context.Context, opts pgwire.Options) error {
 	opts.Gateway = s.gateway
+	opts.Sessions, _ = s.Settings.sqlConnections() // start has checked it
 	key, err := repo.MachineKey(s.dir)
 	if err == nil { // ed25519 gives the same signature each time
 		opts.Secret, err = key.Sign(nil, []byte("aergo-git logins of unknown users"), crypto.Hash(0))

@@ -23,7 +23,8 @@ type validatorTransport struct {
 	log  *slog.Logger
 	ctx  context.Context
 
-	timeout time.Duration // timeout for delivering a message
+	answering *answering
+	timeout   time.Duration // timeout for delivering a message
 
 	mu     gosync.Mutex
 	queues map[objectstore.Account]chan []byte
@@ -36,12 +37,14 @@ const maxQueued = 64
 // runValidator makes the blocks of branches together with other producers, if the key is one of several.
 func (o ledgerService) runValidator(ctx context.Context, key crypto.Signer, log *slog.Logger) {
 	v := newValidatorTransport(ctx, o.Repository, key, log)
+	v.answering = o.answering
 	defer v.ended.Wait()
+	v.ended.Go(v.probe)
 	o.Node(key).RunValidator(ctx, v.send, func(err error) { log.Warn("the validators of a branch", "error", err) })
 }
 
 func newValidatorTransport(ctx context.Context, r *repo.Repository, key crypto.Signer, log *slog.Logger) *validatorTransport {
-	return &validatorTransport{repo: r, key: key, log: log, ctx: ctx, timeout: 10 * time.Second, queues: map[objectstore.Account]chan []byte{}}
+	return &validatorTransport{repo: r, key: key, log: log, ctx: ctx, answering: &answering{}, timeout: 10 * time.Second, queues: map[objectstore.Account]chan []byte{}}
 }
 
 // send sends a message, and does not wait for it.
@@ -74,9 +77,12 @@ func (v *validatorTransport) deliver(to objectstore.Account, line chan []byte) {
 		err := v.connect(to, &client)
 		if err == nil {
 			ctx, cancel := context.WithTimeout(v.ctx, v.timeout)
-			err = client.Speak(ctx, message)
+			if err = client.Speak(ctx, message); message == nil && fault.Is(err, fault.ProtocolViolation) {
+				err = nil // the answer of release 1.0 to a probe
+			}
 			cancel()
 		}
+		v.answering.set(to, err == nil)
 		if err != nil && v.ctx.Err() == nil {
 			next := "The messages that this validator misses are sent again."
 			if f := fault.Of(err); f != nil { // else the connection broke

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 )
@@ -19,6 +20,14 @@ type Client struct {
 
 	// Signed is set for a token that accepts only signed messages. It fails if the sender's signature is missing or wrong.
 	Signed func(h http.Header, body []byte) error
+
+	// Activity learns the account of the client, and its refusals. It may be nil.
+	Activity *activity.Session
+}
+
+// KeyClient returns the sender of a request, who has proven to hold a key. With a nil key it is anonymous.
+func KeyClient(r *http.Request, key []byte) Client {
+	return Client{Key: key, Activity: activity.From(r.Context())}
 }
 
 // TokenClient returns the client that has proven to hold a token.
@@ -37,15 +46,22 @@ func Authenticator(find func(r *http.Request, name, secret string) (token.Token,
 		name, secret, ok := r.BasicAuth()
 		if !ok {
 			key, err := handshake(r)
-			return Client{Key: key}, err
+			return KeyClient(r, key), err
 		}
+		anonymous := KeyClient(r, nil)
 		if err := http.NewCrossOriginProtection().Check(r); err != nil { // a browser would add the token to the requests of any page
-			return Client{}, fault.New(fault.PermissionDenied, "", "the request was refused, because a page of another site has sent it (protection against cross-site request forgery)")
+			return anonymous, fault.New(fault.PermissionDenied, "", "the request was refused, because a page of another site has sent it (protection against cross-site request forgery)")
 		}
 		t, err := find(r, name, secret)
-		if err != nil || t.Name == "" {
-			return Client{}, err
+		if err != nil {
+			anonymous.Activity.Login(t.Name, activity.OutcomeOf(err))
 		}
-		return TokenClient(t), nil
+		if err != nil || t.Name == "" {
+			return anonymous, err
+		}
+		c := TokenClient(t)
+		c.Activity = anonymous.Activity
+		c.Activity.Update(func(i *activity.Info) { i.User = t.Name }) // each request has the token, so this is no login
+		return c, nil
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"net/http"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -23,6 +24,8 @@ type Options struct {
 	Ending <-chan struct{}
 	// Failed is called with an internal error. The client gets no details of the error.
 	Failed func(path string, err error)
+	// Activity has the sessions of the server. If it is nil, New makes a tracker without a log.
+	Activity *activity.Tracker
 }
 
 // Ledger is an open ledger that a server offers.
@@ -68,6 +71,9 @@ type Gateway struct {
 func New(o Options) *Gateway {
 	if o.Authenticate == nil {
 		o.Authenticate = func(*http.Request) (Client, error) { return Client{}, nil }
+	}
+	if o.Activity == nil {
+		o.Activity = activity.New(activity.Options{})
 	}
 	return &Gateway{Options: o, slots: fairshare.NewLimiter(Slots())}
 }

@@ -20,11 +20,14 @@ type Refusal struct {
 
 // Refuse converts an error for a client. An internal error goes to [Options.Failed], and the client gets no details.
 func (g *Gateway) Refuse(path string, c Client, err error) Refusal {
+	c.Activity.Fail(err)
 	f := fault.Public(err)
 	if busy, ok := errors.AsType[*sync.Busy](err); ok {
 		return Refusal{fault.Of(busy), http.StatusTooManyRequests, max(busy.After, 1)}
 	}
 	switch {
+	case errors.Is(err, context.Canceled) && c.Activity.Cancelled():
+		return Refusal{Fault: fault.New(fault.TooManyRequests, "Ask the person who runs the server.", "the request was cancelled"), Status: http.StatusServiceUnavailable}
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return Refusal{Fault: fault.New(fault.TooManyRequests, "Ask for less data in one request.", "the request takes too long"), Status: http.StatusServiceUnavailable}
 	case f == nil || fault.IsLocalFailure(err) || fault.StatusOf(f.ID) == fault.Internal:

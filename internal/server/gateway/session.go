@@ -3,6 +3,7 @@ package gateway
 import (
 	"bytes"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -66,7 +67,9 @@ func Attach(l Ledger, c Client) (*Session, error) {
 
 // identify finds the client's account and its rights in the newest directory block.
 func (s *Session) identify() (err error) {
-	if s.Account, err = Identify(s.Repository, s.Client.Key); err != nil {
+	s.Account, err = Identify(s.Repository, s.Client.Key)
+	s.Client.Activity.Update(func(i *activity.Info) { i.Account, i.Ledger = string(s.Account), s.Dir() })
+	if err != nil {
 		return err
 	}
 	state, err := s.Repository.Ledger().DD().Head()

@@ -130,6 +130,7 @@ func (s *Session) run(ctx context.Context, node repo.Node, list []request.Reques
 		return nil, err
 	}
 	for i := range answers {
+		s.Client.Activity.Fail(answers[i].Err)
 		if answers[i].Waiting {
 			answers[i].Summary.Transaction = list[i].ID()
 		}
@@ -175,11 +176,12 @@ func (l Ledger) Await(ctx context.Context, list []request.Request, answers []rep
 // ProducerFollows reports whether one of the replicas that follow this server makes the blocks of main in its place. That
 // replica runs stored requests at once, although this server has no connection of its own to it.
 func (l Ledger) ProducerFollows(followers []sync.Follower) bool {
-	return slices.ContainsFunc(followers, func(f sync.Follower) bool { return f.Key != nil && l.producesMain(keys.Public(f.Key)) }) &&
-		(l.Producer == nil || !l.producesMain(l.Producer))
+	return slices.ContainsFunc(followers, func(f sync.Follower) bool { return f.Key != nil && l.ProducesMain(keys.Public(f.Key)) }) &&
+		(l.Producer == nil || !l.ProducesMain(l.Producer))
 }
 
-func (l Ledger) producesMain(key crypto.Signer) bool {
+// ProducesMain reports whether a key may make the next block of main alone.
+func (l Ledger) ProducesMain(key crypto.Signer) bool {
 	r := l.Repository.Ledger()
 	state, err := r.DD().Head()
 	if err != nil {

@@ -128,6 +128,7 @@ type server struct {
 	clone  string // the address for aergo clone
 	url    string
 	sql    string
+	log    logBuffer
 }
 
 func (w *world) serve(folder string, flags ...string) *server {
@@ -142,7 +143,7 @@ func (w *world) serve(folder string, flags ...string) *server {
 	var running sync.WaitGroup
 	running.Go(func() {
 		defer out.Close()
-		cli.Run(ctx, args, strings.NewReader(""), out, w.Output(), w.env)
+		cli.Run(ctx, args, strings.NewReader(""), out, io.MultiWriter(w.Output(), &s.log), w.env)
 	})
 	w.Cleanup(func() { stop(); running.Wait() })
 	line, err := bufio.NewReader(printed).ReadBytes('\n')

@@ -118,7 +118,7 @@ func (s *Service) Mount(mux *http.ServeMux, g *gateway.Gateway, keyOf func(*http
 			_, _ = w.Write(response) // fails only if the client has disconnected
 			return
 		}
-		refusal := g.Refuse(r.URL.Path, gateway.Client{Key: key}, err)
+		refusal := g.Refuse(r.URL.Path, gateway.KeyClient(r, key), err)
 		w.WriteHeader(refusal.Status)
 		_ = jsonview.Write(w, jsonview.Problem(refusal.Fault))
 	})

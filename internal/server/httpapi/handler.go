@@ -214,6 +214,7 @@ func init() {
 // problem converts an error for the client. An internal error is logged, and the client gets no details.
 func (c *call) problem(err error) *problem {
 	if p := (*problem)(nil); errors.As(err, &p) {
+		c.client.Activity.FailWith(p.Code, p.status == http.StatusUnauthorized)
 		return p
 	}
 	r := c.gateway.Refuse(c.path, c.client, err)

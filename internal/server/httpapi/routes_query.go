@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -87,6 +88,7 @@ func value(raw json.RawMessage) (v any, err error) {
 
 // query writes the rows of a query, with csv or, if that is nil, as JSON.
 func (l *list) query(ctx context.Context, q Query, params []any, csv func([]any) string) error {
+	defer activity.Query(ctx, q.SQL)()
 	if paged := q.Limit > 0 || q.Page != ""; paged && csv != nil {
 		return fault.New(fault.InvalidArgument, "Ask for JSON, or leave out limit and page.", "CSV has no pages")
 	} else if paged {

@@ -18,6 +18,8 @@ type Host interface {
 	// Databases returns the session's database first, and then the other branches.
 	Databases() ([]string, error)
 	Settings() map[string]string
+	// Activity returns the rows of pg_stat_activity, without their OIDs.
+	Activity() ([]map[string]any, error)
 	Sequences() *pgschema.Sequences
 }
 

@@ -51,6 +51,15 @@ func (m *model) pgSettings(add emit) error {
 	return nil
 }
 
+func (m *model) pgStatActivity(add emit) error {
+	sessions, err := m.host.Activity()
+	user := choose(m.host.User() == owner, ownerOID, oidOf("role", m.host.User()))
+	for _, s := range sessions {
+		add(s, row{"datid": oidOf("database", s["datname"].(string)), "usesysid": user})
+	}
+	return err
+}
+
 func (m *model) pgSequences(add emit) error {
 	for _, r := range m.ofKind("S") {
 		q := r.sequence

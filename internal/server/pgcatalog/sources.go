@@ -61,7 +61,8 @@ var sources = map[string]func(*model, emit){
 
 // sessionSources has those of the relations that each statement reads anew.
 var sessionSources = map[string]func(*model, emit) error{
-	"pg_database":  (*model).pgDatabase,
-	"pg_sequences": (*model).pgSequences,
-	"pg_settings":  (*model).pgSettings,
+	"pg_database":      (*model).pgDatabase,
+	"pg_sequences":     (*model).pgSequences,
+	"pg_settings":      (*model).pgSettings,
+	"pg_stat_activity": (*model).pgStatActivity,
 }

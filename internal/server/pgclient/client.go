@@ -9,6 +9,7 @@ import (
 	"crypto"
 	"log/slog"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
@@ -32,7 +33,9 @@ type Login struct {
 	Name    string // of the user
 	User    User
 	Gate    *gateway.Session
-	Process uint32 // identifies the session on its server
+	Process uint32 // the id of Activity
+
+	Activity *activity.Session
 
 	LedgerName string // the database of the main branch
 	Place
@@ -127,7 +130,7 @@ func (c *Client) Target() sqlsession.Target {
 // Identity returns the user as the gateway knows it.
 func (c *Client) Identity() (gateway.Client, error) {
 	public, err := keys.PublicKey(c.User.Key)
-	return gateway.Client{Key: public, Signer: c.User.Key, May: c.may}, err
+	return gateway.Client{Key: public, Signer: c.User.Key, May: c.may, Activity: c.Activity}, err
 }
 
 func (c *Client) may(contract, action string) error {

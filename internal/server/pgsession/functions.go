@@ -13,7 +13,7 @@ import (
 // void is the value of a function without a result.
 const void = ""
 
-// ownFunctions returns the functions on settings and locks, by their names.
+// ownFunctions returns the functions on settings, sessions and locks, by their names.
 func (s *session) ownFunctions() map[string][]*pgvalue.Func {
 	all := map[string][]*pgvalue.Func{}
 	define := func(name string, result *pgvalue.Type, call func(args []any) (any, error), params ...*pgvalue.Type) *pgvalue.Func {
@@ -25,6 +25,9 @@ func (s *session) ownFunctions() map[string][]*pgvalue.Func {
 	define("current_setting", pgvalue.Text, s.currentSetting, pgvalue.Text, pgvalue.Bool)
 	define("set_config", pgvalue.Text, s.setConfig, pgvalue.Text, pgvalue.Text, pgvalue.Bool).Lax = true
 	define("pg_backend_pid", pgvalue.Int4, func([]any) (any, error) { return int64(int32(s.client.Process)), nil })
+	for name, signal := range s.client.Signals() {
+		define(name, pgvalue.Bool, func(args []any) (any, error) { return signal(args[0].(int64)), nil }, pgvalue.Int4)
+	}
 	define("statement_timestamp", pgvalue.TimestampTZ, s.statementTimestamp)
 	define("pg_sleep", pgvalue.Void, s.sleep, pgvalue.Float8)
 	define("pg_advisory_unlock_all", pgvalue.Void, func([]any) (any, error) {

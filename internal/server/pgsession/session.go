@@ -153,6 +153,15 @@ func (s *session) now() time.Time {
 
 func (s *session) User() string { return s.client.Name }
 
+func (s *session) Activity() (rows []map[string]any, err error) {
+	rows = s.client.StatActivity(func(t time.Time) any {
+		value, failed := pgvalue.TimestampTZ.Plain().Input(t.UTC().Format(time.RFC3339Nano), "")
+		err = cmp.Or(err, failed)
+		return value
+	})
+	return rows, err
+}
+
 func (s *session) Sequences() *pgschema.Sequences { return s.sequences }
 
 func (s *session) Counters() *pgschema.Counters { return &s.shared.counters }

@@ -36,7 +36,7 @@ func checkCollation(name string, args []*expr) {
 	}
 }
 
-var volatile = lazyregexp.New(`^(random|gen_random_uuid|clock_timestamp|nextval|setval|set_config|pg_sleep|pg_\w*advisory\w+)$`)
+var volatile = lazyregexp.New(`^(random|gen_random_uuid|clock_timestamp|nextval|setval|set_config|pg_sleep|pg_(cancel|terminate)_backend|pg_\w*advisory\w+)$`)
 
 // maxFolded is the length up to which a computed constant takes the place of a shorter call.
 const maxFolded = 256

@@ -45,6 +45,9 @@ func (c *session) setting(name string) (string, bool) {
 	if strings.EqualFold(strings.ReplaceAll(name, " ", ""), sqlsession.MessageSetting) {
 		return c.SQL.Message(), true
 	}
+	if strings.EqualFold(name, statementTimeout) && c.Timeouts.Statement > 0 {
+		return c.timeout.Value(statementTimeout), true
+	}
 	for _, s := range settings {
 		if strings.EqualFold(s.name, name) {
 			return s.value, true
@@ -105,6 +108,7 @@ func (c *session) catalogOf() (*catalog, error) {
 	k.exec("ATTACH ':memory:' AS pg_catalog; ATTACH ':memory:' AS information_schema")
 	k.exec(catalogTables)
 	k.functions(c)
+	k.defineActivity(c)
 	k.insert("pg_database", "oid", int64(1), "datname", c.LedgerName)
 	for i, b := range branches {
 		if !b.Current {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/server/pgclient"
@@ -27,7 +28,7 @@ func (c *session) prepareCatalogQuery(w wordList, t translation) (*sqlite.Stmt, 
 		if st != nil {
 			_ = st.Finalize()
 		}
-		c.Log.Warn("a client sent a catalog query that is not supported", "question", w.String(), "error", err)
+		c.Log.Warn("a client sent a catalog query that is not supported", "question", activity.Redact(w.String()), "error", err)
 		return nil, nil, pgclient.NewError("0A000", "this catalog query is not supported: "+err.Error(), "Please report the query and the name of the client.")
 	}
 	columns := make([]column, st.ColumnCount())

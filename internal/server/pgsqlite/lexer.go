@@ -233,7 +233,7 @@ func (w wordList) expression(as string) wordList {
 }
 
 // boolFunctions are the functions of the catalog that give true or false.
-var boolFunctions = lazyregexp.New(`^(bool_and|bool_or|every|has_\w+_privilege|pg_has_role|pg_is_\w+|pg_\w+_is_\w+)$`)
+var boolFunctions = lazyregexp.New(`^(bool_and|bool_or|every|has_\w+_privilege|pg_has_role|pg_(cancel|terminate)_backend|pg_is_\w+|pg_\w+_is_\w+)$`)
 
 // decl returns the declared type of an expression if its form shows one: BOOL, TEXTS for an array, or "".
 func (w wordList) decl() string {

@@ -14,17 +14,21 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/pgclient"
+	"github.com/aergo-git/aergo-git/internal/server/pgsetting"
 )
 
 // session implements [pgclient.Dialect].
 type session struct {
 	*pgclient.Client
-	startupReadOnly bool     // the client has asked for this default when it connected
-	catalog         *catalog // nil before the first catalog query
+	startupReadOnly bool               // the client has asked for this default when it connected
+	catalog         *catalog           // nil before the first catalog query
+	timeout         pgsetting.Settings // has only statementTimeout
 }
 
 // New returns the dialect for a client.
-func New(c *pgclient.Client) pgclient.Dialect { return &session{Client: c} }
+func New(c *pgclient.Client) pgclient.Dialect {
+	return &session{Client: c, timeout: pgsetting.New(c.Name)}
+}
 
 func (c *session) Start(settings []pgclient.Setting) error {
 	for _, s := range settings {
@@ -33,6 +37,7 @@ func (c *session) Start(settings []pgclient.Setting) error {
 		}
 	}
 	c.startupReadOnly = c.ReadOnly
+	c.timeout.KeepAsDefaults()
 	return nil
 }
 
@@ -61,7 +66,11 @@ func (c *session) Split(script string) ([]pgclient.Statement, error) {
 
 func (c *session) Explain(err error) error { return err }
 
-func (c *session) Ended(bool) {}
+func (c *session) Ended(committed bool) {
+	if c.timeout.End(committed) {
+		c.Timeouts.Statement = c.timeout.Duration(statementTimeout)
+	}
+}
 
 func (c *session) Close() {
 	if c.catalog != nil {
@@ -86,10 +95,12 @@ func (st *statement) Prepare(declared []uint32) (pgclient.Signature, error) {
 	if err != nil {
 		return pgclient.Signature{}, err
 	}
-	sets := slices.ContainsFunc(w, func(x word) bool { return x.name() == "set_config" })
+	hasEffect := slices.ContainsFunc(w, func(x word) bool {
+		return slices.Contains([]string{"set_config", "pg_cancel_backend", "pg_terminate_backend"}, x.name())
+	})
 	st.text = w.String()
 	st.params, err = st.session.parameters(w, declared)
-	return pgclient.Signature{Params: st.params, OnlyReads: w.isQuery() && !sets, Varies: w.verb() == "FETCH"}, err
+	return pgclient.Signature{Params: st.params, OnlyReads: w.isQuery() && !hasEffect, Varies: w.verb() == "FETCH"}, err
 }
 
 func (st *statement) Columns() ([]pgclient.Column, error) {

@@ -13,6 +13,8 @@ import (
 // readOnly is the setting that makes READ ONLY the default of a session.
 const readOnly = "DEFAULT_TRANSACTION_READ_ONLY"
 
+const statementTimeout = "statement_timeout"
+
 // withoutEffect matches the settings that SET accepts and ignores, because they cannot change a result: a ledger has no types for
 // times or money, every transaction is serializable, and the planner is SQLite's. A name with a dot belongs to the application.
 var withoutEffect = lazyregexp.New(`^(application_name|datestyle|intervalstyle|timezone|lc_(messages|monetary|numeric|time)|xmloption|` +
@@ -114,6 +116,10 @@ func (c *session) assign(setting, value string, local bool) error {
 		return c.SQL.SetMessage("", local)
 	case setting == sqlsession.MessageSetting:
 		return c.SQL.SetMessage(value, local)
+	case setting == statementTimeout && lower == "default":
+		return c.setTimeout(nil, local)
+	case setting == statementTimeout:
+		return c.setTimeout(&value, local)
 	case setting == "role", setting == "session_authorization":
 		if lower != "none" && lower != "default" && value != c.Name {
 			return pgclient.NewError("0A000", "a session has the rights of its token, and cannot take another role", "Connect with another token.")
@@ -127,6 +133,13 @@ func (c *session) assign(setting, value string, local bool) error {
 		return pgclient.NewError("0A000", "a ledger has no setting "+setting, "")
 	}
 	return nil
+}
+
+// setTimeout changes statementTimeout. nil stands for the default.
+func (c *session) setTimeout(value *string, local bool) error {
+	err := c.timeout.Set(statementTimeout, value, local)
+	c.Timeouts.Statement = c.timeout.Duration(statementTimeout)
+	return err
 }
 
 // checkSearchPath refuses a path that would hide a contract: a table without a schema is always looked for in all contracts. A path
@@ -161,7 +174,7 @@ func (c *session) reset(w wordList) error {
 		return pgclient.NewError("42601", "RESET needs the name of one setting, or ALL", "")
 	}
 	if setting == "all" {
-		return cmp.Or(c.assign(readOnly, "default", false), c.SQL.SetMessage("", false))
+		return cmp.Or(c.assign(readOnly, "default", false), c.setTimeout(nil, false), c.SQL.SetMessage("", false))
 	}
 	return c.assign(setting, "default", false)
 }
@@ -181,7 +194,7 @@ func (c *session) discard(w wordList) error {
 		}
 		c.Discard()
 		c.ReadOnly = c.startupReadOnly
-		return c.SQL.SetMessage("", false)
+		return cmp.Or(c.setTimeout(nil, false), c.SQL.SetMessage("", false))
 	case w[0].is("DISCARD"):
 		if len(what.skip("PLANS", "SEQUENCES", "TEMP", "TEMPORARY")) > 0 {
 			return pgclient.NewError("42601", "DISCARD needs ALL, PLANS, SEQUENCES or TEMP", "")

@@ -23,7 +23,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/xdg-go/scram"
 
-	"github.com/aergo-git/aergo-git/internal/base/fairshare"
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/pgsession"
@@ -44,6 +44,8 @@ type Options struct {
 	Host func(database string) Hosted
 	// Secret is the seed of the fake logins for unknown users. It must be the same after a restart, as the real logins are.
 	Secret []byte
+	// Sessions is the limit for all users together. 0 selects the default.
+	Sessions int
 
 	// TLS is required of all clients, unless it is nil or TLSOptional is set. Both are for a server that answers this machine alone.
 	TLS         *tls.Config
@@ -59,7 +61,6 @@ type Hosted interface {
 }
 
 const (
-	maxSessions       = 200 // of all users
 	acceptPause       = 50 * time.Millisecond
 	loginTimeout      = 10 * time.Second // from the connection to the end of the login
 	idlePortalTimeout = 10 * time.Minute // until a client asks for more rows of an open query
@@ -72,12 +73,11 @@ const (
 type Server struct {
 	Options
 
-	connections fairshare.Pool
+	connections *connections
 	shared      pgsession.Shared
 
 	mu       sync.Mutex
 	sessions map[uint32]*session // by process id, which is what cancels a query
-	last     uint32
 }
 
 // New returns a Server.
@@ -86,7 +86,7 @@ func New(o Options) *Server {
 		o.TLS = o.TLS.Clone()
 		o.TLS.NextProtos = []string{"postgresql"}
 	}
-	return &Server{Options: o, sessions: map[uint32]*session{}, connections: fairshare.Pool{Limit: maxSessions}}
+	return &Server{Options: o, sessions: map[uint32]*session{}, connections: newConnections(cmp.Or(o.Sessions, defaultSessions))}
 }
 
 // Serve answers the clients of a listener until ctx ends.
@@ -128,15 +128,23 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	_ = conn.SetDeadline(time.Now().Add(loginTimeout))
 	c := s.newSession(conn)
-	leave, ok := s.connections.Acquire(conn.RemoteAddr().String())
+	leave, ok := s.connections.sockets.Acquire(c.address)
 	if !ok {
-		return c.refuse("53300", "too many connections", "Close some, or try again later.")
+		return c.refuseSocket()
 	}
 	defer leave()
+	c.Activity = s.Gateway.Activity.Open(activity.Info{Protocol: activity.SQL, From: c.address}, c.Interrupt, end)
+	c.Process = uint32(c.Activity.Info().ID)
+	defer c.Activity.Close()
 	start, err := c.begin()
 	if start == nil || err != nil {
 		return err
 	}
+	return s.serveUser(ctx, end, c, start)
+}
+
+// serveUser logs a client in, and serves it until it leaves or ctx ends. end ends ctx.
+func (s *Server) serveUser(ctx context.Context, end func(), c *session, start *pgproto3.StartupMessage) error {
 	user, database := start.Parameters["user"], start.Parameters["database"]
 	place := "" // one ledger has the same users in all its databases
 	var hosted Hosted
@@ -152,6 +160,14 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 	if err := c.login(place, user); err != nil {
 		return err
 	}
+	c.Activity.Update(func(i *activity.Info) {
+		i.User, i.Application = user, activity.Shorten(start.Parameters["application_name"])
+	})
+	leave, err := c.acquireSession(place)
+	if err != nil {
+		return err
+	}
+	defer leave()
 	c.SetMaxBodyLen(maxMessage)
 	l := s.Ledger
 	if hosted != nil {
@@ -167,8 +183,10 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 		err = c.work(ctx, func() error { return c.applyStartup(start.Parameters) })
 	}
 	if err != nil {
+		defer c.Activity.Login(user, activity.Refused) // with the code of the error
 		return c.endWith(err)
 	}
+	c.Activity.Login(user, activity.Accepted)
 	s.register(c)
 	defer s.unregister(c)
 	return c.run(ctx)
@@ -192,10 +210,13 @@ func (c *session) refuse(state, what, next string) error {
 func (c *session) login(place, name string) error {
 	user, known, err := c.findUser(name)
 	if err != nil {
+		c.Activity.Login("", activity.Failed)
+		c.Log.Error("the tokens cannot be read", "error", err)
 		return err
 	}
 	if !known {
 		user.Login = c.server.mockLogin(place + "\x00" + name) // real users of two ledgers have different salts, too
+		name = ""                                              // it may be a password
 	}
 	server, err := scram.SHA256.NewServer(func(string) (scram.StoredCredentials, error) { return user.Login, nil })
 	if err != nil {
@@ -226,6 +247,7 @@ func (c *session) login(place, name string) error {
 		reply, err := talk.Step(said)
 		switch {
 		case err != nil || talk.Done() && !(talk.Valid() && known):
+			c.Activity.Login(name, activity.Refused)
 			return c.refuse("28P01", "the name or the password is wrong", "The user is the name of a token, and the password its secret: aergo token new NAME")
 		case talk.Done():
 			c.Send(&pgproto3.AuthenticationSASLFinal{Data: []byte(reply)})
@@ -271,9 +293,6 @@ func (c *session) admit() error {
 func (s *Server) register(c *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for s.last++; s.sessions[s.last] != nil; s.last++ {
-	}
-	c.Process = s.last
 	_, _ = rand.Read(c.key[:])
 	s.sessions[c.Process] = c
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/pgclient"
@@ -30,6 +31,7 @@ type session struct {
 
 	unread   []pgproto3.FrontendMessage // messages that were received ahead, see lookAhead
 	portals  map[string]*portal
+	tracked  *pgclient.Prepared // see track
 	reported []pgclient.Setting // what the client knows
 }
 
@@ -85,16 +87,11 @@ func (c *session) Flush() error { return c.out.Flush() }
 
 // ready tells the client that it can send the next statement.
 func (c *session) ready() error {
-	status := byte('T')
-	if c.SQL.Err() != nil {
-		status = 'E'
-	} else if !c.SQL.InTransaction() {
-		status = 'I'
-	}
+	status, _ := c.status()
 	c.Committed = false
 	c.report()
 	c.Send(&pgproto3.ReadyForQuery{TxStatus: status})
-	return c.Flush()
+	return c.idle()
 }
 
 // idleLimit returns how long the client may be silent, or 0, and the error after that.
@@ -205,6 +202,9 @@ func (c *session) run(ctx context.Context) error {
 				return err
 			}
 		}
+		if !skip {
+			c.track(m)
+		}
 		done := false // with a batch
 		switch m := m.(type) {
 		case *pgproto3.Terminate:
@@ -214,7 +214,7 @@ func (c *session) run(ctx context.Context) error {
 		case *pgproto3.Sync:
 			done, err = true, c.endBatch(ctx)
 		case *pgproto3.Flush:
-			if err := c.Flush(); err != nil {
+			if err := c.idle(); err != nil {
 				return err
 			}
 		case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail: // of a COPY that has failed
@@ -232,7 +232,7 @@ func (c *session) run(ctx context.Context) error {
 		if done {
 			skip, err = false, c.ready()
 		} else if err != nil {
-			err = c.Flush()
+			err = c.idle()
 		}
 		if err != nil {
 			return err
@@ -317,6 +317,7 @@ func (c *session) sendError(severity string, err error) {
 		c.Log.Error("a statement failed", "error", err)
 		e = &pgclient.Error{State: fault.Internal.SQLState, What: "the server could not run the statement; its log says why"}
 	}
+	c.Activity.FailWith(e.State, isRefusal(e.State) || fault.Is(err, fault.TooManyRequests))
 	if c.Committed {
 		e.Detail = "What was written before this error is committed, and is not rolled back."
 	}
@@ -335,6 +336,9 @@ func (c *session) report() {
 	for i, s := range now {
 		if c.reported == nil || c.reported[i] != s {
 			c.Send(&pgproto3.ParameterStatus{Name: s.Name, Value: s.Value})
+			if s.Name == "application_name" {
+				c.Activity.Update(func(i *activity.Info) { i.Application = activity.Shorten(s.Value) })
+			}
 		}
 	}
 	c.reported = now

@@ -3,8 +3,11 @@ package tenant
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // The background tasks of a host.
@@ -35,4 +38,31 @@ func (h *Host) failed() error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// Writable returns an error if the host cannot write its index, or cannot reach its store.
+func (h *Host) Writable() error {
+	err := h.index.db.Writable()
+	if err == nil && h.store != nil {
+		_, err = h.store.get(hostsName)
+	}
+	return err
+}
+
+// Healthy returns an error if the host cannot write, or if background work fails.
+func (h *Host) Healthy() error { return errors.Join(h.Writable(), h.Health.Err()) }
+
+// EachOpen lets fn read each open repository. That does not count as a use, so idle ones are still closed.
+func (h *Host) EachOpen(fn func(*repo.Repository)) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, is := range slices.Collect(maps.Values(h.open)) {
+		if is.loaded.Load() && is.closed == nil {
+			is.users++
+			h.mu.Unlock()
+			fn(is.r)
+			h.mu.Lock()
+			h.dropUser(is)
+		}
+	}
 }

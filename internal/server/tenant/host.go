@@ -182,15 +182,6 @@ func (h *Host) Close() error {
 	return h.index.db.Close()
 }
 
-// Healthy returns an error if the host cannot write, or if background work fails.
-func (h *Host) Healthy() error {
-	err := h.index.db.Writable()
-	if err == nil && h.store != nil {
-		_, err = h.store.get(hostsName)
-	}
-	return errors.Join(err, h.Health.Err())
-}
-
 // Stuck reports whether the host has to be opened again, because a write to its index has failed.
 func (h *Host) Stuck() bool { return h.index.db.Stuck() }
 
@@ -379,8 +370,13 @@ func (h *Host) unref(is *openRepo) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	is.users--
 	is.used = time.Now()
+	h.dropUser(is)
+}
+
+// dropUser undoes acquire. The caller holds mu.
+func (h *Host) dropUser(is *openRepo) {
+	is.users--
 	if is.err != nil && h.open[is.place] == is {
 		delete(h.open, is.place)
 	}

@@ -147,16 +147,20 @@ func (t Token) Expired() bool { return !t.Expires.IsZero() && !time.Now().Before
 // Match is Find in a list.
 func Match(list []Token, name, secret string) (Token, error) {
 	hash, found := sha256.Sum256([]byte(secret)), -1
+	var refused Token // has only the name, for the log, and only if that is a token's
 	for i, t := range list {
+		if t.Name == name {
+			refused.Name = name
+		}
 		if subtle.ConstantTimeCompare(t.Hash, hash[:]) == 1 && t.Name == name {
 			found = i
 		}
 	}
 	if found < 0 {
-		return Token{}, fault.New(fault.Unauthenticated, "Ask the person who runs the server for a new secret: aergo token edit NAME --new-secret", "the token is not valid: its name or its secret is wrong, or it was revoked")
+		return refused, fault.New(fault.Unauthenticated, "Ask the person who runs the server for a new secret: aergo token edit NAME --new-secret", "the token is not valid: its name or its secret is wrong, or it was revoked")
 	}
 	if t := list[found]; t.Expired() {
-		return Token{}, fault.New(fault.Unauthenticated, "Ask an admin for: aergo token edit "+name+" --expires 90d", "the token has expired, at %s", t.Expires.UTC().Format(time.RFC3339))
+		return refused, fault.New(fault.Unauthenticated, "Ask an admin for: aergo token edit "+name+" --expires 90d", "the token has expired, at %s", t.Expires.UTC().Format(time.RFC3339))
 	}
 	return list[found], nil
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -29,6 +30,9 @@ func (p *Pages) logins(mux *http.ServeMux) {
 			if err == nil {
 				answer, err = do(r.Context(), key, json.NewDecoder(http.MaxBytesReader(w, r.Body, maxLogin)))
 			}
+			if who, ends := answer.(sso.Identity); (ends || err != nil) && !errors.Is(err, sso.ErrPending) {
+				activity.From(r.Context()).Login(who.Name, activity.OutcomeOf(err))
+			}
 			w.Header().Set("Content-Type", "application/json")
 			w.Header().Set("Cache-Control", "no-store")
 			switch f := fault.Of(err); {
@@ -36,7 +40,7 @@ func (p *Pages) logins(mux *http.ServeMux) {
 			case errors.Is(err, sso.ErrPending):
 				w.WriteHeader(http.StatusAccepted)
 				return
-			case f == nil || f.ID == fault.Unreachable || f.Class() == fault.ClassLocal || fault.IsLocalFailure(err): // details go only to the log
+			case activity.OutcomeOf(err) == activity.Failed: // details go only to the log
 				p.Failed(r.URL.Path, err)
 				err = fault.New(fault.Unreachable, "Try again later. The reason is in the log of the server.", "the identity provider does not answer")
 				fallthrough

@@ -98,7 +98,7 @@ func awaitQuantum(began time.Time) {
 
 // problem writes an error into the response, and returns its status. The visitor gets no details of an internal error.
 func (v *visit) problem(text *bytes.Buffer, kind *string, p page, err error) int {
-	refusal := v.Refuse(v.Place+v.Path, gateway.Client{}, err)
+	refusal := v.Refuse(v.Place+v.Path, gateway.KeyClient(v.r, nil), err)
 	status, why := refusal.Status, jsonview.Problem(refusal.Fault)
 	why.Next = fault.ForProtocol(why.Next, nil)
 	switch status {

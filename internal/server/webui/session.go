@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -39,6 +40,8 @@ func (p *Pages) open(w http.ResponseWriter, r *http.Request) {
 		delete(p.links, link)
 		session := rand.Text()
 		p.opened[session] = key
+		activity.From(r.Context()).Proved(key)
+		activity.From(r.Context()).Login("", activity.Accepted)
 		p.setCookie(w, r, session)
 	}
 	to := url.URL{Path: "/" + strings.TrimLeft(r.PathValue("place"), "/")} // so that the redirect cannot lead to another host
@@ -88,12 +91,12 @@ func (p *Pages) Visitor(r *http.Request) (gateway.Client, error) {
 		return p.Authenticate(r)
 	}
 	if key := p.invited(r); key != nil {
-		return gateway.Client{Key: key}, nil
+		return gateway.KeyClient(r, key), nil
 	}
 	r.Header.Set("Authorization", "Bearer "+c.Value)
 	client, err := p.Authenticate(r)
 	if err != nil {
-		return gateway.Client{}, nil //nolint:nilerr // the session has ended, so the visitor sees what everybody does
+		return gateway.KeyClient(r, nil), nil //nolint:nilerr // the session has ended, so the visitor sees what everybody does
 	}
 	return client, nil
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -147,6 +148,7 @@ func (v *visit) query(t Table, sql string, args ...any) (Table, error) {
 	if err != nil {
 		return t, err
 	}
+	defer activity.Query(v, sql)()
 	rows, err := v.repo.Query(v, id.String(), sql, args...)
 	if err != nil {
 		return t, err

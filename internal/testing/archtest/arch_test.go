@@ -19,7 +19,7 @@ import (
 const module = "github.com/aergo-git/aergo-git/"
 
 // allowed lists, for each package, the packages of ours that it may import.
-// decimal, internal/base/fault, internal/base/atomicfile, internal/base/health, internal/base/jsontext, internal/base/lazyregexp, internal/base/memo and internal/base/slicesx are open to all. A package that is not listed fails the test:
+// decimal, internal/base/activity, internal/base/fault, internal/base/atomicfile, internal/base/health, internal/base/jsontext, internal/base/lazyregexp, internal/base/memo and internal/base/slicesx are open to all. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
 	"decimal":                      "",
@@ -30,6 +30,7 @@ var allowed = map[string]string{
 	"internal/base/gcpace":         "",
 	"internal/base/gcpace/delay":   "internal/base/gcpace",
 	"internal/base/health":         "",
+	"internal/base/activity":       "",
 	"internal/base/memo":           "",
 	"internal/base/notify":         "",
 	"internal/base/slicesx":        "",
@@ -128,7 +129,7 @@ var allowed = map[string]string{
 	"internal/server/pgsession":    "branch internal/base/txlock internal/engine/aergosql internal/engine/pgvalue internal/engine/sqlite internal/engine/sqltype internal/engine/sqlvalue internal/server/advisory internal/server/pgcatalog internal/server/pgclient internal/server/pgcopy internal/server/pgschema internal/server/pgsetting internal/server/pgsql internal/server/sqlsession ledger objectstore repo sqlcontract",
 	"internal/server/pgsetting":    "internal/base/wire internal/engine/pgvalue internal/engine/sqltype internal/engine/sqlvalue internal/server/sqlsession",
 	"internal/server/pgsql":        "internal/engine/aergosql internal/engine/pgvalue internal/engine/sqltype internal/engine/sqlvalue",
-	"internal/server/pgsqlite":     "internal/engine/aergosql internal/engine/pgvalue internal/engine/plaindb internal/engine/sqlfunc internal/engine/sqlite internal/engine/sqltype internal/engine/sqlvalue internal/server/jsonview internal/server/pgclient internal/server/sqlsession sqlcontract",
+	"internal/server/pgsqlite":     "internal/server/pgsetting internal/engine/aergosql internal/engine/pgvalue internal/engine/plaindb internal/engine/sqlfunc internal/engine/sqlite internal/engine/sqltype internal/engine/sqlvalue internal/server/jsonview internal/server/pgclient internal/server/sqlsession sqlcontract",
 	"cmd/aergo-sim":                "internal/tool/sim",
 	"cmd/aergo-git":                "internal/cli internal/base/gcpace/delay",
 	"cmd/aergo":                    "internal/cli internal/base/gcpace/delay",
@@ -197,7 +198,7 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no import rule yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"decimal": true, "internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/lazyregexp": true, "internal/base/memo": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
+		may := map[string]bool{"decimal": true, "internal/base/activity": true, "internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/lazyregexp": true, "internal/base/memo": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
 		for _, p := range strings.Fields(rule) {
 			may[p] = true
 		}

@@ -158,12 +158,16 @@ func (q *queue) signal() {
 	}
 }
 
-// Queued returns the number of submitted transactions of a branch that have no response yet.
-func (p *Pipeline) Queued(id branch.ID) (n int) {
+// Queued returns the number of submitted transactions that have no response yet, on some branches or else on all.
+func (p *Pipeline) Queued(on ...branch.ID) (n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, q := range p.laneLocked(id).queues {
-		n += int(q.pending.Load())
+	for id, l := range p.lanes {
+		if len(on) == 0 || slices.Contains(on, id) {
+			for _, q := range l.queues {
+				n += int(q.pending.Load())
+			}
+		}
 	}
 	return n
 }

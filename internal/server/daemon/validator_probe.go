@@ -1,0 +1,57 @@
+package daemon
+
+import (
+	"slices"
+	gosync "sync"
+	"time"
+
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// probeEvery is how often a validator asks whether the others are there.
+const probeEvery = 3 * time.Second
+
+// answering knows the validators that have taken the last message for them. It is safe for concurrent use.
+type answering struct{ accounts gosync.Map }
+
+func (a *answering) set(who objectstore.Account, answers bool) {
+	if a.has(who) != answers {
+		a.accounts.Store(who, answers)
+	}
+}
+
+func (a *answering) has(who objectstore.Account) bool {
+	answers, _ := a.accounts.Load(who)
+	return answers == true
+}
+
+// probe sends empty messages to the other validators, until the transport ends.
+func (v *validatorTransport) probe() {
+	for {
+		reconfigured := v.repo.Node(nil).Reconfigured()
+		others, err := v.others()
+		var again <-chan time.Time
+		if len(others) > 0 || err != nil { // RunValidator reads the same, and logs the error
+			again = time.After(probeEvery)
+		}
+		for _, account := range others {
+			v.send(account, nil)
+		}
+		select {
+		case <-again:
+		case <-reconfigured:
+		case <-v.ctx.Done():
+			return
+		}
+	}
+}
+
+func (v *validatorTransport) others() ([]objectstore.Account, error) {
+	own, err := v.repo.Ledger().AccountFor(v.key)
+	if err != nil {
+		return nil, err
+	}
+	all, err := fellowValidators(v.repo, own)
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(a objectstore.Account) bool { return a == own }), err
+}
