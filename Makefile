@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer container needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: build quick test race served processes limits judges applications regression evm languages starlark modules engines released freeze other-sqlite kills vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
+.PHONY: build quick test race served processes limits judges applications regression evm languages starlark modules engines released freeze other-sqlite kills drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -113,6 +113,10 @@ vulnerabilities: ## known vulnerabilities in the Go code that the programs call;
 KILLS ?= 1000
 kills: ## the machine that writes to an S3 engine is killed and replaced, KILLS times
 	AERGO_KILLS=$(KILLS) go test -count=1 -timeout 6h -run 'TestKilledMachinesAreReplaced' -v ./repo
+
+# It needs minio, nginx, slapd, prometheus, promtool and openssl, and root on Linux, to mount a small tmpfs.
+drill: build ## four validators under load meet the failures of the runbook, and promtool fires each alert; some minutes
+	AERGO_DRILL=$(CURDIR)/bin/aergo go test -count=1 -timeout 30m -v ./internal/testing/drill
 
 # Go shrinks each new input for a minute unless told otherwise, and that minute
 # counts as fuzzing.

@@ -30,6 +30,7 @@ var allowed = map[string]string{
 	"internal/base/gcpace":         "",
 	"internal/base/gcpace/delay":   "internal/base/gcpace",
 	"internal/base/health":         "",
+	"internal/testing/drill":       "",
 	"internal/base/activity":       "",
 	"internal/base/memo":           "",
 	"internal/base/notify":         "",
