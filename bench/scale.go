@@ -231,7 +231,7 @@ func newFleet(b *bench, hosts, ledgers int) *fleet {
 			check(os.WriteFile(file, key, 0o600))
 		}
 		h := startHost(b, bin, root, fmt.Sprintf("[accounts]\nseed = %q\n[store]\naddress = \"s3://bench\"\n", keys.Account(sim.Owner)),
-			"GOMAXPROCS=1", "AWS_ENDPOINT_URL_S3="+s3.URL, "AWS_ACCESS_KEY_ID=bench", "AWS_SECRET_ACCESS_KEY=bench")
+			"GOMAXPROCS=1", "AWS_ENDPOINT_URL_S3="+s3.URL, "AWS_EC2_METADATA_DISABLED=true", "AWS_ACCESS_KEY_ID=bench", "AWS_SECRET_ACCESS_KEY=bench")
 		f.hosts, f.ends = append(f.hosts, h), append(f.ends, h.end)
 		for i := range f.clients {
 			c := h.client("", sim.Owner)

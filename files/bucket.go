@@ -25,15 +25,13 @@ type blob [16]byte
 
 func (b blob) String() string { return "blob/" + hex.EncodeToString(b[:]) }
 
-const (
-	// blobKey followed by the id of a needle is the index key of the needle's place in the bucket.
-	blobKey = "blob/"
+// blobKey followed by the id of a needle is the index key of the needle's place in the bucket.
+const blobKey = "blob/"
 
-	// patience is how long a request to the bucket may take.
-	patience = time.Minute
-	// perMB is the extra time for each uploaded megabyte: some connections send only 1 Mbit/s.
-	perMB = 10 * time.Second
-)
+// bucketFailure marks an error of the bucket, so that nobody takes it for a denial or for a fault of this disk.
+func bucketFailure(err error) error {
+	return fault.Mark(err, fault.StoreUnreachable, "Check the store, the network and the credentials, and try again.")
+}
 
 func farKey(id objectstore.Hash) []byte { return append([]byte(blobKey), id[:]...) }
 
@@ -62,9 +60,11 @@ func decodeFar(data []byte) (p place, err error) {
 
 // needleFar reads a needle from the bucket.
 func (s *Store) needleFar(p place) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	return s.bucket.Part(ctx, p.blob.String(), int64(p.offset), int64(p.length))
+	data, err := s.bucket.Part(context.Background(), p.blob.String(), int64(p.offset), int64(p.length))
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil, err
+	}
+	return data, bucketFailure(err)
 }
 
 // parcel holds concatenated needles that are about to be uploaded to the bucket.
@@ -88,16 +88,9 @@ func (s *Store) send(l parcel) (map[objectstore.Hash]place, error) {
 	}
 	var b blob
 	_, _ = rand.Read(b[:]) // it never fails
-	ctx, cancel := context.WithTimeout(context.Background(), patience+time.Duration(len(l.needles)>>20)*perMB)
-	defer cancel()
-	err := s.bucket.Create(ctx, b.String(), l.needles)
-	for range 2 {
-		if err != nil && !errors.Is(err, objectstore.ErrExists) { // ErrExists means that an earlier attempt succeeded
-			err = s.bucket.Create(ctx, b.String(), l.needles)
-		}
-	}
-	if err != nil && !errors.Is(err, objectstore.ErrExists) {
-		return nil, fault.MarkOS(fmt.Errorf("the bucket did not accept the contents of files: %w", err))
+	err := s.bucket.Create(context.Background(), b.String(), l.needles)
+	if err != nil && !errors.Is(err, objectstore.ErrExists) { // ErrExists means that an earlier attempt succeeded
+		return nil, bucketFailure(fmt.Errorf("the bucket did not accept the contents of files: %w", err))
 	}
 	for id, p := range l.there {
 		p.blob = b
@@ -107,7 +100,7 @@ func (s *Store) send(l parcel) (map[objectstore.Hash]place, error) {
 }
 
 // ReadFrom sets the bucket of a read-only store, whose index does not open the bucket itself.
-func (s *Store) ReadFrom(b objectstore.Bucket) { s.bucket = b }
+func (s *Store) ReadFrom(b objectstore.Bucket) { s.bucket = objectstore.WithRetry(b) }
 
 // Forget removes all places in the former bucket from the index, so that Send uploads everything to the next bucket. Call it
 // while the store has no bucket.
@@ -321,7 +314,7 @@ func (s *Store) collectFar(ctx context.Context, keep func(id objectstore.Hash, p
 func (s *Store) sweepFar(ctx context.Context) error {
 	names, err := s.bucket.List(ctx, "blob/", "")
 	if err != nil || len(names) == 0 {
-		return err
+		return bucketFailure(err)
 	}
 	if err := s.db.Update(func(b objectstore.Batch) error {
 		return b.SetIndex([]byte("blobs-swept"), binary.BigEndian.AppendUint64(nil, uint64(s.now().UnixNano())))
@@ -347,5 +340,5 @@ func (s *Store) sweepFar(ctx context.Context) error {
 		return err
 	}
 	// What lies deeper belongs to another ledger, which is kept below this one.
-	return s.bucket.Delete(ctx, slices.DeleteFunc(names, func(name string) bool { return known[name] || path.Dir(name) != "blob" })...)
+	return bucketFailure(s.bucket.Delete(ctx, slices.DeleteFunc(names, func(name string) bool { return known[name] || path.Dir(name) != "blob" })...))
 }

@@ -192,11 +192,12 @@ func TestABucketKeepsWhatTheDiskLoses(t *testing.T) {
 	}
 	reads("when the disk was full")
 
-	bucket.next = 1
+	bucket.next = 1000
 	if _, err := m.read(ChunkID(all[0])); err == nil {
 		t.Error("the file was on the disk")
 	}
-	reads("when the server had hung up")
+	bucket.next = 1
+	reads("when the server hangs up once")
 
 	volume, err := disk.OpenReadWrite(m.path(m.volume), vfs.WriteCategoryUnspecified)
 	must(t, err)

@@ -69,7 +69,7 @@ func New(dir string, on vfs.FS, db *objectstore.DB, now func() time.Time) *Store
 	if now == nil {
 		now = time.Now
 	}
-	return &Store{dir: dir, fs: on, db: db, now: now, grows: volumeSize, bucket: db.Bucket(), pending: map[objectstore.Hash]place{}}
+	return &Store{dir: dir, fs: on, db: db, now: now, grows: volumeSize, bucket: objectstore.WithRetry(db.Bucket()), pending: map[objectstore.Hash]place{}}
 }
 
 func (p place) encode() []byte {

@@ -394,7 +394,7 @@ func (r *remote) sweep(ctx context.Context, own string, keep int, turns []uint64
 		if err == nil {
 			_, _, _, err = unseal(data, &b)
 		} else if !errors.Is(err, ErrNotFound) {
-			return r.silent(err)
+			return r.unread(err)
 		}
 		if err != nil {
 			return r.damaged("a base", err) // nothing is deleted while it is unknown what the base needs
@@ -430,8 +430,8 @@ func (r *remote) sweep(ctx context.Context, own string, keep int, turns []uint64
 	if len(gone) == 0 {
 		return nil
 	}
-	if err := r.Bucket.Delete(ctx, gone...); err != nil {
-		return r.silent(err)
+	if err := r.bucket().Delete(ctx, gone...); err != nil {
+		return r.unusable("did not delete old objects", err)
 	}
 	return nil
 }

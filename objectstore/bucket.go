@@ -17,8 +17,16 @@ type Bucket interface {
 	Part(ctx context.Context, name string, offset, length int64) ([]byte, error)
 	// List returns the names that begin with prefix and come after the name after, in order.
 	List(ctx context.Context, prefix, after string) ([]string, error)
-	// Delete deletes objects with all their older versions. It ignores names that no object has.
+	// Delete deletes objects with all their older versions. It ignores names that no object has. A Purger may keep
+	// hidden versions.
 	Delete(ctx context.Context, names ...string) error
+}
+
+// Purger is a Bucket in which a lock, such as S3's Object Lock, can keep the bytes of deleted objects.
+type Purger interface {
+	// Purge removes what is left of the deleted objects directly in a folder, such as "log/". It returns the names of those that are
+	// still locked.
+	Purge(ctx context.Context, folder string) (locked []string, err error)
 }
 
 // ErrExists is returned by Bucket.Create if an object has the name already.

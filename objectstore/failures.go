@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	tasks "github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/retry"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
@@ -76,8 +77,6 @@ func (db *DB) Lags(ctx context.Context, in Remote) (bool, error) {
 	if err != nil {
 		return false, damage(Hash{}, err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(in.Patience, usualPatience))
-	defer cancel()
 	names, err := (&remote{Remote: in}).list(ctx, "log/", entryName(at.Entry))
 	return len(names) > 0, err
 }
@@ -91,15 +90,14 @@ func (db *DB) Probe(ctx context.Context) {
 
 // probe returns whether the bucket has answered.
 func (r *remote) probe(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, r.Patience)
-	defer cancel()
+	ctx = retry.Briefly(ctx)
 	last := r.shown.Load().Entry
 	names, err := r.list(ctx, "log/", entryName(max(last, 1)-1))
 	if err == nil {
 		if _, err = r.object(ctx, entryName(last+1)); errors.Is(err, ErrNotFound) {
 			err = nil
 		} else if err != nil {
-			err = r.silent(err)
+			err = r.unread(err)
 		}
 	}
 	if current := len(names) == 1 && names[0] == entryName(last); err != nil || current && r.writable() == nil || current && fault.Is(r.writable(), fault.Fenced) {
@@ -120,12 +118,12 @@ func (r *remote) noteWrite(task string, err error) {
 	r.failures.writes.Report(task, r.unanswered(err, "cannot be written"))
 }
 
-// unanswered rewords an error of silent, which is written for the caller of a commit.
+// unanswered rewords a failed request, whose error is written for its caller.
 func (r *remote) unanswered(err error, what string) error {
 	if !fault.Is(err, fault.StoreUnreachable) {
 		return err
 	}
-	return fault.New(fault.StoreUnreachable, "Check the network and the credentials.", "%s %s: %w", r.Name, what, cmp.Or(errors.Unwrap(fault.Of(err).Err), err))
+	return fault.New(fault.StoreUnreachable, "Check the network and the credentials.", "%s %s: %w", r.Name, what, causeOf(err))
 }
 
 // noteCold records a failed read of a cold file, and how to repeat it.

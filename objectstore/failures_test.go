@@ -10,6 +10,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/retry"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/storetest"
@@ -19,11 +21,12 @@ import (
 type refusing struct {
 	storetest.Memory
 	what atomic.Value
+	kind retry.Kind
 }
 
 func (b *refusing) refusal(request string) error {
 	if what, _ := b.what.Load().(string); what != "" && strings.HasPrefix(request, what) {
-		return errors.New("access denied")
+		return b.kind.Mark(errors.New("access denied"))
 	}
 	return nil
 }
@@ -121,6 +124,23 @@ func TestAFailureIsKnownUntilTheWorkSucceeds(t *testing.T) {
 			must(t, err)
 			must(t, errors.Join(db.Failed(), db.Close()))
 		})
+	}
+}
+
+func TestOnlyAWriteThatMayHaveArrivedIsCalledUnknown(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []retry.Kind{retry.Final, retry.Passing, retry.Unknown} {
+		b := &refusing{kind: kind}
+		far := machine("one", b)
+		far.Patience = 300 * time.Millisecond
+		db, err := attach(vfs.NewMem(), far)
+		must(t, err)
+		b.what.Store("create log/")
+		if err := (story{1}).commit(db, 0); !fault.Is(err, fault.StoreUnreachable) || strings.Contains(err.Error(), "unknown") != (kind == retry.Unknown) {
+			t.Errorf("kind %d: %v", kind, err)
+		}
+		b.what.Store("")
+		must(t, errors.Join(story{1}.commit(db, 0), db.Close()))
 	}
 }
 

@@ -2,7 +2,6 @@ package objectstore
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -56,19 +55,14 @@ func (f baseFile) within(object []byte) ([]byte, error) {
 	return nil, errOtherBytes
 }
 
-// ask sends a request for the object of a cold file.
-func (c *coldFS) ask(ctx context.Context, size int64, request func(context.Context, Bucket) ([]byte, error)) ([]byte, error) {
-	if c.remote.Bucket == nil {
-		return nil, errors.New("this program has opened the ledger without its store")
-	}
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.remote.Patience, usualPatience)+timeFor(size))
-	defer cancel()
-	return thrice(ctx, func() ([]byte, error) { return request(ctx, c.remote.Bucket) })
-}
+var errNoBucket = errors.New("this program has opened the ledger without its store")
 
 // whole reads all of a cold file.
 func (c *coldFS) whole(ctx context.Context, f baseFile) ([]byte, error) {
-	data, err := c.ask(ctx, int64(f.Size), func(ctx context.Context, b Bucket) ([]byte, error) { return b.Get(ctx, f.Object) })
+	if c.remote.Bucket == nil {
+		return nil, c.unread(f, errNoBucket)
+	}
+	data, err := c.remote.bucket().Get(ctx, f.Object)
 	if err == nil {
 		data, err = f.within(data)
 	}
@@ -116,7 +110,10 @@ func (f *farFile) readAgain(piece int64) error {
 }
 
 func (f *farFile) part(offset, length int64) ([]byte, error) {
-	data, err := f.fs.ask(context.Background(), length, func(ctx context.Context, b Bucket) ([]byte, error) { return b.Part(ctx, f.Object, offset, length) })
+	if f.fs.remote.Bucket == nil {
+		return nil, errNoBucket
+	}
+	data, err := f.fs.remote.bucket().Part(context.Background(), f.Object, offset, length)
 	if err == nil && int64(len(data)) != length {
 		err = errOtherBytes
 	}

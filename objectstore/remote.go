@@ -18,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/retry"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
@@ -45,13 +46,11 @@ type Remote struct {
 	Cache int64
 	// New begins a log in a bucket that has none. Then call Take.
 	New bool
-	// Patience is how long a commit waits for a bucket that does not answer; zero means 15 seconds.
+	// Patience is how long a request waits for a bucket that fails or does not answer; zero means 15 seconds.
 	Patience time.Duration
 }
 
 const (
-	usualPatience = 15 * time.Second
-
 	// A new base is made after this many entries or bytes. They bound how much log another machine must read after the base.
 	entriesForBase = 1000
 	bytesForBase   = 64 << 20
@@ -125,7 +124,7 @@ func entryName(n uint64) string { return fmt.Sprintf("log/%016x", n) }
 // restored from the bucket.
 func openRemote(dir string, o Options) (*DB, error) {
 	r := &remote{Remote: *o.Remote, run: make([]byte, 16), wake: make(chan struct{}, 1)}
-	r.Patience = cmp.Or(r.Patience, usualPatience)
+	r.Patience = cmp.Or(r.Patience, retry.Patience)
 	_, _ = rand.Read(r.run) // it never fails
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	lost := o.Lost
@@ -206,10 +205,8 @@ func (r *remote) join(db *DB, restored bool) error {
 	r.replaced = fresh
 	at := r.at
 	r.shown.Store(&at)
-	ctx, cancel := context.WithTimeout(r.ctx, r.Patience)
-	defer cancel()
 	if r.New {
-		if err := r.vacant(ctx); err != nil {
+		if err := r.vacant(r.ctx); err != nil {
 			return err
 		}
 		if err := db.p.DeleteRange([]byte{spaceQueue}, []byte{spaceQueue + 1}, pebble.Sync); err != nil {
@@ -235,20 +232,17 @@ func (r *remote) join(db *DB, restored bool) error {
 	return nil
 }
 
-// catchUp reads the log while the store is opened. A long log may take longer than Patience, as long as entries arrive.
+// catchUp reads the log while the store is opened.
 func (r *remote) catchUp(restored bool) error {
-	for {
-		before := r.at.Entry
-		ctx, cancel := context.WithTimeout(r.ctx, r.Patience)
-		err := r.read(ctx)
-		if err == nil && !restored && r.outdated(ctx, r.at) {
-			err = ErrReplaced
-		}
-		cancel()
-		if !fault.Is(err, fault.StoreUnreachable) || r.at.Entry == before {
-			return err
-		}
+	if restored {
+		return r.read(r.ctx)
 	}
+	ctx := retry.Briefly(r.ctx) // this disk can be read without the bucket
+	err := r.read(ctx)
+	if err == nil && r.outdated(ctx, r.at) {
+		return ErrReplaced
+	}
+	return err
 }
 
 // stand decides whether this machine may write after it has read the log. The caller holds sending.
@@ -277,11 +271,11 @@ func (r *remote) vacant(ctx context.Context) error {
 	if len(bases) == 0 && len(names) == 1 {
 		data, err := r.object(ctx, names[0])
 		if err != nil {
-			return r.silent(err)
+			return r.unread(err)
 		}
 		var e entry
 		if _, _, _, err := unseal(data, &e); err == nil && bytes.Equal(e.Host, r.Host) {
-			return r.Bucket.Delete(ctx, names...)
+			return r.bucket().Delete(ctx, names...)
 		}
 	}
 	return fault.New(fault.StoreInUse, "Choose another name there. To get the ledger that is there: aergo clone "+r.Name, "the store %s has a ledger already", r.Name)
@@ -440,7 +434,7 @@ func (r *remote) taken() error {
 	data, err := r.object(r.ctx, entryName(r.at.Entry+1))
 	if err != nil {
 		r.unsure = true
-		return r.silent(err)
+		return r.unread(err)
 	}
 	var e entry
 	_, _, _, err = unseal(data, &e)
@@ -461,32 +455,24 @@ func (r *remote) taken() error {
 // insist creates an object, and retries until it knows the outcome: a response may be lost after the write, and a request may
 // arrive twice.
 func (r *remote) insist(ctx context.Context, name string, data []byte) error {
-	size := timeFor(int64(len(data)))
-	ctx, cancel := context.WithTimeout(ctx, r.Patience+size)
-	defer cancel()
-	for pause := 5 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		one, done := context.WithTimeout(ctx, r.Patience/3+size)
-		err := r.Bucket.Create(one, name, data)
-		if errors.Is(err, ErrExists) {
-			var there []byte
-			if there, err = r.Bucket.Get(one, name); err == nil && !bytes.Equal(there, data) {
-				err = errTaken
-			}
-		}
-		done()
-		if err == nil || errors.Is(err, errTaken) {
+	err := r.bucket().write(ctx, data, func(ctx context.Context) error {
+		if err := r.Bucket.Create(ctx, name, data); !errors.Is(err, ErrExists) {
 			return err
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return r.silent(err)
+		there, err := r.Bucket.Get(ctx, name)
+		if err == nil && !bytes.Equal(there, data) {
+			return errTaken
 		}
+		return retry.Unknown.Mark(err) // the object may be ours
+	})
+	switch {
+	case err == nil, errors.Is(err, errTaken):
+		return err
+	case retry.KindOf(err) == retry.Unknown:
+		return r.unknown(err)
 	}
+	return r.unusable("did not accept the write", err)
 }
-
-// timeFor returns how much longer a request with so many bytes may take: at least 1 MB moves in a second.
-func timeFor(bytes int64) time.Duration { return time.Duration(bytes>>20) * time.Second }
 
 // look checks that the entry before the new one is still there. After a longer pause, another copy of this folder,
 // which has the same key, may have written entries and replaced them by a base. Then the number of the new entry was
@@ -495,7 +481,7 @@ func (r *remote) look() error {
 	if r.at.Entry > 0 && time.Since(r.looked) > surelyLast {
 		names, err := r.list(r.ctx, "log/", entryName(r.at.Entry-1))
 		if err != nil {
-			return err
+			return r.unknown(causeOf(err))
 		}
 		if len(names) == 0 || names[0] != entryName(r.at.Entry) {
 			r.refuse(r.other())

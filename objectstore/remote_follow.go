@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/retry"
 )
 
 // followed is the progress of DB.Follow. Only Follow and Refresh use it.
@@ -27,7 +28,7 @@ func (db *DB) Follow(ctx context.Context) (err error) {
 		r.followed = followed{at, time.Now()}
 		return nil
 	}
-	return db.Refresh(ctx)
+	return db.Refresh(retry.Briefly(ctx))
 }
 
 // Refresh is Follow for a caller who needs all that any machine had written when the call began. It always asks the bucket. Only
@@ -41,8 +42,6 @@ func (db *DB) Refresh(ctx context.Context) (err error) {
 	r.failures.retrying.Do(func() { r.beside.Go(r.retry) })
 	defer func() { r.noteRead(err) }()
 	at := r.shown.Load()
-	ctx, cancel := context.WithTimeout(ctx, r.Patience)
-	defer cancel()
 	if (r.cold.missed.Swap(false) || r.writable() != nil && r.cold.grown.Swap(false)) && r.outdated(ctx, *at) {
 		return ErrReplaced
 	}
@@ -51,7 +50,7 @@ func (db *DB) Refresh(ctx context.Context) (err error) {
 		return r.quiet(ctx, at)
 	}
 	if err != nil {
-		return r.silent(err)
+		return r.unread(err)
 	}
 	db.commit.Lock()
 	defer db.commit.Unlock()
@@ -74,12 +73,12 @@ func (r *remote) quiet(ctx context.Context, at *place) error {
 	if at == r.followed.at && time.Since(r.followed.there) < surelyLast {
 		return nil
 	}
-	_, err := thrice(ctx, func() ([]byte, error) { return r.Bucket.Part(ctx, entryName(at.Entry), 0, 1) })
+	_, err := r.bucket().Part(ctx, entryName(at.Entry), 0, 1)
 	if errors.Is(err, ErrNotFound) {
 		return r.gap(ctx, at.Entry)
 	}
 	if err != nil {
-		return r.silent(err)
+		return r.unread(err)
 	}
 	r.followed = followed{at, time.Now()}
 	return nil

@@ -39,7 +39,7 @@ func (r *remote) read(ctx context.Context) error {
 		if _, err := r.object(ctx, entryName(n)); errors.Is(err, ErrNotFound) {
 			return r.gap(ctx, n)
 		} else if err != nil {
-			return r.silent(err)
+			return r.unread(err)
 		}
 		names = slices.Insert(names, i, entryName(n))
 	}
@@ -47,7 +47,7 @@ func (r *remote) read(ctx context.Context) error {
 		if err == nil {
 			err = r.apply(data)
 		} else if !errors.Is(err, ErrNotFound) {
-			err = r.silent(err)
+			err = r.unread(err)
 		}
 		if errors.Is(err, ErrNotFound) {
 			err = ErrReplaced
@@ -76,28 +76,17 @@ func (r *remote) gap(ctx context.Context, number uint64) error {
 		"the store %s has lost %s, which this replica has read. Nothing was changed here", r.Name, entryName(number))
 }
 
-// thrice tries a read from the bucket up to three times, because a network may lose requests.
-func thrice[T any](ctx context.Context, read func() (T, error)) (v T, err error) {
-	for try := range 3 {
-		if v, err = read(); err == nil || errors.Is(err, ErrNotFound) || ctx.Err() != nil {
-			break
-		}
-		time.Sleep(time.Duration(try) * 20 * time.Millisecond)
-	}
-	return v, err
-}
-
 func (r *remote) list(ctx context.Context, prefix, after string) ([]string, error) {
-	names, err := thrice(ctx, func() ([]string, error) { return r.Bucket.List(ctx, prefix, after) })
+	names, err := r.bucket().List(ctx, prefix, after)
 	if err != nil {
-		err = r.silent(err)
+		err = r.unread(err)
 	}
 	// What lies deeper belongs to another ledger, which is kept below this one.
 	return slices.DeleteFunc(names, func(name string) bool { return strings.Count(name, "/") > 1 }), err
 }
 
 func (r *remote) object(ctx context.Context, name string) ([]byte, error) {
-	return thrice(ctx, func() ([]byte, error) { return r.Bucket.Get(ctx, name) })
+	return r.bucket().Get(ctx, name)
 }
 
 // get reads objects in order, up to ahead of them at the same time.

@@ -1,6 +1,8 @@
 package objectstore
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"strings"
 	"time"
@@ -56,7 +58,7 @@ func (r *remote) more() error {
 			return nil
 		}
 		if err != nil {
-			return r.silent(err)
+			return r.unread(err)
 		}
 		if err := r.apply(data); err != nil {
 			return err
@@ -93,6 +95,25 @@ func (db *DB) Bucket() Bucket {
 	return db.remote.Bucket
 }
 
+// PurgeDeleted removes the deleted objects whose lock has ended from the bucket. It returns the addresses of those that are still
+// locked, and so may hold erased values. Call it after Compact.
+func (db *DB) PurgeDeleted(ctx context.Context) (locked []string, err error) {
+	r := db.remote
+	if r == nil {
+		return nil, nil
+	}
+	for _, folder := range []string{basePrefix, "blob/", filePrefix, "log/"} {
+		names, err := r.bucket().Purge(ctx, folder)
+		if err != nil {
+			return nil, r.unusable("did not delete old versions", err)
+		}
+		for _, name := range names {
+			locked = append(locked, strings.TrimRight(r.Name, "/")+"/"+name)
+		}
+	}
+	return locked, nil
+}
+
 func (r *remote) writable() error {
 	if why := r.why.Load(); why != nil {
 		return *why
@@ -112,7 +133,27 @@ func (r *remote) parted(n int) error {
 		"another machine has taken over the store %s, which lacks the last writes of this machine (%d). The store is the bucket that keeps the ledger", r.Name, n)
 }
 
-func (r *remote) silent(err error) error {
+// unusable returns the error for a failed request that leaves no doubt about the ledger. It keeps the advice of the driver.
+func (r *remote) unusable(what string, err error) error {
+	next := "Check the network and the credentials."
+	if f := fault.Of(err); f != nil {
+		next = f.Next
+	}
+	return fault.New(fault.StoreUnreachable, next, "the store %s %s: %w", r.Name, what, err)
+}
+
+func (r *remote) unread(err error) error { return r.unusable("cannot be read", err) }
+
+// causeOf returns the driver's error in one of unusable or unknown.
+func causeOf(err error) error {
+	if f := fault.Of(err); f != nil {
+		return cmp.Or(errors.Unwrap(f.Err), err)
+	}
+	return err
+}
+
+// unknown returns the error for a write that may have arrived.
+func (r *remote) unknown(err error) error {
 	return fault.New(fault.StoreUnreachable, "Reading still works. Before you repeat a command that writes, look with aergo log whether it succeeded.",
 		"the store %s does not answer, so it is unknown whether the last write was stored: %w", r.Name, err)
 }

@@ -59,7 +59,7 @@ func (r *remote) restore(fs vfs.FS, dir string) error {
 func (r *remote) readBase(ctx context.Context, name string) (b base, payload []byte, err error) {
 	data, err := r.object(ctx, name)
 	if err != nil {
-		return b, nil, r.silent(err)
+		return b, nil, r.unread(err)
 	}
 	signature, payload, id, err := unseal(data, &b)
 	if err == nil {
@@ -131,7 +131,7 @@ func (r *remote) download(name string, fs vfs.FS, dir string) error {
 	for _, f := range warm {
 		data, err, _ := objects()
 		if err != nil && !errors.Is(err, ErrNotFound) {
-			return r.silent(err)
+			return r.unread(err)
 		}
 		if err == nil {
 			data, err = f.within(data)

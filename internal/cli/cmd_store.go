@@ -87,7 +87,7 @@ func (a *app) storeCheck(c *ucli.Context) error {
 	if err := a.goodStore(address); err != nil {
 		return err
 	}
-	a.Done("The store passed the test: of 20 concurrent writers of one object, exactly one succeeded. Ledgers are safe in %s.", address)
+	a.Done("The store passed the test: of 20 concurrent writers of one object, exactly one succeeded. Reads, lists and deletion work. Ledgers are safe in %s.", address)
 	return a.document(map[string]any{"address": address, "good": true})
 }
 

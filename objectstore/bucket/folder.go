@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/retry"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -21,19 +22,19 @@ type Folder string
 func (f Folder) Create(_ context.Context, name string, data []byte) (err error) {
 	path := f.path(name)
 	if _, err := os.Stat(string(f)); err != nil { // a file server that is not mounted
-		return err
+		return retry.Passing.Mark(err)
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
+		return retry.Final.Mark(err)
 	}
 	made, err := os.CreateTemp(filepath.Dir(path), unfinished)
 	if err != nil {
-		return err
+		return retry.Final.Mark(err)
 	}
 	defer func() { _ = os.Remove(made.Name()) }() // List ignores it
 	_, err = made.Write(data)
 	if err := errors.Join(err, made.Sync(), made.Close()); err != nil {
-		return err
+		return retry.Final.Mark(err)
 	}
 	if err := os.Link(made.Name(), path); errors.Is(err, fs.ErrExist) {
 		return objectstore.ErrExists

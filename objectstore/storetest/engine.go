@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -161,8 +162,30 @@ func Engine(t *testing.T) (address string) {
 			t.Fatalf("the S3 engine does not answer: %v", err)
 		}
 	}
-	for name, value := range map[string]string{"AWS_ACCESS_KEY_ID": id, "AWS_SECRET_ACCESS_KEY": secret, "AWS_ENDPOINT_URL": "http://" + at, "AWS_REGION": "us-east-1"} {
+	Isolate(t, "http://"+at)
+	for name, value := range map[string]string{"AWS_ACCESS_KEY_ID": id, "AWS_SECRET_ACCESS_KEY": secret} {
 		t.Setenv(name, value)
 	}
 	return "s3://ledgers"
+}
+
+// Isolate hides the user's AWS settings from a test and its processes, switches the metadata service off, and sends the requests
+// for all AWS services to one endpoint.
+func Isolate(t *testing.T, endpoint string) {
+	t.Helper()
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") {
+			t.Setenv(name, "") // restores it after the test
+			_ = os.Unsetenv(name)
+		}
+	}
+	dir := t.TempDir()
+	t.Setenv("AWS_CONFIG_FILE", filepath.Join(dir, "config"))
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(dir, "credentials"))
+	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
+	t.Setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", endpoint)
+	for _, service := range []string{"", "_STS", "_SSO", "_SSO_OIDC", "_SIGNIN"} {
+		t.Setenv("AWS_ENDPOINT_URL"+service, endpoint)
+	}
+	t.Setenv("AWS_REGION", "us-east-1")
 }

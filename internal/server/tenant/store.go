@@ -17,7 +17,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
@@ -37,9 +36,6 @@ const (
 	logsPrefix   = "ledgers/" // + place + "/" + name of the log + "/": what an attached ledger has
 	readerPrefix = "readers/" // + place + "/" + account or everybody: the key may read something of the ledger
 	everybody    = "everybody"
-
-	// storeTimeout is how long the requests for one of these steps may take together.
-	storeTimeout = 15 * time.Second
 )
 
 // keyFile has the key that the hosts share, in the folder with the ledgers.
@@ -66,9 +62,7 @@ func openStore(root, address string) (*store, error) {
 	_, err = s.get(hostsName)
 	first := errors.Is(err, objectstore.ErrNotFound)
 	if first {
-		ctx, cancel := context.WithTimeout(context.Background(), 20*storeTimeout)
-		defer cancel()
-		err = bucket.Check(ctx, b)
+		err = bucket.Check(context.Background(), b)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("opening the store %s: %w", address, err)
@@ -101,36 +95,34 @@ func openStore(root, address string) (*store, error) {
 	return s, err
 }
 
-// withRetry sends a request, up to three times because a network may lose it. A failure is marked as local, so that no client
-// takes it for a denial.
-func (s *store) withRetry(request func(context.Context) error) (err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), storeTimeout)
-	defer cancel()
-	for range 3 {
-		if err = request(ctx); err == nil || errors.Is(err, objectstore.ErrNotFound) || errors.Is(err, objectstore.ErrExists) {
-			return err
-		}
+// retrying returns the bucket for the host's own requests.
+func (s *store) retrying() objectstore.Bucket { return objectstore.WithRetry(s.bucket) }
+
+// failure marks a failed request as local, so that no client takes it for a denial.
+func (s *store) failure(err error) error {
+	if err == nil || errors.Is(err, objectstore.ErrNotFound) || errors.Is(err, objectstore.ErrExists) {
+		return err
 	}
-	return fault.Mark(fmt.Errorf("%s does not answer: %w", s.address, err), fault.StoreUnreachable, "Check the address, the network and the credentials.")
+	return fault.Mark(fmt.Errorf("%s cannot be used: %w", s.address, err), fault.StoreUnreachable, "Check the address, the network and the credentials.")
 }
 
 func (s *store) get(name string) (data []byte, err error) {
-	err = s.withRetry(func(ctx context.Context) (err error) { data, err = s.bucket.Get(ctx, name); return err })
-	return data, err
+	data, err = s.retrying().Get(context.Background(), name)
+	return data, s.failure(err)
 }
 
 // list returns the names below a prefix, without the prefix.
 func (s *store) list(prefix string) (names []string, err error) {
-	err = s.withRetry(func(ctx context.Context) (err error) { names, err = s.bucket.List(ctx, prefix, ""); return err })
+	names, err = s.retrying().List(context.Background(), prefix, "")
 	for i := range names {
 		names[i] = strings.TrimPrefix(names[i], prefix)
 	}
-	return names, err
+	return names, s.failure(err)
 }
 
 // claim creates an object, and reports whether the object has this text afterwards.
 func (s *store) claim(name, text string) (won bool, err error) {
-	err = s.withRetry(func(ctx context.Context) error { return s.bucket.Create(ctx, name, []byte(text)) })
+	err = s.failure(s.retrying().Create(context.Background(), name, []byte(text)))
 	if !errors.Is(err, objectstore.ErrExists) {
 		return err == nil, err
 	}
@@ -183,12 +175,7 @@ func (s *store) discard(place, log string) {
 
 // remove deletes objects below a prefix.
 func (s *store) remove(prefix string, names ...string) error {
-	for part := range slices.Chunk(names, 1000) {
-		if err := s.withRetry(func(ctx context.Context) error { return prefixedBucket{s.bucket, prefix}.Delete(ctx, part...) }); err != nil {
-			return err
-		}
-	}
-	return nil
+	return s.failure(prefixedBucket{s.retrying(), prefix}.Delete(context.Background(), names...))
 }
 
 func (s *store) removeAll(prefix string) error {
@@ -270,13 +257,21 @@ func (b prefixedBucket) List(ctx context.Context, prefix, after string) ([]strin
 		after = b.prefix + after
 	}
 	names, err := b.all.List(ctx, b.prefix+prefix, after)
-	for i := range names {
-		names[i] = strings.TrimPrefix(names[i], b.prefix)
-	}
-	return names, err
+	return slicesx.Map(names, b.relative), err
 }
+
+func (b prefixedBucket) relative(name string) string { return strings.TrimPrefix(name, b.prefix) }
 
 func (b prefixedBucket) Delete(ctx context.Context, names ...string) error {
 	whole := slicesx.Map(names, func(name string) string { return b.prefix + name })
 	return b.all.Delete(ctx, whole...)
+}
+
+func (b prefixedBucket) Purge(ctx context.Context, folder string) ([]string, error) {
+	all, ok := b.all.(objectstore.Purger)
+	if !ok {
+		return nil, nil
+	}
+	names, err := all.Purge(ctx, b.prefix+folder)
+	return slicesx.Map(names, b.relative), err
 }
