@@ -79,6 +79,6 @@ func (c *Client) checkEndorsement(ctx context.Context) error {
 			return nil
 		}
 	}
-	return fault.New(fault.ServerKeyMismatch, "The peer needs a current aergo, the machine key that the directory lists, and this host and port in its --address.",
+	return fault.New(fault.ServerKeyMismatch, "The peer needs a current version, the machine key that the directory lists, and this address: aergo serve --address https://HOST:PORT",
 		"%s has a valid certificate, but the key of the peer does not confirm that this is its address", u.Host)
 }

@@ -22,7 +22,7 @@ type Folder string
 func (f Folder) Create(_ context.Context, name string, data []byte) (err error) {
 	path := f.path(name)
 	if _, err := os.Stat(string(f)); err != nil { // a file server that is not mounted
-		return retry.Passing.Mark(err)
+		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return retry.Final.Mark(err)
