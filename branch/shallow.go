@@ -34,7 +34,7 @@ func SetShallow(b objectstore.Batch, id objectstore.Hash, shallow bool) error {
 	if !shallow {
 		return b.SetIndex(shallowKey(id), nil)
 	}
-	return b.SetIndex(shallowKey(id), []byte{})
+	return errors.Join(b.SetIndex(shallowKey(id), []byte{}), b.SetIndex([]byte(indexedKey), nil))
 }
 
 // ShallowBlocks calls fn for each shallow block until fn fails. scan reads the store's index.
@@ -58,7 +58,7 @@ func (h *History) Leaves(b Block, kind objectstore.Kind) ([]objectstore.Leaf, er
 	if e != nil || !shallow {
 		return nil, errors.Join(e, err)
 	}
-	return nil, OnlyHeader(b)
+	return nil, h.NotHere(b)
 }
 
 // OnlyHeader is the error (AG0205) for something that needs more of a block than its header.

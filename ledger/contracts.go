@@ -100,7 +100,7 @@ func (c *ContractStates) Of(b branch.Block) (objectstore.Hash, error) {
 		return c.state, nil
 	}
 	r := c.r
-	some, err := r.Partial()
+	some, err := r.Unindexed()
 	if err != nil || some { // a shallow block may contain a deploy
 		return b.State, err
 	}
@@ -125,6 +125,9 @@ func (c *ContractStates) Of(b branch.Block) (objectstore.Hash, error) {
 		return true, nil
 	})
 	if err != nil {
+		return b.State, err
+	}
+	if archived, err := r.history.Shallow(last); err != nil || archived {
 		return b.State, err
 	}
 	newest, err := r.history.Read(last)

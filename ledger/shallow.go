@@ -19,6 +19,16 @@ func (r *Ledger) Partial() (bool, error) {
 	return false, err
 }
 
+// Unindexed reports whether the index lacks the transactions and changed rows of some blocks. That is so in a shallow clone, but not
+// in a replica that has archived its blocks.
+func (r *Ledger) Unindexed() (bool, error) {
+	if some, err := r.Partial(); err != nil || !some {
+		return false, err
+	}
+	indexed, err := r.history.OnlyArchived()
+	return !indexed, err
+}
+
 // Since returns the newest shallow block on the line of b. ok is false if the line has no shallow block.
 func (r *Ledger) Since(b branch.Block) (newest branch.Block, ok bool, err error) {
 	if some, err := r.Partial(); err != nil || !some {
@@ -45,7 +55,7 @@ func (r *Ledger) known(ask func(id objectstore.Hash) ([]objectstore.Hash, error)
 		if err != nil || len(list) > 0 {
 			return list, err
 		}
-		if some, err := r.Partial(); err != nil || !some {
+		if some, err := r.Unindexed(); err != nil || !some {
 			return nil, err
 		}
 		if places, err := r.BlocksOf(id); err != nil || len(places) > 0 {

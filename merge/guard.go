@@ -91,7 +91,12 @@ func (g *Guard) Run(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction) (
 		g.Stopped = append(g.Stopped, Stop{t, sqlcontract.CodeMeaningChanged, err.Error()})
 		return sqlcontract.Receipt{}, sqlcontract.ErrDeclined
 	}
-	return g.run(s, &checkedCall{VerifiedTransaction: t, basis: b, from: viewpoint{number: branch.Number(b.Seen)}}, nil)
+	receipt, err := g.run(s, &checkedCall{VerifiedTransaction: t, basis: b, from: viewpoint{number: branch.Number(b.Seen)}}, nil)
+	if fault.Is(err, branch.ShallowCode) { // the call has waited since before an archive was made; the block goes on without it
+		g.Stopped = append(g.Stopped, Stop{t, sqlcontract.CodeKeyChanged, "its rows may have been replaced since, and " + err.Error()})
+		return sqlcontract.Receipt{}, sqlcontract.ErrDeclined
+	}
+	return receipt, err
 }
 
 // checkedCall is a call with all that the guard compares.

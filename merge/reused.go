@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -128,11 +127,11 @@ func (g *Guard) targetChanges(from viewpoint, key string) ([]blockChange, error)
 		changes = append(changes, c)
 		return true, err
 	})
-	if fault.Is(err, branch.ShallowCode) { // this replica has only the headers of older blocks, so the guard cannot look further
-		changes, err = changes[:max(len(changes)-1, 0)], nil
+	if err != nil {
+		return nil, err
 	}
 	g.histories[key] = targetHistory{from, changes}
-	return changes, err
+	return changes, nil
 }
 
 // includes tells whether a viewpoint has seen all that an earlier one has.

@@ -133,7 +133,7 @@ func (c *pastCall) at(head objectstore.Hash) (execution, error) {
 		}
 		if record.Kind == branch.Consistent {
 			if shallow, err := c.History.Shallow(b.Parents[1]); err != nil || shallow {
-				return found, errors.Join(err, branch.OnlyHeader(b))
+				return found, errors.Join(err, c.History.NotHere(b))
 			}
 			choices, err := c.choices(b)
 			if err != nil {

@@ -24,6 +24,7 @@ type Source = replicate.Source
 //	NoFiles, AllFiles  leave out the bytes of files, also in later fetches; or end that and fetch the missing bytes
 //	Remote             identifies the source; the replica remembers the names of branches for each, and follows their changes
 //	Prune              delete the branches that this source had and has no longer, unless they have unpublished work
+//	Unpublished        accept the unpublished heads of a bundle that was written without a key
 //	Progress           is called with the received and the total blocks of a branch
 //	FileProgress       is called with the size of each received part of a file
 type FetchOptions = replicate.FetchOptions
@@ -79,10 +80,14 @@ func (r *Repository) TakeDirectory(ctx context.Context, data []byte) (Taken, err
 
 // WriteBundle writes the part of the ledger that key may read, in the format of OpenBundle. after is a
 // revision that the reader already has with all its ancestors; it may be empty. If files is set, the bytes
-// of the files follow. Like a Node, WriteBundle publishes the heads of the branches that key produces.
+// of the files follow. Like a Node, WriteBundle publishes the heads of the branches that key produces. With a nil key it
+// writes all branches as they are, and publishes nothing.
 func (r *Repository) WriteBundle(ctx context.Context, to io.Writer, key crypto.Signer, after string, branches []string, files bool) error {
 	return r.replica().WriteBundle(ctx, to, key, after, branches, files)
 }
 
 // OpenBundle returns the ledger in a file. The file need not be trusted.
 func OpenBundle(path string) (Source, error) { return replicate.OpenBundle(path) }
+
+// ReadBundle is OpenBundle for a bundle that is open already. The Source seeks only to its start, and closes it.
+func ReadBundle(file io.ReadSeekCloser) Source { return replicate.ReadBundle(file) }

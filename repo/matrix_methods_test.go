@@ -192,7 +192,7 @@ var harmless = map[string]string{
 		AllowChanged Failed RetryFailed Observe OnErase OnMerge Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
-	"it changes what only this repository has: names, an open merge, what is kept of files": `AbortMerge Collect DeleteBranch Drop
+	"it changes what only this repository has: names, an open merge, what is kept of files": `AbortMerge Archive Collect DeleteBranch Drop
 		RenameBranch Switch SwitchAt Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile TakeDirectory`,
 	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable Reconfigured Take Unpublished WriteBundle`,

@@ -109,6 +109,11 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 	} else {
 		word.Statement, word.Seal, err = r.publishHead(key, rec)
 	}
+	if fault.Is(err, fault.RestoredFolder) && at != head { // a clone of an archive must not sign, and the past needs no new statement
+		if st, seal, unpublished := r.published(rec, at); unpublished == nil {
+			word.Statement, word.Seal, err = st, seal, nil
+		}
+	}
 	return word, err
 }
 

@@ -102,8 +102,16 @@ func (r *Repository) sizes() (s Sizes, err error) {
 		return s, err
 	}
 	s.States, s.Trees = states.Bytes, bytesBelow(r.pipeline.TreeDir())
-	s.Blocks = max(0, bytesBelow(filepath.Join(r.dir, metaDir, "db"))-s.States)
+	s.Blocks = max(0, r.storeSize()-s.States)
 	return s, nil
+}
+
+// storeSize adds up the files of the object store.
+func (r *Repository) storeSize() int64 {
+	if r.dir == "" {
+		return 0
+	}
+	return bytesBelow(filepath.Join(r.dir, metaDir, "db"))
 }
 
 // bytesBelow adds up the files below a folder. Files may disappear meanwhile.

@@ -145,7 +145,7 @@ func (s *Store) lineTo(b branch.Block, least int) (from objectstore.Hash, line [
 	shallow, err := s.history.Shallow(b.ID)
 	for err == nil {
 		if shallow { // its changes are not here
-			return from, nil, false, cmp.Or(s.Complete(b), branch.OnlyHeader(b))
+			return from, nil, false, cmp.Or(s.Complete(b), s.history.NotHere(b))
 		}
 		line = append(line, b.ID)
 		if len(b.Parents) == 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// refReceived, with the id of a shallow block, says that the state of the block came from elsewhere. It
-// cannot be made again here. The value is the contract whose rows came, or allRows.
+// refReceived, with the id of a shallow block, says that the state of the block came from elsewhere, or was kept
+// when the block was archived. It cannot be made again here. The value is the contract whose rows came, or allRows.
 const refReceived = "received/"
 
 const allRows = "*"
@@ -44,7 +44,7 @@ func (s *Store) Complete(b branch.Block) error {
 	}
 	contract, received, err := s.HasReceived(b.ID)
 	if err == nil && !received { // even if another block has the same state at present
-		err = branch.OnlyHeader(b)
+		err = s.history.NotHere(b)
 	} else if err == nil && contract != "" {
 		err = fault.New(branch.ShallowCode, "To get all rows: aergo fetch --state-only", "this replica has only the rows of contract %s, and the command needs the rows of all contracts", contract)
 	}

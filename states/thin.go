@@ -103,28 +103,26 @@ func (s *Store) Thin(gone map[objectstore.Hash]bool, dry bool) (Stored, error) {
 // Forget deletes all stored states for which has returns true, and all nodes in memory, because
 // values were erased. has gets a function that returns the hash of a row's value. The head of a
 // branch must not have such a state. If a deleted state is needed again, it is computed without the
-// erased values.
+// erased values. Received states stay, see EraseReceived.
 func (s *Store) Forget(has func(hash func(key []byte) (objectstore.Hash, bool, error)) (bool, error)) error {
 	s.saving.Lock()
 	defer s.saving.Unlock()
 	if err := s.save(false, true); err != nil {
 		return err
 	}
-	s.mu.Lock()
-	clear(s.held)
-	clear(s.tips)
-	s.size = 0
-	s.mu.Unlock()
-	s.engine.Forget()
-	nodes := prolly.NewCache(getter{s}, batchBytes)
-	var keep []objectstore.Hash
+	s.dropHeld()
+	bases, err := s.bases()
+	if err != nil {
+		return err
+	}
+	nodes, keep := prolly.NewCache(getter{s}, batchBytes), slices.Clone(bases)
 	var drop []stored
 	if err := s.heads(func(b branch.Block) error { keep = append(keep, b.State); return nil }); err != nil {
 		return err
 	}
 	if err := s.each(func(one stored) error {
 		old, err := has(prolly.Load(nodes, one.root).Hash)
-		if old || prolly.Lacks(err) {
+		if old && !slices.Contains(bases, one.root) || prolly.Lacks(err) {
 			drop = append(drop, one)
 			return nil
 		}
@@ -133,8 +131,18 @@ func (s *Store) Forget(has func(hash func(key []byte) (objectstore.Hash, bool, e
 	}); err != nil {
 		return err
 	}
-	_, err := s.remove(keep, drop, false)
+	_, err = s.remove(keep, drop, false)
 	return err
+}
+
+// dropHeld drops all nodes in memory. The caller holds saving.
+func (s *Store) dropHeld() {
+	s.mu.Lock()
+	clear(s.held)
+	clear(s.tips)
+	s.size = 0
+	s.mu.Unlock()
+	s.engine.Forget()
 }
 
 // ladder divides the stored states in those that Thin keeps and those that it removes.

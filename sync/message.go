@@ -202,6 +202,8 @@ type Reader struct {
 	// Requests wait in the other copy for the client, who produces their branches. They are in their stored
 	// form, and known at the end of the answer.
 	Requests [][]byte
+	// Archives says where the other copy has moved old blocks. It is known from the first Head on.
+	Archives []branch.Archive
 
 	// Kept counts the bytes of messages other than blocks. Set it to 0 when they are not in memory any more.
 	Kept int
@@ -244,6 +246,12 @@ func (r *Reader) Next() (any, error) {
 	}
 	k, data, err := r.read()
 	for ; err == nil && k == kindRequest; k, data, err = r.read() {
+		if list, ok := bytes.CutPrefix(data, []byte(archivesWord)); ok {
+			if err := r.readArchives(list); err != nil {
+				return nil, err
+			}
+			continue
+		}
 		if r.size += len(data); len(r.Requests) == maxPush || r.size > maxPushSize && len(r.Requests) > 0 {
 			return nil, lie("it sent more than %d requests, or more than %d bytes of them", maxPush, maxPushSize)
 		}

@@ -26,6 +26,7 @@ type Readable struct {
 	Waiting     []objectstore.Hash // ids of Requests
 	Refused     []objectstore.Hash // ids of refused requests, of the client or for branches that it can read
 	Producers   []string           // accounts that make blocks in this copy
+	Archives    []branch.Archive   // where old blocks were moved
 	// State returns a function that sends the state of a block, or nil if this copy lacks the state.
 	State func(b branch.Block) (SendState, error)
 }
@@ -46,6 +47,9 @@ func Send(ctx context.Context, to io.Writer, what Readable, q Request) error {
 			return err
 		}
 	}
+	if err := writeArchives(to, what.Archives); err != nil {
+		return err
+	}
 	heads := Wanted(what.Heads, q)
 	if q.Shallow != nil {
 		if err := s.plan(heads, *q.Shallow); err != nil {
@@ -57,7 +61,8 @@ func Send(ctx context.Context, to io.Writer, what Readable, q Request) error {
 			return err
 		}
 	}
-	for i, size := 0, 0; i < min(len(what.Requests), maxPush); i++ {
+	taken := min(len(what.Archives), 1) // version 1.0 counts their message as a request
+	for i, size := 0, taken*limits[kindRequest]; i < min(len(what.Requests), maxPush-taken); i++ {
 		if size += len(what.Requests[i]); size > maxPushSize && i > 0 {
 			break // the next fetch brings the others
 		}

@@ -10,6 +10,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -140,14 +141,19 @@ func (a *app) clone(c *ucli.Context) error {
 // sayShallow says what a shallow copy lacks.
 func (a *app) sayShallow() error {
 	s, err := a.repo.Ledger().Shallow()
-	if err == nil && s != nil {
-		a.Say("  %s: aergo fetch --unshallow", shallowText(s))
+	if err != nil || s == nil {
+		return err
+	}
+	archives, err := a.repo.Ledger().History().Archives()
+	a.Say("  %s", shallowText(s, archives))
+	for _, archive := range archives {
+		a.Say("  Archive: %s", archive.Place)
 	}
 	return err
 }
 
-// shallowText says what a shallow copy lacks. The caller appends the command that gets the rest.
-func shallowText(s *ledger.Shallow) string {
+// shallowText says what a shallow copy lacks, and how to get it.
+func shallowText(s *ledger.Shallow, archives []branch.Archive) string {
 	text := fmt.Sprintf("This replica has only the headers of block #%d and earlier blocks", s.Newest)
 	switch {
 	case s.Contract != "":
@@ -155,7 +161,10 @@ func shallowText(s *ledger.Shallow) string {
 	case s.NoState:
 		text += ", and no rows"
 	}
-	return text + ". To get the rest"
+	if len(archives) > 0 {
+		return text + ". To get the rest: aergo fetch --unshallow ARCHIVE"
+	}
+	return text + ". To get the rest: aergo fetch --unshallow"
 }
 
 // recordKey stores the name of the key that the repository uses.

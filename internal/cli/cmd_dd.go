@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/proofcmd"
+	"github.com/aergo-git/aergo-git/internal/cli/upkeepcmd"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -57,7 +58,7 @@ func (a *app) directoryVerify(c *ucli.Context) error {
 			return err
 		}
 		if *ledger != r.Ledger().ID() {
-			return otherLedger(r, *ledger)
+			return upkeepcmd.OtherLedger(r, *ledger)
 		}
 		if rep, err = audit.VerifyDirectory(a.ctx, r.Ledger()); err != nil {
 			return err

@@ -12,9 +12,11 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -45,10 +47,11 @@ func (a *app) fetch(c *ucli.Context) error {
 	}
 	switch {
 	case c.Bool("unshallow"):
+		archived := historycmd.ArchivesText(a.repo.Ledger()) // one of several archives completes only a part
 		if s, err := a.repo.Ledger().Shallow(); err != nil {
 			return err
-		} else if s != nil && !c.IsSet("branch") {
-			return fault.New(branch.ShallowCode, "Fetch from a complete replica: aergo fetch --unshallow SOURCE", "this replica is still shallow: the source did not send the transactions of block #%d", s.Newest)
+		} else if s != nil && !c.IsSet("branch") && (archived == "" || did.Blocks == 0) {
+			return fault.New(branch.ShallowCode, "Fetch from a complete replica: aergo fetch --unshallow SOURCE", "this replica is still shallow: the source did not send the transactions of block #%d%s", s.Newest, archived)
 		} else if s != nil {
 			a.Done("%s arrived.", human.Plural(did.Blocks, "block"))
 			return a.sayShallow()
@@ -237,5 +240,19 @@ func (a *app) sayFetched(did repo.Fetched) {
 		if next != "" {
 			a.Note("  %s", human.CleanLines(next))
 		}
+	}
+}
+
+// notExecuted warns that blocks have arrived which should have been executed again, and were not.
+func (a *app) notExecuted(r audit.Report) {
+	if r.Unexecuted > 0 {
+		a.Note("  %s executed again only in part, because arguments or rows were erased. The results of the other calls may be wrong.", human.Plural(r.Unexecuted, "block"))
+	}
+	if r.WithoutGas > 0 {
+		a.Note("  The gas of %s was not recomputed, because this program was built with another SQLite: aergo explain AG0940", human.Plural(r.WithoutGas, "block"))
+	}
+	if r.WithoutEVM > 0 {
+		a.Note("  %s not executed again, because this machine lacks the EVM module. The results of all calls in them may be wrong.", human.Plural(r.WithoutEVM, "block"))
+		a.Note("  Install it (aergo explain AG0446), then run: aergo verify --full")
 	}
 }

@@ -111,7 +111,7 @@ func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit i
 	}
 	err = fault.Enough(r.Ledger().Log(a.ctx, rev, l.firstParent, 0, l.block))
 	if l.shallow {
-		a.Note("This replica has only the headers of older blocks. To get their transactions: aergo fetch --unshallow")
+		a.Note("This replica has only the headers of older blocks%s. To get their transactions: aergo fetch --unshallow", historycmd.ArchivesText(r.Ledger()))
 	}
 	if err == nil && l.shown == 0 {
 		a.Note("No block matches.")

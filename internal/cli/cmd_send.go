@@ -265,6 +265,7 @@ type statusJSON struct {
 	Transfers []bridge.Transfer `json:"transfers,omitempty"` // see linkStatus
 	Problems  []health.Problem  `json:"problems,omitempty"`  // background work that fails
 	Copies    []copycmd.Status  `json:"working_copies,omitempty"`
+	Archives  []string          `json:"archives,omitempty"` // where this replica or its peers have moved old blocks
 }
 
 // The most transfers that status shows for a coin and link: of those that are on their way, and of the others.

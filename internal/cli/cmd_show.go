@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -90,7 +91,7 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 	lines = append(lines, []string{"state", jsonview.ID(b.State)}, []string{"directory", jsonview.ID(b.Directory)})
 	if b.Shallow {
 		a.Columns(lines)
-		a.Say("  %s, not in this replica: aergo fetch --unshallow", human.Plural(b.Transactions, "transaction"))
+		a.Say("  %s, not in this replica%s: aergo fetch --unshallow", human.Plural(b.Transactions, "transaction"), historycmd.ArchivesText(a.repo.Ledger()))
 		return nil
 	}
 	a.Columns(append(lines, []string{"rows", strconv.FormatUint(b.Rows, 10) + " changed"}))

@@ -9,6 +9,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
@@ -46,6 +47,10 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	archives, err := r.Ledger().History().Archives()
+	if err != nil {
+		return err
+	}
 	problems, storeProblems := a.problems(r), health.Of(r.Ledger().Store().Failed())
 	if a.JSON {
 		j := jsonview.StatusOf(s)
@@ -53,7 +58,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		if j.Store != nil && len(storeProblems) > 0 {
 			j.Store.Problem = cmp.Or(j.Store.Problem, storeProblems[0].Code, fault.StoreUnreachable)
 		}
-		return a.emit(statusJSON{j, transfers, problems, copies})
+		return a.emit(statusJSON{j, transfers, problems, copies, branch.PlacesOf(archives)})
 	}
 	dir := s.Dir
 	if filepath.Base(dir) == ".aergo" {
@@ -117,7 +122,10 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	}
 	lines = append(lines, a.problemLines(problems)...)
 	if s.Shallow != nil {
-		lines = append(lines, []string{"  shallow", shallowText(s.Shallow) + ": aergo fetch --unshallow"})
+		lines = append(lines, []string{"  shallow", shallowText(s.Shallow, archives)})
+	}
+	for _, archive := range archives {
+		lines = append(lines, []string{"  archive", archive.Place})
 	}
 	for _, row := range s.Erasing {
 		lines = append(lines, []string{"  to erase", human.Clean(row.Text()) + " is not erased until a call changes or deletes the row on each branch"})

@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/cli/upkeepcmd"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
@@ -60,7 +61,7 @@ func (a *app) storeAddress(given string) (string, error) {
 // isStore tells whether a source of clone is a store, not a server or the folder of a ledger.
 func (a *app) isStore(given string) bool {
 	if strings.HasPrefix(given, "s3://") {
-		return true
+		return !upkeepcmd.IsBucketBundle(given)
 	}
 	info, err := os.Stat(filepath.Join(a.path(given), "base"))
 	_, none := os.Stat(filepath.Join(a.path(given), ".aergo"))

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"strings"
 
@@ -13,12 +14,14 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/proofcmd"
 	"github.com/aergo-git/aergo-git/internal/cli/restorecmd"
+	"github.com/aergo-git/aergo-git/internal/cli/shell"
+	"github.com/aergo-git/aergo-git/internal/cli/upkeepcmd"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 // commands returns all commands, by family and in the order of aergo help -a.
 func (a *app) commands() []*ucli.Command {
-	copies := a.workingCopies()
+	copies, upkeep := a.workingCopies(), a.upkeep()
 	hosts, past := a.hosts(), historycmd.Env{
 		Printer: &a.Printer, Ctx: a.ctx, Status: &a.status, Open: a.open, Close: a.close, InRepo: a.inRepo, Merges: a.merges, Uncommitted: copies.Uncommitted,
 		Emit: a.emit, Document: a.document, EmitLine: a.emitLine, ReadContract: a.readContract, BranchError: a.branchError, NoteBlock: a.noteBlock, KeyBegin: a.keyBegin,
@@ -38,10 +41,10 @@ func (a *app) commands() []*ucli.Command {
 		a.putCommand(), a.lsCommand(), a.getCommand(), a.catCommand(), a.rmCommand(),
 		copies.CommitCommand(), copies.CheckoutCommand(), a.logCommand(), a.showCommand(), past.DiffCommand(), past.BlameCommand(), past.GrepCommand(), past.BisectCommand(), past.WhatIfCommand(), past.EventsCommand(), a.onCommand(), a.dbCommand(), a.contractCommand(), a.testCommand(),
 		a.branchCommand(), copies.Following(a.switchCommand()), a.tagCommand(), a.approveCommand(), copies.Guarded(a.mergeCommand()), a.conflictsCommand(), copies.Guarded(a.resolveCommand()),
-		copies.Guarded(a.cherryPickCommand()), copies.Guarded(back.RevertCommand()), copies.Guarded(back.RestoreCommand()), copies.Guarded(a.rebaseCommand()), copies.Guarded(a.undoCommand()), past.ReflogCommand(), a.gcCommand(),
+		copies.Guarded(a.cherryPickCommand()), copies.Guarded(back.RevertCommand()), copies.Guarded(back.RestoreCommand()), copies.Guarded(a.rebaseCommand()), copies.Guarded(a.undoCommand()), past.ReflogCommand(), upkeep.GCCommand(), upkeep.ArchiveCommand(),
 		hosts.InviteCommand(), hosts.TeamCommand(), hosts.OrgCommand(), hosts.DeviceCommand(),
 		a.withContractRoles(a.orLocal(hosts.AccessCommand(), a.localAccess)), a.orLocal(hosts.RemoveCommand(), a.localRemove),
-		a.identityCommand(), a.grantCommand(), a.revokeCommand(), a.visibilityCommand(), a.eraseCommand(), a.peersCommand(), a.banCommand(), a.serveCommand(), a.nodeCommand(), a.storeCommand(), a.tokenCommand(), a.directoryCommand(), a.verifyCommand(), proofs.ProofCommand(), proofs.LicenceCommand(), a.bundleCommand(), a.gitCommand(), a.linkCommand(),
+		a.identityCommand(), a.grantCommand(), a.revokeCommand(), a.visibilityCommand(), upkeep.EraseCommand(), a.peersCommand(), a.banCommand(), a.serveCommand(), a.nodeCommand(), a.storeCommand(), a.tokenCommand(), a.directoryCommand(), upkeep.VerifyCommand(), proofs.ProofCommand(), proofs.LicenceCommand(), upkeep.BundleCommand(), a.gitCommand(), a.linkCommand(),
 		a.sessions().Command(), a.explainCommand(), a.configCommand(), a.completionCommand(), a.versionCommand(), a.helpCommand(),
 	}
 	for _, c := range verbs {
@@ -102,6 +105,22 @@ func (a *app) workingCopies() copycmd.Env {
 		Path: func(given string) string {
 			path, _ := filepath.Abs(a.absolutePath(given)) // without a current folder, no ledger was found either
 			return path
+		},
+	}
+}
+
+// upkeep returns what verify, bundle, archive, gc and erase need.
+func (a *app) upkeep() upkeepcmd.Env {
+	return upkeepcmd.Env{
+		Printer: &a.Printer, Ctx: a.ctx, Disk: a.disk, OpenWith: a.openWith, InRepo: a.inRepo, RepoDir: a.repoDir, Key: a.key, NamedKey: a.namedKey,
+		Emit: a.emit, Document: a.document, Path: a.path, Absolute: a.absolutePath, Output: a.output, ExpectedLedger: a.expectedLedger,
+		KeyBegin: a.keyBegin, AtRevision: a.atRevision, Changes: a.changes, Kept: keptIn, SayFetched: a.sayFetched, Unusual: a.unusual,
+		Program: func() string { return fmt.Sprintf("%s, engine %d", build(), thisVersion().Engine) },
+		EraseHistory: func(values []string) (int, error) {
+			if a.forwarded != nil {
+				return a.forwarded.user.EraseHistory(values)
+			}
+			return shell.EraseHistory(a.env, values)
 		},
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/hostcmd"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/cli/upkeepcmd"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -25,6 +26,10 @@ const quickExecute = 50_000
 // address of a server.
 func (a *app) source(given string, key crypto.Signer) (from repo.Source, address string, ledger objectstore.Hash, err error) {
 	given = strings.TrimPrefix(given, "file://")
+	if upkeepcmd.IsBucketBundle(given) {
+		from, err = a.upkeep().OpenBundle(given)
+		return from, given, ledger, err
+	}
 	if at, is, err := a.onHost(given); err != nil {
 		return nil, "", ledger, err
 	} else if is {

@@ -173,6 +173,11 @@ func (s *proposalSearch) ends(b branch.Block, other objectstore.Hash) (bool, err
 // block adds the proposals that a block runs on their own branch, or brings back to it by a consistent merge.
 func (s *proposalSearch) block(b branch.Block, other objectstore.Hash) error {
 	txs, receipts, err := s.l.Bodies(b)
+	if fault.Is(err, branch.ShallowCode) {
+		if archived, err := s.l.History().OnlyArchived(); archived || err != nil { // what all branches share has no open proposal
+			return err
+		}
+	}
 	if err != nil {
 		return err
 	}

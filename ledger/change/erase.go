@@ -2,6 +2,7 @@ package change
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -39,6 +40,11 @@ type Erasure struct {
 	Rows int
 	// Spared has the transactions by which other branches have inserted an unrelated row under the key. These rows stay.
 	Spared []objectstore.Hash
+
+	// Archives has those that were written after the data, and so may have it. No erasure changes an archive.
+	Archives []branch.Archive
+	// Unread is the number of archived blocks that have changed the rows. Changes lacks their calls, and the values that only they have.
+	Unread int
 }
 
 // EraseTransaction returns the changes that erase the arguments and the answer of a transaction,
@@ -86,6 +92,8 @@ func EraseRow(r *ledger.Ledger, reason dd.Reason, key []byte) (Erasure, error) {
 	switch {
 	case sqlcontract.IsSystem(contract):
 		return Erasure{}, fault.New(fault.InvalidValue, "", "the rows of %s cannot be erased, because every replica needs them", contract)
+	case len(writes) == 0 && len(e.archived) > 0:
+		return Erasure{}, e.archivedError()
 	case len(writes) == 0:
 		return Erasure{}, fault.New(fault.NoSuchEntry, "aergo blame "+contract+"."+table+" lists the present rows.", "%s.%s has never had a row with this key", contract, table)
 	}
@@ -111,10 +119,12 @@ type eraser struct {
 	elsewhere   []ledger.Value
 	rows        int
 	spared      []objectstore.Hash
+	archived    map[objectstore.Hash]branch.Block // the blocks that changes could not read
 }
 
 func newEraser(r *ledger.Ledger) *eraser {
-	return &eraser{r: r, transactions: map[objectstore.Hash]bool{}, values: map[objectstore.Hash]ledger.HeldRow{}, writes: map[string][]write{}}
+	return &eraser{r: r, transactions: map[objectstore.Hash]bool{}, values: map[objectstore.Hash]ledger.HeldRow{}, writes: map[string][]write{},
+		archived: map[objectstore.Hash]branch.Block{}}
 }
 
 func (e *eraser) erase(key, value []byte) {
@@ -137,12 +147,12 @@ func (e *eraser) changes(block objectstore.Hash, fn func(write)) error {
 	if err != nil {
 		return err
 	}
-	txs, _, err := e.r.Bodies(b)
-	if err != nil {
-		return err
-	}
-	groups, err := e.r.Changes(b)
-	if err != nil {
+	txs, _, err1 := e.r.Bodies(b)
+	groups, err2 := e.r.Changes(b)
+	if err := cmp.Or(err1, err2); fault.Is(err, branch.ShallowCode) {
+		e.archived[block] = b
+		return nil
+	} else if err != nil {
 		return err
 	}
 	for i, rows := range groups {
@@ -154,12 +164,13 @@ func (e *eraser) changes(block objectstore.Hash, fn func(write)) error {
 }
 
 func (e *eraser) result(reason dd.Reason) (Erasure, error) {
+	unread := slices.Collect(maps.Values(e.archived)) // patches also visits blocks with other values of the rows
 	if err := e.patches(); err != nil {
 		return Erasure{}, err
 	}
 	ascending := func(a, b objectstore.Hash) int { return bytes.Compare(a[:], b[:]) }
 	txs, values := slices.SortedFunc(maps.Keys(e.transactions), ascending), slices.SortedFunc(maps.Keys(e.values), ascending)
-	out := Erasure{Transactions: len(txs), Values: len(values), Identifying: e.identifying, Elsewhere: e.elsewhere, Rows: e.rows, Spared: e.spared}
+	out := Erasure{Transactions: len(txs), Values: len(values), Identifying: e.identifying, Elsewhere: e.elsewhere, Rows: e.rows, Spared: e.spared, Unread: len(unread)}
 	for part := range slices.Chunk(txs, dd.MaxErased) {
 		out.Changes = append(out.Changes, dd.Erase{Reason: reason, Transactions: part})
 	}
@@ -175,10 +186,11 @@ func (e *eraser) result(reason dd.Reason) (Erasure, error) {
 	if out.Staying, err = e.r.Held(rows); err != nil {
 		return out, err
 	}
-	var errs [3]error
+	var errs [4]error
 	out.Unexecuted, errs[0] = e.unexecuted()
 	out.Branches, errs[1] = e.unmerged()
 	out.Tags, errs[2] = e.tagged()
+	out.Archives, errs[3] = e.archives(unread)
 	return out, errors.Join(errs[:]...)
 }
 

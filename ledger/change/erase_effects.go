@@ -3,11 +3,14 @@ package change
 import (
 	"errors"
 	"maps"
+	"math"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -29,7 +32,7 @@ func (e *eraser) unmerged() (names []string, err error) {
 		for id := range e.transactions {
 			here, err1 := e.r.PastOf(b.Head).Counts(id)
 			there, err2 := e.r.PastOf(main.Head).Counts(id)
-			if err := errors.Join(err1, err2); err != nil && !fault.Is(err, fault.HistoryMissing) {
+			if err := errors.Join(err1, err2); err != nil && !fault.Is(err, fault.HistoryMissing) && !fault.Is(err, branch.ShallowCode) {
 				return nil, err
 			}
 			differs = differs || here != there
@@ -136,7 +139,7 @@ func (e *eraser) unexecuted() (n int, err error) {
 		if runs[id] {
 			n++
 		} else if len(before) > 0 {
-			if met, err := e.meets(b, before); err != nil {
+			if met, err := e.meets(b, before); err != nil && !fault.Is(err, branch.ShallowCode) {
 				return 0, err
 			} else if met {
 				n++
@@ -188,4 +191,43 @@ func (e *eraser) meets(b branch.Block, rows map[string]bool) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// archives returns those that reach as far as the oldest block with erased data. unread has archived blocks with such data.
+func (e *eraser) archives(unread []branch.Block) ([]branch.Archive, error) {
+	list, err1 := e.r.History().Archives()
+	unindexed, err2 := e.r.Unindexed()
+	if err := errors.Join(err1, err2); err != nil || len(list) == 0 || unindexed { // a shallow clone cannot rule any out
+		return list, err
+	}
+	blocks := slicesx.Map(unread, func(b branch.Block) objectstore.Hash { return b.ID })
+	for id := range e.transactions {
+		places, err := e.r.BlocksOf(id)
+		if err != nil {
+			return nil, err
+		}
+		blocks = append(blocks, places...)
+	}
+	for _, writes := range e.writes {
+		blocks = append(blocks, slicesx.Map(writes, func(w write) objectstore.Hash { return w.block })...)
+	}
+	oldest := int64(math.MaxInt64)
+	for _, id := range blocks {
+		b, err := e.r.History().Read(id)
+		if err != nil {
+			return nil, err
+		}
+		oldest = min(oldest, b.Time)
+	}
+	return slices.DeleteFunc(list, func(a branch.Archive) bool { return a.Newest < oldest }), nil
+}
+
+// archivedError is the error for a row that only archived blocks have changed.
+func (e *eraser) archivedError() error {
+	list, err := e.archives(slices.Collect(maps.Values(e.archived)))
+	if err != nil {
+		return err
+	}
+	return fault.New(branch.ShallowCode, "Bring the blocks back first: aergo fetch --unshallow ARCHIVE\nThen erase the row, archive again, and delete the old archive.",
+		"nothing was erased, because all changes of the row are archived. Its values may be in %s", strings.Join(branch.PlacesOf(list), ", "))
 }

@@ -215,9 +215,12 @@ func (p past) changing(ctx context.Context, args map[string]any, rows *tableRows
 
 // whole fails with AG0205 if a block of this part of the line is shallow. The index does not have the changes of such a block.
 func (p past) whole() error {
+	if some, err := p.r.Unindexed(); err != nil || !some {
+		return err
+	}
 	b, some, err := p.r.Since(p.head)
 	if err == nil && some && uint64(b.Number) >= p.floor {
-		err = branch.OnlyHeader(b)
+		err = p.r.History().NotHere(b)
 	}
 	return err
 }

@@ -18,7 +18,13 @@ func Fetch() []ucli.Flag {
 		&ucli.BoolFlag{Name: "state-only", Usage: "get only the current rows, without the transactions that led to them"},
 		&ucli.StringFlag{Name: "contract", Usage: "get only the current rows of contract `NAME`"},
 		&ucli.BoolFlag{Name: "no-files", Usage: "leave out the contents of files, now and later; aergo get then fetches files on demand"},
+		Unpublished(),
 	}
+}
+
+// Unpublished returns the flag for reading a bundle that was made without a key.
+func Unpublished() ucli.Flag {
+	return &ucli.BoolFlag{Name: "unpublished", Usage: "accept the unsigned heads of your own bundle that was made without a key"}
 }
 
 // FetchOptions reads the flags of [Fetch]. Without --verify, up to execute transactions are executed again.
@@ -35,6 +41,7 @@ func FetchOptions(c *ucli.Context, execute int) (o repo.FetchOptions, err error)
 		return o, fault.New(fault.InvalidFlagValue, "--verify full", "--verify must be headers, state or full, not %q", how)
 	}
 	o.Branches, o.Contract, o.Unshallow, o.Depth = c.StringSlice("branch"), c.String("contract"), c.Bool("unshallow"), c.Int("depth")
+	o.Unpublished = c.Bool("unpublished")
 	if o.Depth < 0 || o.Depth == 0 && c.IsSet("depth") {
 		return o, fault.New(fault.InvalidFlagValue, "--depth 10", "--depth must be 1 or more")
 	}

@@ -6,6 +6,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
@@ -52,7 +53,7 @@ func (a Env) grep(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if headers > 0 {
-		a.Note("This replica has only the headers of %s, which were not searched.", human.Plural(headers, "block"))
+		a.Note("This replica has only the headers of %s, which were not searched%s.", human.Plural(headers, "block"), ArchivesText(r.Ledger()))
 	}
 	if len(found) == 0 {
 		*a.Status = 1
@@ -75,4 +76,13 @@ func FoundLine(f jsonview.Found) []string {
 		return []string{"  " + f.Place, "of a merge", "block " + short(f.Block)}
 	}
 	return []string{"  " + f.Place, "of transaction " + short(f.Transaction), "block " + short(f.Block)}
+}
+
+// ArchivesText names the known archives in parentheses, for a note about missing blocks. It is empty if there are none.
+func ArchivesText(l *ledger.Ledger) string {
+	list, _ := l.History().Archives() // after an error the hint is left out
+	if len(list) == 0 {
+		return ""
+	}
+	return " (archived in " + strings.Join(branch.PlacesOf(list), ", ") + ")"
 }

@@ -29,7 +29,7 @@ var habits = []habit{
 	{"tables table schema describe desc show dt dn dv di d l", "these commands list the contracts and their tables", "aergo contract list · aergo contract show CONTRACT"},
 	{"mv cp ls-files ls-tree upload download", "put and get copy files, and ls lists them", "aergo ls"},
 	{"prove", "the command proof proves a row, a transaction or a file", "aergo help proof"},
-	{"dump copy archive unload", "export writes the tables to files", "aergo export OUT.sqlite · aergo export DIR"},
+	{"dump copy unload", "export writes the tables to files", "aergo export OUT.sqlite · aergo export DIR"},
 	{"mode headers x pset", "--format sets how rows are printed", `aergo query "SELECT …" --format csv`},
 	{"exit quit q bye end", "each command ends by itself; only the SQL shell has to be left, with Ctrl-D", "aergo sql"},
 	{"psql sqlite3 shell sql-client", "sql opens an SQL shell", "aergo sql"},

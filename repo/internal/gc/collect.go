@@ -246,6 +246,13 @@ func (c *Collector) countExclusiveObjects(gone []branch.Block, kept map[objectst
 	for _, rec := range records {
 		delete(parts, rec.ID)
 	}
+	published, err := c.ledger.DD().Statements() // the head statement of a deleted branch stays, and is verified with its descriptor
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range published {
+		delete(parts, id)
+	}
 	for id, stays := range kept {
 		if !stays {
 			continue
@@ -263,7 +270,11 @@ func (c *Collector) countExclusiveObjects(gone []branch.Block, kept map[objectst
 
 // objectsOf returns the objects of a block. Other blocks may have some of them, too.
 func objectsOf(b branch.Block) []objectstore.Hash {
-	return []objectstore.Hash{b.Transactions.Root, b.Receipts.Root, b.Changes.Root, b.MergeRecord, b.Branch}
+	return append(listsOf(b), b.MergeRecord, b.Branch)
+}
+
+func listsOf(b branch.Block) []objectstore.Hash {
+	return []objectstore.Hash{b.Transactions.Root, b.Receipts.Root, b.Changes.Root}
 }
 
 // unindexer is a batch that deletes index keys instead of setting them.

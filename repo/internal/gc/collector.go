@@ -33,6 +33,7 @@ type Collector struct {
 
 	failures   func() *health.Board // reads Config.FailureFile when it is first needed
 	background sync.WaitGroup
+	dropping   sync.Mutex                   // held by Drop, before Pipeline.Exclusive
 	lastCheck  atomic.Int64                 // the block time at which AfterBlock last started collectIfDue, in ms
 	onErase    atomic.Pointer[func() error] // see OnErase
 }

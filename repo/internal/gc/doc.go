@@ -16,8 +16,14 @@
 // Two flags make an erasure resumable. marks.ErasePending is set in the batch that may bring erased values, and cleared when they are
 // deleted. marks.PurgePending is cleared only after Pebble is compacted and derived data is dropped, when no file has the bytes.
 //
+// # Archives
+//
+// [CutBefore] (cut.go) chooses old blocks, and [Collector.Drop] (archive.go) deletes their lists once a verified bundle has them. It first
+// stores the states on which the other blocks build, then makes all archived blocks shallow in one batch, and only then deletes. The
+// index keeps their entries, so a search of the history finds such a block and fails, instead of overlooking it.
+//
 // # Scheduling
 //
-// Both kinds of work run in the background after blocks, and in [Collector.Close] (collector.go). They take
+// Collection and erasure run in the background after blocks, and in [Collector.Close] (collector.go). They take
 // commit.Pipeline.Exclusive while they delete, so callers must hold no lock. A failure is kept in a file until an attempt succeeds.
 package gc

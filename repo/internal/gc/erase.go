@@ -10,13 +10,11 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
-	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -119,7 +117,7 @@ func (c *Collector) erase() error {
 		return err
 	}
 	gone := slicesx.Set(ids)
-	old, err := c.erasedInStates(gone)
+	inStates, err := c.searchStates(ids)
 	if err != nil {
 		return err
 	}
@@ -127,7 +125,7 @@ func (c *Collector) erase() error {
 	if err != nil {
 		return err
 	}
-	old = append(old, last...)
+	old := slices.Concat(inStates.stored, inStates.deleted, last)
 	blocks, rows, err := c.findErased(gone, old)
 	if err != nil {
 		return err
@@ -144,7 +142,7 @@ func (c *Collector) erase() error {
 	for _, row := range held {
 		delete(gone, valueID(row))
 	}
-	if slices.ContainsFunc(old, func(row ledger.HeldRow) bool { return gone[valueID(row)] }) {
+	if slices.ContainsFunc(slices.Concat(inStates.stored, last), func(row ledger.HeldRow) bool { return gone[valueID(row)] }) {
 		if err := c.ledger.Store().Update(marks.SetErasing); err != nil {
 			return err
 		}
@@ -176,7 +174,7 @@ func (c *Collector) erase() error {
 			return err
 		}
 	}
-	if err := errors.Join(batch.SetIndex([]byte(heldRowsKey), left), marks.ErasePending.Clear(batch)); err != nil {
+	if err := errors.Join(batch.SetIndex([]byte(heldRowsKey), left), batch.SetIndex([]byte(searchedKey), inStates.digest), marks.ErasePending.Clear(batch)); err != nil {
 		return err
 	}
 	return batch.Commit()
@@ -217,7 +215,7 @@ func (c *Collector) findErased(gone map[objectstore.Hash]bool, inStates []ledger
 		}
 		blocks = append(blocks, b)
 		groups, err := c.ledger.Changes(b)
-		if err != nil {
+		if err != nil && !fault.Is(err, branch.ShallowCode) { // or it is archived
 			return nil, nil, err
 		}
 		for _, group := range groups {
@@ -248,55 +246,20 @@ func (c *Collector) findErased(gone map[objectstore.Hash]bool, inStates []ledger
 	return blocks, rows, nil
 }
 
-// erasedInStates returns the rows with erased values in the states of a shallow replica, which lacks the older change lists.
-func (c *Collector) erasedInStates(gone map[objectstore.Hash]bool) (rows []ledger.HeldRow, err error) {
-	if some, err := c.ledger.Partial(); err != nil || !some || len(gone) == 0 {
-		return nil, err
-	}
-	known := map[objectstore.Hash]bool{}
-	empty := prolly.Load(c.ledger.Nodes(), prolly.EmptyRoot())
-	return rows, c.ledger.States().Lasting(func(b branch.Block, contract string) error {
-		if known[b.State] {
-			return nil
-		}
-		known[b.State] = true
-		spans, err := replicate.ContractSpans(contract)
-		if err == nil && spans == nil {
-			spans = []prolly.Span{{}}
-		}
-		for _, s := range spans {
-			err = errors.Join(err, prolly.Diff(empty, prolly.Load(c.ledger.Nodes(), b.State), s.From, s.To, func(key, _, value []byte) error {
-				if id := sqlcontract.ValueID(key, value); gone[id] && !known[id] {
-					known[id] = true
-					rows = append(rows, ledger.HeldRow{Key: bytes.Clone(key), Value: sqlcontract.HashOfValue(value)})
-				}
-				return nil
-			}))
-		}
-		if fault.Is(err, branch.ShallowCode) { // that state is not here
-			return nil
-		}
-		return err
-	})
-}
-
 // eraseFromBlock deletes erased values from the lists of a block.
 func (c *Collector) eraseFromBlock(b branch.Block, gone func(objectstore.Hash) bool) error {
 	changed := false
 	db := c.ledger.Store()
 	batch := db.NewBatch()
 	defer batch.Close()
-	for _, one := range []struct {
-		kind objectstore.Kind
-		list branch.List
-	}{{objectstore.KindTransactionList, b.Transactions}, {objectstore.KindReceiptList, b.Receipts}, {objectstore.KindChangeList, b.Changes}} {
-		leaves, err := branch.ReadList(db, one.kind, one.list)
-		if err != nil {
+	for _, kind := range []objectstore.Kind{objectstore.KindTransactionList, objectstore.KindReceiptList, objectstore.KindChangeList} {
+		leaves, err := c.ledger.History().Leaves(b, kind)
+		if err != nil && !fault.Is(err, branch.ShallowCode) {
 			return err
 		}
 		less := false
 		for i, l := range leaves {
-			if leaves[i], err = sqlcontract.Erase(one.kind, l, gone); err != nil {
+			if leaves[i], err = sqlcontract.Erase(kind, l, gone); err != nil {
 				return err
 			}
 			less = less || len(leaves[i].Beside) < len(l.Beside)
@@ -307,7 +270,7 @@ func (c *Collector) eraseFromBlock(b branch.Block, gone func(objectstore.Hash) b
 		changed = true
 		data, err := objectstore.EncodeList(leaves)
 		if err == nil {
-			_, err = batch.ReplaceBeside(one.kind, data)
+			_, err = batch.ReplaceBeside(kind, data)
 		}
 		if err != nil {
 			return err
@@ -320,23 +283,6 @@ func (c *Collector) eraseFromBlock(b branch.Block, gone func(objectstore.Hash) b
 		return err
 	}
 	return batch.Commit()
-}
-
-// eraseStates deletes the stored states with erased rows. It also deletes the working trees,
-// because SQLite's files keep deleted values.
-func (c *Collector) eraseStates(rows []ledger.HeldRow) error {
-	err := c.ledger.States().Forget(func(hash func(key []byte) (objectstore.Hash, bool, error)) (bool, error) {
-		for _, row := range rows {
-			if is, ok, err := hash(row.Key); err != nil || ok && is == row.Value {
-				return err == nil, err
-			}
-		}
-		return false, nil
-	})
-	if err == nil {
-		_, err = c.pipeline.ResetTrees()
-	}
-	return err
 }
 
 // HeldRows returns the rows whose erased value stays, because the head of a branch still has it.

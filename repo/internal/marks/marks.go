@@ -92,6 +92,9 @@ const (
 	PurgePending Flag = "deleted" // values were deleted, but files may still have their bytes
 )
 
+// DropPending is set while blocks are archived, but files may still have their lists.
+const DropPending Flag = "archiving"
+
 // SetErasing sets both flags of an erasure.
 func SetErasing(b objectstore.Batch) error {
 	return errors.Join(ErasePending.Set(b), PurgePending.Set(b))

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -19,11 +20,7 @@ import (
 
 // WriteBundle writes the part of the ledger that key may read, see repo.Repository.WriteBundle.
 func (r *Replica) WriteBundle(ctx context.Context, to io.Writer, key crypto.Signer, after string, branches []string, files bool) error {
-	pub, err := keys.PublicKey(key)
-	if err != nil {
-		return err
-	}
-	what, err := r.Server(key, false).Readable(pub)
+	what, err := r.bundled(key)
 	if err != nil {
 		return err
 	}
@@ -57,6 +54,24 @@ func (r *Replica) WriteBundle(ctx context.Context, to io.Writer, key crypto.Sign
 	return buffered.Flush()
 }
 
+// bundled returns what a key may read. Without a key, that is all that the folder has, also the heads that nobody has published.
+func (r *Replica) bundled(key crypto.Signer) (sync.Readable, error) {
+	if key != nil {
+		pub, err := keys.PublicKey(key)
+		if err != nil {
+			return sync.Readable{}, err
+		}
+		return r.Server(key, false).Readable(pub)
+	}
+	what, err1 := r.offer()
+	state, err2 := r.ledger.DD().Head()
+	err := errors.Join(err1, err2)
+	if s := r.Server(nil, true); err == nil {
+		what.Heads, err = s.heads(state, func(rec branch.Record) (sync.Head, error) { return s.head(state, rec) })
+	}
+	return what, err
+}
+
 // OpenBundle returns the ledger in a file. The file need not be trusted.
 func OpenBundle(path string) (Source, error) {
 	f, err := os.Open(path)
@@ -66,7 +81,10 @@ func OpenBundle(path string) (Source, error) {
 	return bundle{f}, nil
 }
 
-type bundle struct{ file *os.File }
+// ReadBundle is OpenBundle for a bundle that is open already. It seeks only to the start.
+func ReadBundle(file io.ReadSeekCloser) Source { return bundle{file} }
+
+type bundle struct{ file io.ReadSeekCloser }
 
 // Fetch implements Source. The answer is always the whole file.
 func (b bundle) Fetch(context.Context, sync.Request) (sync.Answer, error) {

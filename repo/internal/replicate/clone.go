@@ -34,7 +34,8 @@ func (r *Replica) ResumeClone(ctx context.Context, from Source, o FetchOptions) 
 // Clone fetches a ledger into an empty store. A zero id accepts any ledger. Call FinishClone afterwards.
 func (r *Replica) Clone(ctx context.Context, ledger objectstore.Hash, from Source, o FetchOptions) (did Fetched, err error) {
 	defer r.hooks.EraseAfter(&err)
-	o.folder, o.partial = isFolder(from), true
+	o.setSource(from)
+	o.partial = true
 	answer, err := from.Fetch(ctx, sync.Request{Ledger: ledger, Branches: o.Branches, Shallow: o.shallow()})
 	if err != nil {
 		return did, err

@@ -48,6 +48,10 @@ type FetchOptions struct {
 	Remote string
 	Prune  bool // delete the branches that this source had and has no longer, unless they have unpublished work
 
+	// Unpublished accepts a head that was made on another branch, although its producer has not published it. A bundle that was written
+	// without a key can have such heads.
+	Unpublished bool
+
 	batchSize      int                                        // number of bytes that are saved together; 0 means receiveBatch
 	admitBranch    func(h sync.Head) error                    // decides whether a branch is fetched; nil means all branches
 	pusher         objectstore.Account                        // the pushing account; its own new branches may be empty
@@ -55,12 +59,13 @@ type FetchOptions struct {
 	probeDirectory bool                                       // find out whether the source has the newest directory block, see Fetched.commonDirectory
 	partial        bool                                       // accept blocks without their lists
 	folder         bool                                       // the source is a local folder, see receiver.folder
+	bundle         bool                                       // the source is a bundle
 }
 
 // Fetch receives and verifies what is new in a source, see repo.Repository.Fetch.
 func (r *Replica) Fetch(ctx context.Context, from Source, o FetchOptions) (did Fetched, err error) {
 	defer r.hooks.EraseAfter(&err)
-	o.folder = isFolder(from)
+	o.setSource(from)
 	q, err := r.fetchRequest(o)
 	if err != nil {
 		return did, err
@@ -108,7 +113,7 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 		e = r.receiveBranches(ctx, did, next, from, o)
 	}
 	if e == nil && o.admitBranch == nil { // in a push, requests are sent separately from blocks
-		e = errors.Join(r.followNames(did, o), r.storeRequestsOf(from, did))
+		e = errors.Join(r.followNames(did, o), r.storeRequestsOf(from, did), r.ledger.History().HearOf(r.ledger.Store(), from.Archives))
 	}
 	if e != nil {
 		return e
@@ -207,9 +212,9 @@ func (r *Replica) directoryHeadIn(c chain) (objectstore.Hash, error) {
 	return objectstore.Hash{}, err
 }
 
-func isFolder(from Source) bool {
-	_, is := from.(interface{ IsFolder() })
-	return is
+func (o *FetchOptions) setSource(from Source) {
+	_, o.folder = from.(interface{ IsFolder() })
+	_, o.bundle = from.(bundle)
 }
 
 // staleness returns an error if a source knows that it may lack blocks, as a folder does that is behind its bucket.

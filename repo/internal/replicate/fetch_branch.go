@@ -34,9 +34,9 @@ func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, f
 	if o.batchSize > 0 {
 		in.batchSize = o.batchSize
 	}
-	in.contract, in.headersOnly, in.folder = o.Contract, o.Headers, o.folder
-	in.audit.NeedsEVM = o.pusher != ""                    // else one Solidity call in a push would hide a forged receipt
-	if in.partial, err = r.ledger.Partial(); err != nil { // a whole replica stays whole
+	in.contract, in.headersOnly, in.folder, in.bundle = o.Contract, o.Headers, o.folder || o.Unpublished, o.bundle
+	in.audit.NeedsEVM = o.pusher != ""                      // else one Solidity call in a push would hide a forged receipt
+	if in.partial, err = r.ledger.Unindexed(); err != nil { // only a shallow clone takes new blocks without their lists
 		in.close()
 		return err
 	}
@@ -355,7 +355,11 @@ func (in *receiver) checkHeadBelongs(rec branch.Record, h sync.Head) error {
 	if _, registered, err := in.ledger.DD().Branch(rec.ID); err != nil || (registered || rec.Creator == in.pusher) && h.Begin == h.Block && rec.Name != branch.Main {
 		return err
 	}
-	return fault.New(fault.HeadMovedExternally, "Ask the branch's producer to push or serve the branch, which publishes its head.", "block %s was made on another branch, and nobody has published it as the head of %s, so this replica cannot accept it as the head", h.Block.Short(), rec.Name)
+	next := "Ask the branch's producer to push or serve the branch, which publishes its head."
+	if in.bundle {
+		next += "\nIf this is your own backup, made without a key, add --unpublished."
+	}
+	return fault.New(fault.HeadMovedExternally, next, "block %s was made on another branch, and nobody has published it as the head of %s, so this replica cannot accept it as the head", h.Block.Short(), rec.Name)
 }
 
 // recordOf returns the record of a branch. For a branch that is new in this replica, From is zero, and

@@ -36,6 +36,7 @@ type receiver struct {
 	partial     bool // blocks may come without their lists
 	headersOnly bool // blocks may also come without a state: the user wants only headers
 	folder      bool // the source is a local folder, which is read without a key and so cannot sign head statements
+	bundle      bool // the source is a bundle, which cannot leave out what is here already, and has an end
 	skipped     int  // bytes of blocks that were not taken
 
 	// target is the branch whose blocks arrive. tips are the received blocks without a received
@@ -127,7 +128,7 @@ func (a *receiver) receiveBlock(b sync.Block, from *sync.Reader) error {
 	}
 	back := a.db.Mark()
 	err = a.verifyBlock(b, from)
-	if fault.Is(err, branch.ShallowCode) && b.Part == sync.Whole { // this replica lacks the state of the parent
+	if fault.Is(err, branch.ShallowCode) && b.Part == sync.Whole && a.partial { // this replica lacks the state of the parent
 		b.Part = sync.OnlyHeader
 		if err = errors.Join(back(), a.skip(b, from)); err == nil {
 			back = a.db.Mark()
@@ -173,7 +174,7 @@ func (a *receiver) skip(b sync.Block, from *sync.Reader) error {
 	if err := from.Lists(func(_ objectstore.Kind, _ branch.List, data []byte) error { a.skipped += len(data); return nil }); err != nil {
 		return err
 	}
-	if a.skipped > maxSkippedBatches*a.batchSize {
+	if !a.bundle && a.skipped > maxSkippedBatches*a.batchSize {
 		return &sync.Lie{Err: fmt.Errorf("it sent %d MB of blocks that are here already, or cannot be accepted", a.skipped>>20)}
 	}
 	return readState(b.Is, from, &prolly.Receiver{
@@ -192,7 +193,7 @@ func (a *receiver) verifyBlock(b sync.Block, from *sync.Reader) error {
 	}
 	if err := a.db.Update(func(batch objectstore.Batch) error {
 		if b.Part != sync.Whole {
-			return branch.SetShallow(batch, b.Is.ID, true)
+			return a.markShallow(batch, b.Is)
 		}
 		wanting := ledger.Wanting{Batch: batch}
 		if a.mayNameFile != nil {
@@ -221,9 +222,10 @@ func (a *receiver) putBlock(b sync.Block, from *sync.Reader, putList func(object
 			return fmt.Errorf("its parent %s is missing in this replica", p.Short())
 		}
 	}
-	shallow := b.Part.InHistory() && b.Part != sync.Whole
-	if shallow && !a.partial {
-		return fault.New(branch.ShallowCode, "Fetch from a full replica. To fetch only the newest rows: aergo fetch --state-only", "the other replica has only the header of block #%d %s, not its transactions", b.Is.Number, b.Is.ID.Short())
+	if b.Part.InHistory() && b.Part != sync.Whole {
+		if err := a.admitHeader(b.Is, from.Archives); err != nil {
+			return err
+		}
 	}
 	if err := a.db.Update(func(batch objectstore.Batch) error { return putHeader(batch, a.ledger.History(), b) }); err != nil {
 		return err

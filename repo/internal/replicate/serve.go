@@ -49,7 +49,10 @@ func (s Server) Readable(key []byte) (sync.Readable, error) {
 	if err := ledger.MayRead(state, account, nil); err != nil {
 		return sync.Readable{}, err
 	}
-	what := readable(l)
+	what, err := s.offer()
+	if err != nil {
+		return what, err
+	}
 	for _, key := range []crypto.Signer{s.key, s.sealer} {
 		if key == nil {
 			continue
@@ -60,29 +63,44 @@ func (s Server) Readable(key []byte) (sync.Readable, error) {
 		}
 		what.Producers = append(what.Producers, string(by))
 	}
-	what.State = func(b branch.Block) (sync.SendState, error) { return stateSender(l, b) }
 	if what.Heads, err = s.sharedHeads(state, account); err != nil {
 		return what, err
 	}
 	return what, cmp.Or(s.addRequests(state, account, &what), s.addRejections(state, account, &what))
 }
 
-// sharedHeads returns the heads that an account gets. A branch that the directory has deleted is left out, because no other
+// offer returns what every reader gets, without heads.
+func (r *Replica) offer() (what sync.Readable, err error) {
+	what = readable(r.ledger)
+	what.State = func(b branch.Block) (sync.SendState, error) { return stateSender(r.ledger, b) }
+	what.Archives, err = r.ledger.History().Archives()
+	return what, err
+}
+
+// sharedHeads returns the heads that an account gets.
+func (s Server) sharedHeads(state dd.State, account objectstore.Account) ([]sync.Head, error) {
+	return s.heads(state, func(rec branch.Record) (sync.Head, error) {
+		if reads, err := ledger.Reads(state, account, rec); err != nil || !reads {
+			return sync.Head{}, err
+		}
+		return s.headFor(state, account, rec)
+	})
+}
+
+// heads returns the results of head that are not zero. A branch that the directory has deleted is left out, because no other
 // replica would accept it.
-func (s Server) sharedHeads(state dd.State, account objectstore.Account) (list []sync.Head, err error) {
+func (s Server) heads(state dd.State, head func(branch.Record) (sync.Head, error)) (list []sync.Head, err error) {
 	records, err := branch.Branches(s.ledger.Store())
 	if err != nil {
 		return nil, err
 	}
 	for _, rec := range records {
-		reads, err1 := ledger.Reads(state, account, rec)
-		_, deleted, err2 := state.Deleted(rec.ID)
-		if err := cmp.Or(err1, err2); err != nil {
+		if _, deleted, err := state.Deleted(rec.ID); err != nil {
 			return nil, err
-		} else if deleted || !reads {
+		} else if deleted {
 			continue
 		}
-		h, err := s.headFor(state, account, rec)
+		h, err := head(rec)
 		if err != nil {
 			return nil, err
 		}

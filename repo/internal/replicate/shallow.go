@@ -54,6 +54,28 @@ func ContractSpans(contract string) (spans []prolly.Span, err error) {
 	return spans, nil
 }
 
+// admitHeader fails if this replica does not take a block without its lists. archives are those of the source.
+func (a *receiver) admitHeader(b branch.Block, archives []branch.Archive) error {
+	if a.partial {
+		return nil
+	}
+	if archived, err := a.ledger.History().Shallow(b.ID); err != nil || archived { // its state follows
+		return err
+	}
+	if in := branch.ArchivesOf(archives, b); len(in) > 0 {
+		return branch.Archived(b, in, "Get the archive and fetch it first: aergo fetch ARCHIVE\nTo go on without the old blocks: aergo fetch --state-only")
+	}
+	return fault.New(branch.ShallowCode, "Fetch from a full replica. To fetch only the newest rows: aergo fetch --state-only", "the other replica has only the header of block #%d %s, not its transactions", b.Number, b.ID.Short())
+}
+
+// markShallow marks a block that came without its lists. An archived block stays one.
+func (a *receiver) markShallow(batch objectstore.Batch, b branch.Block) error {
+	if shallow, err := a.ledger.History().Shallow(b.ID); err != nil || shallow {
+		return err
+	}
+	return branch.SetShallow(batch, b.ID, true)
+}
+
 // receiveState takes the state of a shallow block. Its nodes are verified by the root in the header, and stored at
 // once: there may be more than the memory holds.
 func (a *receiver) receiveState(b branch.Block, from *sync.Reader) error {

@@ -1,4 +1,4 @@
-package cli
+package upkeepcmd
 
 import (
 	"fmt"
@@ -10,7 +10,8 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) gcCommand() *ucli.Command {
+// GCCommand returns aergo gc.
+func (a Env) GCCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "gc", Usage: "remove unreferenced blocks and old states", Category: "history",
 		Description: "Removes undone blocks and the blocks of deleted branches, 14 days after the first aergo gc that finds\n" +
@@ -25,8 +26,8 @@ func (a *app) gcCommand() *ucli.Command {
 			&ucli.BoolFlag{Name: "now", Usage: "do not wait 14 days"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be removed, and change nothing"},
 		},
-		Action: a.inRepo(func(c *ucli.Context, r *repo.Repository) error {
-			g, err := r.Collect(a.ctx, c.Bool("now"), c.Bool("dry-run"))
+		Action: a.InRepo(func(c *ucli.Context, r *repo.Repository) error {
+			g, err := r.Collect(a.Ctx, c.Bool("now"), c.Bool("dry-run"))
 			if err != nil {
 				return err
 			}
@@ -45,7 +46,21 @@ func (a *app) gcCommand() *ucli.Command {
 			if g.Waiting > 0 {
 				a.Next("%s will be removed after being unreferenced for 14 days. To remove them now: aergo gc --now", human.Plural(g.Waiting, "more block"))
 			}
-			return a.document(jsonview.GarbageOf(g))
+			j := gcJSON{Garbage: jsonview.GarbageOf(g)}
+			if !c.Bool("dry-run") {
+				if j.Locked, err = r.Ledger().Store().PurgeDeleted(a.Ctx); err != nil {
+					return err
+				}
+			}
+			if len(j.Locked) > 0 {
+				a.Say("  Object Lock still keeps %s.", human.Plural(len(j.Locked), "deleted object"))
+			}
+			return a.Document(j)
 		}),
 	}
+}
+
+type gcJSON struct {
+	jsonview.Garbage
+	Locked []string `json:"locked,omitempty"` // see remnants
 }

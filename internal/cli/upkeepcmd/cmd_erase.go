@@ -1,4 +1,4 @@
-package cli
+package upkeepcmd
 
 import (
 	"bytes"
@@ -6,47 +6,48 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/aergofs"
-	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
-	"github.com/aergo-git/aergo-git/internal/cli/render"
-	"github.com/aergo-git/aergo-git/internal/cli/shell"
-	"github.com/aergo-git/aergo-git/objectstore"
-
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) eraseCommand() *ucli.Command {
+// EraseCommand returns aergo erase.
+func (a Env) EraseCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "erase", Usage: "erase call arguments, row values or files in all replicas", ArgsUsage: "TX | CONTRACT.TABLE KEY… | /PATH[@REV]…", Category: "trust",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "reason", Usage: "`WHY`: " + strings.Join(dd.Reasons, ", ")},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "only show what would be erased"},
 		},
-		Action: a.inRepo(a.erase),
+		Action: a.InRepo(a.erase),
 	}
 }
 
 type eraseJSON struct {
 	Transactions int              `json:"transactions"`
 	Values       int              `json:"values"`
-	Unexecuted   int              `json:"unexecuted"`       // blocks that verify --full can no longer execute again
-	Staying      []string         `json:"staying"`          // rows whose value the head of a branch still has
-	Elsewhere    []jsonview.Found `json:"elsewhere"`        // other places with a value that identifies the row
-	Branches     []string         `json:"branches"`         // that differ from main in an erased transaction
-	Tags         []string         `json:"tags"`             // whose state has an erased value
-	Spared       []string         `json:"spared,omitempty"` // transactions by which other branches gave the key to an unrelated row
+	Unexecuted   int              `json:"unexecuted"`              // blocks that verify --full can no longer execute again
+	Staying      []string         `json:"staying"`                 // rows whose value the head of a branch still has
+	Elsewhere    []jsonview.Found `json:"elsewhere"`               // other places with a value that identifies the row
+	Branches     []string         `json:"branches"`                // that differ from main in an erased transaction
+	Tags         []string         `json:"tags"`                    // whose state has an erased value
+	Spared       []string         `json:"spared,omitempty"`        // transactions by which other branches gave the key to an unrelated row
+	Unread       int              `json:"unread_blocks,omitempty"` // archived blocks whose calls and values are not erased
+	remnants
 }
 
-func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
+func (a Env) erase(c *ucli.Context, r *repo.Repository) error {
 	const form = "erase --reason WHY TX | CONTRACT.TABLE KEY… | /PATH | CELL"
 	if !c.IsSet("reason") {
 		return fault.New(fault.InvalidArgument, "aergo "+form, "--reason is missing: %s", strings.Join(dd.Reasons, ", "))
@@ -68,13 +69,16 @@ func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
 	}
 	if !c.Bool("dry-run") {
 		for _, name := range e.Branches {
-			if err := r.ExecuteBranch(a.ctx, name); fault.IsLocalFailure(err) {
+			if err := r.ExecuteBranch(a.Ctx, name); fault.IsLocalFailure(err) {
 				return err
 			} else if err != nil { // that must not prevent the erasure
 				a.Note("The blocks of %s could not be verified, so a merge may refuse them: %s", name, human.CleanLines(err.Error()))
 			}
 		}
-		if done, err := a.changes(r, e.Changes); done || err != nil {
+		if done, err := a.Changes(r, e.Changes); err != nil {
+			return err
+		} else if done { // it waits for others, or was done before
+			_, err := a.tellRemnants(c, r, e.Archives)
 			return err
 		}
 		if err := a.eraseShellHistory(e.Identifying); err != nil {
@@ -84,11 +88,15 @@ func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
 	} else {
 		a.Say("Dry run: nothing was erased.")
 	}
-	return a.document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying), elsewhere, append([]string{}, e.Branches...), append([]string{}, e.Tags...), jsonview.IDs(e.Spared)})
+	left, err := a.tellRemnants(c, r, e.Archives)
+	if err != nil {
+		return err
+	}
+	return a.Document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying), elsewhere, append([]string{}, e.Branches...), append([]string{}, e.Tags...), jsonview.IDs(e.Spared), e.Unread, left})
 }
 
 // erasure finds the values that the arguments of the command name.
-func (a *app) erasure(r *repo.Repository, reason dd.Reason, args []string) (change.Erasure, error) {
+func (a Env) erasure(r *repo.Repository, reason dd.Reason, args []string) (change.Erasure, error) {
 	contract, table, row := strings.Cut(args[0], ".")
 	if !row {
 		if len(args) > 1 {
@@ -102,7 +110,7 @@ func (a *app) erasure(r *repo.Repository, reason dd.Reason, args []string) (chan
 	}
 	key, found, err := change.RowNamed(r.Ledger(), contract, table, args[1:])
 	if err == nil && !found {
-		_, err = a.keyBegin(r, "", contract, table, args[1:], true) // says what is missing
+		_, err = a.KeyBegin(r, "", contract, table, args[1:], true) // says what is missing
 	}
 	if err != nil {
 		return change.Erasure{}, err
@@ -111,12 +119,8 @@ func (a *app) erasure(r *repo.Repository, reason dd.Reason, args []string) (chan
 }
 
 // eraseShellHistory removes the statements with one of the values from the history of aergo sql on this machine.
-func (a *app) eraseShellHistory(values []string) error {
-	erase := func(values []string) (int, error) { return shell.EraseHistory(a.env, values) }
-	if a.forwarded != nil {
-		erase = a.forwarded.user.EraseHistory
-	}
-	n, err := erase(values)
+func (a Env) eraseShellHistory(values []string) error {
+	n, err := a.EraseHistory(values)
 	if n > 0 && err == nil {
 		a.Say("Removed from the history of aergo sql on this machine: %s.", human.Plural(n, "statement"))
 	}
@@ -124,7 +128,7 @@ func (a *app) eraseShellHistory(values []string) error {
 }
 
 // tellErasure prints what will be erased, what stays, and which checks become impossible.
-func (a *app) tellErasure(r *repo.Repository, e change.Erasure, elsewhere []jsonview.Found) error {
+func (a Env) tellErasure(r *repo.Repository, e change.Erasure, elsewhere []jsonview.Found) error {
 	status, err := r.Status()
 	if err != nil || a.JSON {
 		return err
@@ -136,8 +140,11 @@ func (a *app) tellErasure(r *repo.Repository, e change.Erasure, elsewhere []json
 	for _, tx := range e.Spared {
 		a.Say("Another branch has given this key to an unrelated row, which stays. To see it: aergo show %s", tx.Short())
 	}
+	if e.Unread > 0 {
+		a.Say("NOT erased, also in replicas with the full history: the calls and older values in %s.", human.Plural(e.Unread, "archived block"))
+	}
 	if e.Unexecuted > 0 {
-		a.Say("aergo verify --full will execute %s only in part, and exit with status 1.", human.Plural(e.Unexecuted, "block"))
+		a.Say("aergo verify --full will execute %s only in part, and exit with status 1 unless you add --accept-erased.", human.Plural(e.Unexecuted, "block"))
 		a.Say("A call that changed an erased value can no longer be reverted.")
 	}
 	for _, text := range heldTexts(e.Staying) {
@@ -145,7 +152,7 @@ func (a *app) tellErasure(r *repo.Repository, e change.Erasure, elsewhere []json
 	}
 	if len(elsewhere) > 0 {
 		a.Say("A value that identifies the row stays in %s. Erase other rows by their own keys; keys, statements, sources and messages cannot be erased:", human.Plural(len(elsewhere), "other place"))
-		shown, left := render.Truncate(&a.Printer, false, elsewhere, func(jsonview.Found) bool { return false })
+		shown, left := render.Truncate(a.Printer, false, elsewhere, func(jsonview.Found) bool { return false })
 		a.Columns(slicesx.Map(shown, historycmd.FoundLine))
 		a.SayOmitted(left, "aergo erase … --dry-run --json")
 	}
@@ -166,32 +173,46 @@ func heldTexts(rows []ledger.HeldRow) []string {
 	return slices.Compact(texts) // branches may hold different values of one row
 }
 
+type erasedFileJSON struct {
+	Path string `json:"path"`
+	Hash string `json:"hash"`
+	Size int64  `json:"size"`
+	remnants
+}
+
 // eraseFiles deletes the bytes of files in all copies.
-func (a *app) eraseFiles(c *ucli.Context, r *repo.Repository, reason dd.Reason) error {
+func (a Env) eraseFiles(c *ucli.Context, r *repo.Repository, reason dd.Reason) error {
 	var names []objectstore.Hash
-	list := []fileJSON{}
+	list := []erasedFileJSON{}
 	for _, given := range c.Args().Slice() {
-		_, rev, path, err := a.atRevision(r, given)
+		_, rev, path, err := a.AtRevision(r, given)
 		if err != nil {
 			return err
 		}
-		f, err := aergofs.Find(a.ctx, r, rev, path)
+		f, err := aergofs.Find(a.Ctx, r, rev, path)
 		if err != nil {
 			return err
 		}
 		if !slices.Contains(names, f.Name) {
-			names, list = append(names, f.Name), append(list, fileOf(f))
+			names, list = append(names, f.Name), append(list, erasedFileJSON{Path: f.Path, Hash: f.Name.String(), Size: f.Size})
 		}
 		a.Say("%s: its contents are erased, also at every other path with the same contents. The row, its hash and all proofs remain.", human.Clean(given))
 	}
 	slices.SortFunc(names, func(a, b objectstore.Hash) int { return bytes.Compare(a[:], b[:]) })
 	if !c.Bool("dry-run") {
-		if done, err := a.change(r, dd.Erase{Reason: reason, Files: names}); done || err != nil {
+		if done, err := a.Changes(r, []dd.Change{dd.Erase{Reason: reason, Files: names}}); done || err != nil {
 			return err
 		}
 	}
+	left, err := a.tellRemnants(c, r, nil) // archives have no files
+	if err != nil {
+		return err
+	}
+	for i := range list {
+		list[i].remnants = left
+	}
 	if a.JSON {
-		return a.emit(list)
+		return a.Emit(list)
 	}
 	a.Note("Other versions of the file remain. To erase one: aergo erase PATH@REV. Anybody who has the same file can still match it to the hash.")
 	if !c.Bool("dry-run") {

@@ -1,4 +1,4 @@
-package cli
+package upkeepcmd
 
 import (
 	"cmp"
@@ -15,30 +15,39 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) verifyCommand() *ucli.Command {
+// VerifyCommand returns aergo verify.
+func (a Env) VerifyCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "verify", Usage: "verify the whole ledger", Category: "trust",
-		Flags: []ucli.Flag{
+		Flags: append([]ucli.Flag{
 			&ucli.BoolFlag{Name: "full", Usage: "execute every transaction again"},
 			&ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"},
 			&ucli.StringFlag{Name: "report", Usage: "write a signed report to `FILE`"},
-		},
+		}, gapFlags()...),
 		Action: a.verify,
 	}
 }
 
-func (a *app) verify(c *ucli.Context) error {
-	r, err := a.openWith(repo.Options{Moved: true, ReadOnly: true})
+type verifyJSON struct {
+	jsonview.Verification
+	acceptedJSON
+}
+
+func (a Env) verify(c *ucli.Context) error {
+	if !c.Bool("full") && (c.Bool("accept-erased") || c.Bool("accept-archived")) {
+		return fault.New(fault.InvalidArgument, "Add --full.", "only a full verification has gaps to accept")
+	}
+	r, err := a.OpenWith(repo.Options{Moved: true, ReadOnly: true})
 	if err != nil {
 		a.unopened(c.String("report"), err)
 		return err
 	}
-	expected, err := a.expectedLedger(c)
+	expected, err := a.ExpectedLedger(c)
 	if err != nil {
 		return err
 	}
 	if *expected != r.Ledger().ID() {
-		return otherLedger(r, *expected)
+		return OtherLedger(r, *expected)
 	}
 	var out *signedReport
 	if file := c.String("report"); file != "" { // open the report before the long verification, because this can fail or ask for a passphrase
@@ -47,12 +56,16 @@ func (a *app) verify(c *ucli.Context) error {
 		}
 	}
 	bar := a.Progress("blocks", -1)
-	report, failed := r.Verify(a.ctx, audit.Options{Full: c.Bool("full"), Activity: out != nil, Progress: bar.Set})
+	report, failed := r.Verify(a.Ctx, audit.Options{Full: c.Bool("full"), Activity: out != nil, Progress: bar.Set})
 	bar.End()
-	if out != nil && a.ctx.Err() == nil {
+	verdict, accepted := failed, audit.Accepted{} // the signed report says what is unproven, even if the user accepts that
+	if c.Bool("full") && (failed == nil || fault.Is(failed, audit.IncompleteCode)) {
+		accepted, failed = a.accept(c, r.Ledger(), report)
+	}
+	if out != nil && a.Ctx.Err() == nil {
 		err = out.write(auditreport.Text(r.Ledger(), auditreport.Verification{
-			Found: report, Failed: failed, Full: c.Bool("full"), Known: c.String("ledger") != "",
-			Program: fmt.Sprintf("%s, engine %d", build(), thisVersion().Engine), Key: out.key, File: filepath.Base(out.path),
+			Found: report, Failed: cmp.Or(failed, verdict), Full: c.Bool("full"), Known: c.String("ledger") != "",
+			Program: a.Program(), Key: out.key, File: filepath.Base(out.path),
 		}))
 	}
 	if failed != nil && !fault.Is(failed, audit.IncompleteCode) {
@@ -64,8 +77,8 @@ func (a *app) verify(c *ucli.Context) error {
 	}
 	if a.JSON {
 		j := jsonview.VerificationOf(r.Ledger().ID(), report, c.Bool("full"))
-		j.Report = c.String("report")
-		return cmp.Or(a.emit(j), failed)
+		j.OK, j.Report = failed == nil, c.String("report")
+		return cmp.Or(a.Emit(verifyJSON{j, acceptedOf(accepted)}), failed)
 	}
 	executed := human.Plural(report.Transactions, "transaction")
 	if c.Bool("full") {
@@ -80,6 +93,7 @@ func (a *app) verify(c *ucli.Context) error {
 	for _, line := range auditreport.Skipped(report) {
 		a.Say("  %s", line)
 	}
+	a.sayAccepted(accepted)
 	if len(report.Liars) > 0 {
 		a.Say("  Proven: %s signed two conflicting votes as a validator (equivocation). No final block was lost.", a.WhoAll(report.Liars))
 	}
@@ -87,7 +101,7 @@ func (a *app) verify(c *ucli.Context) error {
 		a.Say("  The tables below .aergo/work were not checked, because of --read-only. Queries with --read-only do not use them.")
 		a.Next("before other queries: aergo verify")
 	}
-	a.unusual(report.Notices, true)
+	a.Unusual(report.Notices, true)
 	if out != nil {
 		a.Done("Report in %s, signature in %s.sig.", out.name, out.name)
 	}
@@ -97,20 +111,7 @@ func (a *app) verify(c *ucli.Context) error {
 	return failed
 }
 
-func otherLedger(r *repo.Repository, expected fmt.Stringer) error {
+// OtherLedger is the error for a folder that does not hold the ledger of --ledger.
+func OtherLedger(r *repo.Repository, expected fmt.Stringer) error {
 	return fault.New(fault.BadSignature, "aergo status shows the ledger of this folder.", "this folder holds ledger %s, not %s, the ledger that you asked for", r.Ledger().ID(), expected)
-}
-
-// notExecuted warns that blocks have arrived which should have been executed again, and were not.
-func (a *app) notExecuted(r audit.Report) {
-	if r.Unexecuted > 0 {
-		a.Note("  %s executed again only in part, because arguments or rows were erased. The results of the other calls may be wrong.", human.Plural(r.Unexecuted, "block"))
-	}
-	if r.WithoutGas > 0 {
-		a.Note("  The gas of %s was not recomputed, because this program was built with another SQLite: aergo explain AG0940", human.Plural(r.WithoutGas, "block"))
-	}
-	if r.WithoutEVM > 0 {
-		a.Note("  %s not executed again, because this machine lacks the EVM module. The results of all calls in them may be wrong.", human.Plural(r.WithoutEVM, "block"))
-		a.Note("  Install it (aergo explain AG0446), then run: aergo verify --full")
-	}
 }

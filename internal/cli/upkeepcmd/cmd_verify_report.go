@@ -1,4 +1,4 @@
-package cli
+package upkeepcmd
 
 import (
 	"crypto"
@@ -19,18 +19,18 @@ type signedReport struct {
 }
 
 // newReport checks that a report can be written, and opens the key that signs it.
-func (a *app) newReport(name string) (*signedReport, error) {
-	path, err := a.output(name)
+func (a Env) newReport(name string) (*signedReport, error) {
+	path, err := a.Output(name)
 	if err != nil {
 		return nil, err
 	}
 	for _, suffix := range []string{"", ".sig"} {
-		if _, err := a.disk.Lstat(path + suffix); err == nil {
+		if _, err := a.Disk.Lstat(path + suffix); err == nil {
 			return nil, fault.New(fault.OutputExists, "Choose another name.", "%s exists already, and the report does not overwrite it", name+suffix)
 		}
 	}
-	key, err := a.key()
-	return &signedReport{name, path, key, a.disk}, err
+	key, err := a.Key()
+	return &signedReport{name, path, key, a.Disk}, err
 }
 
 // write writes the report and its signature, or neither.
@@ -52,23 +52,23 @@ func (s *signedReport) write(text string, err error) error {
 }
 
 // reported says where the report about a failed verification is, or why there is none.
-func (a *app) reported(out *signedReport, err error) {
+func (a Env) reported(out *signedReport, err error) {
 	switch {
 	case err != nil:
 		a.Note("There is no report: %s", human.Clean(err.Error()))
-	case out != nil && a.ctx.Err() == nil:
+	case out != nil && a.Ctx.Err() == nil:
 		a.Note("Report of the failure and of what was verified before it in %s, signature in %s.sig.", out.name, out.name)
 	}
 }
 
 // unopened writes a report about a ledger that is too damaged to be opened.
-func (a *app) unopened(file string, failed error) {
+func (a Env) unopened(file string, failed error) {
 	if file == "" || fault.ExitStatus(failed) != 6 {
 		return
 	}
 	out, err := a.newReport(file)
 	if err == nil {
-		err = out.write("Verification of the ledger in folder "+human.Clean(a.repoDir())+"\n\n"+auditreport.Verdict(failed, false)+
+		err = out.write("Verification of the ledger in folder "+human.Clean(a.RepoDir())+"\n\n"+auditreport.Verdict(failed, false)+
 			"\nNOT PROVEN\n  - Anything. The ledger could not be opened, and nothing was verified.\n", nil)
 	}
 	a.reported(out, err)

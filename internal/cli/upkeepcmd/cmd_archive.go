@@ -1,0 +1,63 @@
+package upkeepcmd
+
+import (
+	"crypto"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// ArchiveCommand returns aergo archive.
+func (a Env) ArchiveCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "archive", Usage: "move the history before a block to a bundle, and free its space", ArgsUsage: "REV FILE", Category: "history",
+		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be moved, and change nothing"}},
+		Action: a.InRepo(a.archive),
+	}
+}
+
+type archiveJSON struct {
+	Archive      string   `json:"archive"`
+	Blocks       int      `json:"blocks"`
+	Transactions int      `json:"transactions"`
+	HeldBy       []string `json:"held_by"` // the branches and merges that need older blocks
+	Before       int64    `json:"bytes_before"`
+	After        int64    `json:"bytes_after"`
+}
+
+func (a Env) archive(c *ucli.Context, r *repo.Repository) error {
+	to, err := a.place(c.Args().Get(1))
+	if err != nil {
+		return err
+	}
+	place := to.String()
+	var key crypto.Signer
+	if c.Bool("dry-run") {
+		to = nil
+	} else if key, err = a.Key(); err != nil {
+		return err
+	}
+	did, err := r.Archive(a.Ctx, key, c.Args().First(), to)
+	if err != nil {
+		return err
+	}
+	what := human.Plural(did.Blocks, "block") + " with " + human.Plural(did.Transactions, "transaction")
+	switch {
+	case did.Blocks == 0:
+		a.Done("There is nothing to archive.")
+	case to == nil:
+		a.Say("Dry run, this would be archived: %s.", what)
+	default:
+		a.Done("Archived %s in %s, and verified the archive.", what, place)
+		a.Say("  Blocks and states took %s here, and take %s now.", human.Size(did.Before), human.Size(did.After))
+		a.Say("  Keep a second copy of the archive, because later backups lack these blocks.")
+	}
+	if len(did.HeldBy) > 0 {
+		a.Say("  Older blocks stay for %s.", human.Clean(strings.Join(did.HeldBy, ", ")))
+		a.Next("to archive more, merge and delete such a branch, and name a block after such a merge")
+	}
+	return a.Document(archiveJSON{place, did.Blocks, did.Transactions, append([]string{}, did.HeldBy...), did.Before, did.After})
+}
