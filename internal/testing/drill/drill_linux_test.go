@@ -33,7 +33,7 @@ func TestDrill(t *testing.T) {
 	d.setUp()
 	d.isWell()
 	d.run("", "curl -sf http://"+d.at("metrics-acme")+"/metrics | promtool check metrics")
-	for _, incident := range []func(){d.killValidator, d.fillDisk, d.expireBucketKey, d.expireLDAPPassword, d.expireToken, d.dropTable} {
+	for _, incident := range []func(){d.killValidator, d.dropTable, d.expireLDAPPassword, d.expireToken, d.fillDisk, d.expireBucketKey} {
 		incident()
 		d.isWell()
 	}

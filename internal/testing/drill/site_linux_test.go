@@ -29,7 +29,7 @@ func newSite(t *testing.T, program string) *site {
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Log(s.run("", `for log in *.log; do echo "== $log"; grep -vE 'msg=(request|came|sent|"login)' $log | tail -25 | cut -c -400; done`))
+			t.Log(s.run("", `for log in *.log; do echo "== $log"; grep -vE 'msg=(request|command|came|sent|"login)' $log | tail -25 | cut -c -400; done`))
 		}
 	})
 	return s
