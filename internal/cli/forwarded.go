@@ -32,6 +32,7 @@ func RunInDaemon(ctx context.Context, t daemon.Target, l *control.Link, signals 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if t.Err == nil && forward.IsRelay(l) {
+		activity.From(ctx).Update(func(i *activity.Info) { i.Request = "fetch from this folder" })
 		if err := forward.ServeRelay(ctx, t.Repository, l); err != nil {
 			return fault.ExitStatus(err)
 		}

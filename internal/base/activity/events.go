@@ -71,7 +71,8 @@ func (s *Session) Fail(err error) {
 	}
 	if f := fault.Shown(err); f != nil {
 		status := fault.StatusOf(f.ID).HTTP
-		s.FailWith(f.ID, status == http.StatusUnauthorized || status == http.StatusForbidden || f.ID == fault.TooManyRequests)
+		denied := status == http.StatusUnauthorized || status == http.StatusForbidden && f.ID != fault.NotProducer // healthy validators tell each other that
+		s.FailWith(f.ID, denied || f.ID == fault.TooManyRequests)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/repo"
@@ -40,11 +41,17 @@ func (h *Host) failed() error {
 	return errors.Join(errs...)
 }
 
+// checkTimeout keeps the retries of a silent store from outlasting a scrape of the metrics.
+const checkTimeout = 3 * time.Second
+
 // Writable returns an error if the host cannot write its index, or cannot reach its store.
 func (h *Host) Writable() error {
 	err := h.index.db.Writable()
 	if err == nil && h.store != nil {
-		_, err = h.store.get(hostsName)
+		ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
+		defer cancel()
+		_, err = h.store.retrying().Get(ctx, hostsName)
+		err = h.store.failure(err)
 	}
 	return err
 }

@@ -169,7 +169,7 @@ func (d *drill) expireToken() {
 }
 
 func (d *drill) dropTable() {
-	const list = "aergo query --format csv 'SELECT * FROM shop.customer ORDER BY id'"
+	const list = "aergo query --format csv 'SELECT * FROM shop.customer ORDER BY id' 2>/dev/null" // a note counts the waiting sales
 	customers, before := d.run("acme", list), time.Now().Add(-time.Second).Format(time.RFC3339)
 	d.run("acme", "aergo sql 'DROP TABLE shop.customer'")
 	d.notices("bolt", "AergoManyRowsDeleted")
@@ -187,7 +187,8 @@ func (d *drill) checkNothingIsLost() {
 	}
 	for _, name := range validators {
 		d.await(name+" has all acknowledged calls", func() bool {
-			sales := strings.Fields(d.run(name, "aergo query --format csv 'SELECT id FROM shop.sale'"))
+			// Without --at, a query also shows the calls that wait.
+			sales := strings.Fields(d.run(name, "aergo query --format csv --at $(aergo log -n 1 | head -1 | cut -d' ' -f1) 'SELECT id FROM shop.sale'"))
 			return !slices.ContainsFunc(acknowledged, func(id int64) bool { return !slices.Contains(sales, fmt.Sprint(id)) })
 		})
 		d.run(name, "aergo verify --full")
