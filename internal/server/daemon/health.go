@@ -39,6 +39,7 @@ func (o ledgerService) watchHealth(ctx context.Context, s *server) {
 
 // retryFailed repeats the failed background work of the repository, until ctx ends.
 func (o ledgerService) retryFailed(ctx context.Context) {
+	o.Node(nil).RetryFailed() // the server may have opened the ledger again after a full disk
 	for notify.Sleep(ctx, retryEvery) {
 		o.Node(nil).RetryFailed()
 	}
