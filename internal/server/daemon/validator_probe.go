@@ -5,6 +5,7 @@ import (
 	gosync "sync"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -40,6 +41,7 @@ func (v *validatorTransport) probe() {
 		select {
 		case <-again:
 		case <-reconfigured:
+			notify.Sleep(v.ctx, time.Second) // a burst of new branches shares one search
 		case <-v.ctx.Done():
 			return
 		}
