@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
 )
 
 // absent is a ledger that a host does not have.
@@ -39,8 +41,8 @@ func TestSaltOfNobody(t *testing.T) {
 		_, salt, _ := strings.Cut(string(got.(*pgproto3.AuthenticationSASLContinue).Data), ",s=")
 		return salt
 	}
-	log := slog.New(slog.DiscardHandler)
-	many, one := New(Options{Log: log, Host: func(string) Hosted { return absent{} }}), New(Options{Log: log, User: absent{}.User})
+	g, log := gateway.New(gateway.Options{}), slog.New(slog.DiscardHandler)
+	many, one := New(Options{Gateway: g, Log: log, Host: func(string) Hosted { return absent{} }}), New(Options{Gateway: g, Log: log, User: absent{}.User})
 	if a := salt(many, "ann/shop"); a == salt(many, "bob/shop") || a != salt(many, "ann/shop") {
 		t.Error("the salt tells which ledgers a host has")
 	}

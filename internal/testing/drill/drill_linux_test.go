@@ -22,6 +22,8 @@ type drill struct {
 	*site
 	load *load
 	kill map[string]func() // by service
+
+	wellAt time.Time // the present incident has begun after it
 }
 
 func TestDrill(t *testing.T) {
@@ -100,7 +102,8 @@ func (d *drill) serve(validator string) {
 func (d *drill) notices(validator string, alerts ...string) {
 	d.Helper()
 	query := fmt.Sprintf(`count(ALERTS{instance=%q, alertname=~%q, alertstate=~"%%s"}) >= %d`, validator, strings.Join(alerts, "|"), len(alerts))
-	seen := d.await(query, d.finds(fmt.Sprintf(query, "pending|firing")))
+	d.await(query, d.finds(fmt.Sprintf(query, "pending|firing")))
+	seen := time.Since(d.wellAt).Round(time.Second)
 	fired := seen + d.await(query, d.finds(fmt.Sprintf(query, "firing")))
 	if d.Logf("%s on %s: seen after %v, firing after %v", alerts, validator, seen, fired); seen > time.Minute {
 		d.Error("that is too late")
@@ -121,6 +124,7 @@ const allWell = `sum(aergo_ready) == 4 and sum(aergo_validators_voting) == 16 an
 func (d *drill) isWell() {
 	d.Helper()
 	d.Logf("all is well after %v", d.takesCalls(validators...)+d.await(allWell, d.finds(allWell)))
+	d.wellAt = time.Now()
 }
 
 func (d *drill) killValidator() {
@@ -197,6 +201,7 @@ func (d *drill) checkNothingIsLost() {
 }
 
 func (d *drill) loseQuorumWhileIdle() {
+	d.wellAt = time.Now()
 	d.kill["bolt"]()
 	d.kill["cargo"]()
 	d.notices("acme", "AergoQuorumLost", "AergoNotReady")
