@@ -51,8 +51,8 @@ func headOfMain(l *ledger.Ledger) (branch.Block, error) {
 }
 
 // countBack counts a block and its first parents, as far as they are new.
-func (m *metrics) countBack(ctx context.Context, l *ledger.Ledger, b branch.Block, isNew func(branch.Block) bool) (err error) {
-	for err == nil && ctx.Err() == nil && len(b.Parents) > 0 && isNew(b) {
+func (m *metrics) countBack(ctx context.Context, l *ledger.Ledger, b branch.Block, isNew func(branch.Block) bool) error {
+	for ctx.Err() == nil && len(b.Parents) > 0 && isNew(b) {
 		m.blocks.Inc()
 		groups, err := l.Changes(b)
 		if err != nil {
@@ -69,5 +69,5 @@ func (m *metrics) countBack(ctx context.Context, l *ledger.Ledger, b branch.Bloc
 			return err
 		}
 	}
-	return err
+	return nil
 }
