@@ -93,7 +93,7 @@ func (w *rewinder) prepare(ctx context.Context, d *draft) (err error) {
 		return err
 	}
 	if err = sqlcontract.ErrFull; w.plan.FitsBlock() {
-		err = w.plan.Steps(ctx, false, func(s rewind.Step) error { return w.runStep(d, s) })
+		err = w.plan.Steps(ctx, rewind.Whole, func(s rewind.Step) error { return w.runStep(d, s) })
 	}
 	if errors.Is(err, sqlcontract.ErrFull) || fault.Is(err, fault.RevertTooLarge) {
 		return fault.New(fault.RevertTooLarge, "Revert the transactions one by one: aergo revert --tx ID. Or let the producer or a validator sign the rows in parts: aergo restore REV",
@@ -150,7 +150,7 @@ func (w *rewinder) produce(ctx context.Context) error {
 	}
 	defer func() { d.Abort() }()
 	if err = w.prepare(ctx, d); err == nil && w.writes() && w.inParts() {
-		err = w.plan.Steps(ctx, true, func(s rewind.Step) error {
+		err = w.plan.Steps(ctx, rewind.LargeParts, func(s rewind.Step) error {
 			if d.Session().Len() > 0 {
 				next, err := d.finishPart(ctx, nil)
 				if err != nil {
@@ -214,7 +214,7 @@ func (w *rewinder) sendToValidators(ctx context.Context) error {
 		return err
 	}
 	if w.inParts() {
-		err = w.plan.Steps(ctx, true, func(s rewind.Step) error {
+		err = w.plan.Steps(ctx, rewind.SmallParts, func(s rewind.Step) error {
 			t, err := d.sign(s.Request)
 			if err != nil {
 				return err

@@ -3,6 +3,7 @@ package rewind
 import (
 	"bytes"
 	"context"
+	"math"
 	"slices"
 	"strings"
 
@@ -13,17 +14,23 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// PartSize bounds the weight of the rows in one transaction.
+type PartSize int
+
+// The sizes of parts.
 const (
-	// partWeight is the weight of the rows in one part: some 20,000 small ones. Running them takes about ten times as much memory.
-	partWeight = 4 << 20
-	cellWeight = 48
+	Whole      PartSize = math.MaxInt
+	LargeParts PartSize = 4 << 20   // some 20,000 small rows; running them takes about ten times as much memory
+	SmallParts PartSize = 512 << 10 // for validators, who must all run a part within one round
 )
+
+const cellWeight = 48
 
 // weight estimates the bytes that a row takes in a transaction and its block.
 func (r row) weight() int { return r.change.Size() + cellWeight*len(r.Patch.Cells) }
 
 // IsLarge reports whether the plan should run in parts.
-func (p *Plan) IsLarge() bool { return p.weight > 2*partWeight }
+func (p *Plan) IsLarge() bool { return p.weight > 2*int(LargeParts) }
 
 // FitsBlock reports whether the changes are few enough for a single transaction. Its arguments may still be too long.
 func (p *Plan) FitsBlock() bool {
@@ -42,17 +49,17 @@ func (s Step) Rows() []merge.Row {
 	return slicesx.Map(s.rows, func(r row) merge.Row { return r.Row })
 }
 
-// Steps gives the transactions of the plan, the deploys first. Without inParts, all contracts share one patch, and each plain database of
+// Steps gives the transactions of the plan, the deploys first. With Whole, all contracts share one patch, and each plain database of
 // a restore has one transaction. The constraints must hold after each step. The order of the parts sees to that for foreign keys between
 // tables, but not for an INVARIANT over many rows, or for rows that swap unique values.
-func (p *Plan) Steps(ctx context.Context, inParts bool, emit func(Step) error) error {
+func (p *Plan) Steps(ctx context.Context, size PartSize, emit func(Step) error) error {
 	for _, q := range p.deploys {
 		if err := emit(Step{Request: q}); err != nil {
 			return err
 		}
 	}
 	for _, tables := range p.groups() {
-		s := stepper{of: tables[0], inParts: inParts, emit: emit}
+		s := stepper{of: tables[0], size: size, emit: emit}
 		for _, pass := range passes(tables) {
 			err := pass.each(ctx, func(r row) error {
 				if pass.deletes != (r.Patch.Op == sqlcontract.RowDelete) {
@@ -138,15 +145,15 @@ func (t *table) refersTo(parent *table) bool {
 
 // stepper collects the rows of a group of tables into steps.
 type stepper struct {
-	of      *table // any table of the group
-	inParts bool
-	emit    func(Step) error
-	rows    []row
-	weight  int
+	of     *table // any table of the group
+	size   PartSize
+	emit   func(Step) error
+	rows   []row
+	weight int
 }
 
 func (s *stepper) add(r row) error {
-	if s.inParts && len(s.rows) > 0 && s.weight+r.weight() > partWeight {
+	if len(s.rows) > 0 && s.weight+r.weight() > int(s.size) {
 		if err := s.flush(nil); err != nil {
 			return err
 		}
