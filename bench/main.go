@@ -5,6 +5,7 @@
 //	go run ./bench transfers start   some
 //	go run ./bench scale 10000       the real run that checks aergo-sim
 //	go run ./bench load 10           for so many minutes
+//	go run ./bench memory 100000     with so many rows
 //
 // On Linux, strace makes a disk that needs 5 ms for a sync, as plain cloud disks do:
 //
@@ -45,6 +46,7 @@ var parts = []part{
 	{"merge", merging},
 	{"copying", copying},
 	{"import", importing},
+	{"memory", memory},
 	{"inserts", inserts},
 	{"contended", contended},
 	{"working-copy", workingCopy},

@@ -69,21 +69,28 @@ func object(store objectstore.Source, id objectstore.Hash, want objectstore.Kind
 
 // ReadList returns the leaves of one of a header's lists.
 func ReadList(store objectstore.Source, kind objectstore.Kind, l List) ([]objectstore.Leaf, error) {
+	list, err := OpenList(store, kind, l)
+	if err != nil {
+		return nil, err
+	}
+	return list.All()
+}
+
+// OpenList is ReadList for a list that may be too long for the memory.
+func OpenList(store objectstore.Source, kind objectstore.Kind, l List) (*objectstore.List, error) {
 	if l.Count == 0 {
-		return nil, nil
+		return objectstore.ListOf(nil), nil
 	}
-	data, err := object(store, l.Root, kind)
-	if err != nil {
+	is, list, err := objectstore.OpenList(store, l.Root)
+	switch {
+	case err != nil:
 		return nil, fmt.Errorf("read list: %w", err)
+	case is != kind:
+		return nil, fmt.Errorf("read list: %s is a %s, not a %s", l.Root.Short(), is, kind)
+	case uint64(list.Len()) != l.Count:
+		return nil, fmt.Errorf("read list %s: it has %d leaves, the block says %d", l.Root.Short(), list.Len(), l.Count)
 	}
-	leaves, err := objectstore.DecodeList(data)
-	if err != nil {
-		return nil, fmt.Errorf("read list %s: %w", l.Root.Short(), err)
-	}
-	if uint64(len(leaves)) != l.Count {
-		return nil, fmt.Errorf("read list %s: it has %d leaves, the block says %d", l.Root.Short(), len(leaves), l.Count)
-	}
-	return leaves, nil
+	return list, nil
 }
 
 // SignBlock returns the seal of a block: the signatures of the producer's keys.

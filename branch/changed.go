@@ -47,6 +47,35 @@ func PutChanged(b objectstore.Batch, block Block, keys [][]byte) error {
 	return nil
 }
 
+// maxBatchedRows is the number of entries for rows that SpillRows leaves in the batch of their block.
+const maxBatchedRows = 50_000
+
+// SpillRows lets index write the entries of a block to its batch. If the block changes very many rows, their entries are committed to db
+// at once, so that the batch stays small. Should the block never be stored, readers skip them like those of another branch.
+func SpillRows(db *objectstore.DB, batch objectstore.Batch, index func(objectstore.Batch) error) error {
+	s := &spilling{Batch: batch, early: db.NewSeries()}
+	defer s.early.Close()
+	if err := index(s); err != nil {
+		return err
+	}
+	return s.early.Commit()
+}
+
+type spilling struct {
+	objectstore.Batch
+	early *objectstore.Series
+	rows  int
+}
+
+func (s *spilling) SetIndex(key, value []byte) error {
+	if bytes.HasPrefix(key, []byte(changedRow)) {
+		if s.rows++; s.rows > maxBatchedRows {
+			return s.early.SetIndex(key, value)
+		}
+	}
+	return s.Batch.SetIndex(key, value)
+}
+
 // Changed calls fn for each block on the first-parent chain of head that changed a row whose state
 // key begins with prefix, newest first. If table is true, prefix must be that of a whole table. scan
 // reads the store's index ((*objectstore.DB).ScanIndex). fn returns false to stop.

@@ -49,8 +49,17 @@ func ShallowBlocks(scan func(prefix []byte, fn func(key, value []byte) error) er
 
 // Leaves reads a list of a block. It fails with AG0205 if the block is shallow.
 func (h *History) Leaves(b Block, kind objectstore.Kind) ([]objectstore.Leaf, error) {
+	list, err := h.List(b, kind)
+	if err != nil {
+		return nil, err
+	}
+	return list.All()
+}
+
+// List is Leaves for a list that may be too long for the memory.
+func (h *History) List(b Block, kind objectstore.Kind) (*objectstore.List, error) {
 	list := map[objectstore.Kind]List{objectstore.KindTransactionList: b.Transactions, objectstore.KindReceiptList: b.Receipts, objectstore.KindChangeList: b.Changes}[kind]
-	leaves, err := ReadList(h.store, kind, list)
+	leaves, err := OpenList(h.store, kind, list)
 	if !errors.Is(err, objectstore.ErrNotFound) {
 		return leaves, err
 	}

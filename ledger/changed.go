@@ -34,11 +34,18 @@ type side struct {
 // entries of its change set for this table.
 func Changed(before, after *sqlcontract.Table, rows []sqlcontract.RowChange) ([]Change, error) {
 	list := make([]Change, 0, len(rows))
+	err := eachChanged(before, after, rows, func(c Change) error { list = append(list, c); return nil })
+	return list, err
+}
+
+func eachChanged(before, after *sqlcontract.Table, rows []sqlcontract.RowChange, fn func(Change) error) error {
 	if !relaid(before, after) {
 		for _, r := range rows {
-			list = append(list, Change{before, after, r.Key, r.Key, r.Old, r.New})
+			if err := fn(Change{before, after, r.Key, r.Key, r.Old, r.New}); err != nil {
+				return err
+			}
 		}
-		return list, nil
+		return nil
 	}
 	of := func(value func(sqlcontract.RowChange) []byte) side {
 		return side{
@@ -61,9 +68,7 @@ func Changed(before, after *sqlcontract.Table, rows []sqlcontract.RowChange) ([]
 			},
 		}
 	}
-	err := compare(before, after, of(func(r sqlcontract.RowChange) []byte { return r.Old }), of(func(r sqlcontract.RowChange) []byte { return r.New }),
-		func(c Change) error { list = append(list, c); return nil })
-	return list, err
+	return compare(before, after, of(func(r sqlcontract.RowChange) []byte { return r.Old }), of(func(r sqlcontract.RowChange) []byte { return r.New }), fn)
 }
 
 // DiffTable returns the rows below a prefix that differ between two states. The cost depends on the

@@ -284,16 +284,14 @@ func (l Layouts) RowDiffs(position int, changes []sqlcontract.RowChange) ([]RowD
 		if err != nil {
 			return nil, err
 		}
-		list, err := Changed(before, after, rows)
+		diffs = slices.Grow(diffs, len(rows))
+		err = eachChanged(before, after, rows, func(c Change) error {
+			more, err := c.Diffs(contract)
+			diffs = AppendLean(diffs, more)
+			return err
+		})
 		if err != nil {
 			return nil, err
-		}
-		for _, c := range list {
-			more, err := c.Diffs(contract)
-			if err != nil {
-				return nil, err
-			}
-			diffs = append(diffs, more...)
 		}
 	}
 	return diffs, nil

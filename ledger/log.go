@@ -219,12 +219,12 @@ func (r *Ledger) Block(rev string) (BlockInfo, error) {
 	if e.Shallow {
 		return info, nil
 	}
-	groups, err := r.Changes(b)
+	err = r.EachChange(b, func(_ int, rows []sqlcontract.RowChange) error {
+		info.Rows += uint64(len(rows))
+		return nil
+	})
 	if err != nil {
 		return BlockInfo{}, err
-	}
-	for _, g := range groups {
-		info.Rows += uint64(len(g))
 	}
 	if !b.MergeRecord.IsZero() {
 		if info.Merge, err = r.recorded(b, e.Calls); err != nil {
@@ -245,18 +245,30 @@ func PutExecuted(batch objectstore.Batch, block branch.Block, s *sqlcontract.Ses
 		if err := putFiles(batch, block, func() (sqlcontract.Transaction, error) { return s.Transaction(i), nil }, rows); err != nil {
 			return err
 		}
-		keys = slices.Grow(keys, len(rows))
+		keys = slices.Grow(keys, min(len(rows), keysAtOnce))
 		for _, r := range rows {
-			keys = append(keys, r.Key)
+			if keys = append(keys, r.Key); len(keys) < keysAtOnce {
+				continue
+			} else if err := putKeys(batch, block, keys); err != nil {
+				return err
+			}
+			keys = keys[:0]
 		}
 	}
-	slices.SortFunc(keys, bytes.Compare) // so each row and each table is entered once
-	if err := branch.PutChanged(batch, block, slices.CompactFunc(keys, bytes.Equal)); err != nil {
+	if err := putKeys(batch, block, keys); err != nil {
 		return err
 	}
 	return s.Reverts(func(revert objectstore.Hash, of []objectstore.Hash) error {
 		return branch.PutReverts(batch, revert, of)
 	})
+}
+
+// keysAtOnce is the number of changed rows that PutExecuted sorts together.
+const keysAtOnce = 1 << 16
+
+func putKeys(batch objectstore.Batch, block branch.Block, keys [][]byte) error {
+	slices.SortFunc(keys, bytes.Compare) // so each row and each table is entered once
+	return branch.PutChanged(batch, block, slices.CompactFunc(keys, bytes.Equal))
 }
 
 // PutChanged adds the rows that a transaction of a block changed to the index, and the files in them. It reads the transaction only
@@ -291,16 +303,28 @@ func (r *Ledger) Index(batch objectstore.Batch, b branch.Block) error {
 	if err := PutTransactions(batch, b.ID, leaves); err != nil {
 		return err
 	}
-	groups, err := r.Changes(b)
-	if err != nil {
-		return err
-	}
-	for i, rows := range groups {
-		if err := PutChanged(batch, b, Listed(leaves, i), rows); err != nil {
-			return err
+	return r.IndexRows(batch, b, leaves)
+}
+
+// IndexRows is Index without PutTransactions. txs is the block's list of transactions.
+func (r *Ledger) IndexRows(batch objectstore.Batch, b branch.Block, txs []objectstore.Leaf) error {
+	var named []sqlcontract.RowChange // the rows of one transaction that may name files; reading its arguments for each leaf would be slow
+	at := 0
+	err := r.EachChange(b, func(position int, rows []sqlcontract.RowChange) error {
+		if position != at {
+			if err := putFiles(batch, b, Listed(txs, at), named); err != nil {
+				return err
+			}
+			at, named = position, nil
 		}
-	}
-	return nil
+		for _, row := range rows {
+			if len(sqlcontract.NamesIn(row.Key))+len(sqlcontract.NamesIn(row.New)) > 0 {
+				named = append(named, row)
+			}
+		}
+		return branch.PutChanged(batch, b, slicesx.Map(rows, func(r sqlcontract.RowChange) []byte { return r.Key }))
+	})
+	return cmp.Or(err, putFiles(batch, b, Listed(txs, at), named))
 }
 
 // Listed returns a function that reads a transaction of a block's list, for PutChanged.
@@ -315,17 +339,35 @@ func Listed(leaves []objectstore.Leaf, i int) func() (sqlcontract.Transaction, e
 
 // Changes reads a block's change list, by position of the transaction.
 func (r *Ledger) Changes(b branch.Block) (map[int][]sqlcontract.RowChange, error) {
-	leaves, err := r.history.Leaves(b, objectstore.KindChangeList)
-	if err != nil {
-		return nil, fmt.Errorf("block %s: %w", b.ID.Short(), err)
-	}
 	groups := map[int][]sqlcontract.RowChange{}
-	for _, l := range leaves {
-		g, err := sqlcontract.DecodeChanges(l)
-		if err != nil {
-			return nil, fmt.Errorf("block %s: %w", b.ID.Short(), err)
-		}
-		groups[int(g.Transaction)] = append(groups[int(g.Transaction)], g.Rows...)
+	err := r.EachChange(b, func(position int, rows []sqlcontract.RowChange) error {
+		groups[position] = append(groups[position], rows...)
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
 	return groups, nil
+}
+
+// EachChange is Changes without holding the list. It calls fn for some hundred rows of one transaction at a time, in the order of the
+// transactions and their keys. fn may keep the rows.
+func (r *Ledger) EachChange(b branch.Block, fn func(position int, rows []sqlcontract.RowChange) error) error {
+	list, err := r.history.List(b, objectstore.KindChangeList)
+	if err != nil {
+		return fmt.Errorf("block %s: %w", b.ID.Short(), err)
+	}
+	for leaf, err := range list.Leaves() {
+		var g sqlcontract.ChangeGroup
+		if err == nil {
+			g, err = sqlcontract.DecodeChanges(leaf)
+		}
+		if err != nil {
+			return fmt.Errorf("block %s: %w", b.ID.Short(), err)
+		}
+		if err := fn(int(g.Transaction), g.Rows); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -19,6 +19,11 @@ func (db *DB) Compact(ctx context.Context) (err error) {
 	if err := errors.Join(db.Writable(), db.health.broken()); err != nil {
 		return err
 	}
+	db.pieces.Lock()
+	err = db.deletePieces("")
+	if db.pieces.Unlock(); err != nil {
+		return err
+	}
 	r := db.remote
 	if r == nil {
 		return db.compact(ctx, &db.commit, 0, nil)

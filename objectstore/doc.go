@@ -49,7 +49,8 @@
 //
 // Pebble keys are one byte and a name: 'o' + id (value: kind byte, bytes), 'o' + id + 's'
 // (seal), 'r' + name (ref), 'x' + key (index), 'p' + id (a list that ReplaceBeside has
-// set), 'w' (numbers of the last two batches, 8 bytes each), 'l' and 'q' (how far the bucket is). docs/formats/objects.md
+// set), 'c' + id + offset (a piece of a long list, see list_pieces.go),
+// 'w' (numbers of the last two batches, 8 bytes each), 'l' and 'q' (how far the bucket is). docs/formats/objects.md
 // describes the objects.
 //
 // The file CONFIRMED, beside Pebble's files, has records of 128 bytes, integers

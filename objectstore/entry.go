@@ -107,7 +107,7 @@ func (b *batch) add(data []byte) error {
 		if err != nil || !more {
 			return err
 		}
-		if len(key) == 0 || !strings.ContainsRune(string([]byte{spaceObject, spaceRef, spaceIndex, spaceSettled}), rune(key[0])) {
+		if len(key) == 0 || !strings.ContainsRune(string([]byte{spaceObject, spaceRef, spaceIndex, spaceSettled, spacePiece}), rune(key[0])) {
 			return errors.New("it has a key that no ledger has")
 		}
 		switch kind {

@@ -1,10 +1,10 @@
 package objectstore
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"hash"
 	"math/bits"
 
 	"github.com/transparency-dev/merkle/proof"
@@ -27,33 +27,27 @@ type Leaf struct {
 // leaves. An empty list is never stored; its root is the SHA-256 of no bytes.
 func ListRoot(leaves []Leaf) Hash {
 	if len(leaves) == 1 {
-		return Sum(0, leaves[0].Data) // 0 is the prefix of a leaf
+		return leaves[0].hash()
 	}
-	t := newTree(leaves)
-	return t.root(0, len(leaves))
+	return rootOf(newTree(leaves))
 }
 
-// tree hashes a list with one reused hasher.
-type tree struct {
-	leaves []Leaf
-	sha    hash.Hash
-	sum    []byte
-}
+func (l Leaf) hash() Hash { return Sum(rfc6962.RFC6962LeafHashPrefix, l.Data) }
 
-func newTree(leaves []Leaf) *tree {
-	return &tree{leaves: leaves, sha: sha256.New(), sum: make([]byte, 0, HashSize)}
-}
+// tree has the hashes of a list's leaves.
+type tree []Hash
+
+func newTree(leaves []Leaf) tree { return slicesx.Map(leaves, Leaf.hash) }
+
+func rootOf(t tree) Hash { return t.root(0, len(t)) }
 
 // root is MTH(D[from:to]) of RFC 6962 section 2.1.
-func (t *tree) root(from, to int) Hash {
+func (t tree) root(from, to int) Hash {
 	switch to - from {
 	case 0:
 		return sha256.Sum256(nil)
 	case 1:
-		t.sha.Reset()
-		t.sha.Write(leafPrefix)
-		t.sha.Write(t.leaves[from].Data)
-		return Hash(t.sha.Sum(t.sum))
+		return t[from]
 	}
 	mid := from + split(to-from)
 	left, right := t.root(from, mid), t.root(mid, to)
@@ -63,8 +57,6 @@ func (t *tree) root(from, to int) Hash {
 	copy(node[1+HashSize:], right[:])
 	return sha256.Sum256(node[:])
 }
-
-var leafPrefix = []byte{rfc6962.RFC6962LeafHashPrefix}
 
 // split returns the largest power of two below n. n is at least 2.
 func split(n int) int { return 1 << (bits.Len(uint(n-1)) - 1) }
@@ -144,9 +136,7 @@ func EncodeList(leaves []Leaf) ([]byte, error) {
 	}
 	data := wire.AppendArray(make([]byte, 0, size), len(leaves))
 	for _, l := range leaves {
-		data = wire.AppendArray(data, 2)
-		data = wire.AppendBytes(data, l.Data)
-		data = wire.AppendBytes(data, l.Beside)
+		data = appendLeaf(data, l)
 	}
 	return data, nil
 }
@@ -168,25 +158,30 @@ func DecodeList(data []byte) ([]Leaf, error) {
 	}
 	leaves := make([]Leaf, n)
 	for i := range leaves {
-		var pair int
-		if pair, data, err = wire.ReadArray(data); err != nil {
+		if leaves[i], data, err = readLeaf(data); err != nil {
 			return nil, fmt.Errorf("read leaf %d: %w", i, err)
-		}
-		if pair != 2 {
-			return nil, fmt.Errorf("read leaf %d: it has %d parts, want 2", i, pair)
-		}
-		if leaves[i].Data, data, err = wire.ReadBytes(data); err != nil {
-			return nil, fmt.Errorf("read leaf %d: %w", i, err)
-		}
-		if leaves[i].Beside, data, err = wire.ReadBytes(data); err != nil {
-			return nil, fmt.Errorf("read leaf %d: %w", i, err)
-		}
-		if len(leaves[i].Beside) == 0 {
-			leaves[i].Beside = nil
 		}
 	}
 	if len(data) != 0 {
 		return nil, fmt.Errorf("read list: %d bytes after the end", len(data))
 	}
 	return leaves, nil
+}
+
+func appendLeaf(data []byte, l Leaf) []byte {
+	return wire.AppendBytes(wire.AppendBytes(wire.AppendArray(data, 2), l.Data), l.Beside)
+}
+
+func readLeaf(data []byte) (l Leaf, rest []byte, err error) {
+	pair, rest, err := wire.ReadArray(data)
+	if err != nil || pair != 2 {
+		return l, nil, cmp.Or(err, fmt.Errorf("it has %d parts, want 2", pair))
+	}
+	if l.Data, rest, err = wire.ReadBytes(rest); err != nil {
+		return l, nil, err
+	}
+	if l.Beside, rest, err = wire.ReadBytes(rest); len(l.Beside) == 0 {
+		l.Beside = nil
+	}
+	return l, rest, err
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 )
 
 // Options say how to open a DB. With the zero value, the store is on disk and cannot read
@@ -71,8 +72,9 @@ const (
 
 // All stores of a process share memory and file handles. So a program can have many open.
 const (
-	cacheBytes = 128 << 20 // for blocks read from disk, less the memtables
-	openFiles  = 1000
+	cacheBytes     = 128 << 20 // for blocks read from disk, less the memtables
+	bulkCacheBytes = 56 << 20  // see gcpace.Bulk
+	openFiles      = 1000
 
 	// mostShare is the write buffer memory of the first open store. The nth store gets 1/n² of it, but at least leastShare.
 	// Apart from that minimum, all stores together use less than twice mostShare.
@@ -84,6 +86,30 @@ const (
 var caches = sync.OnceValues(func() (*pebble.Cache, *pebble.FileCache) {
 	return pebble.NewCache(cacheBytes), pebble.NewFileCache(runtime.GOMAXPROCS(0), openFiles)
 })
+
+// shrunk tells whether the cache of blocks has only bulkCacheBytes.
+var shrunk struct {
+	atomic.Bool
+	mu      sync.Mutex // guards changes
+	restore func()
+}
+
+// fitCache shrinks the cache of blocks during bulk work, and restores it afterwards.
+func fitCache() {
+	bulk := gcpace.InBulk()
+	if shrunk.Load() == bulk {
+		return
+	}
+	shrunk.mu.Lock()
+	defer shrunk.mu.Unlock()
+	switch cache, _ := caches(); {
+	case shrunk.Swap(bulk) == bulk:
+	case bulk:
+		shrunk.restore = cache.Reserve(cacheBytes - bulkCacheBytes)
+	default:
+		shrunk.restore()
+	}
+}
 
 // compression is that of all files: Zstandard at level 1, whose encoder needs half the memory of the default level. Tests replace it.
 var compression = func() *block.CompressionProfile {

@@ -8,6 +8,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/batchrepr"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 )
 
 // over has the unsaved writes of a store that Over returned.
@@ -15,6 +17,15 @@ type over struct {
 	below *DB
 	batch *pebble.Batch     // an indexed batch: it also reads from the store below
 	refs  map[string][]byte // value of each written ref in the store below; nil if the ref did not exist
+	long  []pendingList
+}
+
+// find returns an unsaved long list, or the zero value. o may be nil.
+func (o *over) find(h Hash) pendingList {
+	if o == nil {
+		return pendingList{}
+	}
+	return slicesx.Find(o.long, func(l pendingList) bool { return l.root == h })
 }
 
 // Over returns a store that reads from db, but keeps all writes in memory until Save writes them to
@@ -39,23 +50,24 @@ func (o *over) hold(b *batch) error {
 			o.refs[name] = m.old
 		}
 	}
+	o.long = append(o.long, b.long...)
 	return o.batch.Apply(b.p, nil)
 }
 
 // hold replaces the unsaved writes.
-func (db *DB) hold(batch *pebble.Batch, refs map[string][]byte) error {
+func (db *DB) hold(batch *pebble.Batch, refs map[string][]byte, long []pendingList) error {
 	old := db.over.batch
-	db.over.batch, db.over.refs, db.read = batch, refs, batch
+	db.over.batch, db.over.refs, db.over.long, db.read = batch, refs, long, batch
 	return old.Close()
 }
 
 // Held returns the size of the unsaved writes in bytes.
-func (db *DB) Held() int { return db.over.batch.Len() }
+func (db *DB) Held() int { return db.over.batch.Len() + slicesx.Sum(db.over.long, pendingList.Size) }
 
 // Mark returns a function that drops everything that was committed since Mark. It works only until
 // the next Save.
 func (db *DB) Mark() (back func() error) {
-	size, count, refs := db.over.batch.Len(), db.over.batch.Count(), maps.Clone(db.over.refs)
+	size, count, refs, long := db.over.batch.Len(), db.over.batch.Count(), maps.Clone(db.over.refs), db.over.long
 	return func() error {
 		data := bytes.Clone(db.over.batch.Repr()[:size])
 		batchrepr.SetCount(data, count)
@@ -64,7 +76,7 @@ func (db *DB) Mark() (back func() error) {
 		if err == nil {
 			err = batch.Apply(kept, nil)
 		}
-		return errors.Join(err, kept.Close(), db.hold(batch, refs))
+		return errors.Join(err, kept.Close(), db.hold(batch, refs, long))
 	}
 }
 
@@ -74,6 +86,7 @@ func (db *DB) Save() (err error) {
 	defer guard(&err)
 	b := db.over.below.NewBatch().(*batch)
 	defer func() { err = errors.Join(err, b.Close()) }()
+	b.long = db.over.long
 	settled := map[Hash]bool{}
 	for r := db.over.batch.Reader(); ; {
 		kind, key, value, ok, err := r.Next()
@@ -91,7 +104,7 @@ func (db *DB) Save() (err error) {
 			settled[Hash(key[1:])] = true
 		case key[0] == spaceObject && len(key) == 1+HashSize && keepsStored(Kind(value[0])): // it may exist below by now
 			h := Hash(key[1:])
-			err = b.putList(h, list{kind: Kind(value[0]), data: value[1:], replace: settled[h]})
+			err = b.putList(h, list{kind: Kind(value[0]), data: value[1:], replace: settled[h], owned: true})
 		default:
 			err = b.set(key, value)
 		}
@@ -111,5 +124,5 @@ func (db *DB) Save() (err error) {
 	if err := b.Commit(); err != nil {
 		return err
 	}
-	return db.hold(db.p.NewIndexedBatch(), map[string][]byte{})
+	return db.hold(db.p.NewIndexedBatch(), map[string][]byte{}, nil)
 }

@@ -352,3 +352,17 @@ func TestOnlyOneProcessRestores(t *testing.T) {
 	must(t, st.check(two, 1, 1))
 	must(t, two.Close())
 }
+
+func TestLongListReachesTheBucket(t *testing.T) {
+	tier.Slow(t)
+	shared, list := bucket.Folder(t.TempDir()), objectstore.ListOf(drawLeaves(90, 100_000))
+	one, err := attach(vfs.NewMem(), machine("one", shared))
+	must(t, err)
+	defer one.Close()
+	put(t, one, func(b objectstore.Batch) error { return list.Put(b, objectstore.KindChangeList, true) })
+	two, err := openFar(vfs.NewMem(), machine("two", shared))
+	must(t, err)
+	defer two.Close()
+	_, _, err = two.Get(list.Root())
+	must(t, err)
+}

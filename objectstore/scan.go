@@ -66,6 +66,7 @@ func (db *DB) get(key []byte) ([]byte, error) {
 
 // load is get in Pebble.
 func (db *DB) load(key []byte) ([]byte, error) {
+	fitCache()
 	v, closer, err := db.read.Get(key)
 	if err != nil {
 		return nil, err

@@ -9,7 +9,7 @@ import (
 )
 
 // Alter runs CREATE, ALTER and DROP statements on one contract as one deploy, so that all of them take effect or none. The result is
-// empty if they change nothing.
+// empty if they change nothing, and never lists rows.
 func (r *Repository) Alter(ctx context.Context, key crypto.Signer, branch string, statements ...string) (Result, error) {
 	for overtaken := int64(-1); ; {
 		d, err := r.ledger.Alter(branch, sqlcontract.Draft{}, statements...)
@@ -19,7 +19,7 @@ func (r *Repository) Alter(ctx context.Context, key crypto.Signer, branch string
 		if c, _, err := r.ledger.Contract(branch, d.Contract); err == nil && c.Source == d.Source {
 			return Result{}, nil // IF NOT EXISTS
 		}
-		res, err := r.Deploy(ctx, key, branch, d.Contract, d.Source, DeployOptions{Replaces: &d.Replaces})
+		res, err := r.Deploy(ctx, key, branch, d.Contract, d.Source, DeployOptions{Replaces: &d.Replaces, Brief: true})
 		if !fault.Is(err, fault.DeployOutdated) || d.Replaces == overtaken {
 			return res, err
 		}

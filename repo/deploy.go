@@ -22,6 +22,8 @@ type DeployOptions struct {
 	// Replaces, if set, is the number of the version from which the source was made, or 0 if there was none. Repository.Deploy
 	// then fails (AG0729) if another version is active.
 	Replaces *int64
+	// Brief leaves out Result.Changes, which takes some 500 bytes for each row that a MIGRATION rewrites.
+	Brief bool
 }
 
 // Deploy deploys a contract, or a new version of it. Use Plan to see the effect first.
@@ -74,6 +76,7 @@ func (d *draft) deploy(ctx context.Context, q sqlcontract.Request, opts []Deploy
 	}
 	d.Cut()
 	out, err := d.runTransaction(t, d.r.timeout)
+	out.brief = slices.ContainsFunc(opts, func(o DeployOptions) bool { return o.Brief })
 	if err == nil && out.err == nil && ctx.Err() != nil { // a migration can take long enough to be interrupted
 		return outcome{err: ctx.Err()}, d.Restart(nil)
 	}

@@ -57,8 +57,9 @@ func calledContract(kind sqlcontract.TransactionKind, contract string) string {
 
 // outcome is what a caller gets for a transaction: its result, or the reason why it was not admitted or has failed.
 type outcome struct {
-	res Result
-	err error
+	res   Result
+	err   error
+	brief bool // the caller does not want res.Changes
 }
 
 // setBlock completes the outcome when the block is durable.
@@ -101,7 +102,7 @@ func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.D
 
 // addChanges adds the changed rows to the outcome of the last transaction, if it was executed.
 func (d *draft) addChanges(out *outcome) (err error) {
-	if out.err == nil && !out.res.Repeated {
+	if out.err == nil && !out.res.Repeated && !out.brief {
 		out.res.Changes, err = d.changes()
 	}
 	return err

@@ -295,7 +295,7 @@ func (r *Repository) awaitProducer(ctx context.Context, list []request.Request, 
 		case a.Err != nil:
 			*trials[i] = outcome{err: a.Err}
 		default:
-			*trials[i] = outcome{a.Result, receiptError(a.Receipt)}
+			*trials[i] = outcome{res: a.Result, err: receiptError(a.Receipt)}
 		}
 	}
 	return nil

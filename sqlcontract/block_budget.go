@@ -85,13 +85,23 @@ func changeSize(key, old, new []byte) int {
 // costOf gives the cost of a transaction; answer is the leaf of its receipt. Signatures do not count:
 // they are not hashed, and two copies of a block may have different ones.
 func costOf(tx Transaction, answer objectstore.Leaf, receipt Receipt, rows []RowChange) cost {
+	return cost{}.with(rows).of(tx, answer, receipt)
+}
+
+// with adds changed rows.
+func (c cost) with(rows []RowChange) cost {
+	for _, r := range rows {
+		c.rows, c.changes = c.rows+1, c.changes+uint64(changeSize(r.Key, r.Old, r.New))
+	}
+	return c
+}
+
+// of is costOf for the transaction whose rows c has.
+func (c cost) of(tx Transaction, answer objectstore.Leaf, receipt Receipt) cost {
 	if receipt.Status == StatusExcluded && receipt.Code == FullCode {
 		return cost{} // must be free, or a full block could not exclude a transaction
 	}
-	c := cost{gas: receipt.Gas, rows: uint64(len(rows)), stopped: receipt.Code == fault.OutOfGas || receipt.Code == tooLargeCode}
-	for _, r := range rows {
-		c.changes += uint64(changeSize(r.Key, r.Old, r.New))
-	}
+	c.gas, c.stopped = receipt.Gas, receipt.Code == fault.OutOfGas || receipt.Code == tooLargeCode
 	c.bytes = transactionFrame + uint64(len(tx.Data)+len(tx.Arguments)+len(answer.Data)+len(answer.Beside)) + c.changes
 	return c
 }
@@ -143,13 +153,13 @@ func (e *Engine) Room(cells bool) *Room { return &Room{e.tally(cells)} }
 // Take adds the transactions of a block, given its lists, and tells whether all fit. Excluded
 // transactions are free.
 func (r *Room) Take(txs, receipts, changes []objectstore.Leaf) (bool, error) {
-	rows := map[uint64][]RowChange{}
+	rows := map[uint64]cost{}
 	for _, l := range changes {
 		g, err := DecodeChanges(l)
 		if err != nil {
 			return false, err
 		}
-		rows[g.Transaction] = append(rows[g.Transaction], g.Rows...)
+		rows[g.Transaction] = rows[g.Transaction].with(g.Rows)
 	}
 	for i := range min(len(txs), len(receipts)) {
 		tx, err := FromLeaf(txs[i])
@@ -160,7 +170,7 @@ func (r *Room) Take(txs, receipts, changes []objectstore.Leaf) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if receipt.Status == StatusOK && !r.tally.add(costOf(tx, receipts[i], receipt, rows[uint64(i)])) {
+		if receipt.Status == StatusOK && !r.tally.add(rows[uint64(i)].of(tx, receipts[i], receipt)) {
 			return false, nil
 		}
 	}

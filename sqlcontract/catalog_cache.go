@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
@@ -44,7 +45,7 @@ func (e *Engine) SharesContracts(a, b objectstore.Hash) bool {
 // passContracts gives the state after the block the contracts of its parent, unless the block has changed one.
 func (s *Session) passContracts(next objectstore.Hash) {
 	e, prefix := s.tree.engine, statetable.ContractPrefix(systemContract)
-	if !slices.ContainsFunc(s.laid, func(r *RowChange) bool { return bytes.HasPrefix(r.Key, prefix) }) {
+	if !slices.ContainsFunc(s.overlay.Rows(), func(r *rowset.Change) bool { return bytes.HasPrefix(r.Key, prefix) }) {
 		e.active.Put(next, e.activeAt(s.base.Root()))
 	}
 }
@@ -52,7 +53,7 @@ func (s *Session) passContracts(next objectstore.Hash) {
 // findNow is Tree.find for the state inside the block. Only a deploy of the block can make it differ from the parent's.
 func (s *Session) findNow(name string) (*deployed, error) {
 	key, err := currentKey(name)
-	if err != nil || IsSystem(name) || s.capture.find(key) >= 0 || s.overlay[string(key)] != nil {
+	if err != nil || IsSystem(name) || s.capture.find(key) >= 0 || s.overlay.Find(key) != nil {
 		return s.tree.find(s.get, name)
 	}
 	return s.tree.engine.findIn(s.base, name)

@@ -48,7 +48,7 @@ func (r *run) checkPlace() error {
 	rows := r.s.capture.rows[r.checked:len(r.s.capture.rows):len(r.s.capture.rows)] // limit the capacity, because new totals are appended and must not change the original
 	changed := map[*statetable.Layout][]RowChange{}
 	for _, row := range rows {
-		if bytes.Equal(row.Old, row.New) && (row.Old == nil) == (row.New == nil) {
+		if row.idle() {
 			continue
 		}
 		if l := r.db.layoutOf(row.Key); l != nil {
@@ -56,7 +56,7 @@ func (r *run) checkPlace() error {
 		}
 	}
 	for _, l := range changed {
-		slices.SortFunc(l, func(a, b RowChange) int { return bytes.Compare(a.Key, b.Key) })
+		slices.SortFunc(l, inKeyOrder)
 	}
 	touched := map[string]map[string]bool{} // invariant -> BY keys of its changed totals
 	for _, v := range c.Invariants {

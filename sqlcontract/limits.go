@@ -52,11 +52,9 @@ const (
 	MaxPatch     = 16 << 20
 	maxPatchName = 1 << 10
 
-	maxReceiptBody = 64 << 10                         // returned rows and events together
-	maxReceipt     = 256 << 10                        // an encoded receipt: body, overhead and names of columns
-	changeLeaf     = 64 << 10                         // a leaf of a change list ends when it reaches this size
-	maxRowValue    = 8 << 20                          // encoded cells of one row, on engine 1
-	maxChangeLeaf  = changeLeaf + 2*maxLongRow + 4096 // the last row may exceed changeLeaf
+	maxReceiptBody = 64 << 10  // returned rows and events together
+	maxReceipt     = 256 << 10 // an encoded receipt: body, overhead and names of columns
+	maxRowValue    = 8 << 20   // encoded cells of one row, on engine 1
 )
 
 // Limits of engine 2, where they differ from those of engine 1.

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/changeset"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
@@ -25,7 +27,8 @@ func (s *Session) Commit() error {
 	t, base, next := s.tree, s.base.Root(), s.sealed.state
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	loads := len(s.laid) > bulkRows && !slices.ContainsFunc(s.laid, func(r *RowChange) bool { return r.Old != nil })
+	rows := s.overlay.Rows()
+	loads := len(rows) > bulkRows && !slices.ContainsFunc(rows, func(r *rowset.Change) bool { return r.Old != nil })
 	for name, db := range s.touched {
 		old := t.open[name]
 		if old != db && old != nil && old.conn == db.conn {
@@ -126,7 +129,7 @@ func (s *Session) Assume(tx VerifiedTransaction, receipt Receipt, rows []RowChan
 	for _, done := range s.done[s.applied:] {
 		for _, r := range done.rows {
 			if key := string(r.Key); !listed[key] {
-				listed[key], edits = true, append(edits, prolly.Edit{Key: r.Key, Value: s.overlay[key].New})
+				listed[key], edits = true, append(edits, prolly.Edit{Key: r.Key, Value: s.overlay.Find(r.Key).New})
 			}
 		}
 	}
@@ -156,7 +159,7 @@ func (s *Session) returnFiles() {
 		db.limitRows(maxLongRow)
 	}
 	s.ended = true
-	s.touched, s.began, s.contracts, s.overlay, s.laid, s.base = nil, nil, nil, nil, nil, nil
+	s.touched, s.began, s.contracts, s.overlay, s.base = nil, nil, nil, changeset.Overlay{}, nil
 }
 
 // settle ends a transaction on its contract's database.
@@ -185,7 +188,7 @@ func (s *Session) restore(db *database) error {
 		return errors.Join(err, db.conn.ForceForeignKeys(true))
 	}
 	err := db.apply(func(l *statetable.Layout, fn func(key, old, new []byte) error) error {
-		for _, r := range s.overlay {
+		for _, r := range s.overlay.Rows() {
 			if !bytes.HasPrefix(r.Key, l.Prefix) {
 				continue
 			}

@@ -74,9 +74,7 @@ func (f *fork) run(tx VerifiedTransaction, accept func([]RowChange) string) bool
 		return false
 	}
 	f.results = append(f.results, forkResult{tx.id, done, failed, err, s.effort - before})
-	for _, row := range done.rows {
-		s.lay(row)
-	}
+	s.lay(done.rows...)
 	s.done = append(s.done, done)
 	return !done.tx.id.IsZero() && !s.exhausted()
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/changeset"
 )
 
 // Verify checks one transaction for a ledger.
@@ -273,7 +274,7 @@ func isErased(value []byte) bool {
 }
 
 func FuzzChanges(f *testing.F) {
-	leaves, err := encodeChanges(nil, 3, []RowChange{{Key: []byte{1}, New: []byte{0x80}}, {Key: []byte{2}, Old: []byte{0x80}}, {Key: []byte{3}, Old: []byte{0x80}, New: []byte{0x81, 1}}})
+	leaves, err := encodeChanges(3, []RowChange{{Key: []byte{1}, New: []byte{0x80}}, {Key: []byte{2}, Old: []byte{0x80}}, {Key: []byte{3}, Old: []byte{0x80}, New: []byte{0x81, 1}}})
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -323,7 +324,7 @@ func TestChangeLists(t *testing.T) {
 	rebuild := func(change func(groups []ChangeGroup) []ChangeGroup) error {
 		var groups []ChangeGroup
 		for _, l := range w.list(d.Changes, d.Leaves) {
-			if len(l.Data)+len(l.Beside) > 2*changeLeaf {
+			if len(l.Data)+len(l.Beside) > 2*changeset.LeafSize {
 				t.Errorf("a leaf of %d bytes", len(l.Data))
 			}
 			g, err := DecodeChanges(l)
@@ -365,4 +366,13 @@ func TestChangeLists(t *testing.T) {
 			t.Errorf("%s: rebuilt", name)
 		}
 	}
+}
+
+// encodeChanges returns the change list of a block in which one transaction has rows.
+func encodeChanges(position int, rows []RowChange) ([]objectstore.Leaf, error) {
+	list, err := changeList(append(make([]recorded, position), recorded{rows: rows}))
+	if err != nil {
+		return nil, err
+	}
+	return list.All()
 }

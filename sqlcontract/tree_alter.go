@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
@@ -221,33 +220,7 @@ func (s *Session) refill(db *database) error {
 
 // eachRow gives the rows of a table in key order, as the recorded transactions of the block have left them.
 func (s *Session) eachRow(prefix []byte, fn func(key, value []byte) error) error {
-	var changed []string
-	for key := range s.overlay {
-		if strings.HasPrefix(key, string(prefix)) {
-			changed = append(changed, key)
-		}
-	}
-	slices.Sort(changed)
-	next := func() error {
-		r := s.overlay[changed[0]]
-		if changed = changed[1:]; r.New == nil {
-			return nil
-		}
-		return fn(r.Key, r.New)
-	}
-	err := s.base.Scan(prefix, wire.KeyPrefixEnd(prefix), func(key, value []byte) error {
-		for len(changed) > 0 && changed[0] <= string(key) {
-			same := changed[0] == string(key)
-			if err := next(); err != nil || same {
-				return err
-			}
-		}
-		return fn(key, value)
-	})
-	for len(changed) > 0 && err == nil {
-		err = next()
-	}
-	return err
+	return s.overlay.Scan(s.base, prefix, fn)
 }
 
 // detachOld closes the temporary database of a MIGRATION, which SQLite allows only outside a transaction.

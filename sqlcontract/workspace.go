@@ -89,7 +89,7 @@ func (w *Workspace) flush() error {
 	if s == nil {
 		return nil
 	}
-	state, err := s.base.Apply(slicesx.Map(s.laid, func(r *RowChange) prolly.Edit { return prolly.Edit{Key: r.Key, Value: r.New} }))
+	state, err := s.overlay.Advance(s.base, nil)
 	if err != nil {
 		return errors.Join(err, w.rollback())
 	}
@@ -201,16 +201,16 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 	if rows := done.rows; len(rows) == 1 && e.Answer.Changed == 1 && rows[0].Old != nil && rows[0].New != nil {
 		e.Row, e.Code = string(rows[0].Key), db.contract.Code
 	}
+	s.lay(done.rows...)
 	for _, row := range done.rows {
 		if !bytes.HasPrefix(row.Key, prefix) {
 			if l := db.layoutOf(row.Key); l != nil {
 				prefix, e.NoRows = l.Prefix, cmp.Or(e.NoRows, refusesRowChanges(db.contract, l.Table))
 			}
 		}
-		s.lay(row)
 		w.log, e.Size = w.log.With(rowset.Change(row)), e.Size+rowset.Change(row).Size()
 	}
-	if e.Log = w.log; step.Kind == KindDeploy || len(s.laid) > flushRows {
+	if e.Log = w.log; step.Kind == KindDeploy || len(s.overlay.Rows()) > flushRows {
 		err = w.flush()
 	}
 	return e, err

@@ -195,17 +195,15 @@ type step struct {
 // the last state, and the states 1, 2, 4, 8, … blocks before it. A reader that walks the history
 // backwards needs these next, and would otherwise replay the whole line for each block.
 func (s *Store) apply(engine *sqlcontract.Engine, from objectstore.Hash, line []objectstore.Hash) (steps []step, err error) {
-	var made *sqlcontract.Sealed
+	made := &sqlcontract.Sealed{State: from}
 	for i := len(line) - 1; i >= 0; i-- {
 		b, err := s.history.Read(line[i])
 		if err != nil {
 			return nil, err
 		}
 		txs, receipts, changes, err := s.record(b)
-		if err == nil && made == nil {
-			made, err = engine.Rebuild(from, b.Time, txs, receipts, changes)
-		} else if err == nil {
-			made, err = engine.RebuildNext(made, b.Time, txs, receipts, changes)
+		if err == nil {
+			made, err = engine.RebuildList(made, b.Time, txs, receipts, changes)
 		}
 		if err == nil && made.State != b.State {
 			err = fmt.Errorf("its changes lead to state %s, but the block names state %s", made.State.Short(), b.State.Short())
@@ -220,7 +218,7 @@ func (s *Store) apply(engine *sqlcontract.Engine, from objectstore.Hash, line []
 	return steps, nil
 }
 
-func (s *Store) record(b branch.Block) (txs []sqlcontract.Transaction, receipts []sqlcontract.Receipt, changes []objectstore.Leaf, err error) {
+func (s *Store) record(b branch.Block) (txs []sqlcontract.Transaction, receipts []sqlcontract.Receipt, changes *objectstore.List, err error) {
 	leaves, err := branch.ReadList(s.db, objectstore.KindTransactionList, b.Transactions)
 	if err != nil {
 		return nil, nil, nil, err
@@ -240,6 +238,6 @@ func (s *Store) record(b branch.Block) (txs []sqlcontract.Transaction, receipts 
 			return nil, nil, nil, err
 		}
 	}
-	changes, err = branch.ReadList(s.db, objectstore.KindChangeList, b.Changes)
+	changes, err = branch.OpenList(s.db, objectstore.KindChangeList, b.Changes)
 	return txs, receipts, changes, err
 }

@@ -59,7 +59,8 @@ type Store struct {
 	size  int                                   // bytes in held
 	limit int                                   // bytes in held above which trim saves the heads' states and drops old nodes
 	open  int                                   // transactions since the last save, larger ones counted as several
-	long  bool                                  // a replay since the last save was long
+	long  bool                                  // a replay since the last save was long, or that save came before a head moved to a large block
+	large bool                                  // the block of last alone makes a save due
 	most  int                                   // size of held at which trim starts to work
 	tips  map[objectstore.Hash]objectstore.Hash // roots of states in memory that have no later state in memory, with their blocks
 	last  objectstore.Hash                      // root of the state that was held last
@@ -187,7 +188,8 @@ func (s *Store) hold(before, block objectstore.Hash, made *sqlcontract.Sealed, w
 	if err == nil {
 		delete(s.tips, before)
 		s.tips[made.State], s.last = block, made.State
-		s.open += int(made.Count) + made.ChangeBytes()/transactionBytes
+		weight := int(made.Count) + made.ChangeBytes()/transactionBytes
+		s.open, s.large = s.open+weight, weight > mostAfterKill
 	}
 	return found, err
 }
@@ -319,7 +321,7 @@ func (s *Store) save(all, must bool) error {
 		s.held, s.size = newest, left
 		s.most = max(s.limit, left+s.limit/2)
 		if must {
-			s.open, s.long = 0, false
+			s.open, s.long = 0, s.large && !all && !slices.ContainsFunc(heads, func(b branch.Block) bool { return b.State == s.last })
 		}
 	}
 	s.mu.Unlock()

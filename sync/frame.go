@@ -5,8 +5,10 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -44,37 +46,68 @@ var limits = map[kind]int{
 
 // write writes a message in frames.
 func write(w io.Writer, k kind, payload ...[]byte) error {
-	left := 0
-	for _, p := range payload {
-		left += len(p)
+	m := &messageWriter{to: w, kind: k, left: slicesx.Sum(payload, func(p []byte) int { return len(p) })}
+	if m.left == 0 {
+		return m.beginFrame()
 	}
-	for first := true; first || left > 0; first = false {
-		size := min(left, MaxFrame)
-		left -= size
-		var head [frameHead]byte
-		head[0] = byte(k)
-		if left > 0 {
-			head[0] |= byte(more)
-		}
-		binary.BigEndian.PutUint32(head[1:], uint32(size))
-		if _, err := w.Write(head[:]); err != nil {
+	for _, p := range payload {
+		if _, err := m.Write(p); err != nil {
 			return err
-		}
-		for size > 0 {
-			part := payload[0]
-			if len(part) > size {
-				part = part[:size]
-			}
-			if _, err := w.Write(part); err != nil {
-				return err
-			}
-			size -= len(part)
-			if payload[0] = payload[0][len(part):]; len(payload[0]) == 0 {
-				payload = payload[1:]
-			}
 		}
 	}
 	return nil
+}
+
+// writeList writes a stored list as a message, without holding a long one in memory.
+func writeList(w io.Writer, store objectstore.Source, want wanted) error {
+	_, list, err := objectstore.OpenList(store, want.Root)
+	if err != nil {
+		return err
+	}
+	if _, err := list.WriteTo(io.Discard); err != nil { // in the middle of a message, no error could be reported
+		return err
+	}
+	m := &messageWriter{to: w, kind: kindList, left: 1 + list.Size()}
+	if _, err = m.Write([]byte{byte(want.kind)}); err == nil {
+		_, err = list.WriteTo(m)
+	}
+	return err
+}
+
+// messageWriter divides a message of a known size into frames.
+type messageWriter struct {
+	to   io.Writer
+	kind kind
+	left int // bytes after the present frame
+	room int // bytes that the present frame still takes
+}
+
+func (m *messageWriter) beginFrame() error {
+	m.room = min(m.left, MaxFrame)
+	k := m.kind
+	if m.left -= m.room; m.left > 0 {
+		k |= more
+	}
+	_, err := m.to.Write(binary.BigEndian.AppendUint32([]byte{byte(k)}, uint32(m.room)))
+	return err
+}
+
+func (m *messageWriter) Write(p []byte) (written int, _ error) {
+	if len(p) > m.room+m.left {
+		return 0, io.ErrShortWrite
+	}
+	for written < len(p) {
+		if m.room == 0 {
+			if err := m.beginFrame(); err != nil {
+				return written, err
+			}
+		}
+		n, err := m.to.Write(p[written:min(len(p), written+m.room)])
+		if written, m.room = written+n, m.room-n; err != nil {
+			return written, err
+		}
+	}
+	return written, nil
 }
 
 // holder is a reader with a memory limit for its messages.
@@ -96,9 +129,25 @@ func read(r io.Reader) (kind, []byte, error) { return readAfter(r, 0) }
 // readAfter reads the next message while kept bytes of earlier messages are still in memory. It
 // allocates as bytes arrive, not by the announced size.
 func readAfter(r io.Reader, kept int) (kind, []byte, error) {
-	var is kind
-	var data []byte
-	var full [][]byte // the bytes before data; one growing slice would be copied again and again
+	var frames [][]byte // one growing slice would be copied again and again
+	k, err := readFrames(r, kept, func(_ kind, frame []byte) error {
+		if last := len(frames) - 1; last >= 0 && len(frames[last]) < MaxFrame {
+			frames[last] = append(frames[last], frame...)
+		} else {
+			frames = append(frames, frame)
+		}
+		return nil
+	})
+	if err != nil {
+		return 0, nil, err
+	} else if len(frames) == 1 {
+		return k, frames[0], nil
+	}
+	return k, bytes.Join(frames, nil), nil
+}
+
+// readFrames is readAfter, but passes each frame to fn, which may keep it.
+func readFrames(r io.Reader, kept int, fn func(kind, []byte) error) (is kind, _ error) {
 	came := 0
 	for begun := false; ; begun = true {
 		var head [frameHead]byte
@@ -106,41 +155,34 @@ func readAfter(r io.Reader, kept int) (kind, []byte, error) {
 			if err == io.EOF { // a stream ends with kindEnd
 				err = io.ErrUnexpectedEOF
 			}
-			return 0, nil, err
+			return 0, err
 		}
 		k, size := kind(head[0])&^more, binary.BigEndian.Uint32(head[1:])
 		limit, ok := limits[k]
 		switch {
 		case !ok:
-			return 0, nil, lie("it sent a message of the unknown kind %d", k)
+			return 0, lie("it sent a message of the unknown kind %d", k)
 		case begun && k != is:
-			return 0, nil, lie("it sent a message of kind %d in the middle of another message", k)
+			return 0, lie("it sent a message of kind %d in the middle of another message", k)
 		case size > MaxFrame || came+int(size) > limit:
-			return 0, nil, lie("a message of kind %d is larger than %d bytes", k, limit)
+			return 0, lie("a message of kind %d is larger than %d bytes", k, limit)
 		case size == 0 && (begun || kind(head[0])&more != 0):
-			return 0, nil, lie("it sent an empty frame") // the sender could repeat this endlessly
+			return 0, lie("it sent an empty frame") // the sender could repeat this endlessly
 		}
 		came += int(size)
 		if err := hold(r, kept+came); err != nil {
-			return 0, nil, err
-		}
-		if len(data) >= MaxFrame {
-			full, data = append(full, data), nil
+			return 0, err
 		}
 		is = k
-		at := len(data)
-		data = append(data, make([]byte, size)...)
-		if _, err := io.ReadFull(r, data[at:]); err != nil {
+		frame := slices.Grow([]byte(nil), int(size))[:size]
+		if _, err := io.ReadFull(r, frame); err != nil {
 			if err == io.EOF {
 				err = io.ErrUnexpectedEOF
 			}
-			return 0, nil, err
+			return 0, err
 		}
-		if kind(head[0])&more == 0 {
-			if full != nil {
-				data = bytes.Join(append(full, data), nil)
-			}
-			return is, data, nil
+		if err := fn(k, frame); err != nil || kind(head[0])&more == 0 {
+			return k, err
 		}
 	}
 }

@@ -3,6 +3,7 @@ package sync
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
 	"io"
 	"strings"
 	"unicode"
@@ -313,20 +314,52 @@ func decode(data []byte, v any) error {
 // Lists calls fn with each list of the block that Next returned last: its kind and its stored form.
 func (r *Reader) Lists(fn func(kind objectstore.Kind, l branch.List, data []byte) error) error {
 	for len(r.lists) > 0 {
-		want := r.lists[0]
-		r.lists = r.lists[1:]
-		k, data, err := r.read()
+		var data bytes.Buffer
+		want, err := r.readList(&data)
+		if err == nil {
+			err = fn(want.kind, want.List, data.Bytes())
+		}
 		if err != nil {
-			return err
-		}
-		if k != kindList || !bytes.HasPrefix(data, []byte{byte(want.kind)}) {
-			return lie("the %s of a block does not follow the block", want.kind)
-		}
-		if err := fn(want.kind, want.List, data[1:]); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// OpenLists is Lists without holding a long list in memory. It checks the form and the root of each list.
+func (r *Reader) OpenLists(fn func(kind objectstore.Kind, list *objectstore.List) error) error {
+	for len(r.lists) > 0 {
+		var data objectstore.ListBuffer
+		want, err := r.readList(&data)
+		if err != nil {
+			return err
+		}
+		list, err := data.List()
+		if err != nil {
+			return fmt.Errorf("its %s: %w", want.kind, err)
+		} else if list.Root() != want.Root {
+			return fmt.Errorf("its %s should have the id %s, but has %s", want.kind, want.Root.Short(), list.Root().Short())
+		} else if err := fn(want.kind, list); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readList copies the stored form of the next list.
+func (r *Reader) readList(to io.Writer) (wanted, error) {
+	want := r.lists[0]
+	r.lists = r.lists[1:]
+	head := []byte{byte(want.kind)}
+	_, err := readFrames(r.from, r.Kept+r.size, func(k kind, frame []byte) error {
+		frame, ok := bytes.CutPrefix(frame, head)
+		if head = nil; k != kindList || !ok {
+			return lie("the %s of a block does not follow the block", want.kind)
+		}
+		_, err := to.Write(frame)
+		return err
+	})
+	return want, err
 }
 
 // State calls fn with each node and large value of the state of the block that Next returned last, and

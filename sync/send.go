@@ -347,11 +347,7 @@ func (s *sender) block(b branch.Block, part Part) error {
 		return err
 	}
 	for _, l := range m.lists() {
-		_, data, err := s.what.Store.Get(l.Root)
-		if err == nil {
-			err = write(s.to, kindList, []byte{byte(l.kind)}, data)
-		}
-		if err != nil {
+		if err := writeList(s.to, s.what.Store, l); err != nil {
 			return err
 		}
 	}

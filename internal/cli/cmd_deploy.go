@@ -65,7 +65,7 @@ func (a *app) deploy(c *ucli.Context) error {
 // putInForce shows the plan of a deploy and runs it. outdated fails if the source was made from an older version. command is the
 // command line that confirms the deploy; "" means that no confirmation is needed.
 func (a *app) putInForce(r *repo.Repository, name, branch, source string, with repo.DeployOptions, outdated func() error, command string) error {
-	with.Origin = a.cmd.String("origin")
+	with.Origin, with.Brief = a.cmd.String("origin"), !a.JSON
 	plan, err := r.Plan(a.ctx, branch, name, source)
 	if err != nil {
 		return err

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -274,7 +276,8 @@ func (v *run) block(id objectstore.Hash, c *contents) error {
 	if v.proposal != nil {
 		return v.executed(b, parents[0], state, verified, txs, receipts)
 	}
-	if v.arriving { // its state is not here yet
+	large := isLarge(receipts)
+	if v.arriving && (!large || !b.MergeRecord.IsZero()) { // its state is not here yet
 		if err := v.rebuild(b, parents[0], txs, receipts); err != nil {
 			return err
 		}
@@ -283,13 +286,15 @@ func (v *run) block(id objectstore.Hash, c *contents) error {
 		}
 		return v.counted(b, c)
 	}
-	// Rebuild the state and execute the transactions at the same time.
-	rebuilt := make(chan error, 1)
-	go func() { rebuilt <- v.rebuild(b, parents[0], txs, receipts) }()
+	// Rebuild the state and execute the transactions at the same time, unless that takes too much memory.
+	rebuild := sync.OnceValue(func() error { return v.rebuild(b, parents[0], txs, receipts) })
+	if !large {
+		go rebuild()
+	}
 	err = v.executed(b, parents[0], state, verified, txs, receipts)
 	// If both checks fail, return the error of the change lists: it is more specific, and does not
 	// depend on timing.
-	if other := <-rebuilt; other != nil {
+	if other := rebuild(); other != nil {
 		err = other
 		v.workers.withdraw(id)
 	}
@@ -316,18 +321,20 @@ func (v *run) counted(b branch.Block, c *contents) error {
 	for _, receipt := range c.receipts {
 		v.report.Rows += receipt.Changed
 	}
-	v.report.Blocks++
+	if v.report.Blocks++; v.report.Blocks > bulkBlocks || v.report.Rows > bulkRows {
+		gcpace.Bulk()
+	}
 	return v.noted(b, c.txs, c.receipts)
 }
 
 // rebuild checks that the change lists lead from the state of the parent to the state of the block.
 func (v *run) rebuild(b branch.Block, parent branch.Header, txs []ledger.Body, receipts []sqlcontract.Receipt) error {
-	changes, err := branch.ReadList(v.r.Store(), objectstore.KindChangeList, b.Changes)
+	changes, err := branch.OpenList(v.r.Store(), objectstore.KindChangeList, b.Changes)
 	if err != nil {
 		return err
 	}
 	raw := slicesx.Map(txs, func(t ledger.Body) sqlcontract.Transaction { return t.Raw })
-	rebuilt, err := v.r.Engine().Rebuild(parent.State, b.Time, raw, receipts, changes)
+	rebuilt, err := v.r.Engine().RebuildList(&sqlcontract.Sealed{State: parent.State}, b.Time, raw, receipts, changes)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -17,7 +18,16 @@ const (
 	// and changed rows.
 	maxLagBlocks = 64
 	maxLag       = 4096
+
+	// A verification of more blocks or rows is bulk work, see gcpace.Bulk.
+	bulkBlocks = 1000
+	bulkRows   = 100_000
 )
+
+// isLarge reports whether a block changes so many rows that nothing else should need memory while it is executed.
+func isLarge(receipts []sqlcontract.Receipt) bool {
+	return slicesx.Sum(receipts, func(r sqlcontract.Receipt) int { return int(r.Changed) }) > bulkRows
+}
 
 // workers execute ordinary blocks in the background, while Verify goes on with the other checks. Executing a block needs only the state of its parent,
 // which the change lists give. So blocks can be executed in any order, and every root is still compared. The blocks of one contract go to one worker,
@@ -95,7 +105,7 @@ func (w *workers) take(e *execution) bool {
 		return false
 	}
 	block, err := w.v.blockOf(e)
-	if err != nil || !w.v.isPlain(e) {
+	if err != nil || !w.v.isPlain(e) || isLarge(e.receipts) {
 		w.wait()
 		if j := w.newJob(w.all[0], e); j.refresh {
 			w.all[0].tree.Refresh(e.parent.State)

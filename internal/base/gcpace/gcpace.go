@@ -14,11 +14,12 @@ const startPercent = 400
 // endDelay is assigned only while the program is initialized.
 var endDelay = func() {}
 
-// Delay delays the first collection, unless GOGC is set. Only an init function may call it.
+// Delay delays the first collection and enables Bulk, unless GOGC is set. Only an init function may call it.
 func Delay() {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
+	bulk.paced = os.Getenv("GOMEMLIMIT") == ""
 	usual := debug.SetGCPercent(startPercent)
 	endDelay = sync.OnceFunc(func() { debug.SetGCPercent(usual) })
 	runtime.AddCleanup(new(*byte), func(end func()) { end() }, endDelay) // the first collection frees it

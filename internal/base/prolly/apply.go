@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -40,7 +41,31 @@ func (m *Map) Advance(edits []Edit) (*Map, error) { return m.apply(edits, (*node
 // hashSource returns the tree of hashes of a node, for the caller to keep.
 type hashSource func(*node) []objectstore.Hash
 
-func (m *Map) apply(edits []Edit, hashesOf hashSource) (*Map, error) {
+// BulkEdits is the number of edits that are made at once; each takes some 500 bytes meanwhile. The leaves of so large a step do not keep
+// their trees of hashes. A caller with more edits loses nothing by passing them in steps of this size, in key order.
+const BulkEdits = 1 << 14
+
+func (m *Map) apply(edits []Edit, hashesOf hashSource) (_ *Map, err error) {
+	if len(edits) < BulkEdits {
+		return m.step(edits, hashesOf)
+	}
+	if byKey := func(a, b Edit) int { return bytes.Compare(a.Key, b.Key) }; !slices.IsSortedFunc(edits, byKey) {
+		edits = slices.Clone(edits)
+		slices.SortFunc(edits, byKey)
+	}
+	for len(edits) > 0 && err == nil {
+		gcpace.Bulk()
+		n := min(len(edits), BulkEdits)
+		if n < len(edits) && bytes.Equal(edits[n-1].Key, edits[n].Key) {
+			n++ // so that step refuses it
+		}
+		m, err = m.step(edits[:n], (*node).takeHashes)
+		edits = edits[n:]
+	}
+	return m, err
+}
+
+func (m *Map) step(edits []Edit, hashesOf hashSource) (*Map, error) {
 	work, err := leafEdits(edits)
 	if err != nil {
 		return nil, fmt.Errorf("edit state map: %w", err)
@@ -54,7 +79,7 @@ func (m *Map) apply(edits []Edit, hashesOf hashSource) (*Map, error) {
 	}
 	a := appliers.Get().(*applier)
 	defer a.release()
-	a.m, a.top, a.hashesOf = m, top, hashesOf
+	a.m, a.top, a.hashesOf, a.bulk = m, top, hashesOf, len(edits) >= BulkEdits
 	for level := 0; ; level++ {
 		if work, err = a.level(level, work); err != nil {
 			return nil, fmt.Errorf("edit state map: %w", err)
@@ -119,6 +144,7 @@ type applier struct {
 	next  []edit // edits for the level above
 
 	hashesOf hashSource
+	bulk     bool // see BulkEdits
 }
 
 // appliers keeps the buffers of small edits, which are larger than the nodes that they make.
@@ -320,6 +346,11 @@ func (a *applier) encode(level int) {
 			})
 		}
 		wg.Wait()
+	}
+	if a.bulk && level == 0 {
+		for i := range a.jobs {
+			a.jobs[i].node.hashes.Store(nil)
+		}
 	}
 	clear(a.jobs)
 	clear(a.arena)

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -48,6 +49,9 @@ type slot struct {
 
 // shared is the budget of all caches from Shared: enough for random edits in about a million rows.
 var shared = &budget{limit: 256 << 20}
+
+// bulkLimit is the largest budget during bulk work, see gcpace.Bulk.
+const bulkLimit = 32 << 20
 
 // Shared returns a cache over from. All such caches of a process share one memory budget, so a program with many open ledgers
 // needs no more memory than one with a single ledger. When a cache is not used any more, the garbage collector empties it.
@@ -173,7 +177,11 @@ func (c *Cache) add(n *node) {
 	if _, ok := c.slots[n.id]; ok || cost > c.limit {
 		return
 	}
-	for c.bytes+cost > c.limit {
+	limit := c.limit
+	if gcpace.InBulk() {
+		limit = min(limit, bulkLimit)
+	}
+	for c.bytes+cost > limit {
 		c.evict()
 	}
 	// Put the node just behind the hand, so that the hand reaches it last.

@@ -13,6 +13,9 @@ import (
 // Options say how to open a database. The zero value opens it for reading and writing,
 // creates a missing file, and uses SQLite's rollback journal.
 type Options struct {
+	// Temporary allows an empty path. Such a database is in memory until it outgrows its cache, and then in a file without a name.
+	Temporary bool
+
 	ReadOnly    bool // refuse every write; the file must exist
 	WAL         bool // write-ahead log, synchronous=NORMAL: readers keep their snapshot while one writer commits
 	ForeignKeys bool // enforce foreign keys from the start; see also SetForeignKeys
@@ -66,7 +69,7 @@ type Conn struct {
 // plain file name, never a URI. If another process has locked the database, Open fails at
 // once with an Error of class CodeBusy.
 func Open(path string, o Options) (*Conn, error) {
-	if path == "" {
+	if path == "" && !o.Temporary {
 		return nil, misuse("open: empty path; use \":memory:\" for a database in memory")
 	}
 	return connect(path, o)

@@ -102,6 +102,17 @@ func boundedFree(tls *libc.TLS, p uintptr) {
 	heap.free(tls, p)
 }
 
+// Spill writes the changed pages of the open transaction to the file, as a full cache would, so that ReleaseMemory can free them.
+func (c *Conn) Spill() error {
+	if c.closed {
+		return nil
+	}
+	if rc := sqlite3.Xsqlite3_db_cacheflush(c.tls, c.db); rc != sqlite3.SQLITE_OK && rc != sqlite3.SQLITE_BUSY {
+		return c.fail(rc)
+	}
+	return nil
+}
+
 // ReleaseMemory empties the page cache, as far as no transaction needs it.
 func (c *Conn) ReleaseMemory() {
 	if !c.closed {

@@ -55,7 +55,7 @@ func (b *Builder) seal(g *group, record *branch.MergeRecord) error {
 	if err := l.States().Hold(b.parent, block, sealed); err != nil {
 		return fmt.Errorf("keeping the state of block %s: %w", block.ID.Short(), err)
 	}
-	if err := ledger.PutExecuted(g.batch, block, b.session); err != nil {
+	if err := branch.SpillRows(l.Store(), g.batch, func(batch objectstore.Batch) error { return ledger.PutExecuted(batch, block, b.session) }); err != nil {
 		return err
 	}
 	if b.sealed = block; !b.keepHead {

@@ -153,7 +153,7 @@ func (r *Replica) ConfirmProposal(ctx context.Context, rec branch.Record, id obj
 		return errors.Join(err, db.Close())
 	}
 	defer in.close()
-	if err := in.putBlock(b, from, putRootedList); err != nil { // Confirm compares the unhashed parts
+	if err := in.putBlock(b, from, nil); err != nil { // Confirm compares the unhashed parts
 		return err
 	}
 	if _, err := from.Next(); err != io.EOF {

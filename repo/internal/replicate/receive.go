@@ -185,25 +185,28 @@ func (a *receiver) skip(b sync.Block, from *sync.Reader) error {
 
 // verifyBlock writes a block to memory and verifies it.
 func (a *receiver) verifyBlock(b sync.Block, from *sync.Reader) error {
-	if err := a.putBlock(b, from, a.putList); err != nil {
+	if err := a.putBlock(b, from, a.checkBeside); err != nil {
 		return err
 	}
 	if !b.Part.InHistory() {
 		return a.audit.Signed(b.Is)
 	}
-	if err := a.db.Update(func(batch objectstore.Batch) error {
+	var txs []objectstore.Leaf
+	if err := a.db.Update(func(batch objectstore.Batch) (err error) {
 		if b.Part != sync.Whole {
 			return a.markShallow(batch, b.Is)
 		}
-		wanting := ledger.Wanting{Batch: batch}
-		if a.mayNameFile != nil {
-			wanting.Admit = func(name objectstore.Hash) error { return a.mayNameFile(b.Is, name) }
+		if txs, err = branch.ReadList(a.db, objectstore.KindTransactionList, b.Is.Transactions); err != nil {
+			return err
 		}
-		return errors.Join(a.ledger.Index(wanting, b.Is), a.markComplete(batch, b.Is))
+		return errors.Join(ledger.PutTransactions(batch, b.Is.ID, txs), a.markComplete(batch, b.Is))
 	}); err != nil {
 		return err
 	}
 	executed, err := a.audit.Block(b.Is.ID)
+	if err == nil && b.Part == sync.Whole { // only now, so that the entries and the executed rows are not in memory together
+		err = a.indexRows(b.Is, txs)
+	}
 	if err == nil && !executed && (b.Is.Transactions.Count > 0 || !b.Is.MergeRecord.IsZero() || b.Is.Round > 0) { // only execution shows what a block has left out
 		err = a.db.Update(marks.Unexecuted(b.Is.ID).Set)
 	}
@@ -213,8 +216,19 @@ func (a *receiver) verifyBlock(b sync.Block, from *sync.Reader) error {
 	return a.receiveState(b.Is, from)
 }
 
-// putBlock writes a block with its lists to memory. It checks the producer before it reads the lists.
-func (a *receiver) putBlock(b sync.Block, from *sync.Reader, putList func(objectstore.Batch, objectstore.Kind, branch.List, []byte) error) error {
+// indexRows adds the changed rows of a block to the index, and notes the files that they name as wanted.
+func (a *receiver) indexRows(b branch.Block, txs []objectstore.Leaf) error {
+	return a.db.Update(func(batch objectstore.Batch) error {
+		wanting := ledger.Wanting{Batch: batch}
+		if a.mayNameFile != nil {
+			wanting.Admit = func(name objectstore.Hash) error { return a.mayNameFile(b, name) }
+		}
+		return branch.SpillRows(a.store, wanting, func(batch objectstore.Batch) error { return a.ledger.IndexRows(batch, b, txs) })
+	})
+}
+
+// putBlock writes a block with its lists to memory. It checks the producer before it reads the lists. check, unless it is nil, gets each list.
+func (a *receiver) putBlock(b sync.Block, from *sync.Reader, check func(objectstore.Batch, objectstore.Kind, *objectstore.List) error) error {
 	for _, p := range b.Is.Parents {
 		if here, err := a.hasHistory(p); err != nil {
 			return err
@@ -234,7 +248,12 @@ func (a *receiver) putBlock(b sync.Block, from *sync.Reader, putList func(object
 		return err
 	}
 	return a.db.Update(func(batch objectstore.Batch) error {
-		return from.Lists(func(kind objectstore.Kind, l branch.List, data []byte) error { return putList(batch, kind, l, data) })
+		return from.OpenLists(func(kind objectstore.Kind, list *objectstore.List) error {
+			if err := list.Put(batch, kind, b.Is.Engine > 1); err != nil || check == nil {
+				return err
+			}
+			return check(batch, kind, list)
+		})
 	})
 }
 
@@ -275,31 +294,19 @@ func putHeader(batch objectstore.Batch, history *branch.History, b sync.Block) e
 	return batch.PutSeal(b.Is.ID, b.Seal)
 }
 
-// putRootedList writes a list of a block, and checks only its root.
-func putRootedList(batch objectstore.Batch, kind objectstore.Kind, l branch.List, data []byte) error {
-	root, err := batch.Put(kind, data)
-	if err == nil && root != l.Root {
-		err = fmt.Errorf("its %s should have the id %s, but has %s", kind, l.Root.Short(), root.Short())
-	}
-	return err
-}
-
-// putList writes a list of a block with the unhashed parts of its leaves. An unhashed part can be
-// missing without changing the root, so check that the directory has erased every missing part.
-func (a *receiver) putList(batch objectstore.Batch, kind objectstore.Kind, l branch.List, data []byte) error {
-	if err := putRootedList(batch, kind, l, data); err != nil {
-		return err
-	}
-	leaves, err := objectstore.DecodeList(data)
-	if err != nil {
-		return err
-	}
+// checkBeside checks the unhashed parts of a list's leaves. Such a part can be missing without changing the root, so the directory must
+// have erased every missing part.
+func (a *receiver) checkBeside(batch objectstore.Batch, kind objectstore.Kind, list *objectstore.List) error {
 	// A block that enters an erased row again shares its change list with an older one. What no head has is erased after the fetch.
-	filled, err := a.db.BesideReplaced(l.Root)
+	replaced, err := a.db.BesideReplaced(list.Root())
 	if err != nil {
 		return err
 	}
-	for i, leaf := range leaves {
+	filled, i := map[int]objectstore.Leaf{}, 0
+	for leaf, err := range list.Leaves() {
+		if err != nil {
+			return err
+		}
 		missing, err := sqlcontract.Missing(kind, leaf)
 		if err != nil {
 			return err
@@ -308,16 +315,26 @@ func (a *receiver) putList(batch objectstore.Batch, kind objectstore.Kind, l bra
 			return fmt.Errorf("the content of leaf %d of its %s is missing, although the directory did not erase it", i, kind)
 		}
 		if len(missing) > 0 && kind == objectstore.KindChangeList {
-			if leaves[i], err = a.local.WithHeldValues(leaf); err != nil {
+			if fuller, err := a.local.WithHeldValues(leaf); err != nil {
 				return err
+			} else if len(fuller.Beside) > len(leaf.Beside) {
+				filled[i] = fuller
 			}
-			filled = filled || len(leaves[i].Beside) > len(leaf.Beside)
 		}
+		i++
 	}
-	if !filled || kind != objectstore.KindChangeList {
+	if !replaced && len(filled) == 0 || kind != objectstore.KindChangeList {
 		return nil
 	}
-	if data, err = objectstore.EncodeList(leaves); err == nil {
+	leaves, err := list.All()
+	if err != nil {
+		return err
+	}
+	for i, leaf := range filled {
+		leaves[i] = leaf
+	}
+	data, err := objectstore.EncodeList(leaves)
+	if err == nil {
 		_, err = batch.ReplaceBeside(kind, data)
 	}
 	return err

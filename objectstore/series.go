@@ -1,0 +1,65 @@
+package objectstore
+
+import (
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/gcpace"
+)
+
+const (
+	// seriesBatch is the size at which a Series commits.
+	seriesBatch = 1 << 20
+	// A Series waits for Pebble's flushes in steps of flushPause. It gives up after flushPauses, since only memory is at stake.
+	flushPause  = 5 * time.Millisecond
+	flushPauses = 200
+)
+
+// A Series writes more than a batch should hold, in many small batches. So a failure can leave a part of its writes. Use it for
+// entries that mean nothing until a later batch is committed. The caller always closes it.
+type Series struct {
+	db   *DB
+	open *batch // nil if it would be empty
+}
+
+// NewSeries begins a series.
+func (db *DB) NewSeries() *Series { return &Series{db: db} }
+
+// SetIndex is Batch.SetIndex.
+func (s *Series) SetIndex(key, value []byte) error {
+	return s.write(func(b *batch) error { return b.SetIndex(key, value) })
+}
+
+func (s *Series) set(key, value []byte) error {
+	return s.write(func(b *batch) error { return b.set(key, value) })
+}
+
+func (s *Series) write(add func(*batch) error) error {
+	if s.open == nil {
+		s.open = s.db.NewBatch().(*batch)
+	}
+	if err := add(s.open); err != nil || s.open.p.Len() < seriesBatch {
+		return err
+	}
+	gcpace.Bulk()
+	for i := 0; i < flushPauses && s.db.healthy() == nil && s.db.p.Metrics().MemTable.Size >= 2*memTableBytes; i++ { // or full memtables would pile up
+		time.Sleep(flushPause)
+	}
+	return s.Commit()
+}
+
+// Commit returns when all writes so far are durable.
+func (s *Series) Commit() error {
+	if s.open == nil {
+		return nil
+	}
+	defer s.Close()
+	return s.open.Commit()
+}
+
+// Close drops the writes that are not committed yet.
+func (s *Series) Close() {
+	if s.open != nil {
+		_ = s.open.Close() // it only frees memory
+		s.open = nil
+	}
+}

@@ -1,0 +1,90 @@
+package changeset
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+)
+
+// An Overlay has the rows that some transactions have changed, with their first and their present values. The zero value is empty.
+type Overlay struct {
+	rows  []*rowset.Change
+	index Index
+}
+
+func (o *Overlay) keyAt(i int) []byte { return o.rows[i].Key }
+
+// Rows returns the rows in the order of their first change.
+func (o *Overlay) Rows() []*rowset.Change { return o.rows }
+
+// Find returns the row with a key, or nil.
+func (o *Overlay) Find(key []byte) *rowset.Change {
+	if i := o.index.Find(key, o.keyAt); i >= 0 {
+		return o.rows[i]
+	}
+	return nil
+}
+
+// Lay adds a change. It keeps the pointer, and never modifies the change.
+func (o *Overlay) Lay(c *rowset.Change) {
+	if i := o.index.Find(c.Key, o.keyAt); i >= 0 {
+		o.rows[i] = &rowset.Change{Key: c.Key, Old: o.rows[i].Old, New: c.New}
+		return
+	}
+	o.rows = append(o.rows, c)
+	o.index.Extend(len(o.rows), o.keyAt)
+}
+
+// Sorted returns the rows whose keys have a prefix, in key order.
+func (o *Overlay) Sorted(prefix []byte) []*rowset.Change {
+	rows := slices.DeleteFunc(slices.Clone(o.rows), func(c *rowset.Change) bool { return !bytes.HasPrefix(c.Key, prefix) })
+	slices.SortFunc(rows, func(a, b *rowset.Change) int { return bytes.Compare(a.Key, b.Key) })
+	return rows
+}
+
+// Scan gives the present rows under a prefix in key order: those of base, with the changes.
+func (o *Overlay) Scan(base *prolly.Map, prefix []byte, fn func(key, value []byte) error) error {
+	changed := o.Sorted(prefix)
+	next := func() error {
+		r := changed[0]
+		if changed = changed[1:]; r.New == nil {
+			return nil
+		}
+		return fn(r.Key, r.New)
+	}
+	err := base.Scan(prefix, wire.KeyPrefixEnd(prefix), func(key, value []byte) error {
+		for len(changed) > 0 && bytes.Compare(changed[0].Key, key) <= 0 {
+			same := bytes.Equal(changed[0].Key, key)
+			if err := next(); err != nil || same {
+				return err
+			}
+		}
+		return fn(key, value)
+	})
+	for len(changed) > 0 && err == nil {
+		err = next()
+	}
+	return err
+}
+
+// Advance returns a state with the changes. check, unless it is nil, gets each row first.
+func (o *Overlay) Advance(state *prolly.Map, check func(*rowset.Change) error) (_ *prolly.Map, err error) {
+	edits := make([]prolly.Edit, 0, min(len(o.rows), prolly.BulkEdits))
+	for rows := range slices.Chunk(o.Sorted(nil), prolly.BulkEdits) {
+		edits = edits[:0]
+		for _, r := range rows {
+			if edits = append(edits, prolly.Edit{Key: r.Key, Value: r.New}); check == nil {
+				continue
+			} else if err := check(r); err != nil {
+				return nil, err
+			}
+		}
+		if state, err = state.Advance(edits); err != nil {
+			return nil, err
+		}
+	}
+	return state, nil
+}
