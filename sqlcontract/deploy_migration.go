@@ -48,6 +48,9 @@ func (d *deploy) removeReplaced(from *database) error {
 
 // runMigration runs the statements of the block.
 func (d *deploy) runMigration() error {
+	if err := d.s.makeRoom(); err != nil {
+		return err
+	}
 	m, db := d.plan.Migration, d.fresh
 	db.auth.AllowOldTables(ir.AccessOf(m).Reads)
 	db.capture = &d.s.capture

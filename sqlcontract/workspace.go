@@ -89,6 +89,9 @@ func (w *Workspace) flush() error {
 	if s == nil {
 		return nil
 	}
+	if err := s.makeRoom(); err != nil {
+		return errors.Join(err, w.rollback())
+	}
 	state, err := s.overlay.Advance(s.base, nil)
 	if err != nil {
 		return errors.Join(err, w.rollback())
@@ -201,8 +204,13 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 	if rows := done.rows; len(rows) == 1 && e.Answer.Changed == 1 && rows[0].Old != nil && rows[0].New != nil {
 		e.Row, e.Code = string(rows[0].Key), db.contract.Code
 	}
-	s.lay(done.rows...)
-	for _, row := range done.rows {
+	if s.lay(done.rows...); step.Kind == KindDeploy || len(s.overlay.Rows()) > flushRows {
+		err = w.flush()
+	}
+	for i, row := range done.rows {
+		if w.session == nil {
+			done.rows[i] = RowChange{} // its bytes are freed while the log grows
+		}
 		if !bytes.HasPrefix(row.Key, prefix) {
 			if l := db.layoutOf(row.Key); l != nil {
 				prefix, e.NoRows = l.Prefix, cmp.Or(e.NoRows, refusesRowChanges(db.contract, l.Table))
@@ -210,9 +218,7 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 		}
 		w.log, e.Size = w.log.With(rowset.Change(row)), e.Size+rowset.Change(row).Size()
 	}
-	if e.Log = w.log; step.Kind == KindDeploy || len(s.overlay.Rows()) > flushRows {
-		err = w.flush()
-	}
+	e.Log = w.log
 	return e, err
 }
 

@@ -73,6 +73,7 @@ func (c *Cache) node(root, id objectstore.Hash, level int) (*node, error) {
 	if i, ok := c.slots[id]; ok {
 		c.ring[i].used = true
 		n := c.ring[i].node
+		c.makeRoom(0) // bulk work may have begun
 		c.mu.Unlock()
 		return n, checkLevel(n, level)
 	}
@@ -177,13 +178,7 @@ func (c *Cache) add(n *node) {
 	if _, ok := c.slots[n.id]; ok || cost > c.limit {
 		return
 	}
-	limit := c.limit
-	if gcpace.InBulk() {
-		limit = min(limit, bulkLimit)
-	}
-	for c.bytes+cost > limit {
-		c.evict()
-	}
+	c.makeRoom(cost)
 	// Put the node just behind the hand, so that the hand reaches it last.
 	last := len(c.ring)
 	c.ring = append(c.ring, slot{node: n, of: c.slots})
@@ -192,6 +187,17 @@ func (c *Cache) add(n *node) {
 	c.slots[n.id] = c.hand
 	c.hand++
 	c.bytes += cost
+}
+
+// makeRoom evicts nodes until so many more bytes fit. The caller holds mu.
+func (r *budget) makeRoom(bytes int64) {
+	limit := r.limit
+	if gcpace.InBulk() {
+		limit = min(limit, bulkLimit)
+	}
+	for r.bytes+bytes > limit {
+		r.evict()
+	}
 }
 
 // evict drops one node and moves the last slot into its place.
