@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -137,7 +138,11 @@ func (r *Ledger) diff(ctx context.Context, from, to objectstore.Hash, fn func(Ro
 		after, err = tableIn(new, contract, table)
 		return before, after, err
 	})
+	rows := 0
 	give := func(list []RowDiff, err error) error {
+		if rows++; rows%prolly.BulkEdits == 0 {
+			gcpace.Bulk()
+		}
 		err = errors.Join(ctx.Err(), err)
 		for i := 0; i < len(list) && err == nil; i++ {
 			err = fn(list[i])

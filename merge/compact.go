@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -40,6 +41,9 @@ func (p *Plan) walk(mayCompact bool) (err error) {
 			return nil
 		} else if p.compact == nil {
 			p.compact = &patchRows{}
+		}
+		if p.Touched%compactFrom == 0 {
+			gcpace.Bulk()
 		}
 		for _, r := range p.Rows[kept:] {
 			if err := errors.Join(p.compact.touch(r, p.plain[r.Contract]), p.compact.change(r)); err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
@@ -73,7 +74,11 @@ type row struct {
 // each calls fn for the rows of the table.
 func (t *table) each(ctx context.Context, fn func(row) error) error {
 	isSum := func(column int) (bool, error) { return t.sums[column], nil }
+	rows := 0
 	return t.changes(func(c sqlcontract.RowChange, now []byte) error {
+		if rows++; rows%prolly.BulkEdits == 0 {
+			gcpace.Bulk()
+		}
 		if err := ctx.Err(); err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
@@ -56,7 +57,11 @@ func Revert(ctx context.Context, l *ledger.Ledger, head branch.Block, of Range, 
 
 // each gives the changes of the range whose keys have a prefix, in key order. Rows that the engine manages are left out.
 func (r *reverter) each(prefix []byte, fn func(sqlcontract.RowChange) error) error {
+	rows := 0
 	give := func(key, old, new []byte) error {
+		if rows++; rows%prolly.BulkEdits == 0 {
+			gcpace.Bulk()
+		}
 		if c := (sqlcontract.RowChange{Key: key, Old: old, New: new}); bytes.HasPrefix(key, prefix) && !c.Derived() {
 			return fn(c)
 		}
