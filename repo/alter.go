@@ -19,7 +19,7 @@ func (r *Repository) Alter(ctx context.Context, key crypto.Signer, branch string
 		if c, _, err := r.ledger.Contract(branch, d.Contract); err == nil && c.Source == d.Source {
 			return Result{}, nil // IF NOT EXISTS
 		}
-		res, err := r.Deploy(ctx, key, branch, d.Contract, d.Source, DeployOptions{Replaces: &d.Replaces, Brief: true})
+		res, err := r.Deploy(ctx, key, branch, d.Contract, d.Source, DeployOptions{Replaces: &d.Replaces})
 		if !fault.Is(err, fault.DeployOutdated) || d.Replaces == overtaken {
 			return res, err
 		}

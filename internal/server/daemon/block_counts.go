@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // countEvery is how often a server with metrics reads its new blocks.
@@ -54,16 +55,16 @@ func headOfMain(l *ledger.Ledger) (branch.Block, error) {
 func (m *metrics) countBack(ctx context.Context, l *ledger.Ledger, b branch.Block, isNew func(branch.Block) bool) error {
 	for ctx.Err() == nil && len(b.Parents) > 0 && isNew(b) {
 		m.blocks.Inc()
-		groups, err := l.Changes(b)
-		if err != nil {
-			return err
-		}
-		for _, rows := range groups {
+		err := l.EachChange(b, func(_ int, rows []sqlcontract.RowChange) error {
 			for _, row := range rows {
 				if len(row.New) == 0 && !row.Derived() {
 					m.deletedRows.Inc()
 				}
 			}
+			return nil
+		})
+		if err != nil {
+			return err
 		}
 		if b, err = l.History().Read(b.Parents[0]); err != nil {
 			return err

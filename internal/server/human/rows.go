@@ -21,7 +21,7 @@ func WithoutInternal(rows []ledger.RowDiff) (shown []ledger.RowDiff, note string
 	if len(shown) == 0 {
 		return rows, ""
 	}
-	return shown, InternalNote(len(rows)-len(shown))
+	return shown, InternalNote(len(rows) - len(shown))
 }
 
 // InternalNote says that a list leaves out n such rows.
