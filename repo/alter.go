@@ -9,7 +9,7 @@ import (
 )
 
 // Alter runs CREATE, ALTER and DROP statements on one contract as one deploy, so that all of them take effect or none. The result is
-// empty if they change nothing, and never lists rows.
+// empty if they change nothing.
 func (r *Repository) Alter(ctx context.Context, key crypto.Signer, branch string, statements ...string) (Result, error) {
 	for overtaken := int64(-1); ; {
 		d, err := r.ledger.Alter(branch, sqlcontract.Draft{}, statements...)
