@@ -174,8 +174,8 @@ func (i *oidcBackend) read(ctx context.Context, provider *oidc.Provider, t *oaut
 			return nil, errors.New("the ID token is about somebody else")
 		}
 	}
-	if says.omitted(i.GroupsClaim) {
-		return nil, refusal{errors.New("it omits the groups of users who are in many groups. Configure it to send only the groups that have rights here")}
+	if _, err := says.standard(i.Config); err != nil {
+		return nil, refusal{err}
 	}
 	if says.get(i.GroupsClaim) == nil && provider.UserInfoEndpoint() != "" {
 		info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(t))
@@ -196,9 +196,10 @@ func (i *oidcBackend) read(ctx context.Context, provider *oidc.Provider, t *oaut
 	if says.get(i.GroupsClaim) == nil && is == nil { // at login, the groups came from an ID token
 		return nil, refusal{errors.New("it does not report the user's groups")}
 	}
-	if p.groups, err = says.texts(i.GroupsClaim); err != nil {
+	user, err := says.standard(i.Config)
+	if err != nil {
 		return nil, refusal{err}
 	}
-	p.name, p.claims = says.userName(i.NameClaim), slices.Sorted(maps.Keys(says))
+	p.name, p.groups, p.claims = user.Name, user.Groups, slices.Sorted(maps.Keys(says))
 	return is, nil
 }

@@ -1,6 +1,9 @@
 package sso
 
 import (
+	"cmp"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -23,26 +26,36 @@ func (c claims) get(name string) any {
 	return nil
 }
 
-// omitted reports whether the issuer has left out a claim because it is too long.
-func (c claims) omitted(name string) bool {
-	return c.get(name) == nil && (c.get("_claim_names."+name) != nil || name == "groups" && c["hasgroups"] == true)
+// standardClaims are the claims that decide a login, under their default names.
+type standardClaims struct {
+	Name      string            `json:"preferred_username"`
+	Groups    stringList        `json:"groups"`
+	Elsewhere map[string]string `json:"_claim_names"` // of claims that are too long
 }
 
-// texts returns a claim that is a list of strings, a single string, or absent.
-func (c claims) texts(name string) (list []string, err error) {
-	value := c.get(name)
-	values, isList := value.([]any)
-	if !isList && value != nil {
-		values = []any{value}
+// standard reads the claims that a configuration names. It fails if the issuer has left out the groups because they are too many.
+func (c claims) standard(config Config) (s standardClaims, err error) {
+	groups := config.GroupsClaim
+	renamed, err := json.Marshal(claims{"preferred_username": c.userName(config.NameClaim), "groups": c.get(groups), "_claim_names": c["_claim_names"]})
+	if err = cmp.Or(err, json.Unmarshal(renamed, &s)); err != nil {
+		return s, fmt.Errorf("the claim %s is not a list of strings, or _claim_names is malformed: %w", groups, err)
 	}
-	for _, v := range values {
-		text, ok := v.(string)
-		if !ok {
-			return nil, fmt.Errorf("the claim %s is not a list of strings", name)
-		}
-		list = append(list, text)
+	if s.Groups == nil && (s.Elsewhere[groups] != "" || groups == "groups" && c["hasgroups"] == true) {
+		return s, errors.New("it omits the groups of users who are in many groups. Configure it to send only the groups that have rights here")
 	}
-	return list, nil
+	return s, nil
+}
+
+// stringList is a JSON list of strings, or a single string.
+type stringList []string
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (n *stringList) UnmarshalJSON(data []byte) error {
+	if strings.HasPrefix(string(data), `"`) {
+		*n = stringList{""}
+		return json.Unmarshal(data, &(*n)[0])
+	}
+	return json.Unmarshal(data, (*[]string)(n))
 }
 
 // userName returns the preferred claim, or else the first of nameClaims that is present.
