@@ -21,9 +21,6 @@ import (
 // finalityTimeout is how long a caller waits for a call to become final, or for a merge to make progress. Tests shorten it.
 var finalityTimeout = 30 * time.Second
 
-// pausePerBranch spaces the searches for branches that need a validator, so that a burst of new branches shares one search.
-const pausePerBranch = 50 * time.Microsecond
-
 // RunValidator takes part in consensus until ctx ends, on all branches where the node's account is a validator.
 // send passes a message to another producer, which calls Hear with it. send may lose messages, and must not block.
 func (s Node) RunValidator(ctx context.Context, send func(to objectstore.Account, message []byte), log func(error)) {
@@ -31,12 +28,10 @@ func (s Node) RunValidator(ctx context.Context, send func(to objectstore.Account
 	defer running.Wait()
 	for {
 		moved, retry := s.Reconfigured(), s.Moved()
-		branches, err := s.startValidators(ctx, &running, s.key, send, log)
-		if err != nil {
+		if err := s.startValidators(ctx, &running, s.key, send, log); err != nil {
 			log(err)
 			moved = retry
 		}
-		time.Sleep(min(time.Duration(branches)*pausePerBranch, time.Second))
 		select {
 		case <-moved:
 		case <-ctx.Done():
@@ -45,27 +40,27 @@ func (s Node) RunValidator(ctx context.Context, send func(to objectstore.Account
 	}
 }
 
-// startValidators starts a validator for each branch that needs one and has none. It returns how many branches it has examined.
-func (r *Repository) startValidators(ctx context.Context, running *sync.WaitGroup, key crypto.Signer, send func(objectstore.Account, []byte), log func(error)) (int, error) {
+// startValidators starts a validator for each branch that needs one and has none.
+func (r *Repository) startValidators(ctx context.Context, running *sync.WaitGroup, key crypto.Signer, send func(objectstore.Account, []byte), log func(error)) error {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
-		return 0, err
+		return err
 	}
 	by, err := identityOf(state, key)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	records, err := branch.Branches(r.ledger.Store())
 	if err != nil {
-		return 0, err
+		return err
 	}
 	if _, err := r.replica().DropSuperseded(ctx); err != nil {
-		return 0, err
+		return err
 	}
 	for _, rec := range records {
 		run, err := r.validators.Join(r.ledger, rec, validator.Config{Account: by.account, Key: key, Send: send, Log: log}, bftAdapter{r, key, rec, new(branch.Lineage)})
 		if err != nil {
-			return 0, err
+			return err
 		}
 		if run != nil {
 			running.Go(func() {
@@ -74,7 +69,7 @@ func (r *Repository) startValidators(ctx context.Context, running *sync.WaitGrou
 			})
 		}
 	}
-	return len(records), nil
+	return nil
 }
 
 // Hear implements sync.Repository. With a nil message it only checks whether the key may send messages.
