@@ -8,5 +8,5 @@
 //   - A plan has only ordinary transactions: patches, row changes and deploys. The executor and each verifier check their rights and
 //     constraints, and know nothing of a restore.
 //   - Each transaction names the values that it expects, so it cannot overwrite a row that has changed since the plan was made.
-//   - Only the last patch names the transactions that the plan takes back. A merge would exclude a second patch with the same names.
+//   - Only the last patch names the transactions that the plan undoes. A merge would exclude a second patch with the same names.
 package rewind
