@@ -12,8 +12,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -65,7 +63,7 @@ func ask(c *sync.Client, q sync.Request) error {
 			return nil
 		}
 		if _, ok := m.(sync.Block); ok && err == nil {
-			err = answer.Lists(func(objectstore.Kind, branch.List, []byte) error { return nil })
+			_, err = answer.SkipLists()
 		}
 		if err != nil {
 			return err

@@ -163,6 +163,30 @@ func (h *History) Unknown(source objectstore.Hash, known map[objectstore.Hash]bo
 	return replayed(source, only), nil
 }
 
+// Offer is Unknown for one of several heads that a peer gets in turn. It adds the first-parent history of the head to known, so
+// that later heads do not repeat it. Merged blocks are not added: a peer that refuses a block skips the rest of that head's
+// blocks, and must still be able to get a branch that was merged later.
+func (h *History) Offer(head objectstore.Hash, known map[objectstore.Hash]bool) ([]objectstore.Hash, error) {
+	ids, err := h.Unknown(head, known)
+	if err != nil {
+		return nil, err
+	}
+	known[head] = true
+	for _, id := range slices.Backward(ids) { // children come before their parents
+		if !known[id] {
+			continue
+		}
+		n, err := h.node(id)
+		if err != nil {
+			return nil, err
+		}
+		if len(n.parents) > 0 {
+			known[n.parents[0]] = true
+		}
+	}
+	return ids, nil
+}
+
 // replayed returns blocks, which are given with their parents, in the order of Only.
 func replayed(source objectstore.Hash, only map[objectstore.Hash][]objectstore.Hash) []objectstore.Hash {
 	order := make([]objectstore.Hash, 0, len(only))

@@ -95,3 +95,45 @@ func TestOutdatedMirror(t *testing.T) {
 		t.Errorf("%d bytes of %d came, and all were here", from.all, whole)
 	}
 }
+
+// Branches that begin in the middle of main do not bring its history again.
+func TestBranchesShareTheirHistoryInAFetch(t *testing.T) {
+	t.Parallel()
+	s := long(t, 1503)
+	cloneSize := func() int {
+		var bundle bytes.Buffer
+		if err := s.WriteBundle(ctx, &bundle, s.key, "", nil, false); err != nil {
+			t.Fatal(err)
+		}
+		c, _ := s.clone(s.key, (&attic{data: bundle.Bytes()}).source(), full)
+		if got, want := heads(t, c), heads(t, s); got != want {
+			t.Fatalf("the clone has %s, want %s", got, want)
+		}
+		return bundle.Len()
+	}
+	alone := cloneSize()
+	for i := range 5 {
+		name := fmt.Sprint("work", i)
+		s.branch(name)
+		s.call(name, "shop", "add_item", args{"sku": name, "price": int64(400)})
+		s.call("main", "shop", "add_item", args{"sku": fmt.Sprint(i), "price": int64(400)})
+	}
+	if all := cloneSize(); all > alone*3/2 {
+		t.Errorf("%d bytes with five short branches, %d without", all, alone)
+	}
+}
+
+// The blocks of a merged branch come with main and again with their branch. However large they are, that is no fault of the source.
+func TestCloneOfALargeMergedBranch(t *testing.T) {
+	t.Parallel()
+	s := begin(t, fixed(1504))
+	s.deploy("", "people", people)
+	s.branch("side")
+	s.call("side", "people", "add", args{"id": int64(1), "name": "long", "note": strings.Repeat("x", 50_000)})
+	s.call("main", "people", "add", args{"id": int64(2), "name": "short", "note": ""})
+	s.merge("side", "main", repo.MergeOptions{})
+	c, _ := s.clone(s.key, s.asSource(), repo.InBatches(full, 1000))
+	if got, want := heads(t, c), heads(t, s); got != want {
+		t.Errorf("the clone has %s, want %s", got, want)
+	}
+}

@@ -326,6 +326,24 @@ func (r *Reader) Lists(fn func(kind objectstore.Kind, l branch.List, data []byte
 	return nil
 }
 
+// SkipLists reads past the lists of the last block, and returns their size in bytes.
+func (r *Reader) SkipLists() (int, error) {
+	var size byteCount
+	for len(r.lists) > 0 {
+		if _, err := r.readList(&size); err != nil {
+			return 0, err
+		}
+	}
+	return int(size), nil
+}
+
+type byteCount int
+
+func (n *byteCount) Write(data []byte) (int, error) {
+	*n += byteCount(len(data))
+	return len(data), nil
+}
+
 // OpenLists is Lists without holding a long list in memory. It checks the form and the root of each list.
 func (r *Reader) OpenLists(fn func(kind objectstore.Kind, list *objectstore.List) error) error {
 	for len(r.lists) > 0 {

@@ -198,7 +198,7 @@ func (s *sender) put(k kind, message any) error {
 }
 
 func (s *sender) head(h Head) error {
-	ids, err := s.what.History.Unknown(h.Block, s.known)
+	ids, err := s.what.History.Offer(h.Block, s.known)
 	if err != nil {
 		return err
 	}
@@ -227,7 +227,6 @@ func (s *sender) head(h Head) error {
 			return err
 		}
 	}
-	s.known[h.Block] = true
 	return nil
 }
 

@@ -217,11 +217,11 @@ func (r *Replica) describeHeads(list []sync.Head, known []objectstore.Hash) (bra
 		if h.Block.IsZero() {
 			return nil, fault.New(fault.BranchEquivocation, "To see why, and what to do: aergo dd show", "branch %s has no valid head in this replica, so it cannot be pushed", h.Name)
 		}
-		ids, err := r.ledger.History().Unknown(h.Block, has)
+		ids, err := r.ledger.History().Offer(h.Block, has)
 		if err != nil {
 			return nil, err
 		}
-		b.Blocks, has[h.Block] = len(ids), true
+		b.Blocks = len(ids)
 		branches = append(branches, b)
 	}
 	return branches, nil

@@ -37,7 +37,9 @@ type receiver struct {
 	headersOnly bool // blocks may also come without a state: the user wants only headers
 	folder      bool // the source is a local folder, which is read without a key and so cannot sign head statements
 	bundle      bool // the source is a bundle, which cannot leave out what is here already, and has an end
-	skipped     int  // bytes of blocks that were not taken
+
+	repeated map[objectstore.Hash]bool // blocks that came although they were here
+	skipped  int                       // bytes of blocks that were refused, or repeated more than once
 
 	// target is the branch whose blocks arrive. tips are the received blocks without a received
 	// child. They are noted in refArrived until the head moves, so that no source sends them again.
@@ -72,7 +74,7 @@ func (a *receiver) saveTips() error {
 // newReceiver starts to take blocks. load finds the ledger in the store. At most execute transactions
 // are executed again.
 func (r *Replica) newReceiver(ctx context.Context, execute int, load func(*ledger.Ledger) error) (*receiver, error) {
-	a := &receiver{db: r.ledger.Store().Over(), store: r.ledger.Store(), local: r.ledger, batchSize: receiveBatch}
+	a := &receiver{db: r.ledger.Store().Over(), store: r.ledger.Store(), local: r.ledger, batchSize: receiveBatch, repeated: map[objectstore.Hash]bool{}}
 	a.ledger = ledger.New(a.db, r.clock)
 	err := load(a.ledger)
 	if err == nil {
@@ -116,6 +118,11 @@ func (a *receiver) hasHistory(id objectstore.Hash) (bool, error) { return a.ledg
 func (a *receiver) receiveBlock(b sync.Block, from *sync.Reader) error {
 	here, err := a.has(b)
 	if err != nil {
+		return err
+	}
+	if here && !a.repeated[b.Is.ID] { // an honest source does not know exactly what this replica has
+		a.repeated[b.Is.ID] = true
+		_, err := discard(b, from)
 		return err
 	}
 	if here {
@@ -167,17 +174,22 @@ func (a *receiver) has(b sync.Block) (bool, error) {
 	return here && contract == a.contract, err
 }
 
-// skip reads and discards the lists and state of a block. Their total size is limited, because a source
-// could send such blocks endlessly.
+// skip discards a block. The total size of such blocks is limited, because a source could send them endlessly.
 func (a *receiver) skip(b sync.Block, from *sync.Reader) error {
-	a.skipped += len(b.Header) + len(b.Seal) + len(b.Record)
-	if err := from.Lists(func(_ objectstore.Kind, _ branch.List, data []byte) error { a.skipped += len(data); return nil }); err != nil {
-		return err
-	}
-	if !a.bundle && a.skipped > maxSkippedBatches*a.batchSize {
+	size, err := discard(b, from)
+	if a.skipped += size; err == nil && !a.bundle && a.skipped > maxSkippedBatches*a.batchSize {
 		return &sync.Lie{Err: fmt.Errorf("it sent %d MB of blocks that are here already, or cannot be accepted", a.skipped>>20)}
 	}
-	return readState(b.Is, from, &prolly.Receiver{
+	return err
+}
+
+// discard reads past the lists and the state of a block, and returns its size without the state.
+func discard(b sync.Block, from *sync.Reader) (size int, err error) {
+	if size, err = from.SkipLists(); err != nil {
+		return 0, err
+	}
+	size += len(b.Header) + len(b.Seal) + len(b.Record)
+	return size, readState(b.Is, from, &prolly.Receiver{
 		Wanted: prolly.Wanted{Root: b.Is.State}, MayLack: func([]byte, objectstore.Hash) bool { return true },
 		Stored: func(objectstore.Hash) (bool, error) { return true, nil }, Put: func(objectstore.Hash, objectstore.Kind, []byte) error { return nil },
 	})

@@ -34,7 +34,7 @@ func (r *Replica) survey(ctx context.Context, from Source) (has Fetched, err err
 		case sync.Block:
 			parents[m.Is.ID] = m.Is.Parents
 		}
-		if err := answer.Lists(func(objectstore.Kind, branch.List, []byte) error { return nil }); err != nil {
+		if _, err := answer.SkipLists(); err != nil {
 			return has, BlamePeer(ctx, err)
 		}
 	}
