@@ -116,7 +116,7 @@ kills: ## the machine that writes to an S3 engine is killed and replaced, KILLS 
 
 # It needs minio, nginx, slapd, prometheus, promtool and openssl, and root on Linux, to mount a small tmpfs.
 drill: build ## four validators under load meet the failures of the runbook, and promtool fires each alert; some minutes
-	AERGO_DRILL=$(CURDIR)/bin/aergo go test -count=1 -timeout 30m -v ./internal/testing/drill
+	AERGO_REQUIRE_JUDGES=1 AERGO_DRILL=$(CURDIR)/bin/aergo go test -count=1 -timeout 30m -v ./internal/testing/drill
 
 # Go shrinks each new input for a minute unless told otherwise, and that minute
 # counts as fuzzing.

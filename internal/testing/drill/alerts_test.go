@@ -54,10 +54,7 @@ func TestEachAlertHasATestAndASection(t *testing.T) {
 }
 
 func TestEachAlertFires(t *testing.T) {
-	tier.Needs(t)
-	if _, err := exec.LookPath("promtool"); err != nil && os.Getenv("AERGO_DRILL") == "" {
-		t.Skip("NOT JUDGED: promtool is not installed, and make drill fails without it")
-	}
+	tier.Needs(t, "promtool")
 	if out, err := exec.Command("promtool", "test", "rules", rulesTest).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
