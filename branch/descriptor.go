@@ -68,6 +68,9 @@ type Name string
 // Main is the name of the first branch, which every ledger has.
 const Main Name = "main"
 
+// MergeRequests is the name of the registered branch that records merge requests. It is never merged.
+const MergeRequests = "merge-requests"
+
 // ParseName checks a name: 1 to MaxName characters of A-Z a-z 0-9 . _ / -. Each part between
 // slashes begins with a letter or digit, has no "..", and does not end in "." or ".lock".
 // So a name is also a valid path and git branch name, and cannot be confused with

@@ -74,7 +74,7 @@ func (r *Repository) writeArchive(ctx context.Context, key crypto.Signer, cut gc
 	if err != nil && !taken {
 		return 0, err
 	}
-	switch newest, err = r.verifyArchive(ctx, cut, to); {
+	switch newest, err = r.verifyArchive(ctx, cut, to, key == nil); {
 	case err == nil:
 		return newest, nil
 	case taken && !fault.IsLocalFailure(err) && ctx.Err() == nil:
@@ -84,7 +84,7 @@ func (r *Repository) writeArchive(ctx context.Context, key crypto.Signer, cut gc
 }
 
 // verifyArchive checks that a clone of the archive has all blocks of a cut.
-func (r *Repository) verifyArchive(ctx context.Context, cut gc.Cut, at ArchivePlace) (newest int64, err error) {
+func (r *Repository) verifyArchive(ctx context.Context, cut gc.Cut, at ArchivePlace, keyless bool) (newest int64, err error) {
 	file, err := at.Open()
 	if err != nil {
 		return 0, err
@@ -96,7 +96,7 @@ func (r *Repository) verifyArchive(ctx context.Context, cut gc.Cut, at ArchivePl
 		return 0, fault.MarkOS(err)
 	}
 	defer os.RemoveAll(dir)
-	clone, did, err := Clone(ctx, dir, r.ledger.ID(), from, FetchOptions{Execute: math.MaxInt, NoFiles: true}, Options{Now: r.clock})
+	clone, did, err := Clone(ctx, dir, r.ledger.ID(), from, FetchOptions{Execute: math.MaxInt, NoFiles: true, Unpublished: keyless}, Options{Now: r.clock})
 	if err != nil {
 		return 0, err
 	}

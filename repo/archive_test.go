@@ -324,3 +324,37 @@ func TestPowerFailsInArchive(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// A validator archives its old blocks, and still votes: with another one stopped, the quorum needs it.
+func TestAValidatorArchives(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	virtually(t, func(t *testing.T) {
+		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		acme := machines["acme"]
+		sell := func() {
+			for range 4 {
+				if _, err := acme.Call(ctx, acme.key, sells(1)); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		sell()
+		c.stops["dock"]()
+		sell()
+		to := &attic{name: "attic"}
+		if did := acme.archive("main", to); did.Blocks < 8 {
+			t.Fatalf("%+v", did)
+		}
+		sell()
+		c.stops["acme"]()
+		c.sit("acme", acme)
+		c.sit("dock", machines["dock"])
+		sell()
+		until(t, "the stopped validator catches up", func() bool { return machines["dock"].query("", "SELECT stock FROM shop.item") == "84\n" })
+		acme.verifyExcept(audit.Gaps{Archived: true})
+		auditor, _ := s.clone(acme.key, to.source(), full)
+		auditor.fetchAll(acme.asSource(), full)
+		auditor.verifyExcept(audit.Gaps{})
+	})
+}

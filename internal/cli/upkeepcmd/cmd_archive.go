@@ -14,7 +14,7 @@ import (
 func (a Env) ArchiveCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "archive", Usage: "move the history before a block to a bundle, and free its space", ArgsUsage: "REV FILE", Category: "history",
-		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be moved, and change nothing"}},
+		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be moved, and change nothing"}, noKeyFlag()},
 		Action: a.InRepo(a.archive),
 	}
 }
@@ -37,7 +37,7 @@ func (a Env) archive(c *ucli.Context, r *repo.Repository) error {
 	var key crypto.Signer
 	if c.Bool("dry-run") {
 		to = nil
-	} else if key, err = a.Key(); err != nil {
+	} else if key, err = a.bundleKey(c); err != nil {
 		return err
 	}
 	did, err := r.Archive(a.Ctx, key, c.Args().First(), to)

@@ -29,7 +29,7 @@ func (a Env) BundleCommand() *ucli.Command {
 					&ucli.StringFlag{Name: "since", Usage: "leave out block `REV` and all before it"},
 					&ucli.StringSliceFlag{Name: "branch", Aliases: []string{"b"}, Usage: "only branch `B`, or all under eu/*"},
 					&ucli.BoolFlag{Name: "no-files", Usage: "leave out the contents of files"},
-					&ucli.BoolFlag{Name: "no-key", Usage: "use no key, and write all branches of this folder"},
+					noKeyFlag(),
 				},
 			},
 			{
@@ -51,6 +51,10 @@ func (a Env) bundleKey(c *ucli.Context) (crypto.Signer, error) {
 		return nil, nil
 	}
 	return key, err
+}
+
+func noKeyFlag() ucli.Flag {
+	return &ucli.BoolFlag{Name: "no-key", Usage: "use no key, and write all branches of this folder"}
 }
 
 // countingWriter counts the bytes that it passes on.

@@ -24,7 +24,7 @@ import (
 
 const (
 	// Branch is the name of the branch with the merge requests.
-	Branch = "merge-requests"
+	Branch = branch.MergeRequests
 	// Contract is the name of their contract.
 	Contract = "merge_request"
 )

@@ -2,7 +2,6 @@ package drill
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -27,11 +26,7 @@ type drill struct {
 }
 
 func TestDrill(t *testing.T) {
-	program := os.Getenv("AERGO_DRILL")
-	if program == "" {
-		t.Skip("NOT JUDGED: make drill runs this")
-	}
-	d := &drill{site: newSite(t, program), kill: map[string]func(){}}
+	d := &drill{site: newSite(t), kill: map[string]func(){}}
 	d.setUp()
 	d.isWell()
 	d.run("", "curl -sf http://"+d.at("metrics-acme")+"/metrics | promtool check metrics")

@@ -13,7 +13,7 @@ import (
 // A Cut divides the history into the blocks to archive and those that stay.
 //
 // Invariant: Blocks has the proper ancestors of one block, the edge, except shallow ones and the empty first one. The edge is in the
-// first-parent history of every head. Merge bases would not be enough: to see whether a row has different keys on two branches, a merge
+// first-parent history of each of headNeeds. Merge bases would not be enough: to see whether a row has different keys on two branches, a merge
 // reads their first-parent histories back to where these part.
 type Cut struct {
 	Blocks       []objectstore.Hash
@@ -61,13 +61,18 @@ func CutBefore(ctx context.Context, l *ledger.Ledger, before objectstore.Hash) (
 	return cut, nil
 }
 
-// headNeeds returns the heads of the branches and the sources of their open merges.
+// headNeeds returns the heads of the branches that can be merged, and the sources of their open merges.
 func headNeeds(l *ledger.Ledger) (list []need, err error) {
 	records, err := branch.Branches(l.Store())
 	if err != nil {
 		return nil, err
 	}
 	for _, rec := range records {
+		if _, registered, err := l.DD().Branch(rec.ID); err != nil {
+			return nil, err
+		} else if registered && rec.Name == branch.MergeRequests {
+			continue
+		}
 		head, err1 := branch.Head(l.Store(), rec.ID)
 		open, _, merging, err2 := l.Opened(rec.ID)
 		if err := errors.Join(err1, err2); err != nil {
@@ -85,11 +90,10 @@ func headNeeds(l *ledger.Ledger) (list []need, err error) {
 func mergeNeeds(history *branch.History, edge objectstore.Hash, heads []need) (list []need, err error) {
 	known := set{edge: true}
 	for _, head := range heads {
-		later, err := history.Unknown(head.block, known)
+		later, err := history.Offer(head.block, known)
 		if err != nil {
 			return nil, err
 		}
-		known[head.block] = true
 		for _, id := range later {
 			if b, err := history.Read(id); err != nil {
 				return nil, err
