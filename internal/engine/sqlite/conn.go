@@ -22,6 +22,10 @@ type Options struct {
 	CacheKiB    int  // page cache in KiB per attached database; 0: SQLite's 2 MiB
 	NoPreupdate bool // do not install the preupdate hook: cheaper for readers and bulk loads; SetPreupdate then fails
 
+	// Exclusive keeps other processes out of a file that is open for writing. The connections of this process then lock it without
+	// system calls. It has no effect on Windows.
+	Exclusive bool
+
 	// BoundTemporary keeps temporary data in files, whose size is limited: see space.go. Whether a statement fits depends on
 	// the machine and on other connections, so it is only for queries, never for statements that decide a receipt.
 	BoundTemporary bool
@@ -98,8 +102,15 @@ func (c *Conn) open(path string, o Options) error {
 	if o.ReadOnly {
 		flags = sqlite3.SQLITE_OPEN_READONLY
 	}
+	var vfs uintptr // the default
+	if o.Exclusive && runtime.GOOS != "windows" {
+		if vfs, err = c.newString("unix-excl"); err != nil {
+			return err
+		}
+		defer c.free(vfs)
+	}
 	// NOMUTEX: a connection belongs to one goroutine at a time.
-	rc := sqlite3.Xsqlite3_open_v2(c.tls, name, c.out, flags|sqlite3.SQLITE_OPEN_NOMUTEX, 0)
+	rc := sqlite3.Xsqlite3_open_v2(c.tls, name, c.out, flags|sqlite3.SQLITE_OPEN_NOMUTEX, vfs)
 	c.db = *deref[uintptr](c.out)
 	if rc != sqlite3.SQLITE_OK {
 		if c.db == 0 {
