@@ -60,6 +60,7 @@ var parts = []part{
 	{"agents", agents},
 	{"rivals", rivals},
 	{"overhead", overhead},
+	{"floor", floor},
 	{"functions", functions},
 	{"costs", costs},
 	{"scale", scale},
