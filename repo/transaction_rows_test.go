@@ -156,3 +156,44 @@ func TestAStatementIsRewrittenOnceForEachVersion(t *testing.T) {
 		t.Errorf("a repeated statement takes %v allocations", n)
 	}
 }
+
+// Transactions that follow one another share a workspace, and mostly one transaction of SQLite.
+func TestATransactionSeesOnlyWhatThoseBeforeItHaveCommitted(t *testing.T) {
+	t.Parallel()
+	s, random := tills(t), rand.New(rand.NewPCG(seed.New(t), 0))
+	contracts := []string{"north", "south"}
+	for _, name := range contracts {
+		s.deploy("", name, "DIALECT 2; CREATE TABLE jar (id INTEGER PRIMARY KEY, n INTEGER NOT NULL CHECK (n >= 0), label TEXT);")
+		s.inOne("main", "INSERT INTO "+name+".jar (id, n) VALUES (0, 0), (1, 0), (2, 0)")
+	}
+	var committed [2][3]int
+	for round := range 150 {
+		c, tx := round/50%2, s.transaction()
+		table, jars := contracts[c]+".jar", committed[c]
+		add := func() {
+			id := random.IntN(3)
+			jars[id]++
+			s.gives(s.in(tx, fmt.Sprintf("UPDATE %s SET n = n + 1 WHERE id = %d RETURNING n", table, id)), fmt.Sprint([][]int{{jars[id]}}))
+		}
+		switch add(); round % 50 {
+		case 3:
+			s.gives(s.in(tx, "SELECT sum(n) FROM "+table), fmt.Sprint([][]int{{jars[0] + jars[1] + jars[2]}}))
+		case 6, 12:
+			if _, err := tx.Query(ctx, s.Repository, "UPDATE "+table+" SET n = 1 - id"); err == nil {
+				t.Fatal("a jar has less than nothing")
+			}
+		}
+		if add(); random.IntN(3) > 0 {
+			sure(tx.Commit(ctx, s.Repository, s.key))
+			committed[c] = jars
+		}
+		switch tx.Rollback(); round % 50 {
+		case 9:
+			sure(s.Exec(ctx, s.key, "main", fmt.Sprintf("ALTER TABLE %s ADD COLUMN c%d INTEGER DEFAULT 7", table, round)))
+		case 15:
+			sure(s.Exec(ctx, s.key, "main", "UPDATE "+table+" SET n = 5"))
+			committed[c] = [3]int{5, 5, 5}
+		}
+	}
+	s.verify()
+}

@@ -176,6 +176,11 @@ func (s *Session) settle(db *database, keep bool) error {
 func (s *Session) restore(db *database) error {
 	into := db.capture
 	db.capture, db.marked = nil, false
+	if db == s.inherited {
+		if err := db.forward(s.base); err != nil {
+			return err
+		}
+	}
 	if err := db.conn.Exec("BEGIN IMMEDIATE"); err != nil {
 		return err
 	}

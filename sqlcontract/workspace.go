@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sequence"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // A Workspace runs the statements of an open transaction, each once, on a working tree of its own. It is a cache: a transaction is a stored state and a log
@@ -26,6 +27,8 @@ type Workspace struct {
 	block   Block      // its Parent is the stored state; zero if the tree's state is unknown
 	log     rowset.Log // the changes since then
 	session *Session   // has the last of these changes, which the tree's state lacks; may be nil
+
+	handOvers int // since SQLite's transaction began
 }
 
 // OpenWorkspace opens a workspace. Its folder is of no use afterwards.
@@ -62,12 +65,12 @@ func (w *Workspace) Has(state objectstore.Hash, log rowset.Log) bool {
 
 // MoveTo brings the workspace to the parent state of a block, and the changes of a log. It copies the files that it lacks from a tree, which may be nil.
 func (w *Workspace) MoveTo(b Block, log rowset.Log, from *Tree) (err error) {
+	state := prolly.Load(w.tree.engine.nodes, b.Parent)
 	changes, undo := w.log.Since(log)
 	if undo = undo && w.block.Parent == b.Parent && log != (rowset.Log{}); undo {
 		err = w.flush()
+		state = w.tree.state
 	} else {
-		err = w.rollback()
-		w.tree.state = prolly.Load(w.tree.engine.nodes, b.Parent)
 		changes, _ = log.Since(rowset.Log{})
 	}
 	edits := slicesx.Map(rowset.Net(slices.Collect(changes)), func(c rowset.Change) prolly.Edit {
@@ -76,11 +79,54 @@ func (w *Workspace) MoveTo(b Block, log rowset.Log, from *Tree) (err error) {
 		}
 		return prolly.Edit{Key: c.Key, Value: c.New}
 	})
-	state, failed := w.tree.state.Apply(edits)
-	if err = cmp.Or(err, failed); err == nil {
+	state, failed := state.Apply(edits)
+	if err = cmp.Or(err, failed); err != nil || !w.handOver(b, state) {
+		err = errors.Join(err, w.rollback())
+	}
+	if err == nil {
 		w.tree.state, w.tree.from, w.block, w.log = state, from, b, log
 	}
 	return err
+}
+
+// Limits of handOver. SQLite commits after maxHandOvers, so that a rollback does not lead to a state that is long gone.
+const (
+	maxHandOvers    = 32
+	maxHandOverRows = 256
+)
+
+// handOver replaces the session by one on a nearby state, which inherits its SQLite transaction. Writing the rows that differ is much cheaper than a
+// rollback, a commit of the new state and another BEGIN. If it reports false, roll the session back; the next use of the file then handles any error.
+func (w *Workspace) handOver(b Block, to *prolly.Map) bool {
+	s := w.session
+	if s == nil || len(s.began) != 1 || b.Engine != s.block.Engine {
+		return false
+	}
+	db, next := s.began[0], w.tree.newSession(b)
+	next.base = to
+	if d, _ := next.find(db.contract.Name); d == nil || d.contract.Code != db.contract.Code || db.writer != nil || linksRows(db.contract) {
+		return false
+	}
+	rows, err := s.overlay.Diff(s.base, to, statetable.ContractPrefix(db.contract.Name), maxHandOverRows)
+	if db.capture = nil; err != nil || db.writeRows(statetable.Changes(rows).Each) != nil {
+		return false
+	}
+	db.capture, next.touched, next.began, next.inherited = &next.capture, s.touched, s.began, db
+	w.session, w.tree.session = next, next
+	w.handOvers++
+	return true
+}
+
+// sessionFor returns the session for a step. An inherited SQLite transaction serves only statements of its own contract.
+func (w *Workspace) sessionFor(step Input) (_ *Session, err error) {
+	if s := w.session; s != nil && s.inherited != nil && (step.Kind != KindCall || step.Contract != s.inherited.contract.Name || w.handOvers >= maxHandOvers) {
+		err = w.flush()
+	}
+	if w.session == nil && err == nil {
+		w.handOvers = 0
+		w.session, err = w.tree.Begin(w.block)
+	}
+	return w.session, err
 }
 
 // flush moves the changes of the session to the tree, where queries see them.
@@ -176,12 +222,10 @@ const flushRows = 20_000
 
 // Run runs a step. The constraints that hold at the end of a transaction are not checked for a statement. If the step fails, the workspace stays as it was.
 func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
-	if w.session == nil {
-		if w.session, err = w.tree.Begin(w.block); err != nil {
-			return e, err
-		}
+	s, err := w.sessionFor(step)
+	if err != nil {
+		return e, err
 	}
-	s := w.session
 	tx, err := w.transactionOf(step.Request)
 	if err != nil {
 		return e, err

@@ -2,6 +2,7 @@ package changeset
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
@@ -68,6 +69,27 @@ func (o *Overlay) Scan(base *prolly.Map, prefix []byte, fn func(key, value []byt
 		err = next()
 	}
 	return err
+}
+
+var errManyRows = errors.New("too many rows differ")
+
+// Diff returns the changes under a prefix that lead from the present rows to those of another state. It fails rather than look at more than limit rows.
+func (o *Overlay) Diff(base, to *prolly.Map, prefix []byte, limit int) ([]rowset.Change, error) {
+	if len(o.rows) > limit {
+		return nil, errManyRows
+	}
+	var rows []rowset.Change
+	for _, r := range o.Sorted(prefix) {
+		rows = append(rows, rowset.Change{Key: r.Key, Old: r.New, New: r.Old})
+	}
+	err := prolly.Diff(base, to, prefix, wire.KeyPrefixEnd(prefix), func(key, old, new []byte) error {
+		if len(rows) == limit {
+			return errManyRows
+		}
+		rows = append(rows, rowset.Change{Key: bytes.Clone(key), Old: bytes.Clone(old), New: bytes.Clone(new)})
+		return nil
+	})
+	return rowset.Net(rows), err
 }
 
 // Advance returns a state with the changes. check, unless it is nil, gets each row first.
