@@ -1,6 +1,7 @@
 package aergosql
 
 import (
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -51,23 +52,32 @@ func Lex(src string) []Token { return lex(src, true) }
 
 // lex is Lex. Without casts it gives exactly SQLite's tokens, as dialect 1 needs them.
 func lex(src string, casts bool) []Token {
-	toks := make([]Token, 0, len(src)/4+1)
-	var before, last string // tokens, without blanks
-	for at := 0; at < len(src); {
-		k, n := Next(src[at:])
-		if casts && (k == Variable || k == Bad) {
-			k, n = beforeCast(src[at:], k, n)
+	return slices.AppendSeq(make([]Token, 0, len(src)/4+1), scan(src, casts))
+}
+
+// Scan yields the tokens of Lex, for a caller that keeps few of them.
+func Scan(src string) iter.Seq[Token] { return scan(src, true) }
+
+func scan(src string, casts bool) iter.Seq[Token] {
+	return func(yield func(Token) bool) {
+		var before, last string // tokens, without blanks
+		for at := 0; at < len(src); {
+			k, n := Next(src[at:])
+			if casts && (k == Variable || k == Bad) {
+				k, n = beforeCast(src[at:], k, n)
+			}
+			if k == Variable && strings.HasPrefix(src[at:], "$$") && strings.EqualFold(before, "SCRIPT") && strings.EqualFold(last, "AS") {
+				k, n = script(src[at:])
+			}
+			if k != Space {
+				before, last = last, src[at:at+n]
+			}
+			if !yield(Token{k, at, at + n}) {
+				return
+			}
+			at += n
 		}
-		if k == Variable && strings.HasPrefix(src[at:], "$$") && strings.EqualFold(before, "SCRIPT") && strings.EqualFold(last, "AS") {
-			k, n = script(src[at:])
-		}
-		if k != Space {
-			before, last = last, src[at:at+n]
-		}
-		toks = append(toks, Token{k, at, at + n})
-		at += n
 	}
-	return toks
 }
 
 // beforeCast corrects the first token of s if it is the operator ::, or a parameter that the operator follows.
@@ -95,6 +105,8 @@ func Next(s string) (Kind, int) {
 			n++
 		}
 		return Space, n
+	case c == ',' || c == '(' || c == ')':
+		return Op, 1
 	case strings.HasPrefix(s, "\xef\xbb\xbf"):
 		return Space, 3 // SQLite skips a byte order mark anywhere
 	case strings.HasPrefix(s, "--"):
@@ -140,7 +152,7 @@ func Next(s string) (Kind, int) {
 			return Op, len(op)
 		}
 	}
-	if strings.IndexByte("()+-*/%=<>&|~,;.", c) >= 0 {
+	if strings.IndexByte("+-*/%=<>&|~;.", c) >= 0 {
 		return Op, 1
 	}
 	return Bad, 1

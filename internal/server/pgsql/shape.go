@@ -27,7 +27,7 @@ func ShapeOf(script string) Shape {
 		return Shape{}
 	}
 	var key strings.Builder
-	var literals []written
+	literals := make([]written, 0, min(strings.Count(script, ","), 4096)) // about enough for a list of values
 	key.Grow(min(len(script), 1024) + 8)
 	copied := 0
 	for at := 0; at < len(script); {

@@ -58,7 +58,7 @@ type Statement struct {
 // Parse classifies one statement. It reads a statement that controls the transaction to its end. The other kinds are read when
 // they run.
 func Parse(text string) (Statement, error) {
-	if strings.HasPrefix(text, "INSERT ") { // it may have thousands of tokens
+	if strings.HasPrefix(text, "INSERT ") || strings.HasPrefix(text, "UPDATE ") { // these need no tokens, and may have thousands
 		return Statement{Text: text, Kind: Write}, nil
 	}
 	p := newParser(text)

@@ -110,9 +110,12 @@ func typesOf(args []any) (_ string, basic bool) {
 
 // shapeOf returns a statement with a mark in the place of each literal, and these tokens.
 func shapeOf(sql string) (string, []aergosql.Token) {
-	literals := slices.DeleteFunc(aergosql.Lex(sql), func(t aergosql.Token) bool {
-		return t.Kind != aergosql.Integer && t.Kind != aergosql.Float && t.Kind != aergosql.String && t.Kind != aergosql.Blob
-	})
+	literals := make([]aergosql.Token, 0, strings.Count(sql, ",")+2) // enough for a list of values
+	for t := range aergosql.Scan(sql) {
+		if t.Kind == aergosql.Integer || t.Kind == aergosql.Float || t.Kind == aergosql.String || t.Kind == aergosql.Blob {
+			literals = append(literals, t)
+		}
+	}
 	shape, at := make([]byte, 0, len(sql)+2*len(literals)), 0
 	for _, t := range literals {
 		shape, at = append(append(shape, sql[at:t.Start]...), '\'', byte(t.Kind), '\''), t.End

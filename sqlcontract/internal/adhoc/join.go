@@ -14,7 +14,7 @@ func Join(list []Typed) Typed {
 	for _, t := range list {
 		var text strings.Builder
 		before, at := len(all.Args), 0
-		for _, token := range aergosql.Split(t.Text) {
+		for token := range aergosql.Scan(t.Text) {
 			if v, is := t.Args[t.Text[token.Start+1:token.End]]; is && token.Kind == aergosql.Variable {
 				n, _ := strconv.Atoi(t.Text[token.Start+len(":p") : token.End]) // see rewriter.next
 				name := "p" + strconv.Itoa(before+n)
