@@ -50,7 +50,7 @@ func (e *Engine) RebuildList(parent *Sealed, time int64, txs []Transaction, rece
 		return nil, fmt.Errorf("rebuilding a state: %w", err)
 	}
 	d, err := seal(len(txs),
-		func() (*prolly.Map, error) { return b.overlay.Advance(b.base, nil) },
+		func() (*prolly.Map, error) { return b.overlay.Advance(b.base) },
 		func() ([3]*objectstore.List, error) {
 			return [3]*objectstore.List{objectstore.ListOf(b.txLeaves), objectstore.ListOf(b.answers), changes}, nil
 		})
@@ -173,7 +173,7 @@ func (b *rebuild) apply(r *RowChange) error {
 	if b.overlay.Lay((*rowset.Change)(r)); len(b.overlay.Rows()) < prolly.BulkEdits {
 		return nil
 	}
-	b.base, err = b.overlay.Advance(b.base, nil)
+	b.base, err = b.overlay.Advance(b.base)
 	b.overlay = changeset.Overlay{}
 	return err
 }

@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"errors"
 	"fmt"
 	"math"
 
@@ -81,6 +82,7 @@ func (r *Rehearsal) Deployed(name string, number int) (*Contract, error) {
 func (r *Rehearsal) End() (Snapshot, error) {
 	r.s.mu.Lock()
 	state, err := r.s.next()
+	err = errors.Join(err, r.s.compareAll())
 	r.s.mu.Unlock()
 	if err != nil {
 		return Snapshot{}, fmt.Errorf("ending a rehearsal: %w", err)

@@ -135,10 +135,7 @@ func (w *Workspace) flush() error {
 	if s == nil {
 		return nil
 	}
-	if err := s.makeRoom(); err != nil {
-		return errors.Join(err, w.rollback())
-	}
-	state, err := s.overlay.Advance(s.base, nil)
+	state, err := s.next()
 	if err != nil {
 		return errors.Join(err, w.rollback())
 	}

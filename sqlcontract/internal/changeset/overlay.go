@@ -92,17 +92,13 @@ func (o *Overlay) Diff(base, to *prolly.Map, prefix []byte, limit int) ([]rowset
 	return rowset.Net(rows), err
 }
 
-// Advance returns a state with the changes. check, unless it is nil, gets each row first.
-func (o *Overlay) Advance(state *prolly.Map, check func(*rowset.Change) error) (_ *prolly.Map, err error) {
+// Advance returns a state with the changes.
+func (o *Overlay) Advance(state *prolly.Map) (_ *prolly.Map, err error) {
 	edits := make([]prolly.Edit, 0, min(len(o.rows), prolly.BulkEdits))
 	for rows := range slices.Chunk(o.Sorted(nil), prolly.BulkEdits) {
 		edits = edits[:0]
 		for _, r := range rows {
-			if edits = append(edits, prolly.Edit{Key: r.Key, Value: r.New}); check == nil {
-				continue
-			} else if err := check(r); err != nil {
-				return nil, err
-			}
+			edits = append(edits, prolly.Edit{Key: r.Key, Value: r.New})
 		}
 		if state, err = state.Advance(edits); err != nil {
 			return nil, err
