@@ -15,6 +15,9 @@ import (
 // compactFrom is the number of rows from which a plan becomes compact.
 const compactFrom = 10_000
 
+// spareRows is the room in a compact patch for the rows that join it last, such as those of fees.
+const spareRows = 1000
+
 // ErrCompact means that a compact plan cannot describe the rows that break a declaration. Compute it again without Input.Compact, in a new session.
 var ErrCompact = errors.New("the merged rows break a rule of a contract")
 
@@ -31,6 +34,7 @@ func (p *Plan) walk(mayCompact bool) (err error) {
 		clear(plain.rowids)
 	}
 	cascades := slices.ContainsFunc(p.choices, func(c Choice) bool { return c.Column == "" })
+	var packed packedRows
 	kept := 0 // the rows of a compact plan before this one are in its patch
 	p.Unused, err = p.each(p.choices, func(r Row) error {
 		if p.Touched++; p.Touched > MaxRows {
@@ -39,16 +43,18 @@ func (p *Plan) walk(mayCompact bool) (err error) {
 		p.Rows, p.Open, p.touches[r.Contract] = append(p.Rows, r), p.Open+len(r.Conflicts), p.touches[r.Contract].with(r)
 		if !mayCompact || p.Touched < compactFrom {
 			return nil
-		} else if p.compact == nil {
-			p.compact = &patchRows{}
 		}
 		if p.Touched%compactFrom == 0 {
 			gcpace.Bulk()
 		}
 		for _, r := range p.Rows[kept:] {
-			if err := errors.Join(p.compact.touch(r, p.plain[r.Contract]), p.compact.change(r)); err != nil {
+			touched, err1 := r.needsCheck(p.plain[r.Contract])
+			c, _, err2 := r.Change()
+			if err := errors.Join(err1, err2); err != nil {
 				return err
 			}
+			c.Key = r.Key
+			packed.add(c, touched)
 			if r.contested() || r.Renumbered || r.mayOverwrite() || p.wanted[string(r.Key)] || cascades && r.Merged == nil {
 				p.Rows[kept], kept = r, kept+1
 			}
@@ -56,6 +62,9 @@ func (p *Plan) walk(mayCompact bool) (err error) {
 		p.Rows = p.Rows[:kept]
 		return nil
 	})
+	if err == nil && packed.chunks != nil {
+		p.compact = packed.unpack(len(p.seen) + spareRows)
+	}
 	return err
 }
 
@@ -67,15 +76,13 @@ func (r Row) mayOverwrite() bool {
 	return (r.Unknown != nil || !equalRow(r.Base, r.Ours)) && !equalRow(r.Ours, r.Merged) && len(r.Unlike()) > 0
 }
 
-// touch notes a row whose constraints must be checked. plain is nil for the row of a contract.
-func (w *patchRows) touch(r Row, plain *plainMerge) error {
-	if plain != nil {
-		if orphan, err := plain.wasOrphan(r); orphan || r.Merged == nil || err != nil {
-			return err
-		}
+// needsCheck reports whether the constraints of the row must be checked. plain is nil for the row of a contract.
+func (r Row) needsCheck(plain *plainMerge) (bool, error) {
+	if plain == nil {
+		return true, nil
 	}
-	w.touched = append(w.touched, r.Key)
-	return nil
+	orphan, err := plain.wasOrphan(r)
+	return !orphan && r.Merged != nil, err
 }
 
 func (w *patchRows) change(r Row) error {
@@ -109,7 +116,11 @@ func (p *Plan) takeRows(s *sqlcontract.Session) (changes []sqlcontract.RowChange
 	}
 	for i := 0; i < len(p.Rows) && err == nil; i++ {
 		plain := p.plain[p.Rows[i].Contract]
-		if err = w.touch(p.Rows[i], plain); err == nil && plain == nil {
+		var check bool
+		if check, err = p.Rows[i].needsCheck(plain); check {
+			w.touched = append(w.touched, p.Rows[i].Key)
+		}
+		if err == nil && plain == nil {
 			err = w.change(p.Rows[i])
 		}
 	}
