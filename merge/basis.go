@@ -301,7 +301,9 @@ func (g *Guard) origin(block objectstore.Hash) (*origin, error) {
 			o.inserted[string(in.row.Key)] = slices.Insert(o.inserted[string(in.row.Key)], 0, in)
 		}
 	}
-	g.origins[block] = o
+	if g.origins[block] = o; g.NoInserts != nil {
+		g.NoInserts[block] = len(o.inserted) == 0
+	}
 	return o, nil
 }
 

@@ -30,6 +30,9 @@ type Guard struct {
 	// Skip stops the calls that would be excluded for their changed meaning, so that they get no verdict. Allow lets all calls
 	// run. A deploy is never skipped, and Allow only lets it fill a new column with generated values, see runDeploy.
 	Skip, Allow bool
+	// NoInserts, unless it is nil, collects blocks that insert no numbered row. The guards of a merge in parts share it, or each
+	// would read the blocks of all earlier parts again.
+	NoInserts map[objectstore.Hash]bool
 
 	past     *Past
 	sources  Sources

@@ -50,6 +50,10 @@ func (g *Guard) readNext(in *insertedKeys) error {
 		}
 		return err
 	}
+	if g.NoInserts[b.ID] {
+		in.next, in.credit, in.price = b.Parents[0], in.credit-1, 0
+		return nil
+	}
 	if in.price = readsPerSearch + int(b.Transactions.Count) + readsPerLeaf*max(int(b.Changes.Count)-int(b.Transactions.Count), 0); in.price > in.credit {
 		return nil
 	}

@@ -25,9 +25,11 @@ const _ = uint(branch.MaxVerdicts - sqlcontract.MaxTransactions)
 // single source block does not fit, it merges it all the same, and excludes the transactions for
 // which there is no room (AG0423).
 func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, strict bool) (branch.MergeRecord, []merge.Outcome, error) {
-	part, steps, err := d.r.largestFittingPart(source, d.Parent().ID, false, d.maxTransactions())
-	if err == nil && (d.inParts || part.ID != source) {
-		part, steps, err = d.r.smallerPart(part, steps)
+	limits := partLimits{transactions: d.maxTransactions(), small: d.inParts}
+	part, steps, err := d.r.largestFittingPart(source, d.Parent().ID, limits)
+	if err == nil && !limits.small && part.ID != source {
+		limits.small = true
+		part, steps, err = d.r.largestFittingPart(source, d.Parent().ID, limits)
 	}
 	if err != nil {
 		return branch.MergeRecord{}, nil, err
@@ -59,18 +61,11 @@ func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, stri
 // anyway does not fill them, because that takes five times as much memory.
 const partLeaves = 150
 
-// smallerPart shortens a part of some source blocks to partLeaves, or to its first block.
-func (r *Repository) smallerPart(last branch.Block, steps int) (branch.Block, int, error) {
-	var part branch.Block
-	leaves := uint64(0)
-	for n := range steps {
-		b, err := r.ancestorAt(last, steps-1-n)
-		if leaves += b.Changes.Count - min(b.Changes.Count, b.Transactions.Count); err != nil || n > 0 && leaves > partLeaves {
-			return part, n, err
-		}
-		part = b
-	}
-	return last, steps, nil
+// partLimits bound a part, except for its first block.
+type partLimits struct {
+	cells        bool // it has the room of a merge by cell
+	transactions int  // 0: as many as fit; an empty block counts as one
+	small        bool // at most partLeaves
 }
 
 // maxTransactions is how many transactions a merge should bring at once; 0: as many as fit.
@@ -91,9 +86,8 @@ func (r *Repository) ancestorAt(b branch.Block, steps int) (branch.Block, error)
 }
 
 // largestFittingPart returns the last block of the source's first-parent history up to which a merge fits one block on the target.
-// steps is the number of these blocks, at least one. If most is not 0, it limits their transactions, except in the first
-// block; an empty block counts as one transaction. It assumes that transactions need the same room as on the source.
-func (r *Repository) largestFittingPart(source, target objectstore.Hash, cells bool, most int) (last branch.Block, steps int, err error) {
+// steps is the number of these blocks, at least one. It assumes that transactions need the same room as on the source.
+func (r *Repository) largestFittingPart(source, target objectstore.Hash, most partLimits) (last branch.Block, steps int, err error) {
 	head, err := r.ledger.History().Read(source)
 	if err != nil {
 		return head, 0, err
@@ -108,7 +102,7 @@ func (r *Repository) largestFittingPart(source, target objectstore.Hash, cells b
 		err = errors.Join(err, e)
 		return !known
 	})
-	room, calls := r.ledger.Engine().Room(cells), 0
+	room, calls, leaves := r.ledger.Engine().Room(most.cells), 0, uint64(0)
 	for n := branch.Number(first); err == nil && n <= head.Number; n++ {
 		var id objectstore.Hash
 		if id, err = r.ledger.History().AtNumber(source, n); err != nil {
@@ -118,7 +112,9 @@ func (r *Repository) largestFittingPart(source, target objectstore.Hash, cells b
 		if b, err = r.ledger.History().Read(id); err != nil {
 			break
 		}
-		if calls += max(1, int(b.Transactions.Count)); most > 0 && calls > most && steps > 0 {
+		calls += max(1, int(b.Transactions.Count))
+		leaves += b.Changes.Count - min(b.Changes.Count, b.Transactions.Count)
+		if steps > 0 && (most.transactions > 0 && calls > most.transactions || most.small && leaves > partLeaves) {
 			break
 		}
 		var fits bool
@@ -146,7 +142,7 @@ func (r *Repository) addIfFits(room *sqlcontract.Room, b branch.Block) (bool, er
 // tooLargeError returns the error for a merge by cell that does not fit one block. It names a smaller
 // part if one fits.
 func (d *draft) tooLargeError(source objectstore.Hash) error {
-	part, steps, err := d.r.largestFittingPart(source, d.Parent().ID, true, 0)
+	part, steps, err := d.r.largestFittingPart(source, d.Parent().ID, partLimits{cells: true})
 	if err != nil {
 		return err
 	}

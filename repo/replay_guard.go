@@ -41,7 +41,7 @@ func (d *draft) past() (*merge.Past, error) {
 	}
 	past := d.r.ledger.PastFor(directory, d.Parent().ID)
 	past.Guard = d.Guard()
-	past.Guard.Allow = d.r.allowChanged
+	past.Guard.Allow, past.Guard.NoInserts = d.r.allowChanged, d.noInserts
 	return past, nil
 }
 
