@@ -9,8 +9,12 @@ import (
 )
 
 // Alter runs CREATE, ALTER and DROP statements on one contract as one deploy, so that all of them take effect or none. The result is
-// empty if they change nothing.
+// empty if they change nothing. From engine 2 on it is brief, see [DeployOptions].
 func (r *Repository) Alter(ctx context.Context, key crypto.Signer, branch string, statements ...string) (Result, error) {
+	engine, err := r.ledger.CurrentEngine()
+	if err != nil {
+		return Result{}, err
+	}
 	for overtaken := int64(-1); ; {
 		d, err := r.ledger.Alter(branch, sqlcontract.Draft{}, statements...)
 		if err != nil || d.Contract == "" {
@@ -19,7 +23,7 @@ func (r *Repository) Alter(ctx context.Context, key crypto.Signer, branch string
 		if c, _, err := r.ledger.Contract(branch, d.Contract); err == nil && c.Source == d.Source {
 			return Result{}, nil // IF NOT EXISTS
 		}
-		res, err := r.Deploy(ctx, key, branch, d.Contract, d.Source, DeployOptions{Replaces: &d.Replaces})
+		res, err := r.Deploy(ctx, key, branch, d.Contract, d.Source, DeployOptions{Replaces: &d.Replaces, Brief: engine > 1})
 		if !fault.Is(err, fault.DeployOutdated) || d.Replaces == overtaken {
 			return res, err
 		}

@@ -22,7 +22,7 @@ type DeployOptions struct {
 	// Replaces, if set, is the number of the version from which the source was made, or 0 if there was none. Repository.Deploy
 	// then fails (AG0729) if another version is active.
 	Replaces *int64
-	// Brief leaves out Result.Changes, which takes some 500 bytes for each row that a MIGRATION rewrites.
+	// Brief leaves out Result.Changes if more than 10,000 rows change. It takes some 500 bytes for each.
 	Brief bool
 }
 

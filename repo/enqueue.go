@@ -59,7 +59,7 @@ func calledContract(kind sqlcontract.TransactionKind, contract string) string {
 type outcome struct {
 	res   Result
 	err   error
-	brief bool // the caller does not want res.Changes
+	brief bool // res.Changes is left out above maxListedRows
 }
 
 // setBlock completes the outcome when the block is durable.
@@ -102,7 +102,7 @@ func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.D
 
 // addChanges adds the changed rows to the outcome of the last transaction, if it was executed.
 func (d *draft) addChanges(out *outcome) (err error) {
-	if out.err == nil && !out.res.Repeated && !out.brief {
+	if out.err == nil && !out.res.Repeated && (!out.brief || out.res.Receipt.Changed <= maxListedRows) {
 		out.res.Changes, err = d.changes()
 	}
 	return err
