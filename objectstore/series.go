@@ -9,6 +9,8 @@ import (
 const (
 	// seriesBatch is the size at which a Series commits.
 	seriesBatch = 1 << 20
+	// seriesRoom is what the cache of blocks gives up for the batches and flushes of a long Series.
+	seriesRoom = 20 << 20
 	// A Series waits for Pebble's flushes in steps of flushPause. It gives up after flushPauses, since only memory is at stake.
 	flushPause  = 5 * time.Millisecond
 	flushPauses = 200
@@ -17,8 +19,9 @@ const (
 // A Series writes more than a batch should hold, in many small batches. So a failure can leave a part of its writes. Use it for
 // entries that mean nothing until a later batch is committed. The caller always closes it.
 type Series struct {
-	db   *DB
-	open *batch // nil if it would be empty
+	db      *DB
+	open    *batch // nil if it would be empty
+	release func() // gives seriesRoom back; nil until a batch is full
 }
 
 // NewSeries begins a series.
@@ -41,6 +44,10 @@ func (s *Series) write(add func(*batch) error) error {
 		return err
 	}
 	gcpace.Bulk()
+	if s.release == nil {
+		cache, _ := caches()
+		s.release = cache.Reserve(seriesRoom)
+	}
 	for i := 0; i < flushPauses && s.db.healthy() == nil && s.db.p.Metrics().MemTable.Size >= 2*memTableBytes; i++ { // or full memtables would pile up
 		time.Sleep(flushPause)
 	}
@@ -52,12 +59,19 @@ func (s *Series) Commit() error {
 	if s.open == nil {
 		return nil
 	}
-	defer s.Close()
+	defer s.drop()
 	return s.open.Commit()
 }
 
 // Close drops the writes that are not committed yet.
 func (s *Series) Close() {
+	if s.drop(); s.release != nil {
+		s.release()
+		s.release = nil
+	}
+}
+
+func (s *Series) drop() {
 	if s.open != nil {
 		_ = s.open.Close() // it only frees memory
 		s.open = nil

@@ -277,6 +277,9 @@ func (v *run) block(id objectstore.Hash, c *contents) error {
 		return v.executed(b, parents[0], state, verified, txs, receipts)
 	}
 	large := isLarge(receipts)
+	if large && v.full {
+		r.States().Shed()
+	}
 	if v.arriving && (!large || !b.MergeRecord.IsZero()) { // its state is not here yet
 		if err := v.rebuild(b, parents[0], txs, receipts); err != nil {
 			return err

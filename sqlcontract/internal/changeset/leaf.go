@@ -8,6 +8,7 @@ import (
 	"iter"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -50,11 +51,12 @@ func (r listedRow) weight() uint64 {
 
 const hashSize = uint64(objectstore.HashSize)
 
-func listValue(value []byte) (size uint64, hash []byte) {
+// listValue keeps the hash in h.
+func listValue(value []byte, h *objectstore.Hash) (size uint64, hash []byte) {
 	if len(value) == 0 {
 		return 0, nil
 	}
-	h := prolly.HashValue(value)
+	*h = prolly.HashValue(value)
 	return uint64(len(value)), h[:]
 }
 
@@ -96,12 +98,15 @@ func Split[R Row](rows []R) iter.Seq[[]R] {
 
 // Encode makes one leaf with rows of the transaction at a position of its block.
 func Encode[R Row](position uint64, rows []R) (objectstore.Leaf, error) {
-	listed, beside := make([]listedRow, len(rows)), wire.AppendArray(nil, 2*len(rows))
+	const maxHead = 5 // bytes before a CBOR array or byte string
+	size := slicesx.Sum(rows, func(r R) int { return 2*maxHead + len(rowset.Change(r).Old) + len(rowset.Change(r).New) })
+	beside := wire.AppendArray(make([]byte, 0, maxHead+size), 2*len(rows))
+	listed, hashes := make([]listedRow, len(rows)), make([]objectstore.Hash, 2*len(rows))
 	for i, row := range rows {
 		r := rowset.Change(row)
 		listed[i].Key = r.Key
-		listed[i].OldSize, listed[i].OldHash = listValue(r.Old)
-		listed[i].NewSize, listed[i].NewHash = listValue(r.New)
+		listed[i].OldSize, listed[i].OldHash = listValue(r.Old, &hashes[2*i])
+		listed[i].NewSize, listed[i].NewHash = listValue(r.New, &hashes[2*i+1])
 		beside = wire.AppendBytes(wire.AppendBytes(beside, r.Old), r.New)
 	}
 	data, err := wire.Marshal(Leaf{Transaction: position, Rows: listed})
