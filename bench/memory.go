@@ -42,8 +42,12 @@ func memory(b *bench) {
 	measure("diff", "diff", "main", "side")
 	steps(s, "switch main")
 	s.run("sql", "UPDATE shop.item SET title = 'tea' WHERE id = 1")
+	steps(s, "branch replayed")
 	measure("merge by cell", "merge", "side", "--consistent")
 	measure("revert of the merge", "revert", "main")
 	measure("clone of all that", "clone", ".", filepath.Join(b.fresh(), "copy"))
 	measure("verify --full of all that", "verify", "--full")
+	measure("merge by replay", "merge", "side", "--into", "replayed", "--automatic")
+	measure("add a column", "sql", "ALTER TABLE shop.item ADD COLUMN stock INTEGER NOT NULL DEFAULT 7")
+	measure("delete", "sql", "DELETE FROM shop.item")
 }
