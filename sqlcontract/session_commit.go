@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/changeset"
@@ -29,6 +30,7 @@ func (s *Session) Commit() error {
 	defer t.mu.Unlock()
 	rows := s.overlay.Rows()
 	loads := len(rows) > bulkRows && !slices.ContainsFunc(rows, func(r *rowset.Change) bool { return r.Old != nil })
+	bulk := len(rows) >= prolly.BulkEdits && gcpace.InBulk()
 	for name, db := range s.touched {
 		old := t.open[name]
 		if old != db && old != nil && old.conn == db.conn {
@@ -39,7 +41,7 @@ func (s *Session) Commit() error {
 			// Only the cache is lost.
 			db.close()
 			delete(t.open, name)
-		} else if t.open[name] = db; loads {
+		} else if t.open[name] = db; loads || bulk {
 			db.conn.ReleaseMemory()
 		}
 		if old != db && old != nil {
