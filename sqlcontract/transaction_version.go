@@ -96,7 +96,7 @@ func encodeArguments(kind TransactionKind, args map[string]any) ([]byte, error) 
 			return nil, fault.New(fault.TransactionLimit, "Store it as a file: aergo put FILE PATH", "argument %s has %d bytes, but a text or BLOB can have at most %d MiB (%d bytes)", name, length(v), MaxValue>>20, MaxValue)
 		}
 	}
-	b, err := wire.MarshalCells(args)
+	b, err := wire.Marshal(args)
 	if err != nil {
 		return nil, fmt.Errorf("encoding arguments: %w", err)
 	}

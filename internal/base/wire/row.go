@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"strconv"
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/decimal"
@@ -20,69 +19,43 @@ func AppendRow(dst []byte, cells []any) ([]byte, error) {
 	}
 	dst = appendHead(dst, majorArray, uint64(len(cells)))
 	for i, cell := range cells {
-		var err error
-		if dst, err = appendCell(dst, i, cell); err != nil {
-			return nil, err
+		switch v := cell.(type) {
+		case nil:
+			dst = append(dst, cborNull)
+		case int64:
+			if v >= 0 {
+				dst = appendHead(dst, majorUint, uint64(v))
+			} else {
+				dst = appendHead(dst, majorNegint, uint64(^v))
+			}
+		case string:
+			if !utf8.ValidString(v) {
+				return nil, fmt.Errorf("cell %d: text is not valid UTF-8", i)
+			}
+			dst = append(appendHead(dst, majorText, uint64(len(v))), v...)
+		case []byte:
+			dst = append(appendHead(dst, majorBytes, uint64(len(v))), v...)
+		case bool:
+			if v {
+				dst = append(dst, cborTrue)
+			} else {
+				dst = append(dst, cborFalse)
+			}
+		case float64:
+			if err := checkFloat(v); err != nil {
+				return nil, fmt.Errorf("cell %d: %w", i, err)
+			}
+			dst = binary.BigEndian.AppendUint64(append(dst, cborDouble), math.Float64bits(v))
+		case decimal.Decimal:
+			var err error
+			if dst, err = v.AppendCBOR(dst); err != nil {
+				return nil, fmt.Errorf("cell %d: %w", i, err)
+			}
+		default:
+			return nil, fmt.Errorf("cell %d is a %T; a cell can contain nil, int64, string, []byte, bool, float64 or decimal.Decimal", i, cell)
 		}
 	}
 	return dst, nil
-}
-
-// appendCell appends the cell at position i.
-func appendCell(dst []byte, i int, cell any) ([]byte, error) {
-	switch v := cell.(type) {
-	case nil:
-		dst = append(dst, cborNull)
-	case int64:
-		if v >= 0 {
-			dst = appendHead(dst, majorUint, uint64(v))
-		} else {
-			dst = appendHead(dst, majorNegint, uint64(^v))
-		}
-	case string:
-		if !utf8.ValidString(v) {
-			return nil, fmt.Errorf("cell %d: text is not valid UTF-8", i)
-		}
-		dst = append(appendHead(dst, majorText, uint64(len(v))), v...)
-	case []byte:
-		dst = append(appendHead(dst, majorBytes, uint64(len(v))), v...)
-	case bool:
-		if v {
-			dst = append(dst, cborTrue)
-		} else {
-			dst = append(dst, cborFalse)
-		}
-	case float64:
-		if err := checkFloat(v); err != nil {
-			return nil, fmt.Errorf("cell %d: %w", i, err)
-		}
-		dst = binary.BigEndian.AppendUint64(append(dst, cborDouble), math.Float64bits(v))
-	case decimal.Decimal:
-		var err error
-		if dst, err = v.AppendCBOR(dst); err != nil {
-			return nil, fmt.Errorf("cell %d: %w", i, err)
-		}
-	default:
-		return nil, fmt.Errorf("cell %d is a %T; a cell can contain nil, int64, string, []byte, bool, float64 or decimal.Decimal", i, cell)
-	}
-	return dst, nil
-}
-
-// MarshalCells is [Marshal] for named cells. It is faster if their names are p1, p2 and so on, because that is their canonical order.
-func MarshalCells(cells map[string]any) (_ []byte, err error) {
-	if _, numbered := cells["p1"]; !numbered {
-		return Marshal(cells)
-	}
-	data, buffer := appendHead(make([]byte, 0, 10*len(cells)), majorMap, uint64(len(cells))), [24]byte{'p'}
-	for i := range len(cells) {
-		name := strconv.AppendInt(buffer[:1], int64(i+1), 10)
-		cell, numbered := cells[string(name)]
-		data = append(appendHead(data, majorText, uint64(len(name))), name...)
-		if data, err = appendCell(data, i, cell); err != nil || !numbered {
-			return Marshal(cells)
-		}
-	}
-	return data, check(data, true)
 }
 
 // DecodeRow returns the cells of a row. It accepts only rows that AppendRow writes, and
