@@ -48,13 +48,19 @@ languages: starlark modules ## the pages on functions, with Go, npm, clang and r
 	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestDocs/write-functions' -v ./internal/cli
 	AERGO_SOAK=1s go test -count=1 -run 'TestSpecification|TestGolden' -v ./internal/engine/wasm ./internal/engine/function
 
-# Every byte of this module decides gas, so the version of Go is fixed. UPDATE=1 embeds another module: that makes a new engine.
-starlark: ## builds the interpreter of scripts from its source, and compares it with the embedded one
-	cd internal/engine/function/starlark && GOTOOLCHAIN=go1.26.8 GOOS=wasip1 GOARCH=wasm GOWASM= GOEXPERIMENT= GOFLAGS=-mod=readonly \
-	  go build -buildmode=c-shared -trimpath -buildvcs=false -ldflags='-s -w -buildid=' -o $(CURDIR)/bin/starlark.wasm
-	$(if $(UPDATE),gzip -9n < bin/starlark.wasm > internal/engine/function/starlark.wasm.gz)
-	gzip -dc internal/engine/function/starlark.wasm.gz | cmp - bin/starlark.wasm
-	grep "$$(sha256sum < bin/starlark.wasm | cut -c1-64)" internal/engine/function/script.go
+# Every byte of these modules decides gas, so the version of Go is fixed. UPDATE=1 embeds other modules: that makes a new engine.
+FUNCTION = internal/engine/function
+BUILD_STARLARK = GOTOOLCHAIN=go1.26.8 GOOS=wasip1 GOARCH=wasm GOWASM= GOEXPERIMENT= GOFLAGS= \
+  go build -buildmode=c-shared -trimpath -buildvcs=false -ldflags='-s -w -buildid='
+starlark: ## builds the interpreters of scripts from their source, and compares them with the embedded ones
+	cd $(FUNCTION)/starlark && $(BUILD_STARLARK) -mod=readonly -o $(CURDIR)/bin/starlark.wasm
+	work=$$(mktemp -d) && trap 'rm -r "$$work"' EXIT && cp -R $(FUNCTION)/starlark/. "$$work" && cd "$$work" && go mod vendor && \
+	  cp dialect2/characters.go vendor/go.starlark.net/starlark && patch -p1 < dialect2/characters.patch && \
+	  $(BUILD_STARLARK) -mod=vendor -o $(CURDIR)/bin/starlark2.wasm
+	for m in starlark.wasm starlark2.wasm; do \
+	  $(if $(UPDATE),gzip -9n < bin/$$m > $(FUNCTION)/$$m.gz &&) gzip -dc $(FUNCTION)/$$m.gz | cmp - bin/$$m && \
+	  grep "$$(sha256sum < bin/$$m | cut -c1-64)" $(FUNCTION)/script.go || exit 1; \
+	done
 
 modules: ## assembles the modules of the tests with wabt, and compares them; UPDATE=1 writes them
 	for f in internal/engine/wasm/testdata/hostile internal/engine/function/testdata/sample; do \

@@ -71,7 +71,7 @@ func functions(b *bench) {
 	figure("transactions that call it", perSecond(1, with.wall), "the same in SQL: "+perSecond(1, without.wall))
 
 	const rounds = 20_000
-	script := must(function.Scripts([]function.Script{{Signature: fare, Source: fareScript}}, time.Time{}))
+	script := must(function.InterpreterOf(2).Scripts([]function.Script{{Signature: fare, Source: fareScript}}, time.Time{}))
 	figure("a call of a script with 12 rounds of a loop", repeat(2000, call(script, 12)), gas())
 	plain := plainScript(rounds)
 	var metered, unmetered []time.Duration
@@ -92,7 +92,7 @@ func plainScript(rounds uint64) func() {
 		NewFunctionBuilder().WithFunc(func(_, _ uint32) {}).Export("result").
 		NewFunctionBuilder().WithFunc(func(_, _ uint32) { panic("the script has failed") }).Export("fail").
 		NewFunctionBuilder().WithFunc(func(_, _, _, _ uint32) { panic("the script is wrong") }).Export("broken").Instantiate(ctx))
-	m := must(r.InstantiateWithConfig(ctx, must(function.Interpreter()), wazero.NewModuleConfig().WithStartFunctions("_initialize")))
+	m := must(r.InstantiateWithConfig(ctx, must(function.InterpreterOf(2).Code()), wazero.NewModuleConfig().WithStartFunctions("_initialize")))
 	pass := func(data []byte) (address, length uint64) {
 		address = must(m.ExportedFunction("alloc").Call(ctx, uint64(len(data))))[0]
 		m.Memory().Write(uint32(address), data)

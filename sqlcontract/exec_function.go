@@ -146,6 +146,8 @@ func (db *database) callFunction(f *Function, args []any) (any, error) {
 		return nil, fail(codeFunctionFailed, f.Name+": "+err.Error())
 	case v != nil && !ir.HasType(v, f.Returns):
 		return nil, failOnData(fault.UnstorableValue, f.Name+"()")
+	case !m.hashesWork() && db.contract.Dialect == 1 && f.Path == "" && function.CutCharacter(f.Script, args, v): // engine 1 stores it
+		return nil, fail(codeFunctionFailed, f.Name+": it cut a character, because DIALECT 1 counts bytes; use DIALECT 2, or codepoints()")
 	}
 	return v, nil
 }
@@ -210,7 +212,7 @@ func loadLibrary(c *Contract, f *Function, read func() ([]byte, error), until ti
 	if f.Path != "" {
 		return function.Module(f.Module, read, until)
 	}
-	return function.Scripts(slicesx.Map(scriptFunctions(c), func(f *Function) function.Script {
+	return function.InterpreterOf(c.Dialect).Scripts(slicesx.Map(scriptFunctions(c), func(f *Function) function.Script {
 		return function.Script{Signature: ir.LinkageOf(f).Signature, Source: f.Script}
 	}), until)
 }

@@ -19,8 +19,8 @@ var slots = make(chan struct{}, 2)
 const leastSize = 4 << 20
 
 type key struct {
-	hash    [32]byte
-	scripts bool
+	hash        [32]byte
+	interpreter *Interpreter // nil for a module
 }
 
 // cache keeps the libraries that were used last, and verdicts on code that cannot be loaded.

@@ -1,7 +1,7 @@
 // Package function calls the functions of contracts: exports of WebAssembly modules, and scripts. It turns SQL values into
 // arguments and back, and keeps loaded code for the whole process.
 //
-//	library, err := function.Module(hash, read, until) // or function.Scripts(list, until)
+//	library, err := function.Module(hash, read, until) // or function.InterpreterOf(dialect).Scripts(list, until)
 //	err = library.Check(signature)
 //	value, steps, err := library.Call(signature, args, wasm.Budget{Steps: 1_000_000})
 //

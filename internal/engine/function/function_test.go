@@ -14,8 +14,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
-// interpreted is ready much sooner than machine code.
-var interpreted = sync.OnceValues(func() (*wasm.Module, error) { return compileInterpreter(wasm.Options{Interpret: true}) })
+// interpreted has the interpreters by dialect. They are ready much sooner than machine code.
+var interpreted = map[int]func() (*wasm.Module, error){1: interpret(1), 2: interpret(2)}
+
+func interpret(dialect int) func() (*wasm.Module, error) {
+	return sync.OnceValues(func() (*wasm.Module, error) { return InterpreterOf(dialect).compile(wasm.Options{Interpret: true}) })
+}
 
 var plenty = wasm.Budget{Steps: 20_000_000}
 
@@ -62,14 +66,19 @@ def attempt(what):
 // TestGoldenVectors holds the answers and steps of scripts equal on every processor (make cross). AERGO_SOAK compares wazero's two
 // engines. UPDATE=1 writes the file, which is right only for a new engine.
 func TestGoldenVectors(t *testing.T) {
-	const file = "testdata/vectors.txt"
+	checkVectors(t, 1, "testdata/vectors.txt")
+	checkVectors(t, 2, "testdata/vectors2.txt")
+}
+
+func checkVectors(t *testing.T, dialect int, file string) {
+	in := InterpreterOf(dialect)
 	var list []Script
 	for _, s := range scripts {
 		list = append(list, s.Script)
 	}
-	engines := []func() (*wasm.Module, error){interpreted}
+	engines := []func() (*wasm.Module, error){interpreted[dialect]}
 	if os.Getenv("AERGO_SOAK") != "" {
-		engines = append(engines, sharedInterpreter)
+		engines = append(engines, in.shared)
 	}
 	for i, engine := range engines {
 		m, err := engine()
@@ -80,7 +89,7 @@ func TestGoldenVectors(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := fmt.Sprintf("%s starts in %d steps with %d bytes\n", InterpreterHash, l.Steps(), l.image.Size())
+		got := fmt.Sprintf("%s starts in %d steps with %d bytes\n", in.hash, l.Steps(), l.image.Size())
 		for _, s := range scripts {
 			for _, args := range s.calls {
 				v, steps, err := l.Call(s.Signature, args, wasm.Budget{Steps: 3_000_000})
@@ -100,14 +109,14 @@ func TestGoldenVectors(t *testing.T) {
 			t.Errorf("engine %d differs from %s (%v):\n%s", i, file, err, got)
 		}
 	}
-	if page, err := os.ReadFile("../../../docs/reference/functions.md"); err != nil || !strings.Contains(string(page), InterpreterHash) {
+	if page, err := os.ReadFile("../../../docs/reference/functions.md"); err != nil || !strings.Contains(string(page), in.hash) {
 		t.Errorf("the reference does not name the interpreter: %v", err)
 	}
 }
 
 func TestMistakesInScripts(t *testing.T) {
 	tier.Slow(t)
-	m, err := interpreted()
+	m, err := interpreted[1]()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,28 +9,46 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/engine/wasm"
 )
 
-// InterpreterHash is the SHA-256 of the module that runs scripts. The module decides results and gas, so the hash is a part of
-// dialect 1. The folder starlark has its source.
-const InterpreterHash = "cb09062e93aa96724b695c78c1a538ee25c9adddcdfe0cc8d4b42e67055e66ef"
+// An Interpreter is the module that runs the scripts of one dialect. The folder starlark has its source.
+type Interpreter struct {
+	hash   string // SHA-256 of the module. The module decides results and gas, so this is a part of the dialect
+	packed []byte
 
-//go:embed starlark.wasm.gz
-var packedInterpreter []byte
+	mu     sync.Mutex
+	module *wasm.Module // compiled when the first script needs it
+}
 
-// Interpreter returns the module that runs scripts.
-func Interpreter() ([]byte, error) {
-	r, err := gzip.NewReader(bytes.NewReader(packedInterpreter))
+var (
+	//go:embed starlark.wasm.gz
+	packed1 []byte
+	//go:embed starlark2.wasm.gz
+	packed2 []byte
+
+	interpreters = [...]Interpreter{
+		{hash: "cb09062e93aa96724b695c78c1a538ee25c9adddcdfe0cc8d4b42e67055e66ef", packed: packed1},
+		{hash: "d950c01f5777d8bc9201f14dfe502def21a61a77ce84841bfcbf3dd20a0a643e", packed: packed2},
+	}
+)
+
+// InterpreterOf returns the interpreter of a dialect. Strings count bytes in dialect 1, and characters in dialect 2.
+func InterpreterOf(dialect int) *Interpreter { return &interpreters[dialect-1] }
+
+// Code returns the module.
+func (in *Interpreter) Code() ([]byte, error) {
+	r, err := gzip.NewReader(bytes.NewReader(in.packed))
 	if err != nil {
 		return nil, err
 	}
 	code, err := io.ReadAll(r)
-	if err == nil && fmt.Sprintf("%x", sha256.Sum256(code)) != InterpreterHash {
-		err = fmt.Errorf("this program was built with another interpreter of scripts than %s", InterpreterHash)
+	if err == nil && fmt.Sprintf("%x", sha256.Sum256(code)) != in.hash {
+		err = fmt.Errorf("this program was built with another interpreter of scripts than %s", in.hash)
 	}
 	return code, err
 }
@@ -44,24 +62,18 @@ var scriptHost = append(slices.Clip(host), wasm.Func{Module: "aergo", Name: "bro
 	return &Mistake{Text: text, Line: int(int32(stack[0])), Column: int(int32(stack[1]))}
 }})
 
-// interpreter is compiled when the first script needs it.
-var interpreter struct {
-	sync.Mutex
-	module *wasm.Module
-}
-
-func sharedInterpreter() (_ *wasm.Module, err error) {
-	interpreter.Lock()
-	defer interpreter.Unlock()
-	if interpreter.module == nil {
-		interpreter.module, err = compileInterpreter(wasm.Options{Cache: wasm.CacheDir()})
+func (in *Interpreter) shared() (_ *wasm.Module, err error) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.module == nil {
+		in.module, err = in.compile(wasm.Options{Cache: wasm.CacheDir()})
 	}
-	return interpreter.module, err
+	return in.module, err
 }
 
-func compileInterpreter(o wasm.Options) (m *wasm.Module, err error) {
+func (in *Interpreter) compile(o wasm.Options) (m *wasm.Module, err error) {
 	o.Host, o.Trusted = scriptHost, true
-	code, err := Interpreter()
+	code, err := in.Code()
 	if err == nil {
 		m, err = wasm.Compile(code, o)
 	}
@@ -79,13 +91,13 @@ type Script struct {
 
 // Scripts loads the scripts of a contract. The top level of each runs once. An error of a script is a *Mistake. until is as
 // for [Module].
-func Scripts(list []Script, until time.Time) (*Library, error) {
+func (in *Interpreter) Scripts(list []Script, until time.Time) (*Library, error) {
 	sum := sha256.New()
 	for _, s := range list {
 		fmt.Fprintf(sum, "%s %d %d %s", s.Name, len(s.Params), len(s.Source), s.Source)
 	}
-	return loaded.get(key{hash: [32]byte(sum.Sum(nil)), scripts: true}, until, func(stop func() error) (*Library, error) {
-		m, err := sharedInterpreter()
+	return loaded.get(key{hash: [32]byte(sum.Sum(nil)), interpreter: in}, until, func(stop func() error) (*Library, error) {
+		m, err := in.shared()
 		if err != nil {
 			return nil, err
 		}
@@ -147,4 +159,17 @@ func callScript(c *wasm.Call, index int, s Signature, args []any) (any, error) {
 		return int64(binary.LittleEndian.Uint64(got)), nil
 	}
 	return nil, err
+}
+
+// CutCharacter tells whether the result of a script of dialect 1 has the remains of a character that was cut between its bytes.
+// Methods such as upper turn those into U+FFFD, so that is the sign, unless the source or an argument can explain it.
+func CutCharacter(source string, args []any, result any) bool {
+	if text, _ := result.(string); !strings.Contains(text, "\ufffd") {
+		return false
+	}
+	return !slices.ContainsFunc(append([]any{source}, args...), func(input any) bool {
+		_, isBlob := input.([]byte)
+		text := strings.ToLower(fmt.Sprint(input))
+		return isBlob || strings.Contains(text, "\ufffd") || strings.Contains(text, "fffd") || strings.Contains(text, "65533")
+	})
 }
