@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Client asks one server for one ledger. Several goroutines can use it.
@@ -25,6 +26,8 @@ type Client struct {
 	Now     func() time.Time // nil: the machine's clock
 	// Peer also accepts the certificate of a known authority, if the key of Address.Server confirms the host name.
 	Peer bool
+	// Machine is the account of this machine's key, which Watch tells the server. It may be empty.
+	Machine objectstore.Account
 
 	waits *pace          // shorter timeouts, for tests
 	roots *x509.CertPool // the known authorities; nil: those of this machine

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -15,7 +16,8 @@ type Follower struct {
 	Since   time.Time // when the connection began
 	Heads   []NewHead // heads that the client has fetched or sent since then
 
-	Directory objectstore.Hash // newest directory block at its last fetch or push; zero before the first
+	Directory objectstore.Hash    // newest directory block at its last fetch or push; zero before the first
+	Machine   objectstore.Account // its Client.Machine, which nothing proves; may be empty
 }
 
 // followers are the clients who watch the ledgers of a server.
@@ -64,6 +66,10 @@ func (f *followers) begin(a *asked, ledger objectstore.Hash) (end func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	is := &following{Follower: Follower{Key: a.key, Address: a.from, Since: a.h.Now()}, who: a.who, ledger: ledger, watch: a.URL.Query().Get("id")}
+	machine := a.URL.Query().Get("machine")
+	if _, _, err := sign.ParseAccount(machine); err == nil {
+		is.Machine = objectstore.Account(machine)
+	}
 	f.all = append(f.all, is)
 	return func() {
 		f.mu.Lock()

@@ -211,7 +211,11 @@ func (h *Server) watch(w http.ResponseWriter, a *asked) {
 // Watch calls tell with the server's News, at once and after each change, until the connection ends. It fails as Fetch does.
 func (c *Client) Watch(ctx context.Context, tell func(News)) error {
 	id := rand.Text()
-	answer, err := c.ask(ctx, "watch?id="+id, bytesOf(nil), pace{left: firstWait, pause: 3 * tick, calm: true})
+	what := "watch?id=" + id
+	if c.Machine != "" {
+		what += "&machine=" + string(c.Machine)
+	}
+	answer, err := c.ask(ctx, what, bytesOf(nil), pace{left: firstWait, pause: 3 * tick, calm: true})
 	if err != nil {
 		return err
 	}
@@ -244,6 +248,20 @@ func (c *Client) Watch(ctx context.Context, tell func(News)) error {
 			return lie("it sent other data than change notifications")
 		}
 	}
+}
+
+// Ping fails with AG0801 if the server stays silent for a time, as a frozen one does. It ignores all other failures, which a
+// request reports at once and in more detail. It needs no signature.
+func (c *Client) Ping(ctx context.Context, wait time.Duration) error {
+	ctx, end := context.WithTimeout(ctx, wait)
+	defer end()
+	a, _, err := c.post(ctx, c.Address.URL+"/v1/watch?alive=ping", "", bytesOf(nil), pace{left: firstWait, pause: firstWait})
+	if err == nil {
+		a.Close()
+	} else if ctx.Err() == context.DeadlineExceeded {
+		return fault.New(fault.Unreachable, "Check that the server runs, and try again.", "the server %s did not answer within %s", c.Address.URL, wait)
+	}
+	return nil
 }
 
 // heartbeats tells the server at each tick that the client of a watch is alive, until ctx ends. They carry no token, so

@@ -266,6 +266,7 @@ type statusJSON struct {
 	Problems  []health.Problem  `json:"problems,omitempty"`  // background work that fails
 	Copies    []copycmd.Status  `json:"working_copies,omitempty"`
 	Archives  []string          `json:"archives,omitempty"` // where this replica or its peers have moved old blocks
+	absence
 }
 
 // The most transfers that status shows for a coin and link: of those that are on their way, and of the others.

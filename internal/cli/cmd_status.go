@@ -51,6 +51,10 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	absent, err := a.absent(r, s.Branch.Name)
+	if err != nil {
+		return err
+	}
 	problems, storeProblems := a.problems(r), health.Of(r.Ledger().Store().Failed())
 	if a.JSON {
 		j := jsonview.StatusOf(s)
@@ -58,7 +62,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		if j.Store != nil && len(storeProblems) > 0 {
 			j.Store.Problem = cmp.Or(j.Store.Problem, storeProblems[0].Code, fault.StoreUnreachable)
 		}
-		return a.emit(statusJSON{j, transfers, problems, copies, branch.PlacesOf(archives)})
+		return a.emit(statusJSON{j, transfers, problems, copies, branch.PlacesOf(archives), absent})
 	}
 	dir := s.Dir
 	if filepath.Base(dir) == ".aergo" {
@@ -95,6 +99,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	if ahead != "" {
 		lines = append(lines, []string{"  ahead", ahead})
 	}
+	lines = append(lines, a.absenceLines(absent)...)
 	own, err := request.For(r.Ledger(), account)
 	if err != nil {
 		return err

@@ -1,9 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"crypto"
 	"errors"
+	"slices"
 	"strings"
+	gosync "sync"
 	"time"
 
 	ucli "github.com/urfave/cli/v2"
@@ -12,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
@@ -24,39 +29,48 @@ func (a *app) syncCommand() *ucli.Command {
 	}
 }
 
-// askWait is how long a copy that is not followed may take to report its heads.
-const askWait = 10 * time.Second
+// A copy that is not followed may take pingWait to show that it runs, and then askWait to report its heads.
+const pingWait, askWait = 2 * time.Second, 10 * time.Second
+
+// replicas returns the state of all other copies. It asks them at the same time.
+func (a *app) replicas(r *repo.Repository) ([]jsonview.Copy, error) {
+	var server daemon.Target
+	if a.forwarded != nil {
+		server = a.forwarded.Target
+	}
+	remotes, err1 := a.readRemotes()
+	all, err2 := daemon.CompareReplicas(r.Ledger(), server.Follower, server.Replication, a.Who)
+	if err := cmp.Or(err1, err2); err != nil {
+		return nil, err
+	}
+	remotes = slices.DeleteFunc(remotes, func(r daemon.Remote) bool { return !strings.Contains(r.Address, "://") || server.Follower.Knows(r) })
+	states := make([]sync.LinkState, len(remotes))
+	var asked gosync.WaitGroup
+	for i, remote := range remotes {
+		key, err := a.reader()
+		if err != nil {
+			return nil, err
+		}
+		asked.Go(func() { states[i] = askOnce(a.ctx, remote, key) })
+	}
+	server.Follower.Probe(a.ctx, all)
+	asked.Wait()
+	for i, remote := range remotes {
+		remote.Followed = false // no server is following it now
+		c, err := daemon.CompareReplica(r.Ledger(), remote, states[i])
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, c)
+	}
+	return all, a.ctx.Err()
+}
 
 // copies shows the sync state of each other copy, and any problems.
 func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
-	list, err := a.readRemotes()
+	all, err := a.replicas(r)
 	if err != nil {
 		return err
-	}
-	all := []jsonview.Copy{}
-	linked := map[string]bool{}
-	if a.forwarded != nil {
-		if all, err = daemon.CompareReplicas(r.Ledger(), a.forwarded.Follower, a.forwarded.Replication, a.Who); err != nil {
-			return err
-		}
-		for _, c := range all {
-			linked[c.Address] = !c.Follower
-		}
-	}
-	for _, remote := range list {
-		if linked[remote.Address] || !strings.Contains(remote.Address, "://") {
-			continue
-		}
-		state, err := a.askOnce(remote)
-		if err != nil {
-			return err
-		}
-		remote.Followed = false // no server is following it now
-		c, err := daemon.CompareReplica(r.Ledger(), remote, state)
-		if err != nil {
-			return err
-		}
-		all = append(all, c)
 	}
 	if a.JSON {
 		return a.emit(all)
@@ -87,18 +101,17 @@ func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
 }
 
 // askOnce requests the state of a copy that is not followed.
-func (a *app) askOnce(r daemon.Remote) (s sync.LinkState, err error) {
+func askOnce(ctx context.Context, r daemon.Remote, key crypto.Signer) (s sync.LinkState) {
 	at, err := sync.ParseAddress(r.Address)
 	if err != nil {
-		return s, err
-	}
-	key, err := a.reader()
-	if err != nil {
-		return s, err
+		return sync.LinkState{Problem: err}
 	}
 	client := &sync.Client{Address: at, Key: key}
 	defer client.Close()
-	ctx, end := context.WithTimeout(a.ctx, askWait)
+	if s.Problem = client.Ping(ctx, pingWait); s.Problem != nil {
+		return s
+	}
+	ctx, end := context.WithTimeout(ctx, askWait)
 	defer end()
 	err = client.Watch(ctx, func(n sync.News) {
 		s.There, s.Connected = n, true
@@ -110,28 +123,39 @@ func (a *app) askOnce(r daemon.Remote) (s sync.LinkState, err error) {
 	if !s.Connected {
 		s.Problem = err
 	}
-	return s, a.ctx.Err()
+	return s
 }
 
 func (a *app) sayCopy(c jsonview.Copy) {
 	state := "reachable, not followed: aergo follow " + c.Name
 	switch {
-	case c.Follower:
+	case c.Gone:
+		state = "gone since " + a.Date(*c.Since)
+	case c.Member && !c.Followed && !c.Follower:
+		state = "alive, but does not replicate this ledger with this server"
+	case c.Follower && !c.Followed:
 		state = "follows this replica since " + a.Date(*c.Since)
 	case c.Connected && c.Followed:
 		state = "connected since " + a.Date(*c.Since)
 	case !c.Connected && c.Since != nil:
 		state = "not connected since " + a.Date(*c.Since)
-	case !c.Connected && c.Followed:
+	case !c.Connected && c.Followed && c.Problem == nil:
 		state = "not connected yet"
 	case !c.Connected:
 		state = "not reached"
 	}
+	if c.Follower && c.Followed {
+		state += ", and follows this replica"
+		if c.Account != "" {
+			state += " as " + a.Who(objectstore.Account(c.Account))
+		}
+	}
 	at, _, _ := strings.Cut(c.Address, "#")
+	at = strings.TrimSuffix(at, "/"+a.repo.Ledger().ID().String()) // how members address a ledger
 	a.Say("%s  %s  %s", human.Clean(c.Name), human.Clean(at), state)
 	var lines [][]string
 	same, fetch, push := 0, "", ""
-	if !c.Followed && !c.Follower { // so nothing syncs automatically
+	if !c.Followed && !c.Follower && !c.Member { // so nothing syncs automatically
 		fetch, push = ": aergo fetch "+c.Name, ": aergo push "+c.Name
 	}
 	for _, b := range c.Branches {
@@ -177,4 +201,34 @@ func (a *app) sayCopy(c jsonview.Copy) {
 			a.Say("    The next try is in %s.", max(time.Second, time.Until(*c.Again).Round(time.Second)))
 		}
 	}
+}
+
+// absence is what aergo status says about the user's other machines.
+type absence struct {
+	Producer objectstore.Account `json:"absent_producer,omitempty"`
+	Gone     []jsonview.Copy     `json:"gone,omitempty"`
+}
+
+// absent returns what the daemon knows about missing machines. It asks none of them.
+func (a *app) absent(r *repo.Repository, branch string) (absence, error) {
+	if !a.sends() {
+		return absence{}, nil
+	}
+	all, err := daemon.CompareReplicas(r.Ledger(), a.forwarded.Follower, a.forwarded.Replication, a.Who)
+	if err != nil {
+		return absence{}, err
+	}
+	producer, err := a.forwarded.Follower.AbsentProducer(branch, a.account(), all)
+	return absence{producer, slices.DeleteFunc(all, func(c jsonview.Copy) bool { return !c.Gone })}, err
+}
+
+func (a *app) absenceLines(m absence) (lines [][]string) {
+	mark := a.Paint("33", "!") + " "
+	if m.Producer != "" {
+		lines = append(lines, []string{"  producer", mark + a.Who(m.Producer) + " is gone, or not connected to this server. Calls wait until they reach it"})
+	}
+	for _, c := range m.Gone {
+		lines = append(lines, []string{"  server", mark + human.Clean(c.Name) + " is gone since " + a.Date(*c.Since) + ": aergo sync"})
+	}
+	return lines
 }

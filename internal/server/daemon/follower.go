@@ -33,11 +33,12 @@ const maxPeers = 8
 
 // Follower keeps the links of an open repository to the replicas that it follows.
 type Follower struct {
-	repo   *repo.Repository
-	Key    crypto.Signer // nil: anonymous
-	gossip *gossip.List  // the user's other machines
-	log    *slog.Logger
-	ctx    context.Context
+	repo    *repo.Repository
+	Key     crypto.Signer       // nil: anonymous
+	machine objectstore.Account // of this server's own key
+	gossip  *gossip.List        // the user's other machines
+	log     *slog.Logger
+	ctx     context.Context
 
 	mu    gosync.Mutex
 	links map[string]*followedRemote // by address
@@ -50,7 +51,8 @@ type Follower struct {
 type followedRemote struct {
 	Remote
 	*sync.Link
-	end context.CancelFunc
+	client *sync.Client
+	end    context.CancelFunc
 }
 
 // run follows until ctx ends.
@@ -120,8 +122,8 @@ func (f *Follower) Refresh() {
 			continue
 		}
 		ctx, end := context.WithCancel(f.ctx)
-		client := &sync.Client{Address: at, Key: f.Key, Peer: !r.chosen && !r.member}
-		l := &followedRemote{r, f.repo.Node(f.Key).Follow(client, func(did repo.Pushed) { f.logChanges(r.Name, did) }), end}
+		client := &sync.Client{Address: at, Key: f.Key, Peer: !r.chosen && !r.member, Machine: f.machine}
+		l := &followedRemote{r, f.repo.Node(f.Key).Follow(client, func(did repo.Pushed) { f.logChanges(r.Name, did) }), client, end}
 		f.links[address] = l
 		f.ended.Go(func() {
 			defer client.Close()
@@ -144,11 +146,7 @@ func (f *Follower) wanted() (map[string]Remote, error) {
 			wanted[r.Address] = r
 		}
 	}
-	machine, err := repo.MachineKey(f.repo.Dir())
-	if err != nil {
-		return nil, err
-	}
-	own := []objectstore.Account{keys.Account(machine)}
+	own := []objectstore.Account{f.machine}
 	if f.Key != nil {
 		own = append(own, keys.Account(f.Key))
 	}
@@ -167,9 +165,8 @@ func (f *Follower) wanted() (map[string]Remote, error) {
 	l := f.repo.Ledger()
 	for _, m := range living {
 		address := sync.Address{URL: m.URL + "/" + l.ID().String(), Ledger: l.ID(), Server: m.Pin}
-		_, name, _ := strings.Cut(m.URL, "://")
 		if m.URL != "" && len(wanted) < maxPeers && !slices.Contains(banned, m.Account) {
-			wanted[address.String()] = Remote{Name: name, Address: address.String(), Followed: true, member: true}
+			wanted[address.String()] = Remote{Name: m.Name(), Address: address.String(), Followed: true, member: true, machine: m.Account}
 		}
 	}
 	peers, err := l.Peers()
@@ -181,14 +178,14 @@ func (f *Follower) wanted() (map[string]Remote, error) {
 	})
 	for _, p := range peers {
 		address, err := addressOf(p, f.repo)
-		if err != nil || p.Account == keys.Account(machine) || slices.Contains(banned, p.Account) {
+		if err != nil || p.Account == f.machine || slices.Contains(banned, p.Account) {
 			continue // the peer has no address, or is this machine
 		}
 		if slices.ContainsFunc(slices.Collect(maps.Keys(wanted)), func(known string) bool { return strings.HasPrefix(known, address.URL) }) {
 			continue
 		}
 		if len(wanted) < maxPeers {
-			wanted[address.String()] = Remote{Name: p.Name, Address: address.String(), Followed: true}
+			wanted[address.String()] = Remote{Name: p.Name, Address: address.String(), Followed: true, machine: p.Account}
 		}
 	}
 	return wanted, nil
@@ -250,6 +247,9 @@ func (f *Follower) connected() bool {
 
 // followed returns the links, sorted by name.
 func (f *Follower) followed() []*followedRemote {
+	if f == nil {
+		return nil
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.SortedFunc(maps.Values(f.links), func(a, b *followedRemote) int { return cmp.Compare(a.Name, b.Name) })
@@ -257,9 +257,6 @@ func (f *Follower) followed() []*followedRemote {
 
 // Denied returns the answer of a followed replica if all of them refuse this key, so that no request can reach its producer.
 func (f *Follower) Denied() (err error) {
-	if f == nil {
-		return nil
-	}
 	for _, l := range f.followed() {
 		if err = l.State().Problem; !fault.Is(err, fault.PermissionDenied) {
 			return nil

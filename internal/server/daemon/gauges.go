@@ -116,7 +116,7 @@ func (g gauges) backlog(what service) (err error) {
 func (hostService) measure(*server, gauges) error { return nil }
 
 func (o ledgerService) measure(s *server, g gauges) error {
-	replicas, err1 := CompareReplicas(o.Ledger(), o.follower, s.replication, func(a objectstore.Account) string { return string(a) })
+	replicas, err1 := compareLinks(o.Ledger(), o.follower, s.replication, func(a objectstore.Account) string { return string(a) })
 	branches, err2 := o.Ledger().Branches()
 	err, protected := errors.Join(err1, err2), 0
 	for _, b := range branches {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Remote is another replica of the ledger. The file .aergo/remotes has one on each line: the name, a
@@ -17,8 +18,9 @@ type Remote struct {
 	Address  string `json:"address"`
 	Followed bool   `json:"followed,omitempty"` // aergo follow keeps the two replicas in sync
 
-	member bool // not in the file: one of the user's other machines, which perhaps lacks the ledger
-	chosen bool // not in the file: the user has chosen to follow it, so it is no peer from the directory
+	machine objectstore.Account // not in the file: the account of its server, if that is known
+	member  bool                // not in the file: one of the user's other machines, which perhaps lacks the ledger
+	chosen  bool                // not in the file: the user has chosen to follow it, so it is no peer from the directory
 }
 
 // ReadRemotes returns the remotes of the repository in dir.

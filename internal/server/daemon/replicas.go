@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -11,35 +12,46 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// CompareReplicas compares a replica with those that it follows, and with those that follow it. who names an account.
+// CompareReplicas compares a replica with those that it follows, those that follow it, and the other members of the gossip. It lists
+// each machine once. who names an account. follows and copies may be nil.
 func CompareReplicas(l *ledger.Ledger, follows *Follower, copies *sync.Server, who func(objectstore.Account) string) ([]jsonview.Copy, error) {
-	all := []jsonview.Copy{}
-	if follows != nil {
-		for _, link := range follows.followed() {
-			state := link.State()
-			if link.member && !state.Connected && fault.Is(state.Problem, fault.PermissionDenied) {
-				continue // it does not have the ledger
-			}
-			c, err := CompareReplica(l, link.Remote, state)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, c)
+	links, err := compareLinks(l, follows, copies, who)
+	members := follows.Members()
+	var remotes []Remote
+	if err == nil && len(members) > 0 {
+		remotes, err = ReadRemotes(follows.repo.Dir())
+	}
+	return byMachine(links, members, remotes), err
+}
+
+// compareLinks has an entry for each link to another replica, and then for each follower.
+func compareLinks(l *ledger.Ledger, follows *Follower, copies *sync.Server, who func(objectstore.Account) string) (all []jsonview.Copy, _ error) {
+	members := follows.Members()
+	for _, link := range follows.followed() {
+		state := link.State()
+		if link.member && !state.Connected && fault.Is(state.Problem, fault.PermissionDenied) {
+			continue // it does not have the ledger
 		}
+		c, err := CompareReplica(l, link.Remote, state)
+		if err != nil {
+			return nil, err
+		}
+		c.Machine = string(cmp.Or(machineAt(members, link.Address), link.machine))
+		all = append(all, c)
 	}
 	if copies == nil {
 		return all, nil
 	}
 	for _, f := range copies.Followers(l.ID()) {
-		name := "a reader without a key"
+		name, signer := "a reader without a key", ""
 		if account, err := l.AccountFor(keys.Public(f.Key)); f.Key != nil && err == nil {
-			name = who(account)
+			name, signer = who(account), string(account)
 		}
 		c, err := CompareReplica(l, Remote{Name: name, Address: f.Address}, sync.LinkState{Connected: true, Since: f.Since, There: sync.News{Heads: f.Heads, Directory: f.Directory}})
 		if err != nil {
 			return nil, err
 		}
-		c.Follower = true
+		c.Follower, c.Account, c.Machine = true, signer, string(f.Machine)
 		all = append(all, c)
 	}
 	return all, nil

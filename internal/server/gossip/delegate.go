@@ -26,15 +26,15 @@ func (l *List) learn(n *memberlist.Node) {
 	l.mu.Unlock()
 	switch {
 	case was == nil:
-		l.o.Log.Info("a machine has joined", "machine", m.name(), "version", m.Version)
+		l.o.Log.Info("a machine has joined", "machine", m.logName(), "version", m.Version)
 	case !was.leftAt.IsZero():
-		l.o.Log.Info("a machine is back", "machine", m.name())
+		l.o.Log.Info("a machine is back", "machine", m.logName())
 	}
 	l.signal()
 }
 
-// name returns the machine's name for messages.
-func (m Member) name() string { return cmp.Or(m.URL, string(m.Account)) }
+// logName returns the machine's name for the log.
+func (m Member) logName() string { return cmp.Or(m.URL, string(m.Account)) }
 
 func (l *List) signal() {
 	select {
@@ -58,7 +58,7 @@ func (l delegate) NotifyLeave(n *memberlist.Node) {
 	}
 	l.mu.Unlock()
 	if p != nil {
-		l.o.Log.Info("a machine is gone", "machine", p.name())
+		l.o.Log.Info("a machine is gone", "machine", p.logName())
 		l.signal()
 	}
 }

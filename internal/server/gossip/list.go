@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -302,6 +303,30 @@ func (l *List) Alive() (list []Member) {
 		}
 	}
 	slices.SortFunc(list, func(a, b Member) int { return cmp.Compare(a.Account, b.Account) })
+	return list
+}
+
+// Known is a machine that is alive, or was so within about a week.
+type Known struct {
+	Member
+	Gone time.Time // when it left or stopped answering; zero while it is alive
+}
+
+// Known returns the other machines by name. It leaves out one that is gone if a later one has taken its URL.
+func (l *List) Known() (list []Known) {
+	if l == nil {
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	peers := slices.Collect(maps.Values(l.known))
+	for _, p := range peers {
+		replaces := func(q *peer) bool { return q.Name() == p.Name() && (q.leftAt.IsZero() || q.leftAt.After(p.leftAt)) }
+		if p.leftAt.IsZero() || !slices.ContainsFunc(peers, replaces) {
+			list = append(list, Known{p.Member, p.leftAt})
+		}
+	}
+	slices.SortFunc(list, func(a, b Known) int { return cmp.Compare(a.Name(), b.Name()) })
 	return list
 }
 

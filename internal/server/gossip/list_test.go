@@ -46,6 +46,14 @@ func TestFindEachOther(t *testing.T) {
 		if !strings.Contains(first.log.String(), `msg="a machine is gone" machine=https://10.0.0.2:7070`) {
 			t.Error(first.log)
 		}
+		if k := first.Known(); len(k) != 2 || k[0].Name() != "10.0.0.2:7070" || k[0].Gone.IsZero() || !k[1].Gone.IsZero() {
+			t.Errorf("after the second has left: %+v", k)
+		}
+		successor := c.start(t, 2, file, "10.0.0.1")
+		settle(t, map[*machine]string{first: "2 3"})
+		if k := first.Known(); len(k) != 2 || k[0].Account != successor.o.Account || !k[0].Gone.IsZero() {
+			t.Errorf("after another has taken its address: %+v", k)
+		}
 	})
 }
 

@@ -19,6 +19,14 @@ type Member struct {
 	Version string              // of the program
 }
 
+// Name returns the host and port of the machine's server, or else its account.
+func (m Member) Name() string {
+	if _, name, ok := strings.Cut(m.URL, "://"); ok {
+		return name
+	}
+	return string(m.Account)
+}
+
 // metadata is the network encoding of a Member. The account is sent as the node name.
 type metadata struct {
 	// URL may lack the host, as in https://:7070. Then the host is the machine's gossip address.

@@ -11,7 +11,7 @@ type Copy struct {
 	Name      string       `json:"name"`
 	Address   string       `json:"address"`
 	Followed  bool         `json:"followed"`
-	Follower  bool         `json:"follower"` // it follows this replica; Name is the follower, Branches what it has fetched
+	Follower  bool         `json:"follower"` // it follows this replica; unless it is followed, Name is the follower, Branches what it has fetched
 	Connected bool         `json:"connected"`
 	Since     *time.Time   `json:"since,omitempty"` // when the connection began or was lost
 	Again     *time.Time   `json:"again,omitempty"` // when the next try is
@@ -19,6 +19,11 @@ type Copy struct {
 	Branches  []CopyBranch `json:"branches"`
 
 	Directory *CopyBranch `json:"directory,omitempty"` // the two directories, if that of the other replica is known
+
+	Machine string `json:"machine,omitempty"` // the account of its server's key, as it claims
+	Account string `json:"account,omitempty"` // as which it follows this replica
+	Member  bool   `json:"member,omitempty"`  // gossip knows it
+	Gone    bool   `json:"gone,omitempty"`    // the member has left or stopped answering
 }
 
 // CopyBranch is a branch in two replicas.
