@@ -159,8 +159,8 @@ func (a *app) gitPush(c *ucli.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, done()) }()
 	to := c.Args().First()
-	if _, err := os.Stat(a.path(to)); err == nil { // aergo serve may run in another folder
-		to = a.path(to)
+	if _, err := a.disk.Stat(a.path(to)); err == nil { // aergo serve may run in another folder
+		to = a.absolutePath(to)
 	}
 	m, err := g.Push(a.ctx, r, key, to, c.Bool("force"))
 	if err != nil {

@@ -46,7 +46,7 @@ func (a *app) importFile(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	path, done, err := a.disk.Borrow(a.path(name))
+	path, done, err := a.disk.BorrowImport(a.path(name))
 	if err != nil {
 		return err
 	}

@@ -382,7 +382,7 @@ func (a *app) reach(r *repo.Repository, name, address string, l bridge.Link, bra
 	return s, done, err
 }
 
-// CompareReplica opens the copy in dir. If there is none, it clones the rows of a branch without their past.
+// copyOf opens the copy in dir. If there is none, it clones the rows of a branch without their past.
 func (a *app) copyOf(dir string, ledger objectstore.Hash, from repo.Source, branch string) (*repo.Repository, error) {
 	if at, err := repo.Find(dir); err == nil && at == dir {
 		return repo.Open(dir, repo.Options{})

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -177,7 +178,7 @@ func (a *app) runTests(files []testFile, o contracttest.Options) []contracttest.
 				}
 				<-slots
 			}()
-			reports[i] = contracttest.Run(a.ctx, a.disk.Dir(f.dir), f.name, o)
+			reports[i] = contracttest.Run(a.ctx, os.DirFS(f.dir), f.name, o)
 		})
 	}
 	wait.Wait()

@@ -122,6 +122,9 @@ func (a *app) fileArgument(r *repo.Repository, text string) (string, error) {
 // inSight fails unless a path leads to a file that the user sees in his folder or below it. Others may have written a batch, and
 // must not get keys or other files of this machine.
 func (a *app) inSight(file string) error {
+	if a.forwarded != nil {
+		return a.disk.AskListed(file) // the user's process runs this check
+	}
 	if !filepath.IsLocal(file) {
 		return fault.New(fault.InvalidArgument, "Run the command in a folder above the files, and write their paths from there.", "a batch can name only files in this folder and below it, not %s", file)
 	}

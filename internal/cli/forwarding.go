@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
 	"github.com/aergo-git/aergo-git/internal/server/tenant"
@@ -33,11 +34,14 @@ var neverForwarded = [...]string{
 	"aergo node join", "aergo node leave", "aergo key new", "aergo contract get", "aergo contract fmt", "aergo store check", "aergo store attach", "aergo store take", "aergo store cache", "aergo store detach",
 }
 
+func isForwarded(name string) bool {
+	return !slices.ContainsFunc(neverForwarded[:], func(command string) bool { return strings.HasPrefix(name+" ", command+" ") })
+}
+
 // forward lets the daemon of the repository run the command, if there is one. dir is the value of
 // --repo. If done is true, the command has run, and a.status is its exit status.
 func (a *app) forward(name, dir string) (done bool, err error) {
-	never := slices.ContainsFunc(neverForwarded[:], func(command string) bool { return strings.HasPrefix(name+" ", command+" ") })
-	if a.forwarded != nil || never || (name == "aergo access" || name == "aergo remove") && a.cmd.IsSet("on") {
+	if a.forwarded != nil || !isForwarded(name) || (name == "aergo access" || name == "aergo remove") && a.cmd.IsSet("on") {
 		return false, nil
 	}
 	dir = a.path(cmp.Or(dir, "."))
@@ -75,7 +79,14 @@ func (a *app) runInDaemon(c net.Conn, name, repository string) (status int, err 
 	client := &forward.Client{
 		Version: build(), Command: name, Args: a.args, Dir: a.dir, Env: a.env,
 		Stdin: a.stdin, Stdout: a.stdout, Stderr: a.Err, Terminals: [3]bool{a.inTerminal, a.OutTerminal, a.ErrTerminal},
-		Keys: a.keyring, HasRows: a.cmd != nil && len(a.cmd.StringSlice("row")) > 0,
+		Keys: a.keyring, InSight: a.inSight,
+	}
+	if a.cmd != nil { // a completion has no parsed command, and needs no files
+		client.Arguments, client.Flags = a.cmd.Args().Slice(), flags.Texts(a.cmd)
+		client.Format, _ = flags.TableFormat(a.cmd) // the command reports a wrong value
+		if a.request != nil {
+			client.Flags["output"] = []string{cmp.Or(a.request.Output, a.cmd.String("output"))}
+		}
 	}
 	return client.Run(c, repository, signals, a.hangs(repository))
 }

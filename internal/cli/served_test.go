@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
@@ -109,7 +111,11 @@ var notServed = map[string]string{
 	"moved_folder":     "the daemon has the tables open, and need not make them anew",
 	"report":           "a daemon writes, so --read-only is refused",
 	"members":          "it starts its own daemons",
+	"members_frozen":   "the same",
 	"push":             "it starts its own daemon",
+	"shallow":          "the same",
+	"files_columns":    "the same",
+	"working_copy":     "the same",
 	"follow":           "the same",
 	"functions":        "the same",
 	"cluster":          "the same",
@@ -126,7 +132,7 @@ var notServed = map[string]string{
 
 // quickServed are the scripts that together use all that a daemon asks a command for: keys, files of
 // each kind, standard input, the editor of the shell. make served plays all others, too.
-var quickServed = []string{"calls", "clone", "batch", "csv", "sql", "export", "files", "import_sqlite", "completion", "identity_keys", "joined", "proof_judged"}
+var quickServed = []string{"calls", "clone", "batch", "csv", "sql", "export", "files", "import_sqlite", "completion", "identity_keys", "joined", "proof_judged", "named_files"}
 
 // TestScriptsServed plays the same stories while aergo serve has each repository.
 func TestScriptsServed(t *testing.T) {
@@ -151,4 +157,35 @@ func TestScriptsServed(t *testing.T) {
 		return setup(e)
 	}
 	testscript.Run(t, p)
+}
+
+// TestEachFileIsNamedBesideAServer fails for a new command or flag that takes a file, until the script named_files has it. The
+// flag --output has one rule for all commands.
+func TestEachFileIsNamedBesideAServer(t *testing.T) {
+	script, err := os.ReadFile("testdata/script/named_files.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	takesFile, flagTakesFile := regexp.MustCompile(`FILE|DIR`), regexp.MustCompile("`[^` ]*(FILE|DIR)[^` ]*`")
+	var check func(parent string, commands []*ucli.Command)
+	check = func(parent string, commands []*ucli.Command) {
+		for _, c := range commands {
+			name := parent + " " + c.Name
+			need := func(flag string) {
+				if isForwarded("aergo"+name) && !regexp.MustCompile(`aergo( -C \S+)?`+name+` .*`+flag).Match(script) {
+					t.Errorf("the script lacks aergo%s %s", name, flag)
+				}
+			}
+			if takesFile.MatchString(c.ArgsUsage) {
+				need("")
+			}
+			for _, f := range c.Flags {
+				if flag := "--" + f.Names()[0]; flag != "--output" && flagTakesFile.MatchString(f.(ucli.DocGenerationFlag).GetUsage()) {
+					need(flag)
+				}
+			}
+			check(name, c.Subcommands)
+		}
+	}
+	check("", (&app{}).commands())
 }

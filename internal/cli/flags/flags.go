@@ -52,3 +52,19 @@ func Ledger(c *ucli.Context) (h objectstore.Hash, err error) {
 	}
 	return h, nil
 }
+
+// Texts returns the values of the command's own flags that take a text, by their first names.
+func Texts(c *ucli.Context) map[string][]string {
+	texts := map[string][]string{}
+	for _, flag := range c.Command.Flags {
+		switch f := flag.(type) {
+		case *ucli.StringSliceFlag:
+			texts[f.Name] = c.StringSlice(f.Name)
+		case *ucli.StringFlag:
+			if c.IsSet(f.Name) {
+				texts[f.Name] = []string{c.String(f.Name)}
+			}
+		}
+	}
+	return texts
+}

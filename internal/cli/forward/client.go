@@ -19,10 +19,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/tenant"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -70,9 +72,15 @@ type Client struct {
 	Command string   // such as "aergo git export"
 	Args    []string // the command line
 	Dir     string   // the value of -C, to which paths are relative
-	HasRows bool     // the command has --row, so it also works on a linked ledger
 	Env     func(name string) string
 	Keys    keyring.Keyring
+
+	// The parsed command line, which decides the files that the daemon gets:
+	Arguments []string
+	Flags     map[string][]string // the command's own, by their first names
+	Format    tablefile.Format    // of a batch
+	// InSight fails for a file that no batch may name.
+	InSight func(file string) error
 
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
@@ -92,12 +100,24 @@ func (c *Client) Run(conn net.Conn, repository string, signals <-chan os.Signal,
 			start.Environment[v] = value
 		}
 	}
-	n := &clientSession{Client: c, files: map[int64]File{}, last: 2, keys: map[string]crypto.Signer{}}
+	n := newSession(c)
 	defer n.close()
 	return control.Run(conn, start, signals, n.serve, slow)
 }
 
-func (c *Client) path(p string) string { return ResolvePath(c.Dir, p) }
+// flag returns the value of a flag of the command, or "".
+func (c *Client) flag(name string) string {
+	if values := c.Flags[name]; len(values) > 0 {
+		return values[len(values)-1]
+	}
+	return ""
+}
+
+func newSession(c *Client) *clientSession {
+	n := &clientSession{Client: c, grants: grantsOf(c), files: map[int64]File{}, pipes: map[int64]*listing{}, last: 2, keys: map[string]crypto.Signer{}}
+	n.pipes[0] = slicesx.Find(n.grants.listings(), func(l *listing) bool { return l.stdin })
+	return n
+}
 
 // clientSession has what a Client has opened for the daemon.
 type clientSession struct {
@@ -105,9 +125,10 @@ type clientSession struct {
 
 	line   shell.LineEditor // line editor of the SQL shell, or nil
 	mu     sync.Mutex
-	files  map[int64]File           // open, by number
-	last   int64                    // last number of an open file; the first numbers are the standard streams
-	made   []string                 // new folders
+	files  map[int64]File     // open, by number
+	last   int64              // last number of an open file; the first numbers are the standard streams
+	pipes  map[int64]*listing // those of the open files that cannot be read again
+	grants *grants
 	keys   map[string]crypto.Signer // open, by name
 	ledger [32]byte                 // the ledger for which the command signs
 }
@@ -117,6 +138,8 @@ func (n *clientSession) serve(m control.Message) (control.Message, error) {
 	switch m.Do {
 	case "read", "write", "seek", "sync", "close", "fstat":
 		return n.stream(m)
+	case "listed":
+		return control.Message{}, n.offerListed(m.Name)
 	case "keys":
 		list, err := n.publicKeys(m.Name, string(m.Data))
 		return inJSON(list, err)
@@ -137,60 +160,7 @@ func (n *clientSession) serve(m control.Message) (control.Message, error) {
 		signature, err := sign.SignText(key, namespace, []byte(text))
 		return control.Message{Data: signature}, err
 	}
-	const onlyNew = os.O_CREATE | os.O_EXCL
-	if !n.mayAccess(m.Name, m.Do == "remove" || m.Do == "open" && int(m.N)&(os.O_WRONLY|os.O_RDWR|os.O_TRUNC) != 0 && int(m.N)&onlyNew != onlyNew) {
-		return m, fault.New(fault.PermissionDenied, "", "aergo serve asked for %s, which is not a file named on this command line, so this command refused the request", m.Name)
-	}
-	var none control.Message
-	switch m.Do {
-	case "open":
-		f, err := Disk{}.OpenFile(m.Name, int(m.N), fs.FileMode(m.M))
-		if err != nil {
-			return none, err
-		}
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		n.last++
-		n.files[n.last] = f
-		return control.Message{N: n.last}, nil
-	case "stat":
-		return infoJSON(os.Stat(m.Name))
-	case "lstat":
-		return infoJSON(os.Lstat(m.Name))
-	case "same":
-		if n.mayAccess(string(m.Data), false) && (Disk{}).Same(m.Name, string(m.Data)) {
-			return control.Message{N: 1}, nil
-		}
-		return none, nil
-	case "readdir":
-		entries, err := os.ReadDir(m.Name)
-		list := []*fileInfo{}
-		for _, e := range entries {
-			if info, err := e.Info(); err == nil { // else it was removed just now
-				list = append(list, infoOf(info))
-			}
-		}
-		return inJSON(list, err)
-	case "mkdir":
-		err := os.Mkdir(m.Name, fs.FileMode(m.M))
-		if err == nil {
-			n.mu.Lock()
-			defer n.mu.Unlock()
-			n.made = append(n.made, m.Name)
-		}
-		return none, err
-	case "remove":
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		if slices.Contains(n.made, m.Name) {
-			return none, os.RemoveAll(m.Name)
-		}
-		if err := os.Remove(m.Name); !errors.Is(err, fs.ErrNotExist) {
-			return none, err
-		}
-		return none, nil
-	}
-	return none, fmt.Errorf("aergo serve asked for %q, which this version does not know", m.Do)
+	return n.serveFile(m)
 }
 
 func inJSON(v any, err error) (control.Message, error) {
@@ -199,132 +169,6 @@ func inJSON(v any, err error) (control.Message, error) {
 	}
 	data, err := json.Marshal(v)
 	return control.Message{Data: data}, err
-}
-
-func infoJSON(info fs.FileInfo, err error) (control.Message, error) {
-	if err != nil {
-		return control.Message{}, err
-	}
-	return inJSON(infoOf(info), nil)
-}
-
-// mayAccess tells whether the daemon may access a path. The command line must name the path, or the
-// command must put the file beside such a path. changes is true if the access would overwrite or
-// delete the file.
-func (n *clientSession) mayAccess(path string, changes bool) bool {
-	dir, base := filepath.Split(path)
-	dir = filepath.Clean(dir)
-	if !changes && strings.HasSuffix(base, ".sql") && strings.Contains(base, ".merged") && dir == filepath.Clean(n.path(".")) {
-		return true // a merge writes contracts with both changes here
-	}
-	if path == n.path("stdin.jsonl.refused") {
-		return true // of aergo call --batch -
-	}
-	for i, w := range n.Args {
-		if flag, _, _ := strings.Cut(w, "="); i == 0 || namesSecret(flag) || namesSecret(n.Args[i-1]) {
-			continue // the program, a private key or its passphrase
-		}
-		if _, value, ok := strings.Cut(w, "="); ok && strings.HasPrefix(w, "-") {
-			w = value
-		}
-		if _, file, ok := strings.Cut(w, "="); ok && n.Command == "aergo whatif" { // --contract NAME=FILE
-			w = file
-		}
-		if _, file, ok := strings.Cut(w, "=@"); ok && n.linked() { // --row ARG=@FILE
-			w = file
-		}
-		w = n.path(w)
-		switch {
-		case path == w, path == w+".refused", path == w+".sig":
-			return true
-		case n.Command == "aergo contract new" && !changes && (path == w+".sql" || path == w+"_test.sql" || path == n.path("coin.sql")):
-			return true // the contract and its tests, which may need the coin
-		case n.Command == "aergo put" && !changes && isInside(w, path):
-			return true // with -r
-		case n.Command == "aergo get" && n.mayCreate(w, path):
-			return true
-		case n.Command == "aergo git export" && isInside(w, path):
-			return true
-		case n.Command == "aergo export" && dir == filepath.Clean(w): // a file for each table
-			return true
-		case !changes && strings.HasSuffix(w, ".sql") && (strings.HasSuffix(base, ".sql") && dir == filepath.Dir(w) || filepath.Clean(path) == filepath.Dir(w)):
-			return true // the tests of a contract, and the contracts that it uses
-		case !changes && strings.HasSuffix(base, ".wasm") && (strings.HasSuffix(w, ".sql") || n.Command == "aergo deploy"):
-			if below, err := filepath.Rel(filepath.Dir(w), path); err == nil && filepath.IsLocal(below) {
-				return true // the modules of a contract
-			}
-		}
-	}
-	return false
-}
-
-func namesSecret(flag string) bool {
-	return slices.Contains([]string{"--key", "-key", "--passphrase-file", "-passphrase-file"}, flag)
-}
-
-// isInside tells whether path is below dir, and does not leave dir again by "..".
-func isInside(dir, path string) bool {
-	rest, ok := strings.CutPrefix(path, filepath.Clean(dir)+string(filepath.Separator))
-	return ok && path == filepath.Clean(path) && filepath.IsLocal(rest)
-}
-
-// mayCreate tells whether aergo get may create path. path must be the target or inside it. The target is a word of the command line,
-// or the base name of that word.
-func (n *clientSession) mayCreate(word, path string) bool {
-	name, _, _ := strings.Cut(filepath.Base(word), "@")
-	return slices.ContainsFunc([]string{word, n.path(name), n.path(filepath.Base(word))}, func(to string) bool {
-		return path == to || isInside(to, path)
-	})
-}
-
-// stream reads or writes an open file.
-func (n *clientSession) stream(m control.Message) (control.Message, error) {
-	var f any
-	switch m.N {
-	case 0:
-		f = n.Stdin
-	case 1:
-		f = n.Stdout
-	case 2:
-		f = n.Stderr
-	default:
-		n.mu.Lock()
-		f = n.files[m.N]
-		n.mu.Unlock()
-	}
-	switch m.Do {
-	case "read":
-		if r, ok := f.(io.Reader); ok {
-			p := make([]byte, min(m.M, chunkSize))
-			got, err := r.Read(p)
-			if got > 0 && errors.Is(err, io.EOF) {
-				err = nil // the next read returns the error again
-			}
-			return control.Message{Data: p[:got]}, err
-		}
-	case "write":
-		if w, ok := f.(io.Writer); ok {
-			wrote, err := w.Write(m.Data)
-			return control.Message{N: int64(wrote)}, err
-		}
-	}
-	open, ok := f.(File)
-	if !ok || m.N <= 2 {
-		return control.Message{}, fs.ErrInvalid
-	}
-	switch m.Do {
-	case "seek":
-		at, err := open.Seek(m.M, int(m.Data[0]))
-		return control.Message{N: at}, err
-	case "sync":
-		return control.Message{}, open.Sync()
-	case "fstat":
-		return infoJSON(open.Stat())
-	}
-	n.mu.Lock()
-	delete(n.files, m.N)
-	n.mu.Unlock()
-	return control.Message{}, open.Close()
 }
 
 // publicKeys answers the requests of a remoteKeys.
@@ -383,7 +227,7 @@ func (n *clientSession) sign(name string, what []byte) (control.Message, error) 
 
 // linked tells whether the command also works on a linked ledger.
 func (n *clientSession) linked() bool {
-	return slices.Contains([]string{"aergo link add", "aergo link relay", "aergo send"}, n.Command) || n.HasRows
+	return slices.Contains([]string{"aergo link add", "aergo link relay", "aergo send"}, n.Command) || n.Command == "aergo call" && n.flag("row") != ""
 }
 
 // eraseHistory removes statements from the history of the SQL shell. Only aergo erase may do that.
@@ -431,5 +275,8 @@ func (n *clientSession) close() {
 	defer n.mu.Unlock()
 	for _, f := range n.files {
 		_ = f.Close()
+	}
+	for _, l := range n.grants.listings() {
+		_ = l.file.Close() // it may be nil
 	}
 }

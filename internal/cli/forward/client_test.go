@@ -10,33 +10,86 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/control"
 )
 
+// session begins a command. The line has its arguments, and its own flags as --name=value.
+func session(t *testing.T, verb, line, stdin string) *clientSession {
+	c := &Client{Command: "aergo " + verb, Flags: map[string][]string{}, Stdin: strings.NewReader(stdin), InSight: func(string) error { return nil }}
+	c.Args = strings.Fields(filepath.FromSlash("bin/aergo --key keys/alice --passphrase-file=phrase " + verb + " " + line))
+	for word := range strings.FieldsSeq(filepath.FromSlash(line)) {
+		if name, value, _ := strings.Cut(word, "="); strings.HasPrefix(name, "--") {
+			c.Flags[name[2:]] = []string{value}
+		} else {
+			c.Arguments = append(c.Arguments, word)
+		}
+	}
+	n := newSession(c)
+	t.Cleanup(n.close)
+	return n
+}
+
+func refuses(n *clientSession, do, path string, flag int) bool {
+	_, err := n.serve(control.Message{Do: do, Name: filepath.FromSlash(path), N: int64(flag)})
+	return fault.Is(err, fault.PermissionDenied)
+}
+
 func TestDaemonGetsOnlyTheFilesOfTheCommand(t *testing.T) {
 	t.Chdir(t.TempDir())
+	if err := os.WriteFile("post.sql", []byte("LANGUAGE WASM AS 'a.wasm'; SELECT 'b.wasm'"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	linked := os.Symlink(t.TempDir(), "link") == nil // Windows needs a privilege
 	for _, c := range []struct {
 		verb, line, path string
 		flag             int
 		refused          bool
 	}{
-		{"put", "aergo put -r docs /docs", "docs/a", os.O_RDONLY, false},
-		{"get", "aergo get -r /docs ./out", "out/a", os.O_RDWR, false},
-		{"git export", "aergo git export out/", "out/config", os.O_RDWR, false},
-		{"export", "aergo --key alice export alice", "alice", os.O_RDWR, false},
-		{"put", "aergo put -r docs /docs", "docs/../secret", os.O_RDONLY, true},
-		{"put", "aergo put -r .. /docs", "../../secret", os.O_RDONLY, true},
-		{"put", "aergo put a /", "//secret", os.O_RDONLY, true},
-		{"put", "aergo put -r docs /docs", "docs/a", os.O_TRUNC, true},
-		{"put", "aergo put -r docs /docs", "docs/a", os.O_RDWR | os.O_EXCL, true},
-		{"get", "aergo get /docs", "docs/../secret", os.O_RDWR, true},
-		{"git export", "aergo git export out", "out/../secret", os.O_RDWR, true},
-		{"status", "aergo --key keys/alice status", "keys/alice", os.O_RDONLY, true},
-		{"status", "aergo --passphrase-file=phrase status", "phrase", os.O_RDONLY, true},
-		{"status", "bin/aergo status", "bin/aergo", os.O_RDWR, true},
+		{"put", "docs /docs", "docs/a", os.O_RDONLY, false},
+		{"put", ". /docs", "a", os.O_RDONLY, false},
+		{"get", "/docs ./out", "out/a", os.O_RDWR, false},
+		{"git export", "out/", "out/config", os.O_RDWR, false},
+		{"export", "keys/alice", "keys/alice", os.O_RDWR, false},
+		{"deploy", "post.sql", "a.wasm", os.O_RDONLY, false},
+		{"call", "inbox.take --row=note=@proof", "proof", os.O_RDONLY, false},
+		{"give", "1234 --output=post.sql", "post.sql", os.O_WRONLY, false},
+		{"put", "docs /docs", "docs/../secret", os.O_RDONLY, true},
+		{"put", ".. /docs", "../../secret", os.O_RDONLY, true},
+		{"put", ". /docs", "../secret", os.O_RDONLY, true},
+		{"put", ". /docs", "link/secret", os.O_RDONLY, linked},
+		{"put", "a /", "//secret", os.O_RDONLY, true},
+		{"put", "a /docs", "/docs/secret", os.O_RDONLY, true},
+		{"put", "docs /docs", "docs/a", os.O_TRUNC, true},
+		{"put", "docs /docs", "docs/a", os.O_RDWR | os.O_EXCL, true},
+		{"get", "/docs", "docs/../secret", os.O_RDWR, true},
+		{"get", "/docs .", "post.sql", os.O_RDWR, true},
+		{"get", "/post.sql", "post.sql", os.O_RDONLY, true},
+		{"git export", "out", "out/../secret", os.O_RDWR, true},
+		{"deploy", "post.sql", "post.sql", os.O_RDWR, true},
+		{"deploy", "post.sql", "other.sql", os.O_RDONLY, true},
+		{"deploy", "post.sql", "b.wasm", os.O_RDONLY, true},
+		{"commit", "--message=post.sql", "post.sql", os.O_RDONLY, true},
+		{"status", "", "status", os.O_RDONLY, true},
+		{"status", "", "keys/alice", os.O_RDONLY, true},
+		{"status", "", "phrase", os.O_RDONLY, true},
+		{"status", "", "bin/aergo", os.O_RDWR, true},
 	} {
-		n := &clientSession{Client: &Client{Args: strings.Fields(filepath.FromSlash(c.line)), Command: "aergo " + c.verb}, files: map[int64]File{}}
-		_, err := n.serve(control.Message{Do: "open", Name: filepath.FromSlash(c.path), N: int64(c.flag)})
-		if fault.Is(err, "AG0501") != c.refused {
-			t.Errorf("%s: opening %s with flags %#x gives %v; refused should be %v", c.line, c.path, c.flag, err, c.refused)
+		if refuses(session(t, c.verb, c.line, ""), "open", c.path, c.flag) != c.refused {
+			t.Errorf("%s %s: opening %s with flags %#x: refused should be %v", c.verb, c.line, c.path, c.flag, c.refused)
 		}
-		n.close()
+	}
+}
+
+func TestDaemonGetsOnlyTheFilesOfABatch(t *testing.T) {
+	t.Chdir(t.TempDir())
+	earlier := strings.Repeat(strings.Repeat("x", 1<<20)+"\n", maxPiped>>20+2)
+	for line, batch := range map[string]string{"--batch=-": earlier + `{"args": {"doc": "offer"}}`, "--csv=-": "id,doc\n1,offer\n"} {
+		n := session(t, "call", line, batch)
+		for err := error(nil); err == nil; {
+			_, err = n.serve(control.Message{Do: "read", M: chunkSize})
+		}
+		if refuses(n, "listed", "offer", 0) || refuses(n, "open", "offer", os.O_RDONLY) || !refuses(n, "open", "offer", os.O_RDWR) {
+			t.Errorf("%s: its file must be readable, and no more", line)
+		}
+		if !refuses(n, "listed", "off", 0) || !refuses(n, "open", "off", os.O_RDONLY) {
+			t.Errorf("%s: the daemon gets another file", line)
+		}
 	}
 }

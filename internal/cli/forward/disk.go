@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"time"
 	"unicode/utf8"
@@ -18,7 +17,7 @@ import (
 )
 
 // Disk accesses the files that the command line names. If a daemon runs the command, the client process opens, reads and writes the
-// files for the daemon, see answerer. The methods are like those of package os.
+// files for the daemon, see Client. The methods are like those of package os.
 type Disk struct{ link *control.Link } // nil: the files of this process
 
 // File is an open file of a disk.
@@ -153,40 +152,57 @@ func (d Disk) RemoveAll(name string) error {
 	return err
 }
 
-// Dir is a folder as a file system.
-func (d Disk) Dir(name string) fs.FS {
-	if d.link == nil {
-		return os.DirFS(name)
-	}
-	return remoteFolder{d, name}
+// AskListed asks the client for a file that its batch names. It is only for a daemon.
+func (d Disk) AskListed(name string) error {
+	_, err := d.link.Ask(control.Message{Do: "listed", Name: name})
+	return err
 }
 
-// remoteFolder reads files of the command's folder. Tests of contracts need nothing else.
-type remoteFolder struct {
-	d   Disk
-	dir string
-}
-
-func (f remoteFolder) Open(name string) (fs.File, error) { return f.d.Open(path.Join(f.dir, name)) }
-func (f remoteFolder) ReadFile(name string) ([]byte, error) {
-	return f.d.ReadFile(path.Join(f.dir, name))
-}
-func (f remoteFolder) Stat(name string) (fs.FileInfo, error) { return f.d.Stat(path.Join(f.dir, name)) }
-func (f remoteFolder) ReadDir(n string) ([]fs.DirEntry, error) {
-	return f.d.ReadDir(path.Join(f.dir, n))
-}
-
-// Borrow returns a path at which other packages can read a regular file until done is called. If
+// Borrow returns a path at which other packages can read a file until done is called. If
 // the file is on the command's side, this is the path of a copy.
 func (d Disk) Borrow(name string) (path string, done func(), err error) {
 	if d.link == nil {
 		return name, func() {}, nil
 	}
+	return d.inTempDir(name, func(path string) error { return copyFile(d, name, Disk{}, path) })
+}
+
+// BorrowImport is Borrow for a file to import. A SQLite database comes with the files beside it that belong to it.
+func (d Disk) BorrowImport(name string) (path string, done func(), err error) {
+	if d.link == nil {
+		return d.Borrow(name)
+	}
 	info, err := d.Stat(name)
 	if err = importer.Readable(name, info, err); err != nil {
 		return "", nil, err
 	}
-	return d.inTempDir(name, func(path string) error { return copyFile(d, name, Disk{}, path) })
+	return d.inTempDir(name, func(path string) error {
+		if err := copyFile(d, name, Disk{}, path); err != nil || !importer.IsDatabase(path) {
+			return err
+		}
+		return d.copySideFiles(name, path)
+	})
+}
+
+func (d Disk) copySideFiles(database, to string) error {
+	target, err := d.link.Ask(control.Message{Do: "target", Name: database})
+	if err != nil {
+		return err
+	}
+	for _, suffix := range importer.SideFiles {
+		name := target.Name + suffix
+		info, err := d.Lstat(name)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err := importer.Readable(name, info, err); err != nil {
+			return err
+		}
+		if err := copyFile(d, name, Disk{}, to+suffix); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Make lets other packages write a new file, and then moves the file to its place.

@@ -39,6 +39,12 @@ func (s *sqliteSource) close() (err error) {
 	return errors.Join(err, os.RemoveAll(s.temp))
 }
 
+// SideFiles has the endings of the files beside a SQLite database that decide its rows.
+var SideFiles = [...]string{"-journal", "-wal"}
+
+// IsDatabase tells whether a file is a SQLite database.
+func IsDatabase(path string) bool { return bytes.HasPrefix(beginning(path), []byte(sqliteMagic)) }
+
 // openDatabase opens a file that may be hostile. It opens the file read-only, and the importer runs no SQL of
 // the file but the expressions of its generated columns. SQLite allows only harmless functions there.
 //
