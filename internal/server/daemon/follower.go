@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	gosync "sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
@@ -34,9 +35,9 @@ const maxPeers = 8
 // Follower keeps the links of an open repository to the replicas that it follows.
 type Follower struct {
 	repo    *repo.Repository
-	Key     crypto.Signer       // nil: anonymous
-	machine objectstore.Account // of this server's own key
-	gossip  *gossip.List        // the user's other machines
+	Key     crypto.Signer               // nil: anonymous
+	machine objectstore.Account         // of this server's own key
+	gossip  atomic.Pointer[gossip.List] // the user's other machines; set while requests already arrive
 	log     *slog.Logger
 	ctx     context.Context
 
@@ -67,7 +68,7 @@ func (f *Follower) run(ctx context.Context) {
 		select {
 		case <-time.After(time.Minute):
 		case <-appointed: // new producers get their blocks and the directory through these links
-		case <-f.gossip.Changed():
+		case <-f.gossip.Load().Changed():
 		case <-ctx.Done():
 			f.ended.Wait()
 			return
@@ -154,7 +155,7 @@ func (f *Follower) wanted() (map[string]Remote, error) {
 	if err != nil {
 		return nil, err
 	}
-	living := f.gossip.Alive()
+	living := f.gossip.Load().Alive()
 	if len(wanted)+len(living)+len(with) == 0 {
 		return wanted, nil
 	}
@@ -237,7 +238,7 @@ func (f *Follower) logChanges(name string, did repo.Pushed) {
 
 // ForwardsRequests tells whether requests are forwarded to their producers automatically, now or when a link reconnects.
 func (f *Follower) ForwardsRequests() bool {
-	return f != nil && (f.gossip != nil || len(f.followed()) > 0)
+	return f != nil && (f.gossip.Load() != nil || len(f.followed()) > 0)
 }
 
 // connected tells whether a link has a connection now.

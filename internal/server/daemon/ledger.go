@@ -138,7 +138,7 @@ func (o ledgerService) absent(key []byte) error {
 
 func (o ledgerService) work(ctx context.Context, s *server) {
 	var follows gosync.WaitGroup
-	o.follower.gossip = s.gossip
+	o.follower.gossip.Store(s.gossip)
 	follows.Go(func() { o.follower.run(ctx) })
 	defer follows.Wait()
 	if o.sso != nil {

@@ -23,7 +23,7 @@ func (f *Follower) Members() []gossip.Known {
 	if f == nil {
 		return nil
 	}
-	return f.gossip.Known()
+	return f.gossip.Load().Known()
 }
 
 // machineAt returns the member that serves an address, or "".
@@ -112,7 +112,7 @@ func byMachine(links []jsonview.Copy, members []gossip.Known, remotes []Remote) 
 // AbsentProducer returns the producer of a branch if this server gossips, and neither it, nor the user, nor a connected machine can
 // make the branch's blocks. Otherwise it returns "". replicas come from CompareReplicas.
 func (f *Follower) AbsentProducer(branch string, user objectstore.Account, replicas []jsonview.Copy) (objectstore.Account, error) {
-	if f == nil || f.gossip == nil {
+	if f == nil || f.gossip.Load() == nil {
 		return "", nil
 	}
 	l := f.repo.Ledger()
