@@ -19,6 +19,8 @@ type Update struct {
 	Time   time.Time        // time of Block
 	Events []EmittedEvent   // in the order of the transactions
 	Rows   []RowDiff        // rows that differ from the previous state, in key order, without system tables
+	// Missing has the reasons why Events may be incomplete, see [Ledger.MissingEvents].
+	Missing []string
 }
 
 // EmittedEvent is an event with the transaction that emitted it.
@@ -27,6 +29,8 @@ type EmittedEvent struct {
 	Transaction objectstore.Hash
 	Account     objectstore.Account // the signer of the transaction
 	Block       objectstore.Hash    // the block with the transaction
+	Index       int                 // among the events of the transaction, from 0; the two identify the event
+	Message     string              // of the transaction
 }
 
 // Updates calls fn for each new block of a branch (empty: the current one) after the block from, the
@@ -116,21 +120,12 @@ func (r *Ledger) update(ctx context.Context, was, is branch.Block) (Update, erro
 // addEvents adds the events of a block. It leaves out transactions whose events were reported
 // before, because a rebase executes transactions again.
 func (r *Ledger) addEvents(u *Update, b, was branch.Block) error {
-	txs, receipts, err := r.Bodies(b)
+	found, err := r.eventsOf(b)
 	if err != nil {
 		return err
 	}
-	var events []EmittedEvent
-	for i, a := range receipts {
-		for _, e := range a.Events {
-			events = append(events, EmittedEvent{e, a.Transaction, txs[i].Header.Account, b.ID})
-		}
-	}
-	brought, err := r.BroughtEvents(b)
-	if err != nil {
-		return err
-	}
-	for _, e := range append(events, brought...) {
+	u.Missing = append(u.Missing, found.missing...)
+	for _, e := range found.events {
 		if ParentOf(b) != was.ID {
 			if before, err := r.PastOf(was.ID).Counts(e.Transaction); err != nil && !fault.Is(err, fault.HistoryMissing) {
 				return err

@@ -210,7 +210,7 @@ func (a *app) checkEvent(r *repo.Repository, h hook.Hook) error {
 	var events []string
 	for _, action := range k.Actions {
 		for s := range action.Statements() {
-			if s.Emit != nil {
+			if s.Emit != nil && !slices.Contains(events, s.Emit.Event) {
 				events = append(events, s.Emit.Event)
 			}
 		}
@@ -283,6 +283,9 @@ func (a *app) hookRecord(r *repo.Repository, h hook.Hook) (j hookJSON, err error
 	if fault.Of(err) != nil { // the hook may no longer read the branch; its own error reports that
 		err = nil
 	}
+	if a.forwarded == nil { // they wait for the next server
+		j.Waiting, j.Running = min(j.Waiting+j.Running, daemon.MaxCounted), 0
+	}
 	return j, err
 }
 
@@ -301,9 +304,14 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 		if !j.Ran.IsZero() {
 			how = "ran " + a.Date(j.Ran)
 		}
+		if j.Running > 0 && j.Ran.IsZero() {
+			how = "started"
+		}
 		if j.Error != "" {
 			how = "failing since " + a.Date(j.Failing)
-			if j.Resting {
+			if j.Stopped.After(j.Again) {
+				how = "stopped"
+			} else if j.Resting {
 				how = "paused after failing for a day"
 			}
 		}
@@ -311,6 +319,9 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 			how = "stopped by the receiver"
 		} else if !j.Hold.Until.IsZero() {
 			how = "paused by the receiver until " + a.Date(j.Hold.Until)
+		}
+		if j.Running > 0 {
+			how += fmt.Sprintf(", %d running", j.Running)
 		}
 		if j.Failures > 0 {
 			how += fmt.Sprintf(", %d failed", j.Failures)
@@ -366,10 +377,13 @@ func (a *app) failures(j hookJSON) string {
 	if j.Error != "" {
 		add("", j.Trial)
 	}
-	if len(list) == 0 {
-		return ""
+	if len(list) > 0 {
+		list = append(list, "To try again now: aergo on again "+j.Name+" · To skip the failed events: aergo on skip "+j.Name)
 	}
-	return strings.Join(append(list, "To try again now: aergo on again "+j.Name+" · To skip the failed events: aergo on skip "+j.Name), "\n    ")
+	for _, gap := range j.Gaps {
+		list = append(list, "Events may be missing: "+human.Clean(gap.Reason)+".")
+	}
+	return strings.Join(list, "\n    ")
 }
 
 func (a *app) onAgain(c *ucli.Context, r *repo.Repository) error {

@@ -3,6 +3,7 @@ package historycmd
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strconv"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // EventsCommand returns aergo events.
@@ -29,11 +31,16 @@ func (a Env) EventsCommand() *ucli.Command {
 }
 
 func (a Env) events(c *ucli.Context) error {
+	var last [2]any // the transaction and block of the last event
+	index := 0
 	l := &lister{
 		a: a,
 		document: func(row []any) error {
+			if index++; last != [2]any(row[3:5]) {
+				last, index = [2]any(row[3:5]), 0
+			}
 			return a.EmitLine(jsonview.EmittedEvent{Contract: row[0].(string), Name: row[1].(string), Fields: json.RawMessage(row[2].(string)), Transaction: row[3].(string), Block: row[4].(string),
-				Number: row[5].(int64), Time: jsonview.Time(time.UnixMilli(row[6].(int64)))})
+				Number: row[5].(int64), Time: jsonview.Time(time.UnixMilli(row[6].(int64))), ID: jsonview.EventID(row[3].(string), index)})
 		},
 		text: func(row []any) []string {
 			return []string{"#" + strconv.FormatInt(row[5].(int64), 10), row[4].(string)[:7], a.Date(time.UnixMilli(row[6].(int64))),
@@ -96,6 +103,36 @@ func (a Env) showEvents(l *lister, rev string, from, shown objectstore.Hash) (ob
 	if !from.IsZero() {
 		blocks = from.String() + ".."
 	}
+	if err := a.noteMissingEvents(r, head, blocks); err != nil {
+		return head, err
+	}
 	return head, l.run(head.String(), `SELECT contract, event AS name, fields, tx AS "transaction", block, number, time
 		FROM events(?1) ORDER BY number, position, seq`, blocks)
+}
+
+// noteMissingEvents says why the events of a range of blocks may be incomplete.
+func (a Env) noteMissingEvents(r *repo.Repository, head objectstore.Hash, blocks string) (err error) {
+	rows, err := r.Query(a.Ctx, head.String(), "SELECT block FROM log(?1) WHERE transactions > 0", blocks)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	for rows.Next() {
+		id, err := objectstore.ParseHash(rows.Values()[0].(string))
+		if err != nil {
+			return err
+		}
+		b, err := r.Ledger().History().Read(id)
+		if err != nil {
+			return err
+		}
+		missing, err := r.Ledger().MissingEvents(b)
+		if err != nil {
+			return err
+		}
+		for _, reason := range missing {
+			fmt.Fprintf(a.Err, "Events may be missing: %s.\n", reason) // also with --json
+		}
+	}
+	return rows.Err()
 }

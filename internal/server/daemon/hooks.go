@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/hookchain"
 	"github.com/aergo-git/aergo-git/internal/server/httpapi"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
@@ -74,45 +75,87 @@ func (l *hookLedger) next(ctx context.Context, on branch.Record, from objectstor
 	return u, true, nil
 }
 
-// Follow implements hook.Ledger. A position is a block id, optionally with the last delivered event of the next block.
+// blockOf returns the block of a position. A position is BLOCK, or BLOCK/EVENT/ITS_BLOCK after an event of the update that follows BLOCK.
+func blockOf(position string) (objectstore.Hash, error) {
+	block, _, _ := strings.Cut(position, "/")
+	return objectstore.ParseHash(block)
+}
+
+// undelivered returns the messages of an update that follow a position. If a rebase has moved the position's event to another block,
+// new events may precede it, so all are returned. A position of release 1.0 lacks ITS_BLOCK.
+func undelivered(list []hook.Message, position string) []hook.Message {
+	if !strings.Contains(position, "/") {
+		return list
+	}
+	return list[1+slices.IndexFunc(list, func(m hook.Message) bool { return strings.HasPrefix(m.At+"/", position+"/") }):]
+}
+
+// walk calls fn with a hook's messages for each update from a block to the head.
+func (l *hookLedger) walk(ctx context.Context, h hook.Hook, from objectstore.Hash, fn func(ledger.Update, []hook.Message) error) error {
+	sees := l.As(objectstore.Account(h.Account))
+	for {
+		if err := gateway.CheckBan(l.Dir(), objectstore.Account(h.Account)); err != nil {
+			return err
+		}
+		on, err := sees.Ledger().Record(h.Branch) // the hook's rights may be revoked while it catches up
+		if err != nil {
+			return err
+		}
+		u, ok, err := l.next(ctx, on, from)
+		if err != nil || !ok {
+			return err
+		}
+		if u.Events, err = mergerequest.ValidEvents(ctx, l.Repository, h.Branch, u.Events); err != nil {
+			return err
+		}
+		list, err := messages(h, from, u)
+		if err == nil && h.On == hook.Block && h.URL != "" {
+			list[0].Chain, err = l.chainOf(u.Block)
+		}
+		if err != nil {
+			return err
+		}
+		if err := fn(u, list); err != nil {
+			return err
+		}
+		from = u.Block
+	}
+}
+
+// chainOf returns the shortest chain among the transactions of a block. So a block with anybody's own call is never held back.
+func (l *hookLedger) chainOf(block objectstore.Hash) (shortest hookchain.Chain, err error) {
+	b, err := l.Ledger().History().Read(block)
+	if err != nil {
+		return shortest, err
+	}
+	txs, _, err := l.Ledger().Bodies(b)
+	for i, t := range txs {
+		if c := hookchain.Parse(t.Header.Message()); i == 0 || len(c.Hooks) < len(shortest.Hooks) {
+			shortest = c
+		}
+	}
+	return shortest, err
+}
+
+// Follow implements hook.Source.
 func (l *hookLedger) Follow(ctx context.Context, h hook.Hook, after string, send func(hook.Message) error) error {
-	at, last, _ := strings.Cut(after, "/")
-	from, err := objectstore.ParseHash(at)
+	from, err := blockOf(after)
 	if err != nil {
 		return err
 	}
-	sees, served := l.As(objectstore.Account(h.Account)), l.Node(nil)
-	for {
+	for served := l.Node(nil); ; {
 		moved := served.Moved() // before reading, otherwise a block could be missed
-		for {
-			if err := gateway.CheckBan(l.Dir(), objectstore.Account(h.Account)); err != nil {
-				return err
-			}
-			on, err := sees.Ledger().Record(h.Branch) // the hook's rights may be revoked while it catches up
-			if err != nil {
-				return err
-			}
-			u, ok, err := l.next(ctx, on, from)
-			if err != nil {
-				return err
-			}
-			if !ok {
-				break
-			}
-			var list []hook.Message
-			if u.Events, err = mergerequest.ValidEvents(ctx, l.Repository, h.Branch, u.Events); err == nil {
-				list, err = messages(h, from, u)
-			}
-			if err != nil {
-				return err
-			}
-			taken := slices.IndexFunc(list, func(m hook.Message) bool { return m.ID == last })
-			for _, m := range append(list[taken+1:], hook.Message{At: jsonview.ID(u.Block)}) {
+		err := l.walk(ctx, h, from, func(u ledger.Update, list []hook.Message) error {
+			for _, m := range append(undelivered(list, after), hook.Message{At: jsonview.ID(u.Block), Missing: u.Missing}) {
 				if err := send(m); err != nil {
 					return err
 				}
 			}
-			from, last = u.Block, ""
+			from, after = u.Block, ""
+			return nil
+		})
+		if err != nil {
+			return err
 		}
 		select {
 		case <-moved:
@@ -120,6 +163,25 @@ func (l *hookLedger) Follow(ctx context.Context, h hook.Hook, after string, send
 			return ctx.Err()
 		}
 	}
+}
+
+// Find implements hook.Source. The event is in the first update, unless a rebase has moved it.
+func (l *hookLedger) Find(ctx context.Context, h hook.Hook, after, id string) (found hook.Message, err error) {
+	from, err := blockOf(after)
+	if err != nil {
+		return found, err
+	}
+	err = l.walk(ctx, h, from, func(_ ledger.Update, list []hook.Message) error {
+		if i := slices.IndexFunc(list, func(m hook.Message) bool { return m.ID == id }); i >= 0 {
+			found = list[i]
+			return errStop
+		}
+		return nil
+	})
+	if err == errStop {
+		err = nil
+	}
+	return found, err
 }
 
 // messages returns a hook's messages for the update after a block.
@@ -131,11 +193,7 @@ func messages(h hook.Hook, from objectstore.Hash, u ledger.Update) (list []hook.
 		text, err := jsonview.Line(jsonview.UpdateOf(u))
 		return []hook.Message{{ID: jsonview.ID(u.Block), At: jsonview.ID(u.Block), Text: []byte(text)}}, err
 	}
-	for i, n := 0, 0; i < len(u.Events); i, n = i+1, n+1 {
-		e := u.Events[i]
-		if i > 0 && u.Events[i-1].Transaction != e.Transaction {
-			n = 0
-		}
+	for _, e := range u.Events {
 		if e.Contract+"."+e.Name != h.On || h.Signs && string(e.Account) == h.Account { // its own events could cause a loop
 			continue
 		}
@@ -143,12 +201,12 @@ func messages(h hook.Hook, from objectstore.Hash, u ledger.Update) (list []hook.
 		if err != nil {
 			return nil, err
 		}
-		text, err := jsonview.Line(jsonview.EmittedEvent{Contract: e.Contract, Name: e.Name, Fields: fields, Transaction: jsonview.ID(e.Transaction), Block: jsonview.ID(e.Block), Number: int64(u.Number), Time: jsonview.Time(u.Time)})
+		id := jsonview.EventID(jsonview.ID(e.Transaction), e.Index)
+		text, err := jsonview.Line(jsonview.EmittedEvent{ID: id, Contract: e.Contract, Name: e.Name, Fields: fields, Transaction: jsonview.ID(e.Transaction), Block: jsonview.ID(e.Block), Number: int64(u.Number), Time: jsonview.Time(u.Time)})
 		if err != nil {
 			return nil, err
 		}
-		id := fmt.Sprintf("%s.%d", e.Transaction, n)
-		list = append(list, hook.Message{ID: id, At: jsonview.ID(from) + "/" + id, Text: []byte(text)})
+		list = append(list, hook.Message{ID: id, At: jsonview.ID(from) + "/" + id + "/" + jsonview.ID(e.Block), Text: []byte(text), Chain: hookchain.Parse(e.Message)})
 	}
 	return list, nil
 }
@@ -158,15 +216,14 @@ const MaxCounted = 100
 
 // CountWaiting counts a hook's messages after a position, up to MaxCounted.
 func CountWaiting(ctx context.Context, l *ledger.Ledger, h hook.Hook, after string) (n int, err error) {
-	at, last, _ := strings.Cut(after, "/")
-	from, err := objectstore.ParseHash(at)
+	from, err := blockOf(after)
 	if err != nil {
 		return 0, fault.Mark(fmt.Errorf("the position of hook %s is damaged: %w", h.Name, err), fault.LocalFailure, "Remove the hook, and add it again: aergo on remove "+h.Name)
 	}
 	blocks := 0
 	err = l.Updates(ctx, h.Branch, from, func(u ledger.Update) error {
 		list, err := messages(h, from, u)
-		n += len(list) - 1 - slices.IndexFunc(list, func(m hook.Message) bool { return m.ID == last })
+		n += len(undelivered(list, after))
 		if blocks++; err == nil && (n >= MaxCounted || blocks >= MaxCounted) {
 			err = errStop
 		}
@@ -222,7 +279,7 @@ func printedCall(text []byte) (line callLine, err error) {
 }
 
 // requests signs the calls for a message.
-func (l *hookLedger) requests(ctx context.Context, h hook.Hook, id string, calls []json.RawMessage) (t token.Token, list []request.Request, err error) {
+func (l *hookLedger) requests(ctx context.Context, h hook.Hook, m hook.Message, calls []json.RawMessage) (t token.Token, list []request.Request, err error) {
 	if !h.Signs {
 		return t, nil, fault.New(fault.PermissionDenied, "aergo on … --call CONTRACT.ACTION", "%s printed a call, but the hook may not make calls: %s", h.Program[0], calls[0])
 	}
@@ -238,7 +295,7 @@ func (l *hookLedger) requests(ctx context.Context, h hook.Hook, id string, calls
 		if err := t.May(contract, action); err != nil {
 			return t, nil, fmt.Errorf("%s printed the call %s: %w", h.Program[0], line.Call, err)
 		}
-		call, err := httpapi.CallRequest{Contract: contract, Action: action, Args: line.Args, Branch: h.Branch, Key: hookKey(id, i, len(calls))}.Read(l.Ledger())
+		call, err := httpapi.CallRequest{Contract: contract, Action: action, Args: line.Args, Branch: h.Branch, Key: hookKey(m.ID, i, len(calls)), Message: m.Chain.String()}.Read(l.Ledger())
 		if err != nil {
 			return t, nil, fmt.Errorf("%s printed the call %s: %w", h.Program[0], line.Call, err)
 		}
@@ -253,8 +310,8 @@ func (l *hookLedger) requests(ctx context.Context, h hook.Hook, id string, calls
 }
 
 // Make implements hook.Ledger.
-func (l *hookLedger) Make(ctx context.Context, h hook.Hook, id string, calls []json.RawMessage) (refused string, err error) {
-	t, list, err := l.requests(ctx, h, id, calls)
+func (l *hookLedger) Make(ctx context.Context, h hook.Hook, m hook.Message, calls []json.RawMessage) (refused string, err error) {
+	t, list, err := l.requests(ctx, h, m, calls)
 	if err != nil {
 		return "", err
 	}

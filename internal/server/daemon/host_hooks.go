@@ -34,13 +34,13 @@ type hostedHooks struct {
 }
 
 // Make implements hook.Ledger.
-func (l hostedHooks) Make(ctx context.Context, h hook.Hook, id string, calls []json.RawMessage) (refused string, err error) {
+func (l hostedHooks) Make(ctx context.Context, h hook.Hook, m hook.Message, calls []json.RawMessage) (refused string, err error) {
 	_, done, err := l.host.Use(l.place)
 	if err != nil {
 		return "", err
 	}
 	defer done()
-	return l.Ledger.Make(ctx, h, id, calls)
+	return l.Ledger.Make(ctx, h, m, calls)
 }
 
 // runHooks runs the hooks of a host's ledgers until ctx ends. A ledger stays open while it has hooks. A folder may come from a

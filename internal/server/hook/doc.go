@@ -11,10 +11,13 @@
 //
 // # Invariants
 //
-//   - A hook gets each message at least once, one at a time and in order. A message is delivered when the program has
+//   - A hook gets each message at least once, and first attempts begin in order. A message is delivered when the program has
 //     ended with status 0 and its calls are made, or when the URL has answered with a status 2xx.
 //   - A failed event is retried later, and later events do not wait for it, however many fail. A failed block stops the hook,
 //     because a consumer of blocks needs them in order.
+//   - A hook gets one message at a time, unless an event is slow. That event is stored like a failed one, and runs on while later
+//     events overtake it. Blocks and scheduled runs are never overtaken.
+//   - A message that would take a chain of hooks past its limits fails, and only the user can retry it. See package hookchain.
 //   - The calls for a message have the same idempotency keys on every host. So they take effect once, wherever they are made
 //     and however often.
 //   - The calls of a program are on the disk before the first of them is made. So a host that dies between two calls makes

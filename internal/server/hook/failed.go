@@ -14,7 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
-// Failed is an event that is tried again later.
+// Failed is an event that is tried again later. Without an Error, its first attempt has not ended.
 type Failed struct {
 	After string    `json:"after"`         // the position before the event
 	Next  time.Time `json:"next,omitzero"` // when it is tried again

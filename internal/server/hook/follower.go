@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,49 +20,36 @@ import (
 // follower serves one hook. It continues if its state cannot be written; then a message may be delivered twice.
 type follower struct {
 	*Runner
-	hook   Hook
-	follow func(ctx context.Context, h Hook, after string, send func(Message) error) error // see Ledger.Follow
-	log    *slog.Logger
-	state  State
-	saved  time.Time
+	hook      Hook
+	source    Source
+	scheduled bool // the source is a Schedule
+	log       *slog.Logger
+	state     State
+	saved     time.Time
 
 	failed  failedEvents
 	retries []retry   // of the failed events that are not suspended
 	due     time.Time // of the next round of retries
 	newest  int       // number of the last failed event
-}
 
-// retry says when a failed event is tried again.
-type retry struct {
-	number int
-	at     time.Time
+	overtaken []overtaken
+	wait      time.Duration // for the next attempt, see maxWait
+	chains    chainCalls
 }
 
 // newFollower resumes from the hook's stored state. Failed messages are retried at once, because either the user has asked for
 // that or the server has restarted.
 func newFollower(s *Runner, h Hook) *follower {
-	f := &follower{Runner: s, hook: h, follow: s.Ledger.Follow, log: s.Log.With("hook", h.Name), state: stored(s.Dir, h), saved: time.Now(), failed: failedOf(s.Dir, h), newest: h.Dropped}
+	f := &follower{Runner: s, hook: h, source: s.Ledger, wait: maxWait, log: s.Log.With("hook", h.Name), state: stored(s.Dir, h), saved: time.Now(), failed: failedOf(s.Dir, h), newest: h.Dropped}
 	if t, err := ParseSchedule(h.On); err == nil {
-		f.follow = t.follow
+		f.source, f.scheduled = t, true
 	}
 	f.state.begin(h)
 	return f
 }
 
-// loadFailed queues the stored failed events, and deletes those that the user has skipped.
-func (f *follower) loadFailed() error {
-	waiting, skipped, err := f.failed.numbers()
-	for _, n := range skipped {
-		_ = os.Remove(f.failed.file(n)) // a file that stays is ignored
-	}
-	for _, n := range waiting {
-		f.retries, f.newest = append(f.retries, retry{n, time.Now()}), n
-	}
-	return err
-}
-
 func (t *Trial) begin(h Hook) {
-	t.Resting = false
+	t.Resting = t.Stopped.After(h.Again)
 	if t.Printed.Before(h.Set) {
 		t.Calls = nil // the program runs again
 	}
@@ -83,6 +69,9 @@ func (t *Trial) fail(h Hook, err error) time.Time {
 	t.Error, t.Resting = fmt.Sprintf("%.*s", maxLogTail, fmt.Sprint(err)), lasts >= retryPeriod
 	if f := fault.Of(err); f != nil && f.Next != "" {
 		t.Error += ". Next: " + strings.ReplaceAll(f.Next, "\n", " · ")
+	}
+	if errors.Is(err, errStopped) {
+		t.Stopped, t.Resting = now, true
 	}
 	pause := min(max(lasts, minBackoff), maxBackoff)
 	pause += rand.N(pause / 10)
@@ -114,49 +103,59 @@ func (f *follower) run(ctx context.Context) {
 		}
 	}
 	f.noteChange()
+	ctx, stop := context.WithCancel(ctx)
 	var pause time.Time // until then the hook gets no new messages
-	for ctx.Err() == nil && !f.state.Hold.Gone {
-		due := f.retry(ctx)
-		if f.state.Hold.active() {
-			sleep(ctx, time.Until(f.state.Hold.Until))
-			continue
+	for ctx.Err() == nil && !f.state.Hold.Gone && !f.state.Resting {
+		if err := f.round(ctx, pause); err != nil && ctx.Err() == nil {
+			pause = f.state.fail(f.hook, err)
+			f.save()
 		}
-		if wait := time.Until(pause); wait > 0 {
-			if !due.IsZero() {
-				wait = min(wait, time.Until(due))
-			}
-			sleep(ctx, wait)
-			continue
-		}
-		err := f.deliverNew(ctx, due)
-		if err == nil || ctx.Err() != nil {
-			continue
-		}
-		pause = f.state.fail(f.hook, err)
-		f.save()
-		if f.state.Resting {
-			return
-		}
+		f.finishOvertaken(ctx)
 	}
+	stop()
+	f.finishOvertaken(ctx)
 }
 
-// errDeferred stops following after a failed message was queued for a retry.
-var errDeferred = errors.New("a delivery failed and will be retried")
+// round retries the events that are due. Then it delivers new messages, until the next retry is due or an overtaken attempt ends.
+func (f *follower) round(ctx context.Context, pause time.Time) error {
+	due := f.retry(ctx)
+	until, interrupt := context.WithCancel(ctx)
+	defer interrupt()
+	for _, o := range f.overtaken {
+		defer context.AfterFunc(o.ended, interrupt)()
+	}
+	if f.state.Hold.active() {
+		sleep(until, time.Until(f.state.Hold.Until))
+		return nil
+	}
+	if !due.IsZero() {
+		defer time.AfterFunc(time.Until(due), interrupt).Stop()
+	}
+	switch {
+	case time.Now().Before(pause):
+		sleep(until, time.Until(pause))
+	case len(f.overtaken) >= f.maxAttempts():
+		<-until.Done()
+	default:
+		return f.deliverNew(ctx, until)
+	}
+	return nil
+}
 
-// deliverNew delivers new messages until one fails. It returns nil when a retry is due.
-func (f *follower) deliverNew(ctx context.Context, due time.Time) error {
+// errDeferred ends a round after an event was set aside.
+var errDeferred = errors.New("an event was set aside")
+
+// deliverNew delivers new messages until one fails or is slow. It begins none after the end of until.
+func (f *follower) deliverNew(ctx, until context.Context) error {
 	// If reading the ledger has failed, a round without an error shows that it works again, even if no message comes.
 	recovering := f.state.Error != "" && f.state.Message == ""
 	if recovering {
-		due = time.Now().Add(retrySlice)
+		var cancel context.CancelFunc
+		until, cancel = context.WithTimeout(until, retrySlice)
+		defer cancel()
 	}
-	until, cancel := ctx, context.CancelFunc(func() {})
-	if !due.IsZero() {
-		until, cancel = context.WithDeadline(ctx, due)
-	}
-	defer cancel()
 	var failed error
-	err := f.follow(until, f.hook, f.state.Last, func(m Message) error {
+	err := f.source.Follow(until, f.hook, f.state.Last, func(m Message) error {
 		if until.Err() != nil {
 			return until.Err()
 		}
@@ -182,15 +181,23 @@ func (f *follower) deliverNew(ctx context.Context, due time.Time) error {
 func (f *follower) deliverNext(ctx context.Context, m Message) error {
 	s := &f.state
 	if m.Text == nil {
-		failed := s.Error != ""
+		for _, text := range m.Missing {
+			f.noteGap(text)
+		}
+		changed := s.Error != "" || len(m.Missing) > 0
 		s.Last, s.Trial = m.At, Trial{Said: s.Said}
-		if failed || time.Since(f.saved) > checkpointInterval {
+		if changed || time.Since(f.saved) > checkpointInterval {
 			f.save()
 		}
 		return nil
 	}
-	err := f.deliver(ctx, m, &s.Trial, f.save)
-	if err != nil {
+	slow, err := f.deliver(ctx, m, &s.Trial, f.save)
+	if slow != nil {
+		err = f.overtake(ctx, slow)
+	}
+	if err == nil {
+		s.Ran = time.Now().UTC()
+	} else if err != errDeferred {
 		s.Message = m.ID
 		if ctx.Err() != nil || f.hook.On == Block {
 			return err
@@ -201,123 +208,30 @@ func (f *follower) deliverNext(ctx context.Context, m Message) error {
 			return errors.Join(err, e)
 		}
 		f.newest++
-		if f.retries = append(f.retries, retry{f.newest, aside.Next}); len(f.retries) == 1 || aside.Next.Before(f.due) {
-			f.due = aside.Next
-		}
+		f.queue(f.newest, aside.Next)
 		err = errDeferred
-	} else {
-		s.Ran = time.Now().UTC()
 	}
 	s.Last, s.Trial = m.At, Trial{Said: s.Said}
 	f.save()
 	return err
 }
 
-// retry delivers the failed events that are due, the longest due first. It returns when to retry the next ones, or zero. It
-// stops after one retrySlice or maxRetries failures, so that new messages do not wait behind many retries.
-func (f *follower) retry(ctx context.Context) (due time.Time) {
-	byTime := func(a, b retry) int { return a.at.Compare(b.at) }
-	if now := time.Now(); len(f.retries) > 0 && !now.Before(f.due) {
-		slices.SortStableFunc(f.retries, byTime)
-		for failures, n := 0, len(f.retries); n > 0 && failures < maxRetries && !f.retries[0].at.After(now) && time.Since(now) < retrySlice && ctx.Err() == nil; n-- {
-			if f.state.Hold.active() {
-				break
-			}
-			number := f.retries[0].number
-			f.retries = f.retries[1:]
-			if next := f.retryOne(ctx, number); !next.IsZero() {
-				f.retries, failures = append(f.retries, retry{number, next}), failures+1
-			}
-		}
-		if f.due = time.Now().Add(retrySlice); len(f.retries) > 0 {
-			if first := slices.MinFunc(f.retries, byTime).at; first.After(f.due) {
-				f.due = first
-			}
-		}
-		f.save()
+// overtake sets the event of a slow attempt aside, and returns errDeferred. If the event cannot be stored, the hook's position
+// must not pass it, so overtake waits for the result.
+func (f *follower) overtake(ctx context.Context, slow *attempt) error {
+	aside := Failed{After: f.state.Last, Trial: Trial{Message: slow.message.ID}}
+	if err := f.failed.put(f.newest+1, aside); err != nil {
+		f.log.Warn("later events wait for a slow one", "error", err)
+		return f.finish(ctx, slow, &f.state.Trial, f.save)
 	}
-	if len(f.retries) == 0 {
-		return time.Time{}
-	}
-	return f.due
+	f.newest++
+	f.overtaken = append(f.overtaken, overtaken{slow, f.newest, aside})
+	return errDeferred
 }
 
-// retryOne delivers a failed event. It returns when to try again, or zero if the event is delivered or rests.
-func (f *follower) retryOne(ctx context.Context, number int) (next time.Time) {
-	var x Failed
-	if err := read(f.failed.file(number), &x); err != nil {
-		if errors.Is(err, fs.ErrNotExist) { // the hook is gone
-			return time.Time{}
-		}
-		return time.Now().Add(maxBackoff) // Failing reports it
-	}
-	x.begin(f.hook)
-	keep := func() {
-		if err := f.failed.put(number, x); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			f.log.Error("a failed event could not be stored", "error", err)
-		}
-	}
-	err := f.redeliver(ctx, &x, keep)
-	switch {
-	case err == nil:
-		f.state.Ran = time.Now().UTC()
-		_ = os.Remove(f.failed.file(number)) // otherwise the event comes twice
-		return time.Time{}
-	case ctx.Err() != nil:
-		return time.Time{}
-	}
-	x.Next = x.fail(f.hook, err)
-	keep()
-	if x.Resting {
-		return time.Time{}
-	}
-	return x.Next
-}
-
-// redeliver gives a failed message to the hook. The message is made anew, because the hook may have lost its rights.
-func (f *follower) redeliver(ctx context.Context, x *Failed, keep func()) error {
-	var m Message
-	found := errors.New("found")
-	err := f.follow(ctx, f.hook, x.After, func(next Message) error { m = next; return found })
-	if err != found {
-		return err
-	}
-	if m.ID != x.Message { // an undo has removed its block, or the scheduled run is older than maxMissed allows
-		return nil
-	}
-	return f.deliver(ctx, m, &x.Trial, keep)
-}
-
-// deliver gives a message to the hook, and makes the calls that its program prints. keep stores t.
-func (f *follower) deliver(ctx context.Context, m Message, t *Trial, keep func()) error {
-	h := f.hook
-	if m.ID == h.Skip {
-		return nil
-	}
-	if h.URL != "" {
-		err := f.post(ctx, h, m)
-		if no, ok := errors.AsType[*rejection](err); ok {
-			f.state.Hold = no.hold
-		}
-		return err
-	}
-	if t.Message != m.ID || t.Calls == nil {
-		if h.Signs {
-			if done, err := f.Ledger.Done(h, m.ID); done || err != nil {
-				return err
-			}
-		}
-		calls, said, err := f.Runner.run(ctx, h, m)
-		if t.Said = said; err != nil || len(calls) == 0 {
-			return err
-		}
-		t.Message, t.Calls, t.Printed = m.ID, calls, time.Now().UTC()
-		keep()
-	}
-	refused, err := f.Ledger.Make(ctx, h, m.ID, t.Calls)
-	if refused != "" {
-		f.log.Warn("a contract refused the call of a hook", "error", refused)
-		t.Said = refused
-	}
-	return err
+// noteGap records that the hook may have missed events.
+func (f *follower) noteGap(reason string) {
+	f.log.Warn("a hook may have missed events", "reason", reason)
+	gaps := append(f.state.Gaps, Gap{time.Now().UTC(), reason})
+	f.state.Gaps = gaps[max(0, len(gaps)-maxGaps):]
 }

@@ -30,7 +30,7 @@ func Failing(dir string) error {
 		what := cmp.Or(oldest.Error, "a failed event cannot be read")
 		if s.Hold.Gone {
 			what = "the receiver answered 410 Gone, so it gets no messages until the hook is set again"
-		} else if oldest.Resting {
+		} else if oldest.Resting && oldest.Stopped.IsZero() {
 			what += "; it is not tried again until the hook is set again or the server restarts"
 		}
 		p := health.Failure("hook "+h.Name, fault.New(fault.HookFailed, "To see the details: aergo on", "%s", what))

@@ -27,6 +27,7 @@ type Hook struct {
 	Rows    bool      `json:"rows,omitempty"`    // messages of blocks also have the rows that changed
 	After   string    `json:"after"`             // the hook starts after this block or time
 	Set     time.Time `json:"set"`               // when the hook was set; earlier failures are reset
+	Again   time.Time `json:"again,omitzero"`    // when the user last retried or skipped; chains that were stopped before go on
 	Skip    string    `json:"skip,omitempty"`    // id of a message to skip
 	Dropped int       `json:"dropped,omitempty"` // failed events up to this number are skipped
 
@@ -68,11 +69,19 @@ type State struct {
 	Last  string    `json:"last"`         // the position at which to resume, see Message.At
 	Ran   time.Time `json:"ran,omitzero"` // time of the last delivery
 	Hold  Hold      `json:"hold,omitzero"`
+	Gaps  []Gap     `json:"gaps,omitempty"` // the last maxGaps since Hook.Again
 	Trial           // of the next message
 
 	// These fields are not in the file of the state. Each failed event has a file of its own.
 	Failures int      `json:"failures,omitempty"` // events that wait for a retry while later ones are delivered
 	Failed   []Failed `json:"failed,omitempty"`   // the oldest of them, at most maxListed
+	Running  int      `json:"running,omitempty"`  // slow events whose first attempt has not ended
+}
+
+// Gap says why a hook may have missed events.
+type Gap struct {
+	Time   time.Time `json:"time"`
+	Reason string    `json:"reason"`
 }
 
 // Trial is the delivery state of a message that is not delivered yet.
@@ -81,6 +90,7 @@ type Trial struct {
 	Failing time.Time `json:"failing,omitzero"`  // time of the first failure
 	Error   string    `json:"error,omitempty"`   // of the last attempt
 	Resting bool      `json:"resting,omitempty"` // retries have stopped
+	Stopped time.Time `json:"stopped,omitzero"`  // when its chain of hooks was stopped; a restart does not retry it
 	Said    string    `json:"said,omitempty"`    // the end of the program's output
 
 	Calls   []json.RawMessage `json:"calls,omitempty"` // calls that the program has printed for Message
@@ -152,7 +162,12 @@ func StateOf(dir string, h Hook) State {
 	s.Failures = len(numbers)
 	for _, n := range numbers[:min(len(numbers), maxListed)] {
 		var x Failed
-		if read(failed.file(n), &x) == nil { // otherwise the event has just been delivered
+		switch err := read(failed.file(n), &x); {
+		case errors.Is(err, fs.ErrNotExist): // the event has just been delivered
+			s.Failures--
+		case err == nil && x.Error == "":
+			s.Failures, s.Running = s.Failures-1, s.Running+1
+		case err == nil:
 			x.Calls = nil
 			s.Failed = append(s.Failed, x)
 		}
@@ -170,6 +185,7 @@ func stored(dir string, h Hook) State {
 	if !s.Hold.Set.Equal(h.Set) || !s.Hold.active() {
 		s.Hold = Hold{}
 	}
+	s.Gaps = slices.DeleteFunc(s.Gaps, func(g Gap) bool { return g.Time.Before(h.Again) })
 	return s
 }
 
@@ -210,7 +226,7 @@ func Set(dir string, h Hook) (Hook, error) {
 	case list[i].On != h.On || list[i].Branch != h.Branch || list[i].Target() != h.Target():
 		return h, fault.New(fault.AlreadyExists, fmt.Sprintf("Give the new one a name with --name, or remove the old one: aergo on remove %s", h.Name), "there is a hook %s already: on %s of %s, %s", h.Name, list[i].On, list[i].Branch, list[i].Target())
 	default:
-		h.ID, h.After, h.Dropped = list[i].ID, list[i].After, list[i].Dropped
+		h.ID, h.After, h.Dropped, h.Again = list[i].ID, list[i].After, list[i].Dropped, list[i].Again
 	}
 	at := filepath.Join(dir, folder, h.Name)
 	if err := os.MkdirAll(at, 0o700); err != nil {
@@ -226,7 +242,9 @@ func RetryFailed(dir, name string, skip bool) (Hook, error) {
 		return h, err
 	}
 	h.Set = time.Now().UTC()
+	h.Again = h.Set
 	if skip {
+		s := StateOf(dir, h)
 		numbers, _, err := failedOf(dir, h).numbers()
 		if err != nil {
 			return h, err
@@ -234,7 +252,7 @@ func RetryFailed(dir, name string, skip bool) (Hook, error) {
 		if len(numbers) > 0 {
 			h.Dropped = numbers[len(numbers)-1]
 		}
-		if h.Skip = stored(dir, h).Message; h.Skip == "" && len(numbers) == 0 {
+		if h.Skip = s.Message; h.Skip == "" && s.Failures == 0 {
 			return h, fault.New(fault.NoRemote, "aergo on", "hook %s has no failed event", name)
 		}
 	}

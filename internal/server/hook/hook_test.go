@@ -54,20 +54,24 @@ func (c *count) Follow(ctx context.Context, _ Hook, after string, send func(Mess
 	return ctx.Err()
 }
 
+func (c *count) Find(_ context.Context, _ Hook, _, id string) (Message, error) {
+	return Message{ID: id, At: id, Text: []byte("{}")}, nil
+}
+
 func (c *count) Done(_ Hook, id string) (bool, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.made[id] != "", nil
 }
 
-func (c *count) Make(_ context.Context, _ Hook, id string, calls []json.RawMessage) (string, error) {
+func (c *count) Make(_ context.Context, _ Hook, m Message, calls []json.RawMessage) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.made == nil {
 		c.made = map[string]string{}
 	}
-	if c.made[id] == "" {
-		c.made[id] = fmt.Sprintf("%s", calls)
+	if c.made[m.ID] == "" {
+		c.made[m.ID] = fmt.Sprintf("%s", calls)
 	}
 	return "", nil
 }
@@ -77,10 +81,7 @@ var testKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 // play runs the hooks for some time, as one life of a server.
 func play(t *testing.T, dir string, ledger Ledger, to receiver, life time.Duration) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), life)
-	defer cancel()
-	s := Runner{Dir: dir, Key: testKey, Ledger: ledger, Transport: to, Log: slog.New(slog.DiscardHandler)}
-	s.Run(ctx)
+	serve(t, dir, ledger, to, life)
 }
 
 func set(t *testing.T, dir string) Hook {
@@ -315,7 +316,7 @@ func TestHangingEventsTakeTurns(t *testing.T) {
 			return 200, nil
 		}
 		play(t, dir, &count{most: 20}, to, time.Hour)
-		if last == 0 || last > 20*postTimeout {
+		if last == 0 || last > 3*maxWait {
 			t.Errorf("the last event came after %s", last)
 		}
 	})

@@ -5,8 +5,27 @@ import "time"
 const (
 	// maxHooks is the maximum number of hooks in a repository. Each hook needs a goroutine, and each webhook a connection.
 	maxHooks = 1000
-	// maxPrograms is how many programs run at the same time. All hooks of an event would otherwise start at once.
+	// maxPrograms is how many programs run at the same time, not counting those that have run for maxWait. All hooks of an event would
+	// otherwise start at once.
 	maxPrograms = 32
+	// maxWait is how long an event waits for the one before it. The time halves with each slow event in a row, down to minWait, so
+	// that many hanging events cost little more than two.
+	maxWait = 2 * time.Second
+	minWait = 50 * time.Millisecond
+	// maxAttempts is how many slow events of one hook run at the same time. Each needs a process or a connection. A hook's modules
+	// leave sandboxes to other hooks, and the hooks of strangers share a machine.
+	maxAttempts         = 32
+	maxModuleAttempts   = maxSandboxes - 2
+	maxStrangerAttempts = 4
+	// maxDepth is how many hooks may follow each other in a chain. Their calls stay in the ledger for ever.
+	maxDepth = 16
+	// maxChainCalls is after how many calls in one chain a hook stops, and maxCircleCalls if the chain has led back to the hook.
+	maxChainCalls  = 10_000
+	maxCircleCalls = 100
+	// maxChains bounds the memory for counting these calls.
+	maxChains = 10_000
+	// maxGaps is how many gaps the state of a hook keeps. The log has all.
+	maxGaps = 10
 	// postTimeout is how long a URL may take for one message. Standard Webhooks recommends 15 to 30 seconds.
 	postTimeout = 30 * time.Second
 	// shutdownGrace is how long a program may still run after the server was told to end.
@@ -47,7 +66,7 @@ const (
 	maxModuleMemory  = 128 << 20
 	maxProcessMemory = 1 << 30
 	// maxSandboxes is how many modules run at the same time on a machine, and maxLedgerSandboxes how many of them belong to one
-	// ledger.
+	// stranger's ledger.
 	maxSandboxes       = 8
 	maxLedgerSandboxes = 2
 	// maxFetches is how many requests a module may send for one message.

@@ -25,14 +25,20 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 		if line, err = sandboxLine(cmp.Or(s.Compiled, filepath.Join(Folder(s.Dir, h.Name), "compiled")), h); err != nil {
 			return nil, "", err
 		}
-		places = []chan struct{}{s.moduleSlots, sandboxes}
+		if places = []chan struct{}{sandboxes}; s.Strangers {
+			places = []chan struct{}{s.moduleSlots, sandboxes}
+		}
 	} else if s.Strangers {
 		return nil, "", fmt.Errorf("%s does not run, because a server that hosts many ledgers runs only WebAssembly modules", h.Program[0])
 	}
 	for _, p := range places {
 		select {
 		case p <- struct{}{}:
-			defer func() { <-p }()
+			release := sync.OnceFunc(func() { <-p })
+			defer release()
+			if !h.Sandboxed() { // hanging programs must not hold up other hooks
+				defer time.AfterFunc(maxWait, release).Stop()
+			}
 		case <-ctx.Done():
 			return nil, "", ctx.Err()
 		}

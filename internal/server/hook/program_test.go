@@ -103,7 +103,7 @@ func playAll(t *testing.T, dir string, ledger *count) {
 // dying is a ledger whose server dies before it makes a call.
 type dying struct{ *count }
 
-func (dying) Make(context.Context, Hook, string, []json.RawMessage) (string, error) {
+func (dying) Make(context.Context, Hook, Message, []json.RawMessage) (string, error) {
 	panic("the server dies")
 }
 
@@ -121,7 +121,7 @@ func TestCallsAfterADeath(t *testing.T) {
 	func() {
 		defer func() { _ = recover() }()
 		f := newFollower(&r, h)
-		_ = f.deliver(t.Context(), Message{ID: "1", Text: []byte("{}")}, &f.state.Trial, f.save)
+		_, _ = f.deliver(t.Context(), Message{ID: "1", Text: []byte("{}")}, &f.state.Trial, f.save)
 	}()
 	playAll(t, dir, ledger)
 	runs, err := os.ReadFile(filepath.Join(folder, "runs"))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/server/hookchain"
 )
 
 // Message is what a hook gets.
@@ -17,18 +18,28 @@ type Message struct {
 	ID   string // the same on every host, and whenever the message comes again
 	At   string // the position at which to resume after this message
 	Text []byte // JSON; nil: there is nothing for this hook up to At
+
+	Chain   hookchain.Chain // the hooks that have led to the message
+	Missing []string        // without Text: why events up to At may be missing
+}
+
+// Source has the messages of a hook.
+type Source interface {
+	// Follow calls send for each message after a place, in order, and waits for more until ctx ends. It ends with the first
+	// error of send.
+	Follow(ctx context.Context, h Hook, after string, send func(Message) error) error
+	// Find returns the message with an id after a place. If it no longer exists, the result has no Text.
+	Find(ctx context.Context, h Hook, after, id string) (Message, error)
 }
 
 // Ledger is the interface through which hooks use a ledger.
 type Ledger interface {
-	// Follow calls send for each message after a place, in order, and waits for more until ctx ends. It ends with the first
-	// error of send.
-	Follow(ctx context.Context, h Hook, after string, send func(Message) error) error
+	Source
 	// Done tells whether all calls for a message are made, here or by another host.
 	Done(h Hook, id string) (bool, error)
 	// Make makes the calls for a message, or none if any of them is not allowed. Calls that were already made are not repeated.
-	// refused says which call a contract has refused, and why; a refusal is final.
-	Make(ctx context.Context, h Hook, id string, calls []json.RawMessage) (refused string, err error)
+	// refused says which call a contract has refused, and why; a refusal is final. The calls carry m.Chain.
+	Make(ctx context.Context, h Hook, m Message, calls []json.RawMessage) (refused string, err error)
 }
 
 // Runner runs the hooks of a repository.

@@ -136,8 +136,28 @@ func instant(shown time.Time, zone *time.Location) time.Time {
 	return t
 }
 
-// follow sends a message at each scheduled time, see Ledger.Follow.
-func (t Schedule) follow(ctx context.Context, _ Hook, after string, send func(Message) error) error {
+// Find implements Source. It does not find a run that is older than maxMissed allows.
+func (t Schedule) Find(_ context.Context, _ Hook, after, id string) (Message, error) {
+	next, err := t.after(after)
+	if err != nil {
+		return Message{}, err
+	}
+	missed, _ := t.due(next, time.Now())
+	for _, at := range missed {
+		if at.name == id {
+			return t.message(at)
+		}
+	}
+	return Message{}, nil
+}
+
+func (t Schedule) message(at scheduledTime) (Message, error) {
+	text, err := json.Marshal(map[string]string{"id": at.name, "time": at.at.In(t.zone).Format(time.RFC3339)})
+	return Message{ID: at.name, At: at.name, Text: text}, err
+}
+
+// Follow implements Source. It sends a message at each scheduled time.
+func (t Schedule) Follow(ctx context.Context, _ Hook, after string, send func(Message) error) error {
 	next, err := t.after(after)
 	if err != nil {
 		return err
@@ -154,12 +174,12 @@ func (t Schedule) follow(ctx context.Context, _ Hook, after string, send func(Me
 		}
 		var missed []scheduledTime
 		missed, next = t.due(next, time.Now())
-		for _, m := range missed {
-			text, err := json.Marshal(map[string]string{"time": m.at.In(t.zone).Format(time.RFC3339)})
+		for _, at := range missed {
+			m, err := t.message(at)
 			if err != nil {
 				return err
 			}
-			if err := send(Message{ID: m.name, At: m.name, Text: text}); err != nil {
+			if err := send(m); err != nil {
 				return err
 			}
 		}

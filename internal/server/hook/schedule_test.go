@@ -127,8 +127,8 @@ func TestTimesOfTwoHosts(t *testing.T) {
 				if err != nil {
 					t.Error(err)
 				}
-				_ = times.follow(t.Context(), Hook{}, times.before(time.Now()), func(m Message) error {
-					_, err := r.Ledger.Make(t.Context(), Hook{}, m.ID, []json.RawMessage{json.RawMessage(fmt.Sprint(host))})
+				_ = times.Follow(t.Context(), Hook{}, times.before(time.Now()), func(m Message) error {
+					_, err := r.Ledger.Make(t.Context(), Hook{}, m, []json.RawMessage{json.RawMessage(fmt.Sprint(host))})
 					return err
 				})
 			}()
@@ -195,5 +195,26 @@ func TestAncientPosition(t *testing.T) {
 		if got := fmt.Sprintf("%d from %s, then %s", len(list), list[0].name, next.name); got != want {
 			t.Errorf("%s: %s", text, got)
 		}
+	}
+}
+
+func TestAScheduledRunHasAnID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		times, err := ParseSchedule("CRON_TZ=Asia/Tokyo 15 20 * * *")
+		if err != nil {
+			t.Fatal(err)
+		}
+		after := times.before(time.Now())
+		time.Sleep(24 * time.Hour)
+		m, err := times.Find(t.Context(), Hook{}, after, "2000-01-01T20:15")
+		if string(m.Text) != `{"id":"2000-01-01T20:15","time":"2000-01-01T20:15:00+09:00"}` {
+			t.Errorf("%s: %v", m.Text, err)
+		}
+	})
+}
+
+func TestTheDefaultZoneIsTheServers(t *testing.T) {
+	if times, err := ParseSchedule("45 23 * * 5"); err != nil || times.Next(time.Now()).Location() != time.Local {
+		t.Error(times.zone, err)
 	}
 }

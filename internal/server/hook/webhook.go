@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/server/hookchain"
 	"github.com/aergo-git/aergo-git/internal/server/stdwebhook"
 )
 
@@ -24,6 +25,9 @@ func (s *Runner) post(ctx context.Context, h Hook, m Message) error {
 	}
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("User-Agent", "aergo-git")
+	if chain := m.Chain.String(); chain != "" {
+		r.Header.Set(hookchain.Header, chain)
+	}
 	client := http.Client{Transport: s.Transport, Timeout: postTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	if s.Strangers {
 		client.Transport = publicOnly
@@ -59,6 +63,8 @@ type Hold struct {
 }
 
 func (h Hold) active() bool { return h.Gone || time.Now().Before(h.Until) }
+
+func (h Hold) outlasts(other Hold) bool { return h.Gone || !other.Gone && h.Until.After(other.Until) }
 
 // pauseAfter returns for how long a response asks for no messages.
 func pauseAfter(answer *http.Response) time.Duration {

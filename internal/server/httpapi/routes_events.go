@@ -47,6 +47,10 @@ func eventRoutes(api huma.API) {
 		if err != nil {
 			return nil, c.problem(err)
 		}
+		// A stream that cannot read a block just ends. The client learns the cause here, when it connects again.
+		if err := c.view.Ledger().Updates(ctx, string(rec.Name), after, func(ledger.Update) error { return errMore }); err != nil && err != errMore {
+			return nil, c.problem(err)
+		}
 		return &huma.StreamResponse{Body: func(to huma.Context) {
 			to.SetHeader("Content-Type", "text/event-stream")
 			to.SetHeader("Cache-Control", "no-store")
@@ -59,6 +63,9 @@ func eventRoutes(api huma.API) {
 		}}, nil
 	})
 }
+
+// errMore ends the reading of updates after one block.
+var errMore = errors.New("there may be more")
 
 // stillAdmitted repeats the checks of a running request: the client's token, key or role may have been revoked since.
 func (c *call) stillAdmitted(r *http.Request) error {
@@ -90,7 +97,6 @@ func (c *call) stream(ctx context.Context, w http.ResponseWriter, r *http.Reques
 	}
 	// next sends the next block and returns errMore, or returns nil if there is no block. An update can have many megabytes, so
 	// next takes a slot for each block. Other requests from the same address can run between blocks.
-	errMore := errors.New("there may be more")
 	next := func() error {
 		slot, err := c.gateway.Acquire(ctx, c.sender)
 		if err != nil {

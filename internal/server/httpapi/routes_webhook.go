@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/server/hookchain"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -24,6 +25,7 @@ func webhookRoutes(api huma.API) {
 		Key    string `header:"Idempotency-Key" doc:"alternative header for the message id"`
 		At     string `header:"Webhook-Timestamp" doc:"time at which a signed message was sent, in Unix seconds"`
 		Signed string `header:"Webhook-Signature" doc:"Standard Webhooks signatures, if the token requires them"`
+		Chain  string `header:"Aergo-Hook-Chain" doc:"the hooks that led to a message from another ledger; it becomes the message of the call"`
 		Body   json.RawMessage
 		// RawBody keeps the exact bytes, because the sender's signature covers them.
 		RawBody []byte
@@ -37,11 +39,14 @@ func webhookRoutes(api huma.API) {
 				return out, err
 			}
 		}
+		if hookchain.Parse(in.Chain).String() != in.Chain {
+			return out, fault.New(fault.InvalidArgument, "Pass the header on as a ledger has sent it, or leave it out.", "the header %s is not a chain of hooks", hookchain.Header)
+		}
 		text, err := c.textOf(in.Branch, contract, name)
 		if err != nil {
 			return out, err
 		}
-		a, err := c.Call(ctx, repo.Call{Contract: contract, Action: name, Branch: in.Branch, IdempotencyKey: cmp.Or(in.ID, in.Key), Args: map[string]any{text: string(in.Body)}})
+		a, err := c.Call(ctx, repo.Call{Contract: contract, Action: name, Branch: in.Branch, IdempotencyKey: cmp.Or(in.ID, in.Key), Message: in.Chain, Args: map[string]any{text: string(in.Body)}})
 		if err != nil {
 			return out, err
 		}

@@ -79,3 +79,12 @@ func TestReceiveSigned(t *testing.T) {
 		}
 	}
 }
+
+func TestReceiveChecksTheChain(t *testing.T) {
+	m := open(t)
+	for chain, want := range map[string]int{"hook chain 1f.0: a > b": 200, "a, b": 400} {
+		if w := m.ask("alice", `POST /in/shop.receive {"order":1}`, "Content-Type: application/json", "Aergo-Hook-Chain: "+chain); w.Code != want {
+			t.Errorf("%s: %d %s", chain, w.Code, w.Body)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package jsonview
 
 import (
 	"encoding/json"
+	"strconv"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -78,7 +79,11 @@ type EmittedEvent struct {
 	Block       string          `json:"block"`
 	Number      int64           `json:"number"`
 	Time        string          `json:"time"`
+	ID          string          `json:"id"`
 }
+
+// EventID returns the id of the event with an index among those of its transaction. It is the same on every replica and branch.
+func EventID(transaction string, index int) string { return transaction + "." + strconv.Itoa(index) }
 
 // Bisect names the call that changed the answer of a query. Without a call, the answers at both ends are equal.
 type Bisect struct {
@@ -235,24 +240,26 @@ func TransactionOf(t ledger.TransactionInfo, trace *sqlcontract.Report) Transact
 
 // Update is a move of a branch's head, usually by one new block.
 type Update struct {
-	Block  string       `json:"block" doc:"id of the new head"`
-	Number uint64       `json:"number" doc:"block number"`
-	Time   string       `json:"time"`
-	Events []BlockEvent `json:"events"`
-	Rows   []Row        `json:"rows,omitempty" doc:"rows that changed"`
+	Block   string       `json:"block" doc:"id of the new head"`
+	Number  uint64       `json:"number" doc:"block number"`
+	Time    string       `json:"time"`
+	Events  []BlockEvent `json:"events"`
+	Rows    []Row        `json:"rows,omitempty" doc:"rows that changed"`
+	Missing []string     `json:"missing,omitempty" doc:"reasons why events may be missing"`
 }
 
 // BlockEvent is an event with the transaction that emitted it.
 type BlockEvent struct {
 	Event
 	Transaction string `json:"transaction"`
+	ID          string `json:"id" doc:"id of the event, the same whenever it is delivered"`
 }
 
 // UpdateOf makes the record of an update.
 func UpdateOf(u ledger.Update) Update {
-	j := Update{Block: ID(u.Block), Number: u.Number, Time: Time(u.Time), Events: []BlockEvent{}, Rows: Rows(u.Rows)}
+	j := Update{Block: ID(u.Block), Number: u.Number, Time: Time(u.Time), Events: []BlockEvent{}, Rows: Rows(u.Rows), Missing: u.Missing}
 	for _, e := range u.Events {
-		j.Events = append(j.Events, BlockEvent{Event{e.Contract, e.Name, Object(e.Fields, e.Values)}, ID(e.Transaction)})
+		j.Events = append(j.Events, BlockEvent{Event{e.Contract, e.Name, Object(e.Fields, e.Values)}, ID(e.Transaction), EventID(ID(e.Transaction), e.Index)})
 	}
 	return j
 }
