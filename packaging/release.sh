@@ -182,7 +182,7 @@ END
   dpkg-deb --root-owner-group -Zgzip -z6 --build "$to" "$work/dist/aergo-git_${VERSION}_$GOARCH.deb" >/dev/null
 }
 
-# evm builds the EVM module. The LGPL asks for its source, so the archive has the source of all that the module links.
+# evm builds the EVM modules. The LGPL asks for their source, so the archive has the source of all that they link.
 evm() {
   local name=aergo-git-evm_$VERSION
   local to=$work/$name
@@ -192,7 +192,7 @@ evm() {
   go -C "$to/source" mod vendor
   GOOS=wasip1 GOARCH=wasm linked evm >"$work/linked"
   notices <"$work/linked" >"$to/THIRD-PARTY-NOTICES"
-  awk '{print "golang", $1, $2}' "$work/linked" | sbom aergo-git-evm "$to"/*.wasm >"$work/dist/$name.cdx.json"
+  awk '{print "golang", $1, $2}' "$work/linked" | sbom aergo-git-evm "$to/$(cat evm/SHA256).wasm" >"$work/dist/$name.cdx.json"
   pack "$name" tar.gz
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -161,6 +162,8 @@ func (r *Repository) Plan(_ context.Context, branch, contract, source string) (s
 		return plan, err
 	} else if engine < 2 && aergosql.DialectOf(source) > 1 {
 		return plan, fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "contract %s has dialect 2, which needs engine 2, and this ledger has engine 1", contract)
+	} else if engine < 2 && evm.Names(source, evm.Module2) {
+		return plan, fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "the EVM module of contract %s needs engine 2, and this ledger has engine 1", contract)
 	}
 	keep, err := audit.KeepsInvariants(state, rec.ID)
 	if keep {

@@ -148,7 +148,7 @@ func (d *deploy) do() error {
 
 // compile compiles a source under the engine of the block.
 func (s *Session) compile(name, source string) (*Contract, error) {
-	if s.block.Engine < 2 && (aergosql.DialectOf(source) > 1 || plaindb.Is(source)) {
+	if s.block.Engine < 2 && compiler.MayNeedEngine2(source) {
 		return compiler.CompileDialect1(name, source)
 	}
 	return s.tree.engine.contract(name, source, false)

@@ -181,7 +181,7 @@ func (f *activation) take(k *Call, values []any) error {
 		f.vars[p.Name] = p.Default
 		if x := args[i]; x >= 0 {
 			if ir.ModeOf(k).FromEVM {
-				values[x] = narrowDigits(p, values[x])
+				values[x] = ir.NarrowDigits(p, values[x])
 			}
 			if k.Values != nil {
 				if values[x], err = assignTo(values[x], k.Values, x, p); err != nil {

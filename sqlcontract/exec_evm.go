@@ -3,16 +3,17 @@ package sqlcontract
 import (
 	"errors"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/internal/engine/wasm"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // The step EVM runs a Solidity contract. The engine knows neither Solidity's types nor the table of its storage: the module gets
@@ -100,6 +101,10 @@ func (r *run) answerEVM(question, values []any) ([]any, error) {
 		}
 		d, err := r.find(text(0))
 		return []any{truthOf(d != nil)}, err
+	case what == "occupant" && len(args) == 2:
+		if address, _ := args[0].([]byte); len(address) == len(evm.Address{}) {
+			return r.occupant(evm.Address(address), text(1))
+		}
 	case what == "call" && len(args) >= 3:
 		k := &Call{Action: text(1), Args: make([]CallArg, len(args)-3)}
 		*ir.ModeOf(k) = ir.CallMode{FromEVM: true, ReadOnly: args[2] != truthOf(false)}
@@ -123,19 +128,52 @@ func (r *run) answerEVM(question, values []any) ([]any, error) {
 	return nil, evm.Confused
 }
 
+// occupant answers which contract has an address, or has created a contract there. name is what the module knows of the address.
+func (r *run) occupant(address evm.Address, name string) ([]any, error) {
+	r.meter.add(gasCall)
+	if _, _, err := sign.ParseAccount(name); err == nil {
+		return nil, nil
+	}
+	if r.s != nil && r.s.forked { // the answer depends on contracts outside the footprint
+		return nil, full
+	}
+	contracts, err := r.contractNames()
+	if err != nil {
+		return nil, err
+	}
+	r.meter.add(uint64(len(contracts)) * gasCall)
+	occupant, err := address.Occupant(contracts, func(contract, key string) (found bool, err error) {
+		row, err := wire.AppendKey(statetable.TablePrefix(contract, "storage"), key)
+		if err == nil {
+			_, found, err = r.rowsOf()(row)
+		}
+		return found, err
+	})
+	if occupant == "" {
+		return nil, err
+	}
+	return []any{occupant}, err
+}
+
+// contractNames returns the names of the contracts that are deployed now, in order.
+func (r *run) contractNames() (names []string, err error) {
+	if r.s == nil {
+		return catalog{r.tree.engine, r.tree.state}.Names()
+	}
+	rows, err := r.s.scan(statetable.TablePrefix(systemContract, "current"))
+	for _, row := range rows {
+		_, _, key, err := RowKey(row.key)
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, key[0].(string))
+	}
+	return names, err
+}
+
 func truthOf(yes bool) any {
 	if yes {
 		return int64(1)
 	}
 	return int64(0)
-}
-
-// narrowDigits gives a text of digits as an INTEGER, if the parameter is one. The module passes a uint256 as a text.
-func narrowDigits(p Param, v any) any {
-	if digits, ok := v.(string); ok && p.Type == "INTEGER" {
-		if n, err := strconv.ParseInt(digits, 10, 64); err == nil {
-			return n
-		}
-	}
-	return v
 }

@@ -186,7 +186,7 @@ func (c *call) encodeRow(fields []field, values []any) []byte {
 	for i, f := range fields {
 		data, ok := c.encode(f.abiType, values[i])
 		if !ok {
-			refuse("%s must be %s, not %.100q", strings.TrimSpace(f.text+" "+f.name), f.form(), fmt.Sprint(nested(values[i])))
+			refuse("%s must be %s, not %.100q", strings.TrimSpace(f.text+" "+f.name), f.form(), fmt.Sprint(readable(values[i])))
 		}
 		if f.dynamic() {
 			data, tail = wordOf(size+len(tail)), append(tail, data...)
@@ -202,13 +202,17 @@ func (t *abiType) form() string {
 	case "uint", "int":
 		return "a whole number in its range, in plain digits such as 1500"
 	case "address":
-		return "an account (ag1…), the name of a contract, or 0x and 40 hexadecimal digits in small letters"
+		return "an account (ag1…), the name of a contract, or 0x and 40 hexadecimal digits in lower case or with a correct checksum"
 	case "bool":
-		return "0 or 1"
+		return "true, false, 1 or 0"
 	case "bytes":
 		return "a BLOB of its length"
 	case "string":
 		return "a text"
+	case "tuple":
+		if t.named() {
+			return "a JSON object with exactly the fields " + strings.Join(t.names(), ", ") + ", or an array of their values"
+		}
 	}
 	return "a JSON array of its length"
 }
@@ -249,12 +253,7 @@ func (c *call) encode(t *abiType, v any) (data []byte, ok bool) {
 		}
 		return append(wordOf(len(data)), padded...), ok
 	}
-	list, ok := v.([]any)
-	if isText && json.Valid([]byte(text)) {
-		d := json.NewDecoder(strings.NewReader(text))
-		d.UseNumber()
-		ok = d.Decode(&list) == nil && list != nil
-	}
+	list, ok := t.elements(v)
 	if !ok || t.size > 0 && len(list) != t.size {
 		return nil, false
 	}
@@ -283,7 +282,7 @@ func number(v any) (*big.Int, bool) {
 }
 
 // decodeRow decodes data into SQL values. Arrays and tuples become JSON. ok is false if the data does not fit the types.
-func (c *call) decodeRow(fields []field, data []byte) (row []any, ok bool) {
+func (c *call) decodeRow(fields []field, data []byte, structs structForm) (row []any, ok bool) {
 	budget := len(data)
 	row, ok = c.decodeAll(fields, data, &budget)
 	for i, v := range row {
@@ -293,24 +292,10 @@ func (c *call) decodeRow(fields []field, data []byte) (row []any, ok bool) {
 				row[i] = int64(1)
 			}
 		case []any:
-			text, _ := json.Marshal(nested(v)) // cannot fail for these types
-			row[i] = string(text)
+			row[i] = string(fields[i].appendJSON(nil, v, structs))
 		}
 	}
 	return row, ok
-}
-
-// nested returns a value as it stands in JSON or in a message.
-func nested(v any) any {
-	switch v := v.(type) {
-	case []byte:
-		return "0x" + hex.EncodeToString(v)
-	case []any:
-		for i := range v {
-			v[i] = nested(v[i])
-		}
-	}
-	return v
 }
 
 // decodeAll decodes a tuple. budget is the number of bytes that may still be read: offsets that point at the same bytes again and

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math/big"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -56,8 +57,9 @@ func TestABI(t *testing.T) {
 		{"uint8[3]", `[1,2,3]`, [3]uint8{1, 2, 3}},
 		{"bytes[2]", `["0x","0xff"]`, [2][]byte{{}, {255}}},
 		{"(string,uint16[])[]", `[["x",[7]],["",[]]]`, []pair{{"x", []uint16{7}}, {"", nil}}},
+		{"(string z,uint16[] a)[1]", `[{"z":"x","a":[7]}]`, [1]pair{{"x", []uint16{7}}}},
 	} {
-		name := strings.Replace(c.typ, "(string,uint16[])", "tuple", 1)
+		name := regexp.MustCompile(`\(.*\)`).ReplaceAllString(c.typ, "tuple")
 		theirs, err := abi.NewType(name, "", []abi.ArgumentMarshaling{{Name: "a", Type: "string"}, {Name: "b", Type: "uint16[]"}})
 		if err != nil {
 			t.Fatal(err)
@@ -70,7 +72,7 @@ func TestABI(t *testing.T) {
 		if got := lonely().encodeRow(fields, row); !bytes.Equal(got, want) {
 			t.Errorf("%s: %x, not %x", c.typ, got, want)
 		}
-		if got, ok := lonely().decodeRow(fields, want); !ok || !reflect.DeepEqual(got, row) {
+		if got, ok := lonely().decodeRow(fields, want, byName); !ok || !reflect.DeepEqual(got, row) {
 			t.Errorf("%s: %v, not %v", c.typ, got, row)
 		}
 	}
@@ -78,14 +80,16 @@ func TestABI(t *testing.T) {
 
 func TestValuesThatDoNotFit(t *testing.T) {
 	for typ, values := range map[string][]any{
-		"uint256":  {"-1", "2" + strings.Repeat("0", 77), "1.5", "1e18", "1.5e18", "+1", "01", "-0", " 1", "", "e5", "0x10", "1_000", nil, []byte{1}},
-		"uint8":    {int64(256), int64(-1)},
-		"int8":     {int64(128), int64(-129)},
-		"bool":     {int64(2), "true", nil, []byte{}},
-		"address":  {"0x12", "0x00000000000000000000000000000000000000AB", "nobody", "", int64(1)},
-		"bytes4":   {[]byte{1}, "text"},
-		"string":   {int64(1), nil},
-		"uint8[2]": {"[1]", "[1,1e1]", `[1,"1e1"]`, "[1,256]", "null", "[1,2] x", `{"a":1}`},
+		"uint256":             {"-1", "2" + strings.Repeat("0", 77), "1.5", "1e18", "1.5e18", "+1", "01", "-0", " 1", "", "e5", "0x10", "1_000", nil, []byte{1}},
+		"uint8":               {int64(256), int64(-1)},
+		"int8":                {int64(128), int64(-129)},
+		"bool":                {int64(2), "true", nil, []byte{}},
+		"address":             {"0x12", "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAeD", "nobody", "", int64(1)},
+		"bytes4":              {[]byte{1}, "text"},
+		"string":              {int64(1), nil},
+		"(uint8 a, string b)": {`{"a":1}`, `{"a":1,"b":"","c":1}`, `{"a":1,"a":2,"b":""}`, `{"a":null,"a":2,"b":""}`, `{"A":1,"b":""}`, `{"a":1,"b":[]}`, `{"a":{},"b":""}`, `[1]`, `[1,"",2]`},
+		"(uint8)":             {`{"":1}`},
+		"uint8[2]":            {"[1]", "[1,1e1]", `[1,"1e1"]`, "[1,256]", "null", "[1,2] x", `{"a":1}`},
 	} {
 		for _, v := range values {
 			if refused(func() { lonely().encodeRow(parseSignature("f("+typ+")").inputs, []any{v}) }) == "" {
@@ -105,8 +109,8 @@ func FuzzDecode(f *testing.F) {
 		if refused(func() { s = parseSignature(text) }) != "" {
 			return
 		}
-		if row, ok := lonely().decodeRow(s.inputs, data); ok {
-			if again, _ := lonely().decodeRow(s.inputs, lonely().encodeRow(s.inputs, row)); !reflect.DeepEqual(again, row) {
+		if row, ok := lonely().decodeRow(s.inputs, data, byName); ok {
+			if again, _ := lonely().decodeRow(s.inputs, lonely().encodeRow(s.inputs, row), byName); !reflect.DeepEqual(again, row) {
 				t.Errorf("%v became %v", row, again)
 			}
 		}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -56,6 +55,7 @@ func Run(host Host) {
 	c.evm = newEVM(c.state, vm.BlockContext{GasLimit: evmGas, BlockNumber: big.NewInt(height), Time: uint64(max(time, 0) / 1000),
 		BaseFee: zero, BlobBaseFee: zero, Random: new(common.Hash), GetHash: func(uint64) common.Hash { return common.Hash{} },
 	}, new(uint256.Int).SetBytes(ledger[:6]).Uint64(), true)
+	c.vacant = c.checkVacant
 	c.use(strings.Fields(uses))
 	from := c.mention(caller)
 	origin := from
@@ -85,7 +85,11 @@ func Run(host Host) {
 	if c.takenBack {
 		refuse("the contract caught a revert after it had called an action that writes, and the ledger cannot undo that action alone")
 	}
-	row, ok := c.decodeRow(f.outputs, output)
+	structs := byName
+	if caller != signer {
+		structs = byPosition
+	}
+	row, ok := c.decodeRow(f.outputs, output, structs)
 	if !ok {
 		refuse("the result does not fit %s", text)
 	}
@@ -141,7 +145,8 @@ func (c *call) mention(name string) common.Address {
 // address reads an argument of the type address. It refuses a name that the ledger does not know, since what is sent there is lost.
 func (c *call) address(text string) (common.Address, bool) {
 	if strings.HasPrefix(text, "0x") {
-		return common.HexToAddress(text), common.IsHexAddress(text) && text == strings.ToLower(text) // one spelling, since SQL compares texts
+		address := common.HexToAddress(text)
+		return address, common.IsHexAddress(text) && (text == strings.ToLower(text) || text == address.Hex()) // EIP-55
 	}
 	return c.mention(text), c.host.ask("knows", text)[0] == int64(1)
 }
@@ -201,7 +206,7 @@ func (c *call) event(log *types.Log) (action string, values []any) {
 
 // decodeLog returns the values of an event. Of an indexed value that is longer than a word, a log has only the hash.
 func (c *call) decodeLog(fields []field, topics []common.Hash, data []byte) (values []any, ok bool) {
-	plain, ok := c.decodeRow(slices.DeleteFunc(slices.Clone(fields), func(f field) bool { return f.indexed }), data)
+	plain, ok := c.decodeRow(slices.DeleteFunc(slices.Clone(fields), func(f field) bool { return f.indexed }), data, byName)
 	if !ok || len(plain)+len(topics) != len(fields) {
 		return nil, false
 	}
@@ -213,7 +218,7 @@ func (c *call) decodeLog(fields []field, topics []common.Hash, data []byte) (val
 		if !f.word() {
 			f.abiType = &abiType{kind: "bytes", size: 32}
 		}
-		value, ok := c.decodeRow([]field{f}, topics[0][:])
+		value, ok := c.decodeRow([]field{f}, topics[0][:], byName)
 		if !ok {
 			return nil, false
 		}
@@ -238,7 +243,7 @@ func (c *call) reason(data []byte) string {
 	}
 	for _, f := range []signature{errorString, errorPanic} {
 		if rest, ok := bytes.CutPrefix(data, f.selector()); ok {
-			if values, ok := c.decodeRow(f.inputs, rest); ok && f.name == "Error" {
+			if values, ok := c.decodeRow(f.inputs, rest, byName); ok && f.name == "Error" {
 				return values[0].(string)
 			} else if ok {
 				return strings.TrimSuffix(fmt.Sprintf("Panic(%s): %s", values[0], panics[values[0]]), ": ")
@@ -246,62 +251,13 @@ func (c *call) reason(data []byte) string {
 		}
 	}
 	if _, f, ok := c.declared(data, "error"); ok {
-		if values, ok := c.decodeRow(f.inputs, data[4:]); ok {
+		if values, ok := c.decodeRow(f.inputs, data[4:], byName); ok {
 			parts := make([]string, len(values))
 			for i, v := range values {
-				parts[i] = strings.TrimPrefix(fmt.Sprint(f.inputs[i].name, ": ", nested(v)), ": ")
+				parts[i] = strings.TrimPrefix(fmt.Sprint(f.inputs[i].name, ": ", readable(v)), ": ")
 			}
 			return f.name + "(" + strings.Join(parts, ", ") + ")"
 		}
 	}
 	return fmt.Sprintf("the contract reverted with 0x%x", data[:min(len(data), 256)])
 }
-
-// use puts the contracts that this one USEs at their addresses.
-func (c *call) use(contracts []string) {
-	if len(contracts) == 0 {
-		return
-	}
-	all := vm.ActivePrecompiledContracts(c.evm.ChainConfig().Rules(c.evm.Context.BlockNumber, true, c.evm.Context.Time))
-	code := []byte{byte(vm.INVALID)} // Solidity refuses to call an address without code
-	for _, name := range contracts {
-		address := addressOf(name)
-		c.names[address], all[address] = name, other{c, name}
-		c.accounts[address] = &account{address: address, exists: true, nonce: 1, code: code, codeHash: crypto.Keccak256Hash(code)}
-	}
-	c.evm.SetPrecompiles(all)
-}
-
-// other is another contract of the ledger, as a precompiled contract of the EVM.
-type other struct {
-	*call
-	contract string
-}
-
-func (o other) Name() string              { return o.contract }
-func (o other) RequiredGas([]byte) uint64 { return 0 }
-
-// Run calls an action. If the action fails, the ledger ends the whole transaction.
-func (o other) Run(input []byte) ([]byte, error) {
-	action, f, ok := o.declared(input, o.contract+".")
-	var args []any
-	if ok {
-		args, ok = o.decodeRow(f.inputs, input[4:])
-	}
-	if !ok {
-		refuse("the contract called 0x%x of %s, which does not fit the interface that was given at the deploy", input[:min(len(input), 4)], o.contract)
-	}
-	// The action sees this contract as its caller. So a contract that this one has created may only read.
-	writes := o.sender != nil && *o.sender == *o.self && !o.static() && !f.view
-	if writes {
-		o.undo = append(o.undo, func() { o.takenBack = true })
-	}
-	row := o.host.call(o.contract, action, !writes, args...)
-	if len(f.outputs) == 0 {
-		return nil, nil
-	}
-	return o.encodeRow(f.outputs, row), nil
-}
-
-// static tells whether the EVM is inside a STATICCALL. go-ethereum does not export that.
-func (c *call) static() bool { return reflect.ValueOf(c.evm).Elem().FieldByName("readOnly").Bool() }

@@ -18,7 +18,7 @@ import (
 	"github.com/holiman/uint256"
 )
 
-// state is the vm.StateDB of one call. It reads rows when the EVM first needs them, and writes nothing before commit.
+// state is the vm.StateDB of one call. It reads rows when the EVM first needs them, and writes them in commit.
 type state struct {
 	host Host
 	self *common.Address // its keys have no prefix; nil in a Message
@@ -37,6 +37,10 @@ type state struct {
 	// sender has made the CALL that is beginning now. It is nil for other kinds of calls.
 	sender *common.Address
 	calls  int
+
+	// vacant sees each address without an account before the EVM does, whichever opcode asks. It is nil in a Message.
+	vacant   func(common.Address)
+	creating bool // the next account is the one that a CREATE is about to make
 }
 
 // place is a slot of an account, or in state.warm the whole account.
@@ -60,6 +64,9 @@ type account struct {
 	code     []byte // nil until it is read
 
 	exists, changed, created, destroyed bool
+
+	checked   bool // state.vacant need not see it
+	announced bool // see announce; a revert does not reset it
 }
 
 func newState(host Host, self *common.Address) *state {
@@ -105,10 +112,18 @@ const accountSize = 8 + 32 + 32
 
 func (s *state) account(address common.Address) *account {
 	a := s.accounts[address]
-	if a != nil {
-		return a
+	if a == nil {
+		a = s.load(address)
 	}
-	a = &account{address: address, codeHash: types.EmptyCodeHash, stored: s.host.get(s.key(address, "account"))}
+	if !a.exists && !a.checked && !s.creating && s.vacant != nil {
+		s.vacant(address)
+	}
+	a.checked, s.creating = true, false
+	return a
+}
+
+func (s *state) load(address common.Address) *account {
+	a := &account{address: address, codeHash: types.EmptyCodeHash, stored: s.host.get(s.key(address, "account"))}
 	if a.exists = len(a.stored) == accountSize; a.exists {
 		a.nonce, a.codeHash = binary.BigEndian.Uint64(a.stored), common.Hash(a.stored[40:])
 		a.balance.SetBytes(a.stored[8:40])
@@ -142,19 +157,35 @@ func (s *state) slot(address common.Address, number common.Hash) *slot {
 	return x
 }
 
+// store writes the row of an account, if it has changed.
+func (s *state) store(a *account) {
+	var row []byte
+	if !a.destroyed && !a.empty() {
+		balance := a.balance.Bytes32()
+		row = append(append(binary.BigEndian.AppendUint64(nil, a.nonce), balance[:]...), a.codeHash[:]...)
+	}
+	if !bytes.Equal(row, a.stored) {
+		s.host.set(s.key(a.address, "account"), row)
+		a.stored = row
+	}
+}
+
+// announce prepares a call of another contract. It stores the accounts that this call has created, so that the other does not find
+// their addresses vacant. And the other may create accounts, so vacant addresses must be checked again.
+func (s *state) announce() {
+	for _, a := range s.met {
+		a.checked = false
+		if a.announced = a.announced || a.created; a.announced {
+			s.store(a)
+		}
+	}
+}
+
 // commit writes the rows that have changed. A slot has no leading zeros, so a slot of zero has no row.
 func (s *state) commit() {
 	for _, a := range s.met {
-		if !a.changed {
-			continue
-		}
-		var row []byte
-		if !a.destroyed && !a.empty() {
-			balance := a.balance.Bytes32()
-			row = append(append(binary.BigEndian.AppendUint64(nil, a.nonce), balance[:]...), a.codeHash[:]...)
-		}
-		if !bytes.Equal(row, a.stored) {
-			s.host.set(s.key(a.address, "account"), row)
+		if a.changed || a.announced {
+			s.store(a)
 		}
 		if a.created && !a.destroyed && len(a.code) > 0 {
 			for at := 0; at < len(a.code); at += CodeRow {
@@ -198,8 +229,9 @@ func (s *state) SubBalance(address common.Address, n *uint256.Int, why tracing.B
 	return s.AddBalance(address, new(uint256.Int).Neg(n), why)
 }
 
-func (s *state) SetNonce(address common.Address, nonce uint64, _ tracing.NonceChangeReason) {
+func (s *state) SetNonce(address common.Address, nonce uint64, why tracing.NonceChangeReason) {
 	change(s, &s.touched(address).nonce, nonce)
+	s.creating = why == tracing.NonceChangeContractCreator
 }
 
 func (s *state) GetCodeHash(address common.Address) common.Hash {

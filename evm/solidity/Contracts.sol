@@ -18,6 +18,7 @@ contract Busy is Token(1e18) {
 contract Deed is ERC721, Ownable {
     constructor() ERC721("Deed", "DEED") Ownable(msg.sender) {}
     function mint(address to, uint256 tokenId) external onlyOwner { _mint(to, tokenId); }
+    function safeMint(address to, uint256 tokenId) external onlyOwner { _safeMint(to, tokenId); }
 }
 
 interface IBank {
@@ -62,7 +63,7 @@ contract Hostile {
     }
     function recurse(uint256 n) public returns (uint256) { return recurse(n) + 1; }
     function divide(uint8 n) external pure returns (uint8) { return 1 / n; }
-    function flood() external pure returns (bytes memory) { return new bytes(1_000_000); }
+    function flood() external returns (bytes memory) { mark(); return new bytes(1_000_000); }
     function lie() external pure returns (uint8[] memory) { assembly { mstore(0, 32) mstore(32, not(0)) return(0, 64) } }
     function destroy() external { selfdestruct(payable(msg.sender)); }
     function signer(bytes32 hash, uint8 v, bytes32 r, bytes32 s) external pure returns (address) { return ecrecover(hash, v, r, s); }
@@ -79,4 +80,61 @@ contract Hostile {
     function payDelegated() external returns (bool ok) { (ok,) = address(bank).delegatecall(abi.encodeCall(bank.pay, (1))); }
     function payByChild() external { child.pay(); }
     function count() external returns (uint8) { child.count(); return child.n(); }
+}
+
+// Probe has a function for each opcode that takes an address.
+contract Probe {
+    function opCall(address a) public returns (bool ok) { (ok,) = a.call("ping"); }
+    function opCallValue(address a) external returns (bool ok) { (ok,) = a.call{value: 1}(""); }
+    function opCallcode(address a) external returns (bool ok) { assembly { ok := callcode(gas(), a, 0, 0, 0, 0, 0) } }
+    function opDelegatecall(address a) external returns (bool ok) { (ok,) = a.delegatecall(""); }
+    function opStaticcall(address a) external view returns (bool ok) { (ok,) = a.staticcall(""); }
+    function opExtcodesize(address a) external view returns (uint256) { return a.code.length; }
+    function opExtcodehash(address a) external view returns (uint256) { return uint256(a.codehash); }
+    function opExtcodecopy(address a) external view returns (uint256 n) { assembly { extcodecopy(a, 0, 0, 32) n := mload(0) } }
+    function opBalance(address a) external view returns (uint256) { return a.balance; }
+    function opSelfdestruct(address a) external { selfdestruct(payable(a)); }
+    function inTry(address a) external { try this.opCall(a) {} catch {} }
+    function inChild(address a) external { new Curious(a); }
+    function afterCreate(address a) external returns (bool) { new Child(); return opCall(a); }
+    function value() external payable returns (uint256) { return msg.value; }
+    function hash(uint32 rounds) external returns (bool) {
+        bytes32 h;
+        for (uint32 i = 0; i < rounds; i++) h = keccak256(abi.encode(h));
+        return h != 0;
+    }
+}
+
+contract Curious {
+    uint256 public size;
+    constructor(address a) { size = a.code.length; }
+}
+
+contract Factory {
+    Probe probe = Probe(named("probe"));
+    function make() external returns (Child) { return new Child(); }
+    function makeSalted() external { new Child{salt: 0}(); }
+    function makeAndShow() external { probe.opCall(address(new Child())); }
+    function makeAndRevert() external { new Child(); probe.opBalance(address(0)); revert(); }
+    function catchMake() external { try this.makeAndRevert() {} catch {} }
+}
+
+// Customer looks at an address before and after the factory creates a contract there.
+contract Customer {
+    function order() external returns (bool ok) {
+        bytes32 hash = keccak256(abi.encodePacked(hex"ff", named("factory"), bytes32(0), keccak256(type(Child).creationCode)));
+        address child = address(uint160(uint256(hash)));
+        if (child.code.length == 0) Factory(named("factory")).makeSalted();
+        (ok,) = child.call("");
+    }
+}
+
+contract Orders {
+    struct Line { string item; uint8 n; }
+    struct Order { address buyer; bool isPaid; Line[] lines; }
+    event Placed(Order order);
+    function place(Order calldata order) external returns (Order memory) { emit Placed(order); return order; }
+    function echo(bool b, int64 small, uint64 large, int72 negative, bytes2 raw) external pure returns (bool, int64, uint64, int72, bytes2) {
+        return (b, small, large, negative, raw);
+    }
 }

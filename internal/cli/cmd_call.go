@@ -92,6 +92,9 @@ func (a *app) call(c *ucli.Context) error {
 		return err
 	}
 	args, err := a.callArgs(c, r, action)
+	if err == nil {
+		err = a.resolveAddresses(r, at, contract, action, args)
+	}
 	if err != nil {
 		return err
 	}

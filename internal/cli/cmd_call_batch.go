@@ -319,6 +319,9 @@ func (b *batch) parse(line []byte) (repo.Call, error) {
 		return repo.Call{}, err
 	}
 	contract, name, _ := strings.Cut(l.Call, ".")
+	if err := b.a.resolveAddresses(b.r, b.branch, contract, f.action, args); err != nil {
+		return repo.Call{}, err
+	}
 	call := repo.Call{Contract: contract, Action: name, Args: args, Branch: b.branch}
 	if b.keyed == "" {
 		return call, nil

@@ -70,6 +70,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, with r
 	if err != nil {
 		return err
 	}
+	a.warnOfModule1(name, source)
 	if now, info, err := r.Ledger().Contract(branch, name); err == nil {
 		if now.Source == source {
 			a.Done("Nothing to deploy: %s@%d is the current version and has the same source.", name, info.Version)

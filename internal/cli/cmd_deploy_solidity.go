@@ -77,27 +77,49 @@ func (a *app) soliditySource(c *ucli.Context, r *repo.Repository, file, name str
 			face.Of(solidityFunctions(used))
 		}
 	}
-	module, err := evm.Default()
-	if inForce, _, none := r.Ledger().Contract(c.String("branch"), name); none == nil && inForce.EVM != nil {
-		module, err = inForce.EVM.Module, nil
-	}
+	module, err := moduleFor(r, c.String("branch"), name)
 	if err != nil {
 		return "", err
 	}
+	inputs, resolve := artifact.Constructor(), a.addressResolver(r, c.String("branch"), module, name)
+	for key, value := range args {
+		if args[key], err = inputs.Resolve(key, value, resolve); err != nil {
+			return "", err
+		}
+	}
 	return evm.Source(artifact, module, args, uses)
+}
+
+// moduleFor returns the EVM module for a deploy. A deployed contract keeps its module.
+func moduleFor(r *repo.Repository, branch, name string) (string, error) {
+	if active, _, none := r.Ledger().Contract(branch, name); none == nil && active.EVM != nil {
+		return active.EVM.Module, nil
+	}
+	directory, err := r.Ledger().DD().Head()
+	if err != nil {
+		return "", err
+	}
+	engine, err := directory.Engine()
+	if err != nil {
+		return "", err
+	}
+	return evm.Default(engine)
+}
+
+// warnOfModule1 warns if a source names the EVM module of engine 1.
+func (a *app) warnOfModule1(name, source string) {
+	if evm.Names(source, evm.Module1) {
+		a.Note("Warning: %s has the EVM module %.7s, which takes a contract that --use does not name for an empty account: a low-level call to it succeeds and does nothing.", name, evm.Module1)
+		a.Note("  The module %s refuses such a call, and needs engine 2. To upgrade, see docs/how-to/run-solidity.md.", evm.Module2)
+	}
 }
 
 // solidityFunctions returns the actions of a Solidity contract, by the signature that each passes to the EVM.
 func solidityFunctions(c *sqlcontract.Contract) map[string]string {
 	actions := map[string]string{}
 	for _, action := range c.Actions {
-		for _, step := range action.Body {
-			if step.EVM == nil || len(step.EVM.Args) == 0 {
-				continue
-			}
-			if signature, ok := step.EVM.Args[0].Value.(string); ok && actions[signature] == "" {
-				actions[signature] = action.Name
-			}
+		if signature := action.SoliditySignature(); signature != "" && actions[signature] == "" {
+			actions[signature] = action.Name
 		}
 	}
 	return actions

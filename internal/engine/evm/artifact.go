@@ -12,8 +12,6 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/crypto/sha3"
-
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
@@ -177,9 +175,18 @@ func (e entry) String() string {
 
 // declaration gives a line that tells the module the meaning of a selector.
 func (e entry) declaration(target string) string {
-	h := sha3.NewLegacyKeccak256()
-	h.Write([]byte(e.Name + list(e.Inputs, false)))
-	return "0x" + hex.EncodeToString(h.Sum(nil)[:4]) + " " + target + " " + e.String() + "\n"
+	return "0x" + hex.EncodeToString(keccak(e.Name + list(e.Inputs, false))[:4]) + " " + target + " " + e.String() + "\n"
+}
+
+// Targets returns the actions that the module may call for a contract with these declarations: CONTRACT.ACTION, or ACTION for its own.
+func Targets(declarations string) []string {
+	targets := []string{"evm_load", "evm_store", "emit_evm_log"}
+	for line := range strings.Lines(declarations) {
+		if words := strings.Fields(line); len(words) > 1 && words[1] != "error" {
+			targets = append(targets, words[1])
+		}
+	}
+	return targets
 }
 
 // sqlType gives the type of AERGOSQL that holds every value of a parameter.
@@ -293,10 +300,7 @@ func Source(a *Artifact, module string, args map[string]string, uses map[string]
 	for _, e := range errors {
 		declarations.WriteString(e.declaration("error"))
 	}
-	constructor := entry{Type: "constructor"}
-	if found, _ := a.entries("constructor", "", names{}); len(found) > 0 {
-		constructor.Inputs = found[0].Inputs
-	}
+	constructor := a.constructor()
 	defaults, err := literals(constructor.Inputs, args)
 	if err != nil {
 		return "", err
@@ -304,6 +308,17 @@ func Source(a *Artifact, module string, args map[string]string, uses map[string]
 	declared, passed := head(constructor.Inputs, defaults)
 	return fmt.Sprintf(frame, top.String(), module, declarations.String(), body.String(), declared, constructor, passed, code), nil
 }
+
+func (a *Artifact) constructor() entry {
+	e := entry{Type: "constructor"}
+	if found, _ := a.entries("constructor", "", names{}); len(found) > 0 {
+		e.Inputs = found[0].Inputs
+	}
+	return e
+}
+
+// Constructor returns the parameters of the constructor.
+func (a *Artifact) Constructor() Inputs { return inputsOf(a.constructor().Inputs) }
 
 // literals turns the arguments of a constructor into constants of AERGOSQL.
 func literals(params []param, args map[string]string) (constants []string, err error) {
@@ -322,6 +337,7 @@ func literals(params []param, args map[string]string) (constants []string, err e
 		constant := "'" + strings.ReplaceAll(text, "'", "''") + "'"
 		switch params[i].sqlType() {
 		case "INTEGER":
+			text = params[i].text(text)
 			_, err = strconv.ParseInt(text, 10, 64)
 			constant = text
 		case "BLOB":

@@ -29,6 +29,7 @@ type book struct {
 	me     string
 	branch string
 	gas    uint64
+	module string // for solidity; "" is the newest
 }
 
 func must[T any](v T, err error) T {
@@ -137,6 +138,7 @@ const puppetJSON = `{"bytecode": "0x00", "abi": [
 	{"type": "function", "name": "act", "inputs": [{"name": "script", "type": "bytes"}]},
 	{"type": "function", "name": "tell", "inputs": [{"name": "script", "type": "bytes"}], "outputs": [{"type": "uint8"}]},
 	{"type": "function", "name": "look", "stateMutability": "view", "inputs": [{"name": "script", "type": "bytes"}], "outputs": [{"type": "bytes"}]},
+	{"type": "function", "name": "say", "inputs": [{"name": "script", "type": "bytes"}], "outputs": [{"type": "string"}]},
 	{"type": "event", "name": "DidIt", "inputs": [{"name": "from", "type": "address", "indexed": true}]}]}`
 
 const bank = `DIALECT 1;
@@ -213,6 +215,7 @@ func TestWhatAModuleMayAsk(t *testing.T) {
 		{call("other", "pay", int64(5)), confused}, // no USE
 		{[]any{"call", []byte{}, "act", int64(0)}, confused},
 		{[]any{"call"}, confused},
+		{[]any{"occupant", []byte{1}, ""}, confused},
 		{[]any{[]byte("request")}, confused},
 		{[]any{}, confused},
 		{[]any{"return", "text"}, "AG0416 result"},
@@ -304,7 +307,7 @@ func TestOnlyKnownModulesCount(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(evm.Dir(), other+".wasm"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	b.compare("the default", must(evm.Default()), evmtest.Hash())
+	b.compare("the default", must(evm.Default(sqlcontract.LatestEngine)), evmtest.Hash())
 	_, err := b.Deploy(t.Context(), b.key, "", "second", puppet(other))
 	b.refused(err, "AG0301")
 }
@@ -388,6 +391,58 @@ func TestAMissingModuleIsNoVerdict(t *testing.T) {
 	b.call("shop.buy", nil, "bank.paid[shop]")
 	if m := must(b.Merge(t.Context(), b.key, "eu", repo.MergeOptions{})); m.Included != 1 {
 		t.Errorf("%d calls included", m.Included)
+	}
+	b.verify(0)
+}
+
+func whoIsAt(a evm.Address) args { return do([]any{"occupant", a[:], ""}, evmtest.Echo) }
+
+// The calls of the block have disjoint footprints, so a verifier would execute them side by side.
+func TestTheOccupantMayBeFromTheSameBlock(t *testing.T) {
+	b, child := withPuppet(t), evm.Address{7}
+	b.deploy("factory", puppet(evmtest.Hash()))
+	var got []string
+	blocks := map[objectstore.Hash]bool{}
+	w := must(b.NewWriter(b.key, "", 10, func(_ int, res repo.Result, _ error) { got, blocks[res.Block] = append(got, said(res.Receipt)), true }))
+	for i, c := range []repo.Call{
+		{Contract: "bank", Action: "pay", Args: args{"n": 1}},
+		{Contract: "factory", Action: "act", Args: do(store(child.String()+"/account", "1"))},
+		{Contract: "puppet", Action: "say", Args: whoIsAt(child)},
+		{Contract: "puppet", Action: "say", Args: whoIsAt(evm.AddressOf("bank"))},
+	} {
+		if err := w.Add(t.Context(), i, c); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := w.Close(t.Context()); err != nil || len(blocks) != 1 {
+		t.Fatalf("%d blocks: %v", len(blocks), err)
+	}
+	b.compare("the occupants", strings.Join(got[2:], " "), "[factory] [bank]")
+	b.verify(0)
+}
+
+func TestACallDependsOnTheActionsThatSolidityMayCall(t *testing.T) {
+	b := withPuppet(t)
+	b.deploy("puppet", strings.Replace(puppet(evmtest.Hash(), "bank"), " bank.act ", " bank.pay ", 1))
+	b.fork("eu").call("puppet.act", do(call("bank", "pay", int64(5))), "bank.paid[puppet]")
+	b.deploy("bank", strings.Replace(bank, "(@caller, :n)", "(@caller, 100 * :n)", 1))
+	b.merged("eu", 0, 1)
+	b.verify(0)
+}
+
+// Release 1.0 does not know the hash of Module2, so engine 1 must treat it like any other.
+func TestEngine1KnowsNoLaterModule(t *testing.T) {
+	b := addPuppet(newBookOf(t, 1))
+	if err := os.WriteFile(filepath.Join(evm.Dir(), evm.Module2+".wasm"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	b.compare("the default of engine 1", must(evm.Default(1)), evmtest.Hash())
+	b.compare("the default of engine 2", must(evm.Default(2)), evm.Module2)
+	_, err := b.Plan(t.Context(), "", "second", puppet(evm.Module2))
+	b.refused(err, "AG0449")
+	res, _ := b.Deploy(t.Context(), b.key, "", "second", puppet(evm.Module2))
+	if res.Receipt.Text != "AG0301" {
+		t.Errorf("the receipt has no syntax error: %s", said(res.Receipt))
 	}
 	b.verify(0)
 }

@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -30,9 +31,22 @@ const CodeMissing = fault.EVMMissing
 
 const install = "Take it from the archive aergo-git-evm of your release, or build it in a clone of aergo-git: go -C evm run ./install"
 
-// Known has the hashes of the modules that a contract may name, the newest first. The first is the one in evm/SHA256. The list
-// decides whether a source compiles, so it belongs to the engine.
-var Known = []string{"b19809401aa8276451f970ff2b9382df3aa97b060c33166512c28a9fe55932e7"}
+// The hashes of the modules.
+const (
+	// Module1 is the module of engine 1. It takes a contract that it does not USE for an account without code.
+	Module1 = "b19809401aa8276451f970ff2b9382df3aa97b060c33166512c28a9fe55932e7"
+	// Module2 is the module in evm/SHA256. It needs engine 2.
+	Module2 = "cc5bf0d6083b6a153270c95d62295b7b46a536a40eb805db908ab3ffc2dc4738"
+)
+
+// Known has the hashes of the modules that a contract may name, the newest first. The list decides whether a source compiles,
+// so it belongs to the engine.
+var Known = []string{Module2, Module1}
+
+// Names tells whether a source names a module, in the way that Source writes it. It is for advice, and decides no verdict.
+func Names(source, module string) bool {
+	return strings.Contains(source, "\nLANGUAGE EVM '"+module+"'")
+}
 
 // Stopped marks an error that has ErrMissing as a local failure, for work that cannot go on without the module.
 func Stopped(err error) error { return fault.Mark(err, fault.EVMMissingLocally, fault.Shown(err).Next) }
@@ -53,9 +67,12 @@ func Dir() string {
 	return filepath.Join(dir, "aergo-git", "evm")
 }
 
-// Default returns the hash for a new contract: that of the newest known module that is installed.
-func Default() (hash string, err error) {
+// Default returns the hash for a new contract: that of the newest known module that is installed, and that the engine can run.
+func Default(engine uint64) (hash string, err error) {
 	for _, hash := range Known {
+		if hash == Module2 && engine < 2 {
+			continue
+		}
 		if _, err := os.Stat(filepath.Join(Dir(), hash+".wasm")); err == nil {
 			return hash, nil
 		}

@@ -1,6 +1,7 @@
 package evm_test
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"math/big"
@@ -18,20 +19,25 @@ import (
 
 // The tests of this file run evm/solidity/Contracts.sol on the real module. make evm builds both.
 
-// solidity deploys a contract under its name in small letters. uses are pairs of a contract and its interface.
-func (b *book) solidity(name string, arguments map[string]string, uses ...string) {
-	b.Helper()
+// compiled returns the file with the compiler's output, or skips the test.
+func (b *book) compiled() string {
 	file := os.Getenv("AERGO_SOLIDITY")
 	if file == "" {
 		b.Skip("it needs the EVM module and solc: make evm")
 	}
+	return file
+}
+
+// solidity deploys a contract under its name in small letters. uses are pairs of a contract and its interface.
+func (b *book) solidity(name string, arguments map[string]string, uses ...string) {
+	b.Helper()
+	file := b.compiled()
 	read := func(name string) *evm.Artifact { return must(evm.ReadArtifact(must(os.ReadFile(file)), name)) }
 	faces := map[string]*evm.Artifact{}
 	for i := 0; i < len(uses); i += 2 {
 		faces[uses[i]] = read(uses[i+1])
 	}
-	module := strings.TrimSpace(string(must(os.ReadFile("../../../evm/SHA256"))))
-	b.deploy(evm.Name(name), must(evm.Source(read(name), module, arguments, faces)))
+	b.deploy(evm.Name(name), must(evm.Source(read(name), cmp.Or(b.module, evm.Module2), arguments, faces)))
 }
 
 func somebody() string { return string(keys.Account(must(keys.New(nil)))) }
@@ -220,4 +226,113 @@ func TestSolidityHostile(t *testing.T) {
 	}
 	b.call("bank.pay", args{"n": 1}, "[1]…")
 	b.verify(0)
+}
+
+func TestSolidityNoContractLooksEmpty(t *testing.T) {
+	b := newBook(t)
+	b.solidity("Probe", nil)
+	b.solidity("Factory", nil, "probe", "Probe")
+	b.deploy("bank", bank)
+	child := b.call("factory.make", nil, "[0x…").Receipt.Rows[0][0].(string)
+	for action, empty := range map[string]string{
+		"op_call": "[1]", "op_call_value": "[0]", "op_callcode": "[1]", "op_delegatecall": "[1]", "op_staticcall": "[1]", "op_extcodesize": "[0]",
+		"op_extcodehash": "[0]", "op_extcodecopy": "[0]", "op_balance": "[0]", "op_selfdestruct": "", "in_try": "", "in_child": "", "after_create": "[1]",
+	} {
+		for address, want := range map[string]string{
+			"factory":                      unused("probe", "factory"),
+			evm.AddressOf("bank").String(): unused("probe", "bank"),
+			child:                          "AG0410 probe calls or inspects " + child + ", which the contract factory has created…",
+			somebody():                     empty,
+			zero:                           empty,
+		} {
+			b.call("probe."+action, args{"a": address}, want)
+		}
+	}
+	b.read("probe.op_extcodesize", args{"a": "bank"}, unused("probe", "bank"))
+	b.call("factory.make_and_show", nil, "AG0410 probe calls or inspects 0x…")
+	b.solidity("Customer", nil, "factory", "Factory")
+	b.call("customer.order", nil, "AG0410 customer calls or inspects 0x…")
+	if n := b.call("factory.catch_make", nil, "").Receipt.Changed; n != 0 {
+		t.Errorf("a creation that was reverted has left %d rows", n)
+	}
+	b.verify(0)
+}
+
+func unused(caller, contract string) string {
+	return "AG0410 " + caller + " calls or inspects the contract " + contract + ", which it does not USE: deploy " + caller + " with --use " + contract + "=INTERFACE"
+}
+
+func TestSolidityAReceiverIsAddedLater(t *testing.T) {
+	b, mint := newBook(t), args{"to": "vault", "token_id": "1"}
+	b.solidity("Deed", nil)
+	b.solidity("Vault", nil)
+	b.call("deed.safe_mint", mint, unused("deed", "vault"))
+	b.solidity("Deed", nil, "vault", "IERC721Receiver")
+	b.call("deed.safe_mint", mint, "deed.transfer["+zero+" vault 1]")
+	b.verify(0)
+}
+
+func TestSolidityAMergeLooksAgain(t *testing.T) {
+	b := newBook(t)
+	b.solidity("Deed", nil)
+	b.fork("eu").call("deed.safe_mint", args{"to": evm.AddressOf("bank").String(), "token_id": "1"}, "deed.transfer…")
+	b.deploy("bank", bank)
+	b.merged("eu", 0, 1)
+	b.verify(0)
+}
+
+func TestSolidityUpgradeOfTheReleasedModule(t *testing.T) {
+	b := newBook(t)
+	b.module = evm.Module1
+	b.solidity("Deed", nil)
+	b.solidity("Orders", nil)
+	b.deploy("bank", bank)
+	b.call("deed.safe_mint", args{"to": "bank", "token_id": "1"}, "deed.transfer…")
+	b.call("orders.place", args{"order": `["bank",true,[]]`}, `[["bank",true,[]]]…`)
+	b.module = evm.Module2
+	b.solidity("Deed", nil)
+	b.read("deed.owner_of", args{"token_id": "1"}, "[bank]")
+	b.call("deed.safe_mint", args{"to": "bank", "token_id": "2"}, unused("deed", "bank"))
+	b.verify(0)
+}
+
+func TestSolidityValues(t *testing.T) {
+	const checksummed = "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359" // from EIP-55
+	b, buyer := newBook(t), strings.ToLower(checksummed)
+	b.solidity("Orders", nil)
+	b.read("orders.echo", args{"b": true, "small": -5, "large": "18446744073709551615", "negative": "-2361183241434822606848", "raw": []byte{1, 2}},
+		"[1 -5 18446744073709551615 -2361183241434822606848 [1 2]]")
+
+	object := `{"buyer":"` + buyer + `","isPaid":true,"lines":[{"item":"thé","n":2}]}`
+	array := `["` + buyer + `",true,[["thé",2]]]`
+	for _, order := range []string{object, array, ` {"lines": [["thé", 2]], "isPaid": 1, "buyer": "` + checksummed + `"}`} {
+		b.call("orders.place", args{"order": order}, "["+object+"] orders.placed["+object+"]")
+	}
+	b.call("orders.place", args{"order": `["` + strings.Replace(checksummed, "fB", "Fb", 1) + `",true,[]]`}, "AG0410 address buyer must be…")
+	b.call("orders.place", args{"order": `["orders",true,[{"item":"tea"}]]`}, "AG0410 (string,uint8) must be a JSON object with exactly the fields item, n,…")
+	b.call("orders.place", args{"order": `["` + evm.AddressOf(b.me).String() + `",false,[]]`}, `[{"buyer":"ME",…`)
+
+	b.deploy("shop", "DIALECT 2; USE orders AS o; CREATE ACTION buy(:x TEXT) PUBLIC RETURNS (x TEXT) AS BEGIN LET :got = CALL o.place(:x); RETURN :got; END;")
+	b.call("shop.buy", args{"x": object}, "["+array+"]…")
+	b.verify(0)
+}
+
+func TestSolidityHasNoEtherAndTheLedgersGas(t *testing.T) {
+	b := newBook(t)
+	b.solidity("Probe", nil)
+	b.call("probe.value", nil, "[0]")
+	t.Log(b.call("probe.hash", args{"rounds": 10_000}, "[1]").Receipt.Gas, "gas for 10,000 hashes")
+	b.call("probe.hash", args{"rounds": 20_000}, "AG0420")
+	b.gas = 5_000_000
+	b.call("probe.hash", args{"rounds": 20_000}, "[1]")
+}
+
+// The opcode CLZ, which counts leading zeros, came with Osaka.
+func TestSolidityFollowsOsaka(t *testing.T) {
+	b := newBook(t)
+	b.compiled()
+	const code = "60011e5f5260205ff3" // returns CLZ(1)
+	file := `{"abi": [{"type": "function", "name": "f", "outputs": [{"type": "uint16"}]}], "bin": "68` + code + `5f5260096017f3"}`
+	b.deploy("zeros", must(evm.Source(must(evm.ReadArtifact([]byte(file), "Zeros")), evm.Module2, nil, nil)))
+	b.call("zeros.f", nil, "[255]")
 }

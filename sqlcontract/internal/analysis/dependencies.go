@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -95,7 +96,21 @@ func (d *Dependencies) action(c *ir.Contract, a *ir.Action) {
 		if st.Call != nil {
 			d.call(c, st.Call.Use, st.Call.Action)
 		} else if st.EVM != nil && c.EVM != nil {
-			d.add("the EVM code of contract "+c.Name, part{text: c.EVM.Module + c.EVM.Declarations})
+			d.solidity(c)
+		}
+	}
+}
+
+// solidity adds the code of a Solidity contract, and every action that it may call: only running the bytecode would show which it does.
+func (d *Dependencies) solidity(c *ir.Contract) {
+	if !d.add("the EVM code of contract "+c.Name, part{text: c.EVM.Module + c.EVM.Declarations}) {
+		return
+	}
+	for _, target := range evm.Targets(c.EVM.Declarations) {
+		if contract, action, other := strings.Cut(target, "."); other {
+			d.call(c, &ir.Use{Contract: contract}, action)
+		} else {
+			d.call(c, nil, target)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 // A Footprint has the contracts whose rows a call can read or write, by name. Besides them a call sees only its block, and rows of system contracts
 // that no call with another footprint writes. So calls with disjoint footprints give the same results in any order.
+// The exception is a Solidity call that asks who occupies an address: it stops there, and runs again in its turn.
 type Footprint map[string]*ir.Contract
 
 // Add adds a contract and all that it USEs, directly or not. It returns false if one of them is a system contract, or find returns nil for it.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
@@ -28,9 +29,14 @@ func Compile(name, source string) (*ir.Contract, error) {
 	return ir.OfPlain(schema), nil
 }
 
-// CompileDialect1 is Compile for engine 1, which knows no other dialect.
+// MayNeedEngine2 tells whether Compile and CompileDialect1 can differ for a source.
+func MayNeedEngine2(source string) bool {
+	return aergosql.DialectOf(source) > 1 || plaindb.Is(source) || strings.Contains(source, evm.Module2)
+}
+
+// CompileDialect1 is Compile for engine 1, which knows no other dialect and no later EVM module.
 func CompileDialect1(name, source string) (*ir.Contract, error) {
-	return compile(name, source, options{dialect: 1})
+	return compile(name, source, options{dialect: 1, engine1: true})
 }
 
 // CompileSystem is Compile for a system contract, whose names may begin with aergo_.
@@ -41,6 +47,7 @@ func CompileSystem(name, source string) (*ir.Contract, error) {
 type options struct {
 	dialect int
 	system  bool
+	engine1 bool
 	linting bool // the result is for the author, so it may depend on SQLite's plans
 }
 
@@ -52,7 +59,7 @@ func compile(name, source string, o options) (done *ir.Contract, err error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := parse(s, o.system)
+	p, err := parse(s, o)
 	if err != nil {
 		return nil, err
 	}

@@ -23,7 +23,7 @@ func CompileMigration(old, new *ir.Contract, from int) (*ir.Migration, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := parse(s, false) // parse again, because the prepared block belongs to this old version
+	p, err := parse(s, options{}) // parse again, because the prepared block belongs to this old version
 	if err != nil {
 		return nil, err
 	}

@@ -14,8 +14,9 @@ import (
 // which SQLite prepares later. It fills the parts of a Contract that do not depend on the schema.
 type parser struct {
 	*aergosql.Source
-	i      int // next token
-	system bool
+	i       int // next token
+	system  bool
+	engine1 bool
 
 	contract *ir.Contract
 	objects  []*object
@@ -82,8 +83,8 @@ type rowRef struct {
 	off    int
 }
 
-func parse(s *aergosql.Source, system bool) (*parser, error) {
-	p := &parser{Source: s, system: system, contract: &ir.Contract{Name: s.Name, Source: s.Text}, offsets: map[any]int{}, migrations: map[*ir.Migration][]*pending{}}
+func parse(s *aergosql.Source, o options) (*parser, error) {
+	p := &parser{Source: s, system: o.system, engine1: o.engine1, contract: &ir.Contract{Name: s.Name, Source: s.Text}, offsets: map[any]int{}, migrations: map[*ir.Migration][]*pending{}}
 	if s.Dialect > 1 {
 		s.Tokens = sqltext.WithoutNotes(s)
 	}

@@ -31,7 +31,7 @@ func (p *parser) languageEVM() error {
 	if !ok {
 		return p.Fail(fault.ContractSyntax, at, "aergo deploy Token.json writes this statement", "expected the hash of the module as a text, then AS and a text")
 	}
-	if !slices.Contains(evm.Known, e.Module) { // else nobody could verify a block that calls it
+	if !slices.Contains(evm.Known, e.Module) || p.engine1 && e.Module == evm.Module2 { // else nobody could verify a block that calls it
 		return p.Fail(fault.ContractSyntax, at, "aergo deploy Token.json writes this statement", "this program knows no EVM module with this hash")
 	}
 	p.contract.EVM = e

@@ -15,12 +15,13 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/jsontext"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
 )
 
 // ParseArgs converts text arguments to the types of the action's parameters: INTEGER in decimal,
 // TEXT and FILE as they are, BLOB as 0x and hex, the types of dialect 2 as in SQL. A missing or unknown argument is an error (AG0403).
 func (a *Action) ParseArgs(text map[string]string) (map[string]any, error) {
-	args := make(map[string]any, len(text))
+	args, solidity := make(map[string]any, len(text)), a.solidityInputs()
 	for name, v := range text {
 		p, err := a.param(name)
 		if err != nil {
@@ -33,7 +34,7 @@ func (a *Action) ParseArgs(text map[string]string) (map[string]any, error) {
 			continue
 		}
 		var ok bool
-		if args[name], ok = parseCell(p.Type, v); !ok || p.Type == FileType && !Accepts(p, v) {
+		if args[name], ok = parseCell(p.Type, solidity.Text(name, v)); !ok || p.Type == FileType && !Accepts(p, v) {
 			return nil, a.badArgument(p, v)
 		}
 	}
@@ -51,6 +52,7 @@ func (a *Action) JSONArgs(raw json.RawMessage) (map[string]any, error) {
 			return nil, fault.New(fault.ArgumentMismatch, "Arguments are a JSON object, for example {\"sku\": \"tea\"}.", "the arguments of %s cannot be read: %w", a.Name, err)
 		}
 	}
+	solidity := a.solidityInputs()
 	for name, v := range args {
 		p, err := a.param(name)
 		if err != nil {
@@ -65,7 +67,7 @@ func (a *Action) JSONArgs(raw json.RawMessage) (map[string]any, error) {
 			}
 			continue
 		}
-		switch x := v.(type) {
+		switch x := solidity.JSON(name, v, func() json.RawMessage { return rawArgument(raw, name) }).(type) {
 		case nil:
 			if !p.HasDefault || p.Default != nil {
 				return nil, a.badArgument(p, "null")
@@ -87,6 +89,24 @@ func (a *Action) JSONArgs(raw json.RawMessage) (map[string]any, error) {
 		}
 	}
 	return args, a.checkComplete(args)
+}
+
+// SoliditySignature returns the signature of the Solidity function that the action runs, or "".
+func (a *Action) SoliditySignature() string {
+	for i := range a.Body {
+		if step := a.Body[i].EVM; step != nil && len(step.Args) > 0 {
+			signature, _ := step.Args[0].Value.(string)
+			return signature
+		}
+	}
+	return ""
+}
+
+func (a *Action) solidityInputs() evm.Inputs {
+	if signature := a.SoliditySignature(); signature != "" {
+		return evm.InputsOf(signature)
+	}
+	return nil
 }
 
 // rawArgument returns one member of an object that is known to be valid JSON.

@@ -178,3 +178,13 @@ func ParameterType(v any) sqltype.Type {
 func Timestamp(t time.Time) (any, error) {
 	return sqlvalue.Assign(t.UTC().Format(time.RFC3339Nano), sqlvalue.Text, sqlvalue.Type{Kind: sqlvalue.TimestampTZ})
 }
+
+// NarrowDigits gives a text of digits as an INTEGER, if the parameter is one. The EVM module passes a uint256 as a text.
+func NarrowDigits(p Param, v any) any {
+	if digits, ok := v.(string); ok && p.Type == "INTEGER" {
+		if n, err := strconv.ParseInt(digits, 10, 64); err == nil {
+			return n
+		}
+	}
+	return v
+}
