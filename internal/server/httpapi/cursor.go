@@ -10,7 +10,6 @@ import (
 	"hash/crc64"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -43,7 +42,7 @@ func checksum(sum uint64, text string) uint64 {
 // A pager writes one page of a query. To reach a cursor it must run the query from the first row, so it then reads ahead for the following pages.
 type pager struct {
 	*list
-	sql    string
+	asked  Query
 	params []any
 	limit  int
 	at     cursor
@@ -51,7 +50,7 @@ type pager struct {
 
 // page writes up to q.Limit rows, from the cursor q.Page on.
 func (l *list) page(ctx context.Context, q Query, params []any) (err error) {
-	p := &pager{list: l, sql: q.SQL, params: params, limit: cmp.Or(q.Limit, defaultPage)}
+	p := &pager{list: l, asked: q, params: params, limit: cmp.Or(q.Limit, defaultPage)}
 	if q.Page != "" {
 		if p.at, err = parseCursor(q.Page); err != nil {
 			return err
@@ -85,7 +84,9 @@ func (l *list) page(ctx context.Context, q Query, params []any) (err error) {
 }
 
 // identity returns the query with its parameters.
-func (p *pager) identity() string { return fmt.Sprintf("%q %#v", p.sql, p.params) }
+func (p *pager) identity() string {
+	return fmt.Sprintf("%q %#v %t", p.asked.SQL, p.params, p.asked.Binary)
+}
 
 func (p *pager) send(row string) error {
 	p.at.pass(row)
@@ -101,7 +102,7 @@ func (p *pager) fromMemory(rest *readAhead) error {
 }
 
 func (p *pager) fromQuery(ctx context.Context, rest *readAhead) error {
-	rows, err := p.view.Query(ctx, p.at.Block.String(), p.sql, p.params...)
+	rows, err := p.view.Query(ctx, p.at.Block.String(), p.asked.SQL, p.params...)
 	if err != nil {
 		return err
 	}
@@ -113,7 +114,7 @@ func (p *pager) fromQuery(ctx context.Context, rest *readAhead) error {
 			rest.ends, err = true, cmp.Or(err, rows.Err())
 			return false
 		}
-		row, err = jsonview.Line(jsonview.Object(rest.columns, jsonview.Values(rows)))
+		row, err = p.asked.rowJSON(rest.columns, rows)
 		return err == nil
 	}
 	skipped := cursor{Block: p.at.Block, Sum: checksum(0, p.identity())}

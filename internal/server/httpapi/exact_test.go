@@ -47,3 +47,25 @@ func TestInexactValuesAreRefused(t *testing.T) {
 		}
 	}
 }
+
+// TestQueriesKeepEveryValue asks for values that a plain JSON object would lose, in one response and in pages.
+func TestQueriesKeepEveryValue(t *testing.T) {
+	t.Parallel()
+	m := open(t)
+	m.change(dd.SetVisibility{Public: true})
+	for _, c := range []struct{ ask, want string }{
+		{`"sql":"SELECT 1 a, 2 a, 3 [a:1], NULL a"`, `{"a":null,"a:1":3,"a:2":1,"a:3":2}`},
+		{`"sql":"SELECT 1e17 a, 2.5e6 b"`, `{"a":1e+17,"b":2500000}`},
+		{`"sql":"SELECT ?1 a, typeof(?1) b","params":[{"blob":"0x"}]`, `{"a":"0x","b":"blob"}`},
+		{`"sql":"SELECT ?1 a, ?2 b","params":[{"blob":"0x0A"},"0x0a"],"binary":true`, `{"a":{"blob":"0x0a"},"b":"0x0a"}`},
+		{`"sql":"SELECT ?1","params":[{"blob":"0a"}]`, "cannot be a parameter"},
+		{`"sql":"SELECT ?1","params":[{"blob":"0xa"}]`, "cannot be a parameter"},
+		{`"sql":"SELECT ?1","params":[{"blob":"0x0a","more":1}]`, "cannot be a parameter"},
+	} {
+		for _, end := range []string{`}`, `,"limit":5}`} {
+			if got := m.ask("", "POST /query {"+c.ask+end).Body.String(); !strings.Contains(got, c.want) {
+				t.Errorf("%s%s: got %s, want %s", c.ask, end, got, c.want)
+			}
+		}
+	}
+}

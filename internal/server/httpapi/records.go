@@ -43,7 +43,7 @@ type Ended struct {
 type Rows struct {
 	Block   string           `json:"block" doc:"id of the block at which the query ran"`
 	Columns []string         `json:"columns"`
-	Rows    []map[string]any `json:"rows" doc:"result rows, one per line; an INTEGER or REAL is a number, a BOOLEAN is true or false, and any other value is a string, such as 12.50 for a DECIMAL"`
+	Rows    []map[string]any `json:"rows" doc:"result rows, one per line; an INTEGER or REAL is a number, a BOOLEAN is true or false, and any other value is a string, such as 12.50 for a DECIMAL; of columns with one name, all but the last are name:1, name:2 …"`
 	Next    string           `json:"next,omitempty" doc:"value of page for the next page; absent on the last page"`
 }
 

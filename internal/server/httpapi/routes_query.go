@@ -3,6 +3,7 @@ package httpapi
 import (
 	"bytes"
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"strconv"
 	"strings"
@@ -14,15 +15,31 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Query is a read-only query.
 type Query struct {
 	SQL    string            `json:"sql" doc:"one SELECT statement; write tables as contract.table" example:"SELECT stock FROM shop.item WHERE sku = ?1"`
-	Params []json.RawMessage `json:"params,omitempty" doc:"values for ?1, ?2 …: numbers, strings, booleans or null; a number for a DECIMAL keeps all its digits"`
+	Params []json.RawMessage `json:"params,omitempty" doc:"values for ?1, ?2 …: numbers, strings, booleans, null, or a BLOB as {\"blob\": \"0x00ff\"}; a number for a DECIMAL keeps all its digits"`
 	At     string            `json:"at,omitempty" doc:"revision (default: the head of main)"`
 	Limit  int               `json:"limit,omitempty" minimum:"0" doc:"return a page of at most this many rows (default: all rows, or 1000 with page)"`
 	Page   string            `json:"page,omitempty" doc:"the next field of the previous page"`
+	Binary bool              `json:"binary,omitempty" doc:"return a BLOB as in params, so that it differs from a text"`
+}
+
+// blobField is the only field of an object that stands for a BLOB.
+const blobField = "blob"
+
+// rowJSON returns the current row as a line of JSON.
+func (q Query) rowJSON(columns []string, rows *sqlcontract.Rows) (string, error) {
+	values := jsonview.Values(rows)
+	for i, v := range values {
+		if _, isBlob := v.([]byte); isBlob && q.Binary {
+			values[i] = map[string]any{blobField: jsonview.Cell(v)}
+		}
+	}
+	return jsonview.Line(jsonview.Object(columns, values))
 }
 
 // queryRoutes adds the routes that run read-only queries.
@@ -79,11 +96,17 @@ func value(raw json.RawMessage) (v any, err error) {
 			if _, err := x.Float64(); err == nil {
 				return x, nil
 			}
+		case map[string]any:
+			text, _ := x[blobField].(string)
+			digits, prefixed := strings.CutPrefix(text, "0x")
+			if blob, err := hex.DecodeString(digits); err == nil && prefixed && len(x) == 1 {
+				return blob, nil
+			}
 		case nil, bool, string:
 			return v, nil
 		}
 	}
-	return nil, fault.New(fault.InvalidArgument, "A parameter is a number, a text, a boolean or null.", "%s cannot be a parameter of a query", raw)
+	return nil, fault.New(fault.InvalidArgument, `A parameter is a number, a text, a boolean, null, or a BLOB such as {"blob": "0x00ff"}.`, "%.80s cannot be a parameter of a query", raw)
 }
 
 // query writes the rows of a query, with csv or, if that is nil, as JSON.
@@ -104,17 +127,22 @@ func (l *list) query(ctx context.Context, q Query, params []any, csv func([]any)
 	}
 	defer rows.Close()
 	columns := rows.Columns()
-	row := func(values []any) error { return l.entry(jsonview.Object(columns, values)) }
+	row := func() error {
+		text, err := q.rowJSON(columns, rows)
+		if err != nil {
+			return err
+		}
+		return l.line(text)
+	}
 	if csv != nil {
 		l.kind = "text/csv; charset=utf-8; header=present"
-		row = func(values []any) error { return l.add(csv(values)) }
-		names := slicesx.Map(columns, func(name string) any { return name })
-		err = row(names)
+		row = func() error { return l.add(csv(jsonview.Values(rows))) }
+		err = l.add(csv(slicesx.Map(columns, func(name string) any { return name })))
 	} else {
 		err = l.rowsHead(block, columns)
 	}
 	for err == nil && rows.Next() {
-		err = row(jsonview.Values(rows))
+		err = row()
 	}
 	if err != nil {
 		return err

@@ -22,6 +22,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // CallRequest is a call of an action that is not signed yet.
@@ -285,6 +286,23 @@ func (c *call) missingRole(a repo.Answer) string {
 	return fmt.Sprintf("The owner of %s can grant the role: aergo grant %s --contract %s --to %s", k.Name, action.Roles[0], k.Name, a.Summary.Account)
 }
 
+// expectedArguments lists the parameters of the called action, or returns "" if the client may not read them.
+func (c *call) expectedArguments(a repo.Answer) string {
+	if c.MayRead() != nil {
+		return ""
+	}
+	k, _, err := c.view.Ledger().Contract(a.Branch, a.Call.Contract)
+	if err != nil {
+		return ""
+	}
+	action := k.Action(a.Call.Action)
+	if action == nil {
+		return ""
+	}
+	params := slicesx.Map(action.Params, func(p sqlcontract.Param) string { return p.Name + " " + p.Type })
+	return fmt.Sprintf("Check the names and types: %s.%s(%s)", k.Name, action.Name, strings.Join(params, ", "))
+}
+
 func (c *call) answerOf(a repo.Answer) Receipt {
 	out := Receipt{Result: jsonview.ResultOf(a.Result), Waiting: a.Waiting}
 	out.Transaction = jsonview.ID(a.Summary.Transaction)
@@ -294,6 +312,8 @@ func (c *call) answerOf(a repo.Answer) Receipt {
 		out.Status, out.Code, out.Reason, out.Next = "not admitted", p.Code, p.What, p.Next
 	case a.Receipt.Code == fault.CallerNotAllowed && a.Call != nil:
 		out.Next = c.missingRole(a)
+	case a.Receipt.Code == fault.ArgumentMismatch && a.Call != nil:
+		out.Next = c.expectedArguments(a)
 	case a.Waiting:
 		out.Status = "waiting"
 	case a.Receipt.Status == 0: // of a merge, an approval or a change of the directory

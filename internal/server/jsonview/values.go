@@ -29,6 +29,10 @@ func Cell(v any) any {
 			return json.Number(sqlvalue.CellText(x))
 		}
 		return sqlvalue.CellText(x)
+	case untypedFloat:
+		if math.Abs(float64(x)) >= 1<<53 { // without an exponent, a reader would take it for an exact INTEGER
+			return Cell(float64(x))
+		}
 	}
 	return v
 }
@@ -71,8 +75,7 @@ func Cells(args map[string]any) map[string]any {
 	return m
 }
 
-// Objects gives rows as JSON objects by column name. If two columns have one name, the
-// later one wins, as in every JSON reader.
+// Objects gives rows as JSON objects by column name.
 func Objects(columns []string, rows [][]any) []map[string]any {
 	if len(columns) == 0 {
 		return nil
@@ -80,18 +83,36 @@ func Objects(columns []string, rows [][]any) []map[string]any {
 	return slicesx.Map(rows, func(row []any) map[string]any { return Object(columns, row) })
 }
 
-// Object converts one row; nil stays nil.
+// Object converts one row; nil stays nil. Of several columns with one name, the last has that name, and the others are name:1, name:2 and so on.
 func Object(columns []string, row []any) map[string]any {
 	if row == nil {
 		return nil
 	}
-	m := make(map[string]any, len(row))
-	for j, v := range row {
-		if j < len(columns) {
-			m[columns[j]] = Cell(v)
-		}
+	columns = columns[:min(len(columns), len(row))]
+	m := make(map[string]any, len(columns))
+	for i, name := range columns {
+		m[name] = Cell(row[i])
+	}
+	if len(m) < len(columns) {
+		addShadowed(m, columns, row)
 	}
 	return m
+}
+
+// addShadowed adds the values whose name a later column has taken. It skips a number if a column is called so.
+func addShadowed(object map[string]any, columns []string, row []any) {
+	previous, number := map[string]int{}, map[string]int{}
+	for i, name := range columns {
+		if shadowed, repeated := previous[name]; repeated {
+			key := name
+			for taken := true; taken; _, taken = object[key] {
+				number[name]++
+				key = name + ":" + strconv.Itoa(number[name])
+			}
+			object[key] = Cell(row[shadowed])
+		}
+		previous[name] = i
+	}
 }
 
 // CSV returns a record by RFC 4180, with \n at the end. NULL is an empty field, and the empty text is "". So
