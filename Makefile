@@ -28,7 +28,7 @@ processes: ## the stories and guides with a new process for each command; the us
 	AERGO_PROCESSES=1 go test -count=1 -timeout 1h -run 'TestScripts|TestDocs|TestHabits' ./internal/cli
 
 limits: ## the stories that reach a large limit or a long timeout
-	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestLimits' ./internal/cli
+	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestLimits|TestLargestValues' ./internal/cli ./clients
 
 # It needs the npm package standardwebhooks, 1.4 or later, in NODE_PATH.
 judges: engines languages evm ## PostgreSQL's tools, rclone, litmus, LibreOffice and Firefox read and write a ledger, OpenLDAP lets people in, nginx proxies, Varnish caches and Mosquitto carries messages; says which program is missing
@@ -179,7 +179,7 @@ scale: ## new cost tables for aergo-sim, and the real run that checks them; Linu
 	AERGO_TABLES=internal/tool/sim/tables.json go run ./bench costs scale 10000
 
 # packaging/README.md has the steps of a release.
-release: ## archives, Debian packages, OCI images, SBOMs and signed checksums in dist/: make release VERSION=1.0.0 KEY=FILE
+release: ## archives, Debian packages, OCI images, client libraries, SBOMs and signed checksums in dist/: make release VERSION=1.0.0 KEY=FILE
 	packaging/release.sh
 
 newcomer: ## installs dist/ on two bare Debian machines, plays the tutorial, serves and clones; as root, some minutes

@@ -1,7 +1,7 @@
 /**
- * Use a ledger of aergo-git from a browser, or from Node 20.19 and later, without any package.
+ * Use a ledger of aergo-git from a browser, or from Node 20.19 and later, without any other package.
  *
- *     import { connect, Key } from './aergo.js'
+ *     import { connect, Key } from 'aergo-git'                        // or from a copy of this file, './aergo.mjs'
  *
  *     const key = await Key.load('robot')                             // Node: a key file, as aergo key new makes it
  *     const key = await Key.ofBrowser()                               // browser: made at the first visit, and stays in it
@@ -30,13 +30,23 @@
  * Formats: docs/formats/encoding.md, keys-and-signatures.md, transaction.md and request.md of aergo-git.
  */
 
-/** Connects to the ledger at an address, with or without its part after #. Without a key, you can read a public ledger. */
-export async function connect (address, key, branch = 'main') {
+export const version = '' // set in the npm package
+
+/**
+ * Connects to the ledger at an address, with or without its part after #. Without a key, you can read a public ledger.
+ * options are a branch's name, or those that aergo.d.ts describes.
+ */
+export async function connect (address, key, options = {}) {
+  const { branch = 'main', token, timeout, allowWaiting = version ? false : undefined, ...unknown } = typeof options === 'string' ? { branch: options } : options
+  if (Object.keys(unknown).length) throw new TypeError(`connect has no option ${Object.keys(unknown)}`)
+  if (key && !key.sign) throw new TypeError('the second argument is a Key or null, and the options follow it')
+  if (token !== undefined && (key || !token.includes(':'))) throw new TypeError("a token is 'NAME:SECRET', and takes the place of a key")
+  if (timeout !== undefined && !(Number.isInteger(timeout) && timeout > 0 && timeout < 2 ** 31)) throw new RangeError('timeout is a positive whole number of milliseconds')
   const [url, about = ''] = address.split('#')
   const [id, server] = about.split('.')
   const at = new URL(url.replace(/\/+$/, ''))
-  if (server && at.origin !== globalThis.location?.origin) throw new Refused('AG0802', 'the server has a certificate of its own, which JavaScript cannot check', 'Give it one of a known authority: aergo serve --tls-cert')
-  const ledger = new Ledger(at, key, branch, server)
+  const transport = server && at.origin !== globalThis.location?.origin ? await pinnedFetch(at, server) : (...request) => fetch(...request)
+  const ledger = new Ledger(at, key, branch, server, { transport, token, timeout, allowWaiting })
   const is = await ledger.get('status')
   if (id && id !== is.ledger) throw new Refused('AG0601', `the server has another ledger at this address, ${is.ledger}`)
   const on = is.branches.find(b => b.name === branch)
@@ -76,6 +86,14 @@ export class Refused extends Error {
   constructor (code, what, next = '', receipt = undefined) {
     super(`${code} ${what}. ${next}`.trim())
     Object.assign(this, { name: 'Refused', code, what, next, receipt })
+  }
+}
+
+/** A call is stored for the branch's producer, and may still succeed or fail. It is no Refused: a new call could run as well. */
+export class Waiting extends Error {
+  constructor (receipt) {
+    super(`AG0808 transaction ${receipt.transaction} is waiting for the producer, so its outcome is unknown. Repeat the call only with the same idempotency key.`)
+    Object.assign(this, { name: 'Waiting', code: 'AG0808', receipt })
   }
 }
 
@@ -161,9 +179,13 @@ export class Key {
 
 /** One branch of a ledger. connect makes it. */
 class Ledger {
-  #url; #server; #token; #owners = new Map(); #types = new Map()
+  #url; #server; #token; #transport; #basic; #timeout; #allowWaiting; #owners = new Map(); #types = new Map()
 
-  constructor (url, key, branch, server) {
+  constructor (url, key, branch, server, { transport, token, timeout, allowWaiting }) {
+    this.#transport = transport
+    this.#basic = token && 'Basic ' + base64(utf8(token))
+    this.#timeout = timeout
+    this.#allowWaiting = allowWaiting
     this.#url = url
     this.#server = server
     this.key = key
@@ -177,12 +199,31 @@ class Ledger {
    * Date, and a DATE a Date at midnight in UTC. Any other value, such as the number 12.5 for a DECIMAL, throws
    * a TypeError or RangeError before anything is signed. The receipt has the rows that
    * the action returns, its events, and the rows that it changed. If the contract refuses the call, nothing
-   * changes, and call throws Refused. The status 'waiting' means that the producer of the branch is
-   * elsewhere and runs the call later. The option message explains the call, and is signed with it.
+   * changes, and call throws Refused. If the producer of the branch is away, see the option allowWaiting of connect.
+   * The option message explains the call, and is signed with it.
    */
   async call (action, args = {}, options = {}) {
-    const [receipt] = await this.submit([await this.sign(action, args, options)])
+    const receipt = this.#basic ? await this.#callWithToken(action, args, options) : (await this.submit([await this.sign(action, args, options)]))[0]
+    if (receipt.status === 'waiting' && !this.#allowWaiting) {
+      if (this.#allowWaiting !== undefined) throw new Waiting(receipt)
+      console.warn(new Waiting(receipt).message)
+    }
     return accepted(receipt)
+  }
+
+  /** Lets the server sign a call. It always has an idempotency key, so that a retry does not run it again. */
+  async #callWithToken (name, args, { idempotencyKey, gasLimit = 1_000_000, message }) {
+    idempotencyKey ??= hex(random(16))
+    if (typeof idempotencyKey !== 'string' || !idempotencyKey) throw new TypeError('with a token, idempotencyKey is a string that is not empty')
+    const { contract, action, cells } = await this.#convert(name, args)
+    for (const [k, v] of cells) {
+      if (!(v instanceof Uint8Array)) continue
+      const declared = (await this.#readTypes(contract)).get(action)?.get(k) ?? 'BLOB'
+      if (declared !== 'BLOB') throw new TypeError(`argument ${k} is a Uint8Array, but its parameter is no BLOB`) // in JSON it would pass for a text
+    }
+    const call = { contract, action, args: Object.fromEntries(cells), branch: this.branch, idempotency_key: idempotencyKey, gas_limit: exact('gasLimit', gasLimit) }
+    if (messageExtension(message)) call.message = message
+    return this.#json('calls', { body: stringify(call), type: 'application/json' })
   }
 
   /**
@@ -230,6 +271,7 @@ class Ledger {
 
   /** Lets the server make a request, and signs it if it is about this branch and source. Only the server knows which block a name means. */
   async #ask (purpose, what) {
+    this.#needKey()
     const post = (path, body) => this.#json(path, { body: JSON.stringify(body), type: 'application/json' })
     const source = /^[0-9a-f]{64}$/.test(what.source) ? what.source : (await this.get('blocks/' + encodeURIComponent(what.source))).block
     const made = await post('prepare/' + purpose, { ...what, source, key: base64(this.key.public) })
@@ -254,10 +296,8 @@ class Ledger {
 
   /** Signs a call without sending it. The result is a line of text, good for 90 days and for one run. */
   async sign (name, args = {}, { idempotencyKey, gasLimit = 1_000_000, message } = {}) {
-    const [, contract, action] = name.match(/^([^.]*)\.?(.*)$/s)
-    if (Object.prototype.toString.call(args) !== '[object Object]') throw new TypeError('the arguments are an object with a property for each: { sku: \'tea\' }')
-    const cells = new Map()
-    for (const [k, v] of Object.entries(args)) cells.set(k, await this.#argument(contract, action, k, v))
+    this.#needKey()
+    const { contract, action, cells } = await this.#convert(name, args)
     const values = cbor(cells)
     const keyed = idempotencyKey !== undefined && idempotencyKey !== null
     if (keyed) exact('idempotencyKey', idempotencyKey)
@@ -307,8 +347,8 @@ class Ledger {
    */
   async submit (lines, until = 'sealed') {
     const receipts = []
-    for (let i = 0; i < lines.length; i += 1000) {
-      receipts.push(...await this.#json(`transactions?until=${until}`, { body: lines.slice(i, i + 1000).join('\n'), type: 'text/plain' }))
+    for (const batch of batches(lines)) {
+      receipts.push(...await this.#json(`transactions?until=${until}`, { body: batch.join('\n'), type: 'text/plain' }))
     }
     return receipts
   }
@@ -319,14 +359,15 @@ class Ledger {
   }
 
   /** Returns the rows of a SELECT as objects. at is a revision: 'main~3', '#12', '@2026-11-01', a tag or block. */
-  async query (sql, params = [], { at = this.branch } = {}) {
+  async query (sql, params = [], { at = this.branch, binary = false } = {}) {
     const values = Array.from(params, (v, i) => {
       const what = `parameter ?${i + 1}`, fraction = Number.isFinite(v) && !Number.isInteger(v) // a query takes fractions, too
       const value = fraction ? v : v instanceof Date ? moment(what, v, 'TIMESTAMPTZ') : exact(what, v)
-      return typeof value === 'bigint' ? String(value) : JSON.stringify(value)
+      return value instanceof Uint8Array ? { blob: value } : value
     })
-    const ask = JSON.stringify({ sql, at })
-    return (await this.#json('query', { body: `${ask.slice(0, -1)},"params":[${values}]}`, type: 'application/json' })).rows
+    const { rows } = await this.#json('query', { body: stringify({ sql, at, params: values, ...binary && { binary } }), type: 'application/json' })
+    if (!binary) return rows
+    return rows.map(row => Object.fromEntries(Object.entries(row).map(([name, v]) => [name, v?.blob ? unhex(v.blob.slice(2)) : v])))
   }
 
   /**
@@ -340,16 +381,17 @@ class Ledger {
     since ??= (await this.get('blocks/' + encodeURIComponent(this.branch))).block
     for (;; await sleep(1)) {
       const silence = new AbortController() // the server says something every 15 seconds
-      let timer
+      const timer = () => setTimeout(() => silence.abort(), 60_000)
+      let running = timer()
       try {
-        const stream = await this.#send('events?' + new URLSearchParams({ branch: this.branch, since, rows }), { signal: silence.signal })
-        const reader = stream.body.pipeThrough(new TextDecoderStream()).getReader()
-        for (let text = ''; ;) {
-          timer = setTimeout(() => silence.abort(), 60_000)
+        const stream = await this.#send('events?' + new URLSearchParams({ branch: this.branch, since, rows }), { stream: silence.signal })
+        const reader = stream.pipeThrough(new TextDecoderStream()).getReader()
+        for (let text = ''; ; running = timer()) {
           const part = await reader.read()
-          clearTimeout(timer)
+          clearTimeout(running)
           if (part.done) break
-          const lines = (text + part.value).split('\n')
+          const lines = part.value.split('\n')
+          lines[0] = text + lines[0]
           text = lines.pop()
           for (const line of lines) {
             if (!line.startsWith('data: ')) continue
@@ -361,7 +403,7 @@ class Ledger {
       } catch (e) {
         if (e instanceof Refused) throw e // otherwise the server starts again, or the network does
       } finally {
-        clearTimeout(timer)
+        clearTimeout(running)
         silence.abort()
       }
     }
@@ -373,47 +415,72 @@ class Ledger {
   }
 
   async #json (path, options) {
-    return parse(await (await this.#send(path, options)).text())
+    return parse(await this.#send(path, options))
   }
 
-  /** Sends a request until it is answered. Each request may be sent again: it reads, is signed, or stores a file. */
-  async #send (path, { body, type, signal } = {}) {
-    for (const pause of [0.1, 0.5, 2, 5, 10, undefined]) {
-      let wait = pause
+  /**
+   * Sends a request until it is answered, and returns the text of the answer. No request has an effect twice.
+   * With stream, it returns the open body, which that signal closes.
+   */
+  async #send (path, { body, type, stream } = {}) {
+    const limit = stream ?? (this.#timeout && AbortSignal.timeout(this.#timeout))
+    const deadline = this.#timeout && !stream ? performance.now() + this.#timeout : Infinity
+    const send = (url, request) => this.#transport(url, { ...request, signal: limit ?? AbortSignal.timeout(60_000) })
+    for (let pause of [0.1, 0.5, 2, 5, 10, undefined]) {
+      let cause
       try {
-        if (this.key && !this.#token) this.#token = hex(new Uint8Array(await (await greet(this.key, this.#url, this.#server, '/v1/session')).arrayBuffer()))
-        const answer = await fetch(this.#url.origin + (path.startsWith('/') ? path : `/api/v1${this.#url.pathname}/${path}`), {
+        if (this.key && !this.#token) this.#token = hex(new Uint8Array(await (await greet(this.key, this.#url, this.#server, '/v1/session', send)).arrayBuffer()))
+        const authorization = this.#token ? 'Bearer ' + this.#token : this.#basic
+        const answer = await send(this.#url.origin + (path.startsWith('/') ? path : `/api/v1${this.#url.pathname}/${path}`), {
           method: body === undefined ? 'GET' : 'POST',
-          headers: { ...this.#token && { Authorization: 'Bearer ' + this.#token }, ...type && { 'Content-Type': type } },
-          body,
-          signal: signal ?? AbortSignal.timeout(60_000)
+          headers: { ...authorization && { Authorization: authorization }, ...type && { 'Content-Type': type } },
+          body
         })
-        if (answer.ok) return answer
-        if (pause === undefined || answer.status < 500 && ![401, 429].includes(answer.status)) throw await refusal(answer)
-        if (answer.status === 401) this.#token = undefined // the session has ended
-        wait = Math.min(answer.headers.get('Retry-After') ?? pause, 30)
+        if (answer.ok) return stream ? answer.body : await answer.text()
+        cause = await refusal(answer)
+        if (answer.status === 401 && this.key) this.#token = undefined // the session has ended
+        else if (answer.status < 500 && answer.status !== 429) throw cause
+        pause &&= Math.min(Number(answer.headers.get('Retry-After')) || pause, 30)
       } catch (e) {
-        if (e instanceof Refused || pause === undefined) throw e
+        if (e instanceof Refused || stream?.aborted) throw e
+        cause = e
       }
-      await sleep(wait)
+      if (performance.now() + (pause ?? 0) * 1000 >= deadline) {
+        throw Object.assign(new Error(`no answer within ${this.#timeout} ms; a call may still run`, { cause }), { name: 'TimeoutError' })
+      }
+      if (pause === undefined) throw cause
+      await sleep(pause)
     }
   }
 
-  /** Returns the cell for an argument. It reads the types of the parameters only for a value that depends on them. */
-  async #argument (contract, action, name, v) {
-    const what = `argument ${name}`, id = `${contract}.${action}.${name}`, kinds = kindsOf(v)
-    if (!kinds) return exact(what, v)
-    if (!kinds.includes(this.#types.get(id))) { // a new version may have other types
-      const is = await this.get('contracts/' + encodeURIComponent(contract), { at: this.branch }).catch(e => {
-        if (!(e instanceof Refused) || typeof v !== 'boolean') throw e // for a boolean, the receipt says what is wrong
-      })
-      for (const a of is?.abi.actions ?? []) for (const p of a.params) this.#types.set(`${contract}.${a.name}.${p.name}`, p.type.split('(')[0])
+  #needKey () {
+    if (!this.key) throw new TypeError('signing needs a key: give one to connect')
+  }
+
+  /** Splits the name of an action, and converts its arguments by the types of its parameters. */
+  async #convert (name, args) {
+    const [, contract, action] = name.match(/^([^.]*)\.?(.*)$/s)
+    if (Object.prototype.toString.call(args) !== '[object Object]') throw new TypeError('the arguments are an object with a property for each: { sku: \'tea\' }')
+    const given = Object.entries(args)
+    const convert = types => ({ contract, action, cells: new Map(given.map(([k, v]) => [k, argument(`argument ${k}`, v, types.get(action)?.get(k))])) })
+    if (this.#types.has(contract)) {
+      try {
+        const types = await this.#types.get(contract)
+        if (types.has(action)) return convert(types)
+      } catch {} // a new version may have other types, and a read that has failed may succeed now
     }
-    const kind = this.#types.get(id)
-    if (kind === 'DECIMAL' && typeof v === 'number') throw new TypeError(`${what} is a DECIMAL, which a number cannot hold exactly: give a string, such as '12.50'`)
-    if (kind === 'INTEGER' || !kinds.includes(kind)) return exact(what, v)
-    if (kind === 'REAL' && !Number.isFinite(v)) throw new RangeError(`${what} is ${v}, which is not a finite number`)
-    return v instanceof Date ? moment(what, v, kind) : v
+    return convert(await this.#readTypes(contract))
+  }
+
+  /** Returns the types of a contract's parameters by action and name. It remembers the promise, which concurrent calls share. */
+  #readTypes (contract) {
+    if (contract.startsWith('aergo_')) return new Map()
+    const types = this.get('contracts/' + encodeURIComponent(contract), { at: this.branch }).then(
+      is => new Map(is.abi.actions.map(a => [a.name, new Map(a.params.map(p => [p.name, p.type]))])),
+      e => e.code === 'AG0401' ? new Map() : Promise.reject(e) // the receipt says that there is no such contract
+    )
+    this.#types.set(contract, types)
+    return types
   }
 
   /** Returns the owner of a contract. A name that no contract has counts as our own. */
@@ -423,6 +490,45 @@ class Ledger {
     }
     return this.#owners.get(contract) ?? this.account
   }
+}
+
+/** Returns a function like fetch that accepts only the certificate whose key has this pin. Only Node can check that. */
+async function pinnedFetch (at, pin) {
+  if (at.protocol !== 'https:') throw new Refused('AG0802', "the server's key can be checked only with https")
+  if (!globalThis.process?.versions?.node) throw new Refused('AG0802', 'the server has a certificate of its own, which a browser cannot check', 'Give it one of a known authority: aergo serve --tls-cert')
+  const [https, tls, { isIP }, { once }, { Readable }] = await Promise.all([import('node:https'), import('node:tls'), import('node:net'), import('node:events'), import('node:stream')])
+  const host = at.hostname.replace(/^\[|]$/g, '')
+
+  async function readCertificate (signal) {
+    const socket = tls.connect({ host, port: at.port || 443, servername: isIP(host) ? undefined : host, rejectUnauthorized: false }) // nothing is sent on it
+    const certificate = await once(socket, 'secureConnect', { signal }).then(() => socket.getPeerX509Certificate()).finally(() => setImmediate(() => socket.destroy())) // after the handshake's last message
+    const hash = await crypto.subtle.digest('SHA-256', certificate.publicKey.export({ type: 'spki', format: 'der' }))
+    if (hex(new Uint8Array(hash, 0, 16)) !== pin.toLowerCase()) throw new Refused('AG0802', 'the server has another key than the address says')
+    return certificate.toString()
+  }
+
+  let agent
+  return async (url, { body, ...request }) => {
+    agent ??= new https.Agent({ ca: await readCertificate(request.signal), rejectUnauthorized: true, checkServerIdentity () {}, keepAlive: true })
+    const data = new Uint8Array(await new Response(body).arrayBuffer())
+    const answer = await new Promise((resolve, reject) => https.request(url, { ...request, agent }, resolve).on('error', reject).end(data))
+    return new Response(Readable.toWeb(answer), { status: answer.statusCode, headers: answer.headers })
+  }
+}
+
+/** Splits signed calls into lists that fit a request. */
+function * batches (lines) {
+  let batch = [], size = 0
+  for (const line of lines) {
+    if (batch.length === 1000 || batch.length && size + line.length > MAX_BATCH) {
+      yield batch
+      batch = []
+      size = 0
+    }
+    batch.push(line)
+    size += line.length + 1
+  }
+  if (batch.length) yield batch
 }
 
 /** Reads the public key in a line of OpenSSH. */
@@ -449,32 +555,35 @@ function accepted (receipt) {
 }
 
 /** Proves to a server who we are. The answer has the token of the session. */
-async function greet (key, url, server, path) {
+async function greet (key, url, server, path, send = fetch) {
   const greeting = cbor(new Map([[1, 1], [2, url.host], [3, server ? unhex(server) : new Uint8Array(16)], [4, Date.now()], [5, random(16)]]))
   const signature = await key.sign('session', new Uint8Array(32), await digest(0x50, greeting))
-  const answer = await fetch(url.origin + path, { method: 'POST', body: cbor(new Map([[1, greeting], [2, signature]])) })
+  const answer = await send(url.origin + path, { method: 'POST', body: cbor(new Map([[1, greeting], [2, signature]])) })
   if (!answer.ok) throw await refusal(answer)
   return answer
 }
 
 async function refusal (answer) {
   const said = await answer.json().catch(() => undefined)
-  if (said) return new Refused(said.code, said.what, said.next)
+  if (said?.what) return new Refused(said.code, said.what, said.next)
   if (answer.status !== 403) return new Refused('AG0801', `the server answered ${answer.status}`)
   return new Refused('AG0803', 'the server does not believe who we are', 'Compare the clocks of both machines. A proxy must pass on the header Host.')
 }
 
 const PKCS8 = unhex('302e020100300506032b657004220420') // what comes before the 32 secret bytes, RFC 8410
+const MAX_VALUE = 16 << 20 // bytes of a TEXT or BLOB
+const MAX_BATCH = 2 << 20 // bytes of the signed calls in one request, unless it has only one
 const MAX_VERSION_1 = 2 ** 20 - 106 // bytes of the header and arguments of a transaction of version 1, which has one signature
 const sleep = seconds => new Promise(resolve => setTimeout(resolve, seconds * 1000))
 const done = request => new Promise((resolve, reject) => { request.onsuccess = () => resolve(request.result); request.onerror = () => reject(request.error) })
 const random = n => crypto.getRandomValues(new Uint8Array(n))
 const utf8 = s => new TextEncoder().encode(exact('a text', s))
-const text = data => Array.from(data, b => String.fromCharCode(b)).join('')
 const bytes = s => Uint8Array.from(s, c => c.charCodeAt(0))
-const base64 = data => btoa(text(data))
-const hex = data => Array.from(data, b => b.toString(16).padStart(2, '0')).join('')
-function unhex (s) { return Uint8Array.from(s.match(/../g), h => parseInt(h, 16)) }
+const base64 = data => globalThis.Buffer?.from(data).toString('base64') ?? btoa(text(data)) // Node's Buffer is many times faster
+const hex = data => globalThis.Buffer?.from(data).toString('hex') ?? inParts(data, part => Array.from(part, b => b.toString(16).padStart(2, '0')).join(''))
+const text = data => inParts(data, part => String.fromCharCode(...part))
+const inParts = (data, convert) => Array.from({ length: Math.ceil(data.length / 8192) }, (_, i) => convert(data.subarray(i * 8192, (i + 1) * 8192))).join('')
+function unhex (s) { return new Uint8Array(s.length >> 1).map((_, i) => parseInt(s.slice(2 * i, 2 * i + 2), 16)) }
 
 function join (...parts) {
   const all = new Uint8Array(parts.reduce((n, p) => n + p.length, 0))
@@ -484,8 +593,32 @@ function join (...parts) {
 
 /** Reads JSON. A whole number that a number of JavaScript would change becomes a BigInt. */
 function parse (json) {
-  const marked = json.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, t => /^-?\d{16,}$/.test(t) && !Number.isSafeInteger(Number(t)) ? `{"\\u0000":"${t}"}` : t)
-  return JSON.parse(marked, (_, v) => v?.['\0'] ? BigInt(v['\0']) : v)
+  const token = /"|-?\d[\d.eE+-]*/g
+  let marked = '', copied = 0
+  for (let found; (found = token.exec(json));) {
+    if (found[0] === '"') {
+      token.lastIndex = endOfString(json, token.lastIndex)
+    } else if (/^-?\d{16,}$/.test(found[0]) && !Number.isSafeInteger(Number(found[0]))) {
+      marked += `${json.slice(copied, found.index)}{"\\u0000":"${found[0]}"}`
+      copied = token.lastIndex
+    }
+  }
+  return marked ? JSON.parse(marked + json.slice(copied), (_, v) => v?.['\0'] ? BigInt(v['\0']) : v) : JSON.parse(json)
+}
+
+/** Returns the position after the closing quote. A regular expression would overflow the stack in a long string. */
+function endOfString (json, at) {
+  while (at < json.length && json[at] !== '"') at += json[at] === '\\' ? 2 : 1
+  return at + 1
+}
+
+/** Writes JSON, in which a BigInt keeps its digits, and a Uint8Array is the text of a BLOB. */
+function stringify (v) {
+  if (typeof v === 'bigint') return String(v)
+  if (v instanceof Uint8Array) return `"0x${hex(v)}"`
+  if (Array.isArray(v)) return `[${v.map(stringify)}]`
+  if (v === null || typeof v !== 'object') return JSON.stringify(v)
+  return `{${Object.entries(v).map(([k, x]) => `${JSON.stringify(k)}:${stringify(x)}`)}}`
 }
 
 /** Hashes an object. Its kind comes first, so that no object is taken for one of another kind. */
@@ -493,9 +626,41 @@ async function digest (kind, ...parts) {
   return new Uint8Array(await crypto.subtle.digest('SHA-256', join([kind], ...parts)))
 }
 
+/** Returns the cell for a parameter of a type such as DECIMAL(12,2). The type is missing if the parameter is unknown. */
+function argument (what, v, declared = '') {
+  const [kind] = declared.split('(')
+  const cell = cellOf(what, v, kind)
+  if (typeof cell === 'string' && cell.includes('\0')) throw new Refused('AG0403', `${what} has the character NUL, which no text may have`, 'Use a BLOB.')
+  if ((typeof cell === 'string' ? utf8(cell) : cell)?.length > MAX_VALUE) throw new Refused('AG0421', `${what} is larger than 16 MiB`, 'Store it as a FILE.')
+  if (cell !== null && !fits(cell, kind, declared.match(/\d+/g)?.map(Number))) throw new RangeError(`${what} does not fit ${declared} exactly: round or shorten it first`)
+  return cell
+}
+
+function cellOf (what, v, kind) {
+  if (kind === 'BLOB' && typeof v === 'string' && v.length % 2 === 0 && v.startsWith('0x') && !/[^0-9a-f]/i.test(v.slice(2))) return unhex(v.slice(2))
+  if (kind === 'DECIMAL' && typeof v === 'number' && !Number.isSafeInteger(v)) throw new TypeError(`${what} is a DECIMAL, which a number cannot hold exactly: give a string, such as '12.50'`)
+  if (!kindsOf(v)?.includes(kind)) return exact(what, v)
+  if (kind === 'REAL' && !Number.isFinite(v)) throw new RangeError(`${what} is ${v}, which is not a finite number`)
+  return v instanceof Date ? moment(what, v, kind) : v
+}
+
+/** Tells whether a type holds a cell without rounding or cutting it. The ledger judges a text that is malformed. */
+function fits (cell, kind, [limit, scale = 0] = []) {
+  if (kind === 'REAL' && typeof cell === 'bigint') return BigInt(Number(cell)) === cell
+  if (kind === 'VARCHAR' && limit) return [...String(cell)].length <= limit
+  if (kind.startsWith('TIME')) return (String(cell).match(/:\d+\.(\d*[1-9])/)?.[1].length ?? 0) <= (limit ?? 6)
+  if (kind !== 'DECIMAL') return true
+  const [, whole = '', fraction = '', exponent = 0] = String(cell).trim().match(/^[+-]?(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i) ?? []
+  const digits = (whole + fraction).replace(/^0+/, '')
+  if (!digits) return true
+  const before = digits.length - fraction.length + Number(exponent) // digits before the point
+  const after = digits.match(/^\d*[1-9]/)[0].length - before
+  return limit ? before <= limit - scale && after <= scale : Math.max(before, 0) + Math.max(after, 0) <= 38
+}
+
 /** Returns the types of the parameters that take a value, or undefined for a value that is sent as it is. */
 function kindsOf (v) {
-  if (typeof v === 'boolean') return ['BOOLEAN', 'INTEGER']
+  if (typeof v === 'boolean') return ['BOOLEAN']
   if (typeof v === 'number' && !Number.isSafeInteger(v)) return ['REAL']
   if (v instanceof Date) return ['TIMESTAMPTZ', 'TIMESTAMP', 'DATE']
 }
@@ -503,6 +668,7 @@ function kindsOf (v) {
 /** Writes a Date in UTC, as a ledger shows a value of the type. */
 function moment (what, date, kind) {
   if (isNaN(date)) throw new RangeError(`${what} is an invalid Date`)
+  if (date.getUTCFullYear() < 1 || date.getUTCFullYear() > 9999) throw new RangeError(`${what} is not in the years 1 to 9999`)
   const [day, time] = date.toISOString().replace(/\.?0*Z$/, '').split('T')
   if (kind !== 'DATE') return `${day} ${time}${kind === 'TIMESTAMPTZ' ? '+00' : ''}`
   if (time !== '00:00:00') throw new RangeError(`${what} is a DATE, but the Date is not at midnight in UTC: give a string, such as '${day}'`)

@@ -26,7 +26,7 @@ your own, and call again after the crash. The second call gets the first answer,
 **Values** come as the ledger shows them everywhere: an INTEGER as int, a REAL as a number, a BOOLEAN as bool, and
 every other type as str. So a DECIMAL is "12.50", which decimal.Decimal reads exactly, and a DATE is "2026-03-01".
 
-This file needs Python 3.9 and the package cryptography. Copy it into your program.
+This file needs Python 3.9 and the package cryptography. Install the wheel of a release, or copy the file into your program.
 Formats: docs/formats/encoding.md, keys-and-signatures.md, transaction.md and request.md of aergo-git.
 """
 
@@ -38,6 +38,8 @@ import http.client
 import json
 import math
 import os
+import re
+import socket
 import ssl
 import struct
 import time
@@ -45,17 +47,28 @@ import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
+import warnings
 
 from cryptography import x509
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
+__version__ = ""  # set in the wheel
+
+MAX_VALUE = 16 << 20  # bytes of a TEXT or BLOB
+MAX_BATCH = 2 << 20  # bytes of the signed calls in one request, unless it has only one
 MAX_VERSION_1 = (1 << 20) - 106  # bytes of the header and arguments of a transaction of version 1, which has one signature
 
 
-def connect(address, key=None, branch="main"):
-    """Connects to the ledger at an address, with or without its part after #. Without a key, you can read a public ledger."""
-    return Ledger(address, key, branch)
+def connect(address, key=None, branch="main", *, token=None, timeout=None, allow_waiting=None):
+    """Connects to the ledger at an address, with or without its part after #. Without a key, you can read a public ledger.
+
+    token is "NAME:SECRET" of aergo token new, in place of a key: the server then signs the calls.
+    timeout limits each request with its retries, in seconds. After a TimeoutError, a call may still run.
+    allow_waiting says whether call returns the receipt of a call that has not run yet, or raises Waiting.
+    By default the installed package raises, and a copied file warns and returns, as its older programs expect.
+    """
+    return Ledger(address, key, branch, token=token, timeout=timeout, allow_waiting=allow_waiting)
 
 
 class Refused(Exception):
@@ -67,6 +80,23 @@ class Refused(Exception):
     def __init__(self, code, what, next="", receipt=None):
         super().__init__(f"{code} {what}. {next}".strip())
         self.code, self.what, self.next, self.receipt = code, what, next, receipt
+
+    def __reduce__(self):
+        return type(self), (self.code, self.what, self.next, self.receipt)
+
+
+class Waiting(Exception):
+    """A call is stored for the branch's producer, and may still succeed or fail. It is no Refused: a new call could run as well."""
+
+    code = "AG0808"
+
+    def __init__(self, receipt):
+        super().__init__(receipt)
+        self.receipt = receipt
+
+    def __str__(self):
+        return (f"{self.code} transaction {self.receipt['transaction']} is waiting for the producer, so its outcome is unknown. "
+                "Repeat the call only with the same idempotency key.")
 
 
 class Key:
@@ -106,12 +136,19 @@ class Key:
 class Ledger:
     """One branch of a ledger. connect makes it."""
 
-    def __init__(self, address, key, branch):
+    def __init__(self, address, key, branch, *, token=None, timeout=None, allow_waiting=None):
+        if token is not None and (key or ":" not in token):
+            raise ValueError('a token is "NAME:SECRET", and takes the place of a key')
+        if timeout is not None and not 0 < timeout < math.inf:
+            raise ValueError("timeout is a positive number of seconds")
+        self._timeout = timeout
+        self._allow_waiting = False if allow_waiting is None and __version__ else allow_waiting
+        self._basic = token and "Basic " + base64.b64encode(token.encode()).decode()
         url, _, about = address.partition("#")
         ledger, _, server = about.partition(".")
         self._url = urllib.parse.urlsplit(url.rstrip("/"))
         self._server = bytes.fromhex(server) or bytes(16)  # the pin of its certificate
-        self._tls = pinned(self._url, self._server) if server else None
+        self._pinned, self._tls = bool(server), None
         self._token, self._owners, self._types = None, {}, {}
         self.key, self.branch = key, branch
         status = self.get("status")
@@ -126,26 +163,35 @@ class Ledger:
         self._branch = bytes.fromhex(branches[branch]["id"])
         self.price = branches[branch].get("offer")  # the most that calls pay for a million gas, in billionths of a coin
 
-    def call(self, action, args={}, idempotency_key=None, message=None):
+    def call(self, action, args={}, idempotency_key=None, message=None, gas_limit=1_000_000):
         """Runs an action, "contract.action", and returns its receipt when the block is on the disk of the server.
 
         Arguments are int, bool, str, bytes or None, or for a parameter of the matching type a Decimal, float,
         date, datetime, time, timedelta or UUID. Any other value, such as the float 12.5 for a DECIMAL, raises
         TypeError or ValueError before anything is signed. The receipt has the rows that the action returns, its
         events, and the rows that it changed. If the contract refuses the call, nothing changes, and call
-        raises Refused. The status "waiting" means that the producer of the branch is elsewhere and runs
-        the call later. A message explains the call, and is signed with it.
+        raises Refused. If the producer of the branch is away, see allow_waiting of connect.
+        A message explains the call, and is signed with it.
         """
-        receipt, = self.submit([self.sign(action, args, idempotency_key, message=message)])
+        if self._basic:
+            receipt = self._call_with_token(action, args, idempotency_key, gas_limit, message)
+        else:
+            receipt, = self.submit([self.sign(action, args, idempotency_key, gas_limit, message)])
+        if receipt["status"] == "waiting" and not self._allow_waiting:
+            if self._allow_waiting is not None:
+                raise Waiting(receipt)
+            warnings.warn(str(Waiting(receipt)), RuntimeWarning, stacklevel=2)
         if receipt["status"] not in ("ok", "waiting"):
             raise Refused(receipt["code"], receipt["reason"], receipt.get("next", ""), receipt)
         return receipt
 
     def sign(self, action, args={}, idempotency_key=None, gas_limit=1_000_000, message=None):
         """Signs a call without sending it. The result is a line of text, good for 90 days and for one run."""
+        if not self.key:
+            raise TypeError("signing needs a key: give one to connect")
         contract, _, action = action.partition(".")
         owner = self._owner(args.get("account", "") if contract == "aergo_role" else contract)
-        cells = {name: self._argument(contract, action, name, v) for name, v in args.items()}
+        cells = self._cells(contract, action, args)
         arguments = cbor(cells)
         blind, now = os.urandom(32), milliseconds()
         if idempotency_key is None:
@@ -191,8 +237,8 @@ class Ledger:
         aergo proof promise checks the promise.
         """
         receipts = []
-        for i in range(0, len(lines), 1000):
-            receipts += self._json("transactions?until=" + until, "\n".join(lines[i:i + 1000]).encode(), "text/plain")
+        for batch in batches(lines):
+            receipts += self._json("transactions?until=" + until, "\n".join(batch).encode(), "text/plain")
         return receipts
 
     def store(self, file):
@@ -202,11 +248,18 @@ class Ledger:
         kind = urllib.parse.urlencode({"type": os.path.splitext(file)[1][1:]})
         return self._json(f"/-/files{self._url.path}/?{kind}", data, "application/octet-stream")["file"]
 
-    def query(self, sql, *params, at=None):
-        """Returns the rows of a SELECT as dicts. at is a revision: "main~3", "#12", "@2026-11-01", a tag or block."""
+    def query(self, sql, *params, at=None, binary=False):
+        """Returns the rows of a SELECT as dicts. at is a revision: "main~3", "#12", "@2026-11-01", a tag or block.
+
+        A BLOB is a text such as "0x00ff", or with binary, bytes. As a parameter it must be bytes.
+        Of columns with one name, all but the last are "name:1", "name:2" and so on.
+        """
         values = ",".join(parameter(f"parameter ?{i}", v) for i, v in enumerate(params, 1))
-        ask = json.dumps({"sql": sql, "at": at or self.branch})
-        return self._json("query", f'{ask[:-1]},"params":[{values}]}}'.encode(), "application/json")["rows"]
+        ask = json.dumps({"sql": sql, "at": at or self.branch, **({"binary": True} if binary else {})})
+        rows = self._json("query", f'{ask[:-1]},"params":[{values}]}}'.encode(), "application/json")["rows"]
+        if not binary:
+            return rows
+        return [{name: bytes.fromhex(v["blob"][2:]) if isinstance(v, dict) else v for name, v in row.items()} for row in rows]
 
     def follow(self, since=None, rows=False):
         """Yields each new block of the branch with its events, for ever. It connects again by itself.
@@ -219,9 +272,9 @@ class Ledger:
         while True:
             try:
                 ask = {"branch": self.branch, "since": since, "rows": json.dumps(rows)}
-                with self._send("events?" + urllib.parse.urlencode(ask)) as stream:
+                with self._send("events?" + urllib.parse.urlencode(ask), stream=True) as stream:
                     for line in stream:
-                        if line.startswith(b"data: "):
+                        if line.startswith(b"data: ") and line.endswith(b"\n"):
                             block = json.loads(line[6:])
                             since = block["block"]
                             yield block
@@ -233,64 +286,94 @@ class Ledger:
         """Reads anything else: get("log", limit=5), get("transactions/ID"). openapi.json lists it all."""
         return self._json(path + "?" + urllib.parse.urlencode(params))
 
-    def _json(self, *request):
-        with self._send(*request) as answer:
-            return json.load(answer)
+    def _call_with_token(self, action, args, idempotency_key, gas_limit, message):
+        """Lets the server sign a call. It always has an idempotency key, so that a retry does not run it again."""
+        contract, _, action = action.partition(".")
+        if idempotency_key is None:
+            idempotency_key = os.urandom(16).hex()
+        if not isinstance(idempotency_key, str) or not idempotency_key:
+            raise TypeError("with a token, idempotency_key is a str that is not empty")
+        cells = self._cells(contract, action, args)
+        for name, v in cells.items():
+            if isinstance(v, bytes) and self._read_types(contract).get(action, {}).get(name, "BLOB") != "BLOB":
+                raise TypeError(f"argument {name} is bytes, but its parameter is no BLOB")  # in JSON it would pass for a text
+        call = {"contract": contract, "action": action, "args": cells, "branch": self.branch,
+                "idempotency_key": idempotency_key, "gas_limit": exact("gas_limit", gas_limit)}
+        if message_extension(message):
+            call["message"] = message
+        return self._json("calls", json.dumps(call, ensure_ascii=False, default=blob_text).encode(), "application/json")
 
-    def _send(self, path, body=None, content=None):
-        """Sends a request until it is answered. Each request may be sent again: it reads, is signed, or stores a file."""
+    def _json(self, *request):
+        return json.loads(self._send(*request))
+
+    def _send(self, path, body=None, content=None, stream=False):
+        """Sends a request until it is answered, and returns the body or the open stream. No request has an effect twice."""
         path = path if path.startswith("/") else f"/api/v1{self._url.path}/{path}"
         url = f"{self._url.scheme}://{self._url.netloc}{path}"
+        deadline = time.monotonic() + self._timeout if self._timeout and not stream else math.inf
         for pause in (0.1, 0.5, 2, 5, 10, None):
             try:
+                if self._pinned and not self._tls:
+                    self._tls = pinned(self._url, self._server, seconds_until(deadline))
                 if self.key and not self._token:
-                    self._token = self._greet()
-                headers = {"Authorization": "Bearer " + self._token} if self._token else {}
-                return self._open(url, body, dict(headers, **{"Content-Type": content} if content else {}))
+                    self._token = self._greet(deadline)
+                headers = {"Authorization": "Bearer " + self._token if self._token else self._basic, "Content-Type": content}
+                answer = self._open(url, body, headers, deadline)
+                return answer if stream else read_body(answer, deadline)
             except urllib.error.HTTPError as e:
-                if pause is None or e.code < 500 and e.code not in (401, 429):
-                    raise answered(e) from None
-                if e.code == 401:
+                failure = answered(e)
+                if e.code == 401 and self.key:
                     self._token = None  # the session has ended
-                pause = min(float(e.headers.get("Retry-After", pause)), 30)
-            except (OSError, http.client.HTTPException):
-                if pause is None:
-                    raise
+                elif e.code < 500 and e.code != 429:
+                    raise failure from None
+                if pause and e.headers.get("Retry-After", "").isdecimal():
+                    pause = min(int(e.headers["Retry-After"]), 30)
+            except (OSError, http.client.HTTPException) as e:
+                failure = e
+            if time.monotonic() + (pause or 0) >= deadline:
+                raise TimeoutError(f"no answer within {self._timeout} seconds; a call may still run") from failure
+            if pause is None:
+                raise failure
             time.sleep(pause)
 
-    def _open(self, url, body, headers):
-        return urllib.request.urlopen(urllib.request.Request(url, body, headers), timeout=60, context=self._tls)
+    def _open(self, url, body, headers, deadline):
+        request = urllib.request.Request(url, body)
+        for name, value in headers.items():
+            if value:
+                request.add_unredirected_header(name, value)  # a redirect must not take the secret to another host
+        return urllib.request.urlopen(request, timeout=seconds_until(deadline), context=self._tls)
 
-    def _greet(self):
+    def _greet(self, deadline):
         """Proves to the server who we are, and returns the token of the session."""
         host = self._url.netloc
         greeting = cbor({1: 1, 2: host, 3: self._server, 4: milliseconds(), 5: os.urandom(16)})
         body = cbor({1: greeting, 2: self.key.sign("session", bytes(32), digest(0x50, greeting))})
-        with self._open(f"{self._url.scheme}://{host}/v1/session", body, {}) as answer:
-            return answer.read().hex()
+        return read_body(self._open(f"{self._url.scheme}://{host}/v1/session", body, {}, deadline), deadline).hex()
 
-    def _argument(self, contract, action, name, v):
-        """Returns the cell for an argument. It reads the types of the parameters only for a value that depends on them."""
-        what = f"argument {name}"
-        kinds = kinds_of(v)
-        if not kinds:
-            return exact(what, v)
-        kind = self._types.get((contract, action, name))
-        if kind not in kinds and not (kind == "INTEGER" and isinstance(v, bool)):  # a new version may have other types
+    def _cells(self, contract, action, args):
+        """Converts the arguments of a call by the types of its parameters."""
+        def convert(actions):
+            return {name: argument(f"argument {name}", v, actions.get(action, {}).get(name, "")) for name, v in args.items()}
+
+        if action in self._types.get(contract, {}):
             try:
-                actions = self.get("contracts/" + urllib.parse.quote(contract, safe=""), at=self.branch)["abi"]["actions"]
-            except Refused:
-                if not isinstance(v, bool):
-                    raise
-                actions = []  # the receipt says what is wrong
-            self._types.update({(contract, a["name"], p["name"]): p["type"].partition("(")[0] for a in actions for p in a["params"]})
-            kind = self._types.get((contract, action, name))
-        if kind in kinds:
-            return typed(what, v, kind)
-        if isinstance(v, bool):
-            return int(v)
-        advice = 'give a Decimal or a str, such as "12.50"' if kind == "DECIMAL" else f"it needs a parameter of the type {kinds[0]}"
-        raise TypeError(f"{what} is a {type(v).__name__}, but its parameter is {kind or 'unknown'}: {advice}")
+                return convert(self._types[contract])
+            except (TypeError, ValueError):
+                pass  # a new version may have other types
+        return convert(self._read_types(contract))
+
+    def _read_types(self, contract):
+        """Returns the types of a contract's parameters by action and name, and remembers them."""
+        if contract.startswith("aergo_"):
+            return {}
+        try:
+            actions = self.get("contracts/" + urllib.parse.quote(contract, safe=""), at=self.branch)["abi"]["actions"]
+        except Refused as e:
+            if e.code != "AG0401":
+                raise
+            actions = []  # the receipt says that there is no such contract
+        self._types[contract] = {a["name"]: {p["name"]: p["type"] for p in a["params"]} for a in actions}
+        return self._types[contract]
 
     def _owner(self, contract):
         """Returns the owner of a contract. A name that no contract has counts as our own."""
@@ -299,29 +382,64 @@ class Ledger:
         return self._owners.get(contract, self.account)
 
 
+def batches(lines):
+    """Splits signed calls into lists that fit a request."""
+    batch, size = [], 0
+    for line in lines:
+        if batch and (len(batch) == 1000 or size + len(line) > MAX_BATCH):
+            yield batch
+            batch, size = [], 0
+        batch.append(line)
+        size += len(line) + 1
+    if batch:
+        yield batch
+
+
+def seconds_until(deadline):
+    """Returns how long a socket may be silent."""
+    left = deadline - time.monotonic()
+    if left <= 0:
+        raise TimeoutError()
+    return 60 if left == math.inf else left
+
+
+def read_body(answer, deadline):
+    """Reads an answer in parts, so that one which only trickles ends, too."""
+    body = bytearray()
+    with answer:
+        while part := answer.read1(1 << 20):
+            seconds_until(deadline)
+            body += part
+        if answer.length:
+            raise http.client.IncompleteRead(body, answer.length)
+    return body
+
+
 def answered(e):
     """Makes a Refused of an answer with an error."""
     try:
         said = json.load(e)
         return Refused(said["code"], said["what"], said["next"])
-    except ValueError:
+    except (ValueError, LookupError, TypeError, OSError, http.client.HTTPException):  # a proxy may answer anything
         if e.code != 403:
             return Refused("AG0801", f"the server answered {e.code} {e.reason}")
         return Refused("AG0803", "the server does not believe who we are",
                        "Compare the clocks of both machines. A proxy must pass on the header Host.")
 
 
-def pinned(url, pin):
+def pinned(url, pin, timeout=60):
     """Accepts only the certificate whose key has this pin, as the part of an address after the dot says."""
     if url.scheme != "https":
         raise Refused("AG0802", "the server's key can be checked only with https")
-    pem = ssl.get_server_certificate((url.hostname, url.port or 443))
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE  # the first connection only reads the certificate
+    with tls.wrap_socket(socket.create_connection((url.hostname, url.port or 443), timeout), server_hostname=url.hostname) as first:
+        pem = ssl.DER_cert_to_PEM_cert(first.getpeercert(True))
     key = x509.load_pem_x509_certificate(pem.encode()).public_key()
     der = key.public_bytes(serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo)
     if hashlib.sha256(der).digest()[:16] != pin:
         raise Refused("AG0802", "the server has another key than the address says")
-    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    tls.check_hostname = False
+    tls.verify_mode = ssl.CERT_REQUIRED
     tls.load_verify_locations(cadata=pem)
     return tls
 
@@ -342,6 +460,51 @@ def milliseconds():
 def digest(kind, *parts):
     """Hashes an object. Its kind comes first, so that no object is taken for one of another kind."""
     return hashlib.sha256(bytes([kind]) + b"".join(parts)).digest()
+
+
+def blob_text(data):
+    return "0x" + data.hex()
+
+
+def argument(what, v, declared):
+    """Returns the cell for a parameter of a type such as DECIMAL(12,2). The type is "" if the parameter is unknown."""
+    kind, kinds = declared.partition("(")[0], kinds_of(v)
+    if kind in kinds:
+        cell = typed(what, v, kind)
+    elif kinds and not isinstance(v, bool):
+        advice = 'give a Decimal or a str, such as "12.50"' if kind == "DECIMAL" else f"it needs a parameter of the type {kinds[0]}"
+        raise TypeError(f"{what} is a {type(v).__name__}, but its parameter is {kind or 'unknown'}: {advice}")
+    elif kind == "BLOB" and isinstance(v, str) and len(v) % 2 == 0 and re.fullmatch("0x[0-9a-fA-F]*", v):
+        cell = bytes.fromhex(v[2:])
+    else:
+        cell = exact(what, v)
+    if isinstance(cell, str) and "\0" in cell:
+        raise Refused("AG0403", f"{what} has the character NUL, which no text may have", "Use a BLOB.")
+    if isinstance(cell, (str, bytes)) and len(cell.encode() if isinstance(cell, str) else cell) > MAX_VALUE:
+        raise Refused("AG0421", f"{what} is larger than 16 MiB", "Store it as a FILE.")
+    if cell is not None and not fits(cell, kind, [int(n) for n in re.findall(r"\d+", declared)]):
+        raise ValueError(f"{what} does not fit {declared} exactly: round or shorten it first")
+    return cell
+
+
+def fits(cell, kind, limits):
+    """Tells whether a type holds a cell without rounding or cutting it. The ledger judges a text that is malformed."""
+    if kind == "REAL" and isinstance(cell, int):
+        return float(cell) == cell
+    if kind == "VARCHAR" and limits:
+        return len(str(cell)) <= limits[0]
+    if kind in ("TIME", "TIMESTAMP", "TIMESTAMPTZ"):
+        fraction = re.search(r":\d+\.(\d+)", str(cell))
+        return not fraction or len(fraction[1].rstrip("0")) <= (limits[0] if limits else 6)
+    number = kind == "DECIMAL" and re.fullmatch(r"[+-]?(\d*)(?:\.|(?!\d))(\d*)(?:[eE]([+-]?\d+))?", str(cell).strip())
+    if not number or not (digits := (number[1] + number[2]).lstrip("0")):
+        return True
+    before = len(digits) - len(number[2]) + int(number[3] or 0)  # digits before the point
+    after = len(digits.rstrip("0")) - before
+    if not limits:
+        return max(before, 0) + max(after, 0) <= 38
+    precision, scale = (limits + [0])[:2]
+    return before <= precision - scale and after <= scale
 
 
 def kinds_of(v):
@@ -379,7 +542,7 @@ def parameter(what, v):
     """Returns the JSON for a parameter of a query. A Decimal is a number with all its digits."""
     kinds = kinds_of(v)
     if not kinds or isinstance(v, bool):
-        return json.dumps(exact(what, v))
+        return json.dumps(exact(what, v), ensure_ascii=False, default=lambda data: {"blob": blob_text(data)})
     cell = typed(what, v, kinds[0])
     if not isinstance(v, decimal.Decimal):
         return json.dumps(cell)
@@ -392,8 +555,10 @@ def exact(what, v):
         if not -1 << 63 <= v < 1 << 63:
             raise ValueError(f"{what} does not fit an INTEGER of 64 bits")
         return int(v)
-    if isinstance(v, str) and any("\ud800" <= c <= "\udfff" for c in v):
+    if isinstance(v, str) and re.search(r"[\ud800-\udfff]", v):
         raise ValueError(f"{what} has half of a surrogate pair, which UTF-8 cannot encode")
+    if isinstance(v, (bytearray, memoryview)):
+        return bytes(v)
     if v is None or isinstance(v, (str, bytes)):
         return v
     raise TypeError(f"{what} is of the type {type(v).__name__}: give an int, bool, str, bytes or None")

@@ -27,6 +27,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/httpapi"
 	"github.com/aergo-git/aergo-git/internal/server/tlscert"
+	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/internal/server/webdav"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
@@ -48,18 +49,36 @@ var languages = map[string]string{"python3": ".py", "node": ".mjs"}
 // play runs a script in testdata by its program. Without the program there is no judge.
 func play(t *testing.T, program, script string, args ...string) string {
 	t.Helper()
+	return playIn(t, ".", program, script, args...)
+}
+
+func playIn(t *testing.T, dir, program, script string, args ...string) string {
+	t.Helper()
+	needs(t, program)
+	return run(t, dir, program, append([]string{"testdata/" + script + languages[program]}, args...)...)
+}
+
+// needs skips a test if a program cannot run its client.
+func needs(t *testing.T, program string) {
+	t.Helper()
 	tier.Needs(t, program)
 	if program == "python3" {
 		if err := exec.Command(program, "-c", "import cryptography").Run(); err != nil {
 			tier.Missing(t, "the Python package cryptography")
 		}
 	}
-	c := exec.Command(program, append([]string{"testdata/" + script + languages[program]}, args...)...)
+}
+
+// run runs a program in a folder, and returns its output.
+func run(t *testing.T, dir, program string, args ...string) string {
+	t.Helper()
+	c := exec.Command(program, args...)
+	c.Dir = dir
 	c.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1")
 	var said, trouble bytes.Buffer
 	c.Stdout, c.Stderr = &said, &trouble
 	if err := c.Run(); err != nil {
-		t.Fatalf("%s %s: %v\n%s%s", program, script, err, said.String(), trouble.String())
+		t.Fatalf("%s %s: %v\n%s%s", program, args, err, said.String(), trouble.String())
 	}
 	return said.String()
 }
@@ -192,6 +211,9 @@ func TestVectors(t *testing.T) {
 			contracts = append(contracts, map[string]string{"name": name, "owner": owner})
 		}
 		var answer any = contracts
+		if strings.HasPrefix(what, "contracts/") {
+			answer = json.RawMessage(`{"abi": {"actions": []}}`)
+		}
 		if what == "status" {
 			is := map[string]any{"ledger": v.Ledger, "account": v.Account, "branches": []map[string]string{{"name": "main", "id": v.Branch}}}
 			if v.By != "" {
@@ -275,7 +297,7 @@ func TestStory(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := play(t, program, "story", serve(t, r, alice, program == "python3"), file); got != told {
+			if got := play(t, program, "story", serve(t, r, alice, true), file); got != told {
 				t.Errorf("%s says\n%s\nnot\n%s", program, got, told)
 			}
 		})
@@ -348,8 +370,14 @@ func TestLiar(t *testing.T) {
 	}
 }
 
-// serve answers as aergo serve does, and gives the address. With own, the server has a certificate of its own.
+// serve is listen for a server that loses answers.
 func serve(t *testing.T, r *repo.Repository, key crypto.Signer, own bool) string {
+	return listen(t, r, key, own, loseAnswers)
+}
+
+// listen answers as aergo serve does, and gives the address. With own, the server has a certificate of its own.
+// The token till:secret acts for alice. disturb may add routes in front of the API.
+func listen(t *testing.T, r *repo.Repository, key crypto.Signer, own bool, disturb func(mux *http.ServeMux, api http.Handler)) string {
 	t.Helper()
 	s, address := httptest.NewUnstartedServer(nil), sync.Address{Ledger: r.Ledger().ID()}
 	if own {
@@ -369,10 +397,12 @@ func serve(t *testing.T, r *repo.Repository, key crypto.Signer, own bool) string
 			}
 			return gateway.Ledger{Repository: r, Producer: key}, rest, nil
 		},
-		Authenticate: func(q *http.Request) (c gateway.Client, err error) {
-			c.Key, err = copies.Key(q)
-			return c, err
-		},
+		Authenticate: gateway.Authenticator(func(_ *http.Request, name, secret string) (token.Token, error) {
+			if name != "till" || secret != "secret" {
+				return token.Token{}, sync.Denied()
+			}
+			return token.Token{Name: name, Key: ledgertest.Key("alice"), Calls: []string{token.All}}, nil
+		}, copies.Key),
 		Ending: ending,
 		Failed: func(path string, err error) { t.Errorf("%s: %v", path, err) },
 	})
@@ -381,6 +411,22 @@ func serve(t *testing.T, r *repo.Repository, key crypto.Signer, own bool) string
 	mux.Handle(webdav.Prefix, webdav.NewServer(o, o.Authenticate))
 	mux.Handle("/", copies)
 	mux.Handle("/api/v1/", answers)
+	if disturb != nil {
+		disturb(mux, answers)
+	}
+	s.Config.Handler = mux
+	if own {
+		s.StartTLS()
+	} else {
+		s.Start()
+	}
+	t.Cleanup(func() { close(ending); s.Close() })
+	address.URL = s.URL + "/shop"
+	return fmt.Sprint(address)
+}
+
+// loseAnswers loses every second answer about a sealed call, and the first stream.
+func loseAnswers(mux *http.ServeMux, answers http.Handler) {
 	var calls, streams atomic.Int64
 	mux.HandleFunc("/api/v1/shop/transactions", func(w http.ResponseWriter, q *http.Request) {
 		if q.FormValue("until") == "sealed" && calls.Add(1)%2 == 1 {
@@ -395,15 +441,6 @@ func serve(t *testing.T, r *repo.Repository, key crypto.Signer, own bool) string
 		}
 		answers.ServeHTTP(w, q)
 	})
-	s.Config.Handler = mux
-	if own {
-		s.StartTLS()
-	} else {
-		s.Start()
-	}
-	t.Cleanup(func() { close(ending); s.Close() })
-	address.URL = s.URL + "/shop"
-	return fmt.Sprint(address)
 }
 
 // breaks ends the connection at one of the next messages.

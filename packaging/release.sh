@@ -16,7 +16,7 @@ for tool in go tar gzip zip jq dpkg-deb sha256sum ssh-keygen; do
 done
 roots=/usr/share/ca-certificates/mozilla # without the authorities that were added on this machine
 [ -d $roots ] || fail "A release needs Debian's package ca-certificates. Install it."
-: "${TARGETS:=linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64 evm}"
+: "${TARGETS:=linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64 evm clients}"
 
 # The commit decides all bytes. No setting of this machine may count, and an empty variable would let go env -w count.
 export GOTOOLCHAIN=go1.26.8 CGO_ENABLED=0 GOFLAGS=-mod=readonly GOWORK=off GOEXPERIMENT=, GOFIPS140=off GOAMD64=v1 GOARM64=v8.0 LC_ALL=C TZ=UTC
@@ -198,10 +198,14 @@ evm() {
 
 for target in $TARGETS; do
   echo "Building $target"
-  if [ "$target" = evm ]; then evm; else GOOS=${target%/*} GOARCH=${target#*/} program; fi
+  case $target in
+    evm) evm ;;
+    clients) packaging/clients.sh "$VERSION" "$work/dist" ;;
+    *) GOOS=${target%/*} GOARCH=${target#*/} program ;;
+  esac
 done
 
-(cd "$work/dist" && sha256sum aergo-git* >SHA256SUMS)
+(cd "$work/dist" && sha256sum aergo[-_]git* >SHA256SUMS)
 rm -rf "$dist"
 mv "$work/dist" "$dist"
 cd "$dist/.."

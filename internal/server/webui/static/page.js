@@ -75,7 +75,7 @@ if (document.body.id === 'door') {
 
 // Each form signs something, and sends it to a branch.
 function signs (selector, send) {
-  submits(selector, async (form, say, answer) => send(form, await connect(address, key, form.dataset.into), say, answer))
+  submits(selector, async (form, say, answer) => send(form, await connect(address, key, { branch: form.dataset.into, allowWaiting: true }), say, answer))
 }
 
 function submits (selector, send) {
@@ -152,7 +152,7 @@ signs('form[data-admit]', async (form, ledger, say) => {
 
 // A step of a merge request is a call on the branch merge-requests. An approval or a merge comes before the call that records it.
 async function record (step, args) {
-  return (await connect(address, key, 'merge-requests')).call('merge_request.' + step, args)
+  return (await connect(address, key, { branch: 'merge-requests', allowWaiting: true })).call('merge_request.' + step, args)
 }
 submits('form[data-step]', async (form, say) => {
   const { step, number, next } = form.dataset
