@@ -49,6 +49,7 @@ export interface Event {
 }
 
 export interface BlockEvent extends Event {
+  id: string
   transaction: string
 }
 
@@ -66,6 +67,8 @@ export interface Block {
   time: string
   events: BlockEvent[]
   rows?: Change[]
+  /** Reasons why events may be missing. */
+  missing?: string[]
 }
 
 export interface Receipt {

@@ -25,6 +25,7 @@ class Event(TypedDict):
 
 @type_check_only
 class BlockEvent(Event):
+    id: str
     transaction: str
 
 @type_check_only
@@ -42,6 +43,7 @@ class Block(TypedDict):
     time: str
     events: list[BlockEvent]
     rows: NotRequired[list[Change]]
+    missing: NotRequired[list[str]]
 
 @type_check_only
 class Receipt(TypedDict):
