@@ -226,6 +226,28 @@ func Runs(state dd.State, account objectstore.Account, keys []byte, rec branch.R
 	return MaySign(state, account, keys)
 }
 
+// Admits returns the check of a block's transactions: Runs, with one exception for a merge or cherry-pick of engine 2. An unregistered
+// branch takes the calls of all who may write on main, such as hooks and tokens, so that it can keep up with main. That gives them
+// nothing, because a registered branch checks the calls again.
+func Admits(state dd.State, rec branch.Record, merging bool) func(account objectstore.Account, keys []byte) error {
+	return func(account objectstore.Account, keys []byte) error {
+		denied := Runs(state, account, keys, rec)
+		if !merging || !IsDenial(denied) {
+			return denied
+		}
+		engine, err1 := state.Engine()
+		_, registered, err2 := state.Branch(rec.ID)
+		main, _, err3 := state.BranchNamed(string(branch.Main))
+		if err := errors.Join(err1, err2, err3); err != nil || engine < 2 || registered {
+			return cmp.Or(err, denied)
+		}
+		if err := Runs(state, account, keys, branch.Record{ID: main.ID, Name: branch.Main}); !IsDenial(err) {
+			return err
+		}
+		return denied
+	}
+}
+
 // Hosted reports whether a multi-ledger host makes the blocks of the ledger.
 func (r *Ledger) Hosted() (bool, error) {
 	state, err := r.directory.Head()

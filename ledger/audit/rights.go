@@ -76,7 +76,7 @@ func (v *run) admitted(b branch.Block, state dd.State, txs []ledger.Body, verifi
 			continue
 		}
 		asked[who] = true
-		if err := ledger.Runs(state, h.Account, keys, rec); err != nil {
+		if err := ledger.Admits(state, rec, !b.MergeRecord.IsZero())(h.Account, keys); err != nil {
 			return fmt.Errorf("transaction %s is not allowed in this block: %w", t.Id.Short(), err)
 		}
 	}

@@ -175,15 +175,14 @@ func (b *Builder) applyDirectory(directory dd.State) (err error) {
 	if b.block.Price, err = audit.PriceOf(directory, spec.Branch.ID, seats); err != nil {
 		return err
 	}
-	mayRun := b.p.ledger.MayRun
-	if spec.Kind != Ordinary {
-		mayRun = ledger.Runs
-	}
 	b.block.May = func(account objectstore.Account, keys []byte) error {
 		if spec.Preview && account == spec.PreviewAs {
 			return nil
 		}
-		return mayRun(directory, account, keys, spec.Branch)
+		if spec.Kind != Ordinary {
+			return ledger.Admits(directory, spec.Branch, true)(account, keys)
+		}
+		return b.p.ledger.MayRun(directory, account, keys, spec.Branch)
 	}
 	return nil
 }
