@@ -1,14 +1,6 @@
 package branch
 
 const (
-	// MaxHeader is the largest size of a block header in bytes. A header without
-	// extensions has under 600. Light clients store all headers, so there is little room
-	// for extensions.
-	MaxHeader = 16 << 10
-
-	// MaxDescriptor is the largest size of a branch descriptor: two hashes and an account
-	// need under 200 bytes.
-	MaxDescriptor = 512
 
 	// MaxMergeRecord is the largest size of a merge record in bytes: MaxVerdicts of at
 	// most 75 bytes each, and the other fields.
@@ -27,10 +19,6 @@ const (
 	// the largest size of an approval's seal. 16 keys sign with 2.3 KB.
 	MaxApprovals    = 16
 	maxApprovalSeal = 8 << 10
-
-	// MaxNumber bounds number, generation and time. SQL reads numbers and times as
-	// INTEGER, and every language represents 2^53 exactly.
-	MaxNumber = 1 << 53
 
 	// MaxName is the largest length of a branch name in bytes.
 	MaxName = 100

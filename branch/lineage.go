@@ -4,56 +4,15 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"maps"
-	"math/bits"
 	"slices"
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/aergo-git/aergo-git/branch/header"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
-
-// ancestorsKey is the extension of a header that has its [Ancestors]. It is even, so version 1 refuses a block of engine 2 as newer.
-const ancestorsKey = 4
-
-// peaksEvery is the distance between two headers that list their peaks.
-const peaksEvery = 32
-
-// Ancestors commits a header of engine 2 or later to its first-parent history, so that a path of a few hashes proves any block of
-// it. The leaves of the tree (RFC 6962) are the ids of the ancestors, the oldest first. They begin with the last block of engine 1,
-// if there is one. docs/formats/block.md describes the bytes.
-type Ancestors struct {
-	_    struct{} `cbor:",toarray"`
-	Size uint64   // number of leaves
-	Root objectstore.Hash
-	// Peaks has the roots of the largest perfect subtrees from left to right, if Size is a multiple of peaksEvery. So a few headers
-	// are enough to extend the tree.
-	Peaks []objectstore.Hash
-}
-
-// HasAncestors tells whether the header commits to its history.
-func (h Header) HasAncestors() bool { return h.Extensions[ancestorsKey] != nil }
-
-// Ancestors returns the commitment of the header to its history. It is zero if the header has none.
-func (h Header) Ancestors() (a Ancestors, err error) {
-	data, ok := h.Extensions[ancestorsKey]
-	if !ok {
-		return a, nil
-	}
-	if err := wire.Unmarshal(data, &a); err != nil {
-		return a, fmt.Errorf("the root of its ancestors: %w", err)
-	}
-	want := 0
-	if a.Size%peaksEvery == 0 {
-		want = bits.OnesCount64(a.Size)
-	}
-	if a.Size > uint64(h.Number) || len(a.Peaks) != want {
-		return a, fmt.Errorf("block %d cannot have a tree of %d ancestors with %d peaks", h.Number, a.Size, len(a.Peaks))
-	}
-	return a, nil
-}
 
 // A Lineage computes the Ancestors of headers. It remembers the last tree, so it reads no headers while each block is the child of
 // the one before. The zero value is ready. It is not safe for concurrent use.
@@ -75,7 +34,7 @@ func (l *Lineage) Commit(h *Header, history *History, parent Header) error {
 	}
 	all := map[uint64]cbor.RawMessage{}
 	maps.Copy(all, h.Extensions)
-	all[ancestorsKey], h.Extensions = data, all
+	all[header.AncestorsKey], h.Extensions = data, all
 	return nil
 }
 
@@ -85,7 +44,7 @@ func (l *Lineage) Check(h Header, history *History, parent Header) error {
 		return nil // Header.Check refuses the extension
 	}
 	want, err := l.extension(h, history, parent)
-	if err == nil && !bytes.Equal(h.Extensions[ancestorsKey], want) {
+	if err == nil && !bytes.Equal(h.Extensions[header.AncestorsKey], want) {
 		err = errors.New("its root of ancestors is missing, or is not that of its first-parent history")
 	}
 	return err
@@ -109,7 +68,7 @@ func (l *Lineage) extension(h Header, history *History, parent Header) ([]byte, 
 		}
 	}
 	a := Ancestors{Size: l.size, Root: l.root}
-	if l.size%peaksEvery == 0 {
+	if l.size%header.PeaksEvery == 0 {
 		a.Peaks = l.peaks
 	}
 	data, err := wire.Marshal(a)
@@ -119,7 +78,7 @@ func (l *Lineage) extension(h Header, history *History, parent Header) ([]byte, 
 
 // load makes the tree that of a header's ancestors.
 func (l *Lineage) load(history *History, h Header) error {
-	if l.encoded != "" && l.encoded == string(h.Extensions[ancestorsKey]) && l.size <= uint64(h.Number) {
+	if l.encoded != "" && l.encoded == string(h.Extensions[header.AncestorsKey]) && l.size <= uint64(h.Number) {
 		return nil
 	}
 	var later []objectstore.Hash
@@ -131,11 +90,11 @@ func (l *Lineage) load(history *History, h Header) error {
 		if a.Size == l.size && a.Root == l.root {
 			break
 		}
-		if a.Size%peaksEvery == 0 {
+		if a.Size%header.PeaksEvery == 0 {
 			l.size, l.peaks = a.Size, a.Peaks
 			break
 		}
-		if len(later) == peaksEvery {
+		if len(later) == header.PeaksEvery {
 			return errors.New("the roots of ancestors in its history do not continue each other")
 		}
 		parent, err := history.Read(h.Parents[0]) // Size is positive, and so is Number

@@ -12,27 +12,27 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Header is a directory block without its id, which is Sum(KindDirectoryBlock, canonical
 // CBOR). The block's seal has the signatures of the producer and of each operation.
 type Header struct {
-	Version    uint64              `cbor:"1,keyasint"` // 1
-	Ledger     objectstore.Hash    `cbor:"2,keyasint"`
-	Parent     objectstore.Hash    `cbor:"3,keyasint,omitzero"` // none for block 0
-	Number     uint64              `cbor:"4,keyasint"`
-	Time       int64               `cbor:"5,keyasint"` // ms since 1970, not below the parent's
-	Operations [][]byte            `cbor:"6,keyasint"` // canonical bytes, applied in order
-	State      objectstore.Hash    `cbor:"7,keyasint"` // root of the state map after the block
-	Producer   objectstore.Account `cbor:"8,keyasint"`
+	Version    uint64         `cbor:"1,keyasint"` // 1
+	Ledger     object.Hash    `cbor:"2,keyasint"`
+	Parent     object.Hash    `cbor:"3,keyasint,omitzero"` // none for block 0
+	Number     uint64         `cbor:"4,keyasint"`
+	Time       int64          `cbor:"5,keyasint"` // ms since 1970, not below the parent's
+	Operations [][]byte       `cbor:"6,keyasint"` // canonical bytes, applied in order
+	State      object.Hash    `cbor:"7,keyasint"` // root of the state map after the block
+	Producer   object.Account `cbor:"8,keyasint"`
 	// Extensions: an unknown odd key is ignored, an unknown even key is an error.
 	Extensions map[uint64]cbor.RawMessage `cbor:"9,keyasint,omitempty"`
 }
 
 // Block is a directory block with its id.
 type Block struct {
-	ID objectstore.Hash
+	ID object.Hash
 	Header
 }
 
@@ -78,7 +78,7 @@ func DecodeBlock(data []byte) (Block, error) {
 	if err := wire.Extensions(h.Extensions).Check(nil); err != nil {
 		return bad("%w", err)
 	}
-	return Block{ID: objectstore.Sum(objectstore.KindDirectoryBlock, data), Header: h}, nil
+	return Block{ID: object.Sum(object.KindDirectoryBlock, data), Header: h}, nil
 }
 
 func (h Header) encode() ([]byte, error) {
@@ -93,7 +93,7 @@ func (h Header) encode() ([]byte, error) {
 }
 
 // begin derives block 0 and its state from the genesis.
-func begin(g Genesis, ledger objectstore.Hash, from prolly.Getter) (State, []byte, error) {
+func begin(g Genesis, ledger object.Hash, from prolly.Getter) (State, []byte, error) {
 	records, err := g.records(ledger)
 	if err != nil {
 		return State{}, nil, err
@@ -109,7 +109,7 @@ func begin(g Genesis, ledger objectstore.Hash, from prolly.Getter) (State, []byt
 	if err != nil {
 		return State{}, nil, err
 	}
-	s.block = Block{ID: objectstore.Sum(objectstore.KindDirectoryBlock, data), Header: h}
+	s.block = Block{ID: object.Sum(object.KindDirectoryBlock, data), Header: h}
 	return s, data, nil
 }
 
@@ -160,8 +160,8 @@ func (s State) isFormat0(first SealedBlock) bool {
 // nothing is an empty store, for states that are only in memory.
 type nothing struct{}
 
-func (nothing) Get(h objectstore.Hash) (objectstore.Kind, []byte, error) {
-	return 0, nil, fmt.Errorf("node %s: %w", h.Short(), objectstore.ErrNotFound)
+func (nothing) Get(h object.Hash) (object.Kind, []byte, error) {
+	return 0, nil, fmt.Errorf("node %s: %w", h.Short(), object.ErrNotFound)
 }
 
 // Next verifies the block after s's own and returns the state after it. It checks the
@@ -326,7 +326,7 @@ func seal(h Header, sl seals, d sign.Descriptor, signers []crypto.Signer) (seale
 	if sealed.Data, err = h.encode(); err != nil {
 		return SealedBlock{}, err
 	}
-	id := objectstore.Sum(objectstore.KindDirectoryBlock, sealed.Data)
+	id := object.Sum(object.KindDirectoryBlock, sealed.Data)
 	if sl.Producer, err = makeSeal(d, sign.PurposeDirectory, h.Ledger, id, signers); err != nil {
 		return SealedBlock{}, fmt.Errorf("sign directory block %d: %w", h.Number, err)
 	}

@@ -3,18 +3,18 @@ package dd
 import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // RegisterBranch registers a branch under a free name, with its producer. It needs the
 // right Register on the name. The producer needs the role producer there.
 type RegisterBranch struct {
-	Name     string              `cbor:"1,keyasint"`
-	Creator  objectstore.Account `cbor:"2,keyasint"`
-	Salt     objectstore.Hash    `cbor:"3,keyasint"`
-	Producer objectstore.Account `cbor:"4,keyasint"`
-	Policy   string              `cbor:"5,keyasint,omitempty"`
-	First    objectstore.Hash    `cbor:"6,keyasint,omitzero"`
+	Name     string         `cbor:"1,keyasint"`
+	Creator  object.Account `cbor:"2,keyasint"`
+	Salt     object.Hash    `cbor:"3,keyasint"`
+	Producer object.Account `cbor:"4,keyasint"`
+	Policy   string         `cbor:"5,keyasint,omitempty"`
+	First    object.Hash    `cbor:"6,keyasint,omitzero"`
 }
 
 func (RegisterBranch) kind() OperationKind { return KindRegister }
@@ -58,9 +58,9 @@ func (c RegisterBranch) records(s State, op Operation) ([]record, error) {
 // change. It needs the right Admin on the old and the new name. The producer needs the
 // role producer on the new name.
 type UpdateBranch struct {
-	ID     objectstore.Hash `cbor:"1,keyasint"`
-	Name   string           `cbor:"2,keyasint,omitempty"`
-	Policy string           `cbor:"3,keyasint,omitempty"`
+	ID     object.Hash `cbor:"1,keyasint"`
+	Name   string      `cbor:"2,keyasint,omitempty"`
+	Policy string      `cbor:"3,keyasint,omitempty"`
 }
 
 func (UpdateBranch) kind() OperationKind { return KindUpdate }
@@ -105,9 +105,9 @@ func (c UpdateBranch) records(s State, op Operation) ([]record, error) {
 // Grant gives an account a role on all branches that match a pattern. It needs the right
 // Admin on the whole pattern, for reader and writer the right Enroll, for registrar Admin on everything.
 type Grant struct {
-	Role    Role                `cbor:"1,keyasint"`
-	Pattern string              `cbor:"2,keyasint"`
-	Account objectstore.Account `cbor:"3,keyasint"`
+	Role    Role           `cbor:"1,keyasint"`
+	Pattern string         `cbor:"2,keyasint"`
+	Account object.Account `cbor:"3,keyasint"`
 }
 
 func (Grant) kind() OperationKind { return KindGrant }
@@ -155,9 +155,9 @@ func (c Grant) records(s State, op Operation) ([]record, error) {
 // Revoke takes back a role that was granted with exactly this pattern. It needs the right
 // Admin on the whole pattern, for reader and writer the right Enroll. The owner's roles cannot be revoked.
 type Revoke struct {
-	Role    Role                `cbor:"1,keyasint"`
-	Pattern string              `cbor:"2,keyasint"`
-	Account objectstore.Account `cbor:"3,keyasint"`
+	Role    Role           `cbor:"1,keyasint"`
+	Pattern string         `cbor:"2,keyasint"`
+	Account object.Account `cbor:"3,keyasint"`
 }
 
 func (Revoke) kind() OperationKind { return KindRevoke }
@@ -218,7 +218,7 @@ func (c AddIdentity) records(s State, op Operation) ([]record, error) {
 	if err != nil {
 		return nil, err
 	}
-	account := objectstore.Account(sign.AccountOf(d))
+	account := object.Account(sign.AccountOf(d))
 	if err := checkAccount("account", account); err != nil {
 		return nil, err
 	}
@@ -284,23 +284,23 @@ func checkPolicy(policy string) error {
 // blocks or head statements of a deleted branch; its earlier blocks remain valid. It
 // needs the right Admin on the name. main and protected branches cannot be deleted.
 type DeleteBranch struct {
-	ID   objectstore.Hash `cbor:"1,keyasint"`
-	Name string           `cbor:"2,keyasint"` // its present name, so that the signer can read which branch it is
+	ID   object.Hash `cbor:"1,keyasint"`
+	Name string      `cbor:"2,keyasint"` // its present name, so that the signer can read which branch it is
 }
 
 // Deleted is the record of a deleted branch.
 type Deleted struct {
-	ID    objectstore.Hash    `cbor:"1,keyasint"`
-	Name  string              `cbor:"2,keyasint"` // its last name, which decides who may read the branch
-	By    objectstore.Account `cbor:"3,keyasint"`
-	Since uint64              `cbor:"4,keyasint"` // number of the directory block
-	Time  int64               `cbor:"5,keyasint"` // ms since 1970
+	ID    object.Hash    `cbor:"1,keyasint"`
+	Name  string         `cbor:"2,keyasint"` // its last name, which decides who may read the branch
+	By    object.Account `cbor:"3,keyasint"`
+	Since uint64         `cbor:"4,keyasint"` // number of the directory block
+	Time  int64          `cbor:"5,keyasint"` // ms since 1970
 }
 
-func keyDeleted(id objectstore.Hash) []any { return []any{"deleted", id[:]} }
+func keyDeleted(id object.Hash) []any { return []any{"deleted", id[:]} }
 
 // Deleted returns the record of a branch if it was deleted.
-func (s State) Deleted(id objectstore.Hash) (Deleted, bool, error) {
+func (s State) Deleted(id object.Hash) (Deleted, bool, error) {
 	return get[Deleted](s, keyDeleted(id))
 }
 
@@ -333,7 +333,7 @@ func (c DeleteBranch) records(s State, op Operation) ([]record, error) {
 }
 
 // notDeleted returns AG0532 if a branch was deleted.
-func (s State) notDeleted(id objectstore.Hash) error {
+func (s State) notDeleted(id object.Hash) error {
 	d, ok, err := s.Deleted(id)
 	if err == nil && ok {
 		return fault.New(fault.BranchDeleted, "Continue on a new branch from its head: aergo switch -c NAME",

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Right is a kind of access.
@@ -56,26 +56,26 @@ func (r Right) String() string {
 
 // Question asks whether an account has a right.
 type Question struct {
-	Account objectstore.Account // empty for an anonymous reader
+	Account object.Account // empty for an anonymous reader
 	Right   Right
 	// Branch is the id of a branch. It is zero if the question is about a name that may
 	// not exist yet, a pattern, or the whole ledger.
-	Branch objectstore.Hash
+	Branch object.Hash
 	// Name is the local name of an unregistered branch or, if Branch is zero, a name or
 	// pattern. It is ignored for a registered branch, whose name is in the directory.
 	Name string
 	// Creator and Salt are required for an unregistered branch. They must give its id.
-	Creator objectstore.Account
-	Salt    objectstore.Hash
+	Creator object.Account
+	Salt    object.Hash
 	// Keys is used by RightSign: the canonical descriptor that has signed. Empty means
 	// the account's first descriptor, whose hash is the account. RightName uses it, too: the
 	// first descriptor of the account that gets the name.
 	Keys []byte
 	// Whom and By are used by RightEnroll: the account whose roles change and, if it loses a role, the account that granted the
 	// role.
-	Whom, By objectstore.Account
+	Whom, By object.Account
 	// With is used by RightRoot: the other accounts that have signed.
-	With []objectstore.Account
+	With []object.Account
 }
 
 // Decide is the one function that decides permissions. It returns nil for yes. A denial
@@ -132,8 +132,8 @@ func Decide(s State, q Question) error {
 // access is a Question about one of the rights that every statement needs. A state remembers those that it has allowed.
 type access struct {
 	right            Right
-	account, creator objectstore.Account
-	branch, salt     objectstore.Hash
+	account, creator object.Account
+	branch, salt     object.Hash
 	name, keys       string
 }
 
@@ -299,7 +299,7 @@ type member struct {
 	Registrar uint64
 }
 
-func keyMember(a objectstore.Account) []any { return []any{"member", string(a)} }
+func keyMember(a object.Account) []any { return []any{"member", string(a)} }
 
 func (m *member) of(r Role) *uint64 {
 	switch r {
@@ -326,7 +326,7 @@ func (s State) grantRecords(r RoleRecord) ([]record, error) {
 }
 
 // revokeRecords returns the records that revoke a role, which the account must have.
-func (s State) revokeRecords(r Role, pattern string, a objectstore.Account) ([]record, error) {
+func (s State) revokeRecords(r Role, pattern string, a object.Account) ([]record, error) {
 	m, _, err := get[member](s, keyMember(a))
 	*m.of(r)--
 	left := record{keyMember(a), m}
@@ -338,13 +338,13 @@ func (s State) revokeRecords(r Role, pattern string, a objectstore.Account) ([]r
 
 // IsMachine reports whether an account has the role machine, which only makes blocks. A person must
 // request its merges.
-func (s State) IsMachine(a objectstore.Account) (bool, error) {
+func (s State) IsMachine(a object.Account) (bool, error) {
 	m, _, err := get[member](s, keyMember(a))
 	return m.Machine > 0, err
 }
 
 // IsMember reports whether an account has a role or is the owner.
-func (s State) IsMember(a objectstore.Account) (bool, error) {
+func (s State) IsMember(a object.Account) (bool, error) {
 	if a == s.Owner() {
 		return true, nil
 	}
@@ -352,14 +352,14 @@ func (s State) IsMember(a objectstore.Account) (bool, error) {
 }
 
 // OnlyReads reports whether an account has no other role than reader, and is not the owner.
-func (s State) OnlyReads(a objectstore.Account) (bool, error) {
+func (s State) OnlyReads(a object.Account) (bool, error) {
 	m, _, err := get[member](s, keyMember(a))
 	return a != s.Owner() && m == member{Reader: m.Reader}, err
 }
 
 // holds reports whether an account is the owner or has one of the roles on a name or
 // pattern. The cost depends on the depth of the name, not on the number of grants.
-func (s State) holds(a objectstore.Account, target string, roles ...Role) (bool, error) {
+func (s State) holds(a object.Account, target string, roles ...Role) (bool, error) {
 	if a == s.Owner() {
 		return true, nil
 	}
@@ -413,8 +413,8 @@ func (s State) reads(q Question) (bool, error) {
 }
 
 // branchID is the function branchID for this ledger.
-func (s State) branchID(creator objectstore.Account, salt objectstore.Hash) (objectstore.Hash, error) {
-	return remember(s, "branch", string(creator)+string(salt[:]), func() (objectstore.Hash, error) { return branchID(s.Ledger(), creator, salt) })
+func (s State) branchID(creator object.Account, salt object.Hash) (object.Hash, error) {
+	return remember(s, "branch", string(creator)+string(salt[:]), func() (object.Hash, error) { return branchID(s.Ledger(), creator, salt) })
 }
 
 // isOwn reports whether the question is about an unregistered branch that the asker has

@@ -4,21 +4,21 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Anchor is a block that must stay on the first-parent chain of a branch for ever. The
 // directory keeps the last anchor; earlier anchors are its ancestors on that chain.
 type Anchor struct {
-	Block    objectstore.Hash `cbor:"1,keyasint"`
-	Number   uint64           `cbor:"2,keyasint"` // of the block
-	Epoch    uint64           `cbor:"3,keyasint"`
-	Sequence uint64           `cbor:"4,keyasint"` // of the block's head statement, 0 without one
-	Since    uint64           `cbor:"5,keyasint"` // number of the directory block with the anchor
+	Block    object.Hash `cbor:"1,keyasint"`
+	Number   uint64      `cbor:"2,keyasint"` // of the block
+	Epoch    uint64      `cbor:"3,keyasint"`
+	Sequence uint64      `cbor:"4,keyasint"` // of the block's head statement, 0 without one
+	Since    uint64      `cbor:"5,keyasint"` // number of the directory block with the anchor
 	// Before is a directory block at which the branch still has its previous anchor. It
 	// is zero if there is none, or if admins chose a block that is not after the previous
 	// anchor.
-	Before objectstore.Hash `cbor:"6,keyasint,omitzero"`
+	Before object.Hash `cbor:"6,keyasint,omitzero"`
 }
 
 // anchor replaces the last anchor of a branch. It refuses an operation whose author did not know
@@ -48,11 +48,11 @@ func (b *Branch) anchor(s State, op Operation, next Anchor, without bool) error 
 // AnchorBranch records the head of a registered branch in the directory. The producer
 // sends it daily and before rights change. Admins may send it too.
 type AnchorBranch struct {
-	Branch   objectstore.Hash `cbor:"1,keyasint"`
-	Block    objectstore.Hash `cbor:"2,keyasint"`
-	Number   uint64           `cbor:"3,keyasint"`
-	Epoch    uint64           `cbor:"4,keyasint"`
-	Sequence uint64           `cbor:"5,keyasint,omitempty"`
+	Branch   object.Hash `cbor:"1,keyasint"`
+	Block    object.Hash `cbor:"2,keyasint"`
+	Number   uint64      `cbor:"3,keyasint"`
+	Epoch    uint64      `cbor:"4,keyasint"`
+	Sequence uint64      `cbor:"5,keyasint,omitempty"`
 }
 
 func (AnchorBranch) kind() OperationKind { return KindAnchor }
@@ -101,10 +101,10 @@ func (c AnchorBranch) records(s State, op Operation) ([]record, error) {
 // block: to decide between two published heads, or to give up blocks that were lost with
 // a machine.
 type BeginEpoch struct {
-	Branch   objectstore.Hash    `cbor:"1,keyasint"`
-	Producer objectstore.Account `cbor:"2,keyasint"`
-	Block    objectstore.Hash    `cbor:"3,keyasint"`
-	Number   uint64              `cbor:"4,keyasint"` // of the block
+	Branch   object.Hash    `cbor:"1,keyasint"`
+	Producer object.Account `cbor:"2,keyasint"`
+	Block    object.Hash    `cbor:"3,keyasint"`
+	Number   uint64         `cbor:"4,keyasint"` // of the block
 }
 
 func (BeginEpoch) kind() OperationKind { return KindEpoch }

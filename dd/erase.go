@@ -9,7 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Reason says why something was erased. There is no free text: it could repeat what was erased.
@@ -46,19 +46,19 @@ func ParseReason(name string) (Reason, error) {
 // complete without them. The directory stores only ids, and does not check that they exist. Erase needs the right Admin on
 // everything.
 type Erase struct {
-	Reason       Reason             `cbor:"1,keyasint"`
-	Transactions []objectstore.Hash `cbor:"2,keyasint,omitempty"` // ascending
-	Values       []objectstore.Hash `cbor:"3,keyasint,omitempty"` // ascending; see sqlcontract.ValueID
-	Files        []objectstore.Hash `cbor:"4,keyasint,omitempty"` // ascending
+	Reason       Reason        `cbor:"1,keyasint"`
+	Transactions []object.Hash `cbor:"2,keyasint,omitempty"` // ascending
+	Values       []object.Hash `cbor:"3,keyasint,omitempty"` // ascending; see sqlcontract.ValueID
+	Files        []object.Hash `cbor:"4,keyasint,omitempty"` // ascending
 }
 
-func keyErased(id objectstore.Hash) []any { return []any{"erased", id[:]} }
+func keyErased(id object.Hash) []any { return []any{"erased", id[:]} }
 
 // Erased reports whether a transaction or the value of a row is erased.
-func (s State) Erased(id objectstore.Hash) (bool, error) { return s.hasRecord(keyErased(id)) }
+func (s State) Erased(id object.Hash) (bool, error) { return s.hasRecord(keyErased(id)) }
 
 // ErasedBy returns the number of the directory block that erased a transaction or value, or 0.
-func (s State) ErasedBy(id objectstore.Hash) (number uint64, err error) {
+func (s State) ErasedBy(id object.Hash) (number uint64, err error) {
 	key, err := encodeKey(keyErased(id))
 	if err != nil {
 		return 0, err
@@ -71,7 +71,7 @@ func (s State) ErasedBy(id objectstore.Hash) (number uint64, err error) {
 }
 
 // ErasedIDs returns all erased ids, ascending.
-func (s State) ErasedIDs() (ids []objectstore.Hash, err error) {
+func (s State) ErasedIDs() (ids []object.Hash, err error) {
 	from, err := encodeKey([]any{"erased"})
 	if err != nil {
 		return nil, err
@@ -79,8 +79,8 @@ func (s State) ErasedIDs() (ids []objectstore.Hash, err error) {
 	err = s.values(from, wire.KeyPrefixEnd(from), func(key, _ []byte) error {
 		tuple, err := wire.DecodeKey(key)
 		if err == nil && len(tuple) == 2 {
-			if id, ok := tuple[1].([]byte); ok && len(id) == objectstore.HashSize {
-				ids = append(ids, objectstore.Hash(id))
+			if id, ok := tuple[1].([]byte); ok && len(id) == object.HashSize {
+				ids = append(ids, object.Hash(id))
 				return nil
 			}
 		}
@@ -102,7 +102,7 @@ func (c Erase) records(s State, op Operation) ([]record, error) {
 		return nil, fault.New(fault.InvalidValue, "", "one operation erases from 1 to %d values, not %d", MaxErased, n)
 	}
 	var list []record
-	for _, ids := range [][]objectstore.Hash{c.Transactions, c.Values, c.Files} {
+	for _, ids := range [][]object.Hash{c.Transactions, c.Values, c.Files} {
 		for i, id := range ids {
 			if i > 0 && bytes.Compare(ids[i-1][:], id[:]) >= 0 {
 				return nil, fault.New(fault.InvalidValue, "", "the ids of the values to erase must be in ascending order")

@@ -7,7 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 const refEvidence = "evidence/" // + branch id in hex / epoch / sequence => an encoded Evidence
@@ -63,7 +63,7 @@ func DecodeEvidence(data []byte) (Evidence, error) {
 
 // PutEvidence verifies both statements, each by the directory block that it names, and
 // stores the evidence. For an unregistered branch, local has Name, Creator and Salt.
-func (d *Directory) PutEvidence(b objectstore.Batch, e Evidence, local Question) error {
+func (d *Directory) PutEvidence(b object.Batch, e Evidence, local Question) error {
 	if err := e.check(); err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (d *Directory) PutEvidence(b objectstore.Batch, e Evidence, local Question)
 		return err
 	}
 	name := fmt.Sprintf("%s%s/%d/%d", refEvidence, e.A.Branch, e.A.Epoch, e.A.Sequence)
-	if _, err := d.refs.Ref(name); !errors.Is(err, objectstore.ErrNotFound) {
+	if _, err := d.refs.Ref(name); !errors.Is(err, object.ErrNotFound) {
 		return err // one piece of evidence is enough
 	}
 	return b.SetRef(name, nil, data)
@@ -125,7 +125,7 @@ func (s State) Settled(e Evidence) (bool, error) {
 }
 
 // CheckContested fails with AG0606 if there is unsettled evidence about a branch.
-func (d *Directory) CheckContested(s State, branch objectstore.Hash) error {
+func (d *Directory) CheckContested(s State, branch object.Hash) error {
 	list, err := d.Evidence()
 	if err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // File is an exported directory: a proof file that says who may do what, without any
@@ -24,14 +24,14 @@ type File struct {
 
 // Report summarizes a verified directory.
 type Report struct {
-	Ledger     objectstore.Hash
-	Owner      objectstore.Account
-	Producer   objectstore.Account
+	Ledger     object.Hash
+	Owner      object.Account
+	Producer   object.Account
 	Blocks     int
 	Operations int
-	Block      objectstore.Hash // the last block
-	Time       time.Time        // of Block
-	State      objectstore.Hash // recomputed root of the state map
+	Block      object.Hash // the last block
+	Time       time.Time   // of Block
+	State      object.Hash // recomputed root of the state map
 	// Fork proves that the producer made two chains, and the admins have not decided yet.
 	// It is nil if no fork is known.
 	Fork *Fork
@@ -47,7 +47,7 @@ func ReportOf(s State) Report {
 
 // VerifyFile verifies an exported directory. ledger is the expected ledger id. If it is
 // nil, compare the id in the report with one that you got in another way.
-func VerifyFile(data []byte, ledger *objectstore.Hash) (Report, error) {
+func VerifyFile(data []byte, ledger *object.Hash) (Report, error) {
 	rep, err := verifyDirectoryFile(data, ledger)
 	if err != nil {
 		return Report{}, fault.New(fault.InvalidProof, "Ask for a new file. This one proves nothing.", "the directory file is not valid: %w", err)
@@ -65,7 +65,7 @@ func DecodeDirectoryFile(data []byte) (f File, err error) {
 	return f, nil
 }
 
-func verifyDirectoryFile(data []byte, ledger *objectstore.Hash) (rep Report, err error) {
+func verifyDirectoryFile(data []byte, ledger *object.Hash) (rep Report, err error) {
 	f, err := DecodeDirectoryFile(data)
 	if err != nil {
 		return rep, err
@@ -123,7 +123,7 @@ func PartingOf(chain, other []SealedBlock) (int, error) {
 		return 0, err
 	}
 	for i, sealed := range chain {
-		if objectstore.Sum(objectstore.KindDirectoryBlock, sealed.Data) == first.Parent {
+		if object.Sum(object.KindDirectoryBlock, sealed.Data) == first.Parent {
 			return i + 1, nil
 		}
 	}
@@ -135,7 +135,7 @@ func PartingOf(chain, other []SealedBlock) (int, error) {
 const MaxDirectory = 64 << 20
 
 // ChainTo returns the directory's chain from block 0 to a block.
-func ChainTo(d *Directory, id objectstore.Hash) ([]SealedBlock, error) {
+func ChainTo(d *Directory, id object.Hash) ([]SealedBlock, error) {
 	var chain []SealedBlock
 	for !id.IsZero() {
 		sealed, err := d.Sealed(id)
@@ -174,12 +174,12 @@ func DirectoryOf(genesis []byte, chain []SealedBlock, passed func(State)) (State
 // OpenAt returns another ledger's directory, as it was at one block: for the origin of a
 // private branch, which no ref names. Its head never moves, and it has no head
 // statements. OpenAt reads nothing yet.
-func OpenAt(store objectstore.Store, ledger, block objectstore.Hash) *Directory {
+func OpenAt(store object.Store, ledger, block object.Hash) *Directory {
 	return newDirectory(store, pinned{ledger, block}, ledger)
 }
 
 // pinned are the refs of a directory with a fixed head.
-type pinned struct{ ledger, head objectstore.Hash }
+type pinned struct{ ledger, head object.Hash }
 
 func (p pinned) Ref(name string) ([]byte, error) {
 	switch name {
@@ -188,7 +188,7 @@ func (p pinned) Ref(name string) ([]byte, error) {
 	case RefHead:
 		return p.head[:], nil
 	}
-	return nil, objectstore.ErrNotFound
+	return nil, object.ErrNotFound
 }
 
 func (p pinned) Refs(string, func(name string, value []byte) error) error { return nil }
@@ -196,8 +196,8 @@ func (p pinned) Refs(string, func(name string, value []byte) error) error { retu
 // AdoptOrigin verifies a directory chain of another ledger from the genesis on and adds
 // it to a batch. It trusts only the ledger id. It writes no ref: the genesis of the
 // private branch names the chain, and OpenAt opens it.
-func AdoptOrigin(b objectstore.Batch, ledger objectstore.Hash, genesis []byte, chain []SealedBlock) (State, error) {
-	if got := objectstore.Sum(objectstore.KindGenesis, genesis); got != ledger {
+func AdoptOrigin(b object.Batch, ledger object.Hash, genesis []byte, chain []SealedBlock) (State, error) {
+	if got := object.Sum(object.KindGenesis, genesis); got != ledger {
 		return State{}, fault.New(fault.BadSignature, "Compare the ledger id with one that you got in another way.", "this is the genesis of ledger %s, not of %s, so the file belongs to another ledger", got, ledger)
 	}
 	if len(chain) == 0 {
@@ -207,7 +207,7 @@ func AdoptOrigin(b objectstore.Batch, ledger objectstore.Hash, genesis []byte, c
 	if err != nil {
 		return State{}, err
 	}
-	if _, err := b.Put(objectstore.KindGenesis, genesis); err != nil {
+	if _, err := b.Put(object.KindGenesis, genesis); err != nil {
 		return State{}, err
 	}
 	w := newWriter(b)

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 const refFork = "fork/" // + term / account => the ids of the two blocks of a Fork, 64 bytes
@@ -20,14 +20,14 @@ const refFork = "fork/" // + term / account => the ids of the two blocks of a Fo
 // his keys, or a stand-by takes over.
 type Fork struct {
 	Term     Term
-	Producer objectstore.Account
+	Producer object.Account
 	A, B     Block
 }
 
 // tenure is the producer and the term of a block.
 type tenure struct {
 	term     Term
-	producer objectstore.Account
+	producer object.Account
 }
 
 // forksOf compares two chains after one state. For each producer and term that both chains have, it
@@ -91,7 +91,7 @@ func firstOfTenure(from State, line []Block, after func(Block) (State, error)) (
 // fork that they prove. It fails with AG0608 if they prove none.
 func VerifyFork(from State, a, b []SealedBlock) (Fork, error) {
 	var lines [2][]Block
-	states := map[objectstore.Hash]State{}
+	states := map[object.Hash]State{}
 	for i, chain := range [][]SealedBlock{a, b} {
 		s := from
 		for _, sealed := range chain {
@@ -170,7 +170,7 @@ func (d *Directory) notice(w *writer, head State, old Block, chain []SealedBlock
 	for _, f := range list {
 		if _, err := d.refs.Ref(f.ref()); err == nil {
 			continue // one proof is enough
-		} else if !errors.Is(err, objectstore.ErrNotFound) {
+		} else if !errors.Is(err, object.ErrNotFound) {
 			return err
 		}
 		for i, s := range states {
@@ -193,14 +193,14 @@ func (d *Directory) Forks() (list []Fork, err error) {
 	err = d.refs.Refs(refFork, func(name string, value []byte) error {
 		bad := fmt.Errorf("the ref %s is damaged", name)
 		term, account, ok := strings.Cut(strings.TrimPrefix(name, refFork), "/")
-		f := Fork{Producer: objectstore.Account(account)}
-		if _, err := fmt.Sscanf(term, "%d.%d", &f.Term.Appointed, &f.Term.Taken); !ok || err != nil || len(value) != 2*objectstore.HashSize {
+		f := Fork{Producer: object.Account(account)}
+		if _, err := fmt.Sscanf(term, "%d.%d", &f.Term.Appointed, &f.Term.Taken); !ok || err != nil || len(value) != 2*object.HashSize {
 			return bad
 		}
-		if f.A, err = d.Block(objectstore.Hash(value[:objectstore.HashSize])); err != nil {
+		if f.A, err = d.Block(object.Hash(value[:object.HashSize])); err != nil {
 			return err
 		}
-		if f.B, err = d.Block(objectstore.Hash(value[objectstore.HashSize:])); err != nil {
+		if f.B, err = d.Block(object.Hash(value[object.HashSize:])); err != nil {
 			return err
 		}
 		list = append(list, f)
@@ -294,16 +294,16 @@ func (s State) Better(other State) bool {
 // A worse chain is verified but not stored, or a replaced producer could fill the disk.
 // If one producer made two chains in one term, enough of both is stored to prove it:
 // Forks.
-func (d *Directory) Accept(b objectstore.Batch, chain []SealedBlock, now int64) (State, error) {
+func (d *Directory) Accept(b object.Batch, chain []SealedBlock, now int64) (State, error) {
 	head, err := d.Head()
 	if err != nil {
 		return State{}, err
 	}
 	var from Block
 	for len(chain) > 0 {
-		id := objectstore.Sum(objectstore.KindDirectoryBlock, chain[0].Data)
+		id := object.Sum(object.KindDirectoryBlock, chain[0].Data)
 		known, err := d.Block(id)
-		if errors.Is(err, objectstore.ErrNotFound) {
+		if errors.Is(err, object.ErrNotFound) {
 			break
 		} else if err != nil {
 			return State{}, err
@@ -323,7 +323,7 @@ func (d *Directory) Accept(b objectstore.Batch, chain []SealedBlock, now int64) 
 		return State{}, err
 	}
 	if from.ID.IsZero() || from.ID != first.Parent {
-		if from, err = d.Block(first.Parent); errors.Is(err, objectstore.ErrNotFound) {
+		if from, err = d.Block(first.Parent); errors.Is(err, object.ErrNotFound) {
 			return State{}, fault.New(fault.BadSignature, "Fetch the whole directory.", "directory block %d follows block %s, which is not stored here, so the block cannot be checked", first.Number, first.Parent.Short())
 		} else if err != nil {
 			return State{}, err

@@ -9,7 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Genesis is the first object of a ledger. Its hash is the ledger id, which is part of
@@ -21,12 +21,12 @@ type Genesis struct {
 	Owner []byte `cbor:"2,keyasint"`
 	// Threshold is how many admins must sign a root matter, 1 to MaxThreshold. While
 	// there are fewer admins, all must sign: at first the owner alone.
-	Threshold   uint64              `cbor:"3,keyasint"`
-	Producer    objectstore.Account `cbor:"4,keyasint"` // puts directory operations in order
-	Engine      uint64              `cbor:"5,keyasint"`
-	StateFormat uint64              `cbor:"6,keyasint"`
-	Salt        objectstore.Hash    `cbor:"7,keyasint"` // 32 random bytes, also the salt of main
-	Created     int64               `cbor:"8,keyasint"` // ms since 1970
+	Threshold   uint64         `cbor:"3,keyasint"`
+	Producer    object.Account `cbor:"4,keyasint"` // puts directory operations in order
+	Engine      uint64         `cbor:"5,keyasint"`
+	StateFormat uint64         `cbor:"6,keyasint"`
+	Salt        object.Hash    `cbor:"7,keyasint"` // 32 random bytes, also the salt of main
+	Created     int64          `cbor:"8,keyasint"` // ms since 1970
 	// Origin is set for a private branch of another ledger.
 	Origin *Origin `cbor:"9,keyasint,omitempty"`
 	// Extensions: an unknown odd key is ignored, an unknown even key is an error.
@@ -36,9 +36,9 @@ type Genesis struct {
 // Origin is the block of another ledger from which this ledger continues. That ledger's directory
 // verifies this block and its ancestors.
 type Origin struct {
-	Ledger    objectstore.Hash `cbor:"1,keyasint"`
-	Block     objectstore.Hash `cbor:"2,keyasint"`
-	Directory objectstore.Hash `cbor:"3,keyasint"`
+	Ledger    object.Hash `cbor:"1,keyasint"`
+	Block     object.Hash `cbor:"2,keyasint"`
+	Directory object.Hash `cbor:"3,keyasint"`
 }
 
 // Encode checks the genesis and returns its canonical bytes, an object of KindGenesis.
@@ -51,19 +51,19 @@ func (g Genesis) Encode() ([]byte, error) {
 }
 
 // DecodeGenesis reads a genesis from foreign bytes and returns it with the ledger id.
-func DecodeGenesis(data []byte) (Genesis, objectstore.Hash, error) {
+func DecodeGenesis(data []byte) (Genesis, object.Hash, error) {
 	var g Genesis
 	if err := wire.UnmarshalVersion1(data, &g, MaxGenesis); err != nil {
-		return Genesis{}, objectstore.Hash{}, fmt.Errorf("genesis: %w", err)
+		return Genesis{}, object.Hash{}, fmt.Errorf("genesis: %w", err)
 	}
 	if _, err := g.check(); err != nil {
-		return Genesis{}, objectstore.Hash{}, err
+		return Genesis{}, object.Hash{}, err
 	}
-	return g, objectstore.Sum(objectstore.KindGenesis, data), nil
+	return g, object.Sum(object.KindGenesis, data), nil
 }
 
-func (g Genesis) check() (owner objectstore.Account, err error) {
-	bad := func(what string, args ...any) (objectstore.Account, error) {
+func (g Genesis) check() (owner object.Account, err error) {
+	bad := func(what string, args ...any) (object.Account, error) {
 		return "", fmt.Errorf("genesis: "+what, args...)
 	}
 	d, err := sign.ParseDescriptor(g.Owner)
@@ -94,11 +94,11 @@ func (g Genesis) check() (owner objectstore.Account, err error) {
 	if err := wire.Extensions(g.Extensions).Check(func(key uint64) bool { return key == migrationExtension && g.Engine >= 2 && g.Origin == nil }); err != nil {
 		return bad("%w", err)
 	}
-	return objectstore.Account(sign.AccountOf(d)), nil
+	return object.Account(sign.AccountOf(d)), nil
 }
 
 // records returns the records of the state after block 0.
-func (g Genesis) records(ledger objectstore.Hash) ([]record, error) {
+func (g Genesis) records(ledger object.Hash) ([]record, error) {
 	owner, err := g.check()
 	if err != nil {
 		return nil, err

@@ -9,21 +9,21 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Import carries a part of an old ledger's directory over, see [Migration]. Only the owner may sign it, and only until an Import
 // has ended the migration.
 type Import struct {
-	Records [][2][]byte           `cbor:"1,keyasint,omitempty"` // keys and values of the state map
-	Blocks  [][2]objectstore.Hash `cbor:"2,keyasint,omitempty"` // an id, and what State.Imported returns for it
-	End     *ImportEnd            `cbor:"3,keyasint,omitempty"`
+	Records [][2][]byte      `cbor:"1,keyasint,omitempty"` // keys and values of the state map
+	Blocks  [][2]object.Hash `cbor:"2,keyasint,omitempty"` // an id, and what State.Imported returns for it
+	End     *ImportEnd       `cbor:"3,keyasint,omitempty"`
 }
 
 // ImportEnd ends a migration. It has the settings of the old ledger.
 type ImportEnd struct {
 	_                struct{} `cbor:",toarray"`
-	Producer         objectstore.Account
+	Producer         object.Account
 	Threshold        uint64
 	Public           bool
 	Rotated, Revoked uint64 // changes of keys and revocations so far
@@ -32,7 +32,7 @@ type ImportEnd struct {
 func (Import) kind() OperationKind { return KindImport }
 
 // HasKeysOf reports whether the import gives an account other keys than its first ones.
-func (c Import) HasKeysOf(a objectstore.Account) bool {
+func (c Import) HasKeysOf(a object.Account) bool {
 	present, _ := encodeKey(keyKeys(a)) // what cannot be encoded has no record
 	past, _ := encodeKey([]any{"past", string(a)})
 	return slices.ContainsFunc(c.Records, func(r [2][]byte) bool { return bytes.Equal(r[0], present) || bytes.HasPrefix(r[0], past) })
@@ -125,7 +125,7 @@ func (s State) importRecord(key, value []byte) (r record, err error) {
 			return errors.Join(err, under(keyKeys(k.Account)))
 		})
 	case "key":
-		r.value, err = decodeChecked(value, func(a objectstore.Account) error { return checkAccount("account", a) })
+		r.value, err = decodeChecked(value, func(a object.Account) error { return checkAccount("account", a) })
 	case "role":
 		r.value, err = decodeChecked(value, func(g RoleRecord) error {
 			_, err := ParseRole(string(g.Role))
@@ -148,7 +148,7 @@ func (s State) importRecord(key, value []byte) (r record, err error) {
 			return err
 		})
 	case "name", "last":
-		r.value, err = decodeChecked[objectstore.Hash](value, nil)
+		r.value, err = decodeChecked[object.Hash](value, nil)
 	case "past":
 		r.value, err = decodeChecked[uint64](value, nil)
 	case "member":
@@ -166,7 +166,7 @@ func decodeChecked[T any](data []byte, check func(T) error) (value T, err error)
 	return value, err
 }
 
-func checkFirst(a objectstore.Account, descriptor []byte) error {
+func checkFirst(a object.Account, descriptor []byte) error {
 	if first, err := isFirst(a, descriptor); first || err != nil {
 		return err
 	}

@@ -9,28 +9,28 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Keys is the record of an account that has changed its keys. An account without such a
 // record signs with its first descriptor, whose hash is the account.
 type Keys struct {
-	Account    objectstore.Account `cbor:"1,keyasint"`
-	Descriptor []byte              `cbor:"2,keyasint"` // canonical
-	Since      uint64              `cbor:"3,keyasint"` // number of the directory block with the change
-	Changes    uint64              `cbor:"4,keyasint"` // number of changes so far, at least 1
+	Account    object.Account `cbor:"1,keyasint"`
+	Descriptor []byte         `cbor:"2,keyasint"` // canonical
+	Since      uint64         `cbor:"3,keyasint"` // number of the directory block with the change
+	Changes    uint64         `cbor:"4,keyasint"` // number of changes so far, at least 1
 }
 
-func keyKeys(a objectstore.Account) []any { return []any{"keys", string(a)} }
+func keyKeys(a object.Account) []any { return []any{"keys", string(a)} }
 
 // keyPast is the key of a record for each earlier descriptor of an account.
-func keyPast(a objectstore.Account, descriptor []byte) []any {
+func keyPast(a object.Account, descriptor []byte) []any {
 	h := sha256.Sum256(descriptor)
 	return []any{"past", string(a), h[:]}
 }
 
 // Keys returns the record of an account that has changed its keys; otherwise ok is false.
-func (s State) Keys(a objectstore.Account) (keys Keys, ok bool, err error) {
+func (s State) Keys(a object.Account) (keys Keys, ok bool, err error) {
 	if s.ledger.Rotated == 0 {
 		return Keys{}, false, nil
 	}
@@ -39,20 +39,20 @@ func (s State) Keys(a objectstore.Account) (keys Keys, ok bool, err error) {
 
 // Present returns the canonical descriptor with the account's present keys, or nil if the
 // account still has its first descriptor.
-func (s State) Present(a objectstore.Account) ([]byte, error) {
+func (s State) Present(a object.Account) ([]byte, error) {
 	k, _, err := s.Keys(a)
 	return k.Descriptor, err
 }
 
 // By returns the account whose first keys are the present ones of an account. It is empty if the account
 // still has its first keys. A transaction names it (sqlcontract.Header.By).
-func (s State) By(a objectstore.Account) (objectstore.Account, error) {
+func (s State) By(a object.Account) (object.Account, error) {
 	data, err := s.Described(a)
 	if err != nil || data == nil {
 		return "", err
 	}
 	d, err := sign.ParseDescriptor(data)
-	if by := objectstore.Account(sign.AccountOf(d)); err == nil && by != a {
+	if by := object.Account(sign.AccountOf(d)); err == nil && by != a {
 		return by, nil
 	}
 	return "", err
@@ -60,7 +60,7 @@ func (s State) By(a objectstore.Account) (objectstore.Account, error) {
 
 // Had reports whether a descriptor is or was one of the account. Use it for a signature
 // while the directory block that decides about it is not known yet.
-func (s State) Had(a objectstore.Account, descriptor []byte) (bool, error) {
+func (s State) Had(a object.Account, descriptor []byte) (bool, error) {
 	if a == sign.Importer {
 		return s.isImporter(descriptor)
 	}
@@ -75,14 +75,14 @@ func (s State) Had(a objectstore.Account, descriptor []byte) (bool, error) {
 }
 
 // isFirst reports whether a descriptor is the account's first, whose hash is the account.
-func isFirst(a objectstore.Account, descriptor []byte) (bool, error) {
+func isFirst(a object.Account, descriptor []byte) (bool, error) {
 	return sign.IsAccountOf(string(a), descriptor)
 }
 
 // signsBy is the rule of RightSign: an account signs with its present descriptor, or with
 // an earlier one that stillEnough accepts. So earlier signatures stay valid when a key is
 // added, but not when a key is removed. An empty descriptor means the account's first.
-func (s State) signsBy(a objectstore.Account, descriptor []byte) error {
+func (s State) signsBy(a object.Account, descriptor []byte) error {
 	if r, gone, err := s.Revoked(a, nil); err != nil {
 		return err
 	} else if gone {
@@ -114,7 +114,7 @@ func (s State) signsBy(a objectstore.Account, descriptor []byte) error {
 // stillEnough reports whether an earlier descriptor is as strict as the present one: all
 // its keys are still present, and it needs at least as many signatures. Empty means the
 // first descriptor, which the directory knows only if the account has an identity.
-func (s State) stillEnough(a objectstore.Account, descriptor, present []byte) (bool, error) {
+func (s State) stillEnough(a object.Account, descriptor, present []byte) (bool, error) {
 	name, named, err := s.NameOf(a)
 	if err != nil {
 		return false, err
@@ -152,9 +152,9 @@ func (s State) stillEnough(a objectstore.Account, descriptor, present []byte) (b
 //   - the account whose present descriptor is this one, or lets the signer's key sign alone.
 //     checkAlone ensures that there is only one;
 //   - otherwise the account of this descriptor or key, which the directory does not know.
-func (s State) Signer(descriptor []byte, signers ...crypto.Signer) (objectstore.Account, []byte, error) {
+func (s State) Signer(descriptor []byte, signers ...crypto.Signer) (object.Account, []byte, error) {
 	type party struct {
-		account objectstore.Account
+		account object.Account
 		keys    []byte
 	}
 	find := func() (party, error) {
@@ -173,12 +173,12 @@ func (s State) Signer(descriptor []byte, signers ...crypto.Signer) (objectstore.
 	return p.account, p.keys, err
 }
 
-func (s State) signer(descriptor []byte, signers []crypto.Signer) (objectstore.Account, sign.Descriptor, error) {
+func (s State) signer(descriptor []byte, signers []crypto.Signer) (object.Account, sign.Descriptor, error) {
 	d, err := describe(descriptor, signers)
 	if err != nil {
 		return "", d, err
 	}
-	own := objectstore.Account(sign.AccountOf(d))
+	own := object.Account(sign.AccountOf(d))
 	k, changed, err := s.Keys(own)
 	if err != nil {
 		return "", d, err
@@ -205,7 +205,7 @@ func (s State) signer(descriptor []byte, signers []crypto.Signer) (objectstore.A
 }
 
 // takesPart reports whether an account has a role, or makes the directory or is a stand-by for that.
-func (s State) takesPart(a objectstore.Account) (bool, error) {
+func (s State) takesPart(a object.Account) (bool, error) {
 	if member, err := s.IsMember(a); member || err != nil {
 		return member, err
 	}
@@ -214,8 +214,8 @@ func (s State) takesPart(a objectstore.Account) (bool, error) {
 
 // signing returns the account whose present descriptor is d. With alone, it also accepts
 // an account for which the one key of d can sign alone.
-func (s State) signing(d sign.Descriptor, alone bool) (found objectstore.Account, by sign.Descriptor, err error) {
-	look := func(a objectstore.Account, data []byte) error {
+func (s State) signing(d sign.Descriptor, alone bool) (found object.Account, by sign.Descriptor, err error) {
+	look := func(a object.Account, data []byte) error {
 		if a == found {
 			return nil
 		}
@@ -235,7 +235,7 @@ func (s State) signing(d sign.Descriptor, alone bool) (found objectstore.Account
 		found, by = a, present
 		return nil
 	}
-	err = scan(s, []any{"key", []byte(d.Keys()[0])}, func(a objectstore.Account) error {
+	err = scan(s, []any{"key", []byte(d.Keys()[0])}, func(a object.Account) error {
 		data, err := s.Described(a)
 		if err != nil {
 			return err
@@ -250,11 +250,11 @@ func (s State) signing(d sign.Descriptor, alone bool) (found objectstore.Account
 
 // keyKey is the key of a record for each present key of an account that has an identity
 // or has changed its keys. The directory does not know the keys of other accounts.
-func keyKey(key []byte, a objectstore.Account) []any { return []any{"key", key, string(a)} }
+func keyKey(key []byte, a object.Account) []any { return []any{"key", key, string(a)} }
 
 // Described returns the present descriptor of an account, or nil if the directory does
 // not know its keys. It knows them if the account has a name or has changed its keys.
-func (s State) Described(a objectstore.Account) ([]byte, error) {
+func (s State) Described(a object.Account) ([]byte, error) {
 	if data, err := s.Present(a); err != nil || data != nil {
 		return data, err
 	}
@@ -268,7 +268,7 @@ func (s State) Described(a objectstore.Account) ([]byte, error) {
 
 // indexKeys returns the changes of the index from keys to accounts when an account gets
 // descriptor d. old is the account's descriptor before, or nil.
-func indexKeys(a objectstore.Account, old []byte, d sign.Descriptor) (list []record, err error) {
+func indexKeys(a object.Account, old []byte, d sign.Descriptor) (list []record, err error) {
 	var was sign.Descriptor
 	if old != nil {
 		if was, err = sign.ParseDescriptor(old); err != nil {
@@ -292,7 +292,7 @@ func indexKeys(a objectstore.Account, old []byte, d sign.Descriptor) (list []rec
 // account. Otherwise the key alone would not say for whom it signs, and anybody could
 // block a user by listing his key. A key always stays usable for the account that was
 // made from it.
-func (s State) checkAlone(a objectstore.Account, d sign.Descriptor) error {
+func (s State) checkAlone(a object.Account, d sign.Descriptor) error {
 	if d.Threshold() != 1 {
 		return nil
 	}
@@ -301,7 +301,7 @@ func (s State) checkAlone(a objectstore.Account, d sign.Descriptor) error {
 		if err != nil {
 			return err
 		}
-		if own := objectstore.Account(sign.AccountOf(first)); own == a {
+		if own := object.Account(sign.AccountOf(first)); own == a {
 			continue
 		}
 		if err := s.signsForNoOther(a, key); err != nil {
@@ -312,8 +312,8 @@ func (s State) checkAlone(a objectstore.Account, d sign.Descriptor) error {
 }
 
 // signsForNoOther refuses a key that can sign alone for another account than a.
-func (s State) signsForNoOther(a objectstore.Account, key []byte) error {
-	return scan(s, []any{"key", key}, func(other objectstore.Account) error {
+func (s State) signsForNoOther(a object.Account, key []byte) error {
+	return scan(s, []any{"key", key}, func(other object.Account) error {
 		if other == a {
 			return nil
 		}
@@ -335,8 +335,8 @@ func (s State) signsForNoOther(a objectstore.Account, key []byte) error {
 // of the directory's producer and its stand-bys are always a root matter, and a change of them
 // begins a new Term. An account can never return to an earlier descriptor.
 type SetKeys struct {
-	Account    objectstore.Account `cbor:"1,keyasint"`
-	Descriptor []byte              `cbor:"2,keyasint"` // canonical
+	Account    object.Account `cbor:"1,keyasint"`
+	Descriptor []byte         `cbor:"2,keyasint"` // canonical
 }
 
 func (SetKeys) kind() OperationKind { return KindKeys }
@@ -420,7 +420,7 @@ func describe(descriptor []byte, signers []crypto.Signer) (sign.Descriptor, erro
 	return sign.KeyDescriptor(key)
 }
 
-func makeSeal(d sign.Descriptor, p sign.Purpose, ledger, id objectstore.Hash, signers []crypto.Signer) ([]byte, error) {
+func makeSeal(d sign.Descriptor, p sign.Purpose, ledger, id object.Hash, signers []crypto.Signer) ([]byte, error) {
 	var list []sign.Signature
 	for _, k := range signers {
 		s, err := sign.Sign(k, p, ledger, id)

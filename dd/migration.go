@@ -7,7 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // migrationExtension is the key of a Migration in Genesis.Extensions. Only engine 2 has it.
@@ -16,9 +16,9 @@ const migrationExtension = 20
 // Migration says in a genesis that the ledger continues one of format 0. Only such a ledger can have imported blocks, and the
 // operation [Import]. The ledger id covers it, so no ledger can get one later.
 type Migration struct {
-	_         struct{}         `cbor:",toarray"`
-	Ledger    objectstore.Hash // the old ledger
-	Directory objectstore.Hash // its last directory block
+	_         struct{}    `cbor:",toarray"`
+	Ledger    object.Hash // the old ledger
+	Directory object.Hash // its last directory block
 	// Rotations are the operations of the old ledger by which the owner changed its own keys, in order. They prove that the last keys
 	// may begin a ledger in the owner's name.
 	Rotations []Rotation
@@ -50,13 +50,13 @@ func (m Migration) signer(first []byte) (sign.Descriptor, error) {
 	if err != nil {
 		return d, err
 	}
-	owner, earlier := objectstore.Account(sign.AccountOf(d)), []sign.Descriptor{d}
+	owner, earlier := object.Account(sign.AccountOf(d)), []sign.Descriptor{d}
 	for _, r := range m.Rotations {
 		seal, err := sign.ParseSeal(r.Seal)
 		if err != nil {
 			return d, err
 		}
-		id := objectstore.Sum(objectstore.KindDirectoryOp, r.Data)
+		id := object.Sum(object.KindDirectoryOp, r.Data)
 		if !slices.ContainsFunc(earlier, func(by sign.Descriptor) bool { return seal.CheckBy(by, sign.PurposeDirectory, m.Ledger, id) == nil }) {
 			return d, fmt.Errorf("change %s of the owner's keys is not signed by an earlier key of the owner", id.Short())
 		}
@@ -69,7 +69,7 @@ func (m Migration) signer(first []byte) (sign.Descriptor, error) {
 }
 
 // KeysOf returns the descriptor that the operation gives to an account, or nil.
-func (r Rotation) KeysOf(a objectstore.Account) []byte {
+func (r Rotation) KeysOf(a object.Account) []byte {
 	_, change, _ := DecodeOperation(r.Data) // what cannot be decoded gives no keys
 	if c, ok := change.(SetKeys); ok && c.Account == a {
 		return c.Descriptor
@@ -97,8 +97,8 @@ type migrationRecord struct {
 	End    uint64 `cbor:"2,keyasint,omitempty"` // number of the directory block that ended it. Invariant: once set, it stays
 }
 
-func keyMigration() []any                    { return []any{"migration"} }
-func keyImported(old objectstore.Hash) []any { return []any{"imported", old[:]} }
+func keyMigration() []any               { return []any{"migration"} }
+func keyImported(old object.Hash) []any { return []any{"imported", old[:]} }
 
 // withMigration completes the records of block 0, which begin with the ledger's.
 func (g Genesis) withMigration(list []record, signer sign.Descriptor) []record {
@@ -134,7 +134,7 @@ func (s State) isImporter(descriptor []byte) (bool, error) {
 
 // Imported returns the block that the migration made from a block of the old ledger, or zero. For the id of a branch of
 // this ledger, it returns the branch's head at the migration.
-func (s State) Imported(old objectstore.Hash) (objectstore.Hash, error) {
-	id, _, err := get[objectstore.Hash](s, keyImported(old))
+func (s State) Imported(old object.Hash) (object.Hash, error) {
+	id, _, err := get[object.Hash](s, keyImported(old))
 	return id, err
 }

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // keptEvery decides which states Thin keeps: the state of the head, and the states of blocks whose
@@ -20,17 +20,17 @@ const maxRemade = 32 << 20
 // remade reads the nodes of directory states. If a state is not stored, it computes the state
 // again. It is a prolly.Restorer.
 type remade struct {
-	objectstore.Store
-	ledger objectstore.Hash
+	object.Store
+	ledger object.Hash
 
 	mu     sync.Mutex
-	blocks map[objectstore.Hash]objectstore.Hash // for each requested state, by its root, a block that has it
-	held   map[objectstore.Hash]item
+	blocks map[object.Hash]object.Hash // for each requested state, by its root, a block that has it
+	held   map[object.Hash]item
 	size   int // bytes in held
 }
 
 type item struct {
-	kind objectstore.Kind
+	kind object.Kind
 	data []byte
 }
 
@@ -41,7 +41,7 @@ func (r *remade) ask(b Block) {
 	r.blocks[b.State] = b.ID
 }
 
-func (r *remade) Restore(root, id objectstore.Hash) (objectstore.Kind, []byte, error) {
+func (r *remade) Restore(root, id object.Hash) (object.Kind, []byte, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	o, ok := r.held[id]
@@ -55,7 +55,7 @@ func (r *remade) Restore(root, id objectstore.Hash) (objectstore.Kind, []byte, e
 		o, ok = r.held[id]
 	}
 	if !ok {
-		return 0, nil, fmt.Errorf("directory state %s has no object %s: %w", root.Short(), id.Short(), objectstore.ErrNotFound)
+		return 0, nil, fmt.Errorf("directory state %s has no object %s: %w", root.Short(), id.Short(), object.ErrNotFound)
 	}
 	return o.kind, o.data, nil
 }
@@ -63,7 +63,7 @@ func (r *remade) Restore(root, id objectstore.Hash) (objectstore.Kind, []byte, e
 // again computes the state of a block from the nearest stored state. With far it starts from the
 // genesis instead. It keeps all states on the way in memory, because they are often read next. The
 // caller holds mu.
-func (r *remade) again(block objectstore.Hash, far bool) error {
+func (r *remade) again(block object.Hash, far bool) error {
 	d := &Directory{store: r.Store, cache: prolly.Shared(r.Store), ledger: r.ledger}
 	var chain []SealedBlock // newest first
 	var from State
@@ -112,7 +112,7 @@ func (r *remade) again(block objectstore.Hash, far bool) error {
 // hold keeps the nodes of a state that the stored state below it does not have. The caller holds
 // mu.
 func (r *remade) hold(s State) error {
-	_, err := s.m.Write(func(id objectstore.Hash, kind objectstore.Kind, data []byte) error {
+	_, err := s.m.Write(func(id object.Hash, kind object.Kind, data []byte) error {
 		r.size += len(data) - len(r.held[id].data)
 		r.held[id] = item{kind, data}
 		return nil
@@ -121,13 +121,13 @@ func (r *remade) hold(s State) error {
 }
 
 // Thin deletes the stored states of most blocks (see keptEvery). It returns their number and size.
-func (d *Directory) Thin(b objectstore.Batch) (states int, bytes int64, err error) {
+func (d *Directory) Thin(b object.Batch) (states int, bytes int64, err error) {
 	head, err := d.Head()
 	if err != nil {
 		return 0, 0, err
 	}
-	keep := []objectstore.Hash{head.Root()}
-	var drop []objectstore.Hash
+	keep := []object.Hash{head.Root()}
+	var drop []object.Hash
 	for at := head.Block(); !at.Parent.IsZero(); {
 		if at, err = d.Block(at.Parent); err != nil {
 			return 0, 0, err
@@ -140,8 +140,8 @@ func (d *Directory) Thin(b objectstore.Batch) (states int, bytes int64, err erro
 			drop = append(drop, at.State)
 		}
 	}
-	all := func(objectstore.Hash) bool { return true }
-	err = prolly.Sweep(d.store, keep, drop, all, func(id objectstore.Hash, data []byte) error {
+	all := func(object.Hash) bool { return true }
+	err = prolly.Sweep(d.store, keep, drop, all, func(id object.Hash, data []byte) error {
 		bytes += int64(len(data))
 		return b.Erase(id)
 	})

@@ -9,7 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // OperationKind says what an operation does.
@@ -84,15 +84,15 @@ func (k OperationKind) String() string {
 // Operation is a change of the directory. Its id is Sum(KindDirectoryOp, canonical CBOR);
 // the id does not cover signatures.
 type Operation struct {
-	Version uint64              `cbor:"1,keyasint"` // 1
-	Ledger  objectstore.Hash    `cbor:"2,keyasint"`
-	Kind    OperationKind       `cbor:"3,keyasint"`
-	Body    []byte              `cbor:"4,keyasint"` // canonical CBOR of the Change
-	Account objectstore.Account `cbor:"5,keyasint"` // the author, who signs
-	Salt    objectstore.Hash    `cbor:"6,keyasint"` // random; each operation of an account needs a new one
-	Created int64               `cbor:"7,keyasint"` // ms since 1970
+	Version uint64         `cbor:"1,keyasint"` // 1
+	Ledger  object.Hash    `cbor:"2,keyasint"`
+	Kind    OperationKind  `cbor:"3,keyasint"`
+	Body    []byte         `cbor:"4,keyasint"` // canonical CBOR of the Change
+	Account object.Account `cbor:"5,keyasint"` // the author, who signs
+	Salt    object.Hash    `cbor:"6,keyasint"` // random; each operation of an account needs a new one
+	Created int64          `cbor:"7,keyasint"` // ms since 1970
 	// Base is the newest directory block that the author knew.
-	Base objectstore.Hash `cbor:"8,keyasint"`
+	Base object.Hash `cbor:"8,keyasint"`
 	// Extensions: an unknown odd key is ignored, an unknown even key is an error.
 	Extensions map[uint64]cbor.RawMessage `cbor:"9,keyasint,omitempty"`
 }
@@ -110,8 +110,8 @@ type SignedOperation struct {
 }
 
 // ID returns the operation's id.
-func (o SignedOperation) ID() objectstore.Hash {
-	return objectstore.Sum(objectstore.KindDirectoryOp, o.Data)
+func (o SignedOperation) ID() object.Hash {
+	return object.Sum(object.KindDirectoryOp, o.Data)
 }
 
 // Change is the content of an operation: RegisterBranch, UpdateBranch, ProtectBranch,
@@ -129,12 +129,12 @@ type Change interface {
 // it. created is ms since 1970, salt 32 random bytes. descriptor is the account's
 // canonical descriptor, or nil for one signer; see State.Signer. For a root matter that
 // needs several admins, use NewProposal instead.
-func Propose(s State, c Change, created int64, salt objectstore.Hash, descriptor []byte, signers ...crypto.Signer) (SignedOperation, error) {
+func Propose(s State, c Change, created int64, salt object.Hash, descriptor []byte, signers ...crypto.Signer) (SignedOperation, error) {
 	return ProposeWithMessage(s, c, "", created, salt, descriptor, signers...)
 }
 
 // ProposeWithMessage is Propose with a text that explains the operation.
-func ProposeWithMessage(s State, c Change, message string, created int64, salt objectstore.Hash, descriptor []byte, signers ...crypto.Signer) (SignedOperation, error) {
+func ProposeWithMessage(s State, c Change, message string, created int64, salt object.Hash, descriptor []byte, signers ...crypto.Signer) (SignedOperation, error) {
 	account, d, err := s.signer(descriptor, signers)
 	if err != nil {
 		return SignedOperation{}, err
@@ -152,7 +152,7 @@ func ProposeWithMessage(s State, c Change, message string, created int64, salt o
 }
 
 // operation returns the canonical bytes of an operation on top of s.
-func (s State) operation(c Change, message string, account objectstore.Account, created int64, salt objectstore.Hash) ([]byte, error) {
+func (s State) operation(c Change, message string, account object.Account, created int64, salt object.Hash) ([]byte, error) {
 	body, err := wire.Marshal(c)
 	if err != nil {
 		return nil, err

@@ -9,7 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Peer is a machine that replicates the ledger. The entry gives no right: the roles of
@@ -18,15 +18,15 @@ type Peer struct {
 	Name string `cbor:"1,keyasint"`
 	// Account identifies the peer: it connects with any one of the account's present
 	// keys. Descriptor is the account's first, as in an Identity.
-	Account    objectstore.Account `cbor:"2,keyasint"`
-	Descriptor []byte              `cbor:"3,keyasint"`
+	Account    object.Account `cbor:"2,keyasint"`
+	Descriptor []byte         `cbor:"3,keyasint"`
 	// Addresses lists where to reach the peer, the best first (CheckAddress). It is empty
 	// for a peer that only connects to others.
 	Addresses []string `cbor:"4,keyasint,omitempty"`
 	// Mirror means that others verify everything from this peer.
-	Mirror bool                `cbor:"5,keyasint,omitempty"`
-	By     objectstore.Account `cbor:"6,keyasint"` // the admin who last confirmed the peer
-	Since  int64               `cbor:"7,keyasint"` // time of that confirmation, ms since 1970
+	Mirror bool           `cbor:"5,keyasint,omitempty"`
+	By     object.Account `cbor:"6,keyasint"` // the admin who last confirmed the peer
+	Since  int64          `cbor:"7,keyasint"` // time of that confirmation, ms since 1970
 }
 
 func keyPeer(name string) []any { return []any{"peer", name} }
@@ -98,12 +98,12 @@ func (c SetPeer) records(s State, op Operation) ([]record, error) {
 
 // peerAccount returns the account of a descriptor. A peer connects with one plain key, so
 // the account's present keys must be able to sign alone and must not be hardware keys.
-func (s State) peerAccount(descriptor []byte) (objectstore.Account, error) {
+func (s State) peerAccount(descriptor []byte) (object.Account, error) {
 	d, err := sign.ParseDescriptor(descriptor)
 	if err != nil {
 		return "", err
 	}
-	account := objectstore.Account(sign.AccountOf(d))
+	account := object.Account(sign.AccountOf(d))
 	if err := checkAccount("peer", account); err != nil {
 		return "", err
 	}

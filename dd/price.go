@@ -4,7 +4,7 @@ import (
 	"regexp"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // MaxPrice is a million coins, in billionths. So every fee fits 63 bits, and every price a number of JavaScript.
@@ -12,8 +12,8 @@ const MaxPrice = 1_000_000_000_000_000
 
 // Price is what the transactions on a branch pay.
 type Price struct {
-	PerMillion uint64              `cbor:"1,keyasint"` // billionths of a coin for a million gas, above 0
-	Payee      objectstore.Account `cbor:"2,keyasint"` // the admin who has set the price, and gets the fees
+	PerMillion uint64         `cbor:"1,keyasint"` // billionths of a coin for a million gas, above 0
+	Payee      object.Account `cbor:"2,keyasint"` // the admin who has set the price, and gets the fees
 	// Stake means that stake elects the producers, if the branch has several. Then their backers get the fees.
 	Stake bool `cbor:"3,keyasint,omitempty"`
 }
@@ -21,11 +21,11 @@ type Price struct {
 // SetPrice sets the price of a registered branch; 0 ends it. It needs the right Admin on everything. The first price names the
 // ledger's coin for ever, because a signer agrees to a number, and the number must not come to mean another coin.
 type SetPrice struct {
-	ID         objectstore.Hash    `cbor:"1,keyasint"`
-	PerMillion uint64              `cbor:"2,keyasint,omitempty"`
-	Coin       string              `cbor:"3,keyasint,omitempty"` // name of the contract
-	Owner      objectstore.Account `cbor:"4,keyasint,omitempty"` // of the contract
-	Stake      bool                `cbor:"5,keyasint,omitempty"`
+	ID         object.Hash    `cbor:"1,keyasint"`
+	PerMillion uint64         `cbor:"2,keyasint,omitempty"`
+	Coin       string         `cbor:"3,keyasint,omitempty"` // name of the contract
+	Owner      object.Account `cbor:"4,keyasint,omitempty"` // of the contract
+	Stake      bool           `cbor:"5,keyasint,omitempty"`
 }
 
 func (SetPrice) kind() OperationKind { return KindPrice }
@@ -63,10 +63,10 @@ func (c SetPrice) records(s State, op Operation) ([]record, error) {
 }
 
 // Coin returns the name and the owner of the contract in which fees are paid. Both are empty until a branch gets a price.
-func (s State) Coin() (string, objectstore.Account) { return s.ledger.Coin, s.ledger.CoinOwner }
+func (s State) Coin() (string, object.Account) { return s.ledger.Coin, s.ledger.CoinOwner }
 
 // Price returns the price of a branch, or nil.
-func (s State) Price(branch objectstore.Hash) (*Price, error) {
+func (s State) Price(branch object.Hash) (*Price, error) {
 	if s.ledger.Coin == "" {
 		return nil, nil
 	}
@@ -76,7 +76,7 @@ func (s State) Price(branch objectstore.Hash) (*Price, error) {
 
 // Offer returns the price to which a signer on a branch agrees: the higher one of its own and that of main, where a merge may run
 // the transaction again. It is in billionths of a coin for a million gas.
-func (s State) Offer(branch objectstore.Hash) (offer uint64, err error) {
+func (s State) Offer(branch object.Hash) (offer uint64, err error) {
 	if s.ledger.Coin == "" {
 		return 0, nil
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Proposal is an operation that still needs signatures: of other keys of its author or,
@@ -22,13 +22,13 @@ type Proposal struct {
 // Consent is an admin's signature for the operation of another account.
 type Consent struct {
 	_       struct{} `cbor:",toarray"`
-	Account objectstore.Account
+	Account object.Account
 	Seal    []byte
 }
 
 // NewProposal makes an unsigned operation on top of the state s. created is ms since
 // 1970, salt 32 random bytes.
-func NewProposal(s State, c Change, account objectstore.Account, created int64, salt objectstore.Hash) (Proposal, error) {
+func NewProposal(s State, c Change, account object.Account, created int64, salt object.Hash) (Proposal, error) {
 	data, err := s.operation(c, "", account, created, salt)
 	if err != nil {
 		return Proposal{}, err
@@ -53,11 +53,11 @@ func (p Proposal) WithMessage(text string) (Proposal, error) {
 }
 
 // ID returns the operation's id.
-func (p Proposal) ID() objectstore.Hash { return SignedOperation{Data: p.Operation}.ID() }
+func (p Proposal) ID() object.Hash { return SignedOperation{Data: p.Operation}.ID() }
 
 // Sign adds the signature of one key for an account, which must have the key in state s.
 // With an empty account, State.Signer finds the account of the key.
-func (p Proposal) Sign(s State, account objectstore.Account, key crypto.Signer) (Proposal, error) {
+func (p Proposal) Sign(s State, account object.Account, key crypto.Signer) (Proposal, error) {
 	op, _, err := DecodeOperation(p.Operation)
 	if err != nil {
 		return p, err
@@ -77,7 +77,7 @@ func (p Proposal) Sign(s State, account objectstore.Account, key crypto.Signer) 
 	return p, err
 }
 
-func purposeOf(op Operation, account objectstore.Account) sign.Purpose {
+func purposeOf(op Operation, account object.Account) sign.Purpose {
 	if account == op.Account {
 		return sign.PurposeDirectory
 	}
@@ -86,13 +86,13 @@ func purposeOf(op Operation, account objectstore.Account) sign.Purpose {
 
 // ProposalStatus says which signatures a proposal still needs.
 type ProposalStatus struct {
-	ID        objectstore.Hash
+	ID        object.Hash
 	Operation Operation
 	Change    Change
-	Root      bool                  // a root matter: several admins must consent
-	Needed    int                   // number of accounts that must sign, with the author
-	Signed    []objectstore.Account // accounts that have signed with enough keys, the author first
-	Missing   []objectstore.Account // accounts that could still sign; the author must
+	Root      bool             // a root matter: several admins must consent
+	Needed    int              // number of accounts that must sign, with the author
+	Signed    []object.Account // accounts that have signed with enough keys, the author first
+	Missing   []object.Account // accounts that could still sign; the author must
 	Ready     bool
 	Good      []Signature // the valid signatures
 
@@ -163,12 +163,12 @@ func (p Proposal) Complete(s State) (SignedOperation, error) {
 	return o, nil
 }
 
-func (p Proposal) collect(s State) (st ProposalStatus, sealed map[objectstore.Account][]byte, err error) {
+func (p Proposal) collect(s State) (st ProposalStatus, sealed map[object.Account][]byte, err error) {
 	st.ID, st.Needed = p.ID(), 1
 	if st.Operation, st.Change, err = DecodeOperation(p.Operation); err != nil {
 		return st, nil, err
 	}
-	admins := []objectstore.Account{}
+	admins := []object.Account{}
 	if st.Root, err = s.isRoot(st.Operation, st.Change); err != nil {
 		return st, nil, err
 	}
@@ -181,13 +181,13 @@ func (p Proposal) collect(s State) (st ProposalStatus, sealed map[objectstore.Ac
 		}
 	}
 	author := st.Operation.Account
-	accounts := []objectstore.Account{author}
+	accounts := []object.Account{author}
 	for _, a := range admins {
 		if a != author {
 			accounts = append(accounts, a)
 		}
 	}
-	sealed = map[objectstore.Account][]byte{}
+	sealed = map[object.Account][]byte{}
 	for _, a := range accounts {
 		c, err := s.Collect(a, string(purposeOf(st.Operation, a)), st.ID, p.Signatures)
 		if err != nil {

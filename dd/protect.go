@@ -8,7 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Protection has the extra rules of a protected branch. In addition, the branch's Policy
@@ -16,7 +16,7 @@ import (
 type Protection struct {
 	// Standbys may take over as producer, in this order of preference. In a council they take the seats of those who lie or miss
 	// their turns.
-	Standbys []objectstore.Account `cbor:"1,keyasint,omitempty"`
+	Standbys []object.Account `cbor:"1,keyasint,omitempty"`
 	// Invariants means that no deploy may drop or change an INVARIANT, and that each new
 	// contract with tables must declare one.
 	Invariants bool `cbor:"2,keyasint,omitempty"`
@@ -25,13 +25,13 @@ type Protection struct {
 	Approvals uint64 `cbor:"3,keyasint,omitempty"`
 	// From is the branch's head at the time of protection. It stays on the branch's
 	// first-parent chain, and all later blocks there were made on the branch.
-	From objectstore.Hash `cbor:"4,keyasint"`
+	From object.Hash `cbor:"4,keyasint"`
 	// Since is the number of the directory block with the protection. Every later merge,
 	// cherry-pick or deploy names that directory block or a newer one.
 	Since uint64 `cbor:"5,keyasint"`
 	// Council has the accounts that make the blocks together, in ascending order; if it is empty, the producer makes them alone.
 	// A block is final when a quorum has voted for it.
-	Council []objectstore.Account `cbor:"6,keyasint,omitempty"`
+	Council []object.Account `cbor:"6,keyasint,omitempty"`
 	// Crash means that the council's members may fail, but do not lie: a majority is a quorum.
 	Crash bool `cbor:"7,keyasint,omitempty"`
 }
@@ -40,17 +40,17 @@ type Protection struct {
 // or Producer means no change. With Off it ends the protection. It anchors the branch at
 // its head; a new producer begins a new epoch. It needs the right Admin on the name.
 type ProtectBranch struct {
-	ID         objectstore.Hash      `cbor:"1,keyasint"`
-	Off        bool                  `cbor:"2,keyasint,omitempty"`
-	From       objectstore.Hash      `cbor:"3,keyasint,omitzero"`  // the branch's head
-	Number     uint64                `cbor:"4,keyasint,omitempty"` // of From
-	Producer   objectstore.Account   `cbor:"5,keyasint,omitempty"`
-	Standbys   []objectstore.Account `cbor:"6,keyasint,omitempty"`
-	Invariants bool                  `cbor:"7,keyasint,omitempty"`
-	Approvals  uint64                `cbor:"8,keyasint,omitempty"`
-	Policy     string                `cbor:"9,keyasint,omitempty"`
-	Council    []objectstore.Account `cbor:"10,keyasint,omitempty"` // see Protection
-	Crash      bool                  `cbor:"11,keyasint,omitempty"`
+	ID         object.Hash      `cbor:"1,keyasint"`
+	Off        bool             `cbor:"2,keyasint,omitempty"`
+	From       object.Hash      `cbor:"3,keyasint,omitzero"`  // the branch's head
+	Number     uint64           `cbor:"4,keyasint,omitempty"` // of From
+	Producer   object.Account   `cbor:"5,keyasint,omitempty"`
+	Standbys   []object.Account `cbor:"6,keyasint,omitempty"`
+	Invariants bool             `cbor:"7,keyasint,omitempty"`
+	Approvals  uint64           `cbor:"8,keyasint,omitempty"`
+	Policy     string           `cbor:"9,keyasint,omitempty"`
+	Council    []object.Account `cbor:"10,keyasint,omitempty"` // see Protection
+	Crash      bool             `cbor:"11,keyasint,omitempty"`
 }
 
 func (ProtectBranch) kind() OperationKind { return KindProtect }
@@ -147,7 +147,7 @@ func (c ProtectBranch) check(s State, name string) error {
 }
 
 // Protection returns the protection of a branch, or nil.
-func (s State) Protection(branch objectstore.Hash) (*Protection, error) {
+func (s State) Protection(branch object.Hash) (*Protection, error) {
 	b, _, err := s.Branch(branch)
 	return b.Protection, err
 }
@@ -155,24 +155,24 @@ func (s State) Protection(branch objectstore.Hash) (*Protection, error) {
 // Approval is an account's consent to merge a block, with all its ancestors, into a
 // branch. It stays valid when the branch moves on, as long as the merge has the same effect.
 type Approval struct {
-	Version uint64              `cbor:"1,keyasint"` // 1
-	Ledger  objectstore.Hash    `cbor:"2,keyasint"`
-	Branch  objectstore.Hash    `cbor:"3,keyasint"` // id of the target
-	Source  objectstore.Hash    `cbor:"4,keyasint"` // block
-	Account objectstore.Account `cbor:"5,keyasint"` // the approver
-	Created int64               `cbor:"6,keyasint"` // ms since 1970
+	Version uint64         `cbor:"1,keyasint"` // 1
+	Ledger  object.Hash    `cbor:"2,keyasint"`
+	Branch  object.Hash    `cbor:"3,keyasint"` // id of the target
+	Source  object.Hash    `cbor:"4,keyasint"` // block
+	Account object.Account `cbor:"5,keyasint"` // the approver
+	Created int64          `cbor:"6,keyasint"` // ms since 1970
 	// Target is the head of the branch that the approver saw. Only engine 2 has it.
-	Target objectstore.Hash `cbor:"7,keyasint,omitzero"`
+	Target object.Hash `cbor:"7,keyasint,omitzero"`
 	// Request is the merge request whose kind and choices the approver saw, or zero for the usual merge. Only engine 2 has it.
-	Request objectstore.Hash `cbor:"8,keyasint,omitzero"`
+	Request object.Hash `cbor:"8,keyasint,omitzero"`
 	// Effect is the hash of the row changes by which the merge brings proposals, or zero if it brings none. Only engine 2 has it.
-	Effect objectstore.Hash `cbor:"9,keyasint,omitzero"`
+	Effect object.Hash `cbor:"9,keyasint,omitzero"`
 }
 
 // ID returns the signed hash: Sum(KindApproval, canonical CBOR).
-func (a Approval) ID() (objectstore.Hash, error) {
+func (a Approval) ID() (object.Hash, error) {
 	data, err := wire.Marshal(a)
-	return objectstore.Sum(objectstore.KindApproval, data), err
+	return object.Sum(object.KindApproval, data), err
 }
 
 // SignedApproval is an approval with the seal of its account, for the purpose approval.
@@ -230,7 +230,7 @@ func CheckApproval(s State, p Approval) error {
 
 // CheckMergeRequest verifies that an account signed a request for a merge with its present keys. A request for a merge by cell
 // is signed as a transaction, because it is the patch of that merge.
-func (s State) CheckMergeRequest(a objectstore.Account, seal []byte, id objectstore.Hash, byCell bool) error {
+func (s State) CheckMergeRequest(a object.Account, seal []byte, id object.Hash, byCell bool) error {
 	if byCell {
 		return s.checkSeal(seal, a, sign.PurposeTransaction, id)
 	}
@@ -239,32 +239,32 @@ func (s State) CheckMergeRequest(a objectstore.Account, seal []byte, id objectst
 
 // BallotID returns the hash that one of several producers signs. It names the branch, so a ballot counts nowhere else. since is
 // the number of the directory block that has appointed the producers.
-func BallotID(branch objectstore.Hash, kind byte, since, epoch, round uint64, block objectstore.Hash) objectstore.Hash {
+func BallotID(branch object.Hash, kind byte, since, epoch, round uint64, block object.Hash) object.Hash {
 	text := append(branch[:], kind)
 	for _, n := range []uint64{since, epoch, round} {
 		text = binary.BigEndian.AppendUint64(text, n)
 	}
-	return objectstore.Sum(objectstore.KindVote, text, block[:])
+	return object.Sum(object.KindVote, text, block[:])
 }
 
 // CheckVote verifies that an account signed a vote with its present keys.
-func (s State) CheckVote(a objectstore.Account, seal []byte, id objectstore.Hash) error {
+func (s State) CheckVote(a object.Account, seal []byte, id object.Hash) error {
 	return s.checkSeal(seal, a, sign.PurposeVote, id)
 }
 
 // CheckAnswer verifies that an account signed the hash of a challenge about a licence with its present keys.
-func (s State) CheckAnswer(a objectstore.Account, seal []byte, challenge objectstore.Hash) error {
+func (s State) CheckAnswer(a object.Account, seal []byte, challenge object.Hash) error {
 	return s.checkSeal(seal, a, sign.PurposeLicence, challenge)
 }
 
 // CheckRefusal verifies that an account signed the refusal of a request with its present keys.
-func (s State) CheckRefusal(a objectstore.Account, seal []byte, id objectstore.Hash) error {
+func (s State) CheckRefusal(a object.Account, seal []byte, id object.Hash) error {
 	return s.checkSeal(seal, a, sign.PurposeRefusal, id)
 }
 
 // CheckHost verifies that an account allows a machine to write to the ledger's bucket (objectstore.Remote.Admit). The account
 // must be an admin, or the producer of the directory or one of its stand-bys. host is the hash of the machine's key.
-func (s State) CheckHost(a objectstore.Account, seal []byte, host objectstore.Hash) error {
+func (s State) CheckHost(a object.Account, seal []byte, host object.Hash) error {
 	if in, err := s.inOffice(a); err != nil {
 		return err
 	} else if !in {

@@ -7,22 +7,22 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Branch is the directory's record of a branch.
 type Branch struct {
-	ID       objectstore.Hash    `cbor:"1,keyasint"`
-	Name     string              `cbor:"2,keyasint"`
-	Creator  objectstore.Account `cbor:"3,keyasint"`
-	Salt     objectstore.Hash    `cbor:"4,keyasint"`
-	Producer objectstore.Account `cbor:"5,keyasint"` // the account that makes the branch's blocks
-	Epoch    uint64              `cbor:"6,keyasint"` // number of earlier appointments of a producer
+	ID       object.Hash    `cbor:"1,keyasint"`
+	Name     string         `cbor:"2,keyasint"`
+	Creator  object.Account `cbor:"3,keyasint"`
+	Salt     object.Hash    `cbor:"4,keyasint"`
+	Producer object.Account `cbor:"5,keyasint"` // the account that makes the branch's blocks
+	Epoch    uint64         `cbor:"6,keyasint"` // number of earlier appointments of a producer
 	// Policy is the kind of merges into the branch: automatic, consistent, or empty if
 	// the user chooses each time.
-	Policy     string           `cbor:"7,keyasint,omitempty"`
-	First      objectstore.Hash `cbor:"8,keyasint,omitzero"` // parent of the branch's first block
-	Registered int64            `cbor:"9,keyasint"`          // ms since 1970
+	Policy     string      `cbor:"7,keyasint,omitempty"`
+	First      object.Hash `cbor:"8,keyasint,omitzero"` // parent of the branch's first block
+	Registered int64       `cbor:"9,keyasint"`          // ms since 1970
 	// Protection is nil if the branch is not protected.
 	Protection *Protection `cbor:"10,keyasint,omitempty"`
 	// Anchor is the last anchor, or nil.
@@ -37,50 +37,50 @@ func (b Branch) Fixed() bool { return b.Name == mainBranch || b.Protection != ni
 
 // Tag is an immutable name of a block.
 type Tag struct {
-	Name    string              `cbor:"1,keyasint"`
-	Block   objectstore.Hash    `cbor:"2,keyasint"`
-	Branch  objectstore.Hash    `cbor:"3,keyasint"`
-	Tagger  objectstore.Account `cbor:"4,keyasint"`
-	Message string              `cbor:"5,keyasint,omitempty"`
-	Time    int64               `cbor:"6,keyasint"` // ms since 1970
+	Name    string         `cbor:"1,keyasint"`
+	Block   object.Hash    `cbor:"2,keyasint"`
+	Branch  object.Hash    `cbor:"3,keyasint"`
+	Tagger  object.Account `cbor:"4,keyasint"`
+	Message string         `cbor:"5,keyasint,omitempty"`
+	Time    int64          `cbor:"6,keyasint"` // ms since 1970
 }
 
 // Identity is a name for an account, with the descriptor that verifies its signatures.
 type Identity struct {
-	Name       string              `cbor:"1,keyasint"`
-	Account    objectstore.Account `cbor:"2,keyasint"`
-	Descriptor []byte              `cbor:"3,keyasint"`
-	Added      int64               `cbor:"4,keyasint"` // ms since 1970
+	Name       string         `cbor:"1,keyasint"`
+	Account    object.Account `cbor:"2,keyasint"`
+	Descriptor []byte         `cbor:"3,keyasint"`
+	Added      int64          `cbor:"4,keyasint"` // ms since 1970
 }
 
 // RoleRecord records that an account has a role on all branches that match a pattern.
 type RoleRecord struct {
-	Role    Role                `cbor:"1,keyasint"`
-	Pattern string              `cbor:"2,keyasint"`
-	Account objectstore.Account `cbor:"3,keyasint"`
-	By      objectstore.Account `cbor:"4,keyasint"`
-	Since   int64               `cbor:"5,keyasint"` // ms since 1970
+	Role    Role           `cbor:"1,keyasint"`
+	Pattern string         `cbor:"2,keyasint"`
+	Account object.Account `cbor:"3,keyasint"`
+	By      object.Account `cbor:"4,keyasint"`
+	Since   int64          `cbor:"5,keyasint"` // ms since 1970
 }
 
 // ledgerRecord has the facts of the ledger that a proof may need.
 type ledgerRecord struct {
-	Ledger      objectstore.Hash    `cbor:"1,keyasint"`
-	Owner       objectstore.Account `cbor:"2,keyasint"`
-	Producer    objectstore.Account `cbor:"3,keyasint"`
-	Threshold   uint64              `cbor:"4,keyasint"`
-	StateFormat uint64              `cbor:"5,keyasint"`
-	Created     int64               `cbor:"6,keyasint"`
-	Public      bool                `cbor:"7,keyasint,omitempty"`
-	Rotated     uint64              `cbor:"8,keyasint,omitempty"` // changes of keys so far
-	Revoked     uint64              `cbor:"9,keyasint,omitempty"` // revocations so far
+	Ledger      object.Hash    `cbor:"1,keyasint"`
+	Owner       object.Account `cbor:"2,keyasint"`
+	Producer    object.Account `cbor:"3,keyasint"`
+	Threshold   uint64         `cbor:"4,keyasint"`
+	StateFormat uint64         `cbor:"5,keyasint"`
+	Created     int64          `cbor:"6,keyasint"`
+	Public      bool           `cbor:"7,keyasint,omitempty"`
+	Rotated     uint64         `cbor:"8,keyasint,omitempty"` // changes of keys so far
+	Revoked     uint64         `cbor:"9,keyasint,omitempty"` // revocations so far
 	// Term and Taken are the present Term. Appointed is the number of the directory block
 	// that began it.
 	Term      uint64 `cbor:"10,keyasint,omitempty"`
 	Appointed uint64 `cbor:"11,keyasint,omitempty"`
 	Taken     uint64 `cbor:"12,keyasint,omitempty"`
 	// Coin and CoinOwner name the contract in which fees are paid.
-	Coin      string              `cbor:"13,keyasint,omitempty"`
-	CoinOwner objectstore.Account `cbor:"14,keyasint,omitempty"`
+	Coin      string         `cbor:"13,keyasint,omitempty"`
+	CoinOwner object.Account `cbor:"14,keyasint,omitempty"`
 }
 
 // record is an entry of the state map before it is encoded. A nil value deletes the key.
@@ -91,16 +91,16 @@ type record struct {
 
 // The keys of the state map, as tuples for wire.AppendKey. Each begins with the kind of
 // record, so that each kind is one range.
-func keyLedger() []any                                { return []any{"ledger"} }
-func keyEngine() []any                                { return []any{"engine"} }
-func keyIdentity(name string) []any                   { return []any{"identity", name} }
-func keyAccount(a objectstore.Account) []any          { return []any{"account", string(a)} }
-func keyBranch(id objectstore.Hash) []any             { return []any{"branch", id[:]} }
-func keyName(name string) []any                       { return []any{"name", name} }
-func keyTag(name string) []any                        { return []any{"tag", name} }
-func keyBlock(id objectstore.Hash) []any              { return []any{"block", id[:]} }
-func keySeen(a objectstore.Account, s [32]byte) []any { return []any{"seen", string(a), s[:]} }
-func keyRole(r Role, pattern string, a objectstore.Account) []any {
+func keyLedger() []any                           { return []any{"ledger"} }
+func keyEngine() []any                           { return []any{"engine"} }
+func keyIdentity(name string) []any              { return []any{"identity", name} }
+func keyAccount(a object.Account) []any          { return []any{"account", string(a)} }
+func keyBranch(id object.Hash) []any             { return []any{"branch", id[:]} }
+func keyName(name string) []any                  { return []any{"name", name} }
+func keyTag(name string) []any                   { return []any{"tag", name} }
+func keyBlock(id object.Hash) []any              { return []any{"block", id[:]} }
+func keySeen(a object.Account, s [32]byte) []any { return []any{"seen", string(a), s[:]} }
+func keyRole(r Role, pattern string, a object.Account) []any {
 	return []any{"role", string(r), pattern, string(a)}
 }
 
@@ -166,7 +166,7 @@ func CheckIdentityName(name string) error {
 	return nil
 }
 
-func checkAccount(what string, a objectstore.Account) error {
+func checkAccount(what string, a object.Account) error {
 	kind, _, err := sign.ParseAccount(string(a))
 	if err == nil && kind == sign.KindContract {
 		err = fmt.Errorf("%s is a contract, which cannot sign", a)
@@ -192,19 +192,19 @@ const (
 
 // branchDescriptor has the same form as branch.Descriptor.
 type branchDescriptor struct {
-	Version uint64              `cbor:"1,keyasint"`
-	Ledger  objectstore.Hash    `cbor:"2,keyasint"`
-	Creator objectstore.Account `cbor:"3,keyasint"`
-	Salt    objectstore.Hash    `cbor:"4,keyasint"`
+	Version uint64         `cbor:"1,keyasint"`
+	Ledger  object.Hash    `cbor:"2,keyasint"`
+	Creator object.Account `cbor:"3,keyasint"`
+	Salt    object.Hash    `cbor:"4,keyasint"`
 }
 
 // branchID returns the id of the branch that creator makes with salt.
-func branchID(ledger objectstore.Hash, creator objectstore.Account, salt objectstore.Hash) (objectstore.Hash, error) {
+func branchID(ledger object.Hash, creator object.Account, salt object.Hash) (object.Hash, error) {
 	if _, _, err := sign.ParseAccount(string(creator)); err != nil {
-		return objectstore.Hash{}, err
+		return object.Hash{}, err
 	}
 	data, err := wire.Marshal(branchDescriptor{1, ledger, creator, salt})
-	return objectstore.Sum(objectstore.KindBranch, data), err
+	return object.Sum(object.KindBranch, data), err
 }
 
 // checkName checks the name of a branch or tag.

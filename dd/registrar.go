@@ -3,7 +3,7 @@ package dd
 import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // A registrar's key is on an unattended server. So a registrar can only add people and revoke the roles that it granted. It
@@ -45,7 +45,7 @@ func (s State) mayName(q Question) error {
 	if err != nil {
 		return err
 	}
-	account := objectstore.Account(sign.AccountOf(d))
+	account := object.Account(sign.AccountOf(d))
 	part, err := s.takesPart(account)
 	if err != nil {
 		return err
@@ -63,7 +63,7 @@ func (s State) mayName(q Question) error {
 
 // overrules reports whether an admin grants a role that a registrar has already granted. The grant then belongs to the admin,
 // and the registrar cannot revoke it.
-func (s State) overrules(by objectstore.Account, given RoleRecord) (bool, error) {
+func (s State) overrules(by object.Account, given RoleRecord) (bool, error) {
 	is, err := s.holds(by, given.Pattern, Admin)
 	if !is || err != nil {
 		return false, err

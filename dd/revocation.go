@@ -9,7 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // RevokeKey revokes a key that was stolen or whose holder has left. Signatures of the key
@@ -19,7 +19,7 @@ import (
 // matter. A second revocation of the same key can only add branches. If the account is the
 // directory's producer or a stand-by, a new Term begins.
 type RevokeKey struct {
-	Account objectstore.Account `cbor:"1,keyasint"`
+	Account object.Account `cbor:"1,keyasint"`
 	// Key is the public key, or the first 32 bytes of a hardware key. An empty Key
 	// revokes the whole account, which then cannot sign or receive anything. If the
 	// account still has the key, Keys must remove it.
@@ -34,20 +34,20 @@ type RevokeKey struct {
 // Last is the last block of a branch up to which a revoked key counts.
 type Last struct {
 	_      struct{} `cbor:",toarray"`
-	Branch objectstore.Hash
-	Block  objectstore.Hash
+	Branch object.Hash
+	Block  object.Hash
 }
 
 // Revocation is the directory's record of a revoked key or account.
 type Revocation struct {
-	Account objectstore.Account `cbor:"1,keyasint"`
-	Key     []byte              `cbor:"2,keyasint,omitempty"`
-	Since   uint64              `cbor:"3,keyasint"` // number of the directory block
-	Reason  string              `cbor:"4,keyasint,omitempty"`
+	Account object.Account `cbor:"1,keyasint"`
+	Key     []byte         `cbor:"2,keyasint,omitempty"`
+	Since   uint64         `cbor:"3,keyasint"` // number of the directory block
+	Reason  string         `cbor:"4,keyasint,omitempty"`
 }
 
-func keyRevoked(a objectstore.Account, key []byte) []any { return []any{"revoked", string(a), key} }
-func keyLast(a objectstore.Account, key []byte, branch objectstore.Hash) []any {
+func keyRevoked(a object.Account, key []byte) []any { return []any{"revoked", string(a), key} }
+func keyLast(a object.Account, key []byte, branch object.Hash) []any {
 	return []any{"last", string(a), key, branch[:]}
 }
 
@@ -57,7 +57,7 @@ func (s State) Revocations() ([]Revocation, error) { return all[Revocation](s, "
 // CheckRevokedAs fails with AG0509 if own is the account that was made from a revoked
 // key. Without this check the user of a revoked key would only read that his account
 // lacks a role. The cost grows with the number of revocations.
-func (s State) CheckRevokedAs(own objectstore.Account) error {
+func (s State) CheckRevokedAs(own object.Account) error {
 	if s.ledger.Revoked == 0 {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (s State) CheckRevokedAs(own objectstore.Account) error {
 			return nil
 		}
 		d, err := sign.KeyDescriptor(r.Key)
-		if err != nil || objectstore.Account(sign.AccountOf(d)) != own {
+		if err != nil || object.Account(sign.AccountOf(d)) != own {
 			return nil //nolint:nilerr // a hardware key: its 32 bytes do not give the account
 		}
 		return fault.New(fault.KeyRevoked, "Sign with the present keys of "+s.who(r.Account),
@@ -76,7 +76,7 @@ func (s State) CheckRevokedAs(own objectstore.Account) error {
 
 // Revoked returns the revocation of an account's key, or of the whole account if key is
 // empty.
-func (s State) Revoked(a objectstore.Account, key []byte) (Revocation, bool, error) {
+func (s State) Revoked(a object.Account, key []byte) (Revocation, bool, error) {
 	if s.ledger.Revoked == 0 {
 		return Revocation{}, false, nil
 	}
@@ -84,8 +84,8 @@ func (s State) Revoked(a objectstore.Account, key []byte) (Revocation, bool, err
 }
 
 // LastOf returns the last block of a branch up to which signatures of a revoked key count.
-func (s State) LastOf(a objectstore.Account, key []byte, branch objectstore.Hash) (objectstore.Hash, bool, error) {
-	return get[objectstore.Hash](s, keyLast(a, append([]byte{}, key...), branch))
+func (s State) LastOf(a object.Account, key []byte, branch object.Hash) (object.Hash, bool, error) {
+	return get[object.Hash](s, keyLast(a, append([]byte{}, key...), branch))
 }
 
 // AnyRevoked reports whether any key was ever revoked. If not, CheckRevoked need not be
@@ -101,7 +101,7 @@ func (s State) AnyRevoked() bool { return s.ledger.Revoked > 0 }
 // revoked for that block, because those m keys could have signed alone. It does not
 // matter which keys have signed: no hash covers that. The seal, verified earlier, only
 // lists the n keys.
-func (s State) CheckRevoked(a objectstore.Account, seal []byte, branch objectstore.Hash, within func(last objectstore.Hash) (bool, error)) error {
+func (s State) CheckRevoked(a object.Account, seal []byte, branch object.Hash, within func(last object.Hash) (bool, error)) error {
 	return s.checkRevoked(a, seal, branch, within, false)
 }
 
@@ -109,11 +109,11 @@ func (s State) CheckRevoked(a objectstore.Account, seal []byte, branch objectsto
 // transactions. If the revocation does not list the branch, the block also counts when it
 // is an ancestor of the last accepted block of any other branch: whoever accepts a block
 // accepts its ancestors.
-func (s State) CheckRevokedBlock(a objectstore.Account, seal []byte, branch objectstore.Hash, within func(last objectstore.Hash) (bool, error)) error {
+func (s State) CheckRevokedBlock(a object.Account, seal []byte, branch object.Hash, within func(last object.Hash) (bool, error)) error {
 	return s.checkRevoked(a, seal, branch, within, true)
 }
 
-func (s State) checkRevoked(a objectstore.Account, seal []byte, branch objectstore.Hash, within func(last objectstore.Hash) (bool, error), merged bool) error {
+func (s State) checkRevoked(a object.Account, seal []byte, branch object.Hash, within func(last object.Hash) (bool, error), merged bool) error {
 	r, err := s.revoking(a, seal, branch, within, merged)
 	if err != nil || r == nil {
 		return err
@@ -122,7 +122,7 @@ func (s State) checkRevoked(a objectstore.Account, seal []byte, branch objectsto
 		"%s was revoked in directory block %d, and this signature comes after the last block that stays valid on branch %s, so the signature is not accepted", s.what(a, r.Key), r.Since, branch.Short())
 }
 
-func (s State) revoking(a objectstore.Account, seal []byte, branch objectstore.Hash, within func(last objectstore.Hash) (bool, error), merged bool) (*Revocation, error) {
+func (s State) revoking(a object.Account, seal []byte, branch object.Hash, within func(last object.Hash) (bool, error), merged bool) (*Revocation, error) {
 	if !s.AnyRevoked() {
 		return nil, nil
 	}
@@ -157,7 +157,7 @@ func (s State) revoking(a objectstore.Account, seal []byte, branch objectstore.H
 
 // beyond returns the revocation of a key (nil: of the whole account) if it makes
 // signatures on the block invalid; otherwise nil.
-func (s State) beyond(a objectstore.Account, key []byte, branch objectstore.Hash, within func(last objectstore.Hash) (bool, error), merged bool) (*Revocation, error) {
+func (s State) beyond(a object.Account, key []byte, branch object.Hash, within func(last object.Hash) (bool, error), merged bool) (*Revocation, error) {
 	r, ok, err := s.Revoked(a, key)
 	if err != nil || !ok {
 		return nil, err
@@ -171,7 +171,7 @@ func (s State) beyond(a objectstore.Account, key []byte, branch objectstore.Hash
 			return nil, err
 		}
 	} else if merged {
-		err := scan(s, []any{"last", string(a), append([]byte{}, key...)}, func(last objectstore.Hash) error {
+		err := scan(s, []any{"last", string(a), append([]byte{}, key...)}, func(last object.Hash) error {
 			if listed {
 				return nil
 			}
@@ -188,7 +188,7 @@ func (s State) beyond(a objectstore.Account, key []byte, branch objectstore.Hash
 	return &r, nil
 }
 
-func (s State) what(a objectstore.Account, key []byte) string {
+func (s State) what(a object.Account, key []byte) string {
 	if len(key) == 0 {
 		return "account " + s.who(a)
 	}
@@ -283,7 +283,7 @@ func (c RevokeKey) takeOut(s State, op Operation, l *ledgerRecord) ([]record, er
 }
 
 // notGone returns AG0525 if the whole account was revoked.
-func (s State) notGone(a objectstore.Account) error {
+func (s State) notGone(a object.Account) error {
 	r, gone, err := s.Revoked(a, nil)
 	if err == nil && gone {
 		err = fault.New(fault.AccountRevoked, "Make a new key, which gives a new account.", "%s was revoked in directory block %d and cannot get keys, names or roles", s.who(a), r.Since)
@@ -292,7 +292,7 @@ func (s State) notGone(a objectstore.Account) error {
 }
 
 // checkNotRevoked refuses a descriptor with a revoked key of the account.
-func (s State) checkNotRevoked(a objectstore.Account, d sign.Descriptor) error {
+func (s State) checkNotRevoked(a object.Account, d sign.Descriptor) error {
 	for _, key := range d.Keys() {
 		key = sign.Point(key)
 		if r, ok, err := s.Revoked(a, key); err != nil {

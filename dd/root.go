@@ -9,7 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // isRoot reports whether a change is a root matter, which needs the signatures of several admins (Needed). It fails with AG0501
@@ -47,8 +47,8 @@ func (s State) Threshold() uint64 { return s.ledger.Threshold }
 
 // Admins returns the accounts with the role admin on everything, sorted. The owner is one
 // of them. Revoked accounts are left out.
-func (s State) Admins() ([]objectstore.Account, error) {
-	var list []objectstore.Account
+func (s State) Admins() ([]object.Account, error) {
+	var list []object.Account
 	err := scan(s, []any{"role", string(Admin), "*"}, func(r RoleRecord) error {
 		_, gone, err := s.Revoked(r.Account, nil)
 		if !gone {
@@ -60,7 +60,7 @@ func (s State) Admins() ([]objectstore.Account, error) {
 }
 
 // spares refuses to remove an admin if fewer than the threshold would remain.
-func (s State) spares(a objectstore.Account) error {
+func (s State) spares(a object.Account) error {
 	admins, err := s.Admins()
 	if err != nil || !slices.Contains(admins, a) || uint64(len(admins)) > s.ledger.Threshold {
 		return err
@@ -82,7 +82,7 @@ func (s State) mayRoot(q Question) error {
 	if err != nil {
 		return err
 	}
-	all := append([]objectstore.Account{q.Account}, q.With...)
+	all := append([]object.Account{q.Account}, q.With...)
 	for i, a := range all {
 		ok, err := s.hasRecord(keyRole(Admin, "*", a))
 		if err != nil {
@@ -103,7 +103,7 @@ func (s State) mayRoot(q Question) error {
 	return nil
 }
 
-func (s State) names(list []objectstore.Account) string {
+func (s State) names(list []object.Account) string {
 	return strings.Join(slicesx.Map(list, s.who), ", ")
 }
 
@@ -190,10 +190,10 @@ func (c SetEngine) records(s State, _ Operation) ([]record, error) {
 // choose between two chains, or drop blocks that a wrong clock has made useless
 // (Directory.AppendAfter). Then they may also appoint the present producer again.
 type SetProducer struct {
-	Account objectstore.Account `cbor:"1,keyasint"`
-	After   objectstore.Hash    `cbor:"2,keyasint,omitzero"`
+	Account object.Account `cbor:"1,keyasint"`
+	After   object.Hash    `cbor:"2,keyasint,omitzero"`
 	// Standbys may take over as producer (TakeDirectory). The list replaces the present one.
-	Standbys []objectstore.Account `cbor:"3,keyasint,omitempty"`
+	Standbys []object.Account `cbor:"3,keyasint,omitempty"`
 }
 
 func (SetProducer) kind() OperationKind { return KindProducer }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // signatures collects signatures and verifies them together, in a third of the time.
@@ -43,7 +43,7 @@ func (v *signatures) describe(sl sign.Seal) (sign.Descriptor, error) {
 
 // add collects the signatures of a seal with descriptor d. words wraps the error of a bad
 // signature.
-func (v *signatures) add(sl sign.Seal, d sign.Descriptor, p sign.Purpose, ledger, id objectstore.Hash, words func(error) error) {
+func (v *signatures) add(sl sign.Seal, d sign.Descriptor, p sign.Purpose, ledger, id object.Hash, words func(error) error) {
 	sl.AddTo(&v.batch, p, ledger, id)
 	for len(v.alone) < v.batch.Len() {
 		v.alone = append(v.alone, func() error {
@@ -96,7 +96,7 @@ func (v *signatures) first(err error) error {
 
 // addSeal checks that seal is made with the present keys of account, and leaves verifying
 // the signatures to v. words wraps each error.
-func (s State) addSeal(v *signatures, seal []byte, account objectstore.Account, p sign.Purpose, id objectstore.Hash, words func(error) error) error {
+func (s State) addSeal(v *signatures, seal []byte, account object.Account, p sign.Purpose, id object.Hash, words func(error) error) error {
 	sl, err := sign.ParseSeal(seal)
 	if err != nil {
 		return words(err)
@@ -116,7 +116,7 @@ func (s State) addSeal(v *signatures, seal []byte, account objectstore.Account, 
 }
 
 // checkSeal is addSeal and also verifies the signatures.
-func (s State) checkSeal(seal []byte, account objectstore.Account, p sign.Purpose, id objectstore.Hash) error {
+func (s State) checkSeal(seal []byte, account object.Account, p sign.Purpose, id object.Hash) error {
 	var v signatures
 	err := s.addSeal(&v, seal, account, p, id, func(err error) error { return err })
 	return v.first(err)
@@ -126,7 +126,7 @@ func (s State) checkSeal(seal []byte, account objectstore.Account, p sign.Purpos
 // or several accounts still have to sign.
 type Signature struct {
 	_       struct{} `cbor:",toarray"`
-	Account objectstore.Account
+	Account object.Account
 	Scheme  uint8
 	Key     []byte
 	Bytes   []byte
@@ -175,7 +175,7 @@ type Collected struct {
 // (docs/formats/keys-and-signatures.md), by the account's present keys. It skips all
 // others: forged ones, those of other accounts or for another object, and those of old
 // keys.
-func (s State) Collect(a objectstore.Account, purpose string, id objectstore.Hash, list []Signature) (Collected, error) {
+func (s State) Collect(a object.Account, purpose string, id object.Hash, list []Signature) (Collected, error) {
 	var c Collected
 	known, err := s.Described(a)
 	if err != nil {
@@ -206,7 +206,7 @@ func (s State) Collect(a objectstore.Account, purpose string, id objectstore.Has
 }
 
 // SignFor signs for an account with one of its present keys.
-func (s State) SignFor(a objectstore.Account, purpose string, id objectstore.Hash, key crypto.Signer) (Signature, error) {
+func (s State) SignFor(a object.Account, purpose string, id object.Hash, key crypto.Signer) (Signature, error) {
 	pub, err := sign.KeyOf(key)
 	if err != nil {
 		return Signature{}, err
@@ -233,7 +233,7 @@ func (sig Signature) plain() sign.Signature {
 }
 
 // checkSignature checks a signature against the present keys of its account.
-func (s State) checkSignature(sig Signature, p sign.Purpose, id objectstore.Hash) error {
+func (s State) checkSignature(sig Signature, p sign.Purpose, id object.Hash) error {
 	if _, err := s.descriptorOf(sig.Account, sig.Key); err != nil {
 		return err
 	}
@@ -242,7 +242,7 @@ func (s State) checkSignature(sig Signature, p sign.Purpose, id objectstore.Hash
 
 // descriptorOf returns the present descriptor of an account. It fails if key is not in
 // it.
-func (s State) descriptorOf(a objectstore.Account, key []byte) (sign.Descriptor, error) {
+func (s State) descriptorOf(a object.Account, key []byte) (sign.Descriptor, error) {
 	return remember(s, "keys", string(a)+string(key), func() (d sign.Descriptor, err error) {
 		data, err := s.Described(a)
 		if err != nil {
@@ -256,7 +256,7 @@ func (s State) descriptorOf(a objectstore.Account, key []byte) (sign.Descriptor,
 		if err != nil {
 			return d, err
 		}
-		if !d.Has(key) || data == nil && objectstore.Account(sign.AccountOf(d)) != a {
+		if !d.Has(key) || data == nil && object.Account(sign.AccountOf(d)) != a {
 			return d, fault.New(fault.KeyRotated, "Sign with a present key of "+s.who(a)+".", "key %x does not belong to %s", key, s.who(a))
 		}
 		return d, nil

@@ -13,7 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // State is the content of the directory after one of its blocks. It is immutable and safe
@@ -103,13 +103,13 @@ func newState(m *prolly.Map, b Block) (State, error) {
 }
 
 // Ledger returns the ledger id.
-func (s State) Ledger() objectstore.Hash { return s.ledger.Ledger }
+func (s State) Ledger() object.Hash { return s.ledger.Ledger }
 
 // Owner returns the account that has every right.
-func (s State) Owner() objectstore.Account { return s.ledger.Owner }
+func (s State) Owner() object.Account { return s.ledger.Owner }
 
 // Producer returns the account that makes directory blocks.
-func (s State) Producer() objectstore.Account { return s.ledger.Producer }
+func (s State) Producer() object.Account { return s.ledger.Producer }
 
 // Public reports whether everybody may read.
 func (s State) Public() bool { return s.ledger.Public }
@@ -118,7 +118,7 @@ func (s State) Public() bool { return s.ledger.Public }
 func (s State) Block() Block { return s.block }
 
 // Root returns the root of the state map.
-func (s State) Root() objectstore.Hash { return s.m.Root() }
+func (s State) Root() object.Hash { return s.m.Root() }
 
 // Engine returns the number of the engine in force.
 func (s State) Engine() (uint64, error) {
@@ -130,13 +130,13 @@ func (s State) Engine() (uint64, error) {
 }
 
 // Branch returns a registered branch by its id.
-func (s State) Branch(id objectstore.Hash) (Branch, bool, error) {
+func (s State) Branch(id object.Hash) (Branch, bool, error) {
 	return get[Branch](s, keyBranch(id))
 }
 
 // BranchNamed returns a registered branch by its name.
 func (s State) BranchNamed(name string) (Branch, bool, error) {
-	id, ok, err := get[objectstore.Hash](s, keyName(name))
+	id, ok, err := get[object.Hash](s, keyName(name))
 	if err != nil || !ok {
 		return Branch{}, false, err
 	}
@@ -157,7 +157,7 @@ func (s State) Identity(name string) (_ Identity, _ bool, err error) {
 }
 
 // NameOf returns the name of an account.
-func (s State) NameOf(a objectstore.Account) (string, bool, error) {
+func (s State) NameOf(a object.Account) (string, bool, error) {
 	return get[string](s, keyAccount(a))
 }
 
@@ -174,13 +174,13 @@ func (s State) Identities() ([]Identity, error) { return all[Identity](s, "ident
 func (s State) Roles() ([]RoleRecord, error) { return all[RoleRecord](s, "role") }
 
 // Includes reports whether a directory block is this state's own or an earlier one.
-func (s State) Includes(block objectstore.Hash) (bool, error) {
+func (s State) Includes(block object.Hash) (bool, error) {
 	_, ok, err := s.numberOf(block)
 	return ok, err
 }
 
 // numberOf returns the number of a directory block that the state Includes.
-func (s State) numberOf(block objectstore.Hash) (uint64, bool, error) {
+func (s State) numberOf(block object.Hash) (uint64, bool, error) {
 	if block == s.block.ID {
 		return s.block.Number, true, nil
 	}
@@ -337,12 +337,12 @@ func (s State) with(o SignedOperation, at int64, v *signatures) (State, error) {
 	return s.put(append(list, record{keySeen(op.Account, op.Salt), id}))
 }
 
-func (s State) refusal(op Operation, id objectstore.Hash, code, next, what string, args ...any) error {
+func (s State) refusal(op Operation, id object.Hash, code, next, what string, args ...any) error {
 	return fault.New(code, next, "change %s of the directory (%s by %s): "+what, append([]any{id.Short(), op.Kind, s.who(op.Account)}, args...)...)
 }
 
 // fits checks that an operation belongs to this ledger and this chain.
-func (s State) fits(op Operation, id objectstore.Hash) error {
+func (s State) fits(op Operation, id object.Hash) error {
 	if op.Ledger != s.Ledger() {
 		return s.refusal(op, id, fault.BadSignature, "aergo status shows the id of this ledger. The author must make a new request for it.", "it is for another ledger, %s", op.Ledger.Short())
 	}
@@ -354,7 +354,7 @@ func (s State) fits(op Operation, id objectstore.Hash) error {
 }
 
 // fresh checks that an operation has not taken effect before and is not too old.
-func (s State) fresh(op Operation, id objectstore.Hash, at int64) error {
+func (s State) fresh(op Operation, id object.Hash, at int64) error {
 	seen, err := s.hasRecord(keySeen(op.Account, op.Salt))
 	if err != nil {
 		return err
@@ -381,7 +381,7 @@ func (s State) freeName(name string) error {
 }
 
 // mayBeProducer checks that an account may become the producer of a branch.
-func (s State) mayBeProducer(a objectstore.Account, name string) error {
+func (s State) mayBeProducer(a object.Account, name string) error {
 	if err := checkAccount("producer", a); err != nil {
 		return err
 	}
@@ -424,7 +424,7 @@ func (s State) holders(target string, roles ...Role) string {
 var errEnough = errors.New("enough")
 
 // who names an account for people.
-func (s State) who(a objectstore.Account) string {
+func (s State) who(a object.Account) string {
 	if name, ok, err := s.NameOf(a); err == nil && ok {
 		return name
 	}

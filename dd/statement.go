@@ -14,36 +14,36 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Statement is a head statement: a producer publishes the head of a branch. Its id is
 // Sum(KindHeadStatement, canonical CBOR). The producer's signature is its seal.
 type Statement struct {
-	Version   uint64              `cbor:"1,keyasint"` // 1
-	Ledger    objectstore.Hash    `cbor:"2,keyasint"`
-	Branch    objectstore.Hash    `cbor:"3,keyasint"`
-	Epoch     uint64              `cbor:"4,keyasint"` // of the branch at Directory; 0 if it is not registered
-	Sequence  uint64              `cbor:"5,keyasint"` // from 1 in each epoch, never falls
-	Block     objectstore.Hash    `cbor:"6,keyasint"`
-	Number    uint64              `cbor:"7,keyasint"`  // of Block
-	Time      int64               `cbor:"8,keyasint"`  // ms since 1970
-	Expiry    int64               `cbor:"9,keyasint"`  // ms since 1970
-	Directory objectstore.Hash    `cbor:"10,keyasint"` // the directory block that gives Producer the right
-	Producer  objectstore.Account `cbor:"11,keyasint"`
+	Version   uint64         `cbor:"1,keyasint"` // 1
+	Ledger    object.Hash    `cbor:"2,keyasint"`
+	Branch    object.Hash    `cbor:"3,keyasint"`
+	Epoch     uint64         `cbor:"4,keyasint"` // of the branch at Directory; 0 if it is not registered
+	Sequence  uint64         `cbor:"5,keyasint"` // from 1 in each epoch, never falls
+	Block     object.Hash    `cbor:"6,keyasint"`
+	Number    uint64         `cbor:"7,keyasint"`  // of Block
+	Time      int64          `cbor:"8,keyasint"`  // ms since 1970
+	Expiry    int64          `cbor:"9,keyasint"`  // ms since 1970
+	Directory object.Hash    `cbor:"10,keyasint"` // the directory block that gives Producer the right
+	Producer  object.Account `cbor:"11,keyasint"`
 	// Begin is the block from which the branch started, an ancestor of the branch's own
 	// blocks. It is zero for main. A branch that is not Fixed may start again from
 	// another block, which must have all published and anchored blocks among its
 	// ancestors.
-	Begin objectstore.Hash `cbor:"12,keyasint,omitzero"`
+	Begin object.Hash `cbor:"12,keyasint,omitzero"`
 	// Extensions: an unknown odd key is ignored, an unknown even key is an error.
 	Extensions map[uint64]cbor.RawMessage `cbor:"13,keyasint,omitempty"`
 }
 
 // ID returns the statement's id.
-func (st Statement) ID() (objectstore.Hash, error) {
+func (st Statement) ID() (object.Hash, error) {
 	data, err := wire.Marshal(st)
-	return objectstore.Sum(objectstore.KindHeadStatement, data), err
+	return object.Sum(object.KindHeadStatement, data), err
 }
 
 // Encode returns the canonical bytes, an object of KindHeadStatement.
@@ -158,10 +158,10 @@ func (st Statement) Follows(known Statement) error {
 
 // LatestStatement returns the newest head statement of a branch that counts, with its seal. A
 // statement does not count if the directory block that it names is not part of the chain any more.
-// LatestStatement fails with objectstore.ErrNotFound if there is none.
-func (d *Directory) LatestStatement(id objectstore.Hash) (Statement, []byte, error) {
+// LatestStatement fails with object.ErrNotFound if there is none.
+func (d *Directory) LatestStatement(id object.Hash) (Statement, []byte, error) {
 	st, seal, err := d.counted(d.newestStatement(id))
-	if !errors.Is(err, objectstore.ErrNotFound) {
+	if !errors.Is(err, object.ErrNotFound) {
 		return st, seal, err
 	}
 	list, err := d.allStated(id)
@@ -169,28 +169,28 @@ func (d *Directory) LatestStatement(id objectstore.Hash) (Statement, []byte, err
 		return Statement{}, nil, err
 	}
 	for _, is := range list {
-		if st, seal, err = d.counted(d.statement(is.id)); !errors.Is(err, objectstore.ErrNotFound) {
+		if st, seal, err = d.counted(d.statement(is.id)); !errors.Is(err, object.ErrNotFound) {
 			return st, seal, err
 		}
 	}
-	return Statement{}, nil, objectstore.ErrNotFound
+	return Statement{}, nil, object.ErrNotFound
 }
 
 // numbered is a head statement with its number.
 type numbered struct {
 	epoch, sequence uint64
-	id              objectstore.Hash
+	id              object.Hash
 }
 
 // allStated returns all head statements of a branch so far, newest first.
-func (d *Directory) allStated(branch objectstore.Hash) (list []numbered, err error) {
+func (d *Directory) allStated(branch object.Hash) (list []numbered, err error) {
 	prefix := refStated + branch.String() + "/"
 	err = d.refs.Refs(prefix, func(name string, value []byte) error {
 		is := numbered{}
-		if _, err := fmt.Sscanf(strings.TrimPrefix(name, prefix), "%d/%d", &is.epoch, &is.sequence); err != nil || len(value) != objectstore.HashSize {
+		if _, err := fmt.Sscanf(strings.TrimPrefix(name, prefix), "%d/%d", &is.epoch, &is.sequence); err != nil || len(value) != object.HashSize {
 			return fmt.Errorf("the ref %s is damaged", name)
 		}
-		is.id = objectstore.Hash(value)
+		is.id = object.Hash(value)
 		list = append(list, is)
 		return nil
 	})
@@ -202,11 +202,11 @@ func (d *Directory) allStated(branch objectstore.Hash) (list []numbered, err err
 
 // nextSequence returns a sequence above all that were used in an epoch of a branch, also by
 // statements that do not count any more.
-func (d *Directory) nextSequence(branch objectstore.Hash, epoch uint64) (uint64, error) {
+func (d *Directory) nextSequence(branch object.Hash, epoch uint64) (uint64, error) {
 	newest, _, err := d.counted(d.newestStatement(branch))
 	if err == nil && newest.Epoch == epoch {
 		return newest.Sequence + 1, nil // its sequence is above all others
-	} else if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+	} else if err != nil && !errors.Is(err, object.ErrNotFound) {
 		return 0, err
 	}
 	list, err := d.allStated(branch)
@@ -223,7 +223,7 @@ func (d *Directory) counted(st Statement, seal []byte, err error) (Statement, []
 	if err == nil {
 		var counts bool
 		if counts, err = d.counts(st); err == nil && !counts {
-			err = objectstore.ErrNotFound
+			err = object.ErrNotFound
 		}
 	}
 	if err != nil {
@@ -242,7 +242,7 @@ func (d *Directory) counts(st Statement) (bool, error) {
 }
 
 // newestStatement returns the newest head statement of a branch, even if it does not count any more.
-func (d *Directory) newestStatement(id objectstore.Hash) (Statement, []byte, error) {
+func (d *Directory) newestStatement(id object.Hash) (Statement, []byte, error) {
 	h, err := readHash(d.refs, refStatement+id.String())
 	if err != nil {
 		return Statement{}, nil, err
@@ -251,10 +251,10 @@ func (d *Directory) newestStatement(id objectstore.Hash) (Statement, []byte, err
 }
 
 // Statements returns the branches that have a head statement, sorted by id.
-func (d *Directory) Statements() ([]objectstore.Hash, error) {
-	var ids []objectstore.Hash
+func (d *Directory) Statements() ([]object.Hash, error) {
+	var ids []object.Hash
 	err := d.refs.Refs(refStatement, func(name string, _ []byte) error {
-		id, err := objectstore.ParseHash(strings.TrimPrefix(name, refStatement))
+		id, err := object.ParseHash(strings.TrimPrefix(name, refStatement))
 		if err != nil {
 			return fmt.Errorf("the name of a head statement, %q: %w", name, err)
 		}
@@ -266,9 +266,9 @@ func (d *Directory) Statements() ([]objectstore.Hash, error) {
 
 // Head is the content of a head statement; see Statement for the fields.
 type Head struct {
-	Branch, Block objectstore.Hash
+	Branch, Block object.Hash
 	Number        uint64
-	Begin         objectstore.Hash
+	Begin         object.Hash
 }
 
 // MakeStatement publishes a block as the head of a branch, from now (ms since 1970) for
@@ -276,7 +276,7 @@ type Head struct {
 // same, is not Due and still binds, MakeStatement returns that one and adds nothing. It fails if
 // the branch is contested (CheckContested). For an unregistered branch, local has Name,
 // Creator and Salt.
-func (d *Directory) MakeStatement(b objectstore.Batch, h Head, now, life int64, local Question, descriptor []byte, signers ...crypto.Signer) (Statement, []byte, error) {
+func (d *Directory) MakeStatement(b object.Batch, h Head, now, life int64, local Question, descriptor []byte, signers ...crypto.Signer) (Statement, []byte, error) {
 	fail := func(err error) (Statement, []byte, error) { return Statement{}, nil, err }
 	s, err := d.Head()
 	if err != nil {
@@ -306,7 +306,7 @@ func (d *Directory) MakeStatement(b objectstore.Batch, h Head, now, life int64, 
 	switch {
 	case binds && last.Epoch == st.Epoch && last.Block == h.Block && last.Begin == h.Begin && last.Producer == account && !last.Due(now):
 		return last, lastSeal, nil
-	case err != nil && !errors.Is(err, objectstore.ErrNotFound):
+	case err != nil && !errors.Is(err, object.ErrNotFound):
 		return fail(err)
 	}
 	next, err := d.nextSequence(h.Branch, st.Epoch)
@@ -346,7 +346,7 @@ func (d *Directory) MakeStatement(b objectstore.Batch, h Head, now, life int64, 
 // branch was deleted. now is ms since 1970. For an unregistered branch, local has Name,
 // Creator and Salt. The caller checks whether the key was revoked (CheckRevoked) and
 // whether the block is on the branch.
-func (d *Directory) TakeStatement(b objectstore.Batch, st Statement, seal []byte, now int64, local Question) (*Evidence, error) {
+func (d *Directory) TakeStatement(b object.Batch, st Statement, seal []byte, now int64, local Question) (*Evidence, error) {
 	head, err := d.Head()
 	if err != nil {
 		return nil, err
@@ -372,7 +372,7 @@ func (d *Directory) TakeStatement(b objectstore.Batch, st Statement, seal []byte
 	}
 	same, sameSeal, err := d.stated(st)
 	known := err == nil
-	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+	if err != nil && !errors.Is(err, object.ErrNotFound) {
 		return nil, err
 	}
 	if record, _, err := head.Branch(st.Branch); err != nil {
@@ -417,7 +417,7 @@ func (d *Directory) stated(st Statement) (Statement, []byte, error) {
 // (Equivocation), or nil.
 func (d *Directory) Contradicts(st Statement) (*Statement, error) {
 	known, _, err := d.stated(st)
-	if errors.Is(err, objectstore.ErrNotFound) {
+	if errors.Is(err, object.ErrNotFound) {
 		return nil, nil
 	}
 	if err != nil || !Equivocation(st, known) {
@@ -426,8 +426,8 @@ func (d *Directory) Contradicts(st Statement) (*Statement, error) {
 	return &known, nil
 }
 
-func (d *Directory) statement(id objectstore.Hash) (Statement, []byte, error) {
-	data, err := object(d.store, id, objectstore.KindHeadStatement)
+func (d *Directory) statement(id object.Hash) (Statement, []byte, error) {
+	data, err := readObject(d.store, id, object.KindHeadStatement)
 	if err != nil {
 		return Statement{}, nil, err
 	}
@@ -441,17 +441,17 @@ func (d *Directory) statement(id objectstore.Hash) (Statement, []byte, error) {
 
 // PutStatement adds a verified statement to a batch as the newest statement of its branch. It fails
 // if the statement does not follow the newest one that counts (Follows).
-func (d *Directory) PutStatement(b objectstore.Batch, st Statement, seal []byte) error {
+func (d *Directory) PutStatement(b object.Batch, st Statement, seal []byte) error {
 	data, err := st.Encode()
 	if err != nil {
 		return err
 	}
-	id, err := b.Put(objectstore.KindHeadStatement, data)
+	id, err := b.Put(object.KindHeadStatement, data)
 	if err != nil {
 		return err
 	}
 	old, err := d.refs.Ref(refStatement + st.Branch.String())
-	if errors.Is(err, objectstore.ErrNotFound) {
+	if errors.Is(err, object.ErrNotFound) {
 		old, err = nil, nil
 	}
 	if err != nil || bytes.Equal(old, id[:]) {
@@ -461,13 +461,13 @@ func (d *Directory) PutStatement(b objectstore.Batch, st Statement, seal []byte)
 	if err == nil {
 		err = st.Follows(known)
 	}
-	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+	if err != nil && !errors.Is(err, object.ErrNotFound) {
 		return err
 	}
 	if err := b.PutSeal(id, seal); err != nil {
 		return err
 	}
-	if err := objectstore.ReplaceRef(b, d.refs, nameStated(st), id[:]); err != nil {
+	if err := object.ReplaceRef(b, d.refs, nameStated(st), id[:]); err != nil {
 		return err
 	}
 	return b.SetRef(refStatement+st.Branch.String(), old, id[:])

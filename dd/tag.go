@@ -6,16 +6,16 @@ import (
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // AddTag gives a block a name that never moves. It needs the right Tag on the registered branch
 // that holds the block. The directory cannot check that the branch really holds it.
 type AddTag struct {
-	Name    string           `cbor:"1,keyasint"`
-	Block   objectstore.Hash `cbor:"2,keyasint"`
-	Branch  objectstore.Hash `cbor:"3,keyasint"`
-	Message string           `cbor:"4,keyasint,omitempty"`
+	Name    string      `cbor:"1,keyasint"`
+	Block   object.Hash `cbor:"2,keyasint"`
+	Branch  object.Hash `cbor:"3,keyasint"`
+	Message string      `cbor:"4,keyasint,omitempty"`
 }
 
 func (AddTag) kind() OperationKind { return KindTag }
@@ -47,8 +47,8 @@ func (c AddTag) records(s State, op Operation) ([]record, error) {
 // DeleteTag withdraws a tag, and frees its name. It needs engine 2, and the right Tag on the tag's branch, or on main if that branch was
 // deleted. The history of the directory keeps the tag.
 type DeleteTag struct {
-	Name  string           `cbor:"1,keyasint"`
-	Block objectstore.Hash `cbor:"2,keyasint"` // that the tag names, so that the operation cannot remove a later tag of the same name
+	Name  string      `cbor:"1,keyasint"`
+	Block object.Hash `cbor:"2,keyasint"` // that the tag names, so that the operation cannot remove a later tag of the same name
 }
 
 func (DeleteTag) kind() OperationKind { return KindDeleteTag }

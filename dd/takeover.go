@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Term identifies the tenure of a directory producer. Appointed counts how often admins have chosen the producer or its keys,
@@ -36,20 +36,20 @@ func (l ledgerRecord) term() Term { return Term{l.Term, l.Taken} }
 func keyStandbys() []any { return []any{"standbys"} }
 
 // Standbys returns the accounts that may take over as producer of the directory.
-func (s State) Standbys() ([]objectstore.Account, error) {
-	list, _, err := get[[]objectstore.Account](s, keyStandbys())
+func (s State) Standbys() ([]object.Account, error) {
+	list, _, err := get[[]object.Account](s, keyStandbys())
 	return list, err
 }
 
 // inOffice reports whether an account is the producer of the directory or one of its stand-bys.
-func (s State) inOffice(a objectstore.Account) (bool, error) {
+func (s State) inOffice(a object.Account) (bool, error) {
 	standbys, err := s.Standbys()
 	return a == s.Producer() || slices.Contains(standbys, a), err
 }
 
 // rekeyed begins a term in l if the keys of the producer or a stand-by change. Otherwise a holder of the old key could continue
 // the chain from a block before the change.
-func (s State) rekeyed(a objectstore.Account, l *ledgerRecord) error {
+func (s State) rekeyed(a object.Account, l *ledgerRecord) error {
 	in, err := s.inOffice(a)
 	if in {
 		l.Term, l.Taken, l.Appointed = l.Term+1, 0, s.block.Number+1
@@ -58,14 +58,14 @@ func (s State) rekeyed(a objectstore.Account, l *ledgerRecord) error {
 }
 
 // begins returns the records with which a producer's term begins.
-func (s State) begins(by OperationKind, producer objectstore.Account, standbys []objectstore.Account) []record {
+func (s State) begins(by OperationKind, producer object.Account, standbys []object.Account) []record {
 	l := s.ledger
 	t := l.term().after(by)
 	l.Producer, l.Term, l.Taken, l.Appointed = producer, t.Appointed, t.Taken, s.block.Number+1
 	return []record{{keyLedger(), l}, standbyRecord(standbys)}
 }
 
-func standbyRecord(standbys []objectstore.Account) record {
+func standbyRecord(standbys []object.Account) record {
 	if len(standbys) == 0 {
 		return record{keyStandbys(), nil}
 	}
@@ -73,7 +73,7 @@ func standbyRecord(standbys []objectstore.Account) record {
 }
 
 // standbys checks the stand-bys of a new producer.
-func (c SetProducer) standbys(s State) ([]objectstore.Account, error) {
+func (c SetProducer) standbys(s State) ([]object.Account, error) {
 	if len(c.Standbys) > MaxStandbys {
 		return nil, fault.New(fault.InvalidValue, "", "at most %d standbys are allowed", MaxStandbys)
 	}
@@ -123,7 +123,7 @@ func (TakeDirectory) records(s State, op Operation) ([]record, error) {
 
 // TakesOver reports whether a change makes an account the producer of the directory, if the account
 // signs the change. Then it may make the directory block that begins with the change.
-func TakesOver(c Change, by, account objectstore.Account) bool {
+func TakesOver(c Change, by, account object.Account) bool {
 	switch c := c.(type) {
 	case SetProducer:
 		return c.Account == account

@@ -8,19 +8,19 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Entry is an operation of the directory, with its place in the chain.
 type Entry struct {
 	Number   uint64 // number of the directory block
 	Position int    // place in the block, from 0
-	Block    objectstore.Hash
+	Block    object.Hash
 	Time     time.Time // time of the block
-	Producer objectstore.Account
+	Producer object.Account
 
-	ID      objectstore.Hash // zero in block 0, which has no operations
-	Account objectstore.Account
+	ID      object.Hash // zero in block 0, which has no operations
+	Account object.Account
 	Kind    string // "grant", "identity", …
 	Created time.Time
 	Change  Change // nil in block 0
@@ -54,7 +54,7 @@ type Field struct {
 }
 
 // Text describes an operation in words. who returns the name of an account.
-func (o Entry) Text(who func(objectstore.Account) string) string {
+func (o Entry) Text(who func(object.Account) string) string {
 	switch c := o.Change.(type) {
 	case nil:
 		return "begin the ledger"
@@ -158,7 +158,7 @@ func (o Entry) Text(who func(objectstore.Account) string) string {
 // line.
 const revokedShown = 8
 
-func revocationText(c RevokeKey, who func(objectstore.Account) string) string {
+func revocationText(c RevokeKey, who func(object.Account) string) string {
 	s := "revoke account " + who(c.Account)
 	if len(c.Key) > 0 {
 		s = fmt.Sprintf("revoke key %s of %s", KeyText(c.Key), who(c.Account))
@@ -179,7 +179,7 @@ func revocationText(c RevokeKey, who func(objectstore.Account) string) string {
 	return s
 }
 
-func peerText(c SetPeer, who func(objectstore.Account) string) string {
+func peerText(c SetPeer, who func(object.Account) string) string {
 	if c.Off {
 		return "remove peer " + c.Name
 	}
@@ -317,15 +317,15 @@ func (o Entry) Fields() []Field {
 	return list
 }
 
-func accountsText(list []objectstore.Account) string {
-	return strings.Join(slicesx.Map(list, func(a objectstore.Account) string { return string(a) }), " ")
+func accountsText(list []object.Account) string {
+	return strings.Join(slicesx.Map(list, func(a object.Account) string { return string(a) }), " ")
 }
 
-func hashesText(ids []objectstore.Hash) string {
-	return strings.Join(slicesx.Map(ids, objectstore.Hash.String), " ")
+func hashesText(ids []object.Hash) string {
+	return strings.Join(slicesx.Map(ids, object.Hash.String), " ")
 }
 
-func HashText(h objectstore.Hash) string {
+func HashText(h object.Hash) string {
 	if h.IsZero() {
 		return ""
 	}
@@ -341,10 +341,10 @@ func keysText(data []byte) string {
 	return d.String()
 }
 
-func accountOfDescriptor(data []byte) objectstore.Account {
+func accountOfDescriptor(data []byte) object.Account {
 	d, err := sign.ParseDescriptor(data)
 	if err != nil {
 		return ""
 	}
-	return objectstore.Account(sign.AccountOf(d))
+	return object.Account(sign.AccountOf(d))
 }

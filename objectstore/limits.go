@@ -25,8 +25,4 @@ const (
 	// MaxBatch is the largest size of a batch in bytes. A batch is held in memory;
 	// Pebble's own limit is 4 GiB.
 	MaxBatch = 1 << 30
-
-	// MaxListLeaves is the largest number of leaves of a list. A proof then has at most
-	// 20 hashes.
-	MaxListLeaves = 1 << 20
 )

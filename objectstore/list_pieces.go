@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Pebble copies a value several times when it writes, compacts or reads it. So a long list is stored in pieces, which together have its
@@ -42,7 +43,7 @@ func (l *List) Put(to Batch, kind Kind, inPieces bool) error {
 	switch {
 	case l.Len() == 0:
 		return nil
-	case !kind.isList() || l.Size() > MaxObject || l.Len() > MaxListLeaves:
+	case !kind.IsList() || l.Size() > MaxObject || l.Len() > MaxListLeaves:
 		return fmt.Errorf("a list of %d leaves and %d bytes cannot be stored as a %s", l.Len(), l.Size(), kind)
 	case own && inPieces && l.long():
 		b.long = append(b.long, pendingList{l, kind})
@@ -157,7 +158,7 @@ func OpenList(from Source, h Hash) (kind Kind, l *List, err error) {
 	switch {
 	case err != nil:
 		return 0, nil, err
-	case !kind.isList():
+	case !kind.IsList():
 		_, _, err := from.Get(h) // it may be damaged
 		return 0, nil, cmp.Or(err, fmt.Errorf("%s is a %s, not a list", h.Short(), kind))
 	case l == nil:
@@ -181,7 +182,7 @@ func (db *DB) outlined(h Hash, outline []byte) (Kind, *List, error) {
 	for hash := range slices.Chunk(outline[outlineHead:], HashSize) {
 		l.hashes = append(l.hashes, Hash(hash))
 	}
-	l.root = rootOf(l.hashes)
+	l.root = object.RootOf(l.hashes)
 	l.leaves = func(yield func(Leaf, error) bool) {
 		r := pieceReader{db: db, list: h, end: l.body}
 		for _, want := range l.hashes {
@@ -212,7 +213,7 @@ func (r *pieceReader) next(want Hash) (leaf Leaf, err error) {
 		}
 		r.rest, r.offset = append(r.rest, piece...), r.offset+pieceOfList
 	}
-	if r.rest = rest; err != nil || leaf.hash() != want {
+	if r.rest = rest; err != nil || leaf.Hash() != want {
 		return Leaf{}, &CorruptError{Hash: r.list, Err: cmp.Or(err, errors.New("a leaf has another hash than its outline says"))}
 	}
 	return leaf, nil

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // longList is the size from which a list is neither held in memory, nor stored as one value.
@@ -46,7 +47,7 @@ func NewList(leaves iter.Seq2[Leaf, error]) (*List, error) {
 			kept = append(kept, leaf)
 		}
 	}
-	if l.root = rootOf(l.hashes); !l.long() {
+	if l.root = object.RootOf(l.hashes); !l.long() {
 		l.leaves = each(kept)
 	}
 	return l, nil
@@ -58,7 +59,7 @@ func ListOf(leaves []Leaf) *List {
 	for _, leaf := range leaves {
 		l.count(leaf)
 	}
-	l.root = rootOf(l.hashes)
+	l.root = object.RootOf(l.hashes)
 	return l
 }
 
@@ -83,7 +84,7 @@ func each(leaves []Leaf) iter.Seq2[Leaf, error] {
 }
 
 func (l *List) count(leaf Leaf) {
-	l.hashes = append(l.hashes, leaf.hash())
+	l.hashes = append(l.hashes, leaf.Hash())
 	l.body += headSize(2) + headSize(len(leaf.Data)) + len(leaf.Data) + headSize(len(leaf.Beside)) + len(leaf.Beside)
 }
 
@@ -234,7 +235,7 @@ func scanList(file io.Reader, yield func(Leaf, error) bool) error {
 		if found++; found > min(count, MaxListLeaves) {
 			return errors.New("it has too many leaves")
 		}
-		if found > 0 && !yield(Leaf{bytes.Clone(leaf.Data), bytes.Clone(leaf.Beside)}, nil) {
+		if found > 0 && !yield(Leaf{Data: bytes.Clone(leaf.Data), Beside: bytes.Clone(leaf.Beside)}, nil) {
 			return nil
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Edit sets the value of a key, or deletes the key if Value is nil. An empty value is not
@@ -39,7 +39,7 @@ func (m *Map) Apply(edits []Edit) (*Map, error) { return m.apply(edits, (*node).
 func (m *Map) Advance(edits []Edit) (*Map, error) { return m.apply(edits, (*node).takeHashes) }
 
 // hashSource returns the tree of hashes of a node, for the caller to keep.
-type hashSource func(*node) []objectstore.Hash
+type hashSource func(*node) []object.Hash
 
 // BulkEdits is the number of edits that are made at once; each takes some 500 bytes meanwhile. The leaves of so large a step do not keep
 // their trees of hashes. A caller with more edits loses nothing by passing them in steps of this size, in key order.
@@ -377,7 +377,7 @@ func (j *job) run(level int, hashesOf hashSource) {
 // putEntry writes the value of the node's entry in the level above.
 func (n *node) putEntry(value []byte) {
 	copy(value, n.id[:])
-	binary.BigEndian.PutUint64(value[objectstore.HashSize:], n.total)
+	binary.BigEndian.PutUint64(value[object.HashSize:], n.total)
 }
 
 // finish checks whether the new root is found. work lists all new nodes of the level

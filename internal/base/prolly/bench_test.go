@@ -19,7 +19,7 @@ func benchKey(i int) []byte { return fmt.Appendf(nil, "contract/table/%09d", i) 
 
 // plain is a store in memory that does not verify objects: the benchmarks measure only
 // the map.
-type plain map[objectstore.Hash]object
+type plain map[objectstore.Hash]storedObject
 
 func (s plain) Get(h objectstore.Hash) (objectstore.Kind, []byte, error) {
 	o, ok := s[h]
@@ -32,7 +32,7 @@ func (s plain) Get(h objectstore.Hash) (objectstore.Kind, []byte, error) {
 func (s plain) save(m *Map) (nodes, bytes int, err error) {
 	stored, err := m.Write(func(id objectstore.Hash, kind objectstore.Kind, data []byte) error {
 		nodes, bytes = nodes+1, bytes+len(data)
-		s[id] = object{kind, data}
+		s[id] = storedObject{kind, data}
 		return nil
 	})
 	if err == nil {

@@ -7,20 +7,20 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
-// Getter is the source of a map's nodes, for example an objectstore.Store. Get must
+// Getter is the source of a map's nodes, for example an object.Store. Get must
 // verify the bytes against the id, with NodeHash for nodes.
 type Getter interface {
-	Get(objectstore.Hash) (objectstore.Kind, []byte, error)
+	Get(object.Hash) (object.Kind, []byte, error)
 }
 
 // Restorer is a Getter that makes a state again if a node or value of it is missing or
 // damaged.
 type Restorer interface {
 	// Restore returns an object of the state with this root. Get did not return it.
-	Restore(root, id objectstore.Hash) (objectstore.Kind, []byte, error)
+	Restore(root, id object.Hash) (object.Kind, []byte, error)
 }
 
 // Cache reads the nodes of a store and caches decoded ones. Use one Cache for all maps of a
@@ -28,7 +28,7 @@ type Restorer interface {
 type Cache struct {
 	*budget
 	from  Getter
-	slots map[objectstore.Hash]int // places in the ring; guarded by mu
+	slots map[object.Hash]int // places in the ring; guarded by mu
 }
 
 // budget is the memory budget of one or several Caches.
@@ -43,7 +43,7 @@ type budget struct {
 
 type slot struct {
 	node *node
-	of   map[objectstore.Hash]int // slots of its Cache
+	of   map[object.Hash]int // slots of its Cache
 	used bool
 }
 
@@ -56,19 +56,19 @@ const bulkLimit = 32 << 20
 // Shared returns a cache over from. All such caches of a process share one memory budget, so a program with many open ledgers
 // needs no more memory than one with a single ledger. When a cache is not used any more, the garbage collector empties it.
 func Shared(from Getter) *Cache {
-	c := &Cache{budget: shared, from: from, slots: map[objectstore.Hash]int{}}
+	c := &Cache{budget: shared, from: from, slots: map[object.Hash]int{}}
 	runtime.AddCleanup(c, shared.clear, c.slots)
 	return c
 }
 
 // NewCache returns a cache over from that holds about limit bytes.
 func NewCache(from Getter, limit int64) *Cache {
-	return &Cache{budget: &budget{limit: limit}, from: from, slots: map[objectstore.Hash]int{}}
+	return &Cache{budget: &budget{limit: limit}, from: from, slots: map[object.Hash]int{}}
 }
 
 // node returns the node with this id, which the state root has. It fails if the node has
 // another level; a negative level means any.
-func (c *Cache) node(root, id objectstore.Hash, level int) (*node, error) {
+func (c *Cache) node(root, id object.Hash, level int) (*node, error) {
 	c.mu.Lock()
 	if i, ok := c.slots[id]; ok {
 		c.ring[i].used = true
@@ -91,7 +91,7 @@ func (c *Cache) node(root, id objectstore.Hash, level int) (*node, error) {
 
 // fetch returns an object that the state root has. If it is missing or damaged, a Restorer
 // makes the state again.
-func fetch(from Getter, root, id objectstore.Hash) (objectstore.Kind, []byte, error) {
+func fetch(from Getter, root, id object.Hash) (object.Kind, []byte, error) {
 	kind, data, err := from.Get(id)
 	if r, ok := from.(Restorer); ok && Lacks(err) {
 		return r.Restore(root, id)
@@ -101,11 +101,11 @@ func fetch(from Getter, root, id objectstore.Hash) (objectstore.Kind, []byte, er
 
 // Lacks reports whether a read failed because the object is missing or damaged.
 func Lacks(err error) bool {
-	var damaged *objectstore.CorruptError
-	return errors.Is(err, objectstore.ErrNotFound) || errors.As(err, &damaged)
+	var damaged *object.CorruptError
+	return errors.Is(err, object.ErrNotFound) || errors.As(err, &damaged)
 }
 
-func (c *Cache) parse(id objectstore.Hash, kind objectstore.Kind, data []byte) (*node, error) {
+func (c *Cache) parse(id object.Hash, kind object.Kind, data []byte) (*node, error) {
 	n, err := parseNode(kind, data)
 	if err != nil {
 		return nil, fmt.Errorf("read node %s of the state map: %w", id.Short(), err)
@@ -119,7 +119,7 @@ func (c *Cache) parse(id objectstore.Hash, kind objectstore.Kind, data []byte) (
 // Get makes a Cache a Getter, so that a smaller cache can use this one as its source.
 // Cached nodes are neither read nor hashed again; other objects pass through. The caller
 // must not modify the bytes.
-func (c *Cache) Get(id objectstore.Hash) (objectstore.Kind, []byte, error) {
+func (c *Cache) Get(id object.Hash) (object.Kind, []byte, error) {
 	c.mu.Lock()
 	if i, ok := c.slots[id]; ok {
 		c.ring[i].used = true
@@ -132,14 +132,14 @@ func (c *Cache) Get(id objectstore.Hash) (objectstore.Kind, []byte, error) {
 }
 
 // Restore makes a Cache a Restorer if its source is one.
-func (c *Cache) Restore(root, id objectstore.Hash) (objectstore.Kind, []byte, error) {
-	return c.known(id, func(id objectstore.Hash) (objectstore.Kind, []byte, error) { return fetch(c.from, root, id) })
+func (c *Cache) Restore(root, id object.Hash) (object.Kind, []byte, error) {
+	return c.known(id, func(id object.Hash) (object.Kind, []byte, error) { return fetch(c.from, root, id) })
 }
 
 // known reads an object and caches it if it is a node.
-func (c *Cache) known(id objectstore.Hash, read func(objectstore.Hash) (objectstore.Kind, []byte, error)) (objectstore.Kind, []byte, error) {
+func (c *Cache) known(id object.Hash, read func(object.Hash) (object.Kind, []byte, error)) (object.Kind, []byte, error) {
 	kind, data, err := read(id)
-	if err == nil && (kind == objectstore.KindLeaf || kind == objectstore.KindInner) {
+	if err == nil && (kind == object.KindLeaf || kind == object.KindInner) {
 		_, err = c.parse(id, kind, data)
 	}
 	return kind, data, err
@@ -154,7 +154,7 @@ func checkLevel(n *node, level int) error {
 
 // cost estimates the memory of a cached node, including the hashes that it may get later.
 func (n *node) cost() int64 {
-	return int64(len(n.data)) + 2*int64(n.count)*objectstore.HashSize + 256
+	return int64(len(n.data)) + 2*int64(n.count)*object.HashSize + 256
 }
 
 // add caches a stored node. If the node still refers to children or values, add caches a
@@ -233,7 +233,7 @@ func (r *budget) drop(i int) {
 }
 
 // clear drops all nodes of a cache.
-func (r *budget) clear(slots map[objectstore.Hash]int) {
+func (r *budget) clear(slots map[object.Hash]int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, i := range slots {
@@ -242,7 +242,7 @@ func (r *budget) clear(slots map[objectstore.Hash]int) {
 }
 
 // Forget drops a node from the cache, because an erasure has changed its stored bytes.
-func (c *Cache) Forget(id objectstore.Hash) {
+func (c *Cache) Forget(id object.Hash) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if i, ok := c.slots[id]; ok {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // front is the position on one side of a comparison: the path to an entry on any level,
@@ -83,7 +83,7 @@ func (f *front) descend() error {
 func (f *front) value() ([]byte, error) {
 	s := f.at()
 	if tag, v := s.n.value(s.i); tag == tagErased {
-		return wire.Erased(objectstore.Hash(v)), nil
+		return wire.Erased(object.Hash(v)), nil
 	}
 	return f.m.leafValue(s.n, s.i)
 }
@@ -94,7 +94,7 @@ func sameEntry(a, b step) bool {
 	aTag, aValue := a.n.value(a.i)
 	bTag, bValue := b.n.value(b.i)
 	if a.n.level > 0 {
-		return bytes.Equal(aValue[:objectstore.HashSize], bValue[:objectstore.HashSize])
+		return bytes.Equal(aValue[:object.HashSize], bValue[:object.HashSize])
 	}
 	if aTag == bTag {
 		return bytes.Equal(aValue, bValue)
@@ -103,11 +103,11 @@ func sameEntry(a, b step) bool {
 }
 
 // hashOfValue returns the hash of a leaf's value, even if the value is outside or erased.
-func hashOfValue(tag byte, value []byte) objectstore.Hash {
+func hashOfValue(tag byte, value []byte) object.Hash {
 	if tag == tagInline {
 		return HashValue(value)
 	}
-	return objectstore.Hash(value)
+	return object.Hash(value)
 }
 
 // change is a key with different values; a nil value means that the key is absent.

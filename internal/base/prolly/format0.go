@@ -3,7 +3,7 @@ package prolly
 import (
 	"slices"
 
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // format0Group is the number of entries that format 0 hashed together, where format 1 hashes pairs.
@@ -11,18 +11,18 @@ const format0Group = 8
 
 // Format0Root returns the root that format 0 gave the same entries. It reads the whole map, and serves to recognize data of that
 // format. Both formats divide the entries into the same nodes.
-func (m *Map) Format0Root() (objectstore.Hash, error) {
+func (m *Map) Format0Root() (object.Hash, error) {
 	if m.IsEmpty() {
 		return m.id, nil
 	}
 	root, err := m.root()
 	if err != nil {
-		return objectstore.Hash{}, err
+		return object.Hash{}, err
 	}
 	return m.format0ID(root)
 }
 
-func (m *Map) format0ID(n *node) (objectstore.Hash, error) {
+func (m *Map) format0ID(n *node) (object.Hash, error) {
 	var entries []byte
 	for i, hash := range n.allHashes()[:n.count] {
 		if n.level > 0 {
@@ -43,12 +43,12 @@ func (m *Map) format0ID(n *node) (objectstore.Hash, error) {
 }
 
 // Format0NodeHash is NodeHash for a node that format 0 has stored.
-func Format0NodeHash(kind objectstore.Kind, stored []byte) (objectstore.Hash, error) {
+func Format0NodeHash(kind object.Kind, stored []byte) (object.Hash, error) {
 	n, err := parseNode(kind, stored)
 	if err != nil {
-		return objectstore.Hash{}, err
+		return object.Hash{}, err
 	}
-	entries := make([]byte, 0, n.count*objectstore.HashSize)
+	entries := make([]byte, 0, n.count*object.HashSize)
 	for _, hash := range n.allHashes()[:n.count] {
 		entries = append(entries, hash[:]...)
 	}
@@ -56,10 +56,10 @@ func Format0NodeHash(kind objectstore.Kind, stored []byte) (objectstore.Hash, er
 }
 
 // format0Hash returns the id of a node from the joined hashes of its entries.
-func (n *node) format0Hash(entries []byte) objectstore.Hash {
+func (n *node) format0Hash(entries []byte) object.Hash {
 	var groups []byte
-	for group := range slices.Chunk(entries, format0Group*objectstore.HashSize) {
-		hash := objectstore.Sum(objectstore.KindPair, group)
+	for group := range slices.Chunk(entries, format0Group*object.HashSize) {
+		hash := object.Sum(object.KindPair, group)
 		groups = append(groups, hash[:]...)
 	}
 	return nodeID(n.level, n.count, groups)

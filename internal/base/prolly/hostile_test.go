@@ -326,7 +326,7 @@ func TestDamagedNodeIsNamed(t *testing.T) {
 		if same, err := NodeHash(o.kind, damaged); err == nil && same == id {
 			continue // the damage has turned a value into an erased one, with the same id
 		}
-		store[id] = object{o.kind, damaged}
+		store[id] = storedObject{o.kind, damaged}
 		if err := read(); err == nil || !bytes.Contains([]byte(err.Error()), []byte(id.Short())) {
 			t.Fatalf("damaged node %s: %v", id.Short(), err)
 		}

@@ -1,6 +1,6 @@
 package prolly
 
-import "github.com/aergo-git/aergo-git/objectstore"
+import "github.com/aergo-git/aergo-git/objectstore/object"
 
 // These numbers are state format 1. Changing any of them changes hashes and needs a new
 // state format, which the genesis names.
@@ -59,5 +59,5 @@ const (
 
 	// MaxProof is the largest size of an encoded proof in bytes: two paths of MaxLevel
 	// nodes with the longest keys, and the value.
-	MaxProof = MaxValue + 2*(MaxLevel+2)*(MaxKey+treeHeight*objectstore.HashSize+64)
+	MaxProof = MaxValue + 2*(MaxLevel+2)*(MaxKey+treeHeight*object.HashSize+64)
 )

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // ErrErased is returned when a value that was erased is read. Its hash is still stored
@@ -17,14 +17,14 @@ var ErrErased = wire.ErrErased
 // Map is safe for concurrent use.
 type Map struct {
 	cache *Cache
-	id    objectstore.Hash
-	from  objectstore.Hash     // state that has the nodes which are not in memory
+	id    object.Hash
+	from  object.Hash          // state that has the nodes which are not in memory
 	top   atomic.Pointer[node] // root node; nil if the map is empty or not read yet
 }
 
 // EmptyRoot returns the root of an empty map: the id of a leaf without entries. That leaf
 // is never stored.
-func EmptyRoot() objectstore.Hash { return emptyRoot }
+func EmptyRoot() object.Hash { return emptyRoot }
 
 var emptyRoot = nodeID(0, 0, nil)
 
@@ -33,10 +33,10 @@ func Empty(c *Cache) *Map { return &Map{cache: c, id: EmptyRoot()} }
 
 // Load returns the map with this root. It reads nothing yet: if the root is missing, the
 // first use of the map fails.
-func Load(c *Cache, root objectstore.Hash) *Map { return &Map{cache: c, id: root, from: root} }
+func Load(c *Cache, root object.Hash) *Map { return &Map{cache: c, id: root, from: root} }
 
 // Root returns the map's id. Maps with equal content have equal roots.
-func (m *Map) Root() objectstore.Hash { return m.id }
+func (m *Map) Root() object.Hash { return m.id }
 
 // IsEmpty reports whether the map has no entries.
 func (m *Map) IsEmpty() bool { return m.id == EmptyRoot() }
@@ -84,7 +84,7 @@ func (m *Map) Get(key []byte) (value []byte, ok bool, err error) {
 
 // Hash returns the hash of a value, which the id of its leaf covers, even if the value
 // was erased. ok is false if the map lacks the key.
-func (m *Map) Hash(key []byte) (hash objectstore.Hash, ok bool, err error) {
+func (m *Map) Hash(key []byte) (hash object.Hash, ok bool, err error) {
 	n, i, err := m.leaf(key)
 	if n == nil || err != nil {
 		return hash, false, err
@@ -122,20 +122,20 @@ func (m *Map) leafValue(n *node, i int) ([]byte, error) {
 	case n.outside != nil && n.outside[i] != nil:
 		return n.outside[i], nil
 	}
-	h := objectstore.Hash(v)
+	h := object.Hash(v)
 	kind, data, err := fetch(m.cache.from, m.from, h)
 	if err != nil {
 		return nil, fmt.Errorf("read value %s of key %x: %w", h.Short(), n.appendKey(nil, i), err)
 	}
-	if kind != objectstore.KindValue || len(data) <= MaxInline || len(data) > MaxValue {
+	if kind != object.KindValue || len(data) <= MaxInline || len(data) > MaxValue {
 		return nil, fmt.Errorf("read value %s of key %x: this object is not a large value of the state map (%v, %d bytes)", h.Short(), n.appendKey(nil, i), kind, len(data))
 	}
 	return data, nil
 }
 
-// Put stores one object, for example objectstore.Batch.PutHashed. The id is verified
+// Put stores one object, for example object.Batch.PutHashed. The id is verified
 // already. Put must not modify the bytes.
-type Put func(id objectstore.Hash, kind objectstore.Kind, data []byte) error
+type Put func(id object.Hash, kind object.Kind, data []byte) error
 
 // Write calls put for every new node and large value of this map, children first. Call
 // stored after the commit, but only if it succeeded. Until then the map keeps the new
@@ -175,7 +175,7 @@ func writeNode(n *node, put Put, written *[]*node) error {
 			continue
 		}
 		_, h := n.value(i)
-		if err := put(objectstore.Hash(h), objectstore.KindValue, v); err != nil {
+		if err := put(object.Hash(h), object.KindValue, v); err != nil {
 			return err
 		}
 	}
@@ -186,7 +186,7 @@ func writeNode(n *node, put Put, written *[]*node) error {
 	return nil
 }
 
-func (m *Map) visitRoot(fn func(objectstore.Hash, objectstore.Kind) (bool, error)) (bool, error) {
+func (m *Map) visitRoot(fn func(object.Hash, object.Kind) (bool, error)) (bool, error) {
 	n, err := m.root()
 	if err != nil {
 		return false, err
@@ -194,11 +194,11 @@ func (m *Map) visitRoot(fn func(objectstore.Hash, objectstore.Kind) (bool, error
 	return fn(m.id, kindOf(n.level))
 }
 
-func (m *Map) visit(n *node, fn func(objectstore.Hash, objectstore.Kind) (bool, error)) error {
+func (m *Map) visit(n *node, fn func(object.Hash, object.Kind) (bool, error)) error {
 	for i := range n.count {
 		if n.level == 0 {
 			if tag, v := n.value(i); tag == tagOutside {
-				if _, err := fn(objectstore.Hash(v), objectstore.KindValue); err != nil {
+				if _, err := fn(object.Hash(v), object.KindValue); err != nil {
 					return err
 				}
 			}
@@ -224,7 +224,7 @@ func (m *Map) visit(n *node, fn func(objectstore.Hash, objectstore.Kind) (bool, 
 
 // Links calls fn for every object to which a stored node refers: children and large
 // values. It checks the node as NodeHash does.
-func Links(kind objectstore.Kind, stored []byte, fn func(id objectstore.Hash, kind objectstore.Kind) error) error {
+func Links(kind object.Kind, stored []byte, fn func(id object.Hash, kind object.Kind) error) error {
 	n, err := parseNode(kind, stored)
 	if err != nil {
 		return fmt.Errorf("read links of %v: %w", kind, err)
@@ -234,11 +234,11 @@ func Links(kind objectstore.Kind, stored []byte, fn func(id objectstore.Hash, ki
 		if n.level == 0 && tag != tagOutside {
 			continue
 		}
-		linked := objectstore.KindValue
+		linked := object.KindValue
 		if n.level > 0 {
 			linked = kindOf(n.level - 1)
 		}
-		if err := fn(objectstore.Hash(v[:objectstore.HashSize]), linked); err != nil {
+		if err := fn(object.Hash(v[:object.HashSize]), linked); err != nil {
 			return err
 		}
 	}
@@ -248,7 +248,7 @@ func Links(kind objectstore.Kind, stored []byte, fn func(id objectstore.Hash, ki
 // Objects calls fn for all nodes and large values of the map, parents before children, in
 // key order. If fn returns false for a node, Objects skips everything below it. The error
 // names a node that cannot be read. Objects does not read large values.
-func (m *Map) Objects(fn func(id objectstore.Hash, kind objectstore.Kind) (descend bool, err error)) error {
+func (m *Map) Objects(fn func(id object.Hash, kind object.Kind) (descend bool, err error)) error {
 	if m.IsEmpty() {
 		return nil
 	}

@@ -16,9 +16,9 @@ import (
 )
 
 // memory is a store in memory that checks every object on read, like the real store.
-type memory map[objectstore.Hash]object
+type memory map[objectstore.Hash]storedObject
 
-type object struct {
+type storedObject struct {
 	kind objectstore.Kind
 	data []byte
 }
@@ -44,7 +44,7 @@ func (s memory) Get(h objectstore.Hash) (objectstore.Kind, []byte, error) {
 }
 
 func (s memory) put(h objectstore.Hash, kind objectstore.Kind, data []byte) error {
-	s[h] = object{kind, data}
+	s[h] = storedObject{kind, data}
 	return nil
 }
 

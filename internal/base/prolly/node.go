@@ -6,7 +6,7 @@ import (
 	"encoding/binary"
 	"sync/atomic"
 
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Stored form of a node. All integers are big-endian.
@@ -22,7 +22,7 @@ import (
 const headerSize = 6
 
 // innerValue is the length of an inner entry's value: id and row count.
-const innerValue = objectstore.HashSize + 8
+const innerValue = object.HashSize + 8
 
 // Tags of a value in a leaf.
 const (
@@ -41,7 +41,7 @@ type node struct {
 	// Offsets into data.
 	prefixEnd, keyEnds, valueEnds, rests, values int
 
-	id    objectstore.Hash
+	id    object.Hash
 	total uint64 // number of rows in the subtree
 
 	// kids holds the children of an inner node that were not stored when the node was
@@ -64,11 +64,11 @@ type node struct {
 	hashes atomic.Pointer[hashTree]
 }
 
-func kindOf(level int) objectstore.Kind {
+func kindOf(level int) object.Kind {
 	if level == 0 {
-		return objectstore.KindLeaf
+		return object.KindLeaf
 	}
-	return objectstore.KindInner
+	return object.KindInner
 }
 
 func (n *node) prefix() []byte { return n.data[headerSize:n.prefixEnd] }
@@ -107,9 +107,9 @@ func (n *node) value(i int) (tag byte, value []byte) {
 	return n.data[n.values+begin], n.data[n.values+begin+1 : n.values+end : n.values+end]
 }
 
-func (n *node) childID(i int) objectstore.Hash {
+func (n *node) childID(i int) object.Hash {
 	_, v := n.value(i)
-	return objectstore.Hash(v[:objectstore.HashSize])
+	return object.Hash(v[:object.HashSize])
 }
 
 func (n *node) rows(i int) uint64 {
@@ -117,7 +117,7 @@ func (n *node) rows(i int) uint64 {
 		return 1
 	}
 	_, v := n.value(i)
-	return binary.BigEndian.Uint64(v[objectstore.HashSize:])
+	return binary.BigEndian.Uint64(v[object.HashSize:])
 }
 
 // weight returns the sum of the entries' weights.
@@ -185,9 +185,9 @@ type item struct {
 	key    []byte
 	tag    byte
 	value  []byte
-	out    []byte           // leaf: large value that is not stored yet
-	kid    *node            // inner: child that is not stored yet
-	hash   objectstore.Hash // hash of the entry, if hashed is true
+	out    []byte      // leaf: large value that is not stored yet
+	kid    *node       // inner: child that is not stored yet
+	hash   object.Hash // hash of the entry, if hashed is true
 	hashed bool
 
 	src    *node // old node with this entry; nil if the entry is new or edited
@@ -270,7 +270,7 @@ func (n *node) encode(level int, items []item) {
 func (n *node) appendItems(dst []item) []item {
 	p := n.prefix()
 	keys := make([]byte, 0, n.count*len(p)+n.values-n.rests)
-	var hashes []objectstore.Hash
+	var hashes []object.Hash
 	if h := n.hashes.Load(); h != nil {
 		h.mu.Lock()
 		defer h.mu.Unlock()
@@ -297,7 +297,7 @@ func (n *node) appendItems(dst []item) []item {
 
 // finish computes the node's id. It reuses known hashes.
 func (n *node) finish(items []item) {
-	hashes := make([]objectstore.Hash, treeSize(n.count))
+	hashes := make([]object.Hash, treeSize(n.count))
 	var s scratch
 	for i := range n.count {
 		if items[i].hashed {
@@ -315,41 +315,41 @@ type scratch [4 + MaxKey + MaxInline]byte
 
 // entryHash returns the hash of an entry. It covers the key and, in a leaf, the hash of
 // the value or, in an inner node, the child's id and row count.
-func (n *node) entryHash(i int, s *scratch) objectstore.Hash {
+func (n *node) entryHash(i int, s *scratch) object.Hash {
 	tag, v := n.value(i)
 	if n.level == 0 && tag == tagInline {
-		h := sha256.Sum256(append(append(s[:0], byte(objectstore.KindValue)), v...))
+		h := sha256.Sum256(append(append(s[:0], byte(object.KindValue)), v...))
 		v = h[:]
 	}
 	p, r := n.prefix(), n.rest(i)
 	size := len(p) + len(r)
-	b := append(s[:0], byte(objectstore.KindEntry), byte(n.level), byte(size>>8), byte(size))
+	b := append(s[:0], byte(object.KindEntry), byte(n.level), byte(size>>8), byte(size))
 	b = append(append(append(b, p...), r...), v...)
 	return sha256.Sum256(b)
 }
 
 // hashEntry hashes kind, level, length of the key (2 bytes), key and content.
-func hashEntry(level int, key, content []byte) objectstore.Hash {
+func hashEntry(level int, key, content []byte) object.Hash {
 	var buf scratch
-	b := append(buf[:0], byte(objectstore.KindEntry), byte(level), byte(len(key)>>8), byte(len(key)))
+	b := append(buf[:0], byte(object.KindEntry), byte(level), byte(len(key)>>8), byte(len(key)))
 	b = append(b, key...)
 	b = append(b, content...)
 	return sha256.Sum256(b)
 }
 
 // HashValue returns the hash of a value, which the id of its leaf covers.
-func HashValue(v []byte) objectstore.Hash {
+func HashValue(v []byte) object.Hash {
 	if len(v) > MaxInline {
-		return objectstore.Sum(objectstore.KindValue, v)
+		return object.Sum(object.KindValue, v)
 	}
 	var buf [1 + MaxInline]byte
-	b := append(buf[:0], byte(objectstore.KindValue))
+	b := append(buf[:0], byte(object.KindValue))
 	return sha256.Sum256(append(b, v...))
 }
 
 // nodeID hashes kind, format, level, count (2 bytes) and the root of the tree of hashes.
-func nodeID(level, count int, top []byte) objectstore.Hash {
-	var buf [5 + objectstore.HashSize]byte
+func nodeID(level, count int, top []byte) object.Hash {
+	var buf [5 + object.HashSize]byte
 	b := append(buf[:0], byte(kindOf(level)), StateFormat, byte(level), byte(count>>8), byte(count))
 	return sha256.Sum256(append(b, top...))
 }

@@ -4,17 +4,17 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // hashTree caches a node's tree of hashes (tree.go), which is larger than most nodes. The next version of the node may take it over.
 type hashTree struct {
-	mu  sync.Mutex         // guards all and its elements
-	all []objectstore.Hash // nil if not computed, or taken
+	mu  sync.Mutex    // guards all and its elements
+	all []object.Hash // nil if not computed, or taken
 }
 
 // setHashes gives a new node its tree of hashes, and so its id.
-func (n *node) setHashes(all []objectstore.Hash) {
+func (n *node) setHashes(all []object.Hash) {
 	n.hashes.Store(&hashTree{all: all})
 	n.id = n.hash()
 }
@@ -27,7 +27,7 @@ func (n *node) lockHashes() *hashTree {
 	t := n.hashes.Load()
 	t.mu.Lock()
 	if t.all == nil {
-		t.all = make([]objectstore.Hash, treeSize(n.count))
+		t.all = make([]object.Hash, treeSize(n.count))
 		var s scratch
 		for i := range n.count {
 			t.all[i] = n.entryHash(i, &s)
@@ -38,14 +38,14 @@ func (n *node) lockHashes() *hashTree {
 }
 
 // allHashes returns a copy of the tree of hashes.
-func (n *node) allHashes() []objectstore.Hash {
+func (n *node) allHashes() []object.Hash {
 	t := n.lockHashes()
 	defer t.mu.Unlock()
 	return slices.Clone(t.all)
 }
 
 // takeHashes is allHashes without the copy. The node computes them again if it needs them.
-func (n *node) takeHashes() (all []objectstore.Hash) {
+func (n *node) takeHashes() (all []object.Hash) {
 	t := n.lockHashes()
 	defer t.mu.Unlock()
 	all, t.all = t.all, nil
@@ -53,7 +53,7 @@ func (n *node) takeHashes() (all []objectstore.Hash) {
 }
 
 // hash computes the node's id.
-func (n *node) hash() objectstore.Hash {
+func (n *node) hash() object.Hash {
 	t := n.lockHashes()
 	defer t.mu.Unlock()
 	return nodeID(n.level, n.count, t.all[len(t.all)-1][:])

@@ -8,12 +8,12 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // parseNode checks the bytes of a foreign node as far as possible without other nodes. The node
 // keeps data. parseNode does not compute the id.
-func parseNode(kind objectstore.Kind, data []byte) (*node, error) {
+func parseNode(kind object.Kind, data []byte) (*node, error) {
 	if len(data) < headerSize {
 		return nil, errors.New("the node is shorter than its header")
 	}
@@ -59,8 +59,8 @@ func (n *node) readHeader() {
 }
 
 // ErasedValues counts the values that a verified object lacks. Two copies of a leaf can differ in that, and still have one id.
-func ErasedValues(kind objectstore.Kind, data []byte) int {
-	if kind != objectstore.KindLeaf {
+func ErasedValues(kind object.Kind, data []byte) int {
+	if kind != object.KindLeaf {
 		return 0
 	}
 	n := node{data: data}
@@ -128,7 +128,7 @@ func (n *node) parseLeafValues() error {
 				return fmt.Errorf("entry %d: a value of %d bytes inside the leaf, at most %d are allowed", i, size, MaxInline)
 			}
 		case tagOutside, tagErased:
-			if size != objectstore.HashSize {
+			if size != object.HashSize {
 				return fmt.Errorf("entry %d: hash of %d bytes", i, size)
 			}
 		default:
@@ -159,10 +159,10 @@ func (n *node) parseInnerValues() error {
 // NodeHash checks the stored bytes of a node (bounds, order, limits, no duplicates,
 // nothing after the end) and returns its id. Pass it as objectstore.Options.NodeHash.
 // Foreign nodes are checked only here. Erasing values does not change the id of a leaf.
-func NodeHash(kind objectstore.Kind, stored []byte) (objectstore.Hash, error) {
+func NodeHash(kind object.Kind, stored []byte) (object.Hash, error) {
 	n, err := parseNode(kind, stored)
 	if err != nil {
-		return objectstore.Hash{}, fmt.Errorf("check %v of the state map: %w", kind, err)
+		return object.Hash{}, fmt.Errorf("check %v of the state map: %w", kind, err)
 	}
 	return n.hash(), nil
 }

@@ -5,13 +5,13 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // patch fills an empty node with the entries of src and some new values. This is the
 // usual edit, and it does not decode the node. The edits are sorted by their index at.
 // hashes is the tree of hashes of src, which patch changes and keeps.
-func (n *node) patch(src *node, hashes []objectstore.Hash, edits []edit) {
+func (n *node) patch(src *node, hashes []object.Hash, edits []edit) {
 	n.level, n.count = src.level, src.count
 	n.prefixEnd, n.keyEnds, n.valueEnds, n.rests, n.values = src.prefixEnd, src.keyEnds, src.valueEnds, src.rests, src.values
 	if n.level > 0 {

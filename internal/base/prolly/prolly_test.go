@@ -122,7 +122,7 @@ func TestErase(t *testing.T) {
 			if again, err := NodeHash(kind, data); err != nil || id != m.Root() || again != id {
 				t.Fatalf("erased leaf has id %s, %v", again, err)
 			}
-			store[id] = object{kind, data}
+			store[id] = storedObject{kind, data}
 			return nil
 		})
 		if err != nil {
@@ -350,7 +350,7 @@ func FuzzNode(f *testing.F) {
 			}
 		}
 		// A foreign tree may have any shape. Editing it must not panic.
-		store := memory{id: object{objectstore.Kind(kind), data}}
+		store := memory{id: storedObject{objectstore.Kind(kind), data}}
 		m := Load(NewCache(store, 1<<20), id)
 		if next, err := m.Apply([]Edit{{items[0].key, []byte("x")}, {[]byte("\x00"), nil}, {[]byte("m"), []byte{}}}); err == nil && n.level == 0 {
 			if err := next.Scan(nil, nil, func(_, _ []byte) error { return nil }); err != nil && !errors.Is(err, ErrErased) && !errors.Is(err, errMissing) {

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Proof shows that a map with a known root has a value under a key, or lacks the key. It
@@ -115,7 +115,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 
 // Verify checks the proof against a root that the caller trusts. It returns the value of
 // key, or present false if the map lacks the key.
-func (p *Proof) Verify(root objectstore.Hash, key []byte) (value []byte, present bool, err error) {
+func (p *Proof) Verify(root object.Hash, key []byte) (value []byte, present bool, err error) {
 	if err := p.verify(root, key); err != nil {
 		return nil, false, fmt.Errorf("key %x in state %s: %w", key, root.Short(), err)
 	}
@@ -124,7 +124,7 @@ func (p *Proof) Verify(root objectstore.Hash, key []byte) (value []byte, present
 
 // Root returns the key of a present row, and the root of the only state to which the proof
 // belongs. Use it if something later proves this root.
-func (p *Proof) Root() (key []byte, root objectstore.Hash, err error) {
+func (p *Proof) Root() (key []byte, root object.Hash, err error) {
 	if !p.Present || len(p.Paths) != 1 || len(p.Paths[0].ValueHash) != 0 || len(p.Value) > MaxValue {
 		return nil, root, fmt.Errorf("%w: it has a wrong form", errProof)
 	}
@@ -135,7 +135,7 @@ func (p *Proof) Root() (key []byte, root objectstore.Hash, err error) {
 	return p.Paths[0].Nodes[0].Key, root, nil
 }
 
-func (p *Proof) verify(root objectstore.Hash, key []byte) error {
+func (p *Proof) verify(root object.Hash, key []byte) error {
 	if len(p.Paths) > 2 || p.Present && len(p.Paths) != 1 {
 		return fmt.Errorf("%w: %d paths", errProof, len(p.Paths))
 	}
@@ -170,8 +170,8 @@ func (p *Proof) verify(root objectstore.Hash, key []byte) error {
 }
 
 // root computes the root of the map to which the path belongs.
-func (p *ProofPath) root(content []byte) (id objectstore.Hash, err error) {
-	if len(content) != objectstore.HashSize || len(p.Nodes) == 0 || len(p.Nodes) > MaxLevel+1 {
+func (p *ProofPath) root(content []byte) (id object.Hash, err error) {
+	if len(content) != object.HashSize || len(p.Nodes) == 0 || len(p.Nodes) > MaxLevel+1 {
 		return id, errors.New("a path has a wrong form")
 	}
 	var key []byte
@@ -201,7 +201,7 @@ func (p *ProofPath) root(content []byte) (id objectstore.Hash, err error) {
 // absent reports whether the paths prove that key is absent: their entries are neighbours
 // with key between them, or key is before the first or after the last entry. Both paths
 // lead to root already.
-func (p *Proof) absent(root objectstore.Hash, key []byte) bool {
+func (p *Proof) absent(root object.Hash, key []byte) bool {
 	switch len(p.Paths) {
 	case 0:
 		return root == EmptyRoot()

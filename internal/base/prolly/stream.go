@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // A state is sent as its nodes and large values, parents first, in key order. Ids are omitted, because the receiver knows which
@@ -26,10 +26,10 @@ func wanted(spans []Span, low, high []byte) bool {
 
 // Wanted describes the parts of a state that a receiver lacks.
 type Wanted struct {
-	Root  objectstore.Hash
-	Has   objectstore.Hash // a state that the receiver has; EmptyRoot for none
-	After []byte           // the key at which an earlier transfer stopped, or nil
-	Spans []Span           // the wanted rows; empty means all
+	Root  object.Hash
+	Has   object.Hash // a state that the receiver has; EmptyRoot for none
+	After []byte      // the key at which an earlier transfer stopped, or nil
+	Spans []Span      // the wanted rows; empty means all
 }
 
 // Send calls emit for the root and for each node and large value that the receiver lacks. follows is nil if nothing can follow.
@@ -79,7 +79,7 @@ type sending struct {
 	emit func(data, follows []byte) error
 }
 
-func (s *sending) node(root, id objectstore.Hash) (*node, error) {
+func (s *sending) node(root, id object.Hash) (*node, error) {
 	kind, data, err := fetch(s.from, root, id)
 	if err != nil {
 		return nil, fmt.Errorf("read node %s of the state map: %w", id.Short(), err)
@@ -89,10 +89,10 @@ func (s *sending) node(root, id objectstore.Hash) (*node, error) {
 
 // send sends a node and its subtree. has lists nodes of the receiver's state that cover its keys, on its level or above.
 func (s *sending) send(n part, has []part) error {
-	var known map[objectstore.Hash]Span
+	var known map[object.Hash]Span
 	if len(has) > 0 && n.links() {
 		var err error
-		known = map[objectstore.Hash]Span{}
+		known = map[object.Hash]Span{}
 		if has, err = s.down(has, n.level, n.from, n.to); err != nil {
 			return err
 		}
@@ -191,12 +191,12 @@ func (s *sending) down(nodes []part, level int, low, to []byte) (list []part, er
 }
 
 // link returns the id of the child or large value that entry i refers to.
-func (n *node) link(i int) (objectstore.Hash, bool) {
+func (n *node) link(i int) (object.Hash, bool) {
 	tag, v := n.value(i)
 	if n.level == 0 && tag != tagOutside {
-		return objectstore.Hash{}, false
+		return object.Hash{}, false
 	}
-	return objectstore.Hash(v[:objectstore.HashSize]), true
+	return object.Hash(v[:object.HashSize]), true
 }
 
 // links reports whether a node refers to children or large values.
@@ -227,10 +227,10 @@ func bit(bits []byte, i int) bool { return i/8 < len(bits) && bits[i/8]&(1<<(i%8
 type Receiver struct {
 	Wanted
 	// Stored reports whether an object is stored with its whole subtree.
-	Stored func(id objectstore.Hash) (bool, error)
+	Stored func(id object.Hash) (bool, error)
 	Put    Put
 	// MayLack reports whether the value of a row may be missing, because it was erased.
-	MayLack func(key []byte, value objectstore.Hash) bool
+	MayLack func(key []byte, value object.Hash) bool
 	// Last is the first key of the last leaf that was put: Wanted.After of the next transfer.
 	Last []byte
 
@@ -241,7 +241,7 @@ type Receiver struct {
 // coming is a node whose subtree has not been received completely.
 type coming struct {
 	part
-	id      objectstore.Hash
+	id      object.Hash
 	follows []byte
 	next    int // the entry that comes next
 }
@@ -277,10 +277,10 @@ func (r *Receiver) Take(data, follows []byte) error {
 		id, _ = above.link(above.next)
 		keys = above.under(above.next)
 		if above.level == 0 {
-			if len(data) <= MaxInline || len(data) > MaxValue || len(follows) > 0 || objectstore.Sum(objectstore.KindValue, data) != id {
+			if len(data) <= MaxInline || len(data) > MaxValue || len(follows) > 0 || object.Sum(object.KindValue, data) != id {
 				return fmt.Errorf("something else came in place of value %s", id.Short())
 			}
-			if err := r.Put(id, objectstore.KindValue, data); err != nil {
+			if err := r.Put(id, object.KindValue, data); err != nil {
 				return err
 			}
 			return r.climb()
@@ -315,7 +315,7 @@ func (r *Receiver) lacks(n part, follows []byte) error {
 	for i := range n.count {
 		id, ok := n.link(i)
 		if !ok {
-			if tag, v := n.value(i); tag == tagErased && (r.MayLack == nil || !r.MayLack(n.appendKey(nil, i), objectstore.Hash(v))) {
+			if tag, v := n.value(i); tag == tagErased && (r.MayLack == nil || !r.MayLack(n.appendKey(nil, i), object.Hash(v))) {
 				return errors.New("the value of a row is missing, which the directory does not erase")
 			}
 			continue

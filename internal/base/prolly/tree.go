@@ -3,7 +3,7 @@ package prolly
 import (
 	"crypto/sha256"
 
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // The entries of a node are the leaves of a binary Merkle tree, so that a proof needs few hashes. The tree has the shape of RFC
@@ -21,7 +21,7 @@ func treeSize(count int) int {
 }
 
 // growTree computes all hashes above those of the entries.
-func growTree(tree []objectstore.Hash, count int) {
+func growTree(tree []object.Hash, count int) {
 	for ; count > 1; count = (count + 1) / 2 {
 		above := tree[count:]
 		for i := 0; i < count; i += 2 {
@@ -32,7 +32,7 @@ func growTree(tree []objectstore.Hash, count int) {
 }
 
 // patchTree computes the hashes above edited entries.
-func patchTree(tree []objectstore.Hash, count int, edits []edit) {
+func patchTree(tree []object.Hash, count int, edits []edit) {
 	for height := 1; count > 1; height++ {
 		above, last := tree[count:], -1
 		for i := range edits {
@@ -45,23 +45,23 @@ func patchTree(tree []objectstore.Hash, count int, edits []edit) {
 }
 
 // hashPair hashes the neighbours i and i+1 on one level of a tree.
-func hashPair(level []objectstore.Hash, i int) objectstore.Hash {
+func hashPair(level []object.Hash, i int) object.Hash {
 	if i+1 == len(level) {
 		return level[i]
 	}
 	return hashBoth(level[i], level[i+1])
 }
 
-func hashBoth(left, right objectstore.Hash) objectstore.Hash {
-	var b [1 + 2*objectstore.HashSize]byte
-	b[0] = byte(objectstore.KindPair)
+func hashBoth(left, right object.Hash) object.Hash {
+	var b [1 + 2*object.HashSize]byte
+	b[0] = byte(object.KindPair)
 	copy(b[1:], left[:])
-	copy(b[1+objectstore.HashSize:], right[:])
+	copy(b[1+object.HashSize:], right[:])
 	return sha256.Sum256(b[:])
 }
 
 // proveTree returns the concatenated sibling hashes on the path from entry i to the root.
-func proveTree(tree []objectstore.Hash, count, i int) (beside []byte) {
+func proveTree(tree []object.Hash, count, i int) (beside []byte) {
 	for ; count > 1; i, count = i/2, (count+1)/2 {
 		if i^1 < count {
 			beside = append(beside, tree[i^1][:]...)
@@ -73,16 +73,16 @@ func proveTree(tree []objectstore.Hash, count, i int) (beside []byte) {
 
 // climb computes the root of a tree from the hash of entry i and the result of proveTree. ok is false if beside has the wrong
 // length.
-func climb(h objectstore.Hash, count, i int, beside []byte) (root objectstore.Hash, ok bool) {
+func climb(h object.Hash, count, i int, beside []byte) (root object.Hash, ok bool) {
 	for ; count > 1; i, count = i/2, (count+1)/2 {
 		if i^1 >= count {
 			continue
 		}
-		if len(beside) < objectstore.HashSize {
+		if len(beside) < object.HashSize {
 			return h, false
 		}
-		other := objectstore.Hash(beside[:objectstore.HashSize])
-		beside = beside[objectstore.HashSize:]
+		other := object.Hash(beside[:object.HashSize])
+		beside = beside[object.HashSize:]
 		if i&1 == 0 {
 			h = hashBoth(h, other)
 		} else {

@@ -11,13 +11,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/branch/header"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 const (
@@ -31,7 +31,7 @@ const (
 
 // Terms say whose signatures publish the blocks of a branch of another ledger.
 type Terms struct {
-	Ledger, Branch objectstore.Hash
+	Ledger, Branch object.Hash
 	// Signers has, for each producer, the account that its present keys would make.
 	Signers []string
 	// Quorum is the number of signers that make a block final. 0: one producer publishes by head statements.
@@ -66,7 +66,7 @@ type Head struct {
 // Row proves that a state has a row, or lacks it, and which version of the row's contract is deployed there.
 type Row struct {
 	_      struct{} `cbor:",toarray"`
-	Ledger objectstore.Hash
+	Ledger object.Hash
 	Number uint64 // of the block
 	Key    []byte // of the row, in the state map
 	Row    prolly.Proof
@@ -78,34 +78,34 @@ type Row struct {
 var errMalformed = errors.New("it cannot be read")
 
 // Check verifies an encoded [Head] and returns the proven block.
-func (t Terms) Check(data []byte) (branch.Block, error) {
+func (t Terms) Check(data []byte) (header.Block, error) {
 	var h Head
 	if wire.UnmarshalLimit(data, &h, maxBytes) != nil || len(h.Headers) == 0 || len(h.Headers) > MaxHeaders || len(h.Seals) > maxSeals {
-		return branch.Block{}, errMalformed
+		return header.Block{}, errMalformed
 	}
-	var published, b branch.Block
-	for i, header := range h.Headers {
-		next, err := branch.DecodeBlock(header)
+	var published, b header.Block
+	for i, data := range h.Headers {
+		next, err := header.DecodeBlock(data)
 		switch {
 		case err != nil, t.Format1 && next.HasAncestors():
-			return branch.Block{}, errMalformed
+			return header.Block{}, errMalformed
 		case next.Ledger != t.Ledger:
-			return branch.Block{}, errors.New("it belongs to another ledger")
+			return header.Block{}, errors.New("it belongs to another ledger")
 		case i == 0:
 			published = next
 		case len(b.Parents) == 0 || b.Parents[0] != next.ID:
-			return branch.Block{}, errors.New("it is not on the line of the published block")
+			return header.Block{}, errors.New("it is not on the line of the published block")
 		}
 		b = next
 	}
 	if err := t.verifySeals(h, published); err != nil {
-		return branch.Block{}, err
+		return header.Block{}, err
 	}
 	return b, nil
 }
 
 // verifySeals checks that enough signers have published a block.
-func (t Terms) verifySeals(h Head, b branch.Block) error {
+func (t Terms) verifySeals(h Head, b header.Block) error {
 	purpose, id, err := t.signedMessage(h, b)
 	if err != nil {
 		return err
@@ -133,9 +133,9 @@ func (t Terms) verifySeals(h Head, b branch.Block) error {
 }
 
 // signedMessage returns what the signers must have signed to publish a block.
-func (t Terms) signedMessage(h Head, b branch.Block) (sign.Purpose, objectstore.Hash, error) {
+func (t Terms) signedMessage(h Head, b header.Block) (sign.Purpose, object.Hash, error) {
 	if (t.Quorum == 0) != (len(h.Statement) > 0) {
-		return "", objectstore.Hash{}, errors.New("other producers have published it")
+		return "", object.Hash{}, errors.New("other producers have published it")
 	}
 	if t.Quorum != 0 {
 		return sign.PurposeVote, dd.BallotID(t.Branch, byte(simplex.Final), uint64(t.Epoch), h.Epoch, h.Round, b.ID), nil
@@ -153,20 +153,20 @@ func (t Terms) signedMessage(h Head, b branch.Block) (sign.Purpose, objectstore.
 	case st.Block != b.ID || st.Number != uint64(b.Number):
 		err = errors.New("another block was published")
 	}
-	return sign.PurposeHead, objectstore.Sum(objectstore.KindHeadStatement, h.Statement), err
+	return sign.PurposeHead, object.Sum(object.KindHeadStatement, h.Statement), err
 }
 
 // DecodeRow reads a [Row]. The caller verifies its paths against the state of a proven block.
 func DecodeRow(data []byte) (*Row, error) {
 	r := new(Row)
-	if wire.UnmarshalLimit(data, r, maxBytes) != nil || r.Number > branch.MaxNumber {
+	if wire.UnmarshalLimit(data, r, maxBytes) != nil || r.Number > header.MaxNumber {
 		return nil, errMalformed
 	}
 	return r, nil
 }
 
 // ProveRow returns the encoded [Row] for a row of the state of a block, or for its absence.
-func ProveRow(state *prolly.Map, ledger objectstore.Hash, number uint64, contract, table string, pk []any) ([]byte, error) {
+func ProveRow(state *prolly.Map, ledger object.Hash, number uint64, contract, table string, pk []any) ([]byte, error) {
 	key, err1 := wire.AppendKey(nil, append([]any{contract, table}, pk...)...)
 	current, err2 := wire.AppendKey(nil, "aergo_contract", "current", contract)
 	if err := errors.Join(err1, err2); err != nil {
@@ -181,7 +181,7 @@ func ProveRow(state *prolly.Map, ledger objectstore.Hash, number uint64, contrac
 }
 
 // EncodeRow returns the encoded [Row] with two proofs.
-func EncodeRow(ledger objectstore.Hash, number uint64, key []byte, row, contract *prolly.Proof) ([]byte, error) {
+func EncodeRow(ledger object.Hash, number uint64, key []byte, row, contract *prolly.Proof) ([]byte, error) {
 	data, err := contract.Encode()
 	if err != nil {
 		return nil, err

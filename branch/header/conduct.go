@@ -1,4 +1,4 @@
-package branch
+package header
 
 // Conduct is a block's record of how the producers of a council have behaved. Package internal/bft/validatorset makes and checks it.
 type Conduct struct {

@@ -1,4 +1,4 @@
-package objectstore
+package object
 
 import (
 	"crypto/sha256"
@@ -12,8 +12,8 @@ type Kind byte
 
 // The kinds. Their values are part of the format and never change.
 const (
-	KindLeaf  Kind = 0x10 // node of the state map; its id comes from Options.NodeHash
-	KindInner Kind = 0x11 // node of the state map; its id comes from Options.NodeHash
+	KindLeaf  Kind = 0x10 // node of the state map; its id comes from objectstore.Options.NodeHash
+	KindInner Kind = 0x11 // node of the state map; its id comes from objectstore.Options.NodeHash
 	KindValue Kind = 0x12 // large value of the state map, stored outside its leaf
 	KindEntry Kind = 0x13 // one entry of a leaf, only hashed
 	KindPair  Kind = 0x14 // two neighbouring hashes in a node, only hashed
@@ -131,14 +131,6 @@ func (k Kind) String() string {
 	return fmt.Sprintf("unknown kind 0x%02x", byte(k))
 }
 
-// isNode reports whether ids of this kind come from Options.NodeHash.
-func (k Kind) isNode() bool { return k == KindLeaf || k == KindInner }
-
-// isList reports whether the id of an object of this kind is its list root.
-func (k Kind) isList() bool {
-	return k == KindTransactionList || k == KindReceiptList || k == KindChangeList
-}
-
 // Sum is the one hash function of the ledger: SHA-256 of the kind's byte and the parts,
 // one after another. Sum does not hash the borders of the parts: where two splits could
 // give the same bytes, the caller adds lengths.
@@ -165,4 +157,15 @@ func Sum(kind Kind, parts ...[]byte) Hash {
 	var h Hash
 	hasher.Sum(h[:0])
 	return h
+}
+
+// Known reports whether objects of this kind can be stored.
+func (k Kind) Known() bool { return kindName(k) != "" }
+
+// IsNode reports whether ids of this kind come from objectstore.Options.NodeHash.
+func (k Kind) IsNode() bool { return k == KindLeaf || k == KindInner }
+
+// IsList reports whether the id of an object of this kind is its list root.
+func (k Kind) IsList() bool {
+	return k == KindTransactionList || k == KindReceiptList || k == KindChangeList
 }

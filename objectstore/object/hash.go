@@ -1,4 +1,4 @@
-package objectstore
+package object
 
 import (
 	"crypto/sha256"

@@ -1,4 +1,4 @@
-package objectstore
+package object
 
 import (
 	"errors"
@@ -43,7 +43,7 @@ type Refs interface {
 type Batch interface {
 	// Put adds an object and returns its id: ListRoot for lists, NodeHash for nodes, Sum for all
 	// others. A stored object does not change, with one exception: if the unhashed data of a stored
-	// list is missing or wrong, Put takes it from the new copy (Options.Whole), unless
+	// list is missing or wrong, Put takes it from the new copy (objectstore.Options.Whole), unless
 	// ReplaceBeside has set the list, because erased data must not return. So a copy from elsewhere
 	// cannot spoil a stored object.
 	Put(kind Kind, data []byte) (Hash, error)
@@ -121,4 +121,13 @@ type ConflictError struct {
 
 func (e *ConflictError) Error() string {
 	return fmt.Sprintf("somebody else has changed %s meanwhile. Nothing was written. Read it again and retry", e.Ref)
+}
+
+// ReplaceRef sets a ref in a batch, whatever its value is now. A nil value deletes the ref.
+func ReplaceRef(b Batch, refs Refs, name string, value []byte) error {
+	old, err := refs.Ref(name)
+	if err != nil && !errors.Is(err, ErrNotFound) {
+		return err
+	}
+	return b.SetRef(name, old, value)
 }

@@ -1,0 +1,49 @@
+package header
+
+import (
+	"fmt"
+	"math/bits"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/objectstore/object"
+)
+
+// AncestorsKey is the extension of a header that has its [Ancestors]. It is even, so version 1 refuses a block of engine 2 as newer.
+const AncestorsKey = 4
+
+// PeaksEvery is the distance between two headers that list their peaks.
+const PeaksEvery = 32
+
+// Ancestors commits a header of engine 2 or later to its first-parent history, so that a path of a few hashes proves any block of
+// it. The leaves of the tree (RFC 6962) are the ids of the ancestors, the oldest first. They begin with the last block of engine 1,
+// if there is one. docs/formats/block.md describes the bytes.
+type Ancestors struct {
+	_    struct{} `cbor:",toarray"`
+	Size uint64   // number of leaves
+	Root object.Hash
+	// Peaks has the roots of the largest perfect subtrees from left to right, if Size is a multiple of PeaksEvery. So a few headers
+	// are enough to extend the tree.
+	Peaks []object.Hash
+}
+
+// HasAncestors tells whether the header commits to its history.
+func (h Header) HasAncestors() bool { return h.Extensions[AncestorsKey] != nil }
+
+// Ancestors returns the commitment of the header to its history. It is zero if the header has none.
+func (h Header) Ancestors() (a Ancestors, err error) {
+	data, ok := h.Extensions[AncestorsKey]
+	if !ok {
+		return a, nil
+	}
+	if err := wire.Unmarshal(data, &a); err != nil {
+		return a, fmt.Errorf("the root of its ancestors: %w", err)
+	}
+	want := 0
+	if a.Size%PeaksEvery == 0 {
+		want = bits.OnesCount64(a.Size)
+	}
+	if a.Size > uint64(h.Number) || len(a.Peaks) != want {
+		return a, fmt.Errorf("block %d cannot have a tree of %d ancestors with %d peaks", h.Number, a.Size, len(a.Peaks))
+	}
+	return a, nil
+}

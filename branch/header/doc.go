@@ -1,0 +1,3 @@
+// Package header has the encoding, the rules and the seal of a block header, and the descriptor of a branch. Package branch
+// stores them, and has the same names. Code that only verifies bytes imports this package instead, so that it does not link Pebble.
+package header

@@ -1,0 +1,4 @@
+// Package object has the ids and kinds of a ledger's objects, the Merkle trees of its lists, and the interfaces of a store.
+// Package objectstore implements the store, and has the same names. Code that only verifies bytes imports this package
+// instead, so that it does not link Pebble.
+package object
