@@ -1,6 +1,7 @@
 package compat_test
 
 import (
+	"cmp"
 	"go/constant"
 	"go/token"
 	"go/types"
@@ -21,25 +22,24 @@ func onlyMoved(message string, now []*types.Package) bool {
 	if m == nil {
 		return false
 	}
-	aliasOf := map[string]string{}
+	targetOf := map[string]string{}
 	for _, p := range now {
 		for _, name := range p.Scope().Names() {
 			if o, ok := p.Scope().Lookup(name).(*types.TypeName); ok && o.Exported() && o.IsAlias() {
-				aliasOf[types.Unalias(o.Type()).String()] = p.Path() + "." + name
+				targetOf[p.Path()+"."+name] = types.Unalias(o.Type()).String()
 			}
 		}
 	}
-	publicNames := func(typ string) string {
-		return qualifiedName.ReplaceAllStringFunc(typ, func(name string) string {
-			if alias, ok := aliasOf[name]; ok {
-				name = alias
-			} else if strings.Contains(name, "/internal/") {
-				name = "internal" + path.Ext(name)
+	resolved := func(typ string) string {
+		return qualifiedName.ReplaceAllStringFunc(strings.ReplaceAll(typ, "...", "... "), func(name string) string {
+			here := modulePath + "/" + m[1] + "." // apidiff leaves it out
+			if name = cmp.Or(targetOf[name], targetOf[here+name], name); strings.Contains(name, "/internal/") {
+				return "internal" + path.Ext(name)
 			}
-			return strings.TrimPrefix(name, modulePath+"/"+m[1]+".")
+			return strings.TrimPrefix(name, here)
 		})
 	}
-	return publicNames(m[2]) == publicNames(m[3])
+	return resolved(m[2]) == resolved(m[3])
 }
 
 // changedConstants compares the values of constants. apidiff skips the value of a constant whose type has moved.
