@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"maps"
+	"math/bits"
 	"slices"
 
 	"github.com/fxamacker/cbor/v2"
@@ -59,14 +61,7 @@ func (l *Lineage) extension(h Header, history *History, parent Header) ([]byte, 
 	if len(h.Parents) > 0 {
 		l.add(h.Parents[0])
 	}
-	l.root = sha256.Sum256(nil)
-	for i, peak := range slices.Backward(l.peaks) {
-		if i == len(l.peaks)-1 {
-			l.root = peak
-		} else {
-			l.root = treeHash(1, peak[:], l.root[:])
-		}
-	}
+	l.root = rootOf(l.peaks)
 	a := Ancestors{Size: l.size, Root: l.root}
 	if l.size%header.PeaksEvery == 0 {
 		a.Peaks = l.peaks
@@ -95,7 +90,7 @@ func (l *Lineage) load(history *History, h Header) error {
 			break
 		}
 		if len(later) == header.PeaksEvery {
-			return errors.New("the roots of ancestors in its history do not continue each other")
+			return errBrokenLineage
 		}
 		parent, err := history.Read(h.Parents[0]) // Size is positive, and so is Number
 		if err != nil {
@@ -117,6 +112,70 @@ func (l *Lineage) add(id objectstore.Hash) {
 		peak, l.peaks = treeHash(1, l.peaks[last][:], peak[:]), l.peaks[:last]
 	}
 	l.size, l.peaks = l.size+1, append(l.peaks, peak)
+}
+
+// AncestorPath returns the path that Block.VerifyAncestor checks, for the block with a number from head.OldestAncestor to head's own.
+// It reads at most PeaksEvery headers for each hash, and nothing else of a block, so it also works in a shallow clone.
+func (h *History) AncestorPath(head Block, number Number) (path []objectstore.Hash, err error) {
+	oldest, err := head.OldestAncestor()
+	if err != nil || number == head.Number {
+		return nil, err
+	}
+	if number < oldest || number > head.Number {
+		return nil, fmt.Errorf("block #%d is not in the tree of ancestors of block #%d %s", number, head.Number, head.ID.Short())
+	}
+	for from, to := oldest, head.Number; to-from > 1; {
+		var sibling objectstore.Hash
+		if middle := from + 1<<(bits.Len64(uint64(to-from-1))-1); number < middle {
+			sibling, err = h.subtree(head.ID, middle, to)
+			to = middle
+		} else {
+			sibling, err = h.subtree(head.ID, from, middle)
+			from = middle
+		}
+		if err != nil {
+			return nil, err
+		}
+		path = append(path, sibling)
+	}
+	slices.Reverse(path)
+	return path, nil
+}
+
+// subtree returns the hash of the node over the blocks [from, to) in head's tree of ancestors. The last of these blocks knows the
+// others as its own last peaks.
+func (h *History) subtree(head objectstore.Hash, from, to Number) (node objectstore.Hash, err error) {
+	id, err := h.AtNumber(head, to-1)
+	if err != nil {
+		return node, err
+	}
+	last, err := h.Read(id)
+	if err != nil {
+		return node, err
+	}
+	var l Lineage
+	if err := l.load(h, last.Header); err != nil {
+		return node, err
+	}
+	first := len(l.peaks) - bits.OnesCount64(uint64(to-1-from))
+	if first < 0 {
+		return node, errBrokenLineage
+	}
+	return rootOf(append(l.peaks[first:], treeHash(0, id[:]))), nil
+}
+
+var errBrokenLineage = errors.New("the roots of ancestors in its history do not continue each other")
+
+// rootOf joins subtrees from right to left.
+func rootOf(peaks []objectstore.Hash) objectstore.Hash {
+	if len(peaks) == 0 {
+		return sha256.Sum256(nil)
+	}
+	root := peaks[len(peaks)-1]
+	for _, peak := range slices.Backward(peaks[:len(peaks)-1]) {
+		root = treeHash(1, peak[:], root[:])
+	}
+	return root
 }
 
 // treeHash is the hash of a leaf (prefix 0) or of a node (prefix 1) of RFC 6962.

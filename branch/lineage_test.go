@@ -55,9 +55,32 @@ func TestHeadersCommitToTheirAncestors(t *testing.T) {
 		if err := d.db.Update(func(b objectstore.Batch) error { return d.history.Put(b, parent, nil) }); err != nil {
 			t.Fatal(err)
 		}
+		provesAncestors(t, d.history, parent, append(ids, parent.ID))
 	}
 	parent.Engine = 1
 	if err := parent.Check(); !fault.Is(err, fault.NewerFormat) {
 		t.Errorf("a header of engine 1 with the root: %v", err)
+	}
+}
+
+// provesAncestors checks the path of each block in ids, which run from the oldest ancestor to head.
+func provesAncestors(t *testing.T, history *branch.History, head branch.Block, ids []objectstore.Hash) {
+	t.Helper()
+	oldest := must(head.OldestAncestor())
+	for i, id := range ids {
+		number := oldest + branch.Number(i)
+		path := must(history.AncestorPath(head, number))
+		if err := head.VerifyAncestor(id, number, path); err != nil {
+			t.Fatal(err)
+		}
+		if head.VerifyAncestor(hash("another block"), number, path) == nil || head.VerifyAncestor(id, number-1, path) == nil ||
+			head.VerifyAncestor(id, number+1, path) == nil || head.VerifyAncestor(id, number, append(path, id)) == nil {
+			t.Fatalf("the path from #%d to #%d proves something else", number, head.Number)
+		}
+	}
+	for _, outside := range []branch.Number{oldest - 1, head.Number + 1} {
+		if _, err := history.AncestorPath(head, outside); err == nil {
+			t.Fatalf("a path from #%d to #%d", outside, head.Number)
+		}
 	}
 }

@@ -4,6 +4,10 @@ import (
 	"fmt"
 	"math/bits"
 
+	"github.com/transparency-dev/merkle/proof"
+	"github.com/transparency-dev/merkle/rfc6962"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
@@ -46,4 +50,29 @@ func (h Header) Ancestors() (a Ancestors, err error) {
 		return a, fmt.Errorf("block %d cannot have a tree of %d ancestors with %d peaks", h.Number, a.Size, len(a.Peaks))
 	}
 	return a, nil
+}
+
+// OldestAncestor returns the number of the first block in the header's tree of ancestors: 0, or that of the last block of engine 1.
+// Without ancestors, it is the header's own number.
+func (h Header) OldestAncestor() (Number, error) {
+	a, err := h.Ancestors()
+	return h.Number - Number(a.Size), err
+}
+
+// VerifyAncestor checks that the block with this id and number is in the first-parent history of b. The path is the audit path
+// of RFC 6962, from the leaf upwards. That of b itself is empty.
+func (b Block) VerifyAncestor(id object.Hash, number Number, path []object.Hash) error {
+	if id == b.ID && number == b.Number && len(path) == 0 {
+		return nil
+	}
+	a, err := b.Ancestors()
+	if err != nil {
+		return err
+	}
+	oldest, hasher := b.Number-Number(a.Size), rfc6962.DefaultHasher
+	hashes := slicesx.Map(path, func(h object.Hash) []byte { return h[:] })
+	if number < oldest || proof.VerifyInclusion(hasher, uint64(number-oldest), a.Size, hasher.HashLeaf(id[:]), hashes, a.Root[:]) != nil {
+		return fmt.Errorf("block #%d %s is not proven to be in the history of block #%d %s", number, id.Short(), b.Number, b.ID.Short())
+	}
+	return nil
 }
