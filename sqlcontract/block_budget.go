@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/txformat"
 )
 
 // The budget bounds the gas and bytes of all transactions of a block. It is part of engine 1, so a
@@ -32,7 +33,7 @@ const (
 
 	// maxChanges bounds the changes of one transaction, in bytes. With the largest header and receipt
 	// it still fits an empty block.
-	maxChanges = BlockBytes - maxTransaction - maxReceipt - transactionFrame
+	maxChanges = BlockBytes - maxTransaction - txformat.MaxReceipt - transactionFrame
 	// wideChanges is the limit for a deploy, whose MIGRATION may change every row of its contract,
 	// and for a merge by cell, which cannot be split. Their change list can fill an object.
 	wideChanges = objectstore.MaxObject - 1<<20

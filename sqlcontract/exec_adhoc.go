@@ -162,7 +162,7 @@ type rowCount struct {
 // RowsAffected returns the number of rows that the last ad-hoc statement of the transaction has matched, like SQLite's changes():
 // a row counts also if it keeps its values, and rows of triggers and cascades do not count. The number is not part of the stored
 // receipt, so ok is true only for a receipt that comes straight from running the transaction.
-func (r Receipt) RowsAffected() (n int, ok bool) { return r.affected.rows, r.affected.known }
+func (r Receipt) RowsAffected() (n int, ok bool) { return r.local().Rows, r.local().HasRows }
 
 // checkResultUnchanged fails if the answer of ad-hoc statements differs from the answer that their signer saw, or if they fail now.
 func (r *run) checkResultUnchanged(err error) error {
@@ -198,7 +198,8 @@ func (s *Session) Try(q Request, more bool) (Receipt, Answer, error) {
 
 // WithResult returns the receipt of a transaction with the result that its only statement had in a Workspace. No block stores that.
 func (r Receipt) WithResult(statement Receipt, rows *Rows) Receipt {
-	r.affected, r.Columns, r.Rows = statement.affected, rows.Columns(), nil
+	statement.local().Cause = r.Cause()
+	*r.local(), r.Columns, r.Rows = *statement.local(), rows.Columns(), nil
 	for rows.Next() {
 		r.Rows = append(r.Rows, rows.Values())
 	}

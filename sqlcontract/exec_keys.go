@@ -155,5 +155,5 @@ func (r *run) lastInserted(st *statement, from int) (last insertedKey, err error
 // LastInsertID returns the value of the identity column in the last row that the last ad-hoc statement of the transaction has
 // inserted, without the rows of triggers. Like RowsAffected, it is not part of the stored receipt. ok is false if there is no such row.
 func (r Receipt) LastInsertID() (key int64, ok bool) {
-	return r.affected.last.key, r.affected.last.known
+	return r.local().Key, r.local().HasKey
 }

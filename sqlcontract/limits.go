@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+	"github.com/aergo-git/aergo-git/sqlcontract/txformat"
 )
 
 // Limits on input and on the results of a transaction. Limits that a verifier must check belong to
@@ -26,7 +27,6 @@ const (
 	DefaultGas = 1_000_000
 	MaxGas     = 100_000_000
 
-	blindSize        = 32
 	maxTransaction   = 1 << 20          // bytes: a deploy's source and a few signatures
 	maxName          = aergosql.MaxName // of contracts and actions
 	maxPreconditions = 64
@@ -52,9 +52,8 @@ const (
 	MaxPatch     = 16 << 20
 	maxPatchName = 1 << 10
 
-	maxReceiptBody = 64 << 10  // returned rows and events together
-	maxReceipt     = 256 << 10 // an encoded receipt: body, overhead and names of columns
-	maxRowValue    = 8 << 20   // encoded cells of one row, on engine 1
+	maxReceiptBody = 64 << 10 // returned rows and events together
+	maxRowValue    = 8 << 20  // encoded cells of one row, on engine 1
 )
 
 // Limits of engine 2, where they differ from those of engine 1.
@@ -63,7 +62,7 @@ const (
 	MaxValue = 16 << 20
 	// MaxTransactionSize is the size of the largest transaction in bytes: the longest value, or a source with its modules. Engine 1
 	// allows 1 MiB besides modules and the rows of a revert.
-	MaxTransactionSize = 20 << 20
+	MaxTransactionSize = txformat.MaxTransaction
 
 	maxLongRow    = rowset.MaxRow
 	maxArguments2 = 32_766 // of a transaction; SQLite allows no more parameters

@@ -58,7 +58,7 @@ func (e *Engine) complete(rows *prolly.Map, r *Request) error {
 	r.Preconditions = slices.Clone(r.Preconditions)
 	for i := range r.Preconditions {
 		p := &r.Preconditions[i]
-		if p.Owner, err = owner(p.contract()); err != nil {
+		if p.Owner, err = owner(preconditionContract(*p)); err != nil {
 			return err
 		}
 		if p.Owner == r.Account {

@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+	"github.com/aergo-git/aergo-git/sqlcontract/txformat"
 )
 
 // RevertRows computes the changes of a revert on a state that get reads. The error is AG0501 if the
@@ -464,7 +465,7 @@ func checkPatch(rows []PatchRow) error {
 			return bad(i, "it changes no cell")
 		}
 		for j, c := range r.Cells {
-			if err := checkCells([]any{c.Old, c.New}); err != nil {
+			if err := txformat.CheckCells([]any{c.Old, c.New}); err != nil {
 				return bad(i, "%w", err)
 			}
 			switch {

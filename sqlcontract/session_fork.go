@@ -48,7 +48,7 @@ func (s *Session) footprint(h *Header) analysis.Footprint {
 		return nil
 	}
 	for _, p := range h.Preconditions {
-		if p.Kind != AnswerIs && !f.Add(p.contract(), find) {
+		if p.Kind != AnswerIs && !f.Add(preconditionContract(p), find) {
 			return nil
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/sqlcontract/txformat"
 )
 
 // execute runs an admitted transaction, raising the tier until its values fit. It gives the
@@ -190,13 +191,13 @@ func (s *Session) answer(r *run, tx VerifiedTransaction, rows []RowChange, f *fa
 	said := r.output
 	switch {
 	case f == nil:
-		answer.affected = r.matched
+		*answer.local() = txformat.Local{Rows: r.matched.rows, HasRows: r.matched.known, Key: r.matched.last.key, HasKey: r.matched.last.known}
 	case s.block.Merge:
 		answer.Status, answer.Code, said = StatusExcluded, f.code, Output{Text: f.text}
 	default:
 		answer.Status, answer.Code, said = StatusFailed, f.code, Output{Text: f.text}
 		if s.block.Engine > 1 {
-			answer.cause = f.cause
+			answer.local().Cause = f.cause
 		}
 	}
 	return answer, answer.setOutput(said, tx.raw.Blind)

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/txformat"
 )
 
 // lastHeaders caches recently decoded headers by the first bytes of their ids, because every layer that handles a new
@@ -37,10 +37,11 @@ func DecodeHeader(data []byte) (Header, error) {
 }
 
 func decodeHeader(data []byte) (Header, error) {
-	var h Header
-	if err := wire.UnmarshalVersion(data, &h, MaxTransactionSize, 2); err != nil {
-		return Header{}, fmt.Errorf("decoding a transaction: %w", err)
+	decoded, err := txformat.DecodeHeader(data)
+	if err != nil {
+		return Header{}, err
 	}
+	h := Header(decoded)
 	if len(data) > maxTransaction && h.Version == 1 && !h.IsRevert() {
 		return Header{}, fmt.Errorf("a transaction of %d bytes is over the limit of %d", len(data), maxTransaction)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/sqlcontract/txformat"
 )
 
 // A transaction has version 2 if it has anything that version 1 of the format does not allow: a cell of the new types, more
@@ -103,19 +104,15 @@ func encodeArguments(kind TransactionKind, args map[string]any) ([]byte, error) 
 	return b, nil
 }
 
-// decodeArguments decodes the arguments of a transaction with this header.
-func (h *Header) decodeArguments(b []byte) (map[string]any, error) {
-	var m map[string]any
-	if err := wire.Unmarshal(b, &m); err != nil {
-		return nil, fmt.Errorf("its arguments cannot be read: %w", err)
-	}
+// checkArguments refuses arguments that the version of the header does not allow.
+func (h *Header) checkArguments(args map[string]any) error {
 	if h.Version == 1 {
-		return m, checkArguments1(h, m)
+		return checkArguments1(h, args)
 	}
-	if len(m) > maxArguments2 {
-		return nil, fmt.Errorf("it has %d arguments, but at most %d are allowed", len(m), maxArguments2)
+	if len(args) > maxArguments2 {
+		return fmt.Errorf("it has %d arguments, but at most %d are allowed", len(args), maxArguments2)
 	}
-	return m, checkCells(slices.Collect(maps.Values(m)))
+	return txformat.CheckCells(slices.Collect(maps.Values(args)))
 }
 
 // newCells tells whether one of the cells has a type that engine 1 lacks.
