@@ -22,7 +22,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
-	rules "github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -108,7 +108,7 @@ func TestALiar(t *testing.T) {
 	id := s.head("main").ID
 	for _, name := range honest {
 		until(t, name+" has the proof", func() bool {
-			lies, err := rules.Equivocations(machines[name].Ledger(), id)
+			lies, err := validatorset.Equivocations(machines[name].Ledger(), id)
 			if err == nil && len(lies) == 0 && left > 10 { // the liar may have slept, and lies only about what it hears
 				sells(honest[left%3])
 			}
@@ -314,7 +314,7 @@ func (l *deceiver) answers(m said) {
 	if err != nil {
 		l.Fatal(err)
 	}
-	by, ok, err := rules.Next(g, m.Branch, b)
+	by, ok, err := validatorset.Next(g, m.Branch, b)
 	place := by.Index(l.me)
 	if err != nil || !ok || place < 0 || by.Epoch != m.Message.Epoch {
 		return

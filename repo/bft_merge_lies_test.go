@@ -14,7 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
-	voting "github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -94,7 +94,7 @@ func (l *lyingLeader) sign(b simplex.Ballot) []byte {
 	if err != nil {
 		l.T.Fatal(err)
 	}
-	by, _, err := voting.Next(l.Ledger(), id.ID, head)
+	by, _, err := validatorset.Next(l.Ledger(), id.ID, head)
 	if err == nil {
 		var sig []byte
 		if sig, err = by.Sign(b, keys.Account(keyOf("dock")), keyOf("dock")); err == nil {

@@ -8,8 +8,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
-	seats "github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
@@ -171,9 +172,9 @@ func sure[T any](v T, err error) T {
 }
 
 // made returns the council that has made the head of main.
-func made(s *story) seats.Set {
+func made(s *story) quorum.Set {
 	s.Helper()
-	return sure(seats.ForBlock(s.Ledger(), sure(s.Ledger().History().Read(s.head("main").Head))))
+	return sure(validatorset.ForBlock(s.Ledger(), sure(s.Ledger().History().Read(s.head("main").Head))))
 }
 
 // next returns a header that can follow another one.
@@ -185,7 +186,7 @@ func next(after []byte) branch.Header {
 }
 
 // signs puts another block on the first one of a proof, which some members of a council sign.
-func signs(p *proof.ProofFile, by seats.Set, names ...string) {
+func signs(p *proof.ProofFile, by quorum.Set, names ...string) {
 	h := next(p.Headers[0])
 	h.Epoch = by.Epoch
 	h.Producer = by.Members[by.Leader(h.Round)]

@@ -16,8 +16,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
-	rules "github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -450,12 +451,12 @@ func stakeElects(t *testing.T) {
 			}
 		}
 	}
-	next := func() rules.Set {
+	next := func() quorum.Set {
 		head, err := acme.Ledger().History().Read(acme.head("main").Head)
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, _, err := rules.Next(acme.Ledger(), id, head)
+		c, _, err := validatorset.Next(acme.Ledger(), id, head)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -484,7 +485,7 @@ func stakeElects(t *testing.T) {
 	}
 
 	// echo signs two ballots that contradict each other.
-	now, lie := next(), rules.Equivocation{By: accountsOf("echo")[0]}
+	now, lie := next(), quorum.Equivocation{By: accountsOf("echo")[0]}
 	for i := range lie.Ballots {
 		lie.Ballots[i] = simplex.Ballot{Kind: simplex.Vote, Epoch: now.Epoch, Round: 1, Block: [32]byte{byte(1 + i)}}
 		var err error
@@ -493,7 +494,7 @@ func stakeElects(t *testing.T) {
 		}
 	}
 	for _, name := range names[:3] {
-		if _, err := now.StoreEquivocation(machines[name].Ledger(), lie); err != nil {
+		if _, err := validatorset.StoreEquivocation(machines[name].Ledger(), now, lie); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -40,7 +40,7 @@ func priceIn(history *branch.History, part *ledger.Part, state dd.State, b branc
 	if b.Round == 0 {
 		return PriceOf(state, b.Branch, nil)
 	}
-	by, err := validatorset.FromHeaders(b, history.Read, part.Directory.At)
+	by, err := quorum.FromHeaders(b, history.Read, part.Directory.At)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -528,7 +528,7 @@ func (v *run) mayMake(part *ledger.Part, b branch.Block, rec branch.Record, stat
 	} else if err != nil {
 		return err
 	}
-	by, together, err := validatorset.After(v.history.Read, b.Branch, parent, b.Directory, func(id objectstore.Hash) (dd.State, error) { return v.stateAt(part, id) }, func() int64 { return b.Time })
+	by, together, err := quorum.After(v.history.Read, b.Branch, parent, b.Directory, func(id objectstore.Hash) (dd.State, error) { return v.stateAt(part, id) }, func() int64 { return b.Time })
 	switch {
 	case err != nil:
 		return err

@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -22,7 +23,7 @@ type finality struct {
 
 // addFinal adds the certificate of a block of several producers.
 func addFinal(r *ledger.Ledger, p *ProofFile, certificate []byte) (block objectstore.Hash, err error) {
-	x, err := validatorset.DecodeCertificate(certificate)
+	x, err := quorum.DecodeCertificate(certificate)
 	if err != nil {
 		return block, err
 	}
@@ -70,7 +71,7 @@ func (in *Proven) final(d branch.Descriptor, states map[objectstore.Hash]dd.Stat
 	if p.Statement != nil || p.Seal != nil || d.Ledger != in.state.Ledger() || b.Branch != id {
 		return fmt.Errorf("its certificate is about another branch, or comes with a head statement")
 	}
-	by, err := validatorset.FromHeaders(b, func(block objectstore.Hash) (branch.Block, error) {
+	by, err := quorum.FromHeaders(b, func(block objectstore.Hash) (branch.Block, error) {
 		parent, ok := parents[block]
 		if !ok {
 			return parent, fmt.Errorf("the header of block %s is missing", block.Short())

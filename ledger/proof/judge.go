@@ -10,7 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/format0"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
-	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -78,7 +78,7 @@ type Proven struct {
 	state     dd.State // state after the last directory block of the proof
 	Statement dd.Statement
 	headers   []branch.Block   // from the published head backwards
-	council   validatorset.Set // the council whose quorum signed the published head; empty for a single producer
+	council   quorum.Set // the council whose quorum signed the published head; empty for a single producer
 
 	// of a row
 	engine   *sqlcontract.Engine // compiles the contract; nil: a new one

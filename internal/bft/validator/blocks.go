@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -54,7 +55,7 @@ func (n *node) claimResponse(id objectstore.Hash, of objectstore.Account) bool {
 
 // awaitBlock waits for a block that the validators have accepted. It asks for the block only after a while,
 // because this node may be checking it already.
-func (n *node) awaitBlock(ctx context.Context, set validatorset.Set, id objectstore.Hash) error {
+func (n *node) awaitBlock(ctx context.Context, set quorum.Set, id objectstore.Hash) error {
 	ctx, cancel := context.WithTimeout(ctx, RoundTime)
 	defer cancel()
 	for {
@@ -110,7 +111,7 @@ func (n *node) sendBlocks(ctx context.Context, to objectstore.Account, id, has o
 
 // propose makes a block of the waiting transactions on any stored parent, and moves no head. If there is
 // nothing to add, it returns the parent itself. body is the encoded block for the other members.
-func (n *node) propose(ctx context.Context, set validatorset.Set, p simplex.Proposal) (id objectstore.Hash, body []byte, err error) {
+func (n *node) propose(ctx context.Context, set quorum.Set, p simplex.Proposal) (id objectstore.Hash, body []byte, err error) {
 	onto := objectstore.Hash(p.Parent)
 	if err := n.awaitBlock(ctx, set, onto); err != nil {
 		return id, nil, err
@@ -157,7 +158,7 @@ func (n *node) propose(ctx context.Context, set validatorset.Set, p simplex.Prop
 }
 
 // checkProposal verifies a proposed block, executes it and stores it.
-func (n *node) checkProposal(ctx context.Context, set validatorset.Set, p simplex.Proposal) error {
+func (n *node) checkProposal(ctx context.Context, set quorum.Set, p simplex.Proposal) error {
 	id, parent := objectstore.Hash(p.Block), objectstore.Hash(p.Parent)
 	if set.HandoverDue(n.ledger.Now().UnixMilli()) { // even a repeated proposal could conflict with the next validator set
 		return errors.New("the block comes too late: other validators were appointed to make the first block")

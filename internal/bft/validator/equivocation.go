@@ -3,12 +3,13 @@ package validator
 import (
 	"fmt"
 
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 )
 
 // reportEquivocation stores evidence of equivocation, and sends it to the others. This node's next block includes it.
-func (n *node) reportEquivocation(set validatorset.Set, evidence validatorset.Equivocation) error {
-	isNew, err := set.StoreEquivocation(n.ledger, evidence)
+func (n *node) reportEquivocation(set quorum.Set, evidence quorum.Equivocation) error {
+	isNew, err := validatorset.StoreEquivocation(n.ledger, set, evidence)
 	if err != nil {
 		return fmt.Errorf("the proof that a validator has equivocated: %w", err)
 	}
@@ -24,7 +25,7 @@ func (n *node) reportEquivocation(set validatorset.Set, evidence validatorset.Eq
 }
 
 // pendingEvidence returns evidence of equivocation for the next block, or nil.
-func (n *node) pendingEvidence(next validatorset.Set) []byte {
+func (n *node) pendingEvidence(next quorum.Set) []byte {
 	list, err := validatorset.Equivocations(n.ledger, n.rec.ID)
 	if err != nil {
 		n.log(err)

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -344,7 +345,7 @@ func (n *node) encodeMerge(ctx context.Context, id objectstore.Hash) ([]byte, er
 }
 
 // quorumHasSource tells whether a quorum has the source of a merge. A member that lacks the source keeps asking for it.
-func (n *node) quorumHasSource(set validatorset.Set, source objectstore.Hash) bool {
+func (n *node) quorumHasSource(set quorum.Set, source objectstore.Hash) bool {
 	n.registry.mu.Lock()
 	defer n.registry.mu.Unlock()
 	lack := 0

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -116,7 +117,7 @@ func (n *node) handleMessage(ctx context.Context, h inbound) error {
 		n.importAsync(ctx, h.from, h.Has, h.Blocks, false)
 	}
 	if len(h.Final) > 0 {
-		x, err := validatorset.DecodeCertificate(h.Final)
+		x, err := quorum.DecodeCertificate(h.Final)
 		if err != nil {
 			return err
 		}
@@ -125,7 +126,7 @@ func (n *node) handleMessage(ctx context.Context, h inbound) error {
 		return n.catchUp()
 	}
 	if len(h.Lie) > 0 {
-		evidence, err := validatorset.DecodeEquivocation(h.Lie)
+		evidence, err := quorum.DecodeEquivocation(h.Lie)
 		if err != nil || slices.Contains(n.set.Equivocators, evidence.By) {
 			return err
 		}

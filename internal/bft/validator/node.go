@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -50,7 +51,7 @@ type node struct {
 	inFlight   inFlight
 
 	// Of the current epoch:
-	set                 validatorset.Set
+	set                 quorum.Set
 	core                *simplex.Core // nil: the account is not a member, or cannot vote
 	afterSingleProducer bool          // the head was made by a single producer
 	nonMember           bool          // the account is not a member
@@ -351,7 +352,7 @@ func (n *node) enterEpoch(ctx context.Context, head branch.Block) error {
 		if err != nil {
 			return err
 		}
-		if final, err = validatorset.DecodeCertificate(data); err != nil {
+		if final, err = quorum.DecodeCertificate(data); err != nil {
 			return err
 		}
 	}
@@ -387,8 +388,8 @@ func (n *node) enterEpoch(ctx context.Context, head branch.Block) error {
 	n.core = simplex.New(next.Set, place, 1+rand.Uint64N(math.MaxUint64), uint64(RoundTime.Milliseconds()), state, func(b simplex.Ballot) []byte {
 		seal, err := next.Sign(b, n.account, n.key)
 		if err != nil {
-			var by validatorset.Set
-			if by, err = next.WithNewerKeys(l, b); err == nil {
+			var by quorum.Set
+			if by, err = validatorset.WithNewerKeys(l, next, b); err == nil {
 				seal, err = by.Sign(b, n.account, n.key)
 			}
 		}
@@ -400,7 +401,7 @@ func (n *node) enterEpoch(ctx context.Context, head branch.Block) error {
 		if next.VerifyBallot(place, b, seal) {
 			return true
 		}
-		by, err := next.WithNewerKeys(l, b)
+		by, err := validatorset.WithNewerKeys(l, next, b)
 		return err == nil && by.VerifyBallot(place, b, seal)
 	})
 	if x := state.Final; x.Round > 0 && objectstore.Hash(x.Block) != head.ID { // a crash came before the head moved
@@ -480,7 +481,7 @@ func (n *node) step(ctx context.Context, in simplex.Input) {
 		})
 	}
 	for _, evidence := range out.Equivocations {
-		if err := n.reportEquivocation(by, validatorset.Equivocation{By: by.Members[evidence[0].By], Ballots: [2]simplex.Ballot{evidence[0].Ballot, evidence[1].Ballot}, Seals: [2][]byte{evidence[0].Sig, evidence[1].Sig}}); err != nil {
+		if err := n.reportEquivocation(by, quorum.Equivocation{By: by.Members[evidence[0].By], Ballots: [2]simplex.Ballot{evidence[0].Ballot, evidence[1].Ballot}, Seals: [2][]byte{evidence[0].Sig, evidence[1].Sig}}); err != nil {
 			n.log(err)
 		}
 	}

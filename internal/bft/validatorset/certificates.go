@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/internal/bft/simplex"
-
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -22,7 +20,7 @@ func refArchived(id branch.ID, number uint64) string {
 
 // archiveCertificate stores a superseded certificate if it is the first in its interval of archiveInterval blocks.
 func archiveCertificate(l *ledger.Ledger, b objectstore.Batch, id branch.ID, data []byte) error {
-	x, err := DecodeCertificate(data)
+	x, err := quorum.DecodeCertificate(data)
 	if err != nil {
 		return nil //nolint:nilerr // a damaged certificate is simply replaced
 	}
@@ -47,7 +45,7 @@ func CoveringCertificate(l *ledger.Ledger, id branch.ID, block objectstore.Hash)
 	if err != nil {
 		return nil, err
 	}
-	head, err := DecodeCertificate(newest)
+	head, err := quorum.DecodeCertificate(newest)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +61,7 @@ func CoveringCertificate(l *ledger.Ledger, id branch.ID, block objectstore.Hash)
 		if err != nil {
 			return nil, err
 		}
-		x, err := DecodeCertificate(data)
+		x, err := quorum.DecodeCertificate(data)
 		if err != nil {
 			return nil, err
 		}
@@ -81,7 +79,7 @@ func HeadSigners(l *ledger.Ledger, b branch.Block) ([]objectstore.Account, error
 	if err != nil {
 		return nil, err
 	}
-	x, err := DecodeCertificate(data)
+	x, err := quorum.DecodeCertificate(data)
 	if err != nil {
 		return nil, err
 	}
@@ -123,15 +121,4 @@ func SetCertificate(l *ledger.Ledger, b objectstore.Batch, id branch.ID, data []
 		}
 	}
 	return b.SetRef(refFinal+id.String(), was, data)
-}
-
-// maxCertificate bounds the bytes of a certificate: a seal, and what it signs.
-const maxCertificate = objectstore.MaxSeal + 64<<10
-
-// DecodeCertificate reads a certificate. It checks no signature.
-func DecodeCertificate(data []byte) (c simplex.Certificate, err error) {
-	if err = wire.UnmarshalLimit(data, &c, maxCertificate); err != nil {
-		err = fmt.Errorf("the certificate of a final block: %w", err)
-	}
-	return c, err
 }

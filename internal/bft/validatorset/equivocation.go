@@ -2,67 +2,20 @@ package validatorset
 
 import (
 	"errors"
-	"fmt"
-	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
-
-// Equivocation is the evidence that a validator has signed two ballots that contradict each other.
-type Equivocation struct {
-	By      objectstore.Account `cbor:"1,keyasint"`
-	Ballots [2]simplex.Ballot   `cbor:"2,keyasint"`
-	Seals   [2][]byte           `cbor:"3,keyasint"`
-}
-
-// maxEvidence is the largest size of a proof. It must fit into the header of a block.
-const maxEvidence = branch.MaxHeader / 2
-
-// Encode returns the canonical bytes.
-func (l Equivocation) Encode() ([]byte, error) {
-	data, err := wire.Marshal(l)
-	if err == nil && len(data) > maxEvidence {
-		err = fmt.Errorf("a proof of equivocation has %d bytes, more than %d", len(data), maxEvidence)
-	}
-	return data, err
-}
-
-// DecodeEquivocation reads a proof. CheckEquivocation verifies it.
-func DecodeEquivocation(data []byte) (l Equivocation, err error) {
-	if err = wire.UnmarshalLimit(data, &l, maxEvidence); err != nil {
-		err = fmt.Errorf("the proof of equivocation: %w", err)
-	}
-	return l, err
-}
-
-// CheckEquivocation verifies evidence. The accused must be appointed to this set and not be a known equivocator, and the
-// ballots must be signed with its current keys.
-func (c Set) CheckEquivocation(l Equivocation) error {
-	if !slices.Contains(c.appointed, l.By) || slices.Contains(c.Equivocators, l.By) {
-		return fmt.Errorf("%s is no longer a validator, or is already known to have equivocated", l.By)
-	}
-	if !simplex.Contradict(l.Ballots[0], l.Ballots[1]) {
-		return errors.New("the two ballots do not contradict each other")
-	}
-	for i, b := range l.Ballots {
-		if err := c.state.CheckVote(l.By, l.Seals[i], c.ballotID(b)); err != nil {
-			return fmt.Errorf("a ballot of %s: %w", l.By, err)
-		}
-	}
-	return nil
-}
 
 // refEvidence, with the id of a branch and an account, is a ref with the proof that the account has equivocated.
 const refEvidence = "lie/"
 
 // Equivocations returns the stored proofs against current and earlier validators of a branch.
-func Equivocations(l *ledger.Ledger, id branch.ID) (list []Equivocation, err error) {
+func Equivocations(l *ledger.Ledger, id branch.ID) (list []quorum.Equivocation, err error) {
 	err = l.Store().Refs(refEvidence+id.String()+"/", func(_ string, data []byte) error {
-		evidence, err := DecodeEquivocation(data)
+		evidence, err := quorum.DecodeEquivocation(data)
 		list = append(list, evidence)
 		return err
 	})
@@ -71,7 +24,7 @@ func Equivocations(l *ledger.Ledger, id branch.ID) (list []Equivocation, err err
 
 // StoreEquivocation verifies evidence and stores it, once for each validator. It returns false if there was evidence
 // already.
-func (c Set) StoreEquivocation(l *ledger.Ledger, evidence Equivocation) (bool, error) {
+func StoreEquivocation(l *ledger.Ledger, c quorum.Set, evidence quorum.Equivocation) (bool, error) {
 	if err := c.CheckEquivocation(evidence); err != nil {
 		return false, err
 	}
@@ -79,10 +32,10 @@ func (c Set) StoreEquivocation(l *ledger.Ledger, evidence Equivocation) (bool, e
 	if err != nil {
 		return false, err
 	}
-	name := refEvidence + c.branch.String() + "/" + string(evidence.By)
+	name := refEvidence + c.Branch().String() + "/" + string(evidence.By)
 	was, err := l.Store().Ref(name)
 	if err == nil {
-		if old, err := DecodeEquivocation(was); err == nil && c.CheckEquivocation(old) == nil {
+		if old, err := quorum.DecodeEquivocation(was); err == nil && c.CheckEquivocation(old) == nil {
 			return false, nil
 		}
 	} else if !errors.Is(err, objectstore.ErrNotFound) {

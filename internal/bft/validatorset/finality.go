@@ -3,6 +3,7 @@ package validatorset
 import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -47,7 +48,7 @@ func IsFinal(l *ledger.Ledger, id branch.ID, block objectstore.Hash) (bool, erro
 	if err != nil || data == nil {
 		return false, err
 	}
-	x, err := DecodeCertificate(data)
+	x, err := quorum.DecodeCertificate(data)
 	if err != nil {
 		return false, err
 	}
@@ -57,7 +58,7 @@ func IsFinal(l *ledger.Ledger, id branch.ID, block objectstore.Hash) (bool, erro
 // Certified is IsFinal for a ledger that nobody has verified: it checks the certificate, too. Any error means no.
 func Certified(l *ledger.Ledger, id branch.ID, block objectstore.Hash) bool {
 	data, _ := Certificate(l, id)
-	x, err := DecodeCertificate(data)
+	x, err := quorum.DecodeCertificate(data)
 	if err != nil {
 		return false
 	}

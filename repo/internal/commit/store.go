@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
@@ -139,7 +139,7 @@ func (b *Builder) header(batch objectstore.Batch, record *branch.MergeRecord) (b
 	}
 	h.Number, h.Generation = branch.Child(parents...)
 	if round := b.spec.Round; round != nil {
-		h.Epoch, h.Round, h.Conduct = round.Epoch, round.Round, validatorset.Ranked(round.Conduct, b.ranking)
+		h.Epoch, h.Round, h.Conduct = round.Epoch, round.Round, quorum.Ranked(round.Conduct, b.ranking)
 	} else if b.parent.Branch == b.spec.Branch.ID {
 		h.Epoch = b.parent.Epoch
 	}

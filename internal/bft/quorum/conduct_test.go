@@ -1,4 +1,4 @@
-package validatorset
+package quorum
 
 import (
 	"fmt"
@@ -6,30 +6,30 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/branch/header"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // a line is the blocks that a council has made, as far as they say who makes the next ones.
 type line struct {
 	*testing.T
 	c    Set // makes the next block
-	last branch.Header
+	last header.Header
 }
 
 func appointed(t *testing.T, producers, standbys string) *line {
 	l := &line{T: t}
 	l.c = Set{Set: simplex.Set{Vacant: uint64(len(strings.Fields(producers)))}}
 	for _, name := range strings.Fields(producers + " " + standbys) {
-		l.c.appointed = append(l.c.appointed, objectstore.Account(name))
+		l.c.appointed = append(l.c.appointed, object.Account(name))
 	}
-	l.next(branch.Conduct{}, true)
+	l.next(header.Conduct{}, true)
 	return l
 }
 
 // next prepares the council after a block, as After does.
-func (l *line) next(from branch.Conduct, ends bool) {
+func (l *line) next(from header.Conduct, ends bool) {
 	l.Helper()
 	c := Set{Set: simplex.Set{Vacant: uint64(l.c.size())}, appointed: l.c.appointed, Epoch: l.c.Epoch}
 	if err := c.adoptConduct(from); err != nil {
@@ -59,14 +59,14 @@ func (l *line) makes(n int, away ...string) {
 		if err != nil {
 			l.Fatal(err)
 		}
-		l.last = branch.Header{Epoch: l.c.Epoch, Round: round, Conduct: says}
+		l.last = header.Header{Epoch: l.c.Epoch, Round: round, Conduct: says}
 		l.next(l.said(), false)
 	}
 }
 
-func (l *line) said() branch.Conduct {
+func (l *line) said() header.Conduct {
 	if l.last.Conduct == nil {
-		return branch.Conduct{}
+		return header.Conduct{}
 	}
 	return *l.last.Conduct
 }
@@ -83,7 +83,7 @@ func (l *line) hour(want string) {
 
 func (l *line) lies(name string) {
 	d := l.said()
-	d.Liars = append(slices.Clone(d.Liars), byte(slices.Index(l.c.appointed, objectstore.Account(name))))
+	d.Liars = append(slices.Clone(d.Liars), byte(slices.Index(l.c.appointed, object.Account(name))))
 	l.last.Conduct = &d
 }
 
@@ -141,7 +141,7 @@ func TestAnotherProtectionForgivesNobody(t *testing.T) {
 		}
 		c.elect(l.last.Round)
 		c.assignMembers()
-		l.c, l.last = c, branch.Header{Epoch: c.Epoch, Conduct: &c.conduct}
+		l.c, l.last = c, header.Header{Epoch: c.Epoch, Conduct: &c.conduct}
 		if got := fmt.Sprint(c.Members, c.Standbys, c.Equivocators); got != want {
 			t.Errorf("%s and %s: %s, not %s", producers, standbys, got, want)
 		}
@@ -168,7 +168,7 @@ func TestFalseConduct(t *testing.T) {
 	if says, err := l.c.Conduct(l.last, l.last.Round+1, 0, []byte{0xa0}); err == nil {
 		t.Errorf("a lie without a proof: %+v", says)
 	}
-	for _, from := range []branch.Conduct{
+	for _, from := range []header.Conduct{
 		{Seats: []byte{0}}, {Seats: []byte{0, 1, 1, 2}}, {Seats: []byte{0, 1, 2, 9}}, {Late: []byte{1}}, {Liars: []byte{9}}, {Liars: []byte{0, 1, 2, 3, 4}}, {Late: []byte{9, 9, 9, 9, 9}},
 	} {
 		c := Set{Set: simplex.Set{Vacant: 4}, appointed: l.c.appointed}

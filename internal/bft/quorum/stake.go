@@ -1,23 +1,23 @@
-package validatorset
+package quorum
 
 import (
 	"bytes"
 	"cmp"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/branch/header"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // Appointed returns the validators and then the standbys, as the directory names them. The caller must not change the list.
-func (c Set) Appointed() []objectstore.Account { return c.appointed }
+func (c Set) Appointed() []object.Account { return c.appointed }
 
 // Ranked returns a block's conduct, which may be nil, with a ranking by stake.
-func Ranked(conduct *branch.Conduct, ranking []byte) *branch.Conduct {
+func Ranked(conduct *header.Conduct, ranking []byte) *header.Conduct {
 	if len(ranking) == 0 {
 		return conduct
 	}
-	with := *cmp.Or(conduct, &branch.Conduct{})
+	with := *cmp.Or(conduct, &header.Conduct{})
 	with.Ranking = ranking
 	return &with
 }

@@ -1,4 +1,4 @@
-package validatorset
+package quorum
 
 import (
 	"bytes"
@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/branch/header"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // The members' conduct decides who stays in the set. When an epoch ends, proven equivocators are removed, and stay out
 // until the owner appoints a list without them. The member that has recently missed the most rounds as leader moves behind
-// the standbys, if there is a standby to replace it. Each block updates the counters of its parent (branch.Conduct), so two
+// the standbys, if there is a standby to replace it. Each block updates the counters of its parent (header.Conduct), so two
 // headers determine who makes the next block.
 //
 // A quorum always needs as many signatures as the owner has asked for, also when a position stays vacant.
@@ -68,7 +68,7 @@ func (c *Set) elect(rounds uint64) {
 	if bytes.Equal(order, c.appointedOrder()) {
 		order = nil
 	}
-	c.conduct = branch.Conduct{Seats: order, Late: nilIfZero(late), Liars: stay}
+	c.conduct = header.Conduct{Seats: order, Late: nilIfZero(late), Liars: stay}
 }
 
 func nilIfZero(list []byte) []byte {
@@ -79,7 +79,7 @@ func nilIfZero(list []byte) []byte {
 }
 
 // adoptConduct adopts the conduct in a block's header. It checks the form, because the block may be unverified.
-func (c *Set) adoptConduct(from branch.Conduct) error {
+func (c *Set) adoptConduct(from header.Conduct) error {
 	places := make([]bool, len(c.appointed))
 	for _, p := range from.Seats {
 		if int(p) >= len(places) || places[p] {
@@ -96,7 +96,7 @@ func (c *Set) adoptConduct(from branch.Conduct) error {
 
 // inheritConduct adopts the conduct in the last block of the set was. If the owner has appointed other
 // validators since, the counts of missed rounds restart, but equivocators stay excluded.
-func (c *Set) inheritConduct(was Set, declared branch.Conduct) error {
+func (c *Set) inheritConduct(was Set, declared header.Conduct) error {
 	if c.sameMembers(was) {
 		return c.adoptConduct(declared)
 	}
@@ -128,7 +128,7 @@ func (c *Set) assignMembers() {
 }
 
 // equivocators returns the proven equivocators, which have been removed or are removed when the epoch ends.
-func (c *Set) equivocators() (list []objectstore.Account) {
+func (c *Set) equivocators() (list []object.Account) {
 	order := c.order()
 	for p, a := range c.appointed {
 		if !bytes.Contains(order, []byte{byte(p)}) || bytes.Contains(c.conduct.Liars, []byte{byte(p)}) {
@@ -139,7 +139,7 @@ func (c *Set) equivocators() (list []objectstore.Account) {
 }
 
 // Missed returns how many more rounds a validator has recently missed than led, up to 6.
-func (c Set) Missed(a objectstore.Account) int {
+func (c Set) Missed(a object.Account) int {
 	if p := slices.Index(c.appointed, a); p >= 0 && p < len(c.conduct.Late) {
 		return int(c.conduct.Late[p])
 	}
@@ -148,7 +148,7 @@ func (c Set) Missed(a objectstore.Account) int {
 
 // Conduct returns the conduct for the header of a round's block. missed is the number of rounds without
 // a proposal just before this round; evidence is an encoded Equivocation, or empty.
-func (c Set) Conduct(parent branch.Header, round, missed uint64, evidence []byte) (*branch.Conduct, error) {
+func (c Set) Conduct(parent header.Header, round, missed uint64, evidence []byte) (*header.Conduct, error) {
 	var proposed uint64 // the newest round that had a proposal: the parent, perhaps for the second time
 	if parent.Branch == c.branch && parent.Epoch == c.Epoch {
 		proposed = parent.Round
@@ -156,7 +156,7 @@ func (c Set) Conduct(parent branch.Header, round, missed uint64, evidence []byte
 	if missed >= round || round-missed-1 < proposed {
 		return nil, fmt.Errorf("%d rounds cannot have been missed between the rounds %d and %d", missed, proposed, round)
 	}
-	is := branch.Conduct{Missed: missed, Lie: evidence, Seats: c.conduct.Seats, Liars: slices.Clone(c.conduct.Liars)}
+	is := header.Conduct{Missed: missed, Lie: evidence, Seats: c.conduct.Seats, Liars: slices.Clone(c.conduct.Liars)}
 	late, order := make([]byte, len(c.appointed)), c.order()
 	copy(late, c.conduct.Late)
 	led := func(round uint64) {
