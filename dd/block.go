@@ -75,7 +75,7 @@ func DecodeBlock(data []byte) (Block, error) {
 	case len(h.Operations) > MaxOperations:
 		return bad("%d operations, at most %d are allowed", len(h.Operations), MaxOperations)
 	}
-	if err := wire.Extensions(h.Extensions).Check(nil); err != nil {
+	if err := wire.Extensions(h.Extensions).Check(func(key uint64) bool { return key == indexExtension && !h.index().IsZero() }); err != nil {
 		return bad("%w", err)
 	}
 	return Block{ID: object.Sum(object.KindDirectoryBlock, data), Header: h}, nil
@@ -130,17 +130,25 @@ func Begin(genesis []byte, first SealedBlock) (State, error) {
 		}
 		return State{}, fault.New(fault.BadSignature, "fetch the directory from its producer, or from a replica that you trust", "directory block 0 of ledger %s does not follow from the genesis, the document that created the ledger", ledger.Short())
 	}
+	if err := s.checkFirstSeal(first.Seal); err != nil {
+		return State{}, err
+	}
+	return s, nil
+}
+
+// checkFirstSeal checks the seal of block 0, whose state s is.
+func (s State) checkFirstSeal(seal []byte) (err error) {
 	var sl seals
-	if err = wire.UnmarshalLimit(first.Seal, &sl, MaxSeals); err == nil {
+	if err = wire.UnmarshalLimit(seal, &sl, MaxSeals); err == nil {
 		err = s.checkSeal(sl.Producer, s.Owner(), sign.PurposeDirectory, s.block.ID)
 	}
 	if err == nil && len(sl.Operations)+len(sl.Consents) > 0 {
 		err = fmt.Errorf("it has seals for operations but no operations")
 	}
 	if err != nil {
-		return State{}, fault.New(fault.BadSignature, "fetch the directory from its producer, or from a replica that you trust", "directory block 0 of ledger %s is not signed by the owner: %w", ledger.Short(), err)
+		return fault.New(fault.BadSignature, "fetch the directory from its producer, or from a replica that you trust", "directory block 0 of ledger %s is not signed by the owner: %w", s.Ledger().Short(), err)
 	}
-	return s, nil
+	return nil
 }
 
 // isFormat0 tells whether first is exactly the block 0 that format 0 derived from the genesis of s. It differs only in its state root.
@@ -229,7 +237,11 @@ func (s State) next(sealed SealedBlock, v *signatures) (State, error) {
 	if err := wire.UnmarshalLimit(sealed.Seal, &sl, MaxSeals); err != nil {
 		return bad("%w", err)
 	}
-	if err := s.addSeal(v, sl.Producer, b.Producer, sign.PurposeDirectory, b.ID, func(err error) error {
+	signed, err := b.signed()
+	if err != nil {
+		return State{}, err
+	}
+	if err := s.addSeal(v, sl.Producer, b.Producer, sign.PurposeDirectory, signed, func(err error) error {
 		_, err = bad("it is not signed by its producer %s: %w", s.who(b.Producer), err)
 		return err
 	}); err != nil {
@@ -252,7 +264,9 @@ func (s State) next(sealed SealedBlock, v *signatures) (State, error) {
 	}
 	from := v.batch.Len()
 	inBlock := func(err error) error { return fmt.Errorf("directory block %d: %w", b.Number, err) }
-	next, err := s.perform(ops, b.Time, v)
+	// Version 1 of the program can put engine 2 in force, but makes no index. So an index is required only after the first.
+	index := b.index()
+	next, err := s.perform(ops, b.Time, v, s.index != nil || !index.IsZero())
 	v.within(from, inBlock)
 	if err != nil {
 		return State{}, inBlock(err)
@@ -260,13 +274,16 @@ func (s State) next(sealed SealedBlock, v *signatures) (State, error) {
 	if next.Root() != b.State {
 		return bad("its operations lead to state %s, but the block names state %s", next.Root().Short(), b.State.Short())
 	}
+	if next.index == nil && !index.IsZero() || next.index != nil && next.index.Root() != index {
+		return bad("its index for short proofs does not follow from its operations")
+	}
 	next.block = b
 	return next, nil
 }
 
 // perform applies the operations of a block and records s's own block as an earlier one.
-// v verifies the signatures.
-func (s State) perform(ops []SignedOperation, at int64, v *signatures) (State, error) {
+// v verifies the signatures. If indexed is set, a state of engine 2 gets an index.
+func (s State) perform(ops []SignedOperation, at int64, v *signatures, indexed bool) (State, error) {
 	next := s
 	next.over = &changes{}
 	for i, o := range ops {
@@ -283,7 +300,15 @@ func (s State) perform(ops []SignedOperation, at int64, v *signatures) (State, e
 	if err != nil {
 		return State{}, err
 	}
-	return next.settle()
+	edits := next.over.list
+	if next, err = next.settle(); err != nil || !indexed {
+		return next, err
+	}
+	engine, err := next.Engine()
+	if err == nil && engine >= 2 {
+		next.index, err = s.nextIndex(next, edits, ops)
+	}
+	return next, err
 }
 
 // Make makes the next block after s's own from these operations, signed by the
@@ -299,12 +324,17 @@ func (s State) Make(now int64, ops []SignedOperation, descriptor []byte, signers
 		return SealedBlock{}, State{}, fault.New(fault.AlreadyExists, "", "a directory block needs at least one operation")
 	}
 	var v signatures
-	next, err := s.perform(ops, max(now, s.block.Time), &v)
+	next, err := s.perform(ops, max(now, s.block.Time), &v, true)
 	if err := v.first(err); err != nil {
 		return SealedBlock{}, State{}, err
 	}
 	h := Header{Version: 1, Ledger: s.Ledger(), Parent: s.block.ID, Number: s.block.Number + 1,
 		Time: max(now, s.block.Time), State: next.Root(), Producer: account}
+	if next.index != nil {
+		if err := h.setIndex(next.index.Root()); err != nil {
+			return SealedBlock{}, State{}, err
+		}
+	}
 	var sl seals
 	approved := slices.ContainsFunc(ops, func(o SignedOperation) bool { return len(o.Consents) > 0 })
 	for _, o := range ops {
@@ -326,7 +356,10 @@ func seal(h Header, sl seals, d sign.Descriptor, signers []crypto.Signer) (seale
 	if sealed.Data, err = h.encode(); err != nil {
 		return SealedBlock{}, err
 	}
-	id := object.Sum(object.KindDirectoryBlock, sealed.Data)
+	id, err := Block{ID: object.Sum(object.KindDirectoryBlock, sealed.Data), Header: h}.signed()
+	if err != nil {
+		return SealedBlock{}, err
+	}
 	if sl.Producer, err = makeSeal(d, sign.PurposeDirectory, h.Ledger, id, signers); err != nil {
 		return SealedBlock{}, fmt.Errorf("sign directory block %d: %w", h.Number, err)
 	}

@@ -57,6 +57,11 @@
 //	"block", id                     number of each earlier directory block
 //	"seen", account, salt           id of an operation, so that none counts twice
 //
+// # Excerpts
+//
+// A short proof has an [Excerpt] in place of the chain. Its States answer from Merkle paths, so Decide and
+// VerifyStatement are the same for both kinds of proof.
+//
 // # Head statements
 //
 // A block's signature says who made it. A Statement says that it is published. Sequences

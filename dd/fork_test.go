@@ -226,7 +226,7 @@ func (w *world) acceptQuietly(a, b []SealedBlock) {
 
 // mustSeal makes a block that is signed by a person without the right to do so.
 func mustSeal(s State, person string, op SignedOperation) SealedBlock {
-	next := must(s.perform([]SignedOperation{op}, s.Block().Time, &signatures{batch: sign.Batch{Keys: sign.NewKeyCache(8)}}))
+	next := must(s.perform([]SignedOperation{op}, s.Block().Time, &signatures{batch: sign.Batch{Keys: sign.NewKeyCache(8)}}, true))
 	h := Header{Version: 1, Ledger: s.Ledger(), Parent: s.Block().ID, Number: s.Block().Number + 1, Time: s.Block().Time,
 		Operations: [][]byte{op.Data}, State: next.Root(), Producer: account("alice")}
 	return must(seal(h, seals{Operations: [][]byte{op.Seal}}, descriptor(person), signers(person)))

@@ -115,19 +115,16 @@ func (s State) signsBy(a object.Account, descriptor []byte) error {
 // its keys are still present, and it needs at least as many signatures. Empty means the
 // first descriptor, which the directory knows only if the account has an identity.
 func (s State) stillEnough(a object.Account, descriptor, present []byte) (bool, error) {
-	name, named, err := s.NameOf(a)
+	known, err := s.firstDescriptor(a)
 	if err != nil {
 		return false, err
 	}
+	named := known != nil
 	if len(descriptor) == 0 {
 		if !named {
 			return false, nil
 		}
-		i, _, err := s.Identity(name)
-		if err != nil {
-			return false, err
-		}
-		descriptor = i.Descriptor
+		descriptor = known
 	} else if first, err := isFirst(a, descriptor); err != nil || first && !named {
 		return false, err // same answer as for an empty descriptor
 	} else if had, err := s.Had(a, descriptor); err != nil || !had {
@@ -257,6 +254,15 @@ func keyKey(key []byte, a object.Account) []any { return []any{"key", key, strin
 func (s State) Described(a object.Account) ([]byte, error) {
 	if data, err := s.Present(a); err != nil || data != nil {
 		return data, err
+	}
+	return s.firstDescriptor(a)
+}
+
+// firstDescriptor returns the first descriptor of an account that has a name, or nil.
+func (s State) firstDescriptor(a object.Account) ([]byte, error) {
+	if s.readsIndex() {
+		p, err := s.profile(a)
+		return p.First, err
 	}
 	name, ok, err := s.NameOf(a)
 	if err != nil || !ok {

@@ -50,6 +50,10 @@ const (
 	// some KB.
 	MaxSeals = 1 << 20
 
+	// MaxExcerpt is the largest size of an Excerpt in bytes: enough for some 3,000 changes of the
+	// directory's producer.
+	MaxExcerpt = 8 << 20
+
 	// MaxLast is how many branches one revocation may list, at 69 bytes each: 25 KB. It
 	// is as much as an operation can hold, because a stolen key should be revoked in one
 	// step. Another revocation can list more.

@@ -71,6 +71,10 @@ func (m Migration) signer(first []byte) (sign.Descriptor, error) {
 // KeysOf returns the descriptor that the operation gives to an account, or nil.
 func (r Rotation) KeysOf(a object.Account) []byte {
 	_, change, _ := DecodeOperation(r.Data) // what cannot be decoded gives no keys
+	return keysGiven(change, a)
+}
+
+func keysGiven(change Change, a object.Account) []byte {
 	if c, ok := change.(SetKeys); ok && c.Account == a {
 		return c.Descriptor
 	}

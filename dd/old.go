@@ -38,7 +38,9 @@ type item struct {
 func (r *remade) ask(b Block) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.blocks[b.State] = b.ID
+	for _, root := range b.roots() {
+		r.blocks[root] = b.ID
+	}
 }
 
 func (r *remade) Restore(root, id object.Hash) (object.Kind, []byte, error) {
@@ -79,7 +81,7 @@ func (r *remade) again(block object.Hash, far bool) error {
 		if here, err := r.Has(b.State); err != nil {
 			return err
 		} else if here && !far && id != block {
-			from, err = newState(prolly.Load(d.cache, b.State), b)
+			from, err = loadState(d.cache, b)
 			if err != nil {
 				return err
 			}
@@ -112,12 +114,11 @@ func (r *remade) again(block object.Hash, far bool) error {
 // hold keeps the nodes of a state that the stored state below it does not have. The caller holds
 // mu.
 func (r *remade) hold(s State) error {
-	_, err := s.m.Write(func(id object.Hash, kind object.Kind, data []byte) error {
+	return s.write(func(id object.Hash, kind object.Kind, data []byte) error {
 		r.size += len(data) - len(r.held[id].data)
 		r.held[id] = item{kind, data}
 		return nil
 	})
-	return err
 }
 
 // Thin deletes the stored states of most blocks (see keptEvery). It returns their number and size.
@@ -126,7 +127,7 @@ func (d *Directory) Thin(b object.Batch) (states int, bytes int64, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	keep := []object.Hash{head.Root()}
+	keep := head.block.roots()
 	var drop []object.Hash
 	for at := head.Block(); !at.Parent.IsZero(); {
 		if at, err = d.Block(at.Parent); err != nil {
@@ -135,9 +136,9 @@ func (d *Directory) Thin(b object.Batch) (states int, bytes int64, err error) {
 		if here, err := d.store.Has(at.State); err != nil {
 			return 0, 0, err
 		} else if here && at.Number%keptEvery == 0 {
-			keep = append(keep, at.State)
+			keep = append(keep, at.roots()...)
 		} else if here && at.State != head.Root() {
-			drop = append(drop, at.State)
+			drop, states = append(drop, at.roots()...), states+1
 		}
 	}
 	all := func(object.Hash) bool { return true }
@@ -145,5 +146,5 @@ func (d *Directory) Thin(b object.Batch) (states int, bytes int64, err error) {
 		bytes += int64(len(data))
 		return b.Erase(id)
 	})
-	return len(drop), bytes, err
+	return states, bytes, err
 }

@@ -72,8 +72,17 @@ func (s State) spares(a object.Account) error {
 // Needed returns how many admins must sign a root matter now: the threshold, or all if
 // there are fewer.
 func (s State) Needed() (int, error) {
+	admins, err := s.countAdmins()
+	return int(min(s.ledger.Threshold, admins)), err
+}
+
+func (s State) countAdmins() (uint64, error) {
+	if s.readsIndex() {
+		n, _, err := get[uint64](s, keyAdmins())
+		return n, err
+	}
 	admins, err := s.Admins()
-	return int(min(s.ledger.Threshold, uint64(len(admins)))), err
+	return uint64(len(admins)), err
 }
 
 // mayRoot is the rule of RightRoot.

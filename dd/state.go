@@ -22,6 +22,10 @@ type State struct {
 	m      *prolly.Map
 	ledger ledgerRecord
 	block  Block
+	// index is the block's index (index.go), or nil if it has none.
+	index *prolly.Map
+	// excerpt is set if the records come from an Excerpt. Then m and index are nil.
+	excerpt *Excerpt
 	// over has the changes of a block while its operations are applied; otherwise it is
 	// nil. Root does not include them.
 	over *changes
@@ -88,9 +92,30 @@ func remember[T any](s State, question, about string, find func() (T, error)) (T
 	return answer, err
 }
 
-// newState returns a State and reads the ledger record, which every question needs.
-func newState(m *prolly.Map, b Block) (State, error) {
-	s := State{m: m, block: b}
+// loadState returns the state of a stored block.
+func loadState(c *prolly.Cache, b Block) (State, error) { return State{block: b}.from(c).withLedger() }
+
+// from returns the state with maps that have read no node yet.
+func (s State) from(c *prolly.Cache) State {
+	s.m = prolly.Load(c, s.block.State)
+	if root := s.block.index(); !root.IsZero() {
+		s.index = prolly.Load(c, root)
+	}
+	return s
+}
+
+// write calls put for the new nodes of the state's maps.
+func (s State) write(put prolly.Put) error {
+	_, err := s.m.Write(put)
+	if err == nil && s.index != nil {
+		_, err = s.index.Write(put)
+	}
+	return err
+}
+
+// withLedger reads the ledger record, which every question needs.
+func (s State) withLedger() (State, error) {
+	b := s.block
 	l, ok, err := get[ledgerRecord](s, keyLedger())
 	if err == nil && (!ok || l.Ledger != b.Ledger) {
 		err = fmt.Errorf("it does not belong to ledger %s", b.Ledger.Short())
@@ -117,8 +142,13 @@ func (s State) Public() bool { return s.ledger.Public }
 // Block returns the directory block of this state.
 func (s State) Block() Block { return s.block }
 
-// Root returns the root of the state map.
-func (s State) Root() object.Hash { return s.m.Root() }
+// Root returns the root of the state map. An Excerpt may not know it, and has zero.
+func (s State) Root() object.Hash {
+	if s.excerpt != nil {
+		return s.block.State
+	}
+	return s.m.Root()
+}
 
 // Engine returns the number of the engine in force.
 func (s State) Engine() (uint64, error) {
@@ -183,6 +213,9 @@ func (s State) Includes(block object.Hash) (bool, error) {
 func (s State) numberOf(block object.Hash) (uint64, bool, error) {
 	if block == s.block.ID {
 		return s.block.Number, true, nil
+	}
+	if s.readsIndex() {
+		return s.excerpt.numberIn(s, block)
 	}
 	return get[uint64](s, keyBlock(block))
 }
@@ -455,12 +488,18 @@ func (s State) value(key []byte) ([]byte, bool, error) {
 			return s.over.list[i].Value, s.over.list[i].Value != nil, nil
 		}
 	}
+	if s.excerpt != nil {
+		return s.provenValue(bytes.Clone(key)) // the copy lets key stay on the stack
+	}
 	return s.m.Get(key)
 }
 
 // values calls fn for each entry from key from up to, but not including, key to, in
 // order.
 func (s State) values(from, to []byte, fn func(key, value []byte) error) error {
+	if s.excerpt != nil {
+		return s.provenValues(from, to, fn)
+	}
 	if s.over == nil {
 		return s.m.Scan(from, to, fn)
 	}
@@ -503,9 +542,12 @@ func (s State) values(from, to []byte, fn func(key, value []byte) error) error {
 
 // settle applies the collected changes and returns the new state.
 func (s State) settle() (State, error) {
+	if s.excerpt != nil {
+		return State{}, errors.New("an excerpt of the directory cannot be changed")
+	}
 	m, err := s.m.Apply(s.over.list)
 	if err != nil {
 		return State{}, err
 	}
-	return newState(m, s.block)
+	return State{m: m, index: s.index, block: s.block}.withLedger()
 }

@@ -98,7 +98,12 @@ func makeVectors(t *testing.T) vectors {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s = next
+		if h := next.Block().Header; h.Extensions != nil { // version 1 of the program made these blocks, and knows no index
+			h.Extensions = nil
+			_, by, _ := s.signer(nil, signers("alice"))
+			sealed = must(seal(h, seals{Operations: [][]byte{op.Seal}}, by, signers("alice")))
+		}
+		s = must(s.Next(sealed))
 		add(c.name, sealed, s)
 	}
 	present := mOf(1, "alice", "alice 2")

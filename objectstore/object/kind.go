@@ -24,6 +24,7 @@ const (
 	KindHeadStatement  Kind = 0x23
 	KindApproval       Kind = 0x24 // only hashed
 	KindMergeRequest   Kind = 0x25 // only hashed
+	KindCheckpoint     Kind = 0x26 // of a directory block, only hashed
 
 	KindBranch          Kind = 0x30
 	KindBlock           Kind = 0x31

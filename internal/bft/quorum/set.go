@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"crypto"
 	"fmt"
+	"math"
 	"reflect"
 	"slices"
 
@@ -83,11 +84,16 @@ const (
 // each other. Because that set may be unable to make a block, its successor takes over after handoverTime.
 func firstAppointed(id header.ID, parent header.Block, directory object.Hash, at directoryAt, now func() int64) (c Set, ok bool, err error) {
 	var appointed []dd.State // the newest first
+	below := uint64(math.MaxUint64)
 	for directory != parent.Directory && !directory.IsZero() {
 		state, err := at(directory)
 		if err != nil {
 			return c, false, err
 		}
+		if state.Block().Number >= below { // only a forged excerpt can lead in a circle
+			return c, false, fmt.Errorf("directory block %s is out of order", directory.Short())
+		}
+		below = state.Block().Number
 		p, err := state.Protection(id)
 		if err != nil {
 			return c, false, err
@@ -95,7 +101,9 @@ func firstAppointed(id header.ID, parent header.Block, directory object.Hash, at
 		if p != nil && p.From == parent.ID && p.Since == state.Block().Number {
 			appointed = append(appointed, state)
 		}
-		directory = state.Block().Parent
+		if directory, err = state.EarlierAnchoring(id, parent.Directory); err != nil {
+			return c, false, err
+		}
 	}
 	began := false
 	for _, state := range slices.Backward(appointed) {
