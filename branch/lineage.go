@@ -63,8 +63,8 @@ func (l *Lineage) extension(h Header, history *History, parent Header) ([]byte, 
 	}
 	l.root = rootOf(l.peaks)
 	a := Ancestors{Size: l.size, Root: l.root}
-	if l.size%header.PeaksEvery == 0 {
-		a.Peaks = l.peaks
+	if i, listed := a.PeakIndex(); listed {
+		a.Peaks = l.peaks[i : i+1]
 	}
 	data, err := wire.Marshal(a)
 	l.encoded = string(data)
@@ -76,7 +76,7 @@ func (l *Lineage) load(history *History, h Header) error {
 	if l.encoded != "" && l.encoded == string(h.Extensions[header.AncestorsKey]) && l.size <= uint64(h.Number) {
 		return nil
 	}
-	var later []objectstore.Hash
+	var later, peaks []objectstore.Hash
 	for {
 		a, err := h.Ancestors()
 		if err != nil {
@@ -85,14 +85,17 @@ func (l *Lineage) load(history *History, h Header) error {
 		if a.Size == l.size && a.Root == l.root {
 			break
 		}
-		if a.Size%header.PeaksEvery == 0 {
-			l.size, l.peaks = a.Size, a.Peaks
-			break
+		if peaks = slices.Insert(peaks, 0, a.Peaks...); a.Size%header.PeaksEvery == 0 {
+			if len(peaks) == bits.OnesCount64(a.Size) {
+				l.size, l.peaks = a.Size, peaks
+				break
+			}
+			peaks = nil // the others are in later headers
 		}
-		if len(later) == header.PeaksEvery {
+		if len(later) == 2*header.PeaksEvery || len(h.Parents) == 0 {
 			return errBrokenLineage
 		}
-		parent, err := history.Read(h.Parents[0]) // Size is positive, and so is Number
+		parent, err := history.Read(h.Parents[0])
 		if err != nil {
 			return err
 		}
@@ -115,7 +118,7 @@ func (l *Lineage) add(id objectstore.Hash) {
 }
 
 // AncestorPath returns the path that Block.VerifyAncestor checks, for the block with a number from head.OldestAncestor to head's own.
-// It reads at most PeaksEvery headers for each hash, and nothing else of a block, so it also works in a shallow clone.
+// It reads at most 2*PeaksEvery headers for each hash, and nothing else of a block, so it also works in a shallow clone.
 func (h *History) AncestorPath(head Block, number Number) (path []objectstore.Hash, err error) {
 	oldest, err := head.OldestAncestor()
 	if err != nil || number == head.Number {

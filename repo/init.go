@@ -150,7 +150,7 @@ func (r *Repository) writeGenesis(batch objectstore.Batch, key crypto.Signer, o 
 		rec.From = origin.Block
 	} else {
 		h := branch.Header{
-			Version: 1, Ledger: id, Branch: rec.ID, Time: g.Created, Engine: g.Engine, State: sqlcontract.EmptyState(),
+			Version: 1, Ledger: id, Branch: rec.ID, Time: g.Created, Engine: g.Engine, State: prolly.FormatOf(g.Engine).EmptyRoot(),
 			Transactions: branch.EmptyList(), Receipts: branch.EmptyList(), Changes: branch.EmptyList(),
 			Directory: state.Block().ID, Producer: owner,
 		}

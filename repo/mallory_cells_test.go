@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/definitions"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -228,6 +229,8 @@ func (c *cells) put(key crypto.Signer) objectstore.Hash {
 	c.must(err)
 	c.must(sealed.WriteTo(c.batch))
 	c.h.State = sealed.State
+	c.descend(&c.h)
+	c.must(definitions.Commit(c.engine, &c.h, c.parent.Header, sealed))
 	c.h.Transactions = branch.List{Root: sealed.Transactions, Count: sealed.Count}
 	changes, receipts = c.lists(func(sqlcontract.RowChange) bool { return true })
 	c.h.Changes, err = putList(c.batch, objectstore.KindChangeList, changes)

@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/branch/header"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -376,6 +378,11 @@ func TestForgedHeads(t *testing.T) {
 		{"another state root", false, func(f *forger) objectstore.Hash {
 			h := f.child()
 			h.State = sqlcontract.EmptyState()
+			return f.publish(h, alice)
+		}},
+		{"other table definitions", false, func(f *forger) objectstore.Hash {
+			h := f.child()
+			h.Extensions = sure(wire.Extensions(h.Extensions).With(header.DefinitionsKey, branch.List{Root: objectstore.Hash{1}, Count: 1}))
 			return f.publish(h, alice)
 		}},
 		{"a directory block that is not", false, func(f *forger) objectstore.Hash {

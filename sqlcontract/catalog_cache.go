@@ -43,12 +43,14 @@ func (e *Engine) SharesContracts(a, b objectstore.Hash) bool {
 }
 
 // passContracts gives the state after the block the contracts of its parent, unless the block has changed one.
-func (s *Session) passContracts(next objectstore.Hash) {
-	e, prefix := s.tree.engine, statetable.ContractPrefix(systemContract)
-	if !slices.ContainsFunc(s.overlay.Rows(), func(r *rowset.Change) bool { return bytes.HasPrefix(r.Key, prefix) }) {
-		e.active.Put(next, e.activeAt(s.base.Root()))
+func (s *Session) passContracts(next *Sealed) {
+	next.deploys = slices.ContainsFunc(s.overlay.Rows(), func(r *rowset.Change) bool { return bytes.HasPrefix(r.Key, contractRows) })
+	if e := s.tree.engine; !next.deploys {
+		e.active.Put(next.State, e.activeAt(s.base.Root()))
 	}
 }
+
+var contractRows = statetable.ContractPrefix(systemContract)
 
 // findNow is Tree.find for the state inside the block. Only a deploy of the block can make it differ from the parent's.
 func (s *Session) findNow(name string) (*deployed, error) {

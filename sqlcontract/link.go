@@ -266,6 +266,9 @@ func (r *run) provenVersion(root objectstore.Hash, contract string, proof []byte
 		return 0, err
 	}
 	is, err := decodeCurrent(value)
+	if err == nil && r.block.Engine < 2 && path.Paths[0].Format() != prolly.Format1 {
+		err = errors.New("engine 1 knows only state format 1")
+	}
 	if err == nil && r.s != nil {
 		r.s.provenActive = activeVersion{root, contract, proof, is.version}
 	}

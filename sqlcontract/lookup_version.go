@@ -2,6 +2,7 @@ package sqlcontract
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"slices"
 
@@ -34,6 +35,22 @@ func (e *Engine) deployed(from get, name string, number int) (*Contract, error) 
 		return nil, errNoVersion(name, number)
 	}
 	return e.contract(name, v.source, false)
+}
+
+// EachSource calls fn for the active version of each deployed contract, in the order of their names. For a stored state, block needs
+// only the field State.
+func (e *Engine) EachSource(block *Sealed, fn func(contract, source string) error) error {
+	state := e.stateOf(block)
+	list, err := contractsOf(state)
+	for _, c := range list {
+		v, err := findVersion(state.Get, c.Name, int64(c.Version))
+		if v == nil {
+			return cmp.Or[error](err, errNoVersion(c.Name, c.Version))
+		} else if err := fn(c.Name, v.source); err != nil {
+			return err
+		}
+	}
+	return err
 }
 
 // VersionOf gives the number of the active version. It is 0 for a system contract and for a

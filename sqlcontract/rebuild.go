@@ -31,7 +31,7 @@ func (e *Engine) RebuildList(parent *Sealed, time int64, txs []Transaction, rece
 	if len(txs) != len(receipts) {
 		return nil, fmt.Errorf("rebuilding a state: %d transactions have %d receipts", len(txs), len(receipts))
 	}
-	b := &rebuild{base: cmp.Or(parent.state, prolly.Load(e.nodes, cmp.Or(parent.State, EmptyState()))), txs: txs, receipts: receipts}
+	b := &rebuild{base: e.stateOf(parent), txs: txs, receipts: receipts}
 	gone, err := e.expired(b.base, time)
 	if err != nil {
 		return nil, fmt.Errorf("rebuilding a state: %w", err)
@@ -57,7 +57,7 @@ func (e *Engine) RebuildList(parent *Sealed, time int64, txs []Transaction, rece
 	if err != nil {
 		return nil, fmt.Errorf("rebuilding a state: %w", err)
 	}
-	d.NeedsEngine2 = b.needsEngine2
+	d.NeedsEngine2, d.deploys = b.needsEngine2, b.deploys
 	return d, nil
 }
 
@@ -72,7 +72,7 @@ type rebuild struct {
 	txLeaves, answers []objectstore.Leaf // of the finished transactions
 	open              rebuiltTransaction // the next one
 
-	needsEngine2 bool
+	needsEngine2, deploys bool
 }
 
 // rebuiltTransaction sums up the rows of a transaction so far.
@@ -163,6 +163,7 @@ func (b *rebuild) apply(r *RowChange) error {
 	if h.Kind == KindPatch && IsSystem(name) && name != systemSeen && name != systemTotal {
 		return fmt.Errorf("a patch changes a row of %s", name)
 	}
+	b.deploys = b.deploys || name == systemContract
 	old, err := b.get(r.Key)
 	if err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/server/plainsql"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
@@ -164,9 +164,9 @@ func scanType(declared string) reflect.Type {
 		return reflect.TypeFor[[]byte]()
 	case strings.Contains(declared, "INT"):
 		return reflect.TypeFor[sql.NullInt64]()
-	case plaindb.AffinityOf(declared) == plaindb.Text:
+	case affinity.Of(declared) == affinity.Text:
 		return reflect.TypeFor[sql.NullString]()
-	case plaindb.AffinityOf(declared) == plaindb.Real:
+	case affinity.Of(declared) == affinity.Real:
 		return reflect.TypeFor[sql.NullFloat64]()
 	}
 	return reflect.TypeFor[any]()

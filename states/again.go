@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -149,7 +150,7 @@ func (s *Store) lineTo(b branch.Block, least int) (from objectstore.Hash, line [
 		}
 		line = append(line, b.ID)
 		if len(b.Parents) == 0 {
-			return sqlcontract.EmptyState(), line, true, nil
+			return prolly.FormatOf(b.Engine).EmptyRoot(), line, true, nil
 		}
 		if b, err = s.history.Read(b.Parents[0]); err != nil {
 			break

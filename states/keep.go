@@ -22,7 +22,7 @@ func (s *Store) Keep(b branch.Block) error {
 			return err
 		}
 	}
-	for stored := b.State == prolly.EmptyRoot(); !stored; { // new blocks may push the state out of memory meanwhile
+	for stored := prolly.IsEmpty(b.State); !stored; { // new blocks may push the state out of memory meanwhile
 		err := s.Need(b)
 		if err == nil {
 			stored, err = s.saveState(b)

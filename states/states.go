@@ -139,7 +139,7 @@ func (s *Store) read(id objectstore.Hash, stored load) (objectstore.Kind, []byte
 
 // whole tells whether all nodes of a state are in memory or stored. The caller holds mu.
 func (s *Store) whole(root objectstore.Hash) (bool, error) {
-	if _, ok := s.held[root]; ok || root == sqlcontract.EmptyState() {
+	if _, ok := s.held[root]; ok || prolly.IsEmpty(root) {
 		return true, nil
 	}
 	return s.db.Has(root)

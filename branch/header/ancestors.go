@@ -15,7 +15,7 @@ import (
 // AncestorsKey is the extension of a header that has its [Ancestors]. It is even, so version 1 refuses a block of engine 2 as newer.
 const AncestorsKey = 4
 
-// PeaksEvery is the distance between two headers that list their peaks.
+// PeaksEvery is the distance between two trees whose peaks the headers list.
 const PeaksEvery = 32
 
 // Ancestors commits a header of engine 2 or later to its first-parent history, so that a path of a few hashes proves any block of
@@ -25,9 +25,15 @@ type Ancestors struct {
 	_    struct{} `cbor:",toarray"`
 	Size uint64   // number of leaves
 	Root object.Hash
-	// Peaks has the roots of the largest perfect subtrees from left to right, if Size is a multiple of PeaksEvery. So a few headers
-	// are enough to extend the tree.
+	// Peaks has at most one peak, that is the root of a largest perfect subtree. From each multiple of PeaksEvery on, the headers list
+	// the peaks of that tree from left to right. So a few headers are enough to extend the tree, and each fits into a QR code.
 	Peaks []object.Hash
+}
+
+// PeakIndex returns the position of the peak that a header with this Size lists, if it lists one.
+func (a Ancestors) PeakIndex() (i int, listed bool) {
+	i = int(a.Size % PeaksEvery)
+	return i, i < bits.OnesCount64(a.Size/PeaksEvery)
 }
 
 // HasAncestors tells whether the header commits to its history.
@@ -43,8 +49,8 @@ func (h Header) Ancestors() (a Ancestors, err error) {
 		return a, fmt.Errorf("the root of its ancestors: %w", err)
 	}
 	want := 0
-	if a.Size%PeaksEvery == 0 {
-		want = bits.OnesCount64(a.Size)
+	if _, listed := a.PeakIndex(); listed {
+		want = 1
 	}
 	if a.Size > uint64(h.Number) || len(a.Peaks) != want {
 		return a, fmt.Errorf("block %d cannot have a tree of %d ancestors with %d peaks", h.Number, a.Size, len(a.Peaks))

@@ -173,7 +173,7 @@ func (h Header) Check() error {
 	if _, _, err := sign.ParseAccount(string(h.Producer)); err != nil {
 		return bad("producer: %w", err)
 	}
-	if err := wire.Extensions(h.Extensions).Check(func(key uint64) bool { return key == AncestorsKey && h.Engine >= 2 }); err != nil {
+	if err := wire.Extensions(h.Extensions).Check(func(key uint64) bool { return (key == AncestorsKey || key == DefinitionsKey) && h.Engine >= 2 }); err != nil {
 		return bad("%w", err)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/engine/definitions"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -49,6 +50,9 @@ func (p *Proposal) Confirm(tree *sqlcontract.Tree, store func(*sqlcontract.Sessi
 	return p.confirm(tree, block, func(s *sqlcontract.Session, sealed *sqlcontract.Sealed) error {
 		if sealed.Leaves != p.b.Changes.Count { // nobody has read this list
 			return errUnconfirmed
+		}
+		if err := definitions.Check(r.Engine(), p.b.Header, p.parent, sealed); err != nil {
+			return err
 		}
 		if err := sealed.WriteLists(sameLists{db: r.Store()}); err != nil {
 			return err

@@ -13,8 +13,10 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/bft/quorum"
+	"github.com/aergo-git/aergo-git/internal/engine/definitions"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -347,6 +349,9 @@ func (v *run) rebuild(b branch.Block, parent branch.Header, txs []ledger.Body, r
 	if rebuilt.State != b.State {
 		return fmt.Errorf("its changes lead to state %s, but the block names state %s", rebuilt.State.Short(), b.State.Short())
 	}
+	if err := definitions.Check(v.r.Engine(), b.Header, parent, rebuilt); err != nil {
+		return err
+	}
 	return v.r.States().Hold(branch.Block{ID: b.Parents[0], Header: parent}, b, rebuilt)
 }
 
@@ -440,7 +445,7 @@ func (v *run) pastOf(target objectstore.Hash, directory dd.State) *merge.Past {
 
 // genesis checks the first block of main, which is empty.
 func (v *run) genesis(b branch.Block) error {
-	if b.State != sqlcontract.EmptyState() || b.Transactions.Count != 0 || b.Changes.Count != 0 {
+	if b.State != prolly.FormatOf(b.Engine).EmptyRoot() || b.HasDefinitions() || b.Transactions.Count != 0 || b.Changes.Count != 0 {
 		return fmt.Errorf("the first block of a ledger must have an empty state and no transactions")
 	}
 	v.report.Blocks++

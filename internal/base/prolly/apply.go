@@ -80,6 +80,7 @@ func (m *Map) step(edits []Edit, hashesOf hashSource) (*Map, error) {
 	a := appliers.Get().(*applier)
 	defer a.release()
 	a.m, a.top, a.hashesOf, a.bulk = m, top, hashesOf, len(edits) >= BulkEdits
+	a.format = formatOf(m.id, top)
 	for level := 0; ; level++ {
 		if work, err = a.level(level, work); err != nil {
 			return nil, fmt.Errorf("edit state map: %w", err)
@@ -143,6 +144,7 @@ type applier struct {
 	jobs  []job
 	next  []edit // edits for the level above
 
+	format   Format
 	hashesOf hashSource
 	bulk     bool // see BulkEdits
 }
@@ -333,7 +335,7 @@ func (a *applier) encode(level int) {
 	workers := min(runtime.GOMAXPROCS(0), len(a.jobs)/jobsPerWorker)
 	if workers < 2 {
 		for i := range a.jobs {
-			a.jobs[i].run(level, a.hashesOf)
+			a.jobs[i].run(a.format, level, a.hashesOf)
 		}
 	} else {
 		var wg sync.WaitGroup
@@ -341,7 +343,7 @@ func (a *applier) encode(level int) {
 			part := a.jobs[k*len(a.jobs)/workers : (k+1)*len(a.jobs)/workers]
 			wg.Go(func() {
 				for i := range part {
-					part[i].run(level, a.hashesOf)
+					part[i].run(a.format, level, a.hashesOf)
 				}
 			})
 		}
@@ -364,11 +366,11 @@ const (
 	arenaItems = 1 << 16
 )
 
-func (j *job) run(level int, hashesOf hashSource) {
+func (j *job) run(format Format, level int, hashesOf hashSource) {
 	if j.src != nil {
 		j.node.patch(j.src, hashesOf(j.src), j.edits)
 	} else {
-		j.node.encode(level, j.items)
+		j.node.encode(format, level, j.items)
 		j.node.finish(j.items)
 	}
 	j.node.putEntry(j.value)
@@ -394,7 +396,7 @@ func (a *applier) finish(work []edit) (done bool, result *Map, err error) {
 		only = e.kid
 	}
 	if only == nil {
-		return true, Empty(a.m.cache), nil
+		return true, Load(a.m.cache, a.format.EmptyRoot()), nil
 	}
 	if only == a.top {
 		return true, a.m, nil

@@ -20,7 +20,7 @@
 // root. Where a node begins depends only on nearby keys (boundary.go), so an edit
 // rewrites one path and at most a few neighbours, even if an attacker chooses all keys.
 // node.go and docs/formats/state-map.md describe the stored form and the id of a node.
-// The constants in limits.go are state format 1.
+// The two formats (format.go) share the constants in limits.go.
 //
 // # Invariants
 //

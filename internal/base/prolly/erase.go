@@ -24,7 +24,7 @@ func (m *Map) Erase(key []byte, put Put) (outside object.Hash, stored func(), er
 	h := hashOfValue(it.tag, it.value)
 	it.tag, it.value = tagErased, h[:]
 	var without node
-	without.encode(0, items)
+	without.encode(n.format(), 0, items)
 	if err := put(n.id, object.KindLeaf, without.data); err != nil {
 		return outside, nil, fmt.Errorf("erase value of key %x: %w", key, err)
 	}

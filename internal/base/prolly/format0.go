@@ -62,5 +62,5 @@ func (n *node) format0Hash(entries []byte) object.Hash {
 		hash := object.Sum(object.KindPair, group)
 		groups = append(groups, hash[:]...)
 	}
-	return nodeID(n.level, n.count, groups)
+	return nodeID(n.format(), n.level, n.count, groups)
 }

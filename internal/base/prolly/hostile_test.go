@@ -201,7 +201,7 @@ func TestForeignTreeOutOfOrder(t *testing.T) {
 		for _, k := range keys {
 			items = append(items, item{key: []byte(k), value: []byte("v")})
 		}
-		n.encode(0, items)
+		n.encode(Format1, 0, items)
 		n.finish(items)
 		return n
 	}
@@ -223,7 +223,7 @@ func TestForeignTreeOutOfOrder(t *testing.T) {
 			items = append(items, item{key: key, value: value, kid: n})
 		}
 		top := new(node)
-		top.encode(1, items)
+		top.encode(Format1, 1, items)
 		top.finish(items)
 		if err := writeNode(top, store.put, new([]*node)); err != nil {
 			t.Fatal(err)

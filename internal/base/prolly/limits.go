@@ -2,11 +2,9 @@ package prolly
 
 import "github.com/aergo-git/aergo-git/objectstore/object"
 
-// These numbers are state format 1. Changing any of them changes hashes and needs a new
-// state format, which the genesis names.
+// These numbers hold for both formats. Changing any of them changes hashes and needs a new Format.
 const (
-	// StateFormat is the number of this format in a ledger's genesis. It is also the
-	// first byte of a stored node and of its hashed header.
+	// StateFormat is the number of Format1, which a ledger's genesis names.
 	StateFormat = 1
 
 	// MaxKey is the largest length of a key in bytes. Inner nodes repeat keys, so a key

@@ -22,24 +22,21 @@ type Map struct {
 	top   atomic.Pointer[node] // root node; nil if the map is empty or not read yet
 }
 
-// EmptyRoot returns the root of an empty map: the id of a leaf without entries. That leaf
-// is never stored.
-func EmptyRoot() object.Hash { return emptyRoot }
+// EmptyRoot returns the root of an empty map of format 1.
+func EmptyRoot() object.Hash { return Format1.EmptyRoot() }
 
-var emptyRoot = nodeID(0, 0, nil)
-
-// Empty returns an empty map.
+// Empty returns an empty map of format 1.
 func Empty(c *Cache) *Map { return &Map{cache: c, id: EmptyRoot()} }
 
 // Load returns the map with this root. It reads nothing yet: if the root is missing, the
 // first use of the map fails.
 func Load(c *Cache, root object.Hash) *Map { return &Map{cache: c, id: root, from: root} }
 
-// Root returns the map's id. Maps with equal content have equal roots.
+// Root returns the map's id. Maps with equal content and format have equal roots.
 func (m *Map) Root() object.Hash { return m.id }
 
 // IsEmpty reports whether the map has no entries.
-func (m *Map) IsEmpty() bool { return m.id == EmptyRoot() }
+func (m *Map) IsEmpty() bool { return IsEmpty(m.id) }
 
 // root returns the root node, or nil for an empty map.
 func (m *Map) root() (*node, error) {

@@ -207,7 +207,7 @@ func commonPrefix(a, b []byte) int {
 }
 
 // encode fills an empty node with at least one entry. The keys must rise.
-func (n *node) encode(level int, items []item) {
+func (n *node) encode(format Format, level int, items []item) {
 	first, last := items[0].key, items[len(items)-1].key
 	p := commonPrefix(first, last)
 	n.level, n.count = level, len(items)
@@ -237,7 +237,7 @@ func (n *node) encode(level int, items []item) {
 		}
 	}
 	data := make([]byte, size)
-	data[0] = StateFormat
+	data[0] = byte(format)
 	data[1] = byte(level)
 	binary.BigEndian.PutUint16(data[2:], uint16(len(items)))
 	binary.BigEndian.PutUint16(data[4:], uint16(p))
@@ -322,6 +322,10 @@ func (n *node) entryHash(i int, s *scratch) object.Hash {
 		v = h[:]
 	}
 	p, r := n.prefix(), n.rest(i)
+	if n.hidesKeys() {
+		h := sha256.Sum256(n.appendKey(append(s[:0], byte(object.KindValue)), i))
+		p, r = h[:], nil
+	}
 	size := len(p) + len(r)
 	b := append(s[:0], byte(object.KindEntry), byte(n.level), byte(size>>8), byte(size))
 	b = append(append(append(b, p...), r...), v...)
@@ -348,8 +352,8 @@ func HashValue(v []byte) object.Hash {
 }
 
 // nodeID hashes kind, format, level, count (2 bytes) and the root of the tree of hashes.
-func nodeID(level, count int, top []byte) object.Hash {
+func nodeID(format Format, level, count int, top []byte) object.Hash {
 	var buf [5 + object.HashSize]byte
-	b := append(buf[:0], byte(kindOf(level)), StateFormat, byte(level), byte(count>>8), byte(count))
+	b := append(buf[:0], byte(kindOf(level)), byte(format), byte(level), byte(count>>8), byte(count))
 	return sha256.Sum256(append(b, top...))
 }

@@ -56,5 +56,5 @@ func (n *node) takeHashes() (all []object.Hash) {
 func (n *node) hash() object.Hash {
 	t := n.lockHashes()
 	defer t.mu.Unlock()
-	return nodeID(n.level, n.count, t.all[len(t.all)-1][:])
+	return nodeID(n.format(), n.level, n.count, t.all[len(t.all)-1][:])
 }

@@ -23,10 +23,10 @@ func parseNode(kind object.Kind, data []byte) (*node, error) {
 	n := &node{data: data}
 	n.readHeader()
 	switch {
-	case wire.Later(data[0], StateFormat):
+	case wire.Later(data[0], byte(Format2)):
 		return nil, fault.Unknown("state format", data[0])
-	case data[0] != StateFormat:
-		return nil, fmt.Errorf("state format %d is not known, only %d", data[0], StateFormat)
+	case n.format() != Format1 && n.format() != Format2:
+		return nil, fmt.Errorf("state format %d is not known, only 1 and 2", data[0])
 	case n.level > MaxLevel:
 		return nil, fmt.Errorf("level %d is above %d", n.level, MaxLevel)
 	case kind != kindOf(n.level):

@@ -338,7 +338,7 @@ func FuzzNode(f *testing.F) {
 		}
 		var again node
 		items := n.appendItems(nil)
-		again.encode(n.level, items)
+		again.encode(n.format(), n.level, items)
 		again.finish(items)
 		id, err := NodeHash(objectstore.Kind(kind), data)
 		if err != nil || again.id != id || !bytes.Equal(again.data, data) {

@@ -39,8 +39,8 @@ type ProofNode struct {
 	Count  uint64   // number of entries
 	Index  uint64   // index of the entry on the path
 	Shared uint64   // length of the prefix that its key shares with the key in the node below; 0 in a leaf
-	Key    []byte   // the other bytes of its key
-	Rows   uint64   // row count of that entry; 0 in a leaf
+	Key    []byte   // the other bytes of its key; above a leaf of format 2, the hash of the whole key
+	Rows   uint64   // row count of that entry; 0 in a leaf of format 1
 	Beside []byte   // sibling hashes on the path from the entry to the root of the node's hash tree
 }
 
@@ -91,9 +91,13 @@ func (p path) prove() []ProofNode {
 	var below []byte
 	for _, s := range slices.Backward(p) {
 		key := s.n.appendKey(nil, s.i)
+		if s.n.hidesKeys() {
+			h := HashValue(key)
+			key, below = h[:], nil
+		}
 		shared := commonPrefix(below, key)
 		pn := ProofNode{Count: uint64(s.n.count), Index: uint64(s.i), Shared: uint64(shared), Key: key[shared:], Beside: proveTree(s.n.allHashes(), s.n.count, s.i)}
-		if s.n.level > 0 {
+		if s.n.level > 0 || s.n.format() == Format2 {
 			pn.Rows = s.n.rows(s.i)
 		}
 		nodes, below = append(nodes, pn), key
@@ -169,6 +173,14 @@ func (p *Proof) verify(root object.Hash, key []byte) error {
 	return nil
 }
 
+// Format returns the format of the map to which the path claims to belong. The row count in its leaf tells them apart.
+func (p *ProofPath) Format() Format {
+	if len(p.Nodes) > 0 && p.Nodes[0].Rows == 1 {
+		return Format2
+	}
+	return Format1
+}
+
 // root computes the root of the map to which the path belongs.
 func (p *ProofPath) root(content []byte) (id object.Hash, err error) {
 	if len(content) != object.HashSize || len(p.Nodes) == 0 || len(p.Nodes) > MaxLevel+1 {
@@ -179,8 +191,8 @@ func (p *ProofPath) root(content []byte) (id object.Hash, err error) {
 		n := &p.Nodes[level]
 		if level > 0 {
 			content = binary.BigEndian.AppendUint64(id[:], n.Rows)
-		} else if n.Rows != 0 {
-			return id, errors.New("the leaf has a row count")
+		} else if n.Rows > 1 {
+			return id, errors.New("the entry of the leaf has several rows")
 		}
 		if n.Shared > uint64(len(key)) {
 			return id, fmt.Errorf("level %d: the key below is shorter", level)
@@ -193,7 +205,7 @@ func (p *ProofPath) root(content []byte) (id object.Hash, err error) {
 		if !ok {
 			return id, fmt.Errorf("level %d: wrong number of hashes", level)
 		}
-		id = nodeID(level, int(n.Count), top[:])
+		id = nodeID(p.Format(), level, int(n.Count), top[:])
 	}
 	return id, nil
 }
@@ -204,7 +216,7 @@ func (p *ProofPath) root(content []byte) (id object.Hash, err error) {
 func (p *Proof) absent(root object.Hash, key []byte) bool {
 	switch len(p.Paths) {
 	case 0:
-		return root == EmptyRoot()
+		return IsEmpty(root)
 	case 1:
 		only := p.Paths[0].Nodes
 		first, last := true, true

@@ -35,7 +35,7 @@ type Wanted struct {
 // Send calls emit for the root and for each node and large value that the receiver lacks. follows is nil if nothing can follow.
 // from need not verify the bytes, because the Receiver does.
 func Send(from Getter, w Wanted, emit func(data, follows []byte) error) error {
-	if w.Root == EmptyRoot() {
+	if IsEmpty(w.Root) {
 		return nil
 	}
 	s := sending{from: from, Wanted: w, emit: emit}
@@ -44,7 +44,7 @@ func Send(from Getter, w Wanted, emit func(data, follows []byte) error) error {
 		return err
 	}
 	var has []part
-	if w.Has != EmptyRoot() {
+	if !IsEmpty(w.Has) {
 		n, err := s.node(w.Has, w.Has)
 		if err != nil {
 			return err
@@ -247,13 +247,13 @@ type coming struct {
 }
 
 // Done reports whether the whole state has been received.
-func (r *Receiver) Done() bool { return r.done || r.Root == EmptyRoot() }
+func (r *Receiver) Done() bool { return r.done || IsEmpty(r.Root) }
 
 // Whole checks, after the transfer, that all wanted rows can be looked up in the store. A node that was stored earlier had other
 // neighbours then, so its last child covered another key range. A dishonest sender can leave that child out. This matters only
 // at the start of a span.
 func (r *Receiver) Whole(from Getter) error {
-	if r.Root == EmptyRoot() {
+	if IsEmpty(r.Root) {
 		return nil
 	}
 	m := Load(NewCache(from, 1<<20), r.Root)
@@ -298,6 +298,9 @@ func (r *Receiver) Take(data, follows []byte) error {
 	}
 	if above != nil && (n.level != above.level-1 || !sameKey(above.node, above.next, n, 0) || n.total != above.rows(above.next)) {
 		return fmt.Errorf("the level, first key or row count of node %s is not what its parent says", id.Short())
+	}
+	if above != nil && n.format() != above.format() {
+		return fmt.Errorf("node %s has another format than its parent", id.Short())
 	}
 	if len(follows) != len(n.bits()) {
 		return fmt.Errorf("after node %s it does not say what follows", id.Short())

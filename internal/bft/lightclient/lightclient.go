@@ -87,7 +87,7 @@ func (t Terms) Check(data []byte) (header.Block, error) {
 	for i, data := range h.Headers {
 		next, err := header.DecodeBlock(data)
 		switch {
-		case err != nil, t.Format1 && next.HasAncestors():
+		case err != nil, t.Format1 && (next.HasAncestors() || next.HasDefinitions()):
 			return header.Block{}, errMalformed
 		case next.Ledger != t.Ledger:
 			return header.Block{}, errors.New("it belongs to another ledger")

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
@@ -139,14 +140,14 @@ type rowReader struct {
 func sortsAlike(cell any) bool {
 	_, isReal := cell.(float64)
 	text, _ := cell.(string)
-	return !isReal && !strings.HasPrefix(text, escape)
+	return !isReal && !strings.HasPrefix(text, affinity.Escape)
 }
 
 // readKey encodes the first values of a row as its key.
 func (r *rowReader) readKey(value func(int) any) (err error) {
 	r.key, r.inOrder = append(r.key[:0], r.Prefix...), true
 	for i := range r.Key {
-		cell := toCell(value(i))
+		cell := affinity.ToCell(value(i))
 		r.inOrder = r.inOrder && sortsAlike(cell)
 		if r.key, err = wire.AppendKey(r.key, cell); err != nil {
 			return unsupported("", "a row of table %q cannot be stored in a ledger, because its %v", r.Name, err)
@@ -162,7 +163,7 @@ func (r *rowReader) read(row *sqlite.Stmt) (err error) {
 	}
 	r.cells = r.cells[:0]
 	for i := range r.Values {
-		r.cells = append(r.cells, toCell(row.Column(len(r.Key)+i)))
+		r.cells = append(r.cells, affinity.ToCell(row.Column(len(r.Key)+i)))
 	}
 	if r.value, err = r.Layout.AppendValue(r.value[:0], r.cells); len(r.value) > rowset.MaxRow {
 		return unsupported("Keep such a value in a file: aergo put FILE PATH", "row %.60q of table %q has %d bytes, and a row can have at most %d MiB", fmt.Sprint(row.Column(0)), r.Name, len(r.value), rowset.MaxRow>>20)

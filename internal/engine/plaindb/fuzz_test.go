@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
@@ -49,7 +50,7 @@ func FuzzParse(f *testing.F) {
 
 // SQLite judges which texts a column stores as they are.
 func FuzzHolds(f *testing.F) {
-	for _, text := range []string{"", "1", " -1.e5\v", "1e", "1e+", ".", "0x10", "1\x00a", "1 \x00", "\x001", "Inf", "1_000", escape} {
+	for _, text := range []string{"", "1", " -1.e5\v", "1e", "1e+", ".", "0x10", "1\x00a", "1 \x00", "\x001", "Inf", "1_000", affinity.Escape} {
 		f.Add(text)
 	}
 	conn := inMemory(f)
@@ -58,7 +59,7 @@ func FuzzHolds(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		stored, err := conn.Value("UPDATE t SET a = ?1 RETURNING a", text)
-		if err != nil || Numeric.Holds(toCell(text)) != (stored == text) || FromCell(toCell(text)) != text {
+		if err != nil || affinity.Numeric.Holds(affinity.ToCell(text)) != (stored == text) || affinity.FromCell(affinity.ToCell(text)) != text {
 			t.Fatalf("%q is stored as %#v: %v", text, stored, err)
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
@@ -167,7 +168,7 @@ func (s *Schema) readTables(conn *sqlite.Conn) error {
 		}
 	}
 	if slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.autoincrement }) {
-		s.add(&Table{Name: sequenceTable, Columns: []Column{{Name: "name", Type: Text}, {Name: "seq", Type: Rowid}}, Key: []int{0, 1}})
+		s.add(&Table{Name: sequenceTable, Columns: []Column{{Name: "name", Type: affinity.Text}, {Name: "seq", Type: affinity.Rowid}}, Key: []int{0, 1}})
 	}
 	for _, t := range s.Tables {
 		if err := s.readParents(conn, t); err != nil {
@@ -190,5 +191,5 @@ func (s *Schema) Declaration(relation string, i int, declared string) string {
 	if t := s.Table(relation); t != nil {
 		return string(t.Columns[i].Type) + " COLLATE " + quote(cmp.Or(t.Columns[i].Collation, "BINARY"))
 	}
-	return string(AffinityOf(declared))
+	return string(affinity.Of(declared))
 }

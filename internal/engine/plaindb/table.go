@@ -1,6 +1,7 @@
 package plaindb
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
@@ -34,15 +36,20 @@ type Table struct {
 // Column is a column of a table.
 type Column struct {
 	Name, Declared, Collation  string
-	Type                       Affinity
+	Type                       affinity.Type
 	Default                    any
 	NotNull, Generated, Hidden bool
 
 	unique bool // a UNIQUE index may depend on it
 }
 
+// KeyIsCollated reports whether a column of the key has a collation, under which different texts are equal.
+func (t *Table) KeyIsCollated() bool {
+	return slices.ContainsFunc(t.Key, func(i int) bool { return !strings.EqualFold(cmp.Or(t.Columns[i].Collation, "BINARY"), "BINARY") })
+}
+
 // KeyIsRowid reports whether the key of a row is its rowid.
-func (t *Table) KeyIsRowid() bool { return t.Columns[t.Key[0]].Type == Rowid }
+func (t *Table) KeyIsRowid() bool { return t.Columns[t.Key[0]].Type == affinity.Rowid }
 
 // HasRowidValue reports whether the first value of a row is its rowid, which is not its key.
 func (t *Table) HasRowidValue() bool { return len(t.Values) > 0 && t.Columns[t.Values[0]].Hidden }
@@ -68,11 +75,11 @@ func readTable(conn *sqlite.Conn, o sqlite.SchemaRow, byRowid bool) (*Table, err
 	withoutRowid, strict := optionsOf(o.SQL)
 	err := conn.Each("PRAGMA table_xinfo("+quote(t.Name)+")", func(row *sqlite.Stmt) error {
 		c := Column{Name: row.ColumnText(1), Declared: row.ColumnText(2), NotNull: row.ColumnInt64(3) != 0, Generated: row.ColumnInt64(6) != 0}
-		if c.Type = AffinityOf(c.Declared); strict && strings.EqualFold(c.Declared, "ANY") {
-			c.Type = Blob
+		if c.Type = affinity.Of(c.Declared); strict && strings.EqualFold(c.Declared, "ANY") {
+			c.Type = affinity.Blob
 		}
 		collation, counts, err := conn.Collation(t.Name, c.Name)
-		c.Default, c.Collation, t.autoincrement = c.Type.constant(row.ColumnText(4)), collation, t.autoincrement || counts
+		c.Default, c.Collation, t.autoincrement = constant(c.Type, row.ColumnText(4)), collation, t.autoincrement || counts
 		primary[row.ColumnInt64(5)], t.Columns = len(t.Columns), append(t.Columns, c)
 		return err
 	})
@@ -86,7 +93,7 @@ func readTable(conn *sqlite.Conn, o sqlite.SchemaRow, byRowid bool) (*Table, err
 	case err != nil:
 		return nil, err
 	case len(t.Key) == 1 && !indexed:
-		t.Columns[t.Key[0]].Type = Rowid
+		t.Columns[t.Key[0]].Type = affinity.Rowid
 	case !withoutRowid || len(t.Key) == 0:
 		name := slicesx.Find([]string{"rowid", "_rowid_", "oid"}, func(name string) bool { return t.column(name) < 0 })
 		if name == "" {
@@ -95,7 +102,7 @@ func readTable(conn *sqlite.Conn, o sqlite.SchemaRow, byRowid bool) (*Table, err
 		if t.Values = []int{len(t.Columns)}; byRowid || len(t.Key) == 0 {
 			t.Key, t.Values = t.Values, nil
 		}
-		t.Columns = append(t.Columns, Column{Name: name, Type: Rowid, NotNull: true, Hidden: true, unique: true})
+		t.Columns = append(t.Columns, Column{Name: name, Type: affinity.Rowid, NotNull: true, Hidden: true, unique: true})
 	}
 	for i, c := range t.Columns {
 		if !c.Generated && !c.Hidden && !slices.Contains(t.Key, i) {
@@ -165,10 +172,10 @@ func (t *Table) bind(st *sqlite.Stmt, n int, places []int, cells []any) error {
 		return fault.New(fault.UnstorableValue, "", "%s", t.Name)
 	}
 	for i, cell := range cells {
-		if c := &t.Columns[places[i]]; (cell != nil || c.Type == Rowid) && !c.Type.Holds(cell) {
+		if c := &t.Columns[places[i]]; (cell != nil || c.Type == affinity.Rowid) && !c.Type.Holds(cell) {
 			return fault.New(fault.UnstorableValue, "", "%s.%s", t.Name, c.Name)
 		}
-		if err := st.Bind(n+i+1, FromCell(cell)); err != nil {
+		if err := st.Bind(n+i+1, affinity.FromCell(cell)); err != nil {
 			return err
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 // Aggregate is the state of an aggregate function for one group or one window frame. Arguments and results are those of
 // [Conn.CreateFunction].
-type Aggregate interface {
+type Aggregate = interface {
 	Add(args []any) error    // adds a row
 	Remove(args []any) error // removes a row that has left the window frame
 	Value() (any, error)     // returns the result for the present rows, and may be called many times

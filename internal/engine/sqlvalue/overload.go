@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/decimal"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // Overload is an operator or a function for certain kinds of arguments. Its SQLite function also takes an argument that converts
@@ -20,7 +19,7 @@ type Overload struct {
 	Local     bool   // the result may differ between machines, so only a query may use it
 
 	call  func(args []any) (any, error) // no argument is nil
-	start func() sqlite.Aggregate
+	start func() aggregateState
 }
 
 // Overloads returns the overloads of an operator or a function. Of two that fit equally well, the first is to be taken. The caller
@@ -158,7 +157,7 @@ func ternary[A, B, C, R any](name string, a form[A], b form[B], c form[C], r for
 }
 
 func aggregate[T any](name string, f form[T], start func() total[T]) Overload {
-	return Overload{Name: name, Params: []Kind{f.kind}, Result: f.kind, Aggregate: true, start: func() sqlite.Aggregate {
+	return Overload{Name: name, Params: []Kind{f.kind}, Result: f.kind, Aggregate: true, start: func() aggregateState {
 		return &accumulator[T]{read: f.read, total: start()}
 	}}
 }

@@ -7,8 +7,21 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/decimal"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
+
+// Conn is a *sqlite.Conn. This package does not import SQLite, because the verifier of short proofs uses its types.
+type Conn interface {
+	CreateFunction(name string, nArg int, deterministic bool, fn func(args []any) (any, error)) error
+	CreateAggregate(name string, nArg int, start func() aggregateState) error
+	CreateCollation(name string, compare func(a, b string) int) error
+}
+
+// aggregateState is sqlite.Aggregate.
+type aggregateState = interface {
+	Add(args []any) error
+	Remove(args []any) error
+	Value() (any, error)
+}
 
 // Register defines the functions of all overloads and the collations of all kinds on c, and these functions:
 //
@@ -17,7 +30,7 @@ import (
 //	aergo_unquote(json)                                               is the text that ->> gives for a JSON value
 //
 // Each gives NULL if an argument is NULL.
-func Register(c *sqlite.Conn) error {
+func Register(c Conn) error {
 	var types recentTypes
 	assign := func(args []any) (any, error) {
 		cell, err := types.convert(args, Assignment)
@@ -51,7 +64,7 @@ func Register(c *sqlite.Conn) error {
 // Bytewise follows the name of a collation in that of its twin, which orders the forms of equal values by their bytes.
 const Bytewise = "_bytewise"
 
-func createCollations(c *sqlite.Conn, k Kind, compare func(a, b string) int) error {
+func createCollations(c Conn, k Kind, compare func(a, b string) int) error {
 	return errors.Join(
 		c.CreateCollation(k.Collation(), compare),
 		c.CreateCollation(k.Collation()+Bytewise, func(a, b string) int { return cmp.Or(compare(a, b), strings.Compare(a, b)) }),

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -152,12 +153,12 @@ func (s *LedgerSchema) Use(c *sqlcontract.Contract) { s.first = cmp.Or(s.first, 
 // expectedType returns the type that the declaration of a plain database's column suggests.
 func expectedType(c plaindb.Column) sqltype.Type {
 	switch {
-	case c.Type == plaindb.Rowid, strings.Contains(strings.ToUpper(c.Declared), "INT"):
+	case c.Type == affinity.Rowid, strings.Contains(strings.ToUpper(c.Declared), "INT"):
 		return sqltype.Integer
 	case strings.EqualFold(c.Declared, "BLOB"):
 		return sqltype.Blob
 	}
-	return map[plaindb.Affinity]sqltype.Type{plaindb.Real: sqltype.Real, plaindb.Text: sqltype.Text}[c.Type]
+	return map[affinity.Type]sqltype.Type{affinity.Real: sqltype.Real, affinity.Text: sqltype.Text}[c.Type]
 }
 
 // variables are the values that every write can use.

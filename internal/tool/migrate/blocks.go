@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/definitions"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -80,6 +81,9 @@ func (m *migration) writeBlock(id hash, record branch.MergeRecord) error {
 	h.Transactions = branch.List{Root: sealed.Transactions, Count: sealed.Count}
 	h.Receipts = branch.List{Root: sealed.Receipts, Count: sealed.Count}
 	h.Changes = branch.List{Root: sealed.Changes, Count: sealed.Leaves}
+	if err := definitions.Commit(m.new.Engine(), &h, parent.Header, sealed); err != nil {
+		return err
+	}
 	var b branch.Block
 	err = m.new.Store().Update(func(batch objectstore.Batch) (err error) {
 		if !old.MergeRecord.IsZero() {
@@ -111,7 +115,7 @@ func (m *migration) header(old oldBlock) (h branch.Header, parent branch.Block, 
 	if h.Branch, err = m.branch(old.Branch); err != nil {
 		return h, parent, err
 	}
-	parent.State = sqlcontract.EmptyState()
+	parent.State = prolly.FormatOf(engine).EmptyRoot()
 	for i, id := range slices.Backward(old.Parents) {
 		if parent, err = m.new.History().Read(m.blocks[id]); err != nil {
 			return h, parent, err

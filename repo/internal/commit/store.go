@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/bft/quorum"
+	"github.com/aergo-git/aergo-git/internal/engine/definitions"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
@@ -45,6 +46,9 @@ func (b *Builder) seal(g *group, record *branch.MergeRecord) error {
 	h.Transactions = branch.List{Root: sealed.Transactions, Count: sealed.Count}
 	h.Receipts = branch.List{Root: sealed.Receipts, Count: sealed.Count}
 	h.Changes = branch.List{Root: sealed.Changes, Count: sealed.Leaves}
+	if err := definitions.Commit(l.Engine(), &h, b.parent.Header, sealed); err != nil {
+		return err
+	}
 	block, err := PutBlock(l, g.batch, h, b.spec.Producer)
 	if err != nil {
 		return err

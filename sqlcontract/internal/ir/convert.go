@@ -9,7 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
@@ -21,8 +21,8 @@ func IsBasicType(typ string) bool {
 
 // Argument converts a cell that a caller has given to a type of dialect 2. It never rounds a DECIMAL.
 func Argument(v any, typ string) (any, error) {
-	if text, is := v.(string); is && plaindb.IsLoose(typ) {
-		return plaindb.Affinity(typ).Parse(text), nil
+	if text, is := v.(string); is && affinity.IsLoose(typ) {
+		return affinity.Type(typ).Parse(text), nil
 	}
 	to := sqlvalue.Of(typ)
 	if s, is := v.(string); is && !ValidText(s) {

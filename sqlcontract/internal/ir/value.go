@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/decimal"
-	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -46,8 +46,8 @@ func (f File) String() string {
 
 // HasType tells whether a value has a type. NULL has none.
 func HasType(v any, typ string) bool {
-	if plaindb.IsLoose(typ) {
-		return plaindb.Affinity(typ).Holds(v)
+	if affinity.IsLoose(typ) {
+		return affinity.Type(typ).Holds(v)
 	}
 	if !IsBasicType(typ) {
 		t := sqlvalue.Of(typ)

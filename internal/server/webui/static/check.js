@@ -45,15 +45,16 @@ function rootOf (row) {
   const [present, stored, paths] = typed(row, Boolean, Uint8Array, Array)
   const [[unused, nodes]] = paths.map(path => typed(path, Uint8Array, Array))
   if (!present || paths.length !== 1 || unused.length) throw new Error('The code shows no row.')
-  let key = new Uint8Array(), content = digest(0x12, stored), first
+  let key = new Uint8Array(), content = digest(0x12, stored), first, format
   for (const [level, node] of nodes.entries()) {
     const [count, index, shared, rest, rows, beside] = typed(node, Number, Number, Number, Uint8Array, Number, Uint8Array)
-    if (count > 125 || index >= count || shared > key.length || (!level && rows)) throw new Error('The code is damaged.')
+    if (count > 125 || index >= count || shared > key.length || (!level && rows > 1)) throw new Error('The code is damaged.')
     key = join(key.subarray(0, shared), rest)
     first ??= key
+    format ??= 1 + rows // only format 2 counts the row in its leaf
     if (level) content = join(content, unhex(rows.toString(16).padStart(16, '0')))
     const top = climb(digest(0x13, [level, key.length >> 8, key.length & 255], key, content), count, index, beside)
-    content = digest(level ? 0x11 : 0x10, [1, level, 0, count], top)
+    content = digest(level ? 0x11 : 0x10, [format, level, 0, count], top)
   }
   return [first, content]
 }

@@ -1,4 +1,5 @@
-package plaindb
+// Package affinity has the types of the columns of a plain database, and the cells for their values. It does not link SQLite.
+package affinity
 
 import (
 	"encoding/hex"
@@ -10,20 +11,20 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 )
 
-// escape begins the text that stands for a value which is no cell: +Inf, -Inf, -0, or x and the hexadecimal bytes of a text that is not UTF-8, has
+// Escape begins the text that stands for a value which is no cell: +Inf, -Inf, -0, or x and the hexadecimal bytes of a text that is not UTF-8, has
 // a zero byte, or itself begins with this noncharacter.
-const escape = "\uffff"
+const Escape = "\uffff"
 
-// toCell returns the cell for a value of SQLite.
-func toCell(v any) any {
+// ToCell returns the cell for a value of SQLite.
+func ToCell(v any) any {
 	switch x := v.(type) {
 	case float64:
 		if math.IsInf(x, 0) || x == 0 && math.Signbit(x) {
-			return escape + strconv.FormatFloat(x, 'g', -1, 64)
+			return Escape + strconv.FormatFloat(x, 'g', -1, 64)
 		}
 	case string:
-		if strings.IndexByte(x, 0) >= 0 || !utf8.ValidString(x) || strings.HasPrefix(x, escape) {
-			return escape + "x" + hex.EncodeToString([]byte(x))
+		if strings.IndexByte(x, 0) >= 0 || !utf8.ValidString(x) || strings.HasPrefix(x, Escape) {
+			return Escape + "x" + hex.EncodeToString([]byte(x))
 		}
 	}
 	return v
@@ -32,7 +33,7 @@ func toCell(v any) any {
 // FromCell returns the value of SQLite for a cell.
 func FromCell(cell any) any {
 	text, _ := cell.(string)
-	rest, escaped := strings.CutPrefix(text, escape)
+	rest, escaped := strings.CutPrefix(text, Escape)
 	if !escaped {
 		return cell
 	}
@@ -44,16 +45,16 @@ func FromCell(cell any) any {
 	return number
 }
 
-// Affinity is the type of a column. All but Rowid only say which values SQLite converts when it stores them.
-type Affinity string
+// Type is the type of a column. All but Rowid only say which values SQLite converts when it stores them.
+type Type string
 
 // The affinities. INTEGER stores values as NUMERIC does.
 const (
-	Rowid   Affinity = "INTEGER"
-	Numeric Affinity = loose + "NUMERIC"
-	Real    Affinity = loose + "REAL"
-	Text    Affinity = loose + "TEXT"
-	Blob    Affinity = loose + "BLOB"
+	Rowid   Type = "INTEGER"
+	Numeric Type = loose + "NUMERIC"
+	Real    Type = loose + "REAL"
+	Text    Type = loose + "TEXT"
+	Blob    Type = loose + "BLOB"
 
 	loose = "LOOSE "
 )
@@ -61,8 +62,8 @@ const (
 // IsLoose reports whether the name of a type is that of an affinity other than Rowid.
 func IsLoose(typ string) bool { return strings.HasPrefix(typ, loose) }
 
-// AffinityOf returns the affinity of a declared type, by the rules of https://sqlite.org/datatype3.html.
-func AffinityOf(declared string) Affinity {
+// Of returns the affinity of a declared type, by the rules of https://sqlite.org/datatype3.html.
+func Of(declared string) Type {
 	declared = strings.ToUpper(declared)
 	has := func(part string) bool { return strings.Contains(declared, part) }
 	switch {
@@ -80,13 +81,16 @@ func AffinityOf(declared string) Affinity {
 
 var numberText = lazyregexp.New(`^[\t-\r ]*[+-]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?[\t-\r ]*$`)
 
+// IsNumber reports whether SQLite reads a text as a number.
+func IsNumber(text string) bool { return numberText().MatchString(text) }
+
 // isWhole reports whether NUMERIC stores a REAL as an INTEGER.
 func isWhole(f float64) bool { return f == math.Trunc(f) && math.Abs(f) < 1<<63 }
 
 // Holds reports whether a column stores a cell, other than NULL, as it is.
-func (a Affinity) Holds(cell any) bool {
+func (a Type) Holds(cell any) bool {
 	v := FromCell(cell)
-	if _, isText := cell.(string); isText && toCell(v) != cell {
+	if _, isText := cell.(string); isText && ToCell(v) != cell {
 		return false
 	}
 	switch v := v.(type) {
@@ -96,7 +100,7 @@ func (a Affinity) Holds(cell any) bool {
 		return a == Blob || a == Real || a == Numeric && !isWhole(v)
 	case string:
 		v, _, _ = strings.Cut(v, "\x00") // SQLite reads a number only up to there
-		return a == Text || a == Blob || a != Rowid && !numberText().MatchString(v)
+		return a == Text || a == Blob || a != Rowid && !IsNumber(v)
 	case []byte:
 		return a != Rowid
 	}
@@ -104,12 +108,12 @@ func (a Affinity) Holds(cell any) bool {
 }
 
 // Parse returns the cell for a text that a person has typed: 0x begins a BLOB, and digits are a number unless the column has texts.
-func (a Affinity) Parse(text string) any {
+func (a Type) Parse(text string) any {
 	if raw, err := hex.DecodeString(strings.TrimPrefix(text, "0x")); err == nil && a == Blob && strings.HasPrefix(text, "0x") {
 		return raw
 	}
-	if a == Text || !numberText().MatchString(text) {
-		return toCell(text)
+	if a == Text || !IsNumber(text) {
+		return ToCell(text)
 	}
 	if n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64); err == nil && a != Real {
 		return n
@@ -118,35 +122,5 @@ func (a Affinity) Parse(text string) any {
 	if a == Numeric && isWhole(f) {
 		return int64(f)
 	}
-	return toCell(f)
+	return ToCell(f)
 }
-
-var quotedText = lazyregexp.New(`^('([^']|'')*'|"[^"]*")$`)
-
-// constant returns the cell of a DEFAULT that is a literal, and otherwise nil. Rows leave it out, so ADD COLUMN changes none of them.
-func (a Affinity) constant(sql string) any {
-	switch {
-	case strings.EqualFold(sql, "true"):
-		return a.Parse("1")
-	case strings.EqualFold(sql, "false"):
-		return a.Parse("0")
-	case numberText().MatchString(sql):
-		return a.Parse(sql)
-	case !quotedText().MatchString(sql):
-		return nil
-	case a == Blob:
-		return toCell(unquote(sql))
-	}
-	return a.Parse(unquote(sql))
-}
-
-// unquote returns the name or text of a token.
-func unquote(token string) string {
-	if len(token) < 2 || !strings.Contains("\"'`[", token[:1]) {
-		return token
-	}
-	end := token[len(token)-1:]
-	return strings.ReplaceAll(token[1:len(token)-1], end+end, end)
-}
-
-func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
