@@ -121,7 +121,7 @@ func (p *Multiproof) add(sent PartialNode, earlier []object.Hash) (id object.Has
 		taken += object.HashSize
 		return h
 	})
-	id = nodeID(n.level, n.count, top[:])
+	id = nodeID(Format1, n.level, n.count, top[:])
 	p.nodes[id] = n
 	return id, taken == len(sent.Beside)
 }
