@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -121,6 +122,7 @@ func answers(s State, person string) string {
 }
 
 func TestAnExcerptAnswersAsTheWholeDirectory(t *testing.T) {
+	tier.Slow(t)
 	for _, upgrade := range []int{0, 4, 8} {
 		w, states := eventful(t, upgrade)
 		w.ok(w.commit(func(b objectstore.Batch) error {
@@ -182,6 +184,32 @@ func TestAnExcerptNamesNoOtherMember(t *testing.T) {
 	if must(OpenExcerpt(data)).CheckUsed() == nil {
 		t.Error("records that nobody read were accepted")
 	}
+}
+
+func TestAnExcerptOfAMigratedLedger(t *testing.T) {
+	g := genesisOf("alice")
+	g.Engine = 2
+	w := &world{t: t, db: newStore(t)}
+	w.ok(g.SetMigration(Migration{Ledger: hash("old"), Directory: hash("its directory")}))
+	w.ok(w.commit(func(b objectstore.Batch) error {
+		_, err := Create(b, g, ledgertest.Key("alice"))
+		return err
+	}))
+	w.d = must(Open(w.db, w.db))
+	w.excerpt(writes("alice"))
+	keys := Keys{Account: account("bob"), Descriptor: descriptor("bob 2").Bytes(), Changes: 1}
+	w.signs("alice", "alice", Import{Records: [][2][]byte{{must(encodeKey(keyKeys(keys.Account))), must(wire.Marshal(keys))}}})
+	w.signs("alice", "alice", Import{End: &ImportEnd{Producer: account("carol"), Threshold: 1, Rotated: 1}})
+	for range 3 {
+		w.signs("carol", "alice", SetVisibility{})
+	}
+	w.excerpt(func(x *Excerpt) error {
+		origin, err := x.State().KeyOrigin(keys.Account, keys.Descriptor)
+		if origin != (KeyOrigin{Imported: true}) || len(x.file.Steps) != 2 {
+			t.Errorf("origin %+v, after %d steps", origin, len(x.file.Steps))
+		}
+		return err
+	})
 }
 
 // forged adds a checkpoint with the last index to the true excerpt of a block.
