@@ -166,6 +166,10 @@ var methods = []method{
 		_, err := s.ProveRow(ctx, k, "main", "bank", "account", []any{"a"})
 		return err
 	}},
+	{"ProveConsistency", "AG050", func(s *story, k crypto.Signer) error {
+		_, err := s.ProveConsistency(ctx, k, "main", "main~1")
+		return err
+	}},
 	{"ProveTransaction", "AG050", func(s *story, k crypto.Signer) error {
 		txs, err := s.Transactions("main~1")
 		if err == nil && len(txs) == 0 {
@@ -189,7 +193,7 @@ var methods = []method{
 var harmless = map[string]string{
 	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotSign QueueLength ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close ConflictsWhere Dir GitDir Inspect Ledger
 		Brief ParsedCall
-		AllowChanged Failed RetryFailed Observe OnErase OnMerge Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
+		AllowChanged FullProofs Failed RetryFailed Observe OnErase OnMerge Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
 	"it changes what only this repository has: names, an open merge, what is kept of files": `AbortMerge Archive Collect DeleteBranch Drop

@@ -15,15 +15,24 @@ import (
 	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 )
 
-// ProveRow proves that a table has a row at a revision, or that it does not. It publishes the head of the revision's
-// branch with a signed head statement, so it needs the producer's key. With a nil key, it uses the head that was
-// published last. On a branch with a validator set it needs no key, because the proof has the signatures of a quorum.
+// FullProofs returns a view of the same open repository whose proofs have version 1, with the whole directory. Without it, a ledger of
+// engine 2 makes short proofs.
+func (r *Repository) FullProofs() *Repository {
+	v := r.view()
+	v.fullProofs = true
+	return v
+}
+
+// ProveRow proves that a table has a row at a revision, or that it does not. With the producer's key, it publishes the head of the
+// revision's branch with a signed head statement. With a nil key, it uses the head that was published last. If that lacks the block, a
+// short proof uses the signature of the newest block, except in a view from [Repository.As]. On a branch with a validator set it needs no
+// key, because the proof has the signatures of a quorum.
 func (r *Repository) ProveRow(_ context.Context, key crypto.Signer, rev, contract, table string, pk []any) ([]byte, error) {
 	at, err := r.resolveForProof(key, rev)
 	if err != nil {
 		return nil, err
 	}
-	word, err := r.publishFor(key, at, rev)
+	word, err := r.publishFor(key, at, rev, ledger.OnLine)
 	if err != nil {
 		return nil, err
 	}
@@ -46,12 +55,45 @@ func (r *Repository) ProveTransaction(_ context.Context, key crypto.Signer, id s
 	if err := r.mayProve(key, info.Block); err != nil {
 		return nil, err
 	}
-	word, err := r.publishFor(key, info.Block, "")
+	word, err := r.publishFor(key, info.Block, "", ledger.OnLine)
+	if word.Short && (fault.Is(err, fault.NoSuchObject) || fault.Is(err, fault.BranchDeleted)) { // only a merge has kept the block
+		word, err = r.publishFor(key, info.Block, "", ledger.Before)
+	}
 	if err != nil {
 		return nil, err
 	}
 	return proof.TransactionProof(r.ledger, word, info.Block, info.Position)
 }
+
+// ProveConsistency proves that the head of a branch ("" for the current one) has the revision earlier in its first-parent history.
+// It needs engine 2. For the key, see ProveRow.
+func (r *Repository) ProveConsistency(_ context.Context, key crypto.Signer, name, earlier string) ([]byte, error) {
+	old, err := r.resolveForProof(key, earlier)
+	if err != nil {
+		return nil, err
+	}
+	b, err := r.ledger.Branch(name)
+	if err == nil {
+		err = r.mayProve(key, b.Head)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if extends, err := ledger.OnLine(r.ledger.History(), old, b.Head); err != nil {
+		return nil, err
+	} else if !extends {
+		return nil, fault.New(fault.NotForThisBranch, "If the block was once the head of this branch, its history was rewritten. To see the block: aergo show "+old.Short(),
+			"branch %s does not extend block %s: that block is not in its first-parent history", b.Name, old.Short())
+	}
+	word, err := r.publishFor(key, b.Head, b.Name, ledger.OnLine)
+	if err != nil {
+		return nil, err
+	}
+	return proof.ConsistencyProof(r.ledger, word, old)
+}
+
+// inHistory is ledger.OnLine or ledger.Before.
+type inHistory = func(h *branch.History, block, head objectstore.Hash) (bool, error)
 
 // resolveForProof resolves a revision for a proof.
 func (r *Repository) resolveForProof(key crypto.Signer, rev string) (objectstore.Hash, error) {
@@ -67,7 +109,7 @@ func (r *Repository) resolveForProof(key crypto.Signer, rev string) (objectstore
 
 // publishFor publishes the head of a branch under which a block can be proven. key must belong to
 // the producer of the branch. If rev names a registered branch, that is the branch, although others may have the block, too.
-func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev string) (proof.HeadWord, error) {
+func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev string, under inHistory) (proof.HeadWord, error) {
 	var word proof.HeadWord
 	if b, err := r.ledger.History().Read(at); err != nil {
 		return word, err
@@ -75,7 +117,16 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 		return word, originNotProvableError("block "+at.Short(), b.Ledger)
 	}
 	defer r.pipeline.Exclusive()()
-	rec, head, err := r.publisher(at, rev)
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return word, err
+	}
+	engine, err := state.Engine()
+	if err != nil {
+		return word, err
+	}
+	word.Short = engine > 1 && !r.fullProofs
+	rec, head, err := r.publisher(at, rev, under)
 	if err != nil {
 		return word, err
 	}
@@ -83,10 +134,6 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 		return word, fault.New(fault.ScratchOnly, "A scratch branch is a branch for experiments. Make the proof on another branch.", "%s is a scratch branch, so its rows cannot be proven", rec.Name)
 	}
 	if r.reader != nil { // a reader publishes no more than by a fetch: a published block of a draft cannot be undone
-		state, err := r.ledger.DD().Head()
-		if err != nil {
-			return word, err
-		}
 		if gets, err := replicate.PublishesFor(state, *r.reader, rec); err != nil {
 			return word, err
 		} else if !gets {
@@ -94,9 +141,13 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 		}
 	}
 	word.Branch = rec
-	if b, err := r.ledger.History().Read(head); err != nil {
+	b, err := r.ledger.History().Read(head)
+	if err != nil {
 		return word, err
 	} else if b.Together(rec.ID) {
+		if word.Short && b.Engine > 1 { // the distance costs little, and the newest head has all stamps
+			at = head
+		}
 		word.Certificate, err = validatorset.CoveringCertificate(r.ledger, rec.ID, at)
 		return word, err
 	} else if bft, err := validatorset.Active(r.ledger, rec.ID); err != nil {
@@ -105,12 +156,15 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 		return word, fault.New(fault.NotProducer, "Make the proof after the validators have made their first block.", "a validator set makes the next block of %s, and has signed none yet, so there is no signed block to prove", rec.Name)
 	}
 	if key == nil {
-		word.Statement, word.Seal, err = r.published(rec, at)
+		word.Statement, word.Seal, err = r.published(rec, at, under)
+		if fault.Is(err, fault.NotProducer) && word.Short && r.reader == nil && b.Engine > 1 && b.Branch == rec.ID {
+			return proof.HeadWord{Branch: rec, Short: true, Unpublished: head}, nil
+		}
 	} else {
 		word.Statement, word.Seal, err = r.publishHead(key, rec)
 	}
 	if fault.Is(err, fault.RestoredFolder) && at != head { // a clone of an archive must not sign, and the past needs no new statement
-		if st, seal, unpublished := r.published(rec, at); unpublished == nil {
+		if st, seal, unpublished := r.published(rec, at, under); unpublished == nil {
 			word.Statement, word.Seal, err = st, seal, nil
 		}
 	}
@@ -118,22 +172,22 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 }
 
 // publisher returns the branch under whose head a block is proven, and that head.
-func (r *Repository) publisher(at objectstore.Hash, rev string) (branch.Record, objectstore.Hash, error) {
+func (r *Repository) publisher(at objectstore.Hash, rev string, under inHistory) (branch.Record, objectstore.Hash, error) {
 	if named, err := r.ledger.Branch(rev); err == nil && named.Registered {
-		if has, err := ledger.OnLine(r.ledger.History(), at, named.Head); has && err == nil {
+		if has, err := under(r.ledger.History(), at, named.Head); has && err == nil {
 			rec, err := r.ledger.Record(rev)
 			return rec, named.Head, err
 		}
 	}
-	return r.ledger.PublishedBy(at, ledger.OnLine)
+	return r.ledger.PublishedBy(at, under)
 }
 
 // published gives the newest published head of a branch, if it has a block.
-func (r *Repository) published(rec branch.Record, at objectstore.Hash) (dd.Statement, []byte, error) {
+func (r *Repository) published(rec branch.Record, at objectstore.Hash, under inHistory) (dd.Statement, []byte, error) {
 	st, seal, err := r.ledger.DD().LatestStatement(rec.ID)
 	has := false
 	if err == nil {
-		has, err = ledger.OnLine(r.ledger.History(), at, st.Block)
+		has, err = under(r.ledger.History(), at, st.Block)
 	}
 	if has {
 		has, err = r.survivesEpoch(st, at)

@@ -5,10 +5,11 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/txformat"
 )
 
 // proposalExtension is the key in Header.Extensions of the account that ProposedTo returns.
-const proposalExtension = 12
+const proposalExtension = txformat.ProposalExtension
 
 // ProposedTo returns "" unless the transaction is a proposal. A proposal runs with the rights that this account has as the owner of a
 // contract. A Session runs it anywhere; package audit decides which blocks may have it.

@@ -3,6 +3,7 @@ package sqlcontract
 import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sequence"
+	"github.com/aergo-git/aergo-git/sqlcontract/txformat"
 )
 
 // Reservation is the part of a transaction's header from which it generates keys: a seed, and spans of keys. The keys depend on nothing
@@ -13,7 +14,7 @@ type Reservation = sequence.Reservation
 type KeySpan = sequence.Span
 
 // reservationExtension is the key of a Reservation in Header.Extensions. It is even, because it decides results.
-const reservationExtension = 10
+const reservationExtension = txformat.ReservationExtension
 
 // withReservation returns extensions with a reservation added, unless it is empty.
 func withReservation(e wire.Extensions, r Reservation) (wire.Extensions, error) {
@@ -35,7 +36,7 @@ func (h Header) Reservation() (Reservation, error) {
 // checkExtensions refuses the extensions that the header's version does not know, and a malformed reservation.
 func (h *Header) checkExtensions() error {
 	err := h.Extensions.Check(func(key uint64) bool {
-		return h.Version >= 2 && (key == reservationExtension || key == proposalExtension && h.ProposedTo() != "" && !IsSystem(h.Contract))
+		return (*txformat.Header)(h).KnowsExtension(key) && (key != proposalExtension || h.ProposedTo() != "" && !IsSystem(h.Contract))
 	})
 	if err == nil && h.HasReservation() {
 		_, err = h.Reservation()

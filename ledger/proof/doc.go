@@ -1,7 +1,10 @@
-// Package proof makes and judges proof files. A proof shows that a row or a transaction is in a block that its producer
-// published. Checking it needs only the ledger id. An auditor's program needs nothing else of this module:
+// Package proof makes and judges proof files. A proof shows that a row or a transaction is in a block that its producer has signed, or
+// that a head extends an earlier one. Checking it needs only the ledger id:
 //
-//	report, err := proof.Verify(file, proof.Options{Ledger: &id})
+//	report, err := proof.Verify(file, &id)
 //
-// docs/formats/proof.md describes the format, and docs/explanation/trust.md the limits of a proof.
+// A full proof (version 1) has the whole directory. A short proof (version 2) has a few of its records, and needs engine 2. A program
+// that verifies only short proofs can import package short, which links no database.
+//
+// docs/formats/proof.md describes the formats, and docs/explanation/guarantees.md the limits of a proof.
 package proof

@@ -43,11 +43,8 @@ type Licence struct {
 // licence has ended or the file is too old at now, and AG0622 if the holder did not answer this challenge. CheckLicence is safe
 // for concurrent use.
 func CheckLicence(file, challenge, answer []byte, t Terms, now time.Time) (Licence, error) {
-	rep, p, err := verifyProof(file, &t.Ledger)
+	rep, p, err := openJudged(file, &t.Ledger, nil, now)
 	if err != nil {
-		return Licence{}, notGood(err)
-	}
-	if rep, err = p.judged(rep, p.state, nil, now); err != nil {
 		return Licence{}, err
 	}
 	l, err := licenceIn(rep)
@@ -55,7 +52,7 @@ func CheckLicence(file, challenge, answer []byte, t Terms, now time.Time) (Licen
 		return Licence{}, err
 	}
 	contract, name := cmp.Or(t.Contract, "market"), cmp.Or(t.Branch, "main")
-	known, registered, err := p.state.BranchNamed(name)
+	known, registered, err := p.head.State.BranchNamed(name)
 	if err != nil {
 		return Licence{}, err
 	}
@@ -74,7 +71,7 @@ func CheckLicence(file, challenge, answer []byte, t Terms, now time.Time) (Licen
 		err = fault.New(fault.LicenceExpired, "Correct the clock.", "this machine's clock says %s, but the licence file is newer", now.Format(day))
 	case len(challenge) < minChallenge:
 		err = fault.New(fault.LicenceChallengeFailed, "Make a new random challenge for each check.", "a challenge has at least %d bytes, and the one given for the licence check is shorter", minChallenge)
-	case p.state.CheckAnswer(l.Holder, answer, asked(rep, l, challenge)) != nil:
+	case p.head.State.CheckAnswer(l.Holder, answer, asked(rep, l, challenge)) != nil:
 		err = fault.New(fault.LicenceChallengeFailed, "Sign the challenge with the key of the holder.", "the licence belongs to %s, who has not signed this challenge", l.Holder)
 	}
 	if err != nil {
@@ -86,20 +83,20 @@ func CheckLicence(file, challenge, answer []byte, t Terms, now time.Time) (Licen
 // AnswerChallenge signs a challenge for the holder of a licence file. The signature counts only for the file's ledger, branch,
 // market and offer. The error is AG0622 if the key cannot sign alone for the holder.
 func AnswerChallenge(file, challenge []byte, key crypto.Signer) ([]byte, error) {
-	rep, p, err := verifyProof(file, nil)
+	rep, p, err := openJudged(file, nil, nil, time.Time{})
 	if err != nil {
-		return nil, notGood(err)
+		return nil, err
 	}
 	l, err := licenceIn(rep)
 	if err != nil {
 		return nil, err
 	}
 	var seal []byte
-	account, _, err := p.state.Signer(nil, key)
+	account, _, err := p.head.State.Signer(nil, key)
 	if err == nil && account == l.Holder {
-		sig, err := p.state.SignFor(l.Holder, string(sign.PurposeLicence), asked(rep, l, challenge), key)
+		sig, err := p.head.State.SignFor(l.Holder, string(sign.PurposeLicence), asked(rep, l, challenge), key)
 		if err == nil {
-			seal, err = p.state.SealOf(sig)
+			seal, err = p.head.State.SealOf(sig)
 		}
 		if err != nil {
 			return nil, err

@@ -40,16 +40,11 @@ var compiled = sqlcontract.NewEngine(nil)
 // Split verifies the proof of a row like Verify, and splits it. It fails with AG0604 if the proof is not valid, or is not
 // about a row of a deployed contract. It is safe for concurrent use.
 func Split(data []byte, ledger *objectstore.Hash) (Parts, error) {
-	var rep Report
-	in := Proven{File: &ProofFile{}, engine: compiled}
-	if err := in.read(data, ledger, &rep); err != nil {
-		return Parts{}, notGood(err)
-	}
-	rep, err := in.judged(rep, in.state, nil, time.Time{})
+	rep, in, err := openJudged(data, ledger, compiled, time.Time{})
 	if err != nil {
 		return Parts{}, err
 	}
-	if rep.Kind == "transaction" || sqlcontract.IsSystem(rep.Contract) || rep.FromOrigin || len(in.headers) > lightclient.MaxHeaders {
+	if in.contract == nil || sqlcontract.IsSystem(rep.Contract) || rep.FromOrigin || len(in.head.Headers) > lightclient.MaxHeaders {
 		return Parts{}, fault.New(fault.InvalidProof, "Make one at the head of the branch: aergo proof row CONTRACT.TABLE KEY -o FILE",
 			"a linked ledger accepts only the proof of a row of a deployed contract, in one of the newest %d blocks", lightclient.MaxHeaders)
 	}
@@ -62,7 +57,7 @@ func Split(data []byte, ledger *objectstore.Hash) (Parts, error) {
 
 // head fills in the block and its signers.
 func (p *Parts) head(in Proven) error {
-	known, _, err := in.state.Branch(p.BranchID)
+	known, _, err := in.head.State.Branch(p.BranchID)
 	if err != nil {
 		return err
 	}
@@ -70,7 +65,7 @@ func (p *Parts) head(in Proven) error {
 	h := lightclient.Head{Headers: in.File.Headers}
 	if f := in.File.Final; f != nil {
 		h.Epoch, h.Round, h.Seals = f.Certificate.Epoch, f.Certificate.Round, f.Certificate.Sigs
-		p.Signers, p.Needed = slices.Concat(in.council.Members, in.council.Standbys), int(in.council.Quorum())
+		p.Signers, p.Needed = slices.Concat(in.head.Validators.Members, in.head.Validators.Standbys), int(in.head.Validators.Quorum())
 		p.terms.Quorum, p.terms.Epoch = int64(p.Needed), int64(f.Since)
 	} else {
 		h.Statement, h.Seals = in.File.Statement, [][]byte{in.File.Seal}
@@ -78,14 +73,14 @@ func (p *Parts) head(in Proven) error {
 		p.terms.Began = lightclient.Began(in.Statement)
 	}
 	for _, a := range p.Signers {
-		keys, err := presentKeys(in.state, a)
+		keys, err := presentKeys(in.head.State, a)
 		if err != nil {
 			return err
 		}
 		p.terms.Signers = append(p.terms.Signers, keys)
 	}
 	data, err := wire.Marshal(h)
-	b := in.headers[len(in.headers)-1]
+	b := in.head.Headers[len(in.head.Headers)-1]
 	p.Head = map[string]any{"ledger": p.Ledger.String(), "number": int64(b.Number), "block": b.ID[:], "state": b.State[:], "time": b.Time, "proof": data}
 	return err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/ledger/proof/internal/check"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -131,7 +132,7 @@ func PaperIn(text string) ([]byte, bool) {
 func (k Known) Check(data []byte) (Report, error) {
 	rep, err := k.check(data)
 	if err != nil {
-		return Report{}, notGood(err)
+		return Report{}, check.Invalid(err)
 	}
 	return rep, nil
 }

@@ -63,6 +63,17 @@ type Header struct {
 	Merge []byte `cbor:"24,keyasint,omitempty"`
 }
 
+// Keys of Header.Extensions in version 2. They are even, because they decide results.
+const (
+	ReservationExtension = 10 // what decides the keys that the transaction generates
+	ProposalExtension    = 12 // the account to which the transaction is proposed
+)
+
+// KnowsExtension tells whether the header's version has an extension with this even key.
+func (h *Header) KnowsExtension(key uint64) bool {
+	return h.Version >= 2 && (key == ReservationExtension || key == ProposalExtension)
+}
+
 // Replaced is the version of a contract that a deploy replaces.
 type Replaced struct {
 	_       struct{} `cbor:",toarray"`

@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -23,27 +24,33 @@ import (
 // ProofCommand returns aergo proof.
 func (e Env) ProofCommand() *ucli.Command {
 	output := &ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the proof to `FILE`"}
+	full := &ucli.BoolFlag{Name: "full", Usage: "include the whole directory, so that the verifier checks every change of rights"}
 	return &ucli.Command{
 		Name: "proof", Usage: "create and verify proofs of rows, files and transactions", Category: "trust",
 		Subcommands: []*ucli.Command{
 			{
 				Name: "row", Usage: "prove that a row exists, or that it does not", ArgsUsage: "CONTRACT.TABLE KEY…",
-				Flags: []ucli.Flag{output, &ucli.StringFlag{Name: "at", Usage: "prove the row at revision `REV`"}}, Action: e.InRepo(e.proofRow),
+				Flags: []ucli.Flag{output, full, &ucli.StringFlag{Name: "at", Usage: "prove the row at revision `REV`"}}, Action: e.InRepo(e.proofRow),
 			},
 			{
 				Name: "file", Usage: "prove which file the ledger has at a path", ArgsUsage: "PATH[@REV]",
-				Flags: []ucli.Flag{output, &ucli.Int64Flag{Name: "part", Usage: "include the 1 MB part of the file that contains byte `N`"}}, Action: e.InRepo(e.proofFile),
+				Flags: []ucli.Flag{output, full, &ucli.Int64Flag{Name: "part", Usage: "include the 1 MB part of the file that contains byte `N`"}}, Action: e.InRepo(e.proofFile),
 			},
-			{Name: "tx", Usage: "prove a transaction and its result", ArgsUsage: "ID", Flags: []ucli.Flag{output}, Action: e.InRepo(e.proofTransaction)},
+			{Name: "tx", Usage: "prove a transaction and its result", ArgsUsage: "ID", Flags: []ucli.Flag{output, full}, Action: e.InRepo(e.proofTransaction)},
+			{
+				Name: "consistency", Usage: "prove that the head of a branch extends an earlier block", ArgsUsage: "REV [BRANCH]",
+				Flags: []ucli.Flag{output}, Action: e.InRepo(e.proofConsistency),
+			},
 			{
 				Name: "verify", Usage: "verify a proof", ArgsUsage: "FILE",
-				Flags: []ucli.Flag{
+				Flags: append([]ucli.Flag{
 					&ucli.StringFlag{Name: "ledger", Usage: "the proof must belong to ledger `ID` (default: the ledger of this folder)"},
 					&ucli.StringFlag{Name: "directory", Usage: "use the newer directory in `FILE`, written by aergo dd export"},
 					&ucli.BoolFlag{Name: "final", Usage: "a quorum of validators must have signed the block"},
 					&ucli.StringFlag{Name: "file", Usage: "the proof must be about the file `F`"},
 					&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the proven part of a file to `FILE`"},
-				},
+					&ucli.StringFlag{Name: "extends", Usage: "the proof's head must extend `BLOCK`: a whole id, or the block of an earlier proof file"},
+				}, flags.StampTrust()...),
 				Action: e.proofVerify,
 			},
 			{Name: "promise", Usage: "check a server's signed promises to order transactions", ArgsUsage: "FILE [LATER]", Flags: []ucli.Flag{&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the evidence of a broken promise to `FILE`"}}, Action: e.proofPromise},
@@ -60,39 +67,55 @@ func (e Env) proofRow(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	proof, err := e.proveRow(r, c.String("at"), name, table, key)
+	proof, err := e.proveRow(c, r, c.String("at"), name, table, key)
 	if err != nil {
 		return err
 	}
 	return e.writeProof(r, proof, "row "+c.Args().First()+" "+strings.Join(c.Args().Tail(), " "))
 }
 
-func (e Env) proveRow(r *repo.Repository, rev, contract, table string, key []any) ([]byte, error) {
-	return e.prove(r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
+func (e Env) proveRow(c *ucli.Context, r *repo.Repository, rev, contract, table string, key []any) ([]byte, error) {
+	return e.prove(c, r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
 		return r.ProveRow(e.Ctx, by, rev, contract, table, key)
 	})
 }
 
-// prove makes a proof. The producer publishes the head of its branch for the proof. Every other reader proves
-// what the producer has published before.
-func (e Env) prove(r *repo.Repository, with func(*repo.Repository, crypto.Signer) ([]byte, error)) ([]byte, error) {
+// prove makes a proof. The producer publishes the head of its branch for it. Anybody else who has the folder needs no key, and proves
+// what the producer has signed before.
+func (e Env) prove(c *ucli.Context, r *repo.Repository, with func(*repo.Repository, crypto.Signer) ([]byte, error)) ([]byte, error) {
+	if c.Bool("full") {
+		r = r.FullProofs()
+	}
 	key, err := e.Key()
-	if err != nil {
+	if fault.Is(err, fault.NoSuchKey) && !c.IsSet("key") {
+		return with(r, nil)
+	} else if err != nil {
 		return nil, err
 	}
 	data, err := with(r, key)
-	if !fault.Is(err, fault.PermissionDenied) && !fault.Is(err, fault.NotProducer) {
-		return data, err
+	switch {
+	case fault.Is(err, fault.PermissionDenied), fault.Is(err, fault.NotProducer):
+		return with(r, nil)
+	case fault.Is(err, fault.RestoredFolder): // it must not sign
+		if data, keyless := with(r, nil); keyless == nil {
+			return data, nil
+		}
 	}
-	account, unknown := r.Ledger().AccountFor(key)
-	if unknown != nil || r.Ledger().CheckRead(account, objectstore.Hash{}) != nil {
-		return nil, err
+	return data, err
+}
+
+func (e Env) proofConsistency(c *ucli.Context, r *repo.Repository) error {
+	proof, err := e.prove(c, r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
+		return r.ProveConsistency(e.Ctx, by, c.Args().Get(1), c.Args().First())
+	})
+	if err != nil {
+		return err
 	}
-	return with(r.As(account), nil)
+	return e.writeProof(r, proof, "the history since "+c.Args().First())
 }
 
 func (e Env) proofTransaction(c *ucli.Context, r *repo.Repository) error {
-	proof, err := e.prove(r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
+	proof, err := e.prove(c, r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
 		return r.ProveTransaction(e.Ctx, by, c.Args().First())
 	})
 	if err != nil {
@@ -149,11 +172,22 @@ func (e Env) proofVerify(c *ucli.Context) error {
 	if len(p.Producers) > 0 {
 		published = []string{"  final", fmt.Sprintf("block %s, signed by %d of %d validators: %s", p.Published.Short(), len(p.Quorum), len(p.Producers), e.WhoAll(p.Quorum))}
 	}
-	lines = append(lines, []string{"  at", at + " of branch " + human.Clean(p.Branch)}, []string{"  block made by", e.WhoFull(p.Producer)}, published, []string{"  ledger", jsonview.ID(p.Ledger)})
+	if p.Unpublished {
+		published = []string{"  signed", "block " + p.Published.Short()}
+	}
+	if p.MergedInto != "" {
+		at += ", merged into branch " + human.Clean(p.MergedInto)
+	} else {
+		at += " of branch " + human.Clean(p.Branch)
+	}
+	lines = append(lines, []string{"  at", at}, []string{"  block made by", e.WhoFull(p.Producer)}, published, []string{"  ledger", jsonview.ID(p.Ledger)})
 	if !p.Origin.IsZero() {
 		lines = append(lines, []string{"  origin", "ledger " + jsonview.ID(p.Origin) + ", which did not sign this proof"})
 	}
 	lines = append(lines, []string{"  rights checked at", fmt.Sprintf("directory block #%d %s, %s", p.DirectoryNumber, p.Directory.Short(), e.age(p.DirectoryTime))})
+	for _, s := range p.Stamps {
+		lines = append(lines, []string{"  the block", human.Clean(s.String())})
+	}
 	e.Columns(lines)
 	for _, n := range p.Notices {
 		e.Say("  %s %s", e.Paint("33", "!"), human.Clean(strings.TrimSpace(n.Code+" "+n.Text)))
@@ -177,6 +211,15 @@ func (e Env) proofVerify(c *ucli.Context) error {
 // if it has the same ledger.
 func (e Env) judge(c *ucli.Context, data []byte, ledger *objectstore.Hash) (proof.Report, error) {
 	o := proof.Options{Ledger: ledger, Now: time.Now()}
+	var err error
+	if o.Witnesses, err = flags.Trust(c, e.ReadText); err != nil {
+		return proof.Report{}, err
+	}
+	if c.IsSet("extends") {
+		if o.Extends, err = e.earlierBlock(c.String("extends"), ledger); err != nil {
+			return proof.Report{}, err
+		}
+	}
 	if file := c.String("directory"); file != "" {
 		text, err := e.ReadText(file, MaxFile)
 		if err != nil {
@@ -186,9 +229,28 @@ func (e Env) judge(c *ucli.Context, data []byte, ledger *objectstore.Hash) (proo
 		return proof.Judge(data, o)
 	}
 	if r := e.Opened(); r != nil && ledger != nil && r.Ledger().ID() == *ledger {
-		return proof.JudgeHere(r.Ledger(), data)
+		return o.JudgeHere(r.Ledger(), data)
 	}
 	return proof.Judge(data, o)
+}
+
+// earlierBlock reads the value of --extends. It takes no prefix of an id, because a forger could make another block with that prefix.
+func (e Env) earlierBlock(given string, ledger *objectstore.Hash) (objectstore.Hash, error) {
+	if id, err := objectstore.ParseHash(given); err == nil && !id.IsZero() {
+		return id, nil
+	}
+	var earlier proof.Report
+	text, err := e.ReadText(given, MaxFile)
+	if err == nil {
+		earlier, err = proof.Verify([]byte(text), ledger)
+	}
+	if err != nil {
+		return objectstore.Hash{}, fault.New(fault.InvalidFlagValue, "", "--extends takes all 64 digits of a block's id, or a proof file: %w", err)
+	}
+	if earlier.Kind == "consistency" {
+		return earlier.Published, nil
+	}
+	return earlier.Block, nil
 }
 
 func (e Env) age(t time.Time) string {
@@ -220,6 +282,8 @@ func proofText(p proof.Report) string {
 			}
 		}
 		return s
+	case "consistency":
+		return fmt.Sprintf("Proven: block #%d %s extends block #%d %s", p.PublishedNumber, p.Published, p.Number, p.Block)
 	case "absent":
 		return "Proven: there is no row " + row
 	}

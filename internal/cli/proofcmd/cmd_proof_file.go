@@ -35,7 +35,7 @@ func (e Env) proofFile(c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	}
-	data, err := e.proveRow(r, rev, contract, table, key)
+	data, err := e.proveRow(c, r, rev, contract, table, key)
 	if err != nil || !c.IsSet("part") {
 		if err == nil {
 			err = e.writeProof(r, data, "file "+path)

@@ -67,6 +67,7 @@ var manual = map[string]entry{
 	"prove-row": {"Prove", `curl -o row.proof 'URL/proofs/rows/TABLE?key=KEY'`,
 		"A proof publishes the branch's newest block, as a clone does. After that, aergo undo cannot remove the block."},
 	"prove-transaction": {"Prove", `curl -o transaction.proof URL/proofs/transactions/TRANSACTION`, ""},
+	"prove-consistency": {"Prove", `curl -o consistency.proof 'URL/proofs/consistency?from=main~1'`, "It needs engine 2."},
 	"check-proof": {"Prove", `curl --data-binary @row.proof URL/proofs/check`,
 		"If you do not trust this server, check the file locally: aergo proof verify FILE --ledger ID."},
 }

@@ -54,6 +54,7 @@ var questions = map[string][]string{
 	"preview-deploy":    {`POST /previews/pr-41/shop DIALECT 1;`},
 	"preview-end":       {"DELETE /previews/pr-41"},
 	"prove-row":         {"GET /proofs/rows/shop.item?key=gold&at=BRANCH", "GET /proofs/rows/shop.item?key=gold&at=BLOCK"},
+	"prove-consistency": {"GET /proofs/consistency?from=BLOCK&branch=BRANCH"},
 	"prove-transaction": {"GET /proofs/transactions/CALL"},
 }
 

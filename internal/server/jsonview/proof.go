@@ -4,12 +4,13 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/proof"
+	"github.com/aergo-git/aergo-git/ledger/stamp"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Proof is what a proof file proves.
 type Proof struct {
-	Kind        string   `json:"kind" doc:"row, absent or transaction"`
+	Kind        string   `json:"kind" doc:"row, absent, transaction, or consistency: published extends block"`
 	Ledger      string   `json:"ledger"`
 	LedgerKnown bool     `json:"ledger_known" doc:"false if no expected ledger id was given, so the proof may belong to another ledger"`
 	Branch      string   `json:"branch"`
@@ -40,6 +41,12 @@ type Proof struct {
 	Status          string         `json:"status,omitempty" doc:"ok, failed or excluded"`
 	Code            string         `json:"code,omitempty"`
 	Reason          string         `json:"reason,omitempty" doc:"error message if the status is not ok"`
+
+	Version         int             `json:"version" doc:"1 for a full proof, 2 for a short one"`
+	PublishedNumber uint64          `json:"published_number"`
+	Unpublished     bool            `json:"unpublished,omitempty" doc:"the head has only its own signature, so its producer may undo it"`
+	MergedInto      string          `json:"merged_into,omitempty" doc:"in place of branch: the transaction ran elsewhere, and this branch has merged its block"`
+	Stamps          []stamp.Finding `json:"stamps,omitempty" doc:"what witnesses say about the block"`
 }
 
 func ProofOf(p proof.Report, known bool) Proof {
@@ -49,10 +56,11 @@ func ProofOf(p proof.Report, known bool) Proof {
 		Expired: p.Expired, Notices: Notices(p.Notices), Key: slicesx.Map(p.Key, Cell),
 		Directory: ID(p.Directory), DirectoryNumber: p.DirectoryNumber, DirectoryTime: Time(p.DirectoryTime),
 		Contract: p.Contract, Table: p.Table, Transaction: ID(p.Transaction), Call: p.Call,
+		Version: p.Version, PublishedNumber: p.PublishedNumber, Unpublished: p.Unpublished, MergedInto: p.MergedInto, Stamps: p.Stamps,
 	}
 	if len(p.Producers) > 0 {
 		j.Producers, j.SignedBy = Accounts(p.Producers), Accounts(p.Quorum)
-	} else {
+	} else if !p.Unpublished {
 		j.Expires = Time(p.Expires)
 	}
 	if len(p.Columns) == len(p.Row) {

@@ -75,7 +75,8 @@ var allowed = map[string]string{
 	"internal/bft/validatorset":    "internal/bft/quorum internal/bft/simplex ledger dd branch objectstore internal/base/sign internal/base/wire",
 	"ledger/audit":                 "internal/bft/quorum internal/engine/evm internal/bft/validatorset request ledger merge sqlcontract dd branch internal/base/prolly objectstore internal/base/wire internal/engine/definitions",
 	"internal/base/format0":        "dd",
-	"ledger/proof":                 "internal/bft/quorum ledger/stamp ledger/stampbook internal/base/format0 internal/bft/lightclient files internal/bft/validatorset internal/bft/simplex ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/definitions internal/engine/rowproof",
+	"ledger/proof":                 "internal/bft/quorum ledger/stamp ledger/stampbook internal/base/format0 internal/bft/lightclient files internal/bft/validatorset internal/bft/simplex ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/definitions internal/engine/rowproof branch/header objectstore/object sqlcontract/txformat",
+	"ledger/proof/short":           "ledger/proof/internal/check internal/engine/rowproof ledger/stamp objectstore/object",
 	"ledger/history":               "ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/wire internal/engine/sqlvalue",
 	"ledger/change":                "ledger/audit ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue",
 	"sync":                         "dd branch objectstore internal/base/fairshare internal/base/sign internal/base/wire",
@@ -92,7 +93,7 @@ var allowed = map[string]string{
 	"internal/tool/importer":       "branch objectstore internal/base/wire internal/tool/tablefile internal/engine/sqlvalue internal/tool/csvfile repo sqlcontract internal/engine/aergosql internal/engine/sqlite",
 	"internal/server/sqlsession":   "internal/base/wire repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqltype internal/engine/sqlvalue ledger ledger/history internal/engine/plaindb internal/server/plainsql internal/engine/affinity",
 	"sqldriver":                    "internal/server/sqlsession repo sqlcontract keys internal/engine/sqlvalue internal/engine/plaindb internal/engine/sqlite internal/server/plainsql objectstore internal/engine/affinity",
-	"internal/server/jsonview":     "repo request ledger/proof ledger/audit ledger sqlcontract dd objectstore internal/engine/sqlvalue",
+	"internal/server/jsonview":     "repo request ledger/proof ledger/audit ledger sqlcontract dd objectstore internal/engine/sqlvalue ledger/stamp",
 	"internal/server/stdwebhook":   "",
 	"internal/server/token":        "internal/server/stdwebhook",
 	"internal/server/hookchain":    "",
@@ -296,7 +297,7 @@ func TestErrorCodesAreNamed(t *testing.T) {
 // TestExportedSignaturesNameNoInternalType holds that a program outside this
 // module can name every type that the public packages hand out.
 func TestExportedSignaturesNameNoInternalType(t *testing.T) {
-	public := []string{"decimal", "objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/history", "ledger/change", "sync", "request", "repo", "aergofs", "sqldriver", "server"}
+	public := []string{"decimal", "objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/proof/short", "ledger/history", "ledger/change", "sync", "request", "repo", "aergofs", "sqldriver", "server"}
 	all := files(t)
 	for _, pkg := range public {
 		for _, f := range all[pkg] {

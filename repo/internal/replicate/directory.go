@@ -49,6 +49,11 @@ func (r *Replica) TakeDirectory(ctx context.Context, data []byte) (t Taken, err 
 			err = errors.Join(err, e)
 		}
 	}()
+	if in, short, err := proof.ReadShort(data, r.ledger.ID()); err != nil {
+		return t, err
+	} else if short {
+		return r.takeShortProof(in)
+	}
 	p, other, err := decodeDirectoryFile(data)
 	if err != nil {
 		return t, fault.New(fault.InvalidProof, "The file must contain the directory, the ledger's chain of identities and rights. Use the file of a proof, or write the directory to a file: aergo dd export -o FILE", "this is neither a directory nor a proof: %w", format0.Or(data, err))
@@ -65,11 +70,33 @@ func (r *Replica) TakeDirectory(ctx context.Context, data []byte) (t Taken, err 
 	now := r.ledger.Now().UnixMilli()
 	after, err := r.importChains(&t, p.Directory, other, now)
 	if err == nil && p.Statement != nil {
-		err = r.importStatement(&t, p, after, now)
+		err = r.importStatement(&t, proof.Proven{File: &p}, after, now)
 	}
 	if err == nil {
 		t.Notices, err = r.ledger.Behind(after)
 	}
+	return t, err
+}
+
+// takeShortProof imports the head statement of a short proof, which has no blocks of the directory.
+func (r *Replica) takeShortProof(in proof.Proven) (t Taken, err error) {
+	defer r.pipeline.Exclusive()()
+	s, err := r.ledger.DD().Head()
+	if err != nil {
+		return t, err
+	}
+	if known, err := s.Includes(in.Statement.Directory); err != nil {
+		return t, err
+	} else if !known {
+		return t, fault.New(fault.InvalidProof, "Ask for the directory, and import it first: aergo dd export -o FILE", "the proof names directory block %s, which is not in this replica's chain, and a short proof does not contain the directory", in.Statement.Directory.Short())
+	}
+	t.Before, t.Block, t.Number = s.Block().ID, s.Block().ID, s.Block().Number
+	if in.File.Statement != nil {
+		if err := r.importStatement(&t, in, s, r.ledger.Now().UnixMilli()); err != nil {
+			return t, err
+		}
+	}
+	t.Notices, err = r.ledger.Behind(s)
 	return t, err
 }
 
@@ -136,19 +163,20 @@ func decodeDirectoryFile(data []byte) (p proof.ProofFile, other []dd.SealedBlock
 	return p, nil, err
 }
 
-func (r *Replica) importStatement(t *Taken, p proof.ProofFile, s dd.State, now int64) error {
+func (r *Replica) importStatement(t *Taken, in proof.Proven, s dd.State, now int64) error {
+	p := in.File
 	st, err := dd.DecodeStatement(p.Statement)
 	if err != nil {
 		return err
 	}
-	d, err := branch.DecodeDescriptor(p.Branch)
+	local, err := in.Local()
 	if err != nil {
 		return err
 	}
 	if err := s.CheckRevoked(st.Producer, p.Seal, st.Branch, r.ledger.Within(st.Block)); err != nil {
 		return err
 	}
-	in := proof.Proven{File: &p, Statement: st}
+	in.Statement = st
 	if err := in.Line(); err != nil {
 		return err
 	}
@@ -168,7 +196,7 @@ func (r *Replica) importStatement(t *Taken, p proof.ProofFile, s dd.State, now i
 	}
 	batch := r.ledger.Store().NewBatch()
 	defer batch.Close()
-	e, err := r.ledger.DD().TakeStatement(batch, st, p.Seal, now, dd.Question{Name: p.Name, Creator: d.Creator, Salt: d.Salt})
+	e, err := r.ledger.DD().TakeStatement(batch, st, p.Seal, now, local)
 	if err != nil {
 		return err
 	}
