@@ -203,6 +203,7 @@ const (
 	LicenceChallengeFailed = "AG0622"
 	LedgerNameChanged      = "AG0623"
 	LedgerNameUnknown      = "AG0624"
+	ReportDiffers          = "AG0630"
 )
 
 // Conflicts with the present state.

@@ -8,6 +8,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
 
 	"golang.org/x/crypto/ssh"
 )
@@ -77,20 +78,32 @@ func CheckText(file []byte, namespace string, text, seal []byte) error {
 	if err != nil {
 		return err
 	}
+	key, err := TextSigner(file, namespace, text)
+	if err == nil && !slices.ContainsFunc(by.Signatures, func(s Signature) bool { return Fingerprint(s.Key) == Fingerprint(key) }) {
+		err = errors.New("it was made with another key")
+	}
+	return err
+}
+
+// TextSigner checks the result of SignText, and returns the key that has made it.
+func TextSigner(file []byte, namespace string, text []byte) ([]byte, error) {
 	block, _ := pem.Decode(file)
 	if block == nil || block.Type != sshsigPEM {
-		return errors.New("it is not an SSH signature")
+		return nil, errors.New("it is not an SSH signature")
 	}
 	data, ok := bytes.CutPrefix(block.Bytes, []byte(sshsigMagic))
 	var w sshsigWire
 	var sig signatureWire
 	if !ok || ssh.Unmarshal(data, &w) != nil || ssh.Unmarshal(w.Signature, &sig) != nil || w.Version != 1 || w.Namespace != namespace || w.Hash != sshsigHash {
-		return errors.New("it is not an SSH signature of this kind")
+		return nil, errors.New("it is not an SSH signature of this kind")
 	}
-	for _, s := range by.Signatures {
-		if public, err := sshKey(s.Key); err == nil && bytes.Equal(public.Marshal(), w.Key) {
-			return public.Verify(sshsigData(namespace, text), &ssh.Signature{Format: sig.Name, Blob: sig.Blob, Rest: sig.Tail})
-		}
+	public, err := ssh.ParsePublicKey(w.Key)
+	if err != nil {
+		return nil, err
 	}
-	return errors.New("it was made with another key")
+	key, err := storedKey(public)
+	if err != nil {
+		return nil, err
+	}
+	return key, public.Verify(sshsigData(namespace, text), &ssh.Signature{Format: sig.Name, Blob: sig.Blob, Rest: sig.Tail})
 }
