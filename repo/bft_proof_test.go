@@ -52,7 +52,7 @@ func TestAStrangerChecksWhatIsFinal(t *testing.T) {
 		id := s.Ledger().ID()
 		row := func() []byte {
 			t.Helper()
-			data, err := s.ProveRow(ctx, nil, "", "shop", "item", []any{"tea"})
+			data, err := s.FullProofs().ProveRow(ctx, nil, "", "shop", "item", []any{"tea"})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -75,7 +75,7 @@ func TestAStrangerChecksWhatIsFinal(t *testing.T) {
 		together("acme", "bolt", "cargo", "echo")
 		sell() // of the old producers, who hand the branch over
 		sell() // of the new ones
-		for what, data := range map[string][]byte{"of the last producers": real, "of the present ones": row()} {
+		for what, data := range map[string][]byte{"of the last producers": real, "that is short": data, "of the present ones": row()} {
 			if rep, err := proof.JudgeHere(s.Ledger(), data); err != nil || len(rep.Notices) > 0 {
 				t.Errorf("a proof %s: %+v, %v", what, rep.Notices, err)
 			}
@@ -161,6 +161,10 @@ func TestAStrangerChecksWhatIsFinal(t *testing.T) {
 		}
 		_, err = proof.JudgeHere(s.Ledger(), past)
 		s.wants("AG0606", err)
+
+		// Once two of its three signers have left, they alone could have forged it.
+		together("acme", "cargo", "echo")
+		s.wants("AG0502", second(proof.Judge(past, proof.Options{Directory: s.export()})))
 	})
 }
 
@@ -223,7 +227,7 @@ func TestProofsOfOldBlocksStayShort(t *testing.T) {
 				old = res.Transaction
 			}
 		}
-		data, err := m.ProveTransaction(ctx, nil, old.String())
+		data, err := m.FullProofs().ProveTransaction(ctx, nil, old.String())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -86,6 +86,9 @@ func (r *Repository) ProveConsistency(_ context.Context, key crypto.Signer, name
 			"branch %s does not extend block %s: that block is not in its first-parent history", b.Name, old.Short())
 	}
 	word, err := r.publishFor(key, b.Head, b.Name, ledger.OnLine)
+	if key == nil && fault.Is(err, fault.NotProducer) { // the last published head has to do
+		word, err = r.publishFor(nil, old, b.Name, ledger.OnLine)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -160,7 +160,7 @@ func TestFinalVectors(t *testing.T) {
 		if _, err := m.Call(ctx, keyOf("acme"), sells(3)); err != nil {
 			t.Fatal(err)
 		}
-		data := sure(m.ProveRow(ctx, nil, "main~1", "shop", "item", []any{"tea"}))
+		data := sure(m.FullProofs().ProveRow(ctx, nil, "main~1", "shop", "item", []any{"tea"}))
 		rep := sure(proof.Verify(data, nil))
 		v := finalVector{"A proof file of docs/formats/proof.md with the certificate of docs/formats/final.md: verify it for the ledger and compare.", rep.Ledger.String(), nil,
 			proofVector{Name: "row of an earlier block", Proof: hex.EncodeToString(data), Kind: rep.Kind, Block: rep.Block.String(), Row: rep.Row}}

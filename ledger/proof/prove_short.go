@@ -10,7 +10,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof/internal/check"
-	"github.com/aergo-git/aergo-git/ledger/stampbook"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -139,29 +138,6 @@ func (p *shortProver) finish() ([]byte, error) {
 		return nil, notIssued(err)
 	}
 	return issue(p.ledger, data)
-}
-
-func (p *shortProver) addStamps() error {
-	first, err := p.entry(p.head, p.block)
-	if err != nil {
-		return err
-	}
-	stamps, err := stampbook.Covering(p.ledger, first.ID, p.head.ID)
-	if err != nil {
-		return err
-	}
-	for _, s := range stamps {
-		data, err := s.Encode()
-		if err != nil {
-			return err
-		}
-		if shown, err := p.show(s.Block); err != nil {
-			return err
-		} else if shown && s.Ledger == p.ledger.ID() {
-			p.file.Stamps = append(p.file.Stamps, data)
-		}
-	}
-	return nil
 }
 
 // entry returns the oldest block in the first-parent history of head that has b in its history: b itself, or the merge that brought it.

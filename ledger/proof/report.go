@@ -65,7 +65,7 @@ type Report struct {
 	PublishedNumber uint64
 	// Unpublished is set if the block Published has only its own signature, and no head statement. The producer may undo it.
 	Unpublished bool
-	Stamps      []stamp.Finding // of Block or its descendants
+	Stamps      []stamp.Finding // by when the row or call existed; in other proofs, Block
 }
 
 // report joins the content of a proof with what is known about its head.

@@ -186,7 +186,7 @@ func (e Env) proofVerify(c *ucli.Context) error {
 	}
 	lines = append(lines, []string{"  rights checked at", fmt.Sprintf("directory block #%d %s, %s", p.DirectoryNumber, p.Directory.Short(), e.age(p.DirectoryTime))})
 	for _, s := range p.Stamps {
-		lines = append(lines, []string{"  the block", human.Clean(s.String())})
+		lines = append(lines, []string{"  witnessed", human.Clean(s.String())})
 	}
 	e.Columns(lines)
 	for _, n := range p.Notices {

@@ -46,7 +46,7 @@ type Proof struct {
 	PublishedNumber uint64          `json:"published_number"`
 	Unpublished     bool            `json:"unpublished,omitempty" doc:"the head has only its own signature, so its producer may undo it"`
 	MergedInto      string          `json:"merged_into,omitempty" doc:"in place of branch: the transaction ran elsewhere, and this branch has merged its block"`
-	Stamps          []stamp.Finding `json:"stamps,omitempty" doc:"what witnesses say about the block"`
+	Stamps          []stamp.Finding `json:"stamps,omitempty" doc:"by when the row, transaction or block existed"`
 }
 
 func ProofOf(p proof.Report, known bool) Proof {

@@ -33,7 +33,7 @@ type Report struct {
 	Basis
 	Row    *Row
 	Call   *Call
-	Stamps []stamp.Finding // of Block or its descendants
+	Stamps []stamp.Finding // by when the row or call existed; in other proofs, Block
 }
 
 type (

@@ -126,6 +126,9 @@ func (h *Head) checkBlockSeal() error {
 	if err != nil {
 		return err
 	}
+	if !b.HasAncestors() {
+		return errors.New("a block of engine 1 needs a head statement")
+	}
 	h.Note("", "the producer has signed block %s, but the proof does not show that it was published: until then, the producer can undo it", b.ID.Short())
 	return header.VerifySeal(b, keys, h.Seal)
 }

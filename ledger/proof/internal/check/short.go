@@ -5,12 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"slices"
 	"time"
 
-	"github.com/aergo-git/aergo-git/branch/header"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/rowproof"
 	"github.com/aergo-git/aergo-git/ledger/stamp"
@@ -35,6 +32,7 @@ type ShortFile struct {
 	Steps     []Step          `cbor:"12,keyasint,omitempty"` // from the head to the block of the proof
 	Row       *rowproof.Proof `cbor:"13,keyasint,omitempty"`
 	Stamps    [][]byte        `cbor:"14,keyasint,omitempty"` // of the head or the steps
+	Earlier   *EarlierRow     `cbor:"15,keyasint,omitempty"`
 }
 
 // StatePath proves an entry of a state, or its absence.
@@ -202,24 +200,4 @@ func (s *Short) noteKeys(state dd.State, who string, a object.Account, descripto
 		s.Note("", "the keys of %s changed under engine 1: only a full proof shows whether an admin replaced them", who)
 	}
 	return err
-}
-
-// readStamps checks that each stamp is about the block of the proof or a descendant.
-func (s *Short) readStamps() error {
-	for _, data := range s.File.Stamps {
-		st, err := stamp.Decode(data)
-		if err != nil {
-			return err
-		}
-		if st.Ledger != s.Ledger || !slices.ContainsFunc(s.shown(), func(b header.Block) bool { return b.ID == st.Block && b.Number == st.Number }) {
-			return fmt.Errorf("it has a stamp of block %s, which it does not show", st.Block.Short())
-		}
-		s.stamps = append(s.stamps, st)
-	}
-	return nil
-}
-
-// Stamps returns what witnesses say about the block of the proof.
-func (s *Short) Stamps(t stamp.Trust, open stamp.Opener) []stamp.Finding {
-	return slicesx.Map(s.stamps, func(st stamp.Stamp) stamp.Finding { return st.Verify(t, open) })
 }

@@ -1,0 +1,28 @@
+package archtest
+
+import (
+	"strings"
+	"testing"
+)
+
+// TestTheShortVerifierLinksNoDatabase follows all imports of the package that programs use to verify short proofs.
+func TestTheShortVerifierLinksNoDatabase(t *testing.T) {
+	all, seen := files(t), map[string]bool{}
+	var visit func(pkg, way string)
+	visit = func(pkg, way string) {
+		if seen[pkg] = true; len(all[pkg]) == 0 {
+			t.Errorf("there is no package %s", pkg)
+		}
+		for _, f := range all[pkg] {
+			for _, imp := range f.Imports {
+				path, ours := strings.CutPrefix(strings.Trim(imp.Path.Value, `"`), module)
+				if strings.Contains(path, "pebble") || strings.Contains(path, "modernc.org") {
+					t.Errorf("%s imports %s", way, path)
+				} else if ours && !seen[path] {
+					visit(path, way+" -> "+path)
+				}
+			}
+		}
+	}
+	visit("ledger/proof/short", "short")
+}
