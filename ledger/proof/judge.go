@@ -65,7 +65,7 @@ func (o Options) judge(data []byte, counts func(Proven) error) (Report, error) {
 		return Report{}, err
 	}
 	rep := in.report()
-	if in.short != nil {
+	if in.short != nil && len(in.short.File.Stamps) > 0 {
 		rep.Stamps = in.short.Stamps(o.Witnesses, OpenWitness)
 	}
 	return rep, nil
