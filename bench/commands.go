@@ -35,9 +35,11 @@ func newShell(b *bench, bin string) shell {
 }
 
 // build builds the command as for a release.
-func build(b *bench) string {
-	bin := filepath.Join(b.dir, "aergo-git")
-	cmd := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", bin, "github.com/aergo-git/aergo-git/cmd/aergo-git")
+func build(b *bench) string { return buildProgram(b, "cmd/aergo-git") }
+
+func buildProgram(b *bench, folder string) string {
+	bin := filepath.Join(b.dir, filepath.Base(folder))
+	cmd := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", bin, "github.com/aergo-git/aergo-git/"+folder)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		check(fmt.Errorf("building the command: %w\n%s", err, out))

@@ -6,6 +6,7 @@
 //	go run ./bench scale 10000       the real run that checks aergo-sim
 //	go run ./bench load 10           for so many minutes
 //	go run ./bench memory 100000     with so many rows
+//	go run ./bench proofs 100000     with so many blocks and members
 //
 // On Linux, strace makes a disk that needs 5 ms for a sync, as plain cloud disks do:
 //
@@ -50,6 +51,7 @@ var parts = []part{
 	{"inserts", inserts},
 	{"contended", contended},
 	{"working-copy", workingCopy},
+	{"proofs", proofs},
 	{"start", commands},
 	{"pages", pages},
 	{"council", council},

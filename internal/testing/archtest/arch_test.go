@@ -146,6 +146,7 @@ var allowed = map[string]string{
 	"cmd/aergo-sim":                "internal/tool/sim",
 	"cmd/aergo-git":                "internal/cli internal/base/gcpace/delay",
 	"cmd/aergo":                    "internal/cli internal/base/gcpace/delay",
+	"bench/verifier":               "ledger/proof/short",
 	"bench":                        "*",
 }
 
