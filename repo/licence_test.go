@@ -1,21 +1,29 @@
 package repo_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/proof"
+	"github.com/aergo-git/aergo-git/ledger/proof/short"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 func TestLicences(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+	t.Run("engine 1", func(t *testing.T) { licences(t, 1) })
+	t.Run("engine 2", func(t *testing.T) { licences(t, 2) })
+}
+
+func licences(t *testing.T, engine uint64) {
 	const day = 24 * time.Hour
 	now := time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
-	s := begin(t, repo.Options{Now: func() time.Time { return now }})
+	s := begin(t, repo.Options{Engine: engine, Now: func() time.Time { return now }})
 	s.deployTemplate("coin")
 	s.deployTemplate("market")
 	s.grant(dd.Writer, "*", "bob")
@@ -48,6 +56,9 @@ func TestLicences(t *testing.T) {
 		if _, err := proof.CheckLicence(file, challenge, answer, terms, now); code(err) != want || (err == nil) != (want == "") {
 			t.Errorf("%s: %v, want %q", what, err, want)
 		}
+		if _, err := short.CheckLicence(file, challenge, answer, short.Terms(terms), now); engine > 1 && (code(err) != want || (err == nil) != (want == "")) {
+			t.Errorf("%s, by the light verifier: %v, want %q", what, err, want)
+		}
 	}
 	l, err := proof.CheckLicence(file, challenge, answer, terms, now)
 	if want := (proof.Licence{ID: "pro-1", Offer: "pro", Holder: accountsOf("bob")[0], Seats: 5, Until: now.Add(100 * day), Renew: now.Add(30 * day)}); err != nil || l != want {
@@ -68,8 +79,8 @@ func TestLicences(t *testing.T) {
 	}
 	_, err = proof.CheckLicence(file, challenge, hers, terms, now)
 	s.wants("AG0622", err)
-	short, _ := proof.AnswerChallenge(file, []byte("1"), keyOf("bob"))
-	_, err = proof.CheckLicence(file, []byte("1"), short, terms, now)
+	guessable, _ := proof.AnswerChallenge(file, []byte("1"), keyOf("bob"))
+	_, err = proof.CheckLicence(file, []byte("1"), guessable, terms, now)
 	s.wants("AG0622", err)
 	_, err = proof.CheckLicence(file, challenge, answer, proof.Terms{Ledger: hashOf("another"), Offer: "pro"}, now)
 	s.wants("AG0604", err)
@@ -88,6 +99,10 @@ func TestLicences(t *testing.T) {
 	}
 	relayed(prove("", "licence", "lite-1"))
 
+	if engine > 1 {
+		buys("", "pro-4", "pro")
+		check("a block that can be undone", "AG0620", sure(s.ProveRow(ctx, nil, "", "market", "licence", []any{"pro-4"})))
+	}
 	check("another offer", "AG0620", prove("", "licence", "lite-1"))
 	check("another table", "AG0620", prove("", "sale", "pro-1"))
 	s.branch("mine")
@@ -116,4 +131,56 @@ func TestLicences(t *testing.T) {
 	check("a renewed file", "", renewed)
 	now = now.Add(41 * day)
 	check("a licence that has ended", "AG0621", prove("", "licence", "pro-2"))
+}
+
+// market begins a ledger in which each buyer has the licence "sale-" + name.
+func market(t *testing.T, engine uint64, buyers ...string) *story {
+	s := begin(t, repo.Options{Engine: engine})
+	s.deployTemplate("coin")
+	s.deployTemplate("market")
+	s.call("", "market", "offer", args{"id": "pro", "what": "pro", "price": 100, "invoice": 1})
+	for _, name := range buyers {
+		s.grant(dd.Writer, "*", name)
+		s.as(name, repo.Call{Contract: "market", Action: "buy", Args: args{"id": "sale-" + name, "offer": "pro", "seller": holder("alice")}})
+		s.call("", "market", "deliver", args{"id": "sale-" + name})
+	}
+	return s
+}
+
+func TestALicenceShowsNoOtherBuyer(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	var buyers []string
+	for i := range 80 {
+		buyers = append(buyers, fmt.Sprintf("%02d-limited", i))
+	}
+	s := market(t, 2, buyers...)
+	for _, name := range buyers {
+		file := sure(s.ProveRow(ctx, s.key, "", "market", "licence", []any{"sale-" + name}))
+		rest := strings.NewReplacer(name, "", holder(name), "", holder("alice"), "").Replace(string(file))
+		if strings.Contains(rest, "-limited") || strings.Contains(rest, holder(name)[:4]) || len(file) > 5000 {
+			t.Fatalf("%d bytes for %s: %q", len(file), name, rest)
+		}
+	}
+}
+
+// TestALicenceKnowsTheKeysOfItsHolder also covers a licence that was sold before the upgrade.
+func TestALicenceKnowsTheKeysOfItsHolder(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	s := market(t, 1, "bob")
+	terms, challenge := proof.Terms{Ledger: s.Ledger().ID(), Offer: "pro"}, []byte("sixteen bytes or more")
+	prove := func() []byte { return sure(s.ProveRow(ctx, s.key, "", "market", "licence", []any{"sale-bob"})) }
+	old := sure(proof.AnswerChallenge(prove(), challenge, keyOf("bob")))
+	s.call("", "market", "close", args{"offer": "pro"})
+	s.wants("", s.Change(ctx, s.key, dd.SetEngine{Engine: 2}))
+	s.rotate("bob", "bob's new key")
+	inOldBlock := prove()
+	s.call("", "market", "offer", args{"id": "lite", "what": "lite", "price": 1})
+	answer := sure(short.AnswerChallenge(prove(), challenge, keyOf("bob's new key")))
+	for _, file := range [][]byte{inOldBlock, prove()} {
+		sure(proof.CheckLicence(file, challenge, answer, terms, time.Now()))
+		_, err := proof.CheckLicence(file, challenge, old, terms, time.Now())
+		s.wants("AG0622", err)
+	}
 }

@@ -23,6 +23,14 @@ func (r *Repository) FullProofs() *Repository {
 	return v
 }
 
+// LinkProofs returns a view of the same open repository whose proofs of rows can be passed to [proof.Split]. Unlike other short proofs,
+// they have the contract's source.
+func (r *Repository) LinkProofs() *Repository {
+	v := r.view()
+	v.linkProofs = true
+	return v
+}
+
 // ProveRow proves that a table has a row at a revision, or that it does not. With the producer's key, it publishes the head of the
 // revision's branch with a signed head statement. With a nil key, it uses the head that was published last. If that lacks the block, a
 // short proof uses the signature of the newest block, except in a view from [Repository.As]. On a branch with a validator set it needs no
@@ -128,7 +136,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 	if err != nil {
 		return word, err
 	}
-	word.Short = engine > 1 && !r.fullProofs
+	word.Short, word.Link = engine > 1 && !r.fullProofs, r.linkProofs
 	rec, head, err := r.publisher(at, rev, under)
 	if err != nil {
 		return word, err
@@ -148,7 +156,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 	if err != nil {
 		return word, err
 	} else if b.Together(rec.ID) {
-		if word.Short && b.Engine > 1 { // the distance costs little, and the newest head has all stamps
+		if word.Short && !word.Link && b.Engine > 1 { // the distance costs little, and the newest head has all stamps
 			at = head
 		}
 		word.Certificate, err = validatorset.CoveringCertificate(r.ledger, rec.ID, at)
@@ -160,7 +168,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 	}
 	if key == nil {
 		word.Statement, word.Seal, err = r.published(rec, at, under)
-		if fault.Is(err, fault.NotProducer) && word.Short && r.reader == nil && b.Engine > 1 && b.Branch == rec.ID {
+		if fault.Is(err, fault.NotProducer) && word.Short && !word.Link && r.reader == nil && b.Engine > 1 && b.Branch == rec.ID {
 			return proof.HeadWord{Branch: rec, Short: true, Unpublished: head}, nil
 		}
 	} else {

@@ -181,7 +181,7 @@ func linkNamed(links []bridge.Link, name string) (bridge.Link, bool) {
 func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want objectstore.Hash) (list []proof.Parts, address string, err error) {
 	given, only, on := a.cmd.Args().Get(1), a.cmd.StringSlice("contract"), a.cmd.String("branch")
 	if info, e := a.disk.Stat(a.path(given)); e == nil && !info.IsDir() {
-		p, err := a.splitProof(given)
+		p, err := a.splitProof(given, proof.Split)
 		if err != nil {
 			return nil, "", err
 		}
@@ -226,12 +226,12 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 	return list, address, err
 }
 
-func (a *app) splitProof(file string) (proof.Parts, error) {
+func (a *app) splitProof(file string, split func([]byte, *objectstore.Hash) (proof.Parts, error)) (proof.Parts, error) {
 	data, err := a.readText(file, proofcmd.MaxFile)
 	if err != nil {
 		return proof.Parts{}, err
 	}
-	return proof.Split([]byte(data), nil)
+	return split([]byte(data), nil)
 }
 
 // pinsOf returns the pins of a new term. Limits stay unless --limit sets them. With keep, there is one offer, and the other contracts of the link stay.
@@ -436,7 +436,7 @@ func (a *app) rowArgument(r *repo.Repository, action *sqlcontract.Action, given 
 // provenRow proves a row by its key, [LINK:]VALUE[,VALUE…], or reads the proof in @FILE.
 func (a *app) provenRow(here bridge.Side, of *sqlcontract.RowOf, value string) (p proof.Parts, err error) {
 	if file, ok := strings.CutPrefix(value, "@"); ok {
-		return a.splitProof(file)
+		return a.splitProof(file, proof.Split)
 	}
 	links, err := here.Links(a.ctx)
 	if err != nil {

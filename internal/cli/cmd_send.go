@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/bridge"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
+	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -198,7 +199,7 @@ func (a *app) transferText(t bridge.Transfer, way string) string {
 
 func (a *app) linkRelay(c *ucli.Context, r *repo.Repository) error {
 	for _, file := range c.Args().Slice() {
-		p, err := a.splitProof(file)
+		p, err := a.splitProof(file, proof.SplitHead)
 		if err == nil {
 			err = a.bringHead(bridge.Side{Repository: r}, p)
 		}

@@ -9,8 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/definitions"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -57,11 +56,14 @@ func Take(ctx context.Context, r *ledger.Ledger, b ledger.Branch) (Known, error)
 	if err != nil {
 		return k, err
 	}
-	var log []dd.Change
-	if err := r.DirectoryLog(ctx, 1, func(e dd.Entry) error { log = append(log, e.Change); return nil }); err != nil {
+	log, enough, err := firstProducer(state, b)
+	if err == nil && !enough {
+		err = r.DirectoryLog(ctx, 1, func(e dd.Entry) error { log = append(log, e.Change); return nil })
+		slices.Reverse(log)
+	}
+	if err != nil {
 		return k, err
 	}
-	slices.Reverse(log)
 	signers := signersIn(genesis, log)
 	k.Producers = producersIn(r.ID(), log, b)
 	for i := range k.Producers {
@@ -74,6 +76,25 @@ func Take(ctx context.Context, r *ledger.Ledger, b ledger.Branch) (Known, error)
 		}
 	}
 	return k, nil
+}
+
+// firstProducer returns the only changes that matter, if a registered branch still has its first producer with its first keys. That
+// spares reading the log of a large directory.
+func firstProducer(state dd.State, b ledger.Branch) (log []dd.Change, enough bool, err error) {
+	known, registered, err := state.Branch(b.ID)
+	if err != nil || !registered || known.Epoch > 0 {
+		return nil, false, err
+	}
+	_, changed, err1 := state.Keys(known.Producer)
+	name, named, err2 := state.NameOf(known.Producer)
+	if err := cmp.Or(err1, err2); err != nil || changed || !named {
+		return nil, false, err
+	}
+	identity, _, err := state.Identity(name)
+	return []dd.Change{
+		dd.AddIdentity{Descriptor: identity.Descriptor},
+		dd.RegisterBranch{Creator: known.Creator, Salt: known.Salt, Producer: known.Producer},
+	}, true, err
 }
 
 // signersIn returns the keys that could ever sign alone for an account.
@@ -164,9 +185,8 @@ func producersIn(id objectstore.Hash, log []dd.Change, b ledger.Branch) []KnownP
 
 // TableSince describes a table of a contract that was deployed in a block.
 func TableSince(number uint64, contract string, t *sqlcontract.Table) (KnownTable, error) {
-	defaults := slicesx.Map(t.Values, func(i int) any { return t.Columns[i].StoredDefault() })
-	data, err := wire.AppendRow(nil, defaults)
-	known := KnownTable{Table: contract + "." + t.Name, Since: number, Columns: ledger.ColumnsOf(t), Key: len(t.Key), Defaults: data, Dropped: t.DroppedSlots()}
+	d, err := definitions.OfTable(contract, t)
+	known := KnownTable{Table: contract + "." + t.Name, Since: number, Columns: d.Columns, Key: d.Key, Defaults: d.Defaults, Dropped: d.Dropped}
 	if t.StoredAs() != t.Name {
 		known.StoredAs = contract + "." + t.StoredAs()
 	}

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,38 +38,75 @@ type Parts struct {
 // compiled keeps the contracts of recent proofs, because compiling takes most of the time of Split.
 var compiled = sqlcontract.NewEngine(nil)
 
-// Split verifies the proof of a row like Verify, and splits it. It fails with AG0604 if the proof is not valid, or is not
-// about a row of a deployed contract. It is safe for concurrent use.
+// linkRow proves a row as a link takes it: with its contract's version and source, and with every header from the head back.
+func (p *shortProver) linkRow(contract, table string, pk []any) (data []byte, err error) {
+	if p.head.Number-p.block.Number >= lightclient.MaxHeaders {
+		return nil, notForLink()
+	}
+	p.file.Rows, err = rowPaths(p.ledger, p.block, contract, table, pk)
+	for b := p.head; err == nil && b.Number > p.block.Number; {
+		b, err = p.step(b.Parents[0], nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return p.encode()
+}
+
+func notForLink() error {
+	return fault.New(fault.InvalidProof, "Make one at the head of the branch: aergo proof row CONTRACT.TABLE KEY --link -o FILE",
+		"a linked ledger accepts only the proof of a row of a deployed contract, in one of the newest %d blocks, made with --link", lightclient.MaxHeaders)
+}
+
+// Split verifies the proof of a row like Verify, and splits it. It needs the contract's source, which a full proof has, and a short
+// one from Repository.LinkProofs. It fails with AG0604 if the proof is not valid, or is not about a row of a deployed contract. It is
+// safe for concurrent use.
 func Split(data []byte, ledger *objectstore.Hash) (Parts, error) {
-	rep, in, err := openJudged(data, ledger, compiled, time.Time{})
+	p, in, err := split(data, ledger)
 	if err != nil {
 		return Parts{}, err
 	}
-	if in.contract == nil || sqlcontract.IsSystem(rep.Contract) || rep.FromOrigin || len(in.head.Headers) > lightclient.MaxHeaders {
-		return Parts{}, fault.New(fault.InvalidProof, "Make one at the head of the branch: aergo proof row CONTRACT.TABLE KEY -o FILE",
-			"a linked ledger accepts only the proof of a row of a deployed contract, in one of the newest %d blocks", lightclient.MaxHeaders)
+	if in.contract == nil || sqlcontract.IsSystem(p.Contract) {
+		return Parts{}, notForLink()
 	}
-	p := Parts{Report: rep, terms: lightclient.Terms{Ledger: rep.Ledger, Branch: rep.BranchID}}
-	if err := p.head(in); err != nil {
-		return Parts{}, err
-	}
-	return p, p.row(in)
+	return p, cmp.Or(p.signers(in), p.row(in))
 }
 
-// head fills in the block and its signers.
-func (p *Parts) head(in Proven) error {
+// SplitHead is Split for the fields Report and Head alone. It also takes any short proof about a published head.
+func SplitHead(data []byte, ledger *objectstore.Hash) (Parts, error) {
+	p, _, err := split(data, ledger)
+	return p, err
+}
+
+func split(data []byte, id *objectstore.Hash) (Parts, Proven, error) {
+	rep, in, err := openJudged(data, id, compiled, time.Time{})
+	if err != nil {
+		return Parts{}, in, err
+	}
+	b, headers := in.head.Block, len(in.head.Headers)
+	if rep.FromOrigin || rep.Unpublished || in.head.Merged() || headers > lightclient.MaxHeaders || rep.PublishedNumber-rep.Number >= uint64(headers) {
+		return Parts{}, in, notForLink()
+	}
+	h := lightclient.Head{Headers: in.File.Headers, Statement: in.File.Statement, Seals: [][]byte{in.File.Seal}}
+	if f := in.File.Final; f != nil {
+		h.Epoch, h.Round, h.Seals = f.Certificate.Epoch, f.Certificate.Round, f.Certificate.Sigs
+	}
+	proof, err := wire.Marshal(h)
+	args := map[string]any{"ledger": rep.Ledger.String(), "number": int64(b.Number), "block": b.ID[:], "state": b.State[:], "time": b.Time, "proof": proof}
+	return Parts{Report: rep, Head: args}, in, err
+}
+
+// signers fills in whom a link has to trust.
+func (p *Parts) signers(in Proven) error {
 	known, _, err := in.head.State.Branch(p.BranchID)
 	if err != nil {
 		return err
 	}
 	p.fixed = known.Fixed()
-	h := lightclient.Head{Headers: in.File.Headers}
 	if f := in.File.Final; f != nil {
-		h.Epoch, h.Round, h.Seals = f.Certificate.Epoch, f.Certificate.Round, f.Certificate.Sigs
 		p.Signers, p.Needed = slices.Concat(in.head.Validators.Members, in.head.Validators.Standbys), int(in.head.Validators.Quorum())
 		p.terms.Quorum, p.terms.Epoch = int64(p.Needed), int64(f.Since)
 	} else {
-		h.Statement, h.Seals = in.File.Statement, [][]byte{in.File.Seal}
 		p.Signers, p.terms.Epoch = []objectstore.Account{in.Statement.Producer}, int64(in.Statement.Epoch)
 		p.terms.Began = lightclient.Began(in.Statement)
 	}
@@ -79,10 +117,7 @@ func (p *Parts) head(in Proven) error {
 		}
 		p.terms.Signers = append(p.terms.Signers, keys)
 	}
-	data, err := wire.Marshal(h)
-	b := in.head.Headers[len(in.head.Headers)-1]
-	p.Head = map[string]any{"ledger": p.Ledger.String(), "number": int64(b.Number), "block": b.ID[:], "state": b.State[:], "time": b.Time, "proof": data}
-	return err
+	return nil
 }
 
 // presentKeys returns the account that the present keys of an account would make.

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/rowproof"
 	"github.com/aergo-git/aergo-git/ledger/proof/internal/check"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -65,19 +66,19 @@ func raw(v any) wire.Raw {
 
 // Paper converts a proof file to a paper proof. The file must prove a row of the published head itself.
 func Paper(file []byte) ([]byte, error) {
-	var f ProofFile
-	if err := wire.UnmarshalLimit(file, &f, MaxFileSize); err != nil {
+	f, row, err := paperParts(file)
+	if err != nil {
 		return nil, err
 	}
 	if f.Final != nil {
 		return nil, errors.New("a validator set has signed it, and so many signatures do not fit into a QR code")
 	}
+	if len(f.Headers) != 1 || f.Statement == nil || row == nil {
+		return nil, errors.New("a QR code can only show a row of the newest block that the producer of the branch has published")
+	}
 	st, err := dd.DecodeStatement(f.Statement)
 	if err != nil {
 		return nil, err
-	}
-	if len(f.Headers) != 1 || len(f.Rows) == 0 {
-		return nil, errors.New("a QR code can only show a row of the newest block that the producer of the branch has published")
 	}
 	seal, err := sign.ParseSeal(f.Seal)
 	if err != nil {
@@ -86,8 +87,8 @@ func Paper(file []byte) ([]byte, error) {
 	if len(seal.Signatures) != 1 || seal.Signatures[0].Scheme != sign.SchemeEd25519 {
 		return nil, errors.New("the producer of the branch signs with several keys or a hardware key, and a QR code can hold only one plain signature")
 	}
-	p := paper{Version: 1, Branch: st.Branch[:shortID], Signature: seal.Signatures[0].Bytes}
-	if err := errors.Join(wire.Unmarshal(f.Statement, &p.Statement), wire.Unmarshal(f.Headers[0], &p.Header), wire.UnmarshalLimit(f.Rows[0].Proof, &p.Row, MaxFileSize)); err != nil {
+	p := paper{Version: 1, Branch: st.Branch[:shortID], Signature: seal.Signatures[0].Bytes, Row: *row}
+	if err := errors.Join(wire.Unmarshal(f.Statement, &p.Statement), wire.Unmarshal(f.Headers[0], &p.Header)); err != nil {
 		return nil, err
 	}
 	if !p.Row.Present {
@@ -109,6 +110,18 @@ func Paper(file []byte) ([]byte, error) {
 		err = ErrTooLong
 	}
 	return data, err
+}
+
+// paperParts returns the fields of a proof file of either version, and the path of its row, if it has one.
+func paperParts(file []byte) (*ProofFile, *prolly.Proof, error) {
+	in, err := open(file, nil, nil)
+	switch {
+	case len(in.paths) > 0:
+		return in.File, in.paths[0], nil
+	case in.short != nil && in.short.Row != nil:
+		return in.File, &in.short.File.Row.Path, nil
+	}
+	return in.File, nil, err
 }
 
 // ErrTooLong says that a QR code has no room for a proof.
@@ -198,28 +211,8 @@ func (k Known) check(data []byte) (rep Report, err error) {
 	if at < 0 {
 		return rep, errors.New("its table is not known")
 	}
-	rep.Table, rep.Columns = strings.TrimPrefix(k.Tables[at].Table, rep.Contract+"."), k.Tables[at].Columns
-	rep.Row, err = k.Tables[at].cells(rep.Key, p.Row.Value)
+	t := k.Tables[at]
+	rep.Table, rep.Columns = strings.TrimPrefix(t.Table, rep.Contract+"."), t.Columns
+	rep.Row, err = rowproof.Table{Columns: t.Columns, Key: t.Key, Defaults: t.Defaults, Dropped: t.Dropped}.Cells(rep.Key, p.Row.Value)
 	return rep, err
-}
-
-// cells adds the defaults of the columns that the row leaves out.
-func (t KnownTable) cells(key []any, value []byte) ([]any, error) {
-	row, err := wire.DecodeRow(value)
-	if err != nil {
-		return nil, err
-	}
-	for _, slot := range slices.Backward(t.Dropped) {
-		if slot >= 0 && slot < len(row) {
-			row = slices.Delete(row, slot, slot+1)
-		}
-	}
-	defaults, err := wire.DecodeRow(t.Defaults)
-	if err != nil {
-		return nil, err
-	}
-	if len(key) != t.Key || len(row) > len(defaults) {
-		return nil, errors.New("its table had other columns")
-	}
-	return slices.Concat(key, row, defaults[len(row):]), nil
 }

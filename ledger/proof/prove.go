@@ -27,6 +27,8 @@ type HeadWord struct {
 
 	// Short asks for a short proof. A head that was signed under engine 1 still gets a full one.
 	Short bool
+	// Link adds what Split needs to the short proof of a row.
+	Link bool
 	// Unpublished is a block of engine 2 whose own seal replaces the statement in a short proof, or zero.
 	Unpublished objectstore.Hash
 }
@@ -89,6 +91,8 @@ func readHeader(r *ledger.Ledger, id objectstore.Hash) (branch.Block, []byte, er
 func RowProof(r *ledger.Ledger, w HeadWord, at objectstore.Hash, contract, table string, pk []any) ([]byte, error) {
 	if p, err := newShortProver(r, w, at); err != nil {
 		return nil, err
+	} else if p != nil && w.Link {
+		return p.linkRow(contract, table, pk)
 	} else if p != nil {
 		return p.row(contract, table, pk)
 	}

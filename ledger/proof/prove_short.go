@@ -133,6 +133,10 @@ func (p *shortProver) finish() ([]byte, error) {
 		}
 		from = to
 	}
+	return p.encode()
+}
+
+func (p *shortProver) encode() ([]byte, error) {
 	data, err := p.file.Encode(p.excerpt)
 	if err != nil {
 		return nil, notIssued(err)

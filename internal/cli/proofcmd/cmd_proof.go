@@ -30,7 +30,11 @@ func (e Env) ProofCommand() *ucli.Command {
 		Subcommands: []*ucli.Command{
 			{
 				Name: "row", Usage: "prove that a row exists, or that it does not", ArgsUsage: "CONTRACT.TABLE KEY…",
-				Flags: []ucli.Flag{output, full, &ucli.StringFlag{Name: "at", Usage: "prove the row at revision `REV`"}}, Action: e.InRepo(e.proofRow),
+				Flags: []ucli.Flag{
+					output, full, &ucli.StringFlag{Name: "at", Usage: "prove the row at revision `REV`"},
+					&ucli.BoolFlag{Name: "link", Usage: "include the contract's source, which a linked ledger needs"},
+				},
+				Action: e.InRepo(e.proofRow),
 			},
 			{
 				Name: "file", Usage: "prove which file the ledger has at a path", ArgsUsage: "PATH[@REV]",
@@ -85,6 +89,8 @@ func (e Env) proveRow(c *ucli.Context, r *repo.Repository, rev, contract, table 
 func (e Env) prove(c *ucli.Context, r *repo.Repository, with func(*repo.Repository, crypto.Signer) ([]byte, error)) ([]byte, error) {
 	if c.Bool("full") {
 		r = r.FullProofs()
+	} else if c.Bool("link") {
+		r = r.LinkProofs()
 	}
 	key, err := e.Key()
 	if fault.Is(err, fault.NoSuchKey) && !c.IsSet("key") {

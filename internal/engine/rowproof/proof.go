@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/branch/header"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -46,6 +47,14 @@ type Row struct {
 	Key             []any
 	Columns         []string // those of the key first
 	Cells           []any    // nil if the row is absent
+}
+
+// Cell returns the value in a column, or nil if there is none.
+func (r Row) Cell(column string) any {
+	if i := slices.Index(r.Columns, column); i >= 0 && i < len(r.Cells) {
+		return r.Cells[i]
+	}
+	return nil
 }
 
 // Verify checks the proof under a header that the caller trusts.

@@ -33,13 +33,18 @@ func proofRoutes(api huma.API) {
 		ProofVersion
 		Table string   `path:"table" example:"shop.item"`
 		Key   []string `query:"key,explode" required:"true" doc:"primary key value; repeat the parameter for each key column" example:"tea"`
+		Link  bool     `query:"link" doc:"include the contract's source, which a linked ledger needs"`
 	}) (func(huma.Context), error) {
 		contract, table, key, err := rowKey(c.view.Ledger(), in.At, in.Table, in.Key)
 		if err != nil {
 			return nil, err
 		}
+		view := in.of(c.view)
+		if in.Link {
+			view = view.LinkProofs()
+		}
 		return c.prove("row.proof", func(by crypto.Signer) ([]byte, error) {
-			return in.of(c.view).ProveRow(ctx, by, in.At, contract, table, key)
+			return view.ProveRow(ctx, by, in.At, contract, table, key)
 		})
 	})
 	addRawRoute(api, "GET", "/proofs/transactions/{id}", "prove-transaction", "Prove a transaction and its receipt", binary, func(ctx context.Context, c *call, in *struct {

@@ -395,9 +395,9 @@ func TestALinkShowsNoNames(t *testing.T) {
 	guest.deploy("main", "staff", "DIALECT 1; CREATE TABLE pay (id INTEGER PRIMARY KEY, who TEXT); -- secret-source")
 	sure(guest.Exec(ctx, guest.Key, "main", "INSERT INTO staff.pay VALUES (1, 'secret-row')"))
 	id := home.send("main", guest, 50)
-	file := sure(guest.ProveRow(ctx, guest.Key, "main", "coin", "received", []any{home.id, id}))
+	file := sure(guest.FullProofs().ProveRow(ctx, guest.Key, "main", "coin", "received", []any{home.id, id}))
 	if !bytes.Contains(file, []byte("secret-name")) {
-		t.Fatal("a proof file has the directory, so this test should find the name there")
+		t.Fatal("a full proof has the directory, so this test should find the name there")
 	}
 	p := sure(proof.Split(file, nil))
 	if given := fmt.Sprintf("%s %s %s", home.terms(guest, nil), p.Head, p.Argument); strings.Contains(given, "secret") || strings.Contains(given, "CREATE") {

@@ -122,10 +122,10 @@ func (s Side) Prove(ctx context.Context, contract, table string, pk []any) (proo
 	var data []byte
 	var err error
 	if !s.Copy {
-		data, err = s.ProveRow(ctx, s.Key, s.Branch, contract, table, pk)
+		data, err = s.LinkProofs().ProveRow(ctx, s.Key, s.Branch, contract, table, pk)
 	}
 	if s.Copy || ledger.IsDenial(err) {
-		data, err = s.ProveRow(ctx, nil, s.Branch, contract, table, pk)
+		data, err = s.LinkProofs().ProveRow(ctx, nil, s.Branch, contract, table, pk)
 	}
 	if err != nil {
 		return proof.Parts{}, err

@@ -69,7 +69,7 @@ func open(data []byte, o Options) (*check.Short, error) {
 		return nil, check.Invalid(err)
 	}
 	if s.File.Rows != nil {
-		return nil, fault.New(fault.NeedsEngine2, "Verify it with package proof, or ask for a proof at a newer block.", "the row is in a block of engine 1, so reading it needs the SQL compiler")
+		return nil, fault.New(fault.NeedsEngine2, "Verify it with package proof, or ask for a proof at a newer block, without --link.", "the row is in a block of engine 1, or was proven for a link, so reading it needs the SQL compiler")
 	}
 	if err := s.Extends(o.Extends); err != nil {
 		return nil, err

@@ -2,12 +2,15 @@ package check
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/rowproof"
 	"github.com/aergo-git/aergo-git/ledger/stamp"
@@ -26,7 +29,7 @@ type ShortFile struct {
 	Statement []byte          `cbor:"6,keyasint,omitempty"`
 	Seal      []byte          `cbor:"7,keyasint,omitempty"` // of the statement, or else of the head
 	Head      []byte          `cbor:"8,keyasint"`
-	Rows      []StatePath     `cbor:"9,keyasint,omitempty"` // in place of Row for a block of engine 1: the row and its contract's source
+	Rows      []StatePath     `cbor:"9,keyasint,omitempty"` // in place of Row for a link or a block of engine 1: the row and its contract's source
 	Call      *CallProof      `cbor:"10,keyasint,omitempty"`
 	Final     *Finality       `cbor:"11,keyasint,omitempty"`
 	Steps     []Step          `cbor:"12,keyasint,omitempty"` // from the head to the block of the proof
@@ -112,7 +115,7 @@ func (f *ShortFile) verify(x *dd.Excerpt) (*Short, error) {
 	}
 	var err error
 	switch {
-	case f.Row != nil && f.Call != nil, f.Rows != nil && (f.Row != nil || f.Call != nil || s.Block.Engine != 1):
+	case f.Row != nil && f.Call != nil, f.Rows != nil && (f.Row != nil || f.Call != nil):
 		err = errors.New("it has parts that are not needed")
 	case f.Call != nil:
 		err = s.checkCall()
@@ -120,6 +123,8 @@ func (f *ShortFile) verify(x *dd.Excerpt) (*Short, error) {
 		err = errors.New("its block is not in the first-parent history of its head")
 	case f.Row != nil:
 		err = s.checkRow()
+	case len(f.Rows) > 0:
+		err = s.readKeysForRows()
 	}
 	if err != nil {
 		return nil, err
@@ -165,8 +170,28 @@ func (s *Short) checkHeaders(x *dd.Excerpt) (err error) {
 
 func (s *Short) checkRow() error {
 	row, err := s.File.Row.Verify(s.Block.Header)
+	if err != nil {
+		return err
+	}
 	s.Row = &row
-	return err
+	return s.readHolder(row.Table, row.Cell("holder"))
+}
+
+// readKeysForRows makes the excerpt show the keys that a link or a licence needs. The columns are not known here, so any cell may be
+// the holder.
+func (s *Short) readKeysForRows() error {
+	for _, a := range slices.Concat(s.Validators.Members, s.Validators.Standbys, []object.Account{s.Statement.Producer}) {
+		if _, err := s.State.Described(a); err != nil {
+			return err
+		}
+	}
+	key, err1 := wire.DecodeKey(s.File.Rows[0].Key)
+	path, err2 := prolly.DecodeProof(s.File.Rows[0].Proof)
+	if err := cmp.Or(err1, err2); err != nil || len(key) < 2 || !path.Present {
+		return err
+	}
+	cells, err := wire.DecodeRow(path.Value)
+	return cmp.Or(err, s.readHolder(key[1], cells...))
 }
 
 func (s *Short) checkCall() error {
