@@ -173,7 +173,7 @@ func TestALicenceKnowsTheKeysOfItsHolder(t *testing.T) {
 	prove := func() []byte { return sure(s.ProveRow(ctx, s.key, "", "market", "licence", []any{"sale-bob"})) }
 	old := sure(proof.AnswerChallenge(prove(), challenge, keyOf("bob")))
 	s.call("", "market", "close", args{"offer": "pro"})
-	s.wants("", s.Change(ctx, s.key, dd.SetEngine{Engine: 2}))
+	sure(0, s.Change(ctx, s.key, dd.SetEngine{Engine: 2}))
 	s.rotate("bob", "bob's new key")
 	inOldBlock := prove()
 	s.call("", "market", "offer", args{"id": "lite", "what": "lite", "price": 1})

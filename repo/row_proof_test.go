@@ -33,7 +33,7 @@ func TestShortProofsFollowATablesDefinition(t *testing.T) {
 	t.Parallel()
 	s := begin(t, fixedAt(5, 1))
 	s.deploy("", "shop", shop)
-	s.wants("", s.Change(ctx, s.key, dd.SetEngine{Engine: 2}))
+	sure(0, s.Change(ctx, s.key, dd.SetEngine{Engine: 2}))
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": 4})
 	s.provesRow("item[sku price stock] [tea 4 0]", "", "shop", "item", "tea")
 	s.provesRow("current[name version owner] [shop 1 "+holder("alice")+"]", "", "aergo_contract", "current", "shop")
@@ -86,7 +86,7 @@ func TestQRCodesStaySmall(t *testing.T) {
 		s.call("", "shop", "add_item", args{"sku": fmt.Sprint(i), "price": 4})
 		paper := sure(proof.Paper(sure(s.ProveRow(ctx, s.key, "", "shop", "item", []any{"0"}))))
 		var parts []wire.Raw
-		s.wants("", wire.Unmarshal(paper, &parts))
+		sure(0, wire.Unmarshal(paper, &parts))
 		head = max(head, len(paper)-len(parts[5]))
 	}
 	head += 4 * 3 // at a million, the sequence, number, generation and count of ancestors each have 3 more bytes

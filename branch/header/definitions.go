@@ -7,7 +7,7 @@ import (
 )
 
 // DefinitionsKey is the extension of a header of engine 2 that commits to the definitions of all tables in the block's state, so that
-// a proof can name the columns of a row without the contract's source. docs/formats/block.md describes the tree.
+// a proof can name the columns of a row without the contract's source. docs/formats/row.md describes the tree.
 const DefinitionsKey = 6
 
 // HasDefinitions tells whether the header has that extension. It has none while no contract has a table.
