@@ -133,8 +133,8 @@ func licences(t *testing.T, engine uint64) {
 	check("a licence that has ended", "AG0621", prove("", "licence", "pro-2"))
 }
 
-// market begins a ledger in which each buyer has the licence "sale-" + name.
-func market(t *testing.T, engine uint64, buyers ...string) *story {
+// soldTo begins a ledger in which each buyer has the licence "sale-" + name.
+func soldTo(t *testing.T, engine uint64, buyers ...string) *story {
 	s := begin(t, repo.Options{Engine: engine})
 	s.deployTemplate("coin")
 	s.deployTemplate("market")
@@ -154,7 +154,7 @@ func TestALicenceShowsNoOtherBuyer(t *testing.T) {
 	for i := range 80 {
 		buyers = append(buyers, fmt.Sprintf("%02d-limited", i))
 	}
-	s := market(t, 2, buyers...)
+	s := soldTo(t, 2, buyers...)
 	for _, name := range buyers {
 		file := sure(s.ProveRow(ctx, s.key, "", "market", "licence", []any{"sale-" + name}))
 		rest := strings.NewReplacer(name, "", holder(name), "", holder("alice"), "").Replace(string(file))
@@ -168,7 +168,7 @@ func TestALicenceShowsNoOtherBuyer(t *testing.T) {
 func TestALicenceKnowsTheKeysOfItsHolder(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	s := market(t, 1, "bob")
+	s := soldTo(t, 1, "bob")
 	terms, challenge := proof.Terms{Ledger: s.Ledger().ID(), Offer: "pro"}, []byte("sixteen bytes or more")
 	prove := func() []byte { return sure(s.ProveRow(ctx, s.key, "", "market", "licence", []any{"sale-bob"})) }
 	old := sure(proof.AnswerChallenge(prove(), challenge, keyOf("bob")))

@@ -56,9 +56,9 @@ func TestShortProofsFollowATablesDefinition(t *testing.T) {
 	s.provesRow(original, first, "crm", "customer", "1.5")
 
 	alter("", "ALTER TABLE crm.client ADD COLUMN vip BOOLEAN DEFAULT true")
-	s.provesRow("client[id who visits vip] [1.50 Ann 1 true]", "", "crm", "client", "1.5")
+	sure(s.Exec(ctx, s.key, "", "DELETE FROM crm.client"))
 	sure(s.Revert(ctx, s.key, "main", repo.RevertOptions{}))
-	s.provesRow(altered, "", "crm", "client", "1.5")
+	s.provesRow("client[id who visits vip] [1.50 Ann 1 true]", "", "crm", "client", "1.5")
 	s.verify()
 }
 

@@ -21,11 +21,10 @@ func shortRow(l *ledger.Ledger, b branch.Block, contract, table string, pk []any
 	if err != nil {
 		return nil, err
 	}
-	path, err := prolly.Load(l.Nodes(), b.State).Prove(key)
+	p, err := rowproof.New(prolly.Load(l.Nodes(), b.State), key)
 	if err != nil {
 		return nil, err
 	}
-	p := &rowproof.Proof{Key: key, Path: *path}
 	if !sqlcontract.IsSystem(contract) {
 		d, err := definitions.Prove(l.Engine(), b.State, contract, t)
 		if err != nil {

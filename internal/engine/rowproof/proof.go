@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch/header"
@@ -23,6 +24,17 @@ type Proof struct {
 	Key        []byte   // in the state map
 	Path       prolly.Proof
 	Definition []Definition // one, or none for a table of a system contract
+	// KeySum is the CRC-32 of Key. Without it, a damaged proof of absence could be a true one about another key between the same rows.
+	KeySum uint32
+}
+
+// New returns the proof of a key in a state, without a definition.
+func New(state *prolly.Map, key []byte) (*Proof, error) {
+	path, err := state.Prove(key)
+	if err != nil {
+		return nil, err
+	}
+	return &Proof{Key: key, Path: *path, KeySum: crc32.ChecksumIEEE(key)}, nil
 }
 
 // Definition is a table with its path to the header.
@@ -59,6 +71,9 @@ func (r Row) Cell(column string) any {
 
 // Verify checks the proof under a header that the caller trusts.
 func (p *Proof) Verify(h header.Header) (row Row, err error) {
+	if p.KeySum != crc32.ChecksumIEEE(p.Key) {
+		return row, errors.New("the key of its row is damaged")
+	}
 	value, present, err := p.Path.Verify(h.State, p.Key)
 	if err != nil {
 		return row, err

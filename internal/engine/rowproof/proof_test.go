@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"testing"
 
@@ -48,7 +49,9 @@ func prove(keyType string, key any) (header.Header, []byte) {
 	d.Contract, d.InContract = list(d.Table)
 	root, d.InHeader = list(d.Contract)
 	h := header.Header{Engine: 2, State: state.Root(), Extensions: must(wire.Extensions{}.With(header.DefinitionsKey, root))}
-	return h, must(wire.Marshal(rowproof.Proof{Key: stateKey(key), Path: *must(state.Prove(stateKey(key))), Definition: []rowproof.Definition{d}}))
+	p := must(rowproof.New(state, stateKey(key)))
+	p.Definition = []rowproof.Definition{d}
+	return h, must(wire.Marshal(p))
 }
 
 func verify(h header.Header, data []byte) (rowproof.Row, error) {
@@ -130,6 +133,7 @@ func FuzzVerify(f *testing.F) {
 		if wire.Unmarshal(data, &p) != nil {
 			return
 		}
+		p.KeySum = crc32.ChecksumIEEE(p.Key)
 		if len(p.Definition) > 0 {
 			var root header.List
 			d := &p.Definition[0]
