@@ -95,7 +95,7 @@ func sale(t *testing.T) (n next, format2Root hash) {
 	n.genesis, n.state = f.Genesis, must(dd.DirectoryOf(f.Genesis, f.Directory, nil))
 	s.inside("shop", func(l *ledger.Ledger) {
 		b := must(l.History().Read(must(l.Resolve("main"))))
-		n.header, format2Root = b.Header, hash(format2(headState(l)).content)
+		n.header, format2Root = b.Header, hash(format3(headState(l)).content)
 		n.tx = must(sqlcontract.FromLeaf(must(l.History().Leaves(b, objectstore.KindTransactionList))[0]))
 		n.receipt = must(l.History().Leaves(b, objectstore.KindReceiptList))[0]
 		n.changes = must(objectstore.EncodeList(must(l.History().Leaves(b, objectstore.KindChangeList))))
@@ -243,7 +243,7 @@ func TestNewerBlocks(t *testing.T) {
 
 	// A later state format comes with a later engine. The directory's part of that is valid today, and is taken.
 	s = unpack(t)
-	try("state format 2", func(n *next) {
+	try("state format 3", func(n *next) {
 		for _, engine := range []uint64{2, 3} {
 			op := must(dd.Propose(n.state, dd.SetEngine{Engine: engine}, n.header.Time, hash{byte(engine)}, nil, owner))
 			b, after, err := n.state.Make(n.header.Time, []dd.SignedOperation{op}, nil, owner)

@@ -87,7 +87,7 @@ func certified(t *testing.T, ledger, tx hash) sign.Signature {
 	return s
 }
 
-// entry is a row or a node in a state map of format 2. Its hash covers a salted hash of its key, a hash for each column,
+// entry is a row or a node in a state map of format 3. Its hash covers a salted hash of its key, a hash for each column,
 // and the sum of the stock below it.
 type entry struct {
 	hidden, content []byte
@@ -101,10 +101,10 @@ func (e entry) hash() []byte {
 	return sum(0x15, e.hidden, e.content, binary.BigEndian.AppendUint64(nil, e.total))
 }
 
-func nodeID(entries [][]byte) []byte { return sum(0x10, append([][]byte{{2}}, entries...)...) }
+func nodeID(entries [][]byte) []byte { return sum(0x10, append([][]byte{{3}}, entries...)...) }
 
-// format2 puts the rows of a state of format 1 into a map of format 2, with four entries in a node.
-func format2(m *prolly.Map) entry {
+// format3 puts the rows of a state of format 1 into a map of format 3, with four entries in a node.
+func format3(m *prolly.Map) entry {
 	var level []entry
 	c, item := m.Cursor(), must(wire.AppendKey(nil, "shop", "item"))
 	for ok := must(c.Seek([]byte{0}, nil)); ok; ok = must(c.Next()) {
@@ -141,7 +141,7 @@ func salt(key []byte, column int) []byte {
 	return sum(0x19, []byte("the readers' secret"), cbor(key, column))
 }
 
-// step is a node in a path of format 2: the place of the way, and [hidden key, content, sum] of each entry.
+// step is a node in a path of format 3: the place of the way, and [hidden key, content, sum] of each entry.
 type step struct {
 	_       struct{} `cbor:",toarray"`
 	At      int
@@ -173,7 +173,7 @@ func headState(l *ledger.Ledger) *prolly.Map {
 func TestRoomInTheStateMap(t *testing.T) {
 	t.Parallel()
 	var root entry
-	unpack(t).inside("shop", func(l *ledger.Ledger) { root = format2(headState(l)) })
+	unpack(t).inside("shop", func(l *ledger.Ledger) { root = format3(headState(l)) })
 	tea := must(wire.AppendKey(nil, "shop", "item", "tea"))
 	row, path := root.path(tea)
 	others := [][]byte{sum(0x17, row.cells[1]), sum(0x17, row.cells[2])}
@@ -204,9 +204,9 @@ func TestRoomInTheStateMap(t *testing.T) {
 	if id, _ := verify(474); bytes.Equal(id, root.content) {
 		t.Error("a false price leads to the root")
 	}
-	node := append([]byte{2}, cbor(path[0])...) // a stored node begins with its format
+	node := append([]byte{3}, cbor(path[0])...) // a stored node begins with its format
 	if _, err := prolly.NodeHash(objectstore.KindLeaf, node); !fault.Is(err, fault.NewerFormat) {
-		t.Errorf("today's reader says of a node of format 2: %v", err)
+		t.Errorf("today's reader says of a node of format 3: %v", err)
 	}
 }
 
