@@ -60,6 +60,21 @@ var errOtherKey = errors.New("its key is not the one in the address")
 // errUntrusted means that no known authority vouches for the server's certificate.
 var errUntrusted = errors.New("is not accepted")
 
+// TLSConfig returns settings that accept only the server with this key. With the zero Pin, a known authority must vouch for the server.
+func (p Pin) TLSConfig() *tls.Config {
+	config := &tls.Config{MinVersion: tls.VersionTLS12} // many proxies have no TLS 1.3
+	if p != (Pin{}) {
+		config.InsecureSkipVerify = true // VerifyConnection checks the key instead
+		config.VerifyConnection = func(s tls.ConnectionState) error {
+			if len(s.PeerCertificates) == 0 || PinOf(s.PeerCertificates[0]) != p {
+				return errOtherKey
+			}
+			return nil
+		}
+	}
+	return config
+}
+
 func (c *Client) client() *http.Client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -67,17 +82,9 @@ func (c *Client) client() *http.Client {
 		return c.http
 	}
 	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.DisableCompression = true                                                     // the answers are mostly hashes and signatures, which cannot be compressed
-	t.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: c.roots} // many proxies have no TLS 1.3
-	if pin := c.pin(); pin != (Pin{}) {
-		t.TLSClientConfig.InsecureSkipVerify = true // VerifyConnection checks the key instead
-		t.TLSClientConfig.VerifyConnection = func(s tls.ConnectionState) error {
-			if len(s.PeerCertificates) == 0 || PinOf(s.PeerCertificates[0]) != pin {
-				return errOtherKey
-			}
-			return nil
-		}
-	}
+	t.DisableCompression = true // the answers are mostly hashes and signatures, which cannot be compressed
+	t.TLSClientConfig = c.pin().TLSConfig()
+	t.TLSClientConfig.RootCAs = c.roots
 	c.http = &http.Client{Transport: t, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	return c.http
 }

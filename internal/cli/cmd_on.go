@@ -61,14 +61,18 @@ type hookJSON struct {
 	Key     string    `json:"public_key,omitempty"` // the key that signs webhook messages
 }
 
+var errHookOnNode = fault.New(fault.InvalidArgument, "In the owner's replica: aergo on …, then aergo node use", "a node runs only the hooks that ledger owners assign to it")
+
+func (a *app) onNode() bool { return a.forwarded != nil && a.forwarded.HooksChanged == nil }
+
 func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 	switch {
 	case c.NArg() == 0:
 		return a.hooks(c, r)
 	case c.NArg() == 1:
 		return fault.New(fault.InvalidArgument, fmt.Sprintf("aergo on %q -- PROGRAM · aergo on %[1]q URL", c.Args().First()), "there is no program and no URL after the event")
-	case a.forwarded != nil && a.forwarded.HooksChanged == nil:
-		return fault.New(fault.InvalidArgument, "In the owner's replica: aergo on …, then aergo node use", "a node runs only the hooks that ledger owners assign to it")
+	case a.onNode():
+		return errHookOnNode
 	}
 	h, err := a.newHook(c, r)
 	if err != nil {
@@ -77,7 +81,15 @@ func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 	if h.URL == "" && !h.Sandboxed() && a.forwarded != nil && a.forwarded.Follower == nil {
 		return fault.New(fault.InvalidArgument, "Compile the program to FILE.wasm. Or run it on your own machine: aergo clone ADDRESS DIR && cd DIR && aergo follow", "a multi-ledger host runs only WebAssembly modules")
 	}
-	done, err := a.allow(r, &h, c.StringSlice("call"))
+	return a.addHook(r, h, c.StringSlice("call"))
+}
+
+// addHook stores a hook that may call some actions, and prints the result.
+func (a *app) addHook(r *repo.Repository, h hook.Hook, actions []string) error {
+	if a.onNode() {
+		return errHookOnNode
+	}
+	done, err := a.allow(r, &h, actions)
 	if done || err != nil {
 		return err
 	}
@@ -106,7 +118,7 @@ func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 			a.Say("  It runs in a sandbox, without files, and can reach %s.", cmp.Or(human.Clean(strings.Join(h.Fetch, ", ")), "no network"))
 		}
 		if h.Signs {
-			a.Say("  With its own key it can call %s.", strings.Join(c.StringSlice("call"), ", "))
+			a.Say("  With its own key it can call %s.", strings.Join(actions, ", "))
 		}
 	}
 	if a.forwarded == nil {
@@ -232,7 +244,7 @@ func (a *app) allow(r *repo.Repository, h *hook.Hook, names []string) (done bool
 	if len(names) == 0 {
 		return false, nil
 	}
-	actions, err := a.tokenActions(r, names)
+	actions, err := a.tokenActions(r, h.Branch, names)
 	if err != nil {
 		return false, err
 	}
@@ -263,6 +275,7 @@ func (a *app) hooksChanged() {
 
 func (a *app) hookRecord(r *repo.Repository, h hook.Hook) (j hookJSON, err error) {
 	j = hookJSON{Hook: h, State: hook.StateOf(metadir.Path(r.Dir(), ""), h)}
+	j.Witness = nil // it may have a secret
 	if h.URL != "" {
 		j.URL = human.WithoutPasswords(h.URL)
 		machine, err := repo.MachineKey(r.Dir())

@@ -132,7 +132,7 @@ func grantsOf(r *repo.Repository, account objectstore.Account) ([]dd.RoleRecord,
 
 func (a *app) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) error {
 	name := c.Args().First()
-	actions, err := a.tokenActions(r, c.StringSlice("call"))
+	actions, err := a.tokenActions(r, "", c.StringSlice("call"))
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Store) 
 	if c.IsSet("call") {
 		calls = c.StringSlice("call")
 	}
-	actions, err := a.tokenActions(r, calls)
+	actions, err := a.tokenActions(r, "", calls)
 	if err != nil {
 		return err
 	}
@@ -196,15 +196,15 @@ func (x tokenAction) String() string {
 	return x.contract + "." + x.Name
 }
 
-// tokenActions finds the actions with these names. A token cannot be the owner of a contract.
-func (a *app) tokenActions(r *repo.Repository, names []string) (list []tokenAction, err error) {
+// tokenActions finds the actions with these names at a revision. A token cannot be the owner of a contract.
+func (a *app) tokenActions(r *repo.Repository, rev string, names []string) (list []tokenAction, err error) {
 	for _, full := range names {
 		if full == token.All {
 			list = append(list, tokenAction{"", &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Public}})
 			continue
 		}
 		if name, ok := strings.CutSuffix(full, ".*"); ok { // INSERT, UPDATE and DELETE
-			contract, err := a.contract(r, "", name)
+			contract, err := a.contract(r, rev, name)
 			if err != nil {
 				return nil, err
 			}
@@ -214,7 +214,7 @@ func (a *app) tokenActions(r *repo.Repository, names []string) (list []tokenActi
 			list = append(list, tokenAction{name, &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Role, Roles: contract.Writers}})
 			continue
 		}
-		contract, action, err := a.findAction(r, "", full)
+		contract, action, err := a.findAction(r, rev, full)
 		if err != nil {
 			return nil, err
 		}

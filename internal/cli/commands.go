@@ -44,7 +44,7 @@ func (a *app) commands() []*ucli.Command {
 		copies.Guarded(a.cherryPickCommand()), copies.Guarded(back.RevertCommand()), copies.Guarded(back.RestoreCommand()), copies.Guarded(a.rebaseCommand()), copies.Guarded(a.undoCommand()), past.ReflogCommand(), upkeep.GCCommand(), upkeep.ArchiveCommand(),
 		hosts.InviteCommand(), hosts.TeamCommand(), hosts.OrgCommand(), hosts.DeviceCommand(),
 		a.withContractRoles(a.orLocal(hosts.AccessCommand(), a.localAccess)), a.orLocal(hosts.RemoveCommand(), a.localRemove),
-		a.identityCommand(), a.grantCommand(), a.revokeCommand(), a.visibilityCommand(), upkeep.EraseCommand(), a.peersCommand(), a.banCommand(), a.serveCommand(), a.nodeCommand(), a.storeCommand(), a.tokenCommand(), a.directoryCommand(), upkeep.VerifyCommand(), proofs.ProofCommand(), proofs.LicenceCommand(), upkeep.BundleCommand(), a.gitCommand(), a.linkCommand(),
+		a.identityCommand(), a.grantCommand(), a.revokeCommand(), a.visibilityCommand(), upkeep.EraseCommand(), a.peersCommand(), a.banCommand(), a.serveCommand(), a.nodeCommand(), a.storeCommand(), a.tokenCommand(), a.directoryCommand(), upkeep.VerifyCommand(), a.stamps().Command(), proofs.ProofCommand(), proofs.LicenceCommand(), upkeep.BundleCommand(), a.gitCommand(), a.linkCommand(),
 		a.sessions().Command(), a.explainCommand(), a.configCommand(), a.completionCommand(), a.versionCommand(), a.helpCommand(),
 	}
 	for _, c := range verbs {
@@ -114,7 +114,7 @@ func (a *app) upkeep() upkeepcmd.Env {
 	return upkeepcmd.Env{
 		Printer: &a.Printer, Ctx: a.ctx, Disk: a.disk, OpenWith: a.openWith, InRepo: a.inRepo, RepoDir: a.repoDir, Key: a.key, NamedKey: a.namedKey,
 		Emit: a.emit, Document: a.document, Path: a.path, Absolute: a.absolutePath, Output: a.output, ExpectedLedger: a.expectedLedger,
-		KeyBegin: a.keyBegin, AtRevision: a.atRevision, Changes: a.changes, Kept: keptIn, SayFetched: a.sayFetched, Unusual: a.unusual,
+		KeyBegin: a.keyBegin, AtRevision: a.atRevision, Changes: a.changes, Kept: keptIn, SayFetched: a.sayFetched, Unusual: a.unusual, Stamps: a.stamps(),
 		Program: func() string { return fmt.Sprintf("%s, engine %d", build(), thisVersion().Engine) },
 		EraseHistory: func(values []string) (int, error) {
 			if a.forwarded != nil {

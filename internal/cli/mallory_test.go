@@ -67,6 +67,7 @@ var unguarded = map[string]string{
 	"they use the credentials for a store that whoever runs them has, and change no ledger":                 `store_cache store_check store_detach store_mend`,
 	"they take what proves itself, or forget a local copy: repo.TestMethodsMatrix":                          `dd_import request_drop branch_restore gc`,
 	"they list links, or make calls that the engine judges: link.txtar, bridge.TestAccidentsOfOtherBridges": `link link_list link_add link_relay send`,
+	"they read stamps, or make calls and grants that the ledger judges: stamp.txtar, stamp_witness.txtar":   `stamp_now stamp_schedule stamp_list stamp_keep stamp_accept`,
 	"what it signs is judged where it is submitted: repo.TestGive":                                          `give`,
 	"they show what this folder or a clone has, to its reader, or publish what everybody may read":          `git_export git_push git_verify git_import git_allowed-signers`,
 	"they sign with the machine's key, which the hub judges: testdata/script/nodes.txtar":                   `node_join node_leave`,

@@ -92,7 +92,7 @@ func TestTortureHasEveryVerb(t *testing.T) {
 		log, reflog, grep, show, diff, blame, bisect, whatif, events, on list, contract list, contract get, contract show, contract diff, contract abi,
 		test, conflicts, identity list, identity show, peers, peers list, node list, store check, token, token list, dd show, dd log,
 		dd verify, verify, proof row, proof file, proof tx, proof verify, proof promise, licence answer, licence check, bundle verify,
-		git verify, git allowed-signers, link, link list, access, team, team list, device, device list, db list, activity, explain, completion, version, help`
+		stamp list, stamp keep, git verify, git allowed-signers, link, link list, access, team, team list, device, device list, db list, activity, explain, completion, version, help`
 	page, err := os.ReadFile("../../docs/explanation/reliability.md")
 	if err != nil {
 		t.Fatal(err)

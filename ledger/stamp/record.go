@@ -20,6 +20,13 @@ func (h Head) Key() []any {
 	return []any{h.Ledger.String(), h.Branch.String(), int64(h.Number), h.Block.String()}
 }
 
+// RecordedBy returns the finding of a verifier that has read the head in a witness ledger that it trusts.
+func (h Head) RecordedBy(witness object.Hash, at time.Time) Finding {
+	return testimony{nameOf(witness), at}.about(h, nil)
+}
+
+func nameOf(witness object.Hash) string { return "ledger " + witness.String() }
+
 // Record is what the verified proof of a row shows.
 type Record struct {
 	Branch          string    // its registered name
@@ -34,7 +41,7 @@ type Opener func(proof []byte, ledger object.Hash) (Record, error)
 
 // verifyRecord takes the time from the witness's block, and not from a cell, so it does not depend on the contract there.
 func (s Stamp) verifyRecord(trusted []object.Hash, open Opener) (said testimony, err error) {
-	said.witness = "ledger " + s.Witness.String()
+	said.witness = nameOf(s.Witness)
 	if open == nil {
 		return said, errors.New("this verifier reads no proofs of other ledgers")
 	}

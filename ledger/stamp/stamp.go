@@ -31,11 +31,10 @@ const (
 
 // Head is what a witness sees of a ledger.
 type Head struct {
-	_      struct{}      `cbor:",toarray"`
-	Ledger object.Hash   `json:"ledger"`
-	Branch object.Hash   `json:"branch_id"`
-	Number header.Number `json:"number"`
-	Block  object.Hash   `json:"block"`
+	Ledger object.Hash   `cbor:"2,keyasint" json:"ledger"`
+	Branch object.Hash   `cbor:"3,keyasint" json:"branch_id"`
+	Number header.Number `cbor:"4,keyasint" json:"number"`
+	Block  object.Hash   `cbor:"5,keyasint" json:"block"`
 }
 
 // Message returns the text whose hash an authority signs.
@@ -45,20 +44,20 @@ func (h Head) Message() []byte {
 
 // Stamp is a stamp that is not verified yet. It has either Token, or Witness and Proof.
 type Stamp struct {
-	Head `cbor:"2,keyasint"`
+	Head
 
-	Token  []byte `cbor:"3,keyasint,omitempty"` // a TimeStampToken over Message
-	Source string `cbor:"4,keyasint,omitempty"` // the host that was asked for Token; nobody vouches for it
+	Token  []byte `cbor:"6,keyasint,omitempty"` // a TimeStampToken over Message
+	Source string `cbor:"7,keyasint,omitempty"` // the host that was asked for Token; nobody vouches for it
 
-	Witness object.Hash `cbor:"5,keyasint,omitzero"`  // the id of another ledger
-	Proof   []byte      `cbor:"6,keyasint,omitempty"` // of the row in which it has recorded the head
+	Witness object.Hash `cbor:"8,keyasint,omitzero"`  // the id of another ledger
+	Proof   []byte      `cbor:"9,keyasint,omitempty"` // of the row in which it has recorded the head
 }
 
 // encoding adds a checksum, because parts of a token are not signed, and a verifier may not trust the signer of the rest.
 type encoding struct {
 	Version uint64 `cbor:"1,keyasint"`
 	Stamp
-	Sum object.Hash `cbor:"7,keyasint,omitzero"`
+	Sum object.Hash `cbor:"10,keyasint,omitzero"`
 }
 
 // Encode returns the canonical bytes of a stamp.

@@ -16,6 +16,9 @@ type Trust struct {
 	Ledgers []object.Hash
 }
 
+// Nobody reports whether no stamp can be verified.
+func (t Trust) Nobody() bool { return t.Roots == nil && len(t.Ledgers) == 0 }
+
 // Finding is what a stamp shows to one verifier. Its texts are safe to print.
 type Finding struct {
 	Head
@@ -43,7 +46,12 @@ func (s Stamp) Verify(t Trust, open Opener) Finding {
 	} else {
 		said, err = s.verifyRecord(t.Ledgers, open)
 	}
-	f := Finding{Head: s.Head, Witness: printable(said.witness)}
+	return said.about(s.Head, err)
+}
+
+// about returns the finding for a testimony. err says why it is not believed.
+func (said testimony) about(h Head, err error) Finding {
+	f := Finding{Head: h, Witness: printable(said.witness)}
 	latest := said.latest.Add(time.Second - 1).Truncate(time.Second).UTC() // an upper bound is rounded up
 	if latest.Year() > 9999 || latest.Year() < 1 {
 		f.Reason = "its time is out of range"

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -126,7 +127,7 @@ func List(l *ledger.Ledger) (list []stamp.Stamp, ignored int, err error) {
 
 // unlessLeftOut drops the error of a clone that has only headers, or only another contract. It has no stamps.
 func unlessLeftOut(l *ledger.Ledger, err error) error {
-	if !prolly.Lacks(err) {
+	if !errors.Is(err, objectstore.ErrNotFound) && !fault.Is(err, branch.ShallowCode) {
 		return err
 	}
 	if partial, failed := l.Partial(); partial || failed != nil {

@@ -204,6 +204,8 @@ const (
 	LedgerNameChanged      = "AG0623"
 	LedgerNameUnknown      = "AG0624"
 	ReportDiffers          = "AG0630"
+	InvalidStamp           = "AG0631"
+	HistoryRewritten       = "AG0632"
 )
 
 // Conflicts with the present state.

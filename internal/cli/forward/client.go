@@ -215,7 +215,7 @@ func (n *clientSession) sign(name string, what []byte) (control.Message, error) 
 	}
 	other := n.ledger != ledger && n.Command != "aergo give" && n.Command != "aergo node use" && !n.linked() // these also sign for the origin or the hub
 	if purpose == sign.PurposeSession {                                                                      // a session signature belongs to no ledger
-		other = !n.linked() && !slices.Contains(connecting, n.Command)
+		other = !n.linked() && !slices.Contains(connecting, n.Command) && (n.Command != "aergo verify" || n.flag("witness") == "")
 	}
 	n.mu.Unlock()
 	if key == nil || other || !purpose.Known() {
@@ -227,7 +227,8 @@ func (n *clientSession) sign(name string, what []byte) (control.Message, error) 
 
 // linked tells whether the command also works on a linked ledger.
 func (n *clientSession) linked() bool {
-	return slices.Contains([]string{"aergo link add", "aergo link relay", "aergo send"}, n.Command) || n.Command == "aergo call" && n.flag("row") != ""
+	return slices.Contains([]string{"aergo link add", "aergo link relay", "aergo send"}, n.Command) || n.Command == "aergo call" && n.flag("row") != "" ||
+		n.Command == "aergo stamp now" && n.flag("witness") != "" && !strings.Contains(n.flag("witness"), "://")
 }
 
 // eraseHistory removes statements from the history of the SQL shell. Only aergo erase may do that.

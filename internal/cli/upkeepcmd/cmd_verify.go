@@ -9,8 +9,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/auditreport"
+	"github.com/aergo-git/aergo-git/internal/cli/stampcmd"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/witness"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -23,7 +25,7 @@ func (a Env) VerifyCommand() *ucli.Command {
 			&ucli.BoolFlag{Name: "full", Usage: "execute every transaction again"},
 			&ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"},
 			&ucli.StringFlag{Name: "report", Usage: "write a signed report to `FILE`"},
-		}, gapFlags()...),
+		}, append(gapFlags(), stampcmd.VerifyFlags()...)...),
 		Action: a.verify,
 	}
 }
@@ -31,6 +33,7 @@ func (a Env) VerifyCommand() *ucli.Command {
 type verifyJSON struct {
 	jsonview.Verification
 	acceptedJSON
+	witness.Check
 }
 
 func (a Env) verify(c *ucli.Context) error {
@@ -58,6 +61,14 @@ func (a Env) verify(c *ucli.Context) error {
 	bar := a.Progress("blocks", -1)
 	report, failed := r.Verify(a.Ctx, audit.Options{Full: c.Bool("full"), Activity: out != nil, Progress: bar.Set})
 	bar.End()
+	var stamps witness.Check
+	if failed == nil || fault.Is(failed, audit.IncompleteCode) {
+		if stamps, err = a.Stamps.Check(c, r); fault.Is(err, fault.HistoryRewritten) {
+			failed, err = err, nil
+		} else if err != nil { // it is no verdict on the ledger
+			return err
+		}
+	}
 	verdict, accepted := failed, audit.Accepted{} // the signed report says what is unproven, even if the user accepts that
 	if c.Bool("full") && (failed == nil || fault.Is(failed, audit.IncompleteCode)) {
 		accepted, failed = a.accept(c, r.Ledger(), report)
@@ -78,7 +89,7 @@ func (a Env) verify(c *ucli.Context) error {
 	if a.JSON {
 		j := jsonview.VerificationOf(r.Ledger().ID(), report, c.Bool("full"))
 		j.OK, j.Report = failed == nil, c.String("report")
-		return cmp.Or(a.Emit(verifyJSON{j, acceptedOf(accepted)}), failed)
+		return cmp.Or(a.Emit(verifyJSON{j, acceptedOf(accepted), stamps}), failed)
 	}
 	executed := human.Plural(report.Transactions, "transaction")
 	if c.Bool("full") {
@@ -94,6 +105,7 @@ func (a Env) verify(c *ucli.Context) error {
 		a.Say("  %s", line)
 	}
 	a.sayAccepted(accepted)
+	a.Stamps.SayChecked(stamps)
 	if len(report.Liars) > 0 {
 		a.Say("  Proven: %s signed two conflicting votes as a validator (equivocation). No final block was lost.", a.WhoAll(report.Liars))
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/cli/stampcmd"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -21,6 +22,8 @@ type Env struct {
 	*render.Printer
 	Ctx  context.Context
 	Disk forward.Disk
+
+	Stamps stampcmd.Env
 
 	OpenWith func(repo.Options) (*repo.Repository, error)
 	InRepo   func(func(*ucli.Context, *repo.Repository) error) ucli.ActionFunc

@@ -32,7 +32,8 @@ import (
 
 // newHookRunner returns the hook runner of a ledger. The machine's key signs webhooks.
 func newHookRunner(r *repo.Repository, producer, machine crypto.Signer, connected func() bool, log *slog.Logger) *hook.Runner {
-	return &hook.Runner{Dir: metadir.Path(r.Dir(), ""), Ledger: &hookLedger{Repository: r, served: gateway.Ledger{Repository: r, Producer: producer, Connected: connected}}, Key: machine, Log: log}
+	l := &hookLedger{Repository: r, served: gateway.Ledger{Repository: r, Producer: producer, Connected: connected}}
+	return &hook.Runner{Dir: metadir.Path(r.Dir(), ""), Ledger: l, Stamp: l.stamp, Key: machine, Log: log}
 }
 
 // hookLedger implements hook.Ledger.

@@ -66,9 +66,14 @@ func (f *follower) start(ctx context.Context, m Message) *attempt {
 	a, m := &attempt{message: m, ended: ended}, f.continued(m)
 	go func() {
 		defer end()
-		if f.hook.URL != "" {
+		switch {
+		case f.hook.URL != "":
 			a.err = f.post(ctx, f.hook, m)
-		} else {
+		case f.hook.Witness != nil && f.Strangers:
+			a.calls, a.err = f.Stamp(ctx, f.hook, publicOnly)
+		case f.hook.Witness != nil:
+			a.calls, a.err = f.Stamp(ctx, f.hook, nil)
+		default:
 			a.calls, a.said, a.err = f.Runner.run(ctx, f.hook, m)
 		}
 	}()
@@ -103,7 +108,9 @@ func (f *follower) finish(ctx context.Context, a *attempt, t *Trial, keep func()
 
 func (f *follower) makeCalls(ctx context.Context, m Message, t *Trial) error {
 	refused, err := f.Ledger.Make(ctx, f.hook, f.continued(m), t.Calls)
-	if refused != "" {
+	if refused != "" && f.hook.Witness != nil { // nobody would notice that stamps are missing
+		return errors.New(refused)
+	} else if refused != "" {
 		f.log.Warn("a contract refused the call of a hook", "error", refused)
 		t.Said = refused
 	}

@@ -39,6 +39,9 @@ type Hook struct {
 	Seconds int      `json:"seconds,omitempty"` // how long it may run
 	Signs   bool     `json:"signs,omitempty"`   // it may call, with the key of the token that has the hook's name
 	Fetch   []string `json:"fetch,omitempty"`   // hosts that a WebAssembly module may ask
+
+	// Witness is set if Runner.Stamp runs in place of a program. Then Program only describes it. It may have a secret.
+	Witness json.RawMessage `json:"witness,omitempty"`
 }
 
 // Block is the value of Hook.On for each new block.

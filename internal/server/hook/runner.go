@@ -55,6 +55,8 @@ type Runner struct {
 	Strangers bool
 	// Compiled is the folder for the machine code of modules; empty: the folder of each hook. Its files are trusted.
 	Compiled string
+	// Stamp runs a hook with a Witness, and returns its calls. If via is not nil, all requests must use it.
+	Stamp func(ctx context.Context, h Hook, via *http.Transport) ([]json.RawMessage, error)
 
 	once         sync.Once
 	reload       chan struct{}

@@ -111,6 +111,8 @@ var allowed = map[string]string{
 	"internal/server/webui":        "internal/server/hosting internal/server/mergerequest internal/server/human internal/server/gateway internal/server/horde internal/bft/validatorset aergofs clients internal/server/sso internal/base/fairshare internal/server/jsonview repo sync request ledger/history ledger/proof ledger sqlcontract keys objectstore internal/engine/aergosql internal/engine/sqlvalue",
 	"ledger/stamp":                 "branch/header objectstore/object internal/base/wire",
 	"ledger/stampbook":             "ledger/stamp ledger branch objectstore internal/base/prolly internal/base/wire",
+	"internal/server/witness":      "internal/server/jsonview repo sync ledger/proof ledger/stampbook ledger/stamp ledger dd branch objectstore",
+	"internal/testing/tsatest":     "",
 	"clients":                      "",
 	"internal/server/webdav":       "aergofs files branch internal/base/wire internal/server/gateway internal/base/fairshare internal/server/jsonview repo sync request ledger sqlcontract keys objectstore",
 	"internal/server/tenant":       "internal/server/hosting internal/server/mergerequest internal/server/gateway repo sync keys dd branch objectstore objectstore/bucket internal/base/fairshare internal/base/sign internal/base/wire",
