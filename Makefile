@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer container needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: build quick test race served processes limits judges applications regression evm languages starlark modules engines released freeze other-sqlite kills drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
+.PHONY: build quick test race served processes limits spreadsheet judges applications regression evm languages starlark modules engines released freeze other-sqlite kills drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -26,6 +26,9 @@ served: ## all stories of the command once more, with a daemon in each repositor
 
 processes: ## the stories and guides with a new process for each command; the usual run has one worker for a story's short commands
 	AERGO_PROCESSES=1 go test -count=1 -timeout 1h -run 'TestScripts|TestDocs|TestHabits' ./internal/cli
+
+spreadsheet: ## LibreOffice reads the workbook of an auditor's report
+	AERGO_SPREADSHEET=1 go test -count=1 -run TestLibreOffice ./internal/cli/auditreport
 
 limits: ## the stories that reach a large limit or a long timeout
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestLimits|TestLargestValues' ./internal/cli ./clients

@@ -83,6 +83,9 @@ func grantsOf(c *Client) *grants {
 		case "report":
 			g.allow(c.flag(name), create)
 			g.allow(c.flag(name)+".sig", create)
+		case "check":
+			g.allow(c.flag(name), read)
+			g.allow(c.flag(name)+".sig", read)
 		case "message":
 		default:
 			words = slices.Concat(words, values)

@@ -24,7 +24,11 @@ func (a Env) VerifyCommand() *ucli.Command {
 		Flags: append([]ucli.Flag{
 			&ucli.BoolFlag{Name: "full", Usage: "execute every transaction again"},
 			&ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"},
-			&ucli.StringFlag{Name: "report", Usage: "write a signed report to `FILE`"},
+			&ucli.StringFlag{Name: "report", Usage: "write a signed report to `FILE`: .html, .xlsx or text"},
+			&ucli.StringFlag{Name: "since", Usage: "begin the report after revision `REV`, or at a time: yesterday, 2026-11-01"},
+			&ucli.StringFlag{Name: "until", Usage: "end the report with revision `REV`, or with a day or time"},
+			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "report on branch `B`, not the current one"},
+			&ucli.StringFlag{Name: "check", Usage: "recompute the report in `FILE`, and compare"},
 		}, append(gapFlags(), stampcmd.VerifyFlags()...)...),
 		Action: a.verify,
 	}
@@ -34,11 +38,16 @@ type verifyJSON struct {
 	jsonview.Verification
 	acceptedJSON
 	witness.Check
+	Checked *checkedJSON `json:"checked,omitempty"`
 }
 
 func (a Env) verify(c *ucli.Context) error {
 	if !c.Bool("full") && (c.Bool("accept-erased") || c.Bool("accept-archived")) {
 		return fault.New(fault.InvalidArgument, "Add --full.", "only a full verification has gaps to accept")
+	}
+	selection := auditreport.Selection{Branch: c.String("branch"), Since: c.String("since"), Until: c.String("until")}
+	if selection != (auditreport.Selection{}) && auditreport.FormatOf(c.String("report")) == nil {
+		return fault.New(fault.InvalidArgument, "Add --report FILE.html or --report FILE.xlsx.", "--since, --until and --branch select the period of a report in HTML or a workbook")
 	}
 	r, err := a.OpenWith(repo.Options{Moved: true, ReadOnly: true})
 	if err != nil {
@@ -57,9 +66,16 @@ func (a Env) verify(c *ucli.Context) error {
 		if out, err = a.newReport(file); err != nil {
 			return err
 		}
+		if err := out.choose(r.Ledger(), selection); err != nil {
+			return err
+		}
+	}
+	given, err := a.openChecked(c)
+	if err != nil {
+		return err
 	}
 	bar := a.Progress("blocks", -1)
-	report, failed := r.Verify(a.Ctx, audit.Options{Full: c.Bool("full"), Activity: out != nil, Progress: bar.Set})
+	report, failed := r.Verify(a.Ctx, audit.Options{Full: c.Bool("full"), Activity: out != nil && (out.format == nil || a.JSON), Progress: bar.Set})
 	bar.End()
 	var stamps witness.Check
 	if failed == nil || fault.Is(failed, audit.IncompleteCode) {
@@ -74,8 +90,8 @@ func (a Env) verify(c *ucli.Context) error {
 		accepted, failed = a.accept(c, r.Ledger(), report)
 	}
 	if out != nil && a.Ctx.Err() == nil {
-		err = out.write(auditreport.Text(r.Ledger(), auditreport.Verification{
-			Found: report, Failed: cmp.Or(failed, verdict), Full: c.Bool("full"), Known: c.String("ledger") != "",
+		err = out.write(out.content(a.Ctx, r.Ledger(), auditreport.Verification{
+			Found: report, Stamps: stamps.Findings, Failed: cmp.Or(failed, verdict), Full: c.Bool("full"), Known: c.String("ledger") != "",
 			Program: a.Program(), Key: out.key, File: filepath.Base(out.path),
 		}))
 	}
@@ -86,10 +102,14 @@ func (a Env) verify(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
+	checked, err := a.check(r.Ledger(), c.String("check"), given)
+	if err != nil {
+		return err
+	}
 	if a.JSON {
 		j := jsonview.VerificationOf(r.Ledger().ID(), report, c.Bool("full"))
 		j.OK, j.Report = failed == nil, c.String("report")
-		return cmp.Or(a.Emit(verifyJSON{j, acceptedOf(accepted), stamps}), failed)
+		return cmp.Or(a.Emit(verifyJSON{j, acceptedOf(accepted), stamps, checked}), failed)
 	}
 	executed := human.Plural(report.Transactions, "transaction")
 	if c.Bool("full") {
@@ -114,6 +134,7 @@ func (a Env) verify(c *ucli.Context) error {
 		a.Next("before other queries: aergo verify")
 	}
 	a.Unusual(report.Notices, true)
+	a.sayChecked(checked)
 	if out != nil {
 		a.Done("Report in %s, signature in %s.sig.", out.name, out.name)
 	}

@@ -1,14 +1,18 @@
 package upkeepcmd
 
 import (
+	"cmp"
+	"context"
 	"crypto"
 	"errors"
+	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/cli/auditreport"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/ledger"
 )
 
 // signedReport is a report that is about to be written, with the key that will sign it.
@@ -16,6 +20,10 @@ type signedReport struct {
 	name, path string // as the user wrote it, and resolved
 	key        crypto.Signer
 	disk       forward.Disk
+
+	format *auditreport.Format // nil for the text report
+	recipe auditreport.Recipe
+	damage error // why there is no recipe
 }
 
 // newReport checks that a report can be written, and opens the key that signs it.
@@ -30,19 +38,52 @@ func (a Env) newReport(name string) (*signedReport, error) {
 		}
 	}
 	key, err := a.Key()
-	return &signedReport{name, path, key, a.Disk}, err
+	return &signedReport{name: name, path: path, key: key, disk: a.Disk, format: auditreport.FormatOf(name)}, err
+}
+
+// choose fixes the period. Damage does not stop it, because the verification will find and report that.
+func (s *signedReport) choose(l *ledger.Ledger, selection auditreport.Selection) (err error) {
+	if s.format != nil {
+		s.recipe, err = auditreport.NewRecipe(l, selection)
+	}
+	if err != nil && fault.ExitStatus(err) == 6 {
+		s.damage, err = err, nil
+	}
+	return err
+}
+
+// content returns the report's file. l is nil if the ledger could not be opened.
+func (s *signedReport) content(ctx context.Context, l *ledger.Ledger, v auditreport.Verification) ([]byte, error) {
+	if s.format == nil {
+		text, err := auditreport.Text(l, v)
+		return []byte(text), err
+	}
+	key, err := sign.KeyOf(s.key)
+	if err != nil || v.Failed == nil && s.damage != nil {
+		return nil, cmp.Or(err, s.damage)
+	}
+	now := time.Now
+	if l != nil {
+		now = l.Now
+	}
+	s.recipe.Claim(v, now())
+	report, err := auditreport.Compute(ctx, l, s.recipe, key)
+	if err != nil {
+		return nil, err
+	}
+	return s.format.Encode(report)
 }
 
 // write writes the report and its signature, or neither.
-func (s *signedReport) write(text string, err error) error {
+func (s *signedReport) write(content []byte, err error) error {
 	if err != nil {
 		return err
 	}
-	signature, err := sign.SignFile(s.key, []byte(text))
+	signature, err := sign.SignFile(s.key, content)
 	if err != nil {
 		return err
 	}
-	if err := s.disk.WriteNew(s.path, []byte(text)); err != nil {
+	if err := s.disk.WriteNew(s.path, content); err != nil {
 		return fault.New(fault.FileAccess, "", "the report cannot be written: %w", err)
 	}
 	if err := s.disk.WriteNew(s.path+".sig", signature); err != nil {
@@ -67,9 +108,11 @@ func (a Env) unopened(file string, failed error) {
 		return
 	}
 	out, err := a.newReport(file)
-	if err == nil {
-		err = out.write("Verification of the ledger in folder "+human.Clean(a.RepoDir())+"\n\n"+auditreport.Verdict(failed, false)+
-			"\nNOT PROVEN\n  - Anything. The ledger could not be opened, and nothing was verified.\n", nil)
+	if err == nil && out.format != nil {
+		err = out.write(out.content(a.Ctx, nil, auditreport.Verification{Failed: failed, Program: a.Program()}))
+	} else if err == nil {
+		err = out.write([]byte("Verification of the ledger in folder "+human.Clean(a.RepoDir())+"\n\n"+auditreport.Verdict(failed, false)+
+			"\nNOT PROVEN\n  - Anything. The ledger could not be opened, and nothing was verified.\n"), nil)
 	}
 	a.reported(out, err)
 }

@@ -82,7 +82,7 @@ func (e *exporter) sheet(w *workbook, name string, t table) error {
 		}
 		for i := 0; i < len(row) && err == nil; i++ {
 			kind := sqlvalue.Of(t.Columns[i].Type).Kind
-			value, format := cellOf(row[i], kind)
+			value, format := CellOf(row[i], kind)
 			if text, ok := value.(string); ok && unfitText(text) != "" {
 				return unfitValue(t, row, i, unfitText(text))
 			} else if ok && !asText[i] && (kind == sqlvalue.Integer || kind == sqlvalue.Decimal || kind == sqlvalue.Real) {
@@ -106,8 +106,8 @@ func (w *workbook) styled(value any, format string) (cell any, err error) {
 	return excelize.Cell{StyleID: w.styles[format], Value: value}, err
 }
 
-// cellOf returns the value of a cell with its number format. What a spreadsheet cannot hold exactly becomes a text.
-func cellOf(v any, kind sqlvalue.Kind) (value any, format string) {
+// CellOf returns the value of a cell with its number format. What a spreadsheet cannot hold exactly becomes a text.
+func CellOf(v any, kind sqlvalue.Kind) (value any, format string) {
 	text := sqlvalue.CellText(v)
 	switch x := sqlvalue.GoValue(v, kind).(type) {
 	case nil, bool:

@@ -15,6 +15,13 @@ import (
 
 var draftedName = lazyregexp.New(`^(add|change|remove|load)_`)
 
+// IsGenerated reports whether an action has the name and form of those that an import generates, with which the owner writes any values.
+func IsGenerated(c *sqlcontract.Contract, action string) bool {
+	_, table, _ := strings.Cut(action, "_")
+	load := c.Action("load_" + table)
+	return load != nil && len(load.Params) > 0 && load.Params[0].Name == "rows" && draftedName().MatchString(action)
+}
+
 // action is the text of a CREATE ACTION up to its first END, and its tokens with names in small letters.
 type action struct {
 	text  string
