@@ -92,7 +92,7 @@ func TestAdviceInSource(t *testing.T) {
 var allDescribed = sync.OnceValue(func() []cmdline.CommandJSON { return cmdline.DescribeCommands(allCommands()) })
 
 // notCommands are the words after the program's name in texts that are no commands.
-var notCommands = []string{"command", "process", "that", "no longer", "bundle 1"}
+var notCommands = []string{"command", "process", "that", "no longer", "bundle 1", "stamp 1"}
 
 // checkFlag says what is wrong with a flag that the text names alone. named are the commands that the same text names.
 func (s sourceText) checkFlag(flag string, named [][]string, shownBy map[string]string) string {

@@ -104,6 +104,7 @@ func endServing(list string) {
 
 // notServed are the scripts that a daemon changes, and why.
 var notServed = map[string]string{
+	"stamp_witness":    "it starts its own daemons",
 	"serve":            "it starts its own daemons",
 	"link":             "a link reaches a served ledger by its address, not by its folder",
 	"templates_in_use": "it links two ledgers, like the script link",

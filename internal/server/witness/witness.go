@@ -39,7 +39,7 @@ type Taken struct {
 func Branch(l *ledger.Ledger, name string) (ledger.Branch, error) {
 	b, err := l.Branch(name)
 	if err == nil && !b.Registered {
-		err = fault.New(fault.InvalidArgument, "Name one with --branch.", "only a registered branch has stamps, and %s is not registered", b.Name)
+		err = fault.New(fault.InvalidArgument, "aergo switch main", "only a registered branch has stamps, and %s is not registered", b.Name)
 	}
 	return b, err
 }
