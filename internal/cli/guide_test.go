@@ -167,7 +167,7 @@ var changing = []struct {
 	{lazyregexp.New(`\b[0-9a-f]{7}\b`), "short"},
 	{lazyregexp.New(`directory block #\d+`), "directory block"},                 // servers add their keys in any order
 	{lazyregexp.New(`[A-Z][a-z]{2} [A-Z][a-z]{2} \d+ [\d:]{8} 20\d\d`), "date"}, // of Git
-	{lazyregexp.New(`20\d\d-\d\d-\d\d( \d\d:\d\d|T[\d:.]+Z)`), "date"},
+	{lazyregexp.New(`20\d\d-\d\d-\d\d( \d\d:\d\d(:\d\d UTC)?|T[\d:.]+Z)`), "date"},
 	{lazyregexp.New(`\bgas +\d+(  fee [\d.]+)?`), "gas"},
 	{lazyregexp.New(` *\b\d+\.\d( |$)`), " units "},
 	{lazyregexp.New(`\d+ (bytes|KB|MB)`), "bytes"},
