@@ -126,12 +126,16 @@ func TestAnEngineThatThisProgramLacks(t *testing.T) {
 			}
 			// The producer's own statement makes no good block of it.
 			ledger := r.Ledger().ID()
-			raw, err := r.ProveRow(ctx, s.key, "", "shop", "item", []any{"tea"})
+			raw, err := r.FullProofs().ProveRow(ctx, s.key, "", "shop", "item", []any{"tea"})
 			if err == nil {
 				_, err = proof.Verify(raw, &ledger)
 			}
 			if c.refused == (err == nil) {
 				t.Errorf("proof: %v", err)
+			}
+			// A short proof has only the newest directory block.
+			if _, err := r.ProveRow(ctx, s.key, "", "shop", "item", []any{"tea"}); c.names == after.Block().ID && c.refused == (err == nil) {
+				t.Errorf("short proof: %v", err)
 			}
 			_, err = audit.Replay(ctx, r.Ledger(), tx.ID().String(), false)
 			if !c.refused && code(err) != "AG0560" {

@@ -176,12 +176,9 @@ func TestForgedKeys(t *testing.T) {
 		if txs, err := s.Transactions("main"); err != nil {
 			t.Fatal(err)
 		} else if len(txs) > 0 { // the producer can publish it, but nobody takes a proof of it
-			raw, err := s.ProveTransaction(ctx, s.key, s.Inspect(txs)[0].Summary.Transaction.String())
-			if err != nil {
-				t.Fatal(err)
+			for _, r := range []*repo.Repository{s.Repository, s.FullProofs()} { // the prover runs the verifier
+				s.wants("AG0604", second(r.ProveTransaction(ctx, s.key, s.Inspect(txs)[0].Summary.Transaction.String())))
 			}
-			_, err = proof.Verify(raw, nil)
-			s.wants("AG0604", err)
 		}
 		_ = s.Close()
 	}

@@ -58,7 +58,7 @@ var unguarded = map[string]string{
 		request_list request_open request_comment request_withdraw request_enable request_reject`,
 	"they read what is in this folder, or nothing": `checkout ls get cat query export sql status log reflog grep show diff blame bisect whatif events contract_list contract_new contract_get contract_fmt
 		contract_show contract_diff contract_abi bundle_verify test identity_list identity_show peers_list dd_show dd_log
-		dd_verify request_show verify proof_verify proof_promise licence_check explain completion version help`,
+		dd_verify request_show verify proof_row proof_file proof_tx proof_consistency proof_verify proof_promise licence_check explain completion version help`,
 	"what comes is verified, and who may not read gets nothing: repo.TestLyingPeer, repo.TestStrangerLearnsNothing": `fetch pull`,
 	"they note where other copies are, and with whom this one exchanges": `remote remote_list remote_add remote_remove
 		follow sync sync_status ban`,

@@ -91,7 +91,7 @@ func TestTortureHasEveryVerb(t *testing.T) {
 	const reads = `key list, key show, demo, request show, sync, sync status, remote, remote list, export, query, status, ls, get, cat,
 		log, reflog, grep, show, diff, blame, bisect, whatif, events, on list, contract list, contract get, contract show, contract diff, contract abi,
 		test, conflicts, identity list, identity show, peers, peers list, node list, store check, token, token list, dd show, dd log,
-		dd verify, verify, proof row, proof file, proof tx, proof verify, proof promise, licence answer, licence check, bundle verify,
+		dd verify, verify, proof row, proof file, proof tx, proof consistency, proof verify, proof promise, licence answer, licence check, bundle verify,
 		stamp list, stamp keep, git verify, git allowed-signers, link, link list, access, team, team list, device, device list, db list, activity, explain, completion, version, help`
 	page, err := os.ReadFile("../../docs/explanation/reliability.md")
 	if err != nil {

@@ -228,19 +228,15 @@ func issue(r *ledger.Ledger, data []byte) ([]byte, error) {
 	}
 	id := r.ID()
 	in, err := open(data, &id, r.Engine())
-	if err == nil {
-		err = in.head.JudgeByFile(nil, time.Time{})
-	}
-	if err == nil {
-		err = in.judgeHere(r, time.Time{})
-	}
 	if err != nil {
 		return nil, notIssued(err)
+	}
+	if err := cmp.Or(in.head.JudgeByFile(nil, time.Time{}), in.judgeHere(r, time.Time{})); err != nil {
+		return nil, err
 	}
 	return data, nil
 }
 
 func notIssued(err error) error {
-	cause := cmp.Or(fault.Of(err), &fault.Error{ID: fault.InvalidProof, Next: "aergo verify"})
-	return fault.New(cause.ID, cause.Next, "no proof was made, because a verifier would reject it: %w", err)
+	return fault.New(fault.InvalidProof, "aergo verify", "no proof was made, because a verifier would reject it: %w", err)
 }

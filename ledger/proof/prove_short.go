@@ -53,7 +53,7 @@ func newShortProver(r *ledger.Ledger, w HeadWord, at objectstore.Hash) (*shortPr
 	if _, registered, err := state.Branch(w.Branch.ID); err != nil {
 		return nil, err
 	} else if !registered {
-		p.file.Local = check.NewLocalBranch(w.Branch.Creator, w.Branch.Salt, string(w.Branch.Name))
+		p.file.Local = &check.LocalBranch{Creator: w.Branch.Creator, Salt: w.Branch.Salt, Name: string(w.Branch.Name)}
 	}
 	if p.excerpt, err = r.DD().Excerpt(state.Block().ID); err != nil {
 		return nil, err

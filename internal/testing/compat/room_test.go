@@ -245,7 +245,7 @@ func TestRoomForShortProofs(t *testing.T) {
 	})
 	var fields map[int]wire.Raw
 	check(wire.Unmarshal(s.read("later.proof"), &fields))
-	fields[1], fields[3], fields[12] = wire.Raw{2}, must(wire.Marshal(chain)), must(wire.Marshal(paths))
+	fields[1], fields[3], fields[12] = wire.Raw{3}, must(wire.Marshal(chain)), must(wire.Marshal(paths))
 	short := must(wire.Marshal(fields))
 	if len(short) >= len(s.read("later.proof")) || bytes.Contains(short, []byte("board")) || !bytes.Contains(s.read("later.proof"), []byte("board")) {
 		t.Error("the short proof is not shorter, or shows a name of the directory")

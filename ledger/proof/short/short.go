@@ -69,7 +69,7 @@ func open(data []byte, o Options) (*check.Short, error) {
 		return nil, check.Invalid(err)
 	}
 	if s.File.Rows != nil {
-		return nil, fault.New(fault.NeedsEngine2, "Verify it with package proof, or ask for a proof at a newer block, without --link.", "the row is in a block of engine 1, or was proven for a link, so reading it needs the SQL compiler")
+		return nil, fault.New(fault.NeedsEngine2, "Verify it with package proof, or ask for a proof at a newer block that is not made for a link.", "the row is in a block of engine 1, or was proven for a link, so reading it needs the SQL compiler")
 	}
 	if err := s.Extends(o.Extends); err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ func open(data []byte, o Options) (*check.Short, error) {
 
 func openWitness(data []byte, witness object.Hash) (stamp.Record, error) {
 	s, err := open(data, Options{Ledger: &witness})
-	if err != nil || s.Row == nil {
+	if err != nil || s.Row == nil || !s.Registered {
 		return stamp.Record{}, err
 	}
 	return stamp.Record{Branch: s.Branch, Time: time.UnixMilli(s.Block.Time).UTC(), Contract: s.Row.Contract, Table: s.Row.Table, Key: s.Row.Key, Present: s.Row.Cells != nil && !s.FromOrigin}, nil

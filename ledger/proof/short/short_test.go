@@ -83,7 +83,7 @@ func FuzzVerify(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		r, err := short.Verify(data, short.Options{})
 		same := func(k short.Report) bool {
-			return (r.Row == nil || r.Row.Cells == nil || reflect.DeepEqual(r.Row, k.Row)) && (r.Call == nil || k.Call != nil && r.Call.ID == k.Call.ID)
+			return (r.Row == nil || reflect.DeepEqual(r.Row, k.Row)) && (r.Call == nil || k.Call != nil && r.Call.ID == k.Call.ID)
 		}
 		if err == nil && !slices.ContainsFunc(known[r.Head.ID], same) {
 			t.Errorf("a changed proof says %+v", r)

@@ -85,6 +85,11 @@ func (r *Replica) takeShortProof(in proof.Proven) (t Taken, err error) {
 	if err != nil {
 		return t, err
 	}
+	if st := in.Statement; in.File.Statement != nil { // no import of a directory would change this
+		if err := s.CheckRevoked(st.Producer, in.File.Seal, st.Branch, r.ledger.Within(st.Block)); err != nil {
+			return t, err
+		}
+	}
 	if known, err := s.Includes(in.Statement.Directory); err != nil {
 		return t, err
 	} else if !known {

@@ -36,6 +36,7 @@ type ShortFile struct {
 	Row       *rowproof.Proof `cbor:"13,keyasint,omitempty"`
 	Stamps    [][]byte        `cbor:"14,keyasint,omitempty"` // of the head or the steps
 	Earlier   *EarlierRow     `cbor:"15,keyasint,omitempty"`
+	Sum       uint32          `cbor:"16,keyasint,omitempty"` // see checksum
 }
 
 // StatePath proves an entry of a state, or its absence.
@@ -51,12 +52,19 @@ type LocalBranch struct {
 	Creator object.Account
 	Salt    object.Hash
 	Name    string
-	Sum     uint32 // CRC-32 of Name. Nobody signs the name, so this detects damage, and no forgery.
 }
 
-// NewLocalBranch fills in the checksum.
-func NewLocalBranch(creator object.Account, salt object.Hash, name string) *LocalBranch {
-	return &LocalBranch{Creator: creator, Salt: salt, Name: name, Sum: crc32.ChecksumIEEE([]byte(name))}
+// checksum covers what the prover chooses and nobody signs: the name of an unregistered branch, and the key in Rows. Otherwise a damaged
+// key could prove the absence of its neighbour. Row has a checksum of its own.
+func (f *ShortFile) checksum() uint32 {
+	var chosen []byte
+	if f.Local != nil {
+		chosen = []byte(f.Local.Name)
+	}
+	if len(f.Rows) > 0 {
+		chosen = append(chosen, f.Rows[0].Key...)
+	}
+	return crc32.ChecksumIEEE(chosen)
 }
 
 // IsShort reports whether a file begins like a short proof: a small map with the version, and then the key 4.
@@ -83,6 +91,9 @@ func Open(data []byte, ledger *object.Hash) (*Short, error) {
 	if f.Version != ShortVersion || len(f.Steps) > MaxSteps || len(f.Stamps) > maxStamps {
 		return nil, errors.New("it has an unknown version, or too many parts")
 	}
+	if f.Sum != f.checksum() {
+		return nil, errors.New("the name of its branch or the key of its row is damaged")
+	}
 	x, err := dd.OpenExcerpt(f.Directory)
 	if err != nil {
 		return nil, err
@@ -105,6 +116,7 @@ func (f *ShortFile) Encode(x *dd.Excerpt) (data []byte, err error) {
 	if f.Directory, err = x.Encode(); err != nil {
 		return nil, err
 	}
+	f.Sum = f.checksum()
 	return wire.Marshal(f)
 }
 
@@ -140,9 +152,6 @@ func (s *Short) checkHeaders(x *dd.Excerpt) (err error) {
 	f := s.File
 	signed := SignedHead{Header: f.Head, Statement: f.Statement, Seal: f.Seal, Final: f.Final}
 	if l := f.Local; l != nil {
-		if *l != *NewLocalBranch(l.Creator, l.Salt, l.Name) {
-			return errors.New("the name of its branch is damaged")
-		}
 		signed.Local = dd.Question{Name: l.Name, Creator: l.Creator, Salt: l.Salt}
 	}
 	if s.Head, err = signed.Verify(x.State(), x.At); err != nil {
