@@ -19,6 +19,7 @@ func TestReshape(t *testing.T) {
 			t.Fatalf("%s: %s %s", sql, r.Code, r.Text)
 		}
 	}
+	shape("CREATE TABLE stamps.stamped_head (number INTEGER PRIMARY KEY)") // new tables still go to db
 	shape("create table employees (id int, name varchar(20), note text, primary key(id));")
 	shape("CREATE TABLE IF NOT EXISTS teams (id BIGINT PRIMARY KEY, name VARCHAR(20) NOT NULL)")
 	shape("CREATE TABLE member (team_id int, employee int, primary key(team_id, employee), foreign key (team_id) references teams(id))")

@@ -14,6 +14,9 @@ import (
 // firstContract is the name of the contract that a CREATE TABLE makes in a ledger without contracts.
 const firstContract = "db"
 
+// keepsStamps reports whether a contract is the one that package stampbook reads. It is never meant to get a new table.
+func keepsStamps(c *ir.Contract) bool { return c.Name == "stamps" && ir.HasRelation(c, "stamped_head") }
+
 // Reshapes tells whether a statement is one for Reshape.
 func Reshapes(sql string) bool {
 	s := sqltext.NewEditor("", sql)
@@ -169,7 +172,7 @@ func (s *ddl) find() error {
 		if err != nil {
 			return err
 		}
-		if s.command == "CREATE" && s.kind == "table" || ir.HasRelation(c, of) || ir.FindObject(c, s.kind, of) != nil {
+		if s.command == "CREATE" && s.kind == "table" && !keepsStamps(c) || ir.HasRelation(c, of) || ir.FindObject(c, s.kind, of) != nil {
 			names = append(names, name)
 		}
 	}
