@@ -299,12 +299,12 @@ func (d *Directory) MakeStatement(b object.Batch, h Head, now, life int64, local
 		st.Sequence = a.Sequence + 1 // this copy of the ledger may not have the anchored statement
 	}
 	last, lastSeal, err := d.LatestStatement(h.Branch)
-	binds := false
+	current := false
 	if err == nil {
-		binds, err = s.Binds(last)
+		current, err = d.isCurrent(s, last)
 	}
 	switch {
-	case binds && last.Epoch == st.Epoch && last.Block == h.Block && last.Begin == h.Begin && last.Producer == account && !last.Due(now):
+	case current && last.Epoch == st.Epoch && last.Block == h.Block && last.Begin == h.Begin && last.Producer == account && !last.Due(now):
 		return last, lastSeal, nil
 	case err != nil && !errors.Is(err, object.ErrNotFound):
 		return fail(err)
@@ -333,6 +333,19 @@ func (d *Directory) MakeStatement(b object.Batch, h Head, now, life int64, local
 		return fail(err)
 	}
 	return st, seal, d.PutStatement(b, st, seal)
+}
+
+// isCurrent reports whether a statement binds, and is not from before an upgrade to engine 2: no short proof could use that.
+func (d *Directory) isCurrent(s State, st Statement) (bool, error) {
+	if binds, err := s.Binds(st); err != nil || !binds || !s.HasExcerpts() || st.Directory == s.block.ID {
+		return binds && err == nil, err
+	}
+	data, err := readObject(d.store, st.Directory, object.KindDirectoryBlock)
+	if err != nil {
+		return false, err
+	}
+	named, err := DecodeBlock(data)
+	return err == nil && State{block: named}.HasExcerpts(), err
 }
 
 // TakeStatement verifies a foreign head statement by the directory block that it names,

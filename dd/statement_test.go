@@ -21,6 +21,18 @@ func (w *world) publish(id, block objectstore.Hash, now int64, person string, lo
 	return st, err
 }
 
+func TestAHeadIsPublishedAgainAfterAnUpgrade(t *testing.T) {
+	w := newWorld(t)
+	main, _, err := w.head().BranchNamed("main")
+	w.ok(err)
+	for i, change := range []Change{SetVisibility{Public: true}, SetEngine{Engine: 2}, SetVisibility{}} {
+		w.ok(w.do("alice", change))
+		if st := must(w.publish(main.ID, hash("A"), 5000, "alice", Question{})); st.Sequence != []uint64{1, 2, 2}[i] {
+			t.Errorf("after %T, the sequence is %d", change, st.Sequence)
+		}
+	}
+}
+
 func TestPublishingAHead(t *testing.T) {
 	w := newWorld(t)
 	main, _, err := w.head().BranchNamed("main")
