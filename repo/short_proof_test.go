@@ -270,13 +270,11 @@ func TestWriteShortProofVectors(t *testing.T) {
 	s.deploy("", "stamps", stampsContract)
 	s.stamps("tsa.example")
 	add("stamped row", s.publish())
-	virtually(t, func(t *testing.T) {
-		_, _, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
-		for range 3 {
-			sure(machines["acme"].Call(ctx, keyOf("acme"), sells(1)))
-		}
-		add("row of validators", sure(machines["acme"].ProveRow(ctx, nil, "main~2", "shop", "item", []any{"tea"})))
-	})
+	_, _, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+	for range 3 {
+		sure(machines["acme"].Call(ctx, keyOf("acme"), sells(1)))
+	}
+	add("row of validators", sure(machines["acme"].ProveRow(ctx, nil, "main~2", "shop", "item", []any{"tea"})))
 	v := map[string]any{"about": "Short proofs of docs/formats/proof.md: verify each for its ledger and compare.", "proofs": list}
 	if err := os.WriteFile("../testdata/vectors/short-proof.json", append(sure(json.MarshalIndent(v, "", "  ")), '\n'), 0o644); err != nil {
 		t.Fatal(err)
