@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/lightclient"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/proof/internal/check"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -53,6 +55,50 @@ func (p *shortProver) linkRow(contract, table string, pk []any) (data []byte, er
 	return p.encode()
 }
 
+// maxWithSource is the size up to which a short proof may have a source that nobody has asked for.
+const maxWithSource = 10_000
+
+// withSource adds the source to the finished proof of a row that a link could take, because links have always accepted ordinary proof
+// files. It returns the proof as it is if it would become long, or name another account than its single producer.
+func (p *shortProver) withSource(plain []byte, contract, table string, pk []any) ([]byte, error) {
+	if p.file.Row == nil || p.file.Statement == nil || p.block.ID != p.head.ID {
+		return plain, nil
+	}
+	c, err := p.ledger.Engine().ContractAt(p.block.State, contract)
+	if err != nil || !c.Table(table).AppendOnly || len(plain)+len(c.Source) > maxWithSource {
+		return plain, err
+	}
+	paths, err := rowPaths(p.ledger, p.block, contract, table, pk)
+	if err != nil {
+		return nil, err
+	}
+	p.file.Source = paths[1:]
+	for _, path := range p.file.Source {
+		if bytes.Count(path.Proof, []byte("ag1q")) > bytes.Count(path.Proof, []byte(p.head.Producer)) {
+			return plain, nil
+		}
+	}
+	data, err := p.encode()
+	if len(data) > maxWithSource {
+		return plain, nil
+	}
+	return data, err
+}
+
+// readSource compiles the source that withSource has added, if any.
+func (in *Proven) readSource() error {
+	if in.short == nil || in.short.File.Source == nil {
+		return nil
+	}
+	f := in.short.File
+	path, err := f.Row.Path.Encode()
+	if err != nil {
+		return err
+	}
+	in.File.Rows = append([]stateProof{{Key: f.Row.Key, Proof: path}}, stateProofs(f.Source)...)
+	return in.verifyRow(in.head.Block, &Report{})
+}
+
 func notForLink() error {
 	return fault.New(fault.InvalidProof, "Make one at the head of the branch: aergo proof row CONTRACT.TABLE KEY --link -o FILE",
 		"a linked ledger accepts only the proof of a row of a deployed contract, in one of the newest %d blocks, made with --link", lightclient.MaxHeaders)
@@ -65,6 +111,9 @@ func Split(data []byte, ledger *objectstore.Hash) (Parts, error) {
 	p, in, err := split(data, ledger)
 	if err != nil {
 		return Parts{}, err
+	}
+	if err := in.readSource(); err != nil {
+		return Parts{}, check.Invalid(err)
 	}
 	if in.contract == nil || sqlcontract.IsSystem(p.Contract) {
 		return Parts{}, notForLink()

@@ -71,7 +71,10 @@ func (p *shortProver) row(contract, table string, pk []any) (data []byte, err er
 	if err != nil {
 		return nil, err
 	}
-	return p.finish()
+	if data, err = p.finish(); err != nil {
+		return nil, err
+	}
+	return p.withSource(data, contract, table, pk)
 }
 
 func (p *shortProver) call(position int) (data []byte, err error) {

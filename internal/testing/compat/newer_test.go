@@ -88,14 +88,14 @@ type next struct {
 }
 
 // sale makes a block with a sale in another copy, by today's program.
-func sale(t *testing.T) (n next, format2Root hash) {
+func sale(t *testing.T) (n next, format3Root hash) {
 	s := unpack(t)
 	s.ok("-C shop call shop.sell sku=tea n=1")
 	f := must(dd.DecodeDirectoryFile(s.read("shop.directory")))
 	n.genesis, n.state = f.Genesis, must(dd.DirectoryOf(f.Genesis, f.Directory, nil))
 	s.inside("shop", func(l *ledger.Ledger) {
 		b := must(l.History().Read(must(l.Resolve("main"))))
-		n.header, format2Root = b.Header, hash(format3(headState(l)).content)
+		n.header, format3Root = b.Header, hash(format3(headState(l)).content)
 		n.tx = must(sqlcontract.FromLeaf(must(l.History().Leaves(b, objectstore.KindTransactionList))[0]))
 		n.receipt = must(l.History().Leaves(b, objectstore.KindReceiptList))[0]
 		n.changes = must(objectstore.EncodeList(must(l.History().Leaves(b, objectstore.KindChangeList))))
@@ -103,7 +103,7 @@ func sale(t *testing.T) (n next, format2Root hash) {
 		check(err)
 		n.branch = descriptor
 	})
-	return n, format2Root
+	return n, format3Root
 }
 
 func signed(p sign.Purpose, ledger, id hash) []byte {

@@ -37,6 +37,7 @@ type ShortFile struct {
 	Stamps    [][]byte        `cbor:"14,keyasint,omitempty"` // of the head or the steps
 	Earlier   *EarlierRow     `cbor:"15,keyasint,omitempty"`
 	Sum       uint32          `cbor:"16,keyasint,omitempty"` // see checksum
+	Source    []StatePath     `cbor:"17,keyasint,omitempty"` // beside Row: the version and source of its contract, for a link
 }
 
 // StatePath proves an entry of a state, or its absence.
@@ -127,7 +128,7 @@ func (f *ShortFile) verify(x *dd.Excerpt) (*Short, error) {
 	}
 	var err error
 	switch {
-	case f.Row != nil && f.Call != nil, f.Rows != nil && (f.Row != nil || f.Call != nil):
+	case f.Row != nil && f.Call != nil, f.Rows != nil && (f.Row != nil || f.Call != nil), f.Source != nil && (f.Row == nil || len(f.Source) != 2):
 		err = errors.New("it has parts that are not needed")
 	case f.Call != nil:
 		err = s.checkCall()
@@ -183,7 +184,25 @@ func (s *Short) checkRow() error {
 		return err
 	}
 	s.Row = &row
-	return s.readHolder(row.Table, row.Cell("holder"))
+	return cmp.Or(s.checkSource(), s.readHolder(row.Table, row.Cell("holder")))
+}
+
+// checkSource checks that the state has the entries of File.Source. Only a link reads them.
+func (s *Short) checkSource() error {
+	if s.File.Source == nil {
+		return nil
+	}
+	for _, entry := range s.File.Source {
+		path, err := prolly.DecodeProof(entry.Proof)
+		if err != nil {
+			return err
+		}
+		if _, present, err := path.Verify(s.Block.State, entry.Key); !present {
+			return cmp.Or(err, errors.New("the source of its contract is missing"))
+		}
+	}
+	_, err := s.State.Described(s.Statement.Producer)
+	return err
 }
 
 // readKeysForRows makes the excerpt show the keys that a link or a licence needs. The columns are not known here, so any cell may be
