@@ -22,7 +22,7 @@ func TestBashCompletes(t *testing.T) {
 	tier.Needs(t, "bash")
 	home, dir := shopOnDisk(t)
 	for line, want := range map[string]string{
-		"aergo sta":                            "status",
+		"aergo stat":                           "status",
 		"aergo call shop.se":                   "shop.set_price shop.sell",
 		"aergo call shop.sell ":                "sku= n=",
 		"aergo call shop.sell sku=tea ":        "n=",
@@ -103,7 +103,7 @@ func TestCompletionLeavesTheLedgerAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	if got := complete("aergo -C "+dir+" call shop.sel") + complete("aergo -C "+dir+" sta"); got != "status\tshow the current branch and what to do next\n" {
+	if got := complete("aergo -C "+dir+" call shop.sel") + complete("aergo -C "+dir+" stat"); got != "status\tshow the current branch and what to do next\n" {
 		t.Errorf("%q", got)
 	}
 }

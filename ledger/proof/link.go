@@ -55,8 +55,16 @@ func (p *shortProver) linkRow(contract, table string, pk []any) (data []byte, er
 	return p.encode()
 }
 
-// maxWithSource is the size up to which a short proof may have a source that nobody has asked for.
-const maxWithSource = 10_000
+// maxWithSource returns the size up to which a short proof may have a source that nobody has asked for. A contract that takes rows
+// of other ledgers, such as the coin, exchanges proofs with them, so it always has its source.
+func maxWithSource(c *sqlcontract.Contract) int {
+	for _, action := range c.Actions {
+		if slices.ContainsFunc(action.Params, func(p sqlcontract.Param) bool { return p.Of != nil }) {
+			return MaxFileSize
+		}
+	}
+	return 10_000
+}
 
 // withSource adds the source to the finished proof of a row that a link could take, because links have always accepted ordinary proof
 // files. It returns the proof as it is if it would become long, or name another account than its single producer.
@@ -65,7 +73,7 @@ func (p *shortProver) withSource(plain []byte, contract, table string, pk []any)
 		return plain, nil
 	}
 	c, err := p.ledger.Engine().ContractAt(p.block.State, contract)
-	if err != nil || !c.Table(table).AppendOnly || len(plain)+len(c.Source) > maxWithSource {
+	if err != nil || !c.Table(table).AppendOnly || len(plain)+len(c.Source) > maxWithSource(c) {
 		return plain, err
 	}
 	paths, err := rowPaths(p.ledger, p.block, contract, table, pk)
@@ -79,7 +87,7 @@ func (p *shortProver) withSource(plain []byte, contract, table string, pk []any)
 		}
 	}
 	data, err := p.encode()
-	if len(data) > maxWithSource {
+	if len(data) > maxWithSource(c) {
 		return plain, nil
 	}
 	return data, err

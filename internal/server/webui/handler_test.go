@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"context"
 	"crypto"
+	"encoding/binary"
 	"encoding/csv"
 	"encoding/json"
+	"hash/crc32"
 	"mime/multipart"
 	"net/http"
 	"net/http/httptest"
@@ -16,6 +18,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
@@ -463,6 +466,13 @@ func TestNobodySeesMore(t *testing.T) {
 	for i, name := range []string{"BRANCH", "ROW", "BLOCK", "CALL"} {
 		hide, none = append(hide, name, secrets[i]), append(none, name, nothing[i])
 		same = append(same, secrets[i], "X", nothing[i], "X", secrets[i][:min(7, len(secrets[i]))], "X", nothing[i][:min(7, len(nothing[i]))], "X")
+	}
+	for _, sku := range []string{secrets[1], nothing[1]} { // a proof repeats the key that was asked for, with its checksum
+		key, err := wire.AppendKey(nil, "shop", "item", sku)
+		if err != nil {
+			t.Fatal(err)
+		}
+		same = append(same, string(binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE(key))), "X")
 	}
 	asked := map[string]bool{}
 	for _, path := range []string{
