@@ -99,8 +99,12 @@ func TestTheFirstReleaseMeetsEngine2(t *testing.T) {
 		} {
 			old.tooOld(strings.Replace(line, " copy", fmt.Sprint(" copy-", name, i), 1)) // a failed clone keeps its folder
 		}
-		old.ok("clone bucket-" + name + " restored-" + name) // it copies the store without reading its blocks
-		old.tooOld("-C restored-" + name + " status")
+		if restore := "clone bucket-" + name + " restored-" + name; name == "shop" {
+			old.tooOld(restore) // the directory block of the upgrade has an index
+		} else {
+			old.ok(restore) // it copies the store without reading the blocks of its branches
+			old.tooOld("-C restored-" + name + " status")
+		}
 		check(os.Remove(s.path("stored-" + name + "/.aergo/format"))) // as if the process had died before it marked the folder
 		for _, line := range []string{"status", "verify --full", "log", items, "call shop.sell sku=rum n=1"} {
 			old.tooOld("-C stored-" + name + " " + line)
