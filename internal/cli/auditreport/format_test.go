@@ -60,7 +60,7 @@ func TestTextStaysTextInAPage(t *testing.T) {
 
 func TestLibreOfficeReadsExactValues(t *testing.T) {
 	if os.Getenv("AERGO_SPREADSHEET") == "" {
-		t.Skip("make spreadsheet runs it")
+		t.Skip("it needs LibreOffice, which CI does not install: make spreadsheet")
 	}
 	values := map[string]any{
 		"=1+1": "=1+1", "@SUM(A1)": "@SUM(A1)", "007": "007", "two\nlines": "two\nlines", "한글 😀": "한글 😀", "NULL": nil, "(empty text)": "",

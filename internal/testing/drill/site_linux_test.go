@@ -24,7 +24,7 @@ type site struct {
 func newSite(t *testing.T) *site {
 	program := os.Getenv("AERGO_DRILL")
 	if program == "" {
-		t.Skip("NOT JUDGED: make drill runs this")
+		t.Skip("NOT JUDGED: it needs nginx and other servers, which CI does not install: make drill")
 	}
 	s := &site{T: t, dir: t.TempDir(), addresses: map[string]string{}}
 	s.env = []string{
