@@ -96,15 +96,21 @@ func (s State) stepOf(b Block, sealed SealedBlock) (step, error) {
 
 // termStart returns the state with which the producer of s began. later is a later state with an index.
 func (d *Directory) termStart(s, later State) (State, error) {
-	migrated, err := s.MigrationEnd()
+	number, err := s.termStartNumber()
 	if err != nil {
 		return State{}, err
 	}
-	c, err := later.checkpointAt(max(s.ledger.Appointed, migrated))
+	c, err := later.checkpointAt(number)
 	if err != nil {
 		return State{}, err
 	}
 	return d.read(c.Block)
+}
+
+// termStartNumber returns the number of the block with which the producer of s began.
+func (s State) termStartNumber() (uint64, error) {
+	migrated, err := s.MigrationEnd()
+	return max(s.ledger.Appointed, migrated), err
 }
 
 // follow verifies the step after s, and returns its state.

@@ -210,7 +210,7 @@ func AdoptOrigin(b object.Batch, ledger object.Hash, genesis []byte, chain []Sea
 	if _, err := b.Put(object.KindGenesis, genesis); err != nil {
 		return State{}, err
 	}
-	w := newWriter(b)
+	w := newWriter(b, uint64(len(chain)-1))
 	if err := w.put(s, chain[0]); err != nil {
 		return State{}, err
 	}

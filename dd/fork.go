@@ -289,7 +289,7 @@ func (s State) Better(other State) bool {
 // Accept verifies foreign blocks, oldest first. The first one must follow a block that is
 // stored here; stored blocks are skipped. If the last block is Better than the head, the
 // chain goes into the batch and becomes the head. Accept returns the state at the head.
-// now is this machine's clock, ms since 1970.
+// now is this machine's clock, ms since 1970. After an error, discard the batch.
 //
 // A worse chain is verified but not stored, or a replaced producer could fill the disk.
 // If one producer made two chains in one term, enough of both is stored to prove it:
@@ -316,7 +316,7 @@ func (d *Directory) Accept(b object.Batch, chain []SealedBlock, now int64) (Stat
 		if from.ID.IsZero() || from.Ledger != d.ledger {
 			return head, nil
 		}
-		return head, d.notice(newWriter(b), head, from, nil, nil)
+		return head, d.notice(newWriter(b, from.Number), head, from, nil, nil)
 	}
 	first, err := DecodeBlock(chain[0].Data)
 	if err != nil {
@@ -340,6 +340,13 @@ func (d *Directory) Accept(b object.Batch, chain []SealedBlock, now int64) (Stat
 	if err != nil {
 		return State{}, err
 	}
+	w := newWriter(b, last.Number)
+	if from.ID == head.block.ID { // the chain is better and proves no fork, so its states need not wait in memory
+		if s, err = s.Follow(each(chain), w.put); err != nil {
+			return State{}, err
+		}
+		return s, d.advance(b, head.block.ID, s.block.ID)
+	}
 	var states []State
 	if s, err = s.Follow(each(chain), func(next State, _ SealedBlock) error {
 		states = append(states, next)
@@ -347,7 +354,6 @@ func (d *Directory) Accept(b object.Batch, chain []SealedBlock, now int64) (Stat
 	}); err != nil {
 		return State{}, err
 	}
-	w := newWriter(b)
 	if err := d.notice(w, head, from, chain, states); err != nil {
 		return State{}, err
 	}

@@ -1,6 +1,7 @@
 package dd
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -14,7 +15,7 @@ import (
 // needed.
 const keptEvery = 64
 
-// maxRemade limits the bytes of recomputed states in memory.
+// maxRemade limits the bytes of recomputed states in memory, beyond twice the size of the first one.
 const maxRemade = 32 << 20
 
 // remade reads the nodes of directory states. If a state is not stored, it computes the state
@@ -26,7 +27,9 @@ type remade struct {
 	mu     sync.Mutex
 	blocks map[object.Hash]object.Hash // for each requested state, by its root, a block that has it
 	held   map[object.Hash]item
-	size   int // bytes in held
+	size   int   // bytes in held
+	first  int   // size after the first replay
+	last   State // where the last replay ended; a reader of history asks for a later state next
 }
 
 type item struct {
@@ -43,85 +46,103 @@ func (r *remade) ask(b Block) {
 	}
 }
 
+// replayStart is where a replay may begin. Each also allows those after it.
+type replayStart int
+
+const (
+	fromLast   replayStart = iota // the end of the last replay, which may rest on nodes that Thin has deleted since
+	fromStored                    // a stored state, which may be damaged
+	fromGenesis
+)
+
 func (r *remade) Restore(root, id object.Hash) (object.Kind, []byte, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	o, ok := r.held[id]
-	for _, far := range []bool{false, true} { // a stored state may lack the object, too
-		if ok {
-			break
+	for start := fromLast; start <= fromGenesis && !r.holds(id); start++ {
+		if start != fromLast || r.size > maxRemade+2*r.first {
+			clear(r.held)
+			r.size, r.first = 0, 0
 		}
-		if err := r.again(r.blocks[root], far); err != nil {
+		if err := r.replay(r.blocks[root], start); err != nil && start != fromLast {
 			return 0, nil, fmt.Errorf("making directory state %s again: %w", root.Short(), err)
 		}
-		o, ok = r.held[id]
 	}
+	o, ok := r.held[id]
 	if !ok {
 		return 0, nil, fmt.Errorf("directory state %s has no object %s: %w", root.Short(), id.Short(), object.ErrNotFound)
 	}
 	return o.kind, o.data, nil
 }
 
-// again computes the state of a block from the nearest stored state. With far it starts from the
-// genesis instead. It keeps all states on the way in memory, because they are often read next. The
-// caller holds mu.
-func (r *remade) again(block object.Hash, far bool) error {
-	d := &Directory{store: r.Store, cache: prolly.Shared(r.Store), ledger: r.ledger}
-	var chain []SealedBlock // newest first
-	var from State
-	for id := block; from.m == nil; {
-		sealed, err := d.Sealed(id)
+// replay computes the state of a block and holds it. The states just before it are often read next, so it holds the parent's, and
+// more while there is room. The caller holds mu.
+func (r *remade) replay(block object.Hash, start replayStart) error {
+	from, chain, err := r.pathTo(block, start)
+	if err != nil {
+		return err
+	}
+	end := from.block.Number + uint64(len(chain))
+	passed := func(s State, _ SealedBlock) error {
+		if left := end - s.block.Number; left <= 1 || left < keptEvery && r.size < maxRemade {
+			return s.write(r.holds, r.hold)
+		}
+		return nil
+	}
+	if err := passed(from, SealedBlock{}); err != nil {
+		return err
+	}
+	r.last, err = from.Follow(each(chain), passed)
+	r.first = cmp.Or(r.first, r.size)
+	return err
+}
+
+// pathTo returns the nearest state that start allows, and the chain from there to a block.
+func (r *remade) pathTo(block object.Hash, start replayStart) (from State, chain []SealedBlock, err error) {
+	defer func() { slices.Reverse(chain) }()
+	for id := block; ; {
+		if start == fromLast && r.last.m != nil && id == r.last.block.ID {
+			return r.last, chain, nil
+		}
+		sealed, err := readSealed(r.Store, id)
 		if err != nil {
-			return err
+			return State{}, nil, err
 		}
 		b, err := DecodeBlock(sealed.Data)
 		if err != nil {
-			return err
+			return State{}, nil, err
 		}
-		if here, err := r.Has(b.State); err != nil {
-			return err
-		} else if here && !far && id != block {
-			from, err = loadState(d.cache, b)
-			if err != nil {
-				return err
-			}
-			break
+		stored, err := r.Has(b.State)
+		if err != nil {
+			return State{}, nil, err
+		}
+		if stored && start != fromGenesis && id != block {
+			from, err = loadState(prolly.Shared(r.Store), b)
+			return from, chain, err
 		}
 		if b.Parent.IsZero() {
 			genesis, err := genesisBytes(r.Store, r.ledger)
 			if err == nil {
 				from, err = Begin(genesis, sealed)
 			}
-			if err == nil {
-				err = r.hold(from)
-			}
-			if err != nil {
-				return err
-			}
-			break
+			return from, chain, err
 		}
 		chain, id = append(chain, sealed), b.Parent
 	}
-	slices.Reverse(chain)
-	if r.size > maxRemade {
-		clear(r.held)
-		r.size = 0
-	}
-	_, err := from.Follow(each(chain), func(s State, _ SealedBlock) error { return r.hold(s) })
-	return err
 }
 
-// hold keeps the nodes of a state that the stored state below it does not have. The caller holds
-// mu.
-func (r *remade) hold(s State) error {
-	return s.write(func(id object.Hash, kind object.Kind, data []byte) error {
-		r.size += len(data) - len(r.held[id].data)
-		r.held[id] = item{kind, data}
-		return nil
-	})
+func (r *remade) holds(id object.Hash) bool {
+	_, ok := r.held[id]
+	return ok
+}
+
+func (r *remade) hold(id object.Hash, kind object.Kind, data []byte) error {
+	r.size += len(data)
+	r.held[id] = item{kind, data}
+	return nil
 }
 
 // Thin deletes the stored states of most blocks (see keptEvery). It returns their number and size.
+// It spares a state if the kept state below it is missing, as in a clone of a large directory.
 func (d *Directory) Thin(b object.Batch) (states int, bytes int64, err error) {
 	head, err := d.Head()
 	if err != nil {
@@ -129,17 +150,29 @@ func (d *Directory) Thin(b object.Batch) (states int, bytes int64, err error) {
 	}
 	keep := head.block.roots()
 	var drop []object.Hash
+	var above []Block // those with a stored state, since the last number that is divisible by keptEvery
 	for at := head.Block(); !at.Parent.IsZero(); {
 		if at, err = d.Block(at.Parent); err != nil {
 			return 0, 0, err
 		}
-		if here, err := d.store.Has(at.State); err != nil {
+		here, err := d.store.Has(at.State)
+		if err != nil {
 			return 0, 0, err
-		} else if here && at.Number%keptEvery == 0 {
-			keep = append(keep, at.roots()...)
-		} else if here && at.State != head.Root() {
-			drop, states = append(drop, at.roots()...), states+1
 		}
+		if at.Number%keptEvery != 0 {
+			if here && at.State != head.Root() {
+				above = append(above, at)
+			}
+			continue
+		}
+		for _, later := range above {
+			if here {
+				drop, states = append(drop, later.roots()...), states+1
+			} else {
+				keep = append(keep, later.roots()...)
+			}
+		}
+		keep, above = append(keep, at.roots()...), nil
 	}
 	all := func(object.Hash) bool { return true }
 	err = prolly.Sweep(d.store, keep, drop, all, func(id object.Hash, data []byte) error {

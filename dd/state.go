@@ -104,11 +104,11 @@ func (s State) from(c *prolly.Cache) State {
 	return s
 }
 
-// write calls put for the new nodes of the state's maps.
-func (s State) write(put prolly.Put) error {
-	_, err := s.m.Write(put)
+// write calls put for the new nodes of the state's maps, unless has reports them as written.
+func (s State) write(has func(object.Hash) bool, put prolly.Put) error {
+	err := s.m.WriteMissing(has, put)
 	if err == nil && s.index != nil {
-		_, err = s.index.Write(put)
+		err = s.index.WriteMissing(has, put)
 	}
 	return err
 }

@@ -42,9 +42,10 @@ const (
 	maxHead  = dd.MaxStatement + objectstore.MaxSeal + branch.MaxDescriptor + 1024
 	maxBlock = branch.MaxHeader + objectstore.MaxSeal + branch.MaxMergeRecord + branch.MaxDescriptor + 1024
 
-	// maxKept limits the directories and heads of an answer, which the receiver holds in memory: twice the largest
-	// directory. Each message counts as leastKept bytes or more: there could be very many small ones.
-	maxKept   = 2 * dd.MaxDirectory
+	// maxKept limits the directories and heads of an answer, which the receiver holds in memory: enough for
+	// 100,000 members whose names and roles have a block each. Each message counts as leastKept bytes or more: there could be
+	// very many small ones.
+	maxKept   = 256 << 20
 	leastKept = 1 << 10
 
 	// maxNews is the largest size of a News: each head and each request takes less than 100 bytes.

@@ -65,7 +65,7 @@ const (
 // Unsaved returns how many nodes and bytes, with large values, Write would put now.
 func (m *Map) Unsaved() (nodes int, bytes int64) {
 	if n := m.top.Load(); n != nil {
-		_ = writeNode(n, func(_ objectstore.Hash, kind objectstore.Kind, data []byte) error {
+		_ = writeNode(n, func(objectstore.Hash) bool { return false }, func(_ objectstore.Hash, kind objectstore.Kind, data []byte) error {
 			if kind != objectstore.KindValue {
 				nodes++
 			}

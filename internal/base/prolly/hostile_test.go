@@ -225,7 +225,7 @@ func TestForeignTreeOutOfOrder(t *testing.T) {
 		top := new(node)
 		top.encode(Format1, 1, items)
 		top.finish(items)
-		if err := writeNode(top, store.put, new([]*node)); err != nil {
+		if err := writeNode(top, func(objectstore.Hash) bool { return false }, store.put, new([]*node)); err != nil {
 			t.Fatal(err)
 		}
 		m := Load(cache, top.id)

@@ -143,7 +143,7 @@ func (m *Map) Write(put Put) (stored func(), err error) {
 		return func() {}, nil
 	}
 	var written []*node
-	if err := writeNode(n, put, &written); err != nil {
+	if err := writeNode(n, func(object.Hash) bool { return false }, put, &written); err != nil {
 		return nil, fmt.Errorf("write state map %s: %w", m.id.Short(), err)
 	}
 	return func() {
@@ -155,15 +155,28 @@ func (m *Map) Write(put Put) (stored func(), err error) {
 	}, nil
 }
 
-func writeNode(n *node, put Put, written *[]*node) error {
-	if n.stored.Load() {
+// WriteMissing is Write for a series of maps with no commit between them. It skips what has reports as written, with everything
+// below it, so its cost depends on the difference from the earlier maps.
+func (m *Map) WriteMissing(has func(object.Hash) bool, put Put) error {
+	n := m.top.Load()
+	if n == nil {
+		return nil
+	}
+	if err := writeNode(n, has, put, new([]*node)); err != nil {
+		return fmt.Errorf("write state map %s: %w", m.id.Short(), err)
+	}
+	return nil
+}
+
+func writeNode(n *node, has func(object.Hash) bool, put Put, written *[]*node) error {
+	if n.stored.Load() || has(n.id) {
 		return nil
 	}
 	for _, kid := range n.kids {
 		if kid == nil {
 			continue
 		}
-		if err := writeNode(kid, put, written); err != nil {
+		if err := writeNode(kid, has, put, written); err != nil {
 			return err
 		}
 	}
@@ -172,6 +185,9 @@ func writeNode(n *node, put Put, written *[]*node) error {
 			continue
 		}
 		_, h := n.value(i)
+		if has(object.Hash(h)) {
+			continue
+		}
 		if err := put(object.Hash(h), object.KindValue, v); err != nil {
 			return err
 		}
