@@ -54,20 +54,35 @@ type DirectoryBranch struct {
 }
 
 // Directory returns the content of the directory, sorted by name, and notices about unusual findings. It reads the whole
-// directory. To read a part, use DirectoryHead, Identities or Grants.
+// directory. To read a part, use DirectoryHead, DirectoryOverview, Identities or Grants.
 func (r *Ledger) Directory() (DirectoryInfo, error) {
 	s, err := r.state()
 	if err != nil {
 		return DirectoryInfo{}, err
 	}
-	info, err := r.headOf(s)
+	info, err := r.overviewOf(s)
 	if err != nil {
 		return info, err
 	}
 	if info.Identities, err = s.Identities(); err != nil {
 		return info, err
 	}
-	if info.Grants, err = s.Roles(); err != nil {
+	info.Grants, err = s.Roles()
+	return info, err
+}
+
+// DirectoryOverview is Directory without identities and grants, so its cost does not depend on the number of members.
+func (r *Ledger) DirectoryOverview() (DirectoryInfo, error) {
+	s, err := r.state()
+	if err != nil {
+		return DirectoryInfo{}, err
+	}
+	return r.overviewOf(s)
+}
+
+func (r *Ledger) overviewOf(s dd.State) (DirectoryInfo, error) {
+	info, err := r.headOf(s)
+	if err != nil {
 		return info, err
 	}
 	if info.Branches, err = r.DirectoryBranches(s); err != nil {

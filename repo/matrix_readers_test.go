@@ -157,6 +157,7 @@ var questions = []question{
 
 	{"Directory", func(l *ledger.Ledger, x asked) (any, error) { return l.Directory() }},
 	{"DirectoryHead", func(l *ledger.Ledger, x asked) (any, error) { return l.DirectoryHead() }},
+	{"DirectoryOverview", func(l *ledger.Ledger, x asked) (any, error) { return l.DirectoryOverview() }},
 	{"DirectoryBlock", func(l *ledger.Ledger, x asked) (any, error) { return l.DirectoryBlock("1") }},
 	{"DirectoryLog", func(l *ledger.Ledger, x asked) (any, error) {
 		var list []dd.Entry

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/definitions"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -52,26 +53,24 @@ func Take(ctx context.Context, r *ledger.Ledger, b ledger.Branch) (Known, error)
 	if err != nil {
 		return k, err
 	}
-	genesis, err := r.DD().Genesis()
-	if err != nil {
-		return k, err
-	}
 	log, enough, err := firstProducer(state, b)
 	if err == nil && !enough {
-		err = r.DirectoryLog(ctx, 1, func(e dd.Entry) error { log = append(log, e.Change); return nil })
-		slices.Reverse(log)
+		log, err = producerChanges(ctx, r.DD())
 	}
 	if err != nil {
 		return k, err
 	}
-	signers := signersIn(genesis, log)
 	k.Producers = producersIn(r.ID(), log, b)
 	for i := range k.Producers {
 		p := &k.Producers[i]
 		if p.Name, _, err = state.NameOf(p.Account); err != nil {
 			return k, err
 		}
-		if p.Keys, err = notRevoked(state, p.Account, signers[p.Account]); err != nil {
+		identity, _, err := state.Identity(p.Name)
+		if err != nil {
+			return k, err
+		}
+		if p.Keys, err = notRevoked(state, p.Account, signersIn(log, p.Account, identity.Descriptor)); err != nil {
 			return k, err
 		}
 	}
@@ -86,39 +85,58 @@ func firstProducer(state dd.State, b ledger.Branch) (log []dd.Change, enough boo
 		return nil, false, err
 	}
 	_, changed, err1 := state.Keys(known.Producer)
-	name, named, err2 := state.NameOf(known.Producer)
+	_, named, err2 := state.NameOf(known.Producer)
 	if err := cmp.Or(err1, err2); err != nil || changed || !named {
 		return nil, false, err
 	}
-	identity, _, err := state.Identity(name)
-	return []dd.Change{
-		dd.AddIdentity{Descriptor: identity.Descriptor},
-		dd.RegisterBranch{Creator: known.Creator, Salt: known.Salt, Producer: known.Producer},
-	}, true, err
+	return []dd.Change{dd.RegisterBranch{Creator: known.Creator, Salt: known.Salt, Producer: known.Producer}}, true, nil
 }
 
-// signersIn returns the keys that could ever sign alone for an account.
-func signersIn(genesis dd.Genesis, log []dd.Change) map[objectstore.Account][][]byte {
-	all := map[objectstore.Account][][]byte{}
-	add := func(account objectstore.Account, descriptor []byte) {
+// producerChanges returns the changes that can concern producers and their keys, oldest first. It leaves out names and roles,
+// which are most of a large directory.
+func producerChanges(ctx context.Context, d *dd.Directory) (log []dd.Change, _ error) {
+	for b, err := range d.Log() {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return nil, err
+		}
+		for _, data := range slices.Backward(b.Operations) {
+			var op dd.Operation
+			if err := wire.Unmarshal(data, &op); err != nil {
+				return nil, err
+			}
+			if op.Kind == dd.KindIdentity || op.Kind == dd.KindGrant || op.Kind == dd.KindRevoke {
+				continue
+			}
+			_, change, err := dd.DecodeOperation(data)
+			if err != nil {
+				return nil, err
+			}
+			log = append(log, change)
+		}
+	}
+	slices.Reverse(log)
+	return log, nil
+}
+
+// signersIn returns the keys that could ever sign alone for an account. first is the descriptor of its identity, or nil.
+func signersIn(log []dd.Change, account objectstore.Account, first []byte) (keys [][]byte) {
+	add := func(of objectstore.Account, descriptor []byte) {
+		if of != account {
+			return
+		}
 		d, err := sign.ParseDescriptor(descriptor)
 		if err != nil || d.Threshold() != 1 {
-			return // no key of this account can sign alone
-		}
-		if account == "" {
-			account = objectstore.Account(sign.AccountOf(d))
+			return // no key of this descriptor can sign alone
 		}
 		for _, key := range d.Keys() {
-			if !slices.ContainsFunc(all[account], func(k []byte) bool { return bytes.Equal(k, key) }) {
-				all[account] = append(all[account], key)
+			if !slices.ContainsFunc(keys, func(k []byte) bool { return bytes.Equal(k, key) }) {
+				keys = append(keys, key)
 			}
 		}
 	}
-	add("", genesis.Owner)
+	add(account, first)
 	for _, c := range log {
 		switch c := c.(type) {
-		case dd.AddIdentity:
-			add("", c.Descriptor)
 		case dd.Import:
 			for _, k := range c.Descriptors() {
 				add(k.Account, k.Descriptor)
@@ -129,7 +147,7 @@ func signersIn(genesis dd.Genesis, log []dd.Change) map[objectstore.Account][][]
 			add(c.Account, c.Keys)
 		}
 	}
-	return all
+	return keys
 }
 
 func notRevoked(state dd.State, account objectstore.Account, keys [][]byte) ([][]byte, error) {

@@ -47,23 +47,21 @@ func (v *visit) people() (list []Person, err error) {
 
 // IsAdmin tells whether the visitor decides who may do what on all branches.
 func (v *visit) IsAdmin() (bool, error) {
-	roles, err := v.Grants()
-	for _, g := range roles {
-		if g.Role == "admin" && g.Pattern == "*" && g.Account == v.Account {
-			return true, err
-		}
+	state, err := v.DD().Head()
+	if err != nil {
+		return false, err
 	}
-	return false, err
+	admins, err := state.Admins()
+	return slices.Contains(admins, v.Account), err
 }
 
 // Keys returns the keys with which the visitor's account signs, if it has a name.
 func (v *visit) Keys() (lines []string, err error) {
-	named, err := v.Identities()
-	for _, i := range named {
-		if i.Account == v.Account {
-			_, lines, _, err = v.repo.Ledger().KeysOf(i)
-		}
+	identity, named, err := v.Ledger.Identity(v.NameOf(v.Account))
+	if err != nil || !named {
+		return nil, err
 	}
+	_, lines, _, err = v.KeysOf(identity)
 	return lines, err
 }
 

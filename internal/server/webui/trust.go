@@ -20,7 +20,11 @@ type Trust struct {
 
 // trustPage shows the directory, and how to verify the ledger without this server. It also checks a proof file.
 func trustPage(v *visit) (page, error) {
-	d, err := v.Directory()
+	directory := v.DirectoryOverview
+	if v.format == ".json" { // only this format lists the members
+		directory = v.Directory
+	}
+	d, err := directory()
 	if err != nil {
 		return page{}, err
 	}
