@@ -18,14 +18,14 @@ func TestALinkTakesWhatSeveralProducersHaveSigned(t *testing.T) {
 func linksToCouncil(t *testing.T) {
 	var alone proof.Parts
 	_, _, machines := gatherLate(t, repo.Options{}, func(s *story) {
-		alone = sure(proof.Split(sure(s.LinkProofs().ProveRow(ctx, s.key, "", "shop", "item", []any{"tea"})), nil))
+		alone = sure(proof.Split(sure(s.ProveRow(ctx, s.key, "", "shop", "item", []any{"tea"})), nil))
 	}, "acme", "bolt", "cargo", "dock")
 	acme, key := machines["acme"], keyOf("acme")
 	sure(acme.Deploy(ctx, key, "", "notes", `DIALECT 1;
 		CREATE TABLE delivery (id TEXT PRIMARY KEY, boxes INTEGER NOT NULL DEFAULT 12) APPEND ONLY;
 		CREATE ACTION deliver(:id TEXT) PUBLIC AS BEGIN INSERT INTO delivery (id) VALUES (:id); END;`))
 	sure(acme.Call(ctx, key, repo.Call{Contract: "notes", Action: "deliver", Args: args{"id": "d1"}}))
-	p := sure(proof.Split(sure(acme.LinkProofs().ProveRow(ctx, nil, "", "notes", "delivery", []any{"d1"})), nil))
+	p := sure(proof.Split(sure(acme.ProveRow(ctx, nil, "", "notes", "delivery", []any{"d1"})), nil))
 	if p.Needed != 3 || len(p.Signers) != 4 {
 		t.Fatalf("%d of %v", p.Needed, p.Signers)
 	}

@@ -23,8 +23,8 @@ func (r *Repository) FullProofs() *Repository {
 	return v
 }
 
-// LinkProofs returns a view of the same open repository whose proofs of rows can be passed to [proof.Split]. They always have the
-// contract's source.
+// LinkProofs returns a view of the same open repository whose proofs of rows always have what [proof.Split] needs, at any size. They
+// reveal the contract's source and owner.
 func (r *Repository) LinkProofs() *Repository {
 	v := r.view()
 	v.linkProofs = true

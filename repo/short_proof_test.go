@@ -48,10 +48,12 @@ func (s *story) sales(branch string, n int) repo.Result {
 }
 
 // stamps stores a stamp of the head that no verifier would trust, and returns that head.
-func (s *story) stamps(source string) objectstore.Hash {
+func (s *story) stamps(source string) objectstore.Hash { return s.stampsWith(source, []byte("token")) }
+
+func (s *story) stampsWith(source string, token []byte) objectstore.Hash {
 	s.Helper()
 	b := sure(s.Ledger().History().Read(s.head("main").Head))
-	st := stamp.Stamp{Head: stamp.Head{Ledger: b.Ledger, Branch: b.Branch, Number: b.Number, Block: b.ID}, Token: []byte("token"), Source: source}
+	st := stamp.Stamp{Head: stamp.Head{Ledger: b.Ledger, Branch: b.Branch, Number: b.Number, Block: b.ID}, Token: token, Source: source}
 	s.call("", "stamps", "store", args{"number": int64(b.Number), "stamp": sure(st.Encode())})
 	return b.ID
 }
@@ -249,6 +251,25 @@ func TestAProofDatesARowByItsFirstStamps(t *testing.T) {
 	s.wants("AG0604", second(s.lightly(withFields(dated, map[uint64]any{13: nil}), nil)))
 }
 
+func TestAProofHasAsManyStampsAsFit(t *testing.T) {
+	for size, want := range map[int]int{2000: 2, 5000: 1, 12_000: 1} {
+		s := begin(t, fixed(8))
+		s.deploy("", "stamps", stampsContract)
+		s.tea(10)
+		sold := s.sales("", 1)
+		for _, witness := range []string{"a", "b", "c"} {
+			s.stampsWith(witness, make([]byte, size))
+		}
+		for _, file := range [][]byte{s.publish(), sure(s.ProveTransaction(ctx, s.key, sold.Transaction.String()))} {
+			stamps := sure(s.lightly(file, nil)).Stamps
+			t.Log(size, len(stamps), len(file))
+			if len(stamps) != want || stamps[0].Block != sold.Block || size < 10_000 && len(file) > 10_000 {
+				t.Errorf("tokens of %d bytes: %d stamps in %d bytes", size, len(stamps), len(file))
+			}
+		}
+	}
+}
+
 // TestWriteShortProofVectors makes the files that package short verifies, changes and fuzzes. Those of validators differ each time.
 func TestWriteShortProofVectors(t *testing.T) {
 	if os.Getenv("UPDATE") == "" {
@@ -270,6 +291,8 @@ func TestWriteShortProofVectors(t *testing.T) {
 	s.deploy("", "stamps", stampsContract)
 	s.stamps("tsa.example")
 	add("stamped row", s.publish())
+	s.deploy("", "notes", linkedNotes)
+	add("absence with tables for a link", sure(s.ProveRow(ctx, s.key, "", "notes", "delivery", []any{"d1"})))
 	_, _, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 	for range 3 {
 		sure(machines["acme"].Call(ctx, keyOf("acme"), sells(1)))

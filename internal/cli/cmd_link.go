@@ -273,7 +273,7 @@ func (a *app) pinsOf(offers []proof.Parts, old bridge.Link, keep bool) (pins []s
 
 func coinsOf(offers []proof.Parts) (names []string) {
 	for _, p := range offers {
-		if bridge.IsCoin(p.InForce) {
+		if p.IsCoin {
 			names = append(names, p.Contract)
 		}
 	}
@@ -289,7 +289,7 @@ func (a *app) sayTrust(name string, offers []proof.Parts, pins []sqlcontract.Pin
 		if o.InForce.OwnerMay("WRITE") {
 			lines = append(lines, []string{"  trusts", a.WhoFull(o.Owner) + ", who owns " + o.Contract + " and may write its rows with SQL"})
 		}
-		if slices.ContainsFunc(o.InForce.Rules, func(r sqlcontract.MergeRule) bool { return len(r.Roles) > 0 }) {
+		if o.HasResolveRoles {
 			lines = append(lines, []string{"  trusts", "the holders of each RESOLVE ROLE of " + o.Contract + ", who may set values without an action"})
 		}
 		if i := slices.IndexFunc(old.Pins, func(was sqlcontract.Pin) bool { return was.Contract == o.Contract }); i >= 0 && old.Pins[i].Version != int64(o.Version) {

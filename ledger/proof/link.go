@@ -1,8 +1,8 @@
 package proof
 
 import (
-	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,6 +14,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/lightclient"
+	"github.com/aergo-git/aergo-git/internal/engine/definitions"
+	"github.com/aergo-git/aergo-git/internal/engine/rowproof"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof/internal/check"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -29,9 +31,13 @@ type Parts struct {
 
 	Signers []objectstore.Account // the producer, or all producers and stand-bys
 	Needed  int                   // how many of several Signers make a block final; 0 with one producer
-	InForce *sqlcontract.Contract // the contract of the row
-	Version int                   // of InForce
-	Owner   objectstore.Account   // of InForce
+
+	// InForce is the contract of the row. If the proof has no source, it has only Name, Code, OwnerMayNot, and what Pins reads of Tables.
+	InForce         *sqlcontract.Contract
+	Version         int                 // of InForce
+	Owner           objectstore.Account // of InForce
+	HasResolveRoles bool                // holders of a role may set values in a merge, without an action
+	IsCoin          bool                // it sends and receives like the template coin
 
 	terms lightclient.Terms
 	fixed bool // see dd.Branch.Fixed
@@ -40,93 +46,39 @@ type Parts struct {
 // compiled keeps the contracts of recent proofs, because compiling takes most of the time of Split.
 var compiled = sqlcontract.NewEngine(nil)
 
-// linkRow proves a row as a link takes it: with its contract's version and source, and with every header from the head back.
-func (p *shortProver) linkRow(contract, table string, pk []any) (data []byte, err error) {
-	if p.head.Number-p.block.Number >= lightclient.MaxHeaders {
-		return nil, notForLink()
-	}
-	p.file.Rows, err = rowPaths(p.ledger, p.block, contract, table, pk)
-	for b := p.head; err == nil && b.Number > p.block.Number; {
-		b, err = p.step(b.Parents[0], nil)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return p.encode()
-}
-
-// maxWithSource returns the size up to which a short proof may have a source that nobody has asked for. A contract that takes rows
-// of other ledgers, such as the coin, exchanges proofs with them, so it always has its source.
-func maxWithSource(c *sqlcontract.Contract) int {
-	for _, action := range c.Actions {
-		if slices.ContainsFunc(action.Params, func(p sqlcontract.Param) bool { return p.Of != nil }) {
-			return MaxFileSize
-		}
-	}
-	return 10_000
-}
-
-// withSource adds the source to the finished proof of a row that a link could take, because links have always accepted ordinary proof
-// files. It returns the proof as it is if it would become long, or name another account than its single producer.
-func (p *shortProver) withSource(plain []byte, contract, table string, pk []any) ([]byte, error) {
-	if p.file.Row == nil || p.file.Statement == nil || p.block.ID != p.head.ID {
-		return plain, nil
-	}
-	c, err := p.ledger.Engine().ContractAt(p.block.State, contract)
-	if err != nil || !c.Table(table).AppendOnly || len(plain)+len(c.Source) > maxWithSource(c) {
-		return plain, err
-	}
-	paths, err := rowPaths(p.ledger, p.block, contract, table, pk)
-	if err != nil {
-		return nil, err
-	}
-	p.file.Source = paths[1:]
-	for _, path := range p.file.Source {
-		if bytes.Count(path.Proof, []byte("ag1q")) > bytes.Count(path.Proof, []byte(p.head.Producer)) {
-			return plain, nil
-		}
-	}
-	data, err := p.encode()
-	if len(data) > maxWithSource(c) {
-		return plain, nil
-	}
-	return data, err
-}
-
-// readSource compiles the source that withSource has added, if any.
-func (in *Proven) readSource() error {
-	if in.short == nil || in.short.File.Source == nil {
-		return nil
-	}
-	f := in.short.File
-	path, err := f.Row.Path.Encode()
-	if err != nil {
-		return err
-	}
-	in.File.Rows = append([]stateProof{{Key: f.Row.Key, Proof: path}}, stateProofs(f.Source)...)
-	return in.verifyRow(in.head.Block, &Report{})
-}
+const linkAdvice = "Make one at the head of the branch: aergo proof row CONTRACT.TABLE KEY --link -o FILE"
 
 func notForLink() error {
-	return fault.New(fault.InvalidProof, "Make one at the head of the branch: aergo proof row CONTRACT.TABLE KEY --link -o FILE",
-		"a linked ledger accepts only the proof of a row of a deployed contract, in one of the newest %d blocks, made with --link", lightclient.MaxHeaders)
+	return fault.New(fault.InvalidProof, linkAdvice,
+		"a linked ledger accepts only the proof of a row of a deployed contract, in one of the newest %d published blocks", lightclient.MaxHeaders)
 }
 
-// Split verifies the proof of a row like Verify, and splits it. It needs the contract's source, which a full proof has, and a short
-// one from Repository.LinkProofs. It fails with AG0604 if the proof is not valid, or is not about a row of a deployed contract. It is
-// safe for concurrent use.
+func lacksLinkParts() error {
+	return fault.New(fault.InvalidProof, linkAdvice,
+		"this proof lacks parts that a linked ledger needs: without --link, they are left out if they would name another member or take the proof over 10 KB")
+}
+
+// Split verifies the proof of a row like Verify, and splits it. It fails with AG0604 if the proof is not valid, or is not about a row
+// of a deployed contract. It also fails for a short proof that has left out parts to stay small and name no other member, which
+// Repository.LinkProofs prevents. It is safe for concurrent use.
 func Split(data []byte, ledger *objectstore.Hash) (Parts, error) {
 	p, in, err := split(data, ledger)
-	if err != nil {
+	switch {
+	case err != nil:
 		return Parts{}, err
+	case p.Kind != "row" && p.Kind != "absent", sqlcontract.IsSystem(p.Contract):
+		return Parts{}, notForLink()
+	case in.contract != nil:
+		err = p.fromSource(in)
+	case in.short.File.Contract != nil:
+		err = p.fromOutline(in.short.File)
+	default:
+		return Parts{}, lacksLinkParts()
 	}
-	if err := in.readSource(); err != nil {
+	if err := cmp.Or(err, p.signers(in)); err != nil {
 		return Parts{}, check.Invalid(err)
 	}
-	if in.contract == nil || sqlcontract.IsSystem(p.Contract) {
-		return Parts{}, notForLink()
-	}
-	return p, cmp.Or(p.signers(in), p.row(in))
+	return p, nil
 }
 
 // SplitHead is Split for the fields Report and Head alone. It also takes any short proof about a published head.
@@ -140,9 +92,12 @@ func split(data []byte, id *objectstore.Hash) (Parts, Proven, error) {
 	if err != nil {
 		return Parts{}, in, err
 	}
-	b, headers := in.head.Block, len(in.head.Headers)
-	if rep.FromOrigin || rep.Unpublished || in.head.Merged() || headers > lightclient.MaxHeaders || rep.PublishedNumber-rep.Number >= uint64(headers) {
+	b, distance := in.head.Block, rep.PublishedNumber-rep.Number
+	if rep.FromOrigin || rep.Unpublished || in.head.Merged() || distance >= lightclient.MaxHeaders {
 		return Parts{}, in, notForLink()
+	}
+	if uint64(len(in.head.Headers)) != distance+1 {
+		return Parts{}, in, lacksLinkParts()
 	}
 	h := lightclient.Head{Headers: in.File.Headers, Statement: in.File.Statement, Seals: [][]byte{in.File.Seal}}
 	if f := in.File.Final; f != nil {
@@ -187,15 +142,39 @@ func presentKeys(state dd.State, a objectstore.Account) (string, error) {
 	return sign.AccountOf(d), err
 }
 
-// row fills in the row and its contract. The paths of the file are verified already.
-func (p *Parts) row(in Proven) error {
-	row, current := in.paths[0], in.paths[1]
-	cells, err := wire.DecodeRow(current.Value)
+// fromSource fills in the row and its contract from a proof that has the source.
+func (p *Parts) fromSource(in Proven) error {
+	outline, err := definitions.OutlineOf(in.contract)
 	if err != nil {
 		return err
 	}
-	p.InForce, p.Version, p.Owner = in.contract, int(cells[0].(int64)), objectstore.Account(cells[1].(string))
-	p.Argument, err = lightclient.EncodeRow(p.Ledger, p.Number, in.File.Rows[0].Key, row, current)
+	p.InForce = in.contract
+	return p.setRow(outline, in.File.Rows[0].Key, in.paths[0], in.paths[1])
+}
+
+// fromOutline is fromSource for a proof that has only the outline.
+func (p *Parts) fromOutline(f *check.ShortFile) (err error) {
+	if p.InForce, err = definitions.FromOutline(p.Contract, f.Contract.Outline); err != nil {
+		return err
+	}
+	return p.setRow(f.Contract.Outline, f.Row.Key, &f.Row.Path, &f.Contract.Current)
+}
+
+// setRow takes the verified paths of a row and of its contract's version.
+func (p *Parts) setRow(outline rowproof.Outline, key []byte, row, current *prolly.Proof) error {
+	malformed := errors.New("its contract has no version or no owner")
+	cells, err := wire.DecodeRow(current.Value)
+	if err != nil || len(cells) < 2 {
+		return cmp.Or(err, malformed)
+	}
+	version, hasVersion := cells[0].(int64)
+	owner, hasOwner := cells[1].(string)
+	if !hasVersion || !hasOwner {
+		return malformed
+	}
+	p.Version, p.Owner = int(version), objectstore.Account(owner)
+	p.HasResolveRoles, p.IsCoin = outline.HasResolveRoles, outline.IsCoin
+	p.Argument, err = lightclient.EncodeRow(p.Ledger, p.Number, key, row, current)
 	return err
 }
 

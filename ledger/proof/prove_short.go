@@ -6,12 +6,18 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof/internal/check"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+const (
+	// maxOverhead is the size, beyond the proven row or call, up to which a short proof gets optional parts.
+	maxOverhead = 10_000
+	// minHeaderSize is less than the hashes in any header take.
+	minHeaderSize = 250
 )
 
 // ConsistencyProof proves that an earlier block is in the first-parent history of a signed head. Only a short proof can show that.
@@ -23,13 +29,13 @@ func ConsistencyProof(r *ledger.Ledger, w HeadWord, earlier objectstore.Hash) ([
 	if p == nil {
 		return nil, fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "a consistency proof is a short proof, and needs a head that was signed under engine 2")
 	}
-	return p.finish()
+	return p.issue(p.finish())
 }
 
 // shortProver builds a short proof.
 type shortProver struct {
 	ledger      *ledger.Ledger
-	excerpt     *dd.Excerpt
+	directory   objectstore.Hash // the last block of the excerpt
 	file        check.ShortFile
 	head, block branch.Block
 	via         []branch.Block // blocks between them that the verifier must see
@@ -48,15 +54,12 @@ func newShortProver(r *ledger.Ledger, w HeadWord, at objectstore.Hash) (*shortPr
 	if err != nil || !state.HasExcerpts() {
 		return nil, err
 	}
-	p := &shortProver{ledger: r, head: head}
+	p := &shortProver{ledger: r, directory: state.Block().ID, head: head}
 	p.file = check.ShortFile{Version: check.ShortVersion, Statement: signed.Statement, Seal: signed.Seal, Final: signed.Final, Head: signed.Header}
 	if _, registered, err := state.Branch(w.Branch.ID); err != nil {
 		return nil, err
 	} else if !registered {
 		p.file.Local = &check.LocalBranch{Creator: w.Branch.Creator, Salt: w.Branch.Salt, Name: string(w.Branch.Name)}
-	}
-	if p.excerpt, err = r.DD().Excerpt(state.Block().ID); err != nil {
-		return nil, err
 	}
 	p.block, err = r.History().Read(at)
 	return p, err
@@ -74,7 +77,7 @@ func (p *shortProver) row(contract, table string, pk []any) (data []byte, err er
 	if data, err = p.finish(); err != nil {
 		return nil, err
 	}
-	return p.withSource(data, contract, table, pk)
+	return p.issue(p.withLinkParts(data, contract))
 }
 
 func (p *shortProver) call(position int) (data []byte, err error) {
@@ -89,11 +92,11 @@ func (p *shortProver) call(position int) (data []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	// If the caller's key was revoked, the proof must show the last block in which it counts. The verdict is left to finish.
+	// If the caller's key was revoked, the proof must show the last block in which it counts. The verdict is left to issue.
 	if err := newest.CheckRevokedBlock(tx.Account, p.file.Call.Seal, p.block.Branch, p.show); err != nil && !fault.Is(err, fault.KeyRevoked) {
 		return nil, err
 	}
-	return p.finish()
+	return p.issue(p.finish())
 }
 
 // show adds a block to the proof, if it lies on one way with the head, the proven block and those that were added before.
@@ -124,9 +127,22 @@ func (p *shortProver) show(id objectstore.Hash) (bool, error) {
 	return true, nil
 }
 
-// finish adds the stamps, the steps and the directory, and verifies the file.
+// finish completes the file, with the stamps of as many witnesses as fit. The first stamp stays at any size.
 func (p *shortProver) finish() ([]byte, error) {
-	if err := p.addStamps(); err != nil {
+	unstamped := *p
+	for witnesses := check.MaxStamps; ; {
+		data, err := p.finishWith(witnesses)
+		if err != nil || len(p.file.Stamps) <= 1 || p.fits(data) {
+			return data, err
+		}
+		witnesses = len(p.file.Stamps) - 1
+		*p = unstamped
+	}
+}
+
+// finishWith adds the stamps of at most so many witnesses, the steps and the directory.
+func (p *shortProver) finishWith(witnesses int) ([]byte, error) {
+	if err := p.addStamps(witnesses); err != nil {
 		return nil, err
 	}
 	from := p.head
@@ -139,10 +155,33 @@ func (p *shortProver) finish() ([]byte, error) {
 	return p.encode()
 }
 
+// fits reports whether the encoded file has at most maxOverhead bytes beyond its row or call.
+func (p *shortProver) fits(data []byte) bool {
+	proven := 0
+	if row := p.file.Row; row != nil {
+		proven = len(row.Key) + len(row.Path.Value)
+	} else if call := p.file.Call; call != nil {
+		proven = len(call.Leaf) + len(call.Arguments) + len(call.Said)
+	}
+	return len(data)-proven <= maxOverhead
+}
+
 func (p *shortProver) encode() ([]byte, error) {
-	data, err := p.file.Encode(p.excerpt)
+	excerpt, err := p.ledger.DD().Excerpt(p.directory)
+	if err != nil {
+		return nil, err
+	}
+	data, err := p.file.Encode(excerpt)
 	if err != nil {
 		return nil, notIssued(err)
+	}
+	return data, nil
+}
+
+// issue verifies the result of encode.
+func (p *shortProver) issue(data []byte, err error) ([]byte, error) {
+	if err != nil {
+		return nil, err
 	}
 	return issue(p.ledger, data)
 }

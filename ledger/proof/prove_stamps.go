@@ -7,7 +7,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/rowproof"
 	"github.com/aergo-git/aergo-git/ledger/proof/internal/check"
 	"github.com/aergo-git/aergo-git/ledger/stamp"
@@ -15,13 +14,13 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// addStamps quotes the earliest stamps of what the proof is about.
-func (p *shortProver) addStamps() error {
+// addStamps quotes the earliest stamps of what the proof is about, from at most so many witnesses.
+func (p *shortProver) addStamps(witnesses int) error {
 	if stamped, err := p.hasStamps(); err != nil || !stamped {
 		return err
 	}
 	if row := p.file.Row; row != nil && row.Path.Present {
-		if err := p.stampRow(row); err != nil || p.file.Stamps != nil {
+		if err := p.stampRow(row, witnesses); err != nil || p.file.Stamps != nil {
 			return err
 		}
 	}
@@ -29,11 +28,17 @@ func (p *shortProver) addStamps() error {
 	if err != nil {
 		return err
 	}
-	stamps, err := stampbook.Covering(p.ledger, first.ID, p.head.ID)
+	stamps, err := p.covering(first.ID, witnesses)
 	if err != nil {
 		return err
 	}
 	return p.quote(stamps)
+}
+
+// covering returns the earliest stamps since a block, from at most so many witnesses.
+func (p *shortProver) covering(block objectstore.Hash, witnesses int) ([]stamp.Stamp, error) {
+	stamps, err := stampbook.Covering(p.ledger, block, p.head.ID)
+	return stamps[:min(len(stamps), witnesses)], err
 }
 
 func (p *shortProver) hasStamps() (bool, error) {
@@ -41,7 +46,7 @@ func (p *shortProver) hasStamps() (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	stamps, err := stampbook.Covering(p.ledger, genesis, p.head.ID)
+	stamps, err := p.covering(genesis, 1)
 	return len(stamps) > 0, err
 }
 
@@ -63,9 +68,9 @@ func (p *shortProver) quote(stamps []stamp.Stamp) error {
 
 // stampRow quotes the first stamps since the row was written. If its columns have changed since, it quotes those since the last
 // deploy. A head never has a stamp of itself, so without this no present row would have one.
-func (p *shortProver) stampRow(proof *rowproof.Proof) error {
+func (p *shortProver) stampRow(proof *rowproof.Proof, witnesses int) error {
 	row, err1 := proof.Verify(p.block.Header)
-	deployed, err2 := wire.AppendKey(nil, "aergo_contract", "current", row.Contract)
+	deployed, err2 := rowproof.CurrentKey(row.Contract)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
@@ -78,7 +83,7 @@ func (p *shortProver) stampRow(proof *rowproof.Proof) error {
 		if err != nil {
 			return unlessGone(err)
 		}
-		stamps, err := stampbook.Covering(p.ledger, since, p.head.ID)
+		stamps, err := p.covering(since, witnesses)
 		if err != nil || len(stamps) == 0 || stamps[0].Number >= p.block.Number {
 			return err
 		}
@@ -119,7 +124,7 @@ func (p *shortProver) earlierRow(row rowproof.Row, stamps []stamp.Stamp) (*check
 }
 
 // unlessGone drops an error which says that this replica lacks an old state, or that the state lacks the table. A proof is valid
-// without stamps.
+// without its optional parts.
 func unlessGone(err error) error {
 	if errors.Is(err, objectstore.ErrNotFound) || fault.Is(err, branch.ShallowCode) || fault.Of(err).Class() == fault.ClassOf(fault.NoSuchEntry) {
 		return nil

@@ -32,7 +32,7 @@ func (e Env) ProofCommand() *ucli.Command {
 				Name: "row", Usage: "prove that a row exists, or that it does not", ArgsUsage: "CONTRACT.TABLE KEY…",
 				Flags: []ucli.Flag{
 					output, full, &ucli.StringFlag{Name: "at", Usage: "prove the row at revision `REV`"},
-					&ucli.BoolFlag{Name: "link", Usage: "include the contract's source, which a linked ledger needs"},
+					&ucli.BoolFlag{Name: "link", Usage: "include all that a linked ledger needs, at any size, and the contract's source"},
 				},
 				Action: e.InRepo(e.proofRow),
 			},

@@ -72,14 +72,14 @@ func Prove(e *sqlcontract.Engine, state object.Hash, contract string, t *sqlcont
 		return d, err
 	}
 	contracts, err1 := contractsIn(e, &sqlcontract.Sealed{State: state})
-	tables, err2 := Of(c)
-	d.Contract, err = listOf(tables)
+	list, err2 := contentsOf(c)
+	d.Contract, err = listOf(list.leaves())
 	if err := cmp.Or(err1, err2, err); err != nil {
 		return d, err
 	}
-	i := slices.IndexFunc(tables, func(is rowproof.Table) bool { return is.StoredAs == t.StoredAs() })
-	d.Table = tables[i]
-	d.InContract, err1 = pathOf(tables, i)
+	i := slices.IndexFunc(list.tables, func(is rowproof.Table) bool { return is.StoredAs == t.StoredAs() })
+	d.Table = list.tables[i]
+	d.InContract, err1 = pathOf(list.leaves(), i)
 	d.InHeader, err2 = pathOf(contracts, slices.Index(contracts, d.Contract))
 	return d, cmp.Or(err1, err2)
 }
@@ -115,11 +115,27 @@ func compile(e *sqlcontract.Engine, name, source string) (header.List, error) {
 	} else if err != nil {
 		return header.List{}, err
 	}
-	tables, err := Of(c)
-	if err != nil {
+	list, err := contentsOf(c)
+	if err != nil || len(list.tables) == 0 {
 		return header.List{}, err
 	}
-	return listOf(tables)
+	return listOf(list.leaves())
+}
+
+// contents is what the list of a contract commits to.
+type contents struct {
+	tables  []rowproof.Table
+	outline rowproof.Outline
+}
+
+func contentsOf(c *sqlcontract.Contract) (contents, error) {
+	tables, err1 := Of(c)
+	outline, err2 := OutlineOf(c)
+	return contents{tables, outline}, cmp.Or(err1, err2)
+}
+
+func (c contents) leaves() []any {
+	return append(slicesx.Map(c.tables, func(t rowproof.Table) any { return t }), c.outline)
 }
 
 // Of returns the definitions of a contract's tables, in the order of their stored names.

@@ -33,10 +33,19 @@ func (t Table) check() error {
 	return nil
 }
 
+// DefaultCells returns the default of each column after the key.
+func (t Table) DefaultCells() ([]any, error) {
+	defaults, err := wire.DecodeRow(t.Defaults)
+	if err == nil && t.Key+len(defaults) != len(t.Columns) {
+		err = errors.New("its table had other columns")
+	}
+	return defaults, err
+}
+
 // Cells returns a cell for each column of a stored row.
 func (t Table) Cells(key []any, value []byte) ([]any, error) {
 	stored, err1 := wire.DecodeRow(value)
-	defaults, err2 := wire.DecodeRow(t.Defaults)
+	defaults, err2 := t.DefaultCells()
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, err
 	}
@@ -46,7 +55,7 @@ func (t Table) Cells(key []any, value []byte) ([]any, error) {
 			row = append(row, cell)
 		}
 	}
-	if len(key) != t.Key || len(row) > len(defaults) || t.Key+len(defaults) != len(t.Columns) {
+	if len(key) != t.Key || len(row) > len(defaults) {
 		return nil, errors.New("its table had other columns")
 	}
 	return slices.Concat(key, row, defaults[len(row):]), nil

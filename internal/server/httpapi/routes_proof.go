@@ -33,7 +33,7 @@ func proofRoutes(api huma.API) {
 		ProofVersion
 		Table string   `path:"table" example:"shop.item"`
 		Key   []string `query:"key,explode" required:"true" doc:"primary key value; repeat the parameter for each key column" example:"tea"`
-		Link  bool     `query:"link" doc:"include the contract's source, which a linked ledger needs"`
+		Link  bool     `query:"link" doc:"include all that a linked ledger needs, at any size, and the contract's source"`
 	}) (func(huma.Context), error) {
 		contract, table, key, err := rowKey(c.view.Ledger(), in.At, in.Table, in.Key)
 		if err != nil {

@@ -84,7 +84,7 @@ var allowed = map[string]string{
 	"internal/bft/validator":       "internal/bft/quorum internal/bft/validatorset internal/bft/simplex internal/engine/evm internal/base/fairshare internal/base/notify sync request ledger/audit ledger sqlcontract dd branch objectstore internal/base/wire",
 	"repo":                         "internal/bft/quorum internal/base/format0 files internal/bft/validator internal/engine/evm internal/bft/validatorset internal/base/notify internal/base/fairshare sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/engine/aergosql internal/base/wire internal/engine/sqlvalue internal/base/txlock internal/engine/plaindb internal/engine/rowset internal/engine/sqlite internal/engine/sqltext internal/engine/sqltype internal/engine/definitions",
 	"aergofs":                      "repo request ledger files sqlcontract internal/engine/aergosql",
-	"internal/tool/bridge":         "repo sync ledger/proof ledger sqlcontract objectstore",
+	"internal/tool/bridge":         "repo sync ledger/proof ledger sqlcontract objectstore internal/engine/definitions",
 	"internal/tool/contracttest":   "internal/bft/lightclient internal/base/prolly internal/base/sign internal/base/wire branch repo keys dd sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/tool/export":         "repo sqlcontract internal/server/jsonview internal/engine/aergosql internal/engine/sqlfunc internal/engine/sqlite internal/engine/sqlvalue",
 	"internal/tool/migrate":        "repo ledger/audit ledger sqlcontract dd branch objectstore internal/base/prolly internal/base/sign internal/base/wire internal/engine/definitions",

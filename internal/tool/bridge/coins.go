@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/definitions"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -34,16 +35,6 @@ type Transfer struct {
 	Refused  error     `json:"-"` // why a relay could not move it on
 }
 
-// IsCoin tells whether a contract sends and receives like the template coin.
-func IsCoin(c *sqlcontract.Contract) bool {
-	for _, name := range []string{"receive", "confirm", "refund"} {
-		if a := c.Action(name); a == nil || len(a.Params) != 1 || a.Params[0].Of == nil {
-			return false
-		}
-	}
-	return c.Action("send") != nil && slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool { return o.Name == "transfers" })
-}
-
 // Coins returns the coins of the branch that the other end of a link has, too.
 func (s Side) Coins(l Link) (names []string, err error) {
 	for _, p := range l.Pins {
@@ -54,7 +45,7 @@ func (s Side) Coins(l Link) (names []string, err error) {
 		if err != nil && !fault.Is(err, fault.NotDeployed) {
 			return nil, err
 		}
-		if err == nil && IsCoin(c) {
+		if err == nil && definitions.IsCoin(c) {
 			names = append(names, c.Name)
 		}
 	}
@@ -193,7 +184,7 @@ func (r relay) claim(of, on Side, p proof.Parts, list []*Transfer, key func(*Tra
 	if err != nil {
 		return nil, err
 	}
-	if !IsCoin(c) {
+	if !definitions.IsCoin(c) {
 		return nil, fault.New(fault.NoSuchAction, "Deploy the template there: aergo contract new "+r.coin+" --template coin", "the contract %s of ledger %s is not a coin, so it cannot send or receive coins", r.coin, on.Ledger().ID().Short())
 	}
 	calls := make([]repo.Call, len(list))

@@ -5,6 +5,6 @@ const (
 	MaxFileSize = 40 << 20
 	// MaxSteps is about as many headers as fit into a file. Only blocks of engine 1 need more than a few.
 	MaxSteps = 65_000
-	// maxStamps bounds the work on certificates.
-	maxStamps = 4
+	// MaxStamps bounds the work on certificates.
+	MaxStamps = 4
 )

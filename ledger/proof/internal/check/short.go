@@ -23,21 +23,21 @@ const ShortVersion = 2
 // ShortFile is the content of a short proof. Without a row and a call, it is a consistency proof. The keys 2 and 3 are not used, so
 // that it differs from every exported directory. See docs/formats/proof.md.
 type ShortFile struct {
-	Version   uint64          `cbor:"1,keyasint"`
-	Directory []byte          `cbor:"4,keyasint"` // a dd.Excerpt
-	Local     *LocalBranch    `cbor:"5,keyasint,omitempty"`
-	Statement []byte          `cbor:"6,keyasint,omitempty"`
-	Seal      []byte          `cbor:"7,keyasint,omitempty"` // of the statement, or else of the head
-	Head      []byte          `cbor:"8,keyasint"`
-	Rows      []StatePath     `cbor:"9,keyasint,omitempty"` // in place of Row for a link or a block of engine 1: the row and its contract's source
-	Call      *CallProof      `cbor:"10,keyasint,omitempty"`
-	Final     *Finality       `cbor:"11,keyasint,omitempty"`
-	Steps     []Step          `cbor:"12,keyasint,omitempty"` // from the head to the block of the proof
-	Row       *rowproof.Proof `cbor:"13,keyasint,omitempty"`
-	Stamps    [][]byte        `cbor:"14,keyasint,omitempty"` // of the head or the steps
-	Earlier   *EarlierRow     `cbor:"15,keyasint,omitempty"`
-	Sum       uint32          `cbor:"16,keyasint,omitempty"` // see checksum
-	Source    []StatePath     `cbor:"17,keyasint,omitempty"` // beside Row: the version and source of its contract, for a link
+	Version   uint64             `cbor:"1,keyasint"`
+	Directory []byte             `cbor:"4,keyasint"` // a dd.Excerpt
+	Local     *LocalBranch       `cbor:"5,keyasint,omitempty"`
+	Statement []byte             `cbor:"6,keyasint,omitempty"`
+	Seal      []byte             `cbor:"7,keyasint,omitempty"` // of the statement, or else of the head
+	Head      []byte             `cbor:"8,keyasint"`
+	Rows      []StatePath        `cbor:"9,keyasint,omitempty"` // in place of Row for a link or a block of engine 1: the row and its contract's source
+	Call      *CallProof         `cbor:"10,keyasint,omitempty"`
+	Final     *Finality          `cbor:"11,keyasint,omitempty"`
+	Steps     []Step             `cbor:"12,keyasint,omitempty"` // from the head to the block of the proof
+	Row       *rowproof.Proof    `cbor:"13,keyasint,omitempty"`
+	Stamps    [][]byte           `cbor:"14,keyasint,omitempty"` // of the head or the steps
+	Earlier   *EarlierRow        `cbor:"15,keyasint,omitempty"`
+	Sum       uint32             `cbor:"16,keyasint,omitempty"` // see checksum
+	Contract  *rowproof.Contract `cbor:"17,keyasint,omitempty"` // beside Row, for a link
 }
 
 // StatePath proves an entry of a state, or its absence.
@@ -89,7 +89,7 @@ func Open(data []byte, ledger *object.Hash) (*Short, error) {
 	if err := wire.UnmarshalVersion(data, &f, MaxFileSize, ShortVersion); err != nil {
 		return nil, err
 	}
-	if f.Version != ShortVersion || len(f.Steps) > MaxSteps || len(f.Stamps) > maxStamps {
+	if f.Version != ShortVersion || len(f.Steps) > MaxSteps || len(f.Stamps) > MaxStamps {
 		return nil, errors.New("it has an unknown version, or too many parts")
 	}
 	if f.Sum != f.checksum() {
@@ -128,7 +128,7 @@ func (f *ShortFile) verify(x *dd.Excerpt) (*Short, error) {
 	}
 	var err error
 	switch {
-	case f.Row != nil && f.Call != nil, f.Rows != nil && (f.Row != nil || f.Call != nil), f.Source != nil && (f.Row == nil || len(f.Source) != 2):
+	case f.Row != nil && f.Call != nil, f.Rows != nil && (f.Row != nil || f.Call != nil), f.Contract != nil && f.Row == nil:
 		err = errors.New("it has parts that are not needed")
 	case f.Call != nil:
 		err = s.checkCall()
@@ -184,34 +184,31 @@ func (s *Short) checkRow() error {
 		return err
 	}
 	s.Row = &row
-	return cmp.Or(s.checkSource(), s.readHolder(row.Table, row.Cell("holder")))
+	return cmp.Or(s.checkContract(), s.readHolder(row.Table, row.Cell("holder")))
 }
 
-// checkSource checks that the state has the entries of File.Source. Only a link reads them.
-func (s *Short) checkSource() error {
-	if s.File.Source == nil {
+func (s *Short) checkContract() error {
+	if s.File.Contract == nil {
 		return nil
 	}
-	for _, entry := range s.File.Source {
-		path, err := prolly.DecodeProof(entry.Proof)
-		if err != nil {
+	return cmp.Or(s.File.Contract.Verify(s.Block.Header, s.File.Row), s.readSignerKeys())
+}
+
+// readSignerKeys makes the excerpt show the keys of all whom a link has to trust.
+func (s *Short) readSignerKeys() error {
+	for _, a := range slices.Concat(s.Validators.Members, s.Validators.Standbys, []object.Account{s.Statement.Producer}) {
+		if _, err := s.State.Described(a); err != nil {
 			return err
 		}
-		if _, present, err := path.Verify(s.Block.State, entry.Key); !present {
-			return cmp.Or(err, errors.New("the source of its contract is missing"))
-		}
 	}
-	_, err := s.State.Described(s.Statement.Producer)
-	return err
+	return nil
 }
 
 // readKeysForRows makes the excerpt show the keys that a link or a licence needs. The columns are not known here, so any cell may be
 // the holder.
 func (s *Short) readKeysForRows() error {
-	for _, a := range slices.Concat(s.Validators.Members, s.Validators.Standbys, []object.Account{s.Statement.Producer}) {
-		if _, err := s.State.Described(a); err != nil {
-			return err
-		}
+	if err := s.readSignerKeys(); err != nil {
+		return err
 	}
 	key, err1 := wire.DecodeKey(s.File.Rows[0].Key)
 	path, err2 := prolly.DecodeProof(s.File.Rows[0].Proof)
