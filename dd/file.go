@@ -56,7 +56,7 @@ func VerifyFile(data []byte, ledger *object.Hash) (Report, error) {
 }
 
 func DecodeDirectoryFile(data []byte) (f File, err error) {
-	if err := wire.UnmarshalVersion1(data, &f, MaxDirectory); err != nil {
+	if err := wire.UnmarshalVersion1(data, &f, MaxExport); err != nil {
 		return f, err
 	}
 	if f.Version != 1 || len(f.Directory) == 0 {
@@ -130,9 +130,12 @@ func PartingOf(chain, other []SealedBlock) (int, error) {
 	return 0, fault.New(fault.InvalidEvidence, "", "the second chain in the file does not branch off from the first chain: it follows block %s", first.Parent.Short())
 }
 
-// MaxDirectory is the largest size of an exported directory: some 80,000 blocks with one
-// operation each.
-const MaxDirectory = 64 << 20
+const (
+	// MaxExport is the largest size of an exported directory: some 300,000 members.
+	MaxExport = 256 << 20
+	// MaxDirectory is the largest exported directory that release 1.0 reads: some 80,000 blocks with one operation each.
+	MaxDirectory = 64 << 20
+)
 
 // ChainTo returns the directory's chain from block 0 to a block.
 func ChainTo(d *Directory, id object.Hash) ([]SealedBlock, error) {

@@ -10,9 +10,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
-// keptEvery decides which states Thin keeps: the state of the head, and the states of blocks whose
-// number is divisible by keptEvery. Other states are computed again from these when they are
-// needed.
+// keptEvery decides which states Thin keeps: those of the head, of the blocks that short proofs read, and of blocks whose
+// number is divisible by keptEvery. Other states are computed again from these when they are needed.
 const keptEvery = 64
 
 // maxRemade limits the bytes of recomputed states in memory, beyond twice the size of the first one.
@@ -148,6 +147,10 @@ func (d *Directory) Thin(b object.Batch) (states int, bytes int64, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
+	proving, err := d.readByProofs(head)
+	if err != nil {
+		return 0, 0, err
+	}
 	keep := head.block.roots()
 	var drop []object.Hash
 	var above []Block // those with a stored state, since the last number that is divisible by keptEvery
@@ -166,7 +169,7 @@ func (d *Directory) Thin(b object.Batch) (states int, bytes int64, err error) {
 			continue
 		}
 		for _, later := range above {
-			if here {
+			if here && !proving[later.ID] {
 				drop, states = append(drop, later.roots()...), states+1
 			} else {
 				keep = append(keep, later.roots()...)
@@ -180,4 +183,24 @@ func (d *Directory) Thin(b object.Batch) (states int, bytes int64, err error) {
 		return b.Erase(id)
 	})
 	return states, bytes, err
+}
+
+// readByProofs returns the blocks whose states an excerpt up to head reads.
+func (d *Directory) readByProofs(head State) (map[object.Hash]bool, error) {
+	if !head.HasExcerpts() {
+		return nil, nil
+	}
+	_, steps, err := d.stepsTo(head)
+	if err != nil {
+		return nil, err
+	}
+	read := make(map[object.Hash]bool)
+	for _, st := range steps {
+		b, err := st.block(d.ledger)
+		if err != nil {
+			return nil, err
+		}
+		read[b.ID], read[b.Parent] = true, true
+	}
+	return read, nil
 }

@@ -57,12 +57,12 @@ func TestACloneOfALargeDirectoryStoresFewStatesAndReadsAll(t *testing.T) {
 	}
 	stores(99, 100, 2*keptEvery, last-1, last)
 
-	// Block 64 has no state, so those around the new term would be dear to compute again.
+	// Garbage collection keeps the states that every short proof reads.
 	clone.ok(clone.commit(func(b objectstore.Batch) error {
 		_, _, err := clone.d.Thin(b)
 		return err
 	}))
-	stores(99, 100, 2*keptEvery, last)
+	stores(99, 100, 2*keptEvery, last-1, last)
 
 	seals := &sealCounter{Store: clone.db}
 	clone.d = must(Open(seals, clone.db))

@@ -290,7 +290,11 @@ func (r *Ledger) ExportDirectory(account objectstore.Account) ([]byte, error) {
 	if f.Other, err = r.OtherLine(head); err != nil {
 		return nil, err
 	}
-	return wire.Marshal(f)
+	data, err := wire.Marshal(f)
+	if len(data) > dd.MaxExport {
+		return nil, fault.New(fault.FileTooLarge, "", "the directory has %d MiB, and nobody can read an export of more than %d MiB", len(data)>>20, dd.MaxExport>>20)
+	}
+	return data, err
 }
 
 // DirectoryBlock finds a directory block by its number, or by the first 4 or more digits of its id.

@@ -7,6 +7,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
@@ -16,7 +17,7 @@ import (
 )
 
 // MaxFile is the size in bytes of the largest proof or exported directory that a command reads.
-const MaxFile = 64 << 20
+const MaxFile = dd.MaxExport
 
 // Env is what the commands need from the program.
 type Env struct {

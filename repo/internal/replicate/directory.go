@@ -158,7 +158,7 @@ func (r *Replica) importChain(t *Taken, before dd.State, chain []dd.SealedBlock,
 
 func decodeDirectoryFile(data []byte) (p proof.ProofFile, other []dd.SealedBlock, err error) {
 	var f dd.File
-	if err := wire.UnmarshalLimit(data, &f, dd.MaxDirectory); err == nil && f.Version == 1 {
+	if err := wire.UnmarshalLimit(data, &f, dd.MaxExport); err == nil && f.Version == 1 {
 		return proof.ProofFile{Genesis: f.Genesis, Directory: f.Directory}, f.Other, nil
 	}
 	err = wire.UnmarshalVersion1(data, &p, proof.MaxFileSize)
