@@ -3,6 +3,7 @@ package webui
 import (
 	"fmt"
 	"html/template"
+	"io/fs"
 	"net/url"
 	"path"
 	"reflect"
@@ -45,14 +46,14 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"subject": human.Subject, "lines": human.MessageLines, "disk": horde.Size, "coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
 		"list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b },
 		"right": rightAligned, "rows": func(r jsonview.Row) []jsonview.Row { return []jsonview.Row{r} }, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
-	}).ParseFS(files, "pages/base.html"))
+	}).ParseFS(files, "pages/base.html", "pages/partials/*.html"))
 	all := map[string]*template.Template{}
-	names, err := files.ReadDir("pages")
+	names, err := fs.Glob(files, "pages/*.html")
 	if err != nil {
 		panic(err) // the files are a part of the program
 	}
-	for _, f := range names {
-		all[strings.TrimSuffix(f.Name(), ".html")] = template.Must(template.Must(base.Clone()).ParseFS(files, path.Join("pages", f.Name())))
+	for _, name := range names {
+		all[strings.TrimSuffix(path.Base(name), ".html")] = template.Must(template.Must(base.Clone()).ParseFS(files, name))
 	}
 	return all
 })
