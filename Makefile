@@ -1,10 +1,27 @@
 # CONTRIBUTING.md says when to run which job. A newcomer container needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: build quick test race served processes limits spreadsheet judges applications regression evm languages starlark modules engines released freeze other-sqlite kills drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
+.PHONY: frontend frontend-bundles frontend-check build quick test race served processes limits spreadsheet judges applications regression evm languages starlark modules engines released freeze other-sqlite kills drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
+
+# npm works on a copy in .frontend, where Go's tools do not look. There the scripts' imports from ../lib find typed sources.
+WEBUI = internal/server/webui
+.frontend/node_modules: $(WEBUI)/frontend/package.json $(WEBUI)/frontend/package-lock.json
+	mkdir -p .frontend && cp $^ .frontend && cd .frontend && npm ci --ignore-scripts --no-audit --no-fund
+
+frontend-bundles: .frontend/node_modules
+	rm -rf .frontend/js .frontend/lib .frontend/dist
+	cp -R $(WEBUI)/frontend/. $(WEBUI)/static/js clients/aergo.d.ts .frontend
+	cd .frontend && node build.js
+
+frontend: frontend-bundles ## rebuilds the JavaScript libraries of the pages; needs npm
+	rm -rf $(WEBUI)/static/lib && cp -R .frontend/dist $(WEBUI)/static/lib
+
+frontend-check: frontend-bundles ## compares those libraries with their sources, and runs ESLint and tsc on the pages' scripts
+	diff -rq .frontend/dist $(WEBUI)/static/lib
+	cd .frontend && npx eslint js lib *.js && npx tsc
 
 quick: ## the fast tests of all packages; starts no other program
 	go test -short ./...
