@@ -89,6 +89,7 @@ pack() (
 # program builds the command for GOOS and GOARCH.
 program() {
   local name=aergo-git_${VERSION}_${GOOS}_$GOARCH cli scripts=internal/server/webui/static/libraries.js
+  local bundled=(internal/server/webui/static/lib/*.LICENSE.txt)
   local to=$work/$name file=aergo kind=tar.gz
   [ "$GOOS" != windows ] || file=aergo.exe kind=zip
   cli=$(go list ./internal/cli)
@@ -98,10 +99,11 @@ program() {
 
   # The command also embeds the interpreter of scripts, and JavaScript for the browser, whose first comment names its parts.
   { linked cmd/aergo; GOOS=wasip1 GOARCH=wasm linked internal/engine/function/starlark; } >"$work/linked"
-  { notices <"$work/linked"; printf '\n======== JavaScript of the pages\n\n'; sed -n '2,/\*\//p' $scripts; } >"$to/THIRD-PARTY-NOTICES"
+  { notices <"$work/linked"; printf '\n======== JavaScript of the pages\n\n'; sed -n '2,/\*\//p' $scripts; cat "${bundled[@]}"; } >"$to/THIRD-PARTY-NOTICES"
   {
     awk '{print "golang", $1, $2}' "$work/linked"
     sed -n 2p $scripts | grep -oE '[^ ]+ [0-9]+\.[0-9.]+' | sed 's/^/npm /'
+    sed -n 's/^======== /npm /p' "${bundled[@]}"
     grep -rhoP '^const SQLITE_VERSION = "\K[0-9.]+' "$(go list -f '{{.Dir}}' modernc.org/sqlite/lib)" | sed 's/^/generic sqlite /'
   } | sbom aergo-git "$to/$file" >"$work/dist/$name.cdx.json"
 
