@@ -17,6 +17,16 @@ type Contract struct {
 	ABI    sqlcontract.ABI `json:"abi"` // its tables and actions
 }
 
+// Callable returns the actions that people can call.
+func (c Contract) Callable() (list []sqlcontract.ABIAction) {
+	for _, a := range c.ABI.Actions {
+		if a.Visibility != "private" && !a.Constructor {
+			list = append(list, a)
+		}
+	}
+	return list
+}
+
 // contracts returns the deployed contracts, without their sources.
 func (v *visit) contracts() ([]Contract, error) {
 	all, err := v.Contracts(v.At())

@@ -10,10 +10,10 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 )
 
-// Measures of the drawing beside a log, in pixels. A row of the log is as high as one of the list in pages/history.html.
+// Measures of the drawing beside a log, in pixels. A row of the log is as high as one of .log in static/style.css.
 const (
-	rowHeight = 34
-	laneWidth = 26
+	rowHeight = 54
+	laneWidth = 18
 	margin    = 16
 	colors    = 8 // in static/style.css
 )

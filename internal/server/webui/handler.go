@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/klauspost/compress/gzhttp"
+
 	"github.com/aergo-git/aergo-git/clients"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -126,18 +128,22 @@ func New(o Options) *Pages {
 		inside.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			v := r.Context().Value(visitKey{}).(*visit)
 			v.r, v.began = r, time.Now()
+			if q := r.URL.Query(); q.Has(dayParameter) {
+				http.Redirect(w, r, v.Pick(v.Revision().Name, q.Get(dayParameter)), http.StatusSeeOther)
+				return
+			}
 			p, err := show(v)
 			v.write(w, p, err)
 		})
 	}
 	mux := http.NewServeMux()
 	mux.Handle("GET /-/static/", http.StripPrefix("/-/", cached(http.FileServerFS(files))))
-	mux.HandleFunc("GET /-/static/aergo.js", func(w http.ResponseWriter, r *http.Request) {
-		securityHeaders(w.Header())
+	mux.Handle("GET /-/static/aergo.js", cached(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		http.ServeContent(w, r, "aergo.js", time.Time{}, bytes.NewReader(clients.JavaScript))
-	})
+	})))
 	mux.HandleFunc("GET /-/open/{token}/{place...}", p.open)
 	mux.HandleFunc("POST /-/session", p.beginSession)
+	mux.HandleFunc("POST /-/logout/{place...}", p.endSession)
 	if p.Host != nil {
 		mux.HandleFunc("GET "+hosting.JoinPath+"{owner}", p.joinPage)
 	}
@@ -205,8 +211,10 @@ func securityHeaders(h http.Header) {
 }
 
 // cached lets browsers keep styles and scripts until the server starts again: a newer program has pages that need newer ones.
+// It also compresses them. Pages are not compressed, because their size would then betray private data beside a reflected query.
 func cached(next http.Handler) http.Handler {
-	started := `"` + rand.Text() + `"`
+	started := `W/"` + rand.Text() + `"`
+	next = gzhttp.GzipHandler(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		securityHeaders(w.Header())
 		w.Header().Set("Cache-Control", "no-cache")

@@ -25,7 +25,7 @@ func historyPage(v *visit) (page, error) {
 	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, cmp.Or(err, v.checkComplete(len(l.Blocks) == csvLines && l.Next != ""))
 }
 
-// log reads up to lines blocks of a branch, or of all branches. from has the ids of the blocks where it begins.
+// log reads up to lines blocks of a branch, or else of the chosen revision, or else of all branches. from has the ids of the blocks where it begins.
 func (v *visit) log(branch, from string, lines int) (l Log, err error) {
 	l = Log{Branch: branch, Blocks: []jsonview.Entry{}}
 	open := map[string]bool{} // blocks that follow
@@ -40,6 +40,12 @@ func (v *visit) log(branch, from string, lines int) (l Log, err error) {
 			return l, err
 		}
 		open[b.Head.String()] = true
+	case v.At() != "":
+		id, err := v.Resolve(v.At())
+		if err != nil {
+			return l, err
+		}
+		open[id.String()] = true
 	default:
 		all, err := v.Branches()
 		if err != nil {
@@ -66,6 +72,16 @@ func (v *visit) log(branch, from string, lines int) (l Log, err error) {
 	}
 	l.Next = next()
 	return l, err
+}
+
+// briefCall returns a call for a line of the log. Arguments that would fill the line, such as imported rows, are left out.
+func briefCall(call string) string {
+	const line = 70
+	name, args, _ := strings.Cut(call, "(")
+	if strings.Contains(name, " ") || len(args) <= line && !strings.Contains(args, "=[[") {
+		return call
+	}
+	return name + "(…)"
 }
 
 // blockPage shows a block with all its calls.

@@ -17,6 +17,9 @@ const (
 	historyLines = 50
 	rowLines     = 500
 
+	// pickerLines is how many branches the picker offers.
+	pickerLines = 30
+
 	// csvLines is the most blocks, calls or changes in a CSV download; a longer one is refused. Only maxPageBytes limits the rows of a query.
 	csvLines = 100_000
 

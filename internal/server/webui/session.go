@@ -44,6 +44,22 @@ func (p *Pages) open(w http.ResponseWriter, r *http.Request) {
 		activity.From(r.Context()).Login("", activity.Accepted)
 		p.setCookie(w, r, session)
 	}
+	redirectToPlace(w, r)
+}
+
+// endSession logs a browser out.
+func (p *Pages) endSession(w http.ResponseWriter, r *http.Request) {
+	if c, err := r.Cookie(cookieOf(r)); err == nil {
+		p.mu.Lock()
+		delete(p.opened, c.Value)
+		p.mu.Unlock()
+	}
+	http.SetCookie(w, &http.Cookie{Name: cookieOf(r), Path: "/", MaxAge: -1})
+	redirectToPlace(w, r)
+}
+
+// redirectToPlace leads to the path that ends the request's own.
+func redirectToPlace(w http.ResponseWriter, r *http.Request) {
 	to := url.URL{Path: "/" + strings.TrimLeft(r.PathValue("place"), "/")} // so that the redirect cannot lead to another host
 	http.Redirect(w, r, to.String(), http.StatusSeeOther)
 }

@@ -43,7 +43,7 @@ func (v *visit) chargeBytes(values ...[]any) error {
 var templates = sync.OnceValue(func() map[string]*template.Template {
 	base := template.Must(template.New("base").Funcs(template.FuncMap{
 		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "minute": func(t time.Time) string { return t.Local().Format(minute) }, "draw": draw, "changes": changes, "schema": schemaOf, "field": fieldOf, "plural": plural, "title": title, "qr": drawCode,
-		"subject": human.Subject, "lines": human.MessageLines, "disk": horde.Size, "coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
+		"grouped": func(n uint64) string { return thousands(int64(n)) }, "brief": briefCall, "subject": human.Subject, "lines": human.MessageLines, "disk": horde.Size, "coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
 		"list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b },
 		"right": rightAligned, "rows": func(r jsonview.Row) []jsonview.Row { return []jsonview.Row{r} }, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
 	}).ParseFS(files, "pages/base.html", "pages/partials/*.html"))
@@ -69,12 +69,6 @@ func (v *visit) Name() string {
 
 // At is the revision that the visitor wants to see; empty: the newest.
 func (v *visit) At() string { return v.r.FormValue("at") }
-
-// AtDay tells whether the visitor sees a day, or the present.
-func (v *visit) AtDay() bool {
-	_, err := time.Parse(time.DateOnly, v.At())
-	return err == nil || v.At() == ""
-}
 
 // From names the branch on which a merged block was made. If the visitor can see no such branch, it returns the short block id.
 func (v *visit) From(block string) string {
@@ -107,18 +101,6 @@ func address(path string, q url.Values, at string) string {
 		q.Set("at", at)
 	}
 	return (&url.URL{Path: path, RawQuery: q.Encode()}).String()
-}
-
-// Menu lists the pages of the navigation menu.
-func (v *visit) Menu() []string {
-	menu := []string{"history", "tables", "files", "contracts", "sql", "requests", "activity", "people", "trust"}
-	if _, _, err := v.Contract("main", horde.Contract); err == nil {
-		menu = append(menu, "nodes")
-	}
-	if book, _ := v.book(); book != nil { // its page reports an error
-		menu = slices.Insert(menu, 2, "merge-requests")
-	}
-	return menu
 }
 
 // Asked returns a URL parameter of the page.
