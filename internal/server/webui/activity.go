@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/webui/chart"
 )
 
 // Activity counts the last calls on a branch.
@@ -24,6 +25,15 @@ type Count struct {
 	Refused int    `json:"refused"`
 	Last    string `json:"last"`          // id of the newest one
 	Why     string `json:"why,omitempty"` // the reason for the refusal
+}
+
+// Chart draws the calls of each period, or of the newest periods if there are too many.
+func (a Activity) Chart() (*chart.Chart, error) {
+	t := chart.Table{Columns: []string{a.Unit, "calls", "refused"}}
+	for _, period := range a.Times[max(len(a.Times)-chart.MaxRows, 0):] {
+		t.Rows = append(t.Rows, []any{period.Name, int64(period.Calls), int64(period.Refused)})
+	}
+	return chart.Draw(chart.Columns, t, 0, []int{1, 2})
 }
 
 // units are the periods by which calls are counted, each with the longest time span for which it is used.

@@ -1,34 +1,24 @@
 package webui
 
 import (
-	"fmt"
 	"reflect"
 	"slices"
-	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/webui/chart"
 )
 
-// Size of a chart in pixels.
-const (
-	chartWidth  = 560
-	chartHeight = 90
-)
-
-// chart draws a column of a row over its changes, the oldest on the left.
-type chart struct {
-	Column        string
-	Least, Most   string
-	First, Last   any    // cells
-	Path          string // of SVG
-	Width, Height int
+// rowChart draws a column of a row over its changes, the oldest on the left.
+type rowChart struct {
+	Column      string
+	First, Last any // cells
+	Chart       *chart.Chart
+	Problem     *jsonview.Error // why there is no Chart
 }
 
-// Charts draws a chart for each numeric column that changed in a row's history.
-func (v *visit) Charts(life Life) (list []chart, err error) {
-	cells := map[string][]any{}
+// Charts draws a chart for each numeric column that changed in a row's history, unless it holds times.
+func (v *visit) Charts(life Life) (list []rowChart, err error) {
+	points := map[string][][]any{} // by column: a block number and a cell
 	var names []string
 	for _, change := range slices.Backward(life.Changes) {
 		for i, name := range change.Row.Columns {
@@ -39,47 +29,26 @@ func (v *visit) Charts(life Life) (list []chart, err error) {
 			if err != nil {
 				return nil, err
 			}
-			if cells[name] == nil {
+			if points[name] == nil {
 				names = append(names, name)
-			} else if reflect.TypeOf(cell) != reflect.TypeOf(cells[name][0]) { // a change of the type may have changed the unit, too
-				cells[name] = nil
+			} else if reflect.TypeOf(cell) != reflect.TypeOf(points[name][0][1]) { // a change of the type may have changed the unit, too
+				points[name] = nil
 			}
-			cells[name] = append(cells[name], cell)
+			points[name] = append(points[name], []any{int64(change.Number), cell})
 		}
 	}
 	for _, name := range names {
-		if c, ok := chartOf(name, cells[name]); ok {
-			list = append(list, c)
+		rows := points[name]
+		c := rowChart{Column: name, First: rows[0][1], Last: rows[len(rows)-1][1]}
+		differs := func(row []any) bool { return !reflect.DeepEqual(row[1], c.First) }
+		isTime := func(row []any) bool { _, ok := jsonview.TimeIn(name, row[1]); return ok }
+		if !slices.ContainsFunc(rows, differs) || slices.ContainsFunc(rows, isTime) {
+			continue
 		}
+		if c.Chart, err = chart.Draw(chart.Steps, chart.Table{Columns: []string{"block", name}, Rows: rows}, 0, []int{1}); err != nil {
+			c.Problem = v.inlineProblem(err)
+		}
+		list = append(list, c)
 	}
 	return list, nil
-}
-
-// chartOf draws numbers. ok is false if they are all equal, or are times.
-func chartOf(column string, cells []any) (c chart, ok bool) {
-	values := slicesx.Map(cells, func(cell any) float64 {
-		if d, ok := sqlvalue.Exact(cell); ok {
-			return d.Float64()
-		}
-		return cell.(float64)
-	})
-	least, most := slices.Min(values), slices.Max(values)
-	if _, isTime := jsonview.TimeIn(column, cells[slices.Index(values, most)]); least == most || isTime {
-		return c, false
-	}
-	text := func(value float64) string {
-		if value == 0 {
-			return "0"
-		}
-		return sqlvalue.CellText(cells[slices.Index(values, value)])
-	}
-	least, most = min(least, 0), max(most, 0) // include zero, so that heights are proportional to values
-	var path strings.Builder
-	to := 'M'
-	for i, n := range values {
-		y := 4 + int(float64(chartHeight-8)*(1-(n/2-least/2)/(most/2-least/2))) // the difference of two halves is finite
-		fmt.Fprintf(&path, "%c%d %dH%d", to, chartWidth*i/len(values), y, chartWidth*(i+1)/len(values))
-		to = 'L'
-	}
-	return chart{column, text(least), text(most), cells[0], cells[len(cells)-1], path.String(), chartWidth, chartHeight}, true
 }

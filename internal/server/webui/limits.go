@@ -33,6 +33,9 @@ const (
 	// activityCalls is how many calls the page of activity counts.
 	activityCalls = 1000
 
+	// historySamples is at how many blocks a chart of the history runs its query. All runs share renderTimeout.
+	historySamples = 40
+
 	// maxProof is the size of a proof file that the server checks.
 	maxProof = 4 << 20
 

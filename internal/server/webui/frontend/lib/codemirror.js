@@ -1,5 +1,5 @@
 // The parts of CodeMirror that the SQL editor uses.
-export { autocompletion, completeFromList, ifNotIn } from "@codemirror/autocomplete";
+export { acceptCompletion, autocompletion, ifNotIn } from "@codemirror/autocomplete";
 export { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
 export { sql, SQLite } from "@codemirror/lang-sql";
 export { bracketMatching, HighlightStyle, syntaxHighlighting } from "@codemirror/language";
