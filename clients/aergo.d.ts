@@ -97,6 +97,8 @@ export interface Receipt {
 export function connect (address: string, key?: Key | null, options?: string | ConnectOptions): Promise<Ledger>
 /** Lets this browser read the pages of the server. */
 export function enter (key: Key, server?: string): Promise<void>
+/** For the pages of a server: returns the bearer token of a new session there. */
+export function sessionToken (key: Key, server?: string): Promise<string>
 /** For the pages of a host: signs an action that the host prepares. */
 export function askHost (key: Key, other: Key, server: string | undefined, action: object): Promise<unknown>
 

@@ -59,12 +59,17 @@ export async function enter (key, server) {
   await greet(key, location, server, '/-/session')
 }
 
+/** For the pages of a server: returns the bearer token of a new session there. */
+export async function sessionToken (key, server) {
+  return hex(new Uint8Array(await (await greet(key, location, server, '/v1/session')).arrayBuffer()))
+}
+
 /**
  * For the pages of a host: lets the host prepare an action, and signs what that needs with two keys, the first of which asks. This trusts the host
  * as much as its scripts.
  */
 export async function askHost (key, other, server, action) {
-  const token = hex(new Uint8Array(await (await greet(key, location, server, '/v1/session')).arrayBuffer()))
+  const token = await sessionToken(key, server)
   const form = { ...action, other: base64(other.public), seed: base64(random(32)), time: Date.now(), signatures: [] }
   for (;;) {
     const answer = await fetch('/-/host/page', { method: 'POST', headers: { Authorization: 'Bearer ' + token }, body: JSON.stringify(form) })

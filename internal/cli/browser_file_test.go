@@ -27,7 +27,7 @@ func TestFileInBrowser(t *testing.T) {
 	host, _, _ := strings.Cut(invited, "/-/")
 	clerk.enters(aergo, host+"/shop/", "anna", "writer", "main")
 	const form = `form[data-action="trade.sign"]`
-	clerk.does("the clerk signs", chromedp.Navigate(host+"/shop/contracts/trade"), types(form+` input[name=id]`, "7"), chooses(form+` input[name=paper]`, paper), clicks(form+" button:enabled"), sees(form+" output", "✓ Done"))
+	clerk.does("the clerk signs", chromedp.Navigate(host+"/shop/contracts/trade"), types(form+` input[name=id]`, "7"), chooses(form+` input[name=paper]`, paper), submits(form), sees(form+" output", "✓ Done"))
 	if got := aergo("cat", "trade.deal[7].paper"); got != "We pay 100." {
 		t.Errorf("the paper is %q", got)
 	}

@@ -70,9 +70,6 @@ func (m *team) reads(want, where string, args ...string) {
 	}
 }
 
-// submits presses the button of a form.
-func submits(form string) step { return clicks(form + " button:enabled") }
-
 const joinForm = "form[data-host=join]"
 
 func TestATeamFinishesItsFirstMergeRequest(t *testing.T) {
@@ -100,7 +97,7 @@ func TestATeamFinishesItsFirstMergeRequest(t *testing.T) {
 	m.runs("cat/shop", "request", "comment", "1", comment, "--row", "shop.item[tea]")
 	device := joinLink.FindString(m.runs("ann", "device", "add"))
 
-	ann.does("ann's browser joins", chromedp.Navigate(device), sees("#invitation", "will sign for ann"), submits(joinForm), clicks(`a[href="/ann/shop/"]`))
+	ann.does("ann's browser joins", chromedp.Navigate(device), sees("#invitation", "will sign for ann"), presses(joinForm), clicks(`a[href="/ann/shop/"]`))
 	ann.does("ann reviews", clicks(`nav a[href$="merge-requests"]`), sees("td", title), clicks("td a"), sees("h1", title), sees("blockquote", comment),
 		sees("li", "cat commented on shop.item[tea]"), sees("td", "✓ fits"), sees("td", "400 → 450"), sees("p.yes", "0 failed"), sees("li", "needs the approval of ann"),
 		until(`!document.querySelector("main img") && document.title != "hit"`))
@@ -140,7 +137,7 @@ func TestAHostInTheBrowser(t *testing.T) {
 		return must(chromedp.Run(ann.ctx, textOf("output code")))
 	}
 	ann.does("ann opens the link", chromedp.Navigate(first), sees("#invitation", "first admin"))
-	fills("join", "ann")
+	ann.does("she joins", types(joinForm+" [name=name]", "ann"), presses(joinForm))
 	fills("create", "shop")
 	ann.does("she has a ledger", sees("p", "It belongs to ann"), clicks(`nav a[href$="people"]`))
 	fills("invite", "ben")

@@ -57,6 +57,26 @@ func reaches(selector, script string) step {
 
 func clicks(selector string) step { return reaches(selector, "e.click()") }
 
+// presses presses the button of a form.
+func presses(form string) step { return clicks(form + " button:enabled") }
+
+// submits presses the button of a form, reads some texts in the dialog, and signs.
+func submits(form string, texts ...string) step {
+	steps := []step{presses(form)}
+	for _, text := range texts {
+		steps = append(steps, sees("dialog.sign", text))
+	}
+	steps = append(steps, clicks("dialog.sign [value=sign]"))
+	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
+		for _, do := range steps {
+			if _, err := do(ctx, t); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
 // types replaces the text of a field.
 func types(selector, text string) step {
 	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {

@@ -200,13 +200,13 @@ func TestBrowser(t *testing.T) {
 
 	owner.does("a wrong address does not end his session", chromedp.Navigate(host), sees("pre[data-key]", "ssh-ed25519"), chromedp.Sleep(300*time.Millisecond), chromedp.Navigate(host+"/shop/"), sees("h1", "shop"))
 	const form = `form[data-action="shop.sell"]`
-	owner.does("the owner's browser has no right to write", chromedp.Navigate(host+"/shop/contracts/shop"), types(form+` input[name=sku]`, "tea"), types(form+` input[name=n]`, "1"), clicks(form+" button:enabled"), sees(form+" output", "does not know the key of your browser"), sees("[data-device]", "aergo identity add-key owner"))
+	owner.does("the owner's browser has no right to write", chromedp.Navigate(host+"/shop/contracts/shop"), types(form+` input[name=sku]`, "tea"), types(form+` input[name=n]`, "1"), presses(form), sees(form+" output", "does not know the key of your browser"), sees("[data-device]", "aergo identity add-key owner"))
 	key, err := chromedp.Run(owner.ctx, textOf("[data-device] [data-key]"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	aergo("identity", "add-key", "owner", key)
-	owner.does("the owner sells", clicks(form+" button:enabled"), sees(form+" output", "✓ Done"))
+	owner.does("the owner sells", submits(form), sees(form+" output", "✓ Done"))
 	owner.does("his browser needs no more rights", chromedp.Reload(), finds("[data-device][hidden]"))
 	if log := aergo("log", "-n", "1"); !strings.Contains(log, "shop.sell(sku=tea, n=1)") {
 		t.Error(log)
@@ -217,13 +217,13 @@ func TestBrowser(t *testing.T) {
 		t.Fatal(err)
 	}
 	const admit = "form[data-admit]"
-	owner.does("the owner lets her in", chromedp.Navigate(host+"/shop/people"), types(admit+" [name=person]", "anna"), types(admit+" [name=key]", key), clicks(admit+" button:enabled"), sees(admit+" output", "✓ anna is in"))
+	owner.does("the owner lets her in", chromedp.Navigate(host+"/shop/people"), types(admit+" [name=person]", "anna"), types(admit+" [name=key]", key), submits(admit), sees(admit+" output", "✓ anna is in"))
 	clerk.does("the clerk gets in", clicks("#again"), sees(".log", "shop.add_item"))
 	clerk.does("the clerk finds out how to sell", clicks(`a[href$="#sell"]`), sees(form+" button:enabled", "Sign"))
-	clerk.does("the clerk sells", types(form+` input[name=sku]`, "tea"), types(form+` input[name=n]`, "3"), clicks(form+" button:enabled"), sees(form+" output", "✓ Done"))
-	clerk.does("the clerk sells too much", types(form+` input[name=sku]`, "tea"), types(form+` input[name=n]`, "8"), clicks(form+" button:enabled"), sees(form+" output", "✗"))
+	clerk.does("the clerk sells", types(form+` input[name=sku]`, "tea"), types(form+` input[name=n]`, "3"), submits(form), sees(form+" output", "✓ Done"))
+	clerk.does("the clerk sells too much", types(form+` input[name=sku]`, "tea"), types(form+` input[name=n]`, "8"), submits(form), sees(form+" output", "✗"))
 	const price = `form[data-action="shop.set_price"]`
-	clerk.does("the clerk learns how to get a role", types(price+` input[name=sku]`, "tea"), types(price+` input[name=price]`, "1"), clicks(price+" button:enabled"), sees(price+" output", "aergo grant manager --contract shop"))
+	clerk.does("the clerk learns how to get a role", types(price+` input[name=sku]`, "tea"), types(price+` input[name=price]`, "1"), submits(price), sees(price+" output", "aergo grant manager --contract shop"))
 
 	if log := aergo("log", "-n", "3"); !strings.Contains(log, "shop.sell(sku=tea, n=3) by anna") {
 		t.Error(log)
@@ -244,7 +244,7 @@ func TestBrowser(t *testing.T) {
 	aergo("verify", "--full")
 	for _, path := range []string{
 		"/", "/history", "/history/eu/west", "/blocks/main", "/blocks/main~1", "/transactions/" + sold(aergo("show", "main~1", "--json")), "/tables", "/tables/shop/item?at=2100-01-01", "/tables/shop/item?at=eu/west&sort=-price",
-		"/tables/nothing/here", "/files", "/files?path=/2026/tea.svg", "/rows/shop/item?key=tea", "/compare/main...eu/west", "/contracts", "/contracts/shop", "/requests", "/sql", "/sql?q=SELECT+1+AS+one", "/sql?q=nonsense", "/activity", "/people", "/people/anna", "/people/owner", "/nothing", "/trust", "/check", "/rows/shop/item?key=tea&code=yes",
+		"/tables/nothing/here", "/files", "/files?path=/2026/tea.svg", "/rows/shop/item?key=tea", "/compare/main...eu/west", "/contracts", "/contracts/shop", "/branches", "/requests", "/sql", "/sql?q=SELECT+1+AS+one", "/sql?q=nonsense", "/activity", "/people", "/people/anna", "/people/owner", "/nothing", "/trust", "/check", "/rows/shop/item?key=tea&code=yes",
 	} {
 		owner.reads(host + "/shop" + path)
 	}
@@ -289,19 +289,19 @@ func TestMergeInBrowser(t *testing.T) {
 	anna.enters(aergo, ledger, "anna", "writer", "*")
 	ben.enters(aergo, ledger, "ben", "writer", "*")
 
-	const ask, approve = "form[data-merge] button:enabled", "form[data-approve] button:enabled"
+	const ask, approve = "form[data-merge]", "form[data-approve]"
 	approved := func(what string) {
 		t.Helper()
 		anna.does("anna sees what waits for "+what, chromedp.Navigate(ledger+"requests"), sees("td", "2 approvals are missing"))
-		anna.does("anna approves "+what, chromedp.Navigate(ledger+"requests"), sees("td", "2 approvals are missing"), clicks("td a"), clicks(approve), sees("main", "✓ You have approved it"), sees("main", "1 approval is missing"))
-		ben.does("ben approves "+what, chromedp.Navigate(ledger+"requests"), clicks("td a"), sees("main", "Approved by anna"), clicks(approve), sees("main", "✓ Nothing is left to merge"))
+		anna.does("anna approves "+what, chromedp.Navigate(ledger+"requests"), sees("td", "2 approvals are missing"), clicks("td a"), submits(approve), sees("main", "✓ You have approved it"), sees("main", "1 approval is missing"))
+		ben.does("ben approves "+what, chromedp.Navigate(ledger+"requests"), clicks("td a"), sees("main", "Approved by anna"), submits(approve), sees("main", "✓ Nothing is left to merge"))
 		cora.does("cora sees that it has happened", chromedp.Navigate(ledger+"requests"), sees("main", "Nothing waits"))
 	}
 	cora.does("cora sees which sale falls out", chromedp.Navigate(ledger+"compare/main...eu"), sees("td", "CHECK would break: stock >= 0"))
-	cora.does("cora asks for the merge", clicks(ask), sees("main", "✓ You have asked for this merge"), sees("main li", "cora"))
+	cora.does("cora asks for the merge", submits(ask), sees("main", "✓ You have asked for this merge"), sees("main li", "cora"))
 	approved("the sales")
-	cora.does("cora sees a conflict", chromedp.Navigate(ledger+"compare/main...prices"), clicks(`a[href*="kind=consistent"]`), sees("legend", "shop.item[tea].price"), sees(ask, "Ask")) // only then nothing moves any more
-	cora.does("cora takes the new price, and no note", clicks(`input[name$=price][value=theirs]`), clicks(`input[value=null]`), clicks(ask), sees("main", "✓ You have asked for this merge"),
+	cora.does("cora sees a conflict", chromedp.Navigate(ledger+"compare/main...prices"), clicks(`a[href*="kind=consistent"]`), sees("legend", "shop.item[tea].price"), sees(ask+" button:enabled", "Ask")) // only then nothing moves any more
+	cora.does("cora takes the new price, and no note", clicks(`input[name$=price][value=theirs]`), clicks(`input[value=null]`), submits(ask), sees("main", "✓ You have asked for this merge"),
 		finds(`input[name$=note][value=null]:checked`), chromedp.Navigate(ledger+"requests"), sees("td", "gets no value"))
 	anna.does("anna sees the rows of these choices", chromedp.Navigate(ledger+"compare/main...prices"), sees("main", "the choices that were asked for"), sees("main", "420 → 450"))
 	approved("the price")

@@ -27,7 +27,7 @@ BEGIN INSERT INTO bill VALUES (:total, :paid, :due, :weight, :at); RETURN :total
 	const form, total = `form[data-action="books.add"]`, "-123456789012345678901234.5"
 	clerk.does("the clerk adds a bill", chromedp.Navigate(host+"/shop/contracts/books"), types(form+" [name=total]", total),
 		reaches(form+" [name=paid]", "e.value = 'false'"), reaches(form+" [name=due]", "e.value = '2026-03-01'"), types(form+" [name=weight]", "0.1"),
-		types(form+" [name=at]", "2026-03-01 12:00+09"), clicks(form+" button:enabled"), sees(form+" output", "✓ Done. total: "+total+"0"))
+		types(form+" [name=at]", "2026-03-01 12:00+09"), submits(form), sees(form+" output", "✓ Done. total: "+total+"0"))
 	clerk.does("the table shows it", chromedp.Navigate(host+"/shop/tables/books/bill"), sees("thead", "isPaid"), sees("td.number", total+"0"),
 		sees("tbody", "false"), sees("tbody", "2026-03-01 03:00:00+00"), clicks("td a"), sees(".life", "paid=false, due=2026-03-01, weight=0.1"))
 	const exportKey = `indexedDB.open('aergo').onsuccess = open => {

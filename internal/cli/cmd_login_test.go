@@ -64,7 +64,7 @@ func TestLoginInBrowser(t *testing.T) {
 	company.Here = chris
 	laptop.does("Chris logs in, and is back where he wanted to be", clicks("#to"), clicks("[data-login] p button:enabled"), sees(`form[data-action="shop.sell"] button:enabled`, "Sign"))
 	const form = `form[data-action="shop.sell"]`
-	laptop.does("Chris sells", types(form+` input[name=sku]`, "tea"), types(form+` input[name=n]`, "3"), clicks(form+" button:enabled"), sees(form+" output", "✓ Done"))
+	laptop.does("Chris sells", types(form+` input[name=sku]`, "tea"), types(form+` input[name=n]`, "3"), submits(form), sees(form+" output", "✓ Done"))
 	if log := aergo("log", "-n", "1"); !strings.Contains(log, "shop.sell(sku=tea, n=3) by chris") {
 		t.Error(log)
 	}

@@ -32,7 +32,7 @@ function members (value, names) {
   expect([value, methods].flatMap(Object.getOwnPropertyNames).filter(name => !builtIn.includes(name)).sort(), String(Object.keys(names).sort()))
 }
 
-members(aergo, { version: 1, connect: 1, enter: 1, askHost: 1, Key: 1, Refused: 1, Waiting: 1 })
+members(aergo, { version: 1, connect: 1, enter: 1, sessionToken: 1, askHost: 1, Key: 1, Refused: 1, Waiting: 1 })
 members(aergo.Key, { new: 1, load: 1, parse: 1, ofSeed: 1, ofBrowser: 1 })
 members(key, { public: 1, account: 1, line: 1, save: 1, sign: 1, signBytes: 1 })
 members(new aergo.Refused('AG0411', 'no'), { code: 1, what: 1, next: 1, receipt: 1 })

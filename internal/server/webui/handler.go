@@ -22,6 +22,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/internal/server/webui/edit"
+	"github.com/aergo-git/aergo-git/internal/server/webui/signing"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -92,6 +94,7 @@ var pages = map[string]func(v *visit) (page, error){
 	"GET /tables":                        tablesPage,
 	"GET /tables/{contract}/{table}":     tablePage,
 	"GET /rows/{contract}/{table}":       rowPage,
+	"GET /branches":                      branchesPage,
 	"GET /compare/{sides...}":            comparePage,
 	"GET /requests":                      requestsPage,
 	"GET /merge-requests":                mergeRequestsPage,
@@ -144,6 +147,7 @@ func New(o Options) *Pages {
 	mux.HandleFunc("GET /-/open/{token}/{place...}", p.open)
 	mux.HandleFunc("POST /-/session", p.beginSession)
 	mux.HandleFunc("POST /-/logout/{place...}", p.endSession)
+	(&signing.Server{Gateway: p.Gateway, Changes: edit.Changes()}).Mount(mux)
 	if p.Host != nil {
 		mux.HandleFunc("GET "+hosting.JoinPath+"{owner}", p.joinPage)
 	}

@@ -1,5 +1,6 @@
 // The key of this browser. Pages read without it; it signs what the visitor sends.
 import { Key, askHost, connect, enter } from './aergo.js'
+import { Cancelled, change, confirmSigning } from './js/sign.js'
 
 const server = document.documentElement.dataset.server
 const address = document.documentElement.dataset.address
@@ -69,8 +70,11 @@ if (document.body.id === 'back') {
 }
 
 if (document.body.id === 'door') {
-  document.querySelector('#again').addEventListener('click', goIn)
-  if (!('invited' in document.body.dataset)) await goIn() // it would end the session of a link, which is valid once
+  document.querySelector('#again').addEventListener('click', () => {
+    localStorage.removeItem('logged-out')
+    goIn()
+  })
+  if (!('invited' in document.body.dataset) && !localStorage.getItem('logged-out')) await goIn() // it would end the session of a link, which is valid once
 }
 
 // Each form signs something, and sends it to a branch.
@@ -93,22 +97,83 @@ function submits (selector, send) {
         await send(form, text => say('yes', text), answer)
       } catch (e) {
         const unknown = e.code === 'AG0501' && document.querySelector('[data-device]:not([hidden])')
-        say('no', '✗ ' + (unknown ? 'This ledger does not know the key of your browser yet. Further down is how to change that.' : told(e)))
+        if (e instanceof Cancelled) say('', e.message)
+        else say('no', '✗ ' + (unknown ? 'This ledger does not know the key of your browser yet. Further down is how to change that.' : told(e)))
       }
       button.disabled = false
+      if (document.activeElement === document.body) button.focus()
     })
   }
 }
 
-signs('form[data-action]', async (form, ledger, say, answer) => {
+/**
+ * Returns the labels and values of the fields that a person has filled in.
+ * @param {HTMLFormElement} form
+ */
+function filledIn (form) {
+  return Array.from(form.querySelectorAll('input:not([type=hidden], [type=checkbox]), select, textarea'))
+    .filter(input => input.value !== '')
+    .map(input => [input.labels[0]?.firstChild.textContent.trim() || input.name, input.value])
+}
+
+/**
+ * Describes a merge for the dialog.
+ * @param {string} source the id of the merged block
+ * @param {DOMStringMap} branches
+ */
+function mergeFields (source, { from, into }) {
+  return [['Changes of', `${from}, up to block ${source.slice(0, 7)}`], ['Into', into]]
+}
+
+/**
+ * Says to whom a merge reveals its source, if to anybody.
+ * @param {HTMLFormElement} form
+ */
+function disclosure (form) {
+  return form.elements.disclose?.labels[0].textContent
+}
+
+submits('form[data-change]', async (form, say) => {
+  const { warning } = await change(form.dataset.change, Object.fromEntries(new FormData(form)))
+  if (warning) say(warning)
+  else if (form.dataset.next) location.assign(form.dataset.next)
+  else await again()
+})
+
+/**
+ * Signs the call of an action here. It can wait for a producer that is away.
+ * @param {import('./aergo.js').Ledger} ledger
+ * @param {string} action
+ * @param {HTMLInputElement[]} inputs
+ */
+async function callOnSharedBranch (ledger, action, inputs) {
+  await confirmSigning({ title: 'Run ' + action, fields: [['Branch', ledger.branch], ...inputs.map(input => [input.name, input.files?.[0].name ?? input.value])] })
   const args = {}
-  for (const input of form.querySelectorAll('input, select')) {
-    if (input.value === '' && input.dataset.default !== undefined) continue
+  for (const input of inputs) {
     const read = { INTEGER: BigInt, REAL: Number, BOOLEAN: text => text === 'true' }[input.dataset.type] ?? String // the ledger reads the other types
     args[input.name] = input.type === 'file' ? await ledger.store(input.files[0]) : read(input.value)
   }
-  const receipt = await ledger.call(form.dataset.action, args)
-  say(receipt.status === 'waiting' ? '✓ Signed. The branch’s producer runs it soon.' : '✓ Done. ' + rows(receipt.rows))
+  const receipt = await ledger.call(action, args)
+  return { transaction: receipt.transaction, text: receipt.status === 'waiting' ? 'Signed. The branch’s producer runs it soon.' : 'Done. ' + rows(receipt.rows) }
+}
+
+/**
+ * Lets the server build the call of an action and its block, and signs both.
+ * @param {import('./aergo.js').Ledger} ledger
+ * @param {string} action
+ * @param {HTMLInputElement[]} inputs
+ */
+async function callOnOwnBranch (ledger, action, inputs) {
+  const args = {}
+  for (const input of inputs) args[input.name] = input.type === 'file' ? await ledger.store(input.files[0]) : input.value
+  return change('call', { branch: ledger.branch, action, args })
+}
+
+signs('form[data-action]', async (form, ledger, say, answer) => {
+  const inputs = Array.from(form.querySelectorAll('input, select')).filter(input => input.value !== '' || input.dataset.default === undefined)
+  const { registered } = await ledger.get('branches/' + encodeURIComponent(ledger.branch))
+  const receipt = await (registered ? callOnSharedBranch : callOnOwnBranch)(ledger, form.dataset.action, inputs)
+  say(`✓ ${receipt.text} ${receipt.warning ?? ''}`)
   const link = document.createElement('a')
   link.href = form.dataset.transactions + receipt.transaction
   link.textContent = 'What it changed'
@@ -126,11 +191,14 @@ signs('form[data-merge]', async (form, ledger) => {
     const take = conflict.querySelector(':checked').value
     return { path: conflict.dataset.path, take: take === 'null' ? 'set' : take, value: take === 'set' ? conflict.querySelector('[data-value]').value : undefined }
   })
+  const chosen = choices.map(({ path, take, value }) => [path, { ours: 'stays as it is', theirs: 'as on the merged branch', set: value ?? 'no value' }[take]])
+  await confirmSigning({ title: 'Ask for this merge', fields: [...mergeFields(form.dataset.merge, form.dataset), ...chosen], warning: disclosure(form) })
   await ledger.merge(form.dataset.merge, { kind: form.dataset.kind, choices, disclose: !!form.elements.disclose?.checked })
   await again()
 })
 signs('form[data-approve]', async (form, ledger) => {
   const { approve: source, number, effect = '' } = form.dataset
+  await confirmSigning({ title: 'Approve this merge', fields: mergeFields(source, form.dataset) })
   await ledger.approve(source, form.dataset)
   if (number) await record('approve', { number: BigInt(number), source, effect })
   await again()
@@ -138,6 +206,7 @@ signs('form[data-approve]', async (form, ledger) => {
 
 // A person's first device accepts the next one.
 signs('form[data-accept]', async (form, ledger, say) => {
+  await confirmSigning({ title: 'Accept a device', fields: filledIn(form), warning: 'Whoever has this key can act as you.' })
   await ledger.accept(form.elements.key.value, form.dataset.accept.split(';').filter(Boolean), form.dataset.directory)
   say('✓ The other device is you from now on.')
 })
@@ -145,6 +214,7 @@ signs('form[data-accept]', async (form, ledger, say) => {
 // An admin lets in who has only a browser.
 signs('form[data-admit]', async (form, ledger, say) => {
   const { person, key, role, branches } = Object.fromEntries(new FormData(form))
+  await confirmSigning({ title: 'Add a person', fields: filledIn(form) })
   const { status } = await ledger.admit(person, key, role, branches, form.dataset.admit)
   say(status === 'waiting' ? '✓ Signed. The page Requests says for whom it waits.' : `✓ ${person} is in. She presses Try again in her browser.`)
   form.reset()
@@ -158,6 +228,13 @@ submits('form[data-step]', async (form, say) => {
   const { step, number, next } = form.dataset
   const { disclose, ...args } = Object.fromEntries(new FormData(form))
   const review = form.closest('#review')?.dataset
+  const verb = { open: 'Open', amend: 'Update', comment: 'Comment on', approve: 'Approve', finish: 'Merge', refuse: 'Refuse', withdraw: 'Withdraw' }[step]
+  const source = review?.source ?? args.source
+  await confirmSigning({
+    title: number ? `${verb} request ${number}` : `${verb} a merge request`,
+    fields: [...source ? mergeFields(source, review ?? form.dataset) : [], ...filledIn(form)],
+    warning: disclosure(form)
+  })
   if (number) args.number = BigInt(number)
   if (review) {
     const target = await connect(address, key, review.into)
@@ -180,6 +257,10 @@ submits('form[data-host]', async (form, say, answer) => {
   const secret = invited || Array.from(crypto.getRandomValues(new Uint8Array(32)), b => b.toString(16).padStart(2, '0')).join('')
   const once = await Key.ofSeed(secret)
   const action = { action: form.dataset.host, place: form.dataset.place, ...Object.fromEntries(new FormData(form)) }
+  if (!invited) { // the page of an invitation is its summary
+    const title = (form.querySelector('legend') ?? form.querySelector('button')).textContent
+    await confirmSigning({ title, fields: [...form.dataset.place && !address ? [['Where', form.dataset.place]] : [], ...filledIn(form)] })
+  }
   const { text, link, go } = await (invited ? askHost(once, key, server, action) : askHost(key, once, server, action))
   if (go) {
     await enter(key, server)
@@ -205,7 +286,7 @@ if (document.body.id === 'join') {
 if (document.body.id === 'front') {
   const tried = sessionStorage.getItem('entered')
   sessionStorage.removeItem('entered')
-  if (!tried && !('known' in document.body.dataset)) {
+  if (!tried && !('known' in document.body.dataset) && !localStorage.getItem('logged-out')) {
     sessionStorage.setItem('entered', 'yes')
     await goIn()
   }
