@@ -63,6 +63,8 @@ func pages(b *bench) {
 	for _, path := range []string{
 		"/", "/history", "/blocks/main", fmt.Sprint("/blocks/main~", blocks/2), "/tables", "/tables/shop/item", "/tables/shop/item?page=100", "/tables/shop/item?sort=-price", "/tables/shop/item?column=id&sign=is&value=777777",
 		fmt.Sprint("/tables/shop/item?at=main~", blocks/2), "/rows/shop/item?key=7", "/rows/shop/item?key=777777", "/compare/main...eu", "/contracts", "/contracts/shop", "/sql?q=SELECT+*+FROM+shop.item+WHERE+id+>+500000",
+		fmt.Sprint("/tables/shop/item?page=", l.rows/100), "/tables/shop/item?facet=price", "/tables/shop/item?column=price&sign=at+least&value=500&column=id&sign=more+than&value=1000",
+		"/tables/shop/item?search=777", "/search?q=teapot", "/rows/shop/item?key=7&column=price",
 		"/files", "/requests", "/activity", "/people", "/trust", "/check",
 	} {
 		var all []time.Duration

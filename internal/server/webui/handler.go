@@ -22,6 +22,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/internal/server/webui/browse"
 	"github.com/aergo-git/aergo-git/internal/server/webui/edit"
 	"github.com/aergo-git/aergo-git/internal/server/webui/signing"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -69,6 +70,8 @@ type visit struct {
 	names map[string]bool           // see isName
 	units map[string]aergosql.Units // by contract; see Amount
 	bytes int                       // see chargeBytes
+
+	counts *browse.Counts
 }
 
 // page is the response to a visit.
@@ -121,6 +124,7 @@ type Pages struct {
 	Options
 	http.Handler
 	invitations
+	counts browse.Counts
 }
 
 // New makes the pages. They answer all paths that no other handler serves.
@@ -231,7 +235,7 @@ func cached(next http.Handler) http.Handler {
 // visit starts a visit to a ledger. place and rest are the parts of the escaped path.
 func (p *Pages) visit(ctx context.Context, s *gateway.Session, place, rest string) (v *visit, err error) {
 	v = &visit{
-		Context: ctx, Ledger: s.View.Ledger(), repo: s.View, served: s.Ledger, Options: p.Options,
+		Context: ctx, Ledger: s.View.Ledger(), repo: s.View, served: s.Ledger, Options: p.Options, counts: &p.counts,
 		Place: "/" + place, Account: s.Account, Address: p.Clone(place, s.View.Ledger().ID()),
 	}
 	v.Path, err = url.PathUnescape(rest)

@@ -1,9 +1,6 @@
 package webui
 
 import (
-	"net/url"
-	"strings"
-
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 )
@@ -48,36 +45,4 @@ func home(v *visit) (page, error) {
 
 func noPage(v *visit) (page, error) {
 	return page{}, fault.New(fault.NoSuchRevision, "Choose a page from the menu.", "this ledger has no page %s", v.Path)
-}
-
-// searchPage leads to the page of what somebody looks for: a block, a transaction, a branch, a table or a person.
-func searchPage(v *visit) (page, error) {
-	q := strings.TrimSpace(v.r.FormValue("q"))
-	contract, table, dotted := strings.Cut(q, ".")
-	if is, _, err := v.Contract("", contract); err == nil {
-		switch {
-		case !dotted:
-			return page{to: "/contracts/" + url.PathEscape(contract)}, nil
-		case is.Table(table) != nil:
-			return page{to: "/tables/" + url.PathEscape(contract) + "/" + url.PathEscape(table)}, nil
-		}
-	}
-	if _, err := v.Branch(q); err == nil && q != "" {
-		return page{to: "/history/" + q}, nil
-	}
-	if p, err := v.people(); err == nil {
-		for _, p := range p {
-			if q != "" && (p.Name == q || p.Account == q) {
-				return page{to: "/people/" + url.PathEscape(q)}, nil
-			}
-		}
-	}
-	if id, err := v.TransactionID(q); err == nil {
-		return page{to: "/transactions/" + id.String()}, nil
-	}
-	id, err := v.Resolve(q)
-	if err != nil || q == "" {
-		return page{}, fault.New(fault.NoSuchRevision, "You can look for a branch, a tag, a day such as 2026-11-01, a contract, a table such as shop.item, a person, or the beginning of an id.", "nothing in this ledger is called %q", q)
-	}
-	return page{to: "/blocks/" + id.String()}, nil
 }

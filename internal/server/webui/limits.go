@@ -20,6 +20,9 @@ const (
 	// pickerLines is how many branches the picker offers.
 	pickerLines = 30
 
+	// searchLines is how many rows of each table a search of all tables shows.
+	searchLines = 5
+
 	// csvLines is the most blocks, calls or changes in a CSV download; a longer one is refused. Only maxPageBytes limits the rows of a query.
 	csvLines = 100_000
 

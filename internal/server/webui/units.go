@@ -3,7 +3,6 @@ package webui
 import (
 	"strings"
 
-	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -82,14 +81,4 @@ func columnOf(t *sqlcontract.Table, name string) *sqlcontract.Column {
 		}
 	}
 	return nil
-}
-
-// storedAmount returns the number that a column with a unit stores for a text: 1250 for 12.50.
-func storedAmount(column, text string, scale int) (int64, error) {
-	d, err := decimal.Parse(text)
-	n, exact := d.Mul(decimal.New(1, -scale)).Int64()
-	if err != nil || !exact {
-		return 0, fault.New(fault.InvalidArgument, "Write a number as the table shows it.", "%q is not a value of %s, which has %d decimals", text, column, scale)
-	}
-	return n, nil
 }

@@ -45,7 +45,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "minute": func(t time.Time) string { return t.Local().Format(minute) }, "draw": draw, "changes": changes, "schema": schemaOf, "field": fieldOf, "plural": plural, "title": title, "qr": drawCode,
 		"grouped": func(n uint64) string { return thousands(int64(n)) }, "brief": briefCall, "subject": human.Subject, "lines": human.MessageLines, "disk": horde.Size, "coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
 		"list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b },
-		"right": rightAligned, "rows": func(r jsonview.Row) []jsonview.Row { return []jsonview.Row{r} }, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
+		"thousands": thousands, "right": rightAligned, "rows": func(r jsonview.Row) []jsonview.Row { return []jsonview.Row{r} }, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
 	}).ParseFS(files, "pages/base.html", "pages/partials/*.html"))
 	all := map[string]*template.Template{}
 	names, err := fs.Glob(files, "pages/*.html")
@@ -251,14 +251,6 @@ func rightAligned(columns []string, rows [][]any) []bool {
 
 // Long tells whether a cell needs several lines.
 func (v *visit) Long(cell any) bool { text, _ := cell.(string); return len(text) > 40 }
-
-// Signs are the comparisons of a filter.
-func (v *visit) Signs() (list []string) {
-	for _, s := range filterOperators {
-		list = append(list, s.Name)
-	}
-	return list
-}
 
 // HasList tells whether the page has a list, for .csv.
 func (s templateData) HasList() bool { return s.list != nil }
