@@ -73,7 +73,7 @@ func TestLoginInBrowser(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	laptop.does("the first one accepts it", chromedp.Navigate(host+"/shop/people/chris"), types("form[data-accept] input", key), clicks("form[data-accept] button:enabled"), sees("form[data-accept] output", "✓"))
+	laptop.does("the first one accepts it", chromedp.Navigate(host+"/shop/people/chris"), types("form[data-accept] input", key), submits("form[data-accept]", key), sees("form[data-accept] output", "✓"))
 	phone.does("Chris is Chris there, too", chromedp.Navigate(host+"/shop/people/chris"), sees("h2", "Your next device"))
 	laptop.reads(host + "/shop/people/chris")
 	newBrowser(t).reads(host + "/elsewhere/")
