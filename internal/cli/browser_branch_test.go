@@ -14,8 +14,9 @@ const proposedItem = "<img src=x>"
 func (b browser) proposesItem(ledger string) {
 	b.Helper()
 	const create, add = "form[data-change=create-branch]", `form[data-action="shop.add_item"]`
-	b.does("the writer hesitates", chromedp.Navigate(ledger+"branches"), types(create+" [name=name]", "new/items"), presses(create),
-		clicks("dialog [value=cancel]"), sees("output", "Nothing was signed"))
+	b.does("the writer hesitates", chromedp.Navigate(ledger+"branches"), types(create+" [name=name]", "new/items"), presses(create), sees("dialog.sign", "Create a branch"))
+	b.passesAxe("the dialog")
+	b.does("Enter alone signs nothing", chromedp.KeyEvent("\r"), sees("output", "Nothing was signed"))
 	b.does("the writer makes a branch", submits(create, "new/items", "main"), sees(".branches", "new/items"))
 	b.does("the writer proposes an item", chromedp.Navigate(ledger+"contracts/shop?at=new/items"),
 		types(add+" [name=sku]", proposedItem), types(add+" [name=price]", "250"), types(add+" [name=stock]", "5"),

@@ -81,8 +81,8 @@ func (b browser) does(what string, steps ...step) {
 	}
 }
 
-// reads looks at a page in light and dark colours for what keeps people from reading it, and for words that need scripts.
-func (b browser) reads(url string) {
+// passesAxe checks the accessibility of the page as it is now.
+func (b browser) passesAxe(what string) {
 	b.Helper()
 	axe, err := axeSource()
 	if err != nil && os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
@@ -91,6 +91,16 @@ func (b browser) reads(url string) {
 	if err != nil {
 		b.Skip("axe-core is missing, which judges whether everybody can read the pages: npm install -g axe-core")
 	}
+	found, err := chromedp.Run(b.ctx, chromedp.Evaluate[string](string(axe)+`;
+			axe.run({resultTypes: ["violations"]}).then(r => r.violations.map(v => v.help + ": " + v.nodes.map(n => n.html + " " + n.failureSummary).join("; ")).join("\n"))`, chromedp.EvalAwaitPromise))
+	if err != nil || found != "" {
+		b.Errorf("%s: %v %s", what, err, found)
+	}
+}
+
+// reads looks at a page in light and dark colours for what keeps people from reading it, and for words that need scripts.
+func (b browser) reads(url string) {
+	b.Helper()
 	set := func(scripts bool, colours string) step {
 		return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
 			_, err := cdp.Call(ctx, t, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: !scripts})
@@ -102,11 +112,7 @@ func (b browser) reads(url string) {
 	}
 	for i, colours := range []string{"light", "dark"} { // the second time on a telephone
 		b.does(url, chromedp.EmulateViewport([]int64{1200, 375}[i], 800), set(true, colours), chromedp.Navigate(url))
-		found, err := chromedp.Run(b.ctx, chromedp.Evaluate[string](string(axe)+`;
-			axe.run({resultTypes: ["violations"]}).then(r => r.violations.map(v => v.help + ": " + v.nodes.map(n => n.html + " " + n.failureSummary).join("; ")).join("\n"))`, chromedp.EvalAwaitPromise))
-		if err != nil || found != "" {
-			b.Errorf("%s in %s colours: %v %s", url, colours, err, found)
-		}
+		b.passesAxe(url + " in " + colours + " colours")
 	}
 	if wide, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool]("document.documentElement.scrollWidth > 375")); wide || err != nil {
 		b.Errorf("%s is wider than a telephone: %v", url, err)

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/preview"
 	"github.com/aergo-git/aergo-git/internal/server/webui/signing"
 	"github.com/aergo-git/aergo-git/ledger/change"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 func createBranch(_ context.Context, s *gateway.Session, in struct{ Name, From string }) (signing.Change, error) {
@@ -78,7 +79,9 @@ func enableMergeRequests(_ context.Context, s *gateway.Session, _ struct{}) (sig
 	if d.Owner != s.Account {
 		return signing.Change{}, fault.New(fault.PermissionDenied, "", "only the owner of the ledger can turn on merge requests here")
 	}
-	if s.Producer == nil || !s.ProducesMain(s.Producer) {
+	if produces, err := producesMain(s); err != nil {
+		return signing.Change{}, err
+	} else if !produces {
 		return signing.Change{}, fault.New(fault.NotProducer, "Turn on merge requests where they are made.", "this server does not make the blocks of main")
 	}
 	return signing.Change{
@@ -87,4 +90,13 @@ func enableMergeRequests(_ context.Context, s *gateway.Session, _ struct{}) (sig
 			return signing.Result{Text: "Merge requests are on."}, mergerequest.Enable(ctx, s.Node(s.Producer).Sealing(string(branch.Main)), key)
 		},
 	}, nil
+}
+
+// producesMain reports whether the server makes the blocks of main, with its operator's key or as an appointed machine.
+func producesMain(s *gateway.Session) (bool, error) {
+	if s.Producer != nil && s.ProducesMain(s.Producer) {
+		return true, nil
+	}
+	machine, err := repo.MachineKey(s.Dir())
+	return err == nil && s.ProducesMain(machine), err
 }
