@@ -1,8 +1,11 @@
 package webui
 
 import (
+	"slices"
+
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 )
 
 // Home is the summary of a ledger, with its newest blocks.
@@ -14,15 +17,16 @@ type Home struct {
 	Branches  []jsonview.Branch `json:"branches"`
 	Producers []Producers       `json:"producers,omitempty"` // of branches with a validator set
 	Contracts []Contract        `json:"contracts"`
-	Last      []jsonview.Entry  `json:"last"` // blocks
+	Last      []jsonview.Entry  `json:"last"`     // blocks
+	Warnings  int               `json:"warnings"` // number of notices on the page Trust
 }
 
 func home(v *visit) (page, error) {
-	d, err := v.DirectoryHead()
+	d, err := v.DirectoryOverview()
 	if err != nil {
 		return page{}, err
 	}
-	h := Home{Ledger: jsonview.ID(d.Ledger), Owner: string(d.Owner), Public: d.Public, Clone: v.Address, Branches: []jsonview.Branch{}}
+	h := Home{Ledger: jsonview.ID(d.Ledger), Owner: string(d.Owner), Public: d.Public, Clone: v.Address, Warnings: len(d.Notices), Branches: []jsonview.Branch{}}
 	all, err := v.Branches()
 	if err != nil {
 		return page{}, err
@@ -39,8 +43,35 @@ func home(v *visit) (page, error) {
 		return page{}, err
 	}
 	l, err := v.log("", "", 8)
+	if err != nil {
+		return page{}, err
+	}
 	h.Last = l.Blocks
-	return page{name: "home", Title: v.Name(), Data: h, list: h.Branches}, err
+	return page{name: "home", Title: v.Name(), Data: h, list: h.Branches}, nil
+}
+
+// openRequests is what waits for a decision.
+type openRequests struct {
+	Merges  []mergerequest.Request
+	Problem string // why the merge requests cannot be listed
+	Waiting int    // number of signed requests that have not run
+}
+
+// OpenRequests returns the open requests that the visitor may see.
+func (v *visit) OpenRequests() (open openRequests, err error) {
+	book, err := v.book()
+	if book != nil {
+		open.Merges, err = book.List(v)
+	}
+	if f := fault.Of(err); f != nil && !fault.Local(err) { // the rest of the front page is still of use
+		open.Problem = f.What
+	} else if err != nil {
+		return open, err
+	}
+	open.Merges = slices.DeleteFunc(open.Merges, func(q mergerequest.Request) bool { return !q.IsOpen() })
+	waiting, err := v.waiting()
+	open.Waiting = len(waiting)
+	return open, err
 }
 
 func noPage(v *visit) (page, error) {

@@ -59,7 +59,7 @@ func (v *visit) write(w http.ResponseWriter, p page, err error) {
 	}
 	if err != nil && status == http.StatusOK {
 		text.Reset()
-		status = v.problem(&text, &kind, p, err)
+		status = v.problem(&text, &kind, page{}, err) // the page's own template would fail again
 	}
 	awaitQuantum(v.began)
 	h := w.Header()
