@@ -18,7 +18,7 @@ func (b browser) proposesItem(ledger string) {
 	b.passesAxe("the dialog")
 	b.does("Enter alone signs nothing", chromedp.KeyEvent("\r"), sees("output", "Nothing was signed"))
 	b.does("the writer makes a branch", submits(create, "new/items", "main"), sees(".branches", "new/items"))
-	b.does("the writer proposes an item", chromedp.Navigate(ledger+"contracts/shop?at=new/items"),
+	b.does("the writer proposes an item", clicks(`nav a[href*="/contracts"]`), clicks(`main a[href*="/contracts/shop"]`),
 		types(add+" [name=sku]", proposedItem), types(add+" [name=price]", "250"), types(add+" [name=stock]", "5"),
 		submits(add, "shop.add_item", "new/items", proposedItem), sees("output", "as a proposal"))
 	b.does("the writer asks for a review", chromedp.Navigate(ledger+"branches"), clicks(`.branches a[href*=compare]`), types("[name=title]", "One more"),

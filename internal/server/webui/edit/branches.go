@@ -35,7 +35,7 @@ func createBranch(_ context.Context, s *gateway.Session, in struct{ Name, From s
 			if err := preview.MakeOwn(s.Repository, key, in.Name, from.Head.String()); err != nil {
 				return signing.Result{}, err
 			}
-			return signing.Result{Text: "The branch is created.", Warning: publish(s, key, in.Name)}, nil
+			return signing.Result{Text: "The branch is created.", Branch: in.Name, Warning: publish(s, key, in.Name)}, nil
 		},
 	}, nil
 }

@@ -143,6 +143,7 @@ func TestABranchBelongsToItsCreator(t *testing.T) {
 	o.does("carol", "delete-branch", input{"name": "draft"}, "only your own")
 	o.does("alice", "delete-branch", input{"name": "main"}, "only your own")
 	o.does("bob", "enable-merge-requests", input{}, "only the owner")
+	o.does("alice", "enable-merge-requests", input{}, "are on")
 
 	b, err := o.repo.Ledger().Branch("draft")
 	o.check(err)

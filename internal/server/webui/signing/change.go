@@ -46,6 +46,7 @@ type Field [2]string
 type Result struct {
 	Text        string `json:"text"`
 	Transaction string `json:"transaction,omitempty"`
+	Branch      string `json:"branch,omitempty"`  // a new branch, to which the page switches
 	Warning     string `json:"warning,omitempty"` // a later step has failed
 }
 

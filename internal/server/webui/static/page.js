@@ -92,7 +92,7 @@ function submits (selector, send) {
       const answer = form.querySelector('output')
       const say = (kind, text) => { answer.className = kind; answer.textContent = text }
       button.disabled = true
-      say('', 'Signing and sending …')
+      say('', 'Working …')
       try {
         await send(form, text => say('yes', text), answer)
       } catch (e) {
@@ -134,8 +134,9 @@ function disclosure (form) {
 }
 
 submits('form[data-change]', async (form, say) => {
-  const { warning } = await change(form.dataset.change, Object.fromEntries(new FormData(form)))
+  const { warning, branch } = await change(form.dataset.change, Object.fromEntries(new FormData(form)))
   if (warning) say(warning)
+  else if (branch) location.search = new URLSearchParams({ at: branch })
   else if (form.dataset.next) location.assign(form.dataset.next)
   else await again()
 })
@@ -175,7 +176,7 @@ signs('form[data-action]', async (form, ledger, say, answer) => {
   const receipt = await (registered ? callOnSharedBranch : callOnOwnBranch)(ledger, form.dataset.action, inputs)
   say(`✓ ${receipt.text} ${receipt.warning ?? ''}`)
   const link = document.createElement('a')
-  link.href = form.dataset.transactions + receipt.transaction
+  link.href = form.dataset.transactions + receipt.transaction + location.search // it stays on the branch
   link.textContent = 'What it changed'
   answer.append(' ', link)
   form.reset()
@@ -228,7 +229,7 @@ submits('form[data-step]', async (form, say) => {
   const { step, number, next } = form.dataset
   const { disclose, ...args } = Object.fromEntries(new FormData(form))
   const review = form.closest('#review')?.dataset
-  const verb = { open: 'Open', amend: 'Update', comment: 'Comment on', approve: 'Approve', finish: 'Merge', refuse: 'Refuse', withdraw: 'Withdraw' }[step]
+  const verb = { open: 'Open', amend: 'Update', comment: 'Comment on', approve: 'Approve', finish: review?.effect ? 'Approve and merge' : 'Merge', refuse: 'Refuse', withdraw: 'Withdraw' }[step]
   const source = review?.source ?? args.source
   await confirmSigning({
     title: number ? `${verb} request ${number}` : `${verb} a merge request`,
