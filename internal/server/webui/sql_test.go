@@ -49,6 +49,15 @@ func TestAValueOverTheHistory(t *testing.T) {
 	const stock = "chart=history&q=SELECT+stock+FROM+shop.item"
 	s.sqlShows(stock+"&at="+first.Block.String(), http.StatusOK, "stock: 100<", "stock: 70<", "at each block")
 	s.sqlShows(stock, http.StatusOK, "stock: 100<", "stock: 30<", "at 40 of 44 blocks")
+
+	// The earlier blocks lack a new column.
+	wider := strings.Replace(source, "(stock >= 0)", "(stock >= 0), price INTEGER DEFAULT 9", 1)
+	wider = strings.Replace(wider, "INTO item", "INTO item (sku, name, stock)", 1)
+	if _, err := s.Deploy(t.Context(), keyOf("alice"), "", "shop", wider); err != nil {
+		t.Fatal(err)
+	}
+	s.sqlShows("chart=history&q=SELECT+price+FROM+shop.item", http.StatusOK, "price: 9<")
+	s.sqlShows("chart=history&q=SELECT+*+FROM+shop.item", http.StatusOK, "other columns at block 43")
 }
 
 func TestASavedQueryOpensWithItsChart(t *testing.T) {

@@ -53,8 +53,20 @@ function unqualifiedNames(tables) {
     const query = context.state.doc.toString().toLowerCase();
     const mentioned = tables.filter((table) => query.includes(`.${table.name.toLowerCase()}`));
     const names = tables.map((table) => ({ label: `${table.contract}.${table.name}`, detail: "table", boost: 1 }));
+    if (/\b(from|join)\s+$/i.test(context.state.sliceDoc(0, word.from))) return { from: word.from, options: names };
     return { from: word.from, options: [...names, ...(mentioned.length ? mentioned : tables).flatMap(columnsOf)] };
   });
+}
+
+/**
+ * Types over a selection. Chromium would keep the colour of the replaced text in an inline style, against the security policy.
+ * @param {InputEvent} event
+ * @param {import("@codemirror/view").EditorView} view
+ */
+function replaceSelection(event, view) {
+  if (event.inputType !== "insertText" || !event.data || view.state.selection.main.empty) return false;
+  view.dispatch(view.state.replaceSelection(event.data), { userEvent: "input.type", scrollIntoView: true });
+  return true;
 }
 
 /** @param {HTMLTextAreaElement} textarea */
@@ -89,6 +101,7 @@ function enhance(textarea) {
       cm.keymap.of([{ key: "Mod-Enter", run }, { key: "Tab", run: cm.acceptCompletion }, ...cm.defaultKeymap, ...cm.historyKeymap]),
       cm.EditorView.lineWrapping,
       cm.EditorView.contentAttributes.of({ "aria-label": "Query", tabindex: "0" }),
+      cm.EditorView.domEventHandlers({ beforeinput: replaceSelection }),
       theme,
     ],
   });
