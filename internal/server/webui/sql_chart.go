@@ -3,6 +3,7 @@ package webui
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/activity"
@@ -130,7 +131,7 @@ func (v *visit) historyRow(rev string, columns []string) ([]any, error) {
 	row := []any{time.UnixMilli(block.Time), int64(block.Number)}
 	then, err := v.firstRows(id.String(), 2)
 	switch {
-	case err != nil && !fault.Is(err, fault.NoSuchEntry) && !fault.Is(err, fault.NotDeployed):
+	case err != nil && !isUnknownName(err):
 		return nil, err
 	case len(then.Rows) == 0:
 		return append(row, make([]any, len(columns))...), nil
@@ -140,6 +141,12 @@ func (v *visit) historyRow(rev string, columns []string) ([]any, error) {
 		return nil, fault.New(fault.InvalidArgument, "Name the columns in place of *.", "the query gives other columns at block %d", block.Number)
 	}
 	return append(row, then.Rows[0]...), nil
+}
+
+// isUnknownName tells whether a query failed for lack of a contract, table or column. SQLite has no code for a missing column.
+func isUnknownName(err error) bool {
+	return fault.Is(err, fault.NoSuchEntry) || fault.Is(err, fault.NotDeployed) ||
+		fault.Is(err, fault.InvalidQuery) && strings.Contains(err.Error(), "no such column")
 }
 
 // firstRows returns at most limit rows of the page's query at a revision.
