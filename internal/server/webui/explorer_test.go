@@ -91,6 +91,8 @@ func TestExploreByLinks(t *testing.T) {
 	early := e.sees("/shop/tables/music/song?facet=artist&column=id&sign=at+most&value=200", "200 of 250 rows", `"number">160</span>`)
 	e.follow(early, "Quiet", "160 of 250 rows", "id at most 200", "artist is 2")
 	e.follow(e.sees("/shop/search?q=24+SONG", "Song 124<"), "Show all matches", "13 of 250 rows")
+	e.exec("UPDATE music.song SET plays = 1200 WHERE id = 3")
+	e.sees("/shop/tables/music/song?column=plays&sign=at+least&value=1,200", ">1 of 250 rows", ">1,200<")
 	e.sees("/shop/search?q=%3Ci%3E", "Loud")
 }
 
@@ -174,6 +176,7 @@ func TestExploreAsData(t *testing.T) {
 func TestExploreRefusals(t *testing.T) {
 	e := exploreSongs(t)
 	for query, want := range map[string]string{
+		"column=artist&sign=at+most&value=Loud":               "which has numbers",
 		"facet=mood":                                          "has no column mood",
 		"column=id&sign=near&value=1":                         "is not a comparison",
 		"column=id&sign=is&value=1&column=title":              "incomplete filter",

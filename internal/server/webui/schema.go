@@ -36,16 +36,15 @@ func schemaOf(tables []sqlcontract.ABITable) *schema {
 	at := func(name string) int {
 		return slices.IndexFunc(tables, func(t sqlcontract.ABITable) bool { return t.Name == name })
 	}
-	boxes, levels := make([]schemaBox, len(tables)), make([]int, len(tables))
-	for range tables { // place a table to the right of the tables that it references, except in cycles
-		for i, t := range tables {
-			for _, r := range t.References {
-				if to := at(r.Table); to != i {
-					levels[i] = max(levels[i], min(levels[to]+1, len(tables)-1))
-				}
+	parents := make([][]int, len(tables))
+	for i, t := range tables {
+		for _, r := range t.References {
+			if to := at(r.Table); to != i {
+				parents[i] = append(parents[i], to)
 			}
 		}
 	}
+	boxes, levels, order := make([]schemaBox, len(tables)), schemaLevels(parents), schemaOrder(parents)
 	show := func(table int, columns []string) {
 		b := &boxes[table]
 		if b.Text == nil {
@@ -66,7 +65,7 @@ func schemaOf(tables []sqlcontract.ABITable) *schema {
 	s := &schema{}
 	for level := range len(tables) {
 		x, y := s.Width, 1
-		for i := range boxes {
+		for _, i := range order {
 			b := &boxes[i]
 			if b.Text == nil || levels[i] != level {
 				continue
@@ -104,4 +103,37 @@ func schemaOf(tables []sqlcontract.ABITable) *schema {
 		}
 	}
 	return s
+}
+
+// schemaLevels gives each table its column in the drawing. parents lists, by table, the tables to which it refers. Except in cycles,
+// a table is left of those that refer to it, and as near to them as it can be, so that few lines pass behind a box.
+func schemaLevels(parents [][]int) []int {
+	levels := slices.Repeat([]int{len(parents) - 1}, len(parents))
+	for range parents {
+		for child := range parents {
+			for _, parent := range parents[child] {
+				levels[parent] = min(levels[parent], max(levels[child]-1, 0))
+			}
+		}
+	}
+	return levels
+}
+
+// schemaOrder lists the tables from top to bottom. It goes depth first, which keeps related tables together, so that few lines cross.
+func schemaOrder(parents [][]int) (order []int) {
+	seen := make([]bool, len(parents))
+	var add func(table int)
+	add = func(table int) {
+		if seen[table] {
+			return
+		}
+		seen[table], order = true, append(order, table)
+		for _, parent := range slices.Backward(parents[table]) {
+			add(parent)
+		}
+	}
+	for table := range slices.Backward(parents) { // later tables usually refer to earlier ones
+		add(table)
+	}
+	return order
 }

@@ -201,7 +201,7 @@ func (v *visit) isName(column string) bool {
 			}
 		}
 	}
-	return v.names[column] || strings.HasSuffix(column, "year")
+	return v.names[column] || strings.HasSuffix(column, "year") || strings.HasSuffix(column, "date") || strings.HasSuffix(column, "_id")
 }
 
 func thousands(n int64) string {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -91,6 +92,13 @@ func (s Selection) condition(f Filter, params *parameters) (string, error) {
 		return "", fault.New(fault.InvalidArgument, "Leave the value out.", "the comparison %q takes no value", f.Sign)
 	case f.Sign == isEmptyText:
 		return name + " = ''", nil
+	case (f.Sign == is || f.Sign == isNot) && f.Value != "" && sqlvalue.Of(column.Type).Kind == sqlvalue.Any:
+		// In a plain database, a cell that shows 5 may be a text or a number.
+		equal := name + " IN (" + params.add(f.Value) + ", " + params.add(untypedValue(f.Value)) + ")"
+		if f.Sign == isNot {
+			return "(" + name + " IS NULL OR NOT " + equal + ")", nil
+		}
+		return equal, nil
 	case f.Sign == is && f.Value != "":
 		operator = "=" // which every index serves
 	}
@@ -112,17 +120,47 @@ func storedValue(c sqlcontract.Column, scale int, text string) (any, error) {
 		return n, nil
 	}
 	switch sqlvalue.Of(c.Type).Kind {
-	case sqlvalue.Integer, sqlvalue.Any:
-		if n, err := strconv.ParseInt(text, 10, 64); err == nil && strconv.FormatInt(n, 10) == text {
+	case sqlvalue.Integer:
+		text = ungrouped(strings.TrimSpace(text))
+		if _, err := decimal.Parse(text); err != nil {
+			return nil, fault.New(fault.InvalidArgument, "Write a number, such as 1250.", "%q is not a value of %s, which has numbers", text, c.Name)
+		}
+		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 			return n, nil
 		}
 	case sqlvalue.Blob:
-		digits, prefixed := strings.CutPrefix(text, "0x")
-		if data, err := hex.DecodeString(digits); prefixed && err == nil {
+		if data, ok := untypedValue(text).([]byte); ok {
 			return data, nil
 		}
+	case sqlvalue.Any:
+		return untypedValue(text), nil
 	}
 	return text, nil // the query converts it to the type of the column
+}
+
+// untypedValue returns the number or BLOB that a page shows as this text, or else the text.
+func untypedValue(text string) any {
+	if n, err := strconv.ParseInt(text, 10, 64); err == nil && sqlvalue.CellText(n) == text {
+		return n
+	}
+	if x, err := strconv.ParseFloat(text, 64); err == nil && sqlvalue.CellText(x) == text {
+		return x
+	}
+	digits, prefixed := strings.CutPrefix(text, "0x")
+	if data, err := hex.DecodeString(digits); prefixed && err == nil {
+		return data
+	}
+	return text
+}
+
+var groupedInteger = lazyregexp.New(`^-?[1-9][0-9]{0,2}(,[0-9]{3})+$`)
+
+// ungrouped removes the commas with which pages show large integers.
+func ungrouped(text string) string {
+	if groupedInteger().MatchString(text) {
+		return strings.ReplaceAll(text, ",", "")
+	}
+	return text
 }
 
 // like returns the condition that the text of a column matches the pattern in a placeholder.
