@@ -76,10 +76,13 @@ func (v *visit) log(branch, from string, lines int) (l Log, err error) {
 
 // briefCall returns a call for a line of the log. Arguments that would fill the line, such as imported rows, are left out.
 func briefCall(call string) string {
-	const line = 70
+	fits := func(args string) bool { return len(args) <= 70 && !strings.Contains(args, "=[[") }
 	name, args, _ := strings.Cut(call, "(")
-	if strings.Contains(name, " ") || len(args) <= line && !strings.Contains(args, "=[[") {
+	if strings.Contains(name, " ") || fits(args) {
 		return call
+	}
+	if first, _, _ := strings.Cut(args, ", "); fits(first) {
+		return name + "(" + first + ", …)"
 	}
 	return name + "(…)"
 }

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -31,7 +32,11 @@ func home(v *visit) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
+	var heads []string // of the recent changes, which the steps of merge requests would crowd out
 	for _, b := range all {
+		if v.At() == "" && isWorkingBranch(b) {
+			heads = append(heads, b.Head.String())
+		}
 		h.Branches = append(h.Branches, jsonview.BranchOf(b))
 		if p, err := v.producers(b); err != nil {
 			return page{}, err
@@ -42,7 +47,7 @@ func home(v *visit) (page, error) {
 	if h.Contracts, err = v.contracts(); err != nil {
 		return page{}, err
 	}
-	l, err := v.log("", "", 8)
+	l, err := v.log("", strings.Join(heads, " "), 8)
 	if err != nil {
 		return page{}, err
 	}

@@ -134,10 +134,12 @@ func (v *visit) Picker() (picker, error) {
 	return p, err
 }
 
+func isWorkingBranch(b ledger.Branch) bool { return !b.Deleted && b.Name != mergerequest.Branch }
+
 // RecentBranches lists the branches on which people work: the default one, and then the most recently changed.
 func (v *visit) RecentBranches() ([]ledger.Branch, error) {
 	all, err := v.Branches()
-	all = slices.DeleteFunc(all, func(b ledger.Branch) bool { return b.Deleted || b.Name == mergerequest.Branch })
+	all = slices.DeleteFunc(all, func(b ledger.Branch) bool { return !isWorkingBranch(b) })
 	slices.SortStableFunc(all, func(a, b ledger.Branch) int {
 		switch {
 		case a.Current == b.Current:
