@@ -479,7 +479,8 @@ func TestNobodySeesMore(t *testing.T) {
 		"/merge-requests", "/merge-requests/1",
 		"/", "/history", "/history/BRANCH", "/history?from=BLOCK", "/history?from=BLOCK+BLOCK", "/blocks/BLOCK", "/blocks/BRANCH", "/transactions/CALL", "/tables?at=BRANCH", "/files", "/files?path=/ROW", "/files?at=BRANCH", "/files?path=/ROW&at=BRANCH",
 		"/tables/shop/item", "/tables/shop/item?at=BLOCK", "/rows/shop/item?key=ROW", "/rows/shop/item?key=ROW&at=BRANCH", "/compare/main...BRANCH", "/compare/BRANCH...main", "/compare/main...BLOCK?kind=consistent", "/requests",
-		"/contracts?at=BRANCH", "/contracts/shop?at=BLOCK", "/contracts/shop/left?arg.sku=ROW&at=BRANCH", "/sql?q=SELECT+*+FROM+log('BRANCH')", "/sql?q=SELECT+*+FROM+shop.item&at=BRANCH", "/people", "/people/BRANCH", "/nodes", "/trust", "/check", "/check?at=BRANCH", "/rows/shop/item?key=ROW&code=yes", "/activity", "/activity?at=BRANCH", "/search?q=BRANCH", "/search?q=BLOCK", "/search?q=CALL",
+		"/sql?q=SELECT+count(*)+FROM+shop.item&chart=history&at=BLOCK", "/sql?saved=stock&at=BRANCH",
+		"/contracts?at=BRANCH", "/contracts/shop?at=BLOCK", "/contracts/shop/left?arg.sku=ROW&at=BRANCH", "/sql?q=SELECT+*+FROM+log('BRANCH')", "/sql?q=SELECT+*+FROM+shop.item&at=BRANCH", "/branches", "/people", "/people/BRANCH", "/nodes", "/trust", "/check", "/check?at=BRANCH", "/rows/shop/item?key=ROW&code=yes", "/activity", "/activity?at=BRANCH", "/search?q=BRANCH", "/search?q=BLOCK", "/search?q=CALL",
 	} {
 		asked[strings.FieldsFunc(path+"/home", func(r rune) bool { return r == '/' || r == '?' })[0]] = true
 		for _, who := range []string{"erin", ""} {
