@@ -27,8 +27,12 @@ func (v *visit) explorer() (*explorer, error) {
 	if err != nil {
 		return nil, err
 	}
+	directory, err := v.DirectoryHead() // an erasure changes what a state shows, but not its root
+	if err != nil {
+		return nil, err
+	}
 	e := &explorer{visit: v, block: block, links: map[string]*link{}}
-	e.Reader = browse.Reader{Counts: v.counts, Scope: fmt.Sprint(v.ID(), state, v.Account), Query: func(sql string, args ...any) ([][]any, error) {
+	e.Reader = browse.Reader{Counts: v.counts, Scope: fmt.Sprint(v.ID(), state, directory.Number, v.Account), Query: func(sql string, args ...any) ([][]any, error) {
 		t, err := v.queryAt(block, 0, Table{}, sql, args...)
 		return t.Rows, err
 	}}
@@ -124,14 +128,14 @@ func (e *explorer) withLinks(s browse.Selection, t Table) (linkedTable, error) {
 	return linkedTable{Table: t, Links: links}, nil
 }
 
-// linkTo returns the link to the selected row, with its name as text. It returns nil if the row is missing or erased.
+// linkTo returns the link to the selected row, with its name as text. It returns nil if there is no such row.
 func (e *explorer) linkTo(s browse.Selection) (*link, error) {
 	id := fmt.Sprintf("%s %#v", s.Name(), s.Filters)
 	if known, ok := e.links[id]; ok {
 		return known, nil
 	}
 	target, err := e.Find(s)
-	if fault.Is(err, fault.Erased) {
+	if fault.Is(err, fault.InvalidArgument) { // in a plain database, a foreign key can hold a value of any type
 		return nil, nil
 	}
 	if err != nil || target.Key == nil {

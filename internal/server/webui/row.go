@@ -24,7 +24,7 @@ type Life struct {
 	Code    *Code                `json:"code,omitempty"`   // if the visitor wants one
 
 	LastChanges map[string]*jsonview.Cause `json:"-"` // by column, as far back as Changes go
-	Current     *currentRow                `json:"-"` // nil if the row is missing or erased
+	Current     *currentRow                `json:"-"` // nil if there is no such row
 }
 
 // currentRow is a row at the revision that the visitor sees.
@@ -64,7 +64,7 @@ func rowPage(v *visit) (page, error) {
 	}
 	if v.format == "" {
 		l.Current, err = e.currentRow(s.Having(s.Table.KeyNames(), key))
-		if err != nil && !fault.Is(err, fault.Erased) { // an erased row still has a history
+		if err != nil {
 			return page{}, err
 		}
 	}
@@ -133,7 +133,7 @@ func (e *explorer) currentRow(s browse.Selection) (*currentRow, error) {
 		}
 		children := ref.Child.Having(ref.From, cells)
 		n, err := e.Count(children)
-		if err != nil {
+		if err != nil && !fault.Is(err, fault.InvalidArgument) { // no row has a value that does not fit its column
 			return nil, err
 		}
 		row.Referrers = append(row.Referrers, referrers{Table: children.Table.Name, Columns: strings.Join(ref.From, ", "), URL: e.visit.selectionURL(children), Rows: n})

@@ -57,7 +57,7 @@ func schemaOf(tables []sqlcontract.ABITable) *schema {
 		}
 	}
 	for i, t := range tables {
-		for _, r := range t.References {
+		for _, r := range slices.Backward(t.References) { // in the order of their tables in schemaOrder
 			show(at(r.Table), r.To)
 			show(i, r.Columns)
 		}

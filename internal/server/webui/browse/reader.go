@@ -8,7 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
-// Counts remembers numbers of rows. Nothing else is remembered, because values can be erased from a state.
+// Counts remembers numbers of rows. It keeps no values, which would outlive their erasure.
 type Counts = memo.Map[[sha256.Size]byte, int64]
 
 // Reader answers questions about the tables of one state.
