@@ -167,7 +167,7 @@ func TestOldDirectories(t *testing.T) {
 	if got != want {
 		t.Errorf("the directory says\n%s\nnot\n%s", got, want)
 	}
-	if before < 150 || after > 4 {
+	if before < 150 || after > 5 { // blocks 0, 64 and 128, the head, and its parent, which short proofs read
 		t.Errorf("%d states are stored, %d were", after, before)
 	}
 	s.grant(dd.Reader, "last/*", "bob")
