@@ -3,10 +3,13 @@
 // Each page is a function from a visit to its data (home.go, history.go, table.go …) and a template of the same name in
 // pages/. The same address with .json gives the data, with .csv its list, and with .proof the proof of a row or call.
 //
+// The subpackage browse writes the queries for exploring tables, chart lays out charts, and edit has the changes that signing runs
+// with a browser's key.
+//
 // # Invariants
 //
 //   - A page reads with the rights of the visitor, and a GET changes nothing. Only a proof publishes the head of
 //     its branch, as a clone does.
-//   - A page needs no script and nothing from elsewhere. Scripts of this package only sign what the visitor sends.
+//   - Reading needs no script, and a page loads nothing from another host.
 //   - Text from contracts, rows and names is always escaped, never used as markup.
 package webui
