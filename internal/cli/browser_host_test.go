@@ -139,7 +139,7 @@ func TestAHostInTheBrowser(t *testing.T) {
 	ann.does("ann opens the link", chromedp.Navigate(first), sees("#invitation", "first admin"))
 	ann.does("she joins", types(joinForm+" [name=name]", "ann"), presses(joinForm))
 	fills("create", "shop")
-	ann.does("she has a ledger", sees(".page-head", "It belongs to ann"), clicks(`nav a[href$="people"]`))
+	ann.does("she has a ledger", sees(".title", "It belongs to ann"), clicks(`nav a[href$="people"]`))
 	fills("invite", "ben")
 	m.runs("ben", "join", link())
 	m.runs("ben", "clone", m.host+"/ann/shop")
