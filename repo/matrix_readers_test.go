@@ -288,7 +288,7 @@ func TestReaderSeesOnlyHisOwn(t *testing.T) {
 			t.Errorf("%s tells erin that there is something:\n%s\nof what is not there:\n%s", q.name, got, want)
 		}
 		secrets := []string{"gold", vault.tx.String()}
-		if !slices.Contains([]string{"Directory", "DirectoryBlock", "DirectoryLog", "Tags"}, q.name) { // members know names and tags
+		if !slices.Contains([]string{"Directory", "DirectoryBlock", "DirectoryLog", "DirectoryOverview", "Tags"}, q.name) { // members know names and tags
 			secrets = append(secrets, "vault", vault.id.String(), vault.block.String())
 		}
 		for _, secret := range secrets {
