@@ -186,7 +186,7 @@ func (r *remote) notePlace() error {
 		return err
 	}
 	r.db.noted.Store(true)
-	return r.db.p.Set([]byte{spacePlace}, data, pebble.NoSync)
+	return pebbleDB(r.db).Set([]byte{spacePlace}, data, pebble.NoSync)
 }
 
 // newestBase returns the name of the newest base up to this machine's last entry, and its files that have an object, by their
@@ -358,7 +358,7 @@ func (r *remote) checkpoint(ctx context.Context, dir, newest string) (at place, 
 			return at, err
 		}
 	}
-	flushed, err := db.p.AsyncFlush()
+	flushed, err := pebbleDB(db).AsyncFlush()
 	if err == nil {
 		select {
 		case <-flushed:
@@ -368,7 +368,7 @@ func (r *remote) checkpoint(ctx context.Context, dir, newest string) (at place, 
 		}
 	}
 	if err == nil {
-		err = db.p.Checkpoint(dir)
+		err = pebbleDB(db).Checkpoint(dir)
 	}
 	return r.at, damage(Hash{}, err)
 }

@@ -21,11 +21,11 @@ func (r *remote) later(b *batch) error {
 	if err := db.healthy(); err != nil {
 		return err
 	}
-	if err := b.check(); err != nil || b.p.Empty() {
+	if err := b.check(); err != nil || pebbleBatch(b).Empty() {
 		return err
 	}
 	next := max(db.last, db.witness.last) + 1
-	if err := b.p.Set(queueKey(next), bytes.Clone(b.p.Repr()), nil); err != nil {
+	if err := pebbleBatch(b).Set(queueKey(next), bytes.Clone(pebbleBatch(b).Repr()), nil); err != nil {
 		return err
 	}
 	if err := db.write(b, next, pebble.Sync); err != nil {
@@ -99,7 +99,7 @@ func (r *remote) drain(ctx context.Context) error {
 func (r *remote) collect(all *batch) (last uint64, err error) {
 	full := errors.New("full")
 	err = r.db.scan(spaceQueue, "", func(key, value []byte) error {
-		if last > 0 && all.p.Len()+len(value) > mostTogether {
+		if last > 0 && pebbleBatch(all).Len()+len(value) > mostTogether {
 			return full
 		}
 		last = binary.BigEndian.Uint64(key)
@@ -113,7 +113,7 @@ func (r *remote) collect(all *batch) (last uint64, err error) {
 
 func (r *remote) sendQueued(all *batch, last uint64) error {
 	e := entry{Queued: last}
-	data, id, err := r.create(&e, pack(all.p))
+	data, id, err := r.create(&e, pack(pebbleBatch(all)))
 	if errors.Is(err, errLate) { // an earlier attempt has already stored some or all of these batches
 		return nil
 	}
@@ -122,7 +122,7 @@ func (r *remote) sendQueued(all *batch, last uint64) error {
 	}
 	done := r.db.NewBatch().(*batch)
 	defer done.Close()
-	if err := done.p.DeleteRange([]byte{spaceQueue}, queueKey(last+1), nil); err != nil {
+	if err := pebbleBatch(done).DeleteRange([]byte{spaceQueue}, queueKey(last+1), nil); err != nil {
 		return err
 	}
 	if err := r.store(done, e, id, len(data), 0); err != nil {

@@ -68,7 +68,7 @@ func (db *DB) compact(ctx context.Context, commit sync.Locker, step int, between
 		}
 		stop()
 	}()
-	levels, err := db.p.SSTables()
+	levels, err := pebbleDB(db).SSTables()
 	if err != nil {
 		return damage(Hash{}, err)
 	}
@@ -87,7 +87,7 @@ func (db *DB) compact(ctx context.Context, commit sync.Locker, step int, between
 		err := db.touch(some)
 		commit.Unlock()
 		if err == nil {
-			err = db.p.Compact(ctx, from, to, true)
+			err = pebbleDB(db).Compact(ctx, from, to, true)
 		}
 		if err != nil {
 			return damage(Hash{}, cmp.Or(db.health.broken(), err))
@@ -105,7 +105,7 @@ func (db *DB) compact(ctx context.Context, commit sync.Locker, step int, between
 // write over them later. Each flush takes the oldest of them, which haltFS deletes during a compaction.
 func (db *DB) renewLogs(ctx context.Context) error {
 	for range memTables + 2 { // and the present log
-		flushed, err := db.p.AsyncFlush()
+		flushed, err := pebbleDB(db).AsyncFlush()
 		if err != nil {
 			return err
 		}
@@ -124,9 +124,9 @@ func (db *DB) touch(keys [][]byte) error {
 	for _, key := range keys {
 		value, err := db.get(key)
 		if errors.Is(err, pebble.ErrNotFound) {
-			err = db.p.Delete(key, pebble.NoSync)
+			err = pebbleDB(db).Delete(key, pebble.NoSync)
 		} else if err == nil {
-			err = db.p.Set(key, value, pebble.NoSync)
+			err = pebbleDB(db).Set(key, value, pebble.NoSync)
 		}
 		if err != nil {
 			return err

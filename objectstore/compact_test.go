@@ -126,10 +126,10 @@ func TestCompactReachesAllTables(t *testing.T) {
 				last, secret = id, data[1000:1032]
 			}
 		}
-		check(errors.Join(b.Commit(), b.Close(), db.p.Flush()))
+		check(errors.Join(b.Commit(), b.Close(), pebbleDB(db).Flush()))
 	}
-	check(db.p.Compact(t.Context(), []byte{0}, []byte{0xff}, false)) // as in the background: the values stay where they are
-	if n := db.p.Metrics().Total().TablesCount; n < 2 {
+	check(pebbleDB(db).Compact(t.Context(), []byte{0}, []byte{0xff}, false)) // as in the background: the values stay where they are
+	if n := pebbleDB(db).Metrics().Total().TablesCount; n < 2 {
 		t.Fatalf("%d tables: the test is too tame", n)
 	}
 	b := db.NewBatch()

@@ -23,7 +23,7 @@ func FuzzBucketObjects(f *testing.F) {
 	r := Remote{Sign: func(Hash) ([]byte, error) { return []byte("signature"), nil }}
 	file := baseFile{Name: "1.sst", Size: 3, Object: filePrefix + zeros[:32]}
 	for _, header := range []any{entry{Version: 1, Host: []byte("host"), Run: []byte("run")}, base{Version: 1, Host: []byte("host"), Files: []baseFile{file}}} {
-		data, _, err := r.seal(header, pack(b.p))
+		data, _, err := r.seal(header, pack(pebbleBatch(b)))
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -34,7 +34,7 @@ func FuzzBucketObjects(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Add(stub)
-	f.Add(b.p.Repr())
+	f.Add(pebbleBatch(b).Repr())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		b := db.NewBatch().(*batch)
 		defer b.Close()

@@ -233,7 +233,7 @@ func (r *pieceReader) unread(err error) error {
 // deletePieces deletes the pieces without an outline, of the lists whose ids have a prefix. The caller holds DB.pieces.
 func (db *DB) deletePieces(prefix string) (err error) {
 	from := append([]byte{spacePiece}, prefix...)
-	keys, done, err := db.iter(from, prefixEnd(from))
+	keys, done, err := iterate(db, from, prefixEnd(from))
 	if err != nil {
 		return err
 	}

@@ -120,8 +120,8 @@ func TestLongListIsDamagedAndMended(t *testing.T) {
 		}
 	}
 	s.ok(s.db.Update(s.put))
-	damaged(s.db.p.Set(pieceKey(s.root, 0), appendLeaf(nil, s.leaves[1]), pebble.NoSync))
-	damaged(s.db.p.Delete(pieceKey(s.root, 0), pebble.NoSync))
+	damaged(pebbleDB(s.db).Set(pieceKey(s.root, 0), appendLeaf(nil, s.leaves[1]), pebble.NoSync))
+	damaged(pebbleDB(s.db).Delete(pieceKey(s.root, 0), pebble.NoSync))
 	s.ok(s.db.Update(s.put))
 	s.want(s.db, s.data, true)
 }

@@ -31,11 +31,11 @@ func (db *DB) Load(objects []Loaded) (err error) {
 	db.commit.Lock()
 	defer db.commit.Unlock()
 	fs, path := db.witness.fs, db.witness.fs.PathJoin(db.witness.dir, loadName)
-	if err := writeTable(fs, path, db.p.TableFormat(), objects); err != nil {
+	if err := writeTable(fs, path, pebbleDB(db).TableFormat(), objects); err != nil {
 		_ = fs.Remove(path) // keep the first error
 		return fault.MarkOS(err)
 	}
-	if err := db.p.Ingest(context.Background(), []string{path}); err != nil {
+	if err := pebbleDB(db).Ingest(context.Background(), []string{path}); err != nil {
 		_ = fs.Remove(path)
 		return damage(Hash{}, err)
 	}

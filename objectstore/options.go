@@ -135,7 +135,7 @@ func pebbleOptions(o Options, fs vfs.FS, health *health) *pebble.Options {
 		FileCache:                   files,
 		FormatMajorVersion:          formatVersion,
 		Logger:                      health,
-		EventListener:               health.listener(),
+		EventListener:               listenerOf(health),
 		MemTableSize:                uint64(min(o.share, memTableBytes)),
 		MemTableStopWritesThreshold: memTables,
 		L0CompactionThreshold:       newTables,
@@ -239,7 +239,7 @@ func (h *health) Fatalf(format string, args ...any) {
 	h.fatal.CompareAndSwap(nil, &err)
 }
 
-func (h *health) listener() *pebble.EventListener {
+func listenerOf(h *health) *pebble.EventListener {
 	note := func(err error) {
 		switch {
 		case err == nil || err.Error() == flushedNothing:

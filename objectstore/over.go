@@ -15,7 +15,7 @@ import (
 // over has the unsaved writes of a store that Over returned.
 type over struct {
 	below *DB
-	batch *pebble.Batch     // an indexed batch: it also reads from the store below
+	batch opaque            // an indexed batch: it also reads from the store below
 	refs  map[string][]byte // value of each written ref in the store below; nil if the ref did not exist
 	long  []pendingList
 }
@@ -39,7 +39,7 @@ func (db *DB) Over() *DB {
 
 // above is Over for a caller that holds commit.
 func (db *DB) above() *DB {
-	o := &over{below: db, batch: db.p.NewIndexedBatch(), refs: map[string][]byte{}}
+	o := &over{below: db, batch: pebbleDB(db).NewIndexedBatch(), refs: map[string][]byte{}}
 	return &DB{p: db.p, read: o.batch, over: o, nodeHash: db.nodeHash, whole: db.whole, health: db.health, settled: db.settled, witness: db.witness, last: db.last, share: db.share}
 }
 
@@ -51,27 +51,29 @@ func (o *over) hold(b *batch) error {
 		}
 	}
 	o.long = append(o.long, b.long...)
-	return o.batch.Apply(b.p, nil)
+	return heldBatch(o).Apply(pebbleBatch(b), nil)
 }
 
 // hold replaces the unsaved writes.
-func (db *DB) hold(batch *pebble.Batch, refs map[string][]byte, long []pendingList) error {
-	old := db.over.batch
+func (db *DB) hold(batch opaque, refs map[string][]byte, long []pendingList) error {
+	old := heldBatch(db.over)
 	db.over.batch, db.over.refs, db.over.long, db.read = batch, refs, long, batch
 	return old.Close()
 }
 
 // Held returns the size of the unsaved writes in bytes.
-func (db *DB) Held() int { return db.over.batch.Len() + slicesx.Sum(db.over.long, pendingList.Size) }
+func (db *DB) Held() int {
+	return heldBatch(db.over).Len() + slicesx.Sum(db.over.long, pendingList.Size)
+}
 
 // Mark returns a function that drops everything that was committed since Mark. It works only until
 // the next Save.
 func (db *DB) Mark() (back func() error) {
-	size, count, refs, long := db.over.batch.Len(), db.over.batch.Count(), maps.Clone(db.over.refs), db.over.long
+	size, count, refs, long := heldBatch(db.over).Len(), heldBatch(db.over).Count(), maps.Clone(db.over.refs), db.over.long
 	return func() error {
-		data := bytes.Clone(db.over.batch.Repr()[:size])
+		data := bytes.Clone(heldBatch(db.over).Repr()[:size])
 		batchrepr.SetCount(data, count)
-		kept, batch := db.p.NewBatch(), db.p.NewIndexedBatch()
+		kept, batch := pebbleDB(db).NewBatch(), pebbleDB(db).NewIndexedBatch()
 		err := kept.SetRepr(data)
 		if err == nil {
 			err = batch.Apply(kept, nil)
@@ -88,7 +90,7 @@ func (db *DB) Save() (err error) {
 	defer func() { err = errors.Join(err, b.Close()) }()
 	b.long = db.over.long
 	settled := map[Hash]bool{}
-	for r := db.over.batch.Reader(); ; {
+	for r := heldBatch(db.over).Reader(); ; {
 		kind, key, value, ok, err := r.Next()
 		if err != nil {
 			return err
@@ -124,5 +126,5 @@ func (db *DB) Save() (err error) {
 	if err := b.Commit(); err != nil {
 		return err
 	}
-	return db.hold(db.p.NewIndexedBatch(), map[string][]byte{}, nil)
+	return db.hold(pebbleDB(db).NewIndexedBatch(), map[string][]byte{}, nil)
 }

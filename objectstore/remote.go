@@ -209,7 +209,7 @@ func (r *remote) join(db *DB, restored bool) error {
 		if err := r.vacant(r.ctx); err != nil {
 			return err
 		}
-		if err := db.p.DeleteRange([]byte{spaceQueue}, []byte{spaceQueue + 1}, pebble.Sync); err != nil {
+		if err := pebbleDB(db).DeleteRange([]byte{spaceQueue}, []byte{spaceQueue + 1}, pebble.Sync); err != nil {
 			return damage(Hash{}, err)
 		}
 	}
@@ -291,14 +291,14 @@ func (r *remote) store(b *batch, e entry, id Hash, size int, number uint64) erro
 	}
 	data, err := wire.Marshal(at)
 	if err == nil {
-		err = b.p.Set([]byte{spacePlace}, data, nil)
+		err = pebbleBatch(b).Set([]byte{spacePlace}, data, nil)
 	}
 	if err == nil && number > 0 && at.Base == 0 {
 		err = r.db.write(b, number, pebble.Sync) // a log without a base may be deleted, see vacant
 	} else if err == nil && number > 0 {
 		err = r.db.write(b, number, pebble.NoSync) // the bucket has it
 	} else if err == nil {
-		err = b.p.Commit(pebble.NoSync)
+		err = pebbleBatch(b).Commit(pebble.NoSync)
 	}
 	if err == nil {
 		r.at = at
@@ -333,8 +333,8 @@ func (r *remote) next() []*waiting {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	n, size := 0, 0
-	for n < len(r.waiting) && (n == 0 || size+r.waiting[n].p.Len()+r.waiting[n].held < mostTogether) {
-		size += r.waiting[n].p.Len() + r.waiting[n].held
+	for n < len(r.waiting) && (n == 0 || size+pebbleBatch(r.waiting[n].batch).Len()+r.waiting[n].held < mostTogether) {
+		size += pebbleBatch(r.waiting[n].batch).Len() + r.waiting[n].held
 		n++
 	}
 	list := r.waiting[:n:n]
@@ -370,7 +370,7 @@ func (r *remote) once(list []*waiting) error {
 	} else {
 		over := r.db.above()
 		all = &batch{db: r.db, p: over.over.batch, refs: map[string]move{}}
-		defer func() { _ = all.p.Close() }() // stored already, or no longer needed
+		defer func() { _ = pebbleBatch(all).Close() }() // stored already, or no longer needed
 		for _, w := range list {
 			w.db = over
 			if w.err = w.check(); w.err != nil {
@@ -383,7 +383,7 @@ func (r *remote) once(list []*waiting) error {
 			all.small = append(all.small, w.small...)
 		}
 	}
-	if all.p.Empty() {
+	if pebbleBatch(all).Empty() {
 		return nil
 	}
 	return r.put(entry{}, all)
@@ -395,7 +395,7 @@ func (r *remote) put(e entry, b *batch) error {
 		b = r.db.NewBatch().(*batch)
 		defer b.Close()
 	}
-	data, id, err := r.create(&e, pack(b.p))
+	data, id, err := r.create(&e, pack(pebbleBatch(b)))
 	if err != nil {
 		return err
 	}

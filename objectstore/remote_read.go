@@ -158,7 +158,7 @@ func (r *remote) apply(data []byte) error {
 		return err
 	}
 	if queued { // this disk has the changes, and newer ones
-		if err := b.p.DeleteRange([]byte{spaceQueue}, queueKey(e.Queued+1), nil); err != nil {
+		if err := pebbleBatch(b).DeleteRange([]byte{spaceQueue}, queueKey(e.Queued+1), nil); err != nil {
 			return err
 		}
 	} else if n, err := r.behind(); n > 0 || err != nil {

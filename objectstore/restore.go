@@ -177,7 +177,7 @@ func (r *remote) admitBase() (restored bool, err error) {
 		return false, r.damaged("the newest base", err)
 	}
 	r.at.Base, r.at.Since = r.at.Entry, 0
-	if err := errors.Join(r.notePlace(), r.db.p.LogData(nil, pebble.Sync), r.cold.Remove(path), syncDir(r.cold, r.cold.dir)); err != nil {
+	if err := errors.Join(r.notePlace(), pebbleDB(r.db).LogData(nil, pebble.Sync), r.cold.Remove(path), syncDir(r.cold, r.cold.dir)); err != nil {
 		return false, fault.MarkOS(err)
 	}
 	return true, nil

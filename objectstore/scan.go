@@ -67,7 +67,7 @@ func (db *DB) get(key []byte) ([]byte, error) {
 // load is get in Pebble.
 func (db *DB) load(key []byte) ([]byte, error) {
 	fitCache()
-	v, closer, err := db.read.Get(key)
+	v, closer, err := pebbleReader(db).Get(key)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +100,7 @@ func (e absentError) Unwrap() error { return ErrNotFound }
 
 func (db *DB) scan(space byte, prefix string, fn func(key, value []byte) error) (err error) {
 	from := append([]byte{space}, prefix...)
-	iter, done, err := db.iter(from, prefixEnd(from))
+	iter, done, err := iterate(db, from, prefixEnd(from))
 	if err != nil {
 		return err
 	}
@@ -117,12 +117,12 @@ func (db *DB) scan(space byte, prefix string, fn func(key, value []byte) error) 
 	return nil // the deferred Close returns an error of the iterator
 }
 
-// iter opens an iterator. The caller ends it with done, for which Close waits.
-func (db *DB) iter(from, to []byte) (iter *pebble.Iterator, done func() error, err error) {
+// iterate opens an iterator. The caller ends it with done, for which Close waits.
+func iterate(db *DB, from, to []byte) (iter *pebble.Iterator, done func() error, err error) {
 	if err := db.begin(); err != nil {
 		return nil, nil, err
 	}
-	if iter, err = db.read.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to}); err != nil {
+	if iter, err = pebbleReader(db).NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to}); err != nil {
 		db.end()
 		return nil, nil, fmt.Errorf("read store: %w", damage(Hash{}, err))
 	}

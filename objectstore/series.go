@@ -40,7 +40,7 @@ func (s *Series) write(add func(*batch) error) error {
 	if s.open == nil {
 		s.open = s.db.NewBatch().(*batch)
 	}
-	if err := add(s.open); err != nil || s.open.p.Len() < seriesBatch {
+	if err := add(s.open); err != nil || pebbleBatch(s.open).Len() < seriesBatch {
 		return err
 	}
 	gcpace.Bulk()
@@ -48,7 +48,7 @@ func (s *Series) write(add func(*batch) error) error {
 		cache, _ := caches()
 		s.release = cache.Reserve(seriesRoom)
 	}
-	for i := 0; i < flushPauses && s.db.healthy() == nil && s.db.p.Metrics().MemTable.Size >= 2*memTableBytes; i++ { // or full memtables would pile up
+	for i := 0; i < flushPauses && s.db.healthy() == nil && pebbleDB(s.db).Metrics().MemTable.Size >= 2*memTableBytes; i++ { // or full memtables would pile up
 		time.Sleep(flushPause)
 	}
 	return s.Commit()
