@@ -284,7 +284,12 @@ func scan[T any](s State, prefix []any, fn func(value T) error) error {
 	if err != nil {
 		return err
 	}
-	return s.values(from, wire.KeyPrefixEnd(from), func(key, data []byte) error {
+	return scanRange(s, from, wire.KeyPrefixEnd(from), fn)
+}
+
+// scanRange reads the records from key from up to, but not including, key to.
+func scanRange[T any](s State, from, to []byte, fn func(value T) error) error {
+	return s.values(from, to, func(key, data []byte) error {
 		var value T
 		if err := wire.Unmarshal(data, &value); err != nil {
 			return fmt.Errorf("directory record %q: %w", key, err)

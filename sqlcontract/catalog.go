@@ -56,16 +56,11 @@ func (c catalog) ContractOfTable(table string) (string, error) {
 	return query.ContractOfTable(c.engine.pastState(c.state), table)
 }
 
-// CountRows counts the rows of a table, but stops at limit.
-func (c catalog) CountRows(contract, table string, limit int) (n int, err error) {
-	prefix, cursor := statetable.TablePrefix(contract, table), c.state.Cursor()
-	ok, err := cursor.Seek(prefix, wire.KeyPrefixEnd(prefix))
-	for ; ok; ok, err = cursor.Next() {
-		if n++; n == limit {
-			break
-		}
-	}
-	return n, err
+// CountRows returns the number of rows of a table, or limit if it has more.
+func (c catalog) CountRows(contract, table string, limit int) (int, error) {
+	prefix := statetable.TablePrefix(contract, table)
+	n, err := c.state.CountRange(prefix, wire.KeyPrefixEnd(prefix))
+	return int(min(n, uint64(limit))), err
 }
 
 // Query runs a query on the state. It calls started when the query has compiled, and then row until that returns false.

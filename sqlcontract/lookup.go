@@ -119,6 +119,16 @@ func (e *Engine) CountRows(root objectstore.Hash, contract string, most int) (in
 	return n, nil
 }
 
+// CountTable returns the number of rows of a table in a state, including erased ones. It does not read the rows.
+func (e *Engine) CountTable(root objectstore.Hash, contract string, t *Table) (int64, error) {
+	prefix := statetable.TablePrefix(contract, t.StoredAs())
+	n, err := prolly.Load(e.nodes, root).CountRange(prefix, wire.KeyPrefixEnd(prefix))
+	if err != nil {
+		return 0, fmt.Errorf("counting the rows of %s.%s: %w", contract, t.Name, err)
+	}
+	return int64(n), nil
+}
+
 // Row gives the present value of a row, or nil.
 func (s *Session) Row(key []byte) ([]byte, error) {
 	s.mu.Lock()

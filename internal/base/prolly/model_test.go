@@ -327,6 +327,9 @@ func checkState(t *testing.T, m *Map, d model, w world) {
 	if err != nil || !slices.Equal(got, want) {
 		t.Fatalf("scan of %x to %x gives %d rows, want %d (%v)", from, to, len(got), len(want), err)
 	}
+	if n, err := m.CountRange(from, to); err != nil || n != uint64(len(want)) {
+		t.Fatalf("count of %x to %x is %d, want %d (%v)", from, to, n, len(want), err)
+	}
 	got = got[:0]
 	c := m.Cursor()
 	ok, err := c.Last()
