@@ -40,9 +40,13 @@ func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, cont
 	if err != nil {
 		return Result{}, err
 	}
-	if bft, err := r.validates(by.record.ID); err != nil {
+	bft, err := r.validates(by.record.ID)
+	if err != nil {
 		return Result{}, err
-	} else if bft {
+	}
+	// The transaction names the version that it replaces. So it is signed, if possible, only when the parent of its block is known.
+	sign := func(d *draft) (sqlcontract.VerifiedTransaction, error) { return d.sign(request) }
+	if bft || commit.IsRemote(key) {
 		q, err := by.complete(request)
 		if err == nil {
 			err = checkReplaced(contract, q.Replaces, opts)
@@ -54,23 +58,25 @@ func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, cont
 		if err != nil {
 			return Result{}, err
 		}
-		return r.callBFT(ctx, t)
+		if bft {
+			return r.callBFT(ctx, t)
+		}
+		sign = signedAlready(t)
 	}
-	return r.enqueueOwn(ctx, by, "", func(d *draft) (outcome, error) { return d.deploy(ctx, request, opts) })
+	return r.enqueueOwn(ctx, by, "", func(d *draft) (outcome, error) { return d.deploy(ctx, sign, opts) })
 }
 
-// deploy signs a deploy and runs it in a block of its own. The transaction names the version that it replaces, so it is signed
-// only now, when the parent of its block is known.
-func (d *draft) deploy(ctx context.Context, q sqlcontract.Request, opts []DeployOptions) (outcome, error) {
+// deploy runs a deploy in a block of its own.
+func (d *draft) deploy(ctx context.Context, sign signFunc, opts []DeployOptions) (outcome, error) {
 	if d.Session().Len() > 0 {
 		return outcome{}, sqlcontract.ErrFull
 	}
 	if err := d.WaitForParent(); err != nil {
 		return outcome{}, err
 	}
-	t, err := d.sign(q)
+	t, err := sign(d)
 	if err == nil {
-		err = checkReplaced(q.Contract, t.Header().Replaces, opts)
+		err = checkReplaced(t.Header().Contract, t.Header().Replaces, opts)
 	}
 	if err != nil {
 		return outcome{err: err}, nil

@@ -112,7 +112,7 @@ func (d *draft) begin(b objectstore.Batch, old branch.Record, head branch.Block)
 	}
 	registered, err := d.registered()
 	if registered && err == nil { // others know the old beginning
-		_, _, err = d.r.publish(b, d.sealer, d.record, head)
+		_, _, err = d.r.publish(b, d.sealer, d.record, head, d.r.ledger.Now())
 	}
 	return err
 }

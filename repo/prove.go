@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto"
 	"errors"
+	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
@@ -12,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 )
 
@@ -219,8 +221,30 @@ func (r *Repository) survivesEpoch(st dd.Statement, at objectstore.Hash) (bool, 
 	return uint64(b.Number) <= known.Anchor.Number, err
 }
 
+// PublishHead signs the head of a branch that the node's key produces, so that clones can fetch it while that key is away. A published
+// block cannot be undone.
+func (s Node) PublishHead(name string) error {
+	rec, err := s.ledger.Record(name)
+	if err != nil {
+		return err
+	}
+	if s.key == nil || rec.Scratch {
+		return fault.New(fault.NotProducer, "Use the key of its producer, and a branch that is not a scratch branch.", "branch %s cannot be published", rec.Name)
+	}
+	now := s.ledger.Now()
+	return commit.SignUnlocked(s.key, func(key crypto.Signer) error {
+		defer s.pipeline.Exclusive()()
+		_, _, err := s.publishHeadAt(key, rec, now)
+		return err
+	})
+}
+
 // publishHead publishes the head of a branch with the key of its producer. The caller holds Exclusive.
 func (r *Repository) publishHead(key crypto.Signer, rec branch.Record) (dd.Statement, []byte, error) {
+	return r.publishHeadAt(key, rec, r.ledger.Now())
+}
+
+func (r *Repository) publishHeadAt(key crypto.Signer, rec branch.Record, now time.Time) (dd.Statement, []byte, error) {
 	fail := func(err error) (dd.Statement, []byte, error) { return dd.Statement{}, nil, err }
 	state, err := r.ledger.DD().Head()
 	if err != nil {
@@ -242,7 +266,7 @@ func (r *Repository) publishHead(key crypto.Signer, rec branch.Record) (dd.State
 	}
 	batch := r.ledger.Store().NewBatch()
 	defer batch.Close()
-	st, seal, err := r.publish(batch, by, rec, head)
+	st, seal, err := r.publish(batch, by, rec, head, now)
 	if err != nil {
 		return fail(err)
 	}
@@ -250,12 +274,12 @@ func (r *Repository) publishHead(key crypto.Signer, rec branch.Record) (dd.State
 }
 
 // publish signs a head statement: the branch has this head, and its first-parent history begins at rec.From.
-func (r *Repository) publish(batch objectstore.Batch, by identity, rec branch.Record, head branch.Block) (dd.Statement, []byte, error) {
+func (r *Repository) publish(batch objectstore.Batch, by identity, rec branch.Record, head branch.Block, now time.Time) (dd.Statement, []byte, error) {
 	h := dd.Head{Branch: rec.ID, Block: head.ID, Number: uint64(head.Number)}
 	if rec.Name != branch.Main {
 		h.Begin = rec.From
 	}
-	return r.ledger.DD().MakeStatement(batch, h, r.ledger.Now().UnixMilli(), statementLife.Milliseconds(), ledger.Question(dd.RightProduce, by.account, rec), nil, by.key)
+	return r.ledger.DD().MakeStatement(batch, h, now.UnixMilli(), statementLife.Milliseconds(), ledger.Question(dd.RightProduce, by.account, rec), nil, by.key)
 }
 
 // mayProve calls CheckRead for the account of a key.

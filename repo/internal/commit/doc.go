@@ -48,6 +48,8 @@
 //  6. The locks of sqlcontract: first the session's, then the working tree's. A query takes only the second, until its snapshot
 //     is open.
 //
+// No lock is held while a key on another machine signs a queued block: the block is built twice instead (remote_key.go).
+//
 // If two batches move the same head or name, the second one fails, because each batch compares the old value.
 //
 // # Files

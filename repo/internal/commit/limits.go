@@ -34,3 +34,6 @@ const maxTrees = 8
 
 // slotTimeout is how long a block waits for a slot while no other block ends, for example because users have to touch their keys.
 const slotTimeout = 10 * time.Second
+
+// maxSignAttempts is how often SignUnlocked runs a write. Two are enough unless the head or the directory changes meanwhile.
+const maxSignAttempts = 5

@@ -1,6 +1,7 @@
 package commit
 
 import (
+	"crypto"
 	"errors"
 	"fmt"
 	"runtime"
@@ -102,6 +103,24 @@ func (q *queue) noteContract(t *ticket) {
 // Submit queues transactions for the group commit, and waits until all are in durable blocks or a local error occurs. It returns
 // for how many of them it has called Stored. If the queue is full, it fails with a Busy of package sync.
 func (p *Pipeline) Submit(s Submission) (stored int, err error) {
+	if s.Len == 1 && IsRemote(s.Block.Producer.Key) { // several transactions may be stored in part, so they cannot be repeated
+		return p.submitRemote(s)
+	}
+	return p.submit(s, p.ledger.Now)
+}
+
+// submitRemote is Submit for a producer whose key is remote.
+func (p *Pipeline) submitRemote(s Submission) (stored int, err error) {
+	now := sync.OnceValue(p.ledger.Now)
+	err = SignUnlocked(s.Block.Producer.Key, func(key crypto.Signer) (err error) {
+		s.Block.Producer.Key = key
+		stored, err = p.submit(s, now)
+		return err
+	})
+	return stored, err
+}
+
+func (p *Pipeline) submit(s Submission, now func() time.Time) (stored int, err error) {
 	t := &ticket{Submission: s, verified: make([]bool, len(s.Unverified)), pending: s.Len, done: make(chan struct{})}
 	entries := make([]entry, s.Len)
 	for i := range entries {
@@ -110,7 +129,7 @@ func (p *Pipeline) Submit(s Submission) (stored int, err error) {
 	if s.Unverified != nil && p.ledger.Now().UnixMilli() < p.verifySinglyUntil.Load() {
 		p.verify(entries)
 	}
-	t.Block.Time = p.ledger.Now()
+	t.Block.Time = now()
 	if err := p.enqueue(t, entries); err != nil {
 		return 0, err
 	}
@@ -121,6 +140,9 @@ func (p *Pipeline) Submit(s Submission) (stored int, err error) {
 // enqueue adds the entries of a ticket to their queue, and starts its worker if necessary.
 func (p *Pipeline) enqueue(t *ticket, entries []entry) error {
 	producer := string(t.Block.Producer.Account) + string(t.Block.Producer.Keys)
+	if _, remote := t.Block.Producer.Key.(*presigned); remote { // its first block fails, and the account's other keys must not share that
+		producer += " remote"
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	l := p.laneLocked(t.Block.Branch.ID)

@@ -7,20 +7,13 @@ package edit
 import (
 	"context"
 	"crypto"
-	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/webui/signing"
-	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
-
-// statementLife is how long a published head counts as recent.
-const statementLife = 30 * 24 * time.Hour
 
 // Changes returns all changes, by the names that pages use.
 func Changes() map[string]signing.Planner {
@@ -75,7 +68,10 @@ func commit(ctx context.Context, s *gateway.Session, key crypto.Signer, call rep
 
 // publish lets clones fetch the head of an own branch. The change is stored already, so a failure is only a warning.
 func publish(s *gateway.Session, key crypto.Signer, name string) (warning string) {
-	err := signHead(s.Repository.Ledger(), key, name)
+	b, err := s.Repository.Ledger().Branch(name)
+	if err == nil && !b.Registered && !b.Scratch {
+		err = s.Node(key).PublishHead(name)
+	}
 	if err == nil {
 		return ""
 	}
@@ -84,21 +80,4 @@ func publish(s *gateway.Session, key crypto.Signer, name string) (warning string
 		warning += ": " + f.What
 	}
 	return warning + "."
-}
-
-// signHead stores a head statement. It takes no lock while the browser signs: the batch fails if another statement was stored meanwhile.
-func signHead(l *ledger.Ledger, key crypto.Signer, name string) error {
-	b, err := l.Branch(name)
-	if err != nil || b.Registered || b.Scratch {
-		return err
-	}
-	rec, err := l.Record(name)
-	if err != nil {
-		return err
-	}
-	head := dd.Head{Branch: b.ID, Block: b.Head, Number: b.Number, Begin: b.From}
-	return l.Store().Update(func(batch objectstore.Batch) error {
-		_, _, err := l.DD().MakeStatement(batch, head, l.Now().UnixMilli(), statementLife.Milliseconds(), ledger.Question(dd.RightProduce, b.Creator, rec), nil, key)
-		return err
-	})
 }

@@ -150,6 +150,9 @@ func TestABranchBelongsToItsCreator(t *testing.T) {
 	if published, _, err := o.repo.Ledger().DD().LatestStatement(b.ID); err != nil || published.Block != b.Head {
 		t.Errorf("the head is not published: %v", err)
 	}
+	if err := o.repo.Node(ledgertest.Key("carol")).PublishHead("draft"); err == nil {
+		t.Error("carol has published the branch of bob")
+	}
 	if e := o.describe("bob", "delete-branch", input{"name": "draft"}); !strings.Contains(e.Summary.Warning, "not merged") {
 		t.Errorf("no warning: %+v", e)
 	}
@@ -182,6 +185,34 @@ func TestOthersWriteWhileABrowserIsSilent(t *testing.T) {
 		o.does("bob", "call", note("main", "3"), "another change of yours") // so carol has not waited for its end
 		return ""
 	}), "in time")
+	o.does("bob", "call", in, "Done")
+}
+
+// A change of the directory needs all locks of the ledger. If it had to wait for one, the browser's signature would come too late.
+func TestNoLockIsHeldWhileABrowserSigns(t *testing.T) {
+	tier.Slow(t)
+	o := newOffice(t)
+	o.does("bob", "create-branch", draft, "is created")
+	grant := func(guest string) {
+		o.check(o.repo.Change(t.Context(), ledgertest.Key("alice"), dd.Grant{Role: dd.Reader, Pattern: "*", Account: keys.Account(ledgertest.Key(guest))}))
+	}
+	for _, branch := range []string{"main", "draft"} {
+		in := input{"branch": branch, "path": "/a.txt", "text": "The first file deploys a contract."}
+		seen := map[string]bool{}
+		o.expect(o.exchange("bob", "save-file", in, o.describe("bob", "save-file", in).Digest, func(message string) string {
+			if purpose := strings.Split(message, "\n")[1]; !seen[purpose] {
+				seen[purpose] = true
+				grant(branch + purpose)
+			}
+			return "bob"
+		}), "Done")
+	}
+
+	in := note("draft", "1")
+	o.expect(o.exchange("bob", "call", in, o.describe("bob", "call", in).Digest, func(message string) string {
+		grant(message)
+		return "bob"
+	}), "changed each time")
 	o.does("bob", "call", in, "Done")
 }
 

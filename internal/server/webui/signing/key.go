@@ -31,6 +31,9 @@ var errNoSignature = fault.New(fault.ConfirmationNeeded, "Check your connection,
 
 func (k browserKey) Public() crypto.PublicKey { return k.public }
 
+// Remote tells package repo to release its locks while this key signs.
+func (browserKey) Remote() {}
+
 func (k browserKey) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(k.ctx, signatureTimeout)
 	defer cancel()

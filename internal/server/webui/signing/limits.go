@@ -7,7 +7,7 @@ const (
 	maxInput = 1 << 20
 
 	// signatureTimeout is how long a change waits for one signature. The person has agreed by then, so it covers only the network. It is
-	// short because a block or a deploy is signed while its branch is locked, and changes of the directory wait for that lock.
+	// short because two kinds of calls are signed while their branch is locked: groups, and bulk calls whose generated keys need a trial run.
 	signatureTimeout = 5 * time.Second
 
 	// changeTimeout bounds a whole request.
