@@ -24,6 +24,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
+	"github.com/aergo-git/aergo-git/internal/tool/webimport"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -81,7 +82,7 @@ func Serve(ctx context.Context, r *repo.Repository, o Options) error {
 	s.Listen, s.Address, s.SQL, s.Metrics = cmp.Or(o.Listen, s.Listen), cmp.Or(o.Address, s.Address), cmp.Or(o.SQL, s.SQL), cmp.Or(o.Metrics, s.Metrics)
 	s.Certificate, s.Key = cmp.Or(o.CertFile, s.Certificate), cmp.Or(o.KeyFile, s.Key)
 	config := daemon.Config{
-		Settings: settings, Log: cmp.Or(o.Log, slog.Default()), Version: "embedded", RunCommand: cli.RunInDaemon, Test: contracttest.Summary,
+		Settings: settings, Log: cmp.Or(o.Log, slog.Default()), Version: "embedded", RunCommand: cli.RunInDaemon, Test: contracttest.Summary, Import: webimport.Mount,
 		Announce: func(started daemon.Started) error {
 			if o.Ready != nil {
 				o.Ready(addressesOf(started))

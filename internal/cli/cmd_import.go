@@ -83,7 +83,7 @@ func importOptions(c *ucli.Context) (o importer.Options, err error) {
 	if as := c.String("as"); as != "" && (!contractName.MatchString(as) || strings.HasPrefix(as, "aergo_") || strings.HasSuffix(as, "_test")) {
 		return o, fault.New(fault.InvalidArgument, "aergo import "+c.Args().First()+" --as shop", "%q cannot be the name of a contract: use lower-case letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", as)
 	}
-	o = importer.Options{Contract: c.String("as"), Tables: c.StringSlice("table")}
+	o = importer.Options{Contract: c.String("as"), Tables: c.StringSlice("table"), AddTables: c.IsSet("table")}
 	if k := c.String("primary-key"); k != "" {
 		o.Key = strings.Split(k, ",")
 	}

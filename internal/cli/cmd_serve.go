@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
+	"github.com/aergo-git/aergo-git/internal/tool/webimport"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -82,7 +83,7 @@ func (a *app) daemonConfig(set daemon.Settings) daemon.Config {
 	if a.JSON {
 		log = slog.New(slog.NewJSONHandler(a.Err, nil))
 	}
-	return daemon.Config{Settings: set, Log: log, Version: thisVersion().Version, Build: build(), RunCommand: RunInDaemon, Test: contracttest.Summary}
+	return daemon.Config{Settings: set, Log: log, Version: thisVersion().Version, Build: build(), RunCommand: RunInDaemon, Test: contracttest.Summary, Import: webimport.Mount}
 }
 
 // serveLedger serves the repository in dir until an interrupt. doing begins the first line of the output.

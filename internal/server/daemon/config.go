@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/horde"
 	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/internal/server/webui"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -27,6 +28,8 @@ type Config struct {
 	RunCommand func(ctx context.Context, t Target, l *control.Link, signals <-chan os.Signal) int
 	// Test runs the contract tests of a merge request for the pages. It may be nil.
 	Test mergerequest.Tester
+	// Import serves the page on which people import tables.
+	Import webui.Importer
 	// Announce is called when the ports are open, and again after each restart. An error ends the server.
 	Announce func(Started) error
 }

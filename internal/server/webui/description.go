@@ -28,15 +28,7 @@ func (v *visit) Description() (description, error) {
 	if err != nil && !fault.Is(err, fault.NoSuchPath) {
 		return d, err
 	}
-	branch := v.ViewedBranch()
-	if d.Partial || branch == "" || v.Account == "" { // saving a part would lose the rest
-		return d, nil
-	}
-	directory, err := v.DD().Head()
-	if err != nil {
-		return d, err
-	}
-	record, err := v.Record(branch)
-	d.Editable = err == nil && v.Ledger.MayWrite(directory, v.Account, record) == nil
+	writable, err := v.Writable()
+	d.Editable = writable && !d.Partial // saving a part would lose the rest
 	return d, err
 }

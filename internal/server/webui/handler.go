@@ -46,6 +46,8 @@ type Options struct {
 	Host func(owner string, key []byte) (hosting.Listing, error)
 	// Test runs the contract tests of a merge request.
 	Test mergerequest.Tester
+	// Import serves the import page; nil: there is none.
+	Import Importer
 	// Copies compares this replica with those to which the server has a connection. who names an account.
 	Copies func(l *ledger.Ledger, who func(objectstore.Account) string) ([]jsonview.Copy, error)
 }
@@ -94,6 +96,7 @@ var pages = map[string]func(v *visit) (page, error){
 	"GET /blocks/{block}":                blockPage,
 	"GET /transactions/{transaction}":    transactionPage,
 	"GET /files":                         filesPage,
+	"GET /import":                        importPage,
 	"GET /tables":                        tablesPage,
 	"GET /tables/{contract}/{table}":     tablePage,
 	"GET /rows/{contract}/{table}":       rowPage,
@@ -151,7 +154,11 @@ func New(o Options) *Pages {
 	mux.HandleFunc("GET /-/open/{token}/{place...}", p.open)
 	mux.HandleFunc("POST /-/session", p.beginSession)
 	mux.HandleFunc("POST /-/logout/{place...}", p.endSession)
-	(&signing.Server{Gateway: p.Gateway, Changes: edit.Changes()}).Mount(mux)
+	changes := edit.Changes()
+	if p.Import != nil {
+		changes["import"] = p.Import(mux, p.Gateway)
+	}
+	(&signing.Server{Gateway: p.Gateway, Changes: changes}).Mount(mux)
 	if p.Host != nil {
 		mux.HandleFunc("GET "+hosting.JoinPath+"{owner}", p.joinPage)
 	}

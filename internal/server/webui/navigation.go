@@ -31,7 +31,7 @@ func (v *visit) Menu() []string {
 // Section returns the entry of the menu to which the page belongs.
 func (v *visit) Section() string {
 	switch kind := v.pageKind(); kind {
-	case "rows":
+	case "rows", "import":
 		return "tables"
 	case "blocks", "transactions":
 		return "history"
@@ -50,7 +50,7 @@ func (v *visit) pageKind() string {
 
 // ShowsRevision reports whether the page depends on the chosen branch and time.
 func (v *visit) ShowsRevision() bool {
-	return slices.Contains([]string{"", "tables", "rows", "sql", "files", "history", "contracts", "activity", "search"}, v.pageKind())
+	return slices.Contains([]string{"", "tables", "rows", "import", "sql", "files", "history", "contracts", "activity", "search"}, v.pageKind())
 }
 
 // revision is the parameter "at" in the two parts that the picker changes.

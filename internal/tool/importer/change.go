@@ -16,7 +16,7 @@ import (
 
 const nextForUnfit = "Correct the file; nothing was written. To import into a new contract, add --as NAME."
 
-// Change is the next version of a deployed contract. It has the new and wider columns of a file, the actions that load them, and the
+// Change is the next version of a deployed contract. It has the new tables and the new and wider columns of a file, the actions that load them, and the
 // flags that the user has given.
 type Change struct {
 	Source string
@@ -39,6 +39,9 @@ func (c *Change) alter(d *Draft, t *Table, what, why string) {
 func (f *File) planChange(ctx context.Context, r *repo.Repository, o LoadOptions, c *sqlcontract.Contract) error {
 	change := &Change{Source: c.Source}
 	for _, t := range f.Draft.Tables {
+		if !t.Exists {
+			continue
+		}
 		if err := f.widen(ctx, t, change); err != nil {
 			return err
 		}
@@ -119,6 +122,11 @@ func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlc
 	}
 	actions := actionsIn(c.Source)
 	for _, t := range d.Tables {
+		if !t.Exists {
+			c.Source += "\n" + d.laidOut(t.create(true)+t.actions(true))
+			c.why = cmp.Or(c.why, fmt.Sprintf("%s has no table %s, and the import cannot add it", d.Contract, t.Name))
+			continue
+		}
 		before := c.Source
 		if c.Source, err = t.withActions(t.withUnits(c.Source), actions, active, o.Other == Replace); err != nil {
 			return err

@@ -103,7 +103,7 @@ func openDatabase(ctx context.Context, path string, o Options) (_ source, err er
 
 // beginning reads the first bytes of a file; bytes that cannot be read are 0.
 func beginning(path string) []byte {
-	head := make([]byte, 512)
+	head := make([]byte, headBytes)
 	if f, err := os.Open(path); err == nil {
 		_, _ = io.ReadFull(f, head)
 		_ = f.Close()

@@ -53,6 +53,7 @@ type Table struct {
 	Foreign []ForeignKey
 	Rows    int64
 	Plan    *Plan // set by Prepare
+	Exists  bool  // the deployed contract has the table; set by Prepare
 
 	sheet    *tablefile.Table // nil for a table of a database
 	format   tablefile.Format // to remember for the next file

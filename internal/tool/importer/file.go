@@ -30,6 +30,10 @@ type Options struct {
 
 	// Only for files without a schema:
 	Key []string // columns of the primary key, by their names in the file
+	// Keys replaces Key for some tables, by Table.From. With an empty list, the key counts the rows.
+	Keys map[string][]string
+	// AddTables adds a table that the deployed contract lacks. Otherwise such a file is refused.
+	AddTables bool
 	tablefile.Format
 
 	unfilled map[string]bool // TABLE.COLUMN, see findUnfilled
@@ -77,16 +81,15 @@ func Open(ctx context.Context, path string, o Options) (*File, error) {
 	if err := Readable(path, info, err); err != nil {
 		return nil, err
 	}
-	o.Dialect = cmp.Or(o.Dialect, 2)
-	f := &File{options: o, Draft: &Draft{From: filepath.Base(path), Contract: o.contract(path), Dialect: o.Dialect}}
+	f := newFile(path, o)
 	ext := filepath.Ext(path)
 	head := beginning(path)
 	if dump := dumpStart().FindSubmatch(decoded(head)); dump != nil {
-		f.source, err = openDump(ctx, path, dump[1] != nil, o)
+		f.source, err = openDump(ctx, path, dump[1] != nil, f.options)
 	} else if editedDump().Match(decoded(head)) {
 		err = fault.New(fault.ImportRefused, "Import the file as pg_dump wrote it; nothing was written.", "%s is a dump whose line ends were changed, which changes its values", f.Draft.From)
 	} else if bytes.HasPrefix(head, []byte(sqliteMagic)) || slices.Contains([]string{".sqlite", ".sqlite3", ".db", ".db3"}, strings.ToLower(ext)) {
-		f.source, err = openDatabase(ctx, path, o)
+		f.source, err = openDatabase(ctx, path, f.options)
 	} else {
 		f.source, err = openSheets(path, &f.options)
 	}
@@ -99,6 +102,25 @@ func Open(ctx context.Context, path string, o Options) (*File, error) {
 	return f, nil
 }
 
+// Read is Open for CSV, xlsx or JSON in memory. It never uses the disk, and the File needs no Close.
+func Read(ctx context.Context, name string, data []byte, o Options) (*File, error) {
+	f := newFile(name, o)
+	head := decoded(data[:min(len(data), headBytes)])
+	if bytes.HasPrefix(data, []byte(sqliteMagic)) || dumpStart().Match(head) || editedDump().Match(head) {
+		return nil, fault.New(fault.ImportRefused, "Import it with the command: aergo import FILE", "%s is a database or a dump, not a table", f.Draft.From)
+	}
+	f.source = &sheetSource{&f.options, bytes.NewReader(data), f.Draft.From}
+	if err := f.draft(ctx); err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+func newFile(path string, o Options) *File {
+	o.Dialect = cmp.Or(o.Dialect, 2)
+	return &File{options: o, Draft: &Draft{From: filepath.Base(path), Contract: o.contract(path), Dialect: o.Dialect}}
+}
+
 // decoded returns the beginning of a file as text, as far as it is one.
 func decoded(head []byte) []byte {
 	if in, err := csvfile.Decode(bytes.NewReader(head), "", ""); err == nil {
@@ -109,11 +131,16 @@ func decoded(head []byte) []byte {
 
 // contract returns the name of the contract for a file.
 func (o Options) contract(path string) string {
-	name := rename("contract", strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)))[0]
+	return cmp.Or(o.Contract, ContractName(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))))
+}
+
+// ContractName turns any text into a name for a new contract.
+func ContractName(text string) string {
+	name := rename("contract", text)[0]
 	if strings.HasSuffix(name, "_test") { // the suffix marks files of tests
 		name += "s"
 	}
-	return cmp.Or(o.Contract, name)
+	return name
 }
 
 // Readable checks a file by its fs.FileInfo before Open.

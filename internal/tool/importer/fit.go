@@ -129,8 +129,14 @@ func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sq
 		return nil
 	}
 	for _, t := range f.Draft.Tables {
-		if err := t.fit(f.Draft, c); err != nil {
-			return err
+		table := cmp.Or(tableNamed(c, t.Name), tableNamed(c, t.From))
+		switch t.Exists = table != nil; {
+		case t.Exists:
+			if err := t.fit(f.Draft, c, table); err != nil {
+				return err
+			}
+		case !sheets || !f.options.AddTables:
+			return mismatch(c, "it has no table %s", t.Name)
 		}
 	}
 	return f.planChange(ctx, r, o, c)
@@ -179,14 +185,7 @@ func mismatch(c *sqlcontract.Contract, what string, args ...any) error {
 }
 
 // fit adapts the table to a deployed contract. Its columns get the order of the contract, and new ones come last.
-func (t *Table) fit(d *Draft, c *sqlcontract.Contract) error {
-	table := tableNamed(c, t.Name)
-	if table == nil {
-		table = tableNamed(c, t.From)
-	}
-	if table == nil {
-		return mismatch(c, "it has no table %s", t.Name)
-	}
+func (t *Table) fit(d *Draft, c *sqlcontract.Contract, table *sqlcontract.Table) error {
 	if t.Columns[0].field == numberOfRow {
 		t.Columns = t.Columns[1:]
 	}

@@ -45,6 +45,7 @@ const (
 	callsInBlock = 128  // about 1 MB
 	sureRows     = 1000 // a column that is unique in this many rows is not unique by chance
 	surelyEqual  = 20   // this many equal rows in a file and a table are no coincidence
+	headBytes    = 512  // at the beginning of a file, which show its format
 	sampleRows   = 3
 	listedPlaces = 10 // of the rows that a table has already
 )

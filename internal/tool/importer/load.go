@@ -28,6 +28,8 @@ type LoadOptions struct {
 	Other  Other
 	// Progress gets the number of durable rows, from another goroutine.
 	Progress func(rows int64)
+	// Charge gets the size of each row before it is sent. Its error ends the load. It may be nil.
+	Charge func(bytes int) error
 }
 
 // Other says how the rows of the file meet those that the table has.
@@ -205,6 +207,11 @@ func (s *sender) table(ctx context.Context, t *Table) error {
 			row[0], next = next, next+1
 		}
 		line := toJSON(row)
+		if s.Charge != nil {
+			if err := s.Charge(len(line)); err != nil {
+				return err
+			}
+		}
 		if len(line) > limitsOf(s.file.Draft.Dialect).call { // too long for load_T
 			args := map[string]any{}
 			for i, v := range row {

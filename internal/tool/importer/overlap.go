@@ -41,11 +41,11 @@ type numberedRow struct {
 // numbersOfBranch is how many rows a branch can number. Each branch has its own range, or a merge would drop the rows of one of them.
 const numbersOfBranch = 1_000_000_000
 
-func (f *File) matchByValues(r *repo.Repository, o LoadOptions, t *Table) (*byValues, error) {
+func matchByValues(r *repo.Repository, o LoadOptions, t *Table) (*byValues, error) {
 	m := &byValues{Table: t, other: o.Other, stored: map[uint64][]numberedRow{}, day: t.dayReader()}
 	m.known = len(slices.DeleteFunc(slices.Clone(t.Columns), func(c Column) bool { return c.added }))
 	record, err := r.Ledger().Record(o.Branch)
-	if t.Plan.next, t.Plan.numbers = 1, map[int]int64{}; record.Name != branch.Main && f.options.Deployed != nil {
+	if t.Plan.next, t.Plan.numbers = 1, map[int]int64{}; record.Name != branch.Main && t.Exists {
 		const ranges = 1<<53/numbersOfBranch - 1 // JavaScript counts exactly up to 2^53
 		t.Plan.next += numbersOfBranch * int64(1+binary.BigEndian.Uint64(record.ID[:])%ranges)
 	}

@@ -70,9 +70,9 @@ func (f *File) plan(ctx context.Context, r *repo.Repository, o LoadOptions, t *T
 	t.Plan, t.appends = p, o.Other == Append
 	var m matcher = &byKey{Table: t, other: o.Other, stored: map[uint64]uint64{}}
 	if t.Counted() {
-		m, err = f.matchByValues(r, o, t)
+		m, err = matchByValues(r, o, t)
 	}
-	if err == nil && f.options.Deployed != nil {
+	if err == nil && t.Exists {
 		err = f.eachStored(ctx, r, o.Branch, t, m.addStored)
 	}
 	if err != nil {

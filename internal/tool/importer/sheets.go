@@ -26,7 +26,7 @@ import (
 // sheetSource reads a file without a schema: CSV, a workbook or JSON. Each sheet is a table.
 type sheetSource struct {
 	*Options
-	file *os.File
+	file io.ReaderAt
 	name string
 }
 
@@ -41,7 +41,12 @@ func openSheets(path string, o *Options) (source, error) {
 	return &sheetSource{o, file, filepath.Base(path)}, nil
 }
 
-func (s *sheetSource) close() error { return s.file.Close() }
+func (s *sheetSource) close() error {
+	if file, ok := s.file.(io.Closer); ok {
+		return file.Close()
+	}
+	return nil
+}
 
 func (s *sheetSource) tables(ctx context.Context, d *Draft) error {
 	stem := strings.TrimSuffix(s.name, filepath.Ext(s.name))
@@ -130,7 +135,14 @@ func (s *sheetSource) read(ctx context.Context, d *Draft, t *Table, sheet *table
 	if err = cmp.Or(err, s.columns(d, t, kept)); err != nil {
 		return err
 	}
-	return t.chooseKey(s.Key, kept)
+	key, stated := s.Keys[t.From]
+	if !stated {
+		key = s.Key
+	}
+	if !stated && len(key) == 0 && kept == nil {
+		t.guessKey()
+	}
+	return t.takeKey(key)
 }
 
 func (s *sheetSource) columns(d *Draft, t *Table, kept *sqlcontract.Table) error {
@@ -292,13 +304,13 @@ func (s *sheetSource) complete(_ context.Context, d *Draft) error {
 	return nil
 }
 
-// chooseKey takes the key that the user has named, or guesses one for a new table.
-func (t *Table) chooseKey(named []string, kept *sqlcontract.Table) error {
-	if len(named) == 0 && kept == nil {
-		t.guessKey()
-	}
+// takeKey takes the key that the user has named.
+func (t *Table) takeKey(named []string) error {
 	for _, name := range named {
-		i := slices.IndexFunc(t.Columns, func(c Column) bool { return c.From == name || c.Name == plainName(name) })
+		i := slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == name })
+		if i < 0 {
+			i = slices.IndexFunc(t.Columns, func(c Column) bool { return c.From == name || c.Name == plainName(name) })
+		}
 		if i < 0 || slices.Contains(t.Key, t.Columns[i].Name) {
 			return fault.New(fault.InvalidArgument, "Its columns: "+strings.Join(names(t.Columns), ", "), "there is no column %q for the key, or it is named twice", name)
 		}

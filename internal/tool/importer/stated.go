@@ -21,6 +21,7 @@ import (
 type StatedType struct {
 	column string // COLUMN or TABLE.COLUMN
 	typ    sqlvalue.Type
+	from   string // see In
 }
 
 // ParseType reads COLUMN=TYPE.
@@ -30,10 +31,19 @@ func ParseType(text string) (StatedType, error) {
 	if i < 1 || t.Kind == sqlvalue.Any || t.Kind == sqlvalue.Decimal && strings.Contains(text[i:], "(") && !t.Limited {
 		return StatedType{}, fault.New(fault.InvalidFlagValue, "", "--type takes a column and a type, such as zip=TEXT, day=DATE or 'amount=DECIMAL(12,2)', not %q", text)
 	}
-	return StatedType{text[:i], t}, nil
+	return StatedType{column: text[:i], typ: t}, nil
+}
+
+// In limits the type to the table with this Table.From, and there to the column with exactly its name.
+func (s StatedType) In(from string) StatedType {
+	s.from = from
+	return s
 }
 
 func (s StatedType) names(t *Table, c *Column) bool {
+	if s.from != "" {
+		return s.from == t.From && strings.EqualFold(s.column, c.Name)
+	}
 	table, column, _ := strings.Cut(s.column, ".")
 	return s.column == c.From || plainName(s.column) == c.Name || plainName(column) == c.Name && (table == t.From || table == t.Name)
 }

@@ -23,6 +23,7 @@ func Changes() map[string]signing.Planner {
 		"enable-merge-requests": signing.Typed(enableMergeRequests),
 		"call":                  signing.Typed(callAction),
 		"save-file":             signing.Typed(saveFile),
+		"upload-files":          signing.Typed(uploadFiles),
 		"delete-file":           signing.Typed(deleteFile),
 	}
 }

@@ -1,0 +1,99 @@
+// Draws the preview of an import. The Go package webimport defines its fields.
+import { element } from './sign.js'
+
+/**
+ * @typedef {{ name: string, from: string, type: string, key: boolean, counter: boolean, samples?: string[], sum: string }} Column
+ * @typedef {{ name: string, from: string, exists: boolean, effect: string, columns: Column[] }} Table
+ * @typedef {{ flag: string, text: string, answers: { value: string, meaning: string }[] }} Question
+ * @typedef {{ what: string, next?: string }} Problem
+ * @typedef {{ contract?: string, tables?: Table[], notes?: string[], question?: Question, problem?: Problem }} Preview
+ * @typedef {{ types: Record<string, Record<string, string>>, keys: Record<string, string[]> }} ColumnChoices By the `from` of a table.
+ */
+
+const typeLabels = new Map([
+  ['TEXT', 'Text'], ['INTEGER', 'Whole number'], ['DECIMAL(18,2)', 'Number, 2 decimals'], ['DECIMAL', 'Exact number'], ['REAL', 'Approximate number'],
+  ['BOOLEAN', 'Yes or no'], ['DATE', 'Date'], ['TIMESTAMP', 'Date and time'], ['TIMESTAMPTZ', 'Date, time and zone'], ['UUID', 'UUID'], ['JSON', 'JSON']
+])
+
+/** @returns {ColumnChoices} */
+export function noColumnChoices () {
+  return { types: Object.create(null), keys: Object.create(null) } // a file may be called "constructor"
+}
+
+/**
+ * Draws a table with a line for each column. Its controls write to choices.
+ * @param {string} contract
+ * @param {Table} table
+ * @param {ColumnChoices} choices
+ */
+export function tableCard (contract, table, choices) {
+  const name = `${contract}.${table.name}`
+  const headings = ['Column', 'Type', 'Key', 'First values'].map(text => element('th', {}, text))
+  const lines = table.columns.map(column => element('tr', {},
+    element('th', { scope: 'row' }, column.name, column.from.toLowerCase() === column.name ? '' : element('small', {}, column.from)),
+    element('td', {}, column.counter ? element('span', { className: 'sub' }, 'Added to number the rows') : typeSelect(table, column, choices)),
+    element('td', {}, keyBox(table, column, choices)),
+    element('td', {}, ...(column.samples ?? []).map(value => element('span', { className: 'cell' }, value))),
+    element('td', { className: 'number' }, column.sum)))
+  return element('section', { className: 'card' },
+    element('div', { className: 'card-head' },
+      element('h2', {}, name, ' ', table.exists ? '' : element('span', { className: 'chip yes' }, 'new')),
+      element('span', { className: 'sub' }, table.effect)),
+    element('div', { className: 'wide' }, element('table', {},
+      element('thead', {}, element('tr', {}, ...headings, element('th', { className: 'number' }, 'Sum'))),
+      element('tbody', {}, ...lines))))
+}
+
+/**
+ * @param {Table} table
+ * @param {Column} column
+ * @param {ColumnChoices} choices
+ */
+function typeSelect (table, column, { types }) {
+  const select = element('select', { id: `type.${table.name}.${column.name}`, ariaLabel: `Type of ${column.name}` })
+  for (const type of new Set([...typeLabels.keys(), column.type])) {
+    const label = typeLabels.get(type) ?? type.replace(/^DECIMAL\(18,(\d+)\)$/, (_, n) => `Number, ${n} ${n === '1' ? 'decimal' : 'decimals'}`)
+    select.add(new Option(label, type, false, type === column.type))
+  }
+  select.addEventListener('change', () => { types[table.from] = { ...types[table.from], [column.name]: select.value } })
+  return select
+}
+
+/**
+ * @param {Table} table
+ * @param {Column} column
+ * @param {ColumnChoices} choices
+ */
+function keyBox (table, column, { keys }) {
+  const box = element('input', {
+    type: 'checkbox', id: `key.${table.name}.${column.name}`, ariaLabel: `${column.name} is part of the key`, checked: column.key, disabled: table.exists || column.counter
+  })
+  box.addEventListener('change', () => {
+    column.key = box.checked
+    keys[table.from] = table.columns.filter(c => c.key && !c.counter).map(c => c.name)
+  })
+  return box
+}
+
+/** @param {string[]} notes */
+export function notesBox (notes) {
+  return element('div', { className: 'notice' },
+    element('b', {}, 'The import changes or leaves out the following'),
+    element('ul', {}, ...notes.map(note => element('li', {}, note))))
+}
+
+/** @param {Problem} problem */
+export function problemBox ({ what, next }) {
+  return element('div', { className: 'problem' }, element('p', {}, element('b', {}, what)), next ? element('p', {}, next) : '')
+}
+
+/**
+ * @param {Question} question
+ * @param {(flag: string, value: string) => void} answer
+ */
+export function questionBox ({ flag, text, answers }, answer) {
+  const buttons = answers.map(({ value, meaning }) =>
+    element('button', { type: 'button', className: 'quiet', onclick: () => answer(flag, value) }, meaning[0].toUpperCase() + meaning.slice(1)))
+  return element('div', { className: 'notice' },
+    element('p', {}, element('b', {}, 'Which is right?')), element('p', {}, text), element('div', { className: 'toolbar' }, ...buttons))
+}

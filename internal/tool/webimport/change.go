@@ -1,0 +1,103 @@
+package webimport
+
+import (
+	"cmp"
+	"context"
+	"crypto"
+	"fmt"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/webui/edit"
+	"github.com/aergo-git/aergo-git/internal/server/webui/signing"
+	"github.com/aergo-git/aergo-git/internal/tool/importer"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// plan describes an import for the dialog in which it is signed.
+func (s *server) plan(ctx context.Context, session *gateway.Session, in choices) (signing.Change, error) {
+	target, err := edit.NewTarget(session, in.Branch)
+	if err != nil {
+		return signing.Change{}, err
+	}
+	u, err := s.uploads.find(session, in.Upload)
+	if err != nil {
+		return signing.Change{}, err
+	}
+	file, err := s.prepare(ctx, session, u, in)
+	if err != nil {
+		return signing.Change{}, errorForPage(err)
+	}
+	in.Message = cmp.Or(strings.TrimSpace(in.Message), "Import "+u.name)
+
+	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
+		o := in.loadOptions()
+		o.Key, o.Charge = key, quota(session)
+		var loaded importer.Loaded
+		warning, err := target.Write(key, func(r *repo.Repository) (err error) {
+			loaded, err = file.Load(ctx, r.WithMessage(in.Message), o)
+			return err
+		})
+		if err != nil {
+			return signing.Result{}, stopped(ctx, loaded, err)
+		}
+		s.uploads.remove(u.id)
+		if loaded.Forgotten != nil {
+			warning = strings.TrimSpace(warning + " Your answers could not be remembered for the next file.")
+		}
+		return signing.Result{Text: outcome(loaded) + ".", Warning: warning}, nil
+	}
+	return signing.Change{Summary: summarize(file, in), Run: run}, nil
+}
+
+func summarize(file *importer.File, in choices) signing.Summary {
+	s := signing.Summary{Title: "Import " + file.Draft.From, Fields: []signing.Field{{"Branch", in.Branch}, {"Message", in.Message}}}
+	deleted := 0
+	for _, t := range file.Draft.Tables {
+		name := file.Draft.Contract + "." + t.Name
+		if t.Exists {
+			s.Fields = append(s.Fields, signing.Field{"Table", name})
+		} else {
+			columns := slicesx.Map(t.Columns, func(c importer.Column) string { return c.Name + " " + c.Described() })
+			s.Fields = append(s.Fields, []signing.Field{{"New table", name}, {"Columns", strings.Join(columns, ", ")}, {"Key", strings.Join(t.Key, ", ")}}...)
+		}
+		s.Fields = append(s.Fields, signing.Field{"Rows", effect(t)})
+		deleted += len(t.Plan.Removed)
+	}
+	if file.Change != nil {
+		s.Fields = append(s.Fields, signing.Field{"Contract", strings.TrimSpace(file.Change.Plan.String())})
+	}
+	if deleted > 0 {
+		s.Warning = "This deletes " + rows(int64(deleted)) + " that the file does not have."
+	}
+	return s
+}
+
+// quota returns the function that charges rows to the quota of a host, or nil. A workbook's own size says little about its rows.
+func quota(s *gateway.Session) func(bytes int) error {
+	if s.Upload == nil {
+		return nil
+	}
+	prepaid := 0
+	return func(bytes int) error {
+		if prepaid -= bytes; prepaid >= 0 {
+			return nil
+		}
+		due := chargeStep - prepaid
+		prepaid = chargeStep
+		return s.Upload(due)
+	}
+}
+
+// stopped explains an import that has failed, with what it has stored until then.
+func stopped(ctx context.Context, loaded importer.Loaded, err error) error {
+	if ctx.Err() != nil {
+		err = fault.New(fault.TooManyRequests, "To continue, import the file again, but not with “Add all rows again”.", "the import takes too long")
+	}
+	if loaded.Calls > 0 {
+		err = fmt.Errorf("stopped with %s: %w", outcome(loaded), err)
+	}
+	return errorForPage(err)
+}

@@ -1,0 +1,79 @@
+package webimport
+
+import (
+	"context"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/tool/importer"
+)
+
+// choices are what a person has set on the page. The importer detects the rest.
+type choices struct {
+	Upload   string
+	Branch   string
+	Contract string
+	Table    string
+	Mode     string                       // see modes
+	Format   map[string]string            // by the flags of tablefile.Format
+	Types    map[string]map[string]string // by importer.Table.From, and then by column
+	Keys     map[string][]string          // by importer.Table.From
+	Message  string
+}
+
+var modes = map[string]importer.Other{
+	"": importer.Refuse, "skip": importer.Skip, "update": importer.Update, "append": importer.Append, "replace": importer.Replace,
+}
+
+func (c choices) loadOptions() importer.LoadOptions {
+	return importer.LoadOptions{Branch: c.Branch, Other: modes[c.Mode]}
+}
+
+func (c choices) options(ctx context.Context, s *gateway.Session, fileName string) (importer.Options, error) {
+	o := importer.Options{Contract: c.Contract, Keys: c.Keys, AddTables: true}
+	if _, ok := modes[c.Mode]; !ok {
+		return o, fault.New(fault.InvalidArgument, "Load the page again.", "an import has no mode %q", c.Mode)
+	}
+	if c.Table != "" {
+		o.Tables = []string{c.Table}
+	}
+	for flag, value := range c.Format {
+		if err := o.Format.Set(flag, value); err != nil {
+			return o, err
+		}
+	}
+	for from, columns := range c.Types {
+		for column, name := range columns {
+			stated, err := importer.ParseType(column + "=" + name)
+			if err != nil {
+				return o, err
+			}
+			o.Types = append(o.Types, stated.In(from))
+		}
+	}
+	err := o.Target(ctx, s.View, c.Branch, fileName)
+	if err == nil && o.Deployed == nil && c.Contract != "" { // "Sales 2026" means sales_2026
+		o.Contract = importer.ContractName(c.Contract)
+		err = o.Target(ctx, s.View, c.Branch, fileName)
+	}
+	return o, err
+}
+
+// prepare reads an upload, and plans its import. If only the plan fails, it returns the file with the error.
+func (s *server) prepare(ctx context.Context, session *gateway.Session, u upload, in choices) (*importer.File, error) {
+	select {
+	case s.readers <- struct{}{}:
+		defer func() { <-s.readers }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	o, err := in.options(ctx, session, u.name)
+	if err != nil {
+		return nil, err
+	}
+	file, err := importer.Read(ctx, u.name, u.data, o)
+	if err == nil {
+		_, err = file.Prepare(ctx, session.View, in.loadOptions())
+	}
+	return file, err
+}

@@ -1,0 +1,116 @@
+package webimport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/webui/edit"
+	"github.com/aergo-git/aergo-git/internal/tool/importer"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
+)
+
+// preview is what an import would store. It can be confirmed if it has no question and no problem.
+type preview struct {
+	Contract string          `json:"contract,omitempty"`
+	Tables   []table         `json:"tables,omitempty"`
+	Notes    []string        `json:"notes,omitempty"`
+	Question *question       `json:"question,omitempty"`
+	Problem  *jsonview.Error `json:"problem,omitempty"`
+}
+
+type table struct {
+	Name    string   `json:"name"`
+	From    string   `json:"from"`
+	Exists  bool     `json:"exists"`
+	Effect  string   `json:"effect"`
+	Columns []column `json:"columns"`
+}
+
+type column struct {
+	Name    string   `json:"name"`
+	From    string   `json:"from"`
+	Type    string   `json:"type"`
+	Key     bool     `json:"key"`
+	Counter bool     `json:"counter"` // the import adds it, to number the rows
+	Samples []string `json:"samples,omitempty"`
+	Sum     string   `json:"sum"`
+}
+
+// question is settled by one of its answers in choices.Format.
+type question struct {
+	Flag    string   `json:"flag"`
+	Text    string   `json:"text"`
+	Answers []answer `json:"answers"`
+}
+
+type answer struct {
+	Value   string `json:"value"`
+	Meaning string `json:"meaning"`
+}
+
+func (s *server) preview(ctx context.Context, session *gateway.Session, in choices) (p preview, err error) {
+	if _, err := edit.NewTarget(session, in.Branch); err != nil {
+		return p, err
+	}
+	u, err := s.uploads.find(session, in.Upload)
+	if err != nil {
+		return p, err
+	}
+	file, err := s.prepare(ctx, session, u, in)
+	if err != nil && fault.Public(err) == nil {
+		return p, err
+	}
+	if q, ok := errors.AsType[*tablefile.Question](err); ok {
+		p.Question = &question{q.Flag, fault.Of(q).What, slicesx.Map(q.Answers, func(a tablefile.Answer) answer { return answer(a) })}
+		return p, nil
+	}
+	p.Problem = jsonview.Problem(errorForPage(err))
+	if file != nil {
+		p.Contract, p.Notes = file.Draft.Contract, notes(file.Draft)
+		p.Tables = slicesx.Map(file.Draft.Tables, func(t *importer.Table) table { return tableOf(t, err == nil) })
+	}
+	return p, nil
+}
+
+// tableOf describes a table. Only a complete plan has its samples, sums and effect.
+func tableOf(t *importer.Table, planned bool) table {
+	shown := table{Name: t.Name, From: t.From, Exists: t.Exists}
+	if planned {
+		shown.Effect = effect(t)
+	}
+	for i, c := range t.Columns {
+		col := column{Name: c.Name, From: c.From, Type: c.Described(), Key: slices.Contains(t.Key, c.Name), Counter: i == 0 && t.Counted()}
+		if planned {
+			col.Samples = slicesx.Map(t.Plan.Samples, func(row []any) string { return human.ShortCell(row[i]) })
+		}
+		if planned && t.Summed(i) {
+			col.Sum = t.Plan.Sums[i].String()
+		}
+		shown.Columns = append(shown.Columns, col)
+	}
+	return shown
+}
+
+// notes returns all that the import changes or leaves out.
+func notes(d *importer.Draft) (list []string) {
+	for _, t := range d.Tables {
+		for i, line := range t.LeftOut() {
+			if i == maxLeftOut {
+				list = append(list, fmt.Sprintf("%s: %d more are left out", t.Name, len(t.LeftOut())-i))
+				break
+			}
+			list = append(list, t.Name+": "+line.Describe(t.Unit()))
+		}
+	}
+	for _, note := range d.Notes {
+		list = append(list, adviceForPage(note.String()))
+	}
+	return list
+}

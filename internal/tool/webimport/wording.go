@@ -1,0 +1,73 @@
+package webimport
+
+import (
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/tool/importer"
+)
+
+// controls pairs the importer's advice about flags with the same advice about the controls of pages/import.html.
+var controls = []string{
+	"add --update", "choose “Update them”",
+	"add --skip", "choose “Keep them”",
+	"add --append", "choose “Add all rows again”",
+	"add --as NAME", "enter another name under “Contract”",
+	"with --as", "under “Contract”",
+	"add --header-row N", "set “Header line”",
+	"add --separator C", "set “Separator”",
+	": --separator ';'", " under “Separator”.",
+	"add --encoding NAME", "set “Encoding”",
+	"Leave --encoding out", "Clear “Encoding”",
+	"--encoding takes", "“Encoding” takes",
+	"add --sheet NAME", "set “Sheet”",
+	"Leave --sheet out", "Clear “Sheet”",
+	"as --type says", "as you have chosen",
+	"which --type names", "for which you have chosen a type",
+	"To see the contract that the file needs, add --draft.", "To add a new table, enter another name under “Table”.",
+	"Import some tables only, with --table.", "Import one sheet at a time.",
+}
+
+var typeAdvice = lazyregexp.New(`add --type (\w+)=TEXT`)
+
+func adviceForPage(text string) string {
+	return typeAdvice().ReplaceAllString(strings.NewReplacer(controls...).Replace(text), "choose the type “Text” for $1")
+}
+
+// errorForPage rewrites the advice of a refusal, and keeps the words around it, which name the line. Other errors stay as they are.
+func errorForPage(err error) error {
+	f := fault.Public(err)
+	if f == nil || f != fault.Of(err) {
+		return err
+	}
+	return fault.New(f.ID, fault.ForProtocol(adviceForPage(f.Next), nil), "%s", adviceForPage(err.Error()))
+}
+
+// effect says what the import will do with the rows of a table.
+func effect(t *importer.Table) string {
+	p := t.Plan
+	return rows(p.Count(importer.Inserted)) + " to add" + also(p.Count(importer.Updated), "to update") + also(int64(len(p.Removed)), "to delete") +
+		also(p.Count(importer.Repeated), "stored already") + also(p.Count(importer.Skipped), "with other values to skip")
+}
+
+// outcome says what an import has done.
+func outcome(l importer.Loaded) string {
+	return rows(l.Rows) + " imported" + also(l.Updated, "updated") + also(l.Deleted, "deleted") + also(l.Repeated, "stored already") +
+		also(l.Skipped, "with other values skipped") + also(l.Ignored, "not stored because the contract ignored them")
+}
+
+func rows(n int64) string {
+	if n == 1 {
+		return "1 row"
+	}
+	return human.Grouped(int(n)) + " rows"
+}
+
+func also(n int64, what string) string {
+	if n == 0 {
+		return ""
+	}
+	return ", " + human.Grouped(int(n)) + " " + what
+}
