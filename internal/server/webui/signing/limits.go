@@ -10,6 +10,9 @@ const (
 	// short because two kinds of calls are signed while their branch is locked: groups, and bulk calls whose generated keys need a trial run.
 	signatureTimeout = 5 * time.Second
 
-	// changeTimeout bounds a whole request.
-	changeTimeout = time.Minute
+	// planTimeout bounds reading a form and describing its change.
+	planTimeout = time.Minute
+
+	// runTimeout bounds a confirmed change. An import needs a signature for every few kilobytes.
+	runTimeout = 10 * time.Minute
 )

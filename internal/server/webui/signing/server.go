@@ -43,6 +43,13 @@ type event struct {
 	Sign    *question       `json:"sign,omitempty"`
 	Result  *Result         `json:"result,omitempty"`
 	Error   *jsonview.Error `json:"error,omitempty"`
+	Details any             `json:"details,omitempty"` // of a detailedError
+}
+
+// detailedError is a refusal with data for the page's script, such as the cell that was refused.
+type detailedError interface {
+	error
+	Details() any
 }
 
 // Mount adds the routes of the server.
@@ -62,6 +69,9 @@ func (s *Server) serveChange(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		last = event{Error: jsonview.Problem(s.Gateway.Refuse(r.URL.Path, client, err).Fault)}
+		if detailed, ok := errors.AsType[detailedError](err); ok {
+			last.Details = detailed.Details()
+		}
 	}
 	out.finish(last)
 }
@@ -71,7 +81,7 @@ func (s *Server) respond(out *stream, r *http.Request, client gateway.Client) (e
 	if len(client.Key) != ed25519.PublicKeySize || client.Signer != nil {
 		return event{}, fault.New(fault.PermissionDenied, "Load the page again.", "a change needs the key of a browser")
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), planTimeout)
 	defer cancel()
 	slot, err := s.Gateway.Acquire(ctx, fairshare.Sender(r))
 	if err != nil {
@@ -97,12 +107,14 @@ func (s *Server) respond(out *stream, r *http.Request, client gateway.Client) (e
 	case in.Confirmed != change.digest():
 		return event{}, fault.New(fault.StateConflict, "Load the page again, and review the change.", "nothing was signed, because the ledger has changed since you read the summary")
 	}
+	ctx, cancel = context.WithTimeout(r.Context(), runTimeout)
+	defer cancel()
 	result, err := s.run(ctx, session, change, browserKey{ctx, client.Key, out, &s.pending})
 	return event{Result: &result}, err
 }
 
 func readForm(w http.ResponseWriter, r *http.Request) (in form, err error) {
-	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(changeTimeout)) // not every writer has deadlines
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(planTimeout)) // not every writer has deadlines
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxInput))
 	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
 		return in, fault.New(fault.InvalidArgument, "Make the change in smaller parts.", "the form has more than %d MB", maxInput>>20)

@@ -62,7 +62,7 @@ async function exchange (key, name, form) {
   let cause
   try {
     for await (const event of jsonLines(response.body)) {
-      if (event.error) throw new Refused(event.error.code, event.error.what, event.error.next)
+      if (event.error) throw Object.assign(new Refused(event.error.code, event.error.what, event.error.next), { details: event.details })
       if (!event.sign || !form.confirmed) return event
       const signature = await key.signBytes(Uint8Array.from(atob(event.sign.message), c => c.charCodeAt(0)))
       await fetch('/-/signature/' + event.sign.id, { method: 'POST', body: new Uint8Array(signature) }) // the next event reports a failure
@@ -86,13 +86,14 @@ async function * jsonLines (body) {
 }
 
 /**
+ * Creates an element. Its children stay text.
  * @template {keyof HTMLElementTagNameMap} Tag
  * @param {Tag} tag
  * @param {Partial<HTMLElementTagNameMap[Tag]>} properties
  * @param {(Node | string)[]} children
  * @returns {HTMLElementTagNameMap[Tag]}
  */
-function element (tag, properties, ...children) {
+export function element (tag, properties, ...children) {
   const made = document.createElement(tag)
   Object.assign(made, properties)
   made.append(...children)
