@@ -88,7 +88,7 @@ var allowed = map[string]string{
 	"internal/tool/contracttest":   "internal/bft/lightclient internal/base/prolly internal/base/sign internal/base/wire branch repo keys dd sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/tool/export":         "repo sqlcontract internal/server/jsonview internal/engine/aergosql internal/engine/sqlfunc internal/engine/sqlite internal/engine/sqlvalue",
 	"internal/tool/migrate":        "repo ledger/audit ledger sqlcontract dd branch objectstore internal/base/prolly internal/base/sign internal/base/wire internal/engine/definitions",
-	"internal/tool/webimport":      "internal/tool/importer internal/tool/tablefile internal/server/webui/edit internal/server/webui/signing internal/server/gateway internal/server/jsonview internal/server/human internal/base/fairshare repo objectstore",
+	"internal/tool/webimport":      "internal/tool/importer internal/tool/tablefile internal/server/webui/edit internal/server/webui/signing internal/server/gateway internal/server/jsonview internal/server/human internal/base/fairshare repo sqlcontract objectstore",
 	"internal/tool/csvfile":        "",
 	"internal/tool/tablefile":      "internal/tool/csvfile internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/tool/importer":       "branch objectstore internal/base/wire internal/tool/tablefile internal/engine/sqlvalue internal/tool/csvfile repo sqlcontract internal/engine/aergosql internal/engine/sqlite",

@@ -100,5 +100,8 @@ func list(indent int, text string, columns []Column) string {
 	return b.String()
 }
 
+// LoadAction returns the name of the action that stores the rows.
+func (t *Table) LoadAction() string { return t.action("load") }
+
 // action returns the name of the table's action for a verb.
 func (t *Table) action(verb string) string { return verb + "_" + aergosql.Fold(t.Name) }

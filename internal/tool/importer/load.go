@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"sync"
 
@@ -28,7 +29,7 @@ type LoadOptions struct {
 	Other  Other
 	// Progress gets the number of durable rows, from another goroutine.
 	Progress func(rows int64)
-	// Charge gets the size of each row before it is sent. Its error ends the load. It may be nil.
+	// Charge gets the size of each call before it is sent. Its error ends the load. It may be nil.
 	Charge func(bytes int) error
 }
 
@@ -207,11 +208,6 @@ func (s *sender) table(ctx context.Context, t *Table) error {
 			row[0], next = next, next+1
 		}
 		line := toJSON(row)
-		if s.Charge != nil {
-			if err := s.Charge(len(line)); err != nil {
-				return err
-			}
-		}
 		if len(line) > limitsOf(s.file.Draft.Dialect).call { // too long for load_T
 			args := map[string]any{}
 			for i, v := range row {
@@ -264,9 +260,13 @@ func (s *sender) send(ctx context.Context, c call, verb string, args map[string]
 	if s.priced && c.rows != 1 { // several rows are short; a single one may be long
 		gas = sqlcontract.DefaultGas
 	}
-	return s.writer.Add(ctx, n, repo.Call{
-		Contract: s.file.Draft.Contract, Action: c.table.action(verb), Args: args, Branch: s.Branch, GasLimit: gas,
-	})
+	next := repo.Call{Contract: s.file.Draft.Contract, Action: c.table.action(verb), Args: args, Branch: s.Branch, GasLimit: gas}
+	if s.Charge != nil {
+		if err := s.Charge(len(toJSON(slices.Collect(maps.Values(args))))); err != nil {
+			return err
+		}
+	}
+	return s.writer.Add(ctx, n, next)
 }
 
 // report handles the result of a call. The Writer calls it.

@@ -34,7 +34,7 @@ func (s *server) plan(ctx context.Context, session *gateway.Session, in choices)
 
 	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
 		o := in.loadOptions()
-		o.Key, o.Charge = key, quota(session)
+		o.Key, o.Charge = key, session.Upload
 		var loaded importer.Loaded
 		warning, err := target.Write(key, func(r *repo.Repository) (err error) {
 			loaded, err = file.Load(ctx, r.WithMessage(in.Message), o)
@@ -75,22 +75,6 @@ func summarize(file *importer.File, in choices) signing.Summary {
 	return s
 }
 
-// quota returns the function that charges rows to the quota of a host, or nil. A workbook's own size says little about its rows.
-func quota(s *gateway.Session) func(bytes int) error {
-	if s.Upload == nil {
-		return nil
-	}
-	prepaid := 0
-	return func(bytes int) error {
-		if prepaid -= bytes; prepaid >= 0 {
-			return nil
-		}
-		due := chargeStep - prepaid
-		prepaid = chargeStep
-		return s.Upload(due)
-	}
-}
-
 // stopped explains an import that has failed, with what it has stored until then.
 func stopped(ctx context.Context, loaded importer.Loaded, err error) error {
 	if ctx.Err() != nil {
@@ -98,6 +82,8 @@ func stopped(ctx context.Context, loaded importer.Loaded, err error) error {
 	}
 	if loaded.Calls > 0 {
 		err = fmt.Errorf("stopped with %s: %w", outcome(loaded), err)
+	} else if loaded.Deployed > 0 {
+		err = fmt.Errorf("the tables are set up, but no row is imported: %w", err)
 	}
 	return errorForPage(err)
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // choices are what a person has set on the page. The importer detects the rest.
@@ -72,8 +73,37 @@ func (s *server) prepare(ctx context.Context, session *gateway.Session, u upload
 		return nil, err
 	}
 	file, err := importer.Read(ctx, u.name, u.data, o)
-	if err == nil {
-		_, err = file.Prepare(ctx, session.View, in.loadOptions())
+	if err != nil {
+		return nil, err
 	}
-	return file, err
+	if _, err := file.Prepare(ctx, session.View, in.loadOptions()); err != nil {
+		return file, err
+	}
+	return file, checkRights(session, in.Branch, file)
+}
+
+// checkRights tells a person early that the contract would refuse the rows. On an own branch they become proposals.
+func checkRights(s *gateway.Session, branch string, file *importer.File) error {
+	l := s.View.Ledger()
+	b, err := l.Branch(branch)
+	if err != nil || !b.Registered {
+		return err
+	}
+	state, err := l.HeadState(b.ID)
+	if err != nil {
+		return err
+	}
+	for _, t := range file.Draft.Tables {
+		q := sqlcontract.Request{Kind: sqlcontract.KindDeploy, Account: s.Account, Contract: file.Draft.Contract}
+		if t.Exists {
+			q.Kind, q.Action = sqlcontract.KindCall, t.LoadAction()
+		}
+		if owner, err := l.ProposedTo(state, q); err != nil {
+			return err
+		} else if owner != "" {
+			return fault.New(fault.PermissionDenied, "Import on a branch of your own and ask for a merge, or enter another name under “Contract”.",
+				"the contract %s belongs to %s", q.Contract, l.Called(owner))
+		}
+	}
+	return nil
 }

@@ -16,7 +16,4 @@ const (
 	maxChoices     = 1 << 20 // bytes of JSON
 	maxLeftOut     = 100     // lines of a table that a preview lists one by one
 	requestTimeout = 2 * time.Minute
-
-	// chargeStep is how many bytes of rows are counted against a host's quota at once.
-	chargeStep = 8 << 10
 )
