@@ -16,7 +16,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
 	"github.com/aergo-git/aergo-git/internal/tool/webimport"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -119,11 +118,10 @@ func (a *app) announceLedger(config daemon.Config, s daemon.Started, doing strin
 	if err != nil {
 		return err
 	}
-	public, err := keys.PublicKey(key)
+	at, err := s.Invite(a.ctx, key)
 	if err != nil {
 		return err
 	}
-	at := s.Invite(public)
 	openBrowser(at)
 	a.Say("  One-time login link for your browser: %s", at)
 	if s.SelfSigned {

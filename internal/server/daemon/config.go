@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"crypto"
 	"log/slog"
 	"os"
 
@@ -64,7 +65,7 @@ type Started struct {
 	GossipAddress string // for --join, or empty
 	NewGossipKey  bool   // the server has just made the file of the gossip key
 
-	SSO    *sso.Provider                 // nil if none is configured
-	Invite func(publicKey []byte) string // returns a URL that logs a browser in once; nil if the server does not listen
-	Node   horde.Member                  // of a node: its entry at the hub
+	SSO    *sso.Provider                                        // nil if none is configured
+	Invite func(context.Context, crypto.Signer) (string, error) // returns a URL that logs a browser in once; nil if the server does not listen
+	Node   horde.Member                                         // of a node: its entry at the hub
 }

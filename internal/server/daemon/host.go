@@ -107,7 +107,7 @@ func (m hostService) handler(s *server) http.Handler {
 	}
 	var pages webui.Options
 	if m.api != nil {
-		pages.Host, m.api.SQLPort = m.List, s.sqlPort()
+		pages.Host, m.api.SQLPort = m.api.List, s.sqlPort()
 		m.api.Mount(mux, s.gateway, s.handshake)
 	}
 	mux.Handle("/", s.routes(sync.Handler(m.Serve(s.syncOptions())), pages, nil))

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/hostapi"
 	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/internal/server/token"
@@ -126,7 +127,11 @@ func (o ledgerService) handler(s *server) http.Handler {
 		}
 		return node, err == nil && (place == o.place || place == o.Ledger().ID().String())
 	}
-	return s.routes(sync.Handler(answers), webui.Options{Login: o.sso}, o.follower)
+	mux := http.NewServeMux()
+	s.access = hostapi.NewSingle(o.place, o.gatewayLedger(s), metadir.Path(o.Dir(), ""))
+	s.access.Mount(mux, s.gateway, s.handshake)
+	mux.Handle("/", s.routes(sync.Handler(answers), webui.Options{Login: o.sso}, o.follower))
+	return mux
 }
 
 // absent returns the error for a path without a ledger. It does the same reads as for a hidden ledger, so that timing does not
@@ -198,4 +203,17 @@ func (o ledgerService) close() error {
 		return nil
 	}
 	return o.closer()
+}
+
+// loginLink returns a URL with which one browser reads as the holder of a key, and may become a device of theirs.
+func (s *server) loginLink(ctx context.Context, key crypto.Signer, place string) (string, error) {
+	public, err := keys.PublicKey(key)
+	if err != nil {
+		return "", err
+	}
+	once, err := s.access.InviteDevice(ctx, key)
+	if err != nil {
+		s.Log.Info("the login link grants only read access", "reason", err)
+	}
+	return s.url() + s.pages.InviteDevice(public, once, place), nil
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
 	"github.com/aergo-git/aergo-git/internal/server/gossip"
+	"github.com/aergo-git/aergo-git/internal/server/hostapi"
 	"github.com/aergo-git/aergo-git/internal/server/webui"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -47,6 +48,7 @@ type server struct {
 	sql         net.Listener      // for PostgreSQL's protocol; nil without --sql
 	gateway     *gateway.Gateway  // admits the clients of all protocols
 	pages       *webui.Pages      // for browsers
+	access      *hostapi.Service  // invitations and devices of a single ledger
 	gossip      *gossip.List      // the user's other machines; nil without --gossip-key
 	git         *gitbridge.Server // serves git clone; nil if the server does not listen
 	replication *sync.Server      // serves replicas; nil if the server does not listen
@@ -199,7 +201,9 @@ func (s *server) announce(what service) (err error) {
 	}
 	if s.web != nil {
 		started.URL, started.CloneAddress = s.url(), s.address(started.Place, started.Ledger)
-		started.Invite = func(key []byte) string { return s.url() + s.pages.Invite(key, started.Place) }
+		started.Invite = func(ctx context.Context, key crypto.Signer) (string, error) {
+			return s.loginLink(ctx, key, started.Place)
+		}
 		if at, _, _ := strings.Cut(started.CloneAddress, "#"); strings.HasPrefix(at, "https://") && dd.CheckAddress(WithPort(at)) != nil {
 			return fault.New(fault.InvalidArgument, "aergo serve --address HOST:PORT", "others cannot reach a server at %s", at)
 		}

@@ -43,7 +43,7 @@ func claimOf(record string) string { return "claims/" + path.Base(record) }
 
 // read returns an invitation. It deletes one that has expired.
 func (s *Service) read(record string) (i stored, err error) {
-	data, err := s.host.Records.Get(record)
+	data, err := s.records.Get(record)
 	if data == nil {
 		return i, cmp.Or[error](err, hosting.ErrInvitation)
 	}
@@ -57,19 +57,19 @@ func (s *Service) read(record string) (i stored, err error) {
 	return i, err
 }
 
-func (s *Service) end(i stored) error { return s.host.Records.Delete(i.record, claimOf(i.record)) }
+func (s *Service) end(i stored) error { return s.records.Delete(i.record, claimOf(i.record)) }
 
 func (s *Service) store(owner string, i stored) error {
 	data, err := json.Marshal(i)
 	if err == nil {
-		_, err = s.host.Records.Claim(invitationPrefix(owner)+hex.EncodeToString(i.Key), data)
+		_, err = s.records.Claim(invitationPrefix(owner)+hex.EncodeToString(i.Key), data)
 	}
 	return err
 }
 
 // invitations returns the valid invitations of an owner.
 func (s *Service) invitations(owner string) (list []stored, err error) {
-	names, err := s.host.Records.List(invitationPrefix(owner))
+	names, err := s.records.List(invitationPrefix(owner))
 	for _, name := range names {
 		if i, err := s.read(invitationPrefix(owner) + name); err == nil {
 			list = append(list, i)
@@ -84,7 +84,7 @@ func (s *Service) invitations(owner string) (list []stored, err error) {
 func (s *Service) invitationsTo(place string) ([]stored, error) {
 	list, err := s.invitations(hosting.OwnerOf(place))
 	list = slices.DeleteFunc(list, func(i stored) bool {
-		now, failed := s.host.Current(i.Steps[0].Place)
+		now, failed := s.ledgers.Current(i.Steps[0].Place)
 		err = cmp.Or(err, failed)
 		return i.Role == "" || now != place
 	})
@@ -165,10 +165,7 @@ func (c caller) uninvite(who hosting.Named) (found bool, err error) {
 
 // own returns the invitation whose one-time key the caller has.
 func (c caller) own(owner string) (stored, error) {
-	valid, err := tenant.IsPlace(hosting.OrgOf(owner)), error(nil)
-	if owner == hosting.FirstOwner {
-		valid, err = c.host.IsNew()
-	}
+	valid, err := c.ledgers.isOwner(owner)
 	if !valid || c.key == nil {
 		return stored{}, cmp.Or[error](err, hosting.ErrInvitation)
 	}
@@ -189,14 +186,14 @@ func (c caller) join(j hosting.Joining) error {
 	if _, err := sign.KeyDescriptor(j.Key); err != nil || len(j.Keys) != len(i.Steps) || bytes.Equal(j.Key, c.key) {
 		return fault.New(fault.InvalidRequest, "", "to join, a key of your own must replace the one-time key in each ledger")
 	}
-	if err := cmp.Or(c.produces(), c.eachStep(i, j, func(repo.Node, ...dd.SignedOperation) error { return nil })); err != nil {
+	if err := cmp.Or(checkProducerKey(c.host), c.eachStep(i, j, func(repo.Node, ...dd.SignedOperation) error { return nil })); err != nil {
 		return err
 	}
 	won := false
 	if j.Owner == hosting.FirstOwner {
 		won, err = c.host.ClaimAdmin(tenant.Admin{Name: j.Name, Account: keys.Account(keys.Public(j.Key))})
 	} else {
-		won, err = c.host.Records.Claim(claimOf(i.record), j.Key)
+		won, err = c.records.Claim(claimOf(i.record), j.Key)
 	}
 	if !won {
 		return cmp.Or[error](err, hosting.ErrInvitation)
@@ -210,11 +207,11 @@ func (c caller) join(j hosting.Joining) error {
 // eachStep calls apply with the operations that each ledger of an invitation still needs.
 func (c caller) eachStep(i stored, j hosting.Joining, apply func(repo.Node, ...dd.SignedOperation) error) error {
 	for n, step := range i.Steps {
-		place, err := c.host.Current(step.Place)
+		place, err := c.ledgers.Current(step.Place)
 		if err != nil {
 			return err
 		}
-		err = c.host.Write(place, func(node repo.Node) error {
+		err = c.ledgers.Write(place, func(node repo.Node) error {
 			state, err := node.Ledger().DD().Head()
 			if err != nil {
 				return err

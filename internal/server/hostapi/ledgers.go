@@ -27,18 +27,18 @@ func (c caller) apply(changes hosting.Changes) error {
 		if err := c.check(place, s, changes.Operations); err != nil {
 			return err
 		}
-		return c.host.Write(place, func(n repo.Node) error { return n.Apply(changes.Operations...) })
+		return c.ledgers.Write(place, func(n repo.Node) error { return n.Apply(changes.Operations...) })
 	})
 }
 
 // check fails unless the host can apply operations, and the caller has signed them.
 func (c caller) check(place string, s *gateway.Session, ops []dd.SignedOperation) error {
 	state, err := s.Repository.Ledger().DD().Head()
-	if err := cmp.Or(err, c.produces()); err != nil {
+	if err != nil {
 		return err
 	}
-	if state.Producer() != keys.Account(c.host.Key) {
-		return hosting.NotHosted(place)
+	if err := c.ledgers.checkProducer(place, state); err != nil {
+		return err
 	}
 	for _, signed := range ops {
 		if op, _, err := dd.DecodeOperation(signed.Data); err != nil || op.Account != s.Account || len(ops) > dd.MaxOperations {
@@ -62,8 +62,26 @@ func after(state dd.State, ops []dd.SignedOperation) (_ dd.State, err error) {
 	return state, err
 }
 
-func (s *Service) produces() error {
-	if s.host.Key == nil {
+// hosted are the ledgers of a host.
+type hosted struct{ *tenant.Host }
+
+func (h hosted) isOwner(name string) (bool, error) {
+	if name == hosting.FirstOwner {
+		return h.IsNew()
+	}
+	return tenant.IsPlace(hosting.OrgOf(name)), nil
+}
+
+func (h hosted) checkProducer(place string, state dd.State) error {
+	if err := checkProducerKey(h.Host); err != nil || state.Producer() == keys.Account(h.Key) {
+		return err
+	}
+	return hosting.NotHosted(place)
+}
+
+// checkProducerKey fails if a host only relays. h is nil on a server with one ledger, which always has a key.
+func checkProducerKey(h *tenant.Host) error {
+	if h != nil && h.Key == nil {
 		return fault.New(fault.NotHosted, "Its operator must copy "+filepath.ToSlash(tenant.ProducerFile)+" from the first host.", "this host lacks the key with which to make blocks")
 	}
 	return nil
@@ -72,7 +90,7 @@ func (s *Service) produces() error {
 // mayCreate fails unless the caller may have a new ledger at a place.
 func (c caller) mayCreate(place string) error {
 	owner := hosting.OwnerOf(place)
-	if err := cmp.Or(tenant.CheckPlace(place), c.produces()); err != nil {
+	if err := cmp.Or(tenant.CheckPlace(place), checkProducerKey(c.host)); err != nil {
 		return err
 	}
 	may, err := c.host.Administers(owner, c.key)

@@ -2,12 +2,14 @@ package hostapi
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/ed25519"
 	"crypto/sha256"
 	"fmt"
 	"io"
+	"net/url"
 	"path"
 	"strings"
 	"time"
@@ -48,6 +50,9 @@ type pageResult struct {
 	Text string      `json:"text,omitempty"`
 	Link string      `json:"link,omitempty"` // the path of an invitation, which lacks its secret
 	Go   string      `json:"go,omitempty"`   // the path of the next page
+
+	Devices       []hosting.Device `json:"devices,omitempty"`
+	NeedsRecovery bool             `json:"needsRecovery,omitempty"` // the person has only one key
 }
 
 // browserKey is a key of the browser, with the signatures that it has sent.
@@ -75,20 +80,59 @@ func (c caller) page(a pageAction) (pageResult, error) {
 	}
 	var wanted []signature
 	own, other := browserKey{c.key, a.Signatures, &wanted}, browserKey{a.Other, a.Signatures, &wanted}
-	client := &hosting.Client{Key: own, Seed: [32]byte(a.Seed), Now: time.UnixMilli(a.Time),
-		Send: func(_ context.Context, _ crypto.Signer, operation string, request []byte) ([]byte, error) {
-			return c.run(operation, request) // always as the caller, who has proven only one key
-		}}
-	result, err := c.act(client, a, other)
+	result, err := c.act(c.client(own, [32]byte(a.Seed), time.UnixMilli(a.Time)), a, other)
 	if len(wanted) > 0 {
 		return pageResult{Sign: wanted}, nil
 	}
 	return result, err
 }
 
+// client returns a client that runs in the server.
+func (c caller) client(key crypto.Signer, seed [32]byte, now time.Time) *hosting.Client {
+	send := func(_ context.Context, _ crypto.Signer, operation string, request []byte) ([]byte, error) {
+		return c.run(operation, request) // always as the caller, who has proven only one key
+	}
+	return &hosting.Client{Send: send, Key: key, Seed: seed, Now: now, Single: c.host == nil}
+}
+
 func (c caller) act(client *hosting.Client, a pageAction, other crypto.Signer) (pageResult, error) {
+	switch a.Action {
+	case "invite":
+		return c.inviteByPage(client, a, other)
+	case "look", "join":
+		return c.joinByPage(client, a, other)
+	case "device":
+		owner, err := client.InviteDevice(c.ctx, other)
+		return pageResult{Text: "Open this link on your other device. It is valid once, for an hour:", Link: escaped(hosting.JoinPath + owner)}, err
+	case "devices":
+		devices, err1 := client.Devices(c.ctx)
+		home, err2 := c.home()
+		return pageResult{Devices: devices, Go: home}, cmp.Or(err1, err2)
+	case "add-device": // a browser adds a recovery file, or the reverse
+		home, err := c.home()
+		return pageResult{Go: home}, cmp.Or(err, client.AddDevice(c.ctx, other))
+	case "remove-device":
+		if server, is := c.ledgers.(single); is {
+			if err := server.checkRemovable(a.Name); err != nil {
+				return pageResult{}, err
+			}
+		}
+		_, err := client.RemoveDevice(c.ctx, a.Name)
+		return pageResult{}, err
+	}
+	if c.host == nil {
+		return pageResult{}, fault.New(fault.NotHosted, "Load the page again.", "a server with one ledger has no action %q", a.Action)
+	}
+	return c.actOnHost(client, a)
+}
+
+func escaped(path string) string { return (&url.URL{Path: path}).EscapedPath() }
+
+func (c caller) actOnHost(client *hosting.Client, a pageAction) (pageResult, error) {
 	owner := hosting.OwnerOf(a.Place)
 	switch a.Action {
+	case "plan":
+		return c.planLedger(client, owner+"/"+a.Name)
 	case "create":
 		_, err := client.Create(c.ctx, owner+"/"+a.Name)
 		return pageResult{Go: "/" + owner + "/" + a.Name + "/"}, err
@@ -101,11 +145,6 @@ func (c caller) act(client *hosting.Client, a pageAction, other crypto.Signer) (
 			return pageResult{}, fault.New(fault.ConfirmationNeeded, "", "to delete the ledger, type %s", a.Place)
 		}
 		return pageResult{Go: "/"}, c.delete(a.Place)
-	case "device":
-		owner, err := client.InviteDevice(c.ctx, other)
-		return pageResult{Text: "Open this link in your other browser, or run aergo join with it. It is valid once, for an hour:", Link: hosting.JoinPath + owner}, err
-	case "invite":
-		return c.inviteByPage(client, a, other)
 	case "remove":
 		done, err := client.Remove(c.ctx, owner, a.Name)
 		text := strings.Join(hosting.Summary(a.Name, done), " ")
@@ -113,8 +152,6 @@ func (c caller) act(client *hosting.Client, a pageAction, other crypto.Signer) (
 			err = fault.New(f.ID, f.Next+" "+text, "%v", err)
 		}
 		return pageResult{Text: text}, err
-	case "look", "join":
-		return c.joinByPage(client, a, other)
 	}
 	return pageResult{}, fault.New(fault.InvalidArgument, "Load the page again.", "the host has no action %q", a.Action)
 }
@@ -128,7 +165,7 @@ func (c caller) inviteByPage(client *hosting.Client, a pageAction, once crypto.S
 	if !linked {
 		return pageResult{Text: fmt.Sprintf("%s is known here already, is now %s, and keeps any other role.", a.Name, a.Role)}, err
 	}
-	return pageResult{Text: "Send this link to " + a.Name + ". It is valid once, for seven days:", Link: hosting.JoinPath + hosting.OwnerOf(a.Place)}, err
+	return pageResult{Text: "Send this link to " + a.Name + ". It is valid once, for seven days:", Link: escaped(hosting.JoinPath + hosting.OwnerOf(a.Place))}, err
 }
 
 // joinByPage describes or uses an invitation. Here the caller is the one-time key.
@@ -140,5 +177,9 @@ func (c caller) joinByPage(client *hosting.Client, a pageAction, browser crypto.
 		return pageResult{Text: i.Describe()}, err
 	}
 	_, err = client.Join(c.ctx, i, once, a.Name)
-	return pageResult{Go: path.Join("/", i.Ledger())}, err
+	next := i.Ledger()
+	if c.host == nil {
+		next = i.Owner
+	}
+	return pageResult{Go: escaped(path.Join("/", next))}, err
 }

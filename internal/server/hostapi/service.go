@@ -1,5 +1,7 @@
 // Package hostapi serves the protocol of package hosting for a multi-ledger host. It checks who may ask for what. Every change of a ledger
 // arrives signed by a person, and the directory decides about it.
+//
+// The pages of a server with one ledger use the same invitations and devices; see [NewSingle].
 package hostapi
 
 import (
@@ -8,14 +10,18 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"path"
+	"slices"
 	"time"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/tenant"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // maxRequest is the largest size of a request, and readTimeout how long it may take to arrive. The largest is the invitation for a device, with 2 KB
@@ -29,8 +35,22 @@ const (
 type Service struct {
 	SQLPort int // for PostgreSQL's protocol, or 0; set it before Mount
 
-	host       *tenant.Host
+	ledgers    ledgers
+	records    tenant.Records
+	host       *tenant.Host // nil on a server with one ledger
 	operations map[string]func(c caller, request []byte) (any, error)
+}
+
+// ledgers is what invitations and devices need of a server. [tenant.Host] describes the exported methods.
+type ledgers interface {
+	List(owner string, key []byte) (hosting.Listing, error)
+	Current(place string) (string, error)
+	Stay(place string, key []byte) (gateway.Ledger, error)
+	Write(place string, fn func(repo.Node) error) error
+	// isOwner reports whether a name can be the owner in the link of an invitation.
+	isOwner(name string) (bool, error)
+	// checkProducer fails unless the server makes the blocks of a directory.
+	checkProducer(place string, state dd.State) error
 }
 
 // caller is one request of the holder of a key, which is nil for an anonymous client.
@@ -42,10 +62,8 @@ type caller struct {
 
 // New returns the service of a host.
 func New(h *tenant.Host) *Service {
-	s := &Service{host: h, operations: map[string]func(caller, []byte) (any, error){}}
-	handle(s, hosting.OpList, func(c caller, owner string) (hosting.Listing, error) { return h.List(owner, c.key) })
-	handle(s, hosting.OpDirectory, caller.directory)
-	handle(s, hosting.OpApply, void(caller.apply))
+	s := newService(hosted{h}, h.Records)
+	s.host = h
 	handle(s, hosting.OpPrepare, caller.prepare)
 	handle(s, hosting.OpCreate, void(caller.create))
 	handle(s, hosting.OpProduce, void(caller.produce))
@@ -56,6 +74,15 @@ func New(h *tenant.Host) *Service {
 	handle(s, hosting.OpTokens, caller.listTokens)
 	handle(s, hosting.OpPutToken, void(caller.putToken))
 	handle(s, hosting.OpSQLPort, caller.sqlPort)
+	return s
+}
+
+// newService returns a service with the operations for invitations and devices.
+func newService(all ledgers, records tenant.Records) *Service {
+	s := &Service{ledgers: all, records: records, operations: map[string]func(caller, []byte) (any, error){}}
+	handle(s, hosting.OpList, func(c caller, owner string) (hosting.Listing, error) { return all.List(owner, c.key) })
+	handle(s, hosting.OpDirectory, caller.directory)
+	handle(s, hosting.OpApply, void(caller.apply))
 	handle(s, hosting.OpInvite, void(caller.invite))
 	handle(s, hosting.OpInvited, caller.invited)
 	handle(s, hosting.OpUninvite, caller.uninvite)
@@ -104,9 +131,13 @@ func (s *Service) Mount(mux *http.ServeMux, g *gateway.Gateway, keyOf func(*http
 		if err != nil {
 			return nil, fault.New(fault.InvalidArgument, "", "the request did not arrive completely, or has more than %d MiB", maxRequest>>20)
 		}
-		return caller{s, context.WithoutCancel(r.Context()), key}.run(r.PathValue("operation"), request)
+		return caller{s, context.WithoutCancel(r.Context()), key}.run(path.Base(r.URL.Path), request)
 	}
-	mux.HandleFunc("POST "+hosting.Path+"{operation}", func(w http.ResponseWriter, r *http.Request) {
+	offered := "{operation}"
+	if s.host == nil { // commands must not take this server for a host
+		offered = string(opPage)
+	}
+	mux.HandleFunc("POST "+hosting.Path+offered, func(w http.ResponseWriter, r *http.Request) {
 		var response []byte
 		key, err := keyOf(r)
 		if err == nil {
@@ -126,13 +157,15 @@ func (s *Service) Mount(mux *http.ServeMux, g *gateway.Gateway, keyOf func(*http
 
 // member runs fn on a ledger in which the caller has a role. place is its place after renames.
 func (c caller) member(asked string, fn func(place string, s *gateway.Session) error) error {
-	l, err := c.host.Stay(asked, c.key)
-	defer l.Done()
+	l, err := c.ledgers.Stay(asked, c.key)
+	if l.Done != nil {
+		defer l.Done()
+	}
 	if err != nil {
 		return err
 	}
 	session, err1 := gateway.Attach(l, gateway.Client{Key: c.key})
-	place, err2 := c.host.Current(asked)
+	place, err2 := c.ledgers.Current(asked)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
@@ -142,7 +175,11 @@ func (c caller) member(asked string, fn func(place string, s *gateway.Session) e
 // admin is member for an admin of the whole ledger.
 func (c caller) admin(asked string, fn func(place string, s *gateway.Session) error) error {
 	return c.member(asked, func(place string, s *gateway.Session) error {
-		if is, _, err := c.host.RoleIn(place, c.key); !is {
+		state, err := s.Repository.Ledger().DD().Head()
+		if err != nil {
+			return err
+		}
+		if admins, err := state.Admins(); !slices.Contains(admins, s.Account) {
 			return cmp.Or(err, hosting.NotAdmin(place))
 		}
 		return fn(place, s)

@@ -35,7 +35,7 @@ func tokenPrefix(place string) string { return tenant.RecordsOf(place) + "tokens
 func (s *Service) cipher() (cipher.AEAD, error) {
 	private, _ := s.host.Key.(ed25519.PrivateKey)
 	if private == nil {
-		return nil, cmp.Or(s.produces(), errors.New("the producer key is not a plain Ed25519 key"))
+		return nil, cmp.Or(checkProducerKey(s.host), errors.New("the producer key is not a plain Ed25519 key"))
 	}
 	key, err := hkdf.Key(sha256.New, private.Seed(), nil, "aergo-git tokens of ledgers", 32)
 	if err != nil {
@@ -60,7 +60,7 @@ func (s *Service) Tokens(place, name string) ([]token.Token, error) {
 // readTokens returns the newest version of each token below a prefix.
 func (s *Service) readTokens(prefix string) ([]token.Token, error) {
 	list := []token.Token{}
-	names, err := s.host.Records.List(prefix)
+	names, err := s.records.List(prefix)
 	if len(names) == 0 {
 		return list, err
 	}
@@ -72,7 +72,7 @@ func (s *Service) readTokens(prefix string) ([]token.Token, error) {
 		if i+1 < len(names) && path.Dir(names[i+1]) == path.Dir(name) {
 			continue
 		}
-		data, err := s.host.Records.Get(prefix + name)
+		data, err := s.records.Get(prefix + name)
 		if data == nil && err == nil { // it has just been replaced
 			return s.readTokens(prefix)
 		}
@@ -109,7 +109,7 @@ func (c caller) putToken(change hosting.TokenChange) error {
 			return err
 		}
 		prefix := tokenPrefix(place) + change.Name + "/"
-		old, err := c.host.Records.List(prefix)
+		old, err := c.records.List(prefix)
 		if err == nil && change.Token != nil {
 			version := 0
 			if len(old) > 0 {
@@ -121,7 +121,7 @@ func (c caller) putToken(change hosting.TokenChange) error {
 		if err != nil {
 			return err
 		}
-		return c.host.Records.Delete(slicesx.Map(old, func(version string) string { return prefix + version })...)
+		return c.records.Delete(slicesx.Map(old, func(version string) string { return prefix + version })...)
 	})
 }
 
@@ -148,7 +148,7 @@ func (c caller) writeToken(place, record string, t token.Token, by objectstore.A
 	if len(t.Key) != ed25519.PrivateKeySize || !t.Key.Equal(ed25519.NewKeyFromSeed(t.Key.Seed())) || len(data) > maxToken {
 		return fault.New(fault.InvalidArgument, "Make the token again.", "the token has no valid key, or is too large")
 	}
-	won, err := c.host.Records.Claim(record, aead.Seal(nil, nil, data, nil))
+	won, err := c.records.Claim(record, aead.Seal(nil, nil, data, nil))
 	if !won && err == nil {
 		err = fault.New(fault.StateConflict, "Try again.", "somebody else has changed the token at the same time")
 	}

@@ -26,6 +26,8 @@ type Client struct {
 	// one request at a time.
 	Seed [32]byte
 	Now  time.Time
+	// Single says that the server has one ledger, and is no host.
+	Single bool
 }
 
 // random returns random bytes for a purpose.

@@ -275,13 +275,7 @@ func (s Step) with(key crypto.Signer) (sign.Descriptor, error) {
 
 // InviteDevice lets the holder of the key once sign for the client in all their ledgers on the host. It returns the owner for the link.
 func (c *Client) InviteDevice(ctx context.Context, once crypto.Signer) (owner string, err error) {
-	list, err := OpList.Do(ctx, c, "")
-	for _, owner := range list.Owners { // the device must be known there to create ledgers
-		if err == nil {
-			_, err = c.founder(ctx, owner)
-		}
-	}
-	if err != nil {
+	if err := c.foundAll(ctx); err != nil {
 		return "", err
 	}
 	invitation := Invitation{Invited: Invited{Expires: c.Now.Add(DeviceLife)}}
@@ -296,7 +290,7 @@ func (c *Client) InviteDevice(ctx context.Context, once crypto.Signer) (owner st
 		return err
 	})
 	if err != nil || len(invitation.Steps) == 0 {
-		return "", cmp.Or[error](err, fault.New(fault.PermissionDenied, "Ask an admin for an invitation.", "your key has no role in a ledger whose blocks this host makes"))
+		return "", cmp.Or[error](err, errNoRole)
 	}
 	return invitation.Owner, c.leave(ctx, invitation, once)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto"
 	"encoding/hex"
 	"maps"
 	"slices"
@@ -145,21 +146,81 @@ func (c *Client) Devices(ctx context.Context) ([]Device, error) {
 	err := c.eachOwn(ctx, func(d *Directory, me Person) error {
 		for _, key := range me.Devices() {
 			line := strings.TrimSpace(keys.PublicLine(keys.Public(key), ""))
-			found[line] = Device{deviceID(key), line, c.has(key), append(found[line].Ledgers, d.Place)}
+			found[line] = Device{DeviceID(key), line, c.has(key), append(found[line].Ledgers, d.Place)}
 		}
 		return nil
 	})
 	return slices.SortedFunc(maps.Values(found), func(a, b Device) int { return strings.Compare(a.ID, b.ID) }), err
 }
 
-func deviceID(key []byte) string { return hex.EncodeToString(key[:4]) }
+// DeviceID returns the short name of a public key.
+func DeviceID(key []byte) string { return hex.EncodeToString(key[:4]) }
 
 func (c *Client) has(key []byte) bool { return keys.Account(keys.Public(key)) == keys.Account(c.Key) }
+
+// HasSecondDevice reports whether a new ledger of the client in an organisation would know more than one of their keys.
+func (c *Client) HasSecondDevice(ctx context.Context, owner string) (bool, error) {
+	me, err := c.me(ctx, owner)
+	return len(me.Devices()) > 1, err
+}
+
+var errNoRole = fault.New(fault.PermissionDenied, "Ask an admin for an invitation.", "your key has no role in a ledger whose blocks this host makes")
+
+// AddDevice lets another key sign for the client in all their ledgers. It sends nothing unless all changes are signed, and can be repeated.
+func (c *Client) AddDevice(ctx context.Context, device crypto.Signer) error {
+	public, err := keys.PublicKey(device)
+	if err := cmp.Or(err, c.foundAll(ctx)); err != nil {
+		return err
+	}
+	var all []*Directory
+	err = c.eachOwn(ctx, func(d *Directory, me Person) error {
+		if all = append(all, d); me.Keys.Has(public) {
+			return nil
+		}
+		if err := d.checkUnused(public); err != nil {
+			return err
+		}
+		return d.signKeys(&Step{Account: d.Me, Keep: me.Keys.Keys()}, me.Name, device)
+	})
+	if err != nil || len(all) == 0 {
+		return cmp.Or[error](err, errNoRole)
+	}
+	for _, d := range all {
+		if err := d.send(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkUnused fails if a key signs for somebody with a name or a role.
+func (d *Directory) checkUnused(key []byte) error {
+	descriptor, err := anyOf([][]byte{key})
+	if err != nil {
+		return err
+	}
+	accounts, err := d.accountsOf(Person{Keys: descriptor})
+	if len(accounts) > 0 {
+		return fault.New(fault.AmbiguousKey, "Use another browser profile.", "this device signs for another person already")
+	}
+	return err
+}
+
+// foundAll makes the client's organisations that do not exist yet. A device must be known there to create ledgers.
+func (c *Client) foundAll(ctx context.Context) error {
+	list, err := OpList.Do(ctx, c, "")
+	for _, owner := range list.Owners {
+		if err == nil {
+			_, err = c.founder(ctx, owner)
+		}
+	}
+	return err
+}
 
 // RemoveDevice takes a device from the client's accounts, and returns their ledgers.
 func (c *Client) RemoveDevice(ctx context.Context, id string) (places []string, err error) {
 	err = c.eachOwn(ctx, func(d *Directory, me Person) error {
-		left := slices.DeleteFunc(me.Devices(), func(key []byte) bool { return deviceID(key) == id && !c.has(key) })
+		left := slices.DeleteFunc(me.Devices(), func(key []byte) bool { return DeviceID(key) == id && !c.has(key) })
 		if len(left) == len(me.Devices()) {
 			return nil
 		}
@@ -188,7 +249,7 @@ func (c *Client) eachOwn(ctx context.Context, fn func(d *Directory, me Person) e
 		_, descriptor, err1 := d.Signer(nil, c.Key) // an account without a name has keys too
 		me, err2 := d.person(d.Me)
 		hosted, err3 := d.Hosted()
-		if err := cmp.Or(err1, err2, err3); err != nil || !hosted {
+		if err := cmp.Or(err1, err2, err3); err != nil || !hosted && !c.Single {
 			return err
 		}
 		if me.Keys, err = sign.ParseDescriptor(descriptor); err != nil {

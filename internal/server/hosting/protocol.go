@@ -83,6 +83,7 @@ const (
 type Listing struct {
 	Ledgers []Ledger `json:"ledgers"`
 	Owners  []string `json:"owners"` // the folders in which the person may create ledgers
+	Visitor string   `json:"-"`      // the name of the person, for pages
 }
 
 // Ledger is a line of a Listing.

@@ -20,10 +20,15 @@ type Records struct{ s *store }
 // recordsPrefix begins the names of records in a shared store.
 const recordsPrefix = "records/"
 
+// FolderRecords returns the records in a folder.
+func FolderRecords(dir string) Records {
+	return Records{&store{address: dir, bucket: bucket.Folder(dir)}}
+}
+
 // openRecords opens the records of a host. When the host gets a store, it moves them there.
 func openRecords(root string, shared *store) (Records, error) {
 	dir := filepath.Join(root, ".aergo", "records")
-	local := Records{&store{address: dir, bucket: bucket.Folder(dir)}}
+	local := FolderRecords(dir)
 	if err := os.MkdirAll(dir, 0o700); err != nil || shared == nil {
 		return local, err
 	}

@@ -68,6 +68,7 @@ type visit struct {
 	format         string              // .json, .csv, .proof or empty
 	Account        objectstore.Account // of the visitor; empty: anonymous
 	Address        string              // for aergo clone
+	ByLink         bool                // the session is that of a link of aergo serve --open
 	Options
 	names map[string]bool           // see isName
 	units map[string]aergosql.Units // by contract; see Amount
@@ -132,7 +133,7 @@ type Pages struct {
 
 // New makes the pages. They answer all paths that no other handler serves.
 func New(o Options) *Pages {
-	p := &Pages{Options: o, invitations: invitations{links: map[string][]byte{}, opened: map[string][]byte{}}}
+	p := &Pages{Options: o, invitations: invitations{links: map[string]loginLink{}, opened: map[string][]byte{}}}
 	inside := http.NewServeMux()
 	for pattern, show := range pages {
 		inside.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -159,9 +160,9 @@ func New(o Options) *Pages {
 		changes["import"] = p.Import(mux, p.Gateway)
 	}
 	(&signing.Server{Gateway: p.Gateway, Changes: changes}).Mount(mux)
-	if p.Host != nil {
-		mux.HandleFunc("GET "+hosting.JoinPath+"{owner}", p.joinPage)
-	}
+	mux.HandleFunc("GET "+hosting.JoinPath+"{owner}", p.accessPage("join"))
+	mux.HandleFunc("GET /-/devices", p.accessPage("devices"))
+	mux.HandleFunc("GET /-/recover", p.accessPage("recover"))
 	if p.Login != nil {
 		p.logins(mux)
 	}
@@ -199,6 +200,7 @@ func New(o Options) *Pages {
 			p.refuse(w, r, client, err)
 			return
 		}
+		v.ByLink = p.invited(r) != nil
 		u := *r.URL
 		u.Path, u.RawPath = v.Path, ""
 		r = r.WithContext(context.WithValue(ctx, visitKey{}, v))

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -9,12 +10,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/hosting"
 )
 
-// hostPage is the data of a page that belongs to the host, and to no ledger.
+// hostPage is the data of a page that belongs to the server, and to no ledger.
 type hostPage struct {
 	Server string
 	Owner  string // of the page; empty on the front page
 	Known  bool   // the browser has a session
-	Member bool   // its key has a role on the host
+	IsHost bool   // false: the server has one ledger
 	hosting.Listing
 }
 
@@ -30,14 +31,15 @@ func (p *Pages) frontPage(w http.ResponseWriter, r *http.Request, client gateway
 		p.refuse(w, r, client, err)
 		return
 	}
-	member := len(list.Owners) > 0 || slices.ContainsFunc(list.Ledgers, func(l hosting.Ledger) bool { return l.Member })
-	p.writeHostPage(w, r, "front", hostPage{p.Server, owner, client.Key != nil, member, list.Ordinary()})
+	p.writeHostPage(w, r, "front", hostPage{Server: p.Server, Owner: owner, Known: client.Key != nil, IsHost: true, Listing: list.Ordinary()})
 }
 
-// joinPage is the same for every invitation. Only its script sees the secret.
-func (p *Pages) joinPage(w http.ResponseWriter, r *http.Request) {
-	securityHeaders(w.Header())
-	p.writeHostPage(w, r, "join", hostPage{Server: p.Server, Owner: r.PathValue("owner")})
+// accessPage serves a page about invitations or devices. It is the same for every visitor, because only its script has the keys.
+func (p *Pages) accessPage(name string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		securityHeaders(w.Header())
+		p.writeHostPage(w, r, name, hostPage{Server: p.Server, Owner: r.PathValue("owner"), IsHost: p.Host != nil})
+	}
 }
 
 func (p *Pages) writeHostPage(w http.ResponseWriter, r *http.Request, name string, data any) {
@@ -54,4 +56,12 @@ func (v *visit) Hosted() (string, error) {
 		return "", err
 	}
 	return strings.TrimPrefix(v.Place, "/"), nil
+}
+
+// InvitesTo returns the place of the ledger if this server keeps invitations to it, and otherwise "".
+func (v *visit) InvitesTo() (string, error) {
+	if v.Host != nil {
+		return v.Hosted()
+	}
+	return url.PathUnescape(strings.TrimPrefix(v.Place, "/"))
 }

@@ -1,6 +1,7 @@
 package webui
 
 import (
+	"crypto/ed25519"
 	"crypto/rand"
 	"encoding/hex"
 	"net"
@@ -18,16 +19,26 @@ import (
 // invitations give read access to a user who can see this server's terminal but has no key in the browser.
 type invitations struct {
 	mu     sync.Mutex
-	links  map[string][]byte // public keys by the token of a link; each is valid once
-	opened map[string][]byte // the same by the token of a session, until the server ends
+	links  map[string]loginLink // by their token; each is valid once
+	opened map[string][]byte    // public keys by the token of a session, until the server ends
+}
+
+// loginLink is what a link of aergo serve --open grants.
+type loginLink struct {
+	key  []byte             // the browser reads as its holder
+	once ed25519.PrivateKey // of an invitation for a device, or nil
 }
 
 // Invite returns a path that lets a browser read as the holder of a key. It is valid once.
-func (p *Pages) Invite(key []byte, place string) string {
+func (p *Pages) Invite(key []byte, place string) string { return p.InviteDevice(key, nil, place) }
+
+// InviteDevice is Invite, and also hands that browser the one-time key of an invitation. The key is not in the path, so a link that was
+// opened is worthless in a log.
+func (p *Pages) InviteDevice(key []byte, once ed25519.PrivateKey, place string) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	token := rand.Text()
-	p.links[token] = key
+	p.links[token] = loginLink{key, once}
 	return "/-/open/" + token + "/" + place + "/"
 }
 
@@ -35,16 +46,20 @@ func (p *Pages) Invite(key []byte, place string) string {
 func (p *Pages) open(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	link := r.PathValue("token")
-	if key := p.links[link]; key != nil {
-		delete(p.links, link)
+	link := p.links[r.PathValue("token")]
+	if key := link.key; key != nil {
+		delete(p.links, r.PathValue("token"))
 		session := rand.Text()
 		p.opened[session] = key
 		activity.From(r.Context()).Proved(key)
 		activity.From(r.Context()).Login("", activity.Accepted)
 		p.setCookie(w, r, session)
 	}
-	redirectToPlace(w, r)
+	fragment := ""
+	if link.once != nil {
+		fragment = "device=" + hex.EncodeToString(link.once.Seed()) // for static/js/read-only.js
+	}
+	redirectToPlace(w, r, fragment)
 }
 
 // endSession logs a browser out.
@@ -55,12 +70,12 @@ func (p *Pages) endSession(w http.ResponseWriter, r *http.Request) {
 		p.mu.Unlock()
 	}
 	http.SetCookie(w, &http.Cookie{Name: cookieOf(r), Path: "/", MaxAge: -1})
-	redirectToPlace(w, r)
+	redirectToPlace(w, r, "")
 }
 
 // redirectToPlace leads to the path that ends the request's own.
-func redirectToPlace(w http.ResponseWriter, r *http.Request) {
-	to := url.URL{Path: "/" + strings.TrimLeft(r.PathValue("place"), "/")} // so that the redirect cannot lead to another host
+func redirectToPlace(w http.ResponseWriter, r *http.Request, fragment string) {
+	to := url.URL{Path: "/" + strings.TrimLeft(r.PathValue("place"), "/"), Fragment: fragment} // so that the redirect cannot lead to another host
 	http.Redirect(w, r, to.String(), http.StatusSeeOther)
 }
 

@@ -1,5 +1,6 @@
 // The key of this browser. Pages read without it; it signs what the visitor sends.
-import { Key, askHost, connect, enter } from './aergo.js'
+import { Key, connect, enter } from './aergo.js'
+import { loadAccessPage, sendAccessForm } from './js/access.js'
 import { Cancelled, change, confirmSigning } from './js/sign.js'
 
 const server = document.documentElement.dataset.server
@@ -217,7 +218,7 @@ signs('form[data-admit]', async (form, ledger, say) => {
   const { person, key, role, branches } = Object.fromEntries(new FormData(form))
   await confirmSigning({ title: 'Add a person', fields: filledIn(form) })
   const { status } = await ledger.admit(person, key, role, branches, form.dataset.admit)
-  say(status === 'waiting' ? '✓ Signed. The page Requests says for whom it waits.' : `✓ ${person} is in. She presses Try again in her browser.`)
+  say(status === 'waiting' ? '✓ Signed. The page Requests says for whom it waits.' : `✓ ${person} is in, and can press Log in now.`)
   form.reset()
 })
 
@@ -252,36 +253,12 @@ submits('form[data-step]', async (form, say) => {
   else await again()
 })
 
-// The forms of a host. Each has a one-time key, whose secret is only in the fragment of a link.
-const invited = document.body.id === 'join' && location.hash.slice(1).split('.')[0]
-submits('form[data-host]', async (form, say, answer) => {
-  const secret = invited || Array.from(crypto.getRandomValues(new Uint8Array(32)), b => b.toString(16).padStart(2, '0')).join('')
-  const once = await Key.ofSeed(secret)
-  const action = { action: form.dataset.host, place: form.dataset.place, ...Object.fromEntries(new FormData(form)) }
-  if (!invited) { // the page of an invitation is its summary
-    const title = (form.querySelector('legend') ?? form.querySelector('button')).textContent
-    await confirmSigning({ title, fields: [...form.dataset.place && !address ? [['Where', form.dataset.place]] : [], ...filledIn(form)] })
-  }
-  const { text, link, go } = await (invited ? askHost(once, key, server, action) : askHost(key, once, server, action))
-  if (go) {
-    await enter(key, server)
-    return location.replace(go)
-  }
-  say('✓ ' + text)
-  if (link) answer.appendChild(document.createElement('code')).textContent = `${location.origin}${link}#${secret}${server && '.' + server}`
-})
-
-if (document.body.id === 'join') {
-  const [form, invitation] = ['form', '#invitation'].map(e => document.querySelector(e))
-  addEventListener('hashchange', () => location.reload())
-  try {
-    if (!/^[0-9a-f]{64}$/.test(invited)) throw new Error('The link is incomplete. Paste all of it, with the 64 digits after #.')
-    invitation.textContent = (await askHost(await Key.ofSeed(invited), key, server, { action: 'look', place: form.dataset.place })).text
-    form.hidden = false
-  } catch (e) {
-    Object.assign(invitation, { className: 'no', textContent: '✗ ' + told(e) })
-  }
+try {
+  await loadAccessPage()
+} catch (e) {
+  Object.assign(document.querySelector('[data-loading]'), { className: 'problem', textContent: told(e) })
 }
+submits('form[data-host]', (form, say, answer) => sendAccessForm(form, filledIn(form), answer))
 
 // The front page lists private ledgers only in a session. A browser that keeps no cookies must not load it for ever.
 if (document.body.id === 'front') {

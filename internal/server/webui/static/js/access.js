@@ -1,0 +1,159 @@
+// Invitations, new ledgers, devices and recovery files. The server's side is page.go of the Go package hostapi.
+import { Key, askHost, enter } from '../aergo.js'
+import { readRecoveryFile, saveRecoveryFile } from './recovery.js'
+import { confirmSigning, element } from './sign.js'
+
+/**
+ * @typedef {{ id: string, this: boolean, ledgers: string[] }} Device
+ * @typedef {{ text?: string, link?: string, go?: string, devices?: Device[], needsRecovery?: boolean }} Answer
+ * @typedef {Record<string, string>} Action
+ * @typedef {{ title: string, fields: string[][] }} Summary
+ */
+
+const { address, server } = document.documentElement.dataset
+const browser = await Key.ofBrowser()
+
+/**
+ * Runs an action as the holder of key. Both keys sign what the action needs.
+ * @param {Action} action
+ */
+function ask (action, key = browser, other = browser) {
+  return /** @type {Promise<Answer>} */ (askHost(key, other, server, action))
+}
+
+function randomSecret () {
+  return Array.from(crypto.getRandomValues(new Uint8Array(32)), b => b.toString(16).padStart(2, '0')).join('')
+}
+
+/** Returns the one-time key in the address of an invitation. */
+function invitationKey () {
+  const [secret] = location.hash.slice(1).split('.')
+  if (!/^[0-9a-f]{64}$/.test(secret)) throw new Error('The link is incomplete. Paste all of it, with the 64 digits after #.')
+  return Key.ofSeed(secret)
+}
+
+/**
+ * Creates a ledger. A person who has only this browser saves a recovery file first.
+ * @param {Action} action
+ * @param {Summary} summary
+ */
+async function createLedger (action, { title, fields }) {
+  const { needsRecovery } = await ask({ ...action, action: 'plan' })
+  await confirmSigning({ title, fields: needsRecovery ? [...fields, ['Second key', 'A recovery file, which you save next']] : fields })
+  if (needsRecovery) await addRecoveryFile()
+  return ask(action)
+}
+
+async function addRecoveryFile () {
+  await ask({ action: 'add-device' }, browser, await saveRecoveryFile(randomSecret()))
+}
+
+/**
+ * Lets the key of a recovery file add this browser to its account.
+ * @param {File} file
+ */
+async function recover (file) {
+  const key = await readRecoveryFile(file)
+  const { devices } = await ask({ action: 'devices' }, key)
+  const own = devices?.find(device => device.this)
+  if (!own) throw new Error('This file opens no ledger here. It belongs to another server, or its key was removed.')
+  await confirmSigning({ title: 'Add this browser to your account', fields: [['Recovery file', file.name], ['Opens', places(own)]] })
+  return ask({ action: 'add-device' }, key)
+}
+
+/**
+ * @param {HTMLFormElement} form
+ * @param {Summary} summary
+ * @returns {Promise<Answer>}
+ */
+async function run (form, summary) {
+  const data = new FormData(form)
+  const action = { action: form.dataset.host ?? '', place: form.dataset.place ?? '', ...Object.fromEntries(data) }
+  switch (action.action) {
+    case 'join': // its page is the summary
+      return ask(action, await invitationKey())
+    case 'create':
+      return createLedger(action, summary)
+    case 'recover':
+      return recover(/** @type {File} */ (data.get('file')))
+    case 'recovery-file':
+      await confirmSigning({ ...summary, warning: 'Whoever has the file can act as you.' })
+      await addRecoveryFile()
+      return { go: location.pathname }
+    case 'remove-device':
+      await confirmSigning({ ...summary, warning: 'This key can then neither read nor sign for you.' })
+      await ask(action)
+      return { go: location.pathname }
+  }
+  await confirmSigning(summary)
+  const secret = randomSecret() // of a one-time key, which only the fragment of the link will have
+  const answer = await ask(action, browser, await Key.ofSeed(secret))
+  return { ...answer, link: answer.link && `${location.origin}${answer.link}#${secret}${server && '.' + server}` }
+}
+
+/**
+ * Sends a form that has the attribute data-host, and shows its result.
+ * @param {HTMLFormElement} form
+ * @param {string[][]} fields the labels and values that the person has filled in
+ * @param {HTMLOutputElement} output
+ */
+export async function sendAccessForm (form, fields, output) {
+  const { place, title } = form.dataset
+  const { text, link, go } = await run(form, {
+    title: title ?? form.querySelector('legend, button')?.textContent ?? '',
+    fields: place && !address ? [['Ledger', place], ...fields] : fields
+  })
+  if (go) {
+    await enter(browser, server)
+    localStorage.removeItem('logged-out')
+    return location.replace(go)
+  }
+  Object.assign(output, { className: 'yes', textContent: '✓ ' + text })
+  if (link) output.append(element('code', {}, link), copyButton(link))
+}
+
+/** @param {string} link */
+function copyButton (link) {
+  const button = element('button', { type: 'button', className: 'quiet small' }, 'Copy link')
+  button.addEventListener('click', async () => {
+    button.textContent = await navigator.clipboard.writeText(link).then(() => 'Copied', () => 'Select the link to copy it')
+  })
+  return button
+}
+
+/** @param {Device} device */
+function places ({ ledgers }) {
+  return ledgers.map(place => place.replace(/(.*)\/_org$/, 'the organisation $1')).join(', ')
+}
+
+/** Fills in what only the keys of this browser can ask for: the text of an invitation, or the list of devices. */
+export async function loadAccessPage () {
+  const { id, dataset } = document.body
+  if (id === 'join') {
+    addEventListener('hashchange', () => location.reload())
+    const { text = '' } = await ask({ action: 'look', place: dataset.place ?? '' }, await invitationKey())
+    document.querySelector('#invitation')?.append(text)
+  } else if (id === 'devices') {
+    await listDevices()
+  }
+  document.querySelector('[data-loaded]')?.removeAttribute('hidden')
+}
+
+async function listDevices () {
+  const { devices, go = '/' } = await ask({ action: 'devices' })
+  if (!devices) throw new Error('This browser belongs to no ledger here yet.')
+  document.querySelector('#home')?.setAttribute('href', go)
+  document.querySelector('#keys')?.append(...devices.map(device => element('li', {},
+    element('div', { className: 'grow' }, element('b', {}, 'Key ' + device.id), element('div', { className: 'sub' }, 'For ' + places(device))),
+    device.this ? element('span', { className: 'chip yes' }, 'this browser') : removalForm(device))))
+}
+
+/** @param {Device} device */
+function removalForm ({ id }) {
+  const title = 'Remove the key ' + id
+  const form = element('form', {},
+    element('input', { type: 'hidden', name: 'name', value: id }),
+    element('button', { className: 'danger small', ariaLabel: title }, 'Remove'), ' ', element('output', {}))
+  Object.assign(form.dataset, { host: 'remove-device', title })
+  return form
+}

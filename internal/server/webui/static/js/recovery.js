@@ -1,0 +1,47 @@
+// A recovery file is a second private key of a person, in the PEM format that the command and the clients read too. It never reaches the server.
+import { Key } from '../aergo.js'
+import { Cancelled, element } from './sign.js'
+
+/** What precedes the 32 secret bytes of an Ed25519 key in PKCS #8 (RFC 8410). */
+const pkcs8Prefix = '302e020100300506032b657004220420'
+const keyFile = /^-----BEGIN PRIVATE KEY-----\s+[A-Za-z0-9+/]{64}\s+-----END PRIVATE KEY-----\s*$/
+const maxFileSize = 1024
+
+/**
+ * Has the person download a key, and returns it. Throws Cancelled unless they say that they have saved it.
+ * @param {string} secret 64 hexadecimal digits
+ */
+export async function saveRecoveryFile (secret) {
+  const key = await Key.ofSeed(secret)
+  const id = new DataView(key.public.buffer).getUint32(0).toString(16).padStart(8, '0') // as in the list of devices
+  const binary = (pkcs8Prefix + secret).replace(/../g, digits => String.fromCharCode(parseInt(digits, 16)))
+  const href = URL.createObjectURL(new Blob([`-----BEGIN PRIVATE KEY-----\n${btoa(binary)}\n-----END PRIVATE KEY-----\n`]))
+
+  const download = element('a', { className: 'button', href, download: `aergo-recovery-${location.hostname}-${id}.pem` }, 'Download recovery file')
+  const saved = element('button', { value: 'saved', disabled: true }, 'I have saved it')
+  download.addEventListener('click', () => {
+    saved.disabled = false
+    download.classList.add('quiet')
+  })
+  const title = 'Save your recovery file'
+  const dialog = element('dialog', { id: 'recovery', ariaLabel: title },
+    element('h2', {}, title),
+    element('p', {}, 'There is no password to reset. If this browser loses its data, the file lets you back in.'),
+    element('p', {}, 'Keep it in a safe place, such as a password manager. Whoever has it can act as you.'),
+    download,
+    element('form', { method: 'dialog', className: 'actions' }, element('button', { className: 'quiet' }, 'Cancel'), saved))
+  document.body.append(dialog)
+  dialog.showModal()
+  await new Promise(resolve => dialog.addEventListener('close', resolve))
+  dialog.remove()
+  URL.revokeObjectURL(href)
+  if (dialog.returnValue !== 'saved') throw new Cancelled('Nothing was signed.' + (saved.disabled ? '' : ' The downloaded file opens nothing.'))
+  return key
+}
+
+/** @param {File} file */
+export async function readRecoveryFile (file) {
+  const text = file.size <= maxFileSize ? await file.text() : ''
+  if (!keyFile.test(text)) throw new Error(`${file.name} is not a recovery file. Look for one whose name begins with aergo-recovery.`)
+  return Key.parse(text)
+}
