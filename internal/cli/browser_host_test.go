@@ -28,18 +28,24 @@ var joinLink = regexp.MustCompile(`http\S+/-/join/\S+`)
 // newTeam starts a new host, and returns the link for its first admin.
 func newTeam(t *testing.T) (*team, string) {
 	m := &team{T: t, dir: t.TempDir()}
-	serve := m.command("operator", "serve", "--root", "ledgers", "--listen", "localhost:0")
+	return m, m.serves(joinLink, "operator", "--root", "ledgers")
+}
+
+// serves starts the server of the team, and returns a link that it prints.
+func (m *team) serves(printed *regexp.Regexp, where string, flags ...string) string {
+	serve := m.command(where, append([]string{"serve", "--listen", "localhost:0"}, flags...)...)
+	serve.Env = append(serve.Env, "PATH="+filepath.Dir(serve.Path)) // without the browser of this machine
 	out, err := serve.StdoutPipe()
 	if err := cmp.Or(err, serve.Start()); err != nil {
-		t.Fatal(err)
+		m.Fatal(err)
 	}
-	t.Cleanup(func() { _, _ = serve.Process.Signal(os.Interrupt), serve.Wait() })
+	m.Cleanup(func() { _, _ = serve.Process.Signal(os.Interrupt), serve.Wait() })
 	link := ""
 	for lines := bufio.NewScanner(out); link == "" && lines.Scan(); {
-		link = joinLink.FindString(lines.Text())
+		link = printed.FindString(lines.Text())
 	}
 	m.host, _, _ = strings.Cut(link, "/-/")
-	return m, link
+	return link
 }
 
 // command returns a command of a person. where is their name, and perhaps a folder in their home.
@@ -124,8 +130,9 @@ func TestATeamFinishesItsFirstMergeRequest(t *testing.T) {
 }
 
 func TestAHostInTheBrowser(t *testing.T) {
-	ann := newBrowser(t)
+	b := newBrowser(t)
 	m, first := newTeam(t)
+	ann := b.user(m.host, false)
 	form := func(action string) string { return "form[data-host=" + action + "]" }
 	fills := func(action, name string) {
 		t.Helper()
@@ -139,6 +146,7 @@ func TestAHostInTheBrowser(t *testing.T) {
 	ann.does("ann opens the link", chromedp.Navigate(first), sees("#invitation", "first admin"))
 	ann.does("she joins", types(joinForm+" [name=name]", "ann"), presses(joinForm))
 	fills("create", "shop")
+	ann.savesRecoveryFile()
 	ann.does("she has a ledger", sees(".title", "It belongs to ann"), clicks(`nav a[href$="people"]`))
 	fills("invite", "ben")
 	m.runs("ben", "join", link())
@@ -154,16 +162,16 @@ func TestAHostInTheBrowser(t *testing.T) {
 		chromedp.Navigate(m.host+"/ann/shop/compare/main...notes"), submits("form[data-merge]"), sees("output", "merge request 2 is refused"),
 		clicks(`nav a[href$="people"]`))
 	fills("remove", "ben")
-	ann.does("ben is removed", sees("output", "still holds"), chromedp.Navigate(m.host), submits(form("device")))
+	ann.does("ben is removed", sees("output", "still holds"), ann.opensDevices(), submits(form("device")))
 	m.reads("AG0501", "ben/shop", "fetch")
 	m.reads("signs for ann", "laptop", "join", link())
 
-	ann.does("she manages the ledger", clicks("summary"))
+	ann.does("she manages the ledger", ann.opens("#home"), clicks("main summary"))
 	fills("rename", "store")
-	ann.does("she archives it", sees("li a", "ann/store"), clicks("summary"), submits(form("archive")), sees(".chip", "archived"))
+	ann.does("she archives it", sees("li a", "ann/store"), clicks("main summary"), submits(form("archive")), sees(".chip", "archived"))
 	m.reads("ann/store  archived", "laptop", "db", "list")
 	ann.reads(m.host + "/")
-	ann.does("she deletes it", enablesScripts(), chromedp.Reload(), clicks("summary"))
+	ann.does("she deletes it", enablesScripts(), chromedp.Reload(), clicks("main summary"))
 	fills("delete", "ann/store")
 	ann.does("it is gone", sees("p", "no ledger here"))
 }

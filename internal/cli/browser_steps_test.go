@@ -66,7 +66,11 @@ func submits(form string, texts ...string) step {
 	for _, text := range texts {
 		steps = append(steps, sees("dialog.sign", text))
 	}
-	steps = append(steps, clicks("dialog.sign [value=sign]"))
+	return inOrder(append(steps, clicks("dialog.sign [value=sign]"))...)
+}
+
+// inOrder joins steps.
+func inOrder(steps ...step) step {
 	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
 		for _, do := range steps {
 			if _, err := do(ctx, t); err != nil {

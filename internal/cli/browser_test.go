@@ -255,6 +255,12 @@ func TestBrowser(t *testing.T) {
 		owner.reads(host + "/shop" + path)
 	}
 	newBrowser(t).reads(host + "/elsewhere/")
+
+	const create, add = "form[data-change=create-branch]", `form[data-action="shop.add_item"]`
+	clerk.does("the clerk makes a branch", chromedp.Navigate(host+"/shop/branches"), types(create+" [name=name]", "new/items"), submits(create), sees(".branches", "new/items"))
+	clerk.does("there she can propose an item", clicks(`nav a[href*="/contracts"]`), clicks(`main a[href*="/contracts/shop"]`),
+		types(add+" [name=sku]", markup), types(add+" [name=price]", "250"), types(add+" [name=stock]", "5"),
+		submits(add, "shop.add_item", "new/items", markup), sees("output", "as a proposal"))
 }
 
 // sold returns the id of the only call of a block.
