@@ -33,6 +33,8 @@ type currentRow struct {
 	Computed  []string // generated columns
 	Label     string
 	Referrers []referrers
+	Actions   []rowAction
+	EditURL   string // empty if only actions can change the row
 }
 
 // referrers are the rows that refer to a row by one foreign key.
@@ -117,7 +119,10 @@ func (e *explorer) currentRow(s browse.Selection) (*currentRow, error) {
 	if err != nil {
 		return nil, err
 	}
-	row := &currentRow{Label: target.Label}
+	row := &currentRow{Label: target.Label, Actions: rowActions(s, t)}
+	if s.Contract.OwnerMay("WRITE") && !s.Table.AppendOnly {
+		row.EditURL = e.visit.selectionURL(s) + "&edit=rows"
+	}
 	for _, c := range s.Table.Columns {
 		if c.Generated {
 			row.Computed = append(row.Computed, c.Name)

@@ -44,6 +44,9 @@ func tablePage(v *visit) (page, error) {
 	}
 	view := &tableView{Selection: s, FacetColumns: v.r.URL.Query()["facet"], visit: v}
 	err = view.read(e, all) // after an error the page still has its filters, so that the visitor can correct them
+	if err == nil && v.Asked("edit") != "" {
+		return gridPage(v, view)
+	}
 	return page{name: "table", Title: s.Name(), Data: view, list: view.Table}, err
 }
 

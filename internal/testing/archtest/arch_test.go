@@ -109,7 +109,7 @@ var allowed = map[string]string{
 	"internal/server/control":      "internal/base/fairshare",
 	"internal/server/httpapi":      "internal/server/hookchain internal/server/gateway internal/bft/validatorset internal/server/preview internal/base/fairshare internal/server/jsonview repo sync request ledger/proof ledger sqlcontract keys dd objectstore internal/base/sign internal/engine/sqlvalue",
 	"internal/server/gitbridge":    "internal/server/gateway internal/base/fairshare internal/server/jsonview repo sync ledger sqlcontract keys dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue",
-	"internal/server/webui":        "internal/server/webui/browse internal/server/webui/edit internal/server/webui/signing internal/server/webui/chart internal/server/hosting internal/server/mergerequest internal/server/human internal/server/gateway internal/server/horde internal/bft/validatorset aergofs clients internal/server/sso internal/base/fairshare internal/server/jsonview repo sync request ledger/history ledger/proof ledger sqlcontract keys objectstore internal/engine/aergosql internal/engine/sqlvalue",
+	"internal/server/webui":        "internal/server/webui/rowedit internal/server/webui/browse internal/server/webui/edit internal/server/webui/signing internal/server/webui/chart internal/server/hosting internal/server/mergerequest internal/server/human internal/server/gateway internal/server/horde internal/bft/validatorset aergofs clients internal/server/sso internal/base/fairshare internal/server/jsonview repo sync request ledger/history ledger/proof ledger sqlcontract keys objectstore internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/server/webui/browse": "sqlcontract internal/engine/aergosql internal/engine/sqlvalue",
 	"ledger/stamp":                 "branch/header objectstore/object internal/base/wire",
 	"internal/server/webui/chart":  "internal/server/jsonview internal/engine/sqlvalue",
@@ -154,7 +154,8 @@ var allowed = map[string]string{
 	"bench/verifier":               "ledger/proof/short",
 	"bench":                        "*",
 
-	"internal/server/webui/edit":    "internal/server/webui/signing internal/server/gateway internal/server/mergerequest internal/server/preview aergofs files repo ledger/change ledger dd branch objectstore internal/engine/sqlvalue",
+	"internal/server/webui/rowedit": "internal/server/webui/browse internal/server/sqlsession repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue",
+	"internal/server/webui/edit":    "internal/server/webui/rowedit internal/server/webui/browse sqlcontract internal/server/webui/signing internal/server/gateway internal/server/mergerequest internal/server/preview aergofs files repo ledger/change ledger dd branch objectstore internal/engine/sqlvalue",
 	"internal/server/webui/signing": "internal/server/gateway internal/server/jsonview internal/base/fairshare",
 }
 

@@ -21,6 +21,7 @@ func Changes() map[string]signing.Planner {
 		"create-branch":         signing.Typed(createBranch),
 		"delete-branch":         signing.Typed(deleteBranch),
 		"enable-merge-requests": signing.Typed(enableMergeRequests),
+		"save-rows":             signing.Typed(saveRows),
 		"call":                  signing.Typed(callAction),
 		"save-file":             signing.Typed(saveFile),
 		"upload-files":          signing.Typed(uploadFiles),

@@ -1,0 +1,3 @@
+// The parts of Tabulator that the grid uses.
+import "tabulator-tables/dist/css/tabulator_simple.css";
+export { EditModule, FormatModule, InteractionModule, KeybindingsModule, ResizeColumnsModule, ResizeTableModule, SelectRangeModule, Tabulator } from "tabulator-tables";

@@ -1,0 +1,100 @@
+// Package rowedit turns what a person has changed in a grid into one call, and finds the actions that apply to a row.
+//
+// No update is lost. Each statement matches only the values that the person has seen in the cells that it changes, and the call is valid
+// only while each statement matches its row. So nothing is locked while the person signs, and a merge repeats the check.
+package rowedit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
+	"github.com/aergo-git/aergo-git/internal/server/webui/browse"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Cells has values by column, as [browse.Selection.Text] writes them.
+type Cells map[string]*string
+
+// Edit is the change of one row.
+type Edit struct {
+	Old Cells // what the person has seen of the key and of the cells that change; nil adds a row
+	New Cells // nil deletes the row
+}
+
+// Editor edits one table on a branch.
+type Editor struct {
+	browse.Selection
+	View    *repo.Repository // as Account may read it
+	Branch  string
+	Account objectstore.Account
+}
+
+// ReadOnly tells whether the values of a column cannot be typed.
+func ReadOnly(c sqlcontract.Column) bool { return c.Generated || c.Type == sqlcontract.FileType }
+
+// Prepare tries edits, and returns the call that makes them. It stores no rows. If single edits are at fault, the error is [Refusals].
+func (e Editor) Prepare(ctx context.Context, edits []Edit, message string) (repo.Call, error) {
+	if len(edits) > MaxEdits {
+		return repo.Call{}, fault.New(fault.InvalidArgument, "Import a file instead.", "at most %d rows can be saved at once", MaxEdits)
+	}
+	var statements []statement
+	var refused Refusals
+	for i, edit := range edits {
+		s, err := e.translate(ctx, i, edit)
+		if list, ok := errors.AsType[Refusals](err); ok {
+			refused = append(refused, list...)
+		} else if err != nil {
+			return repo.Call{}, err
+		} else {
+			statements = append(statements, s)
+		}
+	}
+	if refused != nil {
+		return repo.Call{}, refused
+	}
+	slices.SortStableFunc(statements, func(a, b statement) int { return cmp.Compare(a.kind, b.kind) })
+	return e.rehearse(ctx, statements, message)
+}
+
+// errRehearsed rolls a transaction back at the point where it would be signed.
+var errRehearsed = errors.New("the transaction was only rehearsed")
+
+func (e Editor) rehearse(ctx context.Context, statements []statement, message string) (call repo.Call, err error) {
+	var session sqlsession.Session
+	defer func() { err = cmp.Or(err, session.Close()) }()
+	if err := session.SetMessage(message, false); err != nil {
+		return call, err
+	}
+	target := sqlsession.Target{Repository: e.View, Revision: e.Branch, Account: e.Account, More: true}
+	target.Submit = func(c repo.Call) (repo.Result, error) {
+		call = c
+		return repo.Result{}, errRehearsed
+	}
+	var refused Refusals
+	for _, s := range statements {
+		switch matched, err := s.run(ctx, &session, target); {
+		case concernsRow(err):
+			refused = append(refused, e.locate(s, fault.Of(err))...)
+		case err != nil:
+			return call, err
+		case matched != 1:
+			refused = append(refused, Refusal{Edit: s.edit, Text: "another change has just affected this row"})
+		}
+	}
+	if refused != nil {
+		return call, refused
+	}
+	switch err := session.EndBatch(target); {
+	case err == nil:
+		return call, fault.New(fault.InvalidArgument, "", "these edits change nothing")
+	case !errors.Is(err, errRehearsed):
+		return call, err
+	}
+	return call, nil
+}
