@@ -273,19 +273,6 @@ func (c *call) order(ctx context.Context, list []request.Request) ([]Receipt, er
 	return slicesx.Map(list, func(q request.Request) Receipt { return promised[jsonview.ID(q.ID())] }), nil
 }
 
-// missingRole says how the caller gets a role that the action requires, or returns "" if no role would allow the call.
-func (c *call) missingRole(a repo.Answer) string {
-	k, _, err := c.Repository.Ledger().Contract(a.Branch, a.Call.Contract)
-	if err != nil {
-		return ""
-	}
-	action := k.Action(a.Call.Action)
-	if action == nil || len(action.Roles) == 0 || strings.Join(action.Roles, ",") != a.Receipt.Text { // else another contract refused it
-		return ""
-	}
-	return fmt.Sprintf("The owner of %s can grant the role: aergo grant %s --contract %s --to %s", k.Name, action.Roles[0], k.Name, a.Summary.Account)
-}
-
 // expectedArguments lists the parameters of the called action, or returns "" if the client may not read them.
 func (c *call) expectedArguments(a repo.Answer) string {
 	if c.MayRead() != nil {
@@ -311,7 +298,7 @@ func (c *call) answerOf(a repo.Answer) Receipt {
 		p := c.problem(a.Err)
 		out.Status, out.Code, out.Reason, out.Next = "not admitted", p.Code, p.What, p.Next
 	case a.Receipt.Code == fault.CallerNotAllowed && a.Call != nil:
-		out.Next = c.missingRole(a)
+		out.Next = c.MissingRole(a)
 	case a.Receipt.Code == fault.ArgumentMismatch && a.Call != nil:
 		out.Next = c.expectedArguments(a)
 	case a.Waiting:

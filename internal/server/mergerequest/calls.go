@@ -85,6 +85,11 @@ func (q Request) Approval(preview repo.MergeResult) repo.Call {
 	return call("approve", map[string]any{"number": q.Number, "source": q.Source, "effect": jsonview.ID(preview.Effect)})
 }
 
+// Finish returns the call that records that a request is merged.
+func (q Request) Finish() repo.Call {
+	return call("finish", map[string]any{"number": q.Number, "source": q.Source})
+}
+
 // Close returns the call that ends a request without a merge. how is Refused or Withdrawn.
 func (q Request) Close(how Kind, reason string) repo.Call {
 	return call(map[Kind]string{Refused: "refuse", Withdrawn: "withdraw"}[how], map[string]any{"number": q.Number, "body": reason})

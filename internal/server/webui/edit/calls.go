@@ -1,6 +1,7 @@
 package edit
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/webui/signing"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 type callInput struct {
@@ -41,10 +43,35 @@ func callAction(_ context.Context, s *gateway.Session, in callInput) (signing.Ch
 			summary.Fields = append(summary.Fields, signing.Field{p.Name, sqlvalue.CellText(value)})
 		}
 	}
-	return signing.Change{
-		Summary: summary,
-		Run:     func(ctx context.Context, key crypto.Signer) (signing.Result, error) { return commit(ctx, s, key, call) },
-	}, nil
+	return sending(s, call, summary), nil
+}
+
+// sending returns the change that sends one call.
+func sending(s *gateway.Session, call repo.Call, summary signing.Summary) signing.Change {
+	return signing.Change{Summary: summary, Run: func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
+		res, _, err := send(ctx, s, key, call)
+		return res, err
+	}}
+}
+
+// send is commit for a call that may wait for a producer that is away. It also gives the rows that the call has returned.
+func send(ctx context.Context, s *gateway.Session, key crypto.Signer, call repo.Call) (signing.Result, [][]any, error) {
+	a, err := s.Call(ctx, call)
+	if err := cmp.Or(err, a.Err); err != nil {
+		return signing.Result{}, nil, err
+	}
+	if a.Waiting {
+		return signing.Result{Text: "Signed.", Warning: "It waits for the producer of the branch."}, nil, nil
+	}
+	res := signing.Result{Text: resultText(a.Result), Transaction: a.Transaction.String(), Warning: publish(s, key, call.Branch)}
+	if a.Receipt.Status == sqlcontract.StatusOK {
+		return res, a.Receipt.Rows, nil
+	}
+	next := "No row has changed."
+	if a.Receipt.Code == fault.CallerNotAllowed && a.Call != nil {
+		next = cmp.Or(s.MissingRole(a), next)
+	}
+	return res, nil, &fault.Error{ID: a.Receipt.Code, What: sqlcontract.Explain(a.Receipt), Next: next}
 }
 
 // resultText reports a successful call, with the rows that it has returned.

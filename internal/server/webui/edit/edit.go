@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/webui/signing"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -22,6 +23,14 @@ func Changes() map[string]signing.Planner {
 		"delete-branch":         signing.Typed(deleteBranch),
 		"enable-merge-requests": signing.Typed(enableMergeRequests),
 		"save-rows":             signing.Typed(saveRows),
+		"merge":                 signing.Typed(askForMerge),
+		"approve":               signing.Typed(approveMerge),
+		"open-request":          signing.Typed(openRequest),
+		"comment-request":       signing.Typed(commentOnRequest),
+		"approve-request":       signing.Typed(approveRequest),
+		"finish-request":        signing.Typed(finishRequest),
+		"refuse-request":        closeRequest("Refuse", mergerequest.Refused),
+		"withdraw-request":      closeRequest("Withdraw", mergerequest.Withdrawn),
 		"call":                  signing.Typed(callAction),
 		"save-file":             signing.Typed(saveFile),
 		"upload-files":          signing.Typed(uploadFiles),
@@ -71,7 +80,7 @@ func commit(ctx context.Context, s *gateway.Session, key crypto.Signer, call rep
 // publish lets clones fetch the head of an own branch. The change is stored already, so a failure is only a warning.
 func publish(s *gateway.Session, key crypto.Signer, name string) (warning string) {
 	b, err := s.Repository.Ledger().Branch(name)
-	if err == nil && !b.Registered && !b.Scratch {
+	if err == nil && !b.Registered && !b.Scratch && b.Creator == s.Account {
 		err = s.Node(key).PublishHead(name)
 	}
 	if err == nil {

@@ -234,3 +234,27 @@ func TestTextFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestAMergeRequestTakesOnlyWhatWasReviewed(t *testing.T) {
+	tier.Slow(t)
+	o := newOffice(t)
+	o.does("alice", "enable-merge-requests", input{}, "are on")
+	o.does("bob", "create-branch", draft, "is created")
+	write := func(id string) (comparison, decision input) {
+		o.does("bob", "call", note("draft", id), "Done")
+		b, err := o.repo.Ledger().Branch("draft")
+		o.check(err)
+		return input{"from": "draft", "into": "main", "source": b.Head}, input{"number": "1", "from": "draft", "into": "main", "source": b.Head}
+	}
+	first, outdated := write("1")
+	o.does("bob", "open-request", first, "number: 1")
+	second, current := write("2")
+	o.does("bob", "open-request", first, "has changed since")
+	o.does("bob", "open-request", second, "Done")
+	o.does("alice", "approve-request", outdated, "has changed since")
+	o.does("alice", "finish-request", outdated, "has changed since")
+	write("3")
+	o.does("alice", "finish-request", current, "Done")
+	o.does("alice", "call", note("main", "2"), "key is taken")
+	o.does("alice", "call", note("main", "3"), "Done")
+}

@@ -47,7 +47,8 @@ type Result struct {
 	Text        string `json:"text"`
 	Transaction string `json:"transaction,omitempty"`
 	Branch      string `json:"branch,omitempty"`  // a new branch, to which the page switches
-	Warning     string `json:"warning,omitempty"` // a later step has failed
+	Page        string `json:"page,omitempty"`    // a page of the ledger, to which the browser goes
+	Warning     string `json:"warning,omitempty"` // a later step has failed, or waits
 }
 
 func (s Summary) digest() string {

@@ -118,68 +118,37 @@ function filledIn (form) {
 }
 
 /**
- * Describes a merge for the dialog.
- * @param {string} source the id of the merged block
- * @param {DOMStringMap} branches
+ * Leads to the page that shows the result of a change, unless there is a warning to read.
+ * @param {import('./js/sign.js').Result} result
+ * @param {(text: string) => void} say
+ * @param {string} [next]
  */
-function mergeFields (source, { from, into }) {
-  return [['Changes of', `${from}, up to block ${source.slice(0, 7)}`], ['Into', into]]
-}
-
-/**
- * Says to whom a merge reveals its source, if to anybody.
- * @param {HTMLFormElement} form
- */
-function disclosure (form) {
-  return form.elements.disclose?.labels[0].textContent
+async function showResult ({ warning, branch, page }, say, next) {
+  if (warning) say(warning)
+  else if (branch) location.search = new URLSearchParams({ at: branch })
+  else if (page) location.assign(`${new URL(address).pathname}/${page}`)
+  else if (next) location.assign(next)
+  else await again()
 }
 
 submits('form[data-change]', async (form, say) => {
-  const { warning, branch } = await change(form.dataset.change, Object.fromEntries(new FormData(form)))
-  if (warning) say(warning)
-  else if (branch) location.search = new URLSearchParams({ at: branch })
-  else if (form.dataset.next) location.assign(form.dataset.next)
-  else await again()
+  await showResult(await change(form.dataset.change, Object.fromEntries(new FormData(form))), say, form.dataset.next)
 })
 
-/**
- * Signs the call of an action here. It can wait for a producer that is away.
- * @param {import('./aergo.js').Ledger} ledger
- * @param {string} action
- * @param {HTMLInputElement[]} inputs
- */
-async function callOnSharedBranch (ledger, action, inputs) {
-  await confirmSigning({ title: 'Run ' + action, fields: [['Branch', ledger.branch], ...inputs.map(input => [input.name, input.files?.[0].name ?? input.value])] })
+submits('form[data-action]', async (form, say, answer) => {
   const args = {}
-  for (const input of inputs) {
-    const read = { INTEGER: BigInt, REAL: Number, BOOLEAN: text => text === 'true' }[input.dataset.type] ?? String // the ledger reads the other types
-    args[input.name] = input.type === 'file' ? await ledger.store(input.files[0]) : read(input.value)
+  for (const input of form.querySelectorAll('input, select')) {
+    if (input.value === '' && input.dataset.default !== undefined) continue
+    args[input.name] = input.type === 'file' ? await (await connect(address, key, form.dataset.into)).store(input.files[0]) : input.value
   }
-  const receipt = await ledger.call(action, args)
-  return { transaction: receipt.transaction, text: receipt.status === 'waiting' ? 'Signed. The branch’s producer runs it soon.' : 'Done. ' + rows(receipt.rows) }
-}
-
-/**
- * Lets the server build the call of an action and its block, and signs both.
- * @param {import('./aergo.js').Ledger} ledger
- * @param {string} action
- * @param {HTMLInputElement[]} inputs
- */
-async function callOnOwnBranch (ledger, action, inputs) {
-  const args = {}
-  for (const input of inputs) args[input.name] = input.type === 'file' ? await ledger.store(input.files[0]) : input.value
-  return change('call', { branch: ledger.branch, action, args })
-}
-
-signs('form[data-action]', async (form, ledger, say, answer) => {
-  const inputs = Array.from(form.querySelectorAll('input, select')).filter(input => input.value !== '' || input.dataset.default === undefined)
-  const { registered } = await ledger.get('branches/' + encodeURIComponent(ledger.branch))
-  const receipt = await (registered ? callOnSharedBranch : callOnOwnBranch)(ledger, form.dataset.action, inputs)
+  const receipt = await change('call', { branch: form.dataset.into, action: form.dataset.action, args })
   say(`✓ ${receipt.text} ${receipt.warning ?? ''}`)
-  const link = document.createElement('a')
-  link.href = form.dataset.transactions + receipt.transaction + location.search // it stays on the branch
-  link.textContent = 'What it changed'
-  answer.append(' ', link)
+  if (receipt.transaction) {
+    const link = document.createElement('a')
+    link.href = form.dataset.transactions + receipt.transaction + location.search // it stays on the branch
+    link.textContent = 'What it changed'
+    answer.append(' ', link)
+  }
   form.reset()
 })
 
@@ -188,22 +157,17 @@ async function again () {
   if (!document.querySelector('[data-device]').dataset.device) await enter(key, server)
   location.reload()
 }
-signs('form[data-merge]', async (form, ledger) => {
+submits('form[data-merge]', async (form, say) => {
   const choices = Array.from(form.querySelectorAll('[data-path]'), conflict => {
     const take = conflict.querySelector(':checked').value
     return { path: conflict.dataset.path, take: take === 'null' ? 'set' : take, value: take === 'set' ? conflict.querySelector('[data-value]').value : undefined }
   })
-  const chosen = choices.map(({ path, take, value }) => [path, { ours: 'stays as it is', theirs: 'as on the merged branch', set: value ?? 'no value' }[take]])
-  await confirmSigning({ title: 'Ask for this merge', fields: [...mergeFields(form.dataset.merge, form.dataset), ...chosen], warning: disclosure(form) })
-  await ledger.merge(form.dataset.merge, { kind: form.dataset.kind, choices, disclose: !!form.elements.disclose?.checked })
-  await again()
+  const { merge: source, from, into, kind } = form.dataset
+  await showResult(await change('merge', { source, from, into, byCell: kind === 'consistent', choices, disclose: form.elements.disclose?.checked }), say)
 })
-signs('form[data-approve]', async (form, ledger) => {
-  const { approve: source, number, effect = '' } = form.dataset
-  await confirmSigning({ title: 'Approve this merge', fields: mergeFields(source, form.dataset) })
-  await ledger.approve(source, form.dataset)
-  if (number) await record('approve', { number: BigInt(number), source, effect })
-  await again()
+submits('form[data-approve]', async (form, say) => {
+  const { approve: source, ...reviewed } = form.dataset
+  await showResult(await change(reviewed.number ? 'approve-request' : 'approve', { source, ...reviewed }), say)
 })
 
 // A person's first device accepts the next one.
@@ -222,35 +186,11 @@ signs('form[data-admit]', async (form, ledger, say) => {
   form.reset()
 })
 
-// A step of a merge request is a call on the branch merge-requests. An approval or a merge comes before the call that records it.
-async function record (step, args) {
-  return (await connect(address, key, { branch: 'merge-requests', allowWaiting: true })).call('merge_request.' + step, args)
-}
+// A step of a merge request. A decision names the preview that the page shows.
 submits('form[data-step]', async (form, say) => {
-  const { step, number, next } = form.dataset
-  const { disclose, ...args } = Object.fromEntries(new FormData(form))
-  const review = form.closest('#review')?.dataset
-  const verb = { open: 'Open', amend: 'Update', comment: 'Comment on', approve: 'Approve', finish: review?.effect ? 'Approve and merge' : 'Merge', refuse: 'Refuse', withdraw: 'Withdraw' }[step]
-  const source = review?.source ?? args.source
-  await confirmSigning({
-    title: number ? `${verb} request ${number}` : `${verb} a merge request`,
-    fields: [...source ? mergeFields(source, review ?? form.dataset) : [], ...filledIn(form)],
-    warning: disclosure(form)
-  })
-  if (number) args.number = BigInt(number)
-  if (review) {
-    const target = await connect(address, key, review.into)
-    args.source = review.source
-    if (step === 'approve' || review.effect) await target.approve(review.source, review)
-    if (step === 'approve') args.effect = review.effect ?? ''
-    else if ((await target.merge(review.source, { message: review.message, disclose: !!disclose })).status === 'waiting') {
-      throw new Error('The merge is not made yet: it waits for an approval, or for the producer. Load the page again, and review its rows.')
-    }
-  }
-  const receipt = await record(step, args)
-  if (receipt.status === 'waiting') say('✓ Signed. It waits for the producer.')
-  else if (next) location.assign(next + (number ?? receipt.rows[0].number))
-  else await again()
+  const { step, ...about } = form.dataset
+  const input = { ...about, ...form.closest('#review')?.dataset, ...Object.fromEntries(new FormData(form)), disclose: form.elements.disclose?.checked }
+  await showResult(await change(step + '-request', input), say)
 })
 
 try {

@@ -3,7 +3,7 @@ import { Key, Refused, sessionToken } from '../aergo.js'
 
 /**
  * @typedef {{ title: string, fields?: string[][], warning?: string }} Summary Each field is a label and a value.
- * @typedef {{ text: string, transaction?: string, branch?: string, warning?: string }} Result
+ * @typedef {{ text: string, transaction?: string, branch?: string, page?: string, warning?: string }} Result
  */
 
 const { address, server } = document.documentElement.dataset
