@@ -139,8 +139,8 @@ func New(o Options) *Pages {
 		inside.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			v := r.Context().Value(visitKey{}).(*visit)
 			v.r, v.began = r, time.Now()
-			if q := r.URL.Query(); q.Has(dayParameter) {
-				http.Redirect(w, r, v.Pick(v.Revision().Name, q.Get(dayParameter)), http.StatusSeeOther)
+			if r.URL.Query().Has(dayParameter) {
+				http.Redirect(w, r, v.Pick(v.Revision().Name, v.pickedTime()), http.StatusSeeOther)
 				return
 			}
 			p, err := show(v)

@@ -12,8 +12,20 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 )
 
-// dayParameter is how the picker's form sends a day. Without scripts, a form cannot join it with the branch, so the server redirects.
-const dayParameter = "as-of"
+// The picker's form sends a day and a time of day. Without scripts, a form cannot join them with the branch, so the server redirects.
+const (
+	dayParameter   = "as-of"
+	clockParameter = "as-of-time"
+)
+
+// pickedTime joins the fields of the picker's form. A time without a day is one of today, and names that day so that its address lasts.
+func (v *visit) pickedTime() string {
+	day, clock := v.Asked(dayParameter), v.Asked(clockParameter)
+	if clock == "" {
+		return day
+	}
+	return cmp.Or(day, v.Ledger.Now().Local().Format(time.DateOnly)) + "T" + clock
+}
 
 // Menu lists the pages of the navigation menu.
 func (v *visit) Menu() []string {
@@ -59,6 +71,18 @@ type revision struct {
 	Time string // empty: now
 }
 
+// Day returns Time without its time of day.
+func (r revision) Day() string {
+	day, _, _ := strings.Cut(r.Time, "T")
+	return day
+}
+
+// Clock returns the time of day, or "" for the end of the day.
+func (r revision) Clock() string {
+	_, clock, _ := strings.Cut(r.Time, "T")
+	return clock
+}
+
 // Revision returns what the visitor has chosen to see.
 func (v *visit) Revision() revision {
 	name, moment, _ := strings.Cut(cmp.Or(v.r.PathValue("branch"), v.At()), "@")
@@ -90,7 +114,7 @@ func (v *visit) pickerTarget() (path string, q url.Values) {
 		return v.Place + "/history", url.Values{}
 	}
 	q = v.r.URL.Query()
-	for _, name := range []string{"at", dayParameter, "page", "code"} {
+	for _, name := range []string{"at", dayParameter, clockParameter, "page", "code"} {
 		q.Del(name)
 	}
 	return v.Place + v.Path, q

@@ -44,6 +44,7 @@ func TestPickerKeepsThePageAndItsFilters(t *testing.T) {
 	s.pageHas("", "/shop/people", `href="/shop/?at=eu%2Fwest"`)
 	for from, want := range map[string]string{
 		"/shop/tables/shop/item?at=eu/west&as-of=2100-01-01&sort=sku&page=3": "/shop/tables/shop/item?at=eu%2Fwest%402100-01-01&sort=sku",
+		"/shop/tables?as-of=2100-01-01&as-of-time=09:30":                     "/shop/tables?at=main%402100-01-01T09%3A30",
 		"/shop/tables?at=main@2100-01-01&as-of=":                             "/shop/tables",
 	} {
 		w := httptest.NewRecorder()
