@@ -23,11 +23,11 @@ func TestSQLInBrowser(t *testing.T) {
 		chromedp.Sleep(300*time.Millisecond), // CodeMirror ignores keys just after its list opens
 		chromedp.KeyEvent("\t"), chromedp.KeyEvent("\r", chromedp.KeyModifiers(chromedp.ModifierCtrl)), sees("tbody", "tea"))
 	owner.does("the owner draws the stock", clicks(`.sql-views [href*="chart=bars"]`), clicks("[name=y][value=price]"), presses(".sql-axes"),
-		finds(`.plot[aria-label*="of stock by sku"]`))
+		finds(`.plot[aria-label*="of stock by sku"] canvas[width]`))
 
 	const name = "<b>Tea & cups"
 	owner.does("and saves it", clicks(".sql-save summary"), types("#query-name", name), submits("#save-query", "FROM shop.item"),
-		sees("h1", name), finds(`.plot[aria-label*="of stock by sku"]`))
+		sees("h1", name), finds(`.plot[aria-label*="of stock by sku"] canvas[width]`))
 	if got := aergo("cat", "/queries/"+name+".sql"); got != "-- chart=bars&x=sku&y=stock\nSELECT sku, price, stock FROM shop.item" {
 		t.Errorf("the saved file has %q", got)
 	}

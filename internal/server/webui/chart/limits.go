@@ -7,7 +7,7 @@ const (
 	// maxSeries is the number of colours that the pages have.
 	maxSeries = 8
 
-	// maxMagnitude keeps the length of an axis finite, and its inverse keeps the steps above zero.
+	// maxMagnitude keeps the length of an axis finite.
 	maxMagnitude = 1e300
 
 	// maxTickText and maxLabel are how many characters of a label an axis and the title of a mark show.

@@ -29,28 +29,24 @@ func (t Table) Numeric() (columns []int) {
 	return columns
 }
 
-// valueScale returns a scale for zero and all values of some columns, or the reason why they cannot be drawn.
-func (t Table) valueScale(columns []int) (scale, error) {
+// checkValues fails if some columns cannot be drawn.
+func (t Table) checkValues(columns []int) error {
 	switch {
 	case len(t.Rows) > MaxRows:
-		return scale{}, fault.New(fault.InvalidArgument, "Summarize the rows with GROUP BY, or add a LIMIT.", "a chart shows at most %d rows, and this result has more", MaxRows)
+		return fault.New(fault.InvalidArgument, "Summarize the rows with GROUP BY, or add a LIMIT.", "a chart shows at most %d rows, and this result has more", MaxRows)
 	case len(t.Rows) == 0 || len(columns) == 0:
-		return scale{}, fault.New(fault.InvalidArgument, "Select a column of numbers, such as count(*).", "this result has no numbers to draw")
+		return fault.New(fault.InvalidArgument, "Select a column of numbers, such as count(*).", "this result has no numbers to draw")
 	case len(columns) > maxSeries:
-		return scale{}, fault.New(fault.InvalidArgument, "Choose fewer values.", "a chart shows at most %d columns, not %d", maxSeries, len(columns))
+		return fault.New(fault.InvalidArgument, "Choose fewer values.", "a chart shows at most %d columns, not %d", maxSeries, len(columns))
 	}
-	var low, high float64
-	whole := true
 	for _, row := range t.Rows {
 		for _, i := range columns {
-			value, ok := number(row[i])
-			if !ok && row[i] != nil {
-				return scale{}, fault.New(fault.InvalidArgument, "Choose another column, or leave that row out.", "column %s has the value %.40q, which a chart cannot show", t.Columns[i], sqlvalue.CellText(row[i]))
+			if _, ok := number(row[i]); !ok && row[i] != nil {
+				return fault.New(fault.InvalidArgument, "Choose another column, or leave that row out.", "column %s has the value %.40q, which a chart cannot show", t.Columns[i], sqlvalue.CellText(row[i]))
 			}
-			low, high, whole = min(low, value), max(high, value), whole && value == math.Trunc(value)
 		}
 	}
-	return roundScale(low, high, whole), nil
+	return nil
 }
 
 // labels returns the cells of a column as text.
@@ -66,8 +62,8 @@ func (t Table) labels(column int) []string {
 	return list
 }
 
-// lineAxis places the rows by a column: in proportion if it has only times or only numbers, and otherwise evenly, in their order.
-func (t Table) lineAxis(column int) ([]Percent, []Tick) {
+// positions places the rows by a column that has only times or only numbers. Any other column has categories, and no positions.
+func (t Table) positions(column int) (Scale, []float64) {
 	var times []time.Time
 	var numbers []float64
 	for _, row := range t.Rows {
@@ -81,11 +77,15 @@ func (t Table) lineAxis(column int) ([]Percent, []Tick) {
 	}
 	switch {
 	case len(times) == len(t.Rows) && slices.MaxFunc(times, time.Time.Compare).Sub(slices.MinFunc(times, time.Time.Compare)) >= time.Second:
-		return timeAxis(times)
+		_, offset := times[len(times)-1].Zone() // one offset for all, so that a change of the clocks keeps their order
+		for _, at := range times {
+			numbers = append(numbers, float64(at.UnixMilli()+int64(offset)*1000))
+		}
+		return timeScale, numbers
 	case len(numbers) == len(t.Rows) && slices.Min(numbers) < slices.Max(numbers):
-		return numberAxis(numbers)
+		return linearScale, numbers
 	}
-	return categoryAxis(t.labels(column))
+	return categoryScale, nil
 }
 
 // number returns the value of a cell, if it is a number that an axis can hold.
