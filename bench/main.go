@@ -54,6 +54,7 @@ var parts = []part{
 	{"proofs", proofs},
 	{"start", commands},
 	{"pages", pages},
+	{"people", people},
 	{"council", council},
 	{"council-merge", councilMerge},
 	{"paying", paying},

@@ -1,11 +1,14 @@
 package webui
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/webui/chart"
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Activity counts the last calls on a branch.
@@ -46,63 +49,26 @@ var units = []struct {
 	{"day", time.DateOnly, 24 * time.Hour, 1 << 62},
 }
 
+// countedCall is what the page of activity needs of a call. Nothing of it can be erased.
+type countedCall struct {
+	time              time.Time
+	id, account, code string
+	refused           int // 1 or 0
+}
+
 // activityPage shows the number of calls, their callers, and the reasons for refusals.
 func activityPage(v *visit) (page, error) {
-	a := Activity{Times: []Count{}, People: []Count{}, Refusals: []Count{}}
-	limit := activityCalls
-	if v.format == ".csv" { // a download cannot say that it counts only the last calls
-		limit = csvLines + 1
-	}
-	rows, err := v.repo.Query(v, v.At(), "SELECT time, account, status <> 'ok', ifnull(code, ''), tx FROM txs() LIMIT ?1", limit)
+	calls, err := v.lastCalls()
 	if err != nil {
 		return page{}, err
 	}
-	defer rows.Close()
-	count := func(list *[]Count, name string, c Count) {
-		i := slices.IndexFunc(*list, func(c Count) bool { return c.Name == name })
-		if i < 0 {
-			i = len(*list)
-			*list = append(*list, Count{Name: name, Last: c.Last})
-		}
-		(*list)[i].Calls++
-		(*list)[i].Refused += c.Refused
+	refused := slices.DeleteFunc(slices.Clone(calls), func(c countedCall) bool { return c.refused == 0 })
+	a := Activity{
+		Calls:    len(calls),
+		People:   countCalls([]Count{}, calls, func(c countedCall) string { return c.account }),
+		Refusals: countCalls([]Count{}, refused, func(c countedCall) string { return c.code }),
 	}
-	var times []time.Time // the newest first
-	var calls []Count
-	for rows.Next() {
-		var at int64
-		var account, code string
-		var c Count
-		if err := rows.Scan(&at, &account, &c.Refused, &code, &c.Last); err != nil {
-			return page{}, err
-		}
-		if c.Refused > 0 {
-			count(&a.Refusals, code, c)
-		}
-		count(&a.People, account, c)
-		times, calls = append(times, time.UnixMilli(at).Local()), append(calls, c)
-	}
-	if err := v.checkComplete(len(calls) > csvLines); err != nil {
-		return page{}, err
-	}
-	if a.Calls = len(calls); a.Calls > 0 {
-		first, last := times[a.Calls-1], times[0]
-		unit := units[0]
-		for _, u := range units[1:] {
-			if last.Sub(first) > unit.most {
-				unit = u
-			}
-		}
-		a.Unit = unit.name
-		for t := first; t.Before(last); t = t.Add(unit.step / 2) { // half a step, because a day can have 23 hours
-			if name := t.Format(unit.format); len(a.Times) == 0 || a.Times[len(a.Times)-1].Name != name {
-				a.Times = append(a.Times, Count{Name: name})
-			}
-		}
-		for i, c := range calls {
-			count(&a.Times, times[i].Format(unit.format), c)
-		}
-	}
+	a.Unit, a.Times = countPeriods(calls)
 	for _, t := range a.Times {
 		a.Most = max(a.Most, t.Calls)
 	}
@@ -116,5 +82,76 @@ func activityPage(v *visit) (page, error) {
 	for _, list := range [][]Count{a.People, a.Refusals} {
 		slices.SortStableFunc(list, func(a, b Count) int { return b.Calls - a.Calls })
 	}
-	return page{name: "activity", Title: "Activity", Data: a, list: a.Times}, rows.Err()
+	return page{name: "activity", Title: "Activity", Data: a, list: a.Times}, nil
+}
+
+// lastCalls returns the calls to count, the newest first. The caller must not modify them.
+func (v *visit) lastCalls() ([]countedCall, error) {
+	block, err := v.Resolve(v.At())
+	if err != nil {
+		return nil, err
+	}
+	if v.format == ".csv" { // a download cannot say that it counts only the last calls
+		calls, err := v.readCalls(block, csvLines+1)
+		return calls, cmp.Or(err, v.checkComplete(len(calls) > csvLines))
+	}
+	return v.caches.calls.Do(fmt.Sprint(v.ID(), block, v.Account), func() ([]countedCall, error) { return v.readCalls(block, activityCalls) })
+}
+
+func (v *visit) readCalls(block objectstore.Hash, limit int) (calls []countedCall, err error) {
+	rows, err := v.repo.Query(v, block.String(), "SELECT time, account, status <> 'ok', ifnull(code, ''), tx FROM txs() LIMIT ?1", limit)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var c countedCall
+		var ms int64
+		if err := rows.Scan(&ms, &c.account, &c.refused, &c.code, &c.id); err != nil {
+			return nil, err
+		}
+		c.time = time.UnixMilli(ms)
+		calls = append(calls, c)
+	}
+	return calls, rows.Err()
+}
+
+// countCalls adds each call to the count that has its name, and appends the counts that are missing.
+func countCalls(counts []Count, calls []countedCall, nameOf func(countedCall) string) []Count {
+	positions := map[string]int{}
+	for i, c := range slices.Backward(counts) {
+		positions[c.Name] = i
+	}
+	for _, c := range calls {
+		name := nameOf(c)
+		i, ok := positions[name]
+		if !ok {
+			i = len(counts)
+			positions[name] = i
+			counts = append(counts, Count{Name: name, Last: c.id})
+		}
+		counts[i].Calls++
+		counts[i].Refused += c.refused
+	}
+	return counts
+}
+
+// countPeriods chooses a unit of time, and counts the calls of each period from the oldest call to the newest.
+func countPeriods(calls []countedCall) (unitName string, periods []Count) {
+	if len(calls) == 0 {
+		return "", []Count{}
+	}
+	first, last := calls[len(calls)-1].time, calls[0].time
+	unit := units[0]
+	for _, u := range units[1:] {
+		if last.Sub(first) > unit.most {
+			unit = u
+		}
+	}
+	for t := first; t.Before(last); t = t.Add(unit.step / 2) { // half a step, because a day can have 23 hours
+		if name := t.Format(unit.format); len(periods) == 0 || periods[len(periods)-1].Name != name {
+			periods = append(periods, Count{Name: name})
+		}
+	}
+	return unit.name, countCalls(periods, calls, func(c countedCall) string { return c.time.Format(unit.format) })
 }

@@ -1,9 +1,11 @@
 package webui
 
 import (
+	"context"
 	"fmt"
 	"net/url"
 
+	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/webui/browse"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -32,11 +34,32 @@ func (v *visit) explorer() (*explorer, error) {
 		return nil, err
 	}
 	e := &explorer{visit: v, block: block, links: map[string]*link{}}
-	e.Reader = browse.Reader{Counts: v.counts, Scope: fmt.Sprint(v.ID(), state, directory.Number, v.Account), Query: func(sql string, args ...any) ([][]any, error) {
-		t, err := v.queryAt(block, 0, Table{}, sql, args...)
-		return t.Rows, err
-	}}
+	e.Reader = browse.Reader{
+		Context: v,
+		Query:   e.query,
+		Total:   func(s browse.Selection) (int64, error) { return v.Engine().CountTable(state, s.Contract.Name, s.Table) },
+		Cache:   v.caches.tables,
+		Scope:   fmt.Sprint(v.ID(), state, directory.Number, v.Account),
+	}
 	return e, nil
+}
+
+// query returns all rows of a query.
+func (e *explorer) query(ctx context.Context, sql string, args ...any) (list [][]any, err error) {
+	defer activity.Query(ctx, sql)()
+	rows, err := e.visit.repo.Query(ctx, e.block.String(), sql, args...)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		cells, err := e.visit.readCells(rows)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, cells)
+	}
+	return list, rows.Err()
 }
 
 // exploreTable selects all rows of the table that the path names.
@@ -87,11 +110,11 @@ func emptyTable(s browse.Selection) Table {
 
 // rows reads at most limit of the selected rows, after the first offset.
 func (e *explorer) rows(s browse.Selection, offset, limit int) (Table, error) {
-	sql, args, err := s.SQL()
+	sql, args, err := e.PageSQL(s, offset, limit)
 	if err != nil {
 		return Table{}, err
 	}
-	return e.visit.queryAt(e.block, 0, emptyTable(s), fmt.Sprint(sql, " LIMIT ", limit, " OFFSET ", offset), args...)
+	return e.visit.queryAt(e.block, 0, emptyTable(s), sql, args...)
 }
 
 // link leads to another page.

@@ -105,6 +105,23 @@ func TestExploreThePast(t *testing.T) {
 	e.follow(e.sees("/shop/tables/music/song?at=main~2", ">250 rows"), "Quiet", `"count">200<`)
 }
 
+func TestActivityFollowsTheBranch(t *testing.T) {
+	e := exploreSongs(t)
+	calls := func(at string) int {
+		var a Activity
+		_, text := e.get("alice", "/shop/activity.json?at="+at)
+		if err := json.Unmarshal([]byte(text), &a); err != nil {
+			t.Fatal(err)
+		}
+		return a.Calls
+	}
+	before := calls("main")
+	e.exec("DELETE FROM music.song")
+	if now, then := calls("main"), calls("main~1"); now != before+1 || then != before {
+		t.Errorf("%d calls have become %d, and %d a block earlier", before, now, then)
+	}
+}
+
 func TestExploreTheHistoryOfACell(t *testing.T) {
 	e := exploreSongs(t)
 	e.exec("UPDATE music.song SET title = 'Hit' WHERE id = 7")
@@ -154,6 +171,12 @@ func TestExploreSaysWhatItLeftOut(t *testing.T) {
 	e.sees("/shop/search?q=stage", "only the first 50,000 rows", "None of the rows")
 	e.sees("/shop/tables/music/play?search=stage", "1 of 50,001 rows")
 	e.sees("/shop/tables/music/play?facet=place", "in the first 50,000 rows")
+	e.sees("/shop/tables/music/play?search=home&count=all", ">50,000 of 50,001 rows", "Page 1 of 500")
+
+	// A remembered order is not used after a change.
+	e.sees("/shop/tables/music/play?sort=-place", "stage")
+	e.exec("UPDATE music.play SET place = 'zoo' WHERE id = 40000")
+	e.sees("/shop/tables/music/play?sort=-place", "zoo")
 }
 
 func TestExploreAsData(t *testing.T) {

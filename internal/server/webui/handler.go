@@ -22,7 +22,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
-	"github.com/aergo-git/aergo-git/internal/server/webui/browse"
 	"github.com/aergo-git/aergo-git/internal/server/webui/edit"
 	"github.com/aergo-git/aergo-git/internal/server/webui/signing"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -74,7 +73,7 @@ type visit struct {
 	units map[string]aergosql.Units // by contract; see Amount
 	bytes int                       // see chargeBytes
 
-	counts *browse.Counts
+	caches caches
 }
 
 // page is the response to a visit.
@@ -128,12 +127,12 @@ type Pages struct {
 	Options
 	http.Handler
 	invitations
-	counts browse.Counts
+	caches caches
 }
 
 // New makes the pages. They answer all paths that no other handler serves.
 func New(o Options) *Pages {
-	p := &Pages{Options: o, invitations: invitations{links: map[string]loginLink{}, opened: map[string][]byte{}}}
+	p := &Pages{Options: o, caches: newCaches(), invitations: invitations{links: map[string]loginLink{}, opened: map[string][]byte{}}}
 	inside := http.NewServeMux()
 	for pattern, show := range pages {
 		inside.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -244,7 +243,7 @@ func cached(next http.Handler) http.Handler {
 // visit starts a visit to a ledger. place and rest are the parts of the escaped path.
 func (p *Pages) visit(ctx context.Context, s *gateway.Session, place, rest string) (v *visit, err error) {
 	v = &visit{
-		Context: ctx, Ledger: s.View.Ledger(), repo: s.View, served: s.Ledger, Options: p.Options, counts: &p.counts,
+		Context: ctx, Ledger: s.View.Ledger(), repo: s.View, served: s.Ledger, Options: p.Options, caches: p.caches,
 		Place: "/" + place, Account: s.Account, Address: p.Clone(place, s.View.Ledger().ID()),
 	}
 	v.Path, err = url.PathUnescape(rest)

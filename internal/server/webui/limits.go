@@ -17,6 +17,9 @@ const (
 	historyLines = 50
 	rowLines     = 500
 
+	// peopleLines is how many people a page lists.
+	peopleLines = 100
+
 	// pickerLines is how many branches the picker offers.
 	pickerLines = 30
 
@@ -33,8 +36,9 @@ const (
 	// maxText is how many bytes of a text file a page shows.
 	maxText = 64 << 10
 
-	// activityCalls is how many calls the page of activity counts.
-	activityCalls = 1000
+	// activityCalls is how many calls the page of activity counts, and cachedActivities is how many such lists are kept.
+	activityCalls    = 1000
+	cachedActivities = 32
 
 	// historySamples is at how many blocks a chart of the history runs its query. All runs share renderTimeout.
 	historySamples = 40

@@ -5,6 +5,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Table is a part of a table, or the result of a query.
@@ -62,14 +63,23 @@ func (v *visit) queryAt(id objectstore.Hash, skip int, t Table, sql string, args
 			t.More = true
 			break
 		}
-		cells := jsonview.Values(rows)
-		if err := v.chargeBytes(cells); err != nil {
+		cells, err := v.readCells(rows)
+		if err != nil {
 			return t, err
-		}
-		for i, c := range cells {
-			cells[i] = jsonview.Cell(c)
 		}
 		t.Rows = append(t.Rows, cells)
 	}
 	return t, rows.Err()
+}
+
+// readCells returns the current row of a query, and counts it towards the size of the page.
+func (v *visit) readCells(rows *sqlcontract.Rows) ([]any, error) {
+	cells := jsonview.Values(rows)
+	if err := v.chargeBytes(cells); err != nil {
+		return nil, err
+	}
+	for i, c := range cells {
+		cells[i] = jsonview.Cell(c)
+	}
+	return cells, nil
 }

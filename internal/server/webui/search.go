@@ -60,12 +60,8 @@ func (v *visit) pageNamed(name string) string {
 	if _, err := v.Branch(name); err == nil {
 		return "/history/" + name
 	}
-	if people, err := v.people(); err == nil {
-		for _, p := range people {
-			if p.Name == name || p.Account == name {
-				return "/people/" + url.PathEscape(name)
-			}
-		}
+	if _, err := v.person(name); err == nil {
+		return "/people/" + url.PathEscape(name)
 	}
 	if id, err := v.TransactionID(name); err == nil {
 		return "/transactions/" + id.String()

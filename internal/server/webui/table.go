@@ -16,6 +16,7 @@ type tableView struct {
 	Total    int64   `json:"total"`    // rows of the table
 	Facets   []facet `json:"facets,omitempty"`
 
+	Uncounted    bool             `json:"-"` // more rows match than Matching says
 	Selection    browse.Selection `json:"-"`
 	FacetColumns []string         `json:"-"`
 	visit        *visit
@@ -82,13 +83,28 @@ func (t *tableView) read(e *explorer, all browse.Selection) error {
 	if t.Total, err = e.Count(all); err != nil {
 		return err
 	}
-	t.Matching = int64(len(rows.Rows))
-	if rows.More || offset > 0 {
-		if t.Matching, err = e.Count(t.Selection); err != nil {
-			return err
-		}
+	if err := t.countMatches(e, offset); err != nil {
+		return err
 	}
 	return t.readFacets(e)
+}
+
+// countMatches sets Matching. A web page waits for a slow count only if the visitor has asked for it, or for facets.
+func (t *tableView) countMatches(e *explorer, offset int) (err error) {
+	t.Matching = int64(offset + len(t.Rows))
+	if !t.More && (offset == 0 || len(t.Rows) > 0) { // the last match is on this page
+		return nil
+	}
+	if !t.More || t.visit.format != "" || t.visit.Asked("count") != "" || len(t.FacetColumns) > 0 {
+		t.Matching, err = e.Count(t.Selection)
+		return err
+	}
+	n, ok, err := e.QuickCount(t.Selection)
+	if ok {
+		t.Matching = n
+	}
+	t.Uncounted = !ok
+	return err
 }
 
 // LastPage returns the number of pages.

@@ -1,6 +1,7 @@
 package browse
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 
@@ -8,31 +9,32 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
-// Counts remembers numbers of rows. It keeps no values, which would outlive their erasure.
-type Counts = memo.Map[[sha256.Size]byte, int64]
-
-// Reader answers questions about the tables of one state.
-type Reader struct {
-	Query  func(sql string, args ...any) ([][]any, error)
-	Counts *Counts
-	Scope  string // identifies the state and who reads it; readers with the same scope share their counts
+// Cache remembers what took a scan to find. It keeps numbers and keys, but no other values, which would outlive their erasure.
+type Cache struct {
+	counts     memo.Map[queryID, int64]
+	slowCounts memo.Map[queryID, struct{}] // on which QuickCount has given up
+	orders     memo.Map[queryID, []any]    // see sortedKeys
 }
 
-// Count returns the exact number of selected rows.
-func (r Reader) Count(s Selection) (int64, error) {
-	where, args, err := s.where()
-	if err != nil {
-		return 0, err
-	}
-	sql := "SELECT count(*)" + s.from() + where
-	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %#v", r.Scope, sql, args))
-	return r.Counts.Do(key, func() (int64, error) {
-		rows, err := r.Query(sql, args...)
-		if err != nil {
-			return 0, err
-		}
-		return rows[0][0].(int64), nil
-	})
+// NewCache returns an empty cache, which any number of readers can share.
+func NewCache() *Cache {
+	return &Cache{orders: memo.Map[queryID, []any]{Limit: cachedOrders}}
+}
+
+// Reader answers questions about the tables of one state, during one request.
+type Reader struct {
+	Context context.Context
+	Query   func(ctx context.Context, sql string, args ...any) ([][]any, error)
+	Total   func(Selection) (int64, error) // counts all rows of the table, without reading them
+	Cache   *Cache
+	Scope   string // identifies the state and who reads it; readers with the same scope share their results
+}
+
+// queryID identifies a query with its arguments and scope.
+type queryID [sha256.Size]byte
+
+func (r Reader) idOf(sql string, args []any) queryID {
+	return sha256.Sum256(fmt.Appendf(nil, "%q %q %#v", r.Scope, sql, args))
 }
 
 // Facet has the most frequent values of a column.
@@ -59,7 +61,7 @@ func (r Reader) Facet(s Selection, name string) (Facet, error) {
 		return Facet{}, err
 	}
 	const query = "SELECT v, count(*) FROM (SELECT %s AS v%s LIMIT %d) AS scanned GROUP BY v ORDER BY count(*) DESC, v LIMIT %d"
-	rows, err := r.Query(fmt.Sprintf(query, aergosql.Name(column.Name), s.from()+where, ScanRows, facetValues+1), args...)
+	rows, err := r.Query(r.Context, fmt.Sprintf(query, aergosql.Name(column.Name), s.from()+where, ScanRows, facetValues+1), args...)
 	if err != nil {
 		return Facet{}, err
 	}

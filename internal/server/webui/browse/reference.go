@@ -59,7 +59,7 @@ func (r Reader) Find(s Selection) (Target, error) {
 		return Target{}, err
 	}
 	key := s.Table.KeyNames()
-	rows, err := r.Query("SELECT "+aergosql.Names(slices.Concat(key, labelColumns(s.Table))...)+s.from()+where+" LIMIT 1", args...)
+	rows, err := r.Query(r.Context, "SELECT "+aergosql.Names(slices.Concat(key, labelColumns(s.Table))...)+s.from()+where+" LIMIT 1", args...)
 	if err != nil || len(rows) == 0 {
 		return Target{}, err
 	}

@@ -45,13 +45,15 @@ func (s Selection) Column(name string) (sqlcontract.Column, error) {
 
 // SQL returns the query for the selected rows. Its columns include the key.
 func (s Selection) SQL() (sql string, args []any, err error) {
-	where, args, err := s.where()
-	if err != nil {
-		return "", nil, err
-	}
-	sql = s.selectAll() + where
-	if s.Sort == "" {
-		return sql, args, nil
+	clauses, args, err := s.whereAndOrder()
+	return s.selectAll() + clauses, args, err
+}
+
+// whereAndOrder returns the clauses WHERE and ORDER BY, as far as the selection needs them.
+func (s Selection) whereAndOrder() (sql string, args []any, err error) {
+	sql, args, err = s.where()
+	if err != nil || s.Sort == "" {
+		return sql, args, err
 	}
 	name, descending := strings.CutPrefix(s.Sort, "-")
 	column, err := s.Column(name)
