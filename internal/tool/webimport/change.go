@@ -35,6 +35,8 @@ func (s *server) plan(ctx context.Context, session *gateway.Session, in choices)
 	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
 		o := in.loadOptions()
 		o.Key, o.Charge = key, session.Upload
+		o.Progress = func(done int64) { u.percent.Store(100 * done / file.Rows()) } // Prepare refuses a file without rows
+		defer u.percent.Store(0)
 		var loaded importer.Loaded
 		warning, err := target.Write(key, func(r *repo.Repository) (err error) {
 			loaded, err = file.Load(ctx, r.WithMessage(in.Message), o)
@@ -43,7 +45,6 @@ func (s *server) plan(ctx context.Context, session *gateway.Session, in choices)
 		if err != nil {
 			return signing.Result{}, stopped(ctx, loaded, err)
 		}
-		s.uploads.remove(u.id)
 		if loaded.Forgotten != nil {
 			warning = strings.TrimSpace(warning + " Your answers could not be remembered for the next file.")
 		}

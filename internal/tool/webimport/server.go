@@ -3,9 +3,10 @@
 //  1. POST /-/import/PLACE/upload?branch=B&name=N takes the bytes of a file, and returns the id of the upload.
 //  2. POST /-/import/PLACE/preview takes that id with the person's choices, and returns what would be stored, a question, or a problem.
 //     The page repeats this after each choice.
-//  3. The change "import" takes the same choices, and loads the rows with the browser's key.
+//  3. The change "import" takes the same choices, and loads the rows with the browser's key. Meanwhile
+//     POST /-/import/PLACE/progress?upload=ID returns a percentage.
 //
-// An upload stays only in memory, so a file that nobody confirms leaves nothing behind.
+// An upload stays only in memory and for a short time, so a file that nobody confirms leaves nothing behind.
 package webimport
 
 import (
@@ -81,6 +82,12 @@ func (s *server) respond(w http.ResponseWriter, r *http.Request, client gateway.
 			return nil, err
 		}
 		return s.uploads.add(session, u), nil
+	case "/progress":
+		u, err := s.uploads.find(session, r.URL.Query().Get("upload"))
+		if err != nil {
+			return nil, err
+		}
+		return u.percent.Load(), nil
 	case "/preview":
 		var in choices
 		decoder := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxChoices))

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -26,6 +27,7 @@ type upload struct {
 
 	id      string
 	account objectstore.Account
+	percent *atomic.Int64 // of the rows that a running import has stored
 }
 
 // readUpload reads the file of a request. If the request announces too many bytes, it reads none.
@@ -76,7 +78,7 @@ type uploads struct {
 // add keeps an upload for the account of a session, and returns its id.
 func (all *uploads) add(s *gateway.Session, u upload) string {
 	id := rand.Text()
-	u.id, u.account = id, s.Account
+	u.id, u.account, u.percent = id, s.Account, new(atomic.Int64)
 	time.AfterFunc(uploadLife, func() { all.remove(id) })
 
 	all.mu.Lock()

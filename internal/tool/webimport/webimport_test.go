@@ -155,7 +155,7 @@ func TestQuestionsTypesAndKeys(t *testing.T) {
 	in.Types["sale.csv"], in.Contract = map[string]string{"zip": "TEXT"}, "Our Shop"
 	o.imports(in, "zip TEXT, sale_zip INTEGER", "[Key row_number]", "2 rows imported.")
 	o.has("main", "SELECT day, zip FROM our_shop.sale", "[2026-02-01 10115][2026-02-03 10115]")
-	o.previews(in, "no longer has")
+	o.imports(in, "0 rows imported, 2 stored already.")
 }
 
 func TestLaterFiles(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// What a page can upload at once. The commands take more, because they show their progress and can continue after an interruption.
+// What a page can upload at once. It must arrive within the time of one request; the commands take more.
 const (
 	MaxFiles     = 50
 	MaxFileBytes = 100 << 20

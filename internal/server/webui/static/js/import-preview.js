@@ -27,7 +27,6 @@ export function noColumnChoices () {
  * @param {ColumnChoices} choices
  */
 export function tableCard (contract, table, choices) {
-  const name = `${contract}.${table.name}`
   const headings = ['Column', 'Type', 'Key', 'First values'].map(text => element('th', {}, text))
   const lines = table.columns.map(column => element('tr', {},
     element('th', { scope: 'row' }, column.name, column.from.toLowerCase() === column.name ? '' : element('small', {}, column.from)),
@@ -37,7 +36,7 @@ export function tableCard (contract, table, choices) {
     element('td', { className: 'number' }, column.sum)))
   return element('section', { className: 'card' },
     element('div', { className: 'card-head' },
-      element('h2', {}, name, ' ', table.exists ? '' : element('span', { className: 'chip yes' }, 'new')),
+      element('h2', {}, `${contract}.${table.name} `, table.exists ? '' : element('span', { className: 'chip yes' }, 'new')),
       element('span', { className: 'sub' }, table.effect)),
     element('div', { className: 'wide' }, element('table', {},
       element('thead', {}, element('tr', {}, ...headings, element('th', { className: 'number' }, 'Sum'))),
@@ -93,7 +92,12 @@ export function problemBox ({ what, next }) {
  */
 export function questionBox ({ flag, text, answers }, answer) {
   const buttons = answers.map(({ value, meaning }) =>
-    element('button', { type: 'button', className: 'quiet', onclick: () => answer(flag, value) }, meaning[0].toUpperCase() + meaning.slice(1)))
+    element('button', { type: 'button', className: 'quiet', onclick: () => answer(flag, value) }, capitalized(meaning)))
   return element('div', { className: 'notice' },
-    element('p', {}, element('b', {}, 'Which is right?')), element('p', {}, text), element('div', { className: 'toolbar' }, ...buttons))
+    element('p', {}, element('b', {}, 'Which is right?')), element('p', {}, capitalized(text) + '.'), element('div', { className: 'toolbar' }, ...buttons))
+}
+
+/** @param {string} text */
+function capitalized (text) {
+  return text[0].toUpperCase() + text.slice(1)
 }

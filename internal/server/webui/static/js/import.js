@@ -55,7 +55,14 @@ async function withUpload (request) {
 /** @param {string} text what the page waits for, or '' */
 function showProgress (text) {
   form.ariaBusy = String(text !== '')
-  part('#import output').textContent = text
+  part('#progress').textContent = text
+}
+
+/** Shows how far a long import has come. */
+async function pollProgress () {
+  if (document.querySelector('dialog[open]')) return
+  const percent = await post(`/-/import${place}/progress?upload=${upload}`, '').catch(() => 0) // the import itself reports a failure
+  if (percent > 0 && form.inert) showProgress(`${percent} % imported. Keep this page open …`)
 }
 
 /** @param {HTMLElement} box */
@@ -98,6 +105,8 @@ function show (response) {
   part('#destination').hidden = false
   part('#attention').replaceChildren()
   button.disabled = Boolean(question ?? problem)
+  field('into').value = `${field('contract').value}.${field('table').value}`
+  field('into').value ||= '' // no option has matched
   if (tables) showTables(preview) // otherwise the last ones stay, so that a choice can be taken back
   else if (problem && !part('#preview').hasChildNodes()) format.open = true
   if (question) drawAttention(questionBox(question, answer))
@@ -113,7 +122,7 @@ function showTables ({ contract = '', tables = [], notes }) {
   const only = tables.length === 1 ? tables[0] : undefined
   if (document.activeElement !== field('contract')) field('contract').value ||= contract
   if (document.activeElement !== field('table')) field('table').value ||= only?.name ?? ''
-  field('table').placeholder = only ? '' : 'One for each sheet'
+  field('table').placeholder = only ? field('contract').placeholder : 'One for each sheet'
   field('into').value = only?.exists ? `${contract}.${only.name}` : ''
   part('#mode').hidden = !tables.some(table => table.exists)
   part('#confirm').hidden = false
@@ -180,14 +189,16 @@ form.addEventListener('submit', async event => {
   event.preventDefault()
   form.inert = part('.drop').inert = true
   addEventListener('beforeunload', warnBeforeLeaving)
+  const polling = setInterval(pollProgress, 2000)
   try {
     await loaded // leaving a field for the button has asked for a new preview
     if (button.disabled) return
-    showProgress('Importing. Keep this page open …')
+    showProgress('Working. Keep this page open …')
     showResult(await withUpload(() => change('import', choices())))
   } catch (error) {
     if (!(error instanceof Cancelled)) showError(error)
   } finally {
+    clearInterval(polling)
     removeEventListener('beforeunload', warnBeforeLeaving)
     form.inert = part('.drop').inert = false
     showProgress('')
