@@ -56,7 +56,7 @@ func saveRows(ctx context.Context, s *gateway.Session, in rowsInput) (signing.Ch
 		return signing.Change{}, ledger.NoTable(contract, in.Table)
 	}
 	editor := rowedit.Editor{Selection: browse.All(contract, table), View: s.View, Branch: in.Branch, Account: s.Account}
-	call, err := editor.Prepare(ctx, in.Edits, in.Message)
+	plan, err := editor.Plan(ctx, in.Edits)
 	if err != nil {
 		return signing.Change{}, err
 	}
@@ -65,6 +65,10 @@ func saveRows(ctx context.Context, s *gateway.Session, in rowsInput) (signing.Ch
 		summary.Fields = append(summary.Fields, describeEdit(table, edit))
 	}
 	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
+		call, err := plan.Call(ctx, in.Message)
+		if err != nil {
+			return signing.Result{}, err
+		}
 		result, err := commit(ctx, s, key, call)
 		if fault.Is(err, fault.SerializationFailure) {
 			err = fault.New(fault.SerializationFailure, "Save again to see where.", "nothing was saved, because somebody has just changed these rows")

@@ -45,7 +45,9 @@ func words(sql string) (list []string) {
 		if text == ";" {
 			break
 		}
-		list = append(list, aergosql.NameOf(text))
+		if token.Kind != aergosql.Space {
+			list = append(list, aergosql.NameOf(text))
+		}
 	}
 	return list
 }

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sort"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
@@ -38,10 +39,16 @@ type Editor struct {
 // ReadOnly tells whether the values of a column cannot be typed.
 func ReadOnly(c sqlcontract.Column) bool { return c.Generated || c.Type == sqlcontract.FileType }
 
-// Prepare tries edits, and returns the call that makes them. It stores no rows. If single edits are at fault, the error is [Refusals].
-func (e Editor) Prepare(ctx context.Context, edits []Edit, message string) (repo.Call, error) {
+// Plan has edits whose values fit their types, and whose cells nobody else has changed so far.
+type Plan struct {
+	editor     Editor
+	statements []statement
+}
+
+// Plan checks edits, and only reads. If single edits are at fault, the error is [Refusals].
+func (e Editor) Plan(ctx context.Context, edits []Edit) (Plan, error) {
 	if len(edits) > MaxEdits {
-		return repo.Call{}, fault.New(fault.InvalidArgument, "Import a file instead.", "at most %d rows can be saved at once", MaxEdits)
+		return Plan{}, fault.New(fault.InvalidArgument, "Import a file instead.", "at most %d rows can be saved at once", MaxEdits)
 	}
 	var statements []statement
 	var refused Refusals
@@ -50,16 +57,30 @@ func (e Editor) Prepare(ctx context.Context, edits []Edit, message string) (repo
 		if list, ok := errors.AsType[Refusals](err); ok {
 			refused = append(refused, list...)
 		} else if err != nil {
-			return repo.Call{}, err
+			return Plan{}, err
 		} else {
 			statements = append(statements, s)
 		}
 	}
 	if refused != nil {
-		return repo.Call{}, refused
+		return Plan{}, refused
 	}
 	slices.SortStableFunc(statements, func(a, b statement) int { return cmp.Compare(a.kind, b.kind) })
-	return e.rehearse(ctx, statements, message)
+	return Plan{e, statements}, nil
+}
+
+// Call tries the edits against the contract, and returns the call that makes them, or [Refusals]. It uses up generated keys, but stores no rows.
+func (p Plan) Call(ctx context.Context, message string) (repo.Call, error) {
+	call, err := p.editor.rehearse(ctx, p.statements, message)
+	if !concernsRow(err) {
+		return call, err
+	}
+	// Invariants and deferred foreign keys fail only at the end. Bisect for a statement with which that failure begins.
+	culprit := sort.Search(len(p.statements)-1, func(last int) bool {
+		_, shorter := p.editor.rehearse(ctx, p.statements[:last+1], message)
+		return shorter != nil && shorter.Error() == err.Error()
+	})
+	return repo.Call{}, p.editor.locate(p.statements[culprit], fault.Of(err))
 }
 
 // errRehearsed rolls a transaction back at the point where it would be signed.

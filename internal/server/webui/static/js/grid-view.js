@@ -11,11 +11,24 @@ import { element } from './sign.js'
 const { Tabulator, ...modules } = lib
 Tabulator.registerModule(Object.values(modules))
 
-/** The least width in pixels of a column that shows a refusal. */
-const refusalWidth = 220
-
 /** @param {Column} column */
 const isNumeric = column => ['INTEGER', 'DECIMAL', 'REAL'].includes(column.kind)
+
+/** @param {Column} column */
+const typeOf = column => column.type.toLowerCase() + (column.key ? ', key' : '')
+
+/**
+ * Estimates the pixels that a column needs. Long texts are cut, but numbers never.
+ * @param {Draft} draft
+ * @param {number} x
+ */
+function widthOf ({ sheet, rows }, x) {
+  const column = sheet.columns[x]
+  const longest = Math.max(0, ...rows.map(row => row.values[x]?.length ?? 0))
+  const characters = isNumeric(column) ? longest : Math.min(Math.max(longest, 15), 26)
+  const refusal = rows.some(row => row.refusals?.[x]) ? 26 : 0
+  return Math.ceil(24 + 8 * Math.max(7, characters, refusal, column.name.length, 0.8 * typeOf(column).length))
+}
 
 /** @param {CellComponent} cell */
 const placeOf = cell => ({ y: Number(cell.getData().id), x: Number(cell.getField()) })
@@ -93,9 +106,10 @@ export class GridView {
    * @param {number} x
    */
   async select (y, x) {
+    const row = this.table.getRows()[y]
+    if (row && !row.getElement().isConnected) await row.scrollTo('center', true) // Tabulator renders only rows near the visible ones
     const cell = this.#cellAt(y, x)
     if (!cell) return
-    await this.table.scrollToRow(y, 'center', false)
     cell.getElement().scrollIntoView({ block: 'nearest', inline: 'nearest' })
     this.table.getRanges()[0].setBounds(cell, cell)
     this.body.focus()
@@ -108,7 +122,8 @@ export class GridView {
     const rows = this.shown = this.draft.rows
     this.body.ariaRowCount = String(rows.length + 1)
     for (const [x, column] of this.table.getColumns().entries()) {
-      if (column.getWidth() < refusalWidth && rows.some(row => row.refusals?.[x])) column.setWidth(refusalWidth)
+      const width = widthOf(this.draft, x)
+      if (column.getWidth() < width) column.setWidth(width)
     }
     if (rows.length !== before.length) {
       await this.table.replaceData(rows.map((_, id) => ({ id })))
@@ -139,16 +154,13 @@ export class GridView {
    * @returns {ColumnDefinition}
    */
   #define (column, x) {
-    const type = column.type.toLowerCase() + (column.key ? ', key' : '')
-    const digits = isNumeric(column) ? Math.max(0, ...this.draft.rows.map(row => row.values[x]?.length ?? 0)) : 0
     return {
       field: String(x),
       title: '', // Tabulator takes a title for HTML
-      titleFormatter: () => element('span', {}, column.name, element('small', {}, type)),
+      titleFormatter: () => element('span', {}, column.name, element('small', {}, typeOf(column))),
       cssClass: isNumeric(column) ? 'number' : undefined,
       headerHozAlign: isNumeric(column) ? 'right' : 'left',
-      minWidth: isNumeric(column) ? Math.max(90, 24 + 8 * digits) : 150,
-      maxInitialWidth: 260,
+      width: widthOf(this.draft, x),
       resizable: 'header',
       formatter: cell => this.#format(cell),
       editable: cell => !this.draft.whyLocked(this.draft.rows[placeOf(cell).y], x),
