@@ -101,7 +101,7 @@ func (c *Conn) beginWrite(t Target) error {
 	err := f.follow(c.db)
 	// SQLite refuses its write lock to a connection that reads an older version, whose rows a commit would take for changes.
 	if err == nil && c.open {
-		err = c.conn.Exec("PRAGMA main.incremental_vacuum(1)") // it takes that lock, and changes no row
+		err = upgrade(c.conn)
 	} else if err == nil {
 		err = c.conn.Exec("BEGIN IMMEDIATE")
 	}
@@ -109,6 +109,18 @@ func (c *Conn) beginWrite(t Target) error {
 		f.writer, c.base, c.written = c, f.version.Rows.Root(), plaindb.NewWritten(f.version.Schema)
 	}
 	return err
+}
+
+// upgrade takes SQLite's write lock in a transaction that has read. SQLite does not wait for the lock then. No other connection is
+// writing, but a reader that has met a half-written WAL header holds the lock while it reads the header again.
+func upgrade(conn *sqlite.Conn) error {
+	for pause := time.Millisecond; ; pause *= 2 {
+		err := conn.Exec("PRAGMA main.incremental_vacuum(1)") // it takes the lock, and changes no row
+		if e, is := errors.AsType[*sqlite.Error](err); !is || e.Code != sqlite.CodeBusy || pause > time.Second {
+			return err
+		}
+		time.Sleep(pause)
+	}
 }
 
 func (c *Conn) checkLock() error {
