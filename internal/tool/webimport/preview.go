@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -88,7 +89,7 @@ func tableOf(t *importer.Table, planned bool) table {
 	for i, c := range t.Columns {
 		col := column{Name: c.Name, From: c.From, Type: c.Described(), Key: slices.Contains(t.Key, c.Name), Counter: i == 0 && t.Counted()}
 		if planned {
-			col.Samples = slicesx.Map(t.Plan.Samples, func(row []any) string { return human.ShortCell(row[i]) })
+			col.Samples = slicesx.Map(t.Plan.Samples, func(row []any) string { return sample(row[i]) })
 		}
 		if planned && t.Summed(i) {
 			col.Sum = t.Plan.Sums[i].String()
@@ -96,6 +97,14 @@ func tableOf(t *importer.Table, planned bool) table {
 		shown.Columns = append(shown.Columns, col)
 	}
 	return shown
+}
+
+// sample shows a value on one line. Line breaks get a sign of their own, so that they do not look like a wrong encoding.
+func sample(value any) string {
+	if text, ok := value.(string); ok {
+		value = strings.NewReplacer("\r\n", "↵", "\n", "↵", "\t", "⇥").Replace(text)
+	}
+	return human.ShortCell(value)
 }
 
 // notes returns all that the import changes or leaves out.

@@ -171,7 +171,14 @@ func TestLaterFiles(t *testing.T) {
 	o.imports(into("customer", "id,name,city\n2,Ben,Rome\n"), "[Table shop.customer]", "1 row imported.")
 	o.has("main", "SELECT name FROM shop.customer", "[Ann][Ben]")
 
-	in := into("item", "sku,price\ntea,5.00\n")
+	in := into("customer", "id,name,city\nc3,\"Cy\nJr\",Oslo\n")
+	o.previews(in, "choose the type “Text” for id")
+	in.Types = map[string]map[string]string{"export.csv": {"id": "TEXT"}}
+	o.previews(in, "Cy↵Jr")
+	o.imports(in, "1 row imported.")
+	o.imports(into("after_migration", "id\n1\n"), "1 row imported.")
+
+	in = into("item", "sku,price\ntea,5.00\n")
 	o.previews(in, "with other values", "choose “Update them”")
 	in.Mode = "replace"
 	o.imports(in, "This deletes 1 row", "1 updated, 1 deleted.")
