@@ -155,7 +155,7 @@ var allowed = map[string]string{
 	"bench":                        "*",
 
 	"internal/server/webui/rowedit": "internal/server/webui/browse internal/server/sqlsession repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue",
-	"internal/server/webui/edit":    "internal/server/webui/rowedit internal/server/webui/browse sqlcontract internal/server/webui/signing internal/server/gateway internal/server/mergerequest internal/server/preview aergofs files request repo ledger/change ledger dd branch objectstore internal/engine/sqlvalue",
+	"internal/server/webui/edit":    "internal/server/webui/rowedit internal/server/webui/browse sqlcontract internal/server/webui/signing internal/server/gateway internal/server/human internal/server/mergerequest internal/server/preview aergofs files request repo ledger/change ledger dd branch objectstore internal/engine/sqlvalue",
 	"internal/server/webui/signing": "internal/server/gateway internal/server/jsonview internal/base/fairshare",
 }
 
