@@ -14,10 +14,11 @@ for (const e of document.querySelectorAll('[data-device]')) e.hidden = e.dataset
 function told (e) { return e.what ? `${e.what}. ${e.next ?? ''}` : e.message }
 
 // At the door: a browser whose key somebody has accepted goes in.
-async function goIn () {
+async function goIn (refusal = '') {
   try {
     await enter(key, server)
     if ((await fetch(location, { method: 'HEAD' })).ok) location.reload()
+    else document.querySelector('#refused').textContent = refusal
   } catch (e) {
     document.querySelector('#refused').textContent = '✗ ' + told(e)
   }
@@ -73,7 +74,7 @@ if (document.body.id === 'back') {
 if (document.body.id === 'door') {
   document.querySelector('#again').addEventListener('click', () => {
     localStorage.removeItem('logged-out')
-    goIn()
+    goIn('No ledger at this address knows this browser.')
   })
   if (!('invited' in document.body.dataset) && !localStorage.getItem('logged-out')) await goIn() // it would end the session of a link, which is valid once
 }

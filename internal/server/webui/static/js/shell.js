@@ -4,6 +4,7 @@
 const openMenus = () => document.querySelectorAll('details.menu[open]')
 
 document.addEventListener('click', event => {
+  if (document.querySelector('dialog[open]')) return // a form in the menu has yet to show its result
   for (const menu of openMenus()) menu.open = event.composedPath().includes(menu)
 })
 
