@@ -21,7 +21,7 @@ func TestStoryOnAHostByKeyboard(t *testing.T) {
 	ann.does("markup is no name", ann.fills(create+" [name=name]", markup), ann.uses(create+" button:enabled"), sees("output.no", markup))
 	ann.does("she creates a ledger", ann.fills(create+" [name=name]", "shop"), ann.signs(create, "shop", "recovery file"))
 	recovery := ann.savesRecoveryFile()
-	ann.arrives("she has a ledger", sees(".title", "It belongs to ann"))
+	ann.arrives("she has a ledger", sees(".title", "It belongs to ann"), sees(".empty a", "CSV"))
 
 	ann.recovers(m.host+"/ann/shop/", recovery)
 	ann.arrives("the host knows her again", sees("#account", "ann"))
@@ -54,7 +54,7 @@ func TestStoryOnASingleServer(t *testing.T) {
 	id := regexp.MustCompile(`(\w+)\.pem$`).FindStringSubmatch(recovery)[1]
 	ann.does("she removes the key of the file", ann.opensDevices(), ann.signs(`form:has([value="`+id+`"])`, id), until(`document.querySelectorAll("#keys li").length == 3`))
 	ben.does("the file is worthless now", chromedp.Navigate(m.host+"/-/recover"), ben.picks(recovery), presses(recoverForm), sees("output", "opens no ledger"))
-	m.reads("AG0", "auditor/shop", "pull", "--key", recovery)
+	m.reads("AG0501", "auditor/shop", "pull", "--key", recovery)
 }
 
 // changesTogether has an owner import a table, a new writer change it on a branch, and the owner merge that. A clone checks the result.

@@ -140,6 +140,9 @@ func (u browserUser) savesRecoveryFile() string {
 	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		if found, _ := filepath.Glob(filepath.Join(u.downloads, "aergo-recovery-*.pem")); len(found) == 1 {
 			u.does("the file is saved", u.uses("#recovery [value=saved]"))
+			if err := os.Chmod(found[0], 0o600); err != nil { // as the command demands of a key
+				u.Fatal(err)
+			}
 			return found[0]
 		}
 	}

@@ -215,5 +215,5 @@ func (s *server) loginLink(ctx context.Context, key crypto.Signer, place string)
 	if err != nil {
 		s.Log.Info("the login link grants only read access", "reason", err)
 	}
-	return s.url() + s.pages.InviteDevice(public, once, place), nil
+	return s.url() + s.pages.Invite(public, once, place), nil
 }

@@ -83,7 +83,7 @@ func TestFiles(t *testing.T) {
 func TestSessionsOnlyRead(t *testing.T) {
 	s := open(t)
 	invited := httptest.NewRecorder()
-	s.pages.ServeHTTP(invited, httptest.NewRequest("GET", s.pages.Invite(must(keys.PublicKey(keyOf("alice"))), "shop"), nil))
+	s.pages.ServeHTTP(invited, httptest.NewRequest("GET", s.pages.Invite(must(keys.PublicKey(keyOf("alice"))), nil, "shop"), nil))
 	r := httptest.NewRequest(http.MethodPut, "/-/files/shop/x", nil)
 	for _, c := range invited.Result().Cookies() {
 		r.AddCookie(c)

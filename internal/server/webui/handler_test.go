@@ -105,7 +105,7 @@ func (s *shop) get(who, path string) (status int, text string) {
 	}
 	if who != "" {
 		invited := httptest.NewRecorder()
-		s.pages.ServeHTTP(invited, httptest.NewRequest("GET", s.pages.Invite(must(keys.PublicKey(keyOf(who))), "shop"), nil))
+		s.pages.ServeHTTP(invited, httptest.NewRequest("GET", s.pages.Invite(must(keys.PublicKey(keyOf(who))), nil, "shop"), nil))
 		for _, c := range invited.Result().Cookies() {
 			r.AddCookie(c)
 		}
@@ -231,7 +231,7 @@ func TestSessions(t *testing.T) {
 		s.pages.ServeHTTP(w, r)
 		return w.Result()
 	}
-	link := s.pages.Invite(must(keys.PublicKey(keyOf("alice"))), "shop")
+	link := s.pages.Invite(must(keys.PublicKey(keyOf("alice"))), nil, "shop")
 	first, second := ask(link, ""), ask(link, "")
 	if len(first.Cookies()) != 1 || len(second.Cookies()) != 0 {
 		t.Errorf("a link is valid once: %v %v", first.Cookies(), second.Cookies())

@@ -57,7 +57,7 @@ func TestWhoMayLogIn(t *testing.T) {
 		return w.Code, w.Body.String()
 	}
 	invited := httptest.NewRecorder()
-	s.pages.ServeHTTP(invited, httptest.NewRequest("GET", s.pages.Invite(must(keys.PublicKey(keyOf("alice"))), "shop"), nil))
+	s.pages.ServeHTTP(invited, httptest.NewRequest("GET", s.pages.Invite(must(keys.PublicKey(keyOf("alice"))), nil, "shop"), nil))
 	bob := func(r *http.Request) { r.Header.Set("Authorization", "Bearer session of bob") }
 	for who, change := range map[string]func(r *http.Request){
 		"nobody":                       func(*http.Request) {},

@@ -93,7 +93,7 @@ func TestLogOut(t *testing.T) {
 		s.pages.ServeHTTP(w, r)
 		return w
 	}
-	cookies = send("GET", s.pages.Invite(must(keys.PublicKey(keyOf("alice"))), "shop"), "none").Result().Cookies()
+	cookies = send("GET", s.pages.Invite(must(keys.PublicKey(keyOf("alice"))), nil, "shop"), "none").Result().Cookies()
 
 	send("POST", "/-/logout/shop/", "cross-site")
 	if w := send("GET", "/shop/", "none"); !strings.Contains(w.Body.String(), "You are logged in as") {

@@ -29,12 +29,9 @@ type loginLink struct {
 	once ed25519.PrivateKey // of an invitation for a device, or nil
 }
 
-// Invite returns a path that lets a browser read as the holder of a key. It is valid once.
-func (p *Pages) Invite(key []byte, place string) string { return p.InviteDevice(key, nil, place) }
-
-// InviteDevice is Invite, and also hands that browser the one-time key of an invitation. The key is not in the path, so a link that was
-// opened is worthless in a log.
-func (p *Pages) InviteDevice(key []byte, once ed25519.PrivateKey, place string) string {
+// Invite returns a path that lets a browser read as the holder of a key. It is valid once. That browser also gets once, the key of an
+// invitation for a device, which may be nil. The path does not contain that key, so a link that was opened is worthless in a log.
+func (p *Pages) Invite(key []byte, once ed25519.PrivateKey, place string) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	token := rand.Text()
