@@ -104,7 +104,7 @@ func TestATeamFinishesItsFirstMergeRequest(t *testing.T) {
 	device := joinLink.FindString(m.runs("ann", "device", "add"))
 
 	ann.does("ann's browser joins", chromedp.Navigate(device), sees("#invitation", "will sign for ann"), presses(joinForm), clicks(`a[href="/ann/shop/"]`))
-	ann.does("ann reviews", clicks(`nav a[href$="merge-requests"]`), sees("td", title), clicks("td a"), sees("h1", title), sees("blockquote", comment),
+	ann.does("ann reviews", clicks(`nav a[href$="merge-requests"]`), sees("main .list", title), clicks("main .list a"), sees("h1", title), sees("blockquote", comment),
 		sees("li", "cat commented on shop.item[tea]"), sees("td", "✓ fits"), sees("td", "400 → 450"), sees("p.yes", "0 failed"), sees("li", "needs the approval of ann"),
 		until(`!document.querySelector("main img") && document.title != "hit"`))
 	ann.reads(shop + "/merge-requests/1")

@@ -3,7 +3,7 @@
 // Each page is a function from a visit to its data (home.go, history.go, table.go …) and a template of the same name in
 // pages/. The same address with .json gives the data, with .csv its list, and with .proof the proof of a row or call.
 //
-// The subpackage browse writes the queries for exploring tables, chart lays out charts, and edit has the changes that signing runs
+// The subpackage browse writes the queries for exploring tables, chart turns rows into series, and edit has the changes that signing runs
 // with a browser's key.
 //
 // # Invariants

@@ -1,4 +1,4 @@
-// Package edit has the changes that pages make through package signing: branches, calls on them, and text files.
+// Package edit has the changes that pages make through package signing: branches, calls on them, merges, and text files.
 //
 // A branch that a browser creates is an unregistered branch of its account, as after aergo switch -c and aergo push. So a writer needs no
 // admin for it, and can make proposals there. The browser's key signs its blocks and publishes its head.
