@@ -24,7 +24,7 @@ type notice struct {
 }
 
 const (
-	commitsBatch = "if err := b.p.Commit(how); err != nil {"
+	commitsBatch = "if err := pebbleBatch(b).Commit(how); err != nil {"
 	namesError   = "func named(err error) error {"
 	allPlagues   = "internal/cli.TestTortureVerbs/work@1s"
 	lostWrites   = "confirmed writes are missing"
@@ -38,7 +38,7 @@ var sabotages = []sabotage{
 		{"the power fails", "repo.TestTorturePowerCuts", lostWrites + "|acknowledged is lost"},
 		{"the power fails", "objectstore.TestPowerCuts", lostWrites + `|batch \d+ of \d+: .*not found`}}},
 	{"a head moves before its block is stored", "objectstore/batch.go", commitsBatch,
-		"for name, m := range b.refs { if BROKEN && m.new != nil { db.p.Set(append([]byte{spaceRef}, name...), m.new, pebble.Sync) } }\nSAME", []notice{
+		"for name, m := range b.refs { if BROKEN && m.new != nil { pebbleDB(db).Set(append([]byte{spaceRef}, name...), m.new, pebble.Sync) } }\nSAME", []notice{
 			{"the process is killed", "repo.TestTortureKills@20s", halfThere},
 			{"the power fails", "repo.TestTorturePowerCuts", halfThere}}},
 	{"gc removes a volume before the copy of its files is stored", "files/collect.go", "if err := s.flush(); err != nil {", "if BROKEN {} else SAME", []notice{
@@ -73,7 +73,7 @@ var sabotages = []sabotage{
 		"SAME\nif names, _ := disk.List(dir); BROKEN { for _, n := range names { if isLog(n) { disk.FS.Remove(disk.PathJoin(dir, n)) } } }", []notice{
 			{"the disk is full", "objectstore.TestOpenOnAFullDisk", "not found|" + lostWrites}}},
 	{"a slow write counts as failed", "objectstore/batch.go", commitsBatch,
-		"began := sabotageClock()\nif err := b.p.Commit(how); err != nil || BROKEN && sabotageClock().Sub(began) > 1e8 {", []notice{
+		"began := sabotageClock()\nif err := pebbleBatch(b).Commit(how); err != nil || BROKEN && sabotageClock().Sub(began) > 1e8 {", []notice{
 			{"the disk is slow", allPlagues, "slow disk at change .* no clear answer"}}},
 	{"too many open files are an error without a code", "internal/cli/errors.go", namesError,
 		"SAME\nif BROKEN && errors.Is(err, syscall.EMFILE) { return errors.New(err.Error()) }", []notice{
