@@ -25,7 +25,9 @@ func TestGridInBrowser(t *testing.T) {
 		sees("[data-key]", "ssh-ed25519"))
 	aergo("identity", "add-key", "owner", strings.TrimSpace(must(chromedp.Run(owner.ctx, textOf("[data-key]")))))
 	aergo("call", "shop.add_item", "sku=urn", "price=900")
-	selected := func(cell string) step { return finds("[role=grid][aria-activedescendant=" + cell + "]:focus") }
+	selected := func(cell string) step {
+		return until(fmt.Sprintf(`document.activeElement.getAttribute("aria-activedescendant") == %q`, cell))
+	}
 
 	owner.does("the owner types a price", chromedp.Navigate(host+"/shop/tables/shop/item"), clicks("#edit-rows"),
 		selected("cell-0-0"), chromedp.KeyEvent(kb.ArrowRight+"450\r"), selected("cell-1-1"))
@@ -42,10 +44,11 @@ func TestGridInBrowser(t *testing.T) {
 	owner.passesAxe("the grid with a refusal")
 	owner.does("saves", chromedp.KeyEvent("5\r"), submits("#save-rows"), sees(".good", "Saved"), clicks(".good a"), sees("main", "Spring prices"))
 	owner.does("and sells from a row", chromedp.Navigate(host+"/shop/rows/shop/item?key=tea"), clicks("details:has(#sell) summary"),
-		types("#sell [name=n]", "2"), submits("#sell", "tea"), sees("#sell output", "total: 900"))
+		types("#sell [name=n]", "2"), submits("#sell", "tea"), sees("#saved", "total: 900"), sees(".life ins", "8"))
 
+	download := chromedp.Evaluate[string](`fetch("/shop/tables/shop/item.csv").then(r => r.text())`, chromedp.EvalAwaitPromise)
 	const want = "sku,price,stock\n\"7\"\"\npot\",5,2\n<b>cup,9007199254740993,0\ntea,450,8\n"
-	if got := aergo("query", "--csv", "SELECT * FROM shop.item"); got != want {
+	if got := must(chromedp.Run(owner.ctx, download)); got != want {
 		t.Errorf("the table has %q, want %q", got, want)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/webui/browse"
 	"github.com/aergo-git/aergo-git/internal/server/webui/rowedit"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 )
 
@@ -107,16 +108,25 @@ func TestRefusalNamesItsCell(t *testing.T) {
 }
 
 func TestWriteWhileSigningIsNotLost(t *testing.T) {
-	for _, c := range []struct{ set, answer, want string }{
-		{"price = 5", "just changed", "[5.00 7][9.00 7]"},
-		{"stock = 1", "Saved", "[3.00 1][9.00 7]"},
+	tier.Slow(t)
+	many := []string{cheaperTea}
+	for i := 1; i < rowedit.MaxEdits; i++ {
+		many = append(many, fmt.Sprintf(`{"new": {"name": "pot %d", "price": "1", "stock": "2"}}`, i))
+	}
+	for _, c := range []struct {
+		edits             []string
+		set, answer, want string
+	}{
+		{many, "price = 5", "just changed", "[5.00 7][9.00 7]"},
+		{many[:1], "price = 5", "just changed", "[5.00 7][9.00 7]"},
+		{many[:1], "stock = 1", "Saved", "[3.00 1][9.00 7]"},
 	} {
 		o, _ := newStore(t)
 		interfere := sync.OnceFunc(func() {
 			_, err := o.repo.Exec(t.Context(), ledgertest.Key("alice"), "main", "UPDATE store.item SET "+c.set+" WHERE id = 1")
 			o.check(err)
 		})
-		in := itemEdits("main", cheaperTea)
+		in := itemEdits("main", c.edits...)
 		o.expect(o.exchange("alice", "save-rows", in, o.describe("alice", "save-rows", in).Digest, func(message string) string {
 			if !strings.HasPrefix(message, "aergo-git confirmation") { // the edits have been tried by now
 				interfere()

@@ -25,7 +25,8 @@ const typeOf = column => column.type.toLowerCase() + (column.key ? ', key' : '')
 function widthOf ({ sheet, rows }, x) {
   const column = sheet.columns[x]
   const longest = Math.max(0, ...rows.map(row => row.values[x]?.length ?? 0))
-  const characters = isNumeric(column) ? longest : Math.min(Math.max(longest, 15), 26)
+  const share = Math.max(26, innerWidth / sheet.columns.length / 8)
+  const characters = isNumeric(column) ? longest : Math.min(Math.max(longest, 15), share)
   const refusal = rows.some(row => row.refusals?.[x]) ? 26 : 0
   return Math.ceil(24 + 8 * Math.max(7, characters, refusal, column.name.length, 0.8 * typeOf(column).length))
 }
@@ -112,6 +113,7 @@ export class GridView {
     if (!cell) return
     cell.getElement().scrollIntoView({ block: 'nearest', inline: 'nearest' })
     this.table.getRanges()[0].setBounds(cell, cell)
+    this.#announce()
     this.body.focus()
   }
 
@@ -248,6 +250,7 @@ export class GridView {
       this.#cellAt(this.selection.top, this.selection.left)?.edit()
       this.#typed = ''
     })
+    this.#announce()
     body.focus()
   }
 

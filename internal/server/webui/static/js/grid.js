@@ -3,6 +3,7 @@ import { Refused } from '../aergo.js'
 import { formatCells, parseCells } from './grid-clipboard.js'
 import { Draft, stateOf } from './grid-draft.js'
 import { GridView } from './grid-view.js'
+import { confirmOnNextPage } from './saved.js'
 import { Cancelled, change, element } from './sign.js'
 
 /** @param {string} selector */
@@ -104,7 +105,7 @@ form.addEventListener('submit', async event => {
   try {
     const result = await change('save-rows', { branch, contract, table, message: new FormData(form).get('message'), edits: draft.edits() })
     removeEventListener('beforeunload', warnOfUnsaved)
-    sessionStorage.setItem('saved-rows', JSON.stringify(result))
+    confirmOnNextPage(`${result.text} ${result.warning ?? ''}`, `${form.dataset.transactions}${result.transaction}?at=${encodeURIComponent(branch)}`)
     location.replace(form.dataset.table ?? '')
   } catch (error) {
     find('#editor').inert = false
