@@ -45,14 +45,14 @@ function labelOf (value) {
  * Returns the field for a value. A number gets a text field, which keeps all digits.
  * @param {Column} column
  * @param {string} value
+ * @param {boolean} typing the person has begun to type, so a list or a calendar would be in the way
  */
-function fieldFor (column, value) {
-  if (column.kind === 'BOOLEAN') {
-    const chosen = ['', 'true', 'false'].find(choice => choice.startsWith(value.toLowerCase())) ?? value
-    const choices = [...new Set(['', 'true', 'false', chosen])]
-    return element('select', {}, ...choices.map(choice => new Option(choice || 'no value', choice, false, choice === chosen)))
+function fieldFor (column, value, typing) {
+  if (column.kind === 'BOOLEAN' && !typing) {
+    const choices = [...new Set(['', 'true', 'false', value])]
+    return element('select', {}, ...choices.map(choice => new Option(choice || 'no value', choice, false, choice === value)))
   }
-  if (column.kind === 'DATE') {
+  if (column.kind === 'DATE' && !typing) {
     const picker = element('input', { type: 'date', value })
     if (picker.value === value) return picker
   }
@@ -62,8 +62,8 @@ function fieldFor (column, value) {
 }
 
 export class GridView {
-  /** The character with which the person has begun to replace a cell. */
-  #typed = ''
+  /** Whether a character opens the editor. The browser then types it into the empty field. */
+  #typing = false
 
   /**
    * @param {HTMLElement} host
@@ -197,8 +197,8 @@ export class GridView {
   #edit (cell, onRendered, close) {
     const { y, x } = placeOf(cell)
     const column = this.draft.sheet.columns[x]
-    const field = fieldFor(column, this.#typed || (this.draft.rows[y].values[x] ?? ''))
-    let changed = !!this.#typed
+    const field = fieldFor(column, this.#typing ? '' : this.draft.rows[y].values[x] ?? '', this.#typing)
+    let changed = false
     const finish = () => {
       field.onblur = null
       const value = field.value || (column.kind === 'TEXT' ? '' : null)
@@ -244,11 +244,10 @@ export class GridView {
     body.setAttribute('aria-describedby', 'sheet-keys')
     body.addEventListener('keydown', event => {
       const shortcut = event.metaKey || (event.ctrlKey && !event.altKey) // both are AltGr
-      if (shortcut || (event.key.length > 1 && event.key !== 'F2')) return
-      event.preventDefault()
-      this.#typed = event.key === 'F2' ? '' : event.key
+      if (shortcut || (event.key.length > 1 && !['F2', 'Dead', 'Process'].includes(event.key))) return
+      this.#typing = event.key !== 'F2'
       this.#cellAt(this.selection.top, this.selection.left)?.edit()
-      this.#typed = ''
+      this.#typing = false
     })
     this.#announce()
     body.focus()
