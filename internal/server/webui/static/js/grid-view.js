@@ -69,11 +69,13 @@ export class GridView {
    * @param {HTMLElement} host
    * @param {Draft} draft
    * @param {(cell: Area, value: Value) => void} onEdit
+   * @param {(error: Error) => void} onProblem
    */
-  constructor (host, draft, onEdit) {
+  constructor (host, draft, onEdit, onProblem) {
     this.host = host
     this.draft = draft
     this.onEdit = onEdit
+    this.onProblem = onProblem
     this.shown = draft.rows
     this.table = new Tabulator(host, {
       data: draft.rows.map((_, id) => ({ id })),
@@ -209,6 +211,7 @@ export class GridView {
     field.ariaLabel = column.name
     field.oninput = () => { changed = true }
     field.onblur = ({ relatedTarget }) => {
+      if (!field.validity.valid) this.onProblem(new Error(`The date in ${column.name} was incomplete, so the cell keeps its value.`))
       finish()
       if (relatedTarget instanceof HTMLElement && !this.host.contains(relatedTarget)) relatedTarget.focus() // Tabulator has taken it back
     }

@@ -11,7 +11,7 @@ const find = selector => /** @type {HTMLElement} */ (document.querySelector(sele
 
 const form = /** @type {HTMLFormElement} */ (find('#save-rows'))
 const draft = new Draft(JSON.parse(find('.sheet').dataset.sheet ?? ''))
-const view = new GridView(find('.sheet'), draft, (cell, value) => apply(() => draft.fill(cell, () => value)))
+const view = new GridView(find('.sheet'), draft, (cell, value) => apply(() => draft.fill(cell, () => value)), showProblem)
 
 /** @param {unknown} [error] */
 function showProblem (error) {
