@@ -124,6 +124,7 @@ func (a *app) announceLedger(config daemon.Config, s daemon.Started, doing strin
 	}
 	openBrowser(at)
 	a.Say("  One-time login link for your browser: %s", at)
+	a.Say("  Do not share it: for an hour, it can give a browser your rights.")
 	if s.SelfSigned {
 		a.Say("  Your browser will warn, because this server's certificate is self-signed. Choose Advanced, then Proceed.")
 	}
