@@ -177,11 +177,13 @@ const (
 	QuerySpaceInUse         = "AG0571"
 	IdentityProviderRefused = "AG0572"
 	IdentityProviderSilent  = "AG0573"
+	Restricted              = "AG0574"
 	PriceTooHigh            = "AG0590"
 	InsufficientFunds       = "AG0591"
 	CoinUnusable            = "AG0592"
 	FeeSpent                = "AG0593"
 	WrongCoin               = "AG0594"
+	StrangerRefused         = "AG0595"
 )
 
 // Verification: data is forged, damaged or of another version.
@@ -289,6 +291,7 @@ const (
 	StoreLostWrites            = "AG0915"
 	ColdDataUnreadable         = "AG0920"
 	StoreKeyMismatch           = "AG0921"
+	CannotDecrypt              = "AG0922"
 	EVMMissingLocally          = "AG0930"
 	WrongSQLite                = "AG0940"
 	UnverifiableWithThisSQLite = "AG0941"
