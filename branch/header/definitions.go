@@ -23,3 +23,7 @@ func (h Header) Definitions() (contracts List, err error) {
 	}
 	return contracts, nil
 }
+
+// RedactedStateKey is the extension of a header of engine 2 that has the root of the block's state without the tables that have read
+// rules. Proofs for restricted readers lead to it. docs/formats/row.md describes the tree.
+const RedactedStateKey = 8

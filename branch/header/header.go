@@ -173,7 +173,10 @@ func (h Header) Check() error {
 	if _, _, err := sign.ParseAccount(string(h.Producer)); err != nil {
 		return bad("producer: %w", err)
 	}
-	if err := wire.Extensions(h.Extensions).Check(func(key uint64) bool { return (key == AncestorsKey || key == DefinitionsKey) && h.Engine >= 2 }); err != nil {
+	known := func(key uint64) bool {
+		return h.Engine >= 2 && (key == AncestorsKey || key == DefinitionsKey || key == RedactedStateKey)
+	}
+	if err := wire.Extensions(h.Extensions).Check(known); err != nil {
 		return bad("%w", err)
 	}
 	return nil

@@ -45,3 +45,9 @@ func (n *node) format() Format { return Format(n.data[0]) }
 
 // hidesKeys reports whether the hashes of the node's entries cover their keys only through HashValue.
 func (n *node) hidesKeys() bool { return n.level > 0 && n.format() == Format2 }
+
+// Format returns the format of the map.
+func (m *Map) Format() (Format, error) {
+	top, err := m.root()
+	return formatOf(m.id, top), err
+}
