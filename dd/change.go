@@ -146,7 +146,11 @@ func (c Grant) records(s State, op Operation) ([]record, error) {
 	if err != nil {
 		return nil, err
 	}
-	if known && (m.Machine > 0) != (c.Role == Machine) || c.Role == Machine && c.Account == s.Owner() {
+	caller, err := s.IsCaller(c.Account)
+	if err != nil {
+		return nil, err
+	}
+	if (known || caller) && (m.Machine > 0) != (c.Role == Machine) || c.Role == Machine && c.Account == s.Owner() {
 		return nil, fault.New(fault.InvalidValue, "Use another key for the account with the role machine.", "an account with the role machine cannot have other roles, and %s would get one", s.who(c.Account))
 	}
 	return s.grantRecords(r)
@@ -192,6 +196,11 @@ func (c Revoke) records(s State, op Operation) ([]record, error) {
 func (s State) granted(g Grant) (given RoleRecord, had bool, err error) {
 	if _, err := ParseRole(string(g.Role)); err != nil {
 		return given, false, err
+	}
+	if g.Role == Caller {
+		if err := s.needsEngine2("the role caller"); err != nil {
+			return given, false, err
+		}
 	}
 	if err := CheckPattern(g.Pattern); err != nil {
 		return given, false, err

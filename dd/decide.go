@@ -27,6 +27,7 @@ const (
 	RightPeer                      // change the addresses of a peer
 	RightEnroll                    // give and take the roles reader and writer on the branches under a name or pattern
 	RightName                      // give an account its name
+	RightCall                      // call the actions of contracts on a branch
 )
 
 var rightNames = map[Right]string{
@@ -44,6 +45,7 @@ var rightNames = map[Right]string{
 	RightPeer:     "move",
 	RightEnroll:   "enroll people on",
 	RightName:     "name accounts on",
+	RightCall:     "call actions on",
 }
 
 // String returns the right as a verb.
@@ -95,6 +97,7 @@ type Question struct {
 //   - producer includes writer, writer includes reader; admin includes reader. A role applies
 //     to every name that its pattern covers. Admin on a pattern needs a role whose pattern
 //     covers all of it.
+//   - Call: writers and, on a registered branch, callers. The role caller includes no other right.
 //   - In a public ledger everybody may read.
 //   - A denied reader learns nothing about what exists: every denial to a stranger has the
 //     same text and takes the same time. Other denials give details. So ask RightRead first.
@@ -121,7 +124,7 @@ type Question struct {
 // could not be read.
 func Decide(s State, q Question) error {
 	kept := s.kept()
-	if kept == nil || q.Right != RightRead && q.Right != RightWrite && q.Right != RightProduce && q.Right != RightSign {
+	if kept == nil || q.Right != RightRead && q.Right != RightWrite && q.Right != RightCall && q.Right != RightProduce && q.Right != RightSign {
 		return s.decide(q)
 	}
 	asked := access{q.Right, q.Account, q.Creator, q.Branch, q.Salt, q.Name, string(q.Keys)}
@@ -163,6 +166,8 @@ func (s State) decide(q Question) error {
 	switch q.Right {
 	case RightWrite:
 		return s.need(q, t, Writer, Producer)
+	case RightCall:
+		return s.mayCall(q.Account, t)
 	case RightProduce:
 		return s.mayProduce(q, t)
 	case RightMerge, RightTag:
@@ -320,6 +325,10 @@ func (m *member) of(r Role) *uint64 {
 // grantRecords returns the records that grant a role, which the account must not have
 // yet.
 func (s State) grantRecords(r RoleRecord) ([]record, error) {
+	if r.Role == Caller {
+		count, err := s.countCaller(r.Account, 1)
+		return []record{{keyRole(r.Role, r.Pattern, r.Account), r}, count}, err
+	}
 	m, _, err := get[member](s, keyMember(r.Account))
 	*m.of(r.Role)++
 	return []record{{keyRole(r.Role, r.Pattern, r.Account), r}, {keyMember(r.Account), m}}, err
@@ -327,6 +336,10 @@ func (s State) grantRecords(r RoleRecord) ([]record, error) {
 
 // revokeRecords returns the records that revoke a role, which the account must have.
 func (s State) revokeRecords(r Role, pattern string, a object.Account) ([]record, error) {
+	if r == Caller {
+		count, err := s.countCaller(a, -1)
+		return []record{{keyRole(r, pattern, a), nil}, count}, err
+	}
 	m, _, err := get[member](s, keyMember(a))
 	*m.of(r)--
 	left := record{keyMember(a), m}
@@ -343,7 +356,7 @@ func (s State) IsMachine(a object.Account) (bool, error) {
 	return m.Machine > 0, err
 }
 
-// IsMember reports whether an account has a role or is the owner.
+// IsMember reports whether an account is the owner, or has another role than Caller.
 func (s State) IsMember(a object.Account) (bool, error) {
 	if a == s.Owner() {
 		return true, nil

@@ -206,6 +206,9 @@ func (s State) takesPart(a object.Account) (bool, error) {
 	if member, err := s.IsMember(a); member || err != nil {
 		return member, err
 	}
+	if caller, err := s.IsCaller(a); caller || err != nil {
+		return caller, err
+	}
 	return s.inOffice(a)
 }
 

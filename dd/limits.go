@@ -84,6 +84,9 @@ const (
 	MaxAddresses = 8
 	MaxAddress   = 320
 
+	// maxOpenContracts is how many contracts can be open to anybody. One record lists them, with up to 130 bytes each.
+	maxOpenContracts = 64
+
 	// MaxApproval is the largest size of a signed approval in bytes: 250 for the
 	// approval, and 2.3 KB for the seal of an account with 16 keys.
 	MaxApproval = 8 << 10

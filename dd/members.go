@@ -24,11 +24,14 @@ func (s State) Unnamed() ([]object.Account, error) {
 	if err != nil {
 		return nil, err
 	}
-	members, err := s.accountsWith("member")
-	return slices.DeleteFunc(members, func(a object.Account) bool {
+	members, err1 := s.accountsWith("member")
+	callers, err2 := s.accountsWith("caller")
+	members = append(members, callers...)
+	slices.Sort(members)
+	return slices.DeleteFunc(slices.Compact(members), func(a object.Account) bool {
 		_, found := slices.BinarySearch(named, a)
 		return found
-	}), err
+	}), errors.Join(err1, err2)
 }
 
 // accountsWith returns the accounts that have a record of a kind, sorted.

@@ -41,6 +41,7 @@ const (
 	KindDeleteTag     OperationKind = 21 // needs engine 2
 	KindNameOwner     OperationKind = 22 // needs engine 2
 	KindImport        OperationKind = 23 // needs a Migration
+	KindOpen          OperationKind = 24 // needs engine 2
 )
 
 // kinds has the name of each kind as the log shows it, and the decoder of its change.
@@ -72,6 +73,7 @@ var kinds = map[OperationKind]struct {
 	KindDeleteTag:     {"delete tag", decodeAs[DeleteTag]},
 	KindNameOwner:     {"name owner", decodeAs[NameOwner]},
 	KindImport:        {"import", decodeAs[Import]},
+	KindOpen:          {"open contract", decodeAs[OpenContract]},
 }
 
 func (k OperationKind) String() string {
@@ -117,7 +119,7 @@ func (o SignedOperation) ID() object.Hash {
 // Change is the content of an operation: RegisterBranch, UpdateBranch, ProtectBranch,
 // AddTag, Grant, Revoke, AddIdentity, SetVisibility, SetKeys, SetThreshold, SetEngine,
 // RevokeKey, AnchorBranch, SetProducer, BeginEpoch, SetPeer, DeleteBranch,
-// Erase, TakeDirectory, SetPrice, DeleteTag, NameOwner or Import.
+// Erase, TakeDirectory, SetPrice, DeleteTag, NameOwner, OpenContract or Import.
 type Change interface {
 	// records checks the change and the rights of its author in state s, and returns the
 	// records to write.

@@ -119,14 +119,16 @@ const (
 	// Registrar lets an account name people, and grant and revoke the roles reader and writer. It is meant for a server that
 	// enrolls people who log in with their company's account.
 	Registrar Role = "registrar"
+	// Caller lets an account call actions on registered branches. It learns their results, and reads nothing else. It needs engine 2.
+	Caller Role = "caller"
 )
 
 func ParseRole(s string) (Role, error) {
 	switch r := Role(s); r {
-	case Reader, Writer, Producer, Admin, Machine, Registrar:
+	case Reader, Writer, Producer, Admin, Machine, Registrar, Caller:
 		return r, nil
 	}
-	return "", fault.New(fault.InvalidValue, "Use reader, writer, producer, admin, machine or registrar. To grant a role of a contract, add --contract.",
+	return "", fault.New(fault.InvalidValue, "Use caller, reader, writer, producer, admin, machine or registrar. To grant a role of a contract, add --contract.",
 		"%q is not a role of the directory (the ledger's record of rights)", s)
 }
 

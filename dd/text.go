@@ -96,6 +96,11 @@ func (o Entry) Text(who func(object.Account) string) string {
 		return c.text()
 	case NameOwner:
 		return "name the owner " + c.Name
+	case OpenContract:
+		if c.Owner == "" {
+			return fmt.Sprintf("close contract %s to accounts without a role", c.Contract)
+		}
+		return fmt.Sprintf("let anybody call contract %s of %s", c.Contract, who(c.Owner))
 	case DeleteTag:
 		return fmt.Sprintf("withdraw tag %s at block %s", c.Name, c.Block.Short())
 	case Grant:
@@ -271,6 +276,8 @@ func (o Entry) Fields() []Field {
 		add("name", c.Name, "block", c.Block.String(), "branch", c.Branch.String(), "message", c.Message)
 	case NameOwner:
 		add("name", c.Name)
+	case OpenContract:
+		add("contract", c.Contract, "owner", string(c.Owner))
 	case DeleteTag:
 		add("name", c.Name, "block", c.Block.String())
 	case Grant:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,6 +40,7 @@ type DirectoryInfo struct {
 	Tags       []Tag
 	Peers      []dd.Peer
 	Notices    []Notice
+	Open       []string // the contracts that anybody can call, sorted
 }
 
 // DirectoryBranch is a registered branch, with its head in this repository.
@@ -94,6 +96,11 @@ func (r *Ledger) overviewOf(s dd.State) (DirectoryInfo, error) {
 	if info.Peers, err = s.Peers(); err != nil {
 		return info, err
 	}
+	open, err := s.OpenContracts()
+	if err != nil {
+		return info, err
+	}
+	info.Open = slices.Sorted(maps.Keys(open))
 	info.Notices, err = r.notices(s, info)
 	return info, err
 }

@@ -20,7 +20,7 @@ import (
 // MergeInput returns the input for a consistent merge into a branch, with the rights of a state of
 // the directory.
 func (r *Ledger) MergeInput(directory dd.State, rec branch.Record, source, target objectstore.Hash) merge.Input {
-	return merge.Input{Past: r.PastFor(directory, target), Verifier: r.verifier, Source: source, May: Admits(directory, rec, true)}
+	return merge.Input{Past: r.PastFor(directory, target), Verifier: r.verifier, Source: source, May: Admits(directory, rec, true), MayCall: AdmitsCalls(directory, rec.ID, true)}
 }
 
 // PatchContract is the contract that the patch of a merge names. It is the system contract with the merge rules.

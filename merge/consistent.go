@@ -25,6 +25,8 @@ type Input struct {
 	// May tells whether a transaction may run on the target if the account signed it with
 	// these keys (VerifiedTransaction.Keys). The error says why not.
 	May func(account objectstore.Account, keys []byte) error
+	// MayCall is asked about each transaction that May denies. It may be nil.
+	MayCall sqlcontract.CallCheck
 	// Compact lets a large plan keep most of its rows only in their stored form. If they break a declaration, Write fails with ErrCompact.
 	Compact bool
 

@@ -88,6 +88,13 @@ func (m *threeWay) markDenied(in Input, rows *sourceRows, there []lineBlock, ove
 			answer = in.May(e.account, keys)
 			answers[who] = answer
 		}
+		if answer != nil && in.MayCall != nil {
+			h, err := sqlcontract.DecodeHeader(e.header)
+			if err != nil {
+				return err
+			}
+			_, answer = in.MayCall(h, keys, h.Created, answer) // the merge brings only its rows, so the time of the merge does not matter
+		}
 		if answer == nil || !denied(answer) {
 			return answer
 		}

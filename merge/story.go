@@ -22,6 +22,7 @@ type execution struct {
 	transaction objectstore.Hash
 	account     objectstore.Account
 	by          objectstore.Account // account whose first keys signed this execution; empty: account
+	header      []byte              // encoded
 	seal        []byte              // signatures of this execution
 	reverts     []objectstore.Hash  // transactions that it reverts; nil: it is no revert, or does not name them
 	status      sqlcontract.Status
@@ -34,7 +35,7 @@ type execution struct {
 func executed(block objectstore.Hash, position int, e Candidate) (execution, error) {
 	of, err := revertOf(e)
 	return execution{block: block, position: position, transaction: e.Transaction.ID(), account: e.account, by: e.by, seal: e.Transaction.Seal,
-		reverts: of, status: e.status, once: e.once, ofMerge: e.ofMerge, keyed: e.keyed}, err
+		header: e.Transaction.Data, reverts: of, status: e.status, once: e.once, ofMerge: e.ofMerge, keyed: e.keyed}, err
 }
 
 // pastCall is a transaction with its executions in all blocks of the store.

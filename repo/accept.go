@@ -26,6 +26,9 @@ const verdictBatch = 1000
 // Judge implements sync.Repository.
 func (s Node) Judge(key []byte) (sync.Judge, error) {
 	account, err := s.replica().Member(key)
+	if ledger.IsDenial(err) {
+		err = s.checkSender(account)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -42,10 +45,10 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 				}
 			}
 			// If the client has gone, it gets the same answers when it pushes the requests again.
-			answers, err := ac.acceptAll(context.WithoutCancel(ctx), requests)
+			answers, err := ac.acceptRouted(context.WithoutCancel(ctx), requests, (*acceptor).acceptAll)
 			for busy := (*sync.Busy)(nil); errors.As(err, &busy) && ctx.Err() == nil; {
 				time.Sleep(busy.After)
-				answers, err = ac.acceptAll(context.WithoutCancel(ctx), requests)
+				answers, err = ac.acceptRouted(context.WithoutCancel(ctx), requests, (*acceptor).acceptAll)
 			}
 			verdicts := make([]sync.Verdict, len(answers))
 			for i, a := range answers {
@@ -53,7 +56,7 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 					a.Err = unread[i]
 				}
 				verdicts[i] = verdictOf(a)
-				if a.Err != nil && err == nil {
+				if a.Err != nil && err == nil && !errors.Is(a.Err, errTurnedAway) {
 					verdicts[i].Refusal, err = ac.encodedRefusal(requests[i], a.Err)
 				}
 			}
@@ -82,21 +85,14 @@ func (s Node) Accept(ctx context.Context, account objectstore.Account, list []re
 				n = 1 + other
 			}
 		}
-		if err := s.replica().CheckMember(by); fault.Of(err) != nil && account == "" { // refuse only this account's requests
+		if err := s.checkSender(by); fault.Of(err) != nil && account == "" { // refuse only this account's requests
 			answers, list = append(answers, slices.Repeat([]Answer{{Err: err}}, n)...), list[n:]
 			continue
 		} else if err != nil {
 			return answers, err
 		}
 		ac := s.newAcceptor(by, account == "")
-		more, err := ac.acceptAll(ctx, list[:n])
-		for i := range more {
-			if err == nil && fault.Is(more[i].Err, fault.IdempotencyKeyReused) {
-				if err = ac.replaceWithPriorAnswer(list[i], &more[i]); fault.Of(err) != nil && !fault.IsLocalFailure(err) {
-					more[i].Err, err = err, nil
-				}
-			}
-		}
+		more, err := ac.acceptRouted(ctx, list[:n], (*acceptor).acceptOrRepeat)
 		if answers = append(answers, more...); err != nil {
 			return answers, err
 		}
@@ -111,11 +107,25 @@ type acceptor struct {
 	visible *ledger.Ledger      // the ledger as the client may read it
 	// unauthenticated is set if only the signature of a request shows who has sent it.
 	unauthenticated bool
+	callsOnly       bool // see withoutView
 	fileCheck       *replicate.FileCheck
 }
 
 func (s Node) newAcceptor(account objectstore.Account, stranger bool) *acceptor {
 	return &acceptor{Node: s, account: account, visible: s.ledger.For(account), unauthenticated: stranger, fileCheck: s.replica().FileCheck(account)}
+}
+
+// acceptOrRepeat is acceptAll, but a call with the idempotency key and content of an earlier one gets its answer.
+func (ac *acceptor) acceptOrRepeat(ctx context.Context, list []request.Request) ([]Answer, error) {
+	answers, err := ac.acceptAll(ctx, list)
+	for i := range answers {
+		if err == nil && fault.Is(answers[i].Err, fault.IdempotencyKeyReused) {
+			if err = ac.replaceWithPriorAnswer(list[i], &answers[i]); fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+				answers[i].Err, err = err, nil
+			}
+		}
+	}
+	return answers, err
 }
 
 // acceptAll answers requests in order. It runs a request if the server's key can produce the branch, and
@@ -194,7 +204,7 @@ func (ac *acceptor) submitBatch(ctx context.Context, list []request.Request) ([]
 	if err != nil {
 		return nil, err
 	}
-	if reads, err := ledger.Reads(state, ac.account, b.on); err != nil || !reads { // acceptOne gives the denial
+	if reads, err := ledger.Reads(state, ac.account, b.on); err != nil || !reads && !ac.callsOnly { // acceptOne gives the denial
 		return nil, err
 	}
 	if i := slices.IndexFunc(list[1:len(b.txs)], func(q request.Request) bool { return ac.fileCheck.Check(q) != nil }); i >= 0 {

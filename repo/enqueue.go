@@ -19,6 +19,13 @@ import (
 // enqueue queues transactions for the group commit of the signer's branch, and waits until they are durable. It fills in the
 // block and the function Run of s, for which it calls run.
 func (r *Repository) enqueue(by signer, s commit.Submission, run func(d *draft, i int) error) (stored int, err error) {
+	state, err := r.ledger.DD().Head()
+	if err == nil {
+		s.Account, err = state.ShareOf(s.Account, by.record.ID)
+	}
+	if err != nil {
+		return 0, err
+	}
 	s.Block, s.WantsPromises = by.spec(commit.Ordinary), r.onPromise != nil
 	s.Run = func(b *commit.Builder, i int) error {
 		b.Session().Observe(r.observed()) // the block may be shared with other views of the repository

@@ -42,6 +42,9 @@ func (s Node) AwaitForwarded(ctx context.Context, list []request.Request, answer
 				continue
 			}
 			a, ran, err := priorAnswer(s.ledger, list[i], effects.read)
+			if err == nil {
+				err = s.dropUnreadable(list[i], &a)
+			}
 			if err != nil {
 				return err
 			}

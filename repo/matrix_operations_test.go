@@ -458,6 +458,8 @@ func TestNoPermissionIsForgotten(t *testing.T) {
 	}
 	kinds[dd.KindNameOwner] = declared(t, "TestOnlyTheOwnerNamesTheOwner") // it depends on no right
 	kinds[dd.KindImport] = declared(t, "TestNothingIsImportedAfterTheMigration")
+	kinds[dd.KindOpen] = declared(t, "TestOpeningAContract")
+	rights[dd.RightCall] = declared(t, "TestACallerOnlyCalls")
 	for k := dd.OperationKind(0); k < 256; k++ {
 		if known := !strings.HasPrefix(k.String(), "operation kind "); known != kinds[k] {
 			t.Errorf("kind %d, %s: known %v, in the matrix %v", k, k, known, kinds[k])

@@ -7,7 +7,9 @@ import (
 	"crypto"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -43,7 +45,7 @@ func (s Node) SignCall(ctx context.Context, key crypto.Signer, c Call) (Node, re
 	return s, signed, err
 }
 
-// runsAtOnce reports whether the node makes the blocks of the signer's branch alone, and the signer's key is enough to write there.
+// runsAtOnce reports whether the node makes the blocks of the signer's branch alone, and the signer's key is enough to call there.
 // It ignores errors, because Ask and Accept meet them again.
 func (s Node) runsAtOnce(by signer) bool {
 	if s.key == nil || s.includePending || !sign.IsSound(by.key) {
@@ -53,7 +55,8 @@ func (s Node) runsAtOnce(by signer) bool {
 	producer, err2 := s.signerOn(s.key, by.record)
 	account, err3 := sign.ParseDescriptor(by.keys)
 	return cmp.Or(err1, err2, err3) == nil && account.Threshold() == 1 &&
-		s.ledger.MayProduce(state, producer.sealer.account, by.record) == nil && s.ledger.MayRun(state, by.account, by.keys, by.record) == nil
+		s.ledger.MayProduce(state, producer.sealer.account, by.record) == nil &&
+		dd.Decide(state, ledger.Question(dd.RightCall, by.account, by.record)) == nil && ledger.MaySign(state, by.account, by.keys) == nil
 }
 
 // batchOf is leadingTransactions, but knows the call of SignCall.

@@ -115,6 +115,9 @@ func (r *Repository) askTransaction(ctx context.Context, s dd.State, as objectst
 	if by.offer, err = s.Offer(rec.ID); err != nil {
 		return request.Request{}, err
 	}
+	if by.stranger, err = s.IsStranger(as, rec.ID); err != nil {
+		return request.Request{}, err
+	}
 	if by.state, err = r.ledger.HeadState(rec.ID); err != nil {
 		return request.Request{}, err
 	}

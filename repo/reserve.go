@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/keyrange"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -54,13 +55,13 @@ func (s signer) producesHere(state dd.State) (here bool, err error) {
 }
 
 // keyWriter returns the writer whose cursors serve a completed call. ok is false if the call must reserve nothing, because this
-// replica could not remember it, or because the account would use up keys although it may not write.
+// replica could not remember it, or because the account would use up keys although it has no role that allows calls.
 func (s signer) keyWriter(q sqlcontract.Request) (w keyrange.Writer, ok bool, err error) {
 	state, err := s.r.ledger.DD().Head()
 	if err != nil || s.r.ledger.Store().Writable() != nil {
 		return w, false, err
 	}
-	if err := s.r.ledger.MayWrite(state, q.Account, s.record); fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+	if err := dd.Decide(state, ledger.Question(dd.RightCall, q.Account, s.record)); fault.Of(err) != nil && !fault.IsLocalFailure(err) {
 		return w, false, nil
 	} else if err != nil {
 		return w, false, err

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/bft/validator"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -25,6 +26,7 @@ type signer struct {
 	record       branch.Record
 	state        objectstore.Hash        // state of the head, whose contracts the transaction is for
 	offer        uint64                  // price to which the transactions agree
+	stranger     bool                    // see dd.State.IsStranger
 	preview      bool                    // preview: needs no right, and its block is never stored
 	choosers     []objectstore.Account   // accounts that must have the right to make the choices of the merge
 	mergeRequest *request.Status         // the request for the next merge, if somebody signed it before
@@ -120,6 +122,9 @@ func (r *Repository) signerOn(key crypto.Signer, rec branch.Record) (signer, err
 	if s.offer, err = state.Offer(rec.ID); err != nil {
 		return signer{}, err
 	}
+	if s.stranger, err = state.IsStranger(s.account, rec.ID); err != nil {
+		return signer{}, err
+	}
 	s.sealer, err = r.producerOf(state, rec, asks)
 	return s, err
 }
@@ -130,6 +135,9 @@ func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
 	q.Keys, q.Price, q.Message = s.keys, s.offer, cmp.Or(q.Message, s.r.message)
 	if q.Stays = s.record.Scratch; q.Created.IsZero() {
 		q.Created = s.r.ledger.Now()
+	}
+	if s.stranger && q.Kind == sqlcontract.KindCall && q.Expiry.IsZero() {
+		q.Expiry = q.Created.Add(ledger.StrangerLife)
 	}
 	err := s.r.ledger.Engine().Complete(s.state, &q)
 	if err == nil {

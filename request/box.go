@@ -12,11 +12,12 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A Box stores requests on a server until their producers fetch them. An account gets at most half
+// A Box stores requests on a server until their producers fetch them. An account, or all strangers together, get at most half
 // of the room that the others leave, in number and in bytes. Only one goroutine may use a Box, and
 // nobody else may store requests meanwhile.
 type Box struct {
 	l     *ledger.Ledger
+	state dd.State
 	of    map[objectstore.Account]load
 	total load
 	old   []objectstore.Hash // requests that have expired
@@ -28,21 +29,34 @@ func (l load) plus(m load) load { return load{l.requests + m.requests, l.bytes +
 
 // OpenBox counts the stored requests.
 func OpenBox(l *ledger.Ledger) (*Box, error) {
-	x := &Box{l: l, of: map[objectstore.Account]load{}}
+	state, err := l.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	x := &Box{l: l, state: state, of: map[objectstore.Account]load{}}
 	count := func(_ string, data []byte) error {
 		r, err := Parse(data)
 		if err != nil {
 			return err
 		}
-		by, _, expires, err := r.sender()
+		by, on, expires, err := r.sender()
 		if err != nil || expires < l.Now().UnixMilli() {
 			x.old = append(x.old, r.ID())
 			return nil //nolint:nilerr // skip a request that cannot be read, because it cannot run
 		}
+		by, err = x.shareOf(r, by, on)
 		x.add(by, load{1, len(data)})
-		return nil
+		return err
 	}
 	return x, errors.Join(l.Store().Refs(refRequest, count), l.Store().Refs(refRefused, count))
+}
+
+// shareOf returns whose room the request of an account for a branch takes.
+func (x *Box) shareOf(r Request, by objectstore.Account, on objectstore.Hash) (objectstore.Account, error) {
+	if r.Kind != Transaction {
+		return by, nil
+	}
+	return x.state.ShareOf(by, on)
 }
 
 func (x *Box) add(by objectstore.Account, more load) {
@@ -57,13 +71,19 @@ func (x *Box) Keep(b objectstore.Batch, r Request) (Status, error) {
 		}
 	}
 	x.old = nil
-	by, _, _, err := r.sender()
+	by, on, _, err := r.sender()
 	if err != nil {
 		return Status{}, fault.New(fault.InvalidRequest, "Make a new request.", "this is not a valid request: %w", err)
+	}
+	if by, err = x.shareOf(r, by, on); err != nil {
+		return Status{}, err
 	}
 	return keep(x.l, b, r, func() error {
 		has, more := x.of[by], load{1, len(r.Data) + len(r.Arguments)}
 		if has.requests+1 > fairshare.Share(has.requests, x.total.requests, MaxKept) || has.bytes+more.bytes > fairshare.Share(has.bytes, x.total.bytes, maxKeptSize) {
+			if by == dd.Strangers {
+				return fault.New(fault.TooManyRequests, "Try again later.", "too many calls of accounts without a role wait here for a producer")
+			}
 			return fault.New(fault.InvalidRequest, "Push again after the producer has run the waiting requests.", "%d of your requests, with %d KB, wait here for a producer, and that is the limit", has.requests, has.bytes/1000)
 		}
 		x.add(by, more)

@@ -352,8 +352,11 @@ func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem,
 	if err != nil {
 		return nil, err
 	}
-	if err := l.MayRun(state, s.Account, keys, rec); err != nil {
-		return err, nil
+	if problem = l.MayRun(state, s.Account, keys, rec); problem != nil && s.Request.Kind == Transaction {
+		_, problem = ledger.AdmitsCalls(state, rec.ID, false)(s.header, keys, l.Now().UnixMilli(), problem)
+	}
+	if problem != nil {
+		return problem, nil
 	}
 	if s.Request.Kind == Transaction || s.merging.ByCell {
 		if by, err := state.By(s.Account); err != nil {

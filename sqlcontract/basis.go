@@ -169,7 +169,7 @@ func (s *Session) dryRun(q Request, answer *Answer) (rows []RowChange, err error
 		return nil, err
 	}
 	observer, tally, libraries := s.observer, s.tally, s.libraries
-	s.observer, s.payer, s.tried = nil, "", answer
+	s.observer, s.payer, s.stranger, s.tried = nil, "", false, answer
 	_, _, err = s.execute(tx, func(written []RowChange) string {
 		rows = written
 		return Decline

@@ -190,7 +190,7 @@ func (s *Session) Try(q Request, more bool) (Receipt, Answer, error) {
 	if err := s.checkVersion(tx); err != nil {
 		return Receipt{}, answer, err
 	}
-	s.tried, s.more, s.payer = &answer, more, ""
+	s.tried, s.more, s.payer, s.stranger = &answer, more, "", false
 	done, _, err := s.execute(tx, nil)
 	s.broken = err
 	return done.receipt, answer, err

@@ -85,16 +85,21 @@ func (s *Session) findPayer(tx VerifiedTransaction) (string, error) {
 		return "", fault.New(fault.PriceTooHigh, "Fetch the directory, and sign the call again.",
 			"a million gas costs %s on this branch, but the signer of transaction %s agreed to %s, so the transaction cannot run", Coins(p.PerMillion), tx.id.Short(), Coins(h.Price))
 	}
-	answer, err := s.askCoin("payer", string(h.Account), int64(most))
-	payer, _ := answer.(string)
-	switch f, failed := errors.AsType[*failure](err); {
-	case failed:
-		return "", p.unusable(f)
-	case err == nil && (payer == "" || len(payer) > maxPayer):
-		return "", fault.New(fault.InsufficientFunds, "Get coins or a sponsor, or give the call a lower gas limit.",
-			"the gas limit %d may cost %s, and neither %s nor a sponsor has that much to pay the fee", h.GasLimit, Coins(most), h.Account)
+	for _, s.debtor = range s.debtors(h) {
+		answer, err := s.askCoin("payer", s.debtor, int64(most))
+		if f, failed := errors.AsType[*failure](err); failed {
+			return "", p.unusable(f)
+		}
+		if payer, _ := answer.(string); err != nil || payer != "" && len(payer) <= maxPayer {
+			return payer, err
+		}
 	}
-	return payer, err
+	next := "Get coins or a sponsor, or give the call a lower gas limit."
+	if s.stranger && h.Keyed {
+		next = "Get coins, or call without an idempotency key: the budget for anybody does not pay for one."
+	}
+	return "", fault.New(fault.InsufficientFunds, next,
+		"the gas limit %d may cost %s, and neither %s nor a sponsor has that much to pay the fee", h.GasLimit, Coins(most), h.Account)
 }
 
 func (p *Price) unusable(f *failure) *fault.Error {
@@ -167,7 +172,7 @@ func (r *run) charge(refused *failure) error {
 		_, err = r.enter(c.contract) // so that the transaction's end settles the coin, too
 	}
 	if err == nil {
-		_, err = c.callCoin("charge", false, string(r.account), s.payer, p.To, int64(fee))
+		_, err = c.callCoin("charge", false, s.debtor, s.payer, p.To, int64(fee))
 	}
 	for _, liar := range p.Liars {
 		if err == nil {

@@ -17,6 +17,9 @@ import (
 func (s *Session) execute(tx VerifiedTransaction, accept func([]RowChange) string) (done recorded, f *failure, err error) {
 	m, trace := s.meterOf(tx), newTrace(s.observer)
 	m.add(gasTransaction + uint64(len(tx.raw.Arguments))*gasArgument)
+	if s.stranger && tx.header.Keyed {
+		m.add(gasStrangerKey)
+	}
 	if s.timeout > 0 && !s.block.Merge {
 		m.deadline = time.Now().Add(s.timeout)
 	}

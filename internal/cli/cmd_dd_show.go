@@ -42,6 +42,9 @@ func (a *app) directoryShow(c *ucli.Context, r *repo.Repository) error {
 	if d.Public {
 		access = "public: anybody may read"
 	}
+	if len(d.Open) > 0 {
+		access += "; anybody may call " + strings.Join(d.Open, ", ")
+	}
 	producer := "the owner"
 	if d.Producer != d.Owner {
 		producer = a.WhoFull(d.Producer)
@@ -104,7 +107,7 @@ func foremost[T any](list []T, all bool, rank func(T) []int64) []int {
 
 // rankGrant sorts admins of all branches first, then by role, by pattern and by time.
 func rankGrant(g dd.RoleRecord) []int64 {
-	role := slices.Index([]dd.Role{dd.Admin, dd.Producer, dd.Writer, dd.Reader}, g.Role)
+	role := slices.Index([]dd.Role{dd.Admin, dd.Producer, dd.Writer, dd.Reader, dd.Caller}, g.Role)
 	wide := cmp.Compare(1, len(g.Pattern)) // "*" before all others
 	return []int64{int64(-wide), int64(role), -g.Since}
 }

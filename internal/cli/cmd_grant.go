@@ -43,9 +43,11 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 	switch {
 	case name == "":
 		return fault.New(fault.InvalidArgument, "aergo "+form, "--%s WHO is missing", who)
+	case name == anybody && role == string(dd.Caller):
+		return a.changeOpening(verb == "grant", contract, branch)
 	case contract == "" && !directory:
-		return fault.New(fault.InvalidArgument, "aergo "+form, "%s is not a role on branches (reader, writer, producer, admin, machine, registrar); for a role of a contract add --contract", role)
-	case contract != "" && directory && role != string(dd.Machine) && role != string(dd.Registrar): // contracts may have roles of these names
+		return fault.New(fault.InvalidArgument, "aergo "+form, "%s is not a role on branches (reader, writer, producer, admin, machine, registrar, caller); for a role of a contract add --contract", role)
+	case contract != "" && directory && !slices.Contains([]dd.Role{dd.Machine, dd.Registrar, dd.Caller}, dd.Role(role)): // contracts may have roles of these names
 		return fault.New(fault.InvalidArgument, "Run the command without --contract.", "%s is a role on branches, not of a contract", role)
 	case contract == "":
 		return a.changeDirectoryRole(c, verb, role, name)
@@ -138,6 +140,9 @@ func (a *app) changeDirectoryRole(c *ucli.Context, verb, role, name string) erro
 		return err
 	}
 	account, err := a.accountOf(name)
+	if fault.Of(err) != nil && verb == "grant" && slices.Contains([]string{anybody, "anyone", "everybody", "public", "*"}, name) {
+		return fault.New(fault.Of(err).ID, "To let anybody call a contract: aergo grant caller --to anybody --contract NAME", "%v", err)
+	}
 	if err != nil {
 		return err
 	}

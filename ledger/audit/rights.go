@@ -52,7 +52,7 @@ func (v *run) admitted(b branch.Block, state dd.State, txs []ledger.Body, verifi
 	if err != nil {
 		return err
 	}
-	asked := map[string]bool{} // accounts, with their keys, that have been checked
+	asked := map[string]bool{} // accounts, with their keys, that may write
 	for i, t := range txs {
 		if receipts[i].Status == sqlcontract.StatusExcluded {
 			if b.MergeRecord.IsZero() {
@@ -75,8 +75,12 @@ func (v *run) admitted(b branch.Block, state dd.State, txs []ledger.Body, verifi
 		if asked[who] {
 			continue
 		}
-		asked[who] = true
-		if err := ledger.Admits(state, rec, !b.MergeRecord.IsZero())(h.Account, keys); err != nil {
+		merging := !b.MergeRecord.IsZero()
+		err := ledger.Admits(state, rec, merging)(h.Account, keys)
+		if asked[who] = err == nil; err != nil {
+			_, err = ledger.AdmitsCalls(state, b.Branch, merging)(h, keys, b.Time, err)
+		}
+		if err != nil {
 			return fmt.Errorf("transaction %s is not allowed in this block: %w", t.Id.Short(), err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -123,6 +124,7 @@ type whatIf struct {
 	last       branch.Block       // the last block that ran
 	invariants bool               // whether deploys at that block had to keep the INVARIANTs
 	price      *sqlcontract.Price // at that block
+	directory  dd.State           // at that block
 }
 
 // begin deploys the replacement source in the name of the contract's owner, if the contract exists at the start.
@@ -249,6 +251,8 @@ func (w *whatIf) read(number branch.Number) (blocks []ranBlock, err error) {
 	return blocks, errors.Join(errs...)
 }
 
+var errAskMayCall = errors.New("the check of each call decides")
+
 // block runs the transactions of a block again.
 func (w *whatIf) block(b ranBlock) error {
 	if b.Directory != w.last.Directory || b.Branch != w.last.Branch || w.price != nil { // each leader of a council gets its own fees
@@ -260,6 +264,7 @@ func (w *whatIf) block(b ranBlock) error {
 		if err != nil {
 			return err
 		}
+		w.directory = state
 		if w.invariants, err = KeepsInvariants(state, b.Branch); err != nil {
 			return err
 		}
@@ -271,7 +276,11 @@ func (w *whatIf) block(b ranBlock) error {
 	w.run.Next(sqlcontract.Block{
 		Branch: signedFor(b.Header), Number: uint64(b.Number), Time: b.Time, Engine: b.Engine,
 		Merge: b.kind != 0, Cells: b.kind == branch.Consistent, Again: b.kind == branch.Picked, Invariants: w.invariants, Price: w.price,
-		May: func(objectstore.Account, []byte) error { return nil }, // the recorded block passed this check
+		// The recorded block has passed these checks. It only matters who is a stranger.
+		May: func(objectstore.Account, []byte) error { return errAskMayCall },
+		MayCall: func(h sqlcontract.Header, _ []byte, _ int64, _ error) (bool, error) {
+			return w.directory.IsStranger(h.Account, b.Branch)
+		},
 	})
 	var changes map[int][]sqlcontract.RowChange
 	if b.kind == branch.Consistent {

@@ -30,7 +30,7 @@ type forwardedCall struct {
 	sqlcontract.Transaction
 	id      objectstore.Hash
 	from    objectstore.Account
-	account objectstore.Account
+	account objectstore.Account // whose share it uses
 	created int64
 	bytes   int
 }
@@ -58,10 +58,18 @@ func (c *callPool) add(from objectstore.Account, on branch.ID, state dd.State, d
 	if err != nil || !bytes.Equal(h.Branch, on[:]) { // refusing it here would delete it for its own branch
 		return err
 	}
+	share, err := state.ShareOf(h.Account, on)
+	if err != nil {
+		return err
+	}
+	room := maxPoolBytes
+	if share == dd.Strangers { // the rest is for members
+		room /= 2
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	was, known := c.by[id]
-	if known && reflect.DeepEqual(was.Transaction, t) || c.bytes[from]+len(data) > maxPoolBytes {
+	if known && reflect.DeepEqual(was.Transaction, t) || c.bytes[from]+len(data) > room {
 		return nil
 	}
 	if known {
@@ -73,7 +81,7 @@ func (c *callPool) add(from objectstore.Account, on branch.ID, state dd.State, d
 	if c.by == nil {
 		c.by, c.bytes = map[objectstore.Hash]forwardedCall{}, map[objectstore.Account]int{}
 	}
-	c.by[id] = forwardedCall{t, id, from, h.Account, h.Created, len(data)}
+	c.by[id] = forwardedCall{t, id, from, share, h.Created, len(data)}
 	c.bytes[from] += len(data)
 	return nil
 }
@@ -108,8 +116,8 @@ func (c *callPool) hasOtherThan(ids map[objectstore.Hash]bool) bool {
 
 // mergeWith returns own together with the forwarded transactions, without duplicates. It takes from the accounts round-robin, so
 // that no account can fill the next blocks alone. The forwarded transactions of an account are ordered by the times that it
-// has signed.
-func (c *callPool) mergeWith(own []sqlcontract.Transaction) []sqlcontract.Transaction {
+// has signed. All strangers count as one account.
+func (c *callPool) mergeWith(own []sqlcontract.Transaction, state dd.State, on branch.ID) ([]sqlcontract.Transaction, error) {
 	known := map[objectstore.Hash]bool{}
 	for _, t := range own {
 		known[t.ID()] = true
@@ -128,14 +136,19 @@ func (c *callPool) mergeWith(own []sqlcontract.Transaction) []sqlcontract.Transa
 	all := fairshare.NewQueue[sqlcontract.Transaction](3 * (len(own) + len(more))) // all fit, also if one account has most of them
 	for _, t := range own {
 		h, err := sqlcontract.DecodeHeader(t.Data)
-		if err == nil {
-			all.Add(string(h.Account), t)
+		if err != nil {
+			continue
 		}
+		share, err := state.ShareOf(h.Account, on)
+		if err != nil {
+			return nil, err
+		}
+		all.Add(string(share), t)
 	}
 	for _, t := range more {
 		all.Add(string(t.account), t.Transaction)
 	}
-	return all.Take(all.Len())
+	return all.Take(all.Len()), nil
 }
 
 // recheckCalls refuses the stored calls that cannot run. A validator that leads no round has no other way to find them.

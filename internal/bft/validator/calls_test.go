@@ -3,6 +3,7 @@ package validator
 import (
 	"testing"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -20,9 +21,9 @@ func TestNobodyFloodsTheNextBlock(t *testing.T) {
 		call("mallory", n)
 	}
 	first, second := call("alice", 5000), call("alice", 6000)
-	list := c.mergeWith(nil)
-	if len(list) != 1002 {
-		t.Fatalf("%d calls", len(list))
+	list, err := c.mergeWith(nil, dd.State{}, objectstore.Hash{})
+	if err != nil || len(list) != 1002 {
+		t.Fatalf("%d calls, %v", len(list), err)
 	}
 	at := map[objectstore.Hash]int{}
 	for i, t := range list {

@@ -61,8 +61,12 @@ func (n *node) callsAfter(parent objectstore.Hash) (calls, own []sqlcontract.Tra
 	if own, err = n.backlog.Waiting(n.ledger, n.rec.ID, head); err != nil {
 		return nil, nil, err
 	}
-	if calls = n.calls.mergeWith(own); parent == head { // a call that has run already is refused there, and so forgotten
-		return calls, own, nil
+	state, err := n.ledger.DD().Head()
+	if err != nil {
+		return nil, nil, err
+	}
+	if calls, err = n.calls.mergeWith(own, state, n.rec.ID); err != nil || parent == head { // a call that has run already is refused there, and so forgotten
+		return calls, own, err
 	}
 	ids, err := n.callsIn(parent)
 	ran := slicesx.Set(ids)

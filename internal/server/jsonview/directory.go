@@ -29,6 +29,7 @@ type Directory struct {
 	Tags       []Tag             `json:"tags"`
 	Peers      []Peer            `json:"peers"`
 	Notices    []Notice          `json:"notices"`
+	Open       []string          `json:"open,omitempty"` // the contracts that anybody can call
 }
 
 // Grant is a role of an account on branches.
@@ -78,7 +79,7 @@ type Notice struct {
 func DirectoryOf(d ledger.DirectoryInfo) Directory {
 	j := Directory{
 		Ledger: ID(d.Ledger), Owner: string(d.Owner), Producer: string(d.Producer), Standbys: Accounts(d.Standbys), Threshold: d.Threshold, Public: d.Public,
-		Engine: d.Engine, Created: Time(d.Created), Block: ID(d.Block), Number: d.Number, Time: Time(d.Time),
+		Engine: d.Engine, Created: Time(d.Created), Block: ID(d.Block), Number: d.Number, Time: Time(d.Time), Open: d.Open,
 		Identities: IdentitiesOf(d.Identities), Grants: slicesx.Map(d.Grants, GrantOf), Branches: []DirectoryBranch{}, Tags: slicesx.Map(d.Tags, TagOf), Peers: PeersOf(d.Peers), Notices: Notices(d.Notices),
 	}
 	for _, b := range d.Branches {
@@ -116,6 +117,7 @@ type RoleChange struct {
 	Account  string `json:"account"`
 	Branches string `json:"branches"` // a pattern
 	Granted  bool   `json:"granted"`
+	Contract string `json:"contract,omitempty"` // that was opened to anybody, or closed
 }
 
 // DirectoryImport is what the directory of another replica changed here.

@@ -218,10 +218,11 @@ CREATE TABLE sponsor (
 CREATE INDEX sponsor_given ON sponsor(account, given);
 
 -- The caller sets an amount aside for the fees of an account, and gets back what was
--- left of the amount before. 0 ends it.
+-- left of the amount before. 0 ends it. The account 'anybody' is the budget that all
+-- callers without a role share.
 CREATE ACTION sponsor(:account TEXT, :amount INTEGER) PUBLIC AS
 BEGIN
-  REQUIRE :account <> @caller AND substr(:account, 1, 3) = 'ag1' AND length(:account) = length(@signer) ELSE 'name the account of somebody else';
+  REQUIRE :account = 'anybody' OR :account <> @caller AND substr(:account, 1, 3) = 'ag1' AND length(:account) = length(@signer) ELSE 'name the account of somebody else';
   LET :pocket = '/calls/' || :account || '/' || @caller;
   LET :left = CALL balance(:pocket);
   CALL move(:pocket, @caller, :left);

@@ -71,18 +71,19 @@ type Builder struct {
 	parentStored func() error
 
 	// The following fields belong to one block. A group commit resets them with next.
-	head     objectstore.Hash
-	parent   branch.Block
-	block    sqlcontract.Block
-	session  *sqlcontract.Session
-	ranking  []byte       // see branch.Conduct
-	guard    *merge.Guard // nil until it is needed
-	keyed    map[objectstore.Hash]KeyedCall
-	writes   []func(objectstore.Batch) error
-	promises []pendingPromise
-	sealed   branch.Block
-	keepHead bool
-	cut      bool
+	head      objectstore.Hash
+	parent    branch.Block
+	block     sqlcontract.Block
+	session   *sqlcontract.Session
+	ranking   []byte       // see branch.Conduct
+	guard     *merge.Guard // nil until it is needed
+	keyed     map[objectstore.Hash]KeyedCall
+	writes    []func(objectstore.Batch) error
+	promises  []pendingPromise
+	sealed    branch.Block
+	keepHead  bool
+	cut       bool
+	strangers time.Duration // that the calls of strangers have taken
 }
 
 // Begin locks a branch and starts a block. Defer Abort.
@@ -175,6 +176,7 @@ func (b *Builder) applyDirectory(directory dd.State) (err error) {
 	if b.block.Price, err = audit.PriceOf(directory, spec.Branch.ID, seats); err != nil {
 		return err
 	}
+	b.block.MayCall = ledger.AdmitsCalls(directory, spec.Branch.ID, b.block.Merge)
 	b.block.May = func(account objectstore.Account, keys []byte) error {
 		if spec.Preview && account == spec.PreviewAs {
 			return nil
@@ -206,6 +208,7 @@ func (b *Builder) open(at int64) error {
 func (b *Builder) next(parent branch.Block, at time.Time) error {
 	b.head, b.parent = parent.ID, parent
 	b.keyed, b.writes, b.promises, b.cut = map[objectstore.Hash]KeyedCall{}, nil, nil, false
+	b.strangers = 0
 	return b.open(at.UnixMilli())
 }
 
@@ -235,6 +238,13 @@ func (b *Builder) Sealed() branch.Block { return b.sealed }
 
 // Cut makes the running transaction the last one of the block.
 func (b *Builder) Cut() { b.cut = true }
+
+// countStranger adds the time since began to that of the strangers' calls, and cuts the block when they have had their share.
+func (b *Builder) countStranger(began time.Time) {
+	if b.strangers += time.Since(began); b.strangers > maxStrangerTime {
+		b.Cut()
+	}
+}
 
 // Restart discards the executed transactions, and starts the same block again. In between it calls use, unless that is nil, with
 // the idle working tree.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -112,6 +113,9 @@ func (c *groupCommit) execute(entries []entry) (full, ok bool) {
 		b.p.verifySinglyUntil.Store(entries[len(entries)-1].Block.Time.Add(time.Second).UnixMilli())
 	}
 	to, err := b.RunAll(0, len(entries), func(i int) (err error) {
+		if entries[i].Account == dd.Strangers {
+			defer b.countStranger(time.Now())
+		}
 		ran := true
 		if !entries[i].failed() {
 			ran, err = c.run(entries[i])

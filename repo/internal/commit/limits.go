@@ -11,6 +11,9 @@ const MaxQueued = 20_000
 // MaxGroupTime is how long a group commit can delay merges and changes of the directory, besides the time of its calls. Only tests change it.
 var MaxGroupTime = 50 * time.Millisecond
 
+// maxStrangerTime is how long the calls of all strangers together run before their block ends, and members get their turn again.
+const maxStrangerTime = 50 * time.Millisecond
+
 // mixedTime is how long after calls to different contracts the long calls of a queue yield. Yielding repeats a call's work so far, so it does
 // not pay for one contract alone, and is cheapest before another call arrives.
 const mixedTime = time.Minute

@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// anybody stands for all accounts in grant and revoke of the role caller.
+const anybody = "anybody"
+
+// changeOpening opens a contract to anybody, or closes it.
+func (a *app) changeOpening(open bool, contract, on string) error {
+	const main = string(branch.Main)
+	switch {
+	case contract == "":
+		return fault.New(fault.InvalidArgument, "Add --contract NAME.", "contracts are opened to anybody, and closed, one by one")
+	case sqlcontract.IsSystem(contract):
+		return fault.New(fault.InvalidArgument, "Name one of your own contracts.", "%s is a system contract, which cannot be open to anybody", contract)
+	case on != "" && on != main:
+		return fault.New(fault.InvalidArgument, "Run the command without --branch.", "only contracts on main can be open to anybody")
+	}
+	r, err := a.openCurrent()
+	if err != nil {
+		return err
+	}
+	change := dd.OpenContract{Contract: contract}
+	if open {
+		_, info, err := r.Ledger().Contract(main, contract)
+		if err != nil {
+			return err
+		}
+		change.Owner = info.Owner
+	}
+	if done, err := a.change(r, change); done || err != nil {
+		return err
+	}
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	if coin, _ := state.Coin(); open {
+		a.Done("Anybody can call the PUBLIC actions of %s on main.", contract)
+		a.Say("  Callers pay the fees. To pay for them: aergo call %s.sponsor account=anybody amount=N", coin)
+	} else {
+		a.Done("Only accounts with a role can call %s.", contract)
+	}
+	return a.document(jsonview.RoleChange{Role: string(dd.Caller), Account: anybody, Branches: main, Granted: open, Contract: contract})
+}
