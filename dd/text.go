@@ -92,6 +92,8 @@ func (o Entry) Text(who func(object.Account) string) string {
 		return s
 	case AddTag:
 		return fmt.Sprintf("tag %s at block %s", c.Name, c.Block.Short())
+	case SetToken:
+		return c.text()
 	case Import:
 		return c.text()
 	case NameOwner:
@@ -274,6 +276,8 @@ func (o Entry) Fields() []Field {
 			"require_invariants", c.Invariants)
 	case AddTag:
 		add("name", c.Name, "block", c.Block.String(), "branch", c.Branch.String(), "message", c.Message)
+	case SetToken:
+		add("name", c.Name, "deleted", len(c.Settings) == 0)
 	case NameOwner:
 		add("name", c.Name)
 	case OpenContract:
