@@ -64,6 +64,9 @@ func (s *Store) needleFar(p place) ([]byte, error) {
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return nil, err
 	}
+	if objectstore.IsAltered(err) {
+		return nil, nil // the caller treats it like any damaged needle
+	}
 	return data, bucketFailure(err)
 }
 

@@ -31,3 +31,14 @@ type Purger interface {
 
 // ErrExists is returned by Bucket.Create if an object has the name already.
 var ErrExists = errors.New("an object with this name exists already")
+
+// AlteredError is returned by a Bucket that authenticates its objects, for one that is not as it was written.
+type AlteredError struct{ Name string }
+
+func (e *AlteredError) Error() string { return "its contents fail authentication" }
+
+// IsAltered reports whether err has an AlteredError.
+func IsAltered(err error) bool {
+	_, altered := errors.AsType[*AlteredError](err)
+	return altered
+}

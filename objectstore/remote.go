@@ -248,7 +248,7 @@ func (r *remote) catchUp(restored bool) error {
 // stand decides whether this machine may write after it has read the log. The caller holds sending.
 func (r *remote) stand(err error) {
 	switch own := bytes.Equal(r.at.Host, r.Host); {
-	case fault.Is(err, fault.StoreDamaged), fault.Is(err, fault.StoreLostWrites), fault.Is(err, fault.NewerFormat):
+	case fault.Is(err, fault.StoreDamaged), fault.Is(err, fault.StoreLostWrites), fault.Is(err, fault.NewerFormat), fault.Is(err, fault.CannotDecrypt):
 		r.refuse(err)
 	case !own:
 		r.refuse(r.other())
@@ -460,7 +460,7 @@ func (r *remote) insist(ctx context.Context, name string, data []byte) error {
 			return err
 		}
 		there, err := r.Bucket.Get(ctx, name)
-		if err == nil && !bytes.Equal(there, data) {
+		if err == nil && !bytes.Equal(there, data) || IsAltered(err) || fault.Is(err, fault.CannotDecrypt) {
 			return errTaken
 		}
 		return retry.Unknown.Mark(err) // the object may be ours

@@ -87,7 +87,7 @@ func (db *DB) BucketStatus() (*BucketStatus, error) {
 	return &BucketStatus{Cold: bytesOf(cold), Name: r.Name, Grant: r.shown.Load().Grant, Refused: r.writable(), Behind: r.Behind, Waiting: n}, err
 }
 
-// Bucket returns the bucket in which the store is kept, or nil. The name of an object there must not begin with log/, base/ or file/.
+// Bucket returns the bucket in which the store is kept, or nil. The name of an object there must not begin with log/, base/, file/ or keys/.
 func (db *DB) Bucket() Bucket {
 	if db.remote == nil {
 		return nil
@@ -135,6 +135,12 @@ func (r *remote) parted(n int) error {
 
 // unusable returns the error for a failed request that leaves no doubt about the ledger. It keeps the advice of the driver.
 func (r *remote) unusable(what string, err error) error {
+	if altered, ok := errors.AsType[*AlteredError](err); ok {
+		return r.damaged(altered.Name, err)
+	}
+	if fault.Is(err, fault.CannotDecrypt) {
+		return err
+	}
 	next := "Check the network and the credentials."
 	if f := fault.Of(err); f != nil {
 		next = f.Next
