@@ -79,6 +79,9 @@ type CallArg = ir.CallArg
 // MergeRule is one MERGE RULE statement, checked against the schema.
 type MergeRule = ir.MergeRule
 
+// ReadRule is one READ RULE statement, checked against the schema.
+type ReadRule = ir.ReadRule
+
 // Invariant is an INVARIANT statement: FOR EACH, with a Check over the changed row, or TOTAL.
 type Invariant = ir.Invariant
 

@@ -91,6 +91,9 @@ func (d *deploy) do() error {
 	if err := d.meetsVersion(c); err != nil {
 		return err
 	}
+	if err := d.mayRestrict(c); err != nil {
+		return err
+	}
 	if d.old != nil {
 		if d.plan, err = deployplan.Compare(d.old.contract, c, int(d.old.version)); err != nil {
 			return refusedSource(err)
@@ -168,6 +171,22 @@ func (d *deploy) meetsVersion(c *Contract) error {
 		return fail(fault.DeployOutdated, fmt.Sprintf("%s@%d", d.name, d.old.version))
 	}
 	return nil
+}
+
+// mayRestrict asks Block.MayRestrict about the signer, and for a proposal also about the owner who must accept it.
+func (d *deploy) mayRestrict(c *Contract) error {
+	may := d.s.block.MayRestrict
+	if may == nil || len(c.ReadRules) == 0 || d.old != nil && len(d.old.contract.ReadRules) > 0 {
+		return nil
+	}
+	refusal, err := may(d.author)
+	if err == nil && refusal != "" && d.old != nil {
+		refusal, err = may(d.old.owner)
+	}
+	if err != nil || refusal == "" {
+		return err
+	}
+	return fail(fault.Restricted, refusal)
 }
 
 // keepInvariants fails if the branch keeps its INVARIANTs but the new version drops or changes one.

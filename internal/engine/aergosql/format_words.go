@@ -54,14 +54,14 @@ func (f *formatter) keyword(i int, p *lexeme, head string, returns bool) bool {
 	case "ACTION", "VIEW", "TRIGGER":
 		return p.start && p.upper == "CREATE"
 	case "RULE":
-		return p.start && p.upper == "MERGE"
+		return p.start && (p.upper == "MERGE" || p.upper == "READ")
 	case "INTEGER", "TEXT", "BLOB", "FILE":
 		return p.kind == Variable || x.table && x.paren == 1 && named(*p) || returns && x.paren == 1
 	case "BOOLEAN", "REAL", "DECIMAL", "NUMERIC", "DATE", "TIME", "TIMESTAMP", "TIMESTAMPTZ", "INTERVAL", "UUID", "JSON", "JSONB", "VARCHAR": // also usual names
 		declares, beforeName := x.table || head == "CREATE ACTION" || head == "CREATE FUNCTION", f.previous(f.before(i))
 		return declares && x.paren == 1 && (named(*p) && !p.word || p.kind == Variable) && (beforeName == "(" || beforeName == ",")
 	case "PUBLIC", "OWNER", "PRIVATE", "ROLE", "READONLY", "CONSTRUCTOR", "RETURNS":
-		return head == "CREATE ACTION" && x.paren == 0
+		return x.paren == 0 && (head == "CREATE ACTION" || head == "READ RULE" && p.upper == "FOR")
 	case "LEDGER":
 		return p.start && p.upper == "USE" && n >= 0 && f.list[n].kind == Word && f.list[n].upper != "AS"
 	case "NO", "ROW", "OF":
@@ -71,7 +71,7 @@ func (f *formatter) keyword(i int, p *lexeme, head string, returns bool) bool {
 	case "EACH":
 		return p.upper == "FOR"
 	case "FOR":
-		return f.list[x.first].upper == "INVARIANT"
+		return f.list[x.first].upper == "INVARIANT" || head == "READ RULE" && x.paren == 0 && !p.word
 	case "APPEND", "ONLY":
 		return head == "CREATE TABLE" && x.paren == 0
 	}
@@ -81,7 +81,7 @@ func (f *formatter) keyword(i int, p *lexeme, head string, returns bool) bool {
 // statementWord tells whether a statement may begin with the word.
 func statementWord(w string) bool {
 	switch w {
-	case "DIALECT", "CREATE", "MERGE", "INVARIANT", "USE", "MIGRATION", "OWNER", "TEST", "SELECT", "INSERT", "UPDATE", "DELETE", "REPLACE", "WITH", "VALUES",
+	case "DIALECT", "CREATE", "MERGE", "READ", "INVARIANT", "USE", "MIGRATION", "OWNER", "TEST", "SELECT", "INSERT", "UPDATE", "DELETE", "REPLACE", "WITH", "VALUES",
 		"REQUIRE", "LET", "IF", "FOR", "CALL", "EMIT", "EVM", "LANGUAGE", "RETURN", "END", "ELSE", "ELSEIF":
 		return true
 	}

@@ -121,11 +121,14 @@ func Closing(s *aergosql.Source, i int) int {
 
 // A Declaration is a statement of a source that creates something with a name: the tokens [From, To), with the semicolon.
 type Declaration struct {
-	Kind     string // table, index, view, trigger, action, function, invariant; "rule" and "migration" have no name
+	Kind     string // table, index, view, trigger, action, function, invariant; "rule", ReadRule and "migration" have no name
 	Name     string // in small letters
 	At       int    // the token of the name
 	From, To int
 }
+
+// ReadRule is the Kind of a READ RULE. As in a merge rule, At is its word ON, which the table follows.
+const ReadRule = "read rule"
 
 // Declarations lists the declarations of a source in order.
 func (ed *Editor) Declarations() []Declaration {
@@ -134,6 +137,9 @@ func (ed *Editor) Declarations() []Declaration {
 		to = ed.End(from)
 		kind := from
 		switch {
+		case ed.Has(from, "READ", "RULE"):
+			list = append(list, Declaration{Kind: ReadRule, At: from + 2, From: from, To: to})
+			continue
 		case ed.Has(from, "CREATE", "UNIQUE"):
 			kind += 2
 		case ed.Has(from, "CREATE"), ed.Has(from, "MERGE", "RULE"):

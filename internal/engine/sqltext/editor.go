@@ -135,7 +135,7 @@ func (ed *Editor) hasBody(i int) bool {
 	if ed.Has(i, "CREATE", "ACTION") {
 		return true
 	}
-	if ed.Has(i, "CREATE") && slices.Contains([]string{"TABLE", "UNIQUE", "INDEX", "VIEW"}, ed.Upper(i+1)) { // begin is a column there
+	if ed.Has(i, "READ") || ed.Has(i, "CREATE") && slices.Contains([]string{"TABLE", "UNIQUE", "INDEX", "VIEW"}, ed.Upper(i+1)) { // begin is a column there
 		return false
 	}
 	for ; i < len(ed.Tokens) && !ed.Op(i, ";"); i++ {

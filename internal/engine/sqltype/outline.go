@@ -2,6 +2,8 @@ package sqltype
 
 import (
 	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // Outline has the parts of ad-hoc statements that change before they are signed. Offsets are in bytes.
@@ -73,7 +75,9 @@ func OutlineOf(sql string, schema Schema) (Outline, error) {
 	}
 	if len(list) == 1 && len(o.Tables) == 1 && len(p.outline.read) == 0 {
 		if s := list[0]; s.set != nil && !s.insert && s.body.from == nil {
-			o.Fixed = fixedBy(s.body.where)
+			for _, e := range equalities(s.body.where) {
+				o.Fixed = append(o.Fixed, e.args[0].text)
+			}
 		}
 	}
 	if schema == nil {
@@ -89,14 +93,14 @@ func OutlineOf(sql string, schema Schema) (Outline, error) {
 	return o, nil
 }
 
-// fixedBy returns the columns for which a condition, which may be nil, allows only one value.
-func fixedBy(e *expr) []string {
+// equalities returns the terms column = value that a condition, which may be nil, requires.
+func equalities(e *expr) []*expr {
 	switch {
 	case e == nil || e.kind != operatorExpr:
 	case e.text == "AND":
-		return append(fixedBy(e.args[0]), fixedBy(e.args[1])...)
+		return append(equalities(e.args[0]), equalities(e.args[1])...)
 	case e.text == "=" && e.args[0].kind == columnExpr && slices.Contains([]exprKind{constantExpr, literalExpr, paramExpr}, e.args[1].kind):
-		return []string{e.args[0].text}
+		return []*expr{e}
 	}
 	return nil
 }
@@ -113,7 +117,8 @@ func selecting(list ...*expr) *statement {
 // outline is what the parser collects for an Outline. Its methods do nothing if it is nil.
 type outline struct {
 	written, read     []*source
-	defined           []string
+	defined, aliases  []string
+	choices           []Choice
 	values, qualified map[int]bool
 }
 
@@ -122,6 +127,14 @@ func (o *outline) value(at int) {
 	if o != nil {
 		o.values[at] = true
 	}
+}
+
+// alias notes an alias, and returns it.
+func (o *outline) alias(written string) string {
+	if o != nil {
+		o.aliases = append(o.aliases, aergosql.Fold(written))
+	}
+	return written
 }
 
 // schema notes the name of a schema, unless it is empty.

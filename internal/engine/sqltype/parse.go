@@ -173,14 +173,14 @@ var joinWords = []string{"NATURAL", "LEFT", "RIGHT", "FULL", "INNER", "CROSS", "
 // alias reads an alias as it is written, if one comes next.
 func (p *parser) alias() string {
 	if p.accept("AS") {
-		return p.written()
+		return p.outline.alias(p.written())
 	}
 	_, second := p.peek(2)
 	if !p.seesName(0) || p.sees("INDEXED") || p.sees("WINDOW") && strings.EqualFold(second, "AS") ||
 		slices.ContainsFunc(joinWords, func(word string) bool { return p.sees(word) }) {
 		return ""
 	}
-	return p.written()
+	return p.outline.alias(p.written())
 }
 
 // paramNumber returns the number of the parameter ?N, or 0 for any other token.

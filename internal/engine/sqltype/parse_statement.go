@@ -24,10 +24,10 @@ func (p *parser) statement() *statement {
 		if p.accept("FROM") {
 			s.body.from = p.from(&s.body)
 		}
-		s.body.where = p.condition("WHERE", &s.body)
+		s.body.where = p.choice(s)
 	case p.accept("DELETE", "FROM"):
 		s.target = p.target()
-		s.body.where = p.condition("WHERE", &s.body)
+		s.body.where = p.choice(s)
 	default:
 		if s.query = p.query(); p.at > first {
 			s.query.start = start
@@ -168,7 +168,7 @@ func (p *parser) insert(s *statement) {
 		if p.expect("DO"); !p.accept("NOTHING") {
 			p.expect("UPDATE")
 			p.assignments(s)
-			p.condition("WHERE", &s.body)
+			p.choice(s)
 		}
 	}
 }

@@ -191,6 +191,8 @@ func declarationAt(m *sqltext.Editor, offset int) string {
 		case offset < m.Offset(d.From) || offset >= m.Offset(d.To):
 		case d.Kind == "rule":
 			return "a merge rule"
+		case d.Kind == sqltext.ReadRule:
+			return "a read rule"
 		default:
 			return d.Kind + " " + d.Name
 		}

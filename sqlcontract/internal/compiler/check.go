@@ -133,6 +133,9 @@ func (ch *checker) repair(off int, what string) bool {
 	} else if !ch.Has(from, "CREATE", "TRIGGER") && ch.repairBodyStatement(i, from, to) {
 		return true
 	}
+	if ch.Has(from, "READ") { // it declares no name
+		return ch.Replace(from, to, "")
+	}
 	for _, k := range []int{from + 1, from + 2, from + 3} { // CREATE TABLE t, USE a AS b
 		ch.markRemoved(k)
 	}

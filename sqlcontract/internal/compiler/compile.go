@@ -71,7 +71,7 @@ func compile(name, source string, o options) (done *ir.Contract, err error) {
 	if o.dialect > 1 {
 		steps = []func() error{c.boundSchema, c.checkStoredTables, c.checkForeignKeyTypes, c.checkDML}
 	}
-	for _, step := range append(steps, c.functions, c.queries, c.rules, c.ownerRights, c.ownCalls) {
+	for _, step := range append(steps, c.functions, c.queries, c.rules, c.checkReadRules, c.ownerRights, c.ownCalls) {
 		if err := step(); err != nil {
 			return nil, err
 		}

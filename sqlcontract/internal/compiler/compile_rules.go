@@ -241,7 +241,7 @@ func (c *compiler) ownerRights() error {
 			continue
 		}
 		if !slices.Contains(roles, role) {
-			return c.Fail(fault.UnknownName, c.offsets[right], "name a role that an action, a RESOLVE ROLE or a ROLE … MAY WRITE uses", "the contract does not use the role %s", role)
+			return c.Fail(fault.UnknownName, c.offsets[right], "name a role that an action, a READ RULE, a RESOLVE ROLE or a ROLE … MAY WRITE uses", "the contract does not use the role %s", role)
 		}
 	}
 	return nil

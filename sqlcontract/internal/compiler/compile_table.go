@@ -190,6 +190,12 @@ func (c *compiler) clauseSQL(x clause, d definition, row *sqltype.Table, n int) 
 	case namedCheck:
 		return "CHECK (" + bound.SQL + ")", nil
 	case generatedClause:
+		t := c.contract.Table(row.Name)
+		for _, u := range bound.Uses {
+			if input := ir.ColumnIndex(t, u.Column); input >= 0 {
+				ir.AddInput(t, n, input)
+			}
+		}
 		return "AS (" + bound.SQL + ")", nil
 	case storedClause:
 		return c.storedDefaultSQL(d.column, written, bound.SQL, start)

@@ -48,6 +48,7 @@ const (
 	maxFunctions  = 64        // each may be a module of its own
 	maxUses       = 16        // looked up at every deploy; one transaction can open all of these contracts
 	maxRoles      = 16        // in one ROLE (…)
+	maxReadRules  = 32        // of one table; each is evaluated for each row that is read
 	maxNesting    = 16        // nested IFs and FORs: bounds the executor's stack
 	maxStatements = 1024      // in one action or MIGRATION
 	maxMigrations = 256       // parsed at every compile, prepared once

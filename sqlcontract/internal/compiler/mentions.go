@@ -33,7 +33,7 @@ func (c *compiler) mentions() []ir.Mention {
 		switch d.Kind {
 		case "table":
 			m.declaredTable(d)
-		case "rule": // MERGE RULE ON table (columns)
+		case "rule", sqltext.ReadRule: // ON table (columns)
 			m.columns(m.table(d.At+1), d.At+2)
 		case "invariant":
 			m.invariant(d)

@@ -30,6 +30,8 @@ type parser struct {
 	migrating  bool
 	migrations map[*ir.Migration][]*pending
 
+	readRules []readRuleTokens // of contract.ReadRules
+
 	lets map[*ir.Action]map[string]string // the types that LETs declare, by variable
 }
 
@@ -115,6 +117,8 @@ func (p *parser) statement() error {
 		return p.create()
 	case "MERGE":
 		return p.mergeRule()
+	case "READ":
+		return p.readRule()
 	case "INVARIANT":
 		return p.invariant()
 	case "DIALECT":
@@ -141,7 +145,7 @@ func (p *parser) statement() error {
 		if why, next := sqltext.ForbiddenStatement(w); why != "" {
 			return p.Fail(fault.NotDeterministic, p.off(), next, "%s is not allowed in a contract: %s", w, why)
 		}
-		return p.unexpected("expected CREATE, MERGE RULE, INVARIANT, MIGRATION, OWNER MAY NOT, ROLE … MAY WRITE or USE")
+		return p.unexpected("expected CREATE, MERGE RULE, READ RULE, INVARIANT, MIGRATION, OWNER MAY NOT, ROLE … MAY WRITE or USE")
 	}
 }
 

@@ -12,6 +12,7 @@ type ABI struct {
 	Views       []string       `json:"views"`
 	Invariants  []ABIInvariant `json:"invariants"`
 	Rules       []string       `json:"merge_rules"`
+	ReadRules   []string       `json:"read_rules,omitempty"`
 	OwnerMayNot []string       `json:"owner_may_not,omitempty"` // see Contract
 	Writers     []string       `json:"writers,omitempty"`       // roles that may write with SQL
 }
@@ -127,6 +128,9 @@ func (c *Contract) ABI() ABI {
 	}
 	for _, r := range c.Rules {
 		abi.Rules = append(abi.Rules, r.String())
+	}
+	for _, r := range c.ReadRules {
+		abi.ReadRules = append(abi.ReadRules, r.String())
 	}
 	return abi
 }

@@ -27,6 +27,7 @@ type Contract struct {
 	EVM        *EVM // nil without LANGUAGE EVM
 	Actions    []*Action
 	Rules      []MergeRule
+	ReadRules  []ReadRule // in source order
 	Invariants []*Invariant
 	Migrations []*Migration // in source order
 

@@ -24,6 +24,9 @@ func (c *Contract) Roles() []string {
 	for _, r := range c.Rules {
 		roles = append(roles, r.Roles...)
 	}
+	for _, r := range c.ReadRules {
+		roles = append(roles, r.Roles...)
+	}
 	slices.Sort(roles)
 	return slices.Compact(roles)
 }

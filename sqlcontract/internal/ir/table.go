@@ -22,6 +22,7 @@ type Table struct {
 	AppendOnly bool // rows can be inserted, but never updated or deleted
 	Internal   bool // it has the statistics or a full-text index of a plain database
 	foreign    []ForeignKey
+	inputs     map[int][]int // see InputsOf
 	storage    tableStorage
 }
 

@@ -101,6 +101,9 @@ func (p *part) identify(ed *sqltext.Editor, n int) {
 	case ed.Has(0, "MERGE"):
 		p.name, p.group, p.key = "a merge rule of "+name(3), "rule "+name(3), "rule "+name(3)+" "+p.code
 		return
+	case ed.Has(0, "READ"):
+		p.name, p.group, p.key = "a read rule of "+name(3), "read rule "+name(3), p.code
+		return
 	case ed.Has(0, "MIGRATION"):
 		number, _ := aergosql.ParseInteger(ed.Val(2)) // the source has compiled
 		p.name, p.key, p.block = "MIGRATION FROM "+ed.Val(2), p.code, int(number)
