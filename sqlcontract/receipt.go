@@ -70,6 +70,7 @@ var reasons = map[string]string{
 	fault.UnsupportedDatabase:    "%s",
 	fault.NotDeployed:            "there is no such contract or action: %s",
 	fault.CallerNotAllowed:       "this account cannot call the action, because of this restriction: %s",
+	fault.Restricted:             "%s",
 	fault.ArgumentMismatch:       "the arguments do not fit: %s",
 	fault.ReentrantCall:          "contract %s was called again while it was running",
 	fault.CallsTooDeep:           "actions call each other more than 16 levels deep: %s",

@@ -168,5 +168,9 @@ func (a *app) readContract(name, file string) (string, sqlcontract.Modules, erro
 }
 
 func planLines(p sqlcontract.Plan) []string {
-	return slicesx.Map(p.Entries, func(e sqlcontract.PlanEntry) string { return e.String() })
+	lines := slicesx.Map(p.Entries, sqlcontract.PlanEntry.String)
+	for _, sentence := range p.Disclosures {
+		lines = append(lines, "! "+sentence)
+	}
+	return lines
 }

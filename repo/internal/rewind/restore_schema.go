@@ -46,12 +46,12 @@ func (r *restorer) createDropped(v versions, tables []*sqlcontract.Table) (*sqlc
 	return c, err
 }
 
-// declarationsOf returns the statements of a contract that create some tables, and their indexes and triggers.
+// declarationsOf returns the statements of a contract that create some tables, and their indexes, triggers and read rules.
 func declarationsOf(c *sqlcontract.Contract, wanted func(table string) bool) string {
 	var text strings.Builder
 	ed := sqltext.NewEditor(c.Name, c.Source)
 	for _, d := range ed.Declarations() {
-		if slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool {
+		if d.Kind == sqltext.ReadRule && wanted(aergosql.NameOf(ed.Val(d.At+1))) || slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool {
 			return o.Type == d.Kind && aergosql.Fold(o.Name) == d.Name && wanted(o.Table)
 		}) {
 			text.WriteString("\n" + ed.Between(d.From, d.To) + "\n")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/guard"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -13,7 +14,7 @@ import (
 func NamesWithValues(columns []string, args map[string]any) []string {
 	names := make([]string, len(columns))
 	for i, name := range columns {
-		names[i] = strings.NewReplacer("count(1)", "count(*)", "COUNT(1)", "COUNT(*)").Replace(WithValues(name, args)) // see countsAll
+		names[i] = strings.NewReplacer("count(1)", "count(*)", "COUNT(1)", "COUNT(*)").Replace(WithValues(guard.Strip(name), args)) // see countsAll
 	}
 	return names
 }

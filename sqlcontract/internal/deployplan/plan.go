@@ -37,6 +37,7 @@ type PlanEntry struct {
 	Why   string // reason for the class; may be empty
 
 	guaranteed bool        // the active version guarantees that this change never happens
+	uncovers   bool        // somebody may read more afterwards
 	emptied    string      // table whose rows the deploy deletes; Preview counts them
 	needsEmpty string      // table that must have no rows; Preview looks
 	protected  *protection // set if KeepInvariants forbids the change
@@ -45,6 +46,8 @@ type PlanEntry struct {
 func (e PlanEntry) String() string {
 	s := e.Sign + " " + e.What
 	switch {
+	case e.uncovers:
+		s += " (" + uncovers + ": " + e.Why + ")"
 	case e.Class == PlanSafe:
 	case e.Why == "":
 		s += " (" + e.Class.String() + ")"
@@ -55,7 +58,7 @@ func (e PlanEntry) String() string {
 }
 
 // Plan lists the changes of a deploy in this order: migration, tables and columns, other schema
-// objects, USEs, functions, actions, invariants, merge rules.
+// objects, USEs, functions, actions, invariants, merge rules, read rules.
 type Plan struct {
 	Contract  string
 	New       bool // first version of the contract
@@ -63,6 +66,8 @@ type Plan struct {
 	Entries   []PlanEntry
 	Migration *ir.Migration // prepared block that the deploy runs; nil for none
 	Owner     string        // a sentence about the rights of the owner besides calling actions
+	// Disclosures has a sentence for each way in which an action passes on columns that read rules hide. Only a plan on a state has them.
+	Disclosures []string
 
 	replaced   map[string]bool // tables of the previous version whose rows are not copied
 	alteration *Alteration
@@ -111,6 +116,7 @@ func Compare(old, new *ir.Contract, from int) (Plan, error) {
 	p.actions(old, new)
 	p.invariants(old, new, sameInvariant)
 	p.compareTexts("rule", textsOf(old.Rules), textsOf(new.Rules))
+	p.readRules(old, new)
 	p.evm(old, new)
 	p.owner(old, new)
 	return p, nil
@@ -158,7 +164,7 @@ func (p Plan) Forbidden() error {
 }
 
 // String formats the plan for the command, one line for each entry. For a new contract it only
-// counts the objects of each kind, except tables.
+// counts the objects of each kind, except tables and read rules.
 func (p Plan) String() string {
 	var b strings.Builder
 	b.WriteString("Plan for contract " + p.Contract)
@@ -174,7 +180,7 @@ func (p Plan) String() string {
 		e := p.Entries[i]
 		noun, _, _ := strings.Cut(e.What, " ")
 		same := 1
-		for p.New && noun != "table" && i+1 < len(p.Entries) && strings.HasPrefix(p.Entries[i+1].What, noun+" ") {
+		for p.New && noun != "table" && noun != "read" && i+1 < len(p.Entries) && strings.HasPrefix(p.Entries[i+1].What, noun+" ") {
 			same++
 			i++
 		}
@@ -184,6 +190,9 @@ func (p Plan) String() string {
 			b.WriteString("  " + e.String() + "\n")
 		}
 	}
+	for _, sentence := range p.Disclosures {
+		b.WriteString("  ! " + sentence + "\n")
+	}
 	b.WriteString("  " + p.Summary() + "\n")
 	if p.New {
 		b.WriteString("  " + p.Owner + "\n")
@@ -191,8 +200,18 @@ func (p Plan) String() string {
 	return b.String()
 }
 
-// Summary gives the worst class in words, with the number of the MIGRATION.
+// Summary gives the worst class in words, with the number of the MIGRATION. It also says if read rules hide less afterwards.
 func (p Plan) Summary() string {
+	switch {
+	case !slices.ContainsFunc(p.Entries, func(e PlanEntry) bool { return e.uncovers }):
+		return p.worstClass()
+	case p.Class() == PlanSafe:
+		return uncovers
+	}
+	return p.worstClass() + ", " + uncovers
+}
+
+func (p Plan) worstClass() string {
 	if class := p.Class(); class != PlanMigrated {
 		return class.String()
 	}

@@ -37,6 +37,9 @@ func Preview(state Catalog, next *ir.Contract) (Plan, error) {
 		return Plan{}, broken[0].fault(next)
 	}
 	p, err := Compare(old, next, int(version))
+	if err == nil {
+		p.Disclosures, err = disclosures(state, next)
+	}
 	if err != nil || old == nil {
 		return p, err
 	}

@@ -41,8 +41,23 @@ func Merge(in Input) Result {
 		base = nil
 	}
 	ours, theirs = m.migrations(base, ours, theirs)
-	m.Source = join(m.list(base, ours, theirs, ""), 0)
+	merged := m.list(base, ours, theirs, "")
+	m.keepHidden(ours, theirs, merged)
+	m.Source = join(merged, 0)
 	return m.Result
+}
+
+// keepHidden finds the tables that have read rules on both sides, but would have none after the merge, and so be open to all.
+func (m *merger) keepHidden(ours, theirs, merged []*part) {
+	groups := func(list []*part) map[string]bool {
+		return slicesx.Set(slicesx.Map(list, func(p *part) string { return p.group }))
+	}
+	there, left := groups(theirs), groups(merged)
+	for _, p := range ours {
+		if table, isRule := strings.CutPrefix(p.group, readRuleGroup); isRule && there[p.group] && !left[p.group] {
+			m.conflict("together they remove all read rules of " + table)
+		}
+	}
 }
 
 type merger struct {

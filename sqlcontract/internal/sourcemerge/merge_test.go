@@ -141,3 +141,14 @@ func FuzzRestore(f *testing.F) {
 		}
 	})
 }
+
+func TestReadRulesMergeButNeverVanishTogether(t *testing.T) {
+	const clerks, prices, audit = "READ RULE ON item FOR ROLE (clerk);\n", "READ RULE ON item (price) FOR PUBLIC;\n", "READ RULE ON item FOR ROLE (audit);\n"
+	base := shop + clerks + prices
+	if got := merge(base, base+audit, shop+clerks); got.Conflicts != nil || got.Source != shop+clerks+audit {
+		t.Errorf("one adds a rule and one removes a rule: %q\n%s", got.Conflicts, got.Source)
+	}
+	if got := merge(base, shop+prices, shop+clerks); strings.Join(got.Conflicts, "; ") != "together they remove all read rules of item" {
+		t.Errorf("each removes a rule: %q", got.Conflicts)
+	}
+}

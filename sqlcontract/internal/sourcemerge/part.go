@@ -57,6 +57,9 @@ func (t *table) parts() []*part {
 // source is a parsed source. Its last part has no body, only the comments at the end.
 type source []*part
 
+// readRuleGroup and the name of a table are the group of its read rules.
+const readRuleGroup = "read rule "
+
 const endKey = "end"
 
 func parse(text string) (list source) {
@@ -102,7 +105,7 @@ func (p *part) identify(ed *sqltext.Editor, n int) {
 		p.name, p.group, p.key = "a merge rule of "+name(3), "rule "+name(3), "rule "+name(3)+" "+p.code
 		return
 	case ed.Has(0, "READ"):
-		p.name, p.group, p.key = "a read rule of "+name(3), "read rule "+name(3), p.code
+		p.name, p.group, p.key = "a read rule of "+name(3), readRuleGroup+name(3), p.code
 		return
 	case ed.Has(0, "MIGRATION"):
 		number, _ := aergosql.ParseInteger(ed.Val(2)) // the source has compiled

@@ -1,0 +1,91 @@
+package deployplan
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// outletWords describe the outlets in a plan.
+var outletWords = [outlets]string{
+	returned: "returns hidden data",
+	emitted:  "emits hidden data",
+	reported: "puts hidden data into an error message",
+	copied:   "uses hidden data to write a table without rules",
+}
+
+// disclosures lists the actions that pass on hidden columns after a deploy: those of the new version, and those of other contracts that
+// get its columns by a CALL.
+func disclosures(state Catalog, next *ir.Contract) ([]string, error) {
+	if len(next.ReadRules)+len(next.Uses) == 0 {
+		return nil, nil
+	}
+	names, err := state.Names()
+	if err != nil {
+		return nil, err
+	}
+	contracts := []*ir.Contract{next}
+	for _, name := range names {
+		if c, _, err := state.Contract(name); err != nil {
+			return nil, err
+		} else if c != nil && name != next.Name {
+			contracts = append(contracts, c)
+		}
+	}
+	if !slices.ContainsFunc(contracts, func(c *ir.Contract) bool { return len(c.ReadRules) > 0 }) {
+		return nil, nil
+	}
+	flows, err := traceFlows(contracts)
+	if err != nil {
+		return nil, err
+	}
+	var list []string
+	for _, c := range contracts {
+		for _, a := range c.Actions {
+			if a.Visibility != ir.Private {
+				list = append(list, disclosuresOf(next, c, a, flows[a])...)
+			}
+		}
+	}
+	return list, nil
+}
+
+// disclosuresOf returns a sentence for each outlet of an action of c that a hidden column reaches.
+func disclosuresOf(next, c *ir.Contract, a *ir.Action, f *flow) []string {
+	qualified := func(of *ir.Contract, name string) string {
+		if of == next {
+			return name
+		}
+		return of.Name + "." + name
+	}
+	var list []string
+	for to, reached := range f.outlets {
+		var columns []string
+		for o := range reached {
+			if o == argument || c != next && o.contract != next {
+				continue
+			}
+			onlyCaller := outlet(to) == returned || outlet(to) == reported
+			if !o.shownTo("") && !(onlyCaller && o.contract == c && o.shownToCallersOf(a)) {
+				columns = append(columns, qualified(o.contract, o.table.Name+"."+o.table.Columns[o.column].Name))
+			}
+		}
+		if slices.Sort(columns); len(columns) > 0 {
+			list = append(list, "action "+qualified(c, a.Name)+" "+outletWords[to]+": "+strings.Join(columns, ", "))
+		}
+	}
+	return list
+}
+
+// shownTo reports whether the holders of a role see the column in all rows. The role "" stands for every reader.
+func (o origin) shownTo(role string) bool {
+	return slices.ContainsFunc(o.contract.ReadRulesOn(o.table), func(r ir.ReadRule) bool {
+		return r.Where == "" && r.Covers(o.table, o.column) && (r.For == ir.Public || slices.Contains(r.Roles, role))
+	})
+}
+
+// shownToCallersOf reports whether all who may call an action of the column's contract see the column because of their role.
+func (o origin) shownToCallersOf(a *ir.Action) bool {
+	return a.Visibility != ir.Public && !slices.ContainsFunc(a.Roles, func(role string) bool { return !o.shownTo(role) })
+}

@@ -1,0 +1,98 @@
+package deployplan
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// A grant is a read rule in a form that no rename changes.
+type grant struct {
+	ir.ReadRule
+	columns   []string // the identities of the stored columns that it shows, among those that both versions have
+	condition string   // see ir.Meaning
+}
+
+// grantsOn returns the rules of a table. other is the table in the other version, or nil.
+func grantsOn(c *ir.Contract, t, other *ir.Table) []grant {
+	var grants []grant
+	for _, r := range c.ReadRulesOn(t) {
+		start := ir.FilterOf(&r).Offset
+		g := grant{ReadRule: r, condition: ir.Meaning(c, start, start+len(r.Where))}
+		for i, column := range t.Columns {
+			if other != nil && !column.Generated && r.Covers(t, i) && ir.ColumnStoredAs(other, column.StoredAs()) != nil {
+				g.columns = append(g.columns, column.StoredAs())
+			}
+		}
+		grants = append(grants, g)
+	}
+	return grants
+}
+
+// within reports whether another rule shows all that this one shows. In doubt it reports false.
+func (g grant) within(other grant) bool {
+	readers := other.For == ir.Public || g.For == ir.Role && len(missing(g.Roles, other.Roles)) == 0
+	return g.For == ir.Owner || readers && len(missing(g.columns, other.columns)) == 0 && (other.condition == "" || other.condition == g.condition)
+}
+
+func (g grant) equal(other grant) bool {
+	return g.within(other) && other.within(g) && len(g.Columns) == len(other.Columns)
+}
+
+// readRules lists the read rules that a deploy adds and removes, and marks the changes that show more than before.
+func (p *Plan) readRules(old, new *ir.Contract) {
+	if len(old.ReadRules)+len(new.ReadRules) == 0 {
+		return
+	}
+	for _, t := range new.Tables {
+		if was := old.TableStoredAs(t.StoredAs()); was != nil {
+			p.compareGrants(grantsOn(old, was, t), grantsOn(new, t, was))
+			continue
+		}
+		for _, r := range new.ReadRulesOn(t) {
+			p.add(PlanSafe, "+", "read rule "+r.String(), "")
+		}
+	}
+	for _, t := range old.Tables {
+		switch what := "read rules of " + t.Name; {
+		case new.TableStoredAs(t.StoredAs()) != nil || old.ReadRulesOn(t) == nil:
+		case len(new.ReadRules) == 0:
+			p.uncover("-", what, "the contract has no rule left, so all readers see the past of this table")
+		default:
+			p.add(PlanSafe, "-", what+", whose past stays hidden until another table takes its name", "")
+		}
+	}
+}
+
+// compareGrants compares the rules of a table that both versions have.
+func (p *Plan) compareGrants(before, after []grant) {
+	for _, g := range after {
+		switch what := "read rule " + g.String(); {
+		case slices.ContainsFunc(before, g.equal):
+		case len(before) == 0:
+			p.add(PlanBreaks, "+", what, "what no rule shows of %s is hidden", g.Table)
+		case slices.ContainsFunc(before, g.within):
+			p.add(PlanSafe, "+", what, "")
+		default:
+			p.uncover("+", what, "it also holds for the past")
+		}
+	}
+	for _, g := range before {
+		switch what := "read rule " + g.String(); {
+		case slices.ContainsFunc(after, g.equal):
+		case len(after) == 0:
+			p.uncover("-", what, "all readers see the whole table and its past")
+		case slices.ContainsFunc(after, g.within):
+			p.add(PlanSafe, "-", what, "")
+		default:
+			p.add(PlanBreaks, "-", what, "its readers may see less")
+		}
+	}
+}
+
+// uncovers describes a change after which somebody may read more.
+const uncovers = "uncovers hidden data"
+
+func (p *Plan) uncover(sign, what, why string) {
+	p.Entries = append(p.Entries, PlanEntry{Class: PlanSafe, Sign: sign, What: what, Why: why, uncovers: true})
+}

@@ -1,0 +1,124 @@
+package deployplan_test
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/adhoc"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// emptyContracts is a Catalog of sources by name.
+type emptyContracts map[string]string
+
+func (s emptyContracts) Contract(name string) (*ir.Contract, int64, error) {
+	if s[name] == "" {
+		return nil, 0, nil
+	}
+	c, err := compiler.Compile(name, s[name])
+	return c, 1, err
+}
+
+func (s emptyContracts) Names() ([]string, error) { return slices.Sorted(maps.Keys(s)), nil }
+
+func (s emptyContracts) CountRows(string, string, int) (int, error) { return 0, nil }
+
+func (s emptyContracts) plan(t *testing.T, name, source string) deployplan.Plan {
+	t.Helper()
+	c, err := compiler.Compile(name, source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := deployplan.Preview(s, c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+const (
+	payTable = "DIALECT 2; CREATE TABLE pay (id INTEGER PRIMARY KEY, account TEXT, amount INTEGER);\n"
+	ownPay   = "READ RULE ON pay (amount) FOR PUBLIC WHERE account = @caller;\n"
+	allPay   = "READ RULE ON pay FOR ROLE (hr);\n"
+)
+
+func TestThePlanSaysWhetherReadRulesUncoverData(t *testing.T) {
+	const uncovers = "uncovers hidden data"
+	const vault = "CREATE TABLE vault (id INTEGER PRIMARY KEY); READ RULE ON vault FOR OWNER;"
+	for _, c := range []struct{ before, after, line, summary string }{
+		{"", allPay, "+ read rule ON pay FOR ROLE (hr) (callers break: what no rule shows of pay is hidden)", "callers break"},
+		{allPay, "", "- read rule ON pay FOR ROLE (hr) (uncovers hidden data: all readers see the whole table", uncovers},
+		{allPay, allPay + ownPay, "WHERE account = @caller (uncovers", uncovers},
+		{allPay, "READ RULE ON pay FOR ROLE (hr, audit);", "(hr, audit) (uncovers", uncovers},
+		{ownPay, "READ RULE ON pay (amount) FOR PUBLIC;", "FOR PUBLIC (uncovers", uncovers},
+		{ownPay, "READ RULE ON pay FOR PUBLIC WHERE account=@caller;", "account=@caller (uncovers", uncovers},
+		{allPay, "READ RULE ON pay (amount) FOR ROLE (hr);", "its readers may see less", "callers break"},
+		{allPay, "READ RULE ON pay FOR OWNER;", "+ read rule ON pay FOR OWNER\n", "callers break"},
+		{allPay + ownPay, ownPay + allPay, "nothing changes", "safe"},
+		{vault, "", "all readers see the past of this table", uncovers},
+		{vault + allPay, allPay, "whose past stays hidden", "safe"},
+	} {
+		p := emptyContracts{"hr": payTable + c.before}.plan(t, "hr", payTable+c.after)
+		if !strings.Contains(p.String(), c.line) || p.Summary() != c.summary {
+			t.Errorf("from %q to %q:\n%s", c.before, c.after, p)
+		}
+	}
+}
+
+func TestARenameChangesNoReadRule(t *testing.T) {
+	state := emptyContracts{"hr": payTable + ownPay}
+	c, _, err := state.Contract("hr")
+	for _, rename := range [][2]string{{"account", "person"}, {"amount", "gross"}, {"", "salary"}} {
+		if err == nil {
+			c, err = adhoc.Rename(c, "pay", rename[0], rename[1], compiler.Compile)
+		}
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := c.ABI().ReadRules; !slices.Equal(got, []string{"ON salary (gross) FOR PUBLIC WHERE person = @caller"}) {
+		t.Errorf("the rules are %q", got)
+	}
+	if p := state.plan(t, "hr", c.Source); strings.Contains(p.String(), "read rule") {
+		t.Error(p)
+	}
+}
+
+func TestThePlanListsActionsThatPassOnHiddenColumns(t *testing.T) {
+	const actions = payTable + `
+CREATE TABLE board (n INTEGER PRIMARY KEY);
+CREATE VIEW amounts AS SELECT amount FROM pay;
+CREATE VIEW top AS SELECT * FROM amounts;
+CREATE ACTION most() PRIVATE RETURNS (n INTEGER) AS BEGIN SELECT max(amount) FROM top; END;
+CREATE ACTION shout(:n INTEGER) PRIVATE AS BEGIN EMIT heard(n => :n); END;
+CREATE ACTION direct() PUBLIC RETURNS (n INTEGER) AS BEGIN LET :n = CALL most(); RETURN :n + 1; END;
+CREATE ACTION loud() ROLE (hr) AS BEGIN FOR r IN (SELECT amount FROM pay) DO CALL shout(:r.amount); END FOR; END;
+CREATE ACTION rude() PUBLIC AS BEGIN REQUIRE 0 ELSE (SELECT min(account) FROM pay); END;
+CREATE ACTION hint() PUBLIC RETURNS (n INTEGER) AS BEGIN IF EXISTS (SELECT 1 FROM pay) THEN RETURN 1; END IF; END;
+CREATE ACTION post() OWNER AS BEGIN INSERT INTO board SELECT amount FROM pay; END;
+CREATE ACTION bump() PUBLIC RETURNS (n INTEGER) AS BEGIN UPDATE pay SET amount = 1 RETURNING amount; END;
+CREATE ACTION entitled() ROLE (hr) RETURNS (n INTEGER) AS BEGIN SELECT sum(amount) FROM pay; END;
+CREATE ACTION quiet(:n INTEGER) PUBLIC RETURNS (n INTEGER) AS BEGIN UPDATE pay SET amount = amount + :n; CALL most(); CALL shout(:n); RETURN :n; END;
+`
+	const kiosk = "DIALECT 1; USE hr AS hr; CREATE ACTION ask() PUBLIC RETURNS (n INTEGER) AS BEGIN LET :n = CALL hr.entitled(); RETURN :n; END;"
+	got := emptyContracts{"hr": actions, "kiosk": kiosk}.plan(t, "hr", actions+allPay).Disclosures
+	if want := []string{
+		"action direct returns hidden data: pay.amount",
+		"action loud emits hidden data: pay.amount",
+		"action rude puts hidden data into an error message: pay.account",
+		"action hint returns hidden data: pay.id",
+		"action post uses hidden data to write a table without rules: pay.amount",
+		"action bump returns hidden data: pay.amount",
+		"action kiosk.ask returns hidden data: pay.amount",
+	}; !slices.Equal(got, want) {
+		t.Errorf("got\n%s", strings.Join(got, "\n"))
+	}
+	p := emptyContracts{"hr": actions + allPay}.plan(t, "kiosk", kiosk)
+	if len(p.Disclosures) != 1 || !strings.Contains(p.String(), "! action ask returns hidden data: hr.pay.amount") {
+		t.Error(p)
+	}
+}

@@ -1,0 +1,19 @@
+// Package guard writes the read rules of an account into the ad-hoc statements that it signs.
+//
+// The engine runs signed statements on all rows. It cannot apply the rules itself, because they are those of main's present head,
+// which a replay does not know. So the rules become part of the text, and a server admits the statements of a restricted account only
+// if [Rules.Apply] would leave them as they are. Apply only inserts text, between the comments /*[*/ and /*]*/. Without those:
+//
+//	UPDATE salary SET note = :p1 WHERE amount > :p2;
+//
+//	UPDATE salary SET note = :p1
+//	WHERE (id) IN (SELECT id FROM salary WHERE account = @caller)
+//	  AND CASE WHEN (id) IN (SELECT id FROM salary WHERE account = @caller) THEN (amount > :p2) END;
+//
+// # Invariants
+//
+//   - No expression of the account is evaluated on a hidden cell, whatever plan SQLite chooses. So neither an error nor the gas
+//     depends on what such an expression would give. Only a comparison of the whole primary key reaches an index.
+//   - A statement changes no hidden cell, and nothing that could show its signer more. Triggers have the rights of the contract.
+//   - What Apply does not understand, it refuses.
+package guard
