@@ -39,8 +39,20 @@ func (r *Repository) MayWriteRows(branch string, who objectstore.Account, contra
 
 // KeyCounter returns a counter for an account that may write the branch. The caller checks its right to the contract.
 func (r *Repository) KeyCounter(branch string, who objectstore.Account, of sqlcontract.Sequence) (KeyCounter, error) {
+	access, err := r.ledger.AccessOf(who)
+	if err = cmp.Or(err, checkCounter(access, of)); err != nil {
+		return KeyCounter{}, err
+	}
 	_, w, err := r.writerOn(branch, who)
 	return KeyCounter{r, w, of}, err
+}
+
+// checkCounter refuses a counter that would tell a reader of hidden rows or cells.
+func checkCounter(access *sqlcontract.Access, of sqlcontract.Sequence) error {
+	if table, column := of.Place(); access.HidesRows(of.Contract, table) || access.HidesColumn(of.Contract, table, column) {
+		return access.Refuse("use the sequence of " + of.String())
+	}
+	return nil
 }
 
 func (r *Repository) writerOn(branch string, who objectstore.Account) (s signer, w keyrange.Writer, err error) {
@@ -79,6 +91,10 @@ func (k KeyCounter) Save() error { return k.r.saveCursors() }
 func (r *Repository) NextKey(revision string, of sqlcontract.Sequence) (at KeyPosition, err error) {
 	state, err := r.ledger.StateOf(revision)
 	if err != nil {
+		return at, err
+	}
+	access, err := r.ledger.Access()
+	if err = cmp.Or(err, checkCounter(access, of)); err != nil {
 		return at, err
 	}
 	directory, err := r.ledger.DD().Head()

@@ -33,6 +33,9 @@ func (r *Repository) Plain(revision, name string) (Plain, error) {
 	if engine, err := r.ledger.CurrentEngine(); err != nil || engine < 2 {
 		return p, cmp.Or[error](err, fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "a plain database needs engine 2, and this ledger has engine 1"))
 	}
+	if access, err := r.ledger.Access(); err != nil || access.Restricts(name) {
+		return p, cmp.Or(err, access.Refuse("open "+name+" as a plain database"))
+	}
 	rec, err := r.ledger.Record(revision)
 	if p.key.Branch, p.isBranch = rec.ID, err == nil; !p.isBranch {
 		p.key.Branch, err = r.ledger.Resolve(revision)

@@ -26,11 +26,16 @@ func (t *Tree) Query(ctx context.Context, sql string, args ...any) (*Rows, error
 // tree moves to that state, unless the tree is in use (ErrBusy). A repeated lookup by key reads the state map instead.
 func (t *Tree) QueryAt(ctx context.Context, root objectstore.Hash, past Past, sql string, args ...any) (*Rows, error) {
 	if t.hasFilesBeside(root) { // a busy writer is often ahead of the last durable block
-		if rows := t.engine.states().Lookup(ctx, t.engine.pastState(prolly.Load(t.engine.nodes, root)), sql, args); rows != nil {
+		if rows := t.engine.states().Lookup(ctx, t.engine.pastState(prolly.Load(t.engine.nodes, root)), past.Access, sql, args); rows != nil {
 			return rows, nil
 		}
 	}
-	return t.query(ctx, root, func() *query.Stored { return t.engine.states().At(cmp.Or(root, t.Root())) }, past, sql, args)
+	now := func() *query.Stored { return t.engine.states().At(cmp.Or(root, t.Root())) }
+	rows, err := t.query(ctx, root, now, past, sql, args)
+	if past.Access != nil && errors.Is(err, ErrBusy) { // the tree is still an index for the tables that read rules filter
+		return t.states(past.Access).Query(ctx, now(), past, sql, args...)
+	}
+	return rows, err
 }
 
 // hasFilesBeside reports whether the tree has open files, and another state than root.
@@ -41,7 +46,7 @@ func (t *Tree) hasFilesBeside(root objectstore.Hash) bool {
 }
 
 func (t *Tree) query(ctx context.Context, root objectstore.Hash, now func() *query.Stored, past Past, sql string, args []any) (*Rows, error) {
-	return t.engine.states().Open(ctx, now, past, sql, args, func(open func(query.Source) error) error {
+	return t.states(past.Access).Open(ctx, now, past, sql, args, func(open func(query.Source) error) error {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if err := t.move(root); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/access"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
@@ -24,6 +25,9 @@ type Past struct {
 	// Load, unless it is nil, gives the Past that replaces this one. It is called before the working tree is locked, and not at all for a
 	// query that is known to read only the tables of one contract.
 	Load func() Past
+	// Access, unless it is nil, limits the rows and cells that the query sees in all states. Load does not replace it, and Functions must
+	// apply it themselves.
+	Access *access.Access
 }
 
 // oldTable is a table or view of a contract in a state.
@@ -167,10 +171,16 @@ func (o *opening) openOld(e States, t oldTable, name string) error {
 	if err != nil {
 		return err
 	}
-	if table := c.Table(t.name); table != nil && c.Plain() == nil && !statetable.IsCopied(table) {
-		return o.conn.CreateModule(name, oneTable(t))
+	switch table := c.Table(t.name); {
+	case table == nil || c.Plain() != nil:
+	case o.asker.Access.Restricts(t.contract):
+		visible := &access.Tables{}
+		visible.Show(&e.Cache.Evaluators, o.asker, t.state.Reader)
+		return o.conn.CreateModule(name, oneTable{visible, t.contract, t.name})
+	case !statetable.IsCopied(table):
+		return o.conn.CreateModule(name, oneTable{t.state, t.contract, t.name})
 	}
-	rows, err := e.Query(o.ctx, e.At(t.root), Past{}, "SELECT * FROM "+aergosql.Name(t.contract)+"."+aergosql.Name(t.name))
+	rows, err := e.Query(o.ctx, e.At(t.root), Past{Access: o.asker.Access}, "SELECT * FROM "+aergosql.Name(t.contract)+"."+aergosql.Name(t.name))
 	if err != nil {
 		return err
 	}
@@ -201,7 +211,10 @@ func (o *opening) openOld(e States, t oldTable, name string) error {
 }
 
 // oneTable is a module that has one table of a state.
-type oneTable oldTable
+type oneTable struct {
+	state          sqlite.Module
+	contract, name string
+}
 
 func (t oneTable) Connect(name string, _ []string) (string, sqlite.Table, error) {
 	return t.state.Connect(name, []string{t.contract, t.name})

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/access"
 )
 
 // maxVisited is how many rows of a state Lookup reads before it gives up.
@@ -12,15 +13,15 @@ const maxVisited = 16
 
 // Lookup tries to answer a repeated query from a state map, which has no secondary indexes. It returns nil, and has had no effect, unless
 // the query reads only a few rows, gives at most one, and succeeds.
-func (e States) Lookup(ctx context.Context, on *Stored, sql string, args []any) *Rows {
+func (e States) Lookup(ctx context.Context, on *Stored, a *access.Access, sql string, args []any) *Rows {
 	contract, known := e.Cache.contracts.Get(sql)
-	if !known || strings.Contains(sql, pgvalue.SessionFunction) {
+	if !known || a.Restricts(contract) || strings.Contains(sql, pgvalue.SessionFunction) {
 		return nil
 	} else if pool, _, _ := poolOf(on, contract); pool == nil {
 		return nil
 	}
 	on.MaxRows = maxVisited
-	rows, err := e.Query(ctx, on, Past{}, sql, args...)
+	rows, err := e.Query(ctx, on, Past{Access: a}, sql, args...)
 	if err != nil {
 		return nil
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/access"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -34,20 +35,21 @@ const maxAttached = 10
 // Open opens a query. with calls its argument with the queried state, and may lock that state. So the tables AS OF other
 // revisions are opened first, because their states may have to be computed again.
 func (e States) Open(ctx context.Context, now func() *Stored, past Past, sql string, args []any, with func(open func(Source) error) error) (*Rows, error) {
-	o, key := &opening{Rows: Rows{ctx: ctx}, original: sql}, keyOf(sql, args)
+	o, key := &opening{Rows: Rows{ctx: ctx}, original: sql, cache: e.Cache}, keyOf(sql, args)
+	o.asker = access.Query{Context: ctx, Access: past.Access, Index: e.Index}
 	var err error
 	if contract, known := e.Cache.contracts.Get(sql); known {
-		err = with(func(on Source) error { return o.repeat(on, contract, key, args) })
+		err = with(func(on Source) error { return o.repeat(o.restrict(on), contract, key, args) })
 	}
 	if err == nil && o.prepared == nil {
 		if past.Load != nil {
 			past = past.Load()
 		}
 		if err = o.tablesAsOf(e, now, past); err == nil {
-			err = with(func(on Source) error { return o.open(on, past.Functions, args) })
+			err = with(func(on Source) error { return o.open(o.restrict(on), past.Functions, args) })
 		}
 		if err == nil {
-			o.keep(e.Cache, key)
+			o.keep(key)
 		}
 	}
 	if err != nil {
@@ -98,7 +100,10 @@ func (o *opening) use(r *reader) {
 }
 
 // show makes the virtual tables of the connection read the queried state.
-func (o *opening) show(on Source) { o.conn.tables, o.states = on.tables(), append(o.states, on) }
+func (o *opening) show(on Source) {
+	o.conn.tables, o.states = on.tables(), append(o.states, on)
+	o.conn.visible.Show(&o.cache.Evaluators, o.asker, &o.conn.tables)
+}
 
 // open prepares and starts the query.
 func (o *opening) open(on Source, functions []TableFunction, args []any) error {
@@ -156,6 +161,8 @@ type opening struct {
 	original  string // the query
 	sql       string // the query for SQLite; see tablesAsOf
 	on        Source
+	cache     *Cache
+	asker     access.Query  // for the tables that read rules filter
 	old       []oldTable    // the tables AS OF other revisions
 	bound     sqltype.Bound // sql with the operators of dialect 2 written as functions
 	refusal   error         // of the binder

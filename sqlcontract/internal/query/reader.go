@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/access"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sequence"
@@ -23,8 +24,9 @@ import (
 // prepares all statements again when one is replaced.
 type reader struct {
 	*sqlite.Conn
-	query  *opening          // nil while it is idle
-	tables statetable.Reader // the state that its virtual tables show; zero while it is idle
+	query   *opening          // nil while it is idle
+	tables  statetable.Reader // the state that its virtual tables show; zero while it is idle
+	visible access.Tables     // what a restricted reader sees of that state
 
 	contract   *ir.Contract // the only attached one, if the reader belongs to a pool
 	statements map[statementKey]*statement
@@ -32,7 +34,8 @@ type reader struct {
 	pinned     objectstore.Hash        // the state of its snapshots, or zero
 	generation uint64                  // of its pool, when the reader left it
 
-	hasTypes, hasHost bool // see defineTypes and defineHost
+	hasTypes, hasHost bool     // see defineTypes and defineHost
+	mainTables        []string // see showMain
 }
 
 func newReader() (*reader, error) {
@@ -41,7 +44,7 @@ func newReader() (*reader, error) {
 		return nil, err
 	}
 	r := &reader{Conn: conn, statements: map[statementKey]*statement{}, pins: map[string]*sqlite.Stmt{}}
-	if err := errors.Join(sqlfunc.Add(conn), r.tables.Prepare(conn)); err != nil {
+	if err := errors.Join(sqlfunc.Add(conn), r.tables.Prepare(conn), r.visible.Prepare(conn)); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
 	conn.SetProgress(10_000, func() bool { return r.query != nil && r.query.ctx.Err() != nil })
@@ -115,7 +118,7 @@ func (r *reader) release() error {
 	if r.query.err != nil { // SQLite may have ended the transaction
 		r.unpin()
 	}
-	r.query, r.tables = nil, statetable.Reader{}
+	r.query, r.tables, r.visible = nil, statetable.Reader{}, access.Tables{}
 	return err
 }
 
@@ -174,6 +177,13 @@ func (p *Readers) shrink(n int) (err error) {
 		p.idle = slices.Delete(p.idle, 0, 1)
 	}
 	return err
+}
+
+// clear closes the idle connections.
+func (p *Readers) clear() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.shrink(0)
 }
 
 // Close closes the idle connections, and those that come back later.

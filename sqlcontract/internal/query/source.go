@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/access"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
@@ -93,6 +94,7 @@ func (c *Cache) Stored(state *prolly.Map, names func() ([]string, error), find f
 type States struct {
 	At    func(root objectstore.Hash) *Stored
 	Cache *Cache
+	Index access.Index // speeds up the queries of restricted readers; may be nil
 }
 
 func (p *Stored) tables() statetable.Reader { return *p.Reader }

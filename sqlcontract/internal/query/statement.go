@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/access"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -25,7 +26,10 @@ type statement struct {
 }
 
 // statementKey has all that the binder gets from the caller of a query.
-type statementKey struct{ sql, arguments string }
+type statementKey struct {
+	sql, arguments string
+	search         bool // the query has bypassed the binder, see States.Search
+}
 
 func keyOf(sql string, args []any) statementKey {
 	types := make([]byte, 0, 32)
@@ -35,7 +39,7 @@ func keyOf(sql string, args []any) statementKey {
 		}
 		types = append(types, byte(argumentType(v)))
 	}
-	return statementKey{sql, string(types)}
+	return statementKey{sql: sql, arguments: string(types)}
 }
 
 func newStatement(st *sqlite.Stmt, bound sqltype.Bound, unqualified []string) *statement {
@@ -76,8 +80,11 @@ const (
 
 // Cache is what the queries of an engine share. It is safe for concurrent use.
 type Cache struct {
-	readers   Readers                  // of state maps; each file of a working tree has its own pool
-	contracts memo.Map[string, string] // by the text of a query: the contract whose readers may have its statement
+	Evaluators access.Pool
+
+	readers    Readers                  // of state maps; each file of a working tree has its own pool
+	restricted Readers                  // of the tables that read rules filter
+	contracts  memo.Map[string, string] // by the text of a query: the contract whose readers may have its statement
 }
 
 // NewCache returns an empty Cache. Clear it after use, since SQLite's memory is not collected.
@@ -86,13 +93,11 @@ func NewCache() *Cache { return &Cache{contracts: memo.Map[string, string]{Limit
 // Clear forgets all queries, and closes the idle connections.
 func (c *Cache) Clear() {
 	c.contracts.Clear()
-	c.readers.mu.Lock()
-	defer c.readers.mu.Unlock()
-	_ = c.readers.shrink(0) // they have only read
+	_ = cmp.Or(c.readers.clear(), c.restricted.clear(), c.Evaluators.Clear()) // they have only read
 }
 
 // keep lets the reader keep the statement of the open query, if it can run again.
-func (o *opening) keep(c *Cache, key statementKey) {
+func (o *opening) keep(key statementKey) {
 	kept := o.conn.statements
 	if o.home == nil || o.refusal != nil || len(key.sql) > maxKeptText || o.prepared.Registers() > maxKeptRegisters || kept[key] != nil {
 		return
@@ -105,7 +110,7 @@ func (o *opening) keep(c *Cache, key statementKey) {
 		delete(kept, other)
 	}
 	kept[key], o.prepared.kept = o.prepared, true
-	c.contracts.Put(key.sql, o.conn.contract.Name)
+	o.cache.contracts.Put(key.sql, o.conn.contract.Name)
 }
 
 // repeat opens the query with a kept statement, if the next reader of the contract has it. Otherwise it leaves the query as it is.

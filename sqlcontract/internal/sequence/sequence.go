@@ -43,6 +43,9 @@ func (n Name) In(c *ir.Contract) bool {
 	return i >= 0 && ir.IdentityOf(t, i) != nil
 }
 
+// Place returns the table, and the index of the column in it.
+func (s Sequence) Place() (*ir.Table, int) { return s.table, s.column }
+
 // String returns the present names of the table and the column.
 func (s Sequence) String() string { return s.table.Name + "." + s.table.Columns[s.column].Name }
 

@@ -168,8 +168,8 @@ func RowKey(key []byte) (contract, table string, primary []any, err error) {
 	return contract, table, k[2:], nil
 }
 
-// erasedValue returns the value that a query shows for an erased row.
-func (l *Layout) erasedValue() ([]byte, error) {
+// ErasedValue returns the value that a query shows for an erased row.
+func (l *Layout) ErasedValue() ([]byte, error) {
 	return l.AppendRow(nil, slicesx.Map(l.Values, func(i int) any {
 		if sqlvalue.Of(l.Columns[i].Type).Kind == sqlvalue.Text && l.Columns[i].Type != ir.FileType {
 			return ErasedText

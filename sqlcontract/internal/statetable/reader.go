@@ -36,6 +36,20 @@ type Reader struct {
 // leaves the row out.
 func (r *Reader) SawErased() bool { return *r.sawErased }
 
+// NoteErased makes SawErased true.
+func (r *Reader) NoteErased() { *r.sawErased = true }
+
+// Map returns the state.
+func (r *Reader) Map() *prolly.Map { return r.state }
+
+// Get is like [prolly.Map.Get] for a row of a contract.
+func (r *Reader) Get(contract string, key []byte) (value []byte, ok bool, err error) {
+	if r.Indexed != nil && !ir.IsSystem(contract) {
+		return r.Indexed.Get(key)
+	}
+	return r.state.Get(key)
+}
+
 // Root returns the root of the state.
 func (r *Reader) Root() objectstore.Hash { return r.state.Root() }
 
@@ -68,20 +82,30 @@ func (r *Reader) Attach(conn *sqlite.Conn, name string) (bool, error) {
 		if IsCopied(t) {
 			err = r.copyTable(conn, c, NewLayout(name, t))
 		} else {
-			err = conn.Exec(fmt.Sprintf("CREATE VIRTUAL TABLE %s.%s USING %s(%s, %s)", aergosql.Name(name), aergosql.Name(t.Name), stateModule, name, t.Name))
+			err = CreateVirtual(conn, stateModule, c, t)
 		}
 		if err != nil {
 			return false, fmt.Errorf("table %s: %w", t.Name, err)
 		}
 	}
+	return true, CreateViews(conn, c)
+}
+
+// CreateVirtual creates a table in the schema of its contract. The module gets the names of both as its arguments.
+func CreateVirtual(conn *sqlite.Conn, module string, c *ir.Contract, t *ir.Table) error {
+	return conn.Exec(fmt.Sprintf("CREATE VIRTUAL TABLE %s.%s USING %s(%s, %s)", aergosql.Name(c.Name), aergosql.Name(t.Name), module, c.Name, t.Name))
+}
+
+// CreateViews creates the views of a contract in its schema.
+func CreateViews(conn *sqlite.Conn, c *ir.Contract) error {
 	for _, v := range c.Schema {
 		if v.Type == "view" {
-			if err := conn.Exec(sqltext.InSchema(v.SQL, name)); err != nil {
-				return false, fmt.Errorf("view %s: %w", v.Name, err)
+			if err := conn.Exec(sqltext.InSchema(v.SQL, c.Name)); err != nil {
+				return fmt.Errorf("view %s: %w", v.Name, err)
 			}
 		}
 	}
-	return true, nil
+	return nil
 }
 
 // IsCopied reports whether a Reader copies the rows of a table.
@@ -136,20 +160,29 @@ func (r *Reader) Connect(_ string, args []string) (string, sqlite.Table, error) 
 	if len(args) != 2 {
 		return "", nil, fmt.Errorf("%s belongs to SQLite itself", stateModule)
 	}
-	c, err := r.find(args[0])
+	_, t, err := r.Table(args[0], args[1])
 	if err != nil {
 		return "", nil, err
 	}
-	var t *ir.Table
-	if c != nil {
-		t = c.Table(args[1])
+	return Declaration(t), &virtualTable{NewLayout(args[0], t), r, ir.IsSystem(args[0])}, nil
+}
+
+// Table finds a table of the state.
+func (r *Reader) Table(contract, name string) (*ir.Contract, *ir.Table, error) {
+	c, err := r.find(contract)
+	if err != nil {
+		return nil, nil, err
 	}
-	if t == nil {
-		return "", nil, fmt.Errorf("there is no table %s.%s", args[0], args[1])
+	if c == nil || c.Table(name) == nil {
+		return nil, nil, fmt.Errorf("there is no table %s.%s", contract, name)
 	}
+	return c, c.Table(name), nil
+}
+
+// Declaration returns the statement that declares a virtual table with the columns of t.
+func Declaration(t *ir.Table) string {
 	columns := slicesx.Map(t.Columns, func(c ir.Column) string { return aergosql.Name(c.Name) + " " + StorageType(c.Type) })
-	sql := "CREATE TABLE x(" + strings.Join(columns, ",") + ", PRIMARY KEY (" + aergosql.Names(t.KeyNames()...) + ")) WITHOUT ROWID"
-	return sql, &virtualTable{NewLayout(args[0], t), r, ir.IsSystem(args[0])}, nil
+	return "CREATE TABLE x(" + strings.Join(columns, ",") + ", PRIMARY KEY (" + aergosql.Names(t.KeyNames()...) + ")) WITHOUT ROWID"
 }
 
 // AttachPlain attaches a copy of what a query can read of a plain database.

@@ -29,10 +29,21 @@ const (
 )
 
 func (t *virtualTable) BestIndex(info *sqlite.IndexInfo) error {
+	t.planKey(info)
+	return nil
+}
+
+// isBinary reports whether a plan can use a constraint to compare stored values.
+func isBinary(k *sqlite.Constraint) bool {
+	return k.Usable && (k.Collation == "" || k.Collation == "BINARY")
+}
+
+// planKey plans a search by the leading columns of the key.
+func (l *Layout) planKey(info *sqlite.IndexInfo) {
 	find := func(column int, ops ...sqlite.Operator) *sqlite.Constraint {
 		for i := range info.Constraints {
 			k := &info.Constraints[i]
-			if k.Usable && k.Column == column && slices.Contains(ops, k.Op) && (k.Collation == "" || k.Collation == "BINARY") {
+			if isBinary(k) && k.Column == column && slices.Contains(ops, k.Op) {
 				return k
 			}
 		}
@@ -44,8 +55,8 @@ func (t *virtualTable) BestIndex(info *sqlite.IndexInfo) error {
 		k.ArgIndex = used
 		info.IdxStr += string(plan)
 	}
-	for ; equal < len(t.Key); equal++ {
-		k := find(t.Key[equal], sqlite.EQ)
+	for ; equal < len(l.Key); equal++ {
+		k := find(l.Key[equal], sqlite.EQ)
 		if k == nil {
 			break
 		}
@@ -55,12 +66,12 @@ func (t *virtualTable) BestIndex(info *sqlite.IndexInfo) error {
 	for range equal {
 		cost /= 100
 	}
-	if equal < len(t.Key) {
-		if k := find(t.Key[equal], sqlite.GE, sqlite.GT); k != nil {
+	if equal < len(l.Key) {
+		if k := find(l.Key[equal], sqlite.GE, sqlite.GT); k != nil {
 			use(k, map[sqlite.Operator]byte{sqlite.GE: planFrom, sqlite.GT: planAfter}[k.Op])
 			cost /= 4
 		}
-		if k := find(t.Key[equal], sqlite.LE, sqlite.LT); k != nil {
+		if k := find(l.Key[equal], sqlite.LE, sqlite.LT); k != nil {
 			use(k, map[sqlite.Operator]byte{sqlite.LE: planTo, sqlite.LT: planUpTo}[k.Op])
 			cost /= 4
 		}
@@ -69,21 +80,20 @@ func (t *virtualTable) BestIndex(info *sqlite.IndexInfo) error {
 		cost = 1
 	}
 	info.EstimatedCost, info.EstimatedRows = max(cost, 1), int64(max(cost, 1))
-	info.OrderByConsumed = t.inOrder(info.OrderBy, equal)
-	return nil
+	info.OrderByConsumed = l.inOrder(info.OrderBy, equal)
 }
 
 // inOrder tells whether the rows come in the requested order if the first equal key columns are fixed.
-func (t *virtualTable) inOrder(order []sqlite.Order, equal int) bool {
+func (l *Layout) inOrder(order []sqlite.Order, equal int) bool {
 	at := 0
 	for _, o := range order {
-		for at < equal && t.Key[at] != o.Column {
+		for at < equal && l.Key[at] != o.Column {
 			at++
 		}
-		if o.Desc || at == len(t.Key) || t.Key[at] != o.Column {
+		if o.Desc || at == len(l.Key) || l.Key[at] != o.Column {
 			return false
 		}
-		if t.Types != nil && (t.Types[o.Column].Kind == sqlvalue.Interval || t.Types[o.Column].Kind == sqlvalue.JSONB) { // keys sort them as texts
+		if l.Types != nil && (l.Types[o.Column].Kind == sqlvalue.Interval || l.Types[o.Column].Kind == sqlvalue.JSONB) { // keys sort them as texts
 			return false
 		}
 		at++
@@ -104,11 +114,23 @@ type cursor struct {
 // bound whose value has another type than the column; the scan is only longer.
 func (c *cursor) Filter(plan string, args []any) error {
 	c.c, c.cells = nil, nil
-	head := c.t.Prefix // prefix, then the fixed columns
-	from, to := head, wire.KeyPrefixEnd(head)
+	from, to, single := c.t.keyRange(plan, args)
+	if x := c.t.reader.Indexed; x != nil && single && !c.t.system {
+		if value, known := x.lookUp(from); known {
+			return c.only(from, value)
+		}
+	}
+	c.c = c.t.reader.state.Cursor()
+	return c.arrive(c.c.Seek(from, to))
+}
+
+// keyRange returns the keys that a plan selects. single says that it fixes the whole key.
+func (l *Layout) keyRange(plan string, args []any) (from, to []byte, single bool) {
+	head := l.Prefix // prefix, then the fixed columns
+	from, to = head, wire.KeyPrefixEnd(head)
 	fixed := 0
 	for i, op := range []byte(plan) {
-		if !ir.HasType(args[i], c.t.Columns[c.t.Key[fixed]].Type) {
+		if !ir.HasType(args[i], l.Columns[l.Key[fixed]].Type) {
 			break
 		}
 		bound, err := wire.AppendKey(slices.Clone(head), args[i])
@@ -129,13 +151,7 @@ func (c *cursor) Filter(plan string, args []any) error {
 			to = bound
 		}
 	}
-	if x := c.t.reader.Indexed; x != nil && fixed == len(c.t.Key) && !c.t.system {
-		if value, known := x.lookUp(head); known {
-			return c.only(head, value)
-		}
-	}
-	c.c = c.t.reader.state.Cursor()
-	return c.arrive(c.c.Seek(from, to))
+	return from, to, fixed == len(l.Key)
 }
 
 // only gives the cursor one row, or none if value is nil.
@@ -171,7 +187,7 @@ func (c *cursor) Column(r *sqlite.Result, i int) error {
 		value, err := c.c.Value()
 		if errors.Is(err, prolly.ErrErased) {
 			*c.t.reader.sawErased = true
-			value, err = c.t.erasedValue()
+			value, err = c.t.ErasedValue()
 		}
 		if err != nil {
 			return err

@@ -1,0 +1,19 @@
+package dd
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/objectstore/object"
+)
+
+// ReadsAll reports whether the read rules of contracts do not apply to an account, because its job needs a full replica. These are the
+// owner, the admins, producers and machines of main, and the peers. Decide still says which branches the account may read.
+func (s State) ReadsAll(a object.Account) (bool, error) {
+	return remember(s, "reads all", string(a), func() (bool, error) {
+		if ok, err := s.holds(a, "main", Admin, Producer, Machine); ok || err != nil {
+			return ok, err
+		}
+		peers, err := remember(s, "peers", "", s.Peers)
+		return slices.ContainsFunc(peers, func(p Peer) bool { return p.Account == a }), err
+	})
+}

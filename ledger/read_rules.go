@@ -1,0 +1,92 @@
+package ledger
+
+import (
+	"cmp"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Access returns what the read rules of main's head show to the reader (see For), or nil if they hide nothing. It is fast. Call it
+// after choosing the blocks to read, so that the rules are not older than the rows.
+func (r *Ledger) Access() (*sqlcontract.Access, error) {
+	if r.asks == nil {
+		return nil, nil
+	}
+	return r.AccessOf(*r.asks)
+}
+
+// AccessOf is Access for any account.
+func (r *Ledger) AccessOf(account objectstore.Account) (*sqlcontract.Access, error) {
+	s, err := r.directory.Head()
+	if err != nil {
+		return nil, err
+	}
+	if exempt, err := s.ReadsAll(account); exempt || err != nil {
+		return nil, err
+	}
+	state, err := r.rulingState(s)
+	if state.IsZero() || err != nil {
+		return nil, err
+	}
+	return r.engine.Access(state, account)
+}
+
+// CheckUnrestricted fails (AG0574) if read rules hide anything from the reader. what completes "you cannot", as "clone" does.
+func (r *Ledger) CheckUnrestricted(what string) error {
+	a, err := r.Access()
+	return cmp.Or(err, a.Refuse(what))
+}
+
+// HasReadRules reports whether a contract at main's head has a read rule.
+func (r *Ledger) HasReadRules() (bool, error) {
+	s, err := r.directory.Head()
+	if err != nil {
+		return false, err
+	}
+	state, err := r.rulingState(s)
+	if state.IsZero() || err != nil {
+		return false, err
+	}
+	return r.engine.HasReadRules(state)
+}
+
+// rulingState returns the state of main's head, or zero if there can be no read rules.
+func (r *Ledger) rulingState(s dd.State) (state objectstore.Hash, err error) {
+	if engine, err := s.Engine(); engine < 2 || err != nil {
+		return state, err
+	}
+	main, _, err := s.BranchNamed(string(branch.Main))
+	if err != nil {
+		return state, err
+	}
+	head, err := branch.Head(r.db, main.ID)
+	if err != nil {
+		return state, err
+	}
+	if head.IsZero() {
+		return state, r.checkNoRules()
+	}
+	b, err := r.history.Read(head)
+	return b.State, err
+}
+
+// checkNoRules fails if a branch has read rules. A replica without main cannot know which rules are in force.
+func (r *Ledger) checkNoRules() error {
+	records, err := branch.Branches(r.db)
+	for _, rec := range records {
+		state, err := r.HeadState(rec.ID)
+		if err != nil {
+			return err
+		}
+		if ruled, err := r.engine.HasReadRules(state); err != nil {
+			return err
+		} else if ruled {
+			return fault.New(fault.Restricted, "Ask a server that has the branch main.", "this ledger has read rules, and this replica lacks the branch main, which decides them")
+		}
+	}
+	return err
+}

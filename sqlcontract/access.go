@@ -1,0 +1,121 @@
+package sqlcontract
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/access"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
+)
+
+// Access says which rows and cells the read rules show to a restricted account. A nil Access sees everything. Its methods are documented
+// with it: go doc ./sqlcontract/internal/access Access
+type Access = access.Access
+
+// mainRules has the read rules of one state, and the readers that have asked for it.
+type mainRules struct {
+	*access.Rules
+	state   *prolly.Map
+	readers memo.Map[objectstore.Account, *Access]
+}
+
+// Access returns what an account sees by the read rules and roles in a state of main, or nil if they hide nothing from it. The anonymous
+// reader has the empty account. The directory exempts some accounts, which the caller must check.
+func (e *Engine) Access(main objectstore.Hash, account objectstore.Account) (*Access, error) {
+	rules, err := e.rulesAt(main)
+	if err != nil || !rules.Any() {
+		return nil, err
+	}
+	return rules.readers.Do(account, func() (*Access, error) {
+		return rules.For(account, rules.state, func(contract, role string) (bool, error) {
+			key, err := roleKey(contract, role, account)
+			if err != nil {
+				return false, err
+			}
+			_, held, err := rules.state.Get(key)
+			return held, err
+		})
+	})
+}
+
+// HasReadRules reports whether a contract in a state has a read rule.
+func (e *Engine) HasReadRules(state objectstore.Hash) (bool, error) {
+	rules, err := e.rulesAt(state)
+	return err == nil && rules.Any(), err
+}
+
+// rulesAt returns the rules of a state. It remembers the last state, which is nearly always main's head.
+func (e *Engine) rulesAt(root objectstore.Hash) (_ *mainRules, err error) {
+	last := e.lastRules.Load()
+	if last != nil && last.state.Root() == root {
+		return last, nil
+	}
+	rules := &mainRules{state: prolly.Load(e.nodes, root)}
+	if last != nil && e.SharesContracts(last.state.Root(), root) {
+		rules.Rules = last.Rules
+	} else if rules.Rules, err = e.readRules(rules.state); err != nil {
+		return nil, fmt.Errorf("finding the read rules: %w", err)
+	}
+	e.lastRules.Store(rules)
+	return rules, nil
+}
+
+func (e *Engine) readRules(state *prolly.Map) (*access.Rules, error) {
+	list, err := contractsOf(state)
+	if err != nil {
+		return nil, err
+	}
+	rules := access.NewRules(&e.queries.Evaluators, slicesx.Map(list, func(c ContractInfo) string { return c.Name }))
+	for _, c := range list {
+		v, err := findVersion(state.Get, c.Name, int64(c.Version))
+		if err != nil {
+			return nil, err
+		}
+		if v != nil && !mayHaveReadRules(v.source) {
+			continue
+		}
+		contract, err := e.compileVersion(state.Get, c.Name, int64(c.Version))
+		if err != nil {
+			return nil, err
+		}
+		rules.Add(contract, c.Owner)
+	}
+	return rules, nil
+}
+
+// mayHaveReadRules saves compiling most contracts.
+func mayHaveReadRules(source string) bool {
+	_, rest, _ := strings.Cut(strings.ToUpper(source), "READ")
+	return strings.Contains(rest, "RULE")
+}
+
+// states is Engine.states, with the tree's files as the index for a restricted reader. A Workspace changes its files without the lock,
+// and perhaps while the rows of a query are still read.
+func (t *Tree) states(a *Access) query.States {
+	states := t.engine.states()
+	if a != nil && t.dir != "" && !t.unstored {
+		states.Index = t.search
+	}
+	return states
+}
+
+// search is an [access.Index] on the committed state.
+func (t *Tree) search(ctx context.Context, s access.Search) (state *prolly.Map, steps int64, err error) {
+	states := t.engine.states()
+	states.Index = t.search // for the subqueries of rules
+	steps, err = states.Search(ctx, s, func(open func(query.Source) error) error {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if t.closed {
+			return ErrBusy
+		}
+		state = t.state
+		return open(&headState{t.engine.pastState(state), t})
+	})
+	return state, steps, err
+}

@@ -1,0 +1,122 @@
+package access
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// Rules has the read rules of main's contracts. It serves all states that have the same contracts. After the last Add, it is safe for
+// concurrent use.
+type Rules struct {
+	pool     *Pool
+	names    []string // of all deployed contracts
+	ruled    []ruledContract
+	policies memo.Map[string, *policy] // by fingerprint
+}
+
+type ruledContract struct {
+	*ir.Contract
+	owner objectstore.Account
+}
+
+// NewRules returns the rules for the contracts with these names. Call Add for each that has read rules.
+func NewRules(pool *Pool, names []string) *Rules { return &Rules{pool: pool, names: names} }
+
+// Add adds the read rules of a contract.
+func (r *Rules) Add(c *ir.Contract, owner objectstore.Account) {
+	if len(c.ReadRules) > 0 {
+		r.ruled = append(r.ruled, ruledContract{c, owner})
+	}
+}
+
+// Any reports whether a contract has a read rule.
+func (r *Rules) Any() bool { return len(r.ruled) > 0 }
+
+// HasRole reports whether the reader has a role of a contract.
+type HasRole func(contract, role string) (bool, error)
+
+// For returns what an account sees while main has a state, or nil if it sees everything. The anonymous reader has the empty account.
+func (r *Rules) For(account objectstore.Account, main *prolly.Map, hasRole HasRole) (*Access, error) {
+	restricted, fingerprint := map[string]*restriction{}, ""
+	for _, c := range r.ruled {
+		if c.owner == account {
+			continue
+		}
+		x, err := restrictionOf(c.Contract, hasRole)
+		if err != nil {
+			return nil, err
+		}
+		if x.hidesAnything() {
+			restricted[c.Name] = x
+			fingerprint += x.fingerprint()
+		}
+	}
+	if len(restricted) == 0 {
+		return nil, nil
+	}
+	p, known := r.policies.Get(fingerprint)
+	if !known {
+		p = &policy{restricted: restricted, open: map[string]bool{}, fingerprint: fingerprint}
+		for _, name := range slices.Concat(r.names, openSystemContracts) {
+			p.open[name] = restricted[name] == nil
+		}
+		r.policies.Put(fingerprint, p)
+	}
+	return &Access{policy: p, account: account, main: main, pool: r.pool}, nil
+}
+
+// A policy is shared by the readers to whom the same rules apply.
+type policy struct {
+	open        map[string]bool         // the contracts of which nothing is hidden
+	restricted  map[string]*restriction // the other contracts of main
+	fingerprint string
+	filters     memo.Map[tableVersion, *filter]
+}
+
+// A restriction is main's version of a contract, with the rules that apply to a reader.
+type restriction struct {
+	*ir.Contract
+	applying []int // indexes into ReadRules
+}
+
+func restrictionOf(c *ir.Contract, hasRole HasRole) (*restriction, error) {
+	x := &restriction{Contract: c}
+	for i, rule := range c.ReadRules {
+		applies := rule.For == ir.Public
+		for _, role := range rule.Roles {
+			held, err := hasRole(c.Name, role)
+			if err != nil {
+				return nil, err
+			}
+			applies = applies || held
+		}
+		if applies {
+			x.applying = append(x.applying, i)
+		}
+	}
+	return x, nil
+}
+
+// hidesAnything is false if each table with rules has an applying rule without a column list and without a condition.
+func (x *restriction) hidesAnything() bool {
+	whole := map[string]bool{}
+	for _, i := range x.applying {
+		if rule := &x.ReadRules[i]; len(rule.Columns) == 0 && rule.Where == "" {
+			whole[rule.Table] = true
+		}
+	}
+	return slices.ContainsFunc(x.ReadRules, func(rule ir.ReadRule) bool { return !whole[rule.Table] })
+}
+
+func (x *restriction) fingerprint() string {
+	text := x.Name + "@" + x.Code.String()
+	for _, i := range x.applying {
+		text += "," + strconv.Itoa(i)
+	}
+	return text + ";"
+}
