@@ -75,6 +75,27 @@ func eachChanged(before, after *sqlcontract.Table, rows []sqlcontract.RowChange,
 // number of differences. If a MIGRATION changed the layout, the cost depends on the size of the
 // table.
 func (r *Ledger) DiffTable(from, to objectstore.Hash, before, after *sqlcontract.Table, prefix []byte, fn func(Change) error) error {
+	filter, err := r.Filter()
+	if err != nil {
+		return err
+	}
+	if filter == nil {
+		return r.diffTable(from, to, before, after, prefix, fn)
+	}
+	return r.diffTable(from, to, before, after, prefix, func(c Change) error {
+		contract, _, _, err := sqlcontract.RowKey(c.NewKey)
+		if err != nil {
+			return err
+		}
+		c, ok, err := filter.Change(contract, c)
+		if !ok {
+			return err
+		}
+		return fn(c)
+	})
+}
+
+func (r *Ledger) diffTable(from, to objectstore.Hash, before, after *sqlcontract.Table, prefix []byte, fn func(Change) error) error {
 	old, new, end := prolly.Load(r.nodes, from), prolly.Load(r.nodes, to), wire.KeyPrefixEnd(prefix)
 	if !relaid(before, after) {
 		return prolly.Diff(old, new, prefix, end, func(key, was, is []byte) error {

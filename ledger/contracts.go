@@ -206,6 +206,11 @@ func CheckEngineIn(states map[objectstore.Hash]dd.State, b branch.Header) error 
 // Used tells whether an account has made a call with Call.AnyAction and this idempotency key on a branch (empty: the
 // current one).
 func (l *Ledger) Used(branch string, account objectstore.Account, key string) (bool, error) {
+	if l.asks != nil && *l.asks != account {
+		if err := l.CheckUnrestricted("look up the calls of others"); err != nil {
+			return false, err
+		}
+	}
 	rec, err := l.Record(branch)
 	if err != nil {
 		return false, err

@@ -29,12 +29,16 @@ func (r *Ledger) Diff(ctx context.Context, a, b string, fn func(RowDiff) error) 
 	if err != nil {
 		return err
 	}
-	rows, ok, err := r.changesSince(from, to)
+	rows, ok, err := r.unfiltered().changesSince(from, to)
 	if err != nil {
 		return err
 	}
 	if !ok {
 		return r.diff(ctx, from.State, to.State, fn)
+	}
+	filter, err := r.Filter()
+	if err != nil {
+		return err
 	}
 	tree, err := r.ContractStates().Tree(to)
 	if err != nil {
@@ -46,7 +50,7 @@ func (r *Ledger) Diff(ctx context.Context, a, b string, fn func(RowDiff) error) 
 		return after, after, err
 	})
 	for _, c := range rows {
-		list, err := DiffRow(tables, c.Key, c.Old, c.New)
+		list, err := filter.diffRow(tables, c.Key, c.Old, c.New)
 		for _, d := range list {
 			if err = errors.Join(err, ctx.Err()); err == nil {
 				err = fn(d)
@@ -121,6 +125,10 @@ func (r *Ledger) DiffWith(ctx context.Context, b branch.Block, with sqlcontract.
 
 // diff is Diff between two states.
 func (r *Ledger) diff(ctx context.Context, from, to objectstore.Hash, fn func(RowDiff) error) error {
+	filter, err := r.Filter()
+	if err != nil {
+		return err
+	}
 	old, err := r.TreeOf(from)
 	if err != nil {
 		return err
@@ -151,7 +159,7 @@ func (r *Ledger) diff(ctx context.Context, from, to objectstore.Hash, fn func(Ro
 	}
 	between := func(begin, end []byte) error {
 		return prolly.Diff(prolly.Load(r.nodes, from), prolly.Load(r.nodes, to), begin, end, func(key, was, is []byte) error {
-			return give(DiffRow(tables, key, was, is))
+			return give(filter.diffRow(tables, key, was, is))
 		})
 	}
 	anew, err := laidAnew(old, new)
@@ -263,6 +271,19 @@ func (r *Ledger) TreeIn(p *Part, root objectstore.Hash) (*sqlcontract.Tree, erro
 // in its block, and decides which versions of the contracts were in force. Rows of system contracts
 // are left out.
 func (l Layouts) RowDiffs(position int, changes []sqlcontract.RowChange) ([]RowDiff, error) {
+	return (*Filter)(nil).rowDiffs(l, position, changes)
+}
+
+// RowDiffs is Layouts.RowDiffs without what read rules hide from the reader.
+func (r *Ledger) RowDiffs(l Layouts, position int, changes []sqlcontract.RowChange) ([]RowDiff, error) {
+	filter, err := r.Filter()
+	if err != nil {
+		return nil, err
+	}
+	return filter.rowDiffs(l, position, changes)
+}
+
+func (f *Filter) rowDiffs(l Layouts, position int, changes []sqlcontract.RowChange) ([]RowDiff, error) {
 	var diffs []RowDiff
 	tables := Remember(func(contract, table string) (before, after *sqlcontract.Table, err error) {
 		return l.Tables(contract, table, position)
@@ -291,13 +312,16 @@ func (l Layouts) RowDiffs(position int, changes []sqlcontract.RowChange) ([]RowD
 		}
 		diffs = slices.Grow(diffs, len(rows))
 		err = eachChanged(before, after, rows, func(c Change) error {
-			more, err := c.Diffs(contract)
+			more, err := f.diffs(contract, c)
 			diffs = AppendLean(diffs, more)
 			return err
 		})
 		if err != nil {
 			return nil, err
 		}
+	}
+	if f != nil && len(diffs) == 0 {
+		return nil, nil // as if no hidden row had changed
 	}
 	return diffs, nil
 }
@@ -306,6 +330,10 @@ func (l Layouts) RowDiffs(position int, changes []sqlcontract.RowChange) ([]RowD
 // for a row of a system contract. If the keys of the two sides have different columns, it returns
 // two entries: the deleted row and the new row.
 func DiffRow(tables bothSides, key, old, new []byte) ([]RowDiff, error) {
+	return (*Filter)(nil).diffRow(tables, key, old, new)
+}
+
+func (f *Filter) diffRow(tables bothSides, key, old, new []byte) ([]RowDiff, error) {
 	contract, table, _, err := sqlcontract.RowKey(key)
 	if err != nil || sqlcontract.IsSystem(contract) {
 		return nil, err
@@ -314,7 +342,7 @@ func DiffRow(tables bothSides, key, old, new []byte) ([]RowDiff, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Change{Before: before, After: after, OldKey: key, Old: old, NewKey: key, New: new}.Diffs(contract)
+	return f.diffs(contract, Change{Before: before, After: after, OldKey: key, Old: old, NewKey: key, New: new})
 }
 
 // Cells returns the values of a row in the order of RowDiff.Columns, with the defaults of trailing

@@ -53,6 +53,9 @@ func (h HeldRow) Text() string {
 
 // headStates returns the different states that the heads of the branches have.
 func (r *Ledger) headStates() (states []*prolly.Map, err error) {
+	if err := r.CheckUnrestricted("look for erased rows"); err != nil {
+		return nil, err
+	}
 	records, err := branch.Branches(r.db)
 	if err != nil {
 		return nil, err

@@ -27,13 +27,21 @@ func (x *blockEvents) add(h sqlcontract.Header, receipt sqlcontract.Receipt) {
 }
 
 func (r *Ledger) eventsOf(b branch.Block) (*blockEvents, error) {
-	txs, receipts, err := r.Bodies(b)
+	txs, receipts, err := r.unfiltered().Bodies(b)
+	if err != nil {
+		return nil, err
+	}
+	filter, err := r.Filter()
+	if err != nil {
+		return nil, err
+	}
+	positions, err := filter.Positions(b)
 	if err != nil {
 		return nil, err
 	}
 	found := &blockEvents{block: b.ID}
-	for i, receipt := range receipts {
-		found.add(txs[i].Header, receipt)
+	for _, i := range positions {
+		found.add(txs[i].Header, receipts[i])
 	}
 	return found, r.addBrought(found, b)
 }
@@ -75,7 +83,11 @@ func (r *Ledger) addBrought(found *blockEvents, b branch.Block) error {
 	if err != nil {
 		return err
 	}
-	before, after, receipts := r.PastOf(b.Parents[0]), r.PastOf(b.ID), receiptReader{r: r}
+	filter, err := r.Filter()
+	if err != nil {
+		return err
+	}
+	before, after, receipts := r.PastOf(b.Parents[0]), r.PastOf(b.ID), receiptReader{r: r.unfiltered()}
 	for _, c := range candidates {
 		if emitted, err := receipts.at(c.Block, c.Position); err != nil {
 			return err
@@ -88,6 +100,11 @@ func (r *Ledger) addBrought(found *blockEvents, b branch.Block) error {
 			return err
 		}
 		if had || block.IsZero() || block == b.ID { // the block lists what it has replayed
+			continue
+		}
+		if shown, err := filter.showsPlace(block, position); err != nil {
+			return err
+		} else if !shown {
 			continue
 		}
 		receipt, err := receipts.at(block, position)

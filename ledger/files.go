@@ -116,6 +116,9 @@ func (w Wanting) SetIndex(key, value []byte) error {
 
 // Files returns the names of all files that a block of this copy names.
 func (r *Ledger) Files() (names []objectstore.Hash, err error) {
+	if err := r.CheckUnrestricted("list all files"); err != nil {
+		return nil, err
+	}
 	err = r.db.ScanIndex([]byte(filesKey), func(key, _ []byte) error {
 		if len(key) != len(filesKey)+2*objectstore.HashSize {
 			return nil
@@ -154,14 +157,33 @@ func (r *Ledger) FilesIn(state objectstore.Hash, from, to string, fn func(path s
 	if err := errors.Join(err1, err2); err != nil {
 		return fault.New(fault.NoSuchPath, "A path has up to 900 bytes.", "there is no file with this path: %w", err)
 	}
+	filter, err := r.Filter()
+	if err != nil {
+		return err
+	}
+	var table *sqlcontract.Table // only a filter needs it
+	if filter.Restricts(FilesContract) {
+		c, err := r.engine.ContractAt(state, FilesContract)
+		if fault.Is(err, fault.NotDeployed) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		table = c.TableStoredAs(FilesTable)
+	}
 	none := prolly.Load(r.nodes, prolly.EmptyRoot())
 	return prolly.Diff(none, prolly.Load(r.nodes, state), first, last, func(key, _, value []byte) error {
+		value, err := filter.Value(FilesContract, table, key, value)
+		if err != nil || value == nil {
+			return err
+		}
 		tuple, err := wire.DecodeKey(key)
 		if err != nil {
 			return err
 		}
 		row, err := wire.DecodeRow(value)
-		if errors.Is(err, wire.ErrErased) {
+		hidden := table != nil && err == nil && (len(row) == 0 || row[0] == nil)
+		if hidden || errors.Is(err, wire.ErrErased) {
 			return nil
 		}
 		if err != nil || len(tuple) != 3 || len(row) == 0 {
@@ -182,6 +204,33 @@ var errFiles = errors.New("the first columns of aergofs.file are not path and ve
 // FilesOf calls fn for each file in the rows of a state: files with a path, and files in columns of the type FILE. only
 // restricts the search to one contract; "" means all contracts.
 func (r *Ledger) FilesOf(state objectstore.Hash, only string, fn func(name objectstore.Hash)) error {
+	if err := r.CheckUnrestricted("list all files"); err != nil {
+		return err
+	}
+	wanted := func(contract string) bool { return only == "" || only == contract }
+	return r.eachFileRow(state, wanted, func(row fileRow) error {
+		key, err1 := wire.DecodeKey(row.key)
+		cells, err2 := row.table.DecodeRow(row.value)
+		for _, cell := range append(key, cells...) {
+			text, _ := cell.(string)
+			if f, ok := sqlcontract.ParseFile(text); ok {
+				fn(f.Name)
+			}
+		}
+		return errors.Join(err1, err2)
+	})
+}
+
+// fileRow is a stored row that may name a file.
+type fileRow struct {
+	contract   *sqlcontract.Contract
+	owner      objectstore.Account
+	table      *sqlcontract.Table
+	key, value []byte
+}
+
+// eachFileRow calls fn for the rows of a state that may name a file, in the wanted contracts.
+func (r *Ledger) eachFileRow(state objectstore.Hash, wanted func(contract string) bool, fn func(fileRow) error) error {
 	t, err := r.TreeOf(state)
 	if err != nil {
 		return err
@@ -193,10 +242,10 @@ func (r *Ledger) FilesOf(state objectstore.Hash, only string, fn func(name objec
 	}
 	none, rows := prolly.Load(r.nodes, prolly.EmptyRoot()), prolly.Load(r.nodes, state)
 	for _, info := range all {
-		if only != "" && only != info.Name {
+		if !wanted(info.Name) {
 			continue
 		}
-		c, _, _, err := t.Contract(info.Name)
+		c, owner, _, err := t.Contract(info.Name)
 		if err != nil {
 			return err
 		}
@@ -210,15 +259,7 @@ func (r *Ledger) FilesOf(state objectstore.Hash, only string, fn func(name objec
 					if len(sqlcontract.NamesIn(key))+len(sqlcontract.NamesIn(value)) == 0 {
 						return nil
 					}
-					cells, err1 := wire.DecodeKey(key)
-					row, err2 := table.DecodeRow(value)
-					for _, cell := range append(cells, row...) {
-						text, _ := cell.(string)
-						if f, ok := sqlcontract.ParseFile(text); ok {
-							fn(f.Name)
-						}
-					}
-					return errors.Join(err1, err2)
+					return fn(fileRow{c, owner, table, key, value})
 				})
 			}
 			if err != nil {

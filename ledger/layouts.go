@@ -42,6 +42,15 @@ func DeploysIn(groups map[int][]sqlcontract.RowChange) (Deploys, error) {
 	return list, nil
 }
 
+// DeploysOf returns the deploys of a block. Read rules do not hide the versions of contracts.
+func (r *Ledger) DeploysOf(b branch.Block) (Deploys, error) {
+	groups, err := r.unfiltered().Changes(b)
+	if err != nil {
+		return nil, err
+	}
+	return DeploysIn(groups)
+}
+
 // Around returns the versions of a contract before and after the transaction at a position. last is
 // the version in force after all transactions.
 func (list Deploys) Around(contract string, last, position int) (before, after int) {

@@ -32,6 +32,10 @@ func (r *Ledger) Log(ctx context.Context, rev string, firstParent bool, limit in
 	if err != nil {
 		return err
 	}
+	filter, err := r.Filter()
+	if err != nil {
+		return err
+	}
 	n := 0
 	contracts := map[objectstore.Hash]objectstore.Hash{} // by block, a later state with the same contracts
 	for b, err := range r.history.Walk(firstParent, heads...) {
@@ -52,7 +56,7 @@ func (r *Ledger) Log(ctx context.Context, rev string, firstParent bool, limit in
 			}
 		}
 		delete(contracts, b.ID)
-		e, deploys, err := r.entry(b, state, names, summaries)
+		e, deploys, err := r.entry(filter, b, state, names, summaries)
 		if err != nil {
 			return err
 		}
@@ -142,13 +146,17 @@ func (r *Ledger) Entry(b branch.Block, names Names, n int) (Entry, error) {
 	if err != nil {
 		return Entry{}, err
 	}
-	e, _, err := r.entry(b, state, names, n)
+	filter, err := r.Filter()
+	if err != nil {
+		return Entry{}, err
+	}
+	e, _, err := r.entry(filter, b, state, names, n)
 	return e, err
 }
 
 // entry is Entry with a state that has the contracts of the block. deploys tells whether the first parent may
 // have other contracts.
-func (r *Ledger) entry(b branch.Block, state objectstore.Hash, names Names, n int) (e Entry, deploys bool, err error) {
+func (r *Ledger) entry(filter *Filter, b branch.Block, state objectstore.Hash, names Names, n int) (e Entry, deploys bool, err error) {
 	e = Entry{
 		ID: b.ID, Parents: b.Parents, Number: uint64(b.Number), Time: time.UnixMilli(b.Time).UTC(), Producer: b.Producer,
 		Branch: names.Branches[b.Branch], Refs: names.blocks[b.ID], Transactions: int(b.Transactions.Count),
@@ -160,8 +168,13 @@ func (r *Ledger) entry(b branch.Block, state objectstore.Hash, names Names, n in
 	if e.Shallow, err = r.history.Shallow(b.ID); err != nil || e.Shallow {
 		return e, true, err
 	}
-	txs, receipts, err := r.Bodies(b)
-	if err == nil && (!b.MergeRecord.IsZero() || len(txs) > 0 && txs[0].Header.Message() != "") {
+	txs, receipts, err := r.unfiltered().Bodies(b)
+	if err != nil {
+		return e, false, err
+	}
+	shown, err := filter.Positions(b)
+	e.Transactions = len(shown)
+	if err == nil && (!b.MergeRecord.IsZero() || len(shown) > 0 && txs[shown[0]].Header.Message() != "") {
 		e.Message, err = r.Message(b)
 	}
 	if err != nil || len(txs) == 0 {
@@ -172,11 +185,7 @@ func (r *Ledger) entry(b branch.Block, state objectstore.Hash, names Names, n in
 		return e, false, err
 	}
 	defer at.Close()
-	var shown []int
-	for i, tx := range txs {
-		deploys = deploys || tx.Header.Kind != sqlcontract.KindCall
-		shown = append(shown, i)
-	}
+	deploys = slices.ContainsFunc(txs, func(t Body) bool { return t.Header.Kind != sqlcontract.KindCall })
 	if n >= 0 && len(shown) > n { // show failed calls first, so that their senders see them
 		failed := func(i int) int { return Rank(receipts[i].Status != sqlcontract.StatusOK) }
 		slices.SortStableFunc(shown, func(i, j int) int { return failed(j) - failed(i) })
@@ -198,7 +207,7 @@ func DecodeBody(l objectstore.Leaf) (Body, error) {
 	return Body{Raw: raw, Id: raw.ID(), Header: h, Args: args}, err
 }
 
-// Block returns a block with all its transactions.
+// Block returns a block with all its transactions. A restricted reader gets none of its roots, because they could confirm a guess.
 func (r *Ledger) Block(rev string) (BlockInfo, error) {
 	b, err := r.blockOf(rev)
 	if err != nil {
@@ -212,26 +221,51 @@ func (r *Ledger) Block(rev string) (BlockInfo, error) {
 	if err != nil {
 		return BlockInfo{}, err
 	}
-	info := BlockInfo{
-		Entry: e, State: b.State, TransactionsRoot: b.Transactions.Root, ReceiptsRoot: b.Receipts.Root, ChangesRoot: b.Changes.Root,
-		Directory: b.Directory, Engine: b.Engine,
+	filter, err := r.Filter()
+	if err != nil {
+		return BlockInfo{}, err
+	}
+	info := BlockInfo{Entry: e, Directory: b.Directory, Engine: b.Engine}
+	if filter == nil {
+		info.State, info.TransactionsRoot, info.ReceiptsRoot, info.ChangesRoot = b.State, b.Transactions.Root, b.Receipts.Root, b.Changes.Root
 	}
 	if e.Shallow {
 		return info, nil
 	}
-	err = r.EachChange(b, func(_ int, rows []sqlcontract.RowChange) error {
-		info.Rows += uint64(len(rows))
-		return nil
-	})
-	if err != nil {
+	if info.Rows, err = r.countChanges(filter, b); err != nil {
 		return BlockInfo{}, err
 	}
 	if !b.MergeRecord.IsZero() {
-		if info.Merge, err = r.recorded(b, e.Calls); err != nil {
+		if info.Merge, err = r.recorded(filter, b, e.Calls); err != nil {
 			return BlockInfo{}, err
 		}
 	}
 	return info, nil
+}
+
+// countChanges counts the changed rows of a block. With a filter, it counts the visible rows outside system tables.
+func (r *Ledger) countChanges(filter *Filter, b branch.Block) (n uint64, err error) {
+	if filter == nil {
+		err = r.EachChange(b, func(_ int, rows []sqlcontract.RowChange) error {
+			n += uint64(len(rows))
+			return nil
+		})
+		return n, err
+	}
+	tree, err := filter.states.Tree(b)
+	if err != nil {
+		return 0, err
+	}
+	defer tree.Close()
+	changes, layouts, err := r.unfiltered().RecentLayouts(tree, b)
+	for position, rows := range changes {
+		diffs, err := filter.rowDiffs(layouts, position, rows)
+		if err != nil {
+			return 0, err
+		}
+		n += uint64(len(diffs))
+	}
+	return n, err
 }
 
 // PutExecuted is Ledger.Index for a block that a session has just executed.
@@ -353,6 +387,9 @@ func (r *Ledger) Changes(b branch.Block) (map[int][]sqlcontract.RowChange, error
 // EachChange is Changes without holding the list. It calls fn for some hundred rows of one transaction at a time, in the order of the
 // transactions and their keys. fn may keep the rows.
 func (r *Ledger) EachChange(b branch.Block, fn func(position int, rows []sqlcontract.RowChange) error) error {
+	if err := r.CheckUnrestricted(wholeBlocks); err != nil {
+		return err
+	}
 	list, err := r.history.List(b, objectstore.KindChangeList)
 	if err != nil {
 		return fmt.Errorf("block %s: %w", b.ID.Short(), err)

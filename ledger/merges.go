@@ -26,7 +26,7 @@ func (r *Ledger) MergeInput(directory dd.State, rec branch.Record, source, targe
 // PatchContract is the contract that the patch of a merge names. It is the system contract with the merge rules.
 const PatchContract = "aergo_merge"
 
-func (r *Ledger) recorded(b branch.Block, calls []CallSummary) (*Merged, error) {
+func (r *Ledger) recorded(filter *Filter, b branch.Block, calls []CallSummary) (*Merged, error) {
 	rec, err := branch.ReadMergeRecord(r.db, b.MergeRecord)
 	if err != nil {
 		return nil, err
@@ -35,12 +35,13 @@ func (r *Ledger) recorded(b branch.Block, calls []CallSummary) (*Merged, error) 
 	for _, p := range rec.Approvals {
 		m.Approved = append(m.Approved, p.Account)
 	}
-	for i, v := range rec.Verdicts {
-		if i < len(calls) {
-			m.Add(Verdict{CallSummary: calls[i], Included: v.Code != branch.Excluded, From: v.Block})
+	for _, v := range rec.Verdicts {
+		if len(calls) > 0 && (filter == nil || calls[0].Transaction == v.Transaction) { // calls lacks the hidden ones
+			m.Add(Verdict{CallSummary: calls[0], Included: v.Code != branch.Excluded, From: v.Block})
+			calls = calls[1:]
 		}
 	}
-	if rec.Kind != branch.Consistent {
+	if rec.Kind != branch.Consistent || filter != nil {
 		return m, nil
 	}
 	txs, _, err := r.Bodies(b)
@@ -99,9 +100,12 @@ func ChoiceRef(id branch.ID, c merge.Choice) string {
 	return OpenRef(id) + "/" + hex.EncodeToString(about[:])
 }
 
-// Opened reads the open merge of a branch. ok is false if no merge is open, or if the reader may not read its source. If a ref
-// cannot be read, the error is AG0714, and AbortMerge removes the refs.
+// Opened reads the open merge of a branch. ok is false if no merge is open, or if the reader is restricted or may not read its source.
+// If a ref cannot be read, the error is AG0714, and AbortMerge removes the refs.
 func (r *Ledger) Opened(id branch.ID) (open OpenMerge, choices []merge.Choice, ok bool, err error) {
+	if access, err := r.Access(); access != nil || err != nil {
+		return open, nil, false, err
+	}
 	unreadable := func(why error) error {
 		return fault.New(fault.OpenMergeDamaged, "Abort the merge with aergo merge --abort, and merge again. The branch itself is not affected.",
 			"the stored data of the open merge cannot be read: %w", why)
@@ -176,7 +180,7 @@ func (p *Part) PickedAgain(rec branch.MergeRecord, txs []Body) ([]merge.Pick, er
 // MergedInto tells whether a block has all blocks of a branch. If so, excluded lists the calls of the branch that a merge has left
 // out there, and that nothing has brought later.
 func (r *Ledger) MergedInto(id branch.ID, block objectstore.Hash) (has bool, excluded []objectstore.Hash, err error) {
-	if err := errors.Join(r.checkReads(id), r.checkSees(block)); err != nil {
+	if err := errors.Join(r.checkReads(id), r.checkSees(block), r.CheckUnrestricted("inspect a merge")); err != nil {
 		return false, nil, err
 	}
 	head, err := branch.Head(r.db, id)

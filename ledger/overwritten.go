@@ -134,6 +134,9 @@ func (r *Ledger) CompareMerge(block objectstore.Hash, verdicts []Verdict) ([]Row
 	if err != nil || b.MergeRecord.IsZero() {
 		return nil, err
 	}
+	if err := r.CheckUnrestricted("inspect a merge"); err != nil {
+		return nil, err
+	}
 	rec, err := branch.ReadMergeRecord(r.db, b.MergeRecord)
 	if err != nil {
 		return nil, err
@@ -233,6 +236,9 @@ type overwriting struct {
 }
 
 func (r *Ledger) overwritten(rows map[string]*overwriting, tables bothSides) ([]RowDiff, error) {
+	if err := r.CheckUnrestricted("inspect a merge"); err != nil {
+		return nil, err
+	}
 	tables = Remember(tables)
 	var list []RowDiff
 	for _, key := range slices.Sorted(maps.Keys(rows)) {

@@ -14,8 +14,10 @@ import (
 // Every member may read the directory; for others it fails with AG0501. Each call checks the
 // permissions at the newest directory block. The current branch is always main.
 //
-// Two kinds of methods check no permissions: those of access.go, and those that take a decoded
-// block, branch record or state of the directory, because the caller has read that value already.
+// Read rules also hide rows, cells and transactions, see Filter. A method that cannot leave them out fails with AG0574.
+//
+// The methods of access.go check nothing. Those that take a decoded block, branch record or state of the directory do not check the
+// right to read its branch, because the caller has read that value already.
 func (r *Ledger) For(account objectstore.Account) *Ledger {
 	v := *r
 	v.asks = &account

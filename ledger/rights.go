@@ -148,9 +148,7 @@ func (r *Ledger) readsBlock(state dd.State, account objectstore.Account, b branc
 		return Before(r.history, b.ID, head)
 	}
 	// The branch on which the block was made is nearly always the right one. Then the other branches cost nothing.
-	all := *r
-	all.asks = nil
-	own, ok, err := all.named(b.Branch)
+	own, ok, err := r.unfiltered().named(b.Branch)
 	if ok {
 		ok, err = through(own)
 	}

@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"errors"
+
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -18,6 +20,10 @@ func (r *Ledger) StoredKey(state objectstore.Hash, contract string, t *sqlcontra
 	if err != nil {
 		return nil, err
 	}
+	filter, err := r.Filter()
+	if err != nil {
+		return nil, err
+	}
 	rows := prolly.Load(r.Nodes(), state).Cursor()
 	ok, err := rows.Seek(table, wire.KeyPrefixEnd(table))
 	for ; ok; ok, err = rows.Next() {
@@ -29,7 +35,20 @@ func (r *Ledger) StoredKey(state objectstore.Hash, contract string, t *sqlcontra
 		for equal < len(key) && sqlvalue.Of(t.Columns[t.Key[equal]].Type).Kind.Compare(stored[equal], key[equal]) == 0 {
 			equal++
 		}
-		if equal == len(key) {
+		if equal < len(key) {
+			continue
+		}
+		if !filter.Restricts(contract) {
+			return stored[:equal], nil
+		}
+		value, err := rows.Value()
+		if err == nil {
+			value, err = filter.Value(contract, t, rows.Key(), value)
+		}
+		if err != nil && !errors.Is(err, prolly.ErrErased) {
+			return nil, err
+		}
+		if value != nil {
 			return stored[:equal], nil
 		}
 	}

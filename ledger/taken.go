@@ -12,6 +12,9 @@ import (
 // merge bases, but a merge or rebase on the source's line excluded it. In each verdict, From is the block where the call ran on target,
 // and the reason comes from the exclusion. at has the target's contracts.
 func (r *Ledger) TakenBack(at contracts, source, target objectstore.Hash) (list []Verdict, err error) {
+	if err := r.CheckUnrestricted("inspect a merge"); err != nil {
+		return nil, err
+	}
 	excluded, err := r.excluded(source, target, map[objectstore.Hash]bool{})
 	if err != nil || len(excluded) == 0 {
 		return nil, err

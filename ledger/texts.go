@@ -42,6 +42,9 @@ type Value struct {
 // EachValue calls fn for each value in all blocks of this replica, also in those that no branch has any more. It skips erased values.
 // headers is the number of blocks of which this replica has only the header. A view of For has only the blocks that its reader may read.
 func (r *Ledger) EachValue(ctx context.Context, fn func(Value)) (headers int, err error) {
+	if err := r.CheckUnrestricted(wholeBlocks); err != nil {
+		return 0, err
+	}
 	var ids []objectstore.Hash
 	if err := branch.Blocks(r.db.ScanIndex, func(id objectstore.Hash) { ids = append(ids, id) }); err != nil {
 		return 0, err

@@ -19,8 +19,31 @@ import (
 )
 
 // Appearances returns the blocks that list a transaction, in the order of their ids. Blocks that
-// the reader may not read are left out.
+// the reader may not read are left out, and so are those in which read rules hide the transaction.
 func (r *Ledger) Appearances(tx objectstore.Hash) ([]branch.Place, error) {
+	places, err := r.readablePlaces(tx)
+	if err != nil || len(places) == 0 {
+		return nil, err
+	}
+	filter, err := r.Filter()
+	if err != nil {
+		return nil, err
+	}
+	var shown []branch.Place
+	for _, at := range places {
+		ok, err := filter.showsPlace(at.Block, at.Position)
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			shown = append(shown, at)
+		}
+	}
+	return shown, nil
+}
+
+// readablePlaces is Appearances without read rules.
+func (r *Ledger) readablePlaces(tx objectstore.Hash) ([]branch.Place, error) {
 	found, err := branch.Places(r.db, tx)
 	if err != nil || r.asks == nil {
 		return found, err
@@ -69,6 +92,7 @@ func (r *Ledger) Ran(tx objectstore.Hash, id branch.ID) (bool, error) {
 
 // PastOf returns the history that a merge or a cherry-pick needs when its block follows target.
 func (r *Ledger) PastOf(target objectstore.Hash) *merge.Past {
+	r = r.unfiltered() // a hidden revert counts, too
 	return &merge.Past{Store: r.db, History: r.history, Engine: r.engine, Target: target, Places: r.known(r.BlocksOf), Reverts: r.known(r.revertsOf)}
 }
 
@@ -109,8 +133,14 @@ func (r *Ledger) BlocksOf(tx objectstore.Hash) ([]objectstore.Hash, error) {
 	return slicesx.Map(places, func(p branch.Place) objectstore.Hash { return p.Block }), err
 }
 
+// wholeBlocks is what restricted readers cannot do with the methods that return the lists of a block as they are stored.
+const wholeBlocks = "read whole blocks"
+
 // Bodies reads a block's transactions and receipts.
 func (r *Ledger) Bodies(b branch.Block) ([]Body, []sqlcontract.Receipt, error) {
+	if err := r.CheckUnrestricted(wholeBlocks); err != nil {
+		return nil, nil, err
+	}
 	leaves, err := r.history.Leaves(b, objectstore.KindTransactionList)
 	if err != nil {
 		return nil, nil, fmt.Errorf("block %s: %w", b.ID.Short(), err)
@@ -209,7 +239,7 @@ func (r *Ledger) wholeID(half objectstore.Hash) (objectstore.Hash, error) {
 	if err != nil {
 		return objectstore.Hash{}, err
 	}
-	txs, _, err := r.RecentBodies(b)
+	txs, _, err := r.unfiltered().RecentBodies(b)
 	if err == nil && places[0].Position >= len(txs) {
 		err = fmt.Errorf("the index of transactions is damaged: block %s has no position %d", b.ID.Short(), places[0].Position)
 	}
@@ -259,7 +289,7 @@ func (r *Ledger) FindOn(head, id objectstore.Hash, status sqlcontract.Status) (F
 		return Found{}, err
 	}
 	for _, p := range list {
-		txs, receipts, err := r.RecentBodies(p.Block)
+		txs, receipts, err := r.unfiltered().RecentBodies(p.Block)
 		if err != nil {
 			return Found{}, err
 		}
@@ -302,11 +332,14 @@ func (r *Ledger) RecentChanges(b branch.Block) (map[int][]sqlcontract.RowChange,
 
 // RecentLayouts returns RecentChanges, and their LayoutsOf. state has the contracts after the block.
 func (r *Ledger) RecentLayouts(state contracts, b branch.Block) (map[int][]sqlcontract.RowChange, Layouts, error) {
+	if err := r.CheckUnrestricted(wholeBlocks); err != nil {
+		return nil, Layouts{}, err
+	}
 	c := r.recent
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.changed != b.ID {
-		changes, err := r.Changes(b)
+		changes, err := r.unfiltered().Changes(b)
 		if err != nil {
 			return nil, Layouts{}, err
 		}
@@ -321,11 +354,14 @@ func (r *Ledger) RecentLayouts(state contracts, b branch.Block) (map[int][]sqlco
 
 // RecentBodies is Bodies with a cache for the last block.
 func (r *Ledger) RecentBodies(b branch.Block) ([]Body, []sqlcontract.Receipt, error) {
+	if err := r.CheckUnrestricted(wholeBlocks); err != nil {
+		return nil, nil, err
+	}
 	c := r.recent
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.block != b.ID {
-		txs, receipts, err := r.Bodies(b)
+		txs, receipts, err := r.unfiltered().Bodies(b)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -351,7 +387,7 @@ func (r *Ledger) transaction(id objectstore.Hash) (TransactionInfo, error) {
 	for _, p := range f.places {
 		info.Blocks = append(info.Blocks, p.Block)
 	}
-	groups, err := r.Changes(f.Block)
+	groups, err := r.unfiltered().Changes(f.Block)
 	if err != nil {
 		return TransactionInfo{}, err
 	}
@@ -364,7 +400,7 @@ func (r *Ledger) transaction(id objectstore.Hash) (TransactionInfo, error) {
 	if err != nil {
 		return TransactionInfo{}, err
 	}
-	if info.Changes, err = l.RowDiffs(f.At.Position, groups[f.At.Position]); err != nil {
+	if info.Changes, err = r.RowDiffs(l, f.At.Position, groups[f.At.Position]); err != nil {
 		return TransactionInfo{}, err
 	}
 	info.Text = f.Text(tree)
@@ -446,7 +482,7 @@ func (r *Ledger) Judged(tx, head objectstore.Hash) (receipt sqlcontract.Receipt,
 		if ok && b.Number < newest.Number {
 			continue
 		}
-		_, receipts, err := r.RecentBodies(b)
+		_, receipts, err := r.unfiltered().RecentBodies(b)
 		if err != nil {
 			return receipt, false, err
 		}

@@ -36,7 +36,7 @@ func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, cont
 	if slices.ContainsFunc(opts, func(o DeployOptions) bool { return o.DryRun }) {
 		return Result{}, r.tryDeploy(branch, request)
 	}
-	by, err := r.signer(key, branch)
+	by, err := r.unrestrictedSigner(key, branch, "deploy")
 	if err != nil {
 		return Result{}, err
 	}
@@ -92,6 +92,9 @@ func (d *draft) deploy(ctx context.Context, sign signFunc, opts []DeployOptions)
 
 // tryDeploy runs a deploy as the contract's owner, and rolls it back.
 func (r *Repository) tryDeploy(branch string, request sqlcontract.Request) error {
+	if err := r.ledger.CheckUnrestricted("deploy"); err != nil {
+		return err
+	}
 	by, err := r.previewSigner(branch)
 	if err != nil {
 		return err
@@ -147,6 +150,9 @@ func (r *Repository) deployRequest(branch, contract, source string, opts ...Depl
 // Plan compares the source of a contract with the deployed version on a branch. It needs no
 // permission and writes nothing.
 func (r *Repository) Plan(_ context.Context, branch, contract, source string) (sqlcontract.Plan, error) {
+	if err := r.ledger.CheckUnrestricted("plan a deploy"); err != nil {
+		return sqlcontract.Plan{}, err
+	}
 	rec, err := r.ledger.Record(branch)
 	if err != nil {
 		return sqlcontract.Plan{}, err

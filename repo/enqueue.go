@@ -64,9 +64,10 @@ func calledContract(kind sqlcontract.TransactionKind, contract string) string {
 
 // outcome is what a caller gets for a transaction: its result, or the reason why it was not admitted or has failed.
 type outcome struct {
-	res   Result
-	err   error
-	brief bool // res.Changes is left out above maxListedRows
+	res    Result
+	err    error
+	signer objectstore.Account
+	brief  bool // res.Changes is left out above maxListedRows
 }
 
 // setBlock completes the outcome when the block is durable.
@@ -104,13 +105,13 @@ func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.D
 	if err != nil {
 		return outcome{}, err
 	}
-	return outcome{res: Result{Transaction: t.ID(), Branch: string(d.record.Name), Receipt: receipt, Proposed: t.Header().ProposedTo() != ""}}, nil
+	return outcome{signer: t.Header().Account, res: Result{Transaction: t.ID(), Branch: string(d.record.Name), Receipt: receipt, Proposed: t.Header().ProposedTo() != ""}}, nil
 }
 
 // addChanges adds the changed rows to the outcome of the last transaction, if it was executed.
 func (d *draft) addChanges(out *outcome) (err error) {
 	if out.err == nil && !out.res.Repeated && (!out.brief || out.res.Receipt.Changed <= maxListedRows) {
-		out.res.Changes, err = d.changes()
+		out.res.Changes, err = d.changes(out.signer)
 	}
 	return err
 }

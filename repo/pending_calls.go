@@ -204,7 +204,7 @@ func (r *Repository) runPending(ctx context.Context, name string, more func(*dra
 		}
 		a.answers[i].Summary = ledger.Summary(d.Session(), ledger.Body{Id: t.ID(), Header: t.Header(), Args: t.Arguments()}, receipt)
 		a.answers[i].Result = Result{Transaction: t.ID(), Branch: string(by.record.Name), Receipt: receipt}
-		if a.answers[i].Changes, err = d.changes(); err != nil {
+		if a.answers[i].Changes, err = d.changes(t.Header().Account); err != nil {
 			return nil, err
 		}
 		d.RecordKeyed(t.ID(), commit.KeyedCall{Contract: t.Header().Contract, Action: t.Header().Action, Args: t.Arguments(), Receipt: receipt})

@@ -84,7 +84,7 @@ func findOperation(l *ledger.Ledger, st request.Status) (dd.Entry, error) {
 	return st.Change, nil
 }
 
-// changeReader reads the changes of transactions. Transactions of the same block share the work.
+// changeReader reads the changes of transactions, as their signers may see them. Transactions of the same block share the work.
 type changeReader struct {
 	l       *ledger.Ledger
 	block   objectstore.Hash
@@ -104,7 +104,7 @@ func (e *changeReader) read(f ledger.Found) (rows []ledger.RowDiff, err error) {
 		}
 		e.block = f.Block.ID
 	}
-	return e.layouts.RowDiffs(f.At.Position, e.groups[f.At.Position])
+	return e.l.For(f.Header.Account).RowDiffs(e.layouts, f.At.Position, e.groups[f.At.Position])
 }
 
 func (e *changeReader) close() {

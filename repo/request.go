@@ -139,6 +139,9 @@ func (a Approve) ask(ctx context.Context, r *Repository, s dd.State, as objectst
 }
 
 func (a ApprovePreview) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
+	if err := r.checkUnrestricted(as, "approve a merge"); err != nil {
+		return request.Request{}, err
+	}
 	block, err := r.ledger.Resolve(a.Source)
 	if err != nil {
 		return request.Request{}, err

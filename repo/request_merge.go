@@ -29,6 +29,9 @@ type Merge struct {
 }
 
 func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
+	if err := r.checkUnrestricted(as, "merge"); err != nil {
+		return request.Request{}, err
+	}
 	if m.Source == "" {
 		var err error
 		if r, err = r.continuing(m.Into); err != nil {

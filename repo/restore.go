@@ -55,7 +55,7 @@ func (r *Repository) RestoreRows(ctx context.Context, key crypto.Signer, rev str
 		res.Target = d.Parent().ID
 		return d.planRestore(ctx, res.To, o)
 	}}
-	if w.signer, err = r.signer(key, o.Into); err == nil {
+	if w.signer, err = r.unrestrictedSigner(key, o.Into, "restore rows"); err == nil {
 		err = w.run(ctx)
 	}
 	if res.Block = w.block; err == nil {

@@ -105,6 +105,19 @@ func (r *Repository) signer(key crypto.Signer, name string) (signer, error) {
 	return s, err
 }
 
+// unrestrictedSigner is signer for an operation that can reveal any row. Read rules must restrict neither the key nor the view.
+func (r *Repository) unrestrictedSigner(key crypto.Signer, name, operation string) (signer, error) {
+	s, err := r.signer(key, name)
+	if err != nil {
+		return s, err
+	}
+	return s, r.checkUnrestricted(s.account, operation)
+}
+
+func (r *Repository) checkUnrestricted(account objectstore.Account, operation string) error {
+	return cmp.Or(r.ledger.CheckUnrestricted(operation), r.ledger.For(account).CheckUnrestricted(operation))
+}
+
 // signerOn prepares a key to make the blocks of a branch.
 func (r *Repository) signerOn(key crypto.Signer, rec branch.Record) (signer, error) {
 	if _, err := keys.PublicKey(key); err != nil {

@@ -293,7 +293,7 @@ func (s *Status) look(l *ledger.Ledger, state dd.State) error {
 		return err
 	}
 	if s.Request.Kind == Approval {
-		s.Problem = cmp.Or(dd.CheckApproval(state, s.approval), ledger.MaySign(state, s.Account, keys))
+		s.Problem = cmp.Or(dd.CheckApproval(state, s.approval), ledger.MaySign(state, s.Account, keys), l.For(s.Account).CheckUnrestricted("approve a merge"))
 		return nil
 	}
 	s.Problem, err = s.mayRun(l, state, keys)
@@ -366,6 +366,9 @@ func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem,
 		}
 	}
 	if s.Request.Kind == Merge {
+		if err := cmp.Or(l.CheckUnrestricted("merge"), l.For(s.Account).CheckUnrestricted("merge")); err != nil {
+			return err, nil
+		}
 		// Nobody decides about it for several producers. So it could never run, and would take the place of one that can.
 		if into, _, err := state.Branch(on); err != nil {
 			return nil, err
@@ -381,7 +384,7 @@ func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem,
 		}
 		return s.mayMerge(l)
 	}
-	return nil, nil
+	return l.CheckHeader(rec, s.header), nil
 }
 
 // Whole returns nil if the request can run now. Otherwise it returns the Problem, or AG0505 if

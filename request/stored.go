@@ -25,15 +25,23 @@ const (
 	refSent    = "sent/"
 )
 
-// Kept lists the stored requests, the oldest first.
+// Kept lists the stored requests, the oldest first. A reader whom read rules restrict gets only their own, and the changes of
+// the directory.
 func Kept(l *ledger.Ledger) ([]Status, error) { return keptIn(l, refRequest, refRefused) }
 
 func keptIn(l *ledger.Ledger, places ...string) ([]Status, error) {
+	access, err := l.Access()
+	if err != nil {
+		return nil, err
+	}
 	var list []Status
 	look := func(name string, data []byte) error {
 		r, err := Parse(data)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
+		}
+		if access != nil && r.Kind != Change && r.Account() != access.Account() {
+			return nil
 		}
 		st, err := Look(l, r)
 		list = append(list, st)

@@ -16,6 +16,9 @@ import (
 // Waiting returns the stored transactions for a branch that can run, the oldest first. It does
 // not verify their signatures, so that the caller can verify many transactions together.
 func Waiting(l *ledger.Ledger, branch objectstore.Hash) (list []sqlcontract.Transaction, err error) {
+	if err := l.CheckUnrestricted("read the calls that wait"); err != nil {
+		return nil, err
+	}
 	return new(Backlog).Waiting(l, branch, objectstore.Hash{})
 }
 

@@ -3,6 +3,7 @@ package sqlcontract
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -33,6 +34,22 @@ var errOverflow = &sqlvalue.Error{Cause: sqlvalue.OutOfRange, What: "bigint out 
 func (f *failure) Error() string { return f.code + " " + f.text }
 
 func fail(code, text string) *failure { return &failure{code: code, text: clip(text)} }
+
+// withoutHiddenValue removes the value from the failure of a type or an operator, if the action has entered a contract with read
+// rules. The caller reads the failure, and the value may come from a hidden cell.
+func (r *run) withoutHiddenValue(err error) error {
+	f, failed := errors.AsType[*failure](err)
+	if !failed || !slices.ContainsFunc(r.touched, func(p place) bool { return len(p.contract.contract.ReadRules) > 0 }) {
+		return err
+	}
+	wrong, ok := errors.AsType[*sqlvalue.Error](f.cause)
+	if !ok || wrong == errOverflow || wrong.Cause == sqlvalue.DivisionByZero {
+		return err
+	}
+	blank := *wrong
+	blank.What = "a value does not fit its type; read rules keep it out of this message"
+	return valueFailure(&blank)
+}
 
 // ofData tells whether an expression has failed on the values that it got.
 func (f *failure) ofData() bool {

@@ -29,6 +29,9 @@ var ErrCostly = errors.New("executing the transaction again would take too long"
 // With cheap, Replay returns ErrCostly if it would take more than about half a second, because the
 // block has many earlier transactions or the contract has many rows.
 func Replay(ctx context.Context, r *ledger.Ledger, idPrefix string, cheap bool) (*sqlcontract.Report, error) {
+	if err := r.CheckUnrestricted("replay a transaction"); err != nil {
+		return nil, err
+	}
 	id, err := r.TransactionID(idPrefix)
 	if err != nil {
 		return nil, err

@@ -71,6 +71,9 @@ type Report struct {
 
 // Verify is Repository.Verify, but does not check the working trees.
 func Verify(ctx context.Context, r *ledger.Ledger, o Options) (Report, error) {
+	if err := r.CheckUnrestricted("verify the ledger"); err != nil {
+		return Report{}, err
+	}
 	v := verification(ctx, r, o)
 	defer v.close()
 	err := v.all(o)

@@ -57,6 +57,9 @@ const mostNamed = 3
 //
 // A later deploy of with.Contract does not run. A merge by cell writes its recorded rows.
 func WhatIf(ctx context.Context, r *ledger.Ledger, since, head string, with If) (res WhatIfResult, err error) {
+	if err := r.CheckUnrestricted("replay a transaction"); err != nil {
+		return res, err
+	}
 	for _, end := range []struct {
 		rev string
 		b   *branch.Block

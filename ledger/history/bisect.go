@@ -42,6 +42,9 @@ type Turn struct {
 // The search starts with the stored states. From there it goes backwards and undoes the changes of the contracts that the query
 // reads, so no other state has to be computed.
 func Bisect(ctx context.Context, r *ledger.Ledger, good, bad, sql string) (Turn, error) {
+	if err := r.CheckUnrestricted("bisect"); err != nil {
+		return Turn{}, err
+	}
 	t, err := bisect(ctx, r, good, bad, sql)
 	if good != "" || err != nil || t.Same || len(t.Before.Rows) > 0 {
 		return t, err

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -136,7 +137,11 @@ func logRows(ctx context.Context, r *ledger.Ledger, head objectstore.Hash, args 
 				text, err := r.Message(b)
 				return orNull(text), err
 			}
-			return int64(b.Transactions.Count), nil
+			if p.filter == nil {
+				return int64(b.Transactions.Count), nil
+			}
+			positions, err := p.filter.Positions(b)
+			return int64(len(positions)), err
 		}), nil
 	})
 }
@@ -146,7 +151,12 @@ func transactionRows(ctx context.Context, r *ledger.Ledger, head objectstore.Has
 	if err != nil {
 		return err
 	}
-	return p.transactions(ctx, args, func(b *bodies, position int) bool {
+	var failed error
+	err = p.transactions(ctx, args, func(b *bodies, position int) bool {
+		var shown bool
+		if shown, failed = b.shows(position); !shown {
+			return failed == nil
+		}
 		return yield(func(column int) (any, error) {
 			switch {
 			case column == 0:
@@ -162,6 +172,7 @@ func transactionRows(ctx context.Context, r *ledger.Ledger, head objectstore.Has
 			return b.answerCell(position, column-10)
 		})
 	})
+	return errors.Join(failed, err)
 }
 
 // transactionCell returns the column kind, contract, action, args, account or message.
@@ -235,6 +246,21 @@ func (p past) lookupOfEvents(args map[string]any) (map[string]any, error) {
 	return args, nil
 }
 
+// events returns the events of the transaction at a position, unless it is hidden.
+func (b *bodies) events(position int) (events []ledger.EmittedEvent, err error) {
+	if shown, err := b.shows(position); !shown {
+		return nil, err
+	}
+	a, err := b.answer(position)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range a.Events {
+		events = append(events, ledger.EmittedEvent{Event: e, Transaction: a.Transaction})
+	}
+	return events, nil
+}
+
 func eventRows(ctx context.Context, r *ledger.Ledger, head objectstore.Hash, args map[string]any, yield func(cellOf) bool) error {
 	p, err := pastOf(r, head, args["revision"])
 	if err != nil {
@@ -245,14 +271,9 @@ func eventRows(ctx context.Context, r *ledger.Ledger, head objectstore.Hash, arg
 	}
 	var failed error
 	err = p.transactions(ctx, args, func(b *bodies, position int) bool {
-		a, err := b.answer(position)
-		if err != nil {
-			failed = err
-			return false
-		}
 		var events []ledger.EmittedEvent
-		for _, e := range a.Events {
-			events = append(events, ledger.EmittedEvent{Event: e, Transaction: a.Transaction})
+		if events, failed = b.events(position); failed != nil {
+			return false
 		}
 		if position == int(b.Transactions.Count)-1 { // the patch of a merge by cell stands for the calls that it brings
 			brought, err := r.BroughtEvents(b.Block)
@@ -311,9 +332,12 @@ func blameRows(ctx context.Context, r *ledger.Ledger, head objectstore.Hash, arg
 		return err
 	}
 	open := map[string]struct{}{} // rows whose last change has not been found yet
-	err = prolly.Load(r.Nodes(), p.head.State).Scan(rows.prefix, wire.KeyPrefixEnd(rows.prefix), func(key, _ []byte) error {
-		open[string(key)] = struct{}{}
-		return ctx.Err()
+	err = prolly.Load(r.Nodes(), p.head.State).Scan(rows.prefix, wire.KeyPrefixEnd(rows.prefix), func(key, value []byte) error {
+		value, err := p.filter.Value(rows.contract, rows.table, key, value)
+		if value != nil {
+			open[string(key)] = struct{}{}
+		}
+		return cmp.Or(err, ctx.Err())
 	})
 	if err != nil || len(open) == 0 {
 		return err
@@ -340,7 +364,8 @@ func blameRows(ctx context.Context, r *ledger.Ledger, head objectstore.Hash, arg
 	return errors.Join(failed, err)
 }
 
-// writerCell returns the column number, block, time, tx or account of the last change of a row.
+// writerCell returns the column number, block, time, tx or account of the last change of a row. The last two are NULL if the
+// transaction is hidden.
 func (b *bodies) writerCell(position, column int) (any, error) {
 	switch column {
 	case 0:
@@ -349,7 +374,11 @@ func (b *bodies) writerCell(position, column int) (any, error) {
 		return b.ID.String(), nil
 	case 2:
 		return b.Time, nil
-	case 3:
+	}
+	if shown, err := b.shows(position); !shown {
+		return nil, err
+	}
+	if column == 3 {
 		id, err := b.transactionID(position)
 		return id.String(), err
 	}

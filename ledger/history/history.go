@@ -22,9 +22,10 @@ import (
 
 // past is a part of a first-parent line: the blocks from head down to the number floor.
 type past struct {
-	r     *ledger.Ledger
-	head  branch.Block
-	floor uint64
+	r      *ledger.Ledger
+	head   branch.Block
+	floor  uint64
+	filter *ledger.Filter
 }
 
 // pastOf parses the argument of a function on history: a revision, or A..B for the blocks of B that
@@ -45,6 +46,9 @@ func pastOf(r *ledger.Ledger, head objectstore.Hash, arg any) (past, error) {
 		}
 	}
 	p := past{r: r}
+	if p.filter, err = r.Filter(); err != nil {
+		return past{}, err
+	}
 	if p.head, err = r.History().Read(head); err != nil || !ranged {
 		return p, err
 	}
@@ -132,13 +136,13 @@ func (p past) blockOf(text string) (branch.Block, bool, error) {
 }
 
 // transactions calls fn for each transaction, newest first. If args has a "tx", it reads only the
-// blocks that list this transaction.
+// blocks that list this transaction. fn must ask bodies.shows.
 func (p past) transactions(ctx context.Context, args map[string]any, fn func(b *bodies, position int) bool) error {
 	if text, ok := args["tx"].(string); ok {
 		return p.places(text, fn)
 	}
 	return p.blocks(ctx, args, func(b branch.Block) (bool, error) {
-		list := &bodies{r: p.r, Block: b}
+		list := p.bodies(b)
 		for i := int(b.Transactions.Count) - 1; i >= 0; i-- {
 			if !fn(list, i) {
 				return false, nil
@@ -180,7 +184,7 @@ func (p past) places(text string, fn func(b *bodies, position int) bool) error {
 	}
 	slices.SortFunc(found, func(x, y place) int { return int(y.b.Number) - int(x.b.Number) })
 	for _, f := range found {
-		if !fn(&bodies{r: p.r, Block: f.b}, f.position) {
+		if !fn(p.bodies(f.b), f.position) {
 			return nil
 		}
 	}
@@ -232,11 +236,11 @@ func (p past) changes(ctx context.Context, args map[string]any, rows *tableRows,
 		if err != nil {
 			return false, fmt.Errorf("block %s: %w", b.ID.Short(), err)
 		}
-		list := &bodies{r: p.r, Block: b}
+		list := p.bodies(b)
 		var of []sqlcontract.RowChange // changes of the table by the transaction at position
 		position := 0
 		give := func() (bool, error) {
-			changes, err := rows.changed(b, position, of)
+			changes, err := rows.changed(p.filter, b, position, of)
 			for _, c := range slices.Backward(changes) {
 				if err == nil && !fn(list, position, c) {
 					return false, nil
@@ -269,7 +273,8 @@ func (p past) changes(ctx context.Context, args map[string]any, rows *tableRows,
 // bodies reads the transactions and receipts of a block when they are needed. It caches those of
 // the last position.
 type bodies struct {
-	r *ledger.Ledger
+	r      *ledger.Ledger
+	filter *ledger.Filter
 	branch.Block
 	transactions []objectstore.Leaf
 	receipts     []objectstore.Leaf
@@ -277,6 +282,13 @@ type bodies struct {
 	at      int // position of header and receipt
 	header  *sqlcontract.Header
 	receipt *sqlcontract.Receipt
+}
+
+func (p past) bodies(b branch.Block) *bodies { return &bodies{r: p.r, filter: p.filter, Block: b} }
+
+// shows reports whether the transaction at a position exists for the reader.
+func (b *bodies) shows(position int) (bool, error) {
+	return b.filter.ShowsTransaction(b.Block, position)
 }
 
 func (b *bodies) leaf(list *[]objectstore.Leaf, kind objectstore.Kind, position int) (objectstore.Leaf, error) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // RowEntry is one change of a row: its time, its call, and the old and new values.
@@ -69,6 +70,9 @@ func (t *tableRows) entry(b *bodies, position int, c ledger.Change, fn func(RowE
 
 // summary returns a one-line description of the transaction at a position.
 func (b *bodies) summary(position int, states *ledger.ContractStates) (s ledger.CallSummary, err error) {
+	if shown, err := b.shows(position); !shown {
+		return ledger.CallSummary{Text: ledger.HiddenCall, Status: sqlcontract.StatusOK}, err
+	}
 	receipt, err := b.answer(position)
 	if err != nil {
 		return s, err

@@ -183,14 +183,14 @@ func (t *tableRows) has(layout *sqlcontract.Table, key []byte) (bool, error) {
 }
 
 // changed returns the changes of the selected rows by the transaction at a position. of has all
-// changes of the table by this transaction. If the table always had the same layout, the layouts
-// are not looked up.
-func (t *tableRows) changed(b branch.Block, position int, of []sqlcontract.RowChange) ([]ledger.Change, error) {
+// changes of the table by this transaction. If the table always had the same layout, and no read rule
+// applies, the layouts are not looked up.
+func (t *tableRows) changed(filter *ledger.Filter, b branch.Block, position int, of []sqlcontract.RowChange) ([]ledger.Change, error) {
 	if len(of) == 0 {
 		return nil, nil
 	}
 	var list []ledger.Change
-	if t.steady {
+	if t.steady && !filter.Restricts(t.contract) {
 		for _, r := range of {
 			if bytes.HasPrefix(r.Key, t.prefix) {
 				list = append(list, ledger.Change{OldKey: r.Key, NewKey: r.Key, Old: r.Old, New: r.New})
@@ -213,6 +213,9 @@ func (t *tableRows) changed(b branch.Block, position int, of []sqlcontract.RowCh
 		}
 		var ok bool
 		if ok, err = t.has(layout, key); ok {
+			c, ok, err = filter.Change(t.contract, c)
+		}
+		if ok {
 			list = append(list, c)
 		}
 	}
@@ -270,11 +273,7 @@ func (t *tableRows) readDeploys(b branch.Block) error {
 	}
 	t.deploys = nil
 	if number != before {
-		groups, err := t.r.Changes(b)
-		if err != nil {
-			return err
-		}
-		if t.deploys, err = ledger.DeploysIn(groups); err != nil {
+		if t.deploys, err = t.r.DeploysOf(b); err != nil {
 			return err
 		}
 	}

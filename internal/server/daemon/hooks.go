@@ -42,7 +42,7 @@ type hookLedger struct {
 	served gateway.Ledger
 
 	mu    gosync.Mutex
-	known []knownUpdate // cache, newest last: all hooks of a branch ask for the same updates
+	known []knownUpdate // cache, newest last: all unrestricted hooks of a branch ask for the same updates
 }
 
 // knownUpdate caches the update that follows a block, for one head of the branch.
@@ -54,25 +54,47 @@ type knownUpdate struct {
 // cachedUpdates is how many updates are kept. One can have many megabytes.
 const cachedUpdates = 4
 
-// next returns the update that follows a block of a branch, or false.
-func (l *hookLedger) next(ctx context.Context, on branch.Record, from objectstore.Hash) (u ledger.Update, ok bool, err error) {
-	head, err := branch.Head(l.Ledger().Store(), on.ID)
+// next returns the update that follows a block of a hook's branch, as the hook's account sees it, or false.
+func (l *hookLedger) next(ctx context.Context, h hook.Hook, from objectstore.Hash) (u ledger.Update, ok bool, err error) {
+	view := l.Ledger().For(objectstore.Account(h.Account))
+	on, err := view.Record(h.Branch) // the hook's rights may be revoked while it catches up
+	if err != nil {
+		return u, false, err
+	}
+	head, err := branch.Head(view.Store(), on.ID)
 	if err != nil || head == from {
 		return u, false, err
+	}
+	access, err := view.Access()
+	if err != nil {
+		return u, false, err
+	}
+	// A hook that makes calls ignores its own events, so it would skip all of them. It waits for a role instead.
+	if contract, _, isEvent := strings.Cut(h.On, "."); isEvent && h.Signs && access.Restricts(contract) {
+		return u, false, access.Refuse("follow the events of " + contract)
+	}
+	if access != nil {
+		return firstUpdate(ctx, view, on, from)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if i := slices.IndexFunc(l.known, func(k knownUpdate) bool { return k.from == from && k.head == head }); i >= 0 {
 		return l.known[i].Update, true, nil
 	}
-	err = l.Ledger().Updates(ctx, string(on.Name), from, func(next ledger.Update) error {
+	if u, ok, err = firstUpdate(ctx, l.Ledger(), on, from); ok {
+		l.known = append(l.known[max(0, len(l.known)-cachedUpdates+1):], knownUpdate{from, head, u})
+	}
+	return u, ok, err
+}
+
+func firstUpdate(ctx context.Context, l *ledger.Ledger, on branch.Record, from objectstore.Hash) (u ledger.Update, ok bool, err error) {
+	err = l.Updates(ctx, string(on.Name), from, func(next ledger.Update) error {
 		u = next
 		return errStop
 	})
 	if err != errStop {
 		return u, false, err
 	}
-	l.known = append(l.known[max(0, len(l.known)-cachedUpdates+1):], knownUpdate{from, head, u})
 	return u, true, nil
 }
 
@@ -93,16 +115,11 @@ func undelivered(list []hook.Message, position string) []hook.Message {
 
 // walk calls fn with a hook's messages for each update from a block to the head.
 func (l *hookLedger) walk(ctx context.Context, h hook.Hook, from objectstore.Hash, fn func(ledger.Update, []hook.Message) error) error {
-	sees := l.As(objectstore.Account(h.Account))
 	for {
 		if err := gateway.CheckBan(l.Dir(), objectstore.Account(h.Account)); err != nil {
 			return err
 		}
-		on, err := sees.Ledger().Record(h.Branch) // the hook's rights may be revoked while it catches up
-		if err != nil {
-			return err
-		}
-		u, ok, err := l.next(ctx, on, from)
+		u, ok, err := l.next(ctx, h, from)
 		if err != nil || !ok {
 			return err
 		}

@@ -94,6 +94,9 @@ var ErrNoBook = fault.New(fault.NoSuchBranch, "An admin turns them on with aergo
 // Open returns the merge requests of a repository as they are now, or ErrNoBook.
 func Open(r *repo.Repository) (*Book, error) {
 	l := r.Ledger()
+	if err := l.CheckUnrestricted("use merge requests"); err != nil {
+		return nil, err
+	}
 	head, err := l.Branch(Branch)
 	if fault.Is(err, fault.NoSuchBranch) || err == nil && !head.Registered {
 		return nil, ErrNoBook

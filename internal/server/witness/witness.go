@@ -16,7 +16,9 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/ledger/stamp"
 	"github.com/aergo-git/aergo-git/ledger/stampbook"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Witness is a time-stamp authority, or another ledger.
@@ -95,8 +97,9 @@ const maxIdle = 1000
 // lastNews returns the number of the newest block that does more than store stamps. Recording heads is no news to another ledger, or
 // two that witness each other would never rest.
 func (w Witness) lastNews(l *ledger.Ledger, on ledger.Branch) (branch.Number, error) {
-	isNews := func(t ledger.Body) bool {
-		return t.Header.Contract != stampbook.Contract && (t.Header.Contract != stamp.WitnessContract || w.blank.Witness.IsZero())
+	isNews := func(t objectstore.Leaf) bool {
+		h, err := sqlcontract.DecodeHeader(t.Data)
+		return err != nil || h.Contract != stampbook.Contract && (h.Contract != stamp.WitnessContract || w.blank.Witness.IsZero())
 	}
 	for b, err := range l.History().Walk(true, on.Head) {
 		if err != nil || len(b.Parents) != 1 || on.Number-uint64(b.Number) == maxIdle {
@@ -105,7 +108,7 @@ func (w Witness) lastNews(l *ledger.Ledger, on ledger.Branch) (branch.Number, er
 		if shallow, err := l.History().Shallow(b.ID); err != nil || shallow {
 			return b.Number, err
 		}
-		if txs, _, err := l.Bodies(b); err != nil || slices.ContainsFunc(txs, isNews) {
+		if txs, err := l.History().Leaves(b, objectstore.KindTransactionList); err != nil || slices.ContainsFunc(txs, isNews) {
 			return b.Number, err
 		}
 	}

@@ -20,6 +20,7 @@ type fileAccess struct {
 	w        *files.Writer       // nil: the client can only read
 	account  objectstore.Account // the client
 	heads    []sync.Head         // of the branches that the client can read
+	filter   *ledger.Filter      // nil unless read rules restrict the client
 	blocks   map[objectstore.Hash]bool
 	rows     map[objectstore.Hash]bool // files in the states of a shallow replica; nil: not read yet
 	calls    map[objectstore.Hash]bool // files in requests that wait for the client; nil: not read yet
@@ -48,6 +49,9 @@ func (s Server) Files(key []byte, writes bool) (sync.Files, error) {
 
 // mayRead reports whether the client can read a branch that names the file.
 func (f *fileAccess) mayRead(file objectstore.Hash) (bool, error) {
+	if f.filter != nil {
+		return f.filter.ShowsFile(file)
+	}
 	blocks, err := f.ledger.FileBlocks(file)
 	if err != nil {
 		return false, err
@@ -99,6 +103,10 @@ func (s Server) Names(file objectstore.Hash) (bool, error) {
 // filesFor returns the files that the reader of a ledger may read.
 func (r *Replica) filesFor(sees *ledger.Ledger, account objectstore.Account) (*fileAccess, error) {
 	f := &fileAccess{Replica: r, account: account, blocks: map[objectstore.Hash]bool{}}
+	var err error
+	if f.filter, err = sees.Filter(); err != nil {
+		return nil, err
+	}
 	branches, err := sees.Branches()
 	for _, b := range branches {
 		f.heads = append(f.heads, sync.Head{Block: b.Head})

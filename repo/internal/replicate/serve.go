@@ -49,6 +49,9 @@ func (s Server) Readable(key []byte) (sync.Readable, error) {
 	if err := ledger.MayRead(state, account, nil); err != nil {
 		return sync.Readable{}, err
 	}
+	if err := l.For(account).CheckUnrestricted("clone or fetch it"); err != nil {
+		return sync.Readable{}, err
+	}
 	what, err := s.offer()
 	if err != nil {
 		return what, err
@@ -66,11 +69,18 @@ func (s Server) Readable(key []byte) (sync.Readable, error) {
 	if what.Heads, err = s.sharedHeads(state, account); err != nil {
 		return what, err
 	}
+	// A deploy may have brought rules, and rows that they hide, before the heads were read.
+	if err := l.For(account).CheckUnrestricted("clone or fetch it"); err != nil {
+		return sync.Readable{}, err
+	}
 	return what, cmp.Or(s.addRequests(state, account, &what), s.addRejections(state, account, &what))
 }
 
 // offer returns what every reader gets, without heads.
 func (r *Replica) offer() (what sync.Readable, err error) {
+	if err := r.ledger.CheckUnrestricted("copy it"); err != nil {
+		return what, err
+	}
 	what = readable(r.ledger)
 	what.State = func(b branch.Block) (sync.SendState, error) { return stateSender(r.ledger, b) }
 	what.Archives, err = r.ledger.History().Archives()
@@ -270,6 +280,9 @@ func certifiedHead(l *ledger.Ledger, state dd.State, rec branch.Record) (head br
 func (s Server) Take(key []byte) (sync.Take, error) {
 	account, err := s.Member(key)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.ledger.For(account).CheckUnrestricted("push blocks"); err != nil {
 		return nil, err
 	}
 	execute := maxPushExecuted
