@@ -9,9 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// errFound ends a search early.
-var errFound = errors.New("found")
-
 // ShowsFile reports whether a visible cell names a file: a cell into which its uploader has written it, or one of the same contract at
 // main's head.
 //

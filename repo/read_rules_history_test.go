@@ -151,7 +151,10 @@ var aboutRows = []question{
 		var list []history.RowEntry
 		return &list, history.RowLog(ctx, l, "main", "bank.account", nil, func(e history.RowEntry) error { list = append(list, e); return nil })
 	}},
-	{"Judged", func(l *ledger.Ledger, x asked) (any, error) { receipt, _, err := l.Judged(x.tx, x.block); return receipt, err }},
+	{"Judged", func(l *ledger.Ledger, x asked) (any, error) {
+		receipt, _, err := l.Judged(x.tx, x.block)
+		return receipt, err
+	}},
 	{"audit.Replay", func(l *ledger.Ledger, x asked) (any, error) { return audit.Replay(ctx, l, x.tx.String(), true) }},
 	{"request.Kept", func(l *ledger.Ledger, _ asked) (any, error) { return request.Kept(l) }},
 	{"request.Waiting", func(l *ledger.Ledger, x asked) (any, error) { return request.Waiting(l, x.id) }},
@@ -207,9 +210,9 @@ func TestHistoryDoesNotDependOnHiddenData(t *testing.T) {
 
 	bob := &story{T: t, Repository: one.As(accountOf("bob"))}
 	for sql, want := range map[string]string{
-		"SELECT op, new ->> 'balance', account IS NULL, tx IS NULL FROM history('bank.account')": "update|111|1|1 update|101|0|0 insert|100|1|1",
+		"SELECT op, new ->> 'balance', account IS NULL, tx IS NULL FROM history('bank.account')":   "update|111|1|1 update|101|0|0 insert|100|1|1",
 		"SELECT key ->> 'id', (SELECT max(number) FROM log()) - number FROM blame('bank.account')": "b|1",
-		"SELECT kind, contract FROM txs()":                   "call|board call|bank deploy|board",
+		"SELECT kind, contract FROM txs()":                      "call|board call|bank deploy|board",
 		"SELECT event, fields ->> 'text' IS NULL FROM events()": "posted|0 posted|0 paid|1",
 	} {
 		if got := strings.NewReplacer("true", "1", "false", "0").Replace(bob.query("", sql)); got != want {

@@ -275,7 +275,30 @@ func (t *Transaction) onlyReturns(r *Repository, c *sqlcontract.CallStatement) b
 	return action != nil && action.ReadOnly && len(action.Returns) > 0
 }
 
-// callReadOnly runs such an action.
+// CallReadOnly runs a READONLY action on what the transaction sees. As with Peek, the transaction does not depend on the result.
+func (t *Transaction) CallReadOnly(ctx context.Context, r *Repository, c Call) (sqlcontract.Receipt, error) {
+	if err := t.enter(r); err != nil {
+		return sqlcontract.Receipt{}, err
+	}
+	defer t.owner.Rest()
+	return t.runReadOnly(ctx, r, c)
+}
+
+func (t *Transaction) runReadOnly(ctx context.Context, r *Repository, c Call) (receipt sqlcontract.Receipt, err error) {
+	if !t.writes() {
+		return r.callReadOnly(ctx, t.Block.String(), t.Branch, t.who, c)
+	}
+	if err := r.ledger.CheckUnrestricted("call an action on rows that are not committed"); err != nil {
+		return receipt, err
+	}
+	err = t.inWorkspace(r, func(w *sqlcontract.Workspace) (err error) {
+		receipt, err = w.CallReadOnly(sqlcontract.ReadCall{Contract: c.Contract, Action: c.Action, Args: c.Args, Account: t.who})
+		return cmp.Or(err, receiptError(receipt))
+	})
+	return receipt, err
+}
+
+// callReadOnly runs a CALL for which onlyReturns holds.
 func (t *Transaction) callReadOnly(ctx context.Context, r *Repository, c *sqlcontract.CallStatement, args []any) (*sqlcontract.Rows, error) {
 	if err := t.lock(ctx, r, txlock.Read, c.Contract); err != nil {
 		return nil, err
@@ -284,15 +307,7 @@ func (t *Transaction) callReadOnly(ctx context.Context, r *Repository, c *sqlcon
 	if err != nil {
 		return nil, err
 	}
-	var receipt sqlcontract.Receipt
-	if !t.writes() {
-		receipt, err = r.CallReadOnly(ctx, t.Block.String(), t.who, call)
-	} else {
-		err = t.inWorkspace(r, func(w *sqlcontract.Workspace) (err error) {
-			receipt, err = w.CallReadOnly(sqlcontract.ReadCall{Contract: call.Contract, Action: call.Action, Args: call.Args, Account: t.who})
-			return cmp.Or(err, receiptError(receipt))
-		})
-	}
+	receipt, err := t.runReadOnly(ctx, r, call)
 	if err == nil {
 		err = t.noteRead(c.Text, statement{}, false)
 	}

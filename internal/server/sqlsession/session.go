@@ -290,6 +290,8 @@ func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) 
 	}
 	if t.CallReadOnly != nil {
 		receipt, err = t.CallReadOnly(revision, call)
+	} else if s.tx != nil {
+		receipt, err = s.tx.CallReadOnly(ctx, t.Repository, call)
 	} else {
 		receipt, err = t.Repository.CallReadOnly(ctx, revision, t.Account, call)
 	}
