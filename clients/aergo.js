@@ -51,7 +51,7 @@ export async function connect (address, key, options = {}) {
   if (id && id !== is.ledger) throw new Refused('AG0601', `the server has another ledger at this address, ${is.ledger}`)
   const on = is.branches.find(b => b.name === branch)
   if (!on) throw new Refused('AG0202', `there is no branch ${branch}`)
-  return Object.assign(ledger, { id: is.ledger, account: is.account, by: is.by, branchID: on.id, price: on.offer }) // the most that calls pay for a million gas
+  return Object.assign(ledger, { id: is.ledger, account: is.account, by: is.by, stranger: is.stranger && branch === 'main', branchID: on.id, price: on.offer }) // the most that calls pay for a million gas
 }
 
 /** Lets this browser read the pages of the server from which it has the page that calls this. server is the part of an address after the dot. */
@@ -299,7 +299,7 @@ class Ledger {
     return found && byteString(unhex(found[1]))
   }
 
-  /** Signs a call without sending it. The result is a line of text, good for 90 days and for one run. */
+  /** Signs a call without sending it. The result is a line of text, good for one run within 90 days, or 12 hours without a role. */
   async sign (name, args = {}, { idempotencyKey, gasLimit = 1_000_000, message } = {}) {
     this.#needKey()
     const { contract, action, cells } = await this.#convert(name, args)
@@ -325,7 +325,7 @@ class Ledger {
       [8, this.account],
       [9, salt],
       [10, now],
-      [11, now + 90 * 86_400_000],
+      [11, now + (this.stranger ? 12 : 90 * 24) * 3_600_000],
       [13, exact('gasLimit', gasLimit)],
       [14, exact('price', this.price ?? 0) || undefined],
       [18, messageExtension(message)],

@@ -157,6 +157,7 @@ class Ledger:
         self.id = bytes.fromhex(status["ledger"])
         self.account = status.get("account")  # for which the key signs: its own, unless that has got new keys
         self._by = status.get("by")
+        self._hours = 12 if status.get("stranger") and branch == "main" else 90 * 24  # until a call expires
         branches = {b["name"]: b for b in status["branches"]}
         if branch not in branches:
             raise Refused("AG0202", f"there is no branch {branch}")
@@ -186,7 +187,10 @@ class Ledger:
         return receipt
 
     def sign(self, action, args={}, idempotency_key=None, gas_limit=1_000_000, message=None):
-        """Signs a call without sending it. The result is a line of text, good for 90 days and for one run."""
+        """Signs a call without sending it. The result is a line of text, good for one run.
+
+        It expires after 90 days, or after 12 hours if the account has no role.
+        """
         if not self.key:
             raise TypeError("signing needs a key: give one to connect")
         contract, _, action = action.partition(".")
@@ -211,7 +215,7 @@ class Ledger:
             8: self.account,
             9: salt,
             10: now,
-            11: now + 90 * 86_400_000,
+            11: now + self._hours * 3_600_000,
             13: exact("gas_limit", gas_limit),
             14: exact("price", self.price) or None,
             18: message_extension(message),

@@ -26,12 +26,19 @@ func (r *Repository) callOfStatement(c *sqlcontract.CallStatement, branch string
 	if err != nil {
 		return Call{}, err
 	}
+	call, err := CallOf(contract, c, params, query)
+	call.Branch = branch
+	return call, err
+}
+
+// CallOf returns the call of a CALL statement for a contract, without a branch. query computes the arguments that are not constants.
+func CallOf(contract *sqlcontract.Contract, c *sqlcontract.CallStatement, params []any, query func(sql string, args ...any) (*sqlcontract.Rows, error)) (Call, error) {
 	action := contract.Action(c.Action)
 	if action == nil {
 		return Call{}, fault.New(fault.NoSuchAction, "aergo contract show "+c.Contract+" lists its actions.", "contract %s has no action %s", c.Contract, c.Action)
 	}
 	args, err := argumentsOf(c, query, action, params...)
-	return Call{Contract: c.Contract, Action: c.Action, Args: args, Branch: branch}, err
+	return Call{Contract: c.Contract, Action: c.Action, Args: args}, err
 }
 
 // argumentsOf computes the arguments of a CALL statement for its action. The expressions can read the tables of a

@@ -29,6 +29,7 @@ func (a *app) callCommand() *ucli.Command {
 		Name: "call", Usage: "run an action of a contract", ArgsUsage: "CONTRACT.ACTION [name=value…] | --batch=FILE", Category: "work",
 		Flags: append([]ucli.Flag{
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "call on branch `B`, not the current one"},
+			serverFlag(),
 			&ucli.BoolFlag{Name: "create", Aliases: []string{"c"}, Usage: "create that branch first"},
 			&ucli.BoolFlag{Name: "scratch", Usage: "with -c: make a scratch branch, whose calls can never be merged or published"},
 			&ucli.StringFlag{Name: "args", Usage: "arguments as a `JSON` object, the only way to pass NULL"},
@@ -49,6 +50,9 @@ func (a *app) callCommand() *ucli.Command {
 }
 
 func (a *app) call(c *ucli.Context) error {
+	if err := a.checkServerFlags(c); err != nil {
+		return err
+	}
 	if c.IsSet("batch") && c.IsSet("csv") {
 		return fault.New(fault.UnknownFlag, "", "--batch and --csv cannot be used together")
 	}
@@ -71,6 +75,9 @@ func (a *app) call(c *ucli.Context) error {
 	}
 	if c.Bool("scratch") && !c.Bool("create") || c.Bool("create") && c.String("branch") == "" {
 		return fault.New(fault.InvalidArgument, "aergo call … --branch NAME -c [--scratch]", "-c needs the name of the new branch, and --scratch needs -c")
+	}
+	if c.IsSet("server") {
+		return a.callOnServer(c)
 	}
 	r, err := a.open()
 	if err != nil {
@@ -137,6 +144,8 @@ func (a *app) sayBranchRemains(c *ucli.Context, err error) {
 	}
 }
 
+const repeatedNote = "  (applied before; nothing was changed this time)"
+
 // submitCall signs and runs a call, and prints and returns the result.
 func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) (repo.Result, error) {
 	format, err := a.RowFormat()
@@ -158,7 +167,7 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 	}
 	repeated := ""
 	if res.Repeated {
-		repeated = "  (applied before; nothing was changed this time)"
+		repeated = repeatedNote
 	}
 	tell := a.Say
 	if format != "table" {
@@ -287,8 +296,14 @@ func (a *app) findAction(r *repo.Repository, rev, full string) (string, *sqlcont
 	if err != nil {
 		return "", nil, err
 	}
+	found, err := actionOf(contract, action)
+	return name, found, err
+}
+
+// actionOf finds an action, or suggests a similar name.
+func actionOf(contract *sqlcontract.Contract, action string) (*sqlcontract.Action, error) {
 	if found := contract.Action(action); found != nil {
-		return name, found, nil
+		return found, nil
 	}
 	var names []string
 	for _, x := range contract.Actions {
@@ -298,9 +313,9 @@ func (a *app) findAction(r *repo.Repository, rev, full string) (string, *sqlcont
 	}
 	hint := "Its actions: " + strings.Join(names, ", ")
 	if best := suggest.Closest(action, names); best != "" {
-		hint = "Did you mean " + name + "." + best + "?  " + hint
+		hint = "Did you mean " + contract.Name + "." + best + "?  " + hint
 	}
-	return "", nil, fault.New(fault.NoSuchAction, hint, "contract %s has no action %s", name, action)
+	return nil, fault.New(fault.NoSuchAction, hint, "contract %s has no action %s", contract.Name, action)
 }
 
 // contract finds a contract at a revision. If there is none, the error suggests a similar name.
@@ -335,7 +350,7 @@ func (a *app) contract(r *repo.Repository, rev, name string) (*sqlcontract.Contr
 }
 
 // callArgs reads --args or name=value arguments by the types that the action
-// declares.
+// declares. r is nil with --server.
 func (a *app) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontract.Action) (map[string]any, error) {
 	given := c.Args().Tail()
 	for _, w := range c.StringSlice("who") {

@@ -17,6 +17,7 @@ func (a *app) queryCommand() *ucli.Command {
 		Name: "query", Usage: "query tables with SQL", ArgsUsage: "[SQL…]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "read at revision `REV`: eu, v1, 51d7a0e, main~3, #12, @2026-11-01T12:00"},
+			serverFlag(),
 		},
 		Action: a.query,
 	}
@@ -34,6 +35,9 @@ func (a *app) query(c *ucli.Context) (err error) {
 	}
 	if strings.TrimSpace(sql) == "" {
 		return fault.New(fault.InvalidArgument, `aergo query "SELECT * FROM shop.item"`, "query needs an SQL statement")
+	}
+	if c.IsSet("server") {
+		return a.queryOnServer(c, sql)
 	}
 	r, err := a.open()
 	if err != nil {

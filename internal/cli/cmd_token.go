@@ -23,6 +23,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/preview"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -39,6 +40,7 @@ func (a *app) tokenCommand() *ucli.Command {
 				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: a.withTokens(a.tokenNew),
 				Flags: []ucli.Flag{
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated"},
+					&ucli.BoolFlag{Name: "no-read", Usage: "with --call: the token reads nothing but the results of its own calls"},
 					&ucli.StringFlag{Name: "schema", Usage: "let the token create and write the tables of the new contract `NAME`, at the PostgreSQL port"},
 					expires, semantics,
 				},
@@ -93,6 +95,7 @@ type tokenJSON struct {
 	Name    string              `json:"name"`
 	Account objectstore.Account `json:"account"`
 	Calls   []string            `json:"calls"`
+	NoRead  bool                `json:"no_read,omitempty"`
 	Secret  string              `json:"secret,omitempty"` // of a new token
 	Expires time.Time           `json:"expires,omitzero"`
 
@@ -102,7 +105,7 @@ type tokenJSON struct {
 }
 
 func tokenOf(t token.Token) tokenJSON {
-	return tokenJSON{Name: t.Name, Account: keys.Account(t.Key), Calls: append([]string{}, t.Calls...), Expires: t.Expires, Schema: t.Schema, Semantics: t.Semantics}
+	return tokenJSON{Name: t.Name, Account: keys.Account(t.Key), Calls: append([]string{}, t.Calls...), NoRead: t.NoRead, Expires: t.Expires, Schema: t.Schema, Semantics: t.Semantics}
 }
 
 func (a *app) tokens(c *ucli.Context, r *repo.Repository, store token.Store) error {
@@ -145,9 +148,17 @@ func (a *app) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) e
 	if t.Hash != nil {
 		return fault.New(fault.AlreadyExists, fmt.Sprintf("To change what it may call: aergo token edit %s --call CONTRACT.ACTION\nFor a new secret: aergo token edit %[1]s --new-secret", name), "there is a token %s already", name)
 	}
+	if t.NoRead != c.Bool("no-read") {
+		if t, err = token.SetNoRead(store, name, c.Bool("no-read")); err != nil {
+			return err
+		}
+	}
 	if c.IsSet("schema") {
 		t.Schema = c.String("schema")
 		err = pgclient.CheckSchema(r, t)
+	}
+	if err == nil && t.NoRead {
+		err = checkNoRead(r, t)
 	}
 	if err == nil {
 		err = a.issueToken(r, store, t, actions, true)
@@ -156,6 +167,24 @@ func (a *app) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) e
 		err = errors.Join(err, token.Remove(store, name))
 	}
 	return err
+}
+
+// checkNoRead fails unless a new token can call on the current branch, and would read nothing.
+func checkNoRead(r *repo.Repository, t token.Token) error {
+	l := r.Ledger()
+	switch b, err := l.Branch(l.Current()); {
+	case err != nil:
+		return err
+	case !b.Registered:
+		return fault.New(fault.InvalidArgument, "aergo branch --register "+b.Name, "a token with --no-read can call only on a registered branch")
+	case !readsNothing(r, t):
+		return fault.New(fault.StateConflict, "Make the ledger private, or hide its tables with READ RULE.", "--no-read would hide nothing, because the ledger is public or %s has a role already", t.Name)
+	}
+	return nil
+}
+
+func readsNothing(r *repo.Repository, t token.Token) bool {
+	return ledger.IsDenial(r.Ledger().CheckRead(keys.Account(t.Key), objectstore.Hash{}))
 }
 
 func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Store) error {
@@ -228,6 +257,10 @@ func (a *app) tokenActions(r *repo.Repository, rev string, names []string) (list
 
 // issueToken gives a token its rights and, if asked, a new secret.
 func (a *app) issueToken(r *repo.Repository, store token.Store, t token.Token, actions []tokenAction, renew bool) error {
+	writesRows := func(x tokenAction) bool { return x.contract != "" && x.Name == "*" }
+	if t.NoRead && (len(actions) == 0 || t.Schema != "" || slices.ContainsFunc(actions, writesRows)) {
+		return fault.New(fault.InvalidArgument, "Name each action with --call CONTRACT.ACTION.", "a token with --no-read needs actions to call, and cannot write tables with SQL")
+	}
 	curl, err := a.curl()
 	if err != nil {
 		return err
@@ -274,6 +307,8 @@ func (a *app) issueToken(r *repo.Repository, store token.Store, t token.Token, a
 		if strings.HasPrefix(t.Sender, "whpk_") && t.Endpoint == "" {
 			a.Say("  If the sender is a ledger or signs with v2a, repeat --sender together with --endpoint.")
 		}
+	} else if t.NoRead && readsNothing(r, t) {
+		a.Done("Token %s can call %s, and read only the results of its calls.", t.Name, what)
 	} else {
 		a.Done("Token %s can read, and call %s.", t.Name, what)
 	}
@@ -363,10 +398,14 @@ func (a *app) admit(r *repo.Repository, t token.Token, branch string, calls bool
 		return false, err
 	}
 	role := dd.Reader
-	if calls {
+	if t.NoRead {
+		role = dd.Caller
+	} else if calls {
 		role = dd.Writer
 	}
-	if !slices.ContainsFunc(grants, func(g dd.RoleRecord) bool { return !calls || g.Role == dd.Writer || g.Role == dd.Producer }) {
+	if !slices.ContainsFunc(grants, func(g dd.RoleRecord) bool {
+		return !calls || g.Role == role || g.Role == dd.Writer || g.Role == dd.Producer
+	}) {
 		list = append(list, dd.Grant{Role: role, Pattern: branch, Account: account})
 		if t.Schema != "" {
 			list = append(list, dd.Grant{Role: role, Pattern: preview.Folder + "*", Account: account})

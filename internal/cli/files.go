@@ -104,6 +104,9 @@ func (a *app) fileArgument(r *repo.Repository, text string) (string, error) {
 	if _, ok := sqlcontract.ParseFile(text); ok || text == "" {
 		return text, nil
 	}
+	if r == nil {
+		return "", fault.New(fault.InvalidArgument, "Call the action on the server's pages, or with the Python or JavaScript client.", "--server cannot upload the file %s", text)
+	}
 	info, err := a.disk.Stat(a.path(text))
 	if err != nil {
 		return "", fault.New(fault.FileAccess, "Write the path of a file on this machine, or the value that a query shows for a file in the ledger.", "%s cannot be read: %w", text, err)

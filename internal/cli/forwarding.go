@@ -44,6 +44,9 @@ func (a *app) forward(name, dir string) (done bool, err error) {
 	if a.forwarded != nil || !isForwarded(name) || (name == "aergo access" || name == "aergo remove") && a.cmd.IsSet("on") {
 		return false, nil
 	}
+	if a.cmd != nil && a.cmd.IsSet("server") {
+		return false, nil
+	}
 	dir = a.path(cmp.Or(dir, "."))
 	found, err := repo.Find(dir)
 	if name == "aergo activity" && tenant.Is(dir) { // it needs no ledger

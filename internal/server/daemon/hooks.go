@@ -333,7 +333,7 @@ func (l *hookLedger) Make(ctx context.Context, h hook.Hook, m hook.Message, call
 	if err != nil {
 		return "", err
 	}
-	session, err := gateway.Attach(l.served, gateway.TokenClient(t))
+	session, err := gateway.AttachFor(gateway.Callers, l.served, gateway.TokenClient(t))
 	if err != nil {
 		return "", err
 	}

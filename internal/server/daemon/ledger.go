@@ -137,7 +137,7 @@ func (o ledgerService) handler(s *server) http.Handler {
 // absent returns the error for a path without a ledger. It does the same reads as for a hidden ledger, so that timing does not
 // reveal the difference.
 func (o ledgerService) absent(key []byte) error {
-	_, _ = gateway.Attach(gateway.Ledger{Repository: o.Repository}, gateway.Client{Key: key}) // only its duration matters
+	_, _ = gateway.AttachFor(gateway.Callers, gateway.Ledger{Repository: o.Repository}, gateway.Client{Key: key}) // only its duration matters
 	return sync.Denied()
 }
 

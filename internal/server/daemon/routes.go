@@ -77,7 +77,7 @@ func (s *server) restorePort(next http.Handler) http.Handler {
 func (s *server) serveNames(g *gateway.Gateway) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		name, names := r.URL.Query().Get("name"), sync.Names{Ledgers: map[string]string{}}
-		session, rest, err := g.Open(gateway.Client{}, name+"/")
+		session, rest, err := g.OpenFor(gateway.Readers, gateway.Client{}, name+"/")
 		if err != nil && !errors.Is(err, sync.Denied()) {
 			refusal := g.Refuse(r.URL.Path, gateway.Client{}, err)
 			refusal.SetHeaders(w.Header())

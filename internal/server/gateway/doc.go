@@ -10,6 +10,7 @@
 // # Invariants
 //
 //   - A banned account, an account without a role and a ledger that does not exist get the same error, [sync.Denied].
+//   - An operation refuses restricted accounts and callers, unless it names a wider [Audience].
 //   - Rights are read for each request. A session that lasts longer calls [Session.Renew] before each unit of work.
 //   - A write is done, refused or pending. Pending is never reported as done: [Session.Commit] turns it into an error for
 //     the protocols that have no way to say it.

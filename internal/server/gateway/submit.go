@@ -197,6 +197,9 @@ func (l Ledger) ProducesMain(key crypto.Signer) bool {
 
 // callGroup commits several transactions together. They cannot travel as a request, so this server must make their blocks.
 func (s *Session) callGroup(ctx context.Context, node repo.Node, call repo.Call) (a repo.Answer, err error) {
+	if err := s.Admit(Unrestricted, "commit a transaction of this size"); err != nil {
+		return a, err
+	}
 	if s.Upload != nil {
 		if err := s.Upload(call.Size()); err != nil {
 			return a, err

@@ -164,7 +164,7 @@ func (c caller) member(asked string, fn func(place string, s *gateway.Session) e
 	if err != nil {
 		return err
 	}
-	session, err1 := gateway.Attach(l, gateway.Client{Key: c.key})
+	session, err1 := gateway.AttachFor(gateway.Readers, l, gateway.Client{Key: c.key})
 	place, err2 := c.ledgers.Current(asked)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err

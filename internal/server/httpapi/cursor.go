@@ -66,7 +66,11 @@ func (l *list) page(ctx context.Context, q Query, params []any) (err error) {
 	if err != nil {
 		return err
 	}
-	key := aheadKey{rights.Block().ID, l.Account, sha256.Sum256([]byte(p.identity())), p.at}
+	rules, err := l.RulesAt()
+	if err != nil {
+		return err
+	}
+	key := aheadKey{rights.Block().ID, rules, l.Account, sha256.Sum256([]byte(p.identity())), p.at}
 	rest := l.ahead.take(key, p.limit)
 	if rest != nil {
 		err = p.fromMemory(rest)

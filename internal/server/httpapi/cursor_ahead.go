@@ -39,6 +39,7 @@ func (a *readAhead) release() { a.pool.Hold(a.client, -a.held) }
 // aheadKey has all that decides the rows. A change of rights and an erasure each make a directory block, so rows from before them are not used.
 type aheadKey struct {
 	directory objectstore.Hash
+	rules     objectstore.Hash // see gateway.Session.RulesAt
 	account   objectstore.Account
 	query     [sha256.Size]byte
 	at        cursor

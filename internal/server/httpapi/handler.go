@@ -28,7 +28,7 @@ const prefix = "/api/v1/"
 func Handler(g *gateway.Gateway) http.Handler {
 	mux := http.NewServeMux()
 	api := humago.New(mux, config())
-	api.UseMiddleware(limitClient)
+	api.UseMiddleware(checkAudience, limitClient)
 	routes(api)
 	doc := describe(api.OpenAPI())
 	all := newSharedLimits()
@@ -137,7 +137,7 @@ func (c *call) authenticate(r *http.Request) (rest string, err error) {
 	// A signed request needs no right to read: the signature identifies the sender.
 	signs := c.client.Signed == nil && r.Method == http.MethodPost && (rest == "/transactions" || rest == "/prepared")
 	if message := !c.Hidden && strings.HasPrefix(rest, "/in/"); !signs && !message {
-		if err := c.MayRead(); err != nil {
+		if err := c.Check(gateway.Callers); err != nil {
 			return "", err
 		}
 	}

@@ -13,8 +13,11 @@ type Summary struct {
 	Public  bool   `json:"public" doc:"true if anyone may read the ledger"`
 	Account string `json:"account,omitempty" doc:"your account; absent if you are not authenticated"`
 	By      string `json:"by,omitempty" doc:"value for field 19 of the transactions that you sign; absent while your account has its original keys"`
+	Keys    []byte `json:"keys,omitempty" doc:"with by, the descriptor of your account's keys (base64)"`
 
-	Branches []jsonview.Branch `json:"branches" doc:"the branches, as returned by /branches"`
+	Stranger bool `json:"stranger,omitempty" doc:"true if you can call only the open contracts of main; such a call must expire within 24 hours"`
+
+	Branches []jsonview.Branch `json:"branches" doc:"the branches, as returned by /branches, and without their heads those on which you may only call"`
 }
 
 // LogPage is a page of the log.

@@ -278,7 +278,7 @@ var address = lazyregexp.New(`^https?://[A-Za-z0-9.:\[\]-]+/[A-Za-z0-9._~%/-]+$`
 func (c *call) sampleOf(url string) sample {
 	s := exampleSample
 	s.url = url
-	if c.view == nil {
+	if c.view == nil || c.CallsOnly {
 		return s
 	}
 	l := c.view.Ledger()

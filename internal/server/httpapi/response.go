@@ -14,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -74,9 +75,11 @@ func (c *call) notModified(to huma.Context, text string) bool {
 	return true
 }
 
-// dependsOn notes that a response depends only on these revisions. If all are block ids, the response is immutable.
+// dependsOn notes that a response depends only on these revisions. If all are block ids, the response is immutable, unless
+// read rules apply to it.
 func (c *call) dependsOn(revs ...string) {
-	c.immutable = !slices.ContainsFunc(revs, func(rev string) bool { _, err := objectstore.ParseHash(rev); return err != nil })
+	c.immutable = !slices.ContainsFunc(revs, func(rev string) bool { _, err := objectstore.ParseHash(rev); return err != nil }) &&
+		c.Admit(gateway.Unrestricted, "") == nil
 }
 
 // sendFile returns a function that sends a file as the response.

@@ -23,23 +23,7 @@ type Revision struct {
 // readRoutes adds the routes that read branches, blocks, transactions and contracts.
 func readRoutes(api huma.API) {
 	api.OpenAPI().Components.Schemas.RegisterTypeAlias(reflect.TypeFor[jsonview.Row](), reflect.TypeFor[jsonview.RowDiff]())
-	addRoute(api, "GET", "/status", "status", "Get the ledger's identity and your account", func(_ context.Context, c *call, _ *struct{}) (out Summary, err error) {
-		d, err := c.view.Ledger().DirectoryHead()
-		if err != nil {
-			return out, err
-		}
-		state, err := c.view.Ledger().DD().Head()
-		if err != nil {
-			return out, err
-		}
-		by, err := state.By(c.Account)
-		if err != nil {
-			return out, err
-		}
-		out = Summary{Ledger: jsonview.ID(d.Ledger), Owner: string(d.Owner), Public: d.Public, Account: string(c.Account), By: string(by)}
-		out.Branches, err = branches(c)
-		return out, err
-	})
+	addRoute(api, "GET", "/status", "status", "Get the ledger's identity and your account", status)
 	addRoute(api, "GET", "/branches", "branches", "List the branches with their heads", func(_ context.Context, c *call, _ *struct{}) ([]jsonview.Branch, error) { return branches(c) })
 	addRoute(api, "GET", "/branches/{name}", "branch", "Get one branch", func(_ context.Context, c *call, in *struct {
 		Name string `path:"name" example:"main"`
@@ -66,7 +50,11 @@ func readRoutes(api huma.API) {
 	addList(api, "GET", "/diff", "diff", "List the rows that differ between two revisions", jsonOf[jsonview.Diff](api), diff)
 	addRoute(api, "GET", "/contracts", "contracts", "List the deployed contracts", func(_ context.Context, c *call, in *Revision) ([]jsonview.Contract, error) {
 		c.dependsOn(in.At)
-		all, err := c.view.Ledger().Contracts(in.At)
+		known, err := c.Definitions(in.At)
+		if err != nil {
+			return nil, err
+		}
+		all, err := known.Contracts(in.At)
 		return slicesx.Map(all, jsonview.ContractOf), err
 	})
 	addRoute(api, "GET", "/contracts/{name}", "contract", "Get a contract with its source, tables and actions", func(_ context.Context, c *call, in *struct {
@@ -74,12 +62,40 @@ func readRoutes(api huma.API) {
 		Name string `path:"name" doc:"contract name; append @2 for version 2" example:"shop"`
 	}) (FullContract, error) {
 		c.dependsOn(in.At)
-		is, info, err := c.view.Ledger().Contract(in.At, in.Name)
+		known, err := c.Definitions(in.At)
+		if err != nil {
+			return FullContract{}, err
+		}
+		is, info, err := known.Contract(in.At, in.Name)
 		if err != nil {
 			return FullContract{}, err
 		}
 		return contractOf(is, info), nil
 	})
+}
+
+func status(_ context.Context, c *call, _ *struct{}) (out Summary, err error) {
+	state, err := c.view.Ledger().DD().Head()
+	if err != nil {
+		return out, err
+	}
+	by, err1 := state.By(c.Account)
+	all, err2 := c.Session.Branches()
+	main, _, err3 := state.BranchNamed("main")
+	if err := cmp.Or(err1, err2, err3); err != nil {
+		return out, err
+	}
+	out = Summary{
+		Ledger: jsonview.ID(state.Ledger()), Owner: string(state.Owner()), Public: state.Public(), Account: string(c.Account), By: string(by),
+		Branches: slicesx.Map(all, jsonview.BranchOf),
+	}
+	if by != "" {
+		out.Keys, err = state.Described(c.Account)
+	}
+	if err == nil && c.Account != "" {
+		out.Stranger, err = state.IsStranger(c.Account, main.ID)
+	}
+	return out, err
 }
 
 func branches(c *call) ([]jsonview.Branch, error) {

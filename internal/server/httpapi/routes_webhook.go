@@ -60,7 +60,7 @@ func webhookRoutes(api huma.API) {
 
 // textOf returns the name of the only argument that an action needs.
 func (c *call) textOf(branch, contract, name string) (text string, err error) {
-	k, _, err := c.view.Ledger().Contract(branch, contract)
+	k, err := c.contract(branch, contract)
 	if err != nil {
 		return "", err
 	}

@@ -15,9 +15,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -184,10 +184,26 @@ func (c *call) prepare(ctx context.Context, key []byte, what repo.RequestBody, m
 	return out, err
 }
 
-func (c *call) call(w CallRequest) (repo.Call, error) { return w.Read(c.view.Ledger()) }
+func (c *call) call(w CallRequest) (repo.Call, error) {
+	known, err := c.Definitions(w.Branch)
+	if err != nil {
+		return repo.Call{}, err
+	}
+	return w.Read(known)
+}
+
+// contract returns a contract of a branch on which the client reads or calls.
+func (c *call) contract(branch, name string) (*sqlcontract.Contract, error) {
+	known, err := c.Definitions(branch)
+	if err != nil {
+		return nil, err
+	}
+	contract, _, err := known.Contract(branch, name)
+	return contract, err
+}
 
 // Read reads the arguments by the types of the action.
-func (w CallRequest) Read(l *ledger.Ledger) (repo.Call, error) {
+func (w CallRequest) Read(l gateway.Definitions) (repo.Call, error) {
 	out := repo.Call{Contract: w.Contract, Action: w.Action, Branch: w.Branch, IdempotencyKey: w.Key, GasLimit: w.Gas, Message: w.Message}
 	if len(w.Args) > 0 {
 		if err := jsonview.Check(w.Args); err != nil {
@@ -221,11 +237,17 @@ func (c *call) submit(ctx context.Context, list []request.Request, promised func
 // finalize refuses requests for a branch where no block is ever final.
 func (c *call) finalize(list []request.Request) error {
 	for _, q := range list {
-		st, err := request.Look(c.view.Ledger(), q)
+		l := c.view.Ledger()
+		if only, err := c.OnlyCallsWith(q); err != nil {
+			return err
+		} else if only {
+			l = c.Repository.Ledger() // it tells only whether the branch has validators
+		}
+		st, err := request.Look(l, q)
 		if err != nil || q.Kind == request.Change {
 			continue // submit says what is wrong
 		}
-		if err := validatorset.CheckCanFinalize(c.view.Ledger(), st.Branch); err != nil {
+		if err := validatorset.CheckCanFinalize(l, st.Branch); err != nil {
 			return err
 		}
 	}
@@ -275,10 +297,10 @@ func (c *call) order(ctx context.Context, list []request.Request) ([]Receipt, er
 
 // expectedArguments lists the parameters of the called action, or returns "" if the client may not read them.
 func (c *call) expectedArguments(a repo.Answer) string {
-	if c.MayRead() != nil {
+	if c.Check(gateway.Callers) != nil {
 		return ""
 	}
-	k, _, err := c.view.Ledger().Contract(a.Branch, a.Call.Contract)
+	k, err := c.contract(a.Branch, a.Call.Contract)
 	if err != nil {
 		return ""
 	}

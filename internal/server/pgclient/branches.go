@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/preview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -26,6 +27,9 @@ func (c *Client) CallBranch(verb string, argument *Result) (_ *Result, err error
 		return nil, err
 	} else if verb == "switch" {
 		return Tag("CALL"), c.switchTo(given)
+	}
+	if err := c.Gate.Admit(gateway.Unrestricted, "manage branches"); err != nil {
+		return nil, err
 	}
 	defer func() { c.Committed = c.Committed || err == nil }()
 	r, key := c.Gate.Repository, c.User.Key
@@ -86,7 +90,7 @@ func (c *Client) switchTo(name string) error {
 		return err
 	}
 	c.CloseCursors()
-	c.Place = Place{Database: name, Branch: string(rec.Name)}
+	c.Place, c.caller = Place{Database: name, Branch: string(rec.Name)}, nil
 	if c.Branch == c.first.Branch {
 		c.Place = c.first
 	}
@@ -131,7 +135,7 @@ func (c *Client) mayManage(name string) error { return cmp.Or(c.mayBranch(), c.O
 func (c *Client) Owns(name string) error {
 	rec, err := c.Gate.View.Ledger().Record(name)
 	state, e := c.Gate.View.Ledger().DD().Head()
-	if err = cmp.Or(c.User.May("", "*"), err, e); err != nil {
+	if err = cmp.Or(c.User.May("", "*"), err, e, c.Gate.Admit(gateway.Unrestricted, "manage branches")); err != nil {
 		return err
 	}
 	if _, registered, err := state.Branch(rec.ID); err != nil || registered || rec.Creator != c.Gate.Account {

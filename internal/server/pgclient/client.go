@@ -63,6 +63,7 @@ type Client struct {
 	Quiet     bool // the client wants no warnings
 	Timeouts  Timeouts
 
+	caller   *gateway.Caller // nil unless the user may only call on the branch
 	watch    watch
 	prepared map[string]*Prepared
 	cursors  []*Cursor
@@ -76,7 +77,7 @@ func (c *Client) Open(l gateway.Ledger, database string) error {
 	if err != nil {
 		return err
 	}
-	if c.Gate, err = gateway.Attach(l, client); err != nil {
+	if c.Gate, err = gateway.AttachFor(gateway.Callers, l, client); err != nil {
 		return err
 	}
 	if database == c.Name { // what clients send if nobody has named one
@@ -84,6 +85,14 @@ func (c *Client) Open(l gateway.Ledger, database string) error {
 	}
 	if c.Database = database; database == c.LedgerName {
 		database = ""
+	}
+	c.prepared = map[string]*Prepared{}
+	if c.caller, err = c.Gate.Caller(database); err != nil {
+		return err
+	} else if c.caller != nil {
+		c.Branch = c.caller.Branch
+		c.first = c.Place
+		return nil
 	}
 	id, err := c.Gate.View.Ledger().Resolve(database)
 	if f := fault.Of(err); database == "postgres" && f != nil && fault.StatusOf(f.ID).SQLState == "3D000" { // where tools look for the other databases
@@ -97,8 +106,20 @@ func (c *Client) Open(l gateway.Ledger, database string) error {
 	} else { // the past, or a tag
 		c.Branch, c.Past = id.String(), true
 	}
-	c.first, c.prepared = c.Place, map[string]*Prepared{}
+	c.first = c.Place
 	return nil
+}
+
+// Renew reads the user's rights again. The session must end if it fails.
+func (c *Client) Renew() error {
+	client, err := c.Identity()
+	if err == nil {
+		err = c.Gate.Renew(client)
+	}
+	if err == nil {
+		c.caller, err = c.Gate.Caller(c.Branch)
+	}
+	return err
 }
 
 // Close rolls back the open transaction, and frees what the session holds.
@@ -121,6 +142,9 @@ func (c *Client) Warn(state, what string) {
 func (c *Client) Target() sqlsession.Target {
 	t := sqlsession.Target{Repository: c.Gate.View, Revision: c.Branch, Account: c.Gate.Account, ReadOnly: c.ReadOnly, More: c.More, Authorize: c.authorize}
 	t.Submit = func(call repo.Call) (repo.Result, error) { return c.Gate.Commit(c.Context(), call) }
+	if c.caller != nil {
+		t.Caller = c.caller
+	}
 	if c.Past {
 		t.Unwritable = NewError("25006", c.Database+" is an earlier revision, which is read-only", "")
 	}
@@ -149,7 +173,7 @@ func (c *Client) MayAlter(contract string) error {
 	case c.Past:
 		return c.Target().Unwritable
 	case c.isOwn(contract):
-		return c.checkUnprotected()
+		return cmp.Or(c.Gate.Admit(gateway.Unrestricted, "change tables"), c.checkUnprotected())
 	case c.Owns(c.Branch) != nil:
 		return NewError("42501", "permission denied for schema "+contract,
 			`aergo sql "CREATE TABLE …", or aergo deploy FILE.sql. For an application with its own tables: aergo token new NAME --schema SCHEMA`)

@@ -14,7 +14,7 @@ import (
 
 // Contracts has the contracts of a branch.
 type Contracts struct {
-	state objectstore.Hash // the last state known to have these contracts
+	state objectstore.Hash // the last state known to have these contracts; zero for a caller
 	ID    string           // changes with any of them
 	List  []*sqlcontract.Contract
 }
@@ -48,7 +48,7 @@ func (c *Client) committedContracts() (*Contracts, error) {
 	}
 	var stable bool
 	now.refs, stable = c.Gate.View.Ledger().Store().RefsVersion()
-	if !stable || now.refs != c.hasFor.refs || now.revision != c.hasFor.revision {
+	if !stable || c.caller != nil || now.refs != c.hasFor.refs || now.revision != c.hasFor.revision {
 		if err := c.refreshContracts(now.revision); err != nil {
 			return nil, err
 		}
@@ -59,11 +59,14 @@ func (c *Client) committedContracts() (*Contracts, error) {
 
 // refreshContracts reads the contracts anew if one has changed.
 func (c *Client) refreshContracts(at string) error {
+	if c.caller != nil {
+		return c.refreshCallable()
+	}
 	l := c.Gate.View.Ledger()
 	state, err := c.SQL.State(sqlsession.Target{Repository: c.Gate.View, Revision: c.Branch})
 	if err != nil {
 		return err
-	} else if c.has != nil && l.Engine().SharesContracts(c.has.state, state) {
+	} else if c.has != nil && !c.has.state.IsZero() && l.Engine().SharesContracts(c.has.state, state) {
 		c.has.state = state
 		return nil
 	}
@@ -81,6 +84,23 @@ func (c *Client) refreshContracts(at string) error {
 		return err
 	}
 	c.has = &Contracts{state, of, list}
+	return nil
+}
+
+// refreshCallable reads the contracts of a user who may only call. They also depend on the token, which can change at any time.
+func (c *Client) refreshCallable() error {
+	infos, err := c.caller.Contracts(c.Branch)
+	of := fmt.Sprint(infos)
+	if err != nil || c.has != nil && c.has.ID == of {
+		return err
+	}
+	list := make([]*sqlcontract.Contract, len(infos))
+	for i, info := range infos {
+		if list[i], err = c.caller.ActiveContract(c.Branch, info.Name); err != nil {
+			return err
+		}
+	}
+	c.has = &Contracts{ID: of, List: list}
 	return nil
 }
 

@@ -66,6 +66,11 @@ const maxCounters = 1 << 20
 // counterOf returns the counter of a sequence, which has caught up with what merges and other servers have stored.
 func counterOf(h Host, q *Sequence) (*counter, error) {
 	r, revision, _ := h.Branch()
+	if access, err := r.Ledger().Access(); err != nil {
+		return nil, err
+	} else if access.Hides(q.schema, q.row) { // all sessions share the counter
+		return nil, access.Refuse("use the sequences of " + q.schema)
+	}
 	stored, err := storedPosition(r, revision, q)
 	record, noBranch := r.Ledger().Record(revision)
 	if err != nil || noBranch != nil {

@@ -171,7 +171,7 @@ func (s *session) Branch() (*repo.Repository, string, objectstore.Account) {
 }
 
 func (s *session) Databases() ([]string, error) {
-	branches, err := s.client.Gate.View.Ledger().Branches()
+	branches, err := s.client.Gate.Branches()
 	names := slicesx.Map(branches, func(b ledger.Branch) string { return string(b.Name) })
 	if i := slices.Index(names, string(branch.Main)); i >= 0 {
 		names[i] = s.client.LedgerName

@@ -92,7 +92,7 @@ func (c *session) catalogOf() (*catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	branches, err := c.Gate.View.Ledger().Branches()
+	branches, err := c.Gate.Branches()
 	if err != nil {
 		return nil, err
 	}

@@ -95,7 +95,11 @@ func (c *session) invalid(w wordList, d sqltype.Description) (err error) {
 	case w.isQuery():
 		_, err = c.queryColumns(w, t)
 	case w.verb() == "CALL":
-		contract, _, err := c.Gate.View.Ledger().Contract(c.Revision(), w[min(1, len(w)-1)].name())
+		known, err := c.Gate.Definitions(c.Revision())
+		if err != nil {
+			return err
+		}
+		contract, _, err := known.Contract(c.Revision(), w[min(1, len(w)-1)].name())
 		if err == nil && len(w) > 3 && contract.Action(w[3].name()) == nil {
 			return pgclient.NewError("42883", "contract "+contract.Name+" has no action "+w[3].name(), "")
 		}

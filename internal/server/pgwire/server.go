@@ -280,11 +280,7 @@ func (c *session) admit() error {
 		return c.refuse("28000", "the token "+c.Name+" is no longer valid", "Connect again with its new secret. If it was revoked, make a token with another name: aergo token new NAME")
 	}
 	c.User = user
-	client, err := c.Identity()
-	if err == nil {
-		err = c.Gate.Renew(client)
-	}
-	if err != nil {
+	if err := c.Renew(); err != nil {
 		return c.endWith(err)
 	}
 	return nil

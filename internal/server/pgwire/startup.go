@@ -100,7 +100,7 @@ func (c *session) open(l gateway.Ledger, database string) error {
 	if err := c.Open(l, database); err != nil {
 		return err
 	}
-	engine, err := c.Gate.View.Ledger().CurrentEngine()
+	engine, err := c.Gate.Repository.Ledger().CurrentEngine()
 	if c.Dialect = pgsqlite.New(&c.Client); engine > 1 && !c.User.Released {
 		c.Dialect = pgsession.New(&c.Client, c.Dialect, &c.server.shared)
 	}

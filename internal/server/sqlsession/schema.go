@@ -119,6 +119,8 @@ func (s *Session) Peek(ctx context.Context, t Target, sql string, args ...any) (
 	if sql, _ = CutLocking(sql); s.inPlain() {
 		res, err := s.runPlain(ctx, t, Statement{Text: sql}, args)
 		return res.Rows, err
+	} else if t.Caller != nil {
+		return t.Caller.Query(ctx, sql, args...)
 	} else if s.tx == nil || len(s.tx.schema)+len(s.tx.Deployed()) == 0 {
 		return t.Repository.Query(ctx, s.Revision(t), sql, args...)
 	} else if err := s.ApplySchema(ctx, t); err != nil {

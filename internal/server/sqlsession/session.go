@@ -21,6 +21,9 @@ type Target struct {
 	Revision   string              // what statements read, and the branch that they write unless Unwritable is set
 	Account    objectstore.Account // the value of @caller
 
+	// Caller is set if the client may not read Revision.
+	Caller Caller
+
 	// Unwritable is the error for every write, such as when Revision is a past state. It is nil if the client may write.
 	Unwritable error
 	// ReadOnly makes READ ONLY the default access mode.
@@ -91,6 +94,9 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 	}
 	if st.Kind > Schema {
 		return s.control(ctx, t, st)
+	}
+	if t.Caller != nil {
+		return s.runAsCaller(ctx, t, st, args)
 	}
 	args, err := s.convertTimes(t.Repository, s.Revision(t), st, args)
 	if err = cmp.Or(err, s.admit(ctx, t, st)); err != nil {

@@ -180,6 +180,9 @@ func (s *Session) beginImplicit(t Target) (err error) {
 }
 
 func (s *Session) begin(t Target) error {
+	if t.Caller != nil {
+		return errCallerTransaction
+	}
 	tx, err := t.Repository.Begin(t.Revision, t.Account)
 	if err != nil {
 		return err

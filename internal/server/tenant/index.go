@@ -22,7 +22,7 @@ type entry struct {
 	Directory objectstore.Hash      `cbor:"1,keyasint"` // newest block of its directory; zero while a push has not brought all of it
 	Stamp     string                `cbor:"2,keyasint"` // see stampOf
 	Bytes     int64                 `cbor:"3,keyasint"`
-	Readers   []objectstore.Account `cbor:"4,keyasint,omitempty"` // accounts of single keys, sorted; "": everybody
+	Readers   []objectstore.Account `cbor:"4,keyasint,omitempty"` // accounts of single keys, sorted; "": everybody; dd.Strangers: any key may call
 	Ledger    objectstore.Hash      `cbor:"5,keyasint,omitzero"`  // its id
 }
 
@@ -47,6 +47,11 @@ func (x index) readers(place string, key []byte) (he, all bool, err error) {
 	he, err1 := objectstore.Exists(x.db.Index(readerKey(place, accountOf(key))))
 	all, err2 := objectstore.Exists(x.db.Index(readerKey(place, "")))
 	return he && key != nil, all, cmp.Or(err2, err1)
+}
+
+// takesStrangers tells whether a ledger has a contract that anybody may call.
+func (x index) takesStrangers(place string) (bool, error) {
+	return objectstore.Exists(x.db.Index(readerKey(place, dd.Strangers)))
 }
 
 func (x index) get(place string) (e entry, known bool, err error) {
@@ -114,6 +119,11 @@ func readersOf(state dd.State) ([]objectstore.Account, error) {
 	}
 	if state.Public() {
 		found[""] = true
+	}
+	if open, err := state.OpenContracts(); err != nil {
+		return nil, err
+	} else if len(open) > 0 {
+		found[dd.Strangers] = true
 	}
 	for a := range members {
 		data, err := state.Described(a)

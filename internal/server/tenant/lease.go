@@ -206,11 +206,26 @@ func (l *lease) open(key []byte) (*repo.Repository, error) {
 	return l.openHere(key)
 }
 
+// accessList knows who may use a ledger, without opening it.
+type accessList interface {
+	readers(place string, key []byte) (member, public bool, err error)
+	takesStrangers(place string) (bool, error)
+}
+
+// admits tells whether the holder of a key has a role in a ledger, and whether they can use it without one.
+func admits(list accessList, place string, key []byte) (member, anybody bool, err error) {
+	member, anybody, err = list.readers(place, key)
+	if err == nil && !member && !anybody && key != nil {
+		anybody, err = list.takesStrangers(place)
+	}
+	return member, anybody, err
+}
+
 func (l *lease) openHere(key []byte) (*repo.Repository, error) {
 	h := l.h
-	he, all, err := h.index.readers(l.place, key)
+	he, all, err := admits(h.index, l.place, key)
 	if _, _, valid := split(l.place); err == nil && !he && !all && valid && h.store != nil {
-		he, all, err = h.store.readers(l.place, key)
+		he, all, err = admits(h.store, l.place, key)
 	}
 	if err != nil {
 		return nil, err
@@ -235,7 +250,7 @@ func (l *lease) openHere(key []byte) (*repo.Repository, error) {
 		h.unref(l.opened)
 	}
 	if l.opened = is; h.store != nil { // only now does the index know what other hosts have written
-		if he, all, err = h.index.readers(l.place, key); err != nil || !he && !all {
+		if he, all, err = admits(h.index, l.place, key); err != nil || !he && !all {
 			return nil, cmp.Or(err, answers.Denied())
 		}
 	}

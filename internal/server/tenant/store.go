@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
@@ -209,6 +210,11 @@ func (s *store) readers(place string, key []byte) (he, all bool, err error) {
 		return e == nil
 	}
 	return key != nil && has(accountOf(key)), has(""), err
+}
+
+// takesStrangers is index.takesStrangers, in the way of readers.
+func (s *store) takesStrangers(place string) (bool, error) {
+	return objectstore.Exists(s.get(readerPrefix + place + "/" + readerName(dd.Strangers)))
 }
 
 // publish notes the readers of a ledger. With only, it also removes all others; only the host that has the write lease knows them all.

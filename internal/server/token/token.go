@@ -38,6 +38,8 @@ type Token struct {
 	Login Login              `json:"login"`          // the secret's SCRAM credentials, for SQL clients
 	Key   ed25519.PrivateKey `json:"key"`
 
+	NoRead bool `json:"no_read,omitempty"` // its account gets the role caller in place of writer
+
 	Sender   string `json:"sender,omitempty"`   // the key of the sender of signed messages, see SignedBy
 	Endpoint string `json:"endpoint,omitempty"` // the id by which that sender knows this receiver
 
@@ -199,6 +201,11 @@ func Issue(store Store, name string) (secret string, err error) {
 // Allow replaces the actions that a token may call.
 func Allow(store Store, name string, calls []string) (Token, error) {
 	return edit(store, name, func(t *Token) { t.Calls = calls })
+}
+
+// SetNoRead sets whether a token is meant to call without reading.
+func SetNoRead(store Store, name string, noRead bool) (Token, error) {
+	return edit(store, name, func(t *Token) { t.NoRead = noRead })
 }
 
 // SetSQL sets how a token uses the PostgreSQL port.

@@ -31,6 +31,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
@@ -125,7 +126,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var session *gateway.Session
 	var rest string
 	if err == nil {
-		session, rest, err = s.gateway.Open(client, strings.TrimPrefix(r.URL.EscapedPath(), Prefix))
+		session, rest, err = s.gateway.OpenFor(gateway.Readers, client, strings.TrimPrefix(r.URL.EscapedPath(), Prefix))
 	}
 	if err == nil {
 		defer session.Close()
@@ -216,6 +217,9 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, session *gateway.
 		r.Body = deadlineReader{r.Body, http.NewResponseController(w)}
 		return t.store(w, r)
 	}
+	if err := t.checkFolders(); err != nil {
+		return err
+	}
 	if path.Ext(name) != ".pdf" { // sandbox untrusted pages, so they cannot act as the reader; browsers show no PDF in a sandbox
 		head.Set("Content-Security-Policy", "sandbox")
 	}
@@ -253,6 +257,15 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, session *gateway.
 		return nil
 	}
 	return s.write(w, r, t, clean(name))
+}
+
+// checkFolders refuses a client from whom read rules hide files, because locks, times and empty folders would betray them.
+func (t *tree) checkFolders() error {
+	access, err := t.View.Ledger().Access()
+	if err == nil && access.Restricts(ledger.FilesContract) {
+		return access.Refuse("open the folders of this ledger")
+	}
+	return err
 }
 
 func onlyReads(r *http.Request) bool {

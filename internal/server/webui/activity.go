@@ -95,7 +95,7 @@ func (v *visit) lastCalls() ([]countedCall, error) {
 		calls, err := v.readCalls(block, csvLines+1)
 		return calls, cmp.Or(err, v.checkComplete(len(calls) > csvLines))
 	}
-	return v.caches.calls.Do(fmt.Sprint(v.ID(), block, v.Account), func() ([]countedCall, error) { return v.readCalls(block, activityCalls) })
+	return v.caches.calls.Do(fmt.Sprint(v.ID(), block, v.reader), func() ([]countedCall, error) { return v.readCalls(block, activityCalls) })
 }
 
 func (v *visit) readCalls(block objectstore.Hash, limit int) (calls []countedCall, err error) {

@@ -36,6 +36,8 @@ func (v *visit) Grid(t Table, links [][]*link) grid {
 			}
 			if i == 0 {
 				cell.Text, cell.URL = cmp.Or(v.Cell(t.Columns[i], t.Amount(i, value)), "(empty)"), v.RowOf(t, row)
+			} else if value == nil && t.NullText(i) != "" {
+				cell.Text, cell.Class = t.NullText(i), cell.Class+" sub"
 			} else if value == nil {
 				cell.Class += " null"
 			}

@@ -37,9 +37,14 @@ func (v *visit) explorer() (*explorer, error) {
 	e.Reader = browse.Reader{
 		Context: v,
 		Query:   e.query,
-		Total:   func(s browse.Selection) (int64, error) { return v.Engine().CountTable(state, s.Contract.Name, s.Table) },
-		Cache:   v.caches.tables,
-		Scope:   fmt.Sprint(v.ID(), state, directory.Number, v.Account),
+		Total: func(s browse.Selection) (int64, error) {
+			if v.access.HidesRows(s.Contract.Name, s.Table) {
+				return e.CountByQuery(browse.All(s.Contract, s.Table))
+			}
+			return v.Engine().CountTable(state, s.Contract.Name, s.Table)
+		},
+		Cache: v.caches.tables,
+		Scope: fmt.Sprint(v.ID(), state, directory.Number, v.reader),
 	}
 	return e, nil
 }
@@ -148,6 +153,7 @@ func (e *explorer) withLinks(s browse.Selection, t Table) (linkedTable, error) {
 			}
 		}
 	}
+	t.hidden = e.visit.hiddenColumns(s)
 	return linkedTable{Table: t, Links: links}, nil
 }
 

@@ -27,6 +27,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -73,6 +74,8 @@ type visit struct {
 	units map[string]aergosql.Units // by contract; see Amount
 	bytes int                       // see chargeBytes
 
+	access *sqlcontract.Access // nil unless the visitor is restricted
+	reader string              // identifies the visitor and the read rules in the keys of caches
 	caches caches
 }
 
@@ -142,6 +145,10 @@ func New(o Options) *Pages {
 				http.Redirect(w, r, v.Pick(v.Revision().Name, v.pickedTime()), http.StatusSeeOther)
 				return
 			}
+			if !v.mayOpen(pattern) {
+				v.write(w, page{}, v.access.Refuse("open this page"))
+				return
+			}
 			p, err := show(v)
 			v.write(w, p, err)
 		})
@@ -158,7 +165,7 @@ func New(o Options) *Pages {
 	if p.Import != nil {
 		changes["import"] = p.Import(mux, p.Gateway)
 	}
-	(&signing.Server{Gateway: p.Gateway, Changes: changes}).Mount(mux)
+	(&signing.Server{Gateway: p.Gateway, Changes: changes, Restricted: restrictedChanges}).Mount(mux)
 	mux.HandleFunc("GET "+hosting.JoinPath+"{owner}", p.accessPage("join"))
 	mux.HandleFunc("GET /-/devices", p.accessPage("devices"))
 	mux.HandleFunc("GET /-/recover", p.accessPage("recover"))
@@ -188,7 +195,7 @@ func New(o Options) *Pages {
 			p.frontPage(w, r, client, owner)
 			return
 		}
-		session, rest, err := p.Open(client, asked)
+		session, rest, err := p.OpenFor(gateway.Readers, client, asked)
 		if err != nil {
 			p.refuse(w, r, client, err)
 			return
@@ -246,6 +253,14 @@ func (p *Pages) visit(ctx context.Context, s *gateway.Session, place, rest strin
 		Context: ctx, Ledger: s.View.Ledger(), repo: s.View, served: s.Ledger, Options: p.Options, caches: p.caches,
 		Place: "/" + place, Account: s.Account, Address: p.Clone(place, s.View.Ledger().ID()),
 	}
+	rules, err := s.RulesAt()
+	if err == nil {
+		v.access, err = v.Access()
+	}
+	if err != nil {
+		return nil, err
+	}
+	v.reader = string(v.Account) + rules.String()
 	v.Path, err = url.PathUnescape(rest)
 	if v.format = path.Ext(v.Path); v.format != ".json" && v.format != ".csv" && v.format != ".proof" {
 		v.format = ""

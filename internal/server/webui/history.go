@@ -102,7 +102,7 @@ func blockPage(v *visit) (page, error) {
 	if data.Merge != nil {
 		p.list = data.Merge.Verdicts
 		over, err := v.OverwrittenIn(b.ID)
-		if fault.Is(err, fault.Shallow) {
+		if fault.Is(err, fault.Shallow) || fault.Is(err, fault.Restricted) {
 			data.Merge.OverwrittenUnknown, p.forever = err.Error(), false
 		} else if err != nil {
 			return p, err

@@ -37,7 +37,7 @@ func (v *visit) Menu() []string {
 	if _, _, err := v.Contract("main", horde.Contract); err == nil {
 		menu = append(menu, "nodes")
 	}
-	return menu
+	return slices.DeleteFunc(menu, func(name string) bool { return !v.mayOpen("GET /" + name) })
 }
 
 // Section returns the entry of the menu to which the page belongs.
@@ -149,7 +149,7 @@ func (v *visit) Picker() (picker, error) {
 	p.Action, p.Parameters = v.pickerTarget()
 	p.Parameters.Set("at", p.Name)
 	branches, err := v.RecentBranches()
-	if len(branches) > pickerLines {
+	if len(branches) > pickerLines && v.mayOpen("GET /branches") {
 		branches, p.AllBranches = branches[:pickerLines], v.To("branches")
 	}
 	for _, b := range branches {

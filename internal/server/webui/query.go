@@ -21,6 +21,8 @@ type Table struct {
 	csv      string         // in place of Rows, for the download of a query
 	name     string         // of the table, without its contract
 	units    aergosql.Units // of the contract
+
+	hidden map[string]sqlcontract.Column // see hiddenColumns
 }
 
 // lines returns how many entries of a list to read. page is the number for an HTML page.

@@ -74,7 +74,7 @@ func (v *visit) write(w http.ResponseWriter, p page, err error) {
 		_, _ = text.WriteTo(w) // fails only if the client has disconnected
 		return
 	}
-	if p.forever && v.format != "" { // the header of a web page changes with branches and logins
+	if p.forever && v.format != "" && !v.Restricted() { // the header of a web page changes with branches and logins
 		keeper := "private, "
 		if v.Account == "" && v.r.Header.Get("Cookie") == "" { // everybody gets this page
 			keeper = "public, "

@@ -40,7 +40,7 @@ func (v *visit) Writable() (bool, error) {
 
 // CanImport reports whether the visitor can import a file on the branch of the page.
 func (v *visit) CanImport() (bool, error) {
-	if v.Import == nil {
+	if v.Import == nil || v.Restricted() {
 		return false, nil
 	}
 	return v.Writable()

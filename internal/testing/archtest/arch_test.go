@@ -101,7 +101,7 @@ var allowed = map[string]string{
 	"internal/server/hook":         "internal/server/hookchain internal/server/stdwebhook",
 	"internal/testing/wasmtest":    "",
 	"internal/server/preview":      "repo ledger branch objectstore",
-	"internal/server/gateway":      "internal/server/preview internal/server/token internal/base/fairshare repo sync request ledger sqlcontract keys branch objectstore",
+	"internal/server/gateway":      "dd internal/base/prolly internal/server/preview internal/server/token internal/base/fairshare repo sync request ledger sqlcontract keys branch objectstore",
 	"internal/testing/ssotest":     "",
 	"internal/server/sso":          "internal/server/token repo keys dd objectstore",
 	"internal/server/pgwire":       "internal/engine/sqlvalue internal/engine/sqltype ledger/history internal/server/sqlsession internal/server/gateway internal/server/preview internal/server/token internal/base/fairshare internal/server/jsonview internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite repo request ledger sqlcontract keys branch objectstore internal/base/txlock internal/engine/plaindb internal/server/pgclient internal/server/pgsession internal/server/pgsqlite",

@@ -7,6 +7,11 @@ func (r Reader) Count(s Selection) (int64, error) {
 	if !s.Narrowed() {
 		return r.Total(s)
 	}
+	return r.CountByQuery(s)
+}
+
+// CountByQuery is Count without the shortcut for a whole table.
+func (r Reader) CountByQuery(s Selection) (int64, error) {
 	sql, args, err := s.countSQL()
 	if err != nil {
 		return 0, err

@@ -25,7 +25,7 @@ func NewCache() *Cache {
 type Reader struct {
 	Context context.Context
 	Query   func(ctx context.Context, sql string, args ...any) ([][]any, error)
-	Total   func(Selection) (int64, error) // counts all rows of the table, without reading them
+	Total   func(Selection) (int64, error) // counts all rows of the table that the reader sees
 	Cache   *Cache
 	Scope   string // identifies the state and who reads it; readers with the same scope share their results
 }

@@ -21,7 +21,8 @@ type callInput struct {
 }
 
 func callAction(_ context.Context, s *gateway.Session, in callInput) (signing.Change, error) {
-	if err := checkWritable(s, in.Branch); err != nil {
+	err := checkWritable(s, in.Branch)
+	if err != nil && !(fault.Is(err, fault.PermissionDenied) && s.TakesCalls()) { // admission decides about callers and strangers
 		return signing.Change{}, err
 	}
 	call := repo.Call{Branch: in.Branch}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -25,6 +26,8 @@ const changePath = "/-/change/"
 type Server struct {
 	Gateway *gateway.Gateway
 	Changes map[string]Planner // by name
+	// Restricted names the changes that are safe for accounts from which read rules hide something.
+	Restricted []string
 
 	pending sync.Map // the channel that waits for a signature, by the id of its question
 	running sync.Map // has the accounts whose change runs, so that each can lock only one branch
@@ -92,7 +95,7 @@ func (s *Server) respond(out *stream, r *http.Request, client gateway.Client) (e
 	if err != nil {
 		return event{}, err
 	}
-	session, name, err := s.Gateway.Open(client, strings.TrimPrefix(r.URL.EscapedPath(), changePath))
+	session, name, err := s.Gateway.OpenFor(gateway.Readers, client, strings.TrimPrefix(r.URL.EscapedPath(), changePath))
 	if err != nil {
 		return event{}, err
 	}
@@ -129,12 +132,17 @@ func readForm(w http.ResponseWriter, r *http.Request) (in form, err error) {
 }
 
 func (s *Server) plan(ctx context.Context, session *gateway.Session, name string, input json.RawMessage) (Change, error) {
-	if !session.Member {
+	if !session.Member && !(name == "call" && session.TakesCalls()) {
 		return Change{}, fault.New(fault.PermissionDenied, "Ask an admin for the role writer.", "the key of this browser has no role in the ledger")
 	}
 	plan, ok := s.Changes[name]
 	if !ok {
 		return Change{}, fault.New(fault.InvalidArgument, "Load the page again.", "the server has no change %q", name)
+	}
+	if !slices.Contains(s.Restricted, name) {
+		if err := session.Admit(gateway.Unrestricted, "make this change"); err != nil {
+			return Change{}, err
+		}
 	}
 	return plan(ctx, session, input)
 }

@@ -1,0 +1,108 @@
+package apiclient
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/httpapi"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Contract is a contract on a branch of the server.
+type Contract struct {
+	*sqlcontract.Contract
+	owner  objectstore.Account
+	branch jsonview.Branch
+}
+
+// Contract reads a contract. The empty branch is main.
+func (c *Client) Contract(ctx context.Context, branch, name string) (Contract, error) {
+	branch = cmp.Or(branch, "main")
+	i := slices.IndexFunc(c.status.Branches, func(b jsonview.Branch) bool { return b.Name == branch })
+	if i < 0 {
+		return Contract{}, fault.New(fault.NoSuchBranch, "Name another one with --branch.", "the server has no branch %s that you may use", branch)
+	}
+	var full httpapi.FullContract
+	if err := c.do(ctx, http.MethodGet, "/contracts/"+url.PathEscape(name)+"?at="+url.QueryEscape(branch), nil, &full); err != nil {
+		return Contract{}, err
+	}
+	compiled, err := sqlcontract.Compile(name, full.Source)
+	return Contract{compiled, objectstore.Account(full.Owner), c.status.Branches[i]}, err
+}
+
+// Receipt is the server's answer to a call.
+type Receipt struct {
+	httpapi.Receipt
+	Changes []map[string]any `json:"changes"`
+}
+
+// Err returns why the call was refused, or nil if it has run or waits for its producer.
+func (r Receipt) Err() error {
+	if r.Waiting || r.Status == sqlcontract.StatusOK.String() {
+		return nil
+	}
+	return refusal(r.Code, r.Reason, r.Next)
+}
+
+// Call signs and submits a call of a contract. With final, the server refuses it unless validators make the branch's blocks.
+func (c *Client) Call(ctx context.Context, contract Contract, call repo.Call, final bool) (Receipt, error) {
+	signed, err := c.sign(contract, call)
+	if err != nil {
+		return Receipt{}, err
+	}
+	line, err := signed.Encode()
+	if err != nil {
+		return Receipt{}, err
+	}
+	path := "/transactions"
+	if final {
+		path += "?until=final"
+	}
+	var receipts [1]Receipt
+	err = c.do(ctx, http.MethodPost, path, []byte(line), &receipts)
+	if fault.Is(err, fault.Unreachable) || errors.Is(err, context.DeadlineExceeded) || final && receipts[0].Waiting {
+		err = fault.New(fault.OutcomeUnknown, "Repeat the call only if it had an --idempotency-key.",
+			"the server has sent no result for transaction %s, which may still be applied", signed.ID().Short())
+	}
+	return receipts[0], err
+}
+
+func (c *Client) sign(contract Contract, call repo.Call) (request.Request, error) {
+	id, err1 := objectstore.ParseHash(c.status.Ledger)
+	branch, err2 := objectstore.ParseHash(contract.branch.ID)
+	if err := cmp.Or(err1, err2); err != nil {
+		return request.Request{}, err
+	}
+	q := sqlcontract.Request{
+		Kind: sqlcontract.KindCall, Ledger: id, Branch: branch, Price: contract.branch.Offer, Stays: contract.branch.Scratch, Created: time.Now(),
+		Contract: contract.Name, Owners: []objectstore.Account{contract.owner}, Action: call.Action, Args: call.Args,
+		Account: objectstore.Account(c.status.Account), Keys: c.status.Keys, GasLimit: call.GasLimit, Message: call.Message,
+	}
+	if c.status.Stranger && contract.branch.Current {
+		q.Expiry = q.Created.Add(ledger.StrangerLife)
+	}
+	if call.IdempotencyKey != "" {
+		salt, err := sqlcontract.IdempotencySalt(id, contract.Name, contract.owner, call.Action, call.IdempotencyKey)
+		if err != nil {
+			return request.Request{}, err
+		}
+		q.Salt, q.Keyed = salt, true
+	}
+	anyKeys := func(objectstore.Account, []byte) (bool, error) { return true, nil } // the server checks that they are the account's
+	t, err := sqlcontract.NewVerifier(id).Had(anyKeys).Sign(q, c.conn.Key, nil)
+	if err != nil {
+		return request.Request{}, err
+	}
+	return request.OfCall(t)
+}

@@ -1,0 +1,123 @@
+package cli
+
+import (
+	"cmp"
+	"crypto"
+	"fmt"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/apiclient"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+func serverFlag() ucli.Flag {
+	return &ucli.StringFlag{Name: "server", Usage: "work without a clone, on the ledger at `ADDRESS`"}
+}
+
+// connectToServer opens the ledger of --server.
+func (a *app) connectToServer(c *ucli.Context, openKey func() (crypto.Signer, error)) (*apiclient.Client, error) {
+	given := c.String("server")
+	if at, hosted, err := a.onHost(given); err != nil {
+		return nil, err
+	} else if hosted {
+		given = at.Address().String()
+	}
+	address, err := sync.ParseAddress(given)
+	if err != nil {
+		return nil, err
+	}
+	key, err := openKey()
+	if err != nil {
+		return nil, err
+	}
+	return apiclient.Connect(a.ctx, address, key)
+}
+
+func (a *app) queryOnServer(c *ucli.Context, sql string) error {
+	client, err := a.connectToServer(c, a.reader)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	columns, rows, err := client.Query(a.ctx, c.String("at"), sql)
+	if err != nil {
+		return err
+	}
+	return a.PrintRows(columns, rows)
+}
+
+// checkServerFlags refuses the flags of call that need a clone, if --server is given.
+func (a *app) checkServerFlags(c *ucli.Context) error {
+	if !c.IsSet("server") {
+		return nil
+	}
+	if a.request != nil {
+		return fault.New(fault.UnknownFlag, "aergo call … --server ADDRESS", "a request needs a clone")
+	}
+	for _, name := range []string{"batch", "csv", "create", "row"} {
+		if c.IsSet(name) {
+			return fault.New(fault.UnknownFlag, "Leave out one of them.", "--%s needs a clone, so it cannot be used with --server", name)
+		}
+	}
+	_, err := a.RowFormat()
+	return err
+}
+
+func (a *app) callOnServer(c *ucli.Context) error {
+	client, err := a.connectToServer(c, a.key)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	name, actionName, hasAction := strings.Cut(c.Args().First(), ".")
+	contract, err := client.Contract(a.ctx, c.String("branch"), name)
+	if err != nil {
+		return err
+	}
+	if !hasAction && c.NArg() == 1 {
+		return a.printActions(contract.Contract)
+	}
+	action, err := actionOf(contract.Contract, actionName)
+	if err != nil {
+		return err
+	}
+	call := repo.Call{Action: action.Name, GasLimit: c.Uint64("gas"), IdempotencyKey: c.String("idempotency-key"), Message: a.message}
+	if call.Args, err = a.callArgs(c, nil, action); err != nil {
+		return err
+	}
+	receipt, err := client.Call(a.ctx, contract, call, c.Bool("final"))
+	if err != nil {
+		return err
+	}
+	receipt.Call = c.Args().First()
+	return a.printReceipt(receipt)
+}
+
+func (a *app) printReceipt(r apiclient.Receipt) error {
+	if err := cmp.Or(a.document(r), r.Err()); err != nil || a.JSON {
+		return err
+	}
+	if r.Waiting {
+		a.Note("%s has not run yet. It waits on the server for the producer of the branch.", r.Call)
+		return nil
+	}
+	text := fmt.Sprintf("%s  block %.7s  gas %d%s", r.Call, r.Block, r.Gas, feeText(sqlcontract.Receipt{Fee: r.Fee, Payer: r.Payer}))
+	if r.Repeated {
+		text += repeatedNote
+	}
+	tell := a.Say
+	if format, _ := a.RowFormat(); format != "table" { // checkServerFlags has reported the error
+		tell = a.Note
+	}
+	tell("%s %s", a.Paint("32", "✓"), human.Clean(text))
+	if len(r.Columns) == 0 {
+		return nil
+	}
+	return a.PrintRows(r.Columns, apiclient.Cells(r.Columns, r.Rows))
+}
