@@ -40,8 +40,9 @@ func (r *Ledger) CheckHeader(on branch.Record, h sqlcontract.Header) error {
 		return r.For(h.Account).CheckUnrestricted("use a precondition on a row")
 	case h.ProposedTo() != "": // it would run with the rights of the contract's owner
 		return r.For(h.Account).CheckUnrestricted("propose a change")
-	case on.Name == branch.Main:
-		return nil
+	}
+	if err := r.checkStatements(h); err != nil || on.Name == branch.Main {
+		return err
 	}
 	access, err := r.AccessOf(h.Account)
 	if access == nil || err != nil {

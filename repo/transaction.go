@@ -198,7 +198,8 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 		return nil, err
 	}
 	if rows.Present() {
-		if err := t.noteRead(sql, s, refused == nil); err != nil {
+		replayable := refused == nil && t.guard(r, &s) == nil
+		if err := t.noteRead(sql, s, replayable); err != nil {
 			return nil, errors.Join(err, rows.Close())
 		}
 	}
@@ -221,8 +222,12 @@ func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args 
 	if t.log == (rowset.Log{}) {
 		return r.Query(ctx, t.Block.String(), sql, args...)
 	}
+	past := history.Of(r.ledger, t.Block)
+	if past.Access, err = r.ledger.Access(); err != nil {
+		return nil, err
+	}
 	return rows, t.inWorkspace(r, func(w *sqlcontract.Workspace) error {
-		rows, err = w.Query(ctx, history.Of(r.ledger, t.Block), sql, args...)
+		rows, err = w.Query(ctx, past, sql, args...)
 		return err
 	})
 }
@@ -250,7 +255,8 @@ func (t *Transaction) inWorkspace(r *Repository, fn func(*sqlcontract.Workspace)
 // statement is a prepared statement of a transaction.
 type statement struct {
 	sqlcontract.Typed
-	once bool // it cannot be replayed
+	once       bool // it cannot be replayed
+	restricted bool // read rules hide a part of its contract, so its row changes must not be signed
 }
 
 func (t *Transaction) prepare(r *Repository, sql string, args []any) (s statement, err error) {
@@ -319,7 +325,9 @@ func (t *Transaction) callReadOnly(ctx context.Context, r *Repository, c *sqlcon
 
 // Alter is [ledger.Ledger.Alter] on what the transaction sees. Deploy applies the result.
 func (t *Transaction) Alter(r *Repository, d sqlcontract.Draft, sql string) (next sqlcontract.Draft, err error) {
-	if !t.writes() {
+	if err := r.ledger.CheckUnrestricted("change tables"); err != nil {
+		return d, err
+	} else if !t.writes() {
 		return r.ledger.Alter(t.Block.String(), d, sql)
 	} else if err := t.enter(r); err != nil {
 		return d, err

@@ -97,6 +97,8 @@ func (t *Transaction) write(ctx context.Context, r *Repository, s statement) (*s
 			"a transaction writes the tables of one contract, and this one has used %s", t.open.text.Contract)
 	} else if err := t.lockFor(ctx, r, s); err != nil {
 		return nil, err
+	} else if err := t.guard(r, &s); err != nil {
+		return nil, err
 	}
 	next, e, err := t.with(ctx, r, s)
 	if err == nil && next.open.noText && next.open.noRows { // the generated keys of a part depend on its seed, so the statement runs again
@@ -106,6 +108,8 @@ func (t *Transaction) write(ctx context.Context, r *Repository, s statement) (*s
 	}
 	if err != nil {
 		return nil, err
+	} else if next.open.noText && s.restricted {
+		return nil, fault.New(fault.Restricted, "Split the statement.", "read rules restrict this account, so it cannot run a statement that is too large for one call")
 	} else if next.open.noText && next.open.noRows {
 		return nil, fault.New(fault.RowChangesForbidden, "Compute the values with a query, and pass them as arguments, in smaller statements.",
 			"the statement cannot be replayed, and its row changes cannot be signed either, because %s", cmp.Or(e.NoRows, "it has a CALL or an EMIT"))
@@ -136,7 +140,7 @@ func (t *Transaction) add(ctx context.Context, r *Repository, s statement) (e sq
 		return e, err
 	}
 	p.to, p.writes, p.seed, p.draws, p.size, p.gas = t.log, true, q.Reservation.Seed, e.Draws, p.size+e.Size, p.gas+e.Gas
-	p.noRows = p.noRows || s.Acts || e.NoRows != "" || t.engine < 2
+	p.noRows = p.noRows || s.Acts || s.restricted || e.NoRows != "" || t.engine < 2
 	p.answer, p.mustTry = e.Answer.Hash, p.mustTry || t.engine < 2 || !e.Settled || p.gas > maxUntriedGas || !s.joins()
 	p.addText(s, t.engine)
 	return e, nil
@@ -187,6 +191,9 @@ func (t *Transaction) Deploy(ctx context.Context, r *Repository, d sqlcontract.D
 	defer t.owner.Rest()
 	if t.engine < 2 {
 		return fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "a transaction can change both tables and rows only on engine 2")
+	}
+	if err := r.ledger.For(t.who).CheckUnrestricted("deploy"); err != nil {
+		return err
 	}
 	c, err1 := r.ledger.Engine().Compile(d.Contract, d.Source)
 	if err := cmp.Or(err1, t.lock(ctx, r, txlock.Write, d.Contract)); err != nil {

@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"cmp"
 	"context"
 	"crypto"
 
@@ -12,6 +11,7 @@ import (
 // Typed returns the call that runs a typed SQL statement. CALL shop.sell(sku => 'tea', n => 2) runs an
 // action. INSERT, UPDATE and DELETE run on the tables of one contract, and are allowed for its owner and
 // for roles with ROLE … MAY WRITE. They are signed, checked and merged like any call. args are as in Query.
+// On a view from As, the statement reaches only the rows that read rules show to that account.
 //
 //	call, err := r.Typed(ctx, "", "UPDATE shop.item SET price = ? WHERE sku = ?", 900, "tea")
 //	call.IdempotencyKey = "price list of May, tea"
@@ -28,6 +28,9 @@ func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any)
 		return Call{}, err
 	}
 	t, err := r.ledger.Engine().Typed(state, sql, 0, args...)
+	if err == nil && r.reader != nil {
+		t.Text, err = r.ledger.GuardStatements(*r.reader, t.Contract, t.Text)
+	}
 	return Call{Contract: t.Contract, Action: t.Text, Args: t.Args, Branch: branch}, err
 }
 
@@ -40,17 +43,23 @@ func (r *Repository) Exec(ctx context.Context, key crypto.Signer, branch, sql st
 		}
 		return r.Alter(ctx, key, branch, sql)
 	}
+	who, err := r.ledger.AccountFor(key)
+	if err != nil {
+		return Result{}, err
+	}
 	var res Result
 	call, err := r.Typed(ctx, branch, sql, args...)
+	if err == nil {
+		call.Action, err = r.ledger.GuardStatements(who, call.Contract, call.Action)
+	}
 	if err == nil {
 		res, err = r.Call(ctx, key, call)
 	}
 	if !r.NeedsTransaction(sql, err) {
 		return res, err
 	}
-	who, err1 := r.ledger.AccountFor(key)
-	t, err2 := r.Begin(branch, who)
-	if err := cmp.Or(err1, err2); err != nil {
+	t, err := r.Begin(branch, who)
+	if err != nil {
 		return Result{}, err
 	}
 	defer t.Rollback()

@@ -13,14 +13,18 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 )
 
-// TestReference compiles every example of docs/reference/aergosql.md, tries
+// TestReference compiles every example of docs/reference/aergosql.md and read-rules.md, tries
 // every refusal, and compares its lists with the code.
 func TestReference(t *testing.T) {
 	b, err := os.ReadFile("../docs/reference/aergosql.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	page := string(b)
+	rules, err := os.ReadFile("../docs/reference/read-rules.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	page := string(b) + string(rules)
 	var contracts, refusals []string
 	for _, m := range regexp.MustCompile("(?ms)^```sql( refused)?\n(.*?)^```").FindAllStringSubmatch(page, -1) {
 		if m[1] == "" {

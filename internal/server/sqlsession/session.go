@@ -237,6 +237,9 @@ func (s *Session) commitAlone(t Target, res Result, err error) (Result, error) {
 // writeCall signs a write as a call of its own.
 func (s *Session) writeCall(ctx context.Context, t Target, st Statement, args []any) (Result, error) {
 	call, err := t.Repository.Typed(ctx, s.Revision(t), st.Text, args...)
+	if err == nil && t.Account != "" { // the account of a locked key may be unknown
+		call.Action, err = t.Repository.Ledger().GuardStatements(t.Account, call.Contract, call.Action)
+	}
 	if err != nil {
 		return Result{}, err
 	}

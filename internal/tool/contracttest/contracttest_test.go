@@ -72,3 +72,26 @@ func BenchmarkTests(b *testing.B) {
 	}
 	b.ReportMetric(float64(b.N)*300/b.Elapsed().Seconds(), "tests/s")
 }
+
+func TestPersonasReadUnderTheRulesOfTheTestsMain(t *testing.T) {
+	const rules = "READ RULE ON item FOR ROLE (manager); READ RULE ON item (price) FOR PUBLIC WHERE stock > 0;"
+	f := Run(t.Context(), fstest.MapFS{
+		"shop.sql": {Data: []byte(strings.Replace(shop, "DIALECT 1", "DIALECT 2", 1) + rules)},
+		"shop_test.sql": {Data: []byte(`
+TEST 'only managers see the stock' AS
+  CALL add_item('tea', 400, 1);
+  AS bob: EXPECT SELECT * FROM item = ('tea', 400, NULL);
+  AS bob: CALL sell('tea', 1);
+  AS bob: EXPECT EMPTY SELECT * FROM item;
+  EXPECT SELECT stock FROM item = 0;
+  BRANCH eu;   GRANT manager TO eve;
+  SWITCH main; GRANT manager TO bob;
+  SWITCH eu;
+  AS bob: EXPECT SELECT stock FROM item = 0;
+  AS eve: EXPECT SELECT count(*) FROM item = 0;
+END;`)},
+	}, "shop_test.sql", Options{})
+	if f.Err != nil || len(f.Tests) != 1 || f.Failed() != 0 {
+		t.Fatalf("%v %v", f.Err, f.Tests)
+	}
+}

@@ -1,6 +1,7 @@
 package contracttest
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"slices"
@@ -14,7 +15,7 @@ import (
 )
 
 func (e expectRows) run(w *world) error {
-	columns, came, err := w.query(e.query)
+	columns, came, err := w.query(e.as, e.query)
 	if err != nil {
 		return err
 	}
@@ -24,13 +25,13 @@ func (e expectRows) run(w *world) error {
 	return w.compare(e.want.off, "the query gives", columns, e.want.list, came, e.one)
 }
 
-// query runs SQL on the current branch.
-func (w *world) query(q query) (columns []string, list [][]any, err error) {
+// query runs SQL on the current branch for a persona.
+func (w *world) query(reader string, q query) (columns []string, list [][]any, err error) {
 	// Blanks before the query give its errors the same line and column as in the file.
 	above := w.script.text[:q.off]
 	column := q.off - strings.LastIndexByte(above, '\n') - 1
 	sql := strings.Repeat("\n", strings.Count(above, "\n")) + strings.Repeat(" ", column) + q.sql
-	r, err := w.repo.Query(w.ctx, w.real(w.branch), sql, q.args...)
+	r, err := w.queryAs(reader, sql, q.args)
 	if err != nil {
 		return nil, nil, w.wrongQuery(q, err)
 	}
@@ -45,6 +46,28 @@ func (w *world) query(q query) (columns []string, list [][]any, err error) {
 		return nil, nil, w.wrongQuery(q, err)
 	}
 	return r.Columns(), list, nil
+}
+
+// queryAs applies the read rules of the test's own main, which is not the ledger's.
+func (w *world) queryAs(reader, sql string, args []any) (*sqlcontract.Rows, error) {
+	l := w.repo.Ledger()
+	main, err1 := l.StateOf(w.real("main"))
+	state, err2 := l.StateOf(w.real(w.branch))
+	if err := cmp.Or(err1, err2); err != nil {
+		return nil, err
+	}
+	access, err := l.Engine().Access(main, accountOf(reader))
+	if err != nil {
+		return nil, err
+	} else if access == nil {
+		return w.repo.Query(w.ctx, w.real(w.branch), sql, args...)
+	}
+	tree, err := l.TreeOf(state)
+	if err != nil {
+		return nil, err
+	}
+	defer tree.Close()
+	return tree.QueryAt(w.ctx, state, sqlcontract.Past{Access: access}, sql, args...)
 }
 
 // wrongQuery adds the place to an error of a query, unless the error shows its line itself. Lines

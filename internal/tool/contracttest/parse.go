@@ -141,7 +141,7 @@ func (p *parser) statement() (step, error) {
 	var err error
 	switch {
 	case p.word("AS"):
-		s.do, err = p.as()
+		return p.as(s)
 	case p.word("CALL"):
 		s.do, err = p.call(owner)
 	case p.word("BRANCH"):
@@ -155,7 +155,7 @@ func (p *parser) statement() (step, error) {
 	case p.word("MERGE"):
 		s.do, err = p.merge()
 	case p.word("EXPECT"):
-		return p.expect(s)
+		return p.expect(s, owner)
 	case p.word("AT"):
 		s.do, err = p.clock()
 	case p.word("GRANT"):
@@ -175,18 +175,23 @@ func (p *parser) statement() (step, error) {
 	return s, p.end()
 }
 
-func (p *parser) as() (statement, error) {
+// as parses the rest of a statement after AS.
+func (p *parser) as(s step) (step, error) {
 	who, err := p.persona()
-	if err != nil {
-		return nil, err
+	switch {
+	case err != nil:
+		return s, err
+	case !p.op(":"):
+		return s, p.wrong("a colon: AS " + who + ":")
+	case p.word("EXPECT"):
+		return p.expect(s, who)
+	case !p.word("CALL"):
+		return s, p.wrong("CALL or EXPECT; only @owner can run other statements")
 	}
-	if !p.op(":") {
-		return nil, p.wrong("a colon: AS " + who + ":")
+	if s.do, err = p.call(who); err != nil {
+		return s, err
 	}
-	if !p.word("CALL") {
-		return nil, p.wrong("CALL; only @owner can run other statements")
-	}
-	return p.call(who)
+	return s, p.end()
 }
 
 // call parses the rest of a statement after CALL.

@@ -158,8 +158,10 @@ func (p *parser) rows() ([][]any, error) {
 }
 
 // expect parses the rest of a statement after EXPECT, with the semicolon.
-func (p *parser) expect(s step) (step, error) {
+func (p *parser) expect(s step, reader string) (step, error) {
 	switch {
+	case reader != owner && p.peekWord("EVENT"):
+		return s, p.wrong("a query; EXPECT EVENT takes no AS")
 	case p.word("EVENT"):
 		e := expectEvent{contract: p.contract}
 		var err error
@@ -173,14 +175,14 @@ func (p *parser) expect(s step) (step, error) {
 		}
 		for _, f := range e.fields {
 			if f.name == "" {
-				return s, p.fail(f.off, "", " value=>write a field of an event as name => value=> value")
+				return s, p.fail(f.off, "", "write a field of an event as name => value")
 			}
 		}
 		s.do = e
 		return s, p.end()
 	case p.word("EMPTY"):
 		q, _, err := p.query(false)
-		s.do = expectRows{query: q, want: rows{off: s.off}}
+		s.do = expectRows{as: reader, query: q, want: rows{off: s.off}}
 		return s, err
 	}
 	q, equals, err := p.query(true)
@@ -189,7 +191,7 @@ func (p *parser) expect(s step) (step, error) {
 	}
 	end := p.at // after the semicolon
 	p.at = equals + 1
-	e := expectRows{query: q, want: rows{off: p.off()}}
+	e := expectRows{as: reader, query: q, want: rows{off: p.off()}}
 	if p.textOf(p.at) == "(" {
 		e.want.list, err = p.rows()
 	} else {

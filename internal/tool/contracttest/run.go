@@ -234,7 +234,24 @@ func (w *world) begin() error {
 	if err := w.deploy(w.script.contract); err != nil {
 		return err
 	}
-	return others(false)
+	if err := others(false); err != nil {
+		return err
+	}
+	return w.exemptPersonas()
+}
+
+// exemptPersonas frees the personas from the read rules of the ledger's main, which would let them call no action on the branches
+// of the tests. queryAs applies the rules instead.
+func (w *world) exemptPersonas() error {
+	if ruled, err := w.repo.Ledger().HasReadRules(); !ruled {
+		return err
+	}
+	for _, p := range w.script.personas {
+		if err := w.repo.Change(w.ctx, w.owner, dd.Grant{Role: dd.Producer, Pattern: "main", Account: accountOf(p)}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // uses lists the contracts that the tested one calls.

@@ -45,6 +45,7 @@ type (
 	}
 	// expectRows compares a query with rows, or with no rows if the list is empty.
 	expectRows struct {
+		as    string // the persona that reads
 		query query
 		want  rows
 		one   bool // one value without parentheses

@@ -177,6 +177,14 @@ func (b *Builder) applyDirectory(directory dd.State) (err error) {
 		return err
 	}
 	b.block.MayCall = ledger.AdmitsCalls(directory, spec.Branch.ID, b.block.Merge)
+	b.block.MayRestrict = func(account objectstore.Account) (string, error) {
+		if spec.Preview && account == spec.PreviewAs { // the dry run of a first deploy makes up its signer
+			if known, err := directory.IsMember(account); !known {
+				return "", err
+			}
+		}
+		return ledger.MayRestrict(directory)(account)
+	}
 	b.block.May = func(account objectstore.Account, keys []byte) error {
 		if spec.Preview && account == spec.PreviewAs {
 			return nil

@@ -54,12 +54,8 @@ func (p *Plan) readRules(old, new *ir.Contract) {
 		}
 	}
 	for _, t := range old.Tables {
-		switch what := "read rules of " + t.Name; {
-		case new.TableStoredAs(t.StoredAs()) != nil || old.ReadRulesOn(t) == nil:
-		case len(new.ReadRules) == 0:
-			p.uncover("-", what, "the contract has no rule left, so all readers see the past of this table")
-		default:
-			p.add(PlanSafe, "-", what+", whose past stays hidden until another table takes its name", "")
+		if new.TableStoredAs(t.StoredAs()) == nil && old.ReadRulesOn(t) != nil {
+			p.uncover("-", "read rules of "+t.Name, "whoever sees all the rest of the contract, or a later table of this name, sees its past")
 		}
 	}
 }

@@ -59,8 +59,7 @@ func TestThePlanSaysWhetherReadRulesUncoverData(t *testing.T) {
 		{allPay, "READ RULE ON pay (amount) FOR ROLE (hr);", "its readers may see less", "callers break"},
 		{allPay, "READ RULE ON pay FOR OWNER;", "+ read rule ON pay FOR OWNER\n", "callers break"},
 		{allPay + ownPay, ownPay + allPay, "nothing changes", "safe"},
-		{vault, "", "all readers see the past of this table", uncovers},
-		{vault + allPay, allPay, "whose past stays hidden", "safe"},
+		{vault + allPay, allPay, "- read rules of vault (uncovers", uncovers},
 	} {
 		p := emptyContracts{"hr": payTable + c.before}.plan(t, "hr", payTable+c.after)
 		if !strings.Contains(p.String(), c.line) || p.Summary() != c.summary {
