@@ -31,6 +31,8 @@ type BucketConfig struct {
 	// Hosts is the public key, in hex, that the hosts of many ledgers share. If it is set, this key lets machines write, and the
 	// directory does not: a host has no key of the ledger.
 	Hosts string `json:"hosts,omitempty"`
+	// Encrypted is set by Attach if it gets Options.Recipients, and by Restore if it finds the bucket encrypted.
+	Encrypted bool `json:"encrypted,omitempty"`
 }
 
 // bucketFile is the name of the file that holds a BucketConfig.
@@ -52,6 +54,9 @@ func readBucketConfig(dir string) (at BucketConfig, ok bool, err error) {
 
 func (at BucketConfig) write(dir string) error {
 	data, err := json.Marshal(at)
+	if err == nil && at.Encrypted { // version 1 would ignore the field, and upload plaintext
+		err = writeFormat(dir)
+	}
 	if err == nil {
 		err = atomicfile.Replace(filepath.Join(dir, metaDir, bucketFile), append(data, '\n'), 0o600)
 	}
@@ -73,14 +78,14 @@ func (r *Repository) connectBucket(o Options) (_ *objectstore.Remote, kept bool,
 	if o.ReadOnly {
 		cold := &objectstore.Remote{Name: at.Address}
 		if o.Bucket != nil {
-			cold.Bucket, _ = o.Bucket(at.Address) // without it, what is on this disk can still be read
+			cold.Bucket, _ = r.openBucket(at, o) // without it, what is on this disk can still be read
 		}
 		return cold, true, nil
 	}
 	if o.Bucket == nil {
 		return nil, true, fault.New(fault.InvalidArgument, "Set Options.Bucket to bucket.Open, or Options.ReadOnly.", "the ledger in %s is kept in %s, and this program cannot write there", r.dir, at.Address)
 	}
-	b, err := o.Bucket(at.Address)
+	b, err := r.openBucket(at, o)
 	if err != nil {
 		return nil, true, err
 	}
@@ -214,6 +219,7 @@ func Attach(dir string, at BucketConfig, key crypto.Signer, o Options) (_ *Repos
 	if dir, err = Find(dir); err != nil {
 		return nil, err
 	}
+	at.Encrypted = at.Encrypted || len(o.Recipients) > 0
 	was, kept, err := readBucketConfig(dir)
 	if err != nil {
 		return nil, err
@@ -243,7 +249,10 @@ func Attach(dir string, at BucketConfig, key crypto.Signer, o Options) (_ *Repos
 	}
 	o.attaching = true
 	if r, err = openOn(nil, dir, o); err == nil {
-		if err = r.Node(key).TakeStore(); err == nil && at.Hosts != "" {
+		if err = r.initEncryption(o.Recipients); err == nil {
+			err = r.Node(key).TakeStore()
+		}
+		if err == nil && at.Hosts != "" {
 			err = r.files.Send(context.Background(), false)
 		}
 		if err == nil {
@@ -262,7 +271,11 @@ func Attach(dir string, at BucketConfig, key crypto.Signer, o Options) (_ *Repos
 
 // RepairStore replaces the content of the bucket with the ledger on this disk.
 func (s Node) RepairStore(ctx context.Context) error {
-	return errors.Join(s.ledger.Store().Rebase(ctx), s.files.Send(ctx, true))
+	err := errors.Join(s.ledger.Store().Rebase(ctx), s.files.Send(ctx, true))
+	if b := s.encryption(); b != nil && err == nil {
+		return b.Repair(ctx)
+	}
+	return err
 }
 
 // forgetBucket reads the cold parts of a ledger back to this disk, and then removes the address of the bucket.
@@ -274,7 +287,10 @@ func forgetBucket(dir string, o Options) error {
 	if err := errors.Join(r.ledger.Store().Recall(context.Background()), r.Close()); err != nil {
 		return err
 	}
-	return os.Remove(filepath.Join(dir, metaDir, bucketFile))
+	if err := os.Remove(filepath.Join(dir, metaDir, bucketFile)); err != nil {
+		return err
+	}
+	return os.RemoveAll(filepath.Join(dir, metaDir, bucketKeysFile))
 }
 
 func noBucket() error {
@@ -334,7 +350,19 @@ func Detach(dir string, o Options) (away int, err error) {
 
 // Restore copies a ledger from its bucket to dir. It trusts only the ledger id; a zero id accepts any ledger. The replica
 // follows the machine that writes, until Node.TakeStore.
-func Restore(dir string, at BucketConfig, ledger objectstore.Hash, o Options) (_ *Repository, err error) {
+func Restore(dir string, at BucketConfig, ledger objectstore.Hash, o Options) (*Repository, error) {
+	r, err := restoreBucket(dir, at, ledger, o)
+	if at.Encrypted || !fault.Is(err, fault.NewerFormat) { // an encrypted object looks like one of a later version
+		return r, err
+	}
+	if is, failed := isEncrypted(at.Address, o); !is {
+		return nil, cmp.Or(failed, err)
+	}
+	at.Encrypted = true
+	return restoreBucket(dir, at, ledger, o)
+}
+
+func restoreBucket(dir string, at BucketConfig, ledger objectstore.Hash, o Options) (_ *Repository, err error) {
 	if dir, err = filepath.Abs(dir); err != nil {
 		return nil, fmt.Errorf("making a copy: %w", err)
 	}
@@ -375,6 +403,8 @@ type BucketStatus struct {
 	Behind  bool
 	Waiting int   // commits that are only on this disk
 	Cold    int64 // bytes of blocks and states that are only in the bucket
+
+	Encrypted bool
 }
 
 // BucketStatus returns nil if only this machine has the ledger.
@@ -387,5 +417,5 @@ func (s Node) BucketStatus() (*BucketStatus, error) {
 	if err := wire.Unmarshal(status.Grant, &g); err != nil {
 		return nil, err
 	}
-	return &BucketStatus{Address: status.Name, Writer: g.Account, Refused: status.Refused, Behind: status.Behind, Waiting: status.Waiting, Cold: status.Cold}, nil
+	return &BucketStatus{Address: status.Name, Writer: g.Account, Refused: status.Refused, Behind: status.Behind, Waiting: status.Waiting, Cold: status.Cold, Encrypted: s.encryption() != nil}, nil
 }

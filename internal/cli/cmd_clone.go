@@ -27,7 +27,7 @@ import (
 func (a *app) cloneCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "clone", Usage: "clone a ledger from a server, a folder or a file", ArgsUsage: "SOURCE [DIR]", Category: "start",
-		Flags: append(flags.Fetch(), &ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"},
+		Flags: append(flags.Fetch(), flags.DecryptWith(), &ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"},
 			&ucli.StringFlag{Name: "at", Usage: "begin on a new branch with the rows of revision `REV`"}),
 		Action: a.clone,
 	}

@@ -25,7 +25,7 @@ import (
 func (a *app) fetchCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "fetch", Usage: "download new blocks from another replica", ArgsUsage: "[SOURCE]", Category: "work",
-		Flags: append(flags.Fetch(), &ucli.BoolFlag{Name: "unshallow", Usage: "also fetch the transactions that --depth left out"},
+		Flags: append(flags.Fetch(), flags.DecryptWith(), &ucli.BoolFlag{Name: "unshallow", Usage: "also fetch the transactions that --depth left out"},
 			&ucli.BoolFlag{Name: "files", Usage: "also fetch the files that --no-files left out"}, pruneFlag()), Action: a.fetch,
 	}
 }

@@ -109,7 +109,7 @@ func (a *app) init(c *ucli.Context) error {
 			return err
 		}
 		a.repo = nil
-		if kept, err = a.attach(dir, c.String("store"), false); err != nil {
+		if kept, err = a.attach(dir, c.String("store"), false, nil); err != nil {
 			return err
 		}
 		r = a.repo

@@ -15,7 +15,7 @@ import (
 func (a *app) pullCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "pull", Usage: "fetch new blocks, and merge them into your own branch", ArgsUsage: "[SOURCE [BRANCH]]", Category: "work",
-		Flags: append(flags.Fetch(), pruneFlag(), flags.AllowChanged(), &ucli.BoolFlag{Name: "ff-only", Usage: "fail unless the merge is a fast-forward"}), Action: a.pull,
+		Flags: append(flags.Fetch(), flags.DecryptWith(), pruneFlag(), flags.AllowChanged(), &ucli.BoolFlag{Name: "ff-only", Usage: "fail unless the merge is a fast-forward"}), Action: a.pull,
 	}
 }
 

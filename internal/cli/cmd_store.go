@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"filippo.io/age"
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -35,10 +36,11 @@ func (a *app) storeCommand() *ucli.Command {
 			{Name: "check", Usage: "test whether a store handles concurrent writes safely", ArgsUsage: "ADDRESS", Action: a.storeCheck},
 			{
 				Name: "attach", Usage: "keep this ledger in a store from now on", ArgsUsage: "ADDRESS", Action: a.storeAttach,
-				Flags: []ucli.Flag{&ucli.BoolFlag{Name: "behind", Usage: "acknowledge a write once it is on the local disk, and send it to the store afterwards"}},
+				Flags: append([]ucli.Flag{&ucli.BoolFlag{Name: "behind", Usage: "acknowledge a write once it is on the local disk, and send it to the store afterwards"}}, flags.Encrypt()...),
 			},
+			a.upkeep().RecipientsCommand(),
 			{Name: "standby", Usage: "allow another machine to take over if this one fails", ArgsUsage: "KEY", Action: a.inRepo(a.storeStandby)},
-			{Name: "take", Usage: "take over the write lease: make this machine the ledger's writer", Action: a.storeTake},
+			{Name: "take", Usage: "take over the write lease: make this machine the ledger's writer", Action: a.storeTake, Flags: []ucli.Flag{flags.DecryptWith()}},
 			{Name: "cache", Usage: "limit how much of the ledger is on this disk", ArgsUsage: "SIZE", Action: a.storeCache},
 			{Name: "detach", Usage: "stop writing this ledger to its store", Action: a.storeDetach},
 			{Name: "mend", Usage: "replace the contents of the store with this replica", Action: a.inRepo(a.storeMend)},
@@ -98,11 +100,16 @@ func (a *app) storeAttach(c *ucli.Context) error {
 		return servedAlready()
 	}
 	behind := c.Bool("behind")
-	address, err := a.attach(dir, c.Args().First(), behind)
+	recipients, err := a.upkeep().Recipients(c)
+	if err != nil {
+		return err
+	}
+	address, err := a.attach(dir, c.Args().First(), behind, recipients)
 	if err != nil {
 		return err
 	}
 	a.Done("The ledger is kept in %s, too.", address)
+	a.upkeep().SayEncrypted(recipients)
 	if behind {
 		a.Say("  A write is acknowledged once it is on the local disk. If this machine is lost, writes not yet in the store are lost. To see the lag: aergo status")
 	}
@@ -115,7 +122,7 @@ func servedAlready() error {
 }
 
 // attach checks a store and attaches it to the ledger in dir.
-func (a *app) attach(dir, given string, behind bool) (address string, err error) {
+func (a *app) attach(dir, given string, behind bool, recipients []string) (address string, err error) {
 	if address, err = a.storeAddress(given); err != nil {
 		return "", err
 	}
@@ -126,7 +133,7 @@ func (a *app) attach(dir, given string, behind bool) (address string, err error)
 	if err := a.goodStore(address); err != nil {
 		return "", err
 	}
-	a.repo, err = repo.Attach(dir, repo.BucketConfig{Address: address, Behind: behind}, key, repo.Options{Bucket: bucket.Open})
+	a.repo, err = repo.Attach(dir, repo.BucketConfig{Address: address, Behind: behind}, key, repo.Options{Bucket: bucket.Open, Recipients: recipients})
 	return address, err
 }
 
@@ -145,7 +152,7 @@ func (a *app) cloneStore(c *ucli.Context) error {
 		return err
 	}
 	given := cmp.Or(c.Args().Get(1), path.Base(filepath.ToSlash(address)))
-	r, err := repo.Restore(a.path(given), repo.BucketConfig{Address: address}, id, repo.Options{Bucket: bucket.Open})
+	r, err := repo.Restore(a.path(given), repo.BucketConfig{Address: address}, id, repo.Options{Bucket: bucket.Open, Identities: []age.Identity{a.decrypter()}})
 	if err != nil {
 		return err
 	}
@@ -204,7 +211,7 @@ func (a *app) storeTake(c *ucli.Context) error {
 	if forward.IsServed(dir) {
 		return servedAlready()
 	}
-	r, err := repo.Open(dir, repo.Options{Bucket: bucket.Open})
+	r, err := repo.Open(dir, repo.Options{Bucket: bucket.Open, Identities: []age.Identity{a.decrypter()}})
 	if err != nil {
 		return err
 	}
@@ -239,6 +246,9 @@ func (a *app) storeTake(c *ucli.Context) error {
 		if err := a.takeOverBranch(r, b, key, as); err != nil {
 			return err
 		}
+	}
+	if err := a.addRecipients(r); err != nil {
+		return err
 	}
 	lacks, err := r.Ledger().WantedFiles()
 	if err != nil {
@@ -346,9 +356,21 @@ func (a *app) storeStandby(c *ucli.Context, r *repo.Repository) error {
 			names = append(names, b.Name)
 		}
 	}
+	if err := a.addRecipients(r, strings.TrimSpace(c.Args().First())); err != nil {
+		return err
+	}
 	a.Done("%s can take over the directory and %s.", a.Who(machine), strings.Join(names, ", "))
 	a.Next("on the standby, if this machine fails: aergo store take")
 	return a.document(map[string]any{"account": machine, "branches": names})
+}
+
+// addRecipients lets this machine and some keys decrypt the store, if that is encrypted.
+func (a *app) addRecipients(r *repo.Repository, lines ...string) error {
+	at, err := r.Node(nil).BucketStatus()
+	if err != nil || at == nil || !at.Encrypted {
+		return err
+	}
+	return r.Node(nil).ChangeRecipients(a.ctx, lines, nil)
 }
 
 func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
@@ -369,11 +391,14 @@ func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
 // storeText describes the state of the ledger's store for aergo status.
 func storeText(at *repo.BucketStatus, problems []health.Problem) string {
 	address := at.Address
+	if at.Encrypted {
+		address += " (encrypted)"
+	}
 	if at.Cold > 0 {
 		address += " (" + human.Size(at.Cold) + " only in the store)"
 	}
 	switch {
-	case fault.Is(at.Refused, fault.StoreDamaged), fault.Is(at.Refused, fault.StoreLostWrites), fault.Is(at.Refused, fault.NewerFormat):
+	case fault.Is(at.Refused, fault.StoreDamaged), fault.Is(at.Refused, fault.StoreLostWrites), fault.Is(at.Refused, fault.NewerFormat), fault.Is(at.Refused, fault.CannotDecrypt):
 		return address + ": " + human.Clean(at.Refused.Error())
 	case len(problems) > 0 && at.Waiting == 0:
 		return address + ": " + problems[0].Task + " fails"

@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"cmp"
 	"crypto"
 	"errors"
 	"io/fs"
 	"os"
 	"strings"
+
+	"filippo.io/age"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
@@ -13,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // Local returns the keys of this process. In a daemon these are not the user's keys, which are in a.keyring.
@@ -27,6 +31,21 @@ func (a *app) chosenKey() string {
 		return a.chosenKeyIn(a.repo.Dir())
 	}
 	return a.chosenKeyIn("")
+}
+
+// ledgerKeyName is chosenKey, also before the command has opened its repository. A clone has none yet.
+func (a *app) ledgerKeyName() string {
+	if a.repo == nil && a.cmd.Command.Name != "clone" {
+		if dir, err := repo.Find(a.repoDir()); err == nil {
+			return a.chosenKeyIn(dir)
+		}
+	}
+	return a.chosenKey()
+}
+
+// decrypter returns the key that decrypts bundles and stores. It is loaded only if one is encrypted.
+func (a *app) decrypter() age.Identity {
+	return a.keyring.Identity(cmp.Or(a.cmd.String("decrypt-with"), a.ledgerKeyName()))
 }
 
 // namedKey returns the key that --key or AERGO_KEY names, or "".

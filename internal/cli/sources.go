@@ -47,10 +47,10 @@ func (a *app) source(given string, key crypto.Signer) (from repo.Source, address
 		var done func()
 		if path, done, err = a.disk.Borrow(a.path(given)); err == nil {
 			defer done()
-			from, err = repo.OpenBundle(path)
+			from, err = a.upkeep().OpenBundleFile(path)
 		}
 	} else if info, e := os.Stat(address); e == nil && !info.IsDir() { // a file that is stored as a remote
-		from, err = repo.OpenBundle(address)
+		from, err = a.upkeep().OpenBundleFile(address)
 	} else {
 		from, err = a.folder(address, key)
 	}

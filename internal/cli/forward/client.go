@@ -131,6 +131,8 @@ type clientSession struct {
 	grants *grants
 	keys   map[string]crypto.Signer // open, by name
 	ledger [32]byte                 // the ledger for which the command signs
+
+	unwrapped []byte // the header of the age file that the command decrypts
 }
 
 // serve answers a request of the daemon.
@@ -149,6 +151,8 @@ func (n *clientSession) serve(m control.Message) (control.Message, error) {
 		return n.edit(m)
 	case "sign":
 		return n.sign(m.Name, m.Data)
+	case "unwrap":
+		return n.unwrap(m.Name, m.Data)
 	case "signtext":
 		n.mu.Lock()
 		key := n.keys[m.Name]
@@ -187,6 +191,9 @@ func (n *clientSession) publicKeys(which, name string) ([]keyring.Key, error) {
 		return []keyring.Key{k}, err
 	case "line":
 		line, err := n.Keys.PublicLine(name)
+		return []keyring.Key{{Line: line}}, err
+	case "recipient":
+		line, err := n.Keys.OwnRecipient(name)
 		return []keyring.Key{{Line: line}}, err
 	case "open":
 		key, err := n.Keys.Open(name)

@@ -53,6 +53,8 @@ func grantsOf(c *Client) *grants {
 			g.get = word(0)
 		}
 		words = nil
+	case "store recipients": // it names only keys
+		return g
 	case "export":
 		g.allow(word(0), create)
 	case "git export":
@@ -87,6 +89,7 @@ func grantsOf(c *Client) *grants {
 			g.allow(c.flag(name), read)
 			g.allow(c.flag(name)+".sig", read)
 		case "message":
+		case "decrypt-with", "recipient": // they may name private keys, which stay with the client
 		default:
 			words = slices.Concat(words, values)
 		}

@@ -2,6 +2,8 @@ package keyring
 
 import (
 	"crypto"
+
+	"filippo.io/age"
 )
 
 // A Keyring finds the user's keys. A name is that of a key in the key folder, a path, or agent:COMMENT.
@@ -18,4 +20,7 @@ type Keyring interface {
 	// PublicLine returns a public key as OpenSSH writes it. given may also be an account, a .pub file, or such a line.
 	PublicLine(given string) (string, error)
 	Open(name string) (crypto.Signer, error)
+	// OwnRecipient returns the public line of a key, if the user can decrypt with it. Identity decrypts, also with a key of age-keygen.
+	OwnRecipient(name string) (string, error)
+	Identity(name string) age.Identity
 }

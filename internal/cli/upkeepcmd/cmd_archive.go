@@ -6,6 +6,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -14,7 +15,7 @@ import (
 func (a Env) ArchiveCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "archive", Usage: "move the history before a block to a bundle, and free its space", ArgsUsage: "REV FILE", Category: "history",
-		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be moved, and change nothing"}, noKeyFlag()},
+		Flags:  append([]ucli.Flag{&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be moved, and change nothing"}, noKeyFlag(), flags.DecryptWith()}, flags.Encrypt()...),
 		Action: a.InRepo(a.archive),
 	}
 }
@@ -32,6 +33,13 @@ func (a Env) archive(c *ucli.Context, r *repo.Repository) error {
 	to, err := a.place(c.Args().Get(1))
 	if err != nil {
 		return err
+	}
+	recipients, err := a.bundleRecipients(c, r)
+	if err != nil {
+		return err
+	}
+	if recipients != nil {
+		to = encryptedPlace{to, recipients, a.Identity()}
 	}
 	place := to.String()
 	var key crypto.Signer
@@ -52,6 +60,7 @@ func (a Env) archive(c *ucli.Context, r *repo.Repository) error {
 		a.Say("Dry run, this would be archived: %s.", what)
 	default:
 		a.Done("Archived %s in %s, and verified the archive.", what, place)
+		a.SayEncrypted(recipients)
 		a.Say("  Blocks and states took %s here, and take %s now.", human.Size(did.Before), human.Size(did.After))
 		a.Say("  Keep a second copy of the archive, because later backups lack these blocks.")
 	}

@@ -25,16 +25,16 @@ func (a Env) BundleCommand() *ucli.Command {
 		Subcommands: []*ucli.Command{
 			{
 				Name: "create", Usage: "write a file that aergo clone and aergo fetch read", ArgsUsage: "FILE", Action: a.InRepo(a.bundleCreate),
-				Flags: []ucli.Flag{
+				Flags: append([]ucli.Flag{
 					&ucli.StringFlag{Name: "since", Usage: "leave out block `REV` and all before it"},
 					&ucli.StringSliceFlag{Name: "branch", Aliases: []string{"b"}, Usage: "only branch `B`, or all under eu/*"},
 					&ucli.BoolFlag{Name: "no-files", Usage: "leave out the contents of files"},
 					noKeyFlag(),
-				},
+				}, flags.Encrypt()...),
 			},
 			{
 				Name: "verify", Usage: "verify a whole ledger in a file, without keeping it", ArgsUsage: "FILE", Action: a.bundleVerify,
-				Flags: append([]ucli.Flag{&ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}, flags.Unpublished()}, gapFlags()...),
+				Flags: append([]ucli.Flag{&ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}, flags.Unpublished(), flags.DecryptWith()}, gapFlags()...),
 			},
 		},
 	}
@@ -73,10 +73,17 @@ func (a Env) bundleCreate(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	recipients, err := a.bundleRecipients(c, r)
+	if err != nil {
+		return err
+	}
+	bundle := encrypting(func(to io.Writer) error {
+		return r.WriteBundle(a.Ctx, to, key, c.String("since"), c.StringSlice("branch"), !c.Bool("no-files"))
+	}, recipients)
 	var out countingWriter
 	write := func(to io.Writer) error {
 		out.to = to
-		return r.WriteBundle(a.Ctx, &out, key, c.String("since"), c.StringSlice("branch"), !c.Bool("no-files"))
+		return bundle(&out)
 	}
 	if wanted, err := r.Ledger().WantedFiles(); err != nil {
 		return err
@@ -104,6 +111,7 @@ func (a Env) bundleCreate(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	a.Done("%s written, %d KB.", c.Args().First(), (out.bytes+999)/1000)
+	a.SayEncrypted(recipients)
 	if n := len(a.Kept(r)); n > 0 {
 		a.Say("  A bundle has blocks only. To send the %s of this replica, too: aergo request -o FILE", human.Plural(n, "request"))
 	}

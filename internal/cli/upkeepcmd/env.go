@@ -1,14 +1,16 @@
-// Package upkeepcmd has the commands that look after a ledger's data: verify, bundle, archive, gc and erase.
+// Package upkeepcmd has the commands that look after a ledger's data: verify, bundle, archive, gc, erase and store recipients.
 package upkeepcmd
 
 import (
 	"context"
 	"crypto"
 
+	"filippo.io/age"
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/cli/stampcmd"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -36,6 +38,10 @@ type Env struct {
 	// Path resolves the name of a file to read, and Output that of a file to write. Absolute resolves a name to store it.
 	Path, Absolute func(name string) string
 	Output         func(name string) (string, error)
+
+	Keys      func() keyring.Keyring
+	ChosenKey func() string       // the name of Key
+	Identity  func() age.Identity // decrypts with that key, or with the one of --decrypt-with
 
 	ExpectedLedger func(*ucli.Context) (*objectstore.Hash, error)
 	KeyBegin       func(r *repo.Repository, rev, contract, table string, text []string, whole bool) ([]any, error)

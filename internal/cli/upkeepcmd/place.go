@@ -43,7 +43,7 @@ func (a Env) OpenBundle(given string) (repo.Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	return repo.ReadBundle(file), nil
+	return a.readBundle(file)
 }
 
 // filePlace is a file of the user, even if a daemon runs the command.

@@ -57,11 +57,16 @@ type Settings struct {
 	Store struct {
 		// Address is that of the store which this host shares with others. Empty: only this disk has the ledgers.
 		Address string `toml:"address"`
+		// Encrypt encrypts the ledgers there for the key that the hosts share. The first host of a store decides it.
+		Encrypt bool `toml:"encrypt"`
 	} `toml:"store"`
 }
 
-// Check fails if an owner has no valid name or account.
+// Check fails if an owner has no valid name or account, or if there is no store to encrypt.
 func (s Settings) Check() error {
+	if s.Store.Encrypt && s.Store.Address == "" {
+		return fault.New(fault.InvalidValue, "Set the address of the store. For the host's own folder, use disk encryption.", "encrypt is set, but the host has no store")
+	}
 	for name, account := range s.Accounts {
 		if !placePart().MatchString(name) {
 			return fault.New(fault.InvalidValue, "Use lower-case letters, digits, dots, hyphens and underscores, and no dot at the end.", "%q cannot be the name of an owner's folder", name)
@@ -134,7 +139,7 @@ func Open(root string, set Settings, log *slog.Logger) (*Host, error) {
 	var shared *store
 	if set.Store.Address != "" {
 		var err error
-		if shared, err = openStore(root, set.Store.Address); err != nil {
+		if shared, err = openStore(root, set.Store.Address, set.Store.Encrypt); err != nil {
 			return nil, err
 		}
 	}

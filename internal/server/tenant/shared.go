@@ -79,7 +79,7 @@ func onlyCache(dir string) bool {
 // openShared opens the ledger that the store has at a place. If the store has none and this disk has one, it sends this ledger to
 // the store.
 func (h *Host) openShared(place string) (*repo.Repository, error) {
-	dir, o := h.dir(place), repo.Options{Bucket: h.store.open}
+	dir, o := h.dir(place), h.store.options()
 	log, err := h.store.logOf(place)
 	if err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func (h *Host) openShared(place string) (*repo.Repository, error) {
 	if hasDatabase(dir) {
 		return repo.Open(dir, o)
 	}
-	return repo.Restore(dir, repo.BucketConfig{Address: h.store.addressOf(place, log), Hosts: h.store.public}, objectstore.Hash{}, o)
+	return repo.Restore(dir, h.store.configOf(place, log), objectstore.Hash{}, o)
 }
 
 // adopt sends the ledger in the folder of a place to the store. Each attempt writes a log with a new name, and one object gives
@@ -121,7 +121,7 @@ func (h *Host) adopt(place string, o repo.Options) (*repo.Repository, error) {
 	if e.Directory.IsZero() { // a push has not brought all of it
 		return nil, answers.Denied()
 	}
-	r, err := repo.Attach(dir, repo.BucketConfig{Address: h.store.addressOf(place, log), Hosts: h.store.public}, h.store.key, o)
+	r, err := repo.Attach(dir, h.store.configOf(place, log), h.store.key, o)
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,10 @@ import (
 	"slices"
 	"strings"
 
+	"filippo.io/age"
 	"github.com/aergo-git/aergo-git/dd"
+
+	"github.com/aergo-git/aergo-git/internal/base/agefile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
@@ -26,6 +29,7 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // Several hosts can share a store. Then each of them answers for every ledger there, and its folder is a cache. The hosts do not
@@ -37,6 +41,9 @@ const (
 	logsPrefix   = "ledgers/" // + place + "/" + name of the log + "/": what an attached ledger has
 	readerPrefix = "readers/" // + place + "/" + account or everybody: the key may read something of the ledger
 	everybody    = "everybody"
+
+	// encryptedSuffix follows the key in the object hostsName. So no host of an earlier version joins, and uploads plaintext.
+	encryptedSuffix = " encrypted"
 )
 
 // keyFile has the key that the hosts share, in the folder with the ledgers.
@@ -49,24 +56,30 @@ type store struct {
 	key     crypto.Signer // lets a host write a ledger's log
 	public  string        // of key, in hex
 	secret  []byte        // seals the tokens of clients
+
+	encrypted bool         // the ledgers are, but not the other objects
+	identity  age.Identity // of key
 }
 
 // openStore opens the store of a host. The first host checks the engine and makes the key; all others must have this key.
-func openStore(root, address string) (*store, error) {
+func openStore(root, address string, encrypt bool) (*store, error) {
 	address = strings.TrimRight(address, "/")
 	b, err := bucket.Open(address)
 	if err != nil {
 		return nil, err
 	}
-	s, path := &store{address: address, bucket: b}, filepath.Join(root, keyFile)
+	s, path := &store{address: address, bucket: b, encrypted: encrypt}, filepath.Join(root, keyFile)
 	other := fault.New(fault.StoreKeyMismatch, "Copy the file "+keyFile+" from the folder of another host to "+path+".", "other hosts keep their ledgers in %s, and this host does not have their key, which it needs to write there", address)
-	_, err = s.get(hostsName)
+	hosts, err := s.get(hostsName)
 	first := errors.Is(err, objectstore.ErrNotFound)
 	if first {
 		err = bucket.Check(context.Background(), b)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("opening the store %s: %w", address, err)
+	}
+	if !first && bytes.HasSuffix(hosts, []byte(encryptedSuffix)) != encrypt {
+		return nil, fault.New(fault.StoreKeyMismatch, "Correct the setting in config.toml, or use a new address.", "the store %s was created with encrypt = %v, which cannot be changed", address, !encrypt)
 	}
 	if _, err = os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		s.key, err = keys.Load(path, nil)
@@ -87,10 +100,17 @@ func openStore(root, address string) (*store, error) {
 		return nil, err
 	}
 	s.public = hex.EncodeToString(public)
-	if won, err := s.claim(hostsName, s.public); err != nil {
+	claim := s.public
+	if encrypt {
+		claim += encryptedSuffix
+	}
+	if won, err := s.claim(hostsName, claim); err != nil {
 		return nil, err
 	} else if !won {
 		return nil, other
+	}
+	if s.identity, err = agefile.IdentityOf(private); err != nil {
+		return nil, err
 	}
 	s.secret, err = hkdf.Key(sha256.New, private.Seed(), nil, "aergo-git tokens of hosts", 32)
 	return s, err
@@ -159,6 +179,16 @@ func (s *store) logOf(place string) (string, error) {
 // addressOf returns the address of a log.
 func (s *store) addressOf(place, log string) string {
 	return s.address + "/" + logsPrefix + logPath(place, log)
+}
+
+// configOf returns how a ledger is attached to a log.
+func (s *store) configOf(place, log string) repo.BucketConfig {
+	return repo.BucketConfig{Address: s.addressOf(place, log), Hosts: s.public, Encrypted: s.encrypted}
+}
+
+// options returns the options with which the ledgers of the store are opened.
+func (s *store) options() repo.Options {
+	return repo.Options{Bucket: s.open, Identities: []age.Identity{s.identity}}
 }
 
 // open is repo.Options.Bucket. All ledgers of the store share its connections.
