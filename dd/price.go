@@ -16,6 +16,8 @@ type Price struct {
 	Payee      object.Account `cbor:"2,keyasint"` // the admin who has set the price, and gets the fees
 	// Stake means that stake elects the producers, if the branch has several. Then their backers get the fees.
 	Stake bool `cbor:"3,keyasint,omitempty"`
+	// MinStake is the number of coins with which anybody can stand for election: see Nominate. If it is zero, admins name all candidates.
+	MinStake uint64 `cbor:"4,keyasint,omitempty"`
 }
 
 // SetPrice sets the price of a registered branch; 0 ends it. It needs the right Admin on everything. The first price names the
@@ -26,6 +28,7 @@ type SetPrice struct {
 	Coin       string         `cbor:"3,keyasint,omitempty"` // name of the contract
 	Owner      object.Account `cbor:"4,keyasint,omitempty"` // of the contract
 	Stake      bool           `cbor:"5,keyasint,omitempty"`
+	MinStake   uint64         `cbor:"6,keyasint,omitempty"` // only with Stake, on main and on engine 2
 }
 
 func (SetPrice) kind() OperationKind { return KindPrice }
@@ -56,9 +59,15 @@ func (c SetPrice) records(s State, op Operation) ([]record, error) {
 			"the coin of this ledger is the contract %s of %s, and it cannot be changed", l.Coin, s.who(l.CoinOwner))
 	case c.Stake && !b.Together():
 		return nil, fault.New(fault.InvalidValue, "Name the candidates first: aergo branch protect --producers A,B,C,D --standby E", "one producer makes the blocks of %s, so there are no validators to elect by stake", b.Name)
+	case c.MinStake > MaxPrice || c.MinStake > 0 && (!c.Stake || b.Name != mainBranch):
+		return nil, fault.New(fault.InvalidValue, "aergo branch price main COINS --min-stake N", "a minimum stake is at most 10^15 coins, and is only for elections by stake on main")
+	case c.MinStake > 0:
+		if err := s.needsEngine2("an open election"); err != nil {
+			return nil, err
+		}
 	}
 	l.Coin, l.CoinOwner = c.Coin, c.Owner
-	b.Price = &Price{PerMillion: c.PerMillion, Payee: op.Account, Stake: c.Stake}
+	b.Price = &Price{PerMillion: c.PerMillion, Payee: op.Account, Stake: c.Stake, MinStake: c.MinStake}
 	return []record{{keyBranch(b.ID), b}, {keyLedger(), l}}, nil
 }
 

@@ -3,6 +3,7 @@ package dd
 import (
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -156,7 +157,12 @@ func (o Entry) Text(who func(object.Account) string) string {
 		if c.Stake {
 			s += ", stake elects the validators"
 		}
+		if c.MinStake > 0 {
+			s += fmt.Sprintf(", anybody with a stake of %d coins can stand", c.MinStake)
+		}
 		return s
+	case Nominate:
+		return "vote for the validators and standbys " + strings.Join(slicesx.Map(slices.Concat(c.Validators, c.Standbys), who), ", ")
 	}
 	return o.Kind
 }
@@ -324,6 +330,11 @@ func (o Entry) Fields() []Field {
 		add("reason", c.Reason.String(), "transactions", hashesText(c.Transactions), "values", hashesText(c.Values), "files", hashesText(c.Files))
 	case SetPrice:
 		add("branch", c.ID.String(), "price", c.PerMillion, "coin", c.Coin, "owner", string(c.Owner), "stake", c.Stake)
+		if c.MinStake > 0 {
+			add("minimum stake", c.MinStake)
+		}
+	case Nominate:
+		add("validators", accountsText(c.Validators), "standbys", accountsText(c.Standbys), "address", c.Address)
 	}
 	return list
 }

@@ -9,6 +9,9 @@ import (
 // belong to engine 2.
 func MayRestrict(state dd.State) func(objectstore.Account) (refusal string, err error) {
 	return func(account objectstore.Account) (string, error) {
+		if least, err := state.MinStake(); least > 0 || err != nil {
+			return "read rules cannot be deployed while main has open elections, because every candidate reads all of it", err
+		}
 		if exempt, err := state.ReadsAll(account); exempt || err != nil {
 			return "", err
 		}

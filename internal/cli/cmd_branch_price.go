@@ -2,11 +2,13 @@ package cli
 
 import (
 	"cmp"
+	"fmt"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/election"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -20,6 +22,7 @@ func (a *app) priceCommand() *ucli.Command {
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "coin", Usage: "fees are paid in contract `NAME` (default: coin)"},
 			&ucli.BoolFlag{Name: "stake", Usage: "elect the producers by stake, and pay the fees to the accounts that back them"},
+			&ucli.Uint64Flag{Name: "min-stake", Usage: "like --stake, and anybody with a stake of `N` coins can stand for election; 0 ends that"},
 		},
 	}
 }
@@ -35,12 +38,11 @@ func (a *app) price(c *ucli.Context, r *repo.Repository) error {
 	}
 	change := dd.SetPrice{ID: b.ID, PerMillion: uint64(amount)}
 	if amount > 0 {
-		if change.Stake = c.Bool("stake"); !c.IsSet("stake") && b.Price != nil && b.Protection != nil && len(b.Protection.Council) > 0 {
-			change.Stake = b.Price.Stake
-		}
-		if err := nameCoin(r, b, c.String("coin"), &change); err != nil {
+		if err := cmp.Or(chooseElection(c, r, b, &change), nameCoin(r, b, c.String("coin"), &change)); err != nil {
 			return err
 		}
+	} else if c.Uint64("min-stake") > 0 {
+		return fault.New(fault.InvalidFlagValue, "aergo branch price main 0.5 --min-stake N", "elections need a price above 0")
 	}
 	if done, err := a.change(r, change); done || err != nil {
 		return err
@@ -54,6 +56,23 @@ func (a *app) price(c *ucli.Context, r *repo.Repository) error {
 		a.Done("On %s, %s.", b.Name, a.priceText(b.Price))
 	}
 	return a.document(jsonview.BranchOf(b))
+}
+
+// chooseElection fills in how validators are elected. What the flags do not say stays as it is.
+func chooseElection(c *ucli.Context, r *repo.Repository, b ledger.Branch, change *dd.SetPrice) error {
+	if b.Price != nil && b.Protection != nil && len(b.Protection.Council) > 0 && (c.Bool("stake") || !c.IsSet("stake")) {
+		change.Stake, change.MinStake = b.Price.Stake, b.Price.MinStake
+	}
+	if c.IsSet("min-stake") {
+		change.MinStake = c.Uint64("min-stake")
+	}
+	if change.Stake = change.Stake || change.MinStake > 0; c.IsSet("stake") {
+		change.Stake = c.Bool("stake")
+	}
+	if change.MinStake == 0 {
+		return nil
+	}
+	return election.CheckOpen(r.Ledger())
 }
 
 // nameCoin fills in the coin of a change, after checking that the branch has a contract that can take fees.
@@ -71,12 +90,18 @@ func nameCoin(r *repo.Repository, b ledger.Branch, given string, change *dd.SetP
 	if err != nil || coin.Action("payer") == nil || coin.Action("charge") == nil {
 		return fault.New(fault.CoinUnusable, "aergo contract new coin · aergo deploy coin.sql", "branch %s has no contract %s that can take fees", b.Name, change.Coin)
 	}
+	if change.MinStake > 0 && coin.Action("candidates") == nil {
+		return fault.New(fault.CoinUnusable, "Add stand and candidates from the template: aergo contract new coin", "nobody can stand for election in %s, because it has no action candidates", change.Coin)
+	}
 	change.Owner = info.Owner
 	return nil
 }
 
 func (a *app) priceText(p *dd.Price) string {
 	text := "a million gas costs " + sqlcontract.Coins(p.PerMillion)
+	if p.MinStake > 0 {
+		return fmt.Sprintf("%s, and anybody with a stake of %d coins can stand for election as a validator", text, p.MinStake)
+	}
 	if p.Stake {
 		return text + ", and the producers are elected by stake"
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/election"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
@@ -176,6 +177,9 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 	tell("%s %s  %s%s  %s  gas %d%s", a.Paint("32", "✓"), name, ranIn(res), a.onBranch(res.Branch), changeText(call, res), res.Receipt.Gas, feeText(res.Receipt)+repeated)
 	for _, e := range res.Receipt.Events {
 		tell("  %s", render.EventText(e))
+	}
+	if warning := election.Warning(a.ctx, r.Ahead(), keys.Account(key), call); warning != "" {
+		a.Note("Warning: %s", warning)
 	}
 	if res.Block.IsZero() {
 		defer a.nextPush()

@@ -139,7 +139,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		lines = append(lines, []string{"  merging", "block " + s.Merging.Short() + " by cell, with open conflicts; calls are possible meanwhile"})
 	}
 	if s.Together != nil {
-		lines = append(lines, []string{"  final", a.togetherText(s)})
+		lines = append(lines, []string{"  final", a.togetherText(s)}, []string{"  sitting", a.seatsText(s.Together)})
 		lines = append(lines, a.conductLines(s.Together)...)
 	}
 	if s.Branch.Protection != nil {
@@ -161,6 +161,15 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		a.Next("%s", n)
 	}
 	return nil
+}
+
+// seatsText names the validators of the next block. Elections and faults make them differ from those that the directory lists.
+func (a *app) seatsText(t *repo.ValidatorStatus) string {
+	text := a.merges().Approvers(t.Members)
+	if len(t.Waiting) > 0 {
+		text += " · waiting: " + a.WhoAll(t.Waiting)
+	}
+	return text
 }
 
 // togetherText says how the producers of the current branch agree.

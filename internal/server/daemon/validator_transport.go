@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/server/election"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -40,6 +41,11 @@ func (o ledgerService) runValidator(ctx context.Context, key crypto.Signer, log 
 	v.answering = o.answering
 	defer v.ended.Wait()
 	v.ended.Go(v.probe)
+	if key != nil {
+		v.ended.Go(func() {
+			election.Run(ctx, o.Repository, key, func(err error) { log.Warn("cannot vote on the candidates of main", "error", err) })
+		})
+	}
 	o.Node(key).RunValidator(ctx, v.send, func(err error) { log.Warn("the validators of a branch", "error", err) })
 }
 

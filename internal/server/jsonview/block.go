@@ -96,12 +96,13 @@ type Branch struct {
 	Price      uint64      `json:"price,omitempty" doc:"price of a million gas, in billionths of the ledger's coin"`
 	Offer      uint64      `json:"offer,omitempty" doc:"price to sign in a transaction: the higher of this branch's price and main's"`
 	Stake      bool        `json:"stake,omitempty" doc:"true if the validators are elected by stake"`
+	MinStake   uint64      `json:"min_stake,omitempty" doc:"coins with which anybody can stand for election"`
 }
 
 func BranchOf(b ledger.Branch) Branch {
 	price := cmp.Or(b.Price, &dd.Price{})
 	return Branch{b.Name, ID(b.ID), ID(b.Head), b.Number, Time(b.Time), string(b.Creator), b.Current, b.Registered, b.Deleted, b.Scratch, b.Policy, ProtectionOf(b.Protection),
-		price.PerMillion, b.Offer, price.Stake}
+		price.PerMillion, b.Offer, price.Stake, price.MinStake}
 }
 
 // Contract is a version of a contract.

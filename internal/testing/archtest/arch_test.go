@@ -116,6 +116,7 @@ var allowed = map[string]string{
 	"ledger/stamp":                 "branch/header objectstore/object internal/base/wire",
 	"internal/server/webui/chart":  "internal/server/jsonview internal/engine/sqlvalue",
 	"ledger/stampbook":             "ledger/stamp ledger branch objectstore internal/base/prolly internal/base/wire",
+	"internal/server/election":     "repo request ledger keys dd objectstore internal/bft/quorum internal/bft/validatorset",
 	"internal/server/witness":      "internal/server/jsonview repo sync ledger/proof ledger/stampbook ledger/stamp ledger dd branch objectstore",
 	"internal/testing/tsatest":     "",
 	"clients":                      "",

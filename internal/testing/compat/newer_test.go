@@ -231,7 +231,7 @@ func TestNewerBlocks(t *testing.T) {
 		n.direct(dd.KindEngine, dd.SetEngine{Engine: 2})
 		n.directory[0].Data = version2(n.directory[0].Data)
 	})
-	try("a new operation of the directory", func(n *next) { n.direct(24, map[int]string{1: "new"}) })
+	try("a new operation of the directory", func(n *next) { n.direct(100, map[int]string{1: "new"}) })
 
 	// Nothing was held against the peer: the same block in today's form is taken from it.
 	stream, block := today.stream()

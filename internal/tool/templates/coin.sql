@@ -261,6 +261,12 @@ CREATE TABLE producer (
   shared   INTEGER NOT NULL, -- fees that per_coin has counted
   per_coin INTEGER NOT NULL  -- what a coin has earned that was staked from the start
 );
+CREATE INDEX producer_coins ON producer (coins);
+CREATE TABLE candidate (
+  account    TEXT PRIMARY KEY,
+  public_key TEXT NOT NULL CHECK (length(public_key) <= 320),
+  address    TEXT NOT NULL CHECK (length(address) <= 320)
+);
 CREATE TABLE stake (
   holder   TEXT NOT NULL,
   producer TEXT NOT NULL,
@@ -339,6 +345,22 @@ END;
 CREATE ACTION staked(:producer TEXT) PUBLIC READONLY RETURNS (coins INTEGER) AS
 BEGIN
   RETURN ifnull((SELECT coins FROM producer WHERE account = :producer AND NOT EXISTS (SELECT 1 FROM aergo_lie WHERE producer = :producer)), 0);
+END;
+
+-- A server stands for election with its own key, if the ledger has open elections.
+CREATE ACTION stand(:public_key TEXT, :address TEXT) PUBLIC AS
+BEGIN
+  REQUIRE substr(:public_key, 1, 12) = 'ssh-ed25519 ' ELSE 'give the line of: aergo key show KEY --public';
+  REQUIRE substr(:address, 1, 8) = 'https://' ELSE 'give an address like https://HOST:PORT/PATH';
+  INSERT INTO candidate VALUES (@caller, :public_key, :address)
+    ON CONFLICT DO UPDATE SET public_key = :public_key, address = :address;
+END;
+
+CREATE ACTION candidates(:least INTEGER) PUBLIC READONLY RETURNS (account TEXT, public_key TEXT, address TEXT, coins INTEGER) AS
+BEGIN
+  SELECT p.account, c.public_key, c.address, p.coins FROM producer p JOIN candidate c ON c.account = p.account
+    WHERE p.coins >= :least AND p.account NOT IN (SELECT producer FROM aergo_lie)
+    ORDER BY p.coins DESC, p.account DESC LIMIT 64;
 END;
 
 CREATE ACTION punish(:producer TEXT) PRIVATE AS
