@@ -1,5 +1,7 @@
 package simplex
 
+import "slices"
+
 // ID names a block.
 type ID [32]byte
 
@@ -45,6 +47,9 @@ type Set struct {
 	First  uint64   // index of the leader of round 0, so that epochs need not begin with the same one
 	Crash  bool     // validators may stop but not equivocate: a majority is a quorum
 }
+
+// Equal returns a set of n validators with the same weight.
+func Equal(n int) Set { return Set{Weight: slices.Repeat([]uint64{1}, n)} }
 
 // Quorum is the weight that a certificate needs: two quorums share more weight than Byzantine validators can hold.
 func (s Set) Quorum() uint64 {
