@@ -165,6 +165,10 @@ WEEKS ?= 10000
 weeks: ## WEEKS random weeks of a team, which SQLite judges; about a second each
 	AERGO_WEEKS=$(WEEKS) go test -count=1 -timeout 0 -run TestATeamsWeek ./repo
 
+.PHONY: directory-worlds
+directory-worlds: ## the directory's validators in 100,000 simulated networks
+	AERGO_WORLDS=100000 go test -count=1 -timeout 1h -v -run TestWorlds ./internal/bft/directory
+
 # See docs/explanation/reliability.md. The pattern leaves the results and the counts on the screen.
 TORTURE = Torture|Killed|Kills|Power|Crash|Damage|Disk|MakeRoom|Clock|TimesThatJump|Partition|IsCut|CopiesSettle|Storm|TestWorlds|Chaos
 torture: ## kills, power cuts, bad disks, bit rot, wrong clocks, limits and partitions, for SOAK each; all output is in bin/torture.log

@@ -25,7 +25,7 @@ type Header struct {
 	Time       int64          `cbor:"5,keyasint"` // ms since 1970, not below the parent's
 	Operations [][]byte       `cbor:"6,keyasint"` // canonical bytes, applied in order
 	State      object.Hash    `cbor:"7,keyasint"` // root of the state map after the block
-	Producer   object.Account `cbor:"8,keyasint"`
+	Producer   object.Account `cbor:"8,keyasint"` // empty if validators have made the block
 	// Extensions: an unknown odd key is ignored, an unknown even key is an error.
 	Extensions map[uint64]cbor.RawMessage `cbor:"9,keyasint,omitempty"`
 }
@@ -46,7 +46,7 @@ type SealedBlock struct {
 
 // seals is the stored form of a block's seal.
 type seals struct {
-	Producer   []byte   `cbor:"1,keyasint"`
+	Producer   []byte   `cbor:"1,keyasint"` // or the certificate of the validators
 	Operations [][]byte `cbor:"2,keyasint"`
 	// Consents has the consents to each operation. It is nil if no operation has any.
 	Consents [][]Consent `cbor:"3,keyasint,omitempty"`
@@ -211,42 +211,64 @@ func (s State) Follow(chain iter.Seq2[SealedBlock, error], passed func(State, Se
 
 // next is Next, but leaves verifying the signatures to v.
 func (s State) next(sealed SealedBlock, v *signatures) (State, error) {
-	b, err := DecodeBlock(sealed.Data)
+	b, sl, err := s.decodeNext(sealed)
 	if err != nil {
 		return State{}, err
 	}
-	bad := func(what string, args ...any) (State, error) {
-		return State{}, fault.New(fault.BadSignature, "fetch the directory from its producer, or from a replica that you trust", "directory block %d of ledger %s: "+what,
-			append([]any{b.Number, s.Ledger().Short()}, args...)...)
+	if s.HasValidators() && b.Producer == "" {
+		err = s.addCertificate(v, sl.Producer, b)
+	} else {
+		err = s.addProducerSeal(v, sl.Producer, b)
 	}
-	last := s.block
-	switch {
+	if err != nil {
+		return State{}, err
+	}
+	return s.execute(b, sl, v)
+}
+
+func (s State) badBlock(b Block, what string, args ...any) error {
+	return fault.New(fault.BadSignature, "fetch the directory from its producer, or from a replica that you trust", "directory block %d of ledger %s: "+what,
+		append([]any{b.Number, s.Ledger().Short()}, args...)...)
+}
+
+// decodeNext decodes a block and its seal, and checks that the block follows s's own.
+func (s State) decodeNext(sealed SealedBlock) (b Block, sl seals, err error) {
+	if b, err = DecodeBlock(sealed.Data); err != nil {
+		return b, sl, err
+	}
+	switch last := s.block; {
 	case b.Ledger != s.Ledger():
-		return bad("it belongs to another ledger, %s", b.Ledger.Short())
+		return b, sl, s.badBlock(b, "it belongs to another ledger, %s", b.Ledger.Short())
 	case b.Parent != last.ID || b.Number != last.Number+1:
-		return bad("it does not follow block %d, %s", last.Number, last.ID.Short())
+		return b, sl, s.badBlock(b, "it does not follow block %d, %s", last.Number, last.ID.Short())
 	case b.Time < last.Time:
-		return bad("its time %d is before the time of its parent, %d", b.Time, last.Time)
+		return b, sl, s.badBlock(b, "its time %d is before the time of its parent, %d", b.Time, last.Time)
 	}
+	if err := wire.UnmarshalLimit(sealed.Seal, &sl, MaxSeals); err != nil {
+		return b, sl, s.badBlock(b, "%w", err)
+	}
+	return b, sl, nil
+}
+
+// addProducerSeal is addSeal for the next block, and checks that its producer may make it.
+func (s State) addProducerSeal(v *signatures, seal []byte, b Block) error {
 	if !takesOver(b) {
 		if err := Decide(s, Question{Account: b.Producer, Right: RightDirect}); err != nil {
-			return bad("%w", err)
+			return s.badBlock(b, "%w", err)
 		}
-	}
-	var sl seals
-	if err := wire.UnmarshalLimit(sealed.Seal, &sl, MaxSeals); err != nil {
-		return bad("%w", err)
 	}
 	signed, err := b.signed()
 	if err != nil {
-		return State{}, err
-	}
-	if err := s.addSeal(v, sl.Producer, b.Producer, sign.PurposeDirectory, signed, func(err error) error {
-		_, err = bad("it is not signed by its producer %s: %w", s.who(b.Producer), err)
 		return err
-	}); err != nil {
-		return State{}, err
 	}
+	return s.addSeal(v, seal, b.Producer, sign.PurposeDirectory, signed, func(err error) error {
+		return s.badBlock(b, "it is not signed by its producer %s: %w", s.who(b.Producer), err)
+	})
+}
+
+// execute applies the operations of the next block, and checks that they lead to its roots.
+func (s State) execute(b Block, sl seals, v *signatures) (State, error) {
+	bad := func(what string, args ...any) (State, error) { return State{}, s.badBlock(b, what, args...) }
 	if len(sl.Operations) != len(b.Operations) {
 		return bad("it has %d operations but %d seals (signatures of their authors)", len(b.Operations), len(sl.Operations))
 	}
@@ -276,6 +298,11 @@ func (s State) next(sealed SealedBlock, v *signatures) (State, error) {
 	}
 	if next.index == nil && !index.IsZero() || next.index != nil && next.index.Root() != index {
 		return bad("its index for short proofs does not follow from its operations")
+	}
+	if b.Producer != "" && next.HasValidators() {
+		if err := s.checkHandover(b); err != nil {
+			return bad("%w", err)
+		}
 	}
 	next.block = b
 	return next, nil
@@ -320,22 +347,43 @@ func (s State) Make(now int64, ops []SignedOperation, descriptor []byte, signers
 	if err != nil {
 		return SealedBlock{}, State{}, err
 	}
+	if len(ops) == 1 {
+		if at, ok := s.handoverTime(ops[0].Data); ok {
+			if at > now+MaxBlockAhead || at < now-MaxOperationLife {
+				return SealedBlock{}, State{}, fault.New(fault.ClockSkew, "Compare the clocks, and make a new request.", "the request is dated %s, and this machine's clock shows %s", clockText(at), clockText(now))
+			}
+			now = at
+		}
+	}
+	h, sl, err := s.build(now, ops, account)
+	if err != nil {
+		return SealedBlock{}, State{}, err
+	}
+	sealed, err := seal(h, sl, d, signers)
+	if err != nil {
+		return SealedBlock{}, State{}, err
+	}
+	next, err := s.Next(sealed) // verify our own block like a foreign one
+	return sealed, next, err
+}
+
+// build returns the next block, and its seal without the producer's part.
+func (s State) build(now int64, ops []SignedOperation, producer object.Account) (h Header, sl seals, err error) {
 	if len(ops) == 0 {
-		return SealedBlock{}, State{}, fault.New(fault.AlreadyExists, "", "a directory block needs at least one operation")
+		return h, sl, fault.New(fault.AlreadyExists, "", "a directory block needs at least one operation")
 	}
 	var v signatures
 	next, err := s.perform(ops, max(now, s.block.Time), &v, true)
 	if err := v.first(err); err != nil {
-		return SealedBlock{}, State{}, err
+		return h, sl, err
 	}
-	h := Header{Version: 1, Ledger: s.Ledger(), Parent: s.block.ID, Number: s.block.Number + 1,
-		Time: max(now, s.block.Time), State: next.Root(), Producer: account}
+	h = Header{Version: 1, Ledger: s.Ledger(), Parent: s.block.ID, Number: s.block.Number + 1,
+		Time: max(now, s.block.Time), State: next.Root(), Producer: producer}
 	if next.index != nil {
 		if err := h.setIndex(next.index.Root()); err != nil {
-			return SealedBlock{}, State{}, err
+			return h, sl, err
 		}
 	}
-	var sl seals
 	approved := slices.ContainsFunc(ops, func(o SignedOperation) bool { return len(o.Consents) > 0 })
 	for _, o := range ops {
 		h.Operations = append(h.Operations, o.Data)
@@ -344,12 +392,7 @@ func (s State) Make(now int64, ops []SignedOperation, descriptor []byte, signers
 			sl.Consents = append(sl.Consents, append([]Consent{}, o.Consents...))
 		}
 	}
-	sealed, err := seal(h, sl, d, signers)
-	if err != nil {
-		return SealedBlock{}, State{}, err
-	}
-	next, err = s.Next(sealed) // verify our own block like a foreign one
-	return sealed, next, err
+	return h, sl, nil
 }
 
 func seal(h Header, sl seals, d sign.Descriptor, signers []crypto.Signer) (sealed SealedBlock, err error) {

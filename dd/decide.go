@@ -143,6 +143,10 @@ type access struct {
 func (s State) decide(q Question) error {
 	switch q.Right {
 	case RightDirect:
+		if s.HasValidators() {
+			return fault.New(fault.NotDirectoryProducer, "Send a request to the running server of one of them.",
+				"%s may not make directory blocks alone: the validators %s make them together", s.who(q.Account), s.names(s.Validators()))
+		}
 		if q.Account != s.Producer() {
 			return fault.New(fault.NotDirectoryProducer, "Send a request to "+s.who(s.Producer())+".",
 				"%s may not make directory blocks: only %s may", s.who(q.Account), s.who(s.Producer()))

@@ -35,6 +35,9 @@
 // stored chain from the genesis on. They trust only the ledger id. If there are two
 // chains, State.Better decides which one Directory.Accept follows.
 //
+// After [SetValidators], a BFT validator set takes the producer's place. A block then begins as a [Draft], and is valid with
+// the certificate of a quorum.
+//
 // Records of the state map, by key:
 //
 //	"ledger"                        owner, producer, threshold, state format, visibility, term

@@ -16,7 +16,7 @@ import (
 type step struct {
 	Checkpoint checkpoint `cbor:"1,keyasint,omitzero"`
 	Block      []byte     `cbor:"2,keyasint,omitempty"` // in place of Checkpoint, if the block has no index
-	Seal       []byte     `cbor:"3,keyasint"`           // of its producer
+	Seal       []byte     `cbor:"3,keyasint"`           // of its producer, or the certificate of its validators
 	Takeover   *takeover  `cbor:"4,keyasint,omitempty"`
 }
 
@@ -129,13 +129,18 @@ func (x *Excerpt) follow(s State, st step) (State, error) {
 	return next, err
 }
 
-// authorizes checks that a later block is signed by the producer of s, or by an account that takes over right after s.
+// authorizes checks that a later block is signed by the producer or the validators of s, or by an account that takes over right after s.
 func (s State) authorizes(b Block, st step) error {
 	bad := func(what string, args ...any) error {
 		return fault.New(fault.BadSignature, "Ask for a new proof.", "directory block %d "+what, append([]any{b.Number}, args...)...)
 	}
 	if b.Number <= s.block.Number || b.Time < s.block.Time || st.Takeover != nil && (b.Parent != s.block.ID || b.Number != s.block.Number+1) {
 		return bad("does not follow block %d", s.block.Number)
+	}
+	if s.HasValidators() && st.Takeover == nil {
+		var v signatures
+		err := s.addCertificate(&v, st.Seal, b)
+		return v.first(err)
 	}
 	signer := s.Producer()
 	if t := st.Takeover; t != nil {

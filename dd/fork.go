@@ -20,8 +20,16 @@ const refFork = "fork/" // + term / account => the ids of the two blocks of a Fo
 // his keys, or a stand-by takes over.
 type Fork struct {
 	Term     Term
-	Producer object.Account
+	Producer object.Account // empty: a quorum of validators has certified each block
 	A, B     Block
+}
+
+// Signer says who has signed both chains: "producer NAME" or "validators".
+func (f Fork) Signer(name func(object.Account) string) string {
+	if f.Producer == "" {
+		return "validators"
+	}
+	return "producer " + name(f.Producer)
 }
 
 // tenure is the producer and the term of a block.
@@ -231,7 +239,7 @@ func (s State) Refusal(f Fork) error {
 		other = f.A
 	}
 	return fault.New(fault.DirectoryFork, fmt.Sprintf("The admins choose the chain to continue and its producer: aergo dd producer WHO --after %s for the chain that this replica follows, --after %s for the other", s.block.ID.Short(), other.ID.Short()),
-		"the directory's producer %s made two chains: block %d, %s, and block %d, %s", s.who(f.Producer), f.A.Number, f.A.ID.Short(), f.B.Number, f.B.ID.Short())
+		"the directory's %s made two chains: block %d, %s, and block %d, %s", f.Signer(s.who), f.A.Number, f.A.ID.Short(), f.B.Number, f.B.ID.Short())
 }
 
 // OtherLine returns the chain that proves a standing fork together with s's own, oldest

@@ -50,6 +50,9 @@ const (
 	// some KB.
 	MaxSeals = 1 << 20
 
+	// maxDraftSeals is MaxSeals for a Draft. It leaves room for the certificate, and validators save many drafts in one ref.
+	maxDraftSeals = MaxSeals / 8
+
 	// MaxExcerpt is the largest size of an Excerpt in bytes: enough for some 3,000 changes of the
 	// directory's producer.
 	MaxExcerpt = 8 << 20

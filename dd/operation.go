@@ -42,6 +42,7 @@ const (
 	KindNameOwner     OperationKind = 22 // needs engine 2
 	KindImport        OperationKind = 23 // needs a Migration
 	KindOpen          OperationKind = 24 // needs engine 2
+	KindValidators    OperationKind = 25 // needs engine 2
 	KindNominate      OperationKind = 26 // needs engine 2
 	KindToken         OperationKind = 27 // needs engine 2
 )
@@ -76,6 +77,7 @@ var kinds = map[OperationKind]struct {
 	KindNameOwner:     {"name owner", decodeAs[NameOwner]},
 	KindImport:        {"import", decodeAs[Import]},
 	KindOpen:          {"open contract", decodeAs[OpenContract]},
+	KindValidators:    {"directory validators", decodeAs[SetValidators]},
 	KindNominate:      {"nominate", decodeAs[Nominate]},
 	KindToken:         {"token", decodeAs[SetToken]},
 }
@@ -122,7 +124,7 @@ func (o SignedOperation) ID() object.Hash {
 
 // Change is the content of an operation: RegisterBranch, UpdateBranch, ProtectBranch,
 // AddTag, Grant, Revoke, AddIdentity, SetVisibility, SetKeys, SetThreshold, SetEngine,
-// RevokeKey, AnchorBranch, SetProducer, BeginEpoch, SetPeer, DeleteBranch,
+// RevokeKey, AnchorBranch, SetProducer, SetValidators, BeginEpoch, SetPeer, DeleteBranch,
 // Erase, TakeDirectory, SetPrice, DeleteTag, NameOwner, Nominate, SetToken, OpenContract or Import.
 type Change interface {
 	// records checks the change and the rights of its author in state s, and returns the

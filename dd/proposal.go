@@ -216,3 +216,13 @@ func (p Proposal) Done(s State) (bool, error) {
 	}
 	return s.hasRecord(keySeen(op.Account, op.Salt))
 }
+
+// Applied reports whether this very operation has taken effect, and not just one with its salt.
+func (s State) Applied(o SignedOperation) (bool, error) {
+	op, _, err := DecodeOperation(o.Data)
+	if err != nil {
+		return false, err
+	}
+	id, _, err := get[object.Hash](s, keySeen(op.Account, op.Salt))
+	return id == o.ID(), err
+}

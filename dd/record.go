@@ -81,6 +81,8 @@ type ledgerRecord struct {
 	// Coin and CoinOwner name the contract in which fees are paid.
 	Coin      string         `cbor:"13,keyasint,omitempty"`
 	CoinOwner object.Account `cbor:"14,keyasint,omitempty"`
+	// Invariant: exactly one of Producer and Validators is empty.
+	Validators []object.Account `cbor:"15,keyasint,omitempty"`
 }
 
 // record is an entry of the state map before it is encoded. A nil value deletes the key.

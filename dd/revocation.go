@@ -226,9 +226,7 @@ func (c RevokeKey) records(s State, op Operation) ([]record, error) {
 	} else if len(c.Last) == 0 {
 		return nil, fault.New(fault.NoChange, "", "%s is revoked already", s.what(c.Account, key))
 	}
-	if l != s.ledger {
-		list = append(list, record{keyLedger(), l})
-	}
+	list = append(list, record{keyLedger(), l})
 	for i, last := range c.Last {
 		if last.Branch.IsZero() || last.Block.IsZero() || i > 0 && bytes.Compare(c.Last[i-1].Branch[:], last.Branch[:]) >= 0 {
 			return nil, fault.New(fault.InvalidValue, "", "the last accepted blocks must be sorted by branch, each branch once")

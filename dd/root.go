@@ -36,7 +36,7 @@ func (s State) isRoot(op Operation, c Change) (bool, error) {
 				"%s is the directory's producer or one of its standbys, so only admins can change its keys", s.who(c.Account))
 		}
 		return true, err
-	case SetThreshold, SetEngine, RevokeKey, SetProducer:
+	case SetThreshold, SetEngine, RevokeKey, SetProducer, SetValidators:
 		return true, nil
 	}
 	return false, nil

@@ -133,7 +133,7 @@ func (s State) Ledger() object.Hash { return s.ledger.Ledger }
 // Owner returns the account that has every right.
 func (s State) Owner() object.Account { return s.ledger.Owner }
 
-// Producer returns the account that makes directory blocks.
+// Producer returns the account that makes directory blocks. It is empty if Validators make them.
 func (s State) Producer() object.Account { return s.ledger.Producer }
 
 // Public reports whether everybody may read.

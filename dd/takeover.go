@@ -19,7 +19,7 @@ func (t Term) String() string { return fmt.Sprintf("%d.%d", t.Appointed, t.Taken
 // after returns the term after an operation of this kind.
 func (t Term) after(k OperationKind) Term {
 	switch k {
-	case KindProducer:
+	case KindProducer, KindValidators:
 		return Term{t.Appointed + 1, 0}
 	case KindTakeDirectory:
 		t.Taken++
@@ -41,10 +41,10 @@ func (s State) Standbys() ([]object.Account, error) {
 	return list, err
 }
 
-// inOffice reports whether an account is the producer of the directory or one of its stand-bys.
+// inOffice reports whether an account is the producer of the directory or one of its stand-bys or validators.
 func (s State) inOffice(a object.Account) (bool, error) {
 	standbys, err := s.Standbys()
-	return a == s.Producer() || slices.Contains(standbys, a), err
+	return a == s.Producer() || slices.Contains(standbys, a) || slices.Contains(s.Validators(), a), err
 }
 
 // rekeyed begins a term in l if the keys of the producer or a stand-by change. Otherwise a holder of the old key could continue
@@ -59,10 +59,18 @@ func (s State) rekeyed(a object.Account, l *ledgerRecord) error {
 
 // begins returns the records with which a producer's term begins.
 func (s State) begins(by OperationKind, producer object.Account, standbys []object.Account) []record {
+	l := s.nextTerm(by)
+	l.Producer = producer
+	return []record{{keyLedger(), l}, standbyRecord(standbys)}
+}
+
+// nextTerm returns the ledger record of the term that an operation begins, with nobody in office yet.
+func (s State) nextTerm(by OperationKind) ledgerRecord {
 	l := s.ledger
 	t := l.term().after(by)
-	l.Producer, l.Term, l.Taken, l.Appointed = producer, t.Appointed, t.Taken, s.block.Number+1
-	return []record{{keyLedger(), l}, standbyRecord(standbys)}
+	l.Term, l.Taken, l.Appointed = t.Appointed, t.Taken, s.block.Number+1
+	l.Producer, l.Validators = "", nil
+	return l
 }
 
 func standbyRecord(standbys []object.Account) record {

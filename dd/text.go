@@ -139,6 +139,8 @@ func (o Entry) Text(who func(object.Account) string) string {
 			s += ", after directory block " + c.After.Short()
 		}
 		return s
+	case SetValidators:
+		return "directory validators " + strings.Join(slices.Sorted(slices.Values(slicesx.Map(c.Validators, who))), ", ")
 	case TakeDirectory:
 		return "take over as producer of the directory"
 	case RevokeKey:
@@ -318,6 +320,8 @@ func (o Entry) Fields() []Field {
 			add("after", c.After.String())
 		}
 		add("standbys", accountsText(c.Standbys))
+	case SetValidators:
+		add("validators", accountsText(c.Validators))
 	case RevokeKey:
 		add("account", string(c.Account), "key", hex.EncodeToString(c.Key))
 		last := slicesx.Map(c.Last, func(l Last) string { return l.Branch.String() + "=" + l.Block.String() })

@@ -24,6 +24,8 @@ type DirectoryInfo struct {
 	Owner    objectstore.Account
 	Producer objectstore.Account   // the account that makes directory blocks
 	Standbys []objectstore.Account // accounts that may take over from Producer
+	// Validators make the directory blocks together. If there are any, Producer is empty.
+	Validators []objectstore.Account
 	// Threshold is the number of admins who must sign a root matter.
 	Threshold uint64
 	Public    bool
@@ -121,7 +123,7 @@ func (r *Ledger) headOf(s dd.State) (DirectoryInfo, error) {
 	}
 	b := s.Block()
 	info := DirectoryInfo{
-		Ledger: s.Ledger(), Owner: s.Owner(), Producer: s.Producer(), Threshold: s.Threshold(), Public: s.Public(),
+		Ledger: s.Ledger(), Owner: s.Owner(), Producer: s.Producer(), Validators: slices.Clone(s.Validators()), Threshold: s.Threshold(), Public: s.Public(),
 		Created: time.UnixMilli(g.Created).UTC(), Block: b.ID, Number: b.Number, Time: time.UnixMilli(b.Time).UTC(),
 	}
 	if info.Standbys, err = s.Standbys(); err != nil {

@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"errors"
@@ -313,6 +314,9 @@ func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (a Answe
 	}
 	if may {
 		answers, err := ac.Run(ctx, ac.key, q)
+		if q.Kind == request.Change && state.HasValidators() && fault.Is(cmp.Or(err, Pushed{Answers: answers}.Err()), fault.OutcomeUnknown) {
+			return Answer{Waiting: true}, nil
+		}
 		if err == nil && !(q.Kind == request.Merge && fault.Is(answers[0].Err, fault.ProposalNotAccepted)) { // it waits for that approval
 			return answers[0], nil
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/directory"
 	"github.com/aergo-git/aergo-git/internal/bft/validator"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/keys"
@@ -21,7 +22,7 @@ import (
 // finalityTimeout is how long a caller waits for a call to become final, or for a merge to make progress. Tests shorten it.
 var finalityTimeout = 30 * time.Second
 
-// RunValidator takes part in consensus until ctx ends, on all branches where the node's account is a validator.
+// RunValidator takes part in consensus until ctx ends, for the directory and all branches where the node's account is a validator.
 // send passes a message to another producer, which calls Hear with it. send may lose messages, and must not block.
 func (s Node) RunValidator(ctx context.Context, send func(to objectstore.Account, message []byte), log func(error)) {
 	var running sync.WaitGroup
@@ -40,7 +41,7 @@ func (s Node) RunValidator(ctx context.Context, send func(to objectstore.Account
 	}
 }
 
-// startValidators starts a validator for each branch that needs one and has none.
+// startValidators starts the validators that the directory and the branches need and lack.
 func (r *Repository) startValidators(ctx context.Context, running *sync.WaitGroup, key crypto.Signer, send func(objectstore.Account, []byte), log func(error)) error {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
@@ -48,6 +49,10 @@ func (r *Repository) startValidators(ctx context.Context, running *sync.WaitGrou
 	}
 	by, err := identityOf(state, key)
 	if err != nil {
+		return err
+	}
+	config := validator.Config{Account: by.account, Key: key, Send: send, Log: log}
+	if err := r.startDirectoryValidator(ctx, running, state, config); err != nil {
 		return err
 	}
 	records, err := branch.Branches(r.ledger.Store())
@@ -58,7 +63,7 @@ func (r *Repository) startValidators(ctx context.Context, running *sync.WaitGrou
 		return err
 	}
 	for _, rec := range records {
-		run, err := r.validators.Join(r.ledger, rec, validator.Config{Account: by.account, Key: key, Send: send, Log: log}, bftAdapter{r, key, rec, new(branch.Lineage)})
+		run, err := r.validators.Join(r.ledger, rec, config, bftAdapter{r, key, rec, new(branch.Lineage)})
 		if err != nil {
 			return err
 		}
@@ -85,7 +90,18 @@ func (s Node) Hear(key []byte, message []byte) error {
 	if err != nil {
 		return err
 	}
-	return s.validators.Receive(account, message)
+	if len(message) > 0 && !directory.IsMessage(message) {
+		return s.validators.Receive(account, message)
+	}
+	switch part, err := directory.TakesPart(state, account); {
+	case err != nil:
+		return err
+	case !part: // a validator of a branch may be ahead of this replica, so its message is only dropped
+		return s.validators.Receive(account, nil)
+	case len(message) == 0:
+		return nil
+	}
+	return s.ddValidators.Receive(account, message)
 }
 
 // validates reports whether this open repository makes the next block of a branch together with others.

@@ -207,7 +207,7 @@ func (r *Repository) Propose(key crypto.Signer, change dd.Change) (dd.SignedOper
 
 // SubmitOperation makes a directory block of an operation, with the seals that it has.
 func (r *Repository) SubmitOperation(_ context.Context, key crypto.Signer, op dd.SignedOperation) (dd.Entry, error) {
-	return r.commitOperation(key, r.ledger.Now().UnixMilli(), op, func(objectstore.Batch) error { return nil })
+	return r.commitOperation(context.Background(), key, r.ledger.Now().UnixMilli(), op, func(objectstore.Batch) error { return nil })
 }
 
 // Transactions gives what a block lists, as it was signed: to submit again what

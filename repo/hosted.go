@@ -3,7 +3,6 @@ package repo
 import (
 	"cmp"
 	"context"
-	"crypto"
 	"errors"
 	"slices"
 
@@ -16,16 +15,17 @@ import (
 )
 
 // Apply makes one directory block with all of the operations, which people have signed, or with none. They may only change names, keys and
-// roles. The node's key must belong to the producer of the directory.
+// roles. The node's key must belong to the producer of the directory, or one of its validators must run here.
 func (s Node) Apply(ops ...dd.SignedOperation) error {
-	defer s.pipeline.Exclusive()()
-	head, err := s.ledger.DD().Head()
-	if err != nil || len(ops) == 0 {
-		return err
+	if len(ops) == 0 {
+		return nil
 	}
-	var producer crypto.Signer
+	return s.commitOperations(func(head dd.State) ([]dd.SignedOperation, error) { return ops, s.mayApply(head, ops) })
+}
+
+func (s Node) mayApply(head dd.State, ops []dd.SignedOperation) error {
 	for _, signed := range ops {
-		op, change, err := dd.DecodeOperation(signed.Data)
+		op, _, err := dd.DecodeOperation(signed.Data)
 		if err != nil {
 			return fault.New(fault.InvalidRequest, "", "%w", err)
 		}
@@ -35,17 +35,8 @@ func (s Node) Apply(ops ...dd.SignedOperation) error {
 		if within, err := s.withinChangeLimit(head, op.Account); !within {
 			return cmp.Or[error](err, fault.New(fault.TooManyRequests, "Try again tomorrow.", "%s has changed the directory %d times within a day", s.ledger.Called(op.Account), maxDailyChanges))
 		}
-		if producer, _, err = s.directorySigner(head, s.key, change, op.Account); err != nil {
-			return err
-		}
 	}
-	if err := s.mayExtendDirectory(head); err != nil {
-		return err
-	}
-	return s.ledger.Store().Update(func(b objectstore.Batch) error {
-		_, err := s.ledger.DD().Append(b, s.ledger.Now().UnixMilli(), ops, nil, producer)
-		return err
-	})
+	return nil
 }
 
 // BeginProducing declares that no other replica has newer blocks of the directory and of the branches that name the node's key as their producer.

@@ -458,6 +458,7 @@ func TestNoPermissionIsForgotten(t *testing.T) {
 	}
 	kinds[dd.KindNameOwner] = declared(t, "TestOnlyTheOwnerNamesTheOwner") // it depends on no right
 	kinds[dd.KindToken] = declared(t, "TestOnlyAdminsSetTokens")
+	kinds[dd.KindValidators] = declared(t, "TestValidatorsMakeTheDirectory")
 	kinds[dd.KindNominate] = declared(t, "TestOnlyAQuorumNominates")
 	kinds[dd.KindImport] = declared(t, "TestNothingIsImportedAfterTheMigration")
 	kinds[dd.KindOpen] = declared(t, "TestOpeningAContract")

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto"
+	"errors"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
@@ -124,7 +125,7 @@ func (r *Repository) runOne(ctx context.Context, key crypto.Signer, q request.Re
 	case request.Approval:
 		a.Approval, err = r.storeApproval(st.Approval(), st.ID)
 	default:
-		err = r.runChange(key, st, &a)
+		err = r.runChange(ctx, key, st, &a)
 	}
 	if fault.Of(err) != nil && !fault.IsLocalFailure(err) && !fault.Is(err, fault.NotProducer) && !fault.Is(err, fault.NotDirectoryProducer) {
 		a.Err, err = err, nil
@@ -132,7 +133,7 @@ func (r *Repository) runOne(ctx context.Context, key crypto.Signer, q request.Re
 	return a, err
 }
 
-func (r *Repository) runChange(key crypto.Signer, st request.Status, a *Answer) error {
+func (r *Repository) runChange(ctx context.Context, key crypto.Signer, st request.Status, a *Answer) error {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return err
@@ -144,9 +145,12 @@ func (r *Repository) runChange(key crypto.Signer, st request.Status, a *Answer) 
 	if err != nil {
 		return err
 	}
-	done, err := r.commitOperation(key, r.ledger.Now().UnixMilli(), op, func(b objectstore.Batch) error { return request.Drop(r.ledger, b, st.ID) })
+	done, err := r.commitOperation(ctx, key, r.ledger.Now().UnixMilli(), op, func(b objectstore.Batch) error { return request.Drop(r.ledger, b, st.ID) })
 	if err == nil {
 		a.Operation = done
+	} else if state.HasValidators() && fault.Is(err, fault.OutcomeUnknown) { // it must outlast a restart
+		refused, failed := r.storeForeignRequests([]request.Request{st.Request})
+		return errors.Join(err, failed, refused[0])
 	}
 	return err
 }

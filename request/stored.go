@@ -86,6 +86,25 @@ func Each(l *ledger.Ledger, fn func(id objectstore.Hash, data []byte) error) err
 	})
 }
 
+// Changes returns the stored changes of the directory that are not refused, the oldest first. It verifies nothing.
+func Changes(l *ledger.Ledger) (list []dd.Proposal, err error) {
+	created := map[objectstore.Hash]int64{}
+	err = Each(l, func(id objectstore.Hash, data []byte) error {
+		if KindOf(data) != Change {
+			return nil
+		}
+		r, err := Parse(data)
+		if err != nil {
+			return err
+		}
+		op, _, err := dd.DecodeOperation(r.Data)
+		list, created[id] = append(list, dd.Proposal{Operation: r.Data, Signatures: r.Signatures}), op.Created
+		return err
+	})
+	slices.SortStableFunc(list, func(a, b dd.Proposal) int { return cmp.Compare(created[a.ID()], created[b.ID()]) })
+	return list, err
+}
+
 // Keep stores a request. If the request is stored already, Keep adds the new signatures.
 func Keep(l *ledger.Ledger, b objectstore.Batch, r Request) (Status, error) {
 	return keep(l, b, r, func() error { return room(l, 1) })

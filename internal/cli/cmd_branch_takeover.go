@@ -9,6 +9,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -100,6 +101,9 @@ func (a *app) sayEpoch(r *repo.Repository, name string, epoch dd.BeginEpoch) err
 
 // directoryProducer appoints the producer of the directory. A stand-by can appoint himself.
 func (a *app) directoryProducer(c *ucli.Context, r *repo.Repository) error {
+	if strings.Contains(c.Args().First(), ",") {
+		return a.directoryValidators(c, r)
+	}
 	state, err := r.Ledger().DD().Head()
 	if err != nil {
 		return err
@@ -126,6 +130,22 @@ func (a *app) directoryProducer(c *ucli.Context, r *repo.Repository) error {
 		}
 	}
 	change, err := change.DirectoryProducer(r.Ledger(), who, named, c.String("after"))
+	if err != nil {
+		return err
+	}
+	return a.changeAndTell(r, change)
+}
+
+// directoryValidators appoints the validators of the directory.
+func (a *app) directoryValidators(c *ucli.Context, r *repo.Repository) error {
+	if c.IsSet("standby") || c.IsSet("after") {
+		return fault.New(fault.InvalidFlagValue, "Leave the flag out, or name one producer.", "--standby and --after need a single producer, not a validator set")
+	}
+	validators, err := a.accountsOf(strings.Split(c.Args().First(), ","))
+	if err != nil {
+		return err
+	}
+	change, err := change.DirectoryValidators(r.Ledger(), validators)
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ func (a *app) rootCommands() []*ucli.Command {
 			Name: "engine", Usage: "upgrade the engine of the ledger", ArgsUsage: "N", Action: a.setEngine,
 		},
 		{
-			Name: "producer", Usage: "appoint the producer of the directory, and its standbys", ArgsUsage: "[WHO]", Action: a.inRepo(a.directoryProducer),
+			Name: "producer", Usage: "appoint the producer of the directory and its standbys, or its validators", ArgsUsage: "[WHO]", Action: a.inRepo(a.directoryProducer),
 			Flags: []ucli.Flag{&ucli.StringSliceFlag{Name: "standby", Usage: "make `WHO` a standby, who may take over; may be repeated (default: no standby)"}, &ucli.StringFlag{Name: "after", Usage: "continue after directory block `BLOCK`, and drop the blocks after it"}},
 		},
 		{

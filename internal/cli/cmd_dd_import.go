@@ -84,5 +84,5 @@ func (a *app) told(t repo.Taken) {
 
 // forkText says which blocks show that a producer made two chains.
 func (a *app) forkText(f dd.Fork) string {
-	return fmt.Sprintf("the directory's producer %s made two chains: block #%d %s and block #%d %s", a.Who(f.Producer), f.A.Number, f.A.ID.Short(), f.B.Number, f.B.ID.Short())
+	return fmt.Sprintf("the directory's %s made two chains: block #%d %s and block #%d %s", f.Signer(a.Who), f.A.Number, f.A.ID.Short(), f.B.Number, f.B.ID.Short())
 }

@@ -46,7 +46,9 @@ func (a *app) directoryShow(c *ucli.Context, r *repo.Repository) error {
 		access += "; anybody may call " + strings.Join(d.Open, ", ")
 	}
 	producer := "the owner"
-	if d.Producer != d.Owner {
+	if len(d.Validators) > 0 {
+		producer = "validators " + a.WhoAll(d.Validators)
+	} else if d.Producer != d.Owner {
 		producer = a.WhoFull(d.Producer)
 	}
 	if len(d.Standbys) > 0 {

@@ -128,8 +128,15 @@ func (v *validatorTransport) connect(to objectstore.Account, client **sync.Clien
 	return err
 }
 
-// fellowValidators returns the accounts that make blocks of a branch together with one of the keys of this server.
+// fellowValidators returns the accounts that make blocks of a branch or of the directory together with one of the keys of this server.
 func fellowValidators(r *repo.Repository, own ...objectstore.Account) (list []objectstore.Account, err error) {
+	head, err := r.Ledger().DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(own, func(a objectstore.Account) bool { return slices.Contains(head.Validators(), a) }) {
+		list = append(list, head.Validators()...)
+	}
 	branches, err := r.Ledger().Branches()
 	for _, b := range branches {
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"crypto"
 	"crypto/ed25519"
 	"crypto/rand"
+	"slices"
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
@@ -89,7 +90,8 @@ func (s single) checkProducer(_ string, state dd.State) error {
 		return err
 	}
 	operator, err := s.served.Ledger().AccountFor(s.served.Producer)
-	if err != nil || state.Producer() == operator || state.Producer() == keys.Account(machine) {
+	makers := append(slices.Clone(state.Validators()), state.Producer())
+	if err != nil || slices.Contains(makers, operator) || slices.Contains(makers, keys.Account(machine)) {
 		return err
 	}
 	return fault.New(fault.NotDirectoryProducer, "Do this on the server that makes them, or add the public key on the page People.",

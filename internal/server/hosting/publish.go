@@ -32,7 +32,7 @@ func (c *Client) Publish(ctx context.Context, r *repo.Repository, place string, 
 	appointed := state.Producer() == keys.Account(keys.Public(host))
 	if !appointed && state.Producer() != account {
 		return fault.New(fault.NotDirectoryProducer, "Take the production back first: aergo publish --revoke for a host, or aergo serve --revoke for a server of your own.",
-			"only the account that makes the blocks of a ledger can hand them to a host, and that is %s", l.Called(state.Producer()))
+			"only the account that makes the blocks of a ledger can hand them to a host, and that is %s", cmp.Or(l.Called(state.Producer()), "a validator set"))
 	}
 	if _, err := c.Directory(ctx, place, l.ID()); fault.Is(err, fault.VerificationFailed) {
 		return fault.New(fault.AlreadyExists, "Choose another name.", "the host has another ledger at %s", place)

@@ -16,6 +16,7 @@ type Directory struct {
 	Owner      string            `json:"owner"`
 	Producer   string            `json:"producer"`
 	Standbys   []string          `json:"standbys"`
+	Validators []string          `json:"validators,omitempty"` // in place of a producer
 	Threshold  uint64            `json:"threshold"`
 	Public     bool              `json:"public"`
 	Engine     uint64            `json:"engine"`
@@ -78,7 +79,7 @@ type Notice struct {
 
 func DirectoryOf(d ledger.DirectoryInfo) Directory {
 	j := Directory{
-		Ledger: ID(d.Ledger), Owner: string(d.Owner), Producer: string(d.Producer), Standbys: Accounts(d.Standbys), Threshold: d.Threshold, Public: d.Public,
+		Ledger: ID(d.Ledger), Owner: string(d.Owner), Producer: string(d.Producer), Standbys: Accounts(d.Standbys), Validators: Accounts(d.Validators), Threshold: d.Threshold, Public: d.Public,
 		Engine: d.Engine, Created: Time(d.Created), Block: ID(d.Block), Number: d.Number, Time: Time(d.Time), Open: d.Open,
 		Identities: IdentitiesOf(d.Identities), Grants: slicesx.Map(d.Grants, GrantOf), Branches: []DirectoryBranch{}, Tags: slicesx.Map(d.Tags, TagOf), Peers: PeersOf(d.Peers), Notices: Notices(d.Notices),
 	}

@@ -78,6 +78,12 @@ func (r *Replica) TakeDirectory(ctx context.Context, data []byte) (t Taken, err 
 	return t, err
 }
 
+// AcceptDirectory verifies and stores blocks that continue the directory.
+func (r *Replica) AcceptDirectory(blocks []dd.SealedBlock) (err error) {
+	defer r.hooks.EraseAfter(&err)
+	return r.receiveDirectory(chain{blocks: blocks})
+}
+
 // takeShortProof imports the head statement of a short proof, which has no blocks of the directory.
 func (r *Replica) takeShortProof(in proof.Proven) (t Taken, err error) {
 	defer r.pipeline.Exclusive()()
