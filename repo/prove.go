@@ -37,6 +37,8 @@ func (r *Repository) LinkProofs() *Repository {
 // revision's branch with a signed head statement. With a nil key, it uses the head that was published last. If that lacks the block, a
 // short proof uses the signature of the newest block, except in a view from [Repository.As]. On a branch with a validator set it needs no
 // key, because the proof has the signatures of a quorum.
+//
+// In the view of an account that read rules restrict, the proof has only the visible columns. A hidden or missing row gives AG0574.
 func (r *Repository) ProveRow(_ context.Context, key crypto.Signer, rev, contract, table string, pk []any) ([]byte, error) {
 	at, err := r.resolveForProof(key, rev)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/rowproof"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/changeset"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
@@ -21,9 +22,9 @@ type RowChange struct {
 }
 
 // Derived tells whether the changed row belongs to the engine, which computes it from other rows and
-// transactions: a total of an INVARIANT, a transaction that was seen, a fee, or what was taken from another ledger.
+// transactions: a total of an INVARIANT, a transaction that was seen, a fee, a commitment for proofs, or what was taken from another ledger.
 func (r RowChange) Derived() bool {
-	return bytes.HasPrefix(r.Key, derived[0]) || bytes.HasPrefix(r.Key, derived[1]) || bytes.HasPrefix(r.Key, derived[2]) || IsFeeRow(r.Key)
+	return bytes.HasPrefix(r.Key, derived[0]) || bytes.HasPrefix(r.Key, derived[1]) || bytes.HasPrefix(r.Key, derived[2]) || IsFeeRow(r.Key) || rowproof.IsEntry(r.Key)
 }
 
 var seenRows = statetable.ContractPrefix(systemSeen)

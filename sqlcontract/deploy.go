@@ -27,6 +27,7 @@ type deploy struct {
 	*run
 	name   string
 	author objectstore.Account
+	blind  []byte       // of the transaction
 	pre    func() error // checks the transaction's preconditions
 
 	origin string    // see OriginArg
@@ -141,6 +142,9 @@ func (d *deploy) do() error {
 		return err
 	}
 	if err := d.writeSystemRows(c); err != nil {
+		return err
+	}
+	if err := d.saltTables(c); err != nil {
 		return err
 	}
 	if d.old == nil && !s.block.Cells {

@@ -165,6 +165,7 @@ func (s *Session) askCoin(action string, args ...any) (any, error) {
 func (r *run) charge(refused *failure) error {
 	s, p := r.s, r.block.Price
 	fee := p.Fee(*r.header, r.meter.gas())
+	before := len(s.capture.rows)
 	s.capture.fees = true
 	defer func() { s.capture.fees = false }()
 	c, err := s.onCoin()
@@ -181,6 +182,9 @@ func (r *run) charge(refused *failure) error {
 	}
 	if err == nil {
 		err = c.coinDecided(c.check())
+	}
+	if err == nil {
+		err = s.writeCommitments(s.capture.rows[before:], nil)
 	}
 	if err == nil && s.capture.full() { // the totals of the coin's INVARIANTs count, too
 		return refused

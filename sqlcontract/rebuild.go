@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/rowproof"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/changeset"
@@ -79,8 +80,9 @@ type rebuild struct {
 type rebuiltTransaction struct {
 	header    Header
 	changed   cost
-	ownRows   bool  // not all are derived
-	falseRows error // reported unless the transaction fails a more general check
+	counted   uint64 // see countChanged
+	ownRows   bool   // not all are derived
+	falseRows error  // reported unless the transaction fails a more general check
 }
 
 // read applies all transactions. It refuses a change list that is not split as by Seal.
@@ -102,6 +104,7 @@ func (b *rebuild) read(changes *objectstore.List) error {
 			return err
 		}
 		before, b.needsEngine2, b.open.changed = leaf, b.needsEngine2 || newRows(rows), b.open.changed.with(rows)
+		b.open.counted += countChanged(rows)
 		for i := range rows {
 			if b.open.ownRows = b.open.ownRows || !rows[i].Derived(); b.open.falseRows == nil {
 				b.open.falseRows = b.apply(&rows[i])
@@ -160,7 +163,7 @@ func (b *rebuild) apply(r *RowChange) error {
 	if err != nil {
 		return err
 	}
-	if h.Kind == KindPatch && IsSystem(name) && name != systemSeen && name != systemTotal {
+	if h.Kind == KindPatch && IsSystem(name) && name != systemSeen && name != systemTotal && !rowproof.IsEntry(r.Key) {
 		return fmt.Errorf("a patch changes a row of %s", name)
 	}
 	b.deploys = b.deploys || name == systemContract
@@ -197,8 +200,8 @@ func (b *rebuild) finish(tx Transaction, receipt Receipt) error {
 		return errors.New("with this transaction the block exceeds its budget")
 	case receipt.Transaction != tx.ID():
 		return errors.New("its receipt is for another transaction")
-	case receipt.Changed != rows:
-		return fmt.Errorf("its receipt has %d changed rows, but the change list has %d", receipt.Changed, rows)
+	case receipt.Changed != b.open.counted:
+		return fmt.Errorf("its receipt has %d changed rows, but the change list has %d", receipt.Changed, b.open.counted)
 	case receipt.Status != StatusOK && rows > 0 && (receipt.Fee == 0 || b.open.ownRows):
 		return errors.New("it failed, but the change list has rows for it")
 	case b.open.falseRows != nil || !receipt.leavesRow():

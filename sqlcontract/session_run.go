@@ -48,7 +48,7 @@ func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChang
 	}
 	var d *deploy
 	if tx.header.Kind == KindDeploy {
-		d = &deploy{run: r, name: tx.header.Contract, author: tx.header.Account, pre: func() error { return s.preconditions(&r.meter, tx) }}
+		d = &deploy{run: r, name: tx.header.Contract, author: tx.header.Account, blind: tx.raw.Blind, pre: func() error { return s.preconditions(&r.meter, tx) }}
 		err = d.do()
 	} else if tx.header.Kind == KindPatch {
 		err = s.revert(r, tx)
@@ -60,6 +60,9 @@ func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChang
 	}
 	if err == nil && r.meter.over() {
 		err = fail(fault.OutOfGas, "")
+	}
+	if err == nil {
+		err = s.writeCommitments(s.capture.rows, d)
 	}
 	if err == nil && s.capture.full() { // for example because of the totals of an INVARIANT
 		err = r.tooLarge()
@@ -187,7 +190,7 @@ func (s *Session) call(r *run, tx VerifiedTransaction) error {
 }
 
 func (s *Session) answer(r *run, tx VerifiedTransaction, rows []RowChange, f *failure) (Receipt, error) {
-	answer := Receipt{Transaction: tx.id, Status: StatusOK, Gas: r.meter.gas(), Changed: uint64(len(rows))}
+	answer := Receipt{Transaction: tx.id, Status: StatusOK, Gas: r.meter.gas(), Changed: countChanged(rows)}
 	if r.fee > 0 {
 		answer.Fee, answer.Payer = r.fee, s.payer
 	}

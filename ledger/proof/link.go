@@ -193,6 +193,9 @@ func (p Parts) Link(name string, term int64, pins []sqlcontract.Pin) (map[string
 // Argument returns what Parts.Argument is for another row of a block, without the work for a proof file. The block's head must
 // reach the other ledger before the argument.
 func Argument(l *ledger.Ledger, block objectstore.Hash, contract, table string, pk []any) ([]byte, error) {
+	if err := l.CheckUnrestricted("prove a row for a link"); err != nil {
+		return nil, err
+	}
 	b, err := l.History().Read(block)
 	if err != nil {
 		return nil, fmt.Errorf("proving a row of %s.%s: %w", contract, table, err)

@@ -118,6 +118,8 @@ func paperParts(file []byte) (*ProofFile, *prolly.Proof, error) {
 	switch {
 	case len(in.paths) > 0:
 		return in.File, in.paths[0], nil
+	case in.short != nil && in.short.File.Redacted != nil:
+		return nil, nil, errors.New("a reader whom read rules restrict gets a proof only as a file")
 	case in.short != nil && in.short.Row != nil:
 		return in.File, &in.short.File.Row.Path, nil
 	}

@@ -87,10 +87,13 @@ func readHeader(r *ledger.Ledger, id objectstore.Hash) (branch.Block, []byte, er
 	return b, data, err
 }
 
-// RowProof proves, under a signed head, that a block has a row, or that it does not have the row.
+// RowProof proves, under a signed head, that a block has a row, or that it does not have the row. If read rules restrict the
+// ledger's reader, it proves only the visible cells of a visible row.
 func RowProof(r *ledger.Ledger, w HeadWord, at objectstore.Hash, contract, table string, pk []any) ([]byte, error) {
 	if p, err := newShortProver(r, w, at); err != nil {
 		return nil, err
+	} else if p != nil && p.access != nil {
+		return p.redactedRow(contract, table, pk)
 	} else if p != nil && w.Link {
 		return p.linkRow(contract, table, pk)
 	} else if p != nil {
@@ -169,6 +172,9 @@ func callProof(r *ledger.Ledger, b branch.Block, position int) (*check.CallProof
 
 // fullProof makes a proof of version 1. fill adds what it proves about the block at.
 func fullProof(r *ledger.Ledger, w HeadWord, at objectstore.Hash, fill func(*ProofFile, branch.Block) error) ([]byte, error) {
+	if err := r.CheckUnrestricted("get a full proof"); err != nil {
+		return nil, err
+	}
 	signed, b, err := w.signed(r)
 	if err != nil {
 		return nil, err

@@ -35,7 +35,8 @@ func ConsistencyProof(r *ledger.Ledger, w HeadWord, earlier objectstore.Hash) ([
 // shortProver builds a short proof.
 type shortProver struct {
 	ledger      *ledger.Ledger
-	directory   objectstore.Hash // the last block of the excerpt
+	access      *sqlcontract.Access // nil unless the reader is restricted
+	directory   objectstore.Hash    // the last block of the excerpt
 	file        check.ShortFile
 	head, block branch.Block
 	via         []branch.Block // blocks between them that the verifier must see
@@ -43,8 +44,9 @@ type shortProver struct {
 
 // newShortProver returns nil if the proof has to be a full one.
 func newShortProver(r *ledger.Ledger, w HeadWord, at objectstore.Hash) (*shortProver, error) {
-	if !w.Short {
-		return nil, nil
+	access, err := checkRestricted(r, w, at)
+	if err != nil || !w.Short {
+		return nil, err
 	}
 	signed, head, err := w.signed(r)
 	if err != nil {
@@ -54,7 +56,7 @@ func newShortProver(r *ledger.Ledger, w HeadWord, at objectstore.Hash) (*shortPr
 	if err != nil || !state.HasExcerpts() {
 		return nil, err
 	}
-	p := &shortProver{ledger: r, directory: state.Block().ID, head: head}
+	p := &shortProver{ledger: r, access: access, directory: state.Block().ID, head: head}
 	p.file = check.ShortFile{Version: check.ShortVersion, Statement: signed.Statement, Seal: signed.Seal, Final: signed.Final, Head: signed.Header}
 	if _, registered, err := state.Branch(w.Branch.ID); err != nil {
 		return nil, err
@@ -87,6 +89,9 @@ func (p *shortProver) call(position int) (data []byte, err error) {
 	tx, err := sqlcontract.DecodeHeader(p.file.Call.Leaf)
 	if err != nil {
 		return nil, err
+	}
+	if p.access != nil && tx.Account != p.access.Account() {
+		return nil, fault.New(fault.Restricted, askUnrestricted, "read rules restrict you, so you get proofs only of your own transactions")
 	}
 	newest, err := p.ledger.DD().Head()
 	if err != nil {

@@ -42,6 +42,9 @@ func (p *shortProver) covering(block objectstore.Hash, witnesses int) ([]stamp.S
 }
 
 func (p *shortProver) hasStamps() (bool, error) {
+	if p.access.Restricts(stampbook.Contract) {
+		return false, nil
+	}
 	genesis, err := p.ledger.History().AtNumber(p.head.ID, 0)
 	if err != nil {
 		return false, err

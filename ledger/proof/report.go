@@ -52,6 +52,7 @@ type Report struct {
 	Key      []any
 	Columns  []string
 	Row      []any
+	Hidden   []string // the columns that a proof for a restricted reader leaves out; they are not in Columns
 
 	// of a transaction
 	Transaction objectstore.Hash
@@ -85,7 +86,7 @@ func (in Proven) report() Report {
 }
 
 func rowReport(r rowproof.Row) Report {
-	rep := Report{Kind: "row", Contract: r.Contract, Table: r.Table, Key: r.Key, Columns: r.Columns, Row: r.Cells}
+	rep := Report{Kind: "row", Contract: r.Contract, Table: r.Table, Key: r.Key, Columns: r.Columns, Row: r.Cells, Hidden: r.Hidden}
 	if r.Cells == nil {
 		rep.Kind = "absent"
 	}

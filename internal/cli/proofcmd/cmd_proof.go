@@ -194,6 +194,9 @@ func (e Env) proofVerify(c *ucli.Context) error {
 	for _, s := range p.Stamps {
 		lines = append(lines, []string{"  witnessed", human.Clean(s.String())})
 	}
+	if len(p.Hidden) > 0 {
+		lines = append(lines, []string{"  hidden columns", human.Clean(strings.Join(p.Hidden, ", "))})
+	}
 	e.Columns(lines)
 	for _, n := range p.Notices {
 		e.Say("  %s %s", e.Paint("33", "!"), human.Clean(strings.TrimSpace(n.Code+" "+n.Text)))

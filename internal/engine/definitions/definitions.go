@@ -3,6 +3,8 @@
 //
 // The root follows from the sources of the active contracts alone. So it does not matter how they got there: by a deploy, a merge or a
 // restore, or under engine 1. A block that changes no contract repeats its parent's root.
+//
+// Commit and Check also handle the other root that proofs of rows need, that of the redacted state.
 package definitions
 
 import (
@@ -24,29 +26,51 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Commit adds the root to a header that has its ancestors already. parent is its first parent, and made has its state.
+// Commit adds the roots to a header that has its ancestors already. parent is its first parent, and made has its state.
 func Commit(e *sqlcontract.Engine, h *header.Header, parent header.Header, made *sqlcontract.Sealed) error {
 	if h.Engine < 2 {
 		return nil
 	}
-	data, err := extension(e, parent, made)
-	if data != nil {
-		h.Extensions[header.DefinitionsKey] = data
+	tables, err1 := extension(e, parent, made)
+	if tables != nil {
+		h.Extensions[header.DefinitionsKey] = tables
 	}
-	return err
+	redacted, err2 := redactedState(e, parent, made)
+	if redacted != nil {
+		h.Extensions[header.RedactedStateKey] = redacted
+	}
+	return cmp.Or(err1, err2)
 }
 
-// Check verifies the root in a header whose first parent was verified. It cannot judge a later engine, whose sources may have a
+// Check verifies the roots in a header whose first parent was verified. It cannot judge a later engine, whose sources may have a
 // later dialect.
 func Check(e *sqlcontract.Engine, h, parent header.Header, made *sqlcontract.Sealed) error {
 	if h.Engine < 2 || h.Engine > sqlcontract.LatestEngine {
 		return nil
 	}
-	want, err := extension(e, parent, made)
-	if err == nil && !bytes.Equal(h.Extensions[header.DefinitionsKey], want) {
-		err = errors.New("its root of table definitions is not that of its contracts")
+	tables, err1 := extension(e, parent, made)
+	redacted, err2 := redactedState(e, parent, made)
+	switch err := cmp.Or(err1, err2); {
+	case err != nil:
+		return err
+	case !bytes.Equal(h.Extensions[header.DefinitionsKey], tables):
+		return errors.New("its root of table definitions is not that of its contracts")
+	case !bytes.Equal(h.Extensions[header.RedactedStateKey], redacted):
+		return errors.New("its redacted state does not follow from its state")
 	}
-	return err
+	return nil
+}
+
+// redactedState returns the encoded root of the redacted state, or nil if there is none. Only a deploy can begin one.
+func redactedState(e *sqlcontract.Engine, parent header.Header, made *sqlcontract.Sealed) ([]byte, error) {
+	if parent.Extensions[header.RedactedStateKey] == nil && !made.ChangesContracts() {
+		return nil, nil
+	}
+	root, err := e.RedactedRoot(made)
+	if root == nil || err != nil {
+		return nil, err
+	}
+	return wire.Marshal(root)
 }
 
 // extension returns the encoded root, or nil if no contract has a table.

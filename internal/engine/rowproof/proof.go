@@ -2,6 +2,8 @@
 //
 // A [Proof] has two paths. One leads from the stored row to the header's state root. The other leads from the definition of the
 // [Table], which names the cells, to the header's root of definitions. Package definitions computes that root.
+//
+// A reader whom read rules restrict gets a [Redacted] proof instead, which opens some cells of a salted commitment to the row.
 package rowproof
 
 import (
@@ -59,6 +61,7 @@ type Row struct {
 	Key             []any
 	Columns         []string // those of the key first
 	Cells           []any    // nil if the row is absent
+	Hidden          []string `json:",omitempty"` // the columns that the proof leaves out; they are not in Columns
 }
 
 // Cell returns the value in a column, or nil if there is none.

@@ -35,6 +35,7 @@ type Proof struct {
 	Table           string         `json:"table,omitempty"`
 	Key             []any          `json:"key,omitempty" doc:"primary key of the row"`
 	Row             map[string]any `json:"row,omitempty" doc:"the proven row; absent if the row does not exist"`
+	Hidden          []string       `json:"hidden,omitempty" doc:"columns that the proof leaves out, because of read rules"`
 	Values          []any          `json:"values,omitempty" doc:"values of the row, if the proof has no column names"`
 	Transaction     string         `json:"transaction,omitempty"`
 	Call            string         `json:"call,omitempty" doc:"human-readable form of the call"`
@@ -55,7 +56,7 @@ func ProofOf(p proof.Report, known bool) Proof {
 		Number: p.Number, Time: Time(p.Time), Producer: string(p.Producer), Statement: p.Statement, Published: ID(p.Published), Origin: ID(p.Origin),
 		Expired: p.Expired, Notices: Notices(p.Notices), Key: slicesx.Map(p.Key, Cell),
 		Directory: ID(p.Directory), DirectoryNumber: p.DirectoryNumber, DirectoryTime: Time(p.DirectoryTime),
-		Contract: p.Contract, Table: p.Table, Transaction: ID(p.Transaction), Call: p.Call,
+		Contract: p.Contract, Table: p.Table, Hidden: p.Hidden, Transaction: ID(p.Transaction), Call: p.Call,
 		Version: p.Version, PublishedNumber: p.PublishedNumber, Unpublished: p.Unpublished, MergedInto: p.MergedInto, Stamps: p.Stamps,
 	}
 	if len(p.Producers) > 0 {

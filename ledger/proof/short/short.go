@@ -44,7 +44,8 @@ type (
 	Signers = check.Signers
 	// Notice has the Text of an unusual finding, or of a check that was not possible.
 	Notice = check.Notice
-	// Row has a Contract, Table, Key, Columns and Cells. Cells is nil if the table has no row with the key.
+	// Row has a Contract, Table, Key, Columns and Cells. Cells is nil if the table has no row with the key. Hidden names the
+	// columns that a proof for a restricted reader leaves out.
 	Row = rowproof.Row
 	// Call has the ID, Header, Args and Receipt of a transaction.
 	Call = check.Call

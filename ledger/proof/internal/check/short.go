@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aergo-git/aergo-git/branch/header"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -38,6 +39,7 @@ type ShortFile struct {
 	Earlier   *EarlierRow        `cbor:"15,keyasint,omitempty"`
 	Sum       uint32             `cbor:"16,keyasint,omitempty"` // see checksum
 	Contract  *rowproof.Contract `cbor:"17,keyasint,omitempty"` // beside Row, for a link
+	Redacted  *rowproof.Redacted `cbor:"18,keyasint,omitempty"` // in place of Row for a restricted reader
 }
 
 // StatePath proves an entry of a state, or its absence.
@@ -128,14 +130,17 @@ func (f *ShortFile) verify(x *dd.Excerpt) (*Short, error) {
 	}
 	var err error
 	switch {
-	case f.Row != nil && f.Call != nil, f.Rows != nil && (f.Row != nil || f.Call != nil), f.Contract != nil && f.Row == nil:
+	case f.Row != nil && f.Call != nil, f.Rows != nil && (f.Row != nil || f.Call != nil), f.Contract != nil && f.Row == nil,
+		f.Redacted != nil && (f.Row != nil || f.Rows != nil || f.Call != nil):
 		err = errors.New("it has parts that are not needed")
 	case f.Call != nil:
 		err = s.checkCall()
 	case s.Merged():
 		err = errors.New("its block is not in the first-parent history of its head")
 	case f.Row != nil:
-		err = s.checkRow()
+		err = s.checkRow(f.Row.Verify)
+	case f.Redacted != nil:
+		err = s.checkRow(f.Redacted.Verify)
 	case len(f.Rows) > 0:
 		err = s.readKeysForRows()
 	}
@@ -178,8 +183,8 @@ func (s *Short) checkHeaders(x *dd.Excerpt) (err error) {
 	})
 }
 
-func (s *Short) checkRow() error {
-	row, err := s.File.Row.Verify(s.Block.Header)
+func (s *Short) checkRow(verify func(header.Header) (rowproof.Row, error)) error {
+	row, err := verify(s.Block.Header)
 	if err != nil {
 		return err
 	}

@@ -33,7 +33,7 @@ func (s *Short) covering() ([]header.Block, error) {
 	if e == nil {
 		return s.shown(), nil
 	}
-	if s.Row == nil || len(e.Steps) == 0 || len(e.Steps) > len(s.File.Stamps) {
+	if s.File.Row == nil || len(e.Steps) == 0 || len(e.Steps) > len(s.File.Stamps) {
 		return nil, errors.New("it has an earlier row that is not needed")
 	}
 	below := Head{Report: Report{Block: s.Block}}
