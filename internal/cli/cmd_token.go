@@ -12,7 +12,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/hostcmd"
@@ -21,8 +20,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/preview"
+	"github.com/aergo-git/aergo-git/internal/server/sharedtoken"
 	"github.com/aergo-git/aergo-git/internal/server/token"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -41,6 +40,7 @@ func (a *app) tokenCommand() *ucli.Command {
 				Flags: []ucli.Flag{
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated"},
 					&ucli.BoolFlag{Name: "no-read", Usage: "with --call: the token reads nothing but the results of its own calls"},
+					&ucli.BoolFlag{Name: "local", Usage: "on a validator: the token works only on this server, and no other validator can sign for it"},
 					&ucli.StringFlag{Name: "schema", Usage: "let the token create and write the tables of the new contract `NAME`, at the PostgreSQL port"},
 					expires, semantics,
 				},
@@ -50,6 +50,7 @@ func (a *app) tokenCommand() *ucli.Command {
 				Flags: []ucli.Flag{
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`, and no others; may be repeated"},
 					&ucli.BoolFlag{Name: "new-secret", Usage: "give the token a new secret; the old one stops working immediately"},
+					&ucli.BoolFlag{Name: "validators", Usage: "make the token work on the present validators of main, and on no other server"},
 					&ucli.StringFlag{Name: "sender", Usage: "accept only Standard Webhooks messages signed with `KEY`: whsec_… or whpk_…"},
 					&ucli.StringFlag{Name: "endpoint", Usage: "with --sender: the endpoint `ID` that v2a signatures name, such as those of another ledger"},
 					expires, semantics,
@@ -70,7 +71,7 @@ func (a *app) withTokens(action func(*ucli.Context, *repo.Repository, token.Stor
 			return fault.New(fault.InvalidArgument, "", "--semantics is %s or %s, not %q", token.PostgreSQL, token.SQLite, s)
 		}
 		if !a.direct() {
-			return action(c, r, token.Folder(metadir.Path(r.Dir(), "")))
+			return action(c, r, a.serverTokens(r))
 		}
 		at, err := a.hosts().Locate("")
 		if err := cmp.Or(err, a.refresh()); err != nil {
@@ -96,6 +97,7 @@ type tokenJSON struct {
 	Account objectstore.Account `json:"account"`
 	Calls   []string            `json:"calls"`
 	NoRead  bool                `json:"no_read,omitempty"`
+	Shared  bool                `json:"validators,omitempty"`
 	Secret  string              `json:"secret,omitempty"` // of a new token
 	Expires time.Time           `json:"expires,omitzero"`
 
@@ -105,7 +107,7 @@ type tokenJSON struct {
 }
 
 func tokenOf(t token.Token) tokenJSON {
-	return tokenJSON{Name: t.Name, Account: keys.Account(t.Key), Calls: append([]string{}, t.Calls...), NoRead: t.NoRead, Expires: t.Expires, Schema: t.Schema, Semantics: t.Semantics}
+	return tokenJSON{Name: t.Name, Account: t.Account(), Calls: append([]string{}, t.Calls...), NoRead: t.NoRead, Shared: t.Shared != nil, Expires: t.Expires, Schema: t.Schema, Semantics: t.Semantics}
 }
 
 func (a *app) tokens(c *ucli.Context, r *repo.Repository, store token.Store) error {
@@ -116,12 +118,12 @@ func (a *app) tokens(c *ucli.Context, r *repo.Repository, store token.Store) err
 	records, lines := []tokenJSON{}, [][]string{}
 	for _, t := range list {
 		records = append(records, tokenOf(t))
-		grants, err := grantsOf(r, keys.Account(t.Key))
+		grants, err := grantsOf(r, t.Account())
 		if err != nil {
 			return err
 		}
 		roles := slicesx.Map(grants, func(g dd.RoleRecord) string { return string(g.Role) + " of " + human.Clean(g.Pattern) })
-		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing") + sqlText(t), a.expiryText(t)})
+		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing") + sqlText(t), a.expiryText(t), sharedText(store, t)})
 	}
 	a.Columns(lines)
 	return a.document(records)
@@ -139,6 +141,11 @@ func (a *app) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) e
 	if err != nil {
 		return err
 	}
+	if editor, ok := store.(*sharedtoken.Editor); ok && !c.Bool("local") {
+		if err := editor.Begin(name); err != nil {
+			return err
+		}
+	}
 	// The key is stored before the directory knows it, and has no secret until then. So the command can be
 	// repeated if it was interrupted, or if others must sign its changes.
 	t, err := token.Make(store, name)
@@ -147,6 +154,9 @@ func (a *app) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) e
 	}
 	if t.Hash != nil {
 		return fault.New(fault.AlreadyExists, fmt.Sprintf("To change what it may call: aergo token edit %s --call CONTRACT.ACTION\nFor a new secret: aergo token edit %[1]s --new-secret", name), "there is a token %s already", name)
+	}
+	if t.Shared != nil && c.Bool("local") {
+		return fault.New(fault.StateConflict, "Choose another name.", "the validators share the keys of the token %s", name)
 	}
 	if t.NoRead != c.Bool("no-read") {
 		if t, err = token.SetNoRead(store, name, c.Bool("no-read")); err != nil {
@@ -163,7 +173,7 @@ func (a *app) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) e
 	if err == nil {
 		err = a.issueToken(r, store, t, actions, true)
 	}
-	if i, known, e := r.Ledger().Identity(name); err != nil && e == nil && (!known || i.Account != keys.Account(t.Key)) {
+	if i, known, e := r.Ledger().Identity(name); err != nil && e == nil && (!known || i.Account != t.Account()) {
 		err = errors.Join(err, token.Remove(store, name))
 	}
 	return err
@@ -184,7 +194,7 @@ func checkNoRead(r *repo.Repository, t token.Token) error {
 }
 
 func readsNothing(r *repo.Repository, t token.Token) bool {
-	return ledger.IsDenial(r.Ledger().CheckRead(keys.Account(t.Key), objectstore.Hash{}))
+	return ledger.IsDenial(r.Ledger().CheckRead(t.Account(), objectstore.Hash{}))
 }
 
 func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Store) error {
@@ -193,8 +203,8 @@ func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Store) 
 	if err != nil {
 		return err
 	}
-	if !c.IsSet("call") && !c.Bool("new-secret") && !c.IsSet("sender") && !c.IsSet("expires") && !c.IsSet("semantics") {
-		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --expires, --new-secret, --semantics or --sender")
+	if !c.IsSet("call") && !c.Bool("new-secret") && !c.IsSet("sender") && !c.IsSet("expires") && !c.IsSet("semantics") && !c.Bool("validators") {
+		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --expires, --new-secret, --semantics, --sender or --validators")
 	}
 	if c.IsSet("sender") || c.IsSet("endpoint") {
 		if t, err = token.SignedBy(store, name, c.String("sender"), c.String("endpoint")); err != nil {
@@ -208,6 +218,11 @@ func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Store) 
 	actions, err := a.tokenActions(r, "", calls)
 	if err != nil {
 		return err
+	}
+	if c.Bool("validators") {
+		if done, err := a.shareToken(r, store, t); done || err != nil {
+			return err
+		}
 	}
 	return a.issueToken(r, store, t, actions, c.Bool("new-secret"))
 }
@@ -297,6 +312,12 @@ func (a *app) issueToken(r *repo.Repository, store token.Store, t token.Token, a
 			return err
 		}
 	}
+	if done, err := a.publishToken(r, store); done || err != nil {
+		if err == nil && renew {
+			a.Note("Once this request has run, the token has the secret %s, which is shown only now.", secret)
+		}
+		return err
+	}
 	if a.JSON {
 		j := tokenOf(t)
 		j.Secret, j.URL = secret, database.url(t, secret)
@@ -313,6 +334,9 @@ func (a *app) issueToken(r *repo.Repository, store token.Store, t token.Token, a
 		a.Done("Token %s can read, and call %s.", t.Name, what)
 	}
 	a.saySQL(t)
+	if text := sharedText(store, t); text != "" {
+		a.Say("  It %s.", text)
+	}
 	if text := a.expiryText(t); text != "" {
 		a.Say("  It %s.", text)
 	}
@@ -344,7 +368,7 @@ func (a *app) missingRoles(r *repo.Repository, t token.Token, actions []tokenAct
 	for _, x := range actions {
 		has := x.Visibility == sqlcontract.Public
 		for _, role := range x.Roles {
-			held, err := a.holdsRole(r, "", x.contract, role, keys.Account(t.Key))
+			held, err := a.holdsRole(r, "", x.contract, role, t.Account())
 			if err != nil {
 				return err
 			}
@@ -372,7 +396,8 @@ func exampleCall(contract string, action *sqlcontract.Action) string {
 // admit registers the name of a token's account, and grants it a role on a branch unless it has a sufficient one. If others must
 // sign first, it returns done.
 func (a *app) admit(r *repo.Repository, t token.Token, branch string, calls bool) (done bool, err error) {
-	descriptor, account, err := keys.Descriptor(keys.PublicLine(t.Key, ""))
+	account := t.Account()
+	descriptor, err := t.Descriptor()
 	if err != nil {
 		return false, err
 	}
@@ -440,13 +465,16 @@ func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository, store token.Store
 	if err != nil {
 		return err
 	}
-	return a.revoking(r, keys.Account(t.Key), func() error { return a.removeToken(r, store, t) })
+	return a.revoking(r, t.Account(), func() error { return a.removeToken(r, store, t) })
 }
 
 // removeToken revokes the roles of a stopped token, and then deletes its key unless that owns a schema.
 func (a *app) removeToken(r *repo.Repository, store token.Store, t token.Token) error {
+	if done, err := a.publishToken(r, store); done || err != nil {
+		return err
+	}
 	name := t.Name
-	grants, err := grantsOf(r, keys.Account(t.Key))
+	grants, err := grantsOf(r, t.Account())
 	if err != nil {
 		return err
 	}
@@ -458,6 +486,9 @@ func (a *app) removeToken(r *repo.Repository, store token.Store, t token.Token) 
 	}
 	if t.Schema == "" {
 		if err := token.Remove(store, name); err != nil {
+			return err
+		}
+		if done, err := a.publishToken(r, store); done || err != nil {
 			return err
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/stampcmd"
 	"github.com/aergo-git/aergo-git/internal/server/token"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -64,8 +63,10 @@ func (a *app) addToken(name, branch, action string) (account objectstore.Account
 		if _, err := token.Allow(store, name, []string{action}); err != nil {
 			return err
 		}
-		account = keys.Account(t.Key)
-		secret, err = token.Issue(store, name)
+		account = t.Account()
+		if secret, err = token.Issue(store, name); err == nil {
+			_, err = a.publishToken(r, store)
+		}
 		return err
 	})(a.cmd)
 	return account, secret, err

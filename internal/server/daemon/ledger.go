@@ -10,6 +10,7 @@ import (
 	"strings"
 	gosync "sync"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
@@ -17,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/hostapi"
 	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/sharedtoken"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/internal/server/webui"
@@ -102,8 +104,20 @@ func (o ledgerService) gatewayLedger(s *server) gateway.Ledger {
 	return l
 }
 
+// Tokens returns the tokens of a repository's server. key is Ledger.Key, and may be nil.
+func Tokens(r *repo.Repository, key crypto.Signer) *sharedtoken.Server {
+	return &sharedtoken.Server{
+		Folder:    token.Folder(metadir.Path(r.Dir(), "")),
+		Directory: func() (dd.State, error) { return r.Ledger().DD().Head() },
+		Keys: func() ([]crypto.Signer, error) {
+			machine, err := repo.MachineKey(r.Dir())
+			return []crypto.Signer{machine, key}, err
+		},
+	}
+}
+
 func (o ledgerService) gateway(s *server) gateway.Options {
-	l, tokens := o.gatewayLedger(s), token.Folder(metadir.Path(o.Dir(), ""))
+	l, tokens := o.gatewayLedger(s), Tokens(o.Repository, o.key)
 	return gateway.Options{
 		Find: func(path string, key []byte) (gateway.Ledger, string, error) {
 			place, rest, _ := strings.Cut(path, "/")

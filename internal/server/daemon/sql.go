@@ -6,7 +6,6 @@ import (
 	"net"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/pgwire"
 	"github.com/aergo-git/aergo-git/internal/server/tlscert"
 	"github.com/aergo-git/aergo-git/internal/server/token"
@@ -37,7 +36,7 @@ func (s *server) serveSQL(ctx context.Context, opts pgwire.Options) error {
 
 // serveSQL runs the PostgreSQL port until ctx ends.
 func (o ledgerService) serveSQL(ctx context.Context, s *server) error {
-	tokens := token.Folder(metadir.Path(o.Dir(), ""))
+	tokens := Tokens(o.Repository, o.key)
 	opts := pgwire.Options{Ledger: o.gatewayLedger(s), Name: o.place, Log: s.Log, User: func(name string) (u pgwire.User, ok bool, err error) {
 		list, err := tokens.Load()
 		u, ok = sqlUser(list, name)
@@ -53,5 +52,5 @@ func sqlUser(list []token.Token, name string) (pgwire.User, bool) {
 		return pgwire.User{}, false
 	}
 	t := list[i]
-	return pgwire.User{Login: t.Login, Key: t.Key, May: t.May, Schema: t.Schema, Released: t.Semantics == token.SQLite}, true
+	return pgwire.User{Login: t.Login, Key: t.Signer(), May: t.May, Schema: t.Schema, Released: t.Semantics == token.SQLite}, true
 }

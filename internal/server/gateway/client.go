@@ -32,7 +32,7 @@ func KeyClient(r *http.Request, key []byte) Client {
 
 // TokenClient returns the client that has proven to hold a token.
 func TokenClient(t token.Token) Client {
-	c := Client{Key: t.Key.Public().(ed25519.PublicKey), Signer: t.Key, May: t.May, HasSchema: t.Schema != ""}
+	c := Client{Key: t.Signer().Public().(ed25519.PublicKey), Signer: t.Signer(), May: t.May, HasSchema: t.Schema != ""}
 	if t.Sender != "" {
 		c.Signed = func(h http.Header, body []byte) error { return t.Signed(h, body, time.Now()) }
 	}

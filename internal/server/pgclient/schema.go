@@ -5,7 +5,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/token"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -24,7 +23,7 @@ func CheckSchema(r *repo.Repository, t token.Token) error {
 	}
 	contracts, err := l.Contracts("")
 	for _, c := range contracts {
-		if c.Name == t.Schema && c.Owner != keys.Account(t.Key) {
+		if c.Name == t.Schema && c.Owner != t.Account() {
 			return fault.New(fault.AlreadyExists, "Choose another schema. To write only the rows of this one: aergo token new "+t.Name+" --call '"+c.Name+".*'", "the contract %s exists, and only its owner can change its tables", c.Name)
 		}
 	}

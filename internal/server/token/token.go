@@ -36,7 +36,9 @@ type Token struct {
 	Calls []string           `json:"calls"`          // the actions that it may call, as contract.action; contract.* is for INSERT, UPDATE and DELETE, and * for all
 	Hash  []byte             `json:"hash,omitempty"` // SHA-256 of the secret; absent: nobody can use the token yet
 	Login Login              `json:"login"`          // the secret's SCRAM credentials, for SQL clients
-	Key   ed25519.PrivateKey `json:"key"`
+	Key   ed25519.PrivateKey `json:"key,omitempty"`
+
+	Shared *Shared `json:"-"`
 
 	NoRead bool `json:"no_read,omitempty"` // its account gets the role caller in place of writer
 
@@ -102,10 +104,15 @@ var files = atomicfile.Cache[[]Token]{Name: file, Parse: func(data []byte) (list
 	return list, err
 }}
 
-// A Store keeps the tokens of one ledger.
-type Store interface {
+// A Source has the tokens of one ledger.
+type Source interface {
 	// Load returns the tokens. Callers share the list, so none may change it.
 	Load() ([]Token, error)
+}
+
+// A Store is a Source that can be changed.
+type Store interface {
+	Source
 	// Save stores a list in which the token with a name was added, changed or deleted.
 	Save(list []Token, changed string) error
 }
@@ -135,7 +142,7 @@ func (dir Folder) Load() ([]Token, error) {
 }
 
 // Find returns the token with a name and a secret. Every wrong pair gets the same answer after the same work.
-func Find(store Store, name, secret string) (Token, error) {
+func Find(store Source, name, secret string) (Token, error) {
 	list, err := store.Load()
 	if err != nil {
 		return Token{}, err
