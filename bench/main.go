@@ -58,6 +58,7 @@ var parts = []part{
 	{"council", council},
 	{"council-merge", councilMerge},
 	{"paying", paying},
+	{"encrypting", encrypting},
 	{"evm", solidity},
 	{"sql", overSQL},
 	{"agents", agents},

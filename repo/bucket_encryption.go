@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"slices"
-	"strings"
 
 	"filippo.io/age"
 
@@ -64,13 +63,13 @@ func (r *Repository) ownRecipient() (string, error) {
 	}
 	if at.Hosts != "" {
 		key, err := hex.DecodeString(at.Hosts)
-		return strings.TrimSpace(keys.PublicLine(keys.Public(key), "hosts")), err
+		return keys.PublicLine(keys.Public(key), "hosts"), err
 	}
 	key, err := MachineKey(r.dir)
 	if err != nil {
 		return "", err
 	}
-	return strings.TrimSpace(keys.PublicLine(key, "machine")), nil
+	return keys.PublicLine(key, "machine"), nil
 }
 
 // initEncryption makes the keys of a new bucket, if that is to be encrypted.

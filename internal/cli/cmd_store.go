@@ -356,7 +356,7 @@ func (a *app) storeStandby(c *ucli.Context, r *repo.Repository) error {
 			names = append(names, b.Name)
 		}
 	}
-	if err := a.addRecipients(r, strings.TrimSpace(c.Args().First())); err != nil {
+	if err := a.addRecipients(r, c.Args().First()); err != nil {
 		return err
 	}
 	a.Done("%s can take over the directory and %s.", a.Who(machine), strings.Join(names, ", "))

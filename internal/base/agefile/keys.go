@@ -21,7 +21,7 @@ import (
 const maxRecipients = 100
 
 func parseRecipient(line string) (r age.Recipient, err error) {
-	switch {
+	switch line = strings.TrimSpace(line); {
 	case strings.ContainsAny(line, "\r\n"): // the SSH parser would ignore all lines but one
 		return nil, fault.New(fault.InvalidValue, "Name each recipient separately.", "a recipient is one line with one public key")
 	case strings.HasPrefix(line, "age1pq1"):

@@ -32,6 +32,7 @@ cpu = 60 # seconds in a minute
 
 [store] # several hosts that have the same store serve the same ledgers; it counts when the server starts again
 # address = "s3://bucket/ledgers"
+# encrypt = false
 
 [serve]
 # listen = ":7070"

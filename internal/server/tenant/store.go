@@ -19,8 +19,8 @@ import (
 	"strings"
 
 	"filippo.io/age"
-	"github.com/aergo-git/aergo-git/dd"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/agefile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"

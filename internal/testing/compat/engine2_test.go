@@ -76,6 +76,15 @@ CREATE ACTION weigh() PUBLIC AS BEGIN INSERT INTO sack SELECT 0, coalesce(sum(ki
 	s.ok("verify --full")
 }
 
+// TestTheFirstReleaseMeetsAnEncryptedBucket uses a ledger of engine 1, to which release 1.0 would otherwise append plaintext.
+func TestTheFirstReleaseMeetsAnEncryptedBucket(t *testing.T) {
+	_, program := built(t, "AERGO_RELEASED", "released")
+	s := unpack(t)
+	s.ok("-C shop store attach ../encrypted --encrypt")
+	s.with(program).tooOld("clone encrypted copy")
+	s.with(program).tooOld("-C shop call shop.sell sku=tea n=1")
+}
+
 // TestTheFirstReleaseMeetsEngine2 shows the program of release 1.0 a new and an upgraded ledger in every form.
 func TestTheFirstReleaseMeetsEngine2(t *testing.T) {
 	_, program := built(t, "AERGO_RELEASED", "released")

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/agefile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -81,7 +82,7 @@ func union(recipients, more []string) []string {
 	recipients = slices.Clone(recipients)
 	for _, line := range more {
 		if !Contains(recipients, line) {
-			recipients = append(recipients, line)
+			recipients = append(recipients, strings.TrimSpace(line))
 		}
 	}
 	return recipients
