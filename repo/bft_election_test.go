@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/election"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
@@ -67,27 +68,27 @@ func TestOnlyAQuorumNominates(t *testing.T) {
 	vote := dd.Nominate{Since: s.listed().Since, Validators: s.listed().Council, Standbys: accountsOf("echo"), Descriptor: descriptor, Address: "https://echo.example:7070"}
 	elsewhere, two, fewer := vote, vote, vote
 	elsewhere.Address, two.Standbys, fewer.Validators = "https://other.example:7070", accountsOf("echo", "mallory"), vote.Validators[:2]
-	votes("echo", vote, "AG0501")
-	votes("alice", vote, "AG0501")
-	votes("acme", two, "AG0102")
-	votes("acme", fewer, "AG0102")
+	votes("echo", vote, fault.PermissionDenied)
+	votes("alice", vote, fault.PermissionDenied)
+	votes("acme", two, fault.InvalidValue)
+	votes("acme", fewer, fault.InvalidValue)
 	votes("acme", vote, "")
-	votes("acme", vote, "AG0705")
+	votes("acme", vote, fault.NoChange)
 	votes("bolt", vote, "")
 	votes("cargo", elsewhere, "")
 	isListed(false)
 	votes("cargo", vote, "")
 	isListed(true)
-	votes("dock", vote, "AG0605")
+	votes("dock", vote, fault.StaleBranch)
 
 	vote = dd.Nominate{Since: s.listed().Since, Validators: vote.Validators}
-	votes("echo", vote, "AG0501")
+	votes("echo", vote, fault.PermissionDenied)
 	for _, name := range founders[1:] {
 		votes(name, vote, "")
 	}
 	isListed(false)
 	s.setPrice("main", aCoin)
-	votes("acme", dd.Nominate{Since: s.listed().Since, Validators: vote.Validators}, "AG0501")
+	votes("acme", dd.Nominate{Since: s.listed().Since, Validators: vote.Validators}, fault.PermissionDenied)
 	s.verify()
 }
 
