@@ -52,7 +52,7 @@ END;
 
 // The contracts beside the bank have no rules. The arguments of the first end up in the bank.
 const (
-	bankCounter = `DIALECT 2; USE bank; CREATE ACTION tip(:id TEXT) PUBLIC AS BEGIN CALL bank.pay(:id, 1); END;`
+	bankCounter = `DIALECT 2; USE bank AS b; CREATE ACTION tip(:id TEXT) PUBLIC AS BEGIN CALL b.pay(:id, 1); END;`
 	noticeBoard = `DIALECT 2; CREATE TABLE notice (text TEXT PRIMARY KEY);
 		CREATE ACTION post(:text TEXT) PUBLIC AS BEGIN INSERT INTO notice VALUES (:text); EMIT posted(text => :text); END;`
 )
