@@ -32,7 +32,11 @@ func (r *Ledger) AccessOf(account objectstore.Account) (*sqlcontract.Access, err
 	if state.IsZero() || err != nil {
 		return nil, err
 	}
-	return r.engine.Access(state, account)
+	access, err := r.engine.Access(state, account)
+	if fault.Is(err, branch.ShallowCode) { // only the headers of main are here
+		err = r.checkNoRules()
+	}
+	return access, err
 }
 
 // CheckUnrestricted fails (AG0574) if read rules hide anything from the reader. what completes "you cannot", as "clone" does.
@@ -78,7 +82,7 @@ func (r *Ledger) rulingState(s dd.State) (state objectstore.Hash, err error) {
 func (r *Ledger) checkNoRules() error {
 	records, err := branch.Branches(r.db)
 	for _, rec := range records {
-		state, err := r.HeadState(rec.ID)
+		state, err := r.newestState(rec.ID)
 		if err != nil {
 			return err
 		}
@@ -89,4 +93,23 @@ func (r *Ledger) checkNoRules() error {
 		}
 	}
 	return err
+}
+
+// newestState returns the newest state of a branch that this replica has. It is empty if there are only headers.
+func (r *Ledger) newestState(id branch.ID) (objectstore.Hash, error) {
+	head, err := branch.Head(r.db, id)
+	if err != nil {
+		return objectstore.Hash{}, err
+	}
+	for b, err := range r.history.Walk(true, head) {
+		if err != nil {
+			return objectstore.Hash{}, err
+		}
+		shallow, err1 := r.history.Shallow(b.ID)
+		_, received, err2 := r.states.HasReceived(b.ID)
+		if err := cmp.Or(err1, err2); err != nil || !shallow || received {
+			return b.State, err
+		}
+	}
+	return sqlcontract.EmptyState(), nil
 }

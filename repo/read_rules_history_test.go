@@ -60,18 +60,21 @@ const (
 // bankWithRules returns a ledger in which bob, who may write everywhere, sees only the account b.
 func bankWithRules(t *testing.T, secret string) *story {
 	t.Helper()
-	s := &story{T: t, key: keyOf("alice"), o: fixedAt(5500, 2)}
-	s.o.Now = func() time.Time { return time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC) }
-	s.o.Sealer = s.key
-	s.Repository = sure(repo.Init(t.TempDir(), s.key, s.o))
-	t.Cleanup(func() { _ = s.Close() })
+	o := fixedAt(5500, 2)
+	o.Now = func() time.Time { return time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC) }
+	o.Sealer = keyOf("alice")
+	s := begin(t, o)
+	s.openBank(secret)
+	return s
+}
+
+func (s *story) openBank(secret string) {
 	s.grant(dd.Writer, "*", "bob")
 	s.deploy("", "bank", discreetBank)
 	s.deploy("", "counter", bankCounter)
 	s.deploy("", "board", noticeBoard)
 	s.call("", "bank", "open", args{"id": "b", "holder": string(accountOf("bob")), "note": secret})
 	s.call("", "bank", "open", args{"id": secret, "holder": string(accountOf("carol")), "note": secret})
-	return s
 }
 
 // bankWithPast continues bankWithRules. The secret, and the row on which the clerks work, make no difference that bob may see.
@@ -100,6 +103,10 @@ func bankWithPast(t *testing.T, secret, noted string) (*story, asked) {
 	sure(s.Tag(ctx, s.key, "first", "main", ""))
 	sure(s.Keep(s.askedBy(s.key, repo.Call{Contract: "bank", Action: "pay", Args: args{"id": secret, "n": 1}})))
 	return s, asked{"main", idOf(s, "main"), hidden.Block, hidden.Transaction, "first"}
+}
+
+func (s *story) inOneLine(sql string) string {
+	return strings.Join(strings.Fields(s.query("", sql)), " ")
 }
 
 // ofEachBlock asks about all blocks of main.
@@ -192,6 +199,9 @@ func TestHistoryDoesNotDependOnHiddenData(t *testing.T) {
 		if err != nil && fault.Of(err) == nil {
 			t.Errorf("%s for %s: %v", q.name, who, err)
 		}
+		if log, ok := v.(*[]ledger.Entry); ok { // hashes decide the order of parallel blocks
+			slices.SortStableFunc(*log, func(a, b ledger.Entry) int { return strings.Compare(a.Branch, b.Branch) })
+		}
 		return hashes.ReplaceAllString(fmt.Sprint(string(sure(json.Marshal(v))), err), "#")
 	}
 	differ := 0
@@ -215,7 +225,7 @@ func TestHistoryDoesNotDependOnHiddenData(t *testing.T) {
 		"SELECT kind, contract FROM txs()":                      "call|board call|bank deploy|board",
 		"SELECT event, fields ->> 'text' IS NULL FROM events()": "posted|0 posted|0 paid|1",
 	} {
-		if got := strings.NewReplacer("true", "1", "false", "0").Replace(bob.query("", sql)); got != want {
+		if got := bob.inOneLine(sql); got != want {
 			t.Errorf("%s: %s, want %s", sql, got, want)
 		}
 	}
@@ -227,7 +237,7 @@ func TestHistoryFollowsRolesAndRows(t *testing.T) {
 	bob := &story{T: t, Repository: s.As(accountOf("bob"))}
 	expect := func(want string) {
 		t.Helper()
-		if got := bob.query("", "SELECT op, key ->> 'id', ifnull(new ->> 'note', '-') FROM history('bank.account')"); got != want {
+		if got := bob.inOneLine("SELECT op, key ->> 'id', ifnull(new ->> 'note', '-') FROM history('bank.account')"); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
@@ -237,8 +247,20 @@ func TestHistoryFollowsRolesAndRows(t *testing.T) {
 	s.call("", "aergo_role", "revoke", bobAsClerk)
 	sure(s.Exec(ctx, s.key, "", "UPDATE bank.account SET holder = 'another' WHERE id = 'b'"))
 	expect("delete|b|- insert|b|-")
-	if got := bob.query("", "SELECT count(*) FROM blame('bank.account')"); got != "0" {
+	if got := bob.inOneLine("SELECT count(*) FROM blame('bank.account')"); got != "0" {
 		t.Errorf("blame has %s rows", got)
+	}
+}
+
+// TestOldCallsStayHidden: the counter no longer uses the bank, which changes nothing about its earlier calls.
+func TestOldCallsStayHidden(t *testing.T) {
+	s := bankWithRules(t, "secret")
+	s.call("", "counter", "tip", args{"id": "secret"})
+	s.deploy("", "counter", `DIALECT 2; CREATE ACTION tip(:id TEXT) PUBLIC AS BEGIN REQUIRE :id <> ''; END;`)
+	s.call("", "counter", "tip", args{"id": "harmless"})
+	bob := &story{T: t, Repository: s.As(accountOf("bob"))}
+	if got := bob.inOneLine("SELECT args ->> 'id' FROM txs() WHERE kind = 'call'"); got != "harmless" {
+		t.Error(got)
 	}
 }
 

@@ -8,9 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -18,6 +19,13 @@ import (
 )
 
 func errorOnly[T any](_ T, err error) error { return err }
+
+// probingCall returns a call whose success would tell that an account does not exist.
+func probingCall() repo.Call {
+	call := pay("main")
+	call.Preconditions = []sqlcontract.Precondition{{Kind: sqlcontract.RowAbsent, Key: sure(wire.AppendKey(nil, "bank", "account", "guess"))}}
+	return call
+}
 
 // acceptedAlone sends a signed request as an anonymous client does.
 func (s *story) acceptedAlone(q request.Request) repo.Answer {
@@ -28,15 +36,14 @@ func (s *story) acceptedAlone(q request.Request) repo.Answer {
 func TestRestrictedAccountsAreRefused(t *testing.T) {
 	s := bankWithRules(t, "secret")
 	bob, view := keyOf("bob"), s.As(accountOf("bob"))
-	public := sure(keys.PublicKey(bob))
+	public := publicOf(bob)
 	s.call("", "aergo_role", "grant", bobAsClerk)
 	for _, name := range []string{"eu", "dev", "late"} {
 		s.branch(name)
 		s.call(name, "board", "post", args{"text": name})
 	}
 	s.register("dev")
-	probe := pay("main")
-	probe.Preconditions = []sqlcontract.Precondition{{Kind: sqlcontract.RowAbsent, Key: sure(wire.AppendKey(nil, "bank", "account", "guess"))}}
+	probe := probingCall()
 	bodies := map[string]repo.RequestBody{
 		"a precondition": probe, "a call on a branch": pay("dev"),
 		"a call through USE": repo.Call{Branch: "dev", Contract: "counter", Action: "tip", Args: args{"id": "b"}},
@@ -80,6 +87,11 @@ func TestRestrictedAccountsAreRefused(t *testing.T) {
 	}
 	unchanged(t, "bob's attempts", before, contents(t, s.Repository))
 	sure(s.Call(ctx, bob, repo.Call{Branch: "dev", Contract: "board", Action: "post", Args: args{"text": "no rule is involved"}}))
+	s.reopen(func(dir string) {
+		if _, _, err := repo.InitPrivate(ctx, t.TempDir(), bob, repo.From{Path: dir}, repo.Options{}); !fault.Is(err, fault.Restricted) {
+			t.Errorf("fork: %v", err)
+		}
+	})
 }
 
 // TestOldRolesRunNoActions: the past, a branch and an open transaction all still have bob as a clerk.
@@ -164,4 +176,43 @@ func TestFilesNeedAVisibleCell(t *testing.T) {
 	if !reads(own) || !reads(other) {
 		t.Errorf("bob reads his earlier paper: %v, the copied one: %v", reads(own), reads(other))
 	}
+
+	s.deploy("", "aergofs", `DIALECT 2; CREATE TABLE file (path TEXT PRIMARY KEY, version FILE NOT NULL);
+		READ RULE ON file FOR PUBLIC WHERE path = '/open';`)
+	sure(s.Exec(ctx, s.key, "", "INSERT INTO aergofs.file VALUES ('/open', ?), ('/closed', ?)", own.String(), other.String()))
+	if list := sure(aergofs.Below(ctx, s.As(accountOf("bob")), "", "/")); len(list) != 1 || list[0].Path != "/open" {
+		t.Errorf("bob lists %v", list)
+	}
+}
+
+// TestReplicaWithHeaders: it cannot read the rules of main's head. That matters only if it has older rows under rules.
+func TestReplicaWithHeaders(t *testing.T) {
+	s := bankWithRules(t, "secret")
+	from, headers, bob := liar{from: s.Node(s.key), key: publicOf(s.key)}, repo.FetchOptions{Headers: true}, publicOf(keyOf("bob"))
+	bare, _ := s.clone(s.key, from, headers)
+	if _, err := bare.Node(nil).Readable(bob); err != nil {
+		t.Error(err)
+	}
+	older, _ := s.clone(s.key, from, full)
+	s.deploy("", "later", noticeBoard)
+	sure(older.Fetch(ctx, from, headers))
+	if _, err := older.Node(nil).Readable(bob); !fault.Is(err, fault.Restricted) {
+		t.Errorf("bob fetches the older rows: %v", err)
+	}
+}
+
+// TestValidatorsApplyReadRules: their results are filtered, and they admit no precondition that tests a hidden row.
+func TestValidatorsApplyReadRules(t *testing.T) {
+	tier.Slow(t)
+	virtually(t, func(t *testing.T) {
+		_, _, servers := gatherLate(t, repo.Options{Engine: 2}, func(s *story) { s.openBank("secret") }, "acme", "bolt", "cargo", "dock")
+		bolt, bob := servers["bolt"], keyOf("bob")
+		if res, err := bolt.Call(ctx, bob, pay("main")); err != nil || len(res.Changes) != 1 || strings.Contains(fmt.Sprint(res.Changes), "secret") {
+			t.Errorf("%v, %v", res.Changes, err)
+		}
+		q := sure(request.Of(sure(bolt.Sign(bob, probingCall()))))
+		if err := sure(bolt.Node(keyOf("bolt")).Accept(ctx, "", []request.Request{q}))[0].Err; !fault.Is(err, fault.Restricted) {
+			t.Errorf("a precondition: %v", err)
+		}
+	})
 }

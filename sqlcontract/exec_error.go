@@ -35,20 +35,19 @@ func (f *failure) Error() string { return f.code + " " + f.text }
 
 func fail(code, text string) *failure { return &failure{code: code, text: clip(text)} }
 
-// withoutHiddenValue removes the value from the failure of a type or an operator, if the action has entered a contract with read
-// rules. The caller reads the failure, and the value may come from a hidden cell.
-func (r *run) withoutHiddenValue(err error) error {
+// hideValue removes the value from the failure of a type or an operator, if an action has entered a contract with read rules. The
+// caller reads the failure, and the value may come from a hidden cell.
+func (r *run) hideValue(action string, err error) {
 	f, failed := errors.AsType[*failure](err)
-	if !failed || !slices.ContainsFunc(r.touched, func(p place) bool { return len(p.contract.contract.ReadRules) > 0 }) {
-		return err
+	ruled := func(p place) bool { return len(p.contract.contract.ReadRules) > 0 }
+	if !failed || action == "" || IsTyped(action) || !slices.ContainsFunc(r.touched, ruled) {
+		return
 	}
-	wrong, ok := errors.AsType[*sqlvalue.Error](f.cause)
-	if !ok || wrong == errOverflow || wrong.Cause == sqlvalue.DivisionByZero {
-		return err
+	if wrong, ok := errors.AsType[*sqlvalue.Error](f.cause); ok && wrong != errOverflow && wrong.Cause != sqlvalue.DivisionByZero {
+		blank := *wrong
+		blank.What = "a value does not fit its type; read rules keep it out of this message"
+		*f = *valueFailure(&blank) // the meter may hold the same failure
 	}
-	blank := *wrong
-	blank.What = "a value does not fit its type; read rules keep it out of this message"
-	return valueFailure(&blank)
 }
 
 // ofData tells whether an expression has failed on the values that it got.

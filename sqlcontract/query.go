@@ -122,6 +122,7 @@ func (t *Tree) CallReadOnly(c ReadCall) (Receipt, error) {
 			err = f
 		}
 		trace.close(r, err)
+		r.hideValue(c.Action, err)
 		for _, at := range r.touched {
 			t.release(at.db)
 		}

@@ -74,6 +74,7 @@ func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChang
 		err = r.checkResultUnchanged(err)
 	}
 	r.trace.close(r, err)
+	r.hideValue(tx.header.Action, err)
 	if err == nil && s.payer != "" {
 		err = r.charge(fail(fault.FeeSpent, ""))
 	}
