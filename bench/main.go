@@ -7,6 +7,7 @@
 //	go run ./bench load 10           for so many minutes
 //	go run ./bench memory 100000     with so many rows
 //	go run ./bench proofs 100000     with so many blocks and members
+//	go run ./bench market 100000     with so many buyers
 //
 // On Linux, strace makes a disk that needs 5 ms for a sync, as plain cloud disks do:
 //
@@ -59,6 +60,7 @@ var parts = []part{
 	{"council-merge", councilMerge},
 	{"paying", paying},
 	{"encrypting", encrypting},
+	{"market", market},
 	{"evm", solidity},
 	{"sql", overSQL},
 	{"agents", agents},

@@ -29,6 +29,7 @@ func (a *app) contractNewCommand() *ucli.Command {
 			&ucli.StringFlag{Name: "template", Usage: "use template `T` (default: the template called NAME, or else shop)"},
 			&ucli.StringFlag{Name: "supply", Usage: "for a coin: issue `N` coins (default: 1000000)"},
 			&ucli.StringFlag{Name: "split", Usage: "for a coin: distribute the coins as listed in the CSV `FILE`"},
+			&ucli.BoolFlag{Name: "confidential", Usage: "for a coin or market: add read rules, so that customers see only their own rows"},
 		},
 		Action: a.contractNew,
 	}
@@ -60,6 +61,12 @@ func (a *app) contractNew(c *ucli.Context) error {
 	}
 	// A test names its own contract where the contract holds coins.
 	source, tests := string(texts[0]), strings.NewReplacer("'"+template+"'", "'"+name+"'", "'"+template+"/", "'"+name+"/").Replace(string(texts[1]))
+	if c.Bool("confidential") {
+		var ok bool
+		if source, tests, ok = templates.Confidential(template, source, tests); !ok {
+			return fault.New(fault.InvalidArgument, "Leave out --confidential, and add READ RULE statements to the file.", "--confidential works only with the templates coin and market, not with %s", template)
+		}
+	}
 	if template == "coin" {
 		var err error
 		if source, tests, err = a.shapeCoin(c, source, tests); err != nil {

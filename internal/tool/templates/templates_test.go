@@ -28,14 +28,35 @@ func TestLatest(t *testing.T) {
 		if !strings.Contains(string(files[name+".sql"].Data), "\nDIALECT 2;") {
 			t.Errorf("%s is not in dialect 2", name)
 		}
-		f := contracttest.Run(context.Background(), files, name+contracttest.Suffix, contracttest.Options{})
-		if f.Err != nil {
-			t.Errorf("%s: %v", name, f.Err)
+		passes(t, files, name)
+	}
+}
+
+// With read rules, coin and market still pass their other tests.
+func TestConfidential(t *testing.T) {
+	tier.Slow(t)
+	files := fstest.MapFS{}
+	for _, name := range []string{"coin", "market"} {
+		plain, err1 := templates.Files.ReadFile(name + ".sql")
+		plainTests, err2 := templates.Files.ReadFile(name + contracttest.Suffix)
+		source, tests, ok := templates.Confidential(name, string(plain), string(plainTests))
+		if err1 != nil || err2 != nil || !ok || len(tests) == len(plainTests) {
+			t.Fatal(name, err1, err2, ok)
 		}
-		for _, x := range f.Tests {
-			if x.Err != nil {
-				t.Errorf("%s: %v", name, x.Err)
-			}
+		files[name+".sql"], files[name+contracttest.Suffix] = &fstest.MapFile{Data: []byte(source)}, &fstest.MapFile{Data: []byte(tests)}
+		passes(t, files, name)
+	}
+}
+
+func passes(t *testing.T, files fstest.MapFS, name string) {
+	t.Helper()
+	f := contracttest.Run(context.Background(), files, name+contracttest.Suffix, contracttest.Options{})
+	if f.Err != nil {
+		t.Errorf("%s: %v", name, f.Err)
+	}
+	for _, x := range f.Tests {
+		if x.Err != nil {
+			t.Errorf("%s: %v", name, x.Err)
 		}
 	}
 }
