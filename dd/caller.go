@@ -12,6 +12,14 @@ func keyCaller(a object.Account) []any { return []any{"caller", string(a)} }
 // IsCaller reports whether an account has the role Caller on any branch.
 func (s State) IsCaller(a object.Account) (bool, error) { return s.hasRecord(keyCaller(a)) }
 
+// HasRole reports whether an account is a member or a caller.
+func (s State) HasRole(a object.Account) (bool, error) {
+	if member, err := s.IsMember(a); member || err != nil {
+		return member, err
+	}
+	return s.IsCaller(a)
+}
+
 // countCaller returns the record that changes the number of an account's roles Caller.
 func (s State) countCaller(a object.Account, change int64) (record, error) {
 	n, _, err := get[int64](s, keyCaller(a))

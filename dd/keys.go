@@ -203,11 +203,8 @@ func (s State) signer(descriptor []byte, signers []crypto.Signer) (object.Accoun
 
 // takesPart reports whether an account has a role, or makes the directory or is a stand-by for that.
 func (s State) takesPart(a object.Account) (bool, error) {
-	if member, err := s.IsMember(a); member || err != nil {
-		return member, err
-	}
-	if caller, err := s.IsCaller(a); caller || err != nil {
-		return caller, err
+	if has, err := s.HasRole(a); has || err != nil {
+		return has, err
 	}
 	return s.inOffice(a)
 }

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -22,11 +23,27 @@ func (r *Ledger) CheckTransaction(on branch.Record, t sqlcontract.VerifiedTransa
 		return err
 	}
 	if basis, _, err := t.Basis(); err != nil || len(basis.Rows) > 0 {
-		if err := r.For(h.Account).CheckUnrestricted("send a call that depends on the rows of a clone"); err != nil {
-			return err
-		}
+		return r.checkMayClone(h.Account, on)
 	}
 	return nil
+}
+
+// checkMayClone refuses a call whose basis names rows, unless its signer can read all rows of the branch.
+func (r *Ledger) checkMayClone(account objectstore.Account, on branch.Record) error {
+	const what = "send a call that depends on the rows of a clone"
+	state, err := r.directory.Head()
+	if err != nil {
+		return err
+	}
+	reads, err1 := Reads(state, account, on)
+	calls, err2 := state.TakesCallsOf(account) // otherwise it is refused for its missing role
+	if err := errors.Join(err1, err2); err != nil {
+		return err
+	}
+	if calls && !reads {
+		return fault.New(fault.Restricted, "Make the call again.", "you may not read this branch, so you cannot %s", what)
+	}
+	return r.For(account).CheckUnrestricted(what)
 }
 
 // CheckHeader is the part of CheckTransaction that needs only the header.

@@ -62,6 +62,9 @@ var beyondCalls = []saleEdit{
 	func(q *sqlcontract.Request) {
 		q.Preconditions = []sqlcontract.Precondition{{Kind: sqlcontract.RowAbsent, Key: sure(wire.AppendKey(nil, "shop", "item", "milk"))}}
 	},
+	func(q *sqlcontract.Request) {
+		q.Basis = &sqlcontract.Basis{Rows: []sqlcontract.NewRow{{Key: sure(wire.AppendKey(nil, "shop", "item", "milk")), Count: 1}}}
+	},
 }
 
 func deploysOwnShop(q *sqlcontract.Request) {

@@ -45,7 +45,7 @@ func (d *Directory) named(name string) (p Person, member bool, err error) {
 		return Person{Name: name}, false, err
 	}
 	p, err1 := d.person(i.Account)
-	member, err2 := d.IsMember(i.Account)
+	member, err2 := d.HasRole(i.Account)
 	return p, member, cmp.Or(err1, err2)
 }
 
@@ -66,7 +66,7 @@ func (d *Directory) accountsOf(p Person) (list []objectstore.Account, err error)
 	for _, key := range p.Devices() {
 		account, present, err1 := SignsFor(d.State, key)
 		_, named, err2 := d.NameOf(account)
-		member, err3 := d.IsMember(account)
+		member, err3 := d.HasRole(account)
 		if err := cmp.Or(err1, err2, err3); err != nil {
 			return nil, err
 		}

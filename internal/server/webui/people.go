@@ -86,7 +86,7 @@ func (v *visit) person(who string) (Person, error) {
 	found := []Person{{Account: who}}
 	if identity.Name == name {
 		found[0] = personOf(identity)
-	} else if member, err := state.IsMember(objectstore.Account(who)); err != nil {
+	} else if member, err := state.HasRole(objectstore.Account(who)); err != nil {
 		return Person{}, err
 	} else if !member {
 		return Person{}, fault.New(fault.NoSuchRevision, "The page People lists everybody with a name or a role.", "no account in this ledger is called %s", who)
