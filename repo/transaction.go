@@ -198,7 +198,7 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 		return nil, err
 	}
 	if rows.Present() {
-		replayable := refused == nil && t.guard(r, &s) == nil
+		replayable := refused == nil && t.readsOpenTables(r, s)
 		if err := t.noteRead(sql, s, replayable); err != nil {
 			return nil, errors.Join(err, rows.Close())
 		}

@@ -26,3 +26,10 @@ func (t *Transaction) guard(r *Repository, s *statement) error {
 	}
 	return engine.CheckGuardHolds(access, t.state, s.Contract)
 }
+
+// readsOpenTables reports whether a query can be signed as it is. With read rules in it, its replay would read all visible rows, so
+// COMMIT checks instead that the contract is unchanged.
+func (t *Transaction) readsOpenTables(r *Repository, s statement) bool {
+	guarded := s
+	return t.guard(r, &guarded) == nil && guarded.Text == s.Text
+}

@@ -175,3 +175,10 @@ func TestSchemaChangesKeepReadRules(t *testing.T) {
 	must(t, owner, "ALTER TABLE staff RENAME TO team")
 	c.gets("[amount remark bonus][100 a 7][<nil> b <nil>]", "SELECT amount, remark, bonus FROM pay ORDER BY id")
 }
+
+func TestARestoredTableHasItsReadRules(t *testing.T) {
+	c := newClerk(t).deployPayroll()
+	c.succeeds(c.Deploy(ctx, c.key, "main", "hr", "DIALECT 2; MIGRATION FROM 1 AS BEGIN END;"))
+	c.succeeds(c.RestoreRows(ctx, c.key, "main~1", repo.RestoreOptions{}))
+	c.gets("[amount][100.00][<nil>]", "SELECT amount FROM pay ORDER BY id")
+}

@@ -13,7 +13,8 @@
 // # Invariants
 //
 //   - No expression of the account is evaluated on a hidden cell, whatever plan SQLite chooses. So neither an error nor the gas
-//     depends on what such an expression would give. Only a comparison of the whole primary key reaches an index.
+//     depends on what such an expression would give. Only a comparison of the whole primary key reaches an index, and no index
+//     of a hidden column decides the order of rows.
 //   - A statement changes no hidden cell, and nothing that could show its signer more. Triggers have the rights of the contract.
 //   - What Apply does not understand, it refuses.
 package guard

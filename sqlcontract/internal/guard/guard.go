@@ -92,7 +92,7 @@ func (r Rules) hides(t *ir.Table) bool {
 
 // The conditions of columns that are visible in all rows, and in none.
 const (
-	always = ""
+	always = "1 = 1"
 	never  = "1 = 0"
 )
 

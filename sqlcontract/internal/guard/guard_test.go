@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,6 +24,8 @@ CREATE TABLE pay (
 CREATE INDEX by_amount ON pay (amount);
 CREATE TABLE item (sku TEXT PRIMARY KEY, price INTEGER, cost INTEGER);
 CREATE TABLE rate (day DATE, level DECIMAL(4,1), account TEXT, factor DECIMAL(6,2), PRIMARY KEY (day, level));
+CREATE TABLE bid (name TEXT PRIMARY KEY, lot INTEGER, offer INTEGER, remark TEXT);
+CREATE INDEX by_offer ON bid (lot, offer);
 CREATE TABLE secret (word TEXT PRIMARY KEY);
 CREATE TABLE slot (id INTEGER PRIMARY KEY ON CONFLICT REPLACE);
 CREATE TABLE memo (id INTEGER PRIMARY KEY, n INTEGER);
@@ -37,6 +40,7 @@ READ RULE ON pay (account, note) FOR PUBLIC WHERE unit IN ( -- the caller's staf
 READ RULE ON item (price) FOR PUBLIC;
 READ RULE ON rate FOR PUBLIC WHERE account = @caller;
 READ RULE ON rate (account) FOR PUBLIC WHERE level < 2.5;
+READ RULE ON bid (lot, remark) FOR PUBLIC;
 READ RULE ON secret FOR OWNER;
 READ RULE ON slot FOR OWNER;
 `
@@ -48,6 +52,7 @@ INSERT INTO boss VALUES (1, 'bob');
 INSERT INTO pay VALUES (1, 'bob', 2, 100, 'own'), (2, 'eve', 1, %[1]d, 'staff'), (3, 'x%[1]d', 2, %[1]d, 'x%[1]d');
 INSERT INTO item VALUES ('tea', 4, %[1]d);
 INSERT INTO rate VALUES ('2026-01-01', '10.0', 'bob', '10.50'), ('2026-01-01', '9.0', 'bob', '9.50'), ('2026-01-01', '1.0', 'eve', '%[1]d.00');
+INSERT INTO bid VALUES ('a', 1, 500, ''), ('b', 1, %[1]d, '');
 INSERT INTO secret VALUES ('x%[1]d');`
 
 const hiddenCells = `SELECT (SELECT amount || unit FROM pay WHERE id = 2), (SELECT account || unit || amount || note FROM pay WHERE id = 3),
@@ -118,7 +123,9 @@ func resultOf(conn *sqlite.Conn, sql string) (result string) {
 			result += fmt.Sprint(st.Row())
 		}
 	}
-	if err != nil {
+	if failed, is := errors.AsType[*sqlite.Error](err); is {
+		return failed.Message
+	} else if err != nil {
 		return err.Error()
 	} else if st.ColumnCount() == 0 {
 		return fmt.Sprint(conn.Changes(), " changed")
@@ -156,6 +163,8 @@ var confined = []struct{ text, want string }{
 	{"UPDATE rate SET factor = 1 WHERE day = '2026-01-01' AND level = 1; DELETE FROM rate WHERE day = '2026-01-01' AND level = 9;", "0 changed1 changed"},
 	{"INSERT INTO pay (id) VALUES (1), (2), (3) ON CONFLICT (id) DO UPDATE SET note = 'n' RETURNING amount;", "[100]"},
 	{"INSERT INTO pay (id) VALUES (2), (3) ON CONFLICT DO UPDATE SET note = 'n' WHERE excluded.id > 0;", "1 changed"},
+	{"SELECT count(*) FROM bid WHERE lot = 1 AND json_extract('1', name);", "bad JSON path: 'a'"},
+	{"UPDATE bid SET remark = 'r' WHERE lot = 1 AND json_extract('1', name);", "bad JSON path: 'a'"},
 	{"DELETE FROM pay RETURNING id;", "[1]"},
 	{"DELETE FROM secret;", "0 changed"},
 }
@@ -230,6 +239,14 @@ func FuzzHiddenValuesMakeNoDifference(f *testing.F) {
 	}
 	for _, c := range refused[:len(refused)-1] {
 		f.Add(c.text)
+	}
+	for _, oddSpelling := range []string{
+		"SELECT word FROM 'secret';", "SELECT word FROM secret();", "SELECT word FROM main.secret;", "SELECT word FROM payroll.secret;", "SELECT * FROM (`secret`);",
+		"UPDATE item SET 'cost' = 0;", "UPDATE item SET price = item.'cost' RETURNING price;", "UPDATE 'pay' SET amount = 0;", "UPDATE item SET (price, [COST]) = (0, 0);",
+		"UPDATE item SET price = 0 RETURNING new.cost, (SELECT 1 FROM memo AS new);", "UPDATE item SET price = 0 RETURNING old.cost, (SELECT 1 FROM memo AS old);",
+		"WITH 'boss' AS (SELECT 2 AS unit, @caller AS account) SELECT note FROM pay;", "UPDATE pay SET 'account' = @caller; SELECT amount FROM pay;",
+	} {
+		f.Add(oddSpelling)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		r := publicRules(t)

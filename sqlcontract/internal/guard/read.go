@@ -25,8 +25,8 @@ func (s *statement) guardRead(site sqltype.Site) error {
 		}
 	}
 	after := ")"
-	if rows != always { // SQLite neither flattens a subquery with an OFFSET, nor moves outer conditions into it
-		after = " WHERE " + rows + " LIMIT -1 OFFSET 0)"
+	if rows != always || s.indexesHidden(t) { // SQLite neither flattens a subquery with an OFFSET, nor moves outer conditions into it
+		after = " WHERE " + rows + " ORDER BY " + aergosql.Names(t.KeyNames()...) + " LIMIT -1 OFFSET 0)"
 	}
 	token, _ := slices.BinarySearchFunc(s.Tokens, site.Start, func(t aergosql.Token, offset int) int { return t.Start - offset })
 	if !site.Aliased && !s.Has(token-1, "IN") {
@@ -51,11 +51,27 @@ func (r Rules) namedByView(name string) []string {
 	if view == nil {
 		return nil
 	}
+	return namesIn(view.SQL)
+}
+
+func namesIn(sql string) []string {
 	var names []string
-	for t := range aergosql.Scan(view.SQL) {
+	for t := range aergosql.Scan(sql) {
 		if isName(t) {
-			names = append(names, aergosql.NameOf(view.SQL[t.Start:t.End]))
+			names = append(names, aergosql.NameOf(sql[t.Start:t.End]))
 		}
 	}
 	return names
+}
+
+// indexesHidden reports whether an index of a table may have a hidden column. Its rows must then be visited in the order of their keys,
+// because the first error would show the order of the index.
+func (r Rules) indexesHidden(t *ir.Table) bool {
+	hidden := func(name string) bool {
+		i := ir.ColumnIndex(t, name)
+		return i >= 0 && r.visible(t, i) != always
+	}
+	return r.declares(t, "UNIQUE") || slices.ContainsFunc(r.Contract.Schema, func(o ir.Object) bool {
+		return o.Type == "index" && o.Table == t.Name && slices.ContainsFunc(namesIn(o.SQL), hidden)
+	})
 }

@@ -59,6 +59,9 @@ func (s *statement) conditions(t *ir.Table) ([]string, error) {
 			list = append(list, condition)
 		}
 	}
+	if list == nil && s.indexesHidden(t) {
+		return []string{always}, nil
+	}
 	return list, nil
 }
 
