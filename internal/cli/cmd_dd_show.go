@@ -47,7 +47,7 @@ func (a *app) directoryShow(c *ucli.Context, r *repo.Repository) error {
 	}
 	producer := "the owner"
 	if len(d.Validators) > 0 {
-		producer = "validators " + a.WhoAll(d.Validators)
+		producer = "validators " + a.merges().Approvers(d.Validators)
 	} else if d.Producer != d.Owner {
 		producer = a.WhoFull(d.Producer)
 	}
