@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/rowproof"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -247,7 +248,11 @@ func (r *Ledger) Block(rev string) (BlockInfo, error) {
 func (r *Ledger) countChanges(filter *Filter, b branch.Block) (n uint64, err error) {
 	if filter == nil {
 		err = r.EachChange(b, func(_ int, rows []sqlcontract.RowChange) error {
-			n += uint64(len(rows))
+			for _, row := range rows {
+				if !rowproof.IsEntry(row.Key) { // as in receipts
+					n++
+				}
+			}
 			return nil
 		})
 		return n, err

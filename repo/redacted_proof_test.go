@@ -104,7 +104,7 @@ func TestARestrictedReaderProvesOnlyWhatTheySee(t *testing.T) {
 	}
 
 	own, _ := s.as("bob", repo.Call{Contract: "people", Action: "hire", Args: args{"id": 3, "account": holder("bob")}})
-	if call := sure(s.lightly(sure(bob.ProveTransaction(ctx, s.key, own.Transaction.String())), nil)).Call; call.Receipt.Changed != 1 {
+	if call := sure(s.lightly(sure(bob.ProveTransaction(ctx, s.key, own.Transaction.String())), nil)).Call; call.Receipt.Changed != 1 || sure(s.Ledger().Block("")).Rows != 1 {
 		t.Errorf("bob's own call: %+v", call)
 	}
 	sure(bob.ProveConsistency(ctx, s.key, "", "main~1"))

@@ -26,7 +26,7 @@ func checkRestricted(l *ledger.Ledger, w HeadWord, at objectstore.Hash) (*sqlcon
 		return nil, err
 	}
 	if !w.Short || w.Link {
-		return nil, fault.New(fault.Restricted, "Ask for an ordinary proof, without --full and --link.", "read rules restrict you, and a full proof or one for a link has hashes of hidden rows")
+		return nil, fault.New(fault.Restricted, "Ask for an ordinary short proof.", "read rules restrict you, and a full proof or one for a link has hashes of hidden rows")
 	}
 	b, err := l.History().Read(at)
 	if err != nil {

@@ -72,7 +72,7 @@ var allowed = map[string]string{
 	"merge":                        "internal/engine/aergosql internal/engine/sqlvalue sqlcontract branch internal/base/prolly objectstore internal/base/wire internal/engine/plaindb",
 	"states":                       "sqlcontract branch internal/base/prolly objectstore",
 	"keys":                         "objectstore internal/base/sign",
-	"ledger":                       "states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue internal/engine/rowset",
+	"ledger":                       "states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue internal/engine/rowset internal/engine/rowproof",
 	"internal/bft/quorum":          "internal/bft/simplex dd branch/header objectstore/object internal/base/sign internal/base/wire",
 	"internal/bft/validatorset":    "internal/bft/quorum internal/bft/simplex ledger dd branch objectstore internal/base/sign internal/base/wire",
 	"ledger/audit":                 "internal/bft/quorum internal/engine/evm internal/bft/validatorset request ledger merge sqlcontract dd branch internal/base/prolly objectstore internal/base/wire internal/engine/definitions",
