@@ -64,12 +64,12 @@ func bankWithRules(t *testing.T, secret string) *story {
 	o.Now = func() time.Time { return time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC) }
 	o.Sealer = keyOf("alice")
 	s := begin(t, o)
+	s.grant(dd.Writer, "*", "bob")
 	s.openBank(secret)
 	return s
 }
 
 func (s *story) openBank(secret string) {
-	s.grant(dd.Writer, "*", "bob")
 	s.deploy("", "bank", discreetBank)
 	s.deploy("", "counter", bankCounter)
 	s.deploy("", "board", noticeBoard)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
@@ -205,8 +206,9 @@ func TestReplicaWithHeaders(t *testing.T) {
 func TestValidatorsApplyReadRules(t *testing.T) {
 	tier.Slow(t)
 	virtually(t, func(t *testing.T) {
-		_, _, servers := gatherLate(t, repo.Options{Engine: 2}, func(s *story) { s.openBank("secret") }, "acme", "bolt", "cargo", "dock")
+		_, _, servers := gatherLate(t, repo.Options{Engine: 2}, func(s *story) { s.grant(dd.Writer, "*", "bob") }, "acme", "bolt", "cargo", "dock")
 		bolt, bob := servers["bolt"], keyOf("bob")
+		bolt.openBank("secret")
 		if res, err := bolt.Call(ctx, bob, pay("main")); err != nil || len(res.Changes) != 1 || strings.Contains(fmt.Sprint(res.Changes), "secret") {
 			t.Errorf("%v, %v", res.Changes, err)
 		}

@@ -18,7 +18,6 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/stampbook"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Witness is a time-stamp authority, or another ledger.
@@ -97,9 +96,9 @@ const maxIdle = 1000
 // lastNews returns the number of the newest block that does more than store stamps. Recording heads is no news to another ledger, or
 // two that witness each other would never rest.
 func (w Witness) lastNews(l *ledger.Ledger, on ledger.Branch) (branch.Number, error) {
-	isNews := func(t objectstore.Leaf) bool {
-		h, err := sqlcontract.DecodeHeader(t.Data)
-		return err != nil || h.Contract != stampbook.Contract && (h.Contract != stamp.WitnessContract || w.blank.Witness.IsZero())
+	isNews := func(leaf objectstore.Leaf) bool { // Bodies would refuse the account of a hook that read rules restrict
+		t, err := ledger.DecodeBody(leaf)
+		return err != nil || t.Header.Contract != stampbook.Contract && (t.Header.Contract != stamp.WitnessContract || w.blank.Witness.IsZero())
 	}
 	for b, err := range l.History().Walk(true, on.Head) {
 		if err != nil || len(b.Parents) != 1 || on.Number-uint64(b.Number) == maxIdle {
