@@ -11,6 +11,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/tool/sim"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
@@ -18,7 +19,7 @@ import (
 
 // encrypting compares writes to an encrypted and a plain bucket, in turns. The S3 server is in memory, so no latency hides the cost.
 func encrypting(b *bench) {
-	server := httptest.NewServer(&countingS3{folders: map[string]map[string][]byte{}})
+	server := httptest.NewServer(&countingS3{folders: map[string]map[string][]byte{}, used: sim.Cost{}})
 	defer server.Close()
 	for name, value := range map[string]string{"AWS_ENDPOINT_URL_S3": server.URL, "AWS_EC2_METADATA_DISABLED": "true", "AWS_ACCESS_KEY_ID": "bench", "AWS_SECRET_ACCESS_KEY": "bench"} {
 		check(os.Setenv(name, value))

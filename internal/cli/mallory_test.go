@@ -64,7 +64,7 @@ var unguarded = map[string]string{
 		follow sync sync_status ban`,
 	"the engine judges the row changes that they sign: repo.TestRowChangesNeedTheRightToWrite":              `track commit`,
 	"they are about keys and ledgers of one's own":                                                          `key_new key_list key_show demo migrate serve activity config db_create`,
-	"they use the credentials for a store that whoever runs them has, and change no ledger":                 `store_cache store_check store_detach store_mend`,
+	"they use the credentials for a store that whoever runs them has, and change no ledger":                 `store_cache store_check store_detach store_mend store_recipients`,
 	"they take what proves itself, or forget a local copy: repo.TestMethodsMatrix":                          `dd_import request_drop branch_restore gc`,
 	"they list links, or make calls that the engine judges: link.txtar, bridge.TestAccidentsOfOtherBridges": `link link_list link_add link_relay send`,
 	"they read stamps, or make calls and grants that the ledger judges: stamp.txtar, stamp_witness.txtar":   `stamp_now stamp_schedule stamp_list stamp_keep stamp_accept`,

@@ -333,6 +333,9 @@ func (s *scene) state(folders map[string]bool) map[string]string {
 			}
 		case strings.HasSuffix(path, "/.aergo/lockbox"): // a key of random bytes
 			state[path] = fmt.Sprintf("file: %d bytes", len(data))
+		case strings.HasSuffix(path, "/.aergo/store.keys"): // its number, before the recipients, also counts interrupted attempts
+			_, rest, _ := strings.Cut(string(data), `"recipients"`)
+			state[path] = "file: " + random().ReplaceAllString(rest, "…")
 		case !strings.HasSuffix(path, "/") && !stored().MatchString(path):
 			state[path] = "file: " + random().ReplaceAllString(string(data), "…")
 		}

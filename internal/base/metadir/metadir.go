@@ -6,6 +6,7 @@
 //	socket          where a daemon accepts commands; user names the command that has the ledger open
 //	previous        the previous branch, for aergo switch -
 //	remotes         other replicas; banned has the accounts that this server blocks
+//	store.keys      the keys of an encrypted bucket
 //	tokens.json     the keys of tokens, and the hashes of their secrets
 //	password.json   on a host: the verifier of the password with which psql reads
 //	login.toml      the identity provider; logins.json has the users who have logged in
