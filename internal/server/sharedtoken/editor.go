@@ -73,7 +73,7 @@ func (e *Editor) Publish(apply func(dd.Change) (waiting bool, err error)) (waiti
 
 func (e *Editor) encrypt(t token.Token) ([]byte, error) {
 	_, holders, err := e.validators()
-	if err == nil && len(holders) == 0 { // main no longer has validators
+	if err == nil && len(holders) == 0 { // the token can no longer be shared
 		holders, err = e.publicKeys()
 	}
 	if err != nil {
@@ -92,12 +92,16 @@ func (e *Editor) publicKeys() ([][]byte, error) {
 	return slicesx.Map(own, func(key ed25519.PrivateKey) []byte { return key.Public().(ed25519.PublicKey) }), err
 }
 
-// validators returns the directory, and the keys of main's validators and standbys. There are none on engine 1.
+// validators returns the directory, and the keys of main's validators and standbys. There are none on engine 1, and none if anybody can
+// stand for election, because a stranger must not act as a token.
 func (e *Editor) validators() (state dd.State, public [][]byte, err error) {
 	if state, err = e.Directory(); err != nil {
 		return state, nil, err
 	}
 	if engine, err := state.Engine(); err != nil || engine < 2 {
+		return state, nil, err
+	}
+	if stake, err := state.MinStake(); err != nil || stake > 0 {
 		return state, nil, err
 	}
 	main, _, err := state.BranchNamed("main")
@@ -171,7 +175,7 @@ func (e *Editor) KeyChanges(t token.Token) ([]dd.Change, error) {
 		return nil, err
 	}
 	if len(validators) == 0 {
-		return nil, fault.New(fault.StateConflict, "aergo help branch protect", "a token can be shared only if main has validators, and the ledger has engine 2")
+		return nil, fault.New(fault.StateConflict, "aergo help branch protect", "a token can be shared only if main has validators, no stranger can stand for election, and the ledger has engine 2")
 	}
 	identity, known, err := state.Identity(t.Name)
 	if err != nil {
