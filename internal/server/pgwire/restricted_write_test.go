@@ -1,0 +1,37 @@
+package pgwire_test
+
+import (
+	"testing"
+
+	"github.com/aergo-git/aergo-git/keys"
+)
+
+func TestWritesOfARestrictedUser(t *testing.T) {
+	t.Parallel()
+	m, me := open(t), string(keys.Account(keyOf("excel")))
+	_, err := m.Deploy(ctx, keyOf("alice"), "", "shop", "DIALECT 2;"+shop[len("DIALECT 1;"):]+`
+CREATE TABLE pay (id SERIAL PRIMARY KEY, account TEXT, amount DECIMAL(8,2), note TEXT, changed TIMESTAMPTZ);
+READ RULE ON pay FOR PUBLIC WHERE account = @caller;`)
+	m.is(state(err), "<nil>")
+	m.exec("", "INSERT INTO pay (account, amount) VALUES ('"+me+"', 100), ('eve', 200)")
+	c := m.user("excel", "market")
+	for _, step := range []struct {
+		sql, want string
+		args      []any
+	}{
+		{"UPDATE pay p SET amount = p.amount * 1.1, changed = now() WHERE 1 / (amount - 200) < 0", "UPDATE 1", nil},
+		{"UPDATE pay SET note = upper($1) WHERE id = $2", "UPDATE 0", []any{"mine", 2}},
+		{"BEGIN", "BEGIN", nil},
+		{"SELECT * FROM pay FOR UPDATE", "SELECT 1", nil},
+		{"INSERT INTO pay (account, amount) SELECT $1, sum(amount) FROM pay RETURNING id", "INSERT 0 1", []any{me}},
+		{"INSERT INTO pay (id, note) VALUES (1, 'n'), (2, 'n') ON CONFLICT (id) DO UPDATE SET note = excluded.note", "INSERT 0 1", nil},
+		{"DELETE FROM pay WHERE id IN ($1, $2) OR note LIKE 'x%'", "DELETE 1", []any{1, 2}},
+		{"SELECT * FROM pay", "SELECT 1", nil},
+		{"COMMIT", "COMMIT", nil},
+	} {
+		if tag, err := c.Exec(ctx, step.sql, step.args...); err != nil || tag.String() != step.want {
+			t.Errorf("%s: %v, %v, want %s", step.sql, tag, err, step.want)
+		}
+	}
+	m.is(one(c, "SELECT amount::text FROM pay"), "110.00")
+}
