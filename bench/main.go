@@ -66,6 +66,7 @@ var parts = []part{
 	{"agents", agents},
 	{"rivals", rivals},
 	{"overhead", overhead},
+	{"read-rules", readRules},
 	{"floor", floor},
 	{"functions", functions},
 	{"costs", costs},
