@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -31,8 +32,9 @@ type Ledger struct {
 	owner     objectstore.Account
 	parts     []*Part // this ledger, then its origins
 	recent    *recent
-	names     *sync.Map            // cache of named: the last known name of each branch, by id
-	asks      *objectstore.Account // the reader, see For; nil means the owner of the folder, who may read everything
+	mains     *memo.Map[objectstore.Hash, branch.ID] // cache of rulingBranch, by directory block
+	names     *sync.Map                              // cache of named: the last known name of each branch, by id
+	asks      *objectstore.Account                   // the reader, see For; nil means the owner of the folder, who may read everything
 }
 
 // New reads the ledger in an open store. If the store has no ledger yet, call Load after one was
@@ -40,7 +42,7 @@ type Ledger struct {
 func New(db *objectstore.DB, now func() time.Time) *Ledger {
 	kept := states.New(db)
 	engine := kept.Engine()
-	return &Ledger{states: kept, recent: &recent{}, names: new(sync.Map), now: now, db: db, history: branch.NewHistory(db, db.Index), engine: engine, nodes: prolly.Shared(engine)}
+	return &Ledger{states: kept, recent: &recent{}, names: new(sync.Map), mains: new(memo.Map[objectstore.Hash, branch.ID]), now: now, db: db, history: branch.NewHistory(db, db.Index), engine: engine, nodes: prolly.Shared(engine)}
 }
 
 // Over returns a view that also reads the unsaved blocks in db, which is a result of Store().Over. It shares the directories and

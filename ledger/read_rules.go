@@ -60,14 +60,11 @@ func (r *Ledger) HasReadRules() (bool, error) {
 
 // rulingState returns the state of main's head, or zero if there can be no read rules.
 func (r *Ledger) rulingState(s dd.State) (state objectstore.Hash, err error) {
-	if engine, err := s.Engine(); engine < 2 || err != nil {
+	main, err := r.mains.Do(s.Block().ID, func() (branch.ID, error) { return rulingBranch(s) })
+	if main.IsZero() || err != nil {
 		return state, err
 	}
-	main, _, err := s.BranchNamed(string(branch.Main))
-	if err != nil {
-		return state, err
-	}
-	head, err := branch.Head(r.db, main.ID)
+	head, err := branch.Head(r.db, main)
 	if err != nil {
 		return state, err
 	}
@@ -76,6 +73,15 @@ func (r *Ledger) rulingState(s dd.State) (state objectstore.Hash, err error) {
 	}
 	b, err := r.history.Read(head)
 	return b.State, err
+}
+
+// rulingBranch returns the id of main, or zero if the engine has no read rules.
+func rulingBranch(s dd.State) (branch.ID, error) {
+	if engine, err := s.Engine(); engine < 2 || err != nil {
+		return branch.ID{}, err
+	}
+	main, _, err := s.BranchNamed(string(branch.Main))
+	return main.ID, err
 }
 
 // checkNoRules fails if a branch has read rules. A replica without main cannot know which rules are in force.

@@ -11,7 +11,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
-	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -222,12 +221,12 @@ func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args 
 	if t.log == (rowset.Log{}) {
 		return r.Query(ctx, t.Block.String(), sql, args...)
 	}
-	past := history.Of(r.ledger, t.Block)
-	if past.Access, err = r.ledger.Access(); err != nil {
+	access, err := r.ledger.Access()
+	if err != nil {
 		return nil, err
 	}
 	return rows, t.inWorkspace(r, func(w *sqlcontract.Workspace) error {
-		rows, err = w.Query(ctx, past, sql, args...)
+		rows, err = w.Query(ctx, r.pastOf(t.Block, access), sql, args...)
 		return err
 	})
 }

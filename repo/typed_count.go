@@ -2,6 +2,7 @@ package repo
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -20,10 +21,30 @@ func (r *Repository) RowsAffected(ctx context.Context, res Result) (int, error) 
 	if n, ok := res.Receipt.RowsAffected(); ok {
 		return n, nil
 	}
-	n, err := r.replayedCount(ctx, res)
+	n, err := r.countFor(ctx, res)
 	if err != nil {
 		return 0, fault.New(fault.RowCountUnknown, "Do not repeat the statement. To see its rows: aergo show "+res.Transaction.Short(),
 			"the statement is committed, but the number of its rows is unknown: %v", err)
+	}
+	return n, nil
+}
+
+// countFor is replayedCount for the reader. The block may have hidden transactions, so a restricted reader gets only the count of one that
+// they can see, and no cause of a failure.
+func (r *Repository) countFor(ctx context.Context, res Result) (int, error) {
+	if access, err := r.ledger.Access(); err != nil {
+		return 0, err
+	} else if access == nil {
+		return r.replayedCount(ctx, res)
+	}
+	if _, err := r.ledger.Transaction(res.Transaction.String()); err != nil {
+		return 0, err
+	}
+	whole := r.view()
+	whole.ledger, whole.reader = r.pipeline.Ledger(), nil
+	n, err := whole.replayedCount(ctx, res)
+	if err != nil {
+		return 0, cmp.Or(ctx.Err(), errors.New("its block cannot be replayed here"))
 	}
 	return n, nil
 }

@@ -79,3 +79,6 @@ func (p *Pipeline) Close() error {
 	}
 	return errors.Join(errs...)
 }
+
+// Ledger returns the ledger that the pipeline writes. It checks no reader's permissions.
+func (p *Pipeline) Ledger() *ledger.Ledger { return p.ledger }

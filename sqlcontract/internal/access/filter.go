@@ -3,6 +3,7 @@ package access
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
@@ -174,9 +175,10 @@ type row struct {
 	erased bool  // the cells outside the key are placeholders
 }
 
-// decodeRow decodes an entry. value is nil if the row was erased.
+// decodeRow decodes an entry. The value of an erased row is nil, or what a change list has for it.
 func decodeRow(l *statetable.Layout, key, value []byte) (r row, err error) {
-	if r.erased = value == nil; r.erased {
+	if _, hashOnly := wire.ErasedHash(value); hashOnly || value == nil {
+		r.erased = true
 		if value, err = l.ErasedValue(); err != nil {
 			return r, err
 		}

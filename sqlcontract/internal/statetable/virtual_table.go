@@ -127,20 +127,19 @@ func (c *cursor) Filter(plan string, args []any) error {
 // keyRange returns the keys that a plan selects. single says that it fixes the whole key.
 func (l *Layout) keyRange(plan string, args []any) (from, to []byte, single bool) {
 	head := l.Prefix // prefix, then the fixed columns
-	from, to = head, wire.KeyPrefixEnd(head)
+	from = head
 	fixed := 0
 	for i, op := range []byte(plan) {
 		if !ir.HasType(args[i], l.Columns[l.Key[fixed]].Type) {
 			break
 		}
-		bound, err := wire.AppendKey(slices.Clone(head), args[i])
+		bound, err := wire.AppendKey(slices.Clip(head), args[i])
 		if err != nil {
 			break // longer than any key
 		}
 		switch op {
 		case planEqual:
-			head, fixed = bound, fixed+1
-			from, to = bound, wire.KeyPrefixEnd(bound)
+			head, from, fixed = bound, bound, fixed+1
 		case planFrom:
 			from = bound
 		case planAfter:
@@ -150,6 +149,9 @@ func (l *Layout) keyRange(plan string, args []any) (from, to []byte, single bool
 		case planUpTo:
 			to = bound
 		}
+	}
+	if to == nil {
+		to = wire.KeyPrefixEnd(head)
 	}
 	return from, to, fixed == len(l.Key)
 }
