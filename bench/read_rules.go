@@ -40,7 +40,8 @@ type ruledLedger struct {
 // readRules compares the queries of a restricted reader with the same queries in a ledger without rules.
 func readRules(b *bench) {
 	own := max(cmp.Or(b.count, 100_000)/1000, 1)
-	compareRules("SQL port", own, ruledServer(b), ruledServer(b))
+	bin := build(b)
+	compareRules("SQL port", own, ruledServer(b, bin), ruledServer(b, bin))
 	compareRules("library", own, ruledLibrary(b), ruledLibrary(b))
 }
 
@@ -56,17 +57,18 @@ func compareRules(way string, own int, plain, ruled ruledLedger) {
 	for _, condition := range []string{"buyer = @caller", "buyer = @caller AND price > 0", "offer IN (SELECT id FROM offer WHERE seller = @caller)"} {
 		ruled.deploy("READ RULE ON purchase FOR PUBLIC WHERE " + condition + ";")
 		fmt.Printf("%s, WHERE %s\n", way, condition)
-		compareReads("  a row by its key", 50, byKey(ruled), byKey(plain))
+		compareReads("  a row by its key", 5000, byKey(ruled), byKey(plain))
 		filtered := all + " WHERE " + strings.NewReplacer("@caller", "(SELECT seller FROM market.offer)", "FROM offer", "FROM market.offer").Replace(condition)
-		compareReads(fmt.Sprintf("  one's own %d of %d rows", own, own*1000), 3, func() { ruled.want(own, all) }, func() { plain.want(own, filtered) })
+		compareReads(fmt.Sprintf("  one's own %d of %d rows", own, own*1000), 200, func() { ruled.want(own, all) }, func() { plain.want(own, filtered) })
 	}
 }
 
-// compareReads measures two reads in turns of n each.
+// compareReads measures two reads n times. They alternate, so that a change of the machine's speed hits both.
 func compareReads(what string, n int, ruled, plain func()) {
 	var with, without []time.Duration
-	for range 101 {
-		with, without = append(with, repeat(n, ruled)), append(without, repeat(n, plain))
+	for range n {
+		timed(&with, ruled)
+		timed(&without, plain)
 	}
 	figure(what, median(with), fmt.Sprintf("%.2f times the %v without rules", float64(median(with))/float64(median(without)), median(without)))
 }
@@ -77,8 +79,8 @@ func (l ruledLedger) want(rows int, sql string, args ...any) {
 	}
 }
 
-func ruledServer(b *bench) ruledLedger {
-	s := newShell(b, build(b))
+func ruledServer(b *bench, bin string) ruledLedger {
+	s := newShell(b, bin)
 	deploy := func(rules string) {
 		check(os.WriteFile(filepath.Join(s.dir, "market.sql"), []byte(ruledSource+rules), 0o600))
 		steps(s, "deploy market.sql --yes")

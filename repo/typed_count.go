@@ -37,7 +37,7 @@ func (r *Repository) countFor(ctx context.Context, res Result) (int, error) {
 	} else if access == nil {
 		return r.replayedCount(ctx, res)
 	}
-	if _, err := r.ledger.Transaction(res.Transaction.String()); err != nil {
+	if _, err := r.ledger.Find(res.Transaction); err != nil {
 		return 0, err
 	}
 	whole := r.view()
