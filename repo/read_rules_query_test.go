@@ -13,13 +13,15 @@ func TestTheDirectoryExemptsFromReadRules(t *testing.T) {
 	s.branch("dev")
 	s.grant(dd.Admin, "main", "ada")
 	s.grant(dd.Producer, "main", "pia")
-	s.grant(dd.Machine, "main", "server")
+	s.grant(dd.Machine, "*", "server")
 	s.grant(dd.Admin, "dev", "dan")
+	for _, who := range []string{"ada", "pia", "dan", "peter"} {
+		s.grant(dd.Reader, "*", who)
+	}
 	if err := s.Change(ctx, s.key, dd.SetPeer{Name: "depot", Descriptor: descriptorOf("peter")}); err != nil {
 		t.Fatal(err)
 	}
 	for who, want := range map[string]string{"ada": "2|2\n", "pia": "2|2\n", "server": "2|2\n", "peter": "2|2\n", "dan": "0|0\n", "bob": "1|0\n"} {
-		s.grant(dd.Reader, "*", who)
 		reader := &story{T: t, Repository: s.As(accountOf(who))}
 		for _, from := range [][2]string{{"main", "account"}, {"dev", "account"}, {"main~1", "account AS OF 'dev'"}} {
 			if got := reader.query(from[0], "SELECT count(*), count(note) FROM "+from[1]); got != want {
