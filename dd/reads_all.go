@@ -10,7 +10,7 @@ import (
 // owner, the admins, producers and machines of main, and the peers. Decide still says which branches the account may read.
 func (s State) ReadsAll(a object.Account) (bool, error) {
 	return remember(s, "reads all", string(a), func() (bool, error) {
-		if ok, err := s.holds(a, "main", Admin, Producer, Machine); ok || err != nil {
+		if ok, err := s.holds(a, mainBranch, Admin, Producer, Machine); ok || err != nil {
 			return ok, err
 		}
 		peers, err := remember(s, "peers", "", s.Peers)
