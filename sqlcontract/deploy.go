@@ -18,6 +18,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/total"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 )
 
 // deploy activates a contract's source. It creates a new database from the source in canonical
@@ -264,10 +266,10 @@ func (d *deploy) build(c *Contract) (err error) {
 	if err := db.create("table", "index", "view"); err != nil {
 		return d.refused(err)
 	}
-	var totals []*sums
+	var totals []*total.Sums
 	for _, v := range c.Invariants {
 		if v.Check == nil {
-			totals = append(totals, newSums(v, db.layouts[v.Table]))
+			totals = append(totals, total.NewSums(v, db.layouts[v.Table]))
 		}
 	}
 	if from != nil {
@@ -367,8 +369,8 @@ func (db *database) mustBeEmpty(l *statetable.Layout) error {
 // refused turns the violation of a constraint by a stored row into AG0442.
 func (d *deploy) refused(err error) error {
 	var f *failure
-	if err = failureOf(err); errors.As(err, &f) {
-		return fail(fault.DeployBreaksConstraint, f.text).because(f.cause)
+	if err = txfail.Of(err); errors.As(err, &f) {
+		return fail(fault.DeployBreaksConstraint, f.Text).Because(f.Cause)
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/total"
 )
 
 // alter upgrades a contract to a version of dialect 2. It reads only the rows that the alteration names, so its gas and its time do not
@@ -144,13 +145,13 @@ func (d *deploy) loadRows(l *statetable.Layout, schema string) error {
 // alterInvariants checks the INVARIANTs that the alteration names, and removes the totals of those that are gone.
 func (d *deploy) alterInvariants(a *deployplan.Alteration) error {
 	var checked []*Invariant
-	var totals []*sums
+	var totals []*total.Sums
 	for _, v := range d.fresh.contract.Invariants {
 		if !a.Invariants[v.Name] {
 			continue
 		}
 		if checked = append(checked, v); v.Check == nil {
-			totals = append(totals, newSums(v, d.fresh.layouts[v.Table]))
+			totals = append(totals, total.NewSums(v, d.fresh.layouts[v.Table]))
 		}
 	}
 	for _, v := range d.old.contract.Invariants {

@@ -12,12 +12,14 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/total"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 )
 
 // total computes the sums for the TOTAL invariants of the new version.
-func (d *deploy) total(totals []*sums) error {
+func (d *deploy) total(totals []*total.Sums) error {
 	for _, l := range d.fresh.tables {
-		mine := slices.DeleteFunc(slices.Clone(totals), func(t *sums) bool { return t.l != l })
+		mine := slices.DeleteFunc(slices.Clone(totals), func(t *total.Sums) bool { return t.Layout != l })
 		if len(mine) == 0 {
 			continue
 		}
@@ -28,7 +30,7 @@ func (d *deploy) total(totals []*sums) error {
 	return nil
 }
 
-func (d *deploy) totalTable(l *statetable.Layout, totals []*sums) error {
+func (d *deploy) totalTable(l *statetable.Layout, totals []*total.Sums) error {
 	cells := make([]any, len(l.Columns))
 	return d.fresh.each(l.SelectSQL()+d.inOrder(l), func(row *sqlite.Stmt) error {
 		if d.meter.add(gasRowRead); d.meter.over() {
@@ -38,7 +40,7 @@ func (d *deploy) totalTable(l *statetable.Layout, totals []*sums) error {
 			cells[c], _ = l.Cell(c, row.Column(i)) // it is stored
 		}
 		for _, t := range totals {
-			if err := t.add(cells, 1); err != nil {
+			if err := t.Add(cells, 1); err != nil {
 				return err
 			}
 		}
@@ -65,10 +67,10 @@ func (d *deploy) removeTotals(of ...any) error {
 }
 
 // checkInvariants stores totals, and checks INVARIANTs on every stored row.
-func (d *deploy) checkInvariants(invariants []*Invariant, totals []*sums) (err error) {
+func (d *deploy) checkInvariants(invariants []*Invariant, totals []*total.Sums) (err error) {
 	keys := map[string]map[string]bool{}
 	for _, t := range totals {
-		if keys[t.v.Name], err = d.applyTotals(t.v, t); err != nil {
+		if keys[t.Invariant.Name], err = d.applyTotals(t.Invariant, t); err != nil {
 			return d.refusedInvariant(err)
 		}
 	}
@@ -107,8 +109,8 @@ func (d *deploy) checkInvariants(invariants []*Invariant, totals []*sums) (err e
 // refusedInvariant turns a violated INVARIANT into AG0442. AG0421 stays, since the next tier may
 // allow the long row.
 func (d *deploy) refusedInvariant(err error) error {
-	if f, ok := errors.AsType[*failure](err); ok && f.code != fault.OutOfGas && (f != tooLong || d.meter.last()) {
-		return fail(fault.DeployBreaksConstraint, f.text)
+	if f, ok := errors.AsType[*failure](err); ok && f.Code != fault.OutOfGas && (f != txfail.TooLong || d.meter.last()) {
+		return fail(fault.DeployBreaksConstraint, f.Text)
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 )
 
 // staleResult is the failure of ad-hoc statements that return other rows than their signer saw. No block has such a
@@ -167,7 +168,7 @@ func (r Receipt) RowsAffected() (n int, ok bool) { return r.local().Rows, r.loca
 // checkResultUnchanged fails if the answer of ad-hoc statements differs from the answer that their signer saw, or if they fail now.
 func (r *run) checkResultUnchanged(err error) error {
 	var f *failure
-	if r.seen == nil || err != nil && (!errors.As(err, &f) || f == tooLong) || err == nil && bytes.Equal(r.seen, r.answers[:]) {
+	if r.seen == nil || err != nil && (!errors.As(err, &f) || f == txfail.TooLong) || err == nil && bytes.Equal(r.seen, r.answers[:]) {
 		return err
 	}
 	return staleResult

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/wasm"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 )
 
 // Error codes about functions.
@@ -111,7 +112,7 @@ func (db *database) callFunction(f *Function, args []any) (any, error) {
 	null := false
 	for i, v := range args {
 		if null = null || v == nil; v != nil && !ir.HasType(v, f.Params[i].Type) {
-			return nil, failOnData(fault.UnstorableValue, f.Name+"(:"+f.Params[i].Name+")")
+			return nil, txfail.OnData(fault.UnstorableValue, f.Name+"(:"+f.Params[i].Name+")")
 		}
 	}
 	if null {
@@ -138,14 +139,14 @@ func (db *database) callFunction(f *Function, args []any) (any, error) {
 	case m.over():
 		return nil, fail(fault.OutOfGas, "")
 	case errors.As(err, &refusal):
-		return nil, failOnData(fault.RequireFailed, string(refusal))
+		return nil, txfail.OnData(fault.RequireFailed, string(refusal))
 	case errors.As(err, &mistake) && mistake.Line > 0:
 		line := 1 + strings.Count(db.contract.Source[:scriptOffset(db.contract, f, mistake)], "\n")
 		return nil, fail(codeFunctionFailed, fmt.Sprintf("%s, line %d: %v", f.Name, line, err))
 	case err != nil:
 		return nil, fail(codeFunctionFailed, f.Name+": "+err.Error())
 	case v != nil && !ir.HasType(v, f.Returns):
-		return nil, failOnData(fault.UnstorableValue, f.Name+"()")
+		return nil, txfail.OnData(fault.UnstorableValue, f.Name+"()")
 	case !m.hashesWork() && db.contract.Dialect == 1 && f.Path == "" && function.CutCharacter(f.Script, args, v): // engine 1 stores it
 		return nil, fail(codeFunctionFailed, f.Name+": it cut a character, because DIALECT 1 counts bytes; use DIALECT 2, or codepoints()")
 	}

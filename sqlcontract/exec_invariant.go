@@ -4,17 +4,16 @@ import (
 	"bytes"
 	"cmp"
 	"maps"
-	"math/bits"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/total"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 )
 
 // check checks the constraints of all contracts in use after the transaction's action, in the order
@@ -72,12 +71,12 @@ func (r *run) checkPlace() error {
 			}
 			continue
 		}
-		sums := newSums(v, l)
+		sums := total.NewSums(v, l)
 		for _, row := range changed[l] {
-			if err := sums.change(row.Key, row.Old, -1); err != nil {
+			if err := sums.Change(row.Key, row.Old, -1); err != nil {
 				return err
 			}
-			if err := sums.change(row.Key, row.New, 1); err != nil {
+			if err := sums.Change(row.Key, row.New, 1); err != nil {
 				return err
 			}
 		}
@@ -115,14 +114,14 @@ func (db *database) layoutOf(key []byte) *statetable.Layout {
 func (r *run) checkRow(v *Invariant, l *statetable.Layout, key []byte) error {
 	st, err := r.db.prepare(v.Check)
 	if err != nil {
-		return failureOf(err)
+		return txfail.Of(err)
 	}
 	cells, err := wire.DecodeKey(key[len(l.Prefix):])
 	if err != nil {
 		return err
 	}
 	if err := st.BindAll(cells...); err != nil {
-		return failureOf(err)
+		return txfail.Of(err)
 	}
 	return r.step(st, func(st *statement) error {
 		if st.ColumnType(0) != sqlite.Null && st.ColumnFloat(0) == 0 {
@@ -131,78 +130,6 @@ func (r *run) checkRow(v *Invariant, l *statetable.Layout, key []byte) error {
 		}
 		return nil
 	})
-}
-
-// sums adds up the changes of a TOTAL invariant, by BY key.
-type sums struct {
-	v      *Invariant
-	l      *statetable.Layout
-	by     []int // indexes of the BY columns
-	column int   // index of the summed column, or -1
-	totals map[string]*total
-}
-
-// total is a count and a sum. 128 bits prevent overflow on the way.
-type total struct {
-	count int64
-	sum   int128          // of an INTEGER column
-	exact decimal.Decimal // of a DECIMAL column
-}
-
-func newSums(v *Invariant, l *statetable.Layout) *sums {
-	s := &sums{v: v, l: l, column: -1, by: slicesx.Map(v.By, func(name string) int { return ir.ColumnIndex(l.Table, name) }), totals: map[string]*total{}}
-	if !v.Count {
-		s.column = ir.ColumnIndex(l.Table, v.Column)
-	}
-	return s
-}
-
-// change adds a row (sign 1) or removes it (sign -1). A nil value is a missing row.
-func (s *sums) change(key, value []byte, sign int64) error {
-	if value == nil {
-		return nil
-	}
-	cells, err := s.l.Cells(key, value)
-	if err != nil {
-		return err
-	}
-	return s.add(cells, sign)
-}
-
-func (s *sums) add(cells []any, sign int64) error {
-	by := []byte{}
-	for _, c := range s.by {
-		if cells[c] == nil {
-			return fail(fault.NotNullViolation, s.l.Name+"."+s.l.Columns[c].Name)
-		}
-		var err error
-		if by, err = wire.AppendKey(by, cells[c]); err != nil {
-			return fail(fault.TransactionLimit, s.l.Name)
-		}
-	}
-	t := s.totals[string(by)]
-	if t == nil {
-		t = &total{}
-		s.totals[string(by)] = t
-	}
-	t.count += sign
-	if s.column >= 0 {
-		switch n := cells[s.column].(type) {
-		case int64:
-			if sign > 0 {
-				t.sum = t.sum.add(wide(n))
-			} else {
-				t.sum = t.sum.add(wide(n).negate())
-			}
-		case decimal.Decimal:
-			if sign > 0 {
-				t.exact = t.exact.Add(n)
-			} else {
-				t.exact = t.exact.Sub(n)
-			}
-		}
-	}
-	return nil
 }
 
 // totalKey gives the state key of a row of aergo_total.total.
@@ -228,31 +155,13 @@ func (s *Session) readTotal(contract, invariant, by string) (count int64, sum an
 	return count, cells[1], nil
 }
 
-// asDecimal returns a number as a decimal. NULL counts as 0.
-func asDecimal(v any) decimal.Decimal {
-	if n, whole := v.(int64); whole {
-		return decimal.FromInt(n)
-	}
-	d, _ := v.(decimal.Decimal)
-	return d
-}
-
-// plus adds the difference d to a stored sum. ok is false if the sum of an INTEGER column overflows.
-func (s *sums) plus(sum any, d *total) (next any, ok bool) {
-	if s.column >= 0 && s.l.Types != nil && s.l.Types[s.column].Kind == sqlvalue.Decimal {
-		return asDecimal(sum).Add(d.exact), true
-	}
-	n, _ := sum.(int64)
-	return wide(n).add(d.sum).int64()
-}
-
 // applyTotals adds the differences to the stored totals and gives the BY keys of the changed totals.
-func (r *run) applyTotals(v *Invariant, s *sums) (map[string]bool, error) {
+func (r *run) applyTotals(v *Invariant, s *total.Sums) (map[string]bool, error) {
 	name := r.contract.contract.Name
 	keys := map[string]bool{}
-	for _, by := range slices.Sorted(maps.Keys(s.totals)) {
-		d := s.totals[by]
-		if d.count == 0 && d.sum == (int128{}) && d.exact.Sign() == 0 {
+	for _, by := range slices.Sorted(maps.Keys(s.Deltas)) {
+		d := s.Deltas[by]
+		if d.IsZero() {
 			continue
 		}
 		r.meter.add(gasRowWritten)
@@ -261,7 +170,7 @@ func (r *run) applyTotals(v *Invariant, s *sums) (map[string]bool, error) {
 		if err != nil {
 			return nil, err
 		}
-		next, ok := s.plus(sum, d)
+		next, ok := s.Plus(sum, d)
 		if !ok {
 			return nil, fail(fault.NumericOverflow, v.Name)
 		}
@@ -270,7 +179,7 @@ func (r *run) applyTotals(v *Invariant, s *sums) (map[string]bool, error) {
 			return nil, fail(fault.TransactionLimit, v.Name)
 		}
 		var value []byte
-		if count += d.count; count > 0 {
+		if count += d.Count; count > 0 {
 			if value, err = wire.AppendRow(nil, []any{count, next}); err != nil {
 				return nil, err
 			}
@@ -303,7 +212,7 @@ func (r *run) compareTotals(v *Invariant, keys map[string]bool) error {
 		if err != nil {
 			return err
 		}
-		if !comparisonHolds(v.Compare, have, want) {
+		if !total.Holds(v.Compare, have, want) {
 			r.trace.brokenTotal(v, by, have, want)
 			return fail(fault.InvariantViolation, v.Name)
 		}
@@ -335,51 +244,4 @@ func (r *run) operand(c *Compare, by string) (any, error) {
 		return cmp.Or(cells[ir.ColumnIndex(l.Table, c.Column)], any(int64(0))), nil
 	}
 	return ir.ConstantOf(c), nil
-}
-
-func comparisonHolds(c *Compare, have, want any) bool {
-	a, wholeA := have.(int64)
-	b, wholeB := want.(int64)
-	if !wholeA || !wholeB {
-		a, b = int64(asDecimal(have).Cmp(asDecimal(want))), 0
-	}
-	switch c.Op {
-	case "=":
-		return a == b
-	case "<>":
-		return a != b
-	case "<":
-		return a < b
-	case "<=":
-		return a <= b
-	case ">":
-		return a > b
-	case ">=":
-		return a >= b
-	}
-	return false
-}
-
-// int128 is a 128-bit number in two's complement. Sums of int64 always fit.
-type int128 struct {
-	hi int64
-	lo uint64
-}
-
-func wide(n int64) int128 { return int128{n >> 63, uint64(n)} }
-
-func (a int128) add(b int128) int128 {
-	lo, carry := bits.Add64(a.lo, b.lo, 0)
-	return int128{a.hi + b.hi + int64(carry), lo}
-}
-
-func (a int128) negate() int128 {
-	lo, borrow := bits.Sub64(0, a.lo, 0)
-	return int128{-a.hi - int64(borrow), lo}
-}
-
-// int64 gives the number if it fits.
-func (a int128) int64() (int64, bool) {
-	n := int64(a.lo)
-	return n, a == wide(n)
 }

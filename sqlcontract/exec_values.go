@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 )
 
 // cell returns column i of a statement's current row. It refuses what an expression may not give: an invalid text, and a float
@@ -68,7 +69,7 @@ func assign(v any, from sqlvalue.Kind, to sqlvalue.Type, name string) (any, erro
 	cell, err := sqlvalue.Assign(v, from, to)
 	if wrong, is := errors.AsType[*sqlvalue.Error](err); is {
 		wrong.Target = name
-		return nil, valueFailure(wrong)
+		return nil, txfail.OfValue(wrong)
 	}
 	return cell, err
 }
@@ -80,17 +81,6 @@ func assignTo(v any, q *Query, i int, p Param) (any, error) {
 		return v, nil
 	}
 	return assign(v, from, sqlvalue.Of(p.Type), p.Name)
-}
-
-// valueCodes are the codes in receipts for the causes of a refused value.
-var valueCodes = map[sqlvalue.Cause]string{
-	sqlvalue.InvalidText: fault.UnstorableValue, sqlvalue.TooLong: fault.UnstorableValue,
-	sqlvalue.OutOfRange: fault.NumericOverflow, sqlvalue.DivisionByZero: fault.NumericOverflow,
-}
-
-// valueFailure returns the failure for a value that a type or an operator refuses.
-func valueFailure(e *sqlvalue.Error) *failure {
-	return failOnData(valueCodes[e.Cause], e.Error()).because(e)
 }
 
 // widen prepares the connection for statements that run once, which may have dialect 2 in any contract.

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 )
 
 // Price says what the transactions of a block pay, and to whom.
@@ -104,7 +105,7 @@ func (s *Session) findPayer(tx VerifiedTransaction) (string, error) {
 
 func (p *Price) unusable(f *failure) *fault.Error {
 	return fault.New(fault.CoinUnusable, "The owner of the coin can deploy a version that works. An admin can end the price: aergo branch price NAME 0",
-		"this branch has a price, but the contract %s cannot take fees: %s", p.Coin, Explain(Receipt{Code: f.code, Said: Output{Text: f.text}}))
+		"this branch has a price, but the contract %s cannot take fees: %s", p.Coin, Explain(Receipt{Code: f.Code, Said: Output{Text: f.Text}}))
 }
 
 // onCoin prepares the engine's calls of the coin.
@@ -138,7 +139,7 @@ func (r *run) callCoin(action string, readOnly bool, args ...any) (any, error) {
 func (r *run) coinDecided(err error) error {
 	f := r.meter.undecided(err)
 	switch {
-	case f == nil && err == tooLong && !r.block.hashesWork(): // the coin gets no higher tier
+	case f == nil && err == txfail.TooLong && !r.block.hashesWork(): // the coin gets no higher tier
 		f = fail(fault.OutOfGas, "")
 	case f == nil:
 		return err

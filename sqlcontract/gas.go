@@ -80,9 +80,6 @@ func tierOf(n int) int {
 	return t
 }
 
-// tooLong is the failure of a value that is too long for the tier.
-var tooLong = fail(fault.TransactionLimit, "")
-
 // meter counts one transaction's gas in 1/64 units.
 //
 // If a writing statement is stopped, SQLite rolls back the whole block, and Session.restore must

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 )
 
 // Query runs one read-only SQL statement on the committed state. Contracts are schemas: shop.item,
@@ -126,7 +127,7 @@ func (t *Tree) CallReadOnly(c ReadCall) (Receipt, error) {
 		for _, at := range r.touched {
 			t.release(at.db)
 		}
-		if m = r.meter; err != tooLong || !m.raise() {
+		if m = r.meter; err != txfail.TooLong || !m.raise() {
 			break
 		}
 		m.keepHashed(0)
@@ -136,7 +137,7 @@ func (t *Tree) CallReadOnly(c ReadCall) (Receipt, error) {
 	}
 	answer := Receipt{Status: StatusOK, Gas: r.meter.gas()}
 	if f != nil {
-		answer.Status, answer.Code, answer.Text = StatusFailed, f.code, f.text
+		answer.Status, answer.Code, answer.Text = StatusFailed, f.Code, f.Text
 	} else {
 		answer.Said = r.output
 	}

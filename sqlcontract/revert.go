@@ -34,7 +34,7 @@ func (e *Engine) RevertRows(get func(key []byte) (value []byte, ok bool, err err
 		changes, err = p.changes(rows)
 	}
 	if f, ok := errors.AsType[*failure](err); ok {
-		return nil, fault.New(f.code, "", "%s", Explain(Receipt{Status: StatusFailed, Code: f.code, Said: Output{Text: f.text}}))
+		return nil, fault.New(f.Code, "", "%s", Explain(Receipt{Status: StatusFailed, Code: f.Code, Said: Output{Text: f.Text}}))
 	}
 	return changes, err
 }

@@ -70,7 +70,7 @@ func (f *fork) run(tx VerifiedTransaction, accept func([]RowChange) string) bool
 		s.broken, f.results = err, nil
 		return false
 	}
-	if failed == full || failed != nil && failed.code == tooLargeCode { // these depend on the rest of the block, see run.changed
+	if failed == full || failed != nil && failed.Code == tooLargeCode { // these depend on the rest of the block, see run.changed
 		return false
 	}
 	f.results = append(f.results, forkResult{tx.id, done, failed, err, s.effort - before})

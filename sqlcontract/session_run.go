@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 	"github.com/aergo-git/aergo-git/sqlcontract/txformat"
 )
 
@@ -32,7 +33,7 @@ func (s *Session) execute(tx VerifiedTransaction, accept func([]RowChange) strin
 			activation: activation{caller: string(tx.header.Account), vars: s.vars}}
 		r.meter.run = r
 		done, f, err = s.attempt(r, tx, accept)
-		if m = r.meter; f != tooLong || !m.raise() {
+		if m = r.meter; f != txfail.TooLong || !m.raise() {
 			s.libraries.loaded += m.libraries.loaded
 			s.effort += m.effort()
 			return done, f, err
@@ -111,7 +112,7 @@ func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChang
 	case r.meter.late:
 		f = late
 	case f == declined, f == staleResult && !s.block.Merge: // refuse it without a receipt
-	case f != tooLong || r.meter.last():
+	case f != txfail.TooLong || r.meter.last():
 		if f != nil {
 			rows, r.fee = nil, 0
 		}
@@ -200,11 +201,11 @@ func (s *Session) answer(r *run, tx VerifiedTransaction, rows []RowChange, f *fa
 	case f == nil:
 		*answer.local() = txformat.Local{Rows: r.matched.rows, HasRows: r.matched.known, Key: r.matched.last.key, HasKey: r.matched.last.known}
 	case s.block.Merge:
-		answer.Status, answer.Code, said = StatusExcluded, f.code, Output{Text: f.text}
+		answer.Status, answer.Code, said = StatusExcluded, f.Code, Output{Text: f.Text}
 	default:
-		answer.Status, answer.Code, said = StatusFailed, f.code, Output{Text: f.text}
+		answer.Status, answer.Code, said = StatusFailed, f.Code, Output{Text: f.Text}
 		if s.block.Engine > 1 {
-			answer.local().Cause = f.cause
+			answer.local().Cause = f.Cause
 		}
 	}
 	return answer, answer.setOutput(said, tx.raw.Blind)

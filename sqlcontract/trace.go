@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/probe"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 )
 
 // Observer is called while a transaction runs, once for each execution of a statement, when it
@@ -192,7 +193,7 @@ func (t *trace) close(r *run, err error) {
 		return
 	}
 	m := &r.meter
-	used, again := m.usage(), err == tooLong && !m.last()
+	used, again := m.usage(), err == txfail.TooLong && !m.last()
 	if !m.hashesWork() && !again {
 		used.gas = max(used.gas, m.least*gasUnit)
 	}
@@ -212,8 +213,8 @@ func (t *trace) report(r *run, s Step, err error) {
 		return
 	}
 	if f, ok := errors.AsType[*failure](err); ok {
-		if f != tooLong || r.meter.last() {
-			s.Code, s.Text = f.code, f.text
+		if f != txfail.TooLong || r.meter.last() {
+			s.Code, s.Text = f.Code, f.Text
 		}
 	} else if err != nil {
 		return

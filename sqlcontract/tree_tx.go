@@ -4,6 +4,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 )
 
 // begin opens the block's SQLite transaction.
@@ -105,7 +106,7 @@ func (db *database) limitRows(bytes int) {
 // watch makes a meter watch the next statement and sets the limit for its values. nil ends that.
 func (db *database) watch(m *meter, st *sqlite.Stmt) {
 	if m != nil && m.timed() {
-		db.conn.BoundMemory(maxValueMemory, tooMuchMemory)
+		db.conn.BoundMemory(maxValueMemory, txfail.TooMuchMemory)
 	} else if db.meter != nil && db.meter.timed() {
 		db.conn.BoundMemory(0, nil)
 	}

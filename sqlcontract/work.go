@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 )
 
 // Engine 2 divides the cost of a transaction in two. Gas is the part that no query plan and no version of SQLite changes; only gas
@@ -41,13 +42,6 @@ const (
 
 	// maxValueMemory bounds the long values that a statement of the last tier holds at once, in bytes.
 	maxValueMemory = 1 << 30
-)
-
-// Failures of engine 2 that name a limit. No table can have these names.
-var (
-	valueTooLong   = fail(fault.TransactionLimit, "long value")
-	tooMuchMemory  = fail(fault.TransactionLimit, "long values")
-	blockExhausted = fail(fault.TransactionLimit, "block work")
 )
 
 // hashesWork tells whether the block has engine 1, where work counts as gas.
@@ -148,7 +142,7 @@ func declaredGas(h *Header) uint64 {
 // statementFailed notes the failure of a statement. What the statement has read and written until then depends on the plan.
 func (m *meter) statementFailed(q *Query, f *failure) {
 	m.keepHashed(m.beforeStatement)
-	if f == tooLong && m.last() || f == tooMuchMemory || f.ofData() && ir.ProgramOf(q).Speculative {
+	if f == txfail.TooLong && m.last() || f == txfail.TooMuchMemory || f.OfData() && ir.ProgramOf(q).Speculative {
 		m.undecidable = f
 	}
 }
@@ -159,12 +153,12 @@ func (m *meter) undecided(err error) *failure {
 	switch {
 	case m.hashesWork() || m.late || fault.IsLocalFailure(err) || err != nil && !failed:
 		return nil
-	case failed && f.code == tooLargeCode:
+	case failed && f.Code == tooLargeCode:
 		return f
 	case m.exceeded():
 		return fail(fault.OutOfGas, "")
-	case m.undecidable == tooLong, f == tooLong && m.last():
-		return valueTooLong
+	case m.undecidable == txfail.TooLong, f == txfail.TooLong && m.last():
+		return txfail.ValueTooLong
 	}
 	return m.undecidable
 }
@@ -182,7 +176,7 @@ func (r *run) undecided(err error) *failure {
 
 // undecidedError returns the error for an undecided run. subject names it, and gas is its limit.
 func (b *Block) undecidedError(subject string, f *failure, gas uint64) error {
-	what := Explain(Receipt{Code: f.code, Gas: gas, Said: Output{Text: f.text}})
+	what := Explain(Receipt{Code: f.Code, Gas: gas, Said: Output{Text: f.Text}})
 	switch {
 	case b.Margin > 0:
 		return fault.Mark(undecidedError{fmt.Errorf("the block was not checked, because %s does not finish here with %d times the work that it may need: %s", subject, b.Margin, what)},
@@ -191,8 +185,8 @@ func (b *Block) undecidedError(subject string, f *failure, gas uint64) error {
 		return fault.Mark(undecidedError{fmt.Errorf("the merge has stopped, because %s does not finish on this branch, which is no reason to exclude it: %s", subject, what)},
 			fault.Undecided, "Nothing was merged. Merge the rows instead of running the calls again: aergo merge BRANCH --consistent")
 	}
-	refusal := &fault.Error{ID: f.code, What: what, Err: errors.Join(ErrUndecided, f.cause)}
-	if f.code == fault.OutOfGas {
+	refusal := &fault.Error{ID: f.Code, What: what, Err: errors.Join(ErrUndecided, f.Cause)}
+	if f.Code == fault.OutOfGas {
 		refusal.Next = fmt.Sprintf("Do less at a time, or give a call up to %d gas: aergo call CONTRACT.ACTION --gas N", MaxGas)
 	}
 	return refusal
@@ -218,7 +212,7 @@ func (s *Session) exhausted() bool {
 
 // exhaustedError returns the error for a transaction that an exhausted block must have, and cannot exclude.
 func (s *Session) exhaustedError(tx VerifiedTransaction) error {
-	s.broken = s.block.undecidedError("transaction "+tx.id.Short(), blockExhausted, 0)
+	s.broken = s.block.undecidedError("transaction "+tx.id.Short(), txfail.BlockExhausted, 0)
 	return s.broken
 }
 
