@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/disclosure"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -66,7 +67,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	if err != nil {
 		return request.Request{}, err
 	}
-	shown, err := r.discloses(res.Source, by.record, o.Disclose)
+	shown, err := disclosure.Check(r.ledger, res.Source, by.record, o.Disclose)
 	if err != nil {
 		return request.Request{}, err
 	}

@@ -14,6 +14,7 @@ import (
 )
 
 func (a *app) contractCommand() *ucli.Command {
+	files := a.contractFiles()
 	at := &ucli.StringFlag{Name: "at", Usage: "read the contract at revision `REV`"}
 	return &ucli.Command{
 		Name: "contract", Usage: "list, show, create and format contracts", Category: "work",
@@ -22,9 +23,9 @@ func (a *app) contractCommand() *ucli.Command {
 				Name: "list", Usage: "list the deployed contracts", Action: a.inRepo(a.contractList),
 				Flags: []ucli.Flag{at, &ucli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list earlier versions too"}},
 			},
-			a.contractNewCommand(),
-			a.contractGetCommand(),
-			a.contractFmtCommand(),
+			files.NewCommand(),
+			files.GetCommand(),
+			files.FmtCommand(),
 			{Name: "show", Usage: "print a contract's source", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(a.contractShow)},
 			a.contractDiffCommand(),
 			{Name: "abi", Usage: "describe its actions and tables in JSON", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(a.contractABI)},

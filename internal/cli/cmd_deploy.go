@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/contractcmd"
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -153,7 +154,7 @@ func (a *app) onBranch(name string) string {
 
 // readContract reads the source of a contract, with the modules that it names. Their paths begin in the folder of the file.
 func (a *app) readContract(name, file string) (string, sqlcontract.Modules, error) {
-	source, err := a.readText(file, maxSource)
+	source, err := a.readText(file, contractcmd.MaxSource)
 	if err != nil {
 		return "", nil, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
+	"github.com/aergo-git/aergo-git/internal/cli/contractcmd"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/importview"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -80,7 +81,7 @@ func (a *app) importFile(c *ucli.Context) error {
 }
 
 func importOptions(c *ucli.Context) (o importer.Options, err error) {
-	if as := c.String("as"); as != "" && (!contractName.MatchString(as) || strings.HasPrefix(as, "aergo_") || strings.HasSuffix(as, "_test")) {
+	if as := c.String("as"); as != "" && (!contractcmd.ValidName.MatchString(as) || strings.HasPrefix(as, "aergo_") || strings.HasSuffix(as, "_test")) {
 		return o, fault.New(fault.InvalidArgument, "aergo import "+c.Args().First()+" --as shop", "%q cannot be the name of a contract: use lower-case letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", as)
 	}
 	o = importer.Options{Contract: c.String("as"), Tables: c.StringSlice("table"), AddTables: c.IsSet("table")}

@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/contractcmd"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/cli/proofcmd"
@@ -112,7 +113,7 @@ func pinLines(pins []sqlcontract.Pin, coins []string) [][]string {
 
 func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
-	if !contractName.MatchString(name) {
+	if !contractcmd.ValidName.MatchString(name) {
 		return fault.New(fault.InvalidArgument, "aergo link add home SOURCE", "%q cannot be the name of a link: use lower-case letters, digits and _, and begin with a letter", name)
 	}
 	links, err := bridge.Side{Repository: r}.Links(a.ctx)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/cli/contractcmd"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
@@ -211,7 +212,7 @@ func (a *app) checkEvent(r *repo.Repository, h hook.Hook) error {
 		return nil
 	}
 	contract, event, ok := strings.Cut(h.On, ".")
-	if !ok || !contractName.MatchString(contract) {
+	if !ok || !contractcmd.ValidName.MatchString(contract) {
 		_, err := hook.ParseSchedule(h.On)
 		return err
 	}

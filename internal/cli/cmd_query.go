@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/contractcmd"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -29,7 +30,7 @@ func (a *app) query(c *ucli.Context) (err error) {
 	}
 	sql := strings.Join(c.Args().Slice(), " ")
 	if sql == "" && !a.inTerminal || sql == "-" {
-		if sql, err = a.readText("-", maxSource); err != nil {
+		if sql, err = a.readText("-", contractcmd.MaxSource); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/contractcmd"
 	"github.com/aergo-git/aergo-git/internal/cli/copycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
@@ -40,7 +41,7 @@ func (a *app) commands() []*ucli.Command {
 		a.initCommand(), a.cloneCommand(), copies.TrackCommand(), a.migrateCommand(), hosts.JoinCommand(), a.publishCommand(), a.loginCommand(), a.keyCommand(), a.demoCommand(),
 		a.deployCommand(), a.callCommand(), a.sendCommand(), a.requestCommand(), copies.Following(a.submitCommand()), a.giveCommand(), copies.Following(a.fetchCommand()), copies.Guarded(a.pullCommand()), copies.Following(a.pushCommand()), a.followCommand(), a.syncCommand(), a.remoteCommand(), a.importCommand(), a.exportCommand(), a.queryCommand(), copies.Following(a.sqlCommand()), a.statusCommand(),
 		a.putCommand(), a.lsCommand(), a.getCommand(), a.catCommand(), a.rmCommand(),
-		copies.CommitCommand(), copies.CheckoutCommand(), a.logCommand(), a.showCommand(), past.DiffCommand(), past.BlameCommand(), past.GrepCommand(), past.BisectCommand(), past.WhatIfCommand(), past.EventsCommand(), a.onCommand(), a.dbCommand(), a.contractCommand(), a.testCommand(),
+		copies.CommitCommand(), copies.CheckoutCommand(), a.logCommand(), a.showCommand(), past.DiffCommand(), past.BlameCommand(), past.GrepCommand(), past.BisectCommand(), past.WhatIfCommand(), past.EventsCommand(), a.onCommand(), a.dbCommand(), a.contractCommand(), a.contractFiles().TestCommand(),
 		a.branchCommand(), copies.Following(a.switchCommand()), a.tagCommand(), a.approveCommand(), copies.Guarded(a.mergeCommand()), a.conflictsCommand(), copies.Guarded(a.resolveCommand()),
 		copies.Guarded(a.cherryPickCommand()), copies.Guarded(back.RevertCommand()), copies.Guarded(back.RestoreCommand()), copies.Guarded(a.rebaseCommand()), copies.Guarded(a.undoCommand()), past.ReflogCommand(), upkeep.GCCommand(), upkeep.ArchiveCommand(),
 		hosts.InviteCommand(), hosts.TeamCommand(), hosts.OrgCommand(), hosts.DeviceCommand(),
@@ -95,6 +96,14 @@ func (a *app) prepare(parent string, c *ucli.Command) {
 				return err
 			}
 		}
+	}
+}
+
+// contractFiles returns what the commands for the source files of contracts need.
+func (a *app) contractFiles() contractcmd.Env {
+	return contractcmd.Env{
+		Printer: &a.Printer, Ctx: a.ctx, Disk: a.disk, Status: &a.status, Open: a.open, ErrServed: errServed,
+		Document: a.document, Fail: a.fail, Path: a.path, Output: a.output, ReadText: a.readText,
 	}
 }
 

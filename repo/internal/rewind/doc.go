@@ -2,6 +2,7 @@
 //
 // [Revert] and [Restore] read all affected rows once, and return a [Plan] with their counts and conflicts. [Plan.Steps] reads them again,
 // and gives the transactions. No plan holds its rows, so memory does not grow with their number.
+// [Find] resolves what a person asks to revert, and [Target] checks that it still has an effect on the branch.
 //
 // # Invariants
 //

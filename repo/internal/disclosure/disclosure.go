@@ -1,4 +1,5 @@
-package repo
+// Package disclosure finds the accounts to which a merge or cherry-pick would show blocks that they cannot read yet.
+package disclosure
 
 import (
 	"slices"
@@ -11,10 +12,40 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
+// Check returns the accounts that could read a block only after a merge or cherry-pick into a
+// branch. If there are any, it fails with AG0730, unless allowed is set.
+func Check(l *ledger.Ledger, source objectstore.Hash, target branch.Record, allowed bool) ([]objectstore.Account, error) {
+	state, err := l.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	list, err := newReaders(l, state, source, target)
+	if err != nil || len(list) == 0 || allowed {
+		return list, err
+	}
+	const most = 5
+	var names []string
+	for _, a := range list[:min(most, len(list))] {
+		name, known, err := state.NameOf(a)
+		if err != nil {
+			return nil, err
+		}
+		if !known {
+			name = string(a)
+		}
+		names = append(names, name)
+	}
+	if len(list) > most {
+		names = append(names, "and others")
+	}
+	return list, fault.New(fault.WouldDisclose, "To allow this add --disclose, or grant them the role reader on the source first.",
+		"this would show block %s and its ancestors to %s, who can read %s but not the source", source.Short(), strings.Join(names, ", "), target.Name)
+}
+
 // newReaders lists, sorted, the accounts that could read a block only after a merge or cherry-pick
 // into a branch. They may read the target, but no branch of this repository that reaches the block.
 // The list is empty for a public ledger, and if both branches have the same roles.
-func (r *Repository) newReaders(state dd.State, source objectstore.Hash, target branch.Record) ([]objectstore.Account, error) {
+func newReaders(l *ledger.Ledger, state dd.State, source objectstore.Hash, target branch.Record) ([]objectstore.Account, error) {
 	if state.Public() {
 		return nil, nil
 	}
@@ -22,28 +53,28 @@ func (r *Repository) newReaders(state dd.State, source objectstore.Hash, target 
 	if err != nil {
 		return nil, err
 	}
-	records, err := branch.Branches(r.ledger.Store())
+	records, err := branch.Branches(l.Store())
 	if err != nil {
 		return nil, err
 	}
-	b, err := r.ledger.History().Read(source)
+	b, err := l.History().Read(source)
 	if err != nil {
 		return nil, err
 	}
-	made, err := r.ledger.BranchByID(b.Branch) // finds the branch even if it was renamed or its head moved
+	made, err := l.BranchByID(b.Branch) // finds the branch even if it was renamed or its head moved
 	if err != nil {
 		return nil, err
 	}
 	from := []branch.Record{made}
 	for _, rec := range records {
-		head, err := branch.Head(r.ledger.Store(), rec.ID)
+		head, err := branch.Head(l.Store(), rec.ID)
 		if err != nil {
 			return nil, err
 		}
 		if head.IsZero() || rec.ID == made.ID {
 			continue
 		}
-		reaches, err := r.ledger.History().IsAncestor(source, head)
+		reaches, err := l.History().IsAncestor(source, head)
 		if err != nil {
 			return nil, err
 		}
@@ -74,7 +105,7 @@ func (r *Repository) newReaders(state dd.State, source objectstore.Hash, target 
 		}
 	}
 	slices.Sort(list)
-	return r.withoutTokens(list, roles)
+	return withoutTokens(l, list, roles)
 }
 
 // TokenGrant is the message of the grant that lets a token or hook use one branch. Such a program is meant to see all that is merged there, so
@@ -82,44 +113,14 @@ func (r *Repository) newReaders(state dd.State, source objectstore.Hash, target 
 const TokenGrant = "token"
 
 // withoutTokens removes the accounts from a list that have a role with the message TokenGrant.
-func (r *Repository) withoutTokens(list []objectstore.Account, roles []dd.RoleRecord) ([]objectstore.Account, error) {
+func withoutTokens(l *ledger.Ledger, list []objectstore.Account, roles []dd.RoleRecord) ([]objectstore.Account, error) {
 	if len(list) == 0 {
 		return nil, nil
 	}
-	messages, err := dd.GrantMessages(r.ledger.DD().Log())
+	messages, err := dd.GrantMessages(l.DD().Log())
 	tokens := map[objectstore.Account]bool{}
 	for _, role := range roles {
 		tokens[role.Account] = tokens[role.Account] || messages[role.Grant()] == TokenGrant
 	}
 	return slices.DeleteFunc(list, func(a objectstore.Account) bool { return tokens[a] }), err
-}
-
-// discloses returns the accounts that could read a block only after a merge or cherry-pick into a
-// branch. If there are any, it fails with AG0730, unless allowed is set.
-func (r *Repository) discloses(source objectstore.Hash, target branch.Record, allowed bool) ([]objectstore.Account, error) {
-	state, err := r.ledger.DD().Head()
-	if err != nil {
-		return nil, err
-	}
-	list, err := r.newReaders(state, source, target)
-	if err != nil || len(list) == 0 || allowed {
-		return list, err
-	}
-	const most = 5
-	var names []string
-	for _, a := range list[:min(most, len(list))] {
-		name, known, err := state.NameOf(a)
-		if err != nil {
-			return nil, err
-		}
-		if !known {
-			name = string(a)
-		}
-		names = append(names, name)
-	}
-	if len(list) > most {
-		names = append(names, "and others")
-	}
-	return list, fault.New(fault.WouldDisclose, "To allow this add --disclose, or grant them the role reader on the source first.",
-		"this would show block %s and its ancestors to %s, who can read %s but not the source", source.Short(), strings.Join(names, ", "), target.Name)
 }

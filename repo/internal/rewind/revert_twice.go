@@ -1,4 +1,4 @@
-package repo
+package rewind
 
 import (
 	"bytes"
@@ -19,24 +19,48 @@ import (
 // difference twice: a payment would be refunded two times. So a revert first looks for earlier
 // reverts of the same change.
 
+// Target is the branch on which a revert runs.
+type Target struct {
+	Ledger  *ledger.Ledger
+	Branch  branch.Record
+	Head    branch.Block
+	Session *sqlcontract.Session // of the block after Head; it is only asked for contracts
+}
+
+// TakenBack lists the transactions and blocks that a revert undoes.
+func (on Target) TakenBack(of Range) (ids []objectstore.Hash, err error) {
+	if history := on.Ledger.History(); of.Since.ID == of.Last.Parents[0] {
+		ids, err = merge.TakesBack(history, of.Last, of.Position)
+	} else {
+		ids, err = merge.TakesBackRange(history, of.Since.ID, of.Last.ID)
+	}
+	if err == nil {
+		err = on.checkHasEffect(of.Last, ids)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return on.addIndirectReverts(ids)
+}
+
 // addIndirectReverts adds to the list of reverted ids what the revert undoes indirectly. For example, a
 // payment was reverted, and a second revert brought it back. Then the payment can be undone by
 // reverting the payment, or by reverting the second revert. Each of these reverts must find the
 // other.
-func (d *draft) addIndirectReverts(of []objectstore.Hash) ([]objectstore.Hash, error) {
+func (on Target) addIndirectReverts(of []objectstore.Hash) ([]objectstore.Hash, error) {
 	var more []objectstore.Hash
 	for _, id := range of {
-		back, err := d.revertOf(id)
+		back, err := on.revertOf(id)
 		if err != nil {
 			return nil, err
 		}
 		for _, x := range back {
-			brought, err := d.revertOf(x)
+			brought, err := on.revertOf(x)
 			if err != nil {
 				return nil, err
 			}
 			for _, id := range brought {
-				if places, err := d.r.ledger.Appearances(id); err != nil {
+				if places, err := on.Ledger.Appearances(id); err != nil {
 					return nil, err
 				} else if len(places) > 0 { // the id is a transaction, not a block
 					more = append(more, id)
@@ -54,18 +78,18 @@ func (d *draft) addIndirectReverts(of []objectstore.Hash) ([]objectstore.Hash, e
 
 // revertOf returns the ids that a revert names. It returns nil for a block and for any other
 // transaction.
-func (d *draft) revertOf(id objectstore.Hash) ([]objectstore.Hash, error) {
-	if places, err := d.r.ledger.Appearances(id); err != nil || len(places) == 0 {
+func (on Target) revertOf(id objectstore.Hash) ([]objectstore.Hash, error) {
+	if places, err := on.Ledger.Appearances(id); err != nil || len(places) == 0 {
 		return nil, err
 	}
-	t, err := d.r.ledger.Find(id)
+	t, err := on.Ledger.Find(id)
 	return t.Header.TakenBack(), err
 }
 
-// notReverted fails (AG0721) if an earlier revert undid one of the listed changes, unless that revert
+// CheckNotReverted fails (AG0721) if an earlier revert undid one of the listed changes, unless that revert
 // was reverted itself. named is the block or transaction to revert.
-func (d *draft) notReverted(named objectstore.Hash, of []objectstore.Hash) error {
-	past := d.r.ledger.PastOf(d.Parent().ID)
+func (on Target) CheckNotReverted(named objectstore.Hash, of []objectstore.Hash) error {
+	past := on.Ledger.PastOf(on.Head.ID)
 	by, err := past.AlreadyReverted(of)
 	if err != nil || by.IsZero() {
 		return err
@@ -80,16 +104,16 @@ func (d *draft) notReverted(named objectstore.Hash, of []objectstore.Hash) error
 
 // checkHasEffect fails (AG0721) if a change has no effect on this branch. This happens if a merge excluded
 // the call or gave it another effect, or if a merge by cell removed the effect.
-func (d *draft) checkHasEffect(b branch.Block, of []objectstore.Hash) error {
-	own, err := d.r.ledger.History().OnLine(b.ID, d.Parent().ID)
+func (on Target) checkHasEffect(b branch.Block, of []objectstore.Hash) error {
+	own, err := on.Ledger.History().OnLine(b.ID, on.Head.ID)
 	if err != nil {
 		return err
 	}
-	txs, _, err := d.r.ledger.Bodies(b)
+	txs, _, err := on.Ledger.Bodies(b)
 	if err != nil {
 		return err
 	}
-	changesThere := sync.OnceValues(func() (map[int][]sqlcontract.RowChange, error) { return d.r.ledger.Changes(b) })
+	changesThere := sync.OnceValues(func() (map[int][]sqlcontract.RowChange, error) { return on.Ledger.Changes(b) })
 	var here map[int][]sqlcontract.RowChange
 	var read branch.Block // the block whose changes were read last
 	for _, id := range of {
@@ -100,7 +124,7 @@ func (d *draft) checkHasEffect(b branch.Block, of []objectstore.Hash) error {
 		if own && i < 0 { // the transaction is in a block that b merged
 			continue
 		}
-		block, position, err := d.r.ledger.PastOf(d.Parent().ID).Execution(id)
+		block, position, err := on.Ledger.PastOf(on.Head.ID).Execution(id)
 		if err != nil {
 			return err
 		}
@@ -109,26 +133,26 @@ func (d *draft) checkHasEffect(b branch.Block, of []objectstore.Hash) error {
 				continue
 			}
 			if block != read.ID {
-				if read, err = d.r.ledger.History().Read(block); err != nil {
+				if read, err = on.Ledger.History().Read(block); err != nil {
 					return err
 				}
-				if here, err = d.r.ledger.Changes(read); err != nil {
+				if here, err = on.Ledger.Changes(read); err != nil {
 					return err
 				}
 			}
 			there, err := changesThere()
-			was, err1 := merge.Convert(d.r.ledger.Engine(), sqlcontract.WithoutDerived(there[i]), b.State, d.Parent().State)
-			is, err2 := merge.Convert(d.r.ledger.Engine(), sqlcontract.WithoutDerived(here[position]), read.State, d.Parent().State)
+			was, err1 := merge.Convert(on.Ledger.Engine(), sqlcontract.WithoutDerived(there[i]), b.State, on.Head.State)
+			is, err2 := merge.Convert(on.Ledger.Engine(), sqlcontract.WithoutDerived(here[position]), read.State, on.Head.State)
 			if err := cmp.Or(err, err1, err2); err != nil {
 				return err
 			}
-			if !slices.EqualFunc(was, is, d.sameDifference) {
+			if !slices.EqualFunc(was, is, on.sameDifference) {
 				return fault.New(fault.NothingToPick, "To revert its changes on this branch: aergo revert --tx "+id.Short(),
-					"transaction %s ran again on branch %s, with another effect than in block %s", id.Short(), d.record.Name, b.ID.Short())
+					"transaction %s ran again on branch %s, with another effect than in block %s", id.Short(), on.Branch.Name, b.ID.Short())
 			}
 			continue
 		}
-		f, err := d.r.ledger.Find(id)
+		f, err := on.Ledger.Find(id)
 		if err != nil {
 			return err
 		}
@@ -136,19 +160,19 @@ func (d *draft) checkHasEffect(b branch.Block, of []objectstore.Hash) error {
 			continue // a merge by cell without choices, which no merge lists
 		}
 		return fault.New(fault.NothingToPick, "To revert other transactions of the block: aergo revert --tx ID",
-			"there is nothing to revert: transaction %s of block %s has no effect on branch %s", id.Short(), b.ID.Short(), d.record.Name)
+			"there is nothing to revert: transaction %s of block %s has no effect on branch %s", id.Short(), b.ID.Short(), on.Branch.Name)
 	}
 	return nil
 }
 
 // sameDifference reports whether two changes of a row make the same difference. Numbers may have had
 // different values before.
-func (d *draft) sameDifference(a, b sqlcontract.RowChange) bool {
+func (on Target) sameDifference(a, b sqlcontract.RowChange) bool {
 	if a.Same(b) {
 		return true
 	}
 	contract, table, _, _ := sqlcontract.RowKey(a.Key) // merge.Convert has read the key
-	c, _, _, err := d.Session().Contract(contract)
+	c, _, _, err := on.Session.Contract(contract)
 	if err != nil || c.TableStoredAs(table) == nil {
 		return false
 	}

@@ -1,4 +1,4 @@
-package repo
+package folderstamp
 
 import "golang.org/x/sys/unix"
 

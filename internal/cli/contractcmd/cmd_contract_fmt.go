@@ -1,4 +1,4 @@
-package cli
+package contractcmd
 
 import (
 	"os"
@@ -17,7 +17,8 @@ type formatJSON struct {
 	Text    string `json:"text,omitempty"` // the formatted source; empty with -w
 }
 
-func (a *app) contractFmtCommand() *ucli.Command {
+// FmtCommand returns aergo contract fmt.
+func (a Env) FmtCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "fmt", Usage: "format contracts and their tests", ArgsUsage: "[FILE.sql…]",
 		Flags: []ucli.Flag{
@@ -28,7 +29,7 @@ func (a *app) contractFmtCommand() *ucli.Command {
 	}
 }
 
-func (a *app) contractFmt(c *ucli.Context) error {
+func (a Env) contractFmt(c *ucli.Context) error {
 	files := c.Args().Slice()
 	if len(files) == 0 {
 		files = []string{"-"}
@@ -38,7 +39,7 @@ func (a *app) contractFmt(c *ucli.Context) error {
 		if file == "-" && c.Bool("write") {
 			return fault.New(fault.InvalidArgument, "aergo contract fmt -w FILE.sql", "-w needs the names of files, not standard input")
 		}
-		text, err := a.readText(file, maxSource)
+		text, err := a.ReadText(file, MaxSource)
 		if err != nil {
 			return err
 		}
@@ -51,13 +52,13 @@ func (a *app) contractFmt(c *ucli.Context) error {
 		case c.Bool("write"):
 			if j.Changed {
 				var path string
-				if path, err = a.output(file); err == nil {
+				if path, err = a.Output(file); err == nil {
 					err = replaceFile(path, laid)
 				}
 			}
 		case c.Bool("diff"):
 			if j.Changed {
-				a.status = 1
+				*a.Status = 1
 			}
 			if j.Changed && !a.JSON {
 				_, err = a.Out.Write(diff.Diff(file, []byte(text), file+" formatted", []byte(laid)))
@@ -72,7 +73,7 @@ func (a *app) contractFmt(c *ucli.Context) error {
 		}
 		list = append(list, j)
 	}
-	return a.document(list)
+	return a.Document(list)
 }
 
 // replaceFile replaces a file atomically and keeps its permissions.

@@ -1,4 +1,4 @@
-package cli
+package contractcmd
 
 import (
 	"errors"
@@ -22,7 +22,8 @@ type newContractJSON struct {
 	Files    []string `json:"files"`
 }
 
-func (a *app) contractNewCommand() *ucli.Command {
+// NewCommand returns aergo contract new.
+func (a Env) NewCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "new", Usage: "write a contract and its test from a template", ArgsUsage: "NAME",
 		Flags: []ucli.Flag{
@@ -35,11 +36,12 @@ func (a *app) contractNewCommand() *ucli.Command {
 	}
 }
 
-var contractName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`)
+// ValidName matches the form of a contract's name.
+var ValidName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`)
 
-func (a *app) contractNew(c *ucli.Context) error {
+func (a Env) contractNew(c *ucli.Context) error {
 	name := c.Args().First()
-	if !contractName.MatchString(name) || strings.HasPrefix(name, "aergo_") || strings.HasSuffix(name, "_test") {
+	if !ValidName.MatchString(name) || strings.HasPrefix(name, "aergo_") || strings.HasSuffix(name, "_test") {
 		return fault.New(fault.InvalidArgument, "aergo contract new shop", "%q cannot be the name of a contract: use lower-case letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", name)
 	}
 	template := c.String("template")
@@ -75,7 +77,7 @@ func (a *app) contractNew(c *ucli.Context) error {
 	} else if c.IsSet("supply") || c.IsSet("split") {
 		return fault.New(fault.InvalidArgument, "aergo contract new "+name+" --template coin", "--supply and --split work only with the template coin, not with %s", template)
 	}
-	if r, err := a.open(); errors.Is(err, errServed) {
+	if r, err := a.Open(); errors.Is(err, a.ErrServed) {
 		return err
 	} else if err == nil { // without a ledger, the template stays in the dialect that most ledgers run
 		engine, err := r.Ledger().CurrentEngine()
@@ -91,29 +93,29 @@ func (a *app) contractNew(c *ucli.Context) error {
 		return err
 	}
 	a.Done("%s and %s, from template %s.", files[0], files[1], template)
-	if _, err := a.disk.Lstat(a.path("coin.sql")); err != nil && strings.Contains(source, "\nUSE coin ") {
+	if _, err := a.Disk.Lstat(a.Path("coin.sql")); err != nil && strings.Contains(source, "\nUSE coin ") {
 		a.Say("  This contract uses the contract coin for payments, so its tests need coin in this folder: aergo contract new coin")
 	}
 	a.Next("aergo test · aergo deploy %s", files[0])
-	return a.document(newContractJSON{name, template, files})
+	return a.Document(newContractJSON{name, template, files})
 }
 
 // writeContract writes a contract and its tests, or none of them if one of the files exists.
-func (a *app) writeContract(name string, source, tests []byte) ([]string, error) {
+func (a Env) writeContract(name string, source, tests []byte) ([]string, error) {
 	files := []string{name + ".sql", name + contracttest.Suffix}
 	for _, f := range files {
-		path, err := a.output(f)
+		path, err := a.Output(f)
 		if err != nil {
 			return nil, err
 		}
-		if _, err := a.disk.Lstat(path); err == nil {
+		if _, err := a.Disk.Lstat(path); err == nil {
 			return nil, fault.New(fault.OutputExists, "Work in another folder, or move the file away.", "%s exists already, and is not overwritten", f)
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return nil, fault.New(fault.FileAccess, "", "%s cannot be written: %w", f, err)
 		}
 	}
 	for i, text := range [][]byte{source, tests} {
-		if err := a.disk.WriteNew(a.path(files[i]), text); err != nil {
+		if err := a.Disk.WriteNew(a.Path(files[i]), text); err != nil {
 			return nil, fault.New(fault.FileAccess, "", "%s cannot be written: %w", files[i], err)
 		}
 	}

@@ -1,4 +1,4 @@
-package cli
+package contractcmd
 
 import (
 	"context"
@@ -20,7 +20,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-func (a *app) contractGetCommand() *ucli.Command {
+// GetCommand returns aergo contract get.
+func (a Env) GetCommand() *ucli.Command {
 	return &ucli.Command{Name: "get", Usage: "download a contract and its tests, and run the tests", ArgsUsage: "URL[#CODE]", Action: a.contractGet}
 }
 
@@ -32,17 +33,17 @@ type gotContractJSON struct {
 	Files    []string `json:"files"`
 }
 
-func (a *app) contractGet(c *ucli.Context) error {
+func (a Env) contractGet(c *ucli.Context) error {
 	from, pin, _ := strings.Cut(c.Args().First(), "#")
 	u, err := url.Parse(from)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" {
 		return fault.New(fault.InvalidArgument, "aergo contract get https://example.org/contracts/bank.sql", "%q is not the URL of a contract", from)
 	}
 	name, ok := strings.CutSuffix(path.Base(u.Path), ".sql")
-	if !ok || !contractName.MatchString(name) {
+	if !ok || !ValidName.MatchString(name) {
 		return fault.New(fault.InvalidArgument, "aergo contract get https://example.org/contracts/bank.sql", "the URL has to end with the name of a contract and .sql")
 	}
-	source, err := download(a.ctx, nil, u)
+	source, err := download(a.Ctx, nil, u)
 	if err != nil {
 		return err
 	}
@@ -59,7 +60,7 @@ func (a *app) contractGet(c *ucli.Context) error {
 		return fault.New(fault.BadSignature, "Compare the new source with the one that you know, before you use it: aergo contract get "+human.ShellWord(from), "the contract at %s has changed: its code hash is %s, not %s", u.Redacted(), code, pin)
 	}
 	u.Path = strings.TrimSuffix(u.Path, ".sql") + contracttest.Suffix
-	tests, err := download(a.ctx, nil, u)
+	tests, err := download(a.Ctx, nil, u)
 	if err != nil {
 		return fmt.Errorf("the contract has no tests that can be run: %w", err)
 	}
@@ -69,7 +70,7 @@ func (a *app) contractGet(c *ucli.Context) error {
 	}
 	a.Done("%s and %s.", files[0], files[1])
 	a.Say("  To get exactly this source again: aergo contract get %s", human.ShellWord(origin))
-	if err := a.document(gotContractJSON{name, code, origin, files}); err != nil {
+	if err := a.Document(gotContractJSON{name, code, origin, files}); err != nil {
 		return err
 	}
 	list, err := a.testFiles(files[1:])
@@ -78,7 +79,7 @@ func (a *app) contractGet(c *ucli.Context) error {
 	}
 	reports := a.runTests(list, contracttest.Options{})
 	if !a.JSON {
-		if err := a.document(testreport.Print(&a.Printer, reports, false, false)); err != nil {
+		if err := a.Document(testreport.Print(a.Printer, reports, false, false)); err != nil {
 			return err
 		}
 		a.Next("read %s · aergo deploy %[1]s --origin %s", files[0], human.ShellWord(origin))
@@ -112,12 +113,12 @@ func download(ctx context.Context, via http.RoundTripper, u *url.URL) (string, e
 	if answer.StatusCode != http.StatusOK {
 		return "", fault.New(fault.FileAccess, "Check the address.", "%s cannot be read: the server responded with %s", u.Redacted(), human.Clean(answer.Status))
 	}
-	text, err := io.ReadAll(io.LimitReader(answer.Body, maxSource+1))
+	text, err := io.ReadAll(io.LimitReader(answer.Body, MaxSource+1))
 	if err != nil {
 		return "", fault.New(fault.Unreachable, "Try again.", "%s cannot be read: %w", u.Redacted(), err)
 	}
-	if len(text) > maxSource {
-		return "", fault.New(fault.FileTooLarge, "", "%s is larger than %d bytes", u.Redacted(), maxSource)
+	if len(text) > MaxSource {
+		return "", fault.New(fault.FileTooLarge, "", "%s is larger than %d bytes", u.Redacted(), MaxSource)
 	}
 	return string(text), nil
 }

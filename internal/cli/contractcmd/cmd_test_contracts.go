@@ -1,4 +1,4 @@
-package cli
+package contractcmd
 
 import (
 	"errors"
@@ -22,7 +22,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
 )
 
-func (a *app) testCommand() *ucli.Command {
+// TestCommand returns aergo test.
+func (a Env) TestCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "test", Usage: "run the tests of contracts", ArgsUsage: "[FILE|DIR…]", Category: "work",
 		Flags: []ucli.Flag{
@@ -38,22 +39,22 @@ func (a *app) testCommand() *ucli.Command {
 
 type testFile struct{ dir, name string }
 
-func (a *app) test(c *ucli.Context) error {
+func (a Env) test(c *ucli.Context) error {
 	if !c.Bool("watch") {
 		return a.testOnce(c)
 	}
 	for {
 		seen := a.sqlFiles(c.Args().Slice())
-		if err := a.testOnce(c); err != nil && a.ctx.Err() == nil {
-			a.fail(err)
+		if err := a.testOnce(c); err != nil && a.Ctx.Err() == nil {
+			a.Fail(err)
 		}
 		a.Say("\nWaiting for a change. Ctrl-C ends the command.")
 		if err := a.Out.Flush(); err != nil {
 			return err
 		}
-		a.status = 0
+		*a.Status = 0
 		for last := seen; ; {
-			if !notify.Sleep(a.ctx, watchPoll) {
+			if !notify.Sleep(a.Ctx, watchPoll) {
 				return nil
 			}
 			now := a.sqlFiles(c.Args().Slice())
@@ -66,19 +67,19 @@ func (a *app) test(c *ucli.Context) error {
 }
 
 // sqlFiles returns a fingerprint of the .sql files in the folders of the arguments. It changes when any of the files changes.
-func (a *app) sqlFiles(args []string) string {
+func (a Env) sqlFiles(args []string) string {
 	if len(args) == 0 {
 		args = []string{"."}
 	}
 	var b strings.Builder
 	for _, arg := range args {
-		dir := a.path(arg)
-		if info, err := a.disk.Stat(dir); err == nil && !info.IsDir() {
+		dir := a.Path(arg)
+		if info, err := a.Disk.Stat(dir); err == nil && !info.IsDir() {
 			dir = filepath.Dir(dir)
 		}
-		entries, _ := a.disk.ReadDir(dir)
+		entries, _ := a.Disk.ReadDir(dir)
 		for _, e := range entries {
-			if info, err := a.disk.Stat(filepath.Join(dir, e.Name())); err == nil && strings.HasSuffix(e.Name(), ".sql") {
+			if info, err := a.Disk.Stat(filepath.Join(dir, e.Name())); err == nil && strings.HasSuffix(e.Name(), ".sql") {
 				fmt.Fprintln(&b, dir, e.Name(), info.Size(), info.ModTime().UnixNano())
 			}
 		}
@@ -87,7 +88,7 @@ func (a *app) sqlFiles(args []string) string {
 }
 
 // testOnce runs the tests and reports them.
-func (a *app) testOnce(c *ucli.Context) error {
+func (a Env) testOnce(c *ucli.Context) error {
 	var o contracttest.Options
 	if re := c.String("run"); re != "" {
 		var err error
@@ -100,8 +101,8 @@ func (a *app) testOnce(c *ucli.Context) error {
 		return err
 	}
 	reports := a.runTests(files, o)
-	if a.ctx.Err() != nil {
-		return a.ctx.Err()
+	if a.Ctx.Err() != nil {
+		return a.Ctx.Err()
 	}
 	if o.Match != nil && !slices.ContainsFunc(reports, func(f contracttest.File) bool { return len(f.Tests) > 0 || f.Err != nil }) {
 		return fault.New(fault.NoMatchingTest, "aergo test -v lists them.", "no test has a name that matches %s", c.String("run"))
@@ -111,14 +112,14 @@ func (a *app) testOnce(c *ucli.Context) error {
 			return err
 		}
 	}
-	if err := a.document(testreport.Print(&a.Printer, reports, c.Bool("verbose"), c.Bool("cover"))); err != nil {
+	if err := a.Document(testreport.Print(a.Printer, reports, c.Bool("verbose"), c.Bool("cover"))); err != nil {
 		return err
 	}
 	return a.verdict(reports)
 }
 
 // testFiles finds the files that the arguments name.
-func (a *app) testFiles(args []string) ([]testFile, error) {
+func (a Env) testFiles(args []string) ([]testFile, error) {
 	if len(args) == 0 {
 		args = []string{"."}
 	}
@@ -129,8 +130,8 @@ func (a *app) testFiles(args []string) ([]testFile, error) {
 		}
 	}
 	for _, arg := range args {
-		path := a.path(arg)
-		info, err := a.disk.Stat(path)
+		path := a.Path(arg)
+		info, err := a.Disk.Stat(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, fault.New(fault.FileAccess, "", "there is no file or folder %s", arg)
 		} else if err != nil {
@@ -145,7 +146,7 @@ func (a *app) testFiles(args []string) ([]testFile, error) {
 			add(testFile{filepath.Dir(path), name + contracttest.Suffix})
 			continue
 		}
-		entries, err := a.disk.ReadDir(path)
+		entries, err := a.Disk.ReadDir(path)
 		if err != nil {
 			return nil, fault.New(fault.FileAccess, "", "%s cannot be read: %w", arg, err)
 		}
@@ -164,7 +165,7 @@ func (a *app) testFiles(args []string) ([]testFile, error) {
 }
 
 // runTests runs files side by side; the reports are in the files' order.
-func (a *app) runTests(files []testFile, o contracttest.Options) []contracttest.File {
+func (a Env) runTests(files []testFile, o contracttest.Options) []contracttest.File {
 	reports := make([]contracttest.File, len(files))
 	var wait sync.WaitGroup
 	var bug atomic.Value // a panic in a goroutine, raised again for Run
@@ -178,7 +179,7 @@ func (a *app) runTests(files []testFile, o contracttest.Options) []contracttest.
 				}
 				<-slots
 			}()
-			reports[i] = contracttest.Run(a.ctx, os.DirFS(f.dir), f.name, o)
+			reports[i] = contracttest.Run(a.Ctx, os.DirFS(f.dir), f.name, o)
 		})
 	}
 	wait.Wait()
@@ -188,12 +189,12 @@ func (a *app) runTests(files []testFile, o contracttest.Options) []contracttest.
 	return reports
 }
 
-func (a *app) writeJUnit(file string, reports []contracttest.File) error {
-	path, err := a.output(file)
+func (a Env) writeJUnit(file string, reports []contracttest.File) error {
+	path, err := a.Output(file)
 	if err != nil {
 		return err
 	}
-	f, err := a.disk.Create(path)
+	f, err := a.Disk.Create(path)
 	if err == nil {
 		err = errors.Join(contracttest.WriteJUnit(f, reports), f.Close())
 	}
@@ -205,14 +206,14 @@ func (a *app) writeJUnit(file string, reports []contracttest.File) error {
 
 // verdict decides the exit status. If files could not be run, it returns their errors, worst
 // first. Otherwise the status is 1 if a test failed.
-func (a *app) verdict(reports []contracttest.File) error {
+func (a Env) verdict(reports []contracttest.File) error {
 	var errs []error
 	for _, f := range reports {
 		if f.Err != nil {
 			errs = append(errs, f.Err)
 		}
 		if f.Failed() > 0 {
-			a.status = 1
+			*a.Status = 1
 		}
 	}
 	slices.SortStableFunc(errs, func(x, y error) int { return fault.ExitStatus(y) - fault.ExitStatus(x) })

@@ -1,6 +1,6 @@
 //go:build unix && !linux && !darwin
 
-package repo
+package folderstamp
 
 import "golang.org/x/sys/unix"
 

@@ -1,4 +1,4 @@
-package cli
+package contractcmd
 
 import (
 	ucli "github.com/urfave/cli/v2"
@@ -8,7 +8,7 @@ import (
 )
 
 // shapeCoin puts --supply and --split into the template coin and its tests.
-func (a *app) shapeCoin(c *ucli.Context, source, tests string) (string, string, error) {
+func (a Env) shapeCoin(c *ucli.Context, source, tests string) (string, string, error) {
 	supply := int64(templates.CoinSupply)
 	if c.IsSet("supply") {
 		var ok bool
@@ -18,7 +18,7 @@ func (a *app) shapeCoin(c *ucli.Context, source, tests string) (string, string, 
 	}
 	var parts []templates.CoinPart
 	if file := c.String("split"); file != "" {
-		text, err := a.readText(file, maxSource)
+		text, err := a.ReadText(file, MaxSource)
 		if err != nil {
 			return "", "", err
 		}
