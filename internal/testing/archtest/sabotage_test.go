@@ -107,6 +107,7 @@ var sabotages = []sabotage{
 		{"the network splits and heals", "internal/server/gossip.TestPartitionHeals", `sees "\d", not "\d \d \d"`}}},
 	{"half of the producers are a quorum", "internal/bft/simplex/messages.go", "return (all+faulty)/2 + 1", "if BROKEN { return (all + faulty) / 2 }\nSAME", []notice{
 		{"the network splits between", "internal/bft/simplex.TestWorlds@1s", "FORK"},
+		{"the network splits between", "internal/bft/directory.TestWorlds", "FORK|no quorum has finalized"},
 		{"the network splits between", "repo.TestCouncilStorm", "two final blocks"},
 		{"the network splits between", "internal/cli.TestChaosOfProducers@1s", "two final blocks"}}},
 }
