@@ -351,6 +351,10 @@ func (h *Server) may(w http.ResponseWriter, a *asked, err error) bool {
 		h.refuse(w, http.StatusTooManyRequests, fault.Of(busy))
 		return false
 	}
+	if fault.Is(err, fault.Restricted) && a.found { // such a client knows that the ledger exists
+		h.refuse(w, http.StatusForbidden, fault.Of(err))
+		return false
+	}
 	if (err != nil && fault.Of(err) == nil || fault.Is(err, fault.Archived)) && a.found {
 		h.fails(w, a, err)
 		return false

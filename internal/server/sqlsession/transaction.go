@@ -94,6 +94,9 @@ func (s *Session) control(ctx context.Context, t Target, st Statement) (Result, 
 		return Result{}, s.SetMessage(st.message, st.local)
 	case st.Kind == Begin && s.tx != nil && !s.tx.implicit:
 		return Result{}, fault.New(fault.InvalidArgument, "COMMIT; or ROLLBACK;", "%w", ErrInTransaction)
+	case st.Kind == Begin && t.Caller != nil && s.tx == nil:
+		s.tx = &transaction{failed: true} // or a script that ignores the error would commit each call
+		return Result{}, errCallerTransaction
 	case st.Kind == Begin:
 		if s.tx == nil {
 			if err := s.begin(t); err != nil {
