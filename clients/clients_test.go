@@ -304,7 +304,7 @@ func TestStory(t *testing.T) {
 	}
 }
 
-// TestPrice: the clients sign the price that the branch has when they connect.
+// TestPrice: the clients sign the price that the branch has when they connect. So do a stranger and a caller, who cannot read.
 func TestPrice(t *testing.T) {
 	for program := range languages {
 		t.Run(program, func(t *testing.T) {
@@ -327,8 +327,23 @@ func TestPrice(t *testing.T) {
 			must(nil, err)
 			must(nil, r.Change(t.Context(), alice, dd.SetPrice{ID: main.ID, PerMillion: 2e9, Coin: "coin", Owner: keys.Account(alice)}))
 			must(nil, keys.Save(file, alice, "", nil))
-			if got := play(t, program, "price", serve(t, r, alice, false), file); got != "2000000000 2000\nAG0590\n" {
+			address := serve(t, r, alice, false)
+			if got := play(t, program, "price", address, file); got != "2000000000 2000\nAG0590\n" {
 				t.Error(got)
+			}
+
+			bob := ledgertest.Key("bob")
+			must(nil, keys.Save(file+"-bob", bob, "", nil))
+			must(r.Call(t.Context(), alice, repo.Call{Contract: "coin", Action: "transfer", Args: map[string]any{"to": string(keys.Account(bob)), "amount": int64(9e9)}}))
+			for _, right := range []dd.Change{
+				dd.OpenContract{Contract: "shop", Owner: keys.Account(alice)},
+				dd.Grant{Role: dd.Caller, Pattern: "main", Account: keys.Account(bob)},
+			} {
+				must(nil, r.Change(t.Context(), alice, right))
+				must(r.Exec(t.Context(), alice, "", "UPDATE shop.item SET stock = 8"))
+				if got := play(t, program, "caller", address, file+"-bob"); got != "7 0\nAG0574\n" {
+					t.Errorf("after %T: %s", right, got)
+				}
 			}
 		})
 	}

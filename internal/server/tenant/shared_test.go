@@ -233,7 +233,7 @@ func TestDenialWithAStore(t *testing.T) {
 	for _, place := range []string{"acme/books", "acme/nothing", "nobody/books"} {
 		before := bill.Requests()
 		f.denied(place, reads(t, f.url+place, keyOf("mallory")))
-		if n := bill.Requests() - before; n != 2 {
+		if n := bill.Requests() - before; n != 3 { // for the key, for everybody, and for strangers
 			t.Errorf("the denial of %s cost %d requests", place, n)
 		}
 	}
