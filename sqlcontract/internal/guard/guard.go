@@ -58,7 +58,7 @@ func (r Rules) Apply(text string) (string, error) {
 
 // Strip returns a text without what Apply has inserted. Anybody can write those comments, so never show the result as what was signed.
 func Strip(text string) string {
-	if !strings.Contains(text, opening) {
+	if !strings.Contains(text, "/*") {
 		return text
 	}
 	var bare strings.Builder

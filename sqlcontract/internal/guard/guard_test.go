@@ -221,6 +221,7 @@ var refused = []struct{ text, why string }{
 	{"REQUIRE 0 ELSE (SELECT word FROM secret);", "anything but SELECT"},
 	{"SELECT 1; SELECT word FROM secret --;", "semicolon"},
 	{"SELECT 1 /*[*/, word FROM secret/*]*/;", "other read rules"},
+	{"SELECT 1 FROM secret/*]*/;", "other read rules"},
 	{"SELECT 1;/*[*/ SELECT word FROM secret;", "other read rules"},
 	{strings.Repeat("SELECT 1 FROM pay;", 5000), "more than 1048576 bytes"},
 }
