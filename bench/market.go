@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	mathrand "math/rand/v2"
 	"net/http"
 	"net/url"
 	"strings"
@@ -26,6 +27,7 @@ import (
 
 const (
 	marketClients = 64
+	maxInspected  = 1000 // buyers who log in afterwards
 	licencePrice  = int64(1_000_000_000)
 )
 
@@ -44,7 +46,7 @@ type buyer struct {
 	sale  objectstore.Hash // the transaction
 }
 
-// market lets many buyers without a role buy a licence over HTTP. Then each logs in, and must find only its own purchase.
+// market lets many buyers without a role buy a licence over HTTP. Then some of them log in, and must find only their own purchases.
 func market(b *bench) {
 	m := serveMarket(b)
 	buyers := make([]buyer, cmp.Or(b.count, 2000))
@@ -65,8 +67,10 @@ func market(b *bench) {
 	figure(fmt.Sprintf("%d buyers without a role approve and buy", len(buyers)), perSecond(len(buyers), took), fmt.Sprintf("%v of CPU each, with the client", cpu))
 	figure("a member's call meanwhile", median(crowded).Round(10*time.Microsecond), fmt.Sprintf("alone: %v", alone.Round(10*time.Microsecond)))
 
-	took, cpu = eachBuyer(buyers, func(_, i int) { m.inspect(buyers[i], buyers[(i+1)%len(buyers)]) })
-	figure("each logs in, and finds only its own sale and coins", perSecond(len(buyers), took), fmt.Sprintf("%v of CPU each, with the client", cpu))
+	mathrand.Shuffle(len(buyers), func(i, j int) { buyers[i], buyers[j] = buyers[j], buyers[i] })
+	sample := buyers[:min(len(buyers), maxInspected)]
+	took, cpu = eachBuyer(sample, func(_, i int) { m.inspect(buyers[i], buyers[(i+1)%len(buyers)]) })
+	figure(fmt.Sprintf("%d log in, and find only their own sale and coins", len(sample)), perSecond(len(sample), took), fmt.Sprintf("%v of CPU each, with the client", cpu))
 
 	seller := m.login(m.seller)
 	defer seller.Close()

@@ -14,13 +14,17 @@ const anybody = "anybody"
 // changeOpening opens a contract to anybody, or closes it.
 func (a *app) changeOpening(open bool, contract, on string) error {
 	const main = string(branch.Main)
+	form := "aergo revoke caller --from anybody --contract NAME"
+	if open {
+		form = "aergo grant caller --to anybody --contract NAME"
+	}
 	switch {
 	case contract == "":
-		return fault.New(fault.InvalidArgument, "Add --contract NAME.", "contracts are opened to anybody, and closed, one by one")
+		return fault.New(fault.InvalidArgument, form, "contracts are opened to anybody, and closed, one by one")
 	case sqlcontract.IsSystem(contract):
 		return fault.New(fault.InvalidArgument, "Name one of your own contracts.", "%s is a system contract, which cannot be open to anybody", contract)
 	case on != "" && on != main:
-		return fault.New(fault.InvalidArgument, "Run the command without --branch.", "only contracts on main can be open to anybody")
+		return fault.New(fault.InvalidArgument, form, "only contracts on main can be open to anybody")
 	}
 	r, err := a.openCurrent()
 	if err != nil {
