@@ -63,7 +63,8 @@ var beyondCalls = []saleEdit{
 		q.Preconditions = []sqlcontract.Precondition{{Kind: sqlcontract.RowAbsent, Key: sure(wire.AppendKey(nil, "shop", "item", "milk"))}}
 	},
 	func(q *sqlcontract.Request) {
-		q.Basis = &sqlcontract.Basis{Rows: []sqlcontract.NewRow{{Key: sure(wire.AppendKey(nil, "shop", "item", "milk")), Count: 1}}}
+		row := sqlcontract.NewRow{Key: sure(wire.AppendKey(nil, "shop", "item", "milk")), Count: 1}
+		q.Basis = &sqlcontract.Basis{Versions: []sqlcontract.ContractVersion{{Name: "shop", Number: 1}}, Rows: []sqlcontract.NewRow{row}}
 	},
 }
 
