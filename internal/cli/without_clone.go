@@ -116,6 +116,9 @@ func (a *app) printReceipt(r apiclient.Receipt) error {
 		tell = a.Note
 	}
 	tell("%s %s", a.Paint("32", "✓"), human.Clean(text))
+	if r.Warning != "" {
+		a.Note("Warning: %s", human.Clean(r.Warning))
+	}
 	if len(r.Columns) == 0 {
 		return nil
 	}

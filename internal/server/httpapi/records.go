@@ -56,6 +56,7 @@ type Receipt struct {
 	Waiting bool   `json:"waiting,omitempty" doc:"true if this server has queued the request for the branch's producer"`
 	Promise string `json:"promise,omitempty" doc:"with until=ordered, the producer's signed promise to include the transaction; check it with aergo proof promise"`
 	Next    string `json:"next,omitempty" doc:"suggested next step if the request was refused or not admitted"`
+	Warning string `json:"warning,omitempty" doc:"why a successful call may not have its intended effect, such as stake that can elect nobody"`
 }
 
 // Prepared is a request that nobody has signed yet. With its signature it goes back to the server.

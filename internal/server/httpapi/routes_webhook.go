@@ -50,7 +50,7 @@ func webhookRoutes(api huma.API) {
 		if err != nil {
 			return out, err
 		}
-		if out = c.answerOf(a); out.Status == "not admitted" { // the sender must know that it has to retry
+		if out = c.answerOf(ctx, a); out.Status == "not admitted" { // the sender must know that it has to retry
 			return out, &problem{status: http.StatusForbidden, Code: out.Code, What: out.Reason, Next: out.Next}
 		}
 		return out, nil

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/server/election"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
@@ -161,7 +162,7 @@ func writeRoutes(api huma.API) {
 		if err != nil {
 			return out, err
 		}
-		return c.answerOf(a), nil
+		return c.answerOf(ctx, a), nil
 	})
 }
 
@@ -231,7 +232,7 @@ func (c *call) submit(ctx context.Context, list []request.Request, promised func
 	if err != nil {
 		return nil, err
 	}
-	return slicesx.Map(answers, c.answerOf), nil
+	return slicesx.Map(answers, func(a repo.Answer) Receipt { return c.answerOf(ctx, a) }), nil
 }
 
 // finalize refuses requests for a branch where no block is ever final.
@@ -274,7 +275,7 @@ func (c *call) order(ctx context.Context, list []request.Request) ([]Receipt, er
 	}()
 	promised := map[string]Receipt{}
 	note := func(o repo.Ordered) {
-		r := c.answerOf(o.Answer)
+		r := c.answerOf(ctx, o.Answer)
 		r.Promise, r.Stage = proof.PromiseText(o.Promise), "promised"
 		promised[r.Transaction] = r
 	}
@@ -312,7 +313,7 @@ func (c *call) expectedArguments(a repo.Answer) string {
 	return fmt.Sprintf("Check the names and types: %s.%s(%s)", k.Name, action.Name, strings.Join(params, ", "))
 }
 
-func (c *call) answerOf(a repo.Answer) Receipt {
+func (c *call) answerOf(ctx context.Context, a repo.Answer) Receipt {
 	out := Receipt{Result: jsonview.ResultOf(a.Result), Waiting: a.Waiting}
 	out.Transaction = jsonview.ID(a.Summary.Transaction)
 	switch {
@@ -327,6 +328,10 @@ func (c *call) answerOf(a repo.Answer) Receipt {
 		out.Status = "waiting"
 	case a.Receipt.Status == 0: // of a merge, an approval or a change of the directory
 		out.Status = "ok"
+	case a.Receipt.Status == sqlcontract.StatusOK && a.Call != nil:
+		call := *a.Call
+		call.Branch = a.Branch
+		out.Warning = election.Warning(ctx, c.Repository, a.Summary.Account, call)
 	}
 	return out
 }
