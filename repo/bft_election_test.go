@@ -110,7 +110,7 @@ func TestAStrangerIsElected(t *testing.T) {
 			c.sit(name, m)
 			t.Cleanup(c.stops[name])
 			voters.Go(func() {
-				election.Run(voting, m.Repository, keyOf(name), func(err error) { t.Errorf("%s: %v", name, err) })
+				election.Run(voting, m.Node(keyOf(name)), keyOf(name), func(err error) { t.Errorf("%s: %v", name, err) })
 			})
 			return m
 		}

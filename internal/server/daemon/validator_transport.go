@@ -43,7 +43,7 @@ func (o ledgerService) runValidator(ctx context.Context, key crypto.Signer, log 
 	v.ended.Go(v.probe)
 	if key != nil {
 		v.ended.Go(func() {
-			election.Run(ctx, o.Repository, key, func(err error) { log.Warn("cannot vote on the candidates of main", "error", err) })
+			election.Run(ctx, o.Node(o.key), key, func(err error) { log.Warn("cannot vote on the candidates of main", "error", err) })
 		})
 	}
 	o.Node(key).RunValidator(ctx, v.send, func(err error) { log.Warn("the validators of a branch", "error", err) })

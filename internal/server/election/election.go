@@ -29,13 +29,14 @@ const (
 	retryDelay = time.Minute     // after a failure
 )
 
-// Run votes with a key whenever it belongs to a validator of main and the lists should change, until ctx ends.
-func Run(ctx context.Context, r *repo.Repository, key crypto.Signer, log func(error)) {
+// Run votes with a key whenever it belongs to a validator of main and the lists should change, until ctx ends. The key of the node may be
+// another one, which makes the blocks of the directory.
+func Run(ctx context.Context, node repo.Node, key crypto.Signer, log func(error)) {
 	var last *dd.Nominate // it may still be on its way to the directory
 	for ; ctx.Err() == nil; notify.Sleep(ctx, interval) {
-		vote, err := nextVote(ctx, r, key)
+		vote, err := nextVote(ctx, node.Repository, key)
 		if vote != nil && !reflect.DeepEqual(vote, last) {
-			if err = cast(ctx, r, key, *vote); err == nil || fault.Is(err, fault.NoChange) || fault.Is(err, fault.StaleBranch) {
+			if err = cast(ctx, node, key, *vote); err == nil || fault.Is(err, fault.NoChange) || fault.Is(err, fault.StaleBranch) {
 				last, err = vote, nil
 			}
 		}
@@ -56,12 +57,12 @@ func CheckOpen(l *ledger.Ledger) error {
 }
 
 // cast applies a vote, or stores it for the producer of the directory.
-func cast(ctx context.Context, r *repo.Repository, key crypto.Signer, vote dd.Nominate) error {
-	signed, err := r.Ask(ctx, key, repo.Change{Change: vote}, "")
+func cast(ctx context.Context, node repo.Node, key crypto.Signer, vote dd.Nominate) error {
+	signed, err := node.Ask(ctx, key, repo.Change{Change: vote}, "")
 	if err != nil {
 		return err
 	}
-	answers, err := r.Node(key).Accept(ctx, signed.Account, []request.Request{signed.Request})
+	answers, err := node.Accept(ctx, signed.Account, []request.Request{signed.Request})
 	if err != nil {
 		return err
 	}
