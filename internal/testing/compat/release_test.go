@@ -72,15 +72,7 @@ func TestRecordRelease(t *testing.T) {
 		"source.txt": []byte(strings.Join(sourceLines(module), "\n") + "\n"),
 		"names.txt":  []byte(strings.Join(s.names(source), "\n") + "\n"),
 	}
-	folders := map[string][]byte{}
-	check(fs.WalkDir(os.DirFS(s.dir), ".", func(name string, d fs.DirEntry, err error) error {
-		// The files remotes and place have paths of the machine.
-		if top, _, _ := strings.Cut(name, "/"); err == nil && d.Type().IsRegular() && slices.Contains(keptFolders, top) && d.Name() != "remotes" && d.Name() != "place" {
-			folders[name] = s.read(name)
-		}
-		return err
-	}))
-	files["folders.zip"] = zipped(folders)
+	files["folders.zip"] = s.pack(keptFolders...)
 	if t.Failed() {
 		return
 	}
@@ -91,6 +83,29 @@ func TestRecordRelease(t *testing.T) {
 		sums = fmt.Appendf(sums, "%x  %s/%s\n", sha256.Sum256(files[file]), dir, file)
 	}
 	check(os.WriteFile(stored("SHA256SUMS"), sums, 0o644))
+}
+
+// pack returns an archive of some files and folders of the shell.
+func (s shell) pack(names ...string) []byte {
+	files := map[string][]byte{}
+	check(fs.WalkDir(os.DirFS(s.dir), ".", func(name string, d fs.DirEntry, err error) error {
+		// The files remotes and place have paths of the machine.
+		if top, _, _ := strings.Cut(name, "/"); err == nil && d.Type().IsRegular() && slices.Contains(names, top) && d.Name() != "remotes" && d.Name() != "place" {
+			files[name] = s.read(name)
+		}
+		return err
+	}))
+	return zipped(files)
+}
+
+// makePrivate restores what an archive does not keep: that only their owner can read keys.
+func (s shell) makePrivate() {
+	check(filepath.WalkDir(s.dir, func(name string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			err = os.Chmod(name, 0o600)
+		}
+		return err
+	}))
 }
 
 func zipped(files map[string][]byte) []byte {
@@ -155,12 +170,7 @@ func TestFoldersOfEveryRelease(t *testing.T) {
 	t.Parallel()
 	for _, release := range releases(t) {
 		s := unzip(t, filepath.Join(release, "folders.zip"))
-		check(filepath.WalkDir(s.dir, func(name string, d fs.DirEntry, err error) error { // an archive does not keep that keys are private
-			if err == nil && !d.IsDir() {
-				err = os.Chmod(name, 0o600)
-			}
-			return err
-		}))
+		s.makePrivate()
 		s.ok("-C shop query SELECT~sku,price~FROM~shop.item~ORDER~BY~sku --format csv", "mint,310\ntea,475\n")
 		for _, dir := range []string{"shop", "mine", "copy", "mill", "ledgers/acme/shop"} {
 			s.ok("-C " + dir + " verify --full")
