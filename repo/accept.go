@@ -314,7 +314,7 @@ func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (a Answe
 	}
 	if may {
 		answers, err := ac.Run(ctx, ac.key, q)
-		if q.Kind == request.Change && state.HasValidators() && fault.Is(cmp.Or(err, Pushed{Answers: answers}.Err()), fault.OutcomeUnknown) {
+		if q.Kind == request.Change && isUndecided(state, cmp.Or(err, Pushed{Answers: answers}.Err())) {
 			return Answer{Waiting: true}, nil
 		}
 		if err == nil && !(q.Kind == request.Merge && fault.Is(answers[0].Err, fault.ProposalNotAccepted)) { // it waits for that approval
@@ -325,6 +325,12 @@ func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (a Answe
 		}
 	}
 	return Answer{Waiting: true}, ac.mayQueue(st.Branch)
+}
+
+// isUndecided reports whether a change of the directory can still run after an error: its validators have not agreed yet, or this
+// replica has the producer's key but only a copy of the directory.
+func isUndecided(state dd.State, err error) bool {
+	return state.HasValidators() && fault.Is(err, fault.OutcomeUnknown) || fault.Is(err, fault.RestoredFolder)
 }
 
 // runStored runs the stored requests for this producer, and stores a signed refusal with each request that cannot run.

@@ -63,13 +63,10 @@ func cast(ctx context.Context, node repo.Node, key crypto.Signer, vote dd.Nomina
 		return err
 	}
 	answers, err := node.Accept(ctx, signed.Account, []request.Request{signed.Request})
-	if err == nil {
-		err = answers[0].Err
+	if err != nil {
+		return err
 	}
-	if fault.Is(err, fault.RestoredFolder) { // the node has the producer's key, but another replica makes the blocks
-		_, err = node.Keep(signed.Request)
-	}
-	return err
+	return answers[0].Err
 }
 
 // nextVote returns nil if the key has no vote, or nothing should change.
