@@ -44,6 +44,23 @@ func (s State) IsNominated(a object.Account) (bool, error) {
 	return role.By == a, err
 }
 
+// Nominees returns the accounts that still have the role or the peer that a vote has given them.
+func (s State) Nominees() (list []object.Account, err error) {
+	peers, err1 := s.Peers()
+	for _, p := range peers {
+		if p.Name == candidateName(p.Account) {
+			list = append(list, p.Account)
+		}
+	}
+	err2 := scan(s, []any{"role", string(Machine), mainBranch}, func(r RoleRecord) error {
+		if r.By == r.Account && !slices.Contains(list, r.Account) {
+			list = append(list, r.Account)
+		}
+		return nil
+	})
+	return list, cmp.Or(err1, err2)
+}
+
 func (c Nominate) records(s State, op Operation) ([]record, error) {
 	main, _, err := s.BranchNamed(mainBranch)
 	if err != nil {

@@ -80,6 +80,11 @@ func TestOnlyAQuorumNominates(t *testing.T) {
 	votes("cargo", vote, "")
 	isListed(true)
 	votes("dock", vote, fault.StaleBranch)
+	directory, now := sure(s.Ledger().DD().Head()), s.Ledger().Now().UnixMilli()
+	closed := sure(directory.With(sure(s.Propose(s.key, s.priceChange("main", aCoin))), now))
+	if refusal := sure(ledger.MayRestrict(closed)(closed.Owner())); !strings.Contains(refusal, string(echo)) {
+		t.Errorf("read rules while a former candidate reads everything: %q", refusal)
+	}
 
 	vote = dd.Nominate{Since: s.listed().Since, Validators: vote.Validators}
 	votes("echo", vote, fault.PermissionDenied)

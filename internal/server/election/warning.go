@@ -52,6 +52,8 @@ func obstacle(ctx context.Context, r *repo.Repository, call repo.Call, producer 
 	}
 	list, err := coin{r, directory, call.Branch, b.Price.MinStake}.candidates(ctx)
 	switch k := slicesx.Find(list, func(k candidate) bool { return k.account == producer }); {
+	case k.account == "" && call.Action == "stand":
+		return fmt.Sprintf("a candidate needs a stake of %d coins", b.Price.MinStake), err
 	case k.account == "":
 		return fmt.Sprintf("it is no candidate until its server has called %s.stand and it has a stake of %d coins", name, b.Price.MinStake), err
 	case k.problem != nil:
