@@ -129,6 +129,17 @@ TEST 'stake is free 21 days after it was taken back' AS
   CALL balance(@bob) RETURNS (4000000000);
 END;
 
+TEST 'a server that stands is a candidate when it has enough stake' AS
+  AS joe: CALL stand('joe', 'https://joe.example:7070') FAILS 'give the line of: aergo key show KEY --public';
+  AS joe: CALL stand('ssh-ed25519 KEY', 'joe.example') FAILS 'give an address like https://HOST:PORT/PATH';
+  AS joe: CALL stand('ssh-ed25519 KEY', 'https://joe.example:7070');
+  AS eve: CALL stand('ssh-ed25519 KEY', 'https://eve.example:7070');
+  CALL stake(@joe, 3);
+  CALL stake(@eve, 2);
+  CALL stake(@bob, 4);
+  CALL candidates(3) RETURNS (@joe, 'ssh-ed25519 KEY', 'https://joe.example:7070', 3);
+END;
+
 -- ROW OF shop (…) stands for a proven row of a linked ledger, and LEDGER shop for its id.
 -- Every test begins at 1767225600000.
 
