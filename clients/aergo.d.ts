@@ -144,6 +144,8 @@ export interface Ledger {
   readonly branchID: string
   /** The most that calls pay for a million gas, in billionths of a coin. */
   price?: number | bigint
+  /** Whether the account has no role, so that its calls must expire within a day. */
+  readonly stranger?: boolean
   /** Runs 'contract.action', and returns when the block is on the server's disk. Throws Refused or Waiting. */
   call<A extends { [name in keyof A]: Argument }> (action: string, args?: A & object, options?: CallOptions): Promise<Receipt>
   /** Signs a call for submit. */

@@ -38,6 +38,6 @@ members(key, { public: 1, account: 1, line: 1, save: 1, sign: 1, signBytes: 1 })
 members(new aergo.Refused('AG0411', 'no'), { code: 1, what: 1, next: 1, receipt: 1 })
 members(new aergo.Waiting(receipt), { code: 1, receipt: 1 })
 members(shop, {
-  id: 1, key: 1, account: 1, by: 1, branch: 1, branchID: 1, price: 1,
+  id: 1, key: 1, account: 1, by: 1, branch: 1, branchID: 1, price: 1, stranger: 1,
   call: 1, sign: 1, submit: 1, query: 1, follow: 1, store: 1, get: 1, merge: 1, approve: 1, accept: 1, admit: 1
 })

@@ -36,7 +36,7 @@ type Token struct {
 	Calls []string           `json:"calls"`          // the actions that it may call, as contract.action; contract.* is for INSERT, UPDATE and DELETE, and * for all
 	Hash  []byte             `json:"hash,omitempty"` // SHA-256 of the secret; absent: nobody can use the token yet
 	Login Login              `json:"login"`          // the secret's SCRAM credentials, for SQL clients
-	Key   ed25519.PrivateKey `json:"key,omitempty"`
+	Key   ed25519.PrivateKey `json:"key"`
 
 	Shared *Shared `json:"-"`
 
