@@ -35,7 +35,7 @@ func (a *app) commands() []*ucli.Command {
 	proofs := proofcmd.Env{
 		Printer: &a.Printer, Ctx: a.ctx, Disk: a.disk, Open: a.open, Opened: func() *repo.Repository { return a.repo }, InRepo: a.inRepo, Key: a.key,
 		Emit: a.emit, Document: a.document, Path: a.path, Output: a.output, ReadText: a.readText, WriteBinary: a.writeBinary,
-		ExpectedLedger: a.expectedLedger, KeyBegin: a.keyBegin, AtRevision: a.atRevision, OpenFile: a.openFile,
+		ExpectedLedger: a.expectedLedger, KeyBegin: a.keyBegin, AtRevision: a.atRevision, OpenFile: a.openFile, ServerFlag: serverFlag(), Connect: a.connectToRead,
 	}
 	verbs := []*ucli.Command{
 		a.initCommand(), a.cloneCommand(), copies.TrackCommand(), a.migrateCommand(), hosts.JoinCommand(), a.publishCommand(), a.loginCommand(), a.keyCommand(), a.demoCommand(),

@@ -114,6 +114,7 @@ var notServed = map[string]string{
 	"members":          "it starts its own daemons",
 	"members_frozen":   "the same",
 	"push":             "it starts its own daemon",
+	"open_ledger":      "the same",
 	"shallow":          "the same",
 	"files_columns":    "the same",
 	"working_copy":     "the same",

@@ -39,8 +39,12 @@ func (a *app) connectToServer(c *ucli.Context, openKey func() (crypto.Signer, er
 	return apiclient.Connect(a.ctx, address, key)
 }
 
+func (a *app) connectToRead(c *ucli.Context) (*apiclient.Client, error) {
+	return a.connectToServer(c, a.reader)
+}
+
 func (a *app) queryOnServer(c *ucli.Context, sql string) error {
-	client, err := a.connectToServer(c, a.reader)
+	client, err := a.connectToRead(c)
 	if err != nil {
 		return err
 	}

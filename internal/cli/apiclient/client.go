@@ -1,7 +1,7 @@
 // Package apiclient calls and queries a ledger through the HTTP API of its server. It is for accounts that have no clone: callers,
 // strangers, and those that read rules restrict.
 //
-// The client encodes and signs each call itself, so a server cannot make it sign anything else. It does not verify the results.
+// The client encodes and signs each call itself, so a server cannot make it sign anything else. It verifies proofs, but no other results.
 package apiclient
 
 import (
@@ -57,7 +57,7 @@ func Connect(ctx context.Context, address sync.Address, key crypto.Signer) (*Cli
 // Close closes the connection.
 func (c *Client) Close() { c.conn.Close() }
 
-// do sends a request, and decodes the response into out.
+// do sends a request, and decodes the response into out. A *[]byte gets the body as it is.
 func (c *Client) do(ctx context.Context, method, path string, body []byte, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -77,7 +77,12 @@ func (c *Client) do(ctx context.Context, method, path string, body []byte, out a
 		_ = decoder.Decode(&problem) // a proxy may answer anything
 		return refusal(problem.Code, cmp.Or(problem.What, "the server has answered "+response.Status), problem.Next)
 	}
-	if err := decoder.Decode(out); err != nil {
+	if raw, ok := out.(*[]byte); ok {
+		*raw, err = io.ReadAll(http.MaxBytesReader(nil, response.Body, maxResponse))
+	} else {
+		err = decoder.Decode(out)
+	}
+	if err != nil {
 		return fault.New(fault.Unreachable, "Try again.", "the response of %s is incomplete, malformed or larger than %d MB: %w", c.base, maxResponse>>20, err)
 	}
 	return nil

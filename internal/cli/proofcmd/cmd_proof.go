@@ -31,16 +31,16 @@ func (e Env) ProofCommand() *ucli.Command {
 			{
 				Name: "row", Usage: "prove that a row exists, or that it does not", ArgsUsage: "CONTRACT.TABLE KEY…",
 				Flags: []ucli.Flag{
-					output, full, &ucli.StringFlag{Name: "at", Usage: "prove the row at revision `REV`"},
+					output, full, e.ServerFlag, &ucli.StringFlag{Name: "at", Usage: "prove the row at revision `REV`"},
 					&ucli.BoolFlag{Name: "link", Usage: "include all that a linked ledger needs, at any size, and the contract's source"},
 				},
-				Action: e.InRepo(e.proofRow),
+				Action: e.hereOrOnServer(e.proofRow, "rows"),
 			},
 			{
 				Name: "file", Usage: "prove which file the ledger has at a path", ArgsUsage: "PATH[@REV]",
 				Flags: []ucli.Flag{output, full, &ucli.Int64Flag{Name: "part", Usage: "include the 1 MB part of the file that contains byte `N`"}}, Action: e.InRepo(e.proofFile),
 			},
-			{Name: "tx", Usage: "prove a transaction and its result", ArgsUsage: "ID", Flags: []ucli.Flag{output, full}, Action: e.InRepo(e.proofTransaction)},
+			{Name: "tx", Usage: "prove a transaction and its result", ArgsUsage: "ID", Flags: []ucli.Flag{output, full, e.ServerFlag}, Action: e.hereOrOnServer(e.proofTransaction, "transactions")},
 			{
 				Name: "consistency", Usage: "prove that the head of a branch extends an earlier block", ArgsUsage: "REV [BRANCH]",
 				Flags: []ucli.Flag{output}, Action: e.InRepo(e.proofConsistency),
@@ -75,7 +75,7 @@ func (e Env) proofRow(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	return e.writeProof(r, proof, "row "+c.Args().First()+" "+strings.Join(c.Args().Tail(), " "))
+	return e.writeProof(r.Ledger().ID(), proof, "row "+c.Args().First()+" "+strings.Join(c.Args().Tail(), " "))
 }
 
 func (e Env) proveRow(c *ucli.Context, r *repo.Repository, rev, contract, table string, key []any) ([]byte, error) {
@@ -117,7 +117,7 @@ func (e Env) proofConsistency(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	return e.writeProof(r, proof, "the history since "+c.Args().First())
+	return e.writeProof(r.Ledger().ID(), proof, "the history since "+c.Args().First())
 }
 
 func (e Env) proofTransaction(c *ucli.Context, r *repo.Repository) error {
@@ -127,17 +127,17 @@ func (e Env) proofTransaction(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	return e.writeProof(r, proof, "transaction "+c.Args().First())
+	return e.writeProof(r.Ledger().ID(), proof, "transaction "+c.Args().First())
 }
 
-func (e Env) writeProof(r *repo.Repository, proof []byte, what string) error {
+func (e Env) writeProof(ledger objectstore.Hash, proof []byte, what string) error {
 	out, done, err := e.WriteBinary(proof, "aergo proof … -o FILE", "a proof", "the proof")
 	if done || err != nil {
 		return err
 	}
 	e.Done("Proof of %s in %s, %d bytes.", human.Clean(what), out, len(proof))
-	e.Next("aergo proof verify %s --ledger %s", out, jsonview.ID(r.Ledger().ID()))
-	return e.Document(map[string]any{"file": out, "bytes": len(proof), "ledger": jsonview.ID(r.Ledger().ID())})
+	e.Next("aergo proof verify %s --ledger %s", out, jsonview.ID(ledger))
+	return e.Document(map[string]any{"file": out, "bytes": len(proof), "ledger": jsonview.ID(ledger)})
 }
 
 func (e Env) proofVerify(c *ucli.Context) error {

@@ -38,7 +38,7 @@ func (e Env) proofFile(c *ucli.Context, r *repo.Repository) error {
 	data, err := e.proveRow(c, r, rev, contract, table, key)
 	if err != nil || !c.IsSet("part") {
 		if err == nil {
-			err = e.writeProof(r, data, "file "+path)
+			err = e.writeProof(r.Ledger().ID(), data, "file "+path)
 		}
 		return err
 	}
@@ -53,7 +53,7 @@ func (e Env) proofFile(c *ucli.Context, r *repo.Repository) error {
 	if data, err = (proof.FilePart{Row: data, Part: part}).Encode(); err != nil {
 		return err
 	}
-	return e.writeProof(r, data, "a part of file "+path)
+	return e.writeProof(r.Ledger().ID(), data, "a part of file "+path)
 }
 
 // judgeFile compares a proven row with a file of the user, and with the part of a file that the proof has.

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/files"
+	"github.com/aergo-git/aergo-git/internal/cli/apiclient"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -36,6 +37,9 @@ type Env struct {
 	Output      func(name string) (string, error)
 	ReadText    func(file string, limit int64) (string, error)
 	WriteBinary func(data []byte, form, what, it string) (out string, done bool, err error)
+
+	ServerFlag ucli.Flag
+	Connect    func(*ucli.Context) (*apiclient.Client, error) // opens the ledger of ServerFlag
 
 	ExpectedLedger func(*ucli.Context) (*objectstore.Hash, error)
 	KeyBegin       func(r *repo.Repository, rev, contract, table string, text []string, whole bool) ([]any, error)
