@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/apiclient"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -111,7 +112,11 @@ func (a *app) printReceipt(r apiclient.Receipt) error {
 		a.Note("%s has not run yet. It waits on the server for the producer of the branch.", r.Call)
 		return nil
 	}
-	text := fmt.Sprintf("%s  block %.7s  gas %d%s", r.Call, r.Block, r.Gas, feeText(sqlcontract.Receipt{Fee: r.Fee, Payer: r.Payer}))
+	block := "block"
+	if r.Stage == "final" {
+		block = "final block"
+	}
+	text := fmt.Sprintf("%s  %s %.7s  gas %d%s", r.Call, block, r.Block, r.Gas, feeText(sqlcontract.Receipt{Fee: r.Fee, Payer: r.Payer}))
 	if r.Repeated {
 		text += repeatedNote
 	}
@@ -120,6 +125,9 @@ func (a *app) printReceipt(r apiclient.Receipt) error {
 		tell = a.Note
 	}
 	tell("%s %s", a.Paint("32", "✓"), human.Clean(text))
+	for _, e := range r.Events {
+		tell("  %s", human.Clean(render.EventText(apiclient.Event(e))))
+	}
 	if r.Warning != "" {
 		a.Note("Warning: %s", human.Clean(r.Warning))
 	}

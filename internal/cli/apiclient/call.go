@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -53,6 +54,15 @@ func (r Receipt) Err() error {
 		return nil
 	}
 	return refusal(r.Code, r.Reason, r.Next)
+}
+
+// Event converts an event of a receipt. It sorts the fields by name, because JSON has lost their order.
+func Event(e jsonview.Event) sqlcontract.Event {
+	event := sqlcontract.Event{Contract: e.Contract, Name: e.Name, Fields: slices.Sorted(maps.Keys(e.Fields))}
+	for _, name := range event.Fields {
+		event.Values = append(event.Values, cell(e.Fields[name]))
+	}
+	return event
 }
 
 // Call signs and submits a call of a contract. With final, the server refuses it unless validators make the branch's blocks.
