@@ -73,6 +73,10 @@ func (a *app) accountOf(who string) (objectstore.Account, error) {
 		return named, nil
 	}
 	names := slicesx.Map(a.keyring.List(), func(k keyring.Key) string { return k.Name })
+	if a.cmd != nil && a.cmd.IsSet("server") {
+		return "", fault.New(fault.NoSuchKey, suggest.JoinHints(suggest.DidYouMean(who, names), "Write the whole account (ag1…)."),
+			"%s is not an account or one of your keys, and --server does not look up names in the directory", who)
+	}
 	if a.repo != nil {
 		known, err := a.repo.Ledger().Identities()
 		if err != nil {
