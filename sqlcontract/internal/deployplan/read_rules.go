@@ -60,6 +60,35 @@ func (p *Plan) readRules(old, new *ir.Contract) {
 	}
 }
 
+// reusedNames marks the new tables that are stored under the name of a dropped table with rules, whose past their readers will see.
+func (p *Plan) reusedNames(state Catalog, old, next *ir.Contract) error {
+	added := slices.DeleteFunc(slices.Clone(next.Tables), func(t *ir.Table) bool {
+		return old.TableStoredAs(t.StoredAs()) != nil || onlyForOwner(next.ReadRulesOn(t))
+	})
+	for version := p.From - 1; version > 0 && len(added) > 0; version-- {
+		earlier, err := state.VersionWithReadRules(next.Name, int64(version))
+		if err != nil {
+			return err
+		} else if earlier == nil {
+			continue
+		}
+		var rest []*ir.Table
+		for _, t := range added {
+			if was := earlier.TableStoredAs(t.StoredAs()); was != nil && earlier.ReadRulesOn(was) != nil {
+				p.uncover("+", "past of "+t.Name, "its readers see the old rows of a dropped table of this name, which had read rules")
+			} else {
+				rest = append(rest, t)
+			}
+		}
+		added = rest
+	}
+	return nil
+}
+
+func onlyForOwner(rules []ir.ReadRule) bool {
+	return rules != nil && !slices.ContainsFunc(rules, func(r ir.ReadRule) bool { return r.For != ir.Owner })
+}
+
 // compareGrants compares the rules of a table that both versions have.
 func (p *Plan) compareGrants(before, after []grant) {
 	for _, g := range after {

@@ -23,6 +23,8 @@ func (s emptyContracts) Contract(name string) (*ir.Contract, int64, error) {
 	return c, 1, err
 }
 
+func (s emptyContracts) VersionWithReadRules(string, int64) (*ir.Contract, error) { return nil, nil }
+
 func (s emptyContracts) Names() ([]string, error) { return slices.Sorted(maps.Keys(s)), nil }
 
 func (s emptyContracts) CountRows(string, string, int) (int, error) { return 0, nil }
@@ -64,6 +66,38 @@ func TestThePlanSaysWhetherReadRulesUncoverData(t *testing.T) {
 		p := emptyContracts{"hr": payTable + c.before}.plan(t, "hr", payTable+c.after)
 		if !strings.Contains(p.String(), c.line) || p.Summary() != c.summary {
 			t.Errorf("from %q to %q:\n%s", c.before, c.after, p)
+		}
+	}
+}
+
+// droppedPay is a Catalog whose contract is at version 3. Only version 1 had the table pay, with a rule.
+type droppedPay struct{ emptyContracts }
+
+func (droppedPay) Contract(name string) (*ir.Contract, int64, error) {
+	c, err := compiler.Compile(name, "DIALECT 2;")
+	return c, 3, err
+}
+
+func (droppedPay) VersionWithReadRules(name string, version int64) (*ir.Contract, error) {
+	if version > 1 {
+		return nil, nil
+	}
+	return compiler.Compile(name, payTable+allPay)
+}
+
+func TestTheNameOfADroppedTableUncoversItsPast(t *testing.T) {
+	for _, c := range []struct{ source, summary string }{
+		{payTable, "uncovers hidden data"},
+		{payTable + ownPay, "uncovers hidden data"},
+		{payTable + "READ RULE ON pay FOR OWNER;", "safe"},
+		{strings.ReplaceAll(payTable, "pay", "wage"), "safe"},
+	} {
+		next, err := compiler.Compile("hr", c.source)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if p, err := deployplan.Preview(droppedPay{}, next); err != nil || p.Summary() != c.summary {
+			t.Errorf("%s: %v\n%s", c.source, err, p)
 		}
 	}
 }
