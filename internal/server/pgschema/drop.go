@@ -152,6 +152,8 @@ func (d *ddl) dropColumn(t *Table, name string) {
 
 func (d *ddl) truncate(n *ast.TruncateStmt) {
 	named := slicesx.Map(n.Relations, func(n *ast.Node) *Table { return d.table(n.GetRangeVar()) })
+	r, _, _ := d.Branch()
+	access := must(r.Ledger().Access())
 	emptied := map[string]bool{} // false while its children are being emptied
 	var empty func(t *Table)
 	empty = func(t *Table) {
@@ -164,6 +166,9 @@ func (d *ddl) truncate(n *ast.TruncateStmt) {
 			d.Notice(fmt.Sprintf("truncate cascades to table %q", t.Name))
 		}
 		s := d.deployed(t.Schema)
+		if access.Hides(t.Schema, s.Contract.Table(t.stored)) { // the DELETE would leave the hidden rows
+			check(access.Refuse("truncate " + t.Name))
+		}
 		emptied[t.path()] = false
 		for child, k := range s.references(t.Name) {
 			if empty(child); !emptied[child.path()] && (k.OnDelete != noAction || !k.Deferred && !child.is(t)) {

@@ -1,6 +1,7 @@
 package pgwire_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/keys"
@@ -32,6 +33,9 @@ READ RULE ON pay FOR PUBLIC WHERE account = @caller;`)
 		if tag, err := c.Exec(ctx, step.sql, step.args...); err != nil || tag.String() != step.want {
 			t.Errorf("%s: %v, %v, want %s", step.sql, tag, err, step.want)
 		}
+	}
+	if _, err := c.Exec(ctx, "TRUNCATE pay"); err == nil || !strings.Contains(err.Error(), "cannot truncate pay") {
+		t.Errorf("TRUNCATE of a table with hidden rows: %v", err)
 	}
 	m.is(one(c, "SELECT amount::text FROM pay"), "110.00")
 }
