@@ -44,9 +44,9 @@ func (s *statement) conditions(t *ir.Table) ([]string, error) {
 		return []string{never}, nil
 	}
 	var list []string
-	named, whole := s.namedColumns(), s.needsWholeRow(t)
+	named, whole := columnsAmong(t, s.namedColumns(len(s.Tokens))), s.needsWholeRow(t)
 	for i, column := range t.Columns {
-		isNamed := named["*"] || named[aergosql.Fold(column.Name)]
+		isNamed := slices.Contains(named, i)
 		if !isNamed && !whole && i != t.Key[0] {
 			continue
 		}
@@ -59,20 +59,64 @@ func (s *statement) conditions(t *ir.Table) ([]string, error) {
 			list = append(list, condition)
 		}
 	}
+	if err := s.checkReturning(t, named); err != nil {
+		return nil, err
+	}
 	if list == nil && s.indexesHidden(t) {
 		return []string{always}, nil
 	}
 	return list, nil
 }
 
-// namedColumns returns the names in the statement that may stand for columns of the written table, and "*" if a star may.
-func (s *statement) namedColumns() map[string]bool {
+// checkReturning refuses a statement that could change fewer rows than it would without its RETURNING.
+func (s *statement) checkReturning(t *ir.Table, named []int) error {
+	end := 0
+	for end < len(s.Tokens) && !s.Has(end, "RETURNING") {
+		end++
+	}
+	if end == len(s.Tokens) || s.needsWholeRow(t) {
+		return nil
+	}
+	needed := append(columnsAmong(t, s.namedColumns(end)), t.Key[0])
+	for _, returned := range named {
+		if !slices.ContainsFunc(needed, func(column int) bool { return s.visibleWith(t, returned, column) }) {
+			return refuse("Leave that column out of RETURNING, and read it with a SELECT.",
+				"return %s.%s, which may be hidden in a row that the statement changes", t.Name, t.Columns[returned].Name)
+		}
+	}
+	return nil
+}
+
+// visibleWith reports whether a column is visible in all rows in which another one is. In doubt it reports false.
+func (r Rules) visibleWith(t *ir.Table, column, other int) bool {
+	for _, rule := range r.Hidden[t] {
+		showsColumn := func(x ir.ReadRule) bool { return x.Covers(t, column) && (x.Where == "" || x.Where == rule.Where) }
+		if rule.Covers(t, other) && !slices.ContainsFunc(r.Hidden[t], showsColumn) {
+			return false
+		}
+	}
+	return true
+}
+
+// columnsAmong returns the columns for which a result of namedColumns may stand.
+func columnsAmong(t *ir.Table, named map[string]bool) []int {
+	var columns []int
+	for i, column := range t.Columns {
+		if named["*"] || named[aergosql.Fold(column.Name)] {
+			columns = append(columns, i)
+		}
+	}
+	return columns
+}
+
+// namedColumns returns the names before token end that may stand for columns of the written table, and "*" if a star may.
+func (s *statement) namedColumns(end int) map[string]bool {
 	others := map[string]bool{}
 	for _, site := range s.sites.Reads {
 		others[site.Alias] = site.Alias != s.sites.Target.Alias && site.Alias != s.sites.Target.Name
 	}
 	named := map[string]bool{}
-	for i, t := range s.Tokens {
+	for i, t := range s.Tokens[:end] {
 		switch {
 		case s.Op(i-1, ".") && others[aergosql.NameOf(s.Val(i-2))]:
 		case s.Op(i, "*") && (s.Has(i-1, "RETURNING") || s.Op(i-1, ",") || s.Op(i-1, ".")):
