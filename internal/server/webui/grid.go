@@ -26,7 +26,8 @@ type sheet struct {
 type sheetColumn struct {
 	Name     string `json:"name"`
 	Type     string `json:"type"`
-	Kind     string `json:"kind"` // the type without its size
+	Kind     string `json:"kind"`               // the type without its size
+	NullText string `json:"nullText,omitempty"` // see Table.NullText
 	Key      bool   `json:"key"`
 	NotNull  bool   `json:"notNull"`
 	ReadOnly bool   `json:"readOnly"`
@@ -55,7 +56,7 @@ func (t *tableView) Sheet() (string, error) {
 			return "", err
 		}
 		column := sheetColumn{
-			Name: c.Name, Type: c.Type, Kind: sqlvalue.Of(c.Type).Kind.String(),
+			Name: c.Name, Type: c.Type, Kind: sqlvalue.Of(c.Type).Kind.String(), NullText: t.NullText(i),
 			Key: slices.Contains(t.Key, c.Name), NotNull: c.NotNull, ReadOnly: rowedit.ReadOnly(c) || t.NullText(i) != "",
 		}
 		if s.Units.Scale(s.Table.Name, name) > 0 {

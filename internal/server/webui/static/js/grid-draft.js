@@ -2,7 +2,7 @@
 
 /**
  * @typedef {string | null | undefined} Value Undefined leaves a cell of a new row to its default.
- * @typedef {{ name: string, type: string, kind: string, key: boolean, notNull: boolean, readOnly: boolean }} Column
+ * @typedef {{ name: string, type: string, kind: string, nullText?: string, key: boolean, notNull: boolean, readOnly: boolean }} Column
  * @typedef {{ branch: string, contract: string, table: string, appendOnly: boolean, maxEdits: number, columns: Column[], rows: Value[][] }} Sheet
  * @typedef {{ edit: number, column: string, text: string, stale: boolean, current: string | null }} Refusal
  * @typedef {{ old?: Value[], values: Value[], deleted?: boolean, refusals?: string[] }} Row A new row has no old values. All lists are by column.

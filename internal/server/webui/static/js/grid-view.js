@@ -35,9 +35,9 @@ function widthOf ({ sheet, rows }, x) {
 const placeOf = cell => ({ y: Number(cell.getData().id), x: Number(cell.getField()) })
 
 /** @param {Value} value */
-function labelOf (value) {
+function labelOf (value, nullText = 'no value') {
   if (value === undefined) return 'default'
-  if (value === null) return 'no value'
+  if (value === null) return nullText
   return value.replace(/\r?\n/g, ' ↵ ') || 'empty text'
 }
 
@@ -186,7 +186,8 @@ export class GridView {
     box.classList.toggle('absent', !row.values[x])
     queueMicrotask(() => { box.tabIndex = -1 }) // after Tabulator has made it a tab stop
     const content = document.createDocumentFragment()
-    content.append(element('span', {}, labelOf(row.values[x])), refusal ? element('small', { className: 'refusal' }, refusal) : '')
+    const label = labelOf(row.values[x], this.draft.sheet.columns[x].nullText)
+    content.append(element('span', {}, label), refusal ? element('small', { className: 'refusal' }, refusal) : '')
     return /** @type {HTMLElement} */ (/** @type {Node} */ (content)) // Tabulator takes any node
   }
 
