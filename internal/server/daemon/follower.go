@@ -34,12 +34,13 @@ const maxPeers = 8
 
 // Follower keeps the links of an open repository to the replicas that it follows.
 type Follower struct {
-	repo    *repo.Repository
-	Key     crypto.Signer               // nil: anonymous
-	machine objectstore.Account         // of this server's own key
-	gossip  atomic.Pointer[gossip.List] // the user's other machines; set while requests already arrive
-	log     *slog.Logger
-	ctx     context.Context
+	repo       *repo.Repository
+	Key        crypto.Signer               // nil: anonymous
+	machine    objectstore.Account         // of this server's own key
+	machineKey crypto.Signer               // for replicas that refuse Key
+	gossip     atomic.Pointer[gossip.List] // the user's other machines; set while requests already arrive
+	log        *slog.Logger
+	ctx        context.Context
 
 	mu    gosync.Mutex
 	links map[string]*followedRemote // by address
@@ -52,7 +53,7 @@ type Follower struct {
 type followedRemote struct {
 	Remote
 	*sync.Link
-	client *sync.Client
+	logins *logins
 	end    context.CancelFunc
 }
 
@@ -123,14 +124,24 @@ func (f *Follower) Refresh() {
 			continue
 		}
 		ctx, end := context.WithCancel(f.ctx)
-		client := &sync.Client{Address: at, Key: f.Key, Peer: !r.chosen && !r.member, Machine: f.machine}
-		l := &followedRemote{r, f.repo.Node(f.Key).Follow(client, func(did repo.Pushed) { f.logChanges(r.Name, did) }), client, end}
+		as := &logins{operator: f.login(r, at, f.Key)}
+		if f.Key == nil || keys.Account(f.Key) != f.machine {
+			as.machine = f.login(r, at, f.machineKey)
+		}
+		l := &followedRemote{r, &sync.Link{Pair: as}, as, end}
 		f.links[address] = l
 		f.ended.Go(func() {
-			defer client.Close()
+			defer as.close()
 			l.Run(ctx)
 		})
 	}
+}
+
+// login prepares a connection that key authenticates. Blocks and heads are signed with f.Key in any case.
+func (f *Follower) login(r Remote, at sync.Address, key crypto.Signer) *login {
+	client := &sync.Client{Address: at, Key: key, Peer: !r.chosen && !r.member, Machine: f.machine}
+	link := f.repo.Node(f.Key).Follow(client, func(did repo.Pushed) { f.logChanges(r.Name, did) })
+	return &login{link.Pair, client}
 }
 
 // wanted gives the replicas to follow by their addresses: those that the user chose, their other machines, and then some peers

@@ -73,7 +73,7 @@ func (s *server) openLedger(open func() (Ledger, error)) (service, error) {
 	}
 	mergerequest.EnforceRefusals(l.Repository)
 	o := ledgerService{Repository: l.Repository, place: PlaceOf(s.dir), key: cmp.Or(l.Key, machine), closer: l.Close, answering: &answering{}}
-	o.follower = &Follower{repo: o.Repository, Key: o.key, machine: keys.Account(machine), log: s.Log}
+	o.follower = &Follower{repo: o.Repository, Key: o.key, machine: keys.Account(machine), machineKey: machine, log: s.Log}
 	o.hooks = newHookRunner(o.Repository, o.key, machine, o.follower.connected, s.Log)
 	o.hooks.Health = s.health
 	if o.sso, err = s.openSSO(o.Repository, o.key); err != nil {

@@ -68,7 +68,7 @@ func (f *Follower) Probe(ctx context.Context, replicas []jsonview.Copy) {
 			continue
 		}
 		pings.Go(func() {
-			if c, err := &replicas[i], l.client.Ping(ctx, pingWait); err != nil {
+			if c, err := &replicas[i], l.logins.current().client.Ping(ctx, pingWait); err != nil {
 				c.Connected, c.Follower, c.Since, c.Problem = false, false, nil, jsonview.Problem(err)
 			}
 		})
