@@ -474,6 +474,11 @@ func stakeElects(t *testing.T) {
 		return slices.Equal(next().Standbys, accountsOf("dock"))
 	})
 
+	sold := call(sells(1))
+	if _, err := acme.RowsAffected(ctx, repo.Result{Branch: sold.Branch, Block: sold.Block, Transaction: sold.Transaction}); err != nil {
+		t.Errorf("replaying a call whose fee went to the leader: %v", err)
+	}
+
 	var earned int64
 	until(t, "bolt has made a block", func() bool {
 		call(sells(1))

@@ -9,7 +9,10 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/validator"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -66,6 +69,14 @@ func (r *Repository) replayedCount(ctx context.Context, res Result) (int, error)
 	by, err := r.previewSigner(res.Branch)
 	if err != nil {
 		return 0, err
+	}
+	if block.Round > 0 { // with stake elections, the validators decide who gets the fees
+		set, err := validatorset.ForBlock(r.ledger, block)
+		if err != nil {
+			return 0, err
+		}
+		seats := &audit.Seats{Leader: block.Producer, Named: set.Appointed(), Liars: set.Equivocators}
+		by.round = &validator.BlockContext{Parent: block.Parents[0], Seats: seats}
 	}
 	d, err := r.beginOnto(by, time.UnixMilli(block.Time), commit.Ordinary, block.Parents[0])
 	if err != nil {
