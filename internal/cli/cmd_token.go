@@ -465,7 +465,7 @@ func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository, store token.Store
 	if err != nil {
 		return err
 	}
-	return a.revoking(r, t.Account(), func() error { return a.removeToken(r, store, t) })
+	return unfinishedRevocation(t, a.revoking(r, t.Account(), func() error { return a.removeToken(r, store, t) }))
 }
 
 // removeToken revokes the roles of a stopped token, and then deletes its key unless that owns a schema.

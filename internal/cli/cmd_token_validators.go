@@ -60,3 +60,12 @@ func sharedText(store token.Store, t token.Token) string {
 	}
 	return "works on each validator of main"
 }
+
+// unfinishedRevocation explains err if the validators have not confirmed the revocation of a shared token.
+func unfinishedRevocation(t token.Token, err error) error {
+	if t.Shared != nil && fault.Is(err, fault.OutcomeUnknown) {
+		return fault.New(fault.OutcomeUnknown, "Start the validators that are down, and run the command again: aergo token revoke "+t.Name,
+			"the revocation is unfinished, so the token %s may still work: %w", t.Name, err)
+	}
+	return err
+}
