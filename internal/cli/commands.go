@@ -124,7 +124,7 @@ func (a *app) upkeep() upkeepcmd.Env {
 	return upkeepcmd.Env{
 		Printer: &a.Printer, Ctx: a.ctx, Disk: a.disk, OpenWith: a.openWith, InRepo: a.inRepo, RepoDir: a.repoDir, Key: a.key, NamedKey: a.namedKey,
 		Emit: a.emit, Document: a.document, Path: a.path, Absolute: a.absolutePath, Output: a.output, ExpectedLedger: a.expectedLedger,
-		KeyBegin: a.keyBegin, AtRevision: a.atRevision, Changes: a.changes, Kept: keptIn, SayFetched: a.sayFetched, Unusual: a.unusual, Stamps: a.stamps(),
+		KeyBegin: a.keyBegin, AtRevision: a.atRevision, Changes: a.changes, Kept: keptIn, Confirm: a.confirm, SayFetched: a.sayFetched, Unusual: a.unusual, Stamps: a.stamps(),
 		Keys: func() keyring.Keyring { return a.keyring }, ChosenKey: a.ledgerKeyName, Identity: a.decrypter,
 		Program: func() string { return fmt.Sprintf("%s, engine %d", build(), thisVersion().Engine) },
 		EraseHistory: func(values []string) (int, error) {

@@ -1,10 +1,14 @@
 package upkeepcmd
 
 import (
+	"slices"
+
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/agefile"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -28,6 +32,11 @@ func (a Env) storeRecipients(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	if len(remove) > 0 {
+		if err := a.confirmRemoval(r, add, remove); err != nil {
+			return err
+		}
+	}
 	if len(add)+len(remove) > 0 {
 		if err := r.Node(nil).ChangeRecipients(a.Ctx, add, remove); err != nil {
 			return err
@@ -48,4 +57,26 @@ func (a Env) storeRecipients(c *ucli.Context, r *repo.Repository) error {
 		a.Say("  A replica goes on following only if its machine is in this list.")
 	}
 	return a.Document(map[string]any{"recipients": recipients})
+}
+
+// confirmRemoval asks before a change that leaves this machine as the only recipient.
+func (a Env) confirmRemoval(r *repo.Repository, add, remove []string) error {
+	before, err := r.Node(nil).Recipients(a.Ctx)
+	if err != nil {
+		return err
+	}
+	machine, err := repo.MachineKey(r.Dir())
+	if err != nil {
+		return err
+	}
+	own := keys.PublicLine(machine, "machine")
+	isOther := func(line string) bool { return !agefile.SameRecipient(line, own) }
+	otherStays := func(line string) bool {
+		return isOther(line) && !slices.ContainsFunc(remove, func(gone string) bool { return agefile.SameRecipient(line, gone) })
+	}
+	if !slices.ContainsFunc(before, isOther) || slices.ContainsFunc(slices.Concat(before, add), otherStays) {
+		return nil
+	}
+	a.Note("Only this machine's key would decrypt the store. If the machine is lost, nobody can restore the ledger from the store.")
+	return a.Confirm("Remove the last other recipient?", "Name another recipient with --add KEY, or repeat the command with --yes.")
 }

@@ -33,6 +33,7 @@ type Env struct {
 	Key      func() (crypto.Signer, error)
 	NamedKey func() string // by --key or AERGO_KEY
 	Program  func() string // its version and engine
+	Confirm  func(question, command string) error
 	// Emit prints the JSON document of a command, and Document does so only with --json.
 	Emit, Document func(record any) error
 	// Path resolves the name of a file to read, and Output that of a file to write. Absolute resolves a name to store it.
