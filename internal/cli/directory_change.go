@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"crypto"
 
 	"github.com/aergo-git/aergo-git/dd"
@@ -54,6 +55,9 @@ func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Acc
 		return true, a.leave(r, "", st)
 	}
 	if fault.Is(err, fault.NotDirectoryProducer) {
+		if state, failed := r.Ledger().DD().Head(); failed != nil || state.HasValidators() {
+			return false, cmp.Or(failed, err) // err has the advice for validators
+		}
 		err = fault.New(fault.NotDirectoryProducer, "Ask the directory's producer: put aergo request -o FILE in front of the command and send FILE. The producer runs: aergo submit FILE", "%w", err)
 	}
 	return false, err
