@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"slices"
+
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
@@ -28,6 +30,13 @@ func (a *app) visibility(c *ucli.Context, r *repo.Repository) error {
 	case want != "public" && want != "private":
 		return fault.New(fault.InvalidArgument, "aergo visibility public, or private", "the visibility must be public or private, not %q", want)
 	case want != words[d.Public]:
+		grants, err := r.Ledger().Grants()
+		if err != nil {
+			return err
+		}
+		if want == "public" && slices.ContainsFunc(grants, func(g dd.RoleRecord) bool { return g.Role == dd.Caller }) {
+			a.Note("In a public ledger, tokens with --no-read and accounts with the role caller can query all that no READ RULE hides.")
+		}
 		if done, err := a.change(r, dd.SetVisibility{Public: want == "public"}); done || err != nil {
 			return err
 		}
