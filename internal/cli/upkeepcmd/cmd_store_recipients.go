@@ -6,6 +6,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/agefile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/keys"
@@ -62,7 +63,9 @@ func (a Env) storeRecipients(c *ucli.Context, r *repo.Repository) error {
 // confirmRemoval asks before a change that leaves this machine as the only recipient.
 func (a Env) confirmRemoval(r *repo.Repository, add, remove []string) error {
 	before, err := r.Node(nil).Recipients(a.Ctx)
-	if err != nil {
+	if fault.Is(err, fault.CannotDecrypt) { // this machine does not write the store, and the change is refused for that
+		return nil
+	} else if err != nil {
 		return err
 	}
 	machine, err := repo.MachineKey(r.Dir())
