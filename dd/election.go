@@ -172,7 +172,7 @@ func (s State) admitCandidate(p Peer, now int64) (list []record, err error) {
 	return append(list, record{keyPeer(p.Name), p}), err
 }
 
-// dismissCandidate takes back what admitCandidate has given.
+// dismissCandidate revokes what admitCandidate has given.
 func (s State) dismissCandidate(a object.Account) (list []record, err error) {
 	nominated, err1 := s.IsNominated(a)
 	p, _, err2 := s.Peer(candidateName(a))
