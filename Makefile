@@ -114,7 +114,7 @@ $(COMMITS)/%/bin/aergo:
 	go -C $(COMMITS)/$* build -o bin/aergo ./cmd/aergo
 
 released: $(COMMITS)/$(RELEASED)/bin/aergo ## builds the released commit, and replicates with it in both directions
-	AERGO_RELEASED=$(COMMITS)/$(RELEASED) go test -count=1 -run 'TestReplicateWithRelease|TestTheFirstReleaseMeetsEngine2' -v $(FROZEN)
+	AERGO_RELEASED=$(COMMITS)/$(RELEASED) go test -count=1 -run 'TestReplicateWithRelease|TestTheFirstReleaseMeets' -v $(FROZEN)
 
 # It only adds files. The line of a new golden vector goes to the end of testdata/SHA256SUMS by hand.
 freeze: ## records what a new release promises: make freeze RELEASE=1.1 COMMIT=HASH
