@@ -84,7 +84,7 @@ func rulingBranch(s dd.State) (branch.ID, error) {
 	return main.ID, err
 }
 
-// checkNoRules fails if a branch has read rules. A replica without main cannot know which rules are in force.
+// checkNoRules fails if a branch has read rules. A replica without main cannot know which rules apply.
 func (r *Ledger) checkNoRules() error {
 	records, err := branch.Branches(r.db)
 	for _, rec := range records {
