@@ -185,10 +185,29 @@ func TestCommitmentsFollowEveryKindOfChange(t *testing.T) {
 	s.cloned()
 }
 
+func TestARuleThatReturnsHasANewSecret(t *testing.T) {
+	s := begin(t, fixed(4)).withPersonnel()
+	secret := func() []byte {
+		state := prolly.Load(s.Ledger().Nodes(), sure(s.Ledger().StateOf("main")))
+		value, ok, err := state.Get(sure(wire.AppendKey(nil, "aergo_proof", "secret", "people", "person")))
+		if !ok {
+			t.Fatalf("the table has no secret: %v", err)
+		}
+		return value
+	}
+	known := secret()
+	s.deploy("", "people", personnel)
+	s.deploy("", "people", personnel+personnelRule)
+	if bytes.Equal(secret(), known) {
+		t.Error("an old replica still has the secret")
+	}
+	s.provesToBob("[id grade] [1 1] [account review]", "person", 1)
+}
+
 func TestCommitmentsFollowMergedDeploys(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	migrated := strings.Replace(personnel, "account TEXT, grade INTEGER, review TEXT)", "grade INTEGER, account TEXT)", 1)
+	migrated := strings.Replace(personnel, "account TEXT, grade INTEGER, review TEXT)", "grade INTEGER, account TEXT, DROPPED COLUMN review)", 1)
 	migrated = migrated[:strings.Index(migrated, "CREATE ACTION")]
 	s := begin(t, fixed(4)).withPersonnel()
 	s.branch("next")

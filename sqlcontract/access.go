@@ -72,13 +72,18 @@ func (e *Engine) readRules(state *prolly.Map) (*access.Rules, error) {
 	}
 	rules := access.NewRules(&e.queries.Evaluators, slicesx.Map(list, func(c ContractInfo) string { return c.Name }))
 	for _, c := range list {
-		contract, err := catalog{e, state}.VersionWithReadRules(c.Name, int64(c.Version))
+		v, err := findVersion(state.Get, c.Name, int64(c.Version))
 		if err != nil {
 			return nil, err
 		}
-		if contract != nil {
-			rules.Add(contract, c.Owner)
+		if v != nil && !mayHaveReadRules(v.source) {
+			continue
 		}
+		contract, err := e.compileVersion(state.Get, c.Name, int64(c.Version))
+		if err != nil {
+			return nil, err
+		}
+		rules.Add(contract, c.Owner)
 	}
 	return rules, nil
 }

@@ -45,15 +45,6 @@ func versionFinder(find func(name string) (*deployed, error)) deployplan.Finder 
 	}
 }
 
-// VersionWithReadRules returns a version of a contract, or nil if its source cannot have read rules.
-func (c catalog) VersionWithReadRules(name string, version int64) (*Contract, error) {
-	v, err := findVersion(c.state.Get, name, version)
-	if err != nil || v != nil && !mayHaveReadRules(v.source) {
-		return nil, err
-	}
-	return c.engine.compileVersion(c.state.Get, name, version)
-}
-
 // Names returns the names of the deployed contracts, without the system contracts.
 func (c catalog) Names() ([]string, error) {
 	list, err := contractsOf(c.state)

@@ -101,7 +101,9 @@ func (d *deploy) do() error {
 		if d.plan, err = deployplan.Compare(d.old.contract, c, int(d.old.version)); err != nil {
 			return refusedSource(err)
 		}
-		if d.plan.Forbidden() != nil {
+		if err := d.plan.Forbidden(); fault.Is(err, fault.Restricted) {
+			return fail(fault.Restricted, "the new version lacks a table or a stored column whose past read rules hide")
+		} else if err != nil {
 			return fail(fault.DeployLosesRows, "")
 		}
 		if len(d.args) > 0 {

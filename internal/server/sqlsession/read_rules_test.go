@@ -176,9 +176,20 @@ func TestSchemaChangesKeepReadRules(t *testing.T) {
 	c.gets("[amount remark bonus][100 a 7][<nil> b <nil>]", "SELECT amount, remark, bonus FROM pay ORDER BY id")
 }
 
+func TestANewTableDoesNotUncoverThePastOfItsNamesake(t *testing.T) {
+	c := newClerk(t).deployPayroll()
+	c.isRestricted(c.Deploy(ctx, c.key, "main", "hr", "DIALECT 2; MIGRATION FROM 1 AS BEGIN END;"))
+	owner := c.db()
+	must(t, owner, "DELETE FROM pay")
+	must(t, owner, "ALTER TABLE pay RENAME TO old_pay")
+	must(t, owner, "CREATE TABLE hr.pay (id INTEGER PRIMARY KEY, amount DECIMAL(8,2))")
+	c.gets("[amount][100.00][<nil>]", "SELECT amount FROM hr.old_pay AS OF 'main~3' ORDER BY id")
+}
+
 func TestARestoredTableHasItsReadRules(t *testing.T) {
 	c := newClerk(t).deployPayroll()
-	c.succeeds(c.Deploy(ctx, c.key, "main", "hr", "DIALECT 2; MIGRATION FROM 1 AS BEGIN END;"))
-	c.succeeds(c.RestoreRows(ctx, c.key, "main~1", repo.RestoreOptions{}))
+	c.succeeds(c.Deploy(ctx, c.key, "main", "hr", payroll[:strings.Index(payroll, "READ RULE")]))
+	c.succeeds(c.Deploy(ctx, c.key, "main", "hr", "DIALECT 2; MIGRATION FROM 2 AS BEGIN END;"))
+	c.succeeds(c.RestoreRows(ctx, c.key, "main~2", repo.RestoreOptions{}))
 	c.gets("[amount][100.00][<nil>]", "SELECT amount FROM pay ORDER BY id")
 }

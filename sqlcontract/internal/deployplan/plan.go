@@ -38,6 +38,7 @@ type PlanEntry struct {
 
 	guaranteed bool        // the active version guarantees that this change never happens
 	uncovers   bool        // somebody may read more afterwards
+	guardsPast bool        // forbidden because read rules could no longer hide the past
 	emptied    string      // table whose rows the deploy deletes; Preview counts them
 	needsEmpty string      // table that must have no rows; Preview looks
 	protected  *protection // set if KeepInvariants forbids the change
@@ -141,7 +142,7 @@ func (p Plan) Forbidden() error {
 	if err := p.protectionError(); err != nil {
 		return err
 	}
-	var list, broken []string
+	var list, broken, exposed []string
 	for _, e := range p.Entries {
 		if e.Class == PlanForbidden {
 			list = append(list, e.Sign+" "+e.What+": "+e.Why)
@@ -149,9 +150,16 @@ func (p Plan) Forbidden() error {
 		if e.guaranteed {
 			broken = append(broken, e.What+": "+e.Why)
 		}
+		if e.guardsPast {
+			exposed = append(exposed, e.What+": "+e.Why)
+		}
 	}
 	if broken != nil {
 		return fault.New(fault.GuaranteeRemoved, "Keep the guarantee, or deploy the new contract under another name.", "the deploy of %s would remove a permanent guarantee of version %d: %s", p.Contract, p.From, strings.Join(broken, "; "))
+	}
+	if exposed != nil {
+		return fault.New(fault.Restricted, "If all readers may see the past, first deploy a version in which the table has no read rules.",
+			"the deploy of %s could uncover hidden data: %s", p.Contract, strings.Join(exposed, "; "))
 	}
 	if list == nil {
 		return nil

@@ -12,8 +12,6 @@ import (
 type Catalog interface {
 	// Contract is a [Finder].
 	Contract(name string) (c *ir.Contract, version int64, err error)
-	// VersionWithReadRules returns a version of a contract. It may return nil for one without read rules.
-	VersionWithReadRules(name string, version int64) (*ir.Contract, error)
 	// Names returns the names of the deployed contracts, without the system contracts.
 	Names() ([]string, error)
 	// CountRows counts the rows of the table that is stored under a name, but stops at limit.
@@ -44,9 +42,6 @@ func Preview(state Catalog, next *ir.Contract) (Plan, error) {
 	}
 	if err != nil || old == nil {
 		return p, err
-	}
-	if err := p.reusedNames(state, old, next); err != nil {
-		return p, fmt.Errorf("planning the deploy of %s: %w", name, err)
 	}
 	for i := range p.Entries {
 		e := &p.Entries[i]

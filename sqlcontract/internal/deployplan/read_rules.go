@@ -3,6 +3,8 @@ package deployplan
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -13,17 +15,18 @@ type grant struct {
 	condition string   // see ir.Meaning
 }
 
-// grantsOn returns the rules of a table. other is the table in the other version, or nil.
+// grantsOn returns the rules of a table. other is the table in the other version.
 func grantsOn(c *ir.Contract, t, other *ir.Table) []grant {
 	var grants []grant
+	others := cellNames(other)
 	for _, r := range c.ReadRulesOn(t) {
 		start := ir.FilterOf(&r).Offset
 		g := grant{ReadRule: r, condition: ir.Meaning(c, start, start+len(r.Where))}
-		for i, column := range t.Columns {
-			if other != nil && !column.Generated && r.Covers(t, i) && ir.ColumnStoredAs(other, column.StoredAs()) != nil {
-				g.columns = append(g.columns, column.StoredAs())
-			}
+		shown := cellNames(t) // whoever sees all columns may be able to clone, and then sees the dropped ones too
+		if len(r.Columns) > 0 {
+			shown = t.StoredNames(slices.DeleteFunc(slices.Concat(t.Key, t.Values), func(i int) bool { return !r.Covers(t, i) }))
 		}
+		g.columns = slices.DeleteFunc(shown, func(name string) bool { return !slices.Contains(others, name) })
 		grants = append(grants, g)
 	}
 	return grants
@@ -54,39 +57,50 @@ func (p *Plan) readRules(old, new *ir.Contract) {
 		}
 	}
 	for _, t := range old.Tables {
-		if new.TableStoredAs(t.StoredAs()) == nil && old.ReadRulesOn(t) != nil {
-			p.uncover("-", "read rules of "+t.Name, "whoever sees all the rest of the contract, or a later table of this name, sees its past")
+		if hidesCells(old.ReadRulesOn(t)) {
+			p.keepPastHidden(t, new)
 		}
 	}
 }
 
-// reusedNames marks the new tables that are stored under the name of a dropped table with rules, whose past their readers will see.
-func (p *Plan) reusedNames(state Catalog, old, next *ir.Contract) error {
-	added := slices.DeleteFunc(slices.Clone(next.Tables), func(t *ir.Table) bool {
-		return old.TableStoredAs(t.StoredAs()) != nil || onlyForOwner(next.ReadRulesOn(t))
+// hidesCells reports whether the rules of a table hide anything from some reader.
+func hidesCells(rules []ir.ReadRule) bool {
+	return rules != nil && !slices.ContainsFunc(rules, func(r ir.ReadRule) bool {
+		return r.For == ir.Public && len(r.Columns) == 0 && r.Where == ""
 	})
-	for version := p.From - 1; version > 0 && len(added) > 0; version-- {
-		earlier, err := state.VersionWithReadRules(next.Name, int64(version))
-		if err != nil {
-			return err
-		} else if earlier == nil {
-			continue
-		}
-		var rest []*ir.Table
-		for _, t := range added {
-			if was := earlier.TableStoredAs(t.StoredAs()); was != nil && earlier.ReadRulesOn(was) != nil {
-				p.uncover("+", "past of "+t.Name, "its readers see the old rows of a dropped table of this name, which had read rules")
-			} else {
-				rest = append(rest, t)
-			}
-		}
-		added = rest
-	}
-	return nil
 }
 
-func onlyForOwner(rules []ir.ReadRule) bool {
-	return rules != nil && !slices.ContainsFunc(rules, func(r ir.ReadRule) bool { return r.For != ir.Owner })
+// keepPastHidden forbids a version that frees the stored name of a table with hidden cells, or of one of its columns. Only the current
+// source says who sees the past, so a later table or column of that name would uncover it without a warning.
+func (p *Plan) keepPastHidden(old *ir.Table, next *ir.Contract) {
+	forbid := func(sign, what, why string) {
+		p.Entries = append(p.Entries, PlanEntry{Class: PlanForbidden, Sign: sign, What: what, Why: why, guardsPast: true})
+	}
+	t := next.TableStoredAs(old.StoredAs())
+	if t == nil {
+		forbid("-", "read rules of "+old.Name, "they hide its past, so keep the table with them; you can empty and rename it")
+		return
+	}
+	if next.ReadRulesOn(t) == nil { // the plan says that this uncovers the table
+		return
+	}
+	slots, names := ir.Slots(t), cellNames(t)
+	for _, was := range ir.Slots(old) {
+		what := "stored column " + t.Name + "." + was.Name
+		switch {
+		case slices.Contains(slots, ir.Slot{Name: was.Name}): // DROPPED COLUMN reserves the name
+		case was.Column != nil && slices.Contains(names, was.Name):
+		case ir.ColumnStoredAs(t, was.Name) != nil:
+			forbid("~", what, "read rules hide its past, so write DROPPED COLUMN "+aergosql.Name(was.Name)+", and give the new column another name with STORED AS")
+		default:
+			forbid("-", what, "read rules hide its past, so write DROPPED COLUMN "+aergosql.Name(was.Name)+" in its place")
+		}
+	}
+}
+
+// cellNames returns the stored names of all cells in a table's rows, also those of dropped columns.
+func cellNames(t *ir.Table) []string {
+	return append(t.StoredNames(t.Key), slicesx.Map(ir.Slots(t), func(s ir.Slot) string { return s.Name })...)
 }
 
 // compareGrants compares the rules of a table that both versions have.

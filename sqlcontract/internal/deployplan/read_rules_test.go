@@ -23,8 +23,6 @@ func (s emptyContracts) Contract(name string) (*ir.Contract, int64, error) {
 	return c, 1, err
 }
 
-func (s emptyContracts) VersionWithReadRules(string, int64) (*ir.Contract, error) { return nil, nil }
-
 func (s emptyContracts) Names() ([]string, error) { return slices.Sorted(maps.Keys(s)), nil }
 
 func (s emptyContracts) CountRows(string, string, int) (int, error) { return 0, nil }
@@ -61,7 +59,7 @@ func TestThePlanSaysWhetherReadRulesUncoverData(t *testing.T) {
 		{allPay, "READ RULE ON pay (amount) FOR ROLE (hr);", "its readers may see less", "callers break"},
 		{allPay, "READ RULE ON pay FOR OWNER;", "+ read rule ON pay FOR OWNER\n", "callers break"},
 		{allPay + ownPay, ownPay + allPay, "nothing changes", "safe"},
-		{vault + allPay, allPay, "- read rules of vault (uncovers", uncovers},
+		{vault + allPay, allPay, "- read rules of vault (forbidden", "forbidden"},
 	} {
 		p := emptyContracts{"hr": payTable + c.before}.plan(t, "hr", payTable+c.after)
 		if !strings.Contains(p.String(), c.line) || p.Summary() != c.summary {
@@ -70,34 +68,31 @@ func TestThePlanSaysWhetherReadRulesUncoverData(t *testing.T) {
 	}
 }
 
-// droppedPay is a Catalog whose contract is at version 3. Only version 1 had the table pay, with a rule.
-type droppedPay struct{ emptyContracts }
-
-func (droppedPay) Contract(name string) (*ir.Contract, int64, error) {
-	c, err := compiler.Compile(name, "DIALECT 2;")
-	return c, 3, err
-}
-
-func (droppedPay) VersionWithReadRules(name string, version int64) (*ir.Contract, error) {
-	if version > 1 {
-		return nil, nil
-	}
-	return compiler.Compile(name, payTable+allPay)
-}
-
-func TestTheNameOfADroppedTableUncoversItsPast(t *testing.T) {
-	for _, c := range []struct{ source, summary string }{
-		{payTable, "uncovers hidden data"},
-		{payTable + ownPay, "uncovers hidden data"},
-		{payTable + "READ RULE ON pay FOR OWNER;", "safe"},
-		{strings.ReplaceAll(payTable, "pay", "wage"), "safe"},
+func TestNoDropUncoversThePastWithoutAWarning(t *testing.T) {
+	const (
+		names   = "READ RULE ON pay (account) FOR PUBLIC;"
+		all     = "READ RULE ON pay FOR PUBLIC;"
+		migrate = "MIGRATION FROM 1 AS BEGIN END;"
+	)
+	with := func(last string) string { return strings.Replace(payTable, ", amount INTEGER", last, 1) }
+	dropped := with(", DROPPED COLUMN amount")
+	for _, c := range []struct{ before, after, summary, refusal string }{
+		{payTable + names, "DIALECT 2;" + migrate, "forbidden", "keep the table"},
+		{payTable + all, "DIALECT 2;", "safe", ""},
+		{payTable + names + allPay, dropped + names + allPay, "callers break", ""},
+		{payTable + names, with("") + names + migrate, "forbidden", "DROPPED COLUMN amount in its place"},
+		{dropped + names, with("") + names + migrate, "forbidden", "DROPPED COLUMN amount in its place"},
+		{dropped + names, payTable + names + migrate, "forbidden", "STORED AS"},
+		{payTable + names, with(", amount INTEGER GENERATED ALWAYS AS (id) STORED") + names + migrate, "forbidden", "STORED AS"},
+		{dropped + names, with(", DROPPED COLUMN amount, amount INTEGER STORED AS amount_2") + names, "safe", ""},
+		{dropped + names, dropped + all, "uncovers hidden data", ""},
+		{payTable + names, dropped + all, "callers break, uncovers hidden data", ""},
+		{payTable + names, with("") + all + migrate, "forbidden", "DROPPED COLUMN amount in its place"},
+		{payTable + names, with("") + migrate, "migrated by MIGRATION FROM 1, uncovers hidden data", ""},
 	} {
-		next, err := compiler.Compile("hr", c.source)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if p, err := deployplan.Preview(droppedPay{}, next); err != nil || p.Summary() != c.summary {
-			t.Errorf("%s: %v\n%s", c.source, err, p)
+		p := emptyContracts{"hr": c.before}.plan(t, "hr", c.after)
+		if err := p.Forbidden(); p.Summary() != c.summary || err != nil && !strings.Contains(err.Error(), c.refusal) {
+			t.Errorf("from %q to %q: %v\n%s", c.before, c.after, err, p)
 		}
 	}
 }
