@@ -9,7 +9,7 @@ import (
 // drivers, and package storetest their tests. All methods are safe for concurrent use.
 type Bucket interface {
 	// Create stores an object if no object has its name; otherwise it fails with ErrExists. After any other
-	// error the object may be there, now or later.
+	// error the object may be there, now or later. After a success the caller may overwrite data.
 	Create(ctx context.Context, name string, data []byte) error
 	// Get returns an object, or ErrNotFound.
 	Get(ctx context.Context, name string) ([]byte, error)

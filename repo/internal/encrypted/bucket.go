@@ -62,8 +62,20 @@ func (b *Bucket) Create(ctx context.Context, name string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	return b.Inner.Create(ctx, name, c.seal(data))
+	if len(data) < segmentSize { // a stream of small objects must not hold a large buffer in memory
+		return b.Inner.Create(ctx, name, c.seal(nil, data))
+	}
+	object := buffers.Get().(*[]byte)
+	*object = c.seal(*object, data)
+	if err := b.Inner.Create(ctx, name, *object); err != nil {
+		return err // the failed request may still be reading the buffer
+	}
+	buffers.Put(object)
+	return nil
 }
+
+// buffers has the memory of uploaded objects. For a large object, new memory costs more than the encryption.
+var buffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // Get implements objectstore.Bucket.
 func (b *Bucket) Get(ctx context.Context, name string) ([]byte, error) {

@@ -75,6 +75,19 @@ func TestSuite(t *testing.T) {
 	storetest.Bucket(t, b)
 }
 
+func TestLargeObjectsShareABuffer(t *testing.T) {
+	b, _ := begin(t)
+	sizes := map[string]int{"a": segmentSize, "b": 2 * segmentSize, "c": segmentSize + 1, "d": 3*segmentSize - 1}
+	for name, size := range sizes {
+		check(b.Create(ctx, name, pattern(size)))
+	}
+	for name, size := range sizes {
+		if !bytes.Equal(must(b.Get(ctx, name)), pattern(size)) {
+			t.Errorf("object %s has changed", name)
+		}
+	}
+}
+
 // The vectors were computed from the specification, with Python's cryptography.
 func TestVectors(t *testing.T) {
 	var vectors []struct {
@@ -88,7 +101,7 @@ func TestVectors(t *testing.T) {
 	for _, v := range vectors {
 		h := newHeader(1, v.Size)
 		copy(h[saltOffset:], must(hex.DecodeString(v.Header))[saltOffset:])
-		sum := sha256.Sum256(must(newCipher(must(hex.DecodeString(v.Key)), h, v.Name)).seal(pattern(v.Size)))
+		sum := sha256.Sum256(must(newCipher(must(hex.DecodeString(v.Key)), h, v.Name)).seal(nil, pattern(v.Size)))
 		if hex.EncodeToString(sum[:]) != v.SHA256 {
 			t.Errorf("the format of %d bytes has changed", v.Size)
 		}

@@ -9,6 +9,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
+	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/retry"
@@ -32,6 +33,8 @@ const (
 	chunkSize = 16 << 10 // a range is read in whole chunks
 	tagSize   = 16
 	maxSize   = 1 << 40 // more than one upload can have; it keeps offsets from overflowing
+
+	segmentSize = 16 * chunkSize // what one goroutine encrypts; it is not part of the format
 )
 
 // header is the unencrypted start of an object. It is authenticated through the object's key, which is derived from it.
@@ -94,15 +97,30 @@ func nonce(chunk int64) []byte {
 	return binary.BigEndian.AppendUint64(make([]byte, 4, 12), uint64(chunk))
 }
 
-// seal returns the whole object. Empty data has one empty chunk, which authenticates the header.
-func (c objectCipher) seal(data []byte) []byte {
+// seal returns the whole object, in buffer if it fits. The upload waits for it, so all processors share the work.
+func (c objectCipher) seal(buffer, data []byte) []byte {
 	_, _, size := c.header.span(0, int64(len(data)))
-	object := append(make([]byte, 0, size), c.header[:]...)
-	for number := int64(0); number == 0 || len(data) > 0; number++ {
-		n := min(len(data), chunkSize)
-		object, data = c.aead.Seal(object, nonce(number), data[:n], nil), data[n:]
+	object := slices.Grow(buffer[:0], int(size))[:size]
+	copy(object, c.header[:])
+	var others sync.WaitGroup
+	for offset := segmentSize; offset < len(data); offset += segmentSize {
+		others.Go(func() { c.sealSegment(object, data, offset) })
 	}
+	c.sealSegment(object, data, 0)
+	others.Wait()
 	return object
+}
+
+// sealSegment encrypts the segment of data at an offset into its place in object. Empty data has one empty chunk, which authenticates
+// the header.
+func (c objectCipher) sealSegment(object, data []byte, offset int) {
+	data = data[offset:min(offset+segmentSize, len(data))]
+	first, begin, end := c.header.span(int64(offset), int64(len(data)))
+	out := object[begin:begin:end]
+	for number := first; number == 0 || len(data) > 0; number++ {
+		n := min(len(data), chunkSize)
+		out, data = c.aead.Seal(out, nonce(number), data[:n], nil), data[n:]
+	}
 }
 
 // open decrypts consecutive chunks, given the number of the first.
