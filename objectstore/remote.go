@@ -175,7 +175,9 @@ func openRemote(dir string, o Options) (*DB, error) {
 		if restored && !again || r.New || !errors.Is(err, ErrReplaced) && (r.Behind || !errors.As(err, &damaged)) {
 			return nil, err
 		}
-		if e := restore(); e != nil {
+		if e := restore(); errors.Is(err, ErrReplaced) && fault.Is(e, fault.CannotDecrypt) { // opening it again does not help
+			return nil, e
+		} else if e != nil {
 			return nil, fmt.Errorf("%w. Restoring it from %s: %w", err, r.Name, e)
 		}
 		restored = true
@@ -270,7 +272,7 @@ func (r *remote) vacant(ctx context.Context) error {
 	}
 	if len(bases) == 0 && len(names) == 1 {
 		data, err := r.object(ctx, names[0])
-		if err != nil {
+		if err != nil && !IsAltered(err) { // a plain entry fails the authentication of an encrypting bucket
 			return r.unread(err)
 		}
 		var e entry

@@ -32,11 +32,13 @@ func (r *Repository) openBucket(at BucketConfig, o Options) (objectstore.Bucket,
 		machine, err := agefile.IdentityOf(key)
 		return append([]age.Identity{machine}, o.Identities...), err
 	})
-	next := "Name the key of a recipient with --decrypt-with KEY, or have yours added on the machine that writes the ledger: aergo store recipients --add KEY"
-	if at.Ledger != "" {
-		next = "Print the key of this machine: aergo key show .aergo/machine --public\nThen, on the machine that writes the ledger: aergo store recipients --add KEY"
+	denied := fault.New(fault.CannotDecrypt, "Name the key of a recipient with --decrypt-with KEY, or have yours added on the machine that writes the ledger: aergo store recipients --add KEY",
+		"the store %s is encrypted for other keys than yours", at.Address)
+	if at.Ledger != "" { // a replica follows with the key of its machine, even if its user is a recipient
+		denied = fault.New(fault.CannotDecrypt, "Print the key of this machine: aergo key show .aergo/machine --public\n"+
+			"Then, on the machine that writes the ledger: aergo store recipients --add KEY\nTo stop following, and keep what is here: aergo store detach",
+			"the store %s is encrypted, and this machine is not one of its current recipients", at.Address)
 	}
-	denied := fault.New(fault.CannotDecrypt, next, "the store %s is encrypted for other keys than yours", at.Address)
 	return &encrypted.Bucket{Inner: b, Identity: identity, Denied: denied, Copy: r.metaPath(bucketKeysFile), ReadOnly: o.ReadOnly}, nil
 }
 

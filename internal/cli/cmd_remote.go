@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/cli/upkeepcmd"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
@@ -49,7 +50,10 @@ func (a *app) remoteOr(given string) (string, error) {
 		}
 	}
 	if name == defaultRemote {
-		return "", fault.New(fault.NoRemote, "aergo remote add origin SOURCE · to merge a local branch: aergo merge BRANCH", "this ledger was not cloned, so it has no remote")
+		return "", upkeepcmd.NoRemote(a.repo)
+	}
+	if a.isStore(given) {
+		return "", upkeepcmd.StoreIsNoRemote(given)
 	}
 	return given, nil
 }

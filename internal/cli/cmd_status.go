@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/cli/copycmd"
+	"github.com/aergo-git/aergo-git/internal/cli/upkeepcmd"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -123,7 +124,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	}
 	lines = append(lines, []string{"  size", fmt.Sprintf("%s: blocks %s, states %s, working trees %s", human.Size(s.Size.Blocks+s.Size.States+s.Size.Trees), human.Size(s.Size.Blocks), human.Size(s.Size.States), human.Size(s.Size.Trees))})
 	if s.Elsewhere != nil {
-		lines = append(lines, []string{"  store", storeText(s.Elsewhere, storeProblems)})
+		lines = append(lines, []string{"  store", upkeepcmd.StoreText(s.Elsewhere, storeProblems)})
 	}
 	lines = append(lines, a.problemLines(problems)...)
 	if s.Shallow != nil {

@@ -15,7 +15,6 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/cli/upkeepcmd"
@@ -223,6 +222,9 @@ func (a *app) storeTake(c *ucli.Context) error {
 	if at == nil {
 		return fault.New(fault.StoreInUse, "To keep the ledger in a store (a bucket in object storage): aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
 	}
+	if fault.Is(at.Refused, fault.CannotDecrypt) {
+		return at.Refused
+	}
 	key, err := a.taker(r)
 	if err != nil {
 		return err
@@ -386,28 +388,6 @@ func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
 	}
 	a.Done("%s now holds exactly the ledger of this replica; its earlier contents were replaced.", at.Address)
 	return a.document(map[string]any{"address": at.Address})
-}
-
-// storeText describes the state of the ledger's store for aergo status.
-func storeText(at *repo.BucketStatus, problems []health.Problem) string {
-	address := at.Address
-	if at.Encrypted {
-		address += " (encrypted)"
-	}
-	if at.Cold > 0 {
-		address += " (" + human.Size(at.Cold) + " only in the store)"
-	}
-	switch {
-	case fault.Is(at.Refused, fault.StoreDamaged), fault.Is(at.Refused, fault.StoreLostWrites), fault.Is(at.Refused, fault.NewerFormat), fault.Is(at.Refused, fault.CannotDecrypt):
-		return address + ": " + human.Clean(at.Refused.Error())
-	case len(problems) > 0 && at.Waiting == 0:
-		return address + ": " + problems[0].Task + " fails"
-	case at.Refused != nil:
-		return address + ", which another machine writes; this replica follows. To write here: aergo store take"
-	case at.Waiting > 0:
-		return address + ", " + human.Plural(at.Waiting, "write") + " behind"
-	}
-	return address + ", up to date"
 }
 
 // addStandby makes a machine a stand-by of a branch, if the same producer makes the directory. A branch with several

@@ -34,7 +34,7 @@ func (a Env) archive(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	recipients, err := a.bundleRecipients(c, r)
+	recipients, err := a.bundleRecipients(c, r, c.Args().Get(1))
 	if err != nil {
 		return err
 	}

@@ -73,7 +73,7 @@ func (a Env) bundleCreate(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	recipients, err := a.bundleRecipients(c, r)
+	recipients, err := a.bundleRecipients(c, r, c.Args().First())
 	if err != nil {
 		return err
 	}

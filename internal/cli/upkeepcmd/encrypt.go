@@ -28,13 +28,16 @@ func (a Env) Recipients(c *ucli.Context) ([]string, error) {
 	return keyring.Recipients(a.Keys(), []string{own})
 }
 
-// bundleRecipients is Recipients for a bundle. It warns if only the bundle would be readable.
-func (a Env) bundleRecipients(c *ucli.Context, r *repo.Repository) ([]string, error) {
+// bundleRecipients is Recipients for the bundle at a place. If the store is encrypted, it warns of a plain bundle, and refuses one inside the store.
+func (a Env) bundleRecipients(c *ucli.Context, r *repo.Repository, place string) ([]string, error) {
 	store, err := r.Node(nil).BucketStatus()
 	if err != nil {
 		return nil, err
 	}
 	if store != nil && store.Encrypted && !c.IsSet("encrypt") && !c.IsSet("recipient") {
+		if a.isInside(place, store.Address) {
+			return nil, fault.New(fault.InvalidArgument, "Encrypt the bundle, or name another place.", "%s would be a plain bundle inside the encrypted store, because --encrypt is missing", place)
+		}
 		a.Note("The store of this ledger is encrypted, but a bundle is encrypted only with --encrypt.")
 	}
 	return a.Recipients(c)

@@ -33,6 +33,14 @@ func (a Env) place(given string) (repo.ArchivePlace, error) {
 	return filePlace{a, given, name}, err
 }
 
+// isInside reports whether a place that the user has named is below the address of a store.
+func (a Env) isInside(given, store string) bool {
+	if file, err := filepath.Abs(a.Absolute(given)); err == nil && !IsBucketBundle(given) {
+		given, store = filepath.ToSlash(file), filepath.ToSlash(store)
+	}
+	return strings.HasPrefix(given, strings.TrimRight(store, "/")+"/")
+}
+
 // OpenBundle opens the bundle in a file or a bucket that the user has named.
 func (a Env) OpenBundle(given string) (repo.Source, error) {
 	at, err := a.place(given)

@@ -16,6 +16,9 @@ import (
 func (b *Bucket) Init(ctx context.Context, recipients []string) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if err := b.checkNoPlaintext(ctx); err != nil {
+		return describe(err)
+	}
 	old, err := b.stored(ctx)
 	if err == nil && len(old) > 0 {
 		_, err = b.download(ctx, last(old))
@@ -27,6 +30,27 @@ func (b *Bucket) Init(ctx context.Context, recipients []string) error {
 		err = b.publish(ctx, keyFile{Recipients: union(nil, recipients), Keys: [][]byte{newDataKey()}}, old)
 	}
 	return describe(err)
+}
+
+// checkNoPlaintext fails if an earlier ledger has left unencrypted objects, which would stay readable.
+func (b *Bucket) checkNoPlaintext(ctx context.Context) error {
+	inner := objectstore.WithRetry(b.Inner)
+	for _, folder := range []string{"base/", "blob/", "file/"} {
+		names, err := inner.List(ctx, folder, "")
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			start, err := inner.Part(ctx, name, 0, int64(len(magic)))
+			if err != nil {
+				return err
+			}
+			if string(start) != magic {
+				return fault.New(fault.StoreInUse, "Choose another name there, and delete the old objects.", "the store still has unencrypted data, such as %s", name)
+			}
+		}
+	}
+	return nil
 }
 
 // Recipients returns the keys that can decrypt the bucket.
