@@ -22,7 +22,7 @@ import (
 // A folder in testdata/releases records what one release has promised, so the tests need no Git history:
 //
 //	go.zip       the export data of its public packages
-//	source.txt   its JSON records, and the routes and flags that only its source shows
+//	source.txt   its JSON, CBOR and TOML records, and the routes, metrics and flags that only its source shows
 //	names.txt    its commands, flags, routes and outputs, as the running program showed them
 //	folders.zip  the folders that the story left behind
 

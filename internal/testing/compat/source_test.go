@@ -20,7 +20,10 @@ import (
 //
 //	record.Tag: .name:string .name! .message:string     a type with JSON tags; ! marks a field that is never left out
 //	cli.tag(): …                                        what a function prints as JSON
-//	route: GET,/-/login                                 a route below /-/, or of replication
+//	route: GET,/-/login                                 a route below /-/, of a page, or of replication
+//	metric: aergo_validators                            the name of a metric
+//	toml sso.Config: toml.issuer:string                 the keys of a file with settings
+//	cbor dd.NameOwner: cbor.1:string cbor.1!            the layout of a stored object or a message
 //	aergo-sim: -seed:Uint64                             a flag of package flag
 
 // printers are the functions that print their last argument as JSON.
@@ -43,12 +46,12 @@ func sourceLines(module []*packages.Package) (lines []string) {
 			return ""
 		}
 		wordsOf := func(value ast.Expr) []string {
-			words := fieldsOf("", p.TypesInfo.TypeOf(value), nil)
+			words := fieldsOf("json", "", p.TypesInfo.TypeOf(value), nil)
 			if literal, ok := value.(*ast.CompositeLit); ok && slices.Contains(words, ":object") {
 				for _, e := range literal.Elts {
 					if pair, ok := e.(*ast.KeyValueExpr); ok && text(pair.Key) != "" {
 						words = slices.DeleteFunc(words, func(w string) bool { return strings.HasPrefix(w, ".*") })
-						words = append(append(words, "."+text(pair.Key)+"!"), fieldsOf("."+text(pair.Key), p.TypesInfo.TypeOf(pair.Value), nil)...)
+						words = append(append(words, "."+text(pair.Key)+"!"), fieldsOf("json", "."+text(pair.Key), p.TypesInfo.TypeOf(pair.Value), nil)...)
 					}
 				}
 			}
@@ -62,7 +65,20 @@ func sourceLines(module []*packages.Package) (lines []string) {
 					function = p.Name + "." + n.Name.Name + "()"
 				case *ast.TypeSpec:
 					if t := p.TypesInfo.TypeOf(n.Name); strings.Contains(t.Underlying().String(), `"json:`) {
-						add(p.Name+"."+n.Name.Name, fieldsOf("", t, nil)...)
+						add(p.Name+"."+n.Name.Name, fieldsOf("json", "", t, nil)...)
+					}
+					for _, format := range []string{"toml", "cbor"} {
+						if t := p.TypesInfo.TypeOf(n.Name); strings.Contains(t.Underlying().String(), `"`+format+":") && p.Name != "control" { // its socket joins only equal versions
+							add(format+" "+p.Name+"."+n.Name.Name, fieldsOf(format, format, t, nil)...)
+						}
+					}
+				case *ast.ValueSpec:
+					for i, value := range n.Values {
+						if strings.HasPrefix(text(value), "/-/") {
+							add("route", text(value))
+						} else if text(value) != "" && strings.Contains(p.TypesInfo.TypeOf(n.Names[i]).String(), "/hosting.Operation[") {
+							add("route", "POST,/-/host/"+text(value))
+						}
 					}
 				case *ast.AssignStmt: // a map may be printed later
 					if literal, ok := n.Rhs[0].(*ast.CompositeLit); ok && p.Name == "cli" && len(literal.Elts) > 0 && p.TypesInfo.TypeOf(literal).String() == "map[string]any" {
@@ -71,6 +87,10 @@ func sourceLines(module []*packages.Package) (lines []string) {
 				case *ast.BasicLit:
 					if p.Name == "sync" && strings.HasPrefix(text(n), "/v1/") && text(n) != "/v1/" {
 						add("route", text(n))
+					} else if p.Name == "webui" && (strings.HasPrefix(text(n), "GET /") || strings.HasPrefix(text(n), "POST /")) {
+						add("route", strings.ReplaceAll(text(n), " ", ","))
+					} else if p.Name == "daemon" && strings.HasPrefix(text(n), "aergo_") {
+						add("metric", text(n))
 					}
 				case *ast.CallExpr:
 					if field, ok := n.Fun.(*ast.SelectorExpr); ok && strings.HasSuffix(p.Name, "cmd") && slices.Contains(envPrinters, field.Sel.Name) {
@@ -95,23 +115,24 @@ func sourceLines(module []*packages.Package) (lines []string) {
 	return slices.Compact(lines)
 }
 
-// fieldsOf returns a word for the JSON type of a value at a path, and for everything in it. above has the types around the value.
-func fieldsOf(path string, t types.Type, above []types.Type) []string {
+// fieldsOf returns a word for the type of a value at a path, and for everything in it. format is the key of the struct tags, and above has
+// the types around the value.
+func fieldsOf(format, path string, t types.Type, above []types.Type) []string {
 	has := func(method string) bool {
 		found, _, _ := types.LookupFieldOrMethod(t, true, nil, method)
 		return found != nil
 	}
 	if slices.ContainsFunc(above, func(a types.Type) bool { return types.Identical(a, t) }) {
 		return []string{path + ":recursive"}
-	} else if has("MarshalJSON") {
+	} else if has("Marshal" + strings.ToUpper(format)) {
 		return []string{path + ":any"}
-	} else if has("MarshalText") {
+	} else if has("MarshalText") && format != "cbor" {
 		return []string{path + ":string"}
 	}
 	above = append(slices.Clip(above), t)
 	switch u := t.Underlying().(type) {
 	case *types.Pointer:
-		return fieldsOf(path, u.Elem(), above)
+		return fieldsOf(format, path, u.Elem(), above)
 	case *types.Basic:
 		for info, kind := range map[types.BasicInfo]string{types.IsBoolean: "boolean", types.IsInteger: "integer", types.IsFloat: "number", types.IsString: "string"} {
 			if u.Info()&info != 0 {
@@ -122,27 +143,30 @@ func fieldsOf(path string, t types.Type, above []types.Type) []string {
 		if types.Identical(u.Elem(), types.Typ[types.Byte]) {
 			return []string{path + ":base64"}
 		}
-		return fieldsOf(path+"[]", u.Elem(), above)
+		return fieldsOf(format, path+"[]", u.Elem(), above)
 	case *types.Array:
-		return fieldsOf(path+"[]", u.Elem(), above)
+		return fieldsOf(format, path+"[]", u.Elem(), above)
 	case *types.Map:
-		return append(fieldsOf(path+".*", u.Elem(), above), path+":object")
+		return append(fieldsOf(format, path+".*", u.Elem(), above), path+":object")
 	case *types.Struct:
 		words := []string{path + ":object"}
 		for i := range u.NumFields() {
 			f := u.Field(i)
-			name, options, _ := strings.Cut(reflect.StructTag(u.Tag(i)).Get("json"), ",")
+			name, options, _ := strings.Cut(reflect.StructTag(u.Tag(i)).Get(format), ",")
+			if format == "cbor" && strings.Contains(u.Tag(0), "toarray") {
+				name = fmt.Sprint("#", i)
+			}
 			if f.Embedded() && name == "" {
-				words = append(words, fieldsOf(path, f.Type(), above)...)
+				words = append(words, fieldsOf(format, path, f.Type(), above)...)
 			} else if f.Exported() && name != "-" {
 				at := path + "." + cmp.Or(name, f.Name())
-				if !strings.Contains(options, "omit") {
+				if !strings.Contains(options, "omit") && format != "toml" {
 					words = append(words, at+"!")
 				}
 				if strings.Contains(options, "string") {
 					words = append(words, at+":string")
 				} else {
-					words = append(words, fieldsOf(at, f.Type(), above)...)
+					words = append(words, fieldsOf(format, at, f.Type(), above)...)
 				}
 			}
 		}
