@@ -22,17 +22,24 @@ func TestFreezeEngine2(t *testing.T) {
 	for _, name := range []string{"books.sql", "pay.sql"} {
 		s.write(name, must(os.ReadFile("testdata/"+name)))
 	}
-	app := must(sqlite.Open(s.path("app.db"), sqlite.Options{}))
-	check(app.Exec("CREATE TABLE note (id INTEGER PRIMARY KEY, body); INSERT INTO note VALUES (1, 'plain'), (2, 2.5)"))
-	check(app.Close())
+	s.changeFile("app.db", "CREATE TABLE note (id INTEGER PRIMARY KEY, body); INSERT INTO note VALUES (1, 'plain'), (2, 2.5)")
 	s.play(func(string, []byte) {}, "story2.txt")
 	r := must(repo.Open(s.path("firm"), repo.Options{}))
 	s.write("firm.id", []byte(r.Ledger().ID().String()))
 	s.write("firm.head", []byte(must(r.Ledger().Resolve("main")).String()))
 	check(r.Close())
+	s.write("notary.id", []byte(s.field("-C notary status", "ledger")))
+	s.write("club/.aergo/machine", s.read("keys/bob"))
+	s.ok("-C club token new till")
+	s.makeHost()
+	old := unzip(t, stored(story0)).withKeysOfStory0()
+	old.ok("migrate old new")
+	old.ok("-C new bundle create ../migrated.bundle")
+	s.write("migrated.bundle", old.read("migrated.bundle"))
 	if !t.Failed() {
 		check(os.WriteFile(archive, s.pack("firm", "firm.id", "firm.head", "firm.bundle", "firm.directory", "bucket", "shop", "shop.archive",
-			"row.proof", "absent.proof", "consistency.proof"), 0o644))
+			"row.proof", "absent.proof", "consistency.proof", "report.html", "report.html.sig", "notary.id", "club", "migrated.bundle",
+			"host", "host-store", "host.token", "host.link"), 0o644))
 	}
 }
 
@@ -61,6 +68,10 @@ func TestLedgersOfEngine2(t *testing.T) {
 		s.ok("-C restored "+invoices, "quay,3.00,")
 		s.ok("-C firm token list", "kiosk")
 		s.ok("-C firm branch restore --all") // the folders have moved
+		s.ok("-C firm reflog --all", "spare")
+		s.changeFile("firm/notes.db", "INSERT INTO note VALUES (3, 'late')")
+		s.ok("-C firm commit -m Late")
+		s.ok("-C firm query SELECT~*~FROM~app.note --format csv", "2,2.5\n3,late\n")
 		s.ok("-C firm call books.bill customer=yard total=1")
 		s.ok("-C firm sql UPDATE~pay.salary~SET~amount=amount+1")
 		s.ok("-C firm verify --full" + ofFirm)
@@ -68,12 +79,29 @@ func TestLedgersOfEngine2(t *testing.T) {
 			t.Errorf("ben reads %q", got)
 		}
 
+		if status, out := s.run("-C shop verify --check ../report.html"); status != 0 && !strings.Contains(out, "AG0746") { // a later layout cannot tell
+			t.Errorf("the report is rejected:\n%s", out)
+		}
+		s.ok("-C shop verify --witness-id "+string(s.read("notary.id")), "says ledger")
 		s.ok("-C shop branch restore --all")
 		s.ok("-C shop call shop.sell sku=tea n=3")
 		s.ok("bundle verify shop.archive")
 		s.ok("-C shop verify --full")
 		s.ok("-C shop "+items, "tea,400,4,")
+
+		s.write("club/.aergo/machine", s.read("keys/ann"))
+		s.ok("-C club token list", "till", "works on each validator")
+		s.ok("-C club verify --full")
+		s.ok("bundle verify migrated.bundle")
+		s.checkHost()
 	})
+}
+
+// changeFile runs statements on an SQLite file.
+func (s shell) changeFile(name, sql string) {
+	db := must(sqlite.Open(s.path(name), sqlite.Options{}))
+	check(db.Exec(sql))
+	check(db.Close())
 }
 
 // textsFor runs a query of one column with the rights of a key.

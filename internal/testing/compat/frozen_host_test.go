@@ -1,0 +1,101 @@
+package compat_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/server/hostapi"
+	"github.com/aergo-git/aergo-git/internal/server/hosting"
+	"github.com/aergo-git/aergo-git/internal/server/tenant"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/keys"
+)
+
+// openHost opens the folder host, whose encrypted store is the folder host-store.
+func (s shell) openHost() *tenant.Host {
+	var settings tenant.Settings
+	settings.Store.Address, settings.Store.Encrypt = s.path("host-store"), true
+	h := must(tenant.Open(s.path("host"), settings, slog.New(slog.DiscardHandler)))
+	check(h.UseProducerKey())
+	return h
+}
+
+// makeHost fills a host's store with a team, an invitation, a token, a renamed ledger and merge requests. Of the host's folder it keeps
+// the keys, as a backup does.
+func (s shell) makeHost() {
+	check(os.Mkdir(s.path("host-store"), 0o700))
+	h := s.openHost()
+	first := must(hostapi.New(h).InviteFirstAdmin())
+	check(h.Close())
+	s.write("host/.aergo/config.toml", fmt.Appendf(nil, "[store]\naddress = %q\nencrypt = true\n", s.path("host-store")))
+	host := s.daemon("serve --root host")
+	s.ok(fmt.Sprintf("join %s/-/join/-#%x --name acme", host.url, first.Seed()))
+	s.ok("init web")
+	s.ok("-C web deploy ../books.sql --yes")
+	s.ok("-C web call books.bill customer=mill total=1")
+	s.ok("-C web publish " + host.url + "/acme/web")
+	s.ok("join --key ben " + s.field("-C web invite ben --role writer", "link"))
+	s.ok("team add sales ben")
+	s.ok("-C web team grant sales writer")
+	s.ok("clone --key ben " + host.url + "/acme/web bens")
+	s.ok("-C bens switch -c paid")
+	s.ok("-C bens sql UPDATE~books.invoice~SET~paid=TRUE", "as a proposal")
+	s.ok("-C bens request open --title Paid")
+	s.ok("-C web request comment 1 Thanks")
+	s.ok("-C web request approve 1")
+	s.ok("-C web request merge 1")
+	s.ok("-C bens pull")
+	s.ok("-C bens call books.bill customer=farm total=2")
+	s.ok("-C bens request open --title Farm")
+	s.ok("-C web request approve 2")
+	s.write("host.token", []byte(s.field("-C web token new till --call books.bill", "secret")))
+	s.write("host.link", []byte(s.field("-C web invite ann --role reader", "link")))
+	s.ok("db rename acme/web books")
+	host.stop()
+
+	check(os.Rename(s.path("host"), s.path("host-cache")))
+	check(os.MkdirAll(s.path("host/.aergo"), 0o700))
+	for _, name := range []string{"store.key", "producer.key"} {
+		s.write("host/.aergo/"+name, s.read("host-cache/.aergo/"+name))
+	}
+}
+
+// checkHost reads what makeHost has stored. It starts no server, because sockets would stop virtual time.
+func (s shell) checkHost() {
+	h := s.openHost()
+	defer func() { check(h.Close()) }()
+	if h.Key == nil || !must(h.MayFound("other", must(keys.PublicKey(owner)))) {
+		s.Error("the host has lost its producer key or its first admin")
+	}
+	tokens := must(hostapi.New(h).Tokens("acme/web", "till")) // by the old name of the ledger
+	check(must(token.Match(tokens, "till", string(s.read("host.token")))).May("books", "bill"))
+
+	once := must(keys.PublicKey(must(hosting.ParseLink(string(s.read("host.link")))).Key))
+	var signed hosting.SignedInvitation
+	check(json.Unmarshal(must(h.Records.Get(fmt.Sprintf("invitations/acme/%x", once))), &signed))
+	if i := must(signed.Open(once, time.Time{})); i.Name != "ann" || i.Role != dd.Reader || i.Ledger() != "acme/web" {
+		s.Errorf("the invitation says: %s", i.Describe())
+	}
+	if listed := must(h.List("acme", must(keys.PublicKey(ledgertest.Key("ben"))))); !slices.ContainsFunc(listed.Ledgers, func(l hosting.Ledger) bool { return l.Place == "acme/books" }) {
+		s.Errorf("ben sees %+v", listed)
+	}
+
+	for _, name := range []string{"books", hosting.OrgName} {
+		r, done, err := h.Use("acme/" + name)
+		check(err)
+		bundle := must(os.Create(s.path(name + ".bundle")))
+		check(r.WriteBundle(s.Context(), bundle, owner, "", nil, true))
+		check(bundle.Close())
+		done()
+		s.ok("clone --verify full " + name + ".bundle " + name)
+	}
+	s.ok("-C _org identity list", "acme", "ben", "team.sales")
+	s.ok("-C books request list --all", "merged", "Paid", "Farm")
+	s.ok("-C books request show 1", "Thanks")
+}
