@@ -99,3 +99,9 @@ func (a *app) localRemove(r *repo.Repository, who string, account objectstore.Ac
 		return a.document(map[string]any{"account": account})
 	})
 }
+
+// grantsOf returns the roles of an account on branches.
+func grantsOf(r *repo.Repository, account objectstore.Account) ([]dd.RoleRecord, error) {
+	list, err := r.Ledger().Grants()
+	return slices.DeleteFunc(list, func(g dd.RoleRecord) bool { return g.Account != account }), err
+}

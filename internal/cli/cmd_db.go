@@ -92,7 +92,7 @@ func (a *app) previewToken(r *repo.Repository) (token.Token, error) {
 	if err != nil || t.Hash != nil {
 		return t, err
 	}
-	if done, err := a.admit(r, t, preview.Folder+"*", true); done || err != nil {
+	if done, err := a.tokens().Admit(r, t, preview.Folder+"*", true); done || err != nil {
 		return token.Token{}, err
 	}
 	return token.Allow(token.Folder(dir), t.Name, []string{token.All})

@@ -155,7 +155,7 @@ func (a *app) nodeLeave(*ucli.Context) error {
 
 func (a *app) nodeAdmit(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
-	if name == "" || unnamed.MatchString(name) {
+	if name == "" || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789._-") != "" {
 		return fault.New(fault.InvalidValue, "aergo node admit acme-1 ACCOUNT", "%q cannot be the name of a node: use a-z 0-9 . _ -", name)
 	}
 	account, err := a.accountOf(c.Args().Get(1))

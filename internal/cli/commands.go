@@ -13,11 +13,15 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/contractcmd"
 	"github.com/aergo-git/aergo-git/internal/cli/copycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
+	"github.com/aergo-git/aergo-git/internal/cli/hookcmd"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/cli/proofcmd"
 	"github.com/aergo-git/aergo-git/internal/cli/restorecmd"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
+	"github.com/aergo-git/aergo-git/internal/cli/tablecmd"
+	"github.com/aergo-git/aergo-git/internal/cli/tokencmd"
 	"github.com/aergo-git/aergo-git/internal/cli/upkeepcmd"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -37,16 +41,20 @@ func (a *app) commands() []*ucli.Command {
 		Emit: a.emit, Document: a.document, Path: a.path, Output: a.output, ReadText: a.readText, WriteBinary: a.writeBinary,
 		ExpectedLedger: a.expectedLedger, KeyBegin: a.keyBegin, AtRevision: a.atRevision, OpenFile: a.openFile, ServerFlag: serverFlag(), Connect: a.connectToRead,
 	}
+	tables := tablecmd.Env{
+		Printer: &a.Printer, Ctx: a.ctx, Disk: a.disk, Open: a.open, Key: a.key, Contract: a.contract, Emit: a.emit, Document: a.document,
+		Path: a.path, Output: a.output, Confirm: a.confirm, UntilClear: a.untilClear, OnBranch: a.onBranch, PlanLines: planLines,
+	}
 	verbs := []*ucli.Command{
 		a.initCommand(), a.cloneCommand(), copies.TrackCommand(), a.migrateCommand(), hosts.JoinCommand(), a.publishCommand(), a.loginCommand(), a.keyCommand(), a.demoCommand(),
-		a.deployCommand(), a.callCommand(), a.sendCommand(), a.requestCommand(), copies.Following(a.submitCommand()), a.giveCommand(), copies.Following(a.fetchCommand()), copies.Guarded(a.pullCommand()), copies.Following(a.pushCommand()), a.followCommand(), a.syncCommand(), a.remoteCommand(), a.importCommand(), a.exportCommand(), a.queryCommand(), copies.Following(a.sqlCommand()), a.statusCommand(),
+		a.deployCommand(), a.callCommand(), a.sendCommand(), a.requestCommand(), copies.Following(a.submitCommand()), a.giveCommand(), copies.Following(a.fetchCommand()), copies.Guarded(a.pullCommand()), copies.Following(a.pushCommand()), a.followCommand(), a.syncCommand(), a.remoteCommand(), tables.ImportCommand(), tables.ExportCommand(), a.queryCommand(), copies.Following(a.sqlCommand()), a.statusCommand(),
 		a.putCommand(), a.lsCommand(), a.getCommand(), a.catCommand(), a.rmCommand(),
-		copies.CommitCommand(), copies.CheckoutCommand(), a.logCommand(), a.showCommand(), past.DiffCommand(), past.BlameCommand(), past.GrepCommand(), past.BisectCommand(), past.WhatIfCommand(), past.EventsCommand(), a.onCommand(), a.dbCommand(), a.contractCommand(), a.contractFiles().TestCommand(),
+		copies.CommitCommand(), copies.CheckoutCommand(), a.logCommand(), a.showCommand(), past.DiffCommand(), past.BlameCommand(), past.GrepCommand(), past.BisectCommand(), past.WhatIfCommand(), past.EventsCommand(), a.hooks().Command(), a.dbCommand(), a.contractCommand(), a.contractFiles().TestCommand(),
 		a.branchCommand(), copies.Following(a.switchCommand()), a.tagCommand(), a.approveCommand(), copies.Guarded(a.mergeCommand()), a.conflictsCommand(), copies.Guarded(a.resolveCommand()),
 		copies.Guarded(a.cherryPickCommand()), copies.Guarded(back.RevertCommand()), copies.Guarded(back.RestoreCommand()), copies.Guarded(a.rebaseCommand()), copies.Guarded(a.undoCommand()), past.ReflogCommand(), upkeep.GCCommand(), upkeep.ArchiveCommand(),
 		hosts.InviteCommand(), hosts.TeamCommand(), hosts.OrgCommand(), hosts.DeviceCommand(),
 		a.withContractRoles(a.orLocal(hosts.AccessCommand(), a.localAccess)), a.orLocal(hosts.RemoveCommand(), a.localRemove),
-		a.identityCommand(), a.grantCommand(), a.revokeCommand(), a.visibilityCommand(), upkeep.EraseCommand(), a.peersCommand(), a.banCommand(), a.serveCommand(), a.nodeCommand(), a.storeCommand(), a.tokenCommand(), a.directoryCommand(), upkeep.VerifyCommand(), a.stamps().Command(), proofs.ProofCommand(), proofs.LicenceCommand(), upkeep.BundleCommand(), a.gitCommand(), a.linkCommand(),
+		a.identityCommand(), a.grantCommand(), a.revokeCommand(), a.visibilityCommand(), upkeep.EraseCommand(), a.peersCommand(), a.banCommand(), a.serveCommand(), a.nodeCommand(), a.storeCommand(), a.tokens().Command(), a.directoryCommand(), upkeep.VerifyCommand(), a.stamps().Command(), proofs.ProofCommand(), proofs.LicenceCommand(), upkeep.BundleCommand(), a.gitCommand(), a.linkCommand(),
 		a.sessions().Command(), a.explainCommand(), a.configCommand(), a.completionCommand(), a.versionCommand(), a.helpCommand(),
 	}
 	for _, c := range verbs {
@@ -96,6 +104,31 @@ func (a *app) prepare(parent string, c *ucli.Command) {
 				return err
 			}
 		}
+	}
+}
+
+// daemonTarget returns nil unless a daemon runs the command.
+func (a *app) daemonTarget() *daemon.Target {
+	if a.forwarded == nil {
+		return nil
+	}
+	return &a.forwarded.Target
+}
+
+// tokens returns what the commands that make tokens need.
+func (a *app) tokens() tokencmd.Env {
+	return tokencmd.Env{
+		Printer: &a.Printer, Ctx: a.ctx, Daemon: a.daemonTarget(), Cmd: func() *ucli.Context { return a.cmd }, InRepo: a.inRepo, DaemonConfig: a.daemonConfig,
+		Emit: a.emit, Document: a.document, Hosts: a.hosts(), Hosted: a.hosted, Direct: a.direct, Refresh: a.refresh,
+		Contract: a.contract, FindAction: a.findAction, HoldsRole: a.holdsRole, GrantsOf: grantsOf, Change: a.change, Changes: a.changes, Revoking: a.revoking,
+	}
+}
+
+// hooks returns what the commands that add hooks need.
+func (a *app) hooks() hookcmd.Env {
+	return hookcmd.Env{
+		Printer: &a.Printer, Ctx: a.ctx, Daemon: a.daemonTarget(), Tokens: a.tokens(), InRepo: a.inRepo, Contract: a.contract, Reviews: a.reviews,
+		Account: a.account, AccountOf: a.accountOf, AbsolutePath: a.absolutePath, Emit: a.emit,
 	}
 }
 

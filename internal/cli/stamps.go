@@ -17,7 +17,7 @@ func (a *app) stamps() stampcmd.Env {
 	return stampcmd.Env{
 		Printer: &a.Printer, Ctx: a.ctx, InRepo: a.inRepo, Current: a.openCurrent, Key: a.key, Reader: a.reader, Source: a.source,
 		Document: a.document, Absolute: a.absolutePath, ReadText: a.readText, WriteBinary: a.writeBinary,
-		Run: a.runQuietly, AddHook: a.addHook, AddToken: a.addToken,
+		Run: a.runQuietly, AddHook: a.hooks().Add, AddToken: a.addToken,
 		Address: func() (string, error) {
 			if a.direct() {
 				return a.hostedOrigin()
@@ -49,7 +49,7 @@ func (a *app) runQuietly(r *repo.Repository, what repo.RequestBody) (res repo.Re
 
 // addToken makes a token for one action, or gives such a token a new secret.
 func (a *app) addToken(name, branch, action string) (account objectstore.Account, secret string, err error) {
-	err = a.withTokens(func(_ *ucli.Context, r *repo.Repository, store token.Store) error {
+	err = a.tokens().WithTokens(func(_ *ucli.Context, r *repo.Repository, store token.Store) error {
 		t, err := token.Make(store, name)
 		if err != nil {
 			return err
@@ -57,7 +57,7 @@ func (a *app) addToken(name, branch, action string) (account objectstore.Account
 		if (t.Hash != nil || len(t.Calls) > 0) && !slices.Equal(t.Calls, []string{action}) {
 			return fault.New(fault.AlreadyExists, "Choose another name.", "there is a token %s already", name)
 		}
-		if done, err := a.admit(r, t, branch, true); done || err != nil {
+		if done, err := a.tokens().Admit(r, t, branch, true); done || err != nil {
 			return err
 		}
 		if _, err := token.Allow(store, name, []string{action}); err != nil {
@@ -65,7 +65,7 @@ func (a *app) addToken(name, branch, action string) (account objectstore.Account
 		}
 		account = t.Account()
 		if secret, err = token.Issue(store, name); err == nil {
-			_, err = a.publishToken(r, store)
+			_, err = a.tokens().Publish(r, store)
 		}
 		return err
 	})(a.cmd)

@@ -1,4 +1,4 @@
-package cli
+package tablecmd
 
 import (
 	"cmp"
@@ -20,7 +20,8 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) importCommand() *ucli.Command {
+// ImportCommand returns aergo import.
+func (e Env) ImportCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "import", Usage: "import CSV, xlsx, JSON, an SQLite database or an SQL dump", ArgsUsage: "FILE", Category: "work",
 		Flags: append([]ucli.Flag{
@@ -37,24 +38,24 @@ func (a *app) importCommand() *ucli.Command {
 			&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "with --draft: write the contract to `FILE.sql`"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "import on branch `B`, not the current one"},
 		}, flags.Table()...),
-		Action: a.importFile,
+		Action: e.importFile,
 	}
 }
 
-func (a *app) importFile(c *ucli.Context) error {
+func (e Env) importFile(c *ucli.Context) error {
 	name := c.Args().First()
 	o, err := importOptions(c)
 	if err != nil {
 		return err
 	}
-	path, done, err := a.disk.BorrowImport(a.path(name))
+	path, done, err := e.Disk.BorrowImport(e.Path(name))
 	if err != nil {
 		return err
 	}
 	defer done()
-	r, err := a.open()
+	r, err := e.Open()
 	if err == nil {
-		err = o.Target(a.ctx, r, c.String("branch"), path)
+		err = o.Target(e.Ctx, r, c.String("branch"), path)
 	}
 	if err != nil && !(c.Bool("draft") && fault.Is(err, fault.NoLedger)) { // a draft needs no ledger
 		return err
@@ -63,11 +64,11 @@ func (a *app) importFile(c *ucli.Context) error {
 		o.Deployed = nil
 	}
 	var file *importer.File
-	err = a.untilClear(&o.Format, func() (err error) {
-		bar := a.Progress("rows read", -1)
+	err = e.UntilClear(&o.Format, func() (err error) {
+		bar := e.Progress("rows read", -1)
 		defer bar.End()
 		o.Progress = func(rows int64) { bar.Set(int(rows), -1) }
-		file, err = importer.Open(a.ctx, path, o)
+		file, err = importer.Open(e.Ctx, path, o)
 		return err
 	})
 	if err != nil {
@@ -75,9 +76,9 @@ func (a *app) importFile(c *ucli.Context) error {
 	}
 	defer func() { _ = file.Close() }()
 	if c.Bool("draft") {
-		return a.importDraft(file, importview.ReportOf(name, file.Draft), c.String("output"))
+		return e.importDraft(file, importview.ReportOf(name, file.Draft), c.String("output"))
 	}
-	return a.importLoad(c, r, file)
+	return e.importLoad(c, r, file)
 }
 
 func importOptions(c *ucli.Context) (o importer.Options, err error) {
@@ -113,80 +114,80 @@ func importMode(c *ucli.Context) (mode importer.Other, err error) {
 }
 
 // importDraft prints the contract, or writes it.
-func (a *app) importDraft(file *importer.File, j importview.Report, output string) error {
+func (e Env) importDraft(file *importer.File, j importview.Report, output string) error {
 	j.Status, j.Source = "drafted", file.Draft.Source()
-	files, err := a.writeDraft(file, output)
+	files, err := e.writeDraft(file, output)
 	if err != nil {
 		return err
 	}
 	j.Files = files
-	if a.JSON {
-		return a.emit(j)
+	if e.JSON {
+		return e.Emit(j)
 	}
 	if output == "" {
 		for _, note := range importview.Notes(file.Draft) { // notes go to standard error, so that a shell can redirect the contract to a file
-			a.Note("%s", note)
+			e.Note("%s", note)
 		}
-		_, err := a.Out.WriteString(j.Source)
+		_, err := e.Out.WriteString(j.Source)
 		return err
 	}
-	importview.PrintNotes(&a.Printer, file.Draft)
-	a.Done("%s, for %s of %s.", output, human.Plural(int(file.Rows()), "row"), j.File)
-	a.Next("aergo deploy %s --name %s · aergo import %s --as %s", output, j.Contract, j.File, j.Contract)
+	importview.PrintNotes(e.Printer, file.Draft)
+	e.Done("%s, for %s of %s.", output, human.Plural(int(file.Rows()), "row"), j.File)
+	e.Next("aergo deploy %s --name %s · aergo import %s --as %s", output, j.Contract, j.File, j.Contract)
 	return nil
 }
 
 // writeDraft writes the contract; it fails if the file exists.
-func (a *app) writeDraft(file *importer.File, output string) ([]string, error) {
+func (e Env) writeDraft(file *importer.File, output string) ([]string, error) {
 	if output == "" {
 		return []string{}, nil
 	}
 	if !strings.HasSuffix(output, ".sql") {
 		return nil, fault.New(fault.InvalidArgument, "-o shop.sql", "the name of a contract's file must end in .sql")
 	}
-	path, err := a.output(output)
+	path, err := e.Output(output)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := a.disk.Lstat(path); err == nil {
+	if _, err := e.Disk.Lstat(path); err == nil {
 		return nil, fault.New(fault.OutputExists, "Choose another file name, or move the existing file away.", "%s exists already", output)
 	}
-	if err := a.disk.WriteNew(path, []byte(file.Draft.Source())); err != nil {
+	if err := e.Disk.WriteNew(path, []byte(file.Draft.Source())); err != nil {
 		return nil, fault.New(fault.FileAccess, "", "%s cannot be written: %w", output, err)
 	}
 	return []string{output}, nil
 }
 
 // importLoad shows what the import will do. After a confirmation it deploys the draft if necessary, and loads the rows.
-func (a *app) importLoad(c *ucli.Context, r *repo.Repository, file *importer.File) (err error) {
+func (e Env) importLoad(c *ucli.Context, r *repo.Repository, file *importer.File) (err error) {
 	o := importer.LoadOptions{Branch: cmp.Or(c.String("branch"), r.Ledger().Current())}
 	if o.Other, err = importMode(c); err != nil {
 		return err
 	}
-	j, err := a.importPlan(c, r, file, o)
+	j, err := e.importPlan(c, r, file, o)
 	if err != nil {
 		return err
 	}
 	if c.Bool("dry-run") {
-		a.Say("Dry run: nothing was imported.")
-		return a.document(j)
+		e.Say("Dry run: nothing was imported.")
+		return e.Document(j)
 	}
-	if err := a.confirm("Import?", "Repeat the command with --yes."); err != nil {
+	if err := e.Confirm("Import?", "Repeat the command with --yes."); err != nil {
 		return err
 	}
-	if o.Key, err = a.key(); err != nil {
+	if o.Key, err = e.Key(); err != nil {
 		return err
 	}
 	// The heap of a load is mostly large buffers without pointers, so more collections cost little and save a third of the memory.
 	defer gcpace.Set(40)()
 	total := int(file.Rows())
-	bar := a.Progress("rows", total)
+	bar := e.Progress("rows", total)
 	o.Progress = func(rows int64) { bar.Set(int(rows), total) }
-	j.Loaded, err = file.Load(a.ctx, r, o)
+	j.Loaded, err = file.Load(e.Ctx, r, o)
 	if bar.End(); j.Rows > 0 && err != nil && o.Other == importer.Append {
-		a.Note("%s of %d are loaded. With --append, the same command would store them again.", human.Plural(int(j.Rows), "row"), total)
+		e.Note("%s of %d are loaded. With --append, the same command would store them again.", human.Plural(int(j.Rows), "row"), total)
 	} else if j.Rows > 0 && errors.Is(err, context.Canceled) {
-		a.Note("%s of %d are loaded. Run the same command again to load the rest.", human.Plural(int(j.Rows), "row"), total)
+		e.Note("%s of %d are loaded. Run the same command again to load the rest.", human.Plural(int(j.Rows), "row"), total)
 	}
 	head, unknown := r.Ledger().Resolve(o.Branch)
 	if err = cmp.Or(err, unknown); err != nil {
@@ -196,41 +197,41 @@ func (a *app) importLoad(c *ucli.Context, r *repo.Repository, file *importer.Fil
 		j.Status = "unchanged"
 	}
 	if j.Forgotten != nil {
-		a.Note("The flags are not remembered for the next file: %s", human.CleanLines(j.Forgotten.Error()))
+		e.Note("The flags are not remembered for the next file: %s", human.CleanLines(j.Forgotten.Error()))
 	}
-	if a.Done("%s.", j.Result(a.onBranch(o.Branch))); j.Status == "imported" {
-		a.Next("aergo query %s · aergo contract show %s", human.ShellWord("SELECT * FROM "+aergosql.Name(j.Contract)+"."+aergosql.Name(j.Tables[0].Table)+" LIMIT 10"), j.Contract)
+	if e.Done("%s.", j.Result(e.OnBranch(o.Branch))); j.Status == "imported" {
+		e.Next("aergo query %s · aergo contract show %s", human.ShellWord("SELECT * FROM "+aergosql.Name(j.Contract)+"."+aergosql.Name(j.Tables[0].Table)+" LIMIT 10"), j.Contract)
 	}
-	return a.document(j)
+	return e.Document(j)
 }
 
 // importPlan shows what will be deployed and loaded.
-func (a *app) importPlan(c *ucli.Context, r *repo.Repository, file *importer.File, o importer.LoadOptions) (j importview.Report, err error) {
-	active, err := file.Prepare(a.ctx, r, o)
+func (e Env) importPlan(c *ucli.Context, r *repo.Repository, file *importer.File, o importer.LoadOptions) (j importview.Report, err error) {
+	active, err := file.Prepare(e.Ctx, r, o)
 	if err != nil {
 		return j, err
 	}
 	j = importview.ReportOf(c.Args().First(), file.Draft)
 	j.Status, j.Branch = "planned", o.Branch
-	if j.Files, err = a.writeDraft(file, c.String("output")); err != nil {
+	if j.Files, err = e.writeDraft(file, c.String("output")); err != nil {
 		return j, err
 	}
 	text := "Contract " + j.Contract + " is deployed already and matches the file."
 	if active == "" {
-		plan, err := r.Plan(a.ctx, o.Branch, j.Contract, file.Draft.Source())
+		plan, err := r.Plan(e.Ctx, o.Branch, j.Contract, file.Draft.Source())
 		if err != nil {
 			return j, err
 		}
-		if text, j.Plan = plan.String(), planLines(plan); len(j.Files) == 0 {
-			a.Say("%s\n-- Each table gets the actions add_, change_, remove_ and load_. The whole contract: aergo import %s --draft\n", human.CleanLines(file.Draft.Schema()), j.File)
+		if text, j.Plan = plan.String(), e.PlanLines(plan); len(j.Files) == 0 {
+			e.Say("%s\n-- Each table gets the actions add_, change_, remove_ and load_. The whole contract: aergo import %s --draft\n", human.CleanLines(file.Draft.Schema()), j.File)
 		}
 	} else if file.Change != nil {
-		text, j.Plan = file.Change.Plan.String(), planLines(file.Change.Plan)
+		text, j.Plan = file.Change.Plan.String(), e.PlanLines(file.Change.Plan)
 	}
-	importview.PrintNotes(&a.Printer, file.Draft)
-	a.Say("%s", strings.TrimSpace(human.CleanLines(text)))
+	importview.PrintNotes(e.Printer, file.Draft)
+	e.Say("%s", strings.TrimSpace(human.CleanLines(text)))
 	for _, t := range file.Draft.Tables {
-		importview.PrintPlan(&a.Printer, t)
+		importview.PrintPlan(e.Printer, t)
 	}
 	return j, nil
 }

@@ -1,4 +1,4 @@
-package cli
+package tokencmd
 
 import (
 	"crypto"
@@ -12,16 +12,16 @@ import (
 )
 
 // serverTokens returns the tokens of this folder's server, with those that it shares with other validators.
-func (a *app) serverTokens(r *repo.Repository) token.Store {
+func (e Env) serverTokens(r *repo.Repository) token.Store {
 	var key crypto.Signer
-	if a.forwarded != nil && a.forwarded.Follower != nil {
-		key = a.forwarded.Follower.Key
+	if e.Daemon != nil && e.Daemon.Follower != nil {
+		key = e.Daemon.Follower.Key
 	}
 	return &sharedtoken.Editor{Server: daemon.Tokens(r, key)}
 }
 
 // shareToken gives a token's account the keys of the present validators. If others must sign first, it returns done.
-func (a *app) shareToken(r *repo.Repository, store token.Store, t token.Token) (done bool, err error) {
+func (e Env) shareToken(r *repo.Repository, store token.Store, t token.Token) (done bool, err error) {
 	editor, ok := store.(*sharedtoken.Editor)
 	if !ok {
 		return false, fault.New(fault.InvalidArgument, "Leave out --validators.", "the tokens of this ledger are kept by its host")
@@ -34,16 +34,16 @@ func (a *app) shareToken(r *repo.Repository, store token.Store, t token.Token) (
 		return false, err
 	}
 	editor.Share(t)
-	return a.changes(r, list)
+	return e.Changes(r, list)
 }
 
-// publishToken writes the changes of a shared token to the directory. If that has only made a request, it returns done.
-func (a *app) publishToken(r *repo.Repository, store token.Store) (done bool, err error) {
+// Publish writes the changes of a shared token to the directory. If that has only made a request, it returns done.
+func (e Env) Publish(r *repo.Repository, store token.Store) (done bool, err error) {
 	editor, ok := store.(*sharedtoken.Editor)
 	if !ok {
 		return false, nil
 	}
-	return editor.Publish(func(c dd.Change) (bool, error) { return a.change(r, c) })
+	return editor.Publish(func(c dd.Change) (bool, error) { return e.Change(r, c) })
 }
 
 // sharedText says where a shared token works, and is empty for any other.
@@ -61,8 +61,8 @@ func sharedText(store token.Store, t token.Token) string {
 	return "works on each validator of main"
 }
 
-// unfinishedRevocation explains err if the validators have not confirmed the revocation of a shared token.
-func unfinishedRevocation(t token.Token, err error) error {
+// UnfinishedRevocation explains err if the validators have not confirmed the revocation of a shared token.
+func UnfinishedRevocation(t token.Token, err error) error {
 	if t.Shared != nil && fault.Is(err, fault.OutcomeUnknown) {
 		return fault.New(fault.OutcomeUnknown, "Start the validators that are down, and run the command again: aergo token revoke "+t.Name,
 			"the revocation is unfinished, so the token %s may still work: %w", t.Name, err)

@@ -1,4 +1,4 @@
-package cli
+package tablecmd
 
 import (
 	"errors"
@@ -22,7 +22,8 @@ type exportJSON struct {
 	Tables []export.Written `json:"tables"`
 }
 
-func (a *app) exportCommand() *ucli.Command {
+// ExportCommand returns aergo export.
+func (e Env) ExportCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "export", Usage: "write tables as CSV, xlsx, JSON Lines, SQLite or SQL", ArgsUsage: "FILE|DIR", Category: "work",
 		Flags: []ucli.Flag{
@@ -30,24 +31,24 @@ func (a *app) exportCommand() *ucli.Command {
 			&ucli.StringFlag{Name: "contract", Usage: "export only the tables of contract `N`"},
 			&ucli.StringSliceFlag{Name: "table", Usage: "export only table `T`; may be repeated"},
 		},
-		Action: a.export,
+		Action: e.export,
 	}
 }
 
-func (a *app) export(c *ucli.Context) (err error) {
+func (e Env) export(c *ucli.Context) (err error) {
 	name := c.Args().First()
-	path, err := a.output(name)
+	path, err := e.Output(name)
 	if err != nil {
 		return err
 	}
-	if _, err := a.disk.Lstat(path); err == nil {
+	if _, err := e.Disk.Lstat(path); err == nil {
 		return fault.New(fault.OutputExists, "Choose another name, or move the existing file away.", "%s exists already", name)
 	}
 	format, err := export.FormatOf(name)
 	if err != nil {
 		return err
 	}
-	r, err := a.open()
+	r, err := e.Open()
 	if err != nil {
 		return err
 	}
@@ -60,25 +61,25 @@ func (a *app) export(c *ucli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	list, err := a.exported(r, at, c.String("contract"))
+	list, err := e.exported(r, at, c.String("contract"))
 	if err != nil {
 		return err
 	}
 	where, done := name, export.Result{}
 	if format == export.Folder {
-		where, err = "CSV files in the folder "+name, a.disk.Mkdir(path, 0o755)
+		where, err = "CSV files in the folder "+name, e.Disk.Mkdir(path, 0o755)
 	}
 	if err == nil {
-		done, err = export.Run(a.ctx, export.Job{
+		done, err = export.Run(e.Ctx, export.Job{
 			Repo: r, At: id.String(), Contracts: list, Only: c.StringSlice("table"), Format: format,
-			Create: func(name string) (io.WriteCloser, error) { return a.disk.Create(filepath.Join(path, name)) },
-			Make:   func(write func(path string) error) error { return a.disk.Make(path, write) },
-			Erased: func(rows *sqlcontract.Rows, table string) { a.WarnErased(rows, "The export of "+table) },
+			Create: func(name string) (io.WriteCloser, error) { return e.Disk.Create(filepath.Join(path, name)) },
+			Make:   func(write func(path string) error) error { return e.Disk.Make(path, write) },
+			Erased: func(rows *sqlcontract.Rows, table string) { e.WarnErased(rows, "The export of "+table) },
 		})
 	}
 	if err != nil {
-		if e := a.disk.RemoveAll(path); e != nil { // remove an incomplete export, which would look complete
-			return errors.Join(err, e)
+		if failed := e.Disk.RemoveAll(path); failed != nil { // remove an incomplete export, which would look complete
+			return errors.Join(err, failed)
 		}
 		if fault.Of(err) == nil {
 			return fault.New(fault.FileAccess, "", "%s cannot be written: %w", name, err)
@@ -90,15 +91,15 @@ func (a *app) export(c *ucli.Context) (err error) {
 		total += t.Rows
 	}
 	for _, note := range done.Notes {
-		a.Note("%s", human.Clean(note))
+		e.Note("%s", human.Clean(note))
 	}
-	a.Done("%s with %s exported to %s, as of block %s (number %d).", human.Plural(len(j.Tables), "table"), human.Plural(total, "row"), where, id.Short(), block.Number)
-	return a.document(j)
+	e.Done("%s with %s exported to %s, as of block %s (number %d).", human.Plural(len(j.Tables), "table"), human.Plural(total, "row"), where, id.Short(), block.Number)
+	return e.Document(j)
 }
 
-func (a *app) exported(r *repo.Repository, at, only string) (list []*sqlcontract.Contract, err error) {
+func (e Env) exported(r *repo.Repository, at, only string) (list []*sqlcontract.Contract, err error) {
 	if only != "" {
-		c, err := a.contract(r, at, only)
+		c, err := e.Contract(r, at, only)
 		return []*sqlcontract.Contract{c}, err
 	}
 	if list, err = shell.DeployedContracts(r, at); err == nil && len(list) == 0 {

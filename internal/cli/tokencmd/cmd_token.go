@@ -1,4 +1,4 @@
-package cli
+package tokencmd
 
 import (
 	"cmp"
@@ -28,15 +28,16 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-func (a *app) tokenCommand() *ucli.Command {
+// Command returns aergo token.
+func (e Env) Command() *ucli.Command {
 	expires := &ucli.StringFlag{Name: "expires", Usage: "the token expires after `TIME`, such as 90d, or on a day, or never"}
 	semantics := &ucli.StringFlag{Name: "semantics", Usage: "at the PostgreSQL port, statements mean what they do in `SYSTEM`: postgresql (the default) or sqlite"}
 	return &ucli.Command{
-		Name: "token", Usage: "manage access tokens for HTTP and PostgreSQL clients", ArgsUsage: "[list]", Category: "trust", Action: a.withTokens(a.tokens),
+		Name: "token", Usage: "manage access tokens for HTTP and PostgreSQL clients", ArgsUsage: "[list]", Category: "trust", Action: e.WithTokens(e.tokens),
 		Subcommands: []*ucli.Command{
-			{Name: "list", Usage: "list the tokens", Action: a.withTokens(a.tokens)},
+			{Name: "list", Usage: "list the tokens", Action: e.WithTokens(e.tokens)},
 			{
-				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: a.withTokens(a.tokenNew),
+				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: e.WithTokens(e.tokenNew),
 				Flags: []ucli.Flag{
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated"},
 					&ucli.BoolFlag{Name: "no-read", Usage: "with --call: the token reads nothing but the results of its own calls"},
@@ -46,7 +47,7 @@ func (a *app) tokenCommand() *ucli.Command {
 				},
 			},
 			{
-				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: a.withTokens(a.tokenEdit),
+				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: e.WithTokens(e.tokenEdit),
 				Flags: []ucli.Flag{
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`, and no others; may be repeated"},
 					&ucli.BoolFlag{Name: "new-secret", Usage: "give the token a new secret; the old one stops working immediately"},
@@ -56,40 +57,40 @@ func (a *app) tokenCommand() *ucli.Command {
 					expires, semantics,
 				},
 			},
-			{Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Action: a.withTokens(a.tokenRevoke)},
+			{Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Action: e.WithTokens(e.tokenRevoke)},
 		},
 	}
 }
 
-// withTokens makes an action on the tokens of the ledger. They are on its host, unless a server of this folder runs the command.
-func (a *app) withTokens(action func(*ucli.Context, *repo.Repository, token.Store) error) ucli.ActionFunc {
-	return a.inRepo(func(c *ucli.Context, r *repo.Repository) error {
+// WithTokens makes an action on the tokens of the ledger. They are on its host, unless a server of this folder runs the command.
+func (e Env) WithTokens(action func(*ucli.Context, *repo.Repository, token.Store) error) ucli.ActionFunc {
+	return e.InRepo(func(c *ucli.Context, r *repo.Repository) error {
 		if _, err := flags.Expiry(c, time.Now()); c.IsSet("expires") && err != nil {
 			return err
 		}
 		if s := c.String("semantics"); c.IsSet("semantics") && s != token.PostgreSQL && s != token.SQLite {
 			return fault.New(fault.InvalidArgument, "", "--semantics is %s or %s, not %q", token.PostgreSQL, token.SQLite, s)
 		}
-		if !a.direct() {
-			return action(c, r, a.serverTokens(r))
+		if !e.Direct() {
+			return action(c, r, e.serverTokens(r))
 		}
-		at, err := a.hosts().Locate("")
-		if err := cmp.Or(err, a.refresh()); err != nil {
+		at, err := e.Hosts.Locate("")
+		if err := cmp.Or(err, e.Refresh()); err != nil {
 			return err
 		}
-		return a.hosts().With(at, func(s hostcmd.Session) error { return action(c, r, s.Tokens(a.ctx, at.Path())) })
+		return e.Hosts.With(at, func(s hostcmd.Session) error { return action(c, r, s.Tokens(e.Ctx, at.Path())) })
 	})
 }
 
 // expiryText says when a token expires, or returns "".
-func (a *app) expiryText(t token.Token) string {
+func (e Env) expiryText(t token.Token) string {
 	switch {
 	case t.Expires.IsZero():
 		return ""
 	case t.Expired():
-		return "expired " + a.Date(t.Expires)
+		return "expired " + e.Date(t.Expires)
 	}
-	return "expires " + a.Date(t.Expires)
+	return "expires " + e.Date(t.Expires)
 }
 
 type tokenJSON struct {
@@ -110,7 +111,7 @@ func tokenOf(t token.Token) tokenJSON {
 	return tokenJSON{Name: t.Name, Account: t.Account(), Calls: append([]string{}, t.Calls...), NoRead: t.NoRead, Shared: t.Shared != nil, Expires: t.Expires, Schema: t.Schema, Semantics: t.Semantics}
 }
 
-func (a *app) tokens(c *ucli.Context, r *repo.Repository, store token.Store) error {
+func (e Env) tokens(c *ucli.Context, r *repo.Repository, store token.Store) error {
 	list, err := store.Load()
 	if err != nil {
 		return err
@@ -118,26 +119,20 @@ func (a *app) tokens(c *ucli.Context, r *repo.Repository, store token.Store) err
 	records, lines := []tokenJSON{}, [][]string{}
 	for _, t := range list {
 		records = append(records, tokenOf(t))
-		grants, err := grantsOf(r, t.Account())
+		grants, err := e.GrantsOf(r, t.Account())
 		if err != nil {
 			return err
 		}
 		roles := slicesx.Map(grants, func(g dd.RoleRecord) string { return string(g.Role) + " of " + human.Clean(g.Pattern) })
-		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing") + sqlText(t), a.expiryText(t), sharedText(store, t)})
+		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing") + sqlText(t), e.expiryText(t), sharedText(store, t)})
 	}
-	a.Columns(lines)
-	return a.document(records)
+	e.Columns(lines)
+	return e.Document(records)
 }
 
-// grantsOf returns the roles of an account on branches.
-func grantsOf(r *repo.Repository, account objectstore.Account) ([]dd.RoleRecord, error) {
-	list, err := r.Ledger().Grants()
-	return slices.DeleteFunc(list, func(g dd.RoleRecord) bool { return g.Account != account }), err
-}
-
-func (a *app) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) error {
+func (e Env) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) error {
 	name := c.Args().First()
-	actions, err := a.tokenActions(r, "", c.StringSlice("call"))
+	actions, err := e.Actions(r, "", c.StringSlice("call"))
 	if err != nil {
 		return err
 	}
@@ -171,9 +166,9 @@ func (a *app) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) e
 		err = checkNoRead(r, t)
 	}
 	if err == nil {
-		err = a.issueToken(r, store, t, actions, true)
+		err = e.issueToken(r, store, t, actions, true)
 	}
-	if i, known, e := r.Ledger().Identity(name); err != nil && e == nil && (!known || i.Account != t.Account()) {
+	if i, known, failed := r.Ledger().Identity(name); err != nil && failed == nil && (!known || i.Account != t.Account()) {
 		err = errors.Join(err, token.Remove(store, name))
 	}
 	return err
@@ -197,7 +192,7 @@ func readsNothing(r *repo.Repository, t token.Token) bool {
 	return ledger.IsDenial(r.Ledger().CheckRead(t.Account(), objectstore.Hash{}))
 }
 
-func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Store) error {
+func (e Env) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Store) error {
 	name := c.Args().First()
 	t, err := token.Get(store, name)
 	if err != nil {
@@ -215,75 +210,75 @@ func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Store) 
 	if c.IsSet("call") {
 		calls = c.StringSlice("call")
 	}
-	actions, err := a.tokenActions(r, "", calls)
+	actions, err := e.Actions(r, "", calls)
 	if err != nil {
 		return err
 	}
 	if c.Bool("validators") {
-		if done, err := a.shareToken(r, store, t); done || err != nil {
+		if done, err := e.shareToken(r, store, t); done || err != nil {
 			return err
 		}
 	}
-	return a.issueToken(r, store, t, actions, c.Bool("new-secret"))
+	return e.issueToken(r, store, t, actions, c.Bool("new-secret"))
 }
 
-// tokenAction is an action that a token may call.
-type tokenAction struct {
+// Action is an action that a token may call.
+type Action struct {
 	contract string
 	*sqlcontract.Action
 }
 
-func (x tokenAction) String() string {
+func (x Action) String() string {
 	if x.contract == "" {
 		return token.All
 	}
 	return x.contract + "." + x.Name
 }
 
-// tokenActions finds the actions with these names at a revision. A token cannot be the owner of a contract.
-func (a *app) tokenActions(r *repo.Repository, rev string, names []string) (list []tokenAction, err error) {
+// Actions finds the actions with these names at a revision. A token cannot be the owner of a contract.
+func (e Env) Actions(r *repo.Repository, rev string, names []string) (list []Action, err error) {
 	for _, full := range names {
 		if full == token.All {
-			list = append(list, tokenAction{"", &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Public}})
+			list = append(list, Action{"", &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Public}})
 			continue
 		}
 		if name, ok := strings.CutSuffix(full, ".*"); ok { // INSERT, UPDATE and DELETE
-			contract, err := a.contract(r, rev, name)
+			contract, err := e.Contract(r, rev, name)
 			if err != nil {
 				return nil, err
 			}
 			if len(contract.Writers) == 0 {
 				return nil, fault.New(fault.CallerNotAllowed, "Save the contract: aergo contract show "+name+" > "+name+".sql. Add the line ROLE (clerk) MAY WRITE; to the file. Then: aergo deploy "+name+".sql", "only the owner of %s can write with SQL, and no token can be the owner", name)
 			}
-			list = append(list, tokenAction{name, &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Role, Roles: contract.Writers}})
+			list = append(list, Action{name, &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Role, Roles: contract.Writers}})
 			continue
 		}
-		contract, action, err := a.findAction(r, rev, full)
+		contract, action, err := e.FindAction(r, rev, full)
 		if err != nil {
 			return nil, err
 		}
 		if action.Visibility != sqlcontract.Public && action.Visibility != sqlcontract.Role {
 			return nil, fault.New(fault.CallerNotAllowed, "Choose an action that is PUBLIC or has a ROLE: aergo contract show "+contract, "no token can call %s, because it is %s", full, strings.ToUpper(action.Visibility.String()))
 		}
-		list = append(list, tokenAction{contract, action})
+		list = append(list, Action{contract, action})
 	}
 	return list, nil
 }
 
 // issueToken gives a token its rights and, if asked, a new secret.
-func (a *app) issueToken(r *repo.Repository, store token.Store, t token.Token, actions []tokenAction, renew bool) error {
-	writesRows := func(x tokenAction) bool { return x.contract != "" && x.Name == "*" }
+func (e Env) issueToken(r *repo.Repository, store token.Store, t token.Token, actions []Action, renew bool) error {
+	writesRows := func(x Action) bool { return x.contract != "" && x.Name == "*" }
 	if t.NoRead && (len(actions) == 0 || t.Schema != "" || slices.ContainsFunc(actions, writesRows)) {
 		return fault.New(fault.InvalidArgument, "Name each action with --call CONTRACT.ACTION.", "a token with --no-read needs actions to call, and cannot write tables with SQL")
 	}
-	curl, err := a.curl()
+	curl, err := e.curl(r)
 	if err != nil {
 		return err
 	}
-	if done, err := a.admit(r, t, r.Ledger().Current(), len(actions) > 0 || t.Schema != ""); done || err != nil {
+	if done, err := e.Admit(r, t, r.Ledger().Current(), len(actions) > 0 || t.Schema != ""); done || err != nil {
 		return err
 	}
-	database, err := a.configureSQL(r, store, t)
+	database, err := e.configureSQL(r, store, t)
 	if err != nil {
 		return err
 	}
@@ -297,8 +292,8 @@ func (a *app) issueToken(r *repo.Repository, store token.Store, t token.Token, a
 	if t, err = token.Allow(store, t.Name, calls); err != nil {
 		return err
 	}
-	if a.cmd.IsSet("expires") {
-		at, err := flags.Expiry(a.cmd, time.Now())
+	if e.Cmd().IsSet("expires") {
+		at, err := flags.Expiry(e.Cmd(), time.Now())
 		if err == nil {
 			t, err = token.Expire(store, t.Name, at)
 		}
@@ -312,70 +307,70 @@ func (a *app) issueToken(r *repo.Repository, store token.Store, t token.Token, a
 			return err
 		}
 	}
-	if done, err := a.publishToken(r, store); done || err != nil {
+	if done, err := e.Publish(r, store); done || err != nil {
 		if err == nil && renew {
-			a.Note("Once this request has run, the token has the secret %s, which is shown only now.", secret)
+			e.Note("Once this request has run, the token has the secret %s, which is shown only now.", secret)
 		}
 		return err
 	}
-	if a.JSON {
+	if e.JSON {
 		j := tokenOf(t)
 		j.Secret, j.URL = secret, database.url(t, secret)
-		return a.emit(j)
+		return e.Emit(j)
 	}
 	if what := cmp.Or(strings.Join(calls, ", "), "nothing"); t.Sender != "" {
-		a.Done("Token %s can deliver signed messages to %s, and do nothing else.", t.Name, what)
+		e.Done("Token %s can deliver signed messages to %s, and do nothing else.", t.Name, what)
 		if strings.HasPrefix(t.Sender, "whpk_") && t.Endpoint == "" {
-			a.Say("  If the sender is a ledger or signs with v2a, repeat --sender together with --endpoint.")
+			e.Say("  If the sender is a ledger or signs with v2a, repeat --sender together with --endpoint.")
 		}
 	} else if t.NoRead && readsNothing(r, t) {
-		a.Done("Token %s can call %s, and read only the results of its calls.", t.Name, what)
+		e.Done("Token %s can call %s, and read only the results of its calls.", t.Name, what)
 	} else {
-		a.Done("Token %s can read, and call %s.", t.Name, what)
+		e.Done("Token %s can read, and call %s.", t.Name, what)
 	}
-	a.saySQL(t)
+	e.saySQL(t)
 	if text := sharedText(store, t); text != "" {
-		a.Say("  It %s.", text)
+		e.Say("  It %s.", text)
 	}
-	if text := a.expiryText(t); text != "" {
-		a.Say("  It %s.", text)
+	if text := e.expiryText(t); text != "" {
+		e.Say("  It %s.", text)
 	}
 	if renew {
-		a.Say("  Its secret is shown only now: %s", secret)
+		e.Say("  Its secret is shown only now: %s", secret)
 		if t.Schema != "" {
-			a.Say("  DATABASE_URL=%s", database.url(t, secret))
+			e.Say("  DATABASE_URL=%s", database.url(t, secret))
 		} else if curl != "" {
-			a.Say("  curl -u %s:%s %s%s", t.Name, secret, curl, example)
+			e.Say("  curl -u %s:%s %s%s", t.Name, secret, curl, example)
 		}
 	}
-	if err := a.missingRoles(r, t, actions); err != nil {
+	if err := e.MissingRoles(r, t, actions); err != nil {
 		return err
 	}
 	if t.Schema != "" {
 		if database.next != "" {
-			a.Next("%s", database.next)
+			e.Next("%s", database.next)
 		}
 	} else if curl == "" {
-		a.Next("aergo serve --listen :7070, because the server does not accept connections from other machines now")
-	} else if a.forwarded == nil && !a.hosted() {
-		a.Next("aergo serve")
+		e.Next("aergo serve --listen :7070, because the server does not accept connections from other machines now")
+	} else if e.Daemon == nil && !e.Hosted() {
+		e.Next("aergo serve")
 	}
 	return nil
 }
 
-// missingRoles says which roles of contracts a token still needs.
-func (a *app) missingRoles(r *repo.Repository, t token.Token, actions []tokenAction) error {
+// MissingRoles says which roles of contracts a token still needs.
+func (e Env) MissingRoles(r *repo.Repository, t token.Token, actions []Action) error {
 	for _, x := range actions {
 		has := x.Visibility == sqlcontract.Public
 		for _, role := range x.Roles {
-			held, err := a.holdsRole(r, "", x.contract, role, t.Account())
+			held, err := e.HoldsRole(r, "", x.contract, role, t.Account())
 			if err != nil {
 				return err
 			}
 			has = has || held
 		}
 		if !has {
-			a.Say("  %s needs the role %s. Grant it: aergo grant %s --contract %s --to %s", x, strings.Join(x.Roles, " or "), x.Roles[0], x.contract, t.Name)
+			e.Say("  %s needs the role %s. Grant it: aergo grant %s --contract %s --to %s", x, strings.Join(x.Roles, " or "), x.Roles[0], x.contract, t.Name)
 		}
 	}
 	return nil
@@ -393,9 +388,9 @@ func exampleCall(contract string, action *sqlcontract.Action) string {
 	return fmt.Sprintf(`{"contract": %q, "action": %q, "args": {%s}}`, contract, action.Name, strings.Join(args, ", "))
 }
 
-// admit registers the name of a token's account, and grants it a role on a branch unless it has a sufficient one. If others must
+// Admit registers the name of a token's account, and grants it a role on a branch unless it has a sufficient one. If others must
 // sign first, it returns done.
-func (a *app) admit(r *repo.Repository, t token.Token, branch string, calls bool) (done bool, err error) {
+func (e Env) Admit(r *repo.Repository, t token.Token, branch string, calls bool) (done bool, err error) {
 	account := t.Account()
 	descriptor, err := t.Descriptor()
 	if err != nil {
@@ -408,7 +403,7 @@ func (a *app) admit(r *repo.Repository, t token.Token, branch string, calls bool
 	case !known:
 		list = append(list, dd.AddIdentity{Name: t.Name, Descriptor: descriptor})
 	case i.Account != account:
-		roles, err := grantsOf(r, i.Account)
+		roles, err := e.GrantsOf(r, i.Account)
 		if err != nil {
 			return false, err
 		}
@@ -418,7 +413,7 @@ func (a *app) admit(r *repo.Repository, t token.Token, branch string, calls bool
 		}
 		return false, fault.New(fault.StateConflict, next, "the name %s belongs to the account %s, and this server has no token for it", t.Name, i.Account)
 	}
-	grants, err := grantsOf(r, account)
+	grants, err := e.GrantsOf(r, account)
 	if err != nil {
 		return false, err
 	}
@@ -436,65 +431,26 @@ func (a *app) admit(r *repo.Repository, t token.Token, branch string, calls bool
 			list = append(list, dd.Grant{Role: role, Pattern: preview.Folder + "*", Account: account})
 		}
 	}
-	return a.changes(r.WithMessage(repo.TokenGrant), list)
+	return e.Changes(r.WithMessage(repo.TokenGrant), list)
 }
 
 // curl returns the end of a command line for the API; see serving.curl.
-func (a *app) curl() (string, error) {
-	if a.forwarded != nil {
-		return a.forwarded.Curl, nil
+func (e Env) curl(r *repo.Repository) (string, error) {
+	if e.Daemon != nil {
+		return e.Daemon.Curl, nil
 	}
-	if a.hosted() {
-		at, err := a.hosts().Locate("")
+	if e.Hosted() {
+		at, err := e.Hosts.Locate("")
 		if err != nil {
 			return "", err
 		}
-		cert, err := at.Certificate(a.ctx)
+		cert, err := at.Certificate(e.Ctx)
 		return daemon.CurlAt(at.Host.URL, at.Path(), cert), err
 	}
-	dir := a.repo.Dir()
+	dir := r.Dir()
 	set, err := daemon.ReadSettings(dir)
 	if err != nil {
 		return "", err
 	}
-	return daemon.Curl(dir, a.daemonConfig(set).Settings)
-}
-
-func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository, store token.Store) error {
-	t, err := token.Revoke(store, c.Args().First())
-	if err != nil {
-		return err
-	}
-	return unfinishedRevocation(t, a.revoking(r, t.Account(), func() error { return a.removeToken(r, store, t) }))
-}
-
-// removeToken revokes the roles of a stopped token, and then deletes its key unless that owns a schema.
-func (a *app) removeToken(r *repo.Repository, store token.Store, t token.Token) error {
-	if done, err := a.publishToken(r, store); done || err != nil {
-		return err
-	}
-	name := t.Name
-	grants, err := grantsOf(r, t.Account())
-	if err != nil {
-		return err
-	}
-	list := slicesx.Map(grants, func(g dd.RoleRecord) dd.Change {
-		return dd.Revoke{Role: g.Role, Pattern: g.Pattern, Account: g.Account}
-	})
-	if done, err := a.changes(r, list); done || err != nil {
-		return err
-	}
-	if t.Schema == "" {
-		if err := token.Remove(store, name); err != nil {
-			return err
-		}
-		if done, err := a.publishToken(r, store); done || err != nil {
-			return err
-		}
-	}
-	a.Done("Token %s is revoked. Its transactions remain in the ledger under its name.", name)
-	if t.Schema != "" {
-		a.Say("  The server keeps its key, because no other can change the schema %s. To use it again: aergo token new %s", t.Schema, name)
-	}
-	return a.document(tokenOf(t))
+	return daemon.Curl(dir, e.DaemonConfig(set).Settings)
 }

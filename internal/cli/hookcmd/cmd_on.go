@@ -1,4 +1,4 @@
-package cli
+package hookcmd
 
 import (
 	"cmp"
@@ -32,9 +32,10 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) onCommand() *ucli.Command {
+// Command returns aergo on.
+func (e Env) Command() *ucli.Command {
 	return &ucli.Command{
-		Name: "on", Usage: "add a hook: run a program or notify a URL on an event", ArgsUsage: "[list] | EVENT URL | EVENT -- PROGRAM…", Category: "work", Action: a.inRepo(a.on),
+		Name: "on", Usage: "add a hook: run a program or notify a URL on an event", ArgsUsage: "[list] | EVENT URL | EVENT -- PROGRAM…", Category: "work", Action: e.InRepo(e.on),
 		Flags: []ucli.Flag{
 			&ucli.StringSliceFlag{Name: "call", Usage: "let the program call the action `CONTRACT.ACTION`; may be repeated"},
 			&ucli.StringSliceFlag{Name: "fetch", Usage: "allow a WebAssembly module to send HTTPS requests to `HOST`; may be repeated"},
@@ -45,16 +46,16 @@ func (a *app) onCommand() *ucli.Command {
 			&ucli.StringFlag{Name: "as", Usage: "send only what `WHO` may read, not what you may read"},
 		},
 		Subcommands: []*ucli.Command{
-			{Name: "list", Usage: "list the hooks: what ran, what waits and what failed", Action: a.inRepo(a.hooks)},
-			{Name: "again", Usage: "retry a failed hook now", ArgsUsage: "NAME", Action: a.inRepo(a.onAgain)},
-			{Name: "skip", Usage: "skip the events for which a hook has failed", ArgsUsage: "NAME", Action: a.inRepo(a.onAgain)},
-			{Name: "remove", Usage: "remove a hook", ArgsUsage: "NAME", Action: a.inRepo(a.onRemove)},
+			{Name: "list", Usage: "list the hooks: what ran, what waits and what failed", Action: e.InRepo(e.hooks)},
+			{Name: "again", Usage: "retry a failed hook now", ArgsUsage: "NAME", Action: e.InRepo(e.onAgain)},
+			{Name: "skip", Usage: "skip the events for which a hook has failed", ArgsUsage: "NAME", Action: e.InRepo(e.onAgain)},
+			{Name: "remove", Usage: "remove a hook", ArgsUsage: "NAME", Action: e.InRepo(e.onRemove)},
 		},
 	}
 }
 
-// hookJSON is a hook with its progress.
-type hookJSON struct {
+// Record is a hook with its progress.
+type Record struct {
 	hook.Hook
 	hook.State
 	Waiting int       `json:"waiting"`              // undelivered messages, at most MaxCounted
@@ -64,33 +65,33 @@ type hookJSON struct {
 
 var errHookOnNode = fault.New(fault.InvalidArgument, "In the owner's replica: aergo on …, then aergo node use", "a node runs only the hooks that ledger owners assign to it")
 
-func (a *app) onNode() bool { return a.forwarded != nil && a.forwarded.HooksChanged == nil }
+func (e Env) onNode() bool { return e.Daemon != nil && e.Daemon.HooksChanged == nil }
 
-func (a *app) on(c *ucli.Context, r *repo.Repository) error {
+func (e Env) on(c *ucli.Context, r *repo.Repository) error {
 	switch {
 	case c.NArg() == 0:
-		return a.hooks(c, r)
+		return e.hooks(c, r)
 	case c.NArg() == 1:
 		return fault.New(fault.InvalidArgument, fmt.Sprintf("aergo on %q -- PROGRAM · aergo on %[1]q URL", c.Args().First()), "there is no program and no URL after the event")
-	case a.onNode():
+	case e.onNode():
 		return errHookOnNode
 	}
-	h, err := a.newHook(c, r)
+	h, err := e.newHook(c, r)
 	if err != nil {
 		return err
 	}
-	if h.URL == "" && !h.Sandboxed() && a.forwarded != nil && a.forwarded.Follower == nil {
+	if h.URL == "" && !h.Sandboxed() && e.Daemon != nil && e.Daemon.Follower == nil {
 		return fault.New(fault.InvalidArgument, "Compile the program to FILE.wasm. Or run it on your own machine: aergo clone ADDRESS DIR && cd DIR && aergo follow", "a multi-ledger host runs only WebAssembly modules")
 	}
-	return a.addHook(r, h, c.StringSlice("call"))
+	return e.Add(r, h, c.StringSlice("call"))
 }
 
-// addHook stores a hook that may call some actions, and prints the result.
-func (a *app) addHook(r *repo.Repository, h hook.Hook, actions []string) error {
-	if a.onNode() {
+// Add stores a hook that may call some actions, and prints the result.
+func (e Env) Add(r *repo.Repository, h hook.Hook, actions []string) error {
+	if e.onNode() {
 		return errHookOnNode
 	}
-	done, err := a.allow(r, &h, actions)
+	done, err := e.allow(r, &h, actions)
 	if done || err != nil {
 		return err
 	}
@@ -98,46 +99,46 @@ func (a *app) addHook(r *repo.Repository, h hook.Hook, actions []string) error {
 	if h, err = hook.Set(dir, h); err != nil {
 		return err
 	}
-	a.hooksChanged()
-	j, err := a.hookRecord(r, h)
+	e.hooksChanged()
+	j, err := e.hookRecord(r, h)
 	if err != nil {
 		return err
 	}
-	if a.JSON {
-		return a.emit(j)
+	if e.JSON {
+		return e.Emit(j)
 	}
 	when := "at each " + h.On + " of " + human.Clean(h.Branch)
 	if !j.Next.IsZero() {
 		when = "at " + h.On + ", next " + human.LocalDate(j.Next)
 	}
 	if h.URL != "" {
-		a.Done("%s gets a message %s.", human.Clean(j.URL), when)
-		a.Say("  The receiver can verify the signatures with these values:\n  endpoint  %s\n  key       %s", h.ID, j.Key)
+		e.Done("%s gets a message %s.", human.Clean(j.URL), when)
+		e.Say("  The receiver can verify the signatures with these values:\n  endpoint  %s\n  key       %s", h.ID, j.Key)
 	} else {
-		a.Done("%s runs %s.", human.Clean(h.Target()), when)
+		e.Done("%s runs %s.", human.Clean(h.Target()), when)
 		if h.Sandboxed() {
-			a.Say("  It runs in a sandbox, without files, and can reach %s.", cmp.Or(human.Clean(strings.Join(h.Fetch, ", ")), "no network"))
+			e.Say("  It runs in a sandbox, without files, and can reach %s.", cmp.Or(human.Clean(strings.Join(h.Fetch, ", ")), "no network"))
 		}
 		if h.Signs {
-			a.Say("  With its own key it can call %s.", strings.Join(actions, ", "))
+			e.Say("  With its own key it can call %s.", strings.Join(actions, ", "))
 		}
 	}
-	if a.forwarded == nil {
-		a.Next("aergo serve, because hooks run only while a server is running")
+	if e.Daemon == nil {
+		e.Next("aergo serve, because hooks run only while a server is running")
 	}
 	return nil
 }
 
 // newHook reads a hook from the command line.
-func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err error) {
-	account := a.account()
+func (e Env) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err error) {
+	account := e.Account()
 	if c.IsSet("as") {
-		if account, err = a.accountOf(c.String("as")); err != nil {
+		if account, err = e.AccountOf(c.String("as")); err != nil {
 			return h, err
 		}
 	}
 	h = hook.Hook{On: c.Args().First(), Branch: c.String("branch"), Name: c.String("name"), Account: string(account), Rows: c.Bool("rows")}
-	if e, _ := a.reviews(); strings.HasPrefix(h.On, mergerequest.Contract+".") && e.Enabled() {
+	if reviews, _ := e.Reviews(); strings.HasPrefix(h.On, mergerequest.Contract+".") && reviews.Enabled() {
 		h.Branch = cmp.Or(h.Branch, mergerequest.Branch)
 	}
 	h.Branch = cmp.Or(h.Branch, r.Ledger().Current())
@@ -148,7 +149,7 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 		return h, err
 	}
 	h.After = jsonview.ID(b.Head)
-	if err := a.checkEvent(r, h); err != nil {
+	if err := e.checkEvent(r, h); err != nil {
 		return h, err
 	}
 	if h.Rows && h.On != hook.Block {
@@ -171,7 +172,7 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 		if h.Seconds < 1 {
 			return h, fault.New(fault.InvalidFlagValue, "aergo on … --timeout 10m", "--timeout must be 1s or more")
 		}
-		if h.Folder, err = filepath.Abs(a.absolutePath(".")); err != nil {
+		if h.Folder, err = filepath.Abs(e.AbsolutePath(".")); err != nil {
 			return h, err
 		}
 		if line := h.Folder + ": " + strings.Join(h.Program, " "); !utf8.ValidString(line) {
@@ -207,7 +208,7 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 var unnamed = regexp.MustCompile(`[^a-z0-9._-]+`)
 
 // checkEvent fails if an event can never happen.
-func (a *app) checkEvent(r *repo.Repository, h hook.Hook) error {
+func (e Env) checkEvent(r *repo.Repository, h hook.Hook) error {
 	if h.On == hook.Block {
 		return nil
 	}
@@ -216,7 +217,7 @@ func (a *app) checkEvent(r *repo.Repository, h hook.Hook) error {
 		_, err := hook.ParseSchedule(h.On)
 		return err
 	}
-	k, err := a.contract(r, h.Branch, contract)
+	k, err := e.Contract(r, h.Branch, contract)
 	if err != nil {
 		return err
 	}
@@ -241,11 +242,11 @@ func (a *app) checkEvent(r *repo.Repository, h hook.Hook) error {
 }
 
 // allow gives a hook a key of its own, if its program makes calls. If others must sign first, it returns done.
-func (a *app) allow(r *repo.Repository, h *hook.Hook, names []string) (done bool, err error) {
+func (e Env) allow(r *repo.Repository, h *hook.Hook, names []string) (done bool, err error) {
 	if len(names) == 0 {
 		return false, nil
 	}
-	actions, err := a.tokenActions(r, h.Branch, names)
+	actions, err := e.Tokens.Actions(r, h.Branch, names)
 	if err != nil {
 		return false, err
 	}
@@ -257,25 +258,25 @@ func (a *app) allow(r *repo.Repository, h *hook.Hook, names []string) (done bool
 	if t.Hash != nil {
 		return false, fault.New(fault.AlreadyExists, "aergo on … --name NAME", "the name %s belongs to an API token, and a hook needs another name", h.Name)
 	}
-	if done, err := a.admit(r, t, h.Branch, true); done || err != nil {
+	if done, err := e.Tokens.Admit(r, t, h.Branch, true); done || err != nil {
 		return done, err
 	}
 	if t, err = token.Allow(token.Folder(dir), t.Name, names); err != nil {
 		return false, err
 	}
 	h.Signs, h.Account = true, string(keys.Account(t.Key))
-	return false, a.missingRoles(r, t, actions)
+	return false, e.Tokens.MissingRoles(r, t, actions)
 }
 
 // hooksChanged tells the server, if there is one.
-func (a *app) hooksChanged() {
-	if a.forwarded != nil && a.forwarded.HooksChanged != nil {
-		a.forwarded.HooksChanged()
+func (e Env) hooksChanged() {
+	if e.Daemon != nil && e.Daemon.HooksChanged != nil {
+		e.Daemon.HooksChanged()
 	}
 }
 
-func (a *app) hookRecord(r *repo.Repository, h hook.Hook) (j hookJSON, err error) {
-	j = hookJSON{Hook: h, State: hook.StateOf(metadir.Path(r.Dir(), ""), h)}
+func (e Env) hookRecord(r *repo.Repository, h hook.Hook) (j Record, err error) {
+	j = Record{Hook: h, State: hook.StateOf(metadir.Path(r.Dir(), ""), h)}
 	j.Witness = nil // it may have a secret
 	if h.URL != "" {
 		j.URL = human.WithoutPasswords(h.URL)
@@ -293,36 +294,36 @@ func (a *app) hookRecord(r *repo.Repository, h hook.Hook) (j hookJSON, err error
 		j.Next = t.Next(time.Now())
 		return j, nil
 	}
-	j.Waiting, err = daemon.CountWaiting(a.ctx, r.As(objectstore.Account(h.Account)).Ledger(), h, j.Last)
+	j.Waiting, err = daemon.CountWaiting(e.Ctx, r.As(objectstore.Account(h.Account)).Ledger(), h, j.Last)
 	if fault.Of(err) != nil { // the hook may no longer read the branch; its own error reports that
 		err = nil
 	}
-	if a.forwarded == nil { // they wait for the next server
+	if e.Daemon == nil { // they wait for the next server
 		j.Waiting, j.Running = min(j.Waiting+j.Running, daemon.MaxCounted), 0
 	}
 	return j, err
 }
 
-func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
+func (e Env) hooks(_ *ucli.Context, r *repo.Repository) error {
 	list, err := hook.List(metadir.Path(r.Dir(), ""))
 	if err != nil {
 		return err
 	}
-	records, lines, below := []hookJSON{}, [][]string{}, map[int]string{}
+	records, lines, below := []Record{}, [][]string{}, map[int]string{}
 	for _, h := range list {
-		j, err := a.hookRecord(r, h)
+		j, err := e.hookRecord(r, h)
 		if err != nil {
 			return err
 		}
 		how := "has not run yet"
 		if !j.Ran.IsZero() {
-			how = "ran " + a.Date(j.Ran)
+			how = "ran " + e.Date(j.Ran)
 		}
 		if j.Running > 0 && j.Ran.IsZero() {
 			how = "started"
 		}
 		if j.Error != "" {
-			how = "failing since " + a.Date(j.Failing)
+			how = "failing since " + e.Date(j.Failing)
 			if j.Stopped.After(j.Again) {
 				how = "stopped"
 			} else if j.Resting {
@@ -332,7 +333,7 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 		if j.Hold.Gone {
 			how = "stopped by the receiver"
 		} else if !j.Hold.Until.IsZero() {
-			how = "paused by the receiver until " + a.Date(j.Hold.Until)
+			how = "paused by the receiver until " + e.Date(j.Hold.Until)
 		}
 		if j.Running > 0 {
 			how += fmt.Sprintf(", %d running", j.Running)
@@ -340,7 +341,7 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 		if j.Failures > 0 {
 			how += fmt.Sprintf(", %d failed", j.Failures)
 		}
-		if text := a.failures(j); text != "" {
+		if text := e.failures(j); text != "" {
 			below[len(lines)] = text
 		}
 		if j.Waiting == daemon.MaxCounted {
@@ -354,10 +355,10 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 		records = append(records, j)
 		lines = append(lines, []string{h.Name, human.Clean(h.On), human.Clean(h.Branch), human.Clean(human.WithoutPasswords(h.Target())), how})
 	}
-	if a.JSON {
-		return a.emit(records)
+	if e.JSON {
+		return e.Emit(records)
 	}
-	a.ColumnsWithNotes(lines, below)
+	e.ColumnsWithNotes(lines, below)
 	return nil
 }
 
@@ -365,7 +366,7 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 const mostShown = 3
 
 // failures describes the failed deliveries of a hook, or returns "".
-func (a *app) failures(j hookJSON) string {
+func (e Env) failures(j Record) string {
 	var list []string
 	add := func(where string, t hook.Trial) {
 		list = append(list, where+human.Clean(t.Error))
@@ -382,7 +383,7 @@ func (a *app) failures(j hookJSON) string {
 		if tx, _, ok := strings.Cut(what, "."); ok {
 			what = "transaction " + tx[:7]
 		}
-		when := "next attempt " + a.Date(x.Next)
+		when := "next attempt " + e.Date(x.Next)
 		if x.Resting {
 			when = "no more attempts"
 		}
@@ -400,25 +401,25 @@ func (a *app) failures(j hookJSON) string {
 	return strings.Join(list, "\n    ")
 }
 
-func (a *app) onAgain(c *ucli.Context, r *repo.Repository) error {
+func (e Env) onAgain(c *ucli.Context, r *repo.Repository) error {
 	skip := c.Command.Name == "skip"
 	h, err := hook.RetryFailed(metadir.Path(r.Dir(), ""), c.Args().First(), skip)
 	if err != nil {
 		return err
 	}
-	a.hooksChanged()
+	e.hooksChanged()
 	if skip {
-		a.Done("%s skips the events that failed.", h.Name)
+		e.Done("%s skips the events that failed.", h.Name)
 	} else {
-		a.Done("%s runs again.", h.Name)
+		e.Done("%s runs again.", h.Name)
 	}
-	if a.forwarded == nil {
-		a.Next("aergo serve, because hooks run only while a server is running")
+	if e.Daemon == nil {
+		e.Next("aergo serve, because hooks run only while a server is running")
 	}
 	return nil
 }
 
-func (a *app) onRemove(c *ucli.Context, r *repo.Repository) error {
+func (e Env) onRemove(c *ucli.Context, r *repo.Repository) error {
 	name, dir := c.Args().First(), metadir.Path(r.Dir(), "")
 	h, err := hook.Get(dir, name)
 	if err != nil {
@@ -427,10 +428,10 @@ func (a *app) onRemove(c *ucli.Context, r *repo.Repository) error {
 	if err := hook.Remove(dir, name); err != nil {
 		return err
 	}
-	a.hooksChanged()
-	a.Done("Hook %s is removed.", name)
+	e.hooksChanged()
+	e.Done("Hook %s is removed.", name)
 	if h.Signs {
-		a.Next("aergo token revoke %s, if no other host runs the hook: its key can still call actions", name)
+		e.Next("aergo token revoke %s, if no other host runs the hook: its key can still call actions", name)
 	}
 	return nil
 }

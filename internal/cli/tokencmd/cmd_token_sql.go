@@ -1,4 +1,4 @@
-package cli
+package tokencmd
 
 import (
 	"cmp"
@@ -17,17 +17,17 @@ import (
 )
 
 // configureSQL stores the schema of a token, and the value of --semantics. For a token with a schema it returns the database.
-func (a *app) configureSQL(r *repo.Repository, store token.Store, t token.Token) (d sqlDatabase, err error) {
-	if a.cmd.IsSet("schema") || a.cmd.IsSet("semantics") {
-		_, err = token.SetSQL(store, t.Name, t.Schema, cmp.Or(a.cmd.String("semantics"), t.Semantics))
+func (e Env) configureSQL(r *repo.Repository, store token.Store, t token.Token) (d sqlDatabase, err error) {
+	if e.Cmd().IsSet("schema") || e.Cmd().IsSet("semantics") {
+		_, err = token.SetSQL(store, t.Name, t.Schema, cmp.Or(e.Cmd().String("semantics"), t.Semantics))
 	}
 	switch current := r.Ledger().Current(); {
 	case err != nil || t.Schema == "":
 		return d, err
-	case a.forwarded == nil && a.hosted():
-		return a.hostedDatabase(current)
+	case e.Daemon == nil && e.Hosted():
+		return e.hostedDatabase(current)
 	default:
-		return a.localDatabase(r.Dir(), current)
+		return e.localDatabase(r.Dir(), current)
 	}
 }
 
@@ -48,9 +48,9 @@ func (d sqlDatabase) url(t token.Token, secret string) string {
 	return (&url.URL{Scheme: "postgresql", User: url.UserPassword(t.Name, secret), Host: d.address, Path: "/" + d.name}).String()
 }
 
-func (a *app) localDatabase(dir, on string) (d sqlDatabase, err error) {
-	if a.forwarded != nil && a.forwarded.SQLAddress != "" {
-		return sqlDatabase{address: a.forwarded.SQLAddress, name: on}, nil
+func (e Env) localDatabase(dir, on string) (d sqlDatabase, err error) {
+	if e.Daemon != nil && e.Daemon.SQLAddress != "" {
+		return sqlDatabase{address: e.Daemon.SQLAddress, name: on}, nil
 	}
 	set, err := daemon.ReadSettings(dir)
 	if err != nil {
@@ -64,8 +64,8 @@ func (a *app) localDatabase(dir, on string) (d sqlDatabase, err error) {
 	return sqlDatabase{daemon.SQLAddress(at), on, "aergo serve --sql " + listen}, nil
 }
 
-func (a *app) hostedDatabase(on string) (d sqlDatabase, err error) {
-	at, err := a.hosts().Locate("")
+func (e Env) hostedDatabase(on string) (d sqlDatabase, err error) {
+	at, err := e.Hosts.Locate("")
 	if err != nil {
 		return d, err
 	}
@@ -74,8 +74,8 @@ func (a *app) hostedDatabase(on string) (d sqlDatabase, err error) {
 		return d, err
 	}
 	port := 0
-	err = a.hosts().With(at, func(s hostcmd.Session) (err error) {
-		port, err = hosting.OpSQLPort.Do(a.ctx, s.Client, at.Path())
+	err = e.Hosts.With(at, func(s hostcmd.Session) (err error) {
+		port, err = hosting.OpSQLPort.Do(e.Ctx, s.Client, at.Path())
 		return err
 	})
 	if port == 0 {
@@ -99,10 +99,10 @@ func sqlText(t token.Token) (text string) {
 }
 
 // saySQL says what is special about a token at the PostgreSQL port.
-func (a *app) saySQL(t token.Token) {
+func (e Env) saySQL(t token.Token) {
 	if t.Semantics == token.SQLite {
-		a.Say("  At the PostgreSQL port its statements have SQLite's semantics.")
+		e.Say("  At the PostgreSQL port its statements have SQLite's semantics.")
 	} else if t.Schema != "" {
-		a.Say("  At the PostgreSQL port it can create and write the tables of the schema %s.", t.Schema)
+		e.Say("  At the PostgreSQL port it can create and write the tables of the schema %s.", t.Schema)
 	}
 }

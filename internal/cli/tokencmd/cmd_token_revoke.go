@@ -1,0 +1,49 @@
+package tokencmd
+
+import (
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (e Env) tokenRevoke(c *ucli.Context, r *repo.Repository, store token.Store) error {
+	t, err := token.Revoke(store, c.Args().First())
+	if err != nil {
+		return err
+	}
+	return UnfinishedRevocation(t, e.Revoking(r, t.Account(), func() error { return e.removeToken(r, store, t) }))
+}
+
+// removeToken revokes the roles of a stopped token, and then deletes its key unless that owns a schema.
+func (e Env) removeToken(r *repo.Repository, store token.Store, t token.Token) error {
+	if done, err := e.Publish(r, store); done || err != nil {
+		return err
+	}
+	name := t.Name
+	grants, err := e.GrantsOf(r, t.Account())
+	if err != nil {
+		return err
+	}
+	list := slicesx.Map(grants, func(g dd.RoleRecord) dd.Change {
+		return dd.Revoke{Role: g.Role, Pattern: g.Pattern, Account: g.Account}
+	})
+	if done, err := e.Changes(r, list); done || err != nil {
+		return err
+	}
+	if t.Schema == "" {
+		if err := token.Remove(store, name); err != nil {
+			return err
+		}
+		if done, err := e.Publish(r, store); done || err != nil {
+			return err
+		}
+	}
+	e.Done("Token %s is revoked. Its transactions remain in the ledger under its name.", name)
+	if t.Schema != "" {
+		e.Say("  The server keeps its key, because no other can change the schema %s. To use it again: aergo token new %s", t.Schema, name)
+	}
+	return e.Document(tokenOf(t))
+}
