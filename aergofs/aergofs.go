@@ -10,6 +10,7 @@
 package aergofs
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	_ "embed" // for the contract of files
@@ -41,15 +42,37 @@ func Start(ctx context.Context, r *repo.Repository, key crypto.Signer, branch st
 	if has, err := hasFiles(ctx, r, branch); has || err != nil {
 		return err
 	}
-	_, err := r.Deploy(ctx, key, branch, ledger.FilesContract, filesSource)
+	source, err := sourceFor(r.Ledger(), branch)
+	if err != nil {
+		return err
+	}
+	_, err = r.Deploy(ctx, key, branch, ledger.FilesContract, source)
 	if !fault.Is(err, fault.NotProducer) {
 		return err
 	}
 	if r.IsAhead() {
-		_, _, err := r.CallAhead(ctx, key, repo.Deploy{Branch: branch, Contract: ledger.FilesContract, Source: filesSource})
+		_, _, err := r.CallAhead(ctx, key, repo.Deploy{Branch: branch, Contract: ledger.FilesContract, Source: source})
 		return err
 	}
 	return fault.New(fault.NotProducer, "Ask the producer of the branch to store the first file there.", "the branch has no files yet, and only its producer can store the first file: %w", err)
+}
+
+// sourceFor returns the contract of files for a branch. It has an INVARIANT if the branch requires one, or main, which may merge it.
+func sourceFor(l *ledger.Ledger, branch string) (string, error) {
+	state, err := l.DD().Head()
+	if err != nil {
+		return "", err
+	}
+	for _, name := range []string{cmp.Or(branch, l.Current()), "main"} {
+		b, _, err := state.BranchNamed(name)
+		if err != nil {
+			return "", err
+		}
+		if b.Protection != nil && b.Protection.Invariants {
+			return filesSource + "\nINVARIANT absolute_path FOR EACH file CHECK (path GLOB '/?*');\n", nil
+		}
+	}
+	return filesSource, nil
 }
 
 // hasFiles tells whether there is a table of files at a revision.
