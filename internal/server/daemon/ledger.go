@@ -204,7 +204,7 @@ func (o ledgerService) describe(_ *server, s *Started) error {
 func (o ledgerService) target(s *server, _ string) (Target, func()) {
 	t := Target{
 		Repository: o.With(repo.Options{Await: o.gatewayLedger(s).Await}), Curl: s.curl(o.place), SQLAddress: s.sqlAddress(),
-		Follower: o.follower, HooksChanged: o.hooks.Reload, Problems: health.Of(s.health.Err()),
+		Follower: o.follower, HooksChanged: o.hooks.Reload, Problems: append(health.Of(s.health.Err()), o.silentValidators()...),
 	}
 	if s.web != nil {
 		t.CloneAddress = s.address(o.place, o.Ledger().ID())

@@ -1,10 +1,14 @@
 package daemon
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	gosync "sync"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -16,7 +20,7 @@ const probeEvery = 3 * time.Second
 type answering struct{ accounts gosync.Map }
 
 func (a *answering) set(who objectstore.Account, answers bool) {
-	if a.has(who) != answers {
+	if was, _ := a.accounts.Load(who); was != answers {
 		a.accounts.Store(who, answers)
 	}
 }
@@ -24,6 +28,34 @@ func (a *answering) set(who objectstore.Account, answers bool) {
 func (a *answering) has(who objectstore.Account) bool {
 	answers, _ := a.accounts.Load(who)
 	return answers == true
+}
+
+// silent reports whether the last message for a validator has failed.
+func (a *answering) silent(who objectstore.Account) bool {
+	answers, _ := a.accounts.Load(who)
+	return answers == false
+}
+
+// silentValidators names the validators of the directory that do not answer. It is only for aergo status, because this server is healthy.
+func (o ledgerService) silentValidators() []health.Problem {
+	const task = "reaching the validators of the directory"
+	head, err := o.Ledger().DD().Head()
+	if err != nil {
+		return []health.Problem{health.Failure(task, err)}
+	}
+	var names []string
+	for _, account := range head.Validators() {
+		if o.answering.silent(account) {
+			names = append(names, cmp.Or(o.Ledger().NameOf(account), string(account)))
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []health.Problem{{
+		Task: task, What: fmt.Sprintf("%s silent (%d of %d)", strings.Join(names, ", "), len(names), len(head.Validators())),
+		Next: "Start their servers. Without a quorum, changes of rights wait.",
+	}}
 }
 
 // probe sends empty messages to the other validators, until the transport ends.
