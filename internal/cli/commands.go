@@ -98,6 +98,7 @@ func (a *app) prepare(parent string, c *ucli.Command) {
 			}
 			err := a.tracked(name, func() error { return action(ctx) })
 			if err == nil {
+				err = a.followValidators()
 				a.nextPushChange()
 			}
 			if !errors.Is(err, errServed) {

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/sharedtoken"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -24,6 +25,7 @@ func (a *app) change(r *repo.Repository, change dd.Change) (done bool, err error
 
 // changeBy is change with a key and the account for which it signs.
 func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Account, change dd.Change) (done bool, err error) {
+	a.changed = append(a.changed, change)
 	st, err := r.Ask(a.ctx, key, repo.Change{Change: change}, as)
 	switch f := fault.Of(err); {
 	case f != nil && f.ID == fault.NoChange:
@@ -97,4 +99,28 @@ func (a *app) changeAndTellBy(r *repo.Repository, key crypto.Signer, as objectst
 	a.names = nil
 	a.Done("Applied in directory block #%d: %s.", last.Number, human.Clean(last.Text(a.Who)))
 	return a.document(jsonview.OperationOf(last))
+}
+
+// followValidators updates the shared tokens if the command has changed the validators of main, or their keys.
+func (a *app) followValidators() error {
+	if a.repo == nil || len(a.changed) == 0 {
+		return nil
+	}
+	state, err := a.repo.Ledger().DD().Head()
+	affected := false
+	for i := 0; err == nil && !affected && i < len(a.changed); i++ {
+		affected, err = sharedtoken.Affects(state, a.changed[i])
+	}
+	if err != nil || !affected {
+		return err
+	}
+	if a.requested || a.request != nil {
+		a.Note("A removed validator can still sign for tokens after this request has run. Then run for each: aergo token edit NAME --validators")
+		return nil
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	return a.tokens().FollowValidators(a.repo, func(c dd.Change) error { return a.repo.Change(a.ctx, key, c) })
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/cli/tokencmd"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
@@ -23,6 +24,9 @@ func (a *app) problems(r *repo.Repository) []health.Problem {
 		err = errors.Join(err, sso.Failed(dir))
 	}
 	list := health.Of(err)
+	if err := tokencmd.CheckValidators(r); err != nil {
+		list = append(list, health.Failure("moving tokens to the present validators", err))
+	}
 	if a.forwarded != nil {
 		for _, p := range a.forwarded.Problems {
 			if !slices.ContainsFunc(list, func(q health.Problem) bool { return q.Task == p.Task }) {

@@ -12,10 +12,12 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/hostcmd"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/pgclient"
@@ -116,6 +118,10 @@ func (e Env) tokens(c *ucli.Context, r *repo.Repository, store token.Store) erro
 	if err != nil {
 		return err
 	}
+	hooks, err := hook.List(metadir.Path(r.Dir(), ""))
+	if err != nil {
+		return err
+	}
 	records, lines := []tokenJSON{}, [][]string{}
 	for _, t := range list {
 		records = append(records, tokenOf(t))
@@ -124,7 +130,11 @@ func (e Env) tokens(c *ucli.Context, r *repo.Repository, store token.Store) erro
 			return err
 		}
 		roles := slicesx.Map(grants, func(g dd.RoleRecord) string { return string(g.Role) + " of " + human.Clean(g.Pattern) })
-		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing") + sqlText(t), e.expiryText(t), sharedText(store, t)})
+		state := sharedText(store, t)
+		if t.Hash == nil && !slices.ContainsFunc(hooks, func(h hook.Hook) bool { return h.Signs && h.Name == t.Name }) {
+			state = stoppedText(t, len(grants) > 0)
+		}
+		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing") + sqlText(t), e.expiryText(t), state})
 	}
 	e.Columns(lines)
 	return e.Document(records)

@@ -1,10 +1,13 @@
 package tokencmd
 
 import (
+	"fmt"
+
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -46,4 +49,12 @@ func (e Env) removeToken(r *repo.Repository, store token.Store, t token.Token) e
 		e.Say("  The server keeps its key, because no other can change the schema %s. To use it again: aergo token new %s", t.Schema, name)
 	}
 	return e.Document(tokenOf(t))
+}
+
+// stoppedText describes a token without a secret.
+func stoppedText(t token.Token, hasRoles bool) string {
+	if t.Schema != "" && !hasRoles {
+		return "revoked"
+	}
+	return fmt.Sprintf("half revoked or half made. To finish: aergo token revoke %s · aergo token new %[1]s", human.Clean(t.Name))
 }

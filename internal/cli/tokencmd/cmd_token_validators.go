@@ -2,9 +2,11 @@ package tokencmd
 
 import (
 	"crypto"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/sharedtoken"
 	"github.com/aergo-git/aergo-git/internal/server/token"
@@ -12,7 +14,7 @@ import (
 )
 
 // serverTokens returns the tokens of this folder's server, with those that it shares with other validators.
-func (e Env) serverTokens(r *repo.Repository) token.Store {
+func (e Env) serverTokens(r *repo.Repository) *sharedtoken.Editor {
 	var key crypto.Signer
 	if e.Daemon != nil && e.Daemon.Follower != nil {
 		key = e.Daemon.Follower.Key
@@ -68,4 +70,48 @@ func UnfinishedRevocation(t token.Token, err error) error {
 			"the revocation is unfinished, so the token %s may still work: %w", t.Name, err)
 	}
 	return err
+}
+
+// rekeyAdvice says how to finish what FollowValidators could not do.
+const rekeyAdvice = "For each token, as an admin on a server that has it: aergo token edit NAME --validators"
+
+// FollowValidators moves the shared tokens to the present validators, after a command has changed these.
+func (e Env) FollowValidators(r *repo.Repository, apply func(dd.Change) error) error {
+	stale, err := staleTokens(r)
+	for i := 0; err == nil && i < len(stale); i++ { // all keys come first, because they lock a removed validator out
+		err = apply(stale[i].Rekey)
+	}
+	if err != nil {
+		return fault.New(fault.StateConflict, rekeyAdvice, "the validators have changed, but the earlier ones can still sign for tokens: %w", err)
+	}
+	editor := e.serverTokens(r)
+	for _, t := range stale {
+		readable, err := editor.Reencrypt(t.Name, apply)
+		if err != nil {
+			return fault.New(fault.StateConflict, rekeyAdvice, "the validators have changed, but the new ones do not accept all tokens yet: %w", err)
+		}
+		e.Say("  Only the present producers of main can sign for the token %s. If a removed one may know its secret: aergo token edit %[1]s --new-secret", t.Name)
+		if !readable {
+			e.Say("  A new one accepts it after you run this on a server that has the token: aergo token edit %s --validators", t.Name)
+		}
+	}
+	return nil
+}
+
+// CheckValidators fails if a shared token has the keys of earlier validators.
+func CheckValidators(r *repo.Repository) error {
+	stale, err := staleTokens(r)
+	if err != nil || len(stale) == 0 {
+		return err
+	}
+	names := slicesx.Map(stale, func(t sharedtoken.StaleToken) string { return t.Name })
+	return fault.New(fault.StateConflict, rekeyAdvice, "the earlier validators of main can still sign for %s", strings.Join(names, ", "))
+}
+
+func staleTokens(r *repo.Repository) ([]sharedtoken.StaleToken, error) {
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	return sharedtoken.Stale(state)
 }

@@ -72,7 +72,11 @@ func (e *Editor) Publish(apply func(dd.Change) (waiting bool, err error)) (waiti
 }
 
 func (e *Editor) encrypt(t token.Token) ([]byte, error) {
-	_, holders, err := e.validators()
+	state, err := e.Directory()
+	if err != nil {
+		return nil, err
+	}
+	holders, err := holderKeys(state)
 	if err == nil && len(holders) == 0 { // the token can no longer be shared
 		holders, err = e.publicKeys()
 	}
@@ -108,25 +112,8 @@ func (e *Editor) validators() (state dd.State, public [][]byte, err error) {
 	if err != nil || main.Protection == nil || len(main.Protection.Council) == 0 {
 		return state, nil, err
 	}
-	for _, account := range slices.Concat(main.Protection.Council, main.Protection.Standbys) {
-		data, err := state.Described(account)
-		if err != nil {
-			return state, nil, err
-		}
-		if data == nil { // the directory knows only the keys of accounts that have a name
-			continue
-		}
-		descriptor, err := sign.ParseDescriptor(data)
-		if err != nil {
-			return state, nil, err
-		}
-		for _, key := range descriptor.Keys() {
-			if descriptor.Threshold() == 1 && len(key) == ed25519.PublicKeySize && !contains(public, key) {
-				public = append(public, key)
-			}
-		}
-	}
-	return state, public, nil
+	public, err = holderKeys(state)
+	return state, public, err
 }
 
 func contains(list [][]byte, key []byte) bool {
@@ -171,6 +158,9 @@ func (e *Editor) Begin(name string) error {
 // KeyChanges returns what gives a token's account exactly the keys of the present validators: one change, or none.
 func (e *Editor) KeyChanges(t token.Token) ([]dd.Change, error) {
 	state, validators, err := e.validators()
+	if err == nil && t.Shared != nil {
+		validators, err = holderKeys(state)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -184,15 +174,7 @@ func (e *Editor) KeyChanges(t token.Token) ([]dd.Change, error) {
 	if !known || identity.Account != t.Account() {
 		return nil, fault.New(fault.StateConflict, "", "the directory does not have the account of the token %s", t.Name)
 	}
-	present, changes, err := dd.PresentKeys(state, identity)
-	if err != nil {
-		return nil, err
-	}
-	if wanted, err := (derivation{state.Ledger(), t.Name, changes}).descriptor(validators); err != nil || bytes.Equal(wanted.Bytes(), present.Bytes()) {
-		return nil, err
-	}
-	next, err := derivation{state.Ledger(), t.Name, changes + 1}.descriptor(validators)
-	return []dd.Change{dd.SetKeys{Account: identity.Account, Descriptor: next.Bytes()}}, err
+	return keyChanges(state, identity, validators)
 }
 
 // Share drafts a token as a shared one. Apply its KeyChanges first.
