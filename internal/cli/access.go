@@ -70,6 +70,11 @@ func (a *app) withContractRoles(c *ucli.Command) *ucli.Command {
 			if err != nil {
 				return nil, nil //nolint:nilerr // the person is only in other ledgers
 			}
+			if rules, err := a.repo.Ledger().AccessOf(account); err != nil {
+				return nil, err
+			} else if rules != nil {
+				a.Say("In this ledger: restricted by read rules, so no role allows cloning, branching, proposing, approving or merging")
+			}
 			is, err := a.accessOf(a.repo, account)
 			for _, role := range is.ContractRoles {
 				a.Say("In this ledger: role %s of contract %s, on %s", role.Role, role.Contract, strings.Join(role.Branches, ", "))

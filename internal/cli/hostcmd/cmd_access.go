@@ -30,7 +30,7 @@ func (e Env) AccessCommand() *ucli.Command {
 // rights says what each role allows.
 var rights = map[dd.Role]string{
 	dd.Reader: "read", dd.Writer: "read, call, propose, approve", dd.Producer: "read, call, propose, approve, merge",
-	dd.Admin: "read, grant roles, and merge if also writer", dd.Machine: "read, make blocks", dd.Registrar: "add people",
+	dd.Admin: "read, grant roles, and merge if also writer", dd.Machine: "read, make blocks", dd.Registrar: "add people", dd.Caller: "call",
 }
 
 // PrintAccess prints the roles of a person with their sources. where names the ledgers that were searched.

@@ -7,8 +7,11 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sync"
 )
 
 // JoinCommand returns aergo join.
@@ -54,8 +57,22 @@ func (e Env) join(c *ucli.Context) error {
 		if i.Ledger() != "" {
 			j.Clone = j.Host + "/" + i.Ledger()
 			next = "aergo clone " + human.ShellWord(human.Clean(j.Clone))
+			if i.Role == dd.Caller || e.restricted(s, j.Clone) {
+				next = "aergo call CONTRACT.ACTION --server " + human.ShellWord(human.Clean(j.Clone))
+				if i.Role == dd.Reader {
+					next = `aergo query "SELECT …" --server ` + human.ShellWord(human.Clean(j.Clone))
+				}
+			}
 		}
 		e.Next("%s", next)
 		return e.Document(j)
 	})
+}
+
+// restricted reports whether read rules keep the user from cloning a ledger. It asks for no files, which needs the same right.
+func (e Env) restricted(s Session, ledgerURL string) bool {
+	conn := &sync.Client{Address: sync.Address{URL: ledgerURL, Server: s.Host.Server}, Key: s.Key}
+	defer conn.Close()
+	err := conn.Files(e.Ctx, nil, func(objectstore.Kind, []byte) error { return nil })
+	return fault.Is(err, fault.Restricted) // aergo clone reports any other error
 }

@@ -78,7 +78,11 @@ func (s *Session) Commit(ctx context.Context, call repo.Call) (repo.Result, erro
 		return repo.Result{}, fault.New(fault.OutcomeUnknown, "Do not repeat the write before you have read whether it was applied.",
 			"the producer has not responded in time, so the outcome is unknown: transaction %s is stored, and may still be applied", id)
 	case a.Receipt.Status != sqlcontract.StatusOK:
-		return a.Result, &fault.Error{ID: a.Receipt.Code, What: sqlcontract.Explain(a.Receipt), Err: a.Receipt.Cause(), Next: "No row changed. The ledger records the attempt: aergo show " + id}
+		next := "No row changed. The ledger records the attempt: aergo show " + id
+		if s.Admit(Unrestricted, "clone") != nil { // that command needs a clone
+			next = "No row changed. The ledger records the attempt as transaction " + id + "."
+		}
+		return a.Result, &fault.Error{ID: a.Receipt.Code, What: sqlcontract.Explain(a.Receipt), Err: a.Receipt.Cause(), Next: next}
 	}
 	return a.Result, nil
 }
