@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -49,11 +51,14 @@ func (a *app) accountOf(who string) (objectstore.Account, error) {
 		return objectstore.Account(who), nil
 	}
 	if who == "you" { // as the log prints it
-		if own := a.account(); own != "" {
+		if own := cmp.Or(a.onServer, a.account()); own != "" {
 			return own, nil
 		}
 	}
 	own := a.keyring.Own(who)
+	if a.onServer != "" && own.Account != "" && own.Account == a.account() {
+		return a.onServer, nil
+	}
 	var named objectstore.Account
 	if a.repo != nil {
 		i, _, err := a.repo.Ledger().Identity(who)

@@ -80,6 +80,7 @@ func (a *app) callOnServer(c *ucli.Context) error {
 		return err
 	}
 	defer client.Close()
+	a.onServer = client.Account()
 	name, actionName, hasAction := strings.Cut(c.Args().First(), ".")
 	contract, err := client.Contract(a.ctx, c.String("branch"), name)
 	if err != nil {
@@ -96,7 +97,18 @@ func (a *app) callOnServer(c *ucli.Context) error {
 	if call.Args, err = a.callArgs(c, nil, action); err != nil {
 		return err
 	}
-	receipt, err := client.Call(a.ctx, contract, call, c.Bool("final"))
+	if err := resolveInputs(action, call.Args, refuseName); err != nil {
+		return err
+	}
+	var receipt apiclient.Receipt
+	switch {
+	case !action.ReadOnly:
+		receipt, err = client.Call(a.ctx, contract, call, c.Bool("final"))
+	case c.Bool("final"):
+		err = fault.New(fault.UnknownFlag, "aergo call … --server ADDRESS", "--final waits for validators to sign a block, and a READONLY action makes none")
+	default:
+		receipt, err = client.Read(a.ctx, contract, call)
+	}
 	if err != nil {
 		return err
 	}
@@ -111,6 +123,9 @@ func (a *app) printReceipt(r apiclient.Receipt) error {
 	if r.Waiting {
 		a.Note("%s has not run yet. It waits on the server for the producer of the branch.", r.Call)
 		return nil
+	}
+	if r.Transaction == "" { // a READONLY action
+		return a.PrintRows(r.Columns, apiclient.Cells(r.Columns, r.Rows))
 	}
 	block := "block"
 	if r.Stage == "final" {

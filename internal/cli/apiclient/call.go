@@ -3,6 +3,7 @@ package apiclient
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"maps"
 	"net/http"
@@ -29,17 +30,32 @@ type Contract struct {
 
 // Contract reads a contract. The empty branch is main.
 func (c *Client) Contract(ctx context.Context, branch, name string) (Contract, error) {
-	branch = cmp.Or(branch, "main")
-	i := slices.IndexFunc(c.status.Branches, func(b jsonview.Branch) bool { return b.Name == branch })
-	if i < 0 {
+	branch = cmp.Or(branch, mainBranch)
+	on, listed := c.branch(branch)
+	if !listed {
 		return Contract{}, fault.New(fault.NoSuchBranch, "Name another one with --branch.", "the server has no branch %s that you may use", branch)
 	}
+	contract, err := c.contractAt(ctx, branch, name)
+	contract.branch = on
+	return contract, err
+}
+
+func (c *Client) branch(name string) (_ jsonview.Branch, listed bool) {
+	for _, b := range c.status.Branches {
+		if b.Name == name {
+			return b, true
+		}
+	}
+	return jsonview.Branch{}, false
+}
+
+func (c *Client) contractAt(ctx context.Context, revision, name string) (Contract, error) {
 	var full httpapi.FullContract
-	if err := c.do(ctx, http.MethodGet, "/contracts/"+url.PathEscape(name)+"?at="+url.QueryEscape(branch), nil, &full); err != nil {
+	if err := c.do(ctx, http.MethodGet, "/contracts/"+url.PathEscape(name)+"?at="+url.QueryEscape(revision), nil, &full); err != nil {
 		return Contract{}, err
 	}
 	compiled, err := sqlcontract.Compile(name, full.Source)
-	return Contract{compiled, objectstore.Account(full.Owner), c.status.Branches[i]}, err
+	return Contract{Contract: compiled, owner: objectstore.Account(full.Owner)}, err
 }
 
 // Receipt is the server's answer to a call.
@@ -63,6 +79,21 @@ func Event(e jsonview.Event) sqlcontract.Event {
 		event.Values = append(event.Values, cell(e.Fields[name]))
 	}
 	return event
+}
+
+// Read runs a READONLY action without a transaction.
+func (c *Client) Read(ctx context.Context, contract Contract, call repo.Call) (r Receipt, err error) {
+	q := httpapi.CallRequest{Contract: contract.Name, Action: call.Action, Branch: contract.branch.Name, Gas: call.GasLimit}
+	if len(call.Args) > 0 {
+		if q.Args, err = json.Marshal(jsonview.Cells(call.Args)); err != nil {
+			return r, err
+		}
+	}
+	body, err := json.Marshal(q)
+	if err == nil {
+		err = c.do(ctx, http.MethodPost, "/calls", body, &r)
+	}
+	return r, err
 }
 
 // Call signs and submits a call of a contract. With final, the server refuses it unless validators make the branch's blocks.

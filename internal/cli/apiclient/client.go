@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/server/httpapi"
 	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -27,6 +28,8 @@ const maxResponse = 256 << 20
 
 // timeout is how long one request may take.
 const timeout = 10 * time.Minute
+
+const mainBranch = "main"
 
 // Client is one account's connection to one ledger. Close it.
 type Client struct {
@@ -53,6 +56,9 @@ func Connect(ctx context.Context, address sync.Address, key crypto.Signer) (*Cli
 	}
 	return c, nil
 }
+
+// Account returns the account for which the client's key signs. For a key that was added to an account, only the server knows it.
+func (c *Client) Account() objectstore.Account { return objectstore.Account(c.status.Account) }
 
 // Close closes the connection.
 func (c *Client) Close() { c.conn.Close() }

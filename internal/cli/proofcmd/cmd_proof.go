@@ -34,13 +34,13 @@ func (e Env) ProofCommand() *ucli.Command {
 					output, full, e.ServerFlag, &ucli.StringFlag{Name: "at", Usage: "prove the row at revision `REV`"},
 					&ucli.BoolFlag{Name: "link", Usage: "include all that a linked ledger needs, at any size, and the contract's source"},
 				},
-				Action: e.hereOrOnServer(e.proofRow, "rows"),
+				Action: e.hereOrOnServer(e.proofRow, e.fetchRow),
 			},
 			{
 				Name: "file", Usage: "prove which file the ledger has at a path", ArgsUsage: "PATH[@REV]",
 				Flags: []ucli.Flag{output, full, &ucli.Int64Flag{Name: "part", Usage: "include the 1 MB part of the file that contains byte `N`"}}, Action: e.InRepo(e.proofFile),
 			},
-			{Name: "tx", Usage: "prove a transaction and its result", ArgsUsage: "ID", Flags: []ucli.Flag{output, full, e.ServerFlag}, Action: e.hereOrOnServer(e.proofTransaction, "transactions")},
+			{Name: "tx", Usage: "prove a transaction and its result", ArgsUsage: "ID", Flags: []ucli.Flag{output, full, e.ServerFlag}, Action: e.hereOrOnServer(e.proofTransaction, e.fetchTransaction)},
 			{
 				Name: "consistency", Usage: "prove that the head of a branch extends an earlier block", ArgsUsage: "REV [BRANCH]",
 				Flags: []ucli.Flag{output}, Action: e.InRepo(e.proofConsistency),

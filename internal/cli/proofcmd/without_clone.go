@@ -2,19 +2,18 @@ package proofcmd
 
 import (
 	"net/url"
-	"strconv"
-	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/server/human"
-	"github.com/aergo-git/aergo-git/ledger/proof"
+	"github.com/aergo-git/aergo-git/internal/cli/apiclient"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// hereOrOnServer returns an action that runs here, or with --server fetches a proof of this kind.
-func (e Env) hereOrOnServer(here func(*ucli.Context, *repo.Repository) error, kind string) ucli.ActionFunc {
+// A fetchFunc gets the proof that a command line asks for from a server.
+type fetchFunc func(c *ucli.Context, client *apiclient.Client, options url.Values) (apiclient.Proof, error)
+
+// hereOrOnServer returns an action that runs here, or with --server fetches the proof.
+func (e Env) hereOrOnServer(here func(*ucli.Context, *repo.Repository) error, fetch fetchFunc) ucli.ActionFunc {
 	return func(c *ucli.Context) error {
 		if !c.IsSet("server") {
 			return e.InRepo(here)(c)
@@ -24,31 +23,24 @@ func (e Env) hereOrOnServer(here func(*ucli.Context, *repo.Repository) error, ki
 			return err
 		}
 		defer client.Close()
-		query := url.Values{"key": c.Args().Tail(), "full": {strconv.FormatBool(c.Bool("full"))}}
-		if c.IsSet("at") {
-			query.Set("at", c.String("at"))
+		options := url.Values{}
+		for _, flag := range []string{"full", "link"} {
+			if c.Bool(flag) {
+				options.Set(flag, "true")
+			}
 		}
-		if c.Bool("link") {
-			query.Set("link", "true")
-		}
-		data, report, err := client.Proof(e.Ctx, kind, c.Args().First(), query)
+		p, err := fetch(c, client, options)
 		if err != nil {
 			return err
 		}
-		return e.writeProof(report.Ledger, data, subject(report))
+		return e.writeProof(p.Ledger, p.Data, p.Subject())
 	}
 }
 
-// subject names what a proof is about. A dishonest server could prove something other than what it was asked for.
-func subject(p proof.Report) string {
-	row := "row " + p.Contract + "." + p.Table + " " + strings.Join(slicesx.Map(p.Key, human.Cell), " ")
-	switch p.Kind {
-	case "transaction":
-		return "transaction " + p.Transaction.Short()
-	case "consistency":
-		return "the history since " + p.Block.Short()
-	case "absent":
-		return "the absence of " + row
-	}
-	return row
+func (e Env) fetchRow(c *ucli.Context, client *apiclient.Client, options url.Values) (apiclient.Proof, error) {
+	return client.ProveRow(e.Ctx, c.String("at"), c.Args().First(), c.Args().Tail(), options)
+}
+
+func (e Env) fetchTransaction(c *ucli.Context, client *apiclient.Client, options url.Values) (apiclient.Proof, error) {
+	return client.ProveTransaction(e.Ctx, c.Args().First(), options)
 }

@@ -76,11 +76,15 @@ func TestPeopleWorkWithoutAClone(t *testing.T) {
 	f.says(run(f.kiosk, "call", "firm.by"), "Did you mean firm.buy?")
 	f.says(run(f.kiosk, "call", "firm.set_cost", "sku=tea", "cost=3"), "the cost is not accepted")
 	f.says(run(f.kiosk, "call", "firm.mine", "--final"), "validator", "!✓")
+	f.says(run(f.kiosk, "call", "firm.write_memo", "body=", "--final"), "validator", "!✓")
+	f.says(run(f.kiosk, "call", "firm.mine", "--json"), `"rows"`, `!"block"`)
+	f.says(f.bySQL(f.kiosk, "CALL firm.buy('z', 'none', '')"), "as transaction", "!aergo show")
 	f.says(run(f.kiosk, "query", "SELECT * FROM firm.item"), "AG0574")
 
 	phone := f.withKeyFile(user{Token: token.Token{Key: ledgertest.Key("phone")}})
 	f.do("identity", "add-key", "ann", keys.PublicLine(phone.Key, ""), "--key", f.ann.keyFile, "--yes")
 	f.says(run(phone, "call", "firm.mine", "--format", "csv"), "n\n1\n")
+	f.says(run(phone, "call", "firm.buy", "--who", "id=you", "sku=tea", "note=", "--json"), `"ok"`, "!"+string(keys.Account(phone.Key)))
 
 	stranger := f.withKeyFile(user{Token: token.Token{Key: ledgertest.Key("stranger")}})
 	f.says(run(stranger, "call", "firm.mine"), "AG0501")
@@ -90,6 +94,8 @@ func TestPeopleWorkWithoutAClone(t *testing.T) {
 	f.do("branch", "price", "main", "1")
 	f.do("grant", "caller", "--to", "anybody", "--contract", "firm", "--yes")
 	f.says(run(stranger, "call", "firm.buy", "id=b", "sku=tea", "note="), "✓ firm.buy", "fee")
+	f.says(run(stranger, "call", "firm.mine", "--format", "csv"), "n\n1\n", "!block", "!fee")
+	f.says(run(stranger, "call", "firm.mine", "--gas", "1000001"), "at most 1000000 gas")
 	f.says(run(stranger, "call", "coin"), "no contract coin")
 	f.says(run(stranger, "query", "SELECT * FROM firm.item"), "AG0574")
 }

@@ -64,7 +64,8 @@ func (l Ledger) Prove(with func(by crypto.Signer) ([]byte, error)) ([]byte, erro
 // Gateway admits the clients of one server. All protocols of the server share it. It is safe for concurrent use.
 type Gateway struct {
 	Options
-	slots *fairshare.Limiter
+	slots     *fairshare.Limiter
+	strangers *fairshare.Limiter // see strangersTurn
 }
 
 // New returns a Gateway.
@@ -75,5 +76,5 @@ func New(o Options) *Gateway {
 	if o.Activity == nil {
 		o.Activity = activity.New(activity.Options{})
 	}
-	return &Gateway{Options: o, slots: fairshare.NewLimiter(Slots())}
+	return &Gateway{Options: o, slots: fairshare.NewLimiter(Slots()), strangers: fairshare.NewLimiter(1)}
 }

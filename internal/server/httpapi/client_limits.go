@@ -40,8 +40,8 @@ func limitClient(ctx huma.Context, next func(huma.Context)) {
 	switch op.OperationID {
 	case "submit", "submit-prepared": // They wait for a block, and not for somebody's slow queries.
 	case "call", "receive", "preview", "preview-deploy", "preview-end": // the same
-		if c.client.Signer == nil {
-			err = &problem{status: http.StatusUnauthorized, Code: fault.PermissionDenied, What: "only a token can call without a signature", Next: "Sign the call yourself, or ask the person who runs the server for a token: aergo token new NAME"}
+		if reads := op.OperationID == "call" && c.Account != ""; c.client.Signer == nil && !reads {
+			err = needsToken()
 		} else if strings.HasPrefix(op.OperationID, "preview") && !c.mayPreview(op.OperationID) {
 			err = fault.New(fault.PermissionDenied, "A preview is a temporary branch for a pull request. Use the token that aergo db preview shows.", "only the token for previews can make or change a preview")
 		}
@@ -73,6 +73,10 @@ func limitClient(ctx huma.Context, next func(huma.Context)) {
 		r.Body = b
 	}
 	next(ctx)
+}
+
+func needsToken() error {
+	return &problem{status: http.StatusUnauthorized, Code: fault.PermissionDenied, What: "only a token can call without a signature", Next: "Sign the call yourself, or ask the person who runs the server for a token: aergo token new NAME"}
 }
 
 func busy(why string) error {

@@ -149,7 +149,10 @@ func writeRoutes(api huma.API) {
 	addRoute(api, "POST", "/calls", "call", "Call an action, and let the server sign the call", func(ctx context.Context, c *call, in *struct {
 		Key  string `header:"Idempotency-Key" doc:"alternative to idempotency_key in the body"`
 		Body CallRequest
-	}) (out Receipt, err error) { // share has let only tokens pass
+	}) (out Receipt, err error) {
+		if c.client.Signer == nil {
+			return c.callReadOnly(ctx, in.Body)
+		}
 		in.Body.Key = cmp.Or(in.Body.Key, in.Key)
 		if err := c.client.May(in.Body.Contract, in.Body.Action); err != nil {
 			return out, err
@@ -164,6 +167,26 @@ func writeRoutes(api huma.API) {
 		}
 		return c.answerOf(ctx, a), nil
 	})
+}
+
+// callReadOnly answers a client that has logged in with its own key. The server cannot sign for it, so it can only read.
+func (c *call) callReadOnly(ctx context.Context, w CallRequest) (out Receipt, err error) {
+	contract, err := c.contract(w.Branch, w.Contract)
+	if err != nil {
+		return out, err
+	}
+	if action := contract.Action(w.Action); action == nil || !action.ReadOnly {
+		return out, needsToken()
+	}
+	call, err := c.call(w)
+	if err != nil {
+		return out, err
+	}
+	receipt, err := c.gateway.Read(ctx, c.Session, c.sender, call)
+	if err != nil && receipt.Status != sqlcontract.StatusFailed {
+		return out, err
+	}
+	return Receipt{Result: jsonview.ResultOf(repo.Result{Receipt: receipt})}, nil
 }
 
 // prepare makes an unsigned request for the holder of a key to sign.
