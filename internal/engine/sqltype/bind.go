@@ -22,6 +22,7 @@ type Env struct {
 	// Numbered writes each parameter as ?N. SQLite needs quadratic time for many names.
 	Numbered bool
 
+	Adhoc    bool   // the statement may call HiddenFunction
 	Fixed    bool   // the value must depend on the row alone, as in a CHECK or an index
 	Migrates bool   // the statement may choose the values of columns that are GENERATED ALWAYS AS IDENTITY
 	Site     string // names the statement within its contract, so that two places generate different UUIDs
@@ -47,6 +48,7 @@ type Use struct {
 	Table      *Table
 	Column     string // empty if the name is the table's
 	Star       bool   // the place is a star, which stands for this column and others
+	Written    bool   // the name is in the column list of an INSERT, or before the = of a SET
 	Result     bool   // the name is also that of a result column
 }
 

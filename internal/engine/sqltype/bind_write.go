@@ -75,7 +75,9 @@ func (b *binder) written(t *rangeTable, names []name) (list []*Column) {
 		for i := 0; i < len(all) && b.spend(1); i++ {
 			if strings.EqualFold(all[i].Name, n.text) {
 				c = &all[i]
-				b.use(n.span, t.table, c.Name)
+				if t.table != nil && !b.describing {
+					b.uses = append(b.uses, Use{Start: n.start, End: n.end, Table: t.table, Column: c.Name, Written: true})
+				}
 				break
 			}
 		}

@@ -53,6 +53,9 @@ var jsonRows = &Routine{
 		{Name: "parent", Type: Integer}, {Name: "fullkey", Type: Text}, {Name: "path", Type: Text}},
 }
 
+// HiddenFunction takes the name of a table, and fails. Read rules put it into ad-hoc statements, for rows that their signer may not change.
+const HiddenFunction = "aergo_hidden"
+
 // function binds the call of a function, an aggregate or a window function.
 func (b *binder) function(e *expr, in *scope) value {
 	args := b.exprs(e.args, in)
@@ -72,6 +75,11 @@ func (b *binder) function(e *expr, in *scope) value {
 	}
 	if (e.text == "min" || e.text == "max") && len(args) == 1 {
 		b.breakTies(args[0])
+	}
+	if e.text == HiddenFunction && b.Adhoc {
+		b.mayFail()
+		b.requireAll(args, Text)
+		return value{typ: Bool}
 	}
 	if strings.HasPrefix(e.text, "aergo_") && b.Schema.Routine("", e.text) == nil {
 		b.refuse(e, Syntax, "no such function: "+e.text, "")

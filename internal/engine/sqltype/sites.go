@@ -8,6 +8,8 @@ type Sites struct {
 
 	Target   Site     // the written table; zero for a query or a CALL
 	Assigned []string // the columns after SET
+	Inserts  bool     // it is an INSERT
+	Values   []Value  // after SET, and in the VALUES of an INSERT
 	Joins    bool     // it is an UPDATE with a FROM
 	Choices  []Choice // one for an UPDATE, for a DELETE, and for each DO UPDATE
 	// Equal has the SQL of the literal or parameter that the WHERE of an UPDATE or DELETE requires a column to equal.
@@ -25,6 +27,13 @@ type Site struct {
 // the place for it.
 type Choice struct{ Start, End int }
 
+// Value is an expression that a statement stores. If an INSERT has no column list, Columns is nil, and Position counts from 0.
+type Value struct {
+	Start, End int
+	Columns    []string
+	Position   int
+}
+
 // SitesOf parses one query, INSERT, UPDATE, DELETE or CALL. The error is an [*Error].
 func SitesOf(sql string) (Sites, error) {
 	p := newParser(sql)
@@ -40,15 +49,37 @@ func SitesOf(sql string) (Sites, error) {
 	if s.target != nil && !s.target.called {
 		sites.Target = s.target.site()
 	}
+	sites.Inserts, sites.Values = s.insert, s.insertedValues()
 	for _, a := range s.set {
+		v := Value{Start: a.value.start, End: a.value.end}
 		for _, column := range a.columns {
-			sites.Assigned = append(sites.Assigned, column.text)
+			v.Columns = append(v.Columns, column.text)
 		}
+		sites.Assigned, sites.Values = append(sites.Assigned, v.Columns...), append(sites.Values, v)
 	}
 	for _, e := range equalities(s.body.where) {
 		sites.Equal[e.args[0].text] = sql[e.args[1].start:e.args[1].end]
 	}
 	return sites, nil
+}
+
+func (s *statement) insertedValues() (list []Value) {
+	if !s.insert || s.query == nil {
+		return nil
+	}
+	for _, a := range s.query.arms {
+		if !a.values {
+			return nil
+		}
+		for i, x := range a.items {
+			v := Value{Start: x.expr.start, End: x.expr.end, Position: i}
+			if i < len(s.columns) {
+				v.Columns = []string{s.columns[i].text}
+			}
+			list = append(list, v)
+		}
+	}
+	return list
 }
 
 func (s *source) site() Site {

@@ -200,7 +200,8 @@ func (c *compiler) bind(p *pending, vars variables, n int) {
 	open := map[int]string{}
 	env := c.env(p.site(n))
 	env.Fixed, typing.Takes = p.use == useCheck, map[string]bool{}
-	env.Numbered = p.action != nil && ir.IsAdhoc(p.action.Name) && len(vars) > MaxArguments
+	env.Adhoc = p.action != nil && ir.IsAdhoc(p.action.Name)
+	env.Numbered = env.Adhoc && len(vars) > MaxArguments
 	p.q.Params = nil
 	env.Param = func(name string, number int) sqltype.Type {
 		if env.Numbered {

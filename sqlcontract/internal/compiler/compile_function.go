@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 )
 
 func functionNames(c *ir.Contract) []string {
@@ -60,13 +61,14 @@ type Generators struct {
 	NextKey func(table, column string) (any, error)
 }
 
-// DefineGenerators defines the generators on a connection.
+// DefineGenerators defines the generators and [sqltype.HiddenFunction] on a connection.
 func DefineGenerators(conn *sqlite.Conn, g Generators) error {
 	text := func(v any) string { s, _ := v.(string); return s }
 	return errors.Join(
 		conn.CreateFunction(sqltype.NowFunction, 0, false, func([]any) (any, error) { return g.Now() }),
 		conn.CreateFunction(sqltype.UUIDFunction, 1, false, func(x []any) (any, error) { return g.UUID(text(x[0])) }),
 		conn.CreateFunction(ir.NextKeyFunction, 2, false, func(x []any) (any, error) { return g.NextKey(text(x[0]), text(x[1])) }),
+		conn.CreateFunction(sqltype.HiddenFunction, 1, false, func(x []any) (any, error) { return nil, txfail.OnData(fault.Restricted, text(x[0])) }),
 	)
 }
 

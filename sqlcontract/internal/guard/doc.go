@@ -6,15 +6,17 @@
 //
 //	UPDATE salary SET note = :p1 WHERE amount > :p2;
 //
-//	UPDATE salary SET note = :p1
-//	WHERE (id) IN (SELECT id FROM salary WHERE account = @caller)
-//	  AND CASE WHEN (id) IN (SELECT id FROM salary WHERE account = @caller) THEN (amount > :p2) END;
+//	UPDATE salary SET note = :p1 WHERE (id) IN (
+//	  SELECT id FROM (SELECT id, amount, note FROM salary WHERE account = @caller ORDER BY id LIMIT -1 OFFSET 0) AS salary
+//	  WHERE (amount > :p2));
 //
 // # Invariants
 //
 //   - No expression of the account is evaluated on a hidden cell, whatever plan SQLite chooses. So neither an error nor the gas
-//     depends on what such an expression would give. Only a comparison of the whole primary key reaches an index, and no index
-//     of a hidden column decides the order of rows.
+//     depends on what such an expression would give. Only a comparison of the whole primary key, or of a column that is visible
+//     in all rows, reaches an index. No index of a hidden column decides the order of rows.
 //   - A statement changes no hidden cell, and nothing that could show its signer more. Triggers have the rights of the contract.
+//   - An UPDATE or DELETE chooses the rows that a query of its signer would. If it may not change one of them, it fails. So does a
+//     DO UPDATE, also for a hidden row.
 //   - What Apply does not understand, it refuses.
 package guard

@@ -160,6 +160,8 @@ func (s *statement) checkWords() error {
 		switch {
 		case s.Has(i, "INDEXED", "BY"), s.Has(i, "NOT", "INDEXED"):
 			return refuse("Leave INDEXED out.", "choose an index")
+		case s.Op(i, ".") && s.Op(i+2, "."): // it would name the stored table, and not the subquery of its visible cells
+			return refuse("Leave the schema out.", "qualify a column with a schema")
 		case s.Has(i, "REPLACE", "INTO"), s.Has(i, "UPDATE", "OR", "REPLACE"):
 			return refuse("Write INSERT … ON CONFLICT DO UPDATE.", "use REPLACE, which could delete a hidden row")
 		}

@@ -26,6 +26,7 @@ CREATE TABLE item (sku TEXT PRIMARY KEY, price INTEGER, cost INTEGER);
 CREATE TABLE rate (day DATE, level DECIMAL(4,1), account TEXT, factor DECIMAL(6,2), PRIMARY KEY (day, level));
 CREATE TABLE bid (name TEXT PRIMARY KEY, lot INTEGER, offer INTEGER, remark TEXT);
 CREATE INDEX by_offer ON bid (lot, offer);
+CREATE TABLE card (id INTEGER PRIMARY KEY, pin INTEGER UNIQUE, label TEXT);
 CREATE TABLE secret (word TEXT PRIMARY KEY);
 CREATE TABLE slot (id INTEGER PRIMARY KEY ON CONFLICT REPLACE);
 CREATE TABLE memo (id INTEGER PRIMARY KEY, n INTEGER);
@@ -41,6 +42,7 @@ READ RULE ON item (price) FOR PUBLIC;
 READ RULE ON rate FOR PUBLIC WHERE account = @caller;
 READ RULE ON rate (account) FOR PUBLIC WHERE level < 2.5;
 READ RULE ON bid (lot, remark) FOR PUBLIC;
+READ RULE ON card (label) FOR PUBLIC;
 READ RULE ON secret FOR OWNER;
 READ RULE ON slot FOR OWNER;
 `
@@ -96,6 +98,7 @@ func run(t testing.TB, c *ir.Contract, text string, hidden int) outcome {
 	must(t, err)
 	defer conn.Close()
 	must(t, compiler.SetLimits(conn, 2))
+	must(t, compiler.DefineGenerators(conn, compiler.Generators{}))
 	must(t, conn.SetForeignKeys(true))
 	for _, o := range c.Schema {
 		must(t, conn.Exec(o.SQL))
@@ -136,6 +139,9 @@ func resultOf(conn *sqlite.Conn, sql string) (result string) {
 // overflow fails for an amount above 500.
 const overflow = "abs(-9223372036854775807 - (amount > 500)) > 0"
 
+// failsOnPay is the failure of a statement that has chosen a row which bob may not change.
+const failsOnPay = fault.Restricted + " pay"
+
 // Without the rules, each of these would reveal or change something hidden.
 var confined = []struct{ text, want string }{
 	{"SELECT id, account, amount, yearly FROM pay ORDER BY id;", "[1 bob 100 1200][2 eve <nil> <nil>]"},
@@ -148,24 +154,34 @@ var confined = []struct{ text, want string }{
 	{"WITH x AS (SELECT amount FROM pay) INSERT INTO memo SELECT 1, sum(amount) FROM x RETURNING n;", "[100]"},
 	{"UPDATE unit SET name = note FROM pay WHERE pay.id = 3 AND unit.id = 1 RETURNING name;", ""},
 	{"UPDATE pay SET note = 'seen';", "2 changed"},
-	{"UPDATE pay SET amount = 0;", "1 changed"},
-	{"UPDATE pay SET note = amount RETURNING note;", "[100]"},
-	{"UPDATE pay SET amount = 5 RETURNING *;", "[1 bob 2 5 own 60]"},
+	{"UPDATE pay SET amount = 0;", failsOnPay},
+	{"UPDATE pay SET amount = 0 WHERE id <> 2;", "1 changed"},
+	{"UPDATE pay SET note = 'n' WHERE id = 2 OR amount > 500;", failsOnPay},
+	{"UPDATE pay SET note = 'n' WHERE id = 2 RETURNING *;", failsOnPay},
+	{"UPDATE pay SET note = 'n' WHERE id <> 2 RETURNING *;", "[1 bob 2 100 n 1200]"},
+	{"WITH x AS (SELECT amount AS n) UPDATE pay SET note = 'n' WHERE (SELECT n FROM x) > 500;", "0 changed"},
+	{"UPDATE pay SET note = amount WHERE amount > 0 RETURNING note;", "[100]"},
+	{"UPDATE pay SET amount = 5 WHERE pay.unit > 0 RETURNING *;", "[1 bob 2 5 own 60]"},
 	{"UPDATE pay SET note = 'n' WHERE yearly > 6000;", "0 changed"},
 	{"UPDATE pay AS p SET note = 'n' WHERE(p.id = 3)OR(p.id = 2)-- both\n;", "1 changed"},
 	{"UPDATE pay SET note = 'n' WHERE " + overflow + " AND id = 3;", "0 changed"},
 	{"UPDATE pay SET note = 'n' WHERE " + overflow + " AND amount > 0;", "1 changed"},
 	{"UPDATE pay SET note = 'n' WHERE note NOT IN secret RETURNING (SELECT max(p.amount) FROM pay p);", "[100][100]"},
 	{"UPDATE pay SET note = note IN secret;", "2 changed"},
-	{"UPDATE pay SET account = @caller; SELECT sum(amount) FROM pay;", "1 changed[100]"},
-	{"UPDATE pay SET id = id + 10;", "1 changed"},
-	{"UPDATE rate SET factor = factor * 2 WHERE day = '2026-01-01';", "2 changed"},
-	{"UPDATE rate SET factor = 1 WHERE day = '2026-01-01' AND level = 1; DELETE FROM rate WHERE day = '2026-01-01' AND level = 9;", "0 changed1 changed"},
-	{"INSERT INTO pay (id) VALUES (1), (2), (3) ON CONFLICT (id) DO UPDATE SET note = amount RETURNING amount;", "[100]"},
-	{"INSERT INTO pay (id) VALUES (2), (3) ON CONFLICT DO UPDATE SET note = 'n' WHERE excluded.id > 0;", "1 changed"},
+	{"UPDATE pay SET account = @caller; SELECT sum(amount) FROM pay;", failsOnPay + "[100]"},
+	{"UPDATE pay SET id = id + 10;", failsOnPay},
+	{"UPDATE rate SET factor = factor * 2 WHERE day = '2026-01-01' AND factor > 9.75;", "1 changed"},
+	{"UPDATE rate SET factor = 1 WHERE day = '2026-01-01' AND level = 1; DELETE FROM rate WHERE day = '2026-01-01' AND level = 9;", fault.Restricted + " rate1 changed"},
+	{"INSERT INTO pay (id) VALUES (1), (2), (3) ON CONFLICT (id) DO UPDATE SET note = amount RETURNING amount;", failsOnPay},
+	{"INSERT INTO pay (id) VALUES (2), (3) ON CONFLICT DO UPDATE SET note = 'n' WHERE excluded.id > 0;", failsOnPay},
+	{"INSERT INTO pay (id) VALUES (2) ON CONFLICT (id) DO UPDATE SET note = 'n' RETURNING amount;", failsOnPay},
+	{"INSERT INTO pay (id) VALUES (2) ON CONFLICT (id) DO UPDATE SET note = 'n' WHERE amount > 500;", failsOnPay},
+	{"INSERT INTO pay AS excluded (id) VALUES (2) ON CONFLICT (id) DO UPDATE SET note = excluded.amount RETURNING note;", failsOnPay},
+	{"INSERT INTO pay (id, amount) VALUES (2, (SELECT sum(amount) FROM pay)) ON CONFLICT (id) DO UPDATE SET note = excluded.amount RETURNING note;", "[100]"},
 	{"SELECT count(*) FROM bid WHERE lot = 1 AND json_extract('1', name);", "bad JSON path: 'a'"},
 	{"UPDATE bid SET remark = 'r' WHERE lot = 1 AND json_extract('1', name);", "bad JSON path: 'a'"},
-	{"DELETE FROM pay RETURNING id;", "[1]"},
+	{"DELETE FROM pay;", failsOnPay},
+	{"DELETE FROM pay WHERE amount > 0 RETURNING id;", "[1]"},
 	{"DELETE FROM secret;", "0 changed"},
 }
 
@@ -188,6 +204,7 @@ func TestStatementsSeeAndChangeOnlyWhatIsShown(t *testing.T) {
 func TestStatementsThatMeetNothingHiddenStayAsTheyAre(t *testing.T) {
 	for _, text := range []string{
 		"INSERT INTO pay (id, account) VALUES (9, 'eve') ON CONFLICT DO NOTHING;",
+		"INSERT INTO item (sku, price, cost) VALUES ('tea', 5, 3) ON CONFLICT (sku) DO UPDATE SET price = excluded.cost;",
 		"UPDATE item SET price = 2 * price WHERE sku = 'tea' RETURNING price;",
 		"UPDATE unit SET name = replace(name, 'a', 'pay');",
 		"DELETE FROM memo WHERE id IN (SELECT id FROM units);",
@@ -203,8 +220,9 @@ var refused = []struct{ text, why string }{
 	{"UPDATE item SET cost = 0;", "hidden column item.cost"},
 	{"UPDATE item SET price = 1 RETURNING sku, *;", "hidden column item.cost"},
 	{"UPDATE item AS i SET price = (SELECT i.cost FROM memo AS i);", "hidden column item.cost"},
-	{"UPDATE pay SET note = 'n' WHERE id = 2 RETURNING *;", "return pay.unit"},
-	{"INSERT INTO pay (id) VALUES (2) ON CONFLICT (id) DO UPDATE SET note = 'n' RETURNING amount;", "return pay.amount"},
+	{"INSERT INTO card VALUES (9, 777, '') ON CONFLICT (pin) DO UPDATE SET label = 'found';", "hidden column card.pin"},
+	{"INSERT INTO card VALUES (9, 777, '') ON CONFLICT DO UPDATE SET label = 'found';", "any conflict"},
+	{"DELETE FROM pay WHERE main.pay.amount > 500;", "with a schema"},
 	{"DELETE FROM item;", "their column cost is hidden"},
 	{"INSERT INTO boss VALUES (2, @caller);", "change boss, which decides"},
 	{"INSERT INTO promotion VALUES (2, @caller);", "change boss, which decides"},
@@ -247,6 +265,9 @@ func FuzzHiddenValuesMakeNoDifference(f *testing.F) {
 		"SELECT word FROM 'secret';", "SELECT word FROM secret();", "SELECT word FROM main.secret;", "SELECT word FROM payroll.secret;", "SELECT * FROM (`secret`);",
 		"UPDATE item SET 'cost' = 0;", "UPDATE item SET price = item.'cost' RETURNING price;", "UPDATE 'pay' SET amount = 0;", "UPDATE item SET (price, [COST]) = (0, 0);",
 		"UPDATE item SET price = 0 RETURNING new.cost, (SELECT 1 FROM memo AS new);", "UPDATE item SET price = 0 RETURNING old.cost, (SELECT 1 FROM memo AS old);",
+		"DELETE FROM pay AS p WHERE pay.amount > 500;", "DELETE FROM pay WHERE pay.'amount' > 500;", "DELETE FROM pay AS P WHERE p.AMOUNT > 500;",
+		"INSERT INTO item (sku) VALUES ('tea') ON CONFLICT DO UPDATE SET price = 0 RETURNING excluded.cost;",
+		"INSERT INTO item (sku) WITH x AS (SELECT cost AS n) SELECT 'tea' WHERE 1 ON CONFLICT DO UPDATE SET price = (SELECT n FROM x) RETURNING price;",
 		"WITH 'boss' AS (SELECT 2 AS unit, @caller AS account) SELECT note FROM pay;", "UPDATE pay SET 'account' = @caller; SELECT amount FROM pay;",
 	} {
 		f.Add(oddSpelling)

@@ -17,22 +17,32 @@ func (s *statement) guardRead(site sqltype.Site) error {
 	} else if !s.hides(t) {
 		return nil
 	}
-	rows, cells := s.visible(t, t.Key[0]), make([]string, len(t.Columns))
-	for i, column := range t.Columns {
-		cells[i] = aergosql.Name(column.Name)
-		if condition := s.visible(t, i); condition != rows { // unlike a CASE, a subquery keeps the affinity of the column
-			cells[i] = "(SELECT " + cells[i] + " WHERE " + condition + ") AS " + cells[i]
-		}
-	}
-	after := ")"
-	if rows != always || s.indexesHidden(t) { // SQLite neither flattens a subquery with an OFFSET, nor moves outer conditions into it
-		after = " WHERE " + rows + " ORDER BY " + aergosql.Names(t.KeyNames()...) + " LIMIT -1 OFFSET 0)"
+	rows, after := s.visible(t, t.Key[0]), ")"
+	if rows != always || s.indexesHidden(t) {
+		after = " WHERE " + rows + fence(t) + ")"
 	}
 	token, _ := slices.BinarySearchFunc(s.Tokens, site.Start, func(t aergosql.Token, offset int) int { return t.Start - offset })
 	if !site.Aliased && !s.Has(token-1, "IN") {
 		after += " AS " + aergosql.Name(t.Name)
 	}
-	return s.wrap(site.Start, site.End, "(SELECT "+strings.Join(cells, ", ")+" FROM ", after)
+	return s.wrap(site.Start, site.End, "(SELECT "+s.cells(t, columnsAmong(t, map[string]bool{"*": true}))+" FROM ", after)
+}
+
+// cells returns a select list of some columns of a visible row, which has NULL for the hidden ones.
+func (r Rules) cells(t *ir.Table, columns []int) string {
+	rows, cells := r.visible(t, t.Key[0]), make([]string, len(columns))
+	for i, column := range columns {
+		cells[i] = aergosql.Name(t.Columns[column].Name)
+		if condition := r.visible(t, column); condition != rows { // unlike a CASE, a subquery keeps the affinity of the column
+			cells[i] = "(SELECT " + cells[i] + " WHERE " + condition + ") AS " + cells[i]
+		}
+	}
+	return strings.Join(cells, ", ")
+}
+
+// fence ends a subquery of a table. SQLite neither flattens a subquery with an OFFSET, nor moves outer conditions into it.
+func fence(t *ir.Table) string {
+	return " ORDER BY " + aergosql.Names(t.KeyNames()...) + " LIMIT -1 OFFSET 0"
 }
 
 // checkView refuses a view that names a hidden table, also through other views.

@@ -97,6 +97,8 @@ func Explain(r txformat.Receipt, limits Limits) string {
 		return "refused with " + r.Code
 	case r.Code == fault.CallerNotAllowed && r.Text == "typed":
 		return "this account cannot write these rows with SQL"
+	case r.Code == fault.Restricted && !r.Erased() && !strings.Contains(r.Text, " "): // see sqltype.HiddenFunction
+		return "this account cannot change a row of " + r.Text + ", because read rules hide cells of it that the change needs"
 	case r.Code == fault.OutOfGas && r.Gas > 0:
 		return fmt.Sprintf("%s: the limit is %d", form, r.Gas)
 	case r.Code == fault.TransactionLimit && !r.Erased():
