@@ -1,11 +1,13 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -51,7 +53,8 @@ func (r *Repository) enqueueOwn(ctx context.Context, by signer, called string, r
 	if err != nil {
 		return Result{}, err
 	}
-	return out.res, out.err
+	err = out.deferred.addTo(&out.res)
+	return out.res, cmp.Or(out.err, err)
 }
 
 // calledContract returns the contract of a transaction if it is a call, or else "".
@@ -68,6 +71,18 @@ type outcome struct {
 	err    error
 	signer objectstore.Account
 	brief  bool // res.Changes is left out above maxListedRows
+
+	deferred deferredChanges
+}
+
+// deferredChanges gives the changed rows for a restricted signer, and is nil for others. See commit.Builder.DeferDiffs.
+type deferredChanges func() ([]ledger.RowDiff, error)
+
+func (changes deferredChanges) addTo(res *Result) (err error) {
+	if changes != nil {
+		res.Changes, err = changes()
+	}
+	return err
 }
 
 // setBlock completes the outcome when the block is durable.
@@ -109,8 +124,14 @@ func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.D
 }
 
 // addChanges adds the changed rows to the outcome of the last transaction, if it was executed.
-func (d *draft) addChanges(out *outcome) (err error) {
-	if out.err == nil && !out.res.Repeated && (!out.brief || out.res.Receipt.Changed <= maxListedRows) {
+func (d *draft) addChanges(out *outcome) error {
+	if out.err != nil || out.res.Repeated || out.brief && out.res.Receipt.Changed > maxListedRows {
+		return nil
+	}
+	access, err := d.r.ledger.AccessOf(out.signer)
+	if access != nil {
+		out.deferred, err = d.DeferDiffs(out.signer)
+	} else if err == nil {
 		out.res.Changes, err = d.changes(out.signer)
 	}
 	return err

@@ -89,7 +89,7 @@ func (r *Repository) CallAhead(ctx context.Context, key crypto.Signer, what Requ
 		if err == nil {
 			err = d.addChanges(&a)
 		}
-		return err
+		return cmp.Or(err, a.deferred.addTo(&a.res))
 	})
 	if err != nil {
 		return st, res, err

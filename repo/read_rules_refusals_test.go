@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/aergofs"
@@ -127,6 +128,42 @@ func TestOldRolesRunNoActions(t *testing.T) {
 	}
 }
 
+// TestRulesAreNotOlderThanRows: in one submission bob loses his right to the notes, a secret is noted, and he asks for it.
+func TestRulesAreNotOlderThanRows(t *testing.T) {
+	const tables = `DIALECT 2; CREATE TABLE note (id INTEGER PRIMARY KEY, body TEXT, views INTEGER); CREATE TABLE member (account TEXT PRIMARY KEY);
+		CREATE ACTION visit() PUBLIC AS BEGIN UPDATE note SET views = 1; END; ROLE (staff) MAY WRITE;`
+	const rules = "READ RULE ON note FOR ROLE (clerk); READ RULE ON note FOR PUBLIC WHERE @caller IN (SELECT account FROM member);"
+	bob := string(accountOf("bob"))
+	sql := func(text string) repo.Call { return repo.Call{Contract: "desk", Action: text} }
+	role := func(action, name string) repo.Call {
+		return repo.Call{Contract: "aergo_role", Action: action, Args: args{"contract": "desk", "role": name, "account": bob}}
+	}
+	for name, c := range map[string]struct {
+		source string
+		gain   repo.Call
+		loss   repo.RequestBody
+	}{
+		"a role":       {tables + rules, role("grant", "clerk"), role("revoke", "clerk")},
+		"a first rule": {tables, sql("DELETE FROM member;"), repo.Deploy{Contract: "desk", Source: tables + rules}},
+		"a subquery":   {tables + rules, sql("INSERT INTO member VALUES ('" + bob + "');"), sql("DELETE FROM member;")},
+	} {
+		s := begin(t, fixedAt(5501, 2))
+		s.grant(dd.Writer, "*", "bob")
+		s.deploy("", "desk", c.source)
+		sure(s.Call(ctx, s.key, role("grant", "staff")))
+		sure(s.Call(ctx, s.key, c.gain))
+		read := sure(s.As(accountOf("bob")).Typed(ctx, "", "UPDATE note SET views = 2 RETURNING body"))
+		answers := sure(s.Repository.Run(ctx, s.key, s.askedBy(s.key, c.loss), s.askedBy(s.key, sql("INSERT INTO note VALUES (1, 'secret', 0);")),
+			s.askedBy(keyOf("bob"), repo.Call{Contract: "desk", Action: "visit"}), s.askedBy(keyOf("bob"), read)))
+		if got := s.query("", "SELECT body, views FROM note"); got != "secret|1\n" {
+			t.Errorf("%s: the notes are %q", name, got)
+		}
+		if got := fmt.Sprint(answers[2].Changes, answers[3].Receipt.Rows); strings.Contains(got, "secret") {
+			t.Errorf("%s: bob gets %s", name, got)
+		}
+	}
+}
+
 // TestResultsShowOnlyVisibleCells: bob's calls change and read hidden cells.
 func TestResultsShowOnlyVisibleCells(t *testing.T) {
 	s := bankWithRules(t, "secret")
@@ -215,6 +252,28 @@ func TestValidatorsApplyReadRules(t *testing.T) {
 		q := sure(request.Of(sure(bolt.Sign(bob, probingCall()))))
 		if err := sure(bolt.Node(keyOf("bolt")).Accept(ctx, "", []request.Request{q}))[0].Err; !fault.Is(err, fault.Restricted) {
 			t.Errorf("a precondition: %v", err)
+		}
+
+		// While bob loses the role with which he may use that precondition, he keeps sending it.
+		bolt.call("", "aergo_role", "grant", bobAsClerk)
+		var revoked repo.Result
+		var calls sync.WaitGroup
+		for i := range 12 {
+			calls.Go(func() {
+				if _, err := bolt.Call(ctx, bob, probingCall()); err != nil && !fault.Is(err, fault.Restricted) {
+					t.Error(err)
+				}
+			})
+			if i == 6 {
+				calls.Go(func() {
+					revoked = sure(bolt.Call(ctx, bolt.key, repo.Call{Contract: "aergo_role", Action: "revoke", Args: bobAsClerk}))
+				})
+			}
+		}
+		calls.Wait()
+		position := sure(bolt.Ledger().Transaction(revoked.Transaction.String())).Position
+		if head := bolt.query("", "SELECT block, transactions - 1 FROM log() LIMIT 1"); head != fmt.Sprintf("%s|%d\n", revoked.Block, position) {
+			t.Errorf("the last transaction is %s, but the revocation is %s|%d", head, revoked.Block, position)
 		}
 	})
 }

@@ -99,7 +99,7 @@ func (d *draft) branchAdvice(source objectstore.Hash, then string) string {
 
 // runSigned runs a transaction in an ordinary block. It refuses a call whose recorded basis does not hold any more.
 func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receipt, error) {
-	if err := cmp.Or(d.checkProposal(t.Header()), d.r.ledger.CheckTransaction(d.record, t)); err != nil {
+	if err := cmp.Or(d.CheckRulesStored(t.Header().Account), d.checkProposal(t.Header()), d.r.ledger.CheckTransaction(d.record, t)); err != nil {
 		return sqlcontract.Receipt{}, err
 	}
 	if !t.Header().HasBasis() || t.Header().Kind != sqlcontract.KindCall || d.r.allowChanged {

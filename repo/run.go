@@ -216,6 +216,7 @@ func (r *Repository) submit(ctx context.Context, producer crypto.Signer, b batch
 		s.Unverified = nil
 		s.Verified(0, *b.own, nil)
 	}
+	deferred := make([]deferredChanges, len(txs))
 	stored, err := r.enqueue(by, s, func(d *draft, i int) error {
 		a := &answers[i]
 		if a.Err != nil {
@@ -228,7 +229,7 @@ func (r *Repository) submit(ctx context.Context, producer crypto.Signer, b batch
 		if err != nil {
 			return err
 		}
-		if a.Result, a.Err = out.res, out.err; a.Err == nil && r.onPromise != nil {
+		if a.Result, a.Err, deferred[i] = out.res, out.err, out.deferred; a.Err == nil && r.onPromise != nil {
 			promised := *a
 			d.Promise(func(block objectstore.Hash, promise []byte) {
 				promised.Block = block
@@ -237,6 +238,9 @@ func (r *Repository) submit(ctx context.Context, producer crypto.Signer, b batch
 		}
 		return nil
 	})
+	for i := range stored {
+		err = cmp.Or(err, deferred[i].addTo(&answers[i].Result))
+	}
 	return answers[:stored], err
 }
 

@@ -77,6 +77,7 @@ type Builder struct {
 	session   *sqlcontract.Session
 	ranking   []byte       // see branch.Conduct
 	guard     *merge.Guard // nil until it is needed
+	rules     ruleChanges
 	keyed     map[objectstore.Hash]KeyedCall
 	writes    []func(objectstore.Batch) error
 	promises  []pendingPromise
@@ -152,6 +153,9 @@ func (b *Builder) start() error {
 	if err := b.applyDirectory(directory); err != nil {
 		return err
 	}
+	if err := b.cutIfRulesPending(); err != nil {
+		return err
+	}
 	return b.open(max(spec.Time.UnixMilli(), spec.Source.Time))
 }
 
@@ -207,13 +211,16 @@ func (b *Builder) open(at int64) error {
 	if b.ranking, err = s.Ranking(); err != nil {
 		return errors.Join(err, s.Rollback())
 	}
-	b.session, b.guard = s, nil
+	b.session, b.guard, b.rules = s, nil, ruleChanges{}
 	s.Observe(b.spec.Observer)
 	return nil
 }
 
 // next begins a block whose parent is sealed, but perhaps not yet stored.
 func (b *Builder) next(parent branch.Block, at time.Time) error {
+	if err := b.waitForRules(); err != nil {
+		return err
+	}
 	b.head, b.parent = parent.ID, parent
 	b.keyed, b.writes, b.promises, b.cut = map[objectstore.Hash]KeyedCall{}, nil, nil, false
 	b.strangers = 0
@@ -270,7 +277,9 @@ func (b *Builder) Restart(use func(*sqlcontract.Tree)) error {
 // that did not run. run returns sqlcontract.ErrFull if its transaction has to wait for the next block.
 func (b *Builder) RunAll(from, n int, run func(i int) error) (to int, err error) {
 	for to = from; to < n && err == nil && !b.cut; to++ {
-		err = run(to)
+		if err = run(to); err == nil {
+			err = b.noteRuleChanges()
+		}
 	}
 	if errors.Is(err, sqlcontract.ErrFull) && (to-1 > from || b.session.Len() > 0) { // otherwise it fits no block at all
 		to, err = to-1, nil

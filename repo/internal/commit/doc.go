@@ -17,6 +17,8 @@
 // In a group commit (group_commit.go) the stages overlap: while one batch is synced, the next blocks are executed and sealed on top
 // of it, and are then stored with one sync. A single caller gets a block at once; concurrent ones wait briefly for each other (gather.go).
 //
+// After a change of read rules or roles, the transactions that it concerns wait until it is stored (read_rules.go).
+//
 // A call that takes long yields (long_calls.go). It runs in the background, and calls to unrelated contracts get their blocks before it. All other
 // transactions wait for it, and the branch stays locked.
 //
