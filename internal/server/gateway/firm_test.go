@@ -37,7 +37,7 @@ func newFirm(t *testing.T) *firm {
 	w.check(err)
 	w.ok("", "init", "firm", "--key", owner.keyFile)
 	w.check(keys.Save(w.path("firm/.aergo/machine"), ledgertest.Key("machine"), "", nil))
-	f := &firm{server: w.serve("firm", "--appoint", "--yes"), sessions: map[string]*pgconn.PgConn{}}
+	f := &firm{server: w.serve("firm", "--appoint", "--yes", "--metrics", "127.0.0.1:0"), sessions: map[string]*pgconn.PgConn{}}
 	f.do("deploy", source, "--yes")
 	f.do("put", source, "/firm.sql")
 	f.do("call", "firm.offer", "sku=tea", "price=400", "cost=1")

@@ -10,7 +10,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/testing/pgtest"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -103,6 +106,17 @@ func TestApplicationDump(t *testing.T) {
 		restore(t, theirs, dump(t, theirs, flags...))
 		same(t, "beside a restored dump of PostgreSQL", got, dump(t, restored))
 	}
+	t.Run("under read rules", func(t *testing.T) {
+		l := serve(t)
+		ok(t, l.Change(t.Context(), l.key, dd.Grant{Role: dd.Reader, Pattern: "*", Account: keys.Account(ledgertest.Key("ann"))}))
+		_, err := l.Deploy(t.Context(), l.key, "", "hr", read(t, "testdata/ruled.sql"))
+		ok(t, err)
+		ann := strings.Replace(l.url, "app:", "ann:", 1)
+		restored, errors := restore(t, theirs, dump(t, ann))
+		same(t, "errors", errors, "")
+		same(t, "rows", contents(t, restored), contents(t, ann))
+		same(t, "next keys", connect(t, restored)("SELECT nextval('hr.unit_id_seq'), nextval('hr.pay_id_seq'), nextval('hr.pay_badge_seq')"), "1|2|1")
+	})
 }
 
 // notPortable has the errors for a view and a check that only SQLite takes.

@@ -41,9 +41,14 @@ func (c *Catalog) current() (*model, error) {
 	if err != nil {
 		return nil, err
 	}
+	r, _, _ := c.host.Branch()
+	access, err := r.Ledger().Access()
+	if err != nil {
+		return nil, err
+	}
 	path, chosen := c.host.Path(), c.host.ChosenPath()
-	if m := c.model; m == nil || !slices.Equal(m.schemas, schemas) || !slices.Equal(m.setting, path) || !slices.Equal(m.chosen, chosen) {
-		c.model = newModel(c.host, schemas, path, chosen)
+	if m := c.model; m == nil || m.rules != access.Fingerprint() || !slices.Equal(m.schemas, schemas) || !slices.Equal(m.setting, path) || !slices.Equal(m.chosen, chosen) {
+		c.model = newModel(c.host, schemas, access, path, chosen)
 	}
 	return c.model, nil
 }

@@ -88,8 +88,9 @@ func (m *model) keyExpression(of *relation, sql string) pgsql.Column {
 var constraintWords = map[byte]string{'p': "PRIMARY KEY", 'u': "UNIQUE", 'f': "FOREIGN KEY", 'c': "CHECK"}
 
 func (m *model) constraintDefinition(c *constraint, pretty bool) string {
+	validity := choose(c.NotValid, " NOT VALID", "")
 	if c.Kind == 'c' {
-		return "CHECK (" + m.expression(c.of, c.Check, nil, pretty) + ")"
+		return "CHECK (" + m.expression(c.of, c.Check, nil, pretty) + ")" + validity
 	}
 	text := constraintWords[c.Kind] + " (" + join(c.Columns, ", ", quote) + ")"
 	if c.parent != nil {
@@ -98,7 +99,7 @@ func (m *model) constraintDefinition(c *constraint, pretty bool) string {
 		}
 		text += " REFERENCES " + m.relationName(c.parent) + "(" + join(c.ParentColumns, ", ", quote) + ")" + on("UPDATE", c.OnUpdate) + on("DELETE", c.OnDelete)
 	}
-	return text + choose(c.Deferrable, " DEFERRABLE", "") + choose(c.Deferred, " INITIALLY DEFERRED", "")
+	return text + choose(c.Deferrable, " DEFERRABLE", "") + choose(c.Deferred, " INITIALLY DEFERRED", "") + validity
 }
 
 // indexDefinition writes one key of an index by its number, or for 0 the whole statement.

@@ -17,6 +17,7 @@ import (
 type model struct {
 	host     Host
 	schemas  []*pgschema.Schema
+	rules    string   // the fingerprint of the read rules that apply
 	setting  []string // Host.Path
 	chosen   []string // Host.ChosenPath
 	database string   // empty until a table is filled
@@ -82,8 +83,8 @@ type procedure struct {
 	params []pgsql.Column
 }
 
-func newModel(h Host, schemas []*pgschema.Schema, path, chosen []string) *model {
-	m := &model{host: h, schemas: schemas, setting: path, chosen: chosen, objects: map[int64]any{}, filled: map[string]*table{}}
+func newModel(h Host, schemas []*pgschema.Schema, access *sqlcontract.Access, path, chosen []string) *model {
+	m := &model{host: h, schemas: schemas, rules: access.Fingerprint(), setting: path, chosen: chosen, objects: map[int64]any{}, filled: map[string]*table{}}
 	m.addSchema(&pgschema.Schema{Name: catalogSchema})
 	m.addSchema(&pgschema.Schema{Name: informationSchema})
 	for _, name := range slices.Sorted(maps.Keys(system())) {
@@ -91,7 +92,7 @@ func newModel(h Host, schemas []*pgschema.Schema, path, chosen []string) *model 
 		m.addTable(m.space(t.Schema), &t.Table, t.oid)
 	}
 	for _, s := range schemas {
-		m.addSchema(s)
+		m.addSchema(s.SeenBy(access))
 	}
 	if !slices.Contains(path, catalogSchema) {
 		m.path = append(m.path, m.space(catalogSchema))

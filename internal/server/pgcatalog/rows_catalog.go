@@ -178,7 +178,8 @@ func (m *model) pgConstraint(add emit) {
 			foreign = row{"confrelid": c.parent.oid, "confkey": c.parent.numbers(c.ParentColumns), "confupdtype": actionCodes[c.OnUpdate], "confdeltype": actionCodes[c.OnDelete], "confmatchtype": "s"}
 		}
 		add(foreign, row{"oid": c.oid, "conname": c.Name, "connamespace": c.of.space.oid, "contype": string(c.Kind), "condeferrable": c.Deferrable, "condeferred": c.Deferred,
-			"convalidated": c.Kind != 'c' || m.portable(c.of, c.Check, &pgsql.Column{Type: pgvalue.Bool.Plain()}), "conrelid": c.of.oid, "conindid": c.index.id(), "conislocal": true, "connoinherit": c.Kind != 'c', "conkey": c.of.numbers(c.Columns),
+			"convalidated": !c.NotValid && (c.Kind != 'c' || m.portable(c.of, c.Check, &pgsql.Column{Type: pgvalue.Bool.Plain()})),
+			"conrelid":     c.of.oid, "conindid": c.index.id(), "conislocal": true, "connoinherit": c.Kind != 'c', "conkey": c.of.numbers(c.Columns),
 			"conbin": when(c.Kind == 'c', tree(c.oid, false))})
 	}
 }

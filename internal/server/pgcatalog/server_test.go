@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/pgwire"
 	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
@@ -48,8 +49,12 @@ func serve(t testing.TB) served {
 	l, err := net.Listen("tcp", "localhost:0")
 	ok(t, err)
 	s := pgwire.New(pgwire.Options{Gateway: gateway.New(gateway.Options{}), Ledger: gateway.Ledger{Repository: r, Producer: key}, Name: "site",
-		Log: slog.New(slog.NewTextHandler(t.Output(), nil)), User: func(string) (pgwire.User, bool, error) {
-			return pgwire.User{Login: login, Key: key, May: token.Token{}.May, Schema: "public"}, true, nil
+		Log: slog.New(slog.NewTextHandler(t.Output(), nil)), User: func(name string) (pgwire.User, bool, error) {
+			user := pgwire.User{Login: login, Key: key, May: token.Token{}.May, Schema: "public"}
+			if name == "ann" { // all others are the owner
+				user.Key = ledgertest.Key(name)
+			}
+			return user, true, nil
 		}})
 	ended := make(chan error)
 	go func() { ended <- s.Serve(t.Context(), l) }()

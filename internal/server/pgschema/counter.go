@@ -158,8 +158,11 @@ func positionOf(h Host, q *Sequence) (at position, err error) {
 		return position{last: key.Next}, err
 	}
 	c, err := counterOf(h, q)
+	if err != nil {
+		return at, err
+	}
 	h.Counters().locked(func() { at = c.at })
-	return at, err
+	return at, nil
 }
 
 // mayMove checks the right to a sequence. No transaction does, because counters are outside of them.
@@ -174,9 +177,12 @@ func move(h Host, q *Sequence, to position, isNew bool) (undo func(), err error)
 		return moveKeys(h, q, to, isNew)
 	}
 	c, err := counterOf(h, q)
+	if err != nil {
+		return nil, err
+	}
 	swap := func() { h.Counters().locked(func() { c.at, to = to, c.at }) }
 	swap()
-	return swap, err
+	return swap, nil
 }
 
 func moveKeys(h Host, q *Sequence, to position, isNew bool) (undo func(), err error) {

@@ -168,5 +168,8 @@ func (s *Sequences) Inserted(table *pgsql.Relation, key int64) {
 // State returns the row of a sequence.
 func (s *Sequences) State(_ string, q *Sequence) (last int64, called bool, err error) {
 	at, err := positionOf(s.host, q)
+	if fault.Is(err, fault.Restricted) {
+		at, err = visiblePosition(s.host, q)
+	}
 	return at.last, at.called, err
 }

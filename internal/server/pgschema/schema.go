@@ -52,6 +52,8 @@ type Constraint struct {
 	Columns []string
 	Check   string
 
+	NotValid bool // the visible rows may break it, see Schema.SeenBy
+
 	// Of a foreign key:
 	Parent               string
 	ParentColumns        []string

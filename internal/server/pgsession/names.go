@@ -22,6 +22,7 @@ import (
 type namespace struct {
 	*pgclient.Contracts
 	ledger  *sqlsession.LedgerSchema
+	access  *sqlcontract.Access
 	schemas []*pgschema.Schema // nil until they are needed
 }
 
@@ -32,7 +33,11 @@ func (s *session) namespace() (*namespace, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.names = &namespace{Contracts: has, ledger: sqlsession.NewLedgerSchema(s.client.Gate.View.Ledger(), s.client.Revision(), has.List)}
+		access, err := s.client.Gate.View.Ledger().Access()
+		if err != nil {
+			return nil, err
+		}
+		s.names = &namespace{Contracts: has, access: access, ledger: sqlsession.NewLedgerSchema(s.client.Gate.View.Ledger(), s.client.Revision(), has.List)}
 	}
 	return s.names, nil
 }
@@ -155,6 +160,9 @@ func (n *namespace) relation(schema, name, revision string) (*pgsql.Relation, er
 		return nil, nil
 	}
 	n.ledger.Use(c)
+	if n.access.Restricts(schema) {
+		return t.Nullable(), nil
+	}
 	return &t.Relation, nil
 }
 

@@ -12,6 +12,9 @@ func TestWritesOfARestrictedUser(t *testing.T) {
 	m, me := open(t), string(keys.Account(keyOf("excel")))
 	_, err := m.Deploy(ctx, keyOf("alice"), "", "shop", "DIALECT 2;"+shop[len("DIALECT 1;"):]+`
 CREATE TABLE pay (id SERIAL PRIMARY KEY, account TEXT, amount DECIMAL(8,2), note TEXT, changed TIMESTAMPTZ);
+CREATE TABLE bid (id INTEGER PRIMARY KEY, offer INTEGER NOT NULL);
+READ RULE ON bid (id) FOR PUBLIC;
+READ RULE ON bid FOR PUBLIC WHERE id = 2;
 READ RULE ON pay FOR PUBLIC WHERE account = @caller;`)
 	m.is(state(err), "<nil>")
 	m.exec("", "INSERT INTO pay (account, amount) VALUES ('"+me+"', 100), ('eve', 200)")
@@ -25,7 +28,7 @@ READ RULE ON pay FOR PUBLIC WHERE account = @caller;`)
 		{"BEGIN", "BEGIN", nil},
 		{"SELECT * FROM pay FOR UPDATE", "SELECT 1", nil},
 		{"INSERT INTO pay (account, amount) SELECT $1, sum(amount) FROM pay RETURNING id", "INSERT 0 1", []any{me}},
-		{"INSERT INTO pay (id, note) VALUES (1, 'n'), (2, 'n') ON CONFLICT (id) DO UPDATE SET note = excluded.note", "INSERT 0 1", nil},
+		{"INSERT INTO pay (id, note) VALUES (1, 'n') ON CONFLICT (id) DO UPDATE SET note = excluded.note", "INSERT 0 1", nil},
 		{"DELETE FROM pay WHERE id IN ($1, $2) OR note LIKE 'x%'", "DELETE 1", []any{1, 2}},
 		{"SELECT * FROM pay", "SELECT 1", nil},
 		{"COMMIT", "COMMIT", nil},
@@ -37,5 +40,12 @@ READ RULE ON pay FOR PUBLIC WHERE account = @caller;`)
 	if _, err := c.Exec(ctx, "TRUNCATE pay"); err == nil || !strings.Contains(err.Error(), "cannot truncate pay") {
 		t.Errorf("TRUNCATE of a table with hidden rows: %v", err)
 	}
+	_, err = c.Exec(ctx, "INSERT INTO pay (id, note) VALUES (2, 'n') ON CONFLICT (id) DO UPDATE SET note = excluded.note")
+	if err == nil || !strings.Contains(err.Error(), "cannot change a row of pay") || !strings.Contains(err.Error(), "42501") {
+		t.Errorf("an upsert of a hidden row: %v", err)
+	}
 	m.is(one(c, "SELECT amount::text FROM pay"), "110.00")
+
+	m.exec("", "INSERT INTO bid VALUES (1, 5), (2, 6)")
+	m.is(one(c, "SELECT id::text FROM bid ORDER BY offer LIMIT 1"), "2") // a hidden cell sorts last, like any NULL
 }
