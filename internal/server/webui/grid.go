@@ -57,7 +57,7 @@ func (t *tableView) Sheet() (string, error) {
 		}
 		column := sheetColumn{
 			Name: c.Name, Type: c.Type, Kind: sqlvalue.Of(c.Type).Kind.String(), NullText: t.NullText(i),
-			Key: slices.Contains(t.Key, c.Name), NotNull: c.NotNull, ReadOnly: rowedit.ReadOnly(c) || t.NullText(i) != "",
+			Key: slices.Contains(t.Key, c.Name), NotNull: c.NotNull, ReadOnly: rowedit.ReadOnly(c),
 		}
 		if s.Units.Scale(s.Table.Name, name) > 0 {
 			column.Type = sqlvalue.Decimal.String()

@@ -67,7 +67,7 @@ func newOffice(t *testing.T) office {
 		Failed: func(path string, err error) { t.Errorf("%s: %v", path, err) },
 	})
 	mux := http.NewServeMux()
-	(&signing.Server{Gateway: g, Changes: Changes()}).Mount(mux)
+	(&signing.Server{Restricted: []string{"save-rows"}, Gateway: g, Changes: Changes()}).Mount(mux)
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	o.url = server.URL

@@ -107,6 +107,19 @@ func TestRefusalNamesItsCell(t *testing.T) {
 	o.hasItems("main", "price", "[4.00][9.00]")
 }
 
+func TestAPartlyHiddenColumnIsEditableWhereItIsVisible(t *testing.T) {
+	o, _ := newStore(t)
+	alice := ledgertest.Key("alice")
+	_, err := o.repo.Deploy(t.Context(), alice, "", "store", storeSource+`ROLE (clerk) MAY WRITE;
+		READ RULE ON item (name) FOR PUBLIC; READ RULE ON item FOR PUBLIC WHERE name = 'tea';`)
+	o.check(err)
+	_, err = o.repo.Exec(t.Context(), alice, "", "CALL aergo_role.grant(contract => 'store', role => 'clerk', account => ?)", string(keys.Account(ledgertest.Key("bob"))))
+	o.check(err)
+	o.does("bob", "save-rows", itemEdits("main", cheaperTea, `{"old": {"id": "2", "price": null}, "new": {"price": "1"}}`), "nothing was saved: this account cannot change a row")
+	o.does("bob", "save-rows", itemEdits("main", cheaperTea), "Saved")
+	o.hasItems("main", "price", "[3.00][9.00]")
+}
+
 func TestWriteWhileSigningIsNotLost(t *testing.T) {
 	tier.Slow(t)
 	many := []string{cheaperTea}

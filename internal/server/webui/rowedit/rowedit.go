@@ -97,19 +97,13 @@ func (e Editor) rehearse(ctx context.Context, statements []statement, message st
 		call = c
 		return repo.Result{}, errRehearsed
 	}
-	access, err := e.View.Ledger().Access()
-	if err != nil {
-		return call, err
-	}
 	var refused Refusals
 	for _, s := range statements {
 		switch matched, err := s.run(ctx, &session, target); {
-		case concernsRow(err):
+		case concernsRow(err), fault.Is(err, fault.Restricted):
 			refused = append(refused, e.locate(s, fault.Of(err))...)
 		case err != nil:
 			return call, err
-		case matched != 1 && access.Hides(e.Contract.Name, e.Table):
-			refused = append(refused, Refusal{Edit: s.edit, Text: "read rules hide a part of this row from you, or it has just changed"})
 		case matched != 1:
 			refused = append(refused, Refusal{Edit: s.edit, Text: "another change has just affected this row"})
 		}

@@ -45,6 +45,7 @@ export class Draft {
   whyLocked (row, x) {
     const column = this.sheet.columns[x]
     if (column.readOnly) return `The column ${column.name} cannot be edited here.`
+    if (column.nullText && column.notNull && row.old?.[x] === null) return 'Read rules hide this cell from you.'
     if (row.deleted) return 'Revert a deleted row before you edit it.'
     return row.old && this.sheet.appendOnly ? 'This table only takes new rows.' : ''
   }
