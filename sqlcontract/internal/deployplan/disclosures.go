@@ -16,9 +16,10 @@ var outletWords = [outlets]string{
 }
 
 // disclosures lists the actions that pass on hidden columns after a deploy: those of the new version, and those of other contracts that
-// get its columns by a CALL.
-func disclosures(state Catalog, next *ir.Contract) ([]string, error) {
-	if len(next.ReadRules)+len(next.Uses) == 0 {
+// get its columns by a CALL. Then it lists the triggers that do so, and the migration from old. Both old and migration may be nil.
+func disclosures(state Catalog, old, next *ir.Contract, migration *ir.Migration) ([]string, error) {
+	migratesHidden := migration != nil && len(old.ReadRules) > 0
+	if len(next.ReadRules)+len(next.Uses) == 0 && !migratesHidden {
 		return nil, nil
 	}
 	names, err := state.Names()
@@ -33,28 +34,34 @@ func disclosures(state Catalog, next *ir.Contract) ([]string, error) {
 			contracts = append(contracts, c)
 		}
 	}
-	if !slices.ContainsFunc(contracts, func(c *ir.Contract) bool { return len(c.ReadRules) > 0 }) {
+	if !migratesHidden && !slices.ContainsFunc(contracts, func(c *ir.Contract) bool { return len(c.ReadRules) > 0 }) {
 		return nil, nil
 	}
-	flows, err := traceFlows(contracts)
-	if err != nil {
-		return nil, err
-	}
+	t := traceFlows(contracts)
 	var list []string
 	for _, c := range contracts {
 		for _, a := range c.Actions {
 			if a.Visibility != ir.Private {
-				list = append(list, disclosuresOf(next, c, a, flows[a])...)
+				list = append(list, disclosuresOf("action", next, c, a, t.flows[a])...)
 			}
 		}
 	}
-	return list, nil
+	for _, o := range next.Schema {
+		if o.Type == "trigger" && len(next.ReadRules) > 0 {
+			anybody := &ir.Action{Name: o.Name, Visibility: ir.Public}
+			list = append(list, disclosuresOf("trigger", next, next, anybody, t.trigger(next, o))...)
+		}
+	}
+	if migration != nil {
+		list = append(list, disclosuresOf("the", next, next, ir.MigrationAction(migration), t.migration(old, next, migration))...)
+	}
+	return list, t.err
 }
 
-// disclosuresOf returns a sentence for each outlet of an action of c that a hidden column reaches.
-func disclosuresOf(next, c *ir.Contract, a *ir.Action, f *flow) []string {
+// disclosuresOf returns a sentence for each outlet of an action of c that a hidden column reaches. prefix comes before its name.
+func disclosuresOf(prefix string, next, c *ir.Contract, a *ir.Action, f *flow) []string {
 	qualified := func(of *ir.Contract, name string) string {
-		if of == next {
+		if of.Name == next.Name {
 			return name
 		}
 		return of.Name + "." + name
@@ -72,7 +79,7 @@ func disclosuresOf(next, c *ir.Contract, a *ir.Action, f *flow) []string {
 			}
 		}
 		if slices.Sort(columns); len(columns) > 0 {
-			list = append(list, "action "+qualified(c, a.Name)+" "+outletWords[to]+": "+strings.Join(columns, ", "))
+			list = append(list, prefix+" "+qualified(c, a.Name)+" "+outletWords[to]+": "+strings.Join(slices.Compact(columns), ", "))
 		}
 	}
 	return list

@@ -29,7 +29,7 @@ type outlet int
 const (
 	returned outlet = iota
 	emitted
-	reported // in the text of a REQUIRE
+	reported // in the text of a REQUIRE or RAISE
 	copied   // to a table without read rules
 	outlets
 )
@@ -43,14 +43,15 @@ type flow struct {
 // tracer finds the flows of actions. It ignores the order of statements, and repeats them until nothing grows.
 type tracer struct {
 	contracts []*ir.Contract
+	old       *ir.Contract // the previous version, while a migration is traced
 	flows     map[*ir.Action]*flow
 	views     map[*ir.Object]origins
 	grown     bool
 	err       error
 }
 
-// traceFlows returns the flow of each action of some contracts.
-func traceFlows(contracts []*ir.Contract) (map[*ir.Action]*flow, error) {
+// traceFlows finds the flow of each action of some contracts.
+func traceFlows(contracts []*ir.Contract) *tracer {
 	t := &tracer{contracts: contracts, flows: map[*ir.Action]*flow{}, views: map[*ir.Object]origins{}, grown: true}
 	for _, c := range contracts {
 		for _, a := range c.Actions {
@@ -68,7 +69,18 @@ func traceFlows(contracts []*ir.Contract) (map[*ir.Action]*flow, error) {
 			}
 		}
 	}
-	return t.flows, t.err
+	return t
+}
+
+// migration returns the flow of a migration. Only the contract's owner gets its results and errors.
+func (t *tracer) migration(old, next *ir.Contract, m *ir.Migration) *flow {
+	f := &flow{variables: map[string]origins{}}
+	for t.old, t.grown = old, true; t.grown; {
+		t.grown = false
+		t.statements(next, f, m.Body, nil)
+	}
+	f.outlets[returned], f.outlets[reported] = nil, nil
+	return f
 }
 
 // statements traces a body. Whether it runs depends on control.
@@ -77,10 +89,12 @@ func (t *tracer) statements(c *ir.Contract, f *flow, body []ir.Statement, contro
 	for _, st := range body {
 		switch {
 		case st.Query != nil:
-			if st.Query.ReadOnly || len(ir.TypingOf(st.Query).Results) > 0 {
+			if st.Query.ReadOnly {
 				t.send(f, returned, of(st.Query))
+			} else if len(ir.TypingOf(st.Query).Results) > 0 {
+				t.send(f, returned, union(t.returning(c, f, st.Query), control))
 			}
-			if writesOpenTable(c, st.Query) {
+			if !st.Query.ReadOnly && writesOpenTable(c, ir.Written(st.Query)) {
 				t.send(f, copied, of(st.Query))
 			}
 		case st.Return != nil && st.Return.Value != nil:
@@ -131,29 +145,39 @@ func (t *tracer) query(c *ir.Contract, f *flow, q *ir.Query) origins {
 	}
 	found := t.columns(c, ir.UsesOf(q))
 	for _, param := range q.Params {
-		name, _, _ := strings.Cut(strings.TrimPrefix(param, ":"), "$")
-		maps.Copy(found, f.variables[name])
+		maps.Copy(found, f.parameter(param))
 	}
 	return found
 }
 
+// parameter returns what a parameter of a query depends on.
+func (f *flow) parameter(written string) origins {
+	name, _, _ := strings.Cut(strings.TrimPrefix(written, ":"), "$")
+	return f.variables[name]
+}
+
 // columns returns the origins among some names. A view stands for all that it reads, and a table without a column for its key.
 func (t *tracer) columns(c *ir.Contract, uses []sqltype.Use) origins {
-	found, hasColumn := origins{}, map[*ir.Table]bool{}
+	found, hasColumn := origins{}, map[origin]bool{} // by the key of a table
 	for _, u := range uses {
-		table := c.Table(u.Table.Name)
+		version := c
+		if t.old != nil && u.Table.Schema == ir.OldSchema {
+			version = t.old
+		}
+		table := version.Table(u.Table.Name)
 		if table == nil {
 			maps.Copy(found, t.view(c, ir.FindObject(c, "view", u.Table.Name)))
-		} else if c.ReadRulesOn(table) != nil {
-			hasColumn[table] = hasColumn[table] || u.Column != ""
+		} else if version.ReadRulesOn(table) != nil {
+			key := origin{version, table, table.Key[0]}
+			hasColumn[key] = hasColumn[key] || u.Column != ""
 			if i := ir.ColumnIndex(table, u.Column); i >= 0 {
-				found[origin{c, table, i}] = true
+				found[origin{version, table, i}] = true
 			}
 		}
 	}
-	for table, has := range hasColumn {
+	for key, has := range hasColumn {
 		if !has {
-			found[origin{c, table, table.Key[0]}] = true
+			found[key] = true
 		}
 	}
 	return found
@@ -169,13 +193,10 @@ func (t *tracer) view(c *ir.Contract, view *ir.Object) origins {
 }
 
 // writesOpenTable reports whether a statement may write a table that has no read rules.
-func writesOpenTable(c *ir.Contract, q *ir.Query) bool {
-	if q.ReadOnly {
-		return false
-	}
-	sites, err := sqltype.SitesOf(ir.Written(q))
+func writesOpenTable(c *ir.Contract, sql string) bool {
+	sites, err := sqltype.SitesOf(sql)
 	table := c.Table(sites.Target.Name)
-	return err != nil || table == nil || c.ReadRulesOn(table) == nil
+	return err != nil || sites.Target.Name != "" && (table == nil || c.ReadRulesOn(table) == nil)
 }
 
 func (t *tracer) send(f *flow, to outlet, from origins) { f.outlets[to] = t.grow(f.outlets[to], from) }

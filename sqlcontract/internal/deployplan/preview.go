@@ -38,7 +38,7 @@ func Preview(state Catalog, next *ir.Contract) (Plan, error) {
 	}
 	p, err := Compare(old, next, int(version))
 	if err == nil {
-		p.Disclosures, err = disclosures(state, next)
+		p.Disclosures, err = disclosures(state, old, next, p.Migration)
 	}
 	if err != nil || old == nil {
 		return p, err

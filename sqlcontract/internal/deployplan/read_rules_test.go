@@ -129,6 +129,12 @@ CREATE ACTION rude() PUBLIC AS BEGIN REQUIRE 0 ELSE (SELECT min(account) FROM pa
 CREATE ACTION hint() PUBLIC RETURNS (n INTEGER) AS BEGIN IF EXISTS (SELECT 1 FROM pay) THEN RETURN 1; END IF; END;
 CREATE ACTION post() OWNER AS BEGIN INSERT INTO board SELECT amount FROM pay; END;
 CREATE ACTION bump() PUBLIC RETURNS (n INTEGER) AS BEGIN UPDATE pay SET amount = 1 RETURNING amount; END;
+CREATE ACTION hire(:id INTEGER) PUBLIC RETURNS (n INTEGER) AS BEGIN LET :n = CALL most(); INSERT INTO pay (id, amount) VALUES (:id, :n) RETURNING id; END;
+CREATE ACTION echo() PUBLIC RETURNS (n INTEGER) AS BEGIN FOR r IN (SELECT amount FROM pay) DO INSERT INTO pay VALUES (1, '', :r.amount) RETURNING amount; END FOR; END;
+CREATE ACTION twice() PUBLIC RETURNS (n INTEGER) AS BEGIN UPDATE pay SET amount = 2 * amount WHERE account > 'm' RETURNING id; END;
+CREATE TRIGGER publish AFTER INSERT ON pay BEGIN DELETE FROM pay WHERE account = ''; INSERT INTO board VALUES (new.amount); END;
+CREATE TRIGGER scold BEFORE DELETE ON pay BEGIN SELECT RAISE(ABORT, upper('keep ') || old.account) WHERE old.amount > 0; END;
+CREATE TRIGGER tidy AFTER DELETE ON board BEGIN DELETE FROM pay WHERE amount = old.n; END;
 CREATE ACTION entitled() ROLE (hr) RETURNS (n INTEGER) AS BEGIN SELECT sum(amount) FROM pay; END;
 CREATE ACTION quiet(:n INTEGER) PUBLIC RETURNS (n INTEGER) AS BEGIN UPDATE pay SET amount = amount + :n; CALL most(); CALL shout(:n); RETURN :n; END;
 `
@@ -141,12 +147,21 @@ CREATE ACTION quiet(:n INTEGER) PUBLIC RETURNS (n INTEGER) AS BEGIN UPDATE pay S
 		"action hint returns hidden data: pay.id",
 		"action post uses hidden data to write a table without rules: pay.amount",
 		"action bump returns hidden data: pay.amount",
+		"action echo returns hidden data: pay.amount",
+		"action twice returns hidden data: pay.account, pay.id",
 		"action kiosk.ask returns hidden data: pay.amount",
+		"trigger publish uses hidden data to write a table without rules: pay.amount",
+		"trigger scold puts hidden data into an error message: pay.account",
 	}; !slices.Equal(got, want) {
 		t.Errorf("got\n%s", strings.Join(got, "\n"))
 	}
 	p := emptyContracts{"hr": actions + allPay}.plan(t, "kiosk", kiosk)
 	if len(p.Disclosures) != 1 || !strings.Contains(p.String(), "! action ask returns hidden data: hr.pay.amount") {
+		t.Error(p)
+	}
+	p = emptyContracts{"hr": payTable + allPay}.plan(t, "hr", payTable+allPay+`CREATE TABLE board (n INTEGER PRIMARY KEY);
+MIGRATION FROM 1 AS BEGIN INSERT INTO pay SELECT * FROM old.pay; LET :n = (SELECT max(amount) FROM old.pay); INSERT INTO board VALUES (:n); END;`)
+	if !slices.Equal(p.Disclosures, []string{"the migration uses hidden data to write a table without rules: pay.amount"}) {
 		t.Error(p)
 	}
 }
