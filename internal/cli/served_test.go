@@ -134,7 +134,7 @@ var notServed = map[string]string{
 
 // quickServed are the scripts that together use all that a daemon asks a command for: keys, files of
 // each kind, standard input, the editor of the shell. make served plays all others, too.
-var quickServed = []string{"calls", "clone", "batch", "csv", "sql", "export", "files", "import_sqlite", "completion", "identity_keys", "joined", "proof_judged", "named_files"}
+var quickServed = []string{"archive", "calls", "clone", "batch", "csv", "sql", "export", "files", "import_sqlite", "completion", "identity_keys", "joined", "proof_judged", "named_files"}
 
 // TestScriptsServed plays the same stories while aergo serve has each repository.
 func TestScriptsServed(t *testing.T) {

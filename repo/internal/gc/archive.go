@@ -58,7 +58,8 @@ func (c *Collector) dropExclusively(ctx context.Context, s *survey, cut Cut, arc
 			return err
 		}
 	}
-	return nil
+	// States of the cut may still be in memory, and queries would read them until the next start. Thin deletes the stored ones.
+	return c.ledger.States().Forget(func(func([]byte) (objectstore.Hash, bool, error)) (bool, error) { return false, nil })
 }
 
 type set = map[objectstore.Hash]bool
