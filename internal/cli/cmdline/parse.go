@@ -173,7 +173,7 @@ func ValuedFlags(global []ucli.Flag, verbs []*ucli.Command) map[string]bool {
 	add := func(flags []ucli.Flag) {
 		for _, f := range flags {
 			_, isSwitch := f.(*ucli.BoolFlag)
-			for _, n := range f.Names() {
+			for _, n := range namesOf(f) {
 				m[n] = m[n] || !isSwitch
 			}
 		}
@@ -186,6 +186,17 @@ func ValuedFlags(global []ucli.Flag, verbs []*ucli.Command) map[string]bool {
 		}
 	}
 	return m
+}
+
+// namesOf is a faster f.Names for the common kinds of flags. Names runs a regular expression, and each command reads all flags.
+func namesOf(f ucli.Flag) []string {
+	switch f := f.(type) {
+	case *ucli.BoolFlag:
+		return append([]string{f.Name}, f.Aliases...)
+	case *ucli.StringFlag:
+		return append([]string{f.Name}, f.Aliases...)
+	}
+	return f.Names()
 }
 
 // CanonicalFlag gives the first name of the flag that has the given name, or "".
