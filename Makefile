@@ -31,12 +31,14 @@ test: ## all tests
 
 # Only code that runs at once can race, so the race detector gets the tests of such code. SQLite is 40 times slower under
 # it, so of repo it gets a few short ones. TestModules is left out, because the detector needs more memory than its sandbox allows.
+# Compiling repo takes longer than these tests, and is faster without inlining.
+RACE = CGO_ENABLED=1 go test -vet=off -race -gcflags='./repo/...=-l -dwarf=false'
 race: ## the tests of what runs at once, with the race detector
-	CGO_ENABLED=1 go test -vet=off -race -skip TestModules ./internal/server/gossip ./internal/server/hook
-	CGO_ENABLED=1 go test -vet=off -race -short ./objectstore
-	CGO_ENABLED=1 go test -vet=off -race -short -run 'Batch|ReadersWhileEditing' ./internal/base/sign ./internal/base/prolly
-	CGO_ENABLED=1 go test -vet=off -race -short -run 'TheSameStock|TestSubmit|TestObserve|ManyAtOnce|CallersShare|WatchWaits' ./repo
-	CGO_ENABLED=1 go test -vet=off -race -run LongCall ./repo/internal/commit
+	$(RACE) -skip TestModules ./internal/server/gossip ./internal/server/hook
+	$(RACE) -short ./objectstore
+	$(RACE) -short -run 'Batch|ReadersWhileEditing' ./internal/base/sign ./internal/base/prolly
+	$(RACE) -short -run 'TheSameStock|TestSubmit|TestObserve|ManyAtOnce|CallersShare|WatchWaits' ./repo
+	$(RACE) -run LongCall ./repo/internal/commit/paralleltest
 
 served: ## all stories of the command once more, with a daemon in each repository
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestScriptsServed' ./internal/cli

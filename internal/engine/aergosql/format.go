@@ -23,7 +23,7 @@ func Format(name, text string) (string, error) {
 	f.keywords()
 	f.breaks()
 	out := f.write()
-	if err := equalTokens(text, out); err != nil {
+	if err := EqualTokens(text, out); err != nil {
 		return "", err
 	}
 	return out, nil
@@ -473,8 +473,8 @@ func (f *formatter) comments(lines []outLine) {
 	}
 }
 
-// equalTokens checks that two texts differ only in blanks and in the case of keywords.
-func equalTokens(a, b string) error {
+// EqualTokens checks that two texts differ only in blanks and in the case of keywords.
+func EqualTokens(a, b string) error {
 	x, y := &formatter{}, &formatter{}
 	if err := x.read("", a); err != nil {
 		return err

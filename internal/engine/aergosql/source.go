@@ -76,7 +76,7 @@ func NewSourceIn(dialect int, name, text string) (*Source, error) {
 			return nil, s.Fail(CodeSyntax, i, fmt.Sprintf("in a text write char(%d)", r), "%U can hide a part of the source from its readers", r)
 		}
 	}
-	for _, t := range lex(text, dialect > 1) {
+	for _, t := range LexDialect(text, dialect) {
 		if err := s.checkToken(t); err != nil {
 			return nil, err
 		}

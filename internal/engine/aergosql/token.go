@@ -48,11 +48,11 @@ func isWord(c byte) bool {
 
 // Lex cuts src into tokens. It never fails: an invalid token has the kind Bad and the length
 // that SQLite would skip. Unlike SQLite, Lex knows the operator ::, which the binder removes.
-func Lex(src string) []Token { return lex(src, true) }
+func Lex(src string) []Token { return LexDialect(src, 2) }
 
-// lex is Lex. Without casts it gives exactly SQLite's tokens, as dialect 1 needs them.
-func lex(src string, casts bool) []Token {
-	return slices.AppendSeq(make([]Token, 0, len(src)/4+1), scan(src, casts))
+// LexDialect is Lex for a given dialect. Dialect 1 has exactly SQLite's tokens.
+func LexDialect(src string, dialect int) []Token {
+	return slices.AppendSeq(make([]Token, 0, len(src)/4+1), scan(src, dialect > 1))
 }
 
 // Scan yields the tokens of Lex, for a caller that keeps few of them.

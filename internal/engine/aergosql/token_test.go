@@ -107,7 +107,7 @@ func FuzzLexPrepare(f *testing.F) {
 		}
 		defer st.Finalize()
 		end, variables := len(sql), map[string]bool{}
-		for _, tok := range aergosql.LexAsSQLite(sql) {
+		for _, tok := range aergosql.LexDialect(sql, 1) {
 			x := sql[tok.Start:tok.End]
 			if tok.Kind == aergosql.Bad && strings.HasPrefix(x, "/*") {
 				return // SQLite accepts a comment that the end of the text closes, a contract does not

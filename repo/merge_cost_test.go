@@ -1,4 +1,4 @@
-package merge_test
+package repo_test
 
 import (
 	"context"
@@ -66,6 +66,7 @@ func (c *counted) PutHashed(_ objectstore.Hash, kind objectstore.Kind, _ []byte)
 // The cost of a merge grows with the changes, not with the table: with ten times the rows and
 // as many changes, a merge reads and writes about as many nodes.
 func TestMergeCostFollowsTheChanges(t *testing.T) {
+	t.Parallel()
 	tier.Slow(t)
 	seed := seed.New(t)
 	random := rand.New(rand.NewPCG(seed, 2))

@@ -1,4 +1,4 @@
-package commit_test
+package paralleltest
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package merge_test
+package repo_test
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-const till = `DIALECT 1;
+const payments = `DIALECT 1;
 CREATE TABLE till (id INTEGER PRIMARY KEY, n INTEGER NOT NULL);
 CREATE ACTION pay(:id INTEGER, :n INTEGER) PUBLIC AS BEGIN INSERT INTO till VALUES (:id, :n); END;
 `
@@ -19,6 +19,7 @@ CREATE ACTION pay(:id INTEGER, :n INTEGER) PUBLIC AS BEGIN INSERT INTO till VALU
 // excludes the second payment because its salt is taken. The seen row of the first payment must
 // stay, or the first payment could run again.
 func TestScratchTransactionWithSaltTaken(t *testing.T) {
+	t.Parallel()
 	ctx := context.Background()
 	seed := sha256.Sum256([]byte("alice"))
 	key := ed25519.NewKeyFromSeed(seed[:])
@@ -27,7 +28,7 @@ func TestScratchTransactionWithSaltTaken(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	if _, err := r.Deploy(ctx, key, "", "till", till); err != nil {
+	if _, err := r.Deploy(ctx, key, "", "till", payments); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := r.CreateBranch("try", "main", key, true); err != nil {

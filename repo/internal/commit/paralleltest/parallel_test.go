@@ -1,4 +1,6 @@
-package commit_test
+// Package paralleltest compares parallel with serial execution in a whole repository. Beside the tests of package commit, these
+// would make Go compile package repo once more.
+package paralleltest
 
 import (
 	"context"
