@@ -48,7 +48,10 @@ var axeSource = sync.OnceValues(func() ([]byte, error) {
 func newBrowser(t *testing.T) browser {
 	t.Helper()
 	tier.Needs(t)
-	program, err := exec.LookPath("chromium")
+	program, err := exec.LookPath("chromium-headless-shell") // the same engine, which starts faster without the browser's own windows
+	if err != nil {
+		program, err = exec.LookPath("chromium")
+	}
 	if err != nil {
 		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
 			t.Fatal(err)
