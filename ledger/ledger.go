@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -33,6 +34,7 @@ type Ledger struct {
 	parts     []*Part // this ledger, then its origins
 	recent    *recent
 	mains     *memo.Map[objectstore.Hash, branch.ID] // cache of rulingBranch, by directory block
+	ruling    *atomic.Pointer[ruling]                // cache of AccessOf
 	names     *sync.Map                              // cache of named: the last known name of each branch, by id
 	asks      *objectstore.Account                   // the reader, see For; nil means the owner of the folder, who may read everything
 }
@@ -68,7 +70,7 @@ func (r *Ledger) LoadAt(directory *dd.Directory, newest objectstore.Hash) (err e
 	if r.parts, err = partsFrom(r.db, directory, newest); err != nil {
 		return err
 	}
-	r.directory, r.ledger = directory, directory.Ledger()
+	r.directory, r.ledger, r.ruling = directory, directory.Ledger(), new(atomic.Pointer[ruling])
 	r.owner, r.verifier = r.parts[0].owner, r.parts[0].Verifier
 	return nil
 }

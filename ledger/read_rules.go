@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -19,8 +20,20 @@ func (r *Ledger) Access() (*sqlcontract.Access, error) {
 	return r.AccessOf(*r.asks)
 }
 
+// A ruling has what decides the access of all accounts, until a ref of the store changes.
+type ruling struct {
+	refs      int // see objectstore.DB.RefsVersion
+	directory dd.State
+	main      objectstore.Hash // the state of its head, or zero if there are no read rules
+	readers   memo.Map[objectstore.Account, *sqlcontract.Access]
+}
+
 // AccessOf is Access for any account.
 func (r *Ledger) AccessOf(account objectstore.Account) (*sqlcontract.Access, error) {
+	refs, stable := r.db.RefsVersion()
+	if last := r.ruling.Load(); stable && last != nil && last.refs == refs {
+		return last.accessOf(r.engine, account)
+	}
 	s, err := r.directory.Head()
 	if err != nil {
 		return nil, err
@@ -28,15 +41,39 @@ func (r *Ledger) AccessOf(account objectstore.Account) (*sqlcontract.Access, err
 	if exempt, err := s.ReadsAll(account); exempt || err != nil {
 		return nil, err
 	}
-	state, err := r.rulingState(s)
-	if state.IsZero() || err != nil {
+	next := &ruling{refs: refs, directory: s}
+	if engine, err := s.Engine(); err != nil {
 		return nil, err
+	} else if engine >= 2 {
+		state, err := r.rulingState(s)
+		if state.IsZero() || err != nil {
+			return nil, err
+		}
+		switch ruled, err := r.engine.HasReadRules(state); {
+		case fault.Is(err, branch.ShallowCode): // only the headers of main are here
+			return nil, r.checkNoRules()
+		case err != nil:
+			return nil, err
+		case ruled:
+			next.main = state
+		}
 	}
-	access, err := r.engine.Access(state, account)
-	if fault.Is(err, branch.ShallowCode) { // only the headers of main are here
-		err = r.checkNoRules()
+	if stable {
+		r.ruling.Store(next)
 	}
-	return access, err
+	return next.accessOf(r.engine, account)
+}
+
+func (g *ruling) accessOf(engine *sqlcontract.Engine, account objectstore.Account) (*sqlcontract.Access, error) {
+	if g.main.IsZero() {
+		return nil, nil
+	}
+	return g.readers.Do(account, func() (*sqlcontract.Access, error) {
+		if exempt, err := g.directory.ReadsAll(account); exempt || err != nil {
+			return nil, err
+		}
+		return engine.Access(g.main, account)
+	})
 }
 
 // CheckUnrestricted fails (AG0574) if read rules hide anything from the reader. what completes "you cannot", as "clone" does.

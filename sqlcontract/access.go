@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -17,11 +16,10 @@ import (
 // with it: go doc ./sqlcontract/internal/access Access
 type Access = access.Access
 
-// mainRules has the read rules of one state, and the readers that have asked for it.
+// mainRules has the read rules of one state.
 type mainRules struct {
 	*access.Rules
-	state   *prolly.Map
-	readers memo.Map[objectstore.Account, *Access]
+	state *prolly.Map
 }
 
 // Access returns what an account sees by the read rules and roles in a state of main, or nil if they hide nothing from it. The anonymous
@@ -31,15 +29,13 @@ func (e *Engine) Access(main objectstore.Hash, account objectstore.Account) (*Ac
 	if err != nil || !rules.Any() {
 		return nil, err
 	}
-	return rules.readers.Do(account, func() (*Access, error) {
-		return rules.For(account, rules.state, func(contract, role string) (bool, error) {
-			key, err := roleKey(contract, role, account)
-			if err != nil {
-				return false, err
-			}
-			_, held, err := rules.state.Get(key)
-			return held, err
-		})
+	return rules.For(account, rules.state, func(contract, role string) (bool, error) {
+		key, err := roleKey(contract, role, account)
+		if err != nil {
+			return false, err
+		}
+		_, held, err := rules.state.Get(key)
+		return held, err
 	})
 }
 

@@ -127,14 +127,17 @@ func KeyPrefixEnd(prefix []byte) []byte {
 
 // DecodeKey returns the elements of a key as cells. They do not share
 // memory with key. It accepts only keys that AppendKey writes, and no empty key.
-func DecodeKey(key []byte) ([]any, error) {
+func DecodeKey(key []byte) ([]any, error) { return DecodeKeyInto(make([]any, 0, 4), key) }
+
+// DecodeKeyInto is DecodeKey that overwrites buf, if the cells fit.
+func DecodeKeyInto(buf []any, key []byte) ([]any, error) {
 	if len(key) == 0 {
 		return nil, errors.New("key is empty")
 	}
 	if len(key) > MaxKey {
 		return nil, errKeyLong
 	}
-	vals := make([]any, 0, 4)
+	vals := buf[:0]
 	for at := 0; at < len(key); {
 		tag := key[at]
 		at++

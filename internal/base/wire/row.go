@@ -61,7 +61,10 @@ func AppendRow(dst []byte, cells []any) ([]byte, error) {
 // DecodeRow returns the cells of a row. It accepts only rows that AppendRow writes, and
 // returns ErrErased for the mark of an erased value. []byte cells share memory with data,
 // which must not change afterwards.
-func DecodeRow(data []byte) ([]any, error) {
+func DecodeRow(data []byte) ([]any, error) { return DecodeRowInto([]any{}, data) }
+
+// DecodeRowInto is DecodeRow that overwrites buf, if the cells fit.
+func DecodeRowInto(buf []any, data []byte) ([]any, error) {
 	if _, erased := ErasedHash(data); erased {
 		return nil, ErrErased
 	}
@@ -76,7 +79,10 @@ func DecodeRow(data []byte) ([]any, error) {
 	if n > uint64(len(data)-at) {
 		return nil, errShort(0)
 	}
-	cells := make([]any, 0, n)
+	cells := buf[:0]
+	if n > uint64(cap(buf)) {
+		cells = make([]any, 0, n)
+	}
 	for range n {
 		start := at
 		var arg uint64

@@ -58,6 +58,7 @@ type table struct {
 	c      *Conn
 	impl   Table
 	names  interned // index strings, cached so that Filter need not allocate
+	idle   uintptr  // a closed cCursor for the next vtabOpen, or 0
 	pinner runtime.Pinner
 }
 
@@ -167,6 +168,7 @@ func vtabConnect(tls *libc.TLS, db, user uintptr, argc int32, argv, out, msg uin
 
 func vtabDisconnect(_ *libc.TLS, p uintptr) int32 {
 	t := tableAt(p)
+	t.setIdle(0)
 	t.pinner.Unpin()
 	t.c.free(p)
 	return sqlite3.SQLITE_OK
@@ -189,6 +191,11 @@ func vtabOpen(_ *libc.TLS, p, out uintptr) (rc int32) {
 	if err != nil {
 		return t.fail(err)
 	}
+	if t.idle != 0 {
+		cursorAt(t.idle).impl = impl
+		*deref[uintptr](out), t.idle = t.idle, 0
+		return sqlite3.SQLITE_OK
+	}
 	const size = int(unsafe.Sizeof(cCursor{}))
 	q := t.c.malloc(size)
 	if q == 0 {
@@ -204,13 +211,23 @@ func vtabOpen(_ *libc.TLS, p, out uintptr) (rc int32) {
 
 func vtabClose(_ *libc.TLS, p uintptr) (rc int32) {
 	cur := cursorAt(p)
-	cur.pinner.Unpin()
-	cur.t.c.free(p)
+	impl := cur.impl
+	cur.impl = nil
+	cur.t.setIdle(p)
 	defer cur.t.c.caught("closing a cursor", &rc, sqlite3.SQLITE_OK)
-	if err := cur.impl.Close(); err != nil {
+	if err := impl.Close(); err != nil {
 		cur.t.c.setFailure(err)
 	}
 	return sqlite3.SQLITE_OK
+}
+
+// setIdle replaces the idle cursor, and frees the old one.
+func (t *table) setIdle(p uintptr) {
+	if t.idle != 0 {
+		cursorAt(t.idle).pinner.Unpin()
+		t.c.free(t.idle)
+	}
+	t.idle = p
 }
 
 func vtabFilter(_ *libc.TLS, p uintptr, _ int32, idxStr uintptr, argc int32, argv uintptr) (rc int32) {

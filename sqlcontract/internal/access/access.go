@@ -91,7 +91,7 @@ func (a *Access) Row(contract string, t *ir.Table, key, value []byte) ([]bool, e
 		if !bytes.HasPrefix(key, f.Prefix) {
 			return nil, fmt.Errorf("applying the read rules of %s.%s to a row of another table", contract, t.Name)
 		}
-		r, err := decodeRow(f.Layout, key, value)
+		r, err := decodeRow(make([]any, len(t.Columns)), f.Layout, key, value)
 		if err != nil {
 			return nil, err
 		}

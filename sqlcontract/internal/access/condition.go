@@ -16,9 +16,10 @@ import (
 // only once.
 type conditions struct {
 	conn       *sqlite.Conn
-	tables     Tables               // main's rows, unfiltered, for subqueries
-	statements map[int]*sqlite.Stmt // by rule
-	running    map[int]bool         // the statements that have their argument
+	main       *statetable.Reader // has no state while no condition runs
+	tables     Tables             // main's rows, unfiltered, for subqueries
+	statements []*sqlite.Stmt     // by rule
+	running    []bool             // by rule: its statement has its argument
 
 	// While a condition runs:
 	filter *filter
@@ -32,20 +33,21 @@ func (p *Pool) holds(q Query, f *filter, rule int, r row) (holds bool, err error
 	err = p.use(f.main, user{a.account, a.main.Root()}, func(e *evaluator) (err error) {
 		isNew := e.conditions == nil
 		if isNew {
-			if e.conditions, err = newConditions(); err != nil {
+			if e.conditions, err = newConditions(a.mainReader(f.main), len(f.main.ReadRules)); err != nil {
 				return err
 			}
 		}
 		c := e.conditions
 		c.filter, c.row, c.steps = f, r, 0
-		c.tables.Show(p, Query{Context: q.Context, Index: q.Index}, a.mainReader(f.main))
+		c.main.SetMap(a.main)
+		c.tables.Show(p, Query{Context: q.Context, Index: q.Index}, c.main)
 		defer c.tables.detach()
 		if isNew {
 			if err := errors.Join(c.tables.Prepare(c.conn), Attach(c.conn, f.main)); err != nil {
 				return err
 			}
 		}
-		holds, err = c.evaluate(rule, a.caller())
+		holds, err = c.evaluate(rule, a)
 		return err
 	})
 	if err != nil {
@@ -59,12 +61,12 @@ func (a *Access) mainReader(c *ir.Contract) *statetable.Reader {
 	return statetable.NewReader(a.main, func(string) (*ir.Contract, error) { return c, nil })
 }
 
-func newConditions() (*conditions, error) {
+func newConditions(main *statetable.Reader, rules int) (*conditions, error) {
 	conn, err := openConn()
 	if err != nil {
 		return nil, err
 	}
-	c := &conditions{conn: conn, statements: map[int]*sqlite.Stmt{}, running: map[int]bool{}}
+	c := &conditions{conn: conn, main: main, statements: make([]*sqlite.Stmt, rules), running: make([]bool, rules)}
 	conn.SetProgress(progressSteps, func() bool {
 		c.steps += progressSteps
 		return c.steps > maxConditionSteps || c.tables.query.Context.Err() != nil
@@ -72,10 +74,10 @@ func newConditions() (*conditions, error) {
 	return c, nil
 }
 
-func (c *conditions) evaluate(rule int, caller any) (bool, error) {
+func (c *conditions) evaluate(rule int, a *Access) (bool, error) {
 	st, err := c.statement(rule)
 	if err == nil && !c.running[rule] && st.ParamCount() > 0 {
-		err = st.Bind(1, caller)
+		err = st.Bind(1, a.caller())
 	}
 	if err != nil {
 		return false, err
@@ -113,8 +115,10 @@ func (c *conditions) statement(rule int) (*sqlite.Stmt, error) {
 
 // reset forgets the caller and the results of subqueries.
 func (c *conditions) reset() (err error) {
-	for rule := range c.running {
-		err = errors.Join(err, c.statements[rule].Reset())
+	for rule, running := range c.running {
+		if running {
+			err = errors.Join(err, c.statements[rule].Reset())
+		}
 	}
 	clear(c.running)
 	c.tables = Tables{}

@@ -16,6 +16,7 @@ type cursor struct {
 	*table
 	filter *filter
 	search
+	cells []any // the memory of each row
 
 	// The current row:
 	key       []byte
@@ -30,6 +31,7 @@ type search struct {
 	to         []byte         // the end of the keys that the terms allow
 	scan       *prolly.Cursor // at the next row; nil if only candidates are left
 	candidates [][]byte       // sorted
+	single     [1][]byte      // the memory of candidates, if the terms fix the key
 	hash       *hashIndex     // counts the work of this search; may be nil
 
 	yielded, skipped int
@@ -42,7 +44,7 @@ func (c *cursor) Filter(plan string, args []any) error {
 	if slices.Contains(args, nil) { // no comparison with NULL is true
 		return nil
 	}
-	return c.noteFailure(c.start(c.Terms(plan, args)))
+	return c.noteFailure(c.start(c.AppendTerms(c.terms[:0], plan, args)))
 }
 
 // Next implements [sqlite.Cursor].
@@ -63,7 +65,8 @@ func (c *cursor) start(terms []statetable.Term) error {
 	from, to, single := c.Range(c.withCaller(terms))
 	c.search = search{terms: terms, to: to}
 	if single {
-		c.candidates = [][]byte{from}
+		c.single[0] = from
+		c.candidates = c.single[:]
 		return c.advance()
 	}
 	keys, hashed, err := c.lookUpHash()
@@ -133,7 +136,7 @@ func (c *cursor) readNext() (wanted bool, err error) {
 	} else if !exists || err != nil {
 		return false, err
 	}
-	if c.row, err = decodeRow(c.Layout, c.key, value); err != nil {
+	if c.row, err = decodeRow(c.cells, c.Layout, c.key, value); err != nil {
 		return false, err
 	}
 	c.generated = nil
@@ -192,9 +195,13 @@ func (c *cursor) EOF() bool { return c.visible == nil }
 // Rowid implements [sqlite.Cursor].
 func (c *cursor) Rowid() (int64, error) { return 0, errNoRowid }
 
-// Close implements [sqlite.Cursor].
+// Close implements [sqlite.Cursor]. The table keeps the cursor's memory, but nothing of the query.
 func (c *cursor) Close() error {
 	delete(c.module.scanning, c)
+	clear(c.cells)
+	clear(c.terms[:cap(c.terms)])
+	*c = cursor{table: c.table, cells: c.cells, search: search{terms: c.terms[:0]}}
+	c.table.idle = c
 	return nil
 }
 

@@ -175,15 +175,15 @@ type row struct {
 	erased bool  // the cells outside the key are placeholders
 }
 
-// decodeRow decodes an entry. The value of an erased row is nil, or what a change list has for it.
-func decodeRow(l *statetable.Layout, key, value []byte) (r row, err error) {
+// decodeRow decodes an entry into cells. The value of an erased row is nil, or what a change list has for it.
+func decodeRow(cells []any, l *statetable.Layout, key, value []byte) (r row, err error) {
 	if _, hashOnly := wire.ErasedHash(value); hashOnly || value == nil {
 		r.erased = true
 		if value, err = l.ErasedValue(); err != nil {
 			return r, err
 		}
 	}
-	r.cells, err = l.Cells(key, value)
+	r.cells, err = l.CellsInto(cells, key, value)
 	return r, err
 }
 

@@ -16,7 +16,7 @@ type Rules struct {
 	pool     *Pool
 	names    []string // of all deployed contracts
 	ruled    []ruledContract
-	policies memo.Map[string, *policy] // by fingerprint
+	policies memo.Map[string, *policy] // by a reader's standings
 }
 
 type ruledContract struct {
@@ -42,32 +42,71 @@ type HasRole func(contract, role string) (bool, error)
 
 // For returns what an account sees while main has a state, or nil if it sees everything. The anonymous reader has the empty account.
 func (r *Rules) For(account objectstore.Account, main *prolly.Map, hasRole HasRole) (*Access, error) {
-	restricted, fingerprint := map[string]*restriction{}, ""
+	standings := make([]byte, 0, 64)
 	for _, c := range r.ruled {
-		if c.owner == account {
-			continue
-		}
-		x, err := restrictionOf(c.Contract, hasRole)
-		if err != nil {
-			return nil, err
-		}
-		if x.hidesAnything() {
-			restricted[c.Name] = x
-			fingerprint += x.fingerprint()
+		for i := range c.ReadRules {
+			s, err := c.standing(&c.ReadRules[i], account, hasRole)
+			if err != nil {
+				return nil, err
+			}
+			standings = append(standings, s)
 		}
 	}
-	if len(restricted) == 0 {
+	p, known := r.policies.Get(string(standings))
+	if !known {
+		p = r.newPolicy(standings)
+		r.policies.Put(string(standings), p)
+	}
+	if len(p.restricted) == 0 {
 		return nil, nil
 	}
-	p, known := r.policies.Get(fingerprint)
-	if !known {
-		p = &policy{restricted: restricted, open: map[string]bool{}, fingerprint: fingerprint}
-		for _, name := range slices.Concat(r.names, openSystemContracts) {
-			p.open[name] = restricted[name] == nil
-		}
-		r.policies.Put(fingerprint, p)
-	}
 	return &Access{policy: p, account: account, main: main, pool: r.pool}, nil
+}
+
+// A reader has one of these standings for each rule.
+const (
+	ruleExcludes byte = iota
+	ruleApplies
+	ownsContract
+)
+
+func (c ruledContract) standing(rule *ir.ReadRule, account objectstore.Account, hasRole HasRole) (byte, error) {
+	if c.owner == account {
+		return ownsContract, nil
+	}
+	if rule.For == ir.Public {
+		return ruleApplies, nil
+	}
+	for _, role := range rule.Roles {
+		if held, err := hasRole(c.Name, role); err != nil {
+			return ruleExcludes, err
+		} else if held {
+			return ruleApplies, nil
+		}
+	}
+	return ruleExcludes, nil
+}
+
+// newPolicy returns the policy for a reader's standings, which are in the order of the contracts and their rules.
+func (r *Rules) newPolicy(standings []byte) *policy {
+	p := &policy{restricted: map[string]*restriction{}, open: map[string]bool{}}
+	for _, c := range r.ruled {
+		x := &restriction{Contract: c.Contract}
+		for i := range c.ReadRules {
+			if standings[i] == ruleApplies {
+				x.applying = append(x.applying, i)
+			}
+		}
+		if standings[0] != ownsContract && x.hidesAnything() {
+			p.restricted[c.Name] = x
+			p.fingerprint += x.fingerprint()
+		}
+		standings = standings[len(c.ReadRules):]
+	}
+	for _, name := range slices.Concat(r.names, openSystemContracts) {
+		p.open[name] = p.restricted[name] == nil
+	}
+	return p
 }
 
 // A policy is shared by the readers to whom the same rules apply.
@@ -82,24 +121,6 @@ type policy struct {
 type restriction struct {
 	*ir.Contract
 	applying []int // indexes into ReadRules
-}
-
-func restrictionOf(c *ir.Contract, hasRole HasRole) (*restriction, error) {
-	x := &restriction{Contract: c}
-	for i, rule := range c.ReadRules {
-		applies := rule.For == ir.Public
-		for _, role := range rule.Roles {
-			held, err := hasRole(c.Name, role)
-			if err != nil {
-				return nil, err
-			}
-			applies = applies || held
-		}
-		if applies {
-			x.applying = append(x.applying, i)
-		}
-	}
-	return x, nil
 }
 
 // hidesAnything is false if each table with rules has an applying rule without a column list and without a condition.

@@ -45,8 +45,8 @@ func (m *Tables) detach() {
 	for c := range m.scanning {
 		c.scan = nil
 	}
-	clear(m.scanning)
-	m.query, m.state = Query{}, nil
+	m.state.SetMap(nil)
+	m.query, m.scanning = Query{}, nil
 }
 
 // Attach attaches the tables and views of a contract as a schema of its name.
@@ -72,7 +72,7 @@ func (m *Tables) Connect(_ string, args []string) (string, sqlite.Table, error) 
 		return "", nil, err
 	}
 	l := statetable.NewLayout(c.Name, t)
-	return statetable.Declaration(t), &table{l, m, c, &filter{Layout: l, always: allColumns(t)}}, nil
+	return statetable.Declaration(t), &table{Layout: l, module: m, contract: c, whole: &filter{Layout: l, always: allColumns(t)}}, nil
 }
 
 // table is one virtual table.
@@ -81,6 +81,10 @@ type table struct {
 	module   *Tables
 	contract *ir.Contract
 	whole    *filter // hides nothing
+	idle     *cursor // the last closed one, or nil
+
+	lastPolicy *policy // of the last restricted reader
+	lastFilter *filter // for lastPolicy
 }
 
 func (t *table) BestIndex(info *sqlite.IndexInfo) error {
@@ -91,8 +95,16 @@ func (t *table) BestIndex(info *sqlite.IndexInfo) error {
 func (t *table) Open() (sqlite.Cursor, error) { return t.newCursor(), nil }
 
 func (t *table) newCursor() *cursor {
-	if a := t.module.query.Access; a.Restricts(t.Contract) {
-		return &cursor{table: t, filter: a.filter(t.Contract, t.Table)}
+	c := t.idle
+	if c == nil {
+		c = &cursor{table: t, cells: make([]any, len(t.Columns))}
 	}
-	return &cursor{table: t, filter: t.whole}
+	t.idle, c.filter = nil, t.whole
+	if a := t.module.query.Access; a.Restricts(t.Contract) {
+		if t.lastPolicy != a.policy {
+			t.lastPolicy, t.lastFilter = a.policy, a.filter(t.Contract, t.Table)
+		}
+		c.filter = t.lastFilter
+	}
+	return c
 }

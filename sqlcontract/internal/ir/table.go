@@ -66,8 +66,11 @@ var ErrColumns = errors.New("the row has more values than the table has columns"
 
 // DecodeRow decodes the value of a row in the state map to cells in the order of Values. Missing
 // trailing cells get their column's default.
-func (t *Table) DecodeRow(value []byte) ([]any, error) {
-	cells, err := wire.DecodeRow(value)
+func (t *Table) DecodeRow(value []byte) ([]any, error) { return DecodeRowInto([]any{}, t, value) }
+
+// DecodeRowInto is Table.DecodeRow that overwrites buf, if the cells fit.
+func DecodeRowInto(buf []any, t *Table, value []byte) ([]any, error) {
+	cells, err := wire.DecodeRowInto(buf, value)
 	if cells = t.withoutDropped(cells); err == nil && len(cells) > len(t.Values) {
 		err = ErrColumns
 	}

@@ -66,12 +66,16 @@ func ContractPrefix(contract string) []byte {
 
 // Cells gives all columns of a row except generated ones, by column index.
 func (l *Layout) Cells(key, value []byte) ([]any, error) {
-	row := make([]any, len(l.Columns))
-	k, err := wire.DecodeKey(key[len(l.Prefix):])
+	return l.CellsInto(make([]any, len(l.Columns)), key, value)
+}
+
+// CellsInto is Cells that fills and returns row, which has a place for each column.
+func (l *Layout) CellsInto(row []any, key, value []byte) ([]any, error) {
+	k, err := wire.DecodeKeyInto(make([]any, 0, 4), key[len(l.Prefix):])
 	if err != nil {
 		return nil, err
 	}
-	v, err := l.DecodeRow(value)
+	v, err := ir.DecodeRowInto(make([]any, 0, 16), l.Table, value)
 	if err != nil {
 		return nil, fmt.Errorf("contract %s: %w", l.Contract, err)
 	}

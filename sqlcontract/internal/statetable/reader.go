@@ -42,6 +42,9 @@ func (r *Reader) NoteErased() { *r.sawErased = true }
 // Map returns the state.
 func (r *Reader) Map() *prolly.Map { return r.state }
 
+// SetMap replaces the state with one that has the same contracts, or with nil while the reader is idle.
+func (r *Reader) SetMap(state *prolly.Map) { r.state = state }
+
 // Get is like [prolly.Map.Get] for a row of a contract.
 func (r *Reader) Get(contract string, key []byte) (value []byte, ok bool, err error) {
 	if r.Indexed != nil && !ir.IsSystem(contract) {

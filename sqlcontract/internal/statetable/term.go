@@ -79,10 +79,9 @@ func (l *Layout) PlanTerms(info *sqlite.IndexInfo) {
 
 const planBase = 'A'
 
-// Terms returns the terms of a plan of PlanTerms. It leaves out the comparisons that only SQLite can decide.
-func (l *Layout) Terms(plan string, args []any) []Term {
+// AppendTerms appends the terms of a plan of PlanTerms. It leaves out the comparisons that only SQLite can decide.
+func (l *Layout) AppendTerms(terms []Term, plan string, args []any) []Term {
 	letters := []rune(plan)
-	terms := make([]Term, 0, len(args))
 	for i, value := range args {
 		column := int(letters[2*i] - planBase)
 		typ := l.Columns[column].Type
@@ -98,7 +97,8 @@ func (l *Layout) Terms(plan string, args []any) []Term {
 	return terms
 }
 
-// Range returns the keys between which all rows lie that meet some terms. If single is true, only the key from can have such a row.
+// Range returns the keys between which all rows lie that meet some terms. If single is true, only the key from can have such a row,
+// and to is nil.
 func (l *Layout) Range(terms []Term) (from, to []byte, single bool) {
 	plan, args := make([]byte, 0, 8), make([]any, 0, 8)
 	use := func(column int, ops ...sqlite.Operator) bool {

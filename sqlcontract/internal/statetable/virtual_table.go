@@ -120,11 +120,14 @@ func (c *cursor) Filter(plan string, args []any) error {
 			return c.only(from, value)
 		}
 	}
+	if single {
+		to = wire.KeyPrefixEnd(from)
+	}
 	c.c = c.t.reader.state.Cursor()
 	return c.arrive(c.c.Seek(from, to))
 }
 
-// keyRange returns the keys that a plan selects. single says that it fixes the whole key.
+// keyRange returns the keys that a plan selects. single says that it fixes the whole key; then to is nil.
 func (l *Layout) keyRange(plan string, args []any) (from, to []byte, single bool) {
 	head := l.Prefix // prefix, then the fixed columns
 	from = head
@@ -150,10 +153,10 @@ func (l *Layout) keyRange(plan string, args []any) (from, to []byte, single bool
 			to = bound
 		}
 	}
-	if to == nil {
+	if single = fixed == len(l.Key); to == nil && !single {
 		to = wire.KeyPrefixEnd(head)
 	}
-	return from, to, fixed == len(l.Key)
+	return from, to, single
 }
 
 // only gives the cursor one row, or none if value is nil.
