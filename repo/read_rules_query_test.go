@@ -29,6 +29,10 @@ func TestTheDirectoryExemptsFromReadRules(t *testing.T) {
 			}
 		}
 	}
+	s.grant(dd.Admin, "main", "dan")
+	if access := sure(s.Ledger().AccessOf(accountOf("dan"))); access != nil {
+		t.Error("a change of the directory does not hold for the next read")
+	}
 }
 
 func TestCountersTellNothingOfHiddenRows(t *testing.T) {
