@@ -57,6 +57,10 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	access, err := r.Ledger().AccessOf(t.Account())
+	if err != nil {
+		return err
+	}
 	secret := ""
 	if t.Hash == nil { // no secret was issued yet
 		if secret, err = token.Issue(token.Folder(metadir.Path(r.Dir(), "")), t.Name); err != nil {
@@ -76,6 +80,11 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 	}
 	if j.API != "" {
 		a.Say("  curl -u %s %s/contracts -G -d at=%s", user, j.API, b.Name)
+	}
+	if access != nil {
+		a.Note("Read rules restrict the token %s. It sees no hidden data, cannot write to the contracts that have such data, and cannot create previews. "+
+			"To lift this, give it roles to which the rules show everything: aergo grant ROLE --contract CONTRACT --to %[1]s", t.Name)
+	} else if j.API != "" {
 		a.Say("  In your CI, for pull request N: curl -f -X POST -u %s %s/previews/pr-N", user, j.API)
 	}
 	if secret == "" {

@@ -100,6 +100,17 @@ func TestPeopleWorkWithoutAClone(t *testing.T) {
 	f.says(run(stranger, "query", "SELECT * FROM firm.item"), "AG0574")
 }
 
+func TestAPreviewSaysThatRulesRestrictItsToken(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	f := newFirm(t)
+	_, out := f.run(t.Context(), f.folder, "db", "preview", "first")
+	f.says(answer{text: out}, "Read rules restrict the token previews", "!/previews/pr-N")
+	f.do("grant", "boss", "--contract", "firm", "--to", "previews")
+	_, out = f.run(t.Context(), f.folder, "db", "preview", "second")
+	f.says(answer{text: out}, "!Read rules", "/previews/pr-N")
+}
+
 func TestSessionsAndCachesFollowARevokedRole(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
