@@ -74,6 +74,7 @@ func (f *firm) live(shown, hidden *rand.Rand) {
 	merge := f.value("SELECT block FROM log() LIMIT 1")
 	f.hiddenCall("trial", hidden)
 
+	f.do("call", "firm.buy", "id="+secretText(hidden), "sku=tea", "note="+secretText(hidden), "--key", f.boss.keyFile)
 	own := f.transaction("firm.buy", "id=mine", "sku=tea", "note=thanks", "--key", f.ann.keyFile)
 	f.do("call", "firm.write_memo", "body=plan", "paper="+f.file(secretText(hidden)))
 	other := f.transaction("firm.buy", "id="+secretText(hidden), "sku=tea", "note="+secretText(hidden))

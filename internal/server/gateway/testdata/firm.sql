@@ -43,3 +43,7 @@ END;
 CREATE ACTION mine() PUBLIC READONLY RETURNS (n INTEGER) AS BEGIN
   SELECT count(*) FROM purchase WHERE buyer = @caller;
 END;
+
+CREATE ACTION my_notes() PUBLIC READONLY RETURNS (notes TEXT) AS BEGIN
+  SELECT max(note) FROM purchase WHERE buyer = @caller;
+END;
