@@ -2,12 +2,14 @@ package repo_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // consortium is a council that makes the directory too.
@@ -81,6 +83,18 @@ func TestValidatorsMakeTheDirectory(t *testing.T) {
 			time.Sleep(3 * time.Second)
 		}
 		k.expect("", k.machines["bolt"].Node(keyOf("bolt")).Enroll(k.owner.key, writerOfMain("bob"), writerOfMain("carol")))
+
+		// No validator signs a refusal. The requester gets the reason from a push, and also from its own replica.
+		laptop, server := k.owner, k.owner.asks(k.machines["bolt"].serveAs(keyOf("bolt")), k.owner.key)
+		laptop.fetch(server)
+		late := laptop.keeps(repo.Change{Change: dd.Revoke(writerOfMain("bob"))})
+		k.expect("", k.change("bolt", dd.Revoke(writerOfMain("bob"))))
+		laptop.fetch(server)
+		st, err := request.Look(laptop.Ledger(), late)
+		k.expect("", err)
+		if words := laptop.pushes(server, late); st.Problem == nil || !strings.Contains(words[0], code(st.Problem)) {
+			t.Errorf("the validator says %q, and the requester's replica %v", words, st.Problem)
+		}
 
 		// Without a quorum a request waits, also through a restart.
 		k.stops["cargo"]()

@@ -64,7 +64,8 @@ func (f *Refusal) Verify(state dd.State, r Request) error {
 }
 
 // Producer returns the account that can run a request: the producer of its branch, or of the directory. It is empty if
-// the directory does not know the branch.
+// the directory does not know the branch, and for a change of a directory that validators make. No validator can sign a
+// refusal of that, or a faulty one could veto its own removal. Instead, Look finds the reason in every replica.
 func (r Request) Producer(state dd.State) (objectstore.Account, error) {
 	if r.Kind == Change {
 		return state.Producer(), nil

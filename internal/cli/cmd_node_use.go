@@ -199,12 +199,15 @@ func handedHooks(r *repo.Repository) (list []horde.DelegatedHook, err error) {
 }
 
 // trustNodes changes the directory, so that of the hub's nodes exactly the named ones read, and perhaps stand by. A node that has
-// taken over keeps its role. If others must sign first, it returns done.
+// taken over, or is a validator, keeps its role. If others must sign first, it returns done.
 func (a *app) trustNodes(r *repo.Repository, t horde.Tables, named []horde.Member, standby bool) (done bool, err error) {
 	l, trusted := r.Ledger(), accountsOfNodes(named)
 	state, err := l.DD().Head()
 	if err != nil {
 		return false, err
+	}
+	if standby && state.HasValidators() {
+		return false, fault.New(fault.InvalidJob, "Leave out --failover.", "validators make the directory, so no node can take it over")
 	}
 	main, err := l.Branch("main")
 	if err != nil {
@@ -214,6 +217,10 @@ func (a *app) trustNodes(r *repo.Repository, t horde.Tables, named []horde.Membe
 	if err != nil {
 		return false, err
 	}
+	producers := append(slices.Clone(state.Validators()), state.Producer(), registered.Producer)
+	if main.Protection != nil {
+		producers = append(producers, main.Protection.Council...)
+	}
 	var grants, revokes []dd.Change
 	for _, m := range t.Members {
 		switch is, err := state.IsMachine(m.Account); {
@@ -221,7 +228,7 @@ func (a *app) trustNodes(r *repo.Repository, t horde.Tables, named []horde.Membe
 			return false, err
 		case !is && slices.Contains(trusted, m.Account):
 			grants = append(grants, dd.Grant{Role: dd.Machine, Pattern: "*", Account: m.Account})
-		case is && m.Address != "" && !slices.Contains(trusted, m.Account) && m.Account != registered.Producer && m.Account != state.Producer():
+		case is && m.Address != "" && !slices.Contains(trusted, m.Account) && !slices.Contains(producers, m.Account):
 			revokes = append(revokes, dd.Revoke{Role: dd.Machine, Pattern: "*", Account: m.Account})
 		}
 	}

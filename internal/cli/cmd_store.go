@@ -170,12 +170,19 @@ func (a *app) cloneStore(c *ucli.Context) error {
 		a.Say("  Ask somebody you trust for the id of the ledger, and compare it.")
 	}
 	a.Say("  This replica follows the machine that writes the ledger. To write here instead: aergo store take")
-	if _, err := a.taker(r); err != nil {
+	if state, err := r.Ledger().DD().Head(); err != nil {
+		return err
+	} else if state.HasValidators() {
+		a.Say("  %s", takeAdvice)
+	} else if _, err := a.taker(r); err != nil {
 		a.Say("  For that, this machine must be a standby. The owner must run this on the machine that writes the ledger now:")
 		a.Say("  aergo store standby '%s'", keys.PublicLine(machine, ""))
 	}
 	return a.document(map[string]any{"ledger": jsonview.ID(r.Ledger().ID()), "dir": r.Dir(), "machine": keys.PublicLine(machine, "")})
 }
+
+// takeAdvice is for a ledger whose directory has validators.
+const takeAdvice = "An admin or a validator of the directory can run aergo store take with their own key."
 
 // taker returns the key that authorizes this machine to write: the user's key or the machine's key.
 func (a *app) taker(r *repo.Repository) (key crypto.Signer, err error) {
@@ -188,6 +195,12 @@ func (a *app) taker(r *repo.Repository) (key crypto.Signer, err error) {
 		return nil, err
 	}
 	may = append(slices.Clone(may), state.Producer())
+	if state.HasValidators() { // there is no producer, and no standby
+		if may, err = state.Admins(); err != nil {
+			return nil, err
+		}
+		may = append(may, state.Validators()...)
+	}
 	user, failed := a.key()
 	if failed == nil {
 		if as, err := r.Ledger().AccountFor(user); err == nil && slices.Contains(may, as) {
@@ -201,8 +214,11 @@ func (a *app) taker(r *repo.Repository) (key crypto.Signer, err error) {
 	if slices.Contains(may, keys.Account(machine)) {
 		return machine, nil
 	}
-	return nil, fault.New(fault.PermissionDenied, "Run this on the machine that writes the ledger now, or with the owner's key: aergo store standby '"+keys.PublicLine(machine, "")+"'",
-		"neither your key nor this machine may write the ledger to its store (its bucket in object storage)")
+	next := "Run this on the machine that writes the ledger now, or with the owner's key: aergo store standby '" + keys.PublicLine(machine, "") + "'"
+	if state.HasValidators() {
+		next = takeAdvice
+	}
+	return nil, fault.New(fault.PermissionDenied, next, "neither your key nor this machine may write the ledger to its store (its bucket in object storage)")
 }
 
 func (a *app) storeTake(c *ucli.Context) error {
@@ -320,15 +336,18 @@ func (a *app) storeStandby(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	if state.HasValidators() {
+		return fault.New(fault.InvalidValue, takeAdvice, "validators make the directory, so it has no standbys")
+	}
 	list, err := change.Known(r.Ledger(), descriptor)
 	if err != nil {
 		return err
 	}
 	if done, err := a.changes(r, list); done || err != nil {
-		return err
-	}
-	state, err := r.Ledger().DD().Head()
-	if err != nil {
 		return err
 	}
 	standbys, err := state.Standbys()

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -73,6 +74,9 @@ func Dismiss(r *ledger.Ledger, machine, to objectstore.Account) ([]dd.Change, er
 	s, err := r.DD().Head()
 	if err != nil {
 		return nil, err
+	}
+	if slices.Contains(s.Validators(), machine) {
+		return nil, fault.New(fault.StateConflict, "First name the validators without it: aergo dd producer WHO", "%s is a validator of the directory, so it needs its role", r.Called(machine))
 	}
 	var list []dd.Change
 	if s.Producer() == machine {

@@ -20,19 +20,22 @@ import (
 // directory in this replica. Publish can be repeated after any error.
 func (c *Client) Publish(ctx context.Context, r *repo.Repository, place string, push func() error, apply func([]dd.Change) error) error {
 	l := r.Ledger()
-	host, err := c.prepare(ctx, place)
-	if err != nil {
-		return err
-	}
 	state, err1 := l.DD().Head()
 	account, err2 := l.AccountFor(c.Key)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
+	if state.HasValidators() {
+		return fault.New(fault.NotDirectoryProducer, "First replace them with yourself: aergo dd producer you", "validators make the directory, so you cannot hand it to a host")
+	}
+	host, err := c.prepare(ctx, place)
+	if err != nil {
+		return err
+	}
 	appointed := state.Producer() == keys.Account(keys.Public(host))
 	if !appointed && state.Producer() != account {
 		return fault.New(fault.NotDirectoryProducer, "Take the production back first: aergo publish --revoke for a host, or aergo serve --revoke for a server of your own.",
-			"only the account that makes the blocks of a ledger can hand them to a host, and that is %s", cmp.Or(l.Called(state.Producer()), "a validator set"))
+			"only the account that makes the blocks of a ledger can hand them to a host, and that is %s", l.Called(state.Producer()))
 	}
 	if _, err := c.Directory(ctx, place, l.ID()); fault.Is(err, fault.VerificationFailed) {
 		return fault.New(fault.AlreadyExists, "Choose another name.", "the host has another ledger at %s", place)
