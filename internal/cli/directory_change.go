@@ -115,7 +115,7 @@ func (a *app) followValidators() error {
 		return err
 	}
 	if a.requested || a.request != nil {
-		a.Note("A removed validator can still sign for tokens after this request has run. Then run for each: aergo token edit NAME --validators")
+		a.Note("After this request has run, a removed validator can still sign for tokens until a remaining one locks it out. If there are new validators, run for each token: aergo token edit NAME --validators")
 		return nil
 	}
 	key, err := a.key()

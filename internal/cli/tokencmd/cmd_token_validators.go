@@ -105,7 +105,7 @@ func CheckValidators(r *repo.Repository) error {
 		return err
 	}
 	names := slicesx.Map(stale, func(t sharedtoken.StaleToken) string { return t.Name })
-	return fault.New(fault.StateConflict, rekeyAdvice, "the earlier validators of main can still sign for %s", strings.Join(names, ", "))
+	return fault.New(fault.StateConflict, rekeyAdvice, "earlier validators of main can still sign for %s, or new ones cannot yet", strings.Join(names, ", "))
 }
 
 func staleTokens(r *repo.Repository) ([]sharedtoken.StaleToken, error) {

@@ -171,6 +171,7 @@ func (o ledgerService) work(ctx context.Context, s *server) {
 	}
 	follows.Go(func() { o.watchDisk(ctx, s) })
 	follows.Go(func() { o.watchHealth(ctx, s) })
+	follows.Go(func() { o.watchTokenKeys(ctx, s) })
 	follows.Go(func() { o.retryFailed(ctx) })
 	follows.Go(func() { o.deleteOldPreviews(ctx, s) })
 	follows.Go(func() {
