@@ -183,6 +183,10 @@ func TestWaitingCostsOthersNothing(t *testing.T) {
 	s.grant(dd.Writer, "main", "bob")
 	host := s.Node(nil)
 	cost := func() uint64 {
+		// A write of any ref drops the cached read rules, so every fetch that is compared follows one.
+		if err := s.Ledger().Store().Update(func(b objectstore.Batch) error { return b.SetRef("unused", nil, nil) }); err != nil {
+			t.Fatal(err)
+		}
 		before := s.Ledger().Store().Reads()
 		if _, err := host.Readable(publicOf(keyOf("bob"))); err != nil {
 			t.Fatal(err)
