@@ -156,14 +156,22 @@ func (n *namespace) relation(schema, name, revision string) (*pgsql.Relation, er
 		return nil, err
 	}
 	t := described.Table(name)
+	if then := n.ledger.NameAt(schema, name, revision); then != name {
+		t = slicesx.Find(described.Tables, func(t *pgschema.Table) bool { return strings.EqualFold(cmp.Or(t.Stored, t.Name), then) })
+	}
 	if t == nil {
 		return nil, nil
 	}
 	n.ledger.Use(c)
+	r := &t.Relation
 	if n.access.Restricts(schema) {
-		return t.Nullable(), nil
+		r = t.Nullable()
 	}
-	return &t.Relation, nil
+	if r.Name != name { // the ledger finds it by its present name too
+		r = new(*r)
+		r.Name, r.Stored = name, ""
+	}
+	return r, nil
 }
 
 // table returns the relation that a statement names.

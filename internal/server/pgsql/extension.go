@@ -18,6 +18,7 @@ func (t *translator) systemValue(op string, operand *ast.Node, in *scope) *expr 
 	if op != "@" || len(names) != 1 || in.find(names[0]) != nil {
 		return nil
 	} else if r := t.catalog.Routine("", op+names[0]); r != nil {
+		t.ledger = true
 		return t.node(ColumnOf(r.Results[0]).Type, op+names[0])
 	}
 	return nil

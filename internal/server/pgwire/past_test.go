@@ -46,3 +46,17 @@ func TestOldRowNeedsNoOldState(t *testing.T) {
 		}
 	}
 }
+
+func TestAsOfFindsARenamedTable(t *testing.T) {
+	t.Parallel()
+	m := open(t)
+	_, err := m.Deploy(ctx, keyOf("alice"), "", "hr", "DIALECT 2; CREATE TABLE pay (id INTEGER PRIMARY KEY, amount DECIMAL(8,2));")
+	m.is(state(err), "<nil>")
+	m.exec("", "INSERT INTO hr.pay VALUES (1, 2.5)")
+	_, err = m.Deploy(ctx, keyOf("alice"), "", "hr", "DIALECT 2; CREATE TABLE wage (id INTEGER PRIMARY KEY, amount DECIMAL(8,2)) STORED AS pay;")
+	m.is(state(err), "<nil>")
+	c := m.user("excel", "market")
+	m.is(one(c, "SELECT wage.amount::text FROM hr.wage AS OF 'main~1'"), "2.50")
+	m.is(one(c, "SELECT amount::text FROM wage AS OF 'main~1'"), "2.50")
+	m.is(one(c, "SELECT amount::text FROM pay AS OF 'main~1'"), "2.50")
+}

@@ -44,6 +44,9 @@ READ RULE ON pay FOR PUBLIC WHERE account = @caller;`)
 	if err == nil || !strings.Contains(err.Error(), "cannot change a row of pay") || !strings.Contains(err.Error(), "42501") {
 		t.Errorf("an upsert of a hidden row: %v", err)
 	}
+	if _, err := c.Exec(ctx, "SELECT @caller"); err == nil || !strings.Contains(err.Error(), "the query has 1 parameters") {
+		t.Errorf("a system value in a query: %v", err)
+	}
 	m.is(one(c, "SELECT amount::text FROM pay"), "110.00")
 
 	m.exec("", "INSERT INTO bid VALUES (1, 5), (2, 6)")

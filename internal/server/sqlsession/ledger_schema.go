@@ -99,10 +99,10 @@ func (s *LedgerSchema) Table(schema, name, revision string) *sqltype.Table {
 		return nil
 	}
 	if schema != "" {
-		return s.tableOf(s.Contract(schema, revision), name)
+		return s.tableOf(s.Contract(schema, revision), s.NameAt(schema, name, revision))
 	}
 	for _, c := range s.At(revision) {
-		if t := s.tableOf(c, name); t != nil {
+		if t := s.tableOf(c, s.NameAt(c.Name, name, revision)); t != nil {
 			return t
 		}
 	}
@@ -112,6 +112,19 @@ func (s *LedgerSchema) Table(schema, name, revision string) *sqltype.Table {
 		}
 	}
 	return nil
+}
+
+// NameAt returns the name that a present table has at a revision. It returns any other name as it is.
+func (s *LedgerSchema) NameAt(contract, table, revision string) string {
+	if revision == "" {
+		return table
+	}
+	if is, was := s.Contract(contract, ""), s.Contract(contract, revision); is != nil && was != nil && is.Table(table) != nil {
+		if then := was.TableStoredAs(is.Table(table).StoredAs()); then != nil && then.Name != is.Table(table).Name {
+			return then.Name
+		}
+	}
+	return table
 }
 
 func (s *LedgerSchema) tableOf(c *sqlcontract.Contract, name string) *sqltype.Table {

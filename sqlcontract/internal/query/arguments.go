@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"strconv"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -12,7 +13,13 @@ import (
 // bind gives each parameter exactly one value.
 func (s *statement) bind(args []any) error {
 	wrong := func() error {
-		return fault.New(fault.ArgumentMismatch, "Give one value for each parameter.", "the query has %d parameters, but got %d values", s.ParamCount(), len(args))
+		next := "Give one value for each parameter."
+		for at := 1; at <= s.ParamCount(); at++ {
+			if name := s.ParamName(at); strings.HasPrefix(name, "@") {
+				next = "In a query, " + name + " is a parameter, so give it a value. Only actions and writes have system values."
+			}
+		}
+		return fault.New(fault.ArgumentMismatch, next, "the query has %d parameters, but got %d values", s.ParamCount(), len(args))
 	}
 	if len(args) != s.ParamCount() {
 		return wrong()
