@@ -41,7 +41,7 @@ func (e Env) Command() *ucli.Command {
 			{
 				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: e.WithTokens(e.tokenNew),
 				Flags: []ucli.Flag{
-					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated"},
+					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated. CONTRACT.* allows INSERT, UPDATE and DELETE instead"},
 					&ucli.BoolFlag{Name: "no-read", Usage: "with --call: the token reads nothing but the results of its own calls"},
 					&ucli.BoolFlag{Name: "local", Usage: "on a validator: the token works only on this server, and no other validator can sign for it"},
 					&ucli.StringFlag{Name: "schema", Usage: "let the token create and write the tables of the new contract `NAME`, at the PostgreSQL port"},
@@ -337,6 +337,9 @@ func (e Env) issueToken(r *repo.Repository, store token.Store, t token.Token, ac
 		e.Done("Token %s can call %s, and read only the results of its calls.", t.Name, what)
 	} else {
 		e.Done("Token %s can read, and call %s.", t.Name, what)
+	}
+	if i := slices.IndexFunc(actions, writesRows); i >= 0 {
+		e.Say("  %s allows INSERT, UPDATE and DELETE. Each action needs its own --call.", actions[i])
 	}
 	e.saySQL(t)
 	if text := sharedText(store, t); text != "" {
