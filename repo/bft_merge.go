@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/repo/internal/disclosure"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -327,13 +328,13 @@ func (r *Repository) cherryPickBFT(ctx context.Context, key crypto.Signer, by si
 	if err != nil || o.DryRun {
 		return res, err
 	}
-	m := request.Merging{Version: 1, Ledger: r.ledger.ID(), Branch: by.record.ID, Target: res.Target, Account: by.account, Created: r.ledger.Now().UnixMilli(), Disclose: len(res.Shown) > 0, Message: r.message}
+	m := request.Merging{Version: 1, Ledger: r.ledger.ID(), Branch: by.record.ID, Target: res.Target, Account: by.account, Created: r.ledger.Now().UnixMilli(), Disclose: len(res.Shown)+len(res.Uncovered) > 0, Message: r.message}
 	var chosen []chosenTx
 	for _, v := range res.Verdicts {
 		m.Picks, chosen = append(m.Picks, v.Transaction), append(chosen, chosenTx{block: v.From})
 	}
 	if _, err = r.disclosedByPicks(chosen, by.record, o.Disclose); err == nil {
-		err = mayMergeBFT(state, by.account, by.record)
+		err = cmp.Or(disclosure.CheckUncovered(res.Uncovered, o.Disclose), mayMergeBFT(state, by.account, by.record))
 	}
 	switch {
 	case err != nil:

@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"fmt"
@@ -67,8 +68,9 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	if err != nil {
 		return request.Request{}, err
 	}
-	shown, err := disclosure.Check(r.ledger, res.Source, by.record, o.Disclose)
-	if err != nil {
+	shown, err1 := disclosure.Check(r.ledger, res.Source, by.record, o.Disclose)
+	uncovered, err2 := disclosure.CheckMergedRules(r.ledger, res.Source, res.Target, by.record, o.Disclose)
+	if err := cmp.Or(err1, err2); err != nil {
 		return request.Request{}, err
 	}
 	if len(res.Conflicts) > 0 && m.Choices != nil {
@@ -89,7 +91,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	}
 	what := request.Merging{
 		Version: 1, Ledger: r.ledger.ID(), Branch: by.record.ID, Source: res.Source, Account: as, Created: r.ledger.Now().UnixMilli(),
-		ByCell: o.Consistent || res.ByCellBecause != "", Strict: o.Strict, NoFF: o.NoFF, Disclose: len(shown) > 0, Message: r.message,
+		ByCell: o.Consistent || res.ByCellBecause != "", Strict: o.Strict, NoFF: o.NoFF, Disclose: len(shown)+len(uncovered) > 0, Message: r.message,
 	}
 	if len(res.choices) > 0 {
 		what.Target, what.Choices = res.Target, res.choices

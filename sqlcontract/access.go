@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/access"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
 )
 
@@ -43,6 +45,25 @@ func (e *Engine) Access(main objectstore.Hash, account objectstore.Account) (*Ac
 func (e *Engine) HasReadRules(state objectstore.Hash) (bool, error) {
 	rules, err := e.rulesAt(state)
 	return err == nil && rules.Any(), err
+}
+
+// Uncovered describes how the read rules of main would show more, if main took the deploys that lead from one state to another.
+func (e *Engine) Uncovered(main, before, after objectstore.Hash) ([]string, error) {
+	rules, err := e.rulesAt(main)
+	if err != nil {
+		return nil, err
+	}
+	var list []string
+	for _, c := range rules.Contracts() {
+		var versions [2]*Contract
+		for i, state := range []objectstore.Hash{before, after} {
+			if versions[i], err = e.ContractAt(state, c.Name); err != nil && !fault.Is(err, fault.NotDeployed) {
+				return nil, err
+			}
+		}
+		list = append(list, deployplan.Uncovered(c, versions[0], versions[1])...)
+	}
+	return list, nil
 }
 
 // rulesAt returns the rules of a state. It remembers the last state, which is nearly always main's head.

@@ -23,7 +23,7 @@ func (a *app) cherryPickCommand() *ucli.Command {
 			&ucli.StringFlag{Name: "into", Usage: "pick into branch `B`, not the current one"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would happen, and change nothing"},
 			&ucli.BoolFlag{Name: "allow-empty", Usage: "make the block even if all transactions are excluded"},
-			&ucli.BoolFlag{Name: "disclose", Usage: "pick even if this shows transactions to accounts that cannot read them now"},
+			&ucli.BoolFlag{Name: "disclose", Usage: "pick even if this shows transactions or hidden data to accounts that cannot read them now"},
 			&ucli.BoolFlag{Name: "skip-changed", Usage: "leave out calls whose meaning has changed since they were made"},
 			flags.AllowChanged(),
 		},
@@ -65,6 +65,7 @@ func (a *app) pickedLines(m repo.MergeResult, into string, dry bool) error {
 	if m.Excluded > 0 {
 		a.status = 1
 	}
+	a.merges().Uncovered(m, dry)
 	if dry {
 		m.Joined = nil // no file is written
 	}

@@ -20,7 +20,7 @@ func (a *app) mergeCommand() *ucli.Command {
 			&ucli.StringFlag{Name: "into", Usage: "merge into branch `B`, not the current one"},
 			&ucli.BoolFlag{Name: "automatic", Usage: "replay the source's transactions, regardless of the branch's merge policy"},
 			&ucli.BoolFlag{Name: "consistent", Usage: "merge three-way, cell by cell, regardless of the branch's merge policy"},
-			&ucli.BoolFlag{Name: "disclose", Usage: "merge even if this shows the source to accounts that cannot read it now"},
+			&ucli.BoolFlag{Name: "disclose", Usage: "merge even if this shows the source or hidden data to accounts that cannot read it now"},
 			&ucli.BoolFlag{Name: "dry-run", Aliases: []string{"preview"}, Usage: "show what would happen, and change nothing"},
 			&ucli.BoolFlag{Name: "abort", Usage: "abort a merge that has open conflicts"},
 			&ucli.BoolFlag{Name: "continue", Usage: "complete a merge whose conflicts are all resolved"},

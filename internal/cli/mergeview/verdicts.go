@@ -35,6 +35,7 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 		p.Say("Approved by %s.", p.Approvers(m.Approved))
 	}
 	p.proposals(m.Proposals)
+	p.Uncovered(m, dry)
 	if len(m.Shown) == 0 {
 		return
 	}
@@ -43,6 +44,21 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 		p.Say("This merge would show %s to %s, who cannot read it now. To allow that add --disclose.", source, who)
 	} else {
 		p.Say("This merge shows %s to %s, who could not read it before.", source, who)
+	}
+}
+
+// Uncovered lists the changes of read rules after which somebody may read more.
+func (p View) Uncovered(m repo.MergeResult, dry bool) {
+	if len(m.Uncovered) == 0 {
+		return
+	}
+	if dry {
+		p.Say("This would uncover hidden data, also in the past. To allow that add --disclose.")
+	} else {
+		p.Say("This has uncovered hidden data, also in the past.")
+	}
+	for _, change := range m.Uncovered {
+		p.Say("  %s", human.Clean(change))
 	}
 }
 

@@ -81,7 +81,7 @@ func writeRoutes(api huma.API) {
 			Source   string        `json:"source" minLength:"1" doc:"revision" example:"eu"`
 			Into     string        `json:"into,omitempty" doc:"target branch (default: main)"`
 			Kind     string        `json:"kind,omitempty" enum:"automatic,consistent" doc:"automatic replays transactions; consistent is a three-way merge by cell (default: the branch's merge policy)"`
-			Disclose bool          `json:"disclose,omitempty" doc:"merge even if this reveals the source branch to accounts that cannot read it"`
+			Disclose bool          `json:"disclose,omitempty" doc:"merge even if this reveals the source branch or hidden data to accounts that cannot read it"`
 			Choices  []MergeChoice `json:"choices,omitempty" doc:"resolutions for all conflicts of a consistent merge"`
 			Message  string        `json:"message,omitempty" doc:"text that explains the merge; with it, the merge is never a fast-forward"`
 			Key      []byte        `json:"key" doc:"ed25519 public key of the signer (32 bytes, base64)"`

@@ -26,6 +26,7 @@ type Merge struct {
 	Left     int       `json:"left,omitempty"`     // with --dry-run, for a cherry-pick or rebase: number of transactions in later blocks
 	Policy   string    `json:"policy,omitempty"`   // branch whose policy decided the kind of merge
 	ShownTo  []string  `json:"shown_to,omitempty"` // accounts that could not read the source before
+	Uncovers []string  `json:"uncovers,omitempty"` // changes of read rules after which somebody may read more
 	Approved []string  `json:"approved,omitempty"` // accounts that approved the merge, if the branch needs approvals
 	Missing  int       `json:"missing_approvals,omitempty"`
 
@@ -124,7 +125,7 @@ func MergeOf(m repo.MergeResult) Merge {
 	j := Merge{
 		Kind: m.Kind, Block: ID(m.Block), Source: ID(m.Source), Target: ID(m.Target), Bases: IDs(m.Bases), Included: m.Included, Excluded: m.Excluded,
 		Verdicts: []Verdict{}, Part: ID(m.Part), Left: m.Left, Policy: m.Policy, Rows: m.Rows, Conflicts: Conflicts(m.Conflicts), Patch: ID(m.Patch),
-		Approved: Accounts(m.Approved), Missing: m.Missing, ShownTo: Accounts(m.Shown), Chosen: slicesx.Map(m.Chosen, ChoiceOf), Changes: Rows(m.Changes),
+		Approved: Accounts(m.Approved), Missing: m.Missing, ShownTo: Accounts(m.Shown), Uncovers: m.Uncovered, Chosen: slicesx.Map(m.Chosen, ChoiceOf), Changes: Rows(m.Changes),
 		Void: Accounts(m.Void), Restarted: m.Restarted, NewRowids: m.NewRowids, ByCellBecause: m.ByCellBecause, SideEffects: slicesx.Map(m.SideEffects, sideEffectOf),
 	}
 	for _, p := range m.Proposals {

@@ -1,4 +1,4 @@
-// Package disclosure finds the accounts to which a merge or cherry-pick would show blocks that they cannot read yet.
+// Package disclosure finds what a merge or cherry-pick would show to accounts that cannot read it yet: blocks, or data that read rules hide.
 package disclosure
 
 import (

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
@@ -76,11 +75,7 @@ func (f *filter) addRules(x *restriction) {
 	}
 	f.main = x.Contract
 	for _, c := range now.Columns {
-		i := storedIndex(f.Table, c)
-		if i >= 0 && (f.Columns[i].Generated || sqlvalue.Of(f.Columns[i].Type).Kind != sqlvalue.Of(c.Type).Kind) {
-			i = -1
-		}
-		f.inputs = append(f.inputs, i)
+		f.inputs = append(f.inputs, ir.ConditionInput(f.Table, c))
 	}
 	if len(x.ReadRulesOn(now)) == 0 && !isEngineTable(x.Contract, now) {
 		f.always = f.covered(now, &ir.ReadRule{})

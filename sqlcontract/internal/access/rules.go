@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
@@ -36,6 +37,11 @@ func (r *Rules) Add(c *ir.Contract, owner objectstore.Account) {
 
 // Any reports whether a contract has a read rule.
 func (r *Rules) Any() bool { return len(r.ruled) > 0 }
+
+// Contracts returns those with read rules.
+func (r *Rules) Contracts() []*ir.Contract {
+	return slicesx.Map(r.ruled, func(c ruledContract) *ir.Contract { return c.Contract })
+}
 
 // HasRole reports whether the reader has a role of a contract.
 type HasRole func(contract, role string) (bool, error)

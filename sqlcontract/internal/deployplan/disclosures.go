@@ -12,7 +12,7 @@ var outletWords = [outlets]string{
 	returned: "returns hidden data",
 	emitted:  "emits hidden data",
 	reported: "puts hidden data into an error message",
-	copied:   "uses hidden data to write a table without rules",
+	copied:   "uses hidden data to write public cells",
 }
 
 // disclosures lists the actions that pass on hidden columns after a deploy: those of the new version, and those of other contracts that

@@ -30,7 +30,7 @@ const (
 	returned outlet = iota
 	emitted
 	reported // in the text of a REQUIRE or RAISE
-	copied   // to a table without read rules
+	copied   // to cells that all readers see
 	outlets
 )
 
@@ -94,8 +94,8 @@ func (t *tracer) statements(c *ir.Contract, f *flow, body []ir.Statement, contro
 			} else if len(ir.TypingOf(st.Query).Results) > 0 {
 				t.send(f, returned, union(t.returning(c, f, st.Query), control))
 			}
-			if !st.Query.ReadOnly && writesOpenTable(c, ir.Written(st.Query)) {
-				t.send(f, copied, of(st.Query))
+			if !st.Query.ReadOnly {
+				t.write(c, f, st.Query, control)
 			}
 		case st.Return != nil && st.Return.Value != nil:
 			t.send(f, returned, of(st.Return.Value))
@@ -190,13 +190,6 @@ func (t *tracer) view(c *ir.Contract, view *ir.Object) origins {
 		t.views[view] = t.columns(c, bound.Uses)
 	}
 	return t.views[view]
-}
-
-// writesOpenTable reports whether a statement may write a table that has no read rules.
-func writesOpenTable(c *ir.Contract, sql string) bool {
-	sites, err := sqltype.SitesOf(sql)
-	table := c.Table(sites.Target.Name)
-	return err != nil || sites.Target.Name != "" && (table == nil || c.ReadRulesOn(table) == nil)
 }
 
 func (t *tracer) send(f *flow, to outlet, from origins) { f.outlets[to] = t.grow(f.outlets[to], from) }

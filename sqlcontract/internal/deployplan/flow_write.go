@@ -16,15 +16,14 @@ import (
 func (t *tracer) returning(c *ir.Contract, f *flow, q *ir.Query) origins {
 	sql := ir.Written(q)
 	sites, err := sqltype.SitesOf(sql)
-	// The uses of q have offsets in the source. Binding again may fail for the types of variables, but still resolves the names.
-	bound, _ := sqltype.Bind(sql, sqltype.Env{Schema: compiler.SchemaOf(c), Replayed: true})
+	uses, resolved := writtenUses(c, q)
 	table := c.Table(sites.Target.Name)
-	if err != nil || table == nil || len(bound.Uses) != len(ir.UsesOf(q)) {
+	if err != nil || table == nil || !resolved {
 		return t.query(c, f, q)
 	}
 	clause := offsetOf("returning", sql)
 	var returned []int
-	for _, u := range usesIn(bound.Uses, clause, len(sql)) {
+	for _, u := range usesIn(uses, clause, len(sql)) {
 		if i := ir.ColumnIndex(table, u.Column); u.Table.Name == table.Name && i >= 0 {
 			returned = append(returned, ir.InputsOf(table, i)...)
 		}
@@ -32,22 +31,68 @@ func (t *tracer) returning(c *ir.Contract, f *flow, q *ir.Query) origins {
 	upserts := sites.Inserts && len(sites.Choices) > 0 // excluded.x can carry a value to any column
 	rereads := slices.ContainsFunc(sites.Reads, func(s sqltype.Site) bool { return s.Start > clause })
 	unreturned := slices.DeleteFunc(sites.Values, func(v sqltype.Value) bool { return upserts || rereads || fillsAny(table, v, returned) })
-	counts := func(offset int) bool {
-		if sites.Inserts && !upserts && offset == sites.Target.Start {
-			return false
-		}
-		return !slices.ContainsFunc(unreturned, func(v sqltype.Value) bool { return v.Start <= offset && offset < v.End })
-	}
 	onlyNewRow := sites.Inserts && !upserts && !rereads
-	found := t.columns(c, slices.DeleteFunc(bound.Uses, func(u sqltype.Use) bool {
-		return u.Written || !counts(u.Start) || onlyNewRow && u.Start > clause
-	}))
+	uses = slices.DeleteFunc(uses, func(u sqltype.Use) bool {
+		return sites.Inserts && !upserts && u.Start == sites.Target.Start || onlyNewRow && u.Start > clause
+	})
+	return t.without(c, f, sql, uses, unreturned)
+}
+
+// write traces what a statement puts into cells that all readers see. Whether it runs depends on control.
+func (t *tracer) write(c *ir.Contract, f *flow, q *ir.Query, control origins) {
+	sql := ir.Written(q)
+	hidden, public := hiddenValues(c, sql)
+	if !public {
+		return
+	}
+	if uses, resolved := writtenUses(c, q); resolved {
+		t.send(f, copied, union(t.without(c, f, sql, uses, hidden), control))
+	} else {
+		t.send(f, copied, union(t.query(c, f, q), control))
+	}
+}
+
+// hiddenValues returns the values that a statement stores only in columns which rules hide. public tells whether it may change
+// anything that all readers see.
+func hiddenValues(c *ir.Contract, sql string) (hidden []sqltype.Value, public bool) {
+	sites, err := sqltype.SitesOf(sql)
+	table := c.Table(sites.Target.Name)
+	if err != nil || table == nil || c.ReadRulesOn(table) == nil {
+		return nil, err != nil || sites.Target.Name != ""
+	}
+	var shown []int
+	for i := range table.Columns {
+		if (origin{c, table, i}).shownTo("") {
+			shown = append(shown, i)
+		}
+	}
+	hidden = slices.DeleteFunc(slices.Clone(sites.Values), func(v sqltype.Value) bool { return fillsAny(table, v, shown) })
+	if !sites.Inserts && len(sites.Assigned) > 0 {
+		return hidden, len(hidden) < len(sites.Values)
+	}
+	return hidden, shown != nil // all readers see that a row comes or goes
+}
+
+// writtenUses returns the names in a statement, with their offsets in ir.Written(q) and not in the source. Binding again may fail for
+// the types of variables, but usually still resolves the names.
+func writtenUses(c *ir.Contract, q *ir.Query) (uses []sqltype.Use, resolved bool) {
+	bound, _ := sqltype.Bind(ir.Written(q), sqltype.Env{Schema: compiler.SchemaOf(c), Replayed: true})
+	return bound.Uses, len(bound.Uses) == len(ir.UsesOf(q))
+}
+
+// without returns what a statement depends on, apart from some of its values.
+func (t *tracer) without(c *ir.Contract, f *flow, sql string, uses []sqltype.Use, values []sqltype.Value) origins {
+	found := t.columns(c, slices.DeleteFunc(uses, func(u sqltype.Use) bool { return u.Written || inAny(values, u.Start) }))
 	for token := range aergosql.Scan(sql) {
-		if token.Kind == aergosql.Variable && counts(token.Start) {
+		if token.Kind == aergosql.Variable && !inAny(values, token.Start) {
 			maps.Copy(found, f.parameter(sql[token.Start:token.End]))
 		}
 	}
 	return found
+}
+
+func inAny(values []sqltype.Value, offset int) bool {
+	return slices.ContainsFunc(values, func(v sqltype.Value) bool { return v.Start <= offset && offset < v.End })
 }
 
 // fillsAny reports whether a statement stores a value in one of some columns.
@@ -78,8 +123,9 @@ func (t *tracer) trigger(c *ir.Contract, o ir.Object) *flow {
 		case "raise":
 			t.send(f, reported, t.columns(c, usesIn(bound.Uses, token.End, token.End+argumentsEnd(sql[token.End:]))))
 		case ";":
-			if writesOpenTable(c, sql[start:token.Start]) {
-				t.send(f, copied, t.columns(c, slices.Concat(header, usesIn(bound.Uses, start, token.Start))))
+			if hidden, public := hiddenValues(c, sql[start:token.Start]); public {
+				uses := slices.DeleteFunc(usesIn(bound.Uses, start, token.Start), func(u sqltype.Use) bool { return u.Written || inAny(hidden, u.Start-start) })
+				t.send(f, copied, t.columns(c, slices.Concat(header, uses)))
 			}
 			start = token.End
 		}

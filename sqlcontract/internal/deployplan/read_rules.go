@@ -50,6 +50,7 @@ func (p *Plan) readRules(old, new *ir.Contract) {
 	for _, t := range new.Tables {
 		if was := old.TableStoredAs(t.StoredAs()); was != nil {
 			p.compareGrants(grantsOn(old, was, t), grantsOn(new, t, was))
+			p.rulesWithoutPast(new.ReadRulesOn(t), t, was)
 			continue
 		}
 		for _, r := range new.ReadRulesOn(t) {
@@ -59,6 +60,17 @@ func (p *Plan) readRules(old, new *ir.Contract) {
 	for _, t := range old.Tables {
 		if hidesCells(old.ReadRulesOn(t)) {
 			p.keepPastHidden(t, new)
+		}
+	}
+}
+
+// rulesWithoutPast lists the rules of a table whose conditions cannot be applied to the rows of its previous version.
+func (p *Plan) rulesWithoutPast(rules []ir.ReadRule, t, was *ir.Table) {
+	for _, r := range rules {
+		for _, i := range ir.FilterOf(&r).Columns {
+			if c := t.Columns[i]; ir.ConditionInput(was, c) < 0 {
+				p.add(PlanBreaks, "~", "read rule "+r.String(), "it shows no rows of earlier blocks, which have no %s column %s", c.Type, c.Name)
+			}
 		}
 	}
 }
@@ -134,4 +146,22 @@ const uncovers = "uncovers hidden data"
 
 func (p *Plan) uncover(sign, what, why string) {
 	p.Entries = append(p.Entries, PlanEntry{Class: PlanSafe, Sign: sign, What: what, Why: why, uncovers: true})
+}
+
+// Uncovered describes how a contract would show more, if it took the changes between two other versions. Each of those may be nil.
+func Uncovered(c, before, after *ir.Contract) []string {
+	return missing(uncoveredBy(c, after), uncoveredBy(c, before)) // both lack the rules that c has got since
+}
+
+func uncoveredBy(old, next *ir.Contract) (list []string) {
+	var p Plan
+	if next != nil {
+		p.readRules(old, next)
+	}
+	for _, e := range p.Entries {
+		if e.uncovers {
+			list = append(list, old.Name+map[string]string{"+": " gets the ", "-": " loses the "}[e.Sign]+e.What)
+		}
+	}
+	return list
 }

@@ -145,12 +145,12 @@ CREATE ACTION quiet(:n INTEGER) PUBLIC RETURNS (n INTEGER) AS BEGIN UPDATE pay S
 		"action loud emits hidden data: pay.amount",
 		"action rude puts hidden data into an error message: pay.account",
 		"action hint returns hidden data: pay.id",
-		"action post uses hidden data to write a table without rules: pay.amount",
+		"action post uses hidden data to write public cells: pay.amount",
 		"action bump returns hidden data: pay.amount",
 		"action echo returns hidden data: pay.amount",
 		"action twice returns hidden data: pay.account, pay.id",
 		"action kiosk.ask returns hidden data: pay.amount",
-		"trigger publish uses hidden data to write a table without rules: pay.amount",
+		"trigger publish uses hidden data to write public cells: pay.amount",
 		"trigger scold puts hidden data into an error message: pay.account",
 	}; !slices.Equal(got, want) {
 		t.Errorf("got\n%s", strings.Join(got, "\n"))
@@ -161,7 +161,39 @@ CREATE ACTION quiet(:n INTEGER) PUBLIC RETURNS (n INTEGER) AS BEGIN UPDATE pay S
 	}
 	p = emptyContracts{"hr": payTable + allPay}.plan(t, "hr", payTable+allPay+`CREATE TABLE board (n INTEGER PRIMARY KEY);
 MIGRATION FROM 1 AS BEGIN INSERT INTO pay SELECT * FROM old.pay; LET :n = (SELECT max(amount) FROM old.pay); INSERT INTO board VALUES (:n); END;`)
-	if !slices.Equal(p.Disclosures, []string{"the migration uses hidden data to write a table without rules: pay.amount"}) {
+	if !slices.Equal(p.Disclosures, []string{"the migration uses hidden data to write public cells: pay.amount"}) {
+		t.Error(p)
+	}
+}
+
+func TestThePlanListsCopiesIntoPublicColumns(t *testing.T) {
+	got := emptyContracts{}.plan(t, "hr", payTable+`READ RULE ON pay (account) FOR PUBLIC;
+CREATE TABLE board (n INTEGER PRIMARY KEY);
+READ RULE ON board FOR PUBLIC;
+CREATE ACTION move() PUBLIC AS BEGIN UPDATE pay SET account = CAST(amount AS TEXT); END;
+CREATE ACTION post() PUBLIC AS BEGIN LET :n = (SELECT max(amount) FROM pay); INSERT INTO board VALUES (:n); END;
+CREATE ACTION cull() PUBLIC AS BEGIN DELETE FROM pay WHERE amount > 9; END;
+CREATE ACTION swap() PUBLIC AS BEGIN LET :n = (SELECT max(amount) FROM pay);
+  INSERT INTO pay VALUES (1, '', :n) ON CONFLICT (id) DO UPDATE SET account = CAST(excluded.amount AS TEXT); END;
+CREATE TRIGGER mark AFTER INSERT ON board BEGIN UPDATE pay SET account = 'rich' WHERE amount > 9; END;
+CREATE ACTION bump() PUBLIC AS BEGIN UPDATE pay SET amount = amount + 1 WHERE amount < 9; END;
+CREATE ACTION both(:a TEXT) PUBLIC AS BEGIN UPDATE pay SET account = :a, amount = amount + 1; END;
+CREATE ACTION hire() PUBLIC AS BEGIN LET :n = (SELECT max(amount) FROM pay); INSERT INTO pay (id, amount) VALUES (1, :n); END;
+CREATE TRIGGER lift AFTER DELETE ON board BEGIN UPDATE pay SET account = '', amount = amount + 1; END;
+`).Disclosures
+	var want []string
+	for _, name := range []string{"action move", "action post", "action cull", "action swap", "trigger mark"} {
+		want = append(want, name+" uses hidden data to write public cells: pay.amount")
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got\n%s", strings.Join(got, "\n"))
+	}
+}
+
+func TestThePlanSaysWhenARuleLosesThePast(t *testing.T) {
+	const before = payTable + "READ RULE ON pay FOR PUBLIC WHERE amount < 10;"
+	after := strings.Replace(before, "amount INTEGER", "amount DECIMAL(8,2)", 1) + "MIGRATION FROM 1 AS BEGIN INSERT INTO pay SELECT * FROM old.pay; END;"
+	if p := (emptyContracts{"hr": before}).plan(t, "hr", after); !strings.Contains(p.String(), "it shows no rows of earlier blocks") {
 		t.Error(p)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
 // ReadRule is one READ RULE statement, checked against the schema. It shows some columns of some rows to some readers. A table that has
@@ -55,6 +56,14 @@ func (r ReadRule) Covers(t *Table, column int) bool {
 		}
 	}
 	return true
+}
+
+// ConditionInput returns the column of another version of a table that a condition reads in place of c. It is -1 unless that version
+// stores the same kind of values, because a migration may have changed their meaning.
+func ConditionInput(version *Table, c Column) int {
+	return slices.IndexFunc(version.Columns, func(x Column) bool {
+		return x.StoredAs() == c.StoredAs() && !x.Generated && sqlvalue.Of(x.Type).Kind == sqlvalue.Of(c.Type).Kind
+	})
 }
 
 // InputsOf returns the stored columns from which a generated column of dialect 2 is computed. For a stored column it returns that.

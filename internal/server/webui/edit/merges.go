@@ -23,7 +23,7 @@ type comparison struct {
 func (c comparison) describe(title string, disclose bool) signing.Summary {
 	summary := signing.Summary{Title: title, Fields: []signing.Field{{"Changes of", c.From + ", up to block " + c.Source.Short()}, {"Into", c.Into}}}
 	if disclose {
-		summary.Warning = fmt.Sprintf("After this, all who can read %s can read these changes of %s.", c.Into, c.From)
+		summary.Warning = fmt.Sprintf("After this, all who can read %s can read these changes of %s. Its read rules apply, even if they hide less.", c.Into, c.From)
 	}
 	return summary
 }
