@@ -118,7 +118,7 @@ func (c BeginEpoch) records(s State, op Operation) ([]record, error) {
 		return nil, fault.New(fault.NoSuchBranch, "", "branch %s is not registered in the ledger's directory (its record of branches and rights)", c.Branch.Short())
 	}
 	if b.Together() {
-		return nil, fault.New(fault.NotProducer, "To let one validator continue as the only producer: aergo branch protect --producers WHO", "the blocks of %s are made by a validator set, so the branch has no single producer to replace", b.Name)
+		return nil, fault.New(fault.NotProducer, "While a quorum is running, it can hand over to a single producer: aergo branch protect --producers WHO", "the blocks of %s are made by a validator set, so the branch has no single producer to replace", b.Name)
 	}
 	denied := Decide(s, Question{Account: op.Account, Right: RightAdmin, Name: b.Name})
 	if denied != nil && b.Producer == op.Account && c.Producer == op.Account {

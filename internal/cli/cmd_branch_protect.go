@@ -114,10 +114,8 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 		return a.emit(jsonview.BranchOf(b))
 	}
 	a.Done("Branch %s is protected: %s.", b.Name, a.protection(b))
-	if len(p.Council) == 0 {
-		if err := a.sayHandover(r, b); err != nil {
-			return err
-		}
+	if err := a.sayHandover(r, b); err != nil {
+		return err
 	}
 	if c.IsSet("standby") && len(p.Council) == 0 {
 		return a.nextStandby(r, b)
@@ -133,11 +131,12 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 	return err
 }
 
-// sayHandover says if a validator set still makes the blocks of a branch for which the directory names only one.
+// sayHandover says if a validator set still makes the blocks of a branch for which the directory names other producers.
 func (a *app) sayHandover(r *repo.Repository, b ledger.Branch) error {
-	pending, err := validatorset.Active(r.Ledger(), b.ID)
+	pending, err := validatorset.HandoverPending(r.Ledger(), b.ID)
 	if pending {
 		a.Say("  The handover is pending: the previous validators make the blocks of %s until they have agreed on it. Keep their servers running.", b.Name)
+		a.Say("  If their quorum is lost, see \"Restore a validator\" in docs/how-to/run-validators.md.")
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"crypto"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
@@ -91,6 +93,12 @@ func (a *app) sayEpoch(r *repo.Repository, name string, epoch dd.BeginEpoch) err
 	b, err := a.branchNamed(r, name)
 	if err != nil {
 		return err
+	}
+	if pending, err := validatorset.HandoverPending(r.Ledger(), b.ID); err != nil {
+		return err
+	} else if pending {
+		a.Done("The next producer of %s will be %s.", name, a.Who(epoch.Producer))
+		return cmp.Or(a.sayHandover(r, b), a.document(jsonview.BranchOf(b)))
 	}
 	a.Done("The producer of %s is now %s, after block #%d %s.", name, a.Who(epoch.Producer), b.Number, b.Head.Short())
 	if b.Head != epoch.Block {

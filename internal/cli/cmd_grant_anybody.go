@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"strings"
+
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -31,12 +33,18 @@ func (a *app) changeOpening(open bool, contract, on string) error {
 		return err
 	}
 	change := dd.OpenContract{Contract: contract}
+	var queries []string
 	if open {
-		_, info, err := r.Ledger().Contract(main, contract)
+		c, info, err := r.Ledger().Contract(main, contract)
 		if err != nil {
 			return err
 		}
 		change.Owner = info.Owner
+		for _, action := range c.Actions {
+			if action.ReadOnly && action.Visibility == sqlcontract.Public {
+				queries = append(queries, action.Name)
+			}
+		}
 	}
 	if done, err := a.change(r, change); done || err != nil {
 		return err
@@ -47,6 +55,9 @@ func (a *app) changeOpening(open bool, contract, on string) error {
 	}
 	if coin, _ := state.Coin(); open {
 		a.Done("Anybody can call the PUBLIC actions of %s on main.", contract)
+		if len(queries) > 0 {
+			a.Say("  So anybody can read the results of %s.", strings.Join(queries, ", "))
+		}
 		a.Say("  Callers pay the fees. To pay for them: aergo call %s.sponsor account=anybody amount=N", coin)
 	} else {
 		a.Done("Only accounts with a role can call %s.", contract)

@@ -7,6 +7,7 @@
 package validatorset
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -23,6 +24,21 @@ func Next(l *ledger.Ledger, id branch.ID, parent branch.Block) (quorum.Set, bool
 		return quorum.Set{}, false, err
 	}
 	return quorum.After(l.History().Read, id, parent, state.Block().ID, l.DD().At, func() int64 { return l.Now().UnixMilli() })
+}
+
+// HandoverPending reports whether a validator set still makes the blocks of a branch for which the directory names other producers.
+func HandoverPending(l *ledger.Ledger, id branch.ID) (bool, error) {
+	head, err1 := l.History().ReadHead(l.Store(), id)
+	state, err2 := l.DD().Head()
+	if err := cmp.Or(err1, err2); err != nil {
+		return false, err
+	}
+	now, active, err1 := Next(l, id, head)
+	named, _, err2 := quorum.FromDirectory(state, id)
+	if err := cmp.Or(err1, err2); err != nil || !active {
+		return false, err
+	}
+	return !slices.Equal(now.Appointed(), named.Appointed()), nil
 }
 
 // Producers returns the members and standbys of a branch's current set and of its appointed

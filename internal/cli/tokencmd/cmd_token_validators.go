@@ -48,10 +48,23 @@ func (e Env) Publish(r *repo.Repository, store token.Store) (done bool, err erro
 	return editor.Publish(func(c dd.Change) (bool, error) { return e.Change(r, c) })
 }
 
-// sharedText says where a shared token works, and is empty for any other.
+// sharedText says on which validators a token works, or is empty.
 func sharedText(store token.Store, t token.Token) string {
 	editor, ok := store.(*sharedtoken.Editor)
-	if !ok || t.Shared == nil {
+	if !ok {
+		return ""
+	}
+	var minStake uint64
+	state, err := editor.Directory()
+	if err == nil {
+		minStake, err = state.MinStake()
+	}
+	switch {
+	case err != nil:
+		return "may not work on other servers: " + err.Error()
+	case t.Shared == nil && minStake > 0:
+		return "works only on this server, because anybody can become a validator"
+	case t.Shared == nil:
 		return ""
 	}
 	switch list, err := editor.KeyChanges(t); {
@@ -59,6 +72,8 @@ func sharedText(store token.Store, t token.Token) string {
 		return "has the keys of earlier validators: " + err.Error()
 	case len(list) > 0:
 		return "has the keys of earlier validators: aergo token edit " + t.Name + " --validators"
+	case minStake > 0:
+		return "works on the validators of main that an admin has named, and on no candidate"
 	}
 	return "works on each validator of main"
 }

@@ -56,6 +56,7 @@ func (a Env) storeRecipients(c *ucli.Context, r *repo.Repository) error {
 	if len(remove) > 0 {
 		a.Say("  New data gets a new key. A removed recipient may have kept the key of all earlier data.")
 		a.Say("  A replica goes on following only if its machine is in this list.")
+		a.Say("  A removed standby cannot take over from the store. A removed key keeps its roles, so servers still let it read: aergo dd show")
 	}
 	return a.Document(map[string]any{"recipients": recipients})
 }
