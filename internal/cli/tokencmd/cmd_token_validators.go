@@ -73,7 +73,7 @@ func sharedText(store token.Store, t token.Token) string {
 	case len(list) > 0:
 		return "has the keys of earlier validators: aergo token edit " + t.Name + " --validators"
 	case minStake > 0:
-		return "works on the validators of main that an admin has named, and on no candidate"
+		return "works on the validators of main that an admin has appointed, and on no candidate"
 	}
 	return "works on each validator of main"
 }

@@ -20,7 +20,8 @@ func holders(state dd.State, main dd.Branch) []objectstore.Account {
 	return []objectstore.Account{cmp.Or(main.Producer, state.Owner())}
 }
 
-// holderKeys returns the keys from which those of the tokens are derived.
+// holderKeys returns the keys from which those of the tokens are derived. It leaves out accounts without a name and the candidates of open
+// elections, because a stranger must not act as a token.
 func holderKeys(state dd.State) (public [][]byte, err error) {
 	main, _, err := state.BranchNamed("main")
 	if err != nil {
@@ -29,10 +30,12 @@ func holderKeys(state dd.State) (public [][]byte, err error) {
 	for _, account := range holders(state, main) {
 		data, err1 := state.Described(account)
 		_, revoked, err2 := state.Revoked(account, nil)
-		if err := cmp.Or(err1, err2); err != nil {
+		_, named, err3 := state.NameOf(account)
+		candidate, err4 := state.IsNominated(account)
+		if err := cmp.Or(err1, err2, err3, err4); err != nil {
 			return nil, err
 		}
-		if revoked || data == nil { // the directory knows only the keys of accounts that have a name
+		if revoked || !named || candidate {
 			continue
 		}
 		descriptor, err := sign.ParseDescriptor(data)
