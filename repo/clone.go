@@ -49,6 +49,7 @@ func Clone(ctx context.Context, dir string, ledger objectstore.Hash, from Source
 		}
 		return nil, did, err
 	}
+	_ = r.markFormat() // a server may run long before Close, which repeats this and returns its error
 	return r, did, nil
 }
 

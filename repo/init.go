@@ -47,7 +47,10 @@ func initOn(on vfs.FS, dir string, key crypto.Signer, o Options) (_ *Repository,
 			_ = r.ledger.Store().Close() // the first error counts
 		}
 	}()
-	return r, r.initLedger(key, o, nil)
+	if err = r.initLedger(key, o, nil); err == nil {
+		_ = r.markFormat() // as in Clone
+	}
+	return r, err
 }
 
 // createStore opens an empty store in the repository's folder, which must hold no
