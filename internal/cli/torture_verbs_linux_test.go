@@ -192,6 +192,9 @@ func (v *victim) suffer(kind string, at int, p plague) (finished bool) {
 	if !finished && (kind == "slow disk" || !died && !explained) {
 		fail("this is no clear answer")
 	}
+	if folder, _, sends := strings.Cut(v.line, " send "); sends && finished && strings.Contains(said, "Next: aergo link relay") {
+		v.run(folder + " link relay") // the coins have left, so send reports the fault and does not fail
+	}
 	now := v.state(v.folders)
 	done := true
 	for _, part := range v.parts(now) {
