@@ -55,7 +55,7 @@ func (p View) Uncovered(m repo.MergeResult, dry bool) {
 	if dry {
 		p.Say("This would uncover hidden data, also in the past. To allow that add --disclose.")
 	} else {
-		p.Say("This has uncovered hidden data, also in the past.")
+		p.Say("These changes uncover hidden data, also in the past, if their deploys are included:")
 	}
 	for _, change := range m.Uncovered {
 		p.Say("  %s", human.Clean(change))
