@@ -25,6 +25,7 @@ type Result struct {
 	Copy    *CopyOut // set for COPY TO STDOUT
 
 	cancel context.CancelCauseFunc // interrupts Next, see Client.Use
+	opened context.Context         // of the statement that opened it
 }
 
 // CopyOut is the format of COPY TO STDOUT.

@@ -2,6 +2,7 @@ package pgclient
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -31,6 +32,7 @@ type watch struct {
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 	unlink  []func() bool // see Client.Use
+	earlier error         // why a result that the statement uses had been cancelled already
 
 	mu        sync.Mutex              // guards the following fields
 	interrupt context.CancelCauseFunc // nil between statements
@@ -47,6 +49,7 @@ func (c *Client) Watch(ctx context.Context, fn func() error) error {
 	}
 	own, cancel := context.WithCancelCause(w.session)
 	w.ctx, w.cancel, w.unlink = txlock.WithTimeout(own, c.Timeouts.Lock), cancel, w.unlink[:0]
+	w.earlier = nil
 	c.Progress()
 	if c.Timeouts.Statement > 0 {
 		w.unlink = append(w.unlink, time.AfterFunc(c.Timeouts.Statement, func() { cancel(errTimeout) }).Stop)
@@ -61,6 +64,9 @@ func (c *Client) Watch(ctx context.Context, fn func() error) error {
 	}
 	if err != nil && own.Err() != nil && !fault.Is(err, fault.OutcomeUnknown) {
 		return context.Cause(own)
+	}
+	if w.earlier != nil && errors.Is(err, context.Canceled) {
+		return w.earlier
 	}
 	return err
 }
@@ -120,8 +126,9 @@ func (c *Client) Context() context.Context { return c.watch.ctx }
 // Use ties a result that outlives its statement to the running one: what ends the statement also ends the result. The statement that opens it calls Use first.
 func (c *Client) Use(a *Result) {
 	if w, ctx := &c.watch, c.watch.ctx; a.cancel == nil {
-		a.cancel = w.cancel
+		a.opened, a.cancel = ctx, w.cancel
 	} else {
+		w.earlier = context.Cause(a.opened)
 		w.unlink = append(w.unlink, context.AfterFunc(ctx, func() { a.cancel(context.Cause(ctx)) }))
 	}
 }

@@ -27,3 +27,26 @@ func TestSilenceCountsFromTheLastProgress(t *testing.T) {
 		}
 	})
 }
+
+// A cancel request arrives while Describe opens the rows. Only the Execute that follows notices it.
+func TestALaterReadReportsWhyItsResultWasCancelled(t *testing.T) {
+	var c Client
+	defer c.watch.close()
+	var rows Result
+	if err := c.Watch(t.Context(), func() error {
+		ctx := c.Context()
+		rows.Next = func() ([]any, error) { return nil, ctx.Err() }
+		c.Use(&rows)
+		c.Interrupt()
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Watch(t.Context(), func() error {
+		c.Use(&rows)
+		_, err := rows.Next()
+		return err
+	}); err != errCancelled {
+		t.Errorf("the read fails with: %v", err)
+	}
+}
