@@ -82,9 +82,10 @@ func (q Request) IsOpen() bool { return q.State == "open" || q.State == string(U
 
 // Book reads the merge requests of a ledger, and makes the calls that change them.
 type Book struct {
-	r    *repo.Repository
-	l    *ledger.Ledger
-	head ledger.Branch
+	r        *repo.Repository
+	l        *ledger.Ledger
+	head     ledger.Branch
+	revision string // that queries read
 }
 
 // ErrNoBook means that the ledger has no merge requests, or that the reader cannot see them.
@@ -107,7 +108,7 @@ func Open(r *repo.Repository) (*Book, error) {
 	if fault.Is(err, fault.NotDeployed) || fault.Is(err, branch.ShallowCode) || err == nil && c.Source != source {
 		return nil, ErrNoBook
 	}
-	return &Book{r, l, head}, err
+	return &Book{r, l, head, Branch}, err
 }
 
 // Enable gives a ledger its branch for merge requests, unless it has one. The key must belong to an admin, and this replica must make the blocks
@@ -215,6 +216,7 @@ func ValidEvents(ctx context.Context, r *repo.Repository, on string, events []le
 	} else if err != nil {
 		return nil, err
 	}
+	b.revision = b.head.Head.String() // a query by the branch's name may still read the block before that of the events
 	for _, event := range events {
 		if event.Contract == Contract && len(event.Values) > 1 { // each begins with the number and the position
 			number, _ := event.Values[0].(int64)
@@ -233,7 +235,7 @@ func ValidEvents(ctx context.Context, r *repo.Repository, on string, events []le
 
 // read returns the requests with those of their valid entries that match a condition.
 func (b *Book) read(ctx context.Context, where string, args ...any) (list []Request, err error) {
-	rows, err := b.r.Query(ctx, Branch, `SELECT e.number, branch, name, target, position, kind, author, created, height, title, body, path, source, effect
+	rows, err := b.r.Query(ctx, b.revision, `SELECT e.number, branch, name, target, position, kind, author, created, height, title, body, path, source, effect
 		FROM merge_request.entry e JOIN merge_request.request r ON r.number = e.number WHERE `+where+` ORDER BY e.number, position`, args...)
 	if err != nil {
 		return nil, err
