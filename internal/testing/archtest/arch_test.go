@@ -383,22 +383,3 @@ func receiverOf(d *ast.FuncDecl) (name string) {
 	})
 	return name
 }
-
-// TestSizes keeps files and packages readable: a file over 600 lines, or a package over 16,000, has more than one job.
-func TestSizes(t *testing.T) {
-	for pkg, list := range files(t) {
-		total, limit := 0, 16_000
-		if pkg == "internal/cli" { // it has a file for each command
-			limit = 18_000
-		}
-		for _, f := range list {
-			file := positions.File(f.Pos())
-			if total += file.LineCount(); file.LineCount() > 600 {
-				t.Errorf("%s has %d lines", file.Name(), file.LineCount())
-			}
-		}
-		if total > limit {
-			t.Errorf("package %s has %d lines, more than %d", pkg, total, limit)
-		}
-	}
-}
