@@ -57,7 +57,7 @@ func (a *app) dbCreate(c *ucli.Context) error {
 	} else if err != nil {
 		return fault.New(fault.FileAccess, "", "the folder of the ledger cannot be made: %w", err)
 	}
-	if a.repo, err = repo.Init(dir, key, repo.Options{Threshold: 1}); err == nil {
+	if a.repo, err = repo.Init(dir, key, repo.Options{Threshold: 1, Engine: a.defaultEngine()}); err == nil {
 		err = a.recordKey(dir)
 	}
 	if err == nil && known.Home != "" {

@@ -10,6 +10,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
@@ -112,7 +113,7 @@ func (a *app) playDemo(dir string) error {
 		switch name {
 		case "AERGO_KEYS":
 			return filepath.Join(dir, "keys")
-		case "AERGO_KEY":
+		case "AERGO_KEY", compatmode.Variable:
 			return ""
 		}
 		return a.env(name)

@@ -12,6 +12,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/server/human"
@@ -45,6 +46,11 @@ func (a *app) initCommand() *ucli.Command {
 		},
 		Action: a.init,
 	}
+}
+
+// defaultEngine returns the engine of a ledger that the command creates.
+func (a *app) defaultEngine() uint64 {
+	return compatmode.Of(a.ctx).DefaultEngine(sqlcontract.LatestEngine)
 }
 
 func (a *app) init(c *ucli.Context) error {
@@ -94,6 +100,7 @@ func (a *app) init(c *ucli.Context) error {
 	} else if c.IsSet("ledger") {
 		return fault.New(fault.InvalidArgument, "aergo init NAME --origin PATH --ledger ID", "--ledger works only with --origin")
 	} else {
+		o.Engine = cmp.Or(o.Engine, a.defaultEngine())
 		r, err = repo.Init(dir, key, o)
 	}
 	if err != nil {

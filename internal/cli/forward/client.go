@@ -16,6 +16,7 @@ import (
 
 	"github.com/peterh/liner"
 
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
@@ -39,7 +40,7 @@ var connecting = []string{
 }
 
 // environment has the variables that the commands read.
-var environment = [...]string{"AERGO_KEY", "NO_COLOR", "TERM", "TZ"}
+var environment = [...]string{"AERGO_KEY", compatmode.Variable, "NO_COLOR", "TERM", "TZ"}
 
 // IsServed tells whether a daemon has the repository in a folder or above it.
 func IsServed(dir string) bool {

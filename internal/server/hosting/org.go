@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // peoplePattern is the pattern on which everybody in an organisation has a role.
@@ -134,7 +135,11 @@ func (c *Client) create(ctx context.Context, place string, me Person) (id object
 	if err != nil {
 		return id, err
 	}
-	r, err := repo.InMemory(c.Key, repo.Options{Random: rand.NewChaCha8(c.random("ledger", place)), Now: func() time.Time { return c.Now }})
+	r, err := repo.InMemory(c.Key, repo.Options{
+		Engine: sqlcontract.LatestEngine, // hosting needs it, whatever the default is
+		Random: rand.NewChaCha8(c.random("ledger", place)),
+		Now:    func() time.Time { return c.Now },
+	})
 	if err != nil {
 		return id, err
 	}

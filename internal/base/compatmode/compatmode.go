@@ -1,0 +1,65 @@
+// Package compatmode reads the setting AERGO_COMPAT, with which a program asks for the answers of release 1.0 where
+// later releases answer differently. docs/how-to/upgrade.md lists them.
+//
+// The mode may change how input is read and how a result is reported. It must never reach the code that executes,
+// merges or verifies transactions, because replicas with different settings have to agree on every block.
+//
+// A command carries its mode in its context, since a daemon runs the commands of other processes. All other work has
+// the mode of the process.
+package compatmode
+
+import (
+	"context"
+	"os"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+)
+
+// Variable is the name of the setting in the environment.
+const Variable = "AERGO_COMPAT"
+
+// Mode names the release whose answers a program expects.
+type Mode string
+
+// The modes.
+const (
+	Current      Mode = ""
+	FirstRelease Mode = "1.0"
+)
+
+// Read returns the mode of an environment. It refuses an unknown value.
+func Read(env func(name string) string) (Mode, error) {
+	mode := Mode(env(Variable))
+	if mode != Current && mode != FirstRelease {
+		return Current, fault.New(fault.InvalidValue, "Set it to 1.0 for the answers of release 1.0, or unset it.",
+			"%s has the unknown value %q", Variable, string(mode))
+	}
+	return mode, nil
+}
+
+// OfProcess is Read for the environment of this process.
+func OfProcess() (Mode, error) { return Read(os.Getenv) }
+
+type contextKey struct{}
+
+// With returns a context whose work has the given mode, whatever the mode of the process is.
+func With(ctx context.Context, mode Mode) context.Context {
+	return context.WithValue(ctx, contextKey{}, mode)
+}
+
+// Of returns the mode of a context, or else that of the process.
+func Of(ctx context.Context) Mode {
+	if mode, ok := ctx.Value(contextKey{}).(Mode); ok {
+		return mode
+	}
+	mode, _ := OfProcess() // no repository opens with an unknown value
+	return mode
+}
+
+// DefaultEngine returns the engine of a new ledger whose creator names none.
+func (m Mode) DefaultEngine(latest uint64) uint64 {
+	if m == FirstRelease {
+		return 1
+	}
+	return latest
+}
