@@ -210,7 +210,10 @@ func eachFile(ctx context.Context, r *repo.Repository, rev, from, to string, fn 
 			return err
 		}
 		return r.Ledger().FilesIn(b.State, from, to, func(path string, f sqlcontract.File) error {
-			return errors.Join(ctx.Err(), fn(File{Path: path, Info: files.Info{Name: f.Name, Size: f.Size}}))
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			return fn(File{Path: path, Info: files.Info{Name: f.Name, Size: f.Size}})
 		})
 	}
 	if has, err := hasFiles(ctx, r, rev); !has || err != nil {

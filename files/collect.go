@@ -29,7 +29,10 @@ func (s *Store) Collect(ctx context.Context, names func() (named, erased []objec
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !dry {
-		if err := errors.Join(s.newest(), s.flush()); err != nil {
+		if err := s.newest(); err != nil {
+			return g, err
+		}
+		if err := s.flush(); err != nil {
 			return g, err
 		}
 	}

@@ -132,7 +132,10 @@ func (s *Store) begin() error {
 }
 
 func (s *Store) makeID(id *folderID) error {
-	if err := errors.Join(s.db.Writable(), s.fs.MkdirAll(s.dir, 0o700)); err != nil {
+	if err := s.db.Writable(); err != nil {
+		return err
+	}
+	if err := s.fs.MkdirAll(s.dir, 0o700); err != nil {
 		return err
 	}
 	f, err := s.fs.Create(s.fs.PathJoin(s.dir, "id"), vfs.WriteCategoryUnspecified)

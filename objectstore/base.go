@@ -350,7 +350,10 @@ func (r *remote) checkpoint(ctx context.Context, dir, newest string) (at place, 
 	if r.Behind { // otherwise the base would contain batches that are not in the log yet
 		err = r.drain(ctx)
 	}
-	if err := cmp.Or(err, r.writable(), db.healthy(), db.witness.fs.RemoveAll(dir)); err != nil {
+	if err := cmp.Or(err, r.writable(), db.healthy()); err != nil {
+		return at, err
+	}
+	if err := db.witness.fs.RemoveAll(dir); err != nil {
 		return at, err
 	}
 	if baseName(r.at.Entry) == newest {

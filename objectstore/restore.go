@@ -52,7 +52,13 @@ func (r *remote) restore(fs vfs.FS, dir string) error {
 	if _, missing := fs.Stat(dir); err == nil && missing == nil {
 		err = fs.Rename(dir, dir+oldDir)
 	}
-	return fault.MarkOS(errors.Join(err, fs.Rename(dir+".new", dir), syncDir(fs, fs.PathDir(dir))))
+	if err != nil {
+		return fault.MarkOS(err)
+	}
+	if err := fs.Rename(dir+".new", dir); err != nil {
+		return fault.MarkOS(err)
+	}
+	return fault.MarkOS(syncDir(fs, fs.PathDir(dir)))
 }
 
 // readBase reads a base, and verifies that the machine which it names has signed it.
@@ -177,7 +183,16 @@ func (r *remote) admitBase() (restored bool, err error) {
 		return false, r.damaged("the newest base", err)
 	}
 	r.at.Base, r.at.Since = r.at.Entry, 0
-	if err := errors.Join(r.notePlace(), pebbleDB(r.db).LogData(nil, pebble.Sync), r.cold.Remove(path), syncDir(r.cold, r.cold.dir)); err != nil {
+	if err := r.notePlace(); err != nil {
+		return false, fault.MarkOS(err)
+	}
+	if err := pebbleDB(r.db).LogData(nil, pebble.Sync); err != nil {
+		return false, fault.MarkOS(err)
+	}
+	if err := r.cold.Remove(path); err != nil {
+		return false, fault.MarkOS(err)
+	}
+	if err := syncDir(r.cold, r.cold.dir); err != nil {
 		return false, fault.MarkOS(err)
 	}
 	return true, nil

@@ -271,7 +271,10 @@ func Attach(dir string, at BucketConfig, key crypto.Signer, o Options) (_ *Repos
 
 // RepairStore replaces the content of the bucket with the ledger on this disk.
 func (s Node) RepairStore(ctx context.Context) error {
-	err := errors.Join(s.ledger.Store().Rebase(ctx), s.files.Send(ctx, true))
+	if err := s.ledger.Store().Rebase(ctx); err != nil {
+		return err
+	}
+	err := s.files.Send(ctx, true)
 	if b := s.encryption(); b != nil && err == nil {
 		return b.Repair(ctx)
 	}

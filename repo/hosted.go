@@ -43,7 +43,10 @@ func (s Node) mayApply(head dd.State, ops []dd.SignedOperation) error {
 // A replica that has received these blocks makes none before.
 func (s Node) BeginProducing(ctx context.Context) error {
 	state, own, err := s.produced()
-	if err := cmp.Or(err, s.beforeSigning()); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := s.beforeSigning(); err != nil {
 		return err
 	}
 	by, err := identityOf(state, s.key)

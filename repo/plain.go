@@ -116,7 +116,10 @@ func (p Plain) setRanges(ranges plaindb.Ranges) error {
 		return err
 	}
 	data, err := json.Marshal(ranges)
-	return cmp.Or(err, p.r.ledger.Store().Update(func(b objectstore.Batch) error { return b.SetIndex(p.rangesKey(), data) }))
+	if err != nil {
+		return err
+	}
+	return p.r.ledger.Store().Update(func(b objectstore.Batch) error { return b.SetIndex(p.rangesKey(), data) })
 }
 
 // Call returns the call that commits what a comparison finds. some is false if that is nothing. owner has the lock, and signed gets the id of the last

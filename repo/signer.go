@@ -172,7 +172,10 @@ func (s signer) completeAhead(ctx context.Context, q sqlcontract.Request) (sqlco
 	if err == nil {
 		err = s.reserveAhead(ctx, &q, needs)
 	}
-	return q, cmp.Or(err, s.saveCursorsFor(q))
+	if err != nil {
+		return q, err
+	}
+	return q, s.saveCursorsFor(q)
 }
 
 func (s signer) sign(q sqlcontract.Request) (sqlcontract.VerifiedTransaction, error) {

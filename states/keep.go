@@ -46,7 +46,10 @@ func (s *Store) saveState(b branch.Block) (bool, error) {
 	s.mu.Lock()
 	s.tips[b.State] = b.ID
 	s.mu.Unlock()
-	if err := errors.Join(s.db.Writable(), s.save(true, true)); err != nil {
+	if err := s.db.Writable(); err != nil {
+		return false, err
+	}
+	if err := s.save(true, true); err != nil {
 		return false, err
 	}
 	return s.db.Has(b.State)

@@ -198,7 +198,10 @@ func (h *Server) fileDoors(what string) func(http.ResponseWriter, *asked) {
 			body, err = PartsBytes(lacks)
 		}
 		if err == nil {
-			err = errors.Join(writePart(w, objectstore.KindFile, body), write(w, kindEnd))
+			err = writePart(w, objectstore.KindFile, body)
+		}
+		if err == nil {
+			err = write(w, kindEnd)
 		}
 		h.completes(a, err)
 	}

@@ -60,7 +60,10 @@ func run(ctx context.Context, dir string) error {
 	if _, err := r.CreateBranch("evening", "main", key, false); err != nil {
 		return err
 	}
-	if err := errors.Join(add("evening", 4), add("", 5)); err != nil {
+	if err := add("evening", 4); err != nil {
+		return err
+	}
+	if err := add("", 5); err != nil {
 		return err
 	}
 	// A refusal is an error with a stable code.

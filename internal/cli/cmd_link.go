@@ -156,7 +156,10 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	a.sayTrust(name, offers, pins, old)
 	call := repo.Call{Contract: sqlcontract.LinkContract, Action: "add", Args: args}
 	if a.request != nil {
-		return errors.Join(a.ask(r, call), a.keepAddress(r, name, address))
+		if err := a.ask(r, call); err != nil {
+			return err
+		}
+		return a.keepAddress(r, name, address)
 	}
 	if err := a.confirm("Trust these accounts?", "aergo "+strings.Join(slicesx.Map(a.args[1:], human.ShellWord), " ")+" --yes"); err != nil {
 		return err

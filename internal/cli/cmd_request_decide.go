@@ -113,7 +113,10 @@ func (a *app) mergeOnHost(source string, o repo.MergeOptions, denied error) erro
 		}
 		source, o.NoFF = block.String(), true // the merge block records who has asked for it
 	}
-	if err := cmp.Or(err, a.refresh()); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := a.refresh(); err != nil {
 		return err
 	}
 	m, err := e.Merge(repo.Merge{Source: source, MergeOptions: o})

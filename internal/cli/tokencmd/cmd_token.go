@@ -77,7 +77,10 @@ func (e Env) WithTokens(action func(*ucli.Context, *repo.Repository, token.Store
 			return action(c, r, e.serverTokens(r))
 		}
 		at, err := e.Hosts.Locate("")
-		if err := cmp.Or(err, e.Refresh()); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := e.Refresh(); err != nil {
 			return err
 		}
 		return e.Hosts.With(at, func(s hostcmd.Session) error { return action(c, r, s.Tokens(e.Ctx, at.Path())) })

@@ -308,7 +308,10 @@ func (o *objects) setCommit(block objectstore.Hash, commit ID, parts []part) err
 			record = append(record, 0)
 		}
 	}
-	return errors.Join(o.set('b', commit[:], block[:]), o.set('c', block[:], record))
+	if err := o.set('b', commit[:], block[:]); err != nil {
+		return err
+	}
+	return o.set('c', block[:], record)
 }
 
 // commit gives the commit of a block with its parts, or zero.

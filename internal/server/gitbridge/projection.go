@@ -56,7 +56,10 @@ func (g *Projection) forget() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.at = nil
-	return errors.Join(g.objects.clear(), g.objects.set('v', nil, g.sourceID()))
+	if err := g.objects.clear(); err != nil {
+		return err
+	}
+	return g.objects.set('v', nil, g.sourceID())
 }
 
 // Close closes the folder.

@@ -462,7 +462,10 @@ func (g *Projection) fetch(ctx context.Context, w io.Writer, q request, refs []r
 		}
 	} else {
 		if q.deepens() {
-			if err := errors.Join(p.boundary(e), e.Flush()); err != nil || !q.done && len(q.have) == 0 { // the client asks for this first
+			if err := p.boundary(e); err != nil {
+				return err
+			}
+			if err := e.Flush(); err != nil || !q.done && len(q.have) == 0 { // the client asks for this first
 				return err
 			}
 		}
@@ -495,7 +498,10 @@ func (g *Projection) fetch(ctx context.Context, w io.Writer, q request, refs []r
 	if _, err := g.writePack(ctx, pack, list, q.thin, nil); err != nil {
 		return err
 	}
-	return errors.Join(pack.Flush(), e.Flush())
+	if err := pack.Flush(); err != nil {
+		return err
+	}
+	return e.Flush()
 }
 
 // boundary tells which commits lose or get back their parents.

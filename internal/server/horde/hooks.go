@@ -116,7 +116,10 @@ func install(r *repo.Repository, hooks []DelegatedHook, reserved int64) error {
 		if !slices.ContainsFunc(hooks, func(x DelegatedHook) bool {
 			return x.Hook.Name == h.Name && x.Hook.On == h.On && x.Hook.Branch == h.Branch && h.Sandboxed() && slices.Equal(x.Hook.Program[1:], h.Program[1:])
 		}) {
-			if err := errors.Join(token.Remove(token.Folder(dir), h.Name), hook.Remove(dir, h.Name)); err != nil {
+			if err := token.Remove(token.Folder(dir), h.Name); err != nil {
+				return err
+			}
+			if err := hook.Remove(dir, h.Name); err != nil {
 				return err
 			}
 		}
@@ -141,7 +144,10 @@ func install(r *repo.Repository, hooks []DelegatedHook, reserved int64) error {
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(atomicfile.Replace(h.Module(), module, 0o600), token.Put(token.Folder(dir), token.Token{Name: name, Calls: x.Calls, Key: key})); err != nil {
+		if err := atomicfile.Replace(h.Module(), module, 0o600); err != nil {
+			return err
+		}
+		if err := token.Put(token.Folder(dir), token.Token{Name: name, Calls: x.Calls, Key: key}); err != nil {
 			return err
 		}
 	}

@@ -110,7 +110,10 @@ func (c caller) act(client *hosting.Client, a pageAction, other crypto.Signer) (
 		return pageResult{Devices: devices, Go: home}, cmp.Or(err1, err2)
 	case "add-device": // a browser adds a recovery file, or the reverse
 		home, err := c.home()
-		return pageResult{Go: home}, cmp.Or(err, client.AddDevice(c.ctx, other))
+		if err != nil {
+			return pageResult{}, err
+		}
+		return pageResult{Go: home}, client.AddDevice(c.ctx, other)
 	case "remove-device":
 		if server, is := c.ledgers.(single); is {
 			if err := server.checkRemovable(a.Name); err != nil {

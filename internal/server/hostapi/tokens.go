@@ -114,9 +114,12 @@ func (c caller) putToken(change hosting.TokenChange) error {
 			version := 0
 			if len(old) > 0 {
 				version, err = strconv.Atoi(old[len(old)-1])
+				if err != nil {
+					return err
+				}
 			}
 			change.Token.Name = change.Name
-			err = cmp.Or(err, c.writeToken(place, fmt.Sprintf("%s%010d", prefix, version+1), *change.Token, s.Account))
+			err = c.writeToken(place, fmt.Sprintf("%s%010d", prefix, version+1), *change.Token, s.Account)
 		}
 		if err != nil {
 			return err

@@ -176,8 +176,15 @@ func (d *Directory) signRemoval(ctx context.Context, who string, accounts []obje
 	case slices.Contains(accounts, d.Producer()):
 		return r, fault.New(fault.InvalidArgument, "To take the production back: aergo publish --revoke", "%s is the host", who)
 	}
-	tokens, err1 := OpTokens.Do(ctx, d.c, d.Place)
-	roles, err2 := d.Roles()
+	tokens, err := OpTokens.Do(ctx, d.c, d.Place)
+	if err != nil {
+		return r, err
+	}
+	roles, err := d.Roles()
+	if err != nil {
+		return r, err
+	}
+
 	gone := slicesx.Set(accounts)
 	for _, t := range tokens {
 		if account := keys.Account(t.Key); gone[account] || slices.ContainsFunc(t.Holders, func(h string) bool { return gone[objectstore.Account(h)] }) {
@@ -190,7 +197,7 @@ func (d *Directory) signRemoval(ctx context.Context, who string, accounts []obje
 			list = append(list, dd.Revoke(role.Grant()))
 		}
 	}
-	return r, cmp.Or(err1, err2, d.sign("removal of "+who, list...))
+	return r, d.sign("removal of "+who, list...)
 }
 
 // sendRemoval withdraws the invitations first, so that the person cannot come back by one.

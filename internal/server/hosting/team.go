@@ -219,27 +219,32 @@ func (d *Directory) follow(ctx context.Context, org *Directory) ([]RoleChange, e
 		if len(list) == 1 {
 			changes = append(changes, RoleChange{d.Place, name, g.Role, granted})
 		}
-		return cmp.Or(err, d.sign(wanted[g], list...))
+		if err != nil {
+			return err
+		}
+		return d.sign(wanted[g], list...)
 	}
-	var err error
 	for _, g := range order {
 		if !held[g] {
-			err = cmp.Or(err, sign(g, true, g))
+			if err := sign(g, true, g); err != nil {
+				return nil, err
+			}
 		}
 	}
 	for _, r := range slices.Backward(roles) { // the role admin comes last, because the client may lose it
 		switch g := r.Grant(); {
 		case !strings.HasPrefix(messages[g], teamMessage) || messages[g] == wanted[g]:
 		case wanted[g] == "":
-			err = cmp.Or(err, sign(g, false, dd.Revoke(g)))
+			if err := sign(g, false, dd.Revoke(g)); err != nil {
+				return nil, err
+			}
 		case g.Account != d.Me: // other teams give the role now
-			err = cmp.Or(err, sign(g, true, dd.Revoke(g), g))
+			if err := sign(g, true, dd.Revoke(g), g); err != nil {
+				return nil, err
+			}
 		}
 	}
-	if err == nil {
-		err = d.send(ctx)
-	}
-	if err != nil {
+	if err := d.send(ctx); err != nil {
 		return nil, err
 	}
 	return changes, nil
@@ -255,10 +260,16 @@ func (d *Directory) teamGrants(org *Directory) (messages map[dd.Grant]string, or
 			continue
 		}
 		roles, err := RolesFor(role)
+		if err != nil {
+			return nil, nil, err
+		}
 		for _, name := range t.Members {
-			p, _, err1 := org.named(name)
-			account, err2 := d.admit(p)
-			if err := cmp.Or(err, err1, err2); err != nil {
+			p, _, err := org.named(name)
+			if err != nil {
+				return nil, nil, err
+			}
+			account, err := d.admit(p)
+			if err != nil {
 				return nil, nil, err
 			}
 			for _, role := range roles {

@@ -95,8 +95,12 @@ func (f *file) follow(d database) error {
 	if err != nil {
 		return err
 	}
-	if same, err := f.version.Equal(head); err != nil || !same {
-		return cmp.Or(err, f.update(d, head))
+	same, err := f.version.Equal(head)
+	if err != nil {
+		return err
+	}
+	if !same {
+		return f.update(d, head)
 	}
 	f.version = head
 	return nil
@@ -104,7 +108,10 @@ func (f *file) follow(d database) error {
 
 func (f *file) update(d database, to plaindb.Version) error {
 	w, err := plaindb.NewWriter(f.conn)
-	if err := cmp.Or(err, f.conn.Exec("BEGIN IMMEDIATE")); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := f.conn.Exec("BEGIN IMMEDIATE"); err != nil {
 		return err
 	}
 	defer w.Release()

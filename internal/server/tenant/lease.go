@@ -328,7 +328,10 @@ func (l *lease) create(ctx context.Context, from *answers.Reader) ([]answers.Ver
 		defer h.mu.Unlock()
 		delete(h.creating, l.place)
 	}()
-	if err := errors.Join(h.checkLedgerQuota(l.place), l.beforeWrite(0)); err != nil {
+	if err := h.checkLedgerQuota(l.place); err != nil {
+		return nil, err
+	}
+	if err := l.beforeWrite(0); err != nil {
 		return nil, err
 	}
 	if err := h.Reuse(l.place); err != nil {

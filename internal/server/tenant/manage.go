@@ -143,7 +143,10 @@ func (h *Host) Rename(place, to string) error {
 			return err
 		}
 		defer done()
-		if err := cmp.Or(h.Reuse(to), h.Records.s.removeAll(RecordsOf(to))); err != nil {
+		if err := h.Reuse(to); err != nil {
+			return err
+		}
+		if err := h.Records.s.removeAll(RecordsOf(to)); err != nil {
 			return err
 		}
 		if err := h.moveLedger(place, to, e); err != nil {
@@ -173,14 +176,20 @@ func (h *Host) moveLedger(place, to string, e entry) error {
 		return os.Rename(h.dir(place), h.dir(to))
 	}
 	log, err := h.store.logOf(place)
-	if err = cmp.Or(err, h.store.publish(to, e.Readers, false)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := h.store.publish(to, e.Readers, false); err != nil {
 		return err
 	}
 	log = logPath(place, log)
 	if won, err := h.store.claim(placesPrefix+to, log); !won {
 		return cmp.Or(err, takenError(to))
 	}
-	if err := cmp.Or(h.store.vacate(place), os.Rename(h.dir(place), h.dir(to))); err != nil {
+	if err := h.store.vacate(place); err != nil {
+		return err
+	}
+	if err := os.Rename(h.dir(place), h.dir(to)); err != nil {
 		return err
 	}
 	return markCache(h.dir(to), log)
@@ -201,7 +210,11 @@ func (h *Host) Delete(place string) error {
 				return err
 			}
 		}
-		return errors.Join(h.trash(place), h.forget(place), h.Records.s.removeAll(RecordsOf(place)))
+		err := h.trash(place)
+		if err != nil && h.store == nil && stampOf(h.dir(place)) != "" { // a ledger that is still there keeps its records
+			return err
+		}
+		return errors.Join(err, h.forget(place), h.Records.s.removeAll(RecordsOf(place)))
 	})
 }
 

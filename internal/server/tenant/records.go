@@ -1,7 +1,6 @@
 package tenant
 
 import (
-	"cmp"
 	"crypto"
 	"errors"
 	"io/fs"
@@ -66,6 +65,9 @@ func (r Records) replace(name, text string) error {
 // move moves the records below a prefix. A record that exists there already stays as it is.
 func (r Records) move(prefix string, to Records, there string) error {
 	names, err := r.List(prefix)
+	if err != nil {
+		return err
+	}
 	for _, name := range names {
 		var data []byte
 		if data, err = r.s.get(prefix + name); err == nil {
@@ -75,7 +77,7 @@ func (r Records) move(prefix string, to Records, there string) error {
 			return err
 		}
 	}
-	return cmp.Or(err, r.s.remove(prefix, names...))
+	return r.s.remove(prefix, names...)
 }
 
 // The names of records.

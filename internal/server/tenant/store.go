@@ -2,7 +2,6 @@ package tenant
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto"
 	"crypto/ed25519"
@@ -211,7 +210,10 @@ func (s *store) remove(prefix string, names ...string) error {
 
 func (s *store) removeAll(prefix string) error {
 	names, err := s.list(prefix)
-	return cmp.Or(err, s.remove(prefix, names...))
+	if err != nil {
+		return err
+	}
+	return s.remove(prefix, names...)
 }
 
 // vacate makes a place empty, without deleting its log.

@@ -241,7 +241,10 @@ func (s *sender) remove(ctx context.Context, t *Table) error {
 		for i, v := range key {
 			args[aergosql.Fold(t.Key[i])] = v
 		}
-		if err := cmp.Or(ctx.Err(), s.send(ctx, call{table: t}, "remove", args)); err != nil {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := s.send(ctx, call{table: t}, "remove", args); err != nil {
 			return err
 		}
 	}

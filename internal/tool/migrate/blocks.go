@@ -95,7 +95,13 @@ func (m *migration) writeBlock(id hash, record branch.MergeRecord) error {
 			return err
 		}
 		seal, err := branch.SignBlock(b, m.signer.Bytes(), m.key)
-		return cmp.Or(err, sealed.WriteLists(batch), m.new.History().Put(batch, b, seal))
+		if err != nil {
+			return err
+		}
+		if err := sealed.WriteLists(batch); err != nil {
+			return err
+		}
+		return m.new.History().Put(batch, b, seal)
 	})
 	if m.blocks[id] = b.ID; err != nil || len(h.Parents) == 0 {
 		return err

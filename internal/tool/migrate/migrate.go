@@ -100,7 +100,10 @@ func convert(ctx context.Context, work *workspace, key crypto.Signer) (_ Report,
 		return Report{}, err
 	}
 	tags, err := state.Tags()
-	return Report{m.old.id, m.new.ID(), len(m.blocks), len(m.txs), len(m.heads), len(tags), m.notes}, errors.Join(err, unsaved.Save())
+	if err != nil {
+		return Report{}, err
+	}
+	return Report{m.old.id, m.new.ID(), len(m.blocks), len(m.txs), len(m.heads), len(tags), m.notes}, unsaved.Save()
 }
 
 func (m *migration) run(ctx context.Context) error {

@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,11 +70,24 @@ func (w *workspace) archive() string { return storeIn(filepath.Join(w.ledger(), 
 // copyStore fills the archive. Locking the old store would write to its folder, so a writer is detected by its effect instead.
 func (w *workspace) copyStore(ctx context.Context) error {
 	before, err := listFiles(storeIn(w.from))
-	if err := cmp.Or(err, os.RemoveAll(w.ledger()), os.Mkdir(w.ledger(), 0o777), os.MkdirAll(w.archive(), 0o700)); err != nil {
+	if err != nil {
+		return fault.MarkOS(err)
+	}
+	if err := os.RemoveAll(w.ledger()); err != nil {
+		return fault.MarkOS(err)
+	}
+	if err := os.Mkdir(w.ledger(), 0o777); err != nil {
+		return fault.MarkOS(err)
+	}
+	if err := os.MkdirAll(w.archive(), 0o700); err != nil {
 		return fault.MarkOS(err)
 	}
 	for _, f := range before {
-		if err = cmp.Or(ctx.Err(), vfs.Copy(vfs.Default, filepath.Join(storeIn(w.from), f.name), filepath.Join(w.archive(), f.name))); err != nil {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		err = vfs.Copy(vfs.Default, filepath.Join(storeIn(w.from), f.name), filepath.Join(w.archive(), f.name))
+		if err != nil {
 			break
 		}
 	}

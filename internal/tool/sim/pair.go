@@ -56,16 +56,28 @@ func NewPair(ctx context.Context, start time.Time) (_ *Pair, first []Request, er
 	}
 	home, guest := p.sides[0], p.sides[1]
 	err = guest.All(ctx, repo.Call{Contract: "coin", Action: "guest_of", Args: map[string]any{"home": home.Ledger().ID().String()}})
-	if err = errors.Join(err, link(ctx, home, guest), link(ctx, guest, home)); err != nil {
+	if err != nil {
 		return nil, nil, err
 	}
-	if err := errors.Join(p.block(ctx, 0, 1, "send", 1e12), p.relay(ctx, 0, 1)); err != nil { // the guest needs coins, too
+	if err := link(ctx, home, guest); err != nil {
 		return nil, nil, err
 	}
-	a, errA := p.push(0)
-	b, errB := p.push(1)
+	if err := link(ctx, guest, home); err != nil {
+		return nil, nil, err
+	}
+	if err := p.block(ctx, 0, 1, "send", 1e12); err != nil { // the guest needs coins, too
+		return nil, nil, err
+	}
+	if err := p.relay(ctx, 0, 1); err != nil {
+		return nil, nil, err
+	}
+	a, err := p.push(0)
+	if err != nil {
+		return nil, nil, err
+	}
+	b, err := p.push(1)
 	p.fetched = p.pushed
-	return p, []Request{a, b}, errors.Join(errA, errB)
+	return p, []Request{a, b}, err
 }
 
 func link(ctx context.Context, from, to bridge.Side) error {
@@ -108,7 +120,10 @@ func (p *Pair) Transfers(ctx context.Context, side, n int) ([]Request, error) {
 		return nil, err
 	}
 	sent, err := p.push(side)
-	if err = cmp.Or(err, p.relay(ctx, side, n)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := p.relay(ctx, side, n); err != nil {
 		return nil, err
 	}
 	list := []Request{sent}

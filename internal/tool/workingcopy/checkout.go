@@ -101,7 +101,10 @@ func (c *Copy) update(to target, force bool) error {
 			return err
 		}
 		c.Next, c.Cookie = to.block, cookie+cookieStep
-		return cmp.Or(conn.Exec(fmt.Sprintf("PRAGMA schema_version = %d", c.Cookie)), c.set.save())
+		if err := conn.Exec(fmt.Sprintf("PRAGMA schema_version = %d", c.Cookie)); err != nil {
+			return err
+		}
+		return c.set.save()
 	})
 	if err != nil {
 		return err

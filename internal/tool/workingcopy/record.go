@@ -116,7 +116,10 @@ func With(ctx context.Context, r *repo.Repository, fn func(*Set) error) error {
 
 func (s *Set) save() error {
 	data, err := json.MarshalIndent(slicesx.Map(s.Copies, func(c *Copy) record { return c.record }), "", " ")
-	return fault.MarkOS(cmp.Or(err, atomicfile.Replace(metadir.Path(s.r.Dir(), recordFile), data, 0o600)))
+	if err != nil {
+		return err
+	}
+	return fault.MarkOS(atomicfile.Replace(metadir.Path(s.r.Dir(), recordFile), data, 0o600))
 }
 
 // Named returns the working copy of a database, or nil.

@@ -1,7 +1,6 @@
 package commit
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -75,13 +74,19 @@ func (b *Builder) seal(g *group, record *branch.MergeRecord) error {
 // first did, and the stored list lacks the values. So it is replaced, and the collector erases what no head has.
 func (b *Builder) writeLists(g *group, sealed *sqlcontract.Sealed) error {
 	erased, err := b.p.ledger.Store().BesideReplaced(sealed.Changes)
-	if err != nil || !erased {
-		return cmp.Or(err, sealed.WriteLists(g.batch))
+	if err != nil {
+		return err
+	}
+	if !erased {
+		return sealed.WriteLists(g.batch)
 	}
 	if !b.keepHead {
-		g.changesErased, err = true, marks.ErasePending.Set(g.batch)
+		g.changesErased = true
+		if err := marks.ErasePending.Set(g.batch); err != nil {
+			return err
+		}
 	}
-	return cmp.Or(err, sealed.WriteLists(replacingChanges{g.batch}))
+	return sealed.WriteLists(replacingChanges{g.batch})
 }
 
 // replacingChanges is a batch that overwrites a stored change list.

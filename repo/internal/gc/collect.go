@@ -189,7 +189,10 @@ func (c *Collector) collectDirectories(at int64, dry bool, g *Garbage) error {
 	if dry {
 		return nil
 	}
-	return errors.Join(batch.SetIndex([]byte(collectedKey), binary.BigEndian.AppendUint64(nil, uint64(at))), batch.Commit())
+	if err := batch.SetIndex([]byte(collectedKey), binary.BigEndian.AppendUint64(nil, uint64(at))); err != nil {
+		return err
+	}
+	return batch.Commit()
 }
 
 // collectIfDue runs Collect if the last run was more than Retention ago, by the time of main's head.
@@ -339,7 +342,10 @@ func (c *Collector) collectFiles(ctx context.Context, dry bool) (files.Garbage, 
 		return files.Garbage{}, err
 	}
 	if !dry {
-		if err := errors.Join(replicate.ForgetUploads(c.ledger), c.files.Send(ctx, false)); err != nil {
+		if err := replicate.ForgetUploads(c.ledger); err != nil {
+			return files.Garbage{}, err
+		}
+		if err := c.files.Send(ctx, false); err != nil {
 			return files.Garbage{}, err
 		}
 	}

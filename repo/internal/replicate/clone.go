@@ -99,7 +99,10 @@ func (r *Replica) CopyOrigin(ctx context.Context, src *ledger.Ledger, block, dir
 	}
 	batch := r.ledger.Store().NewBatch()
 	defer batch.Close()
-	if err := errors.Join(adoptChains(batch, list, false), batch.Commit()); err != nil {
+	if err := adoptChains(batch, list, false); err != nil {
+		return did, err
+	}
+	if err := batch.Commit(); err != nil {
 		return did, err
 	}
 	in, err := r.newReceiver(ctx, maxOriginExecuted, func(l *ledger.Ledger) error {

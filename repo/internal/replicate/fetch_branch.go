@@ -67,7 +67,10 @@ func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, f
 		return r.retryRefused(in, did.Branches, all)
 	}
 	if !fault.IsLocalFailure(err) || ctx.Err() != nil { // save the blocks that are verified already
-		if e := errors.Join(in.saveTips(), in.db.Save()); e != nil {
+		if e := in.saveTips(); e != nil {
+			return e
+		}
+		if e := in.db.Save(); e != nil {
 			return e
 		}
 	}
@@ -88,7 +91,10 @@ func (r *Replica) retryRefused(in *receiver, branches []FetchedBranch, heads []s
 			continue
 		}
 		in.target, in.tips = objectstore.Sum(objectstore.KindBranch, heads[i].Descriptor), []objectstore.Hash{heads[i].Block}
-		if err := errors.Join(r.tryMoveHead(in, heads[i], is), r.saveBranch(in, is)); err != nil {
+		if err := r.tryMoveHead(in, heads[i], is); err != nil {
+			return err
+		}
+		if err := r.saveBranch(in, is); err != nil {
 			return err
 		}
 	}

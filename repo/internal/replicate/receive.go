@@ -129,7 +129,10 @@ func (a *receiver) receiveBlock(b sync.Block, from *sync.Reader) error {
 		return a.skip(b, from)
 	}
 	if b.Part == sync.WithState { // save the verified headers first, because the state may be cut off
-		if err := errors.Join(a.saveTips(), a.db.Save()); err != nil {
+		if err := a.saveTips(); err != nil {
+			return err
+		}
+		if err := a.db.Save(); err != nil {
 			return err
 		}
 	}
