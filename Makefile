@@ -156,7 +156,9 @@ fuzz: ## every decoder, FUZZTIME each
 	done
 
 SOAK ?= 2m
-soak: ## random histories and contracts, for SOAK each
+soak torture weeks expressions kills services directory-worlds: export AERGO_SEEDS ?= fresh
+soak: ## all tests with fresh seeds; then random histories and contracts, for SOAK each
+	go test -count=1 -timeout 1h ./...
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TakenBackLater|TakeOversS' ./repo
 	AERGO_SOAK=$(SOAK) AERGO_WORLDS=100000 go test -count=1 -timeout 6h -run 'Worlds|Stories|Planted' ./internal/bft/simplex
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomContracts' ./sqlcontract

@@ -9,13 +9,13 @@ import (
 	"path/filepath"
 	"reflect"
 	"runtime"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
@@ -65,12 +65,9 @@ func (w *world) stateRows(c *Contract, t *Table) string {
 // long.
 func TestRandomContracts(t *testing.T) {
 	tier.Slow(t)
-	if s := os.Getenv("AERGO_SEED"); s != "" {
-		seed, err := strconv.ParseUint(s, 10, 64)
-		if err != nil {
-			t.Fatal(err)
-		}
-		randomHistory(t, seed, &historyCount{})
+	first := seed.New(t)
+	if os.Getenv("AERGO_SEED") != "" {
+		randomHistory(t, first, &historyCount{})
 		return
 	}
 	rounds := 12
@@ -78,10 +75,7 @@ func TestRandomContracts(t *testing.T) {
 	until := time.Now().Add(soak)
 	var count historyCount
 	for round := 0; round < rounds || time.Now().Before(until); round++ {
-		seed := uint64(round) // the usual run is the same everywhere
-		if round >= rounds {
-			seed = rand.Uint64()
-		}
+		seed := first + uint64(round)
 		ok := t.Run(fmt.Sprint(seed), func(t *testing.T) { randomHistory(t, seed, &count) })
 		if !ok {
 			t.Fatalf("again: AERGO_SEED=%d go test ./sqlcontract -run RandomContracts", seed)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
@@ -255,13 +256,7 @@ func TestGasSearch(t *testing.T) {
 		defer func(price uint64) { gasRegister = price }(gasRegister)
 		gasRegister = 0
 	}
-	seed := uint64(1) // the usual run is the same everywhere
-	if soak > 0 {
-		seed = rand.Uint64()
-	}
-	if s := os.Getenv("AERGO_SEED"); s != "" {
-		fmt.Sscan(s, &seed)
-	}
+	seed := seed.New(t)
 	r := rand.New(rand.NewPCG(seed, 11))
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

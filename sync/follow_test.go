@@ -9,13 +9,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -281,20 +281,17 @@ func settles(t *testing.T, seed uint64) {
 // TestCopiesSettle draws networks with cut cables, machines that die and new blocks. Afterwards all copies are alike.
 func TestCopiesSettle(t *testing.T) {
 	tier.Slow(t)
-	if s := os.Getenv("AERGO_SEED"); s != "" {
-		seed, err := strconv.ParseUint(s, 10, 64)
-		if err != nil {
-			t.Fatal(err)
-		}
-		settles(t, seed)
+	first := seed.New(t)
+	if os.Getenv("AERGO_SEED") != "" {
+		settles(t, first)
 		return
 	}
 	n := 500
 	if os.Getenv("AERGO_SOAK") != "" {
 		n = 5000
 	}
-	for seed := range uint64(n) {
-		if settles(t, seed); t.Failed() {
+	for round := range uint64(n) {
+		if settles(t, first+round); t.Failed() {
 			return
 		}
 	}

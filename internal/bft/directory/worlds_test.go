@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
@@ -30,7 +31,7 @@ func TestWorlds(t *testing.T) {
 		return usual
 	}
 	scenarios := []*scenario{newScenario("abcd", "abce"), newScenario("abcd", "efgh"), newScenario("abcd", "abcde"), newScenario("abcdefg", "abch")}
-	first, count := setting("AERGO_WORLD", 1), setting("AERGO_WORLDS", tier.Rounds(4, 200))
+	first, count := setting("AERGO_WORLD", int(seed.New(t))), setting("AERGO_WORLDS", tier.Rounds(4, 200))
 	var total counts
 	for seed := first; seed < first+count; seed++ {
 		w := newWorld(uint64(seed), scenarios[seed%len(scenarios)], &total)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
@@ -903,7 +904,7 @@ func TestWorlds(t *testing.T) {
 	if os.Getenv("AERGO_SOAK") != "" {
 		usual = 1000
 	}
-	from, seeds := number("AERGO_WORLD", 1), number("AERGO_WORLDS", int64(usual))
+	from, seeds := number("AERGO_WORLD", int64(seed.New(t))), number("AERGO_WORLDS", int64(usual))
 	var next, bad, broken, forgot, copied, blocks, crashes, lies, turns atomic.Int64
 	next.Store(from)
 	var mu sync.Mutex
