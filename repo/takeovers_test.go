@@ -38,7 +38,46 @@ func TestTakeOversSettle(t *testing.T) {
 func TestTakeOversSpareOtherBranches(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+	t.Run("a rebase is among the dropped blocks", func(t *testing.T) { takeOversSettle(t, 123808863307153, true) })
 	manyTimes(t, 4, func(t *testing.T, seed uint64) { takeOversSettle(t, seed, true) })
+}
+
+// TestADroppedRebaseKeepsTheCalls: alice rebases her registered branch onto a block of main that bob's take-over drops. The branch
+// goes back to its head before the rebase, in her replica and in carol's.
+func TestADroppedRebaseKeepsTheCalls(t *testing.T) {
+	tier.Slow(t)
+	alice := company(t, 1211)
+	alice.branch("work")
+	registration, err := change.Registration(alice.Ledger(), "work")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := alice.Direct(alice.key, registration); err != nil {
+		t.Fatal(err)
+	}
+	sale := alice.call("work", "shop", "sell", args{"sku": "tea", "n": int64(5)})
+	server := alice.serve()
+	bob, _ := alice.clone(keyOf("bob"), alice.asks(server, keyOf("bob")), full)
+
+	alice.grant(dd.Reader, "*", "dave")
+	if err := alice.sell(7); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := alice.Rebase(ctx, alice.key, "main", "work", false); err != nil {
+		t.Fatal(err)
+	}
+	carol, _ := alice.clone(keyOf("carol"), alice.asks(server, keyOf("carol")), full)
+
+	bob.takeOver()
+	for name, replica := range map[string]*story{"alice": alice, "carol": carol} {
+		if _, err := replica.TakeDirectory(ctx, bob.export()); err != nil {
+			t.Fatal(err)
+		}
+		if head := mustBlock(replica, "work").ID; head != sale.Block {
+			t.Errorf("%s has the branch at block %s, want %s", name, head.Short(), sale.Block.Short())
+		}
+		replica.verify()
+	}
 }
 
 // TestABranchBeginsAtADroppedBlock: carol's branch begins at a block of main whose directory block bob's take-over drops. The branch then

@@ -57,6 +57,9 @@ func (r *Replica) DropSuperseded(ctx context.Context) (list []FetchedBranch, err
 		if err != nil {
 			return nil, err
 		}
+		if b, err = r.ledger.History().ReadHead(r.ledger.Store(), rec.ID); err != nil {
+			return nil, err
+		}
 		if left != nil {
 			list = append(list, FetchedBranch{Name: string(rec.Name), Before: head, Head: b.ID, Number: uint64(b.Number), Left: left, id: rec.ID, remoteHead: b.ID})
 		}
@@ -88,30 +91,8 @@ func (r *Replica) dropBlocks(ctx context.Context, rec branch.Record) (*Left, err
 	if err != nil {
 		return nil, err
 	}
-	stays, err := in.ledger.Remains(state, rec)
-	if err != nil {
-		return nil, err
-	}
-	head, err := branch.Head(in.db, rec.ID)
-	if err != nil || head == stays.ID {
-		return nil, err
-	}
-	var list []branch.Block
-	for at := head; at != stays.ID; {
-		b, err := in.ledger.History().Read(at)
-		if err != nil {
-			return nil, err
-		}
-		list, at = append(list, b), b.Parents[0]
-	}
-	if err := in.db.Update(func(batch objectstore.Batch) error {
-		if slices.ContainsFunc(list, func(b branch.Block) bool { return b.ID == rec.From }) { // the branch began at a dropped block
-			if err := branch.SetFrom(batch, in.db, rec.Name, stays.ID); err != nil {
-				return err
-			}
-		}
-		return branch.Advance(batch, rec.ID, head, stays.ID)
-	}); err != nil {
+	list, err := in.moveBack(state, rec)
+	if err != nil || len(list) == 0 {
 		return nil, err
 	}
 	left, err := in.requeueDropped(rec.ID, list)
@@ -288,8 +269,9 @@ func (in *receiver) requeueDropped(id branch.ID, list []branch.Block) (*Left, er
 	if err != nil {
 		return nil, err
 	}
-	left := &Left{From: uint64(list[len(list)-1].Number), To: uint64(list[0].Number), Head: list[0].ID, Producer: e.known.Producer}
+	left := &Left{From: uint64(min(list[0].Number, list[len(list)-1].Number)), To: uint64(list[0].Number), Head: list[0].ID, Producer: e.known.Producer}
 	var again []request.Request
+	queued := map[objectstore.Hash]bool{} // a call is in two of the blocks if a rebase has run it again
 	for _, b := range slices.Backward(list) {
 		if shallow, err := in.ledger.History().Shallow(b.ID); err != nil {
 			return nil, err
@@ -301,7 +283,13 @@ func (in *receiver) requeueDropped(id branch.ID, list []branch.Block) (*Left, er
 		if err != nil {
 			return nil, err
 		}
-		again, left.Lost = append(again, signed...), left.Lost+lost
+		left.Lost += lost
+		for _, q := range signed {
+			if !queued[q.ID()] {
+				queued[q.ID()] = true
+				again = append(again, q)
+			}
+		}
 	}
 	left.Calls = len(again)
 	return left, in.db.Update(func(batch objectstore.Batch) error { return request.KeepAgain(in.ledger, batch, again) })
