@@ -291,7 +291,12 @@ func (w *brute) cherry(name, from string) {
 	w.Helper()
 	ours, theirs := w.heads[name], w.heads[from]
 	o := repo.PickOptions{Into: name, Disclose: true, Empty: w.rng.IntN(3) == 0}
-	ran := func(t bruteTx) bool { return ours.seen[t.once] == t.id && ours.verdicts[t.once] != "excluded" }
+	ran := func(t bruteTx) bool {
+		if ours.seen[t.once] != t.id { // a merge by cell may have taken its rows in place of those of its twin
+			return ours.counts[t.id].id != ""
+		}
+		return ours.verdicts[t.once] != "excluded"
+	}
 	rev, list, refused := from, []bruteTx(nil), false
 	block := w.drawBlock(theirs)
 	if block == nil {

@@ -242,6 +242,9 @@ func (b *bruteBlock) ran(t bruteTx) {
 // another version than is there, or has a column less, is refused; the one that is
 // there stays.
 func (w *brute) deployed(b *bruteBlock, t bruteTx) bool {
+	if t.version == t.replaces { // a replayed deploy brings only what it has changed
+		return true
+	}
 	if t.version != b.version && (t.replaces != b.version || len(w.versions[t.version][0].columns) < len(w.versions[b.version][0].columns)) {
 		return false
 	}

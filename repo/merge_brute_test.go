@@ -44,7 +44,7 @@ func TestBruteMerges(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	kinds := map[string]int{}
-	manyTimes(t, 8, func(t *testing.T, seed uint64) {
+	play := func(t *testing.T, seed uint64) {
 		w := newBrute(t, seed)
 		w.kinds = kinds
 		for range 45 {
@@ -53,7 +53,10 @@ func TestBruteMerges(t *testing.T) {
 		if report := w.verify(); report.Executed != report.Transactions {
 			t.Errorf("verified %+v", report)
 		}
-	})
+	}
+	t.Run("a deploy without a change meets another version", func(t *testing.T) { play(t, 7035807015920) })
+	t.Run("a call is picked after it has replaced its twin", func(t *testing.T) { play(t, 40583534064439) })
+	manyTimes(t, 8, play)
 	t.Logf("%v", kinds)
 }
 

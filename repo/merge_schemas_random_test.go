@@ -23,7 +23,7 @@ import (
 //   - As long as nothing was excluded, a merge brings all invoices, tables and columns of its source.
 func TestRandomMergesOfSchemas(t *testing.T) {
 	t.Parallel()
-	manyTimes(t, tier.Rounds(1, 4), func(t *testing.T, seed uint64) {
+	play := func(t *testing.T, seed uint64) {
 		o := fixed(seed)
 		o.Engine = 2
 		m := &schemaModel{story: begin(t, o), rng: rand.New(rand.NewPCG(seed, 44)),
@@ -41,7 +41,12 @@ func TestRandomMergesOfSchemas(t *testing.T) {
 			m.verify()
 		}
 		t.Logf("included %d excluded %d", m.included, m.excluded)
+	}
+	t.Run("the source has excluded a rename of the target", func(t *testing.T) {
+		tier.Slow(t)
+		play(t, 58101447183323)
 	})
+	manyTimes(t, tier.Rounds(1, 4), play)
 }
 
 // schemaModel is what the writers of a history have meant. Tags name rows, and storage names identify columns.
@@ -255,6 +260,7 @@ func (m *schemaModel) withoutGifts(b modelBranch, c sqlcontract.Column) modelBra
 func (m *schemaModel) combine(into string) {
 	from := oneOf(m.rng, slices.DeleteFunc(slices.Clone(modelBranches), func(name string) bool { return name == into }))
 	way := oneOf(m.rng, []string{"merge", "merge", "merge", "strict merge", "merge by cell", "merge by cell", "pick all", "pick one", "rebase"})
+	before := mustBlock(m.story, into).ID
 	var res repo.MergeResult
 	var err error
 	switch way {
@@ -276,7 +282,12 @@ func (m *schemaModel) combine(into string) {
 		}
 		return
 	}
-	if slices.Contains([]string{fault.NotMergeableByCell, fault.NothingToPick, fault.NotPickable, fault.NotRebasable}, code(err)) {
+	// After an exclusion, no merge may be able to give the rows of a source that contains the target.
+	cannotMatch := m.partial && code(err) == fault.ReplayDiffers
+	if cannotMatch || slices.Contains([]string{fault.NotMergeableByCell, fault.NothingToPick, fault.NotPickable, fault.NotRebasable}, code(err)) {
+		if mustBlock(m.story, into).ID != before {
+			m.Fatalf("%s has moved, although the %s failed: %v", into, way, err)
+		}
 		return
 	} else if err != nil {
 		m.Fatal(err)
