@@ -41,7 +41,7 @@ var sabotages = []sabotage{
 		"for name, m := range b.refs { if BROKEN && m.new != nil { pebbleDB(db).Set(append([]byte{spaceRef}, name...), m.new, pebble.Sync) } }\nSAME", []notice{
 			{"the process is killed", "repo.TestTortureKills@20s", halfThere},
 			{"the power fails", "repo.TestTorturePowerCuts", halfThere}}},
-	{"gc removes a volume before the copy of its files is stored", "files/collect.go", "if err := s.flush(); err != nil {", "if BROKEN {} else SAME", []notice{
+	{"gc removes a volume before the copy of its files is stored", "files/collect.go", "if err := s.flush(); err != nil {\n\t\treturn err", "if BROKEN {} else SAME", []notice{
 		{"the process is killed", "repo.TestKilledWithFiles@5s", `/stays/\S+ has 0 bytes`}}},
 	{"a clone cannot go on", "repo/clone.go", "cloning, err := r.replica().Cloning()", "SAME\nif BROKEN { cloning = false }", []notice{
 		{"the process is killed", "repo.TestKilledInCopy", "has a ledger already"},
