@@ -260,7 +260,7 @@ func (j *judge) aggregate(f *pgvalue.Func, types []pgvalue.Sized, draw func() []
 		if direct := f.Form == pgvalue.OrderedSet && !f.Collects(i) || f.Form == pgvalue.Window && f.Params[i] == pgvalue.Int4; !direct {
 			o.ours, o.theirs = fmt.Sprint("column", i+2), fmt.Sprint("column", i+2)
 		}
-		if f.Form == pgvalue.OrderedSet && types[i].Labels != nil {
+		if f.Form == pgvalue.OrderedSet && types[i].HasOwnOrder() {
 			order = " ORDER BY pg_order('" + pgvalue.Signature(types[i:]) + "', " + o.ours + ")"
 		} else if f.Form == pgvalue.OrderedSet {
 			order = " ORDER BY " + o.ours
@@ -280,7 +280,8 @@ func (j *judge) aggregate(f *pgvalue.Func, types []pgvalue.Sized, draw func() []
 }
 
 func (j *judge) order(t pgvalue.Sized) {
-	if t.Labels == nil && (t.Elem == nil || t.Elem.Array != t.Type || t.Elem == pgvalue.JSON || t.Elem == pgvalue.Char) {
+	unordered := t.Elem != nil && (t.Elem.Array != t.Type || t.Elem == pgvalue.JSON || t.Elem == pgvalue.Char)
+	if !t.HasOwnOrder() || unordered {
 		return
 	}
 	draw := func() string { return j.input(t.Type) }
