@@ -14,7 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 )
 
-// story0 has the ledger "old" of testdata/story0, two ledgers that cannot be migrated, and answers.json.
+// story0 has the ledger "old" of testdata/story0, a copy with open conflicts, an empty private branch, and answers.json.
 const story0 = "format0-story.zip"
 
 // answers is what the program of format 0 has printed about its ledger.
@@ -38,14 +38,20 @@ func values(output, name string) (list []string) {
 	return list
 }
 
-// TestFreezeFormat0 writes the archive story0.
-func TestFreezeFormat0(t *testing.T) {
+// format0Shell runs the program of format 0 in a copy of testdata/story0.
+func format0Shell(t *testing.T) shell {
 	program := os.Getenv("AERGO_FORMAT0")
 	if program == "" {
 		t.Skip("AERGO_FORMAT0 must name the program of commit 3b70cc67")
 	}
 	s := newShell(t).withKeysOfStory0().with(program)
 	check(os.CopyFS(s.dir, os.DirFS("testdata/story0")))
+	return s
+}
+
+// TestFreezeFormat0 writes the archive story0.
+func TestFreezeFormat0(t *testing.T) {
+	s := format0Shell(t)
 	s.ok("init old")
 	revisions := map[string]bool{}
 	for line := range strings.Lines(strings.ReplaceAll(string(s.read("story.txt")), "LONG", strings.Repeat("x", 3000))) {
@@ -85,13 +91,18 @@ func TestFreezeFormat0(t *testing.T) {
 	s.ok("init origin")
 	s.ok("init private --origin origin")
 	s.write("answers.json", must(json.Marshal(said)))
+	s.freeze(story0, "answers.json", "old/.aergo/key", "old/.aergo/db", "conflicted", "private/.aergo/db")
+}
+
+// freeze stores files and folders in an archive.
+func (s shell) freeze(file string, parts ...string) {
 	var archive bytes.Buffer
 	z := zip.NewWriter(&archive)
-	for _, part := range []string{"answers.json", "old/.aergo/key", "old/.aergo/db", "conflicted", "private/.aergo/db"} {
+	for _, part := range parts {
 		for name, data := range s.files(part) {
 			must(must(z.Create(name[len(s.dir)+1:])).Write([]byte(data)))
 		}
 	}
 	check(z.Close())
-	check(os.WriteFile(stored(story0), archive.Bytes(), 0o644))
+	check(os.WriteFile(stored(file), archive.Bytes(), 0o644))
 }

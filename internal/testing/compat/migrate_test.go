@@ -36,9 +36,13 @@ var migrator = ledgertest.Key("owner-new")
 
 // afterStory0 runs a test in a copy of story0, some days after it was written.
 func afterStory0(t *testing.T, days int, test func(shell, answers)) {
+	afterArchive(t, story0, days, test)
+}
+
+func afterArchive(t *testing.T, archive string, days int, test func(shell, answers)) {
 	tier.Slow(t)
 	t.Parallel()
-	s := unzip(t, stored(story0)).withKeysOfStory0()
+	s := unzip(t, stored(archive)).withKeysOfStory0()
 	var old answers
 	check(json.Unmarshal(s.read("answers.json"), &old))
 	on(t, old.Written.AddDate(0, 0, days), func(t *testing.T) { test(shell{T: t, dir: s.dir}, old) })
@@ -167,7 +171,6 @@ func TestMigrationRefusals(t *testing.T) {
 		s.ok("init today")
 		for line, want := range map[string]string{
 			"old new --key ann": "only the ledger's owner", "old new --key default": "only the ledger's owner",
-			"conflicted new": "branch main has open conflicts", "private new": "a private branch",
 			"today new": "needs no migration", "keys new": "no ledger", "old today": "not empty", "old old/new": "must stay unchanged",
 		} {
 			s.fails("migrate "+line, want)

@@ -58,8 +58,10 @@ func (m *migration) needs(id hash) (record branch.MergeRecord, missing []hash, e
 		record, err = read[branch.MergeRecord](m.old.oldStore, h.MergeRecord, objectstore.KindMergeRecord)
 	}
 	missing = h.Parents
-	for _, v := range record.Verdicts {
-		missing = append(missing, v.Block)
+	if !m.lacksPickSource(id, record) {
+		for _, v := range record.Verdicts {
+			missing = append(missing, v.Block)
+		}
 	}
 	return record, slices.DeleteFunc(missing, func(id hash) bool { return !m.blocks[id].IsZero() }), err
 }
@@ -83,6 +85,10 @@ func (m *migration) writeBlock(id hash, record branch.MergeRecord) error {
 	h.Changes = branch.List{Root: sealed.Changes, Count: sealed.Leaves}
 	if err := definitions.Commit(m.new.Engine(), &h, parent.Header, sealed); err != nil {
 		return err
+	}
+	if m.lacksPickSource(id, record) {
+		m.note("Old block %s is a cherry-pick in the origin. It keeps its calls, but no longer names their source.", id.Short())
+		old.MergeRecord = hash{}
 	}
 	var b branch.Block
 	err = m.new.Store().Update(func(batch objectstore.Batch) (err error) {
@@ -118,7 +124,7 @@ func (m *migration) header(old oldBlock) (h branch.Header, parent branch.Block, 
 		Version: 1, Ledger: m.new.ID(), Number: old.Number, Generation: old.Generation, Time: old.Time, Engine: engine,
 		Directory: m.first.Block().ID, Producer: m.old.owner, Parents: make([]hash, len(old.Parents)),
 	}
-	if h.Branch, err = m.branch(old.Branch); err != nil {
+	if h.Branch, err = m.branch(old); err != nil {
 		return h, parent, err
 	}
 	parent.State = prolly.FormatOf(engine).EmptyRoot()
@@ -203,6 +209,9 @@ func (m *migration) checkRevocations(ctx context.Context) error {
 	for b, err := range m.new.History().Walk(false, slices.Collect(maps.Values(m.heads))...) {
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err
+		}
+		if m.old.inherits(b.ImportedFrom()) { // the revocations of a private branch did not apply to its origin
+			continue
 		}
 		old, err := m.old.block(b.ImportedFrom())
 		if err != nil {

@@ -34,6 +34,11 @@ func (m *migration) writeGenesis() (err error) {
 	from := dd.Migration{Ledger: m.old.id, Directory: m.old.head, Rotations: m.old.rotations}
 	g := m.old.genesis
 	g.Producer, g.Engine, g.Salt = m.old.owner, engine, randomSalt()
+	if g.Origin != nil {
+		m.note("The old ledger was a private branch of ledger %s. The new one includes that history, but has no origin "+
+			"to pull from or give calls to.", g.Origin.Ledger.Short())
+		g.Origin = nil
+	}
 	present, err := from.Signer(g.Owner)
 	if err == nil {
 		m.signer, err = sign.ParseDescriptor(present)
@@ -66,19 +71,27 @@ func (m *migration) writeGenesis() (err error) {
 func (m *migration) writeDirectory() error {
 	var part dd.Import
 	size := 0
+	add := func(key, value []byte) error {
+		if size > importBytes {
+			if err := m.writeImport(part); err != nil {
+				return err
+			}
+			part, size = dd.Import{}, 0
+		}
+		part.Records, size = append(part.Records, [2][]byte{key, value}), size+len(key)+len(value)+8
+		return nil
+	}
 	err := prolly.Load(m.old.nodes, m.old.states[m.old.head]).Scan(nil, nil, func(key, value []byte) error {
 		key, value, err := m.convertRecord(key, value)
 		if err != nil || key == nil {
 			return err
 		}
-		if size > importBytes {
-			err = m.writeImport(part)
-			part, size = dd.Import{}, 0
-		}
-		part.Records, size = append(part.Records, [2][]byte{key, value}), size+len(key)+len(value)+8
-		return err
+		return add(key, value)
 	})
 	if err != nil {
+		return err
+	}
+	if err := m.inheritedTags(add); err != nil {
 		return err
 	}
 	if err := m.writeImport(part); err != nil {

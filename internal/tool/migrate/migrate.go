@@ -119,6 +119,9 @@ func (m *migration) run(ctx context.Context) error {
 	if err := m.writeBranches(); err != nil {
 		return err
 	}
+	if err := m.noteOpenMerges(); err != nil {
+		return err
+	}
 	if err := m.writeDirectory(); err != nil {
 		return err
 	}

@@ -64,8 +64,14 @@ func (l *oldLedger) allBlocks(ctx context.Context) ([]hash, error) {
 			return cmp.Or(err, ctx.Err())
 		}
 		h, err := decode[branch.Header](data, "block "+id.Short())
-		ids, times[id] = append(ids, id), h.Time
-		return err
+		if err != nil {
+			return err
+		}
+		onlyPickSource := l.descendsFrom(h.Ledger) && !l.inherits(id)
+		if !onlyPickSource {
+			ids, times[id] = append(ids, id), h.Time
+		}
+		return nil
 	})
 	slices.SortStableFunc(ids, func(a, b hash) int { return cmp.Compare(times[a], times[b]) })
 	return ids, err
@@ -76,6 +82,9 @@ func (l *oldLedger) header(id hash) (branch.Header, error) {
 }
 
 func (l *oldLedger) block(id hash) (b oldBlock, err error) {
+	if l.inherits(id) {
+		return l.origin.block(id)
+	}
 	b.ID = id
 	if b.Header, err = l.header(id); err != nil {
 		return b, err

@@ -29,6 +29,7 @@ type oldLedger struct {
 	head      hash          // the last directory block
 	states    map[hash]hash // root of the directory's state, by directory block
 	rotations []dd.Rotation // of the owner's keys
+	origin    *oldOrigin    // nil unless the ledger is a private branch
 }
 
 // oldSettings is the directory's record "ledger".
@@ -54,7 +55,7 @@ type directorySeal struct {
 }
 
 func readLedger(ctx context.Context, s oldStore) (_ *oldLedger, err error) {
-	l := &oldLedger{oldStore: s, nodes: prolly.NewCache(s, 32<<20), keys: sign.NewKeyCache(1024), states: map[hash]hash{}}
+	l := &oldLedger{oldStore: s, nodes: prolly.NewCache(s, 32<<20), keys: sign.NewKeyCache(1024)}
 	if l.id, err = s.ref("dd/ledger"); err != nil {
 		return nil, err
 	}
@@ -64,31 +65,37 @@ func readLedger(ctx context.Context, s oldStore) (_ *oldLedger, err error) {
 	if _, err := s.value(spaceObject+string(l.head[:])+spaceSeal, ""); err == nil { // where format 1 has its seals
 		return nil, fault.New(fault.InvalidArgument, "Use it as it is.", "ledger %s is not in format 0, and needs no migration", l.id.Short())
 	}
-	if l.genesis, err = read[dd.Genesis](s, l.id, objectstore.KindGenesis); err != nil {
-		return nil, err
-	}
-	if o := l.genesis.Origin; o != nil {
-		return nil, cannot("Give its calls to that ledger with the old program, and migrate that one.", "a private branch cannot be migrated, and this is one of ledger %s", o.Ledger.Short())
+	return l, l.load(ctx)
+}
+
+// load reads the genesis, and checks the directory chain up to head.
+func (l *oldLedger) load(ctx context.Context) (err error) {
+	if l.genesis, err = read[dd.Genesis](l.oldStore, l.id, objectstore.KindGenesis); err != nil {
+		return err
 	}
 	owner, err := sign.ParseDescriptor(l.genesis.Owner)
 	if err != nil {
-		return nil, damaged("its owner: %w", err)
+		return damaged("its owner: %w", err)
 	}
 	l.owner = objectstore.Account(sign.AccountOf(owner))
+	l.states = map[hash]hash{}
 	var chain []dd.Block
 	for id := l.head; len(chain) == 0 || !id.IsZero(); id = chain[len(chain)-1].Parent {
-		h, err := read[dd.Header](s, id, objectstore.KindDirectoryBlock)
+		h, err := read[dd.Header](l.oldStore, id, objectstore.KindDirectoryBlock)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		chain, l.states[id] = append(chain, dd.Block{ID: id, Header: h}), h.State
 	}
 	for _, b := range slices.Backward(chain) {
 		if err := cmp.Or(ctx.Err(), l.checkDirectoryBlock(b)); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return l, nil
+	if l.genesis.Origin != nil {
+		l.origin, err = l.readOrigin(ctx)
+	}
+	return err
 }
 
 // checkDirectoryBlock checks the signatures of a block whose parent was checked, and collects the owner's rotations.

@@ -10,17 +10,17 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// checkRefs refuses an old folder with unfinished business, and notes the signed requests that wait in it.
+// checkRefs refuses an old folder with an unsettled equivocation, and notes its waiting requests and its warnings.
 func (m *migration) checkRefs() error {
-	return m.old.scan(spaceRef, func(name string, _ []byte) error {
+	return m.old.scan(spaceRef, func(name string, data []byte) error {
 		switch kind, rest, _ := strings.Cut(name, "/"); kind {
-		case "HEAD", "branch", "head", "stood", "dd", "statement", "stated":
+		case "HEAD", "branch", "head", "stood", "dd", "statement", "stated", "merge":
 		case "proposal", "partial":
 			m.note("Request %.7s waits for signatures in the old ledger. Make it again in the new one.", rest)
 		case "approval":
 			m.note("An approval of a merge into old branch %.7s is valid only in the old ledger. If the merge is still to be made, approve it again.", rest)
-		case "merge":
-			return cannot("Finish or abort it with the old program.", "the merge into branch %s has open conflicts", m.old.branchName(rest))
+		case "origin":
+			return m.noteOriginWarnings(rest, data)
 		case "fork", "evidence":
 			if settled, err := m.old.settled(name); !settled {
 				return cmp.Or(err, cannot("Let an admin choose one with the old program.", "a producer has signed two histories (%q)", name))
@@ -30,19 +30,6 @@ func (m *migration) checkRefs() error {
 		}
 		return nil
 	})
-}
-
-// branchName returns the name of a branch for a message, or else its id.
-func (l *oldLedger) branchName(id string) string {
-	name := id
-	_ = l.scan(spaceRef+"branch/", func(_ string, data []byte) error {
-		rec, err := decode[branch.Record](data, "")
-		if rec.ID.String() == id {
-			name = string(rec.Name)
-		}
-		return err
-	})
-	return name
 }
 
 // settled reports whether the admins have decided about the equivocation that a ref records.
@@ -61,8 +48,12 @@ func (l *oldLedger) settled(ref string) (bool, error) {
 	return resolved || b.Epoch > epoch, cmp.Or(err1, err2)
 }
 
-// branch returns the new id of a branch.
-func (m *migration) branch(old hash) (hash, error) {
+// branch returns the new id of a block's branch.
+func (m *migration) branch(block oldBlock) (hash, error) {
+	if m.old.inherits(block.ID) {
+		return m.inheritedBranch(block)
+	}
+	old := block.Branch
 	if id, ok := m.branches[old]; ok {
 		return id, nil
 	}
@@ -82,15 +73,20 @@ func (m *migration) writeDescriptor(old hash, creator objectstore.Account, salt 
 	if creator == m.old.owner && salt == m.old.genesis.Salt {
 		salt = m.salt
 	}
+	m.branches[old], err = m.putDescriptor(creator, salt)
+	return m.branches[old], salt, err
+}
+
+func (m *migration) putDescriptor(creator objectstore.Account, salt hash) (id hash, err error) {
 	data, err := branch.Descriptor{Version: 1, Ledger: m.new.ID(), Creator: creator, Salt: salt}.Encode()
 	if err != nil {
-		return hash{}, salt, err
+		return hash{}, err
 	}
 	err = m.new.Store().Update(func(b objectstore.Batch) (err error) {
-		m.branches[old], err = b.Put(objectstore.KindBranch, data)
+		id, err = b.Put(objectstore.KindBranch, data)
 		return err
 	})
-	return m.branches[old], salt, err
+	return id, err
 }
 
 // writeBranches writes the local names and heads.
@@ -128,6 +124,9 @@ func (m *migration) writeBranch(data []byte) error {
 	}
 	if stood, err := m.old.ref("stood/" + rec.ID.String()); err == nil && stood != head { // where the old program last put the head
 		return damaged("another program has moved the head from block %s to %s", stood.Short(), head.Short())
+	}
+	if rec.Name == branch.Main && m.old.origin != nil {
+		rec.From = m.old.origin.firstBlock
 	}
 	r := renamer{migration: m}
 	r.block(&head)
