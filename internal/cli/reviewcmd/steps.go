@@ -129,7 +129,7 @@ func (e Env) enable(*ucli.Context) error {
 // CatchUp signs the steps that follow from a push or a merge, see mergerequest.Book.Due.
 func (e Env) CatchUp() error {
 	book, err1 := mergerequest.Open(e.Repo)
-	if errors.Is(err1, mergerequest.ErrNoBook) {
+	if errors.Is(err1, mergerequest.ErrNoBook) || errors.Is(err1, mergerequest.ErrUnknownContract) { // a push needs no requests
 		return nil
 	}
 	me, err2 := e.me()

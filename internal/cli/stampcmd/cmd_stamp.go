@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/server/builtin"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/witness"
@@ -149,7 +150,10 @@ func (e Env) deploy(r *repo.Repository, d repo.Deploy) error {
 	}
 	waiting, err := request.Kept(r.Ledger())
 	var res repo.Result
-	if err == nil && !slices.ContainsFunc(waiting, func(st request.Status) bool { return st.Ready && st.Branch == d.Branch && st.Source() == d.Source }) {
+	deploysIt := func(st request.Status) bool {
+		return st.Ready && st.Branch == d.Branch && builtin.Same(st.Source(), d.Source)
+	}
+	if err == nil && !slices.ContainsFunc(waiting, deploysIt) {
 		res, err = e.Run(r, d)
 	}
 	if err == nil && res.Block.IsZero() {

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/builtin"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -92,6 +93,12 @@ type Book struct {
 var ErrNoBook = fault.New(fault.NoSuchBranch, "An admin turns them on with aergo publish, or with aergo request enable where the blocks are made. You need a role on the branch "+Branch+".",
 	"this ledger has no merge requests that you can read")
 
+// ErrUnknownContract means that the merge requests cannot be read. Nothing may be merged then, because it may have been refused.
+var ErrUnknownContract = fault.New(fault.StateConflict,
+	"Use the program that deployed it. To go on without its requests, an admin runs: aergo branch -m "+Branch+" NEW",
+	"this program does not recognise the contract %s on branch %s, so it cannot tell which merges were refused",
+	Contract, Branch)
+
 // Open returns the merge requests of a repository as they are now, or ErrNoBook.
 func Open(r *repo.Repository) (*Book, error) {
 	l := r.Ledger()
@@ -105,10 +112,15 @@ func Open(r *repo.Repository) (*Book, error) {
 		return nil, err
 	}
 	c, _, err := l.Contract(Branch, Contract)
-	if fault.Is(err, fault.NotDeployed) || fault.Is(err, branch.ShallowCode) || err == nil && c.Source != source {
+	if fault.Is(err, fault.NotDeployed) || fault.Is(err, branch.ShallowCode) {
 		return nil, ErrNoBook
+	} else if err != nil {
+		return nil, err
 	}
-	return &Book{r, l, head, Branch}, err
+	if !builtin.Same(c.Source, source) {
+		return nil, ErrUnknownContract
+	}
+	return &Book{r, l, head, Branch}, nil
 }
 
 // Enable gives a ledger its branch for merge requests, unless it has one. The key must belong to an admin, and this replica must make the blocks

@@ -1,8 +1,11 @@
 package webui
 
 import (
+	"errors"
+
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 )
 
 // BranchList has the branches on which people work.
@@ -17,7 +20,7 @@ func branchesPage(v *visit) (page, error) {
 		return page{}, err
 	}
 	book, err := v.book()
-	if err != nil {
+	if err != nil && !errors.Is(err, mergerequest.ErrUnknownContract) { // the front page reports that
 		return page{}, err
 	}
 	list := BranchList{Branches: slicesx.Map(all, jsonview.BranchOf), MergeRequests: book != nil}

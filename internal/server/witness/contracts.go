@@ -4,6 +4,7 @@ import (
 	_ "embed"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/builtin"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/stamp"
 	"github.com/aergo-git/aergo-git/ledger/stampbook"
@@ -40,7 +41,7 @@ func Deployed(l *ledger.Ledger, d repo.Deploy) (bool, error) {
 	c, err := l.ActiveContract(d.Branch, d.Contract)
 	if fault.Is(err, fault.NotDeployed) {
 		return false, nil
-	} else if err == nil && c.Source != d.Source {
+	} else if err == nil && !builtin.Same(c.Source, d.Source) {
 		err = fault.New(fault.StateConflict, "", "stamps need the contract name %s in ledger %s, and another contract has it", d.Contract, l.ID().Short())
 	}
 	return err == nil, err
