@@ -69,8 +69,8 @@ func TestMigrationKeepsTheHistoryOfPrivateBranches(t *testing.T) {
 		s.ok("clone nested copy --verify full --key ben")
 
 		s.ok("-C private merge draft --disclose")
-		s.fails("-C private merge main --into early --no-ff", "no right to write") // the origin's writers have none here
-		s.ok("-C private merge main --into early")
+		s.fails("-C private merge main --into early", "no right to write") // the origin's writers have none here
+		s.ok("-C private rebase main --into early --yes")
 		s.ok("-C private verify --full")
 	})
 }
