@@ -221,7 +221,7 @@ func (r *reads) close() {
 	r.open.Wait()
 }
 
-var errClosed = errors.New("the store is closed")
+var errClosed = fault.Closed("the store")
 
 func newHealth() *health { return &health{failing: make(chan error, 1)} }
 

@@ -58,6 +58,7 @@ func (e *Engine) complete(rows *prolly.Map, r *Request) error {
 	r.Preconditions = slices.Clone(r.Preconditions)
 	for i := range r.Preconditions {
 		p := &r.Preconditions[i]
+		p.Key, p.Hash = slices.Clone(p.Key), slices.Clone(p.Hash)
 		if p.Owner, err = owner(preconditionContract(*p)); err != nil {
 			return err
 		}
@@ -136,43 +137,54 @@ func contractsOfRows(rows []PatchRow) ([]string, error) {
 	return names, nil
 }
 
-// convert converts the arguments of a request to the types of the action's parameters. An argument
+// convert replaces the arguments of a request by copies with the types of the action's parameters. An argument
 // that the action does not have stays: running the action refuses it. convert refuses a mistyped account.
 func (e *Engine) convert(state *prolly.Map, r *Request) error {
-	var action *Action
-	for name, v := range r.Args {
+	given, copied := r.Args, false
+	for name, v := range given {
 		if text, ok := v.(string); ok && !utf8.ValidString(text) {
 			return fault.New(fault.ArgumentMismatch, "Convert the text to UTF-8.", "argument %s is not UTF-8", name)
 		}
 		switch v.(type) {
-		case nil, int64, string, []byte:
+		case nil, int64, string:
 			continue
 		}
-		if action == nil {
-			c, err := e.called(state, r.Contract)
-			if err != nil {
-				return err
-			}
-			if action = c.Action(r.Action); action == nil {
-				return nil
-			}
-			r.Args = maps.Clone(r.Args) // do not modify the caller's map
+
+		value, err := e.convertArgument(state, r, name, v)
+		if err != nil {
+			return err
 		}
-		for _, p := range action.Params {
-			if p.Name != name {
-				continue
-			}
-			value, err := p.Value(v)
-			if err != nil {
-				return err
-			}
-			r.Args[name] = value
+		if !copied {
+			r.Args, copied = maps.Clone(given), true // do not modify the caller's map
 		}
+		r.Args[name] = value
 	}
 	if IsTyped(r.Action) { // an ad-hoc statement may name any text, so that a row with a mistyped account can be repaired
 		return nil
 	}
 	return ir.CheckAccounts(r.Action, r.Args)
+}
+
+// convertArgument returns the cell for one argument of a request.
+func (e *Engine) convertArgument(state *prolly.Map, r *Request, name string, v any) (any, error) {
+	blob, isBlob := v.([]byte)
+	hasParameters := r.Action != "" && !IsSystem(r.Contract)
+	if isBlob && (blob != nil || !hasParameters) {
+		return ir.CopyArgument(name, v)
+	}
+
+	c, err := e.called(state, r.Contract)
+	if err != nil {
+		return nil, err
+	}
+	if action := c.Action(r.Action); action != nil {
+		for _, p := range action.Params {
+			if p.Name == name {
+				return p.Value(v)
+			}
+		}
+	}
+	return ir.CopyArgument(name, v)
 }
 
 // called returns a contract of a state, or AG0401.

@@ -59,8 +59,20 @@ func (l *Link) set(change func(s *LinkState)) {
 	change(&l.state)
 }
 
-// Run connects, and connects again after each loss, until ctx ends.
+// closablePair is a Pair whose copy on this machine can be closed.
+type closablePair interface {
+	// UntilClosed returns a context that also ends when that happens.
+	UntilClosed(context.Context) (context.Context, context.CancelFunc)
+}
+
+// Run connects, and connects again after each loss, until ctx ends or the repository is closed.
 func (l *Link) Run(ctx context.Context) {
+	if pair, ok := l.Pair.(closablePair); ok {
+		var release context.CancelFunc
+		ctx, release = pair.UntilClosed(ctx)
+		defer release()
+	}
+
 	for pause := shortPause; ; pause = min(2*pause, longPause) {
 		worked, err := l.connected(ctx)
 		if ctx.Err() != nil {

@@ -3,6 +3,7 @@ package fault
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"runtime"
 	"syscall"
@@ -47,6 +48,15 @@ func Mark(err error, id, next string) error {
 		return err
 	}
 	return &localError{id, next, err}
+}
+
+// ErrClosed is in the chain of each error of Closed.
+var ErrClosed = errors.New("closed")
+
+// Closed returns the error for the use of something after its Close, such as "the store". It is a local failure,
+// because it says nothing about the work that was refused.
+func Closed(what string) error {
+	return Mark(fmt.Errorf("%s is %w", what, ErrClosed), LocalFailure, "Open it again, or close it after its last use.")
 }
 
 // DiskFull reports whether an error of the operating system says that a disk or a quota is used up.

@@ -57,6 +57,14 @@ type Table struct {
 	readers map[Key]streak
 	queue   []*Owner
 	keepers []keeper
+	closed  error // see Close
+}
+
+// Close makes all that wait for a lock, now or later, fail with an error.
+func (t *Table) Close(why error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.closed = why
 }
 
 // keeper is a committing transaction with the rows that it keeps of a lock.
@@ -270,6 +278,8 @@ func (t *Table) await(ctx context.Context, o *Owner, mode Mode, keys ...Key) (fr
 		late := limit > 0 && time.Since(since) >= limit
 		holder, k := t.blockerOf(o)
 		switch {
+		case t.closed != nil:
+			return false, t.closed
 		case holder == nil && t.isNext(o):
 			return true, nil
 		case holder == nil:

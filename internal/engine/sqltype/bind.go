@@ -33,6 +33,7 @@ type Bound struct {
 	SQL     string
 	Columns []Column     // nil if the statement returns no rows, or if the number of its columns is not known
 	Params  map[int]Type // by number: the extended types that Open and Real parameters have taken
+	NotNull NotNull
 	Uses    []Use
 
 	Extended    bool // SQL needs the functions and collations of package sqlvalue
@@ -121,6 +122,7 @@ func bind(sql string, env Env, parse func(*parser) func(*binder) *relation) (Bou
 		result = run(b)
 	})
 	bound := Bound{Columns: b.resultColumns(result), Params: b.settled, Uses: b.uses, Extended: b.extended, Scans: b.scans, Speculative: b.speculative}
+	bound.NotNull = b.notNull
 	b.keepNames()
 	bound.SQL, bound.places = b.edited(span{0, len(sql)})
 	return bound, b.failure()
@@ -165,6 +167,7 @@ type binder struct {
 	replaced map[span]int // index in edits
 	results  []result
 	uses     []Use
+	notNull  NotNull
 
 	outlining bool // it works for OutlineOf
 	stars     []Star

@@ -20,6 +20,7 @@ func (b *binder) operand(e *expr, in *scope) value {
 	reads, inexact, collations := len(b.reads), len(b.inexact), b.collations
 	v := b.form(e, in)
 	v.at, e.reads, v.inexact = e, slices.Clip(b.reads[reads:]), nil
+	b.noteComparison(e)
 	if e.kind != constantExpr {
 		v.constant = nil
 	}

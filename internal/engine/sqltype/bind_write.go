@@ -163,6 +163,9 @@ func (b *binder) insertQuery(q *query, in *scope, t *Table, into []*Column, over
 	}
 	rows := b.query(q, in, demand{order: true, each: func(_ int, row *relation) {
 		for i := range min(len(row.fields), len(into)) {
+			if into[i].NotNull {
+				b.noteNotNull(row.fields[i].at)
+			}
 			if f := &row.fields[i]; f.open != nil || !f.typ.Extended() && !into[i].Type.Extended() {
 				f.value = b.assign(f.value, into[i].Type)
 			}
@@ -214,6 +217,9 @@ func (b *binder) put(e *expr, in *scope, t *Table, c *Column, overrides bool) {
 	var v value
 	if e.kind != defaultExpr {
 		v = b.expr(e, in)
+	}
+	if c.NotNull {
+		b.noteNotNull(e)
 	}
 	switch {
 	case e.kind == defaultExpr:

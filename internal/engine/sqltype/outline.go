@@ -18,8 +18,9 @@ type Outline struct {
 	Fixed []string
 
 	// These need a schema:
-	Stars []Star
-	Fills []Fill
+	Stars   []Star
+	Fills   []Fill
+	NotNull NotNull // also has the arguments of CALL and EMIT
 }
 
 // TableName is a table with its schema, which may be empty. Both are in lower case.
@@ -47,16 +48,19 @@ func OutlineOf(sql string, schema Schema) (Outline, error) {
 	p := newParser(sql)
 	p.numbers, p.outline = map[string]int{}, &outline{values: map[int]bool{}, qualified: map[int]bool{}}
 	var list []*statement
+	var passed []*expr // to CALL and EMIT
 	for p.at < len(p.tokens) {
 		switch {
 		case p.acceptAny(steps...):
 		case p.accept("EMIT"):
 			s := &statement{}
 			p.call(s)
+			passed = append(passed, s.target.args...)
 			list = append(list, selecting(s.target.args...))
 		case p.seesQuery(), slices.ContainsFunc([]string{"CALL", "INSERT", "REPLACE", "UPDATE", "DELETE"}, func(w string) bool { return p.sees(w) && !p.sees(w, "(") }):
 			s := p.statement()
 			if s.target != nil && s.target.called {
+				passed = append(passed, s.target.args...)
 				s = selecting(s.target.args...)
 			}
 			list = append(list, s)
@@ -87,6 +91,8 @@ func OutlineOf(sql string, schema Schema) (Outline, error) {
 	for _, s := range list {
 		b.statement(s, nil)
 	}
+	b.noteNotNull(passed...)
+	o.NotNull = b.notNull
 	if o.Stars, o.Fills = b.stars, b.fills; b.exhausted {
 		return o, errTooComplex
 	}

@@ -86,7 +86,8 @@ type Column struct {
 	Name      string
 	Type      Type
 	Declared  string // the type with its size and scale, if it belongs to dialect 2
-	Generated bool   // an INSERT without a list of columns skips it
+	NotNull   bool
+	Generated bool // an INSERT without a list of columns skips it
 
 	Default  string // SQL for the value that DEFAULT stands for; empty for NULL
 	Identity bool   // Default generates a key, which also replaces NULL

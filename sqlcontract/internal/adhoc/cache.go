@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/goarg"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -55,6 +56,11 @@ var ErrNotDeterministic error = fault.New(fault.NotDeterministic, "", "the state
 
 // Rewrite is the function Rewrite for the first statement of a call. For once, see ir.RunOnce.
 func (c *Cache) Rewrite(state Catalog, once bool, sql string, args []any) (Typed, error) {
+	args, err := ir.CopyArguments(args)
+	if err != nil {
+		return Typed{}, err
+	}
+
 	types, basic := typesOf(args)
 	if !basic || len(sql) > maxCachedText {
 		return newRewriter(state, sql, 0, args).rewrite(once)
@@ -100,7 +106,7 @@ func (c *Cache) put(key cacheKey, t *template, bytes int) {
 func typesOf(args []any) (_ string, basic bool) {
 	types := make([]byte, len(args))
 	for i, v := range args {
-		if !wire.Basic(v) {
+		if !wire.Basic(v) || goarg.IsNilSlice(v) {
 			return "", false
 		}
 		types[i] = byte(ir.ParameterType(v))

@@ -40,13 +40,22 @@ func (c *CallStatement) SelectFor(a *ir.Action) string {
 
 // cast returns the kind to which argument i is cast, if it is.
 func (c *CallStatement) cast(a *ir.Action, i int) (kind sqlvalue.Kind, ok bool) {
+	p, found := c.parameterOf(a, i)
+	if !found {
+		return kind, false
+	}
+	kind = sqlvalue.Of(p.Type).Kind
+	return kind, kind >= sqlvalue.Decimal && kind <= sqlvalue.Interval
+}
+
+// parameterOf returns the parameter that gets argument i.
+func (c *CallStatement) parameterOf(a *ir.Action, i int) (_ ir.Param, found bool) {
 	for k, p := range a.Params {
 		if p.Name == c.Names[i] || c.Names[i] == "" && k == i {
-			kind = sqlvalue.Of(p.Type).Kind
-			return kind, kind >= sqlvalue.Decimal && kind <= sqlvalue.Interval
+			return p, true
 		}
 	}
-	return kind, false
+	return ir.Param{}, false
 }
 
 // Constants returns the row of SelectFor without running it, if each argument is an integer, a text or NULL. Each may be a literal or the next of params.

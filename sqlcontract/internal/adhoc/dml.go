@@ -38,6 +38,10 @@ type Typed struct {
 // Rewrite converts one statement to the form that a call signs. It moves the values into parameters, and spells out the columns of
 // an INSERT and of a star. args bind the statement's parameters as in a query. The new parameters are numbered from after+1.
 func Rewrite(state Catalog, sql string, after int, args []any) (Typed, error) {
+	args, err := ir.CopyArguments(args)
+	if err != nil {
+		return Typed{}, err
+	}
 	return newRewriter(state, sql, after, args).rewrite(false)
 }
 
@@ -125,16 +129,17 @@ type rewriter struct {
 	out      strings.Builder
 	cuts     [][2]int // pairs of corresponding offsets in out and in the statement
 
-	given    []any             // arguments
-	named    map[string]int    // the positions of the named ones, from 1
-	used     []bool            // for each argument: a parameter has taken it
-	place    int               // the highest position of a parameter so far, as SQLite numbers them
-	n        int               // number of the last parameter
-	args     map[string]any    // by the names of the text's parameters
-	open     map[string]any    // the arguments whose cell depends on the type of their parameter
-	names    map[string]string // parameter as typed -> name in the text
-	sources  map[string]int    // see template
-	replaced map[int]string    // the parameters for literals, by their offsets
+	given     []any             // arguments
+	named     map[string]int    // the positions of the named ones, from 1
+	used      []bool            // for each argument: a parameter has taken it
+	place     int               // the highest position of a parameter so far, as SQLite numbers them
+	n         int               // number of the last parameter
+	args      map[string]any    // by the names of the text's parameters
+	open      map[string]any    // the arguments whose cell depends on the type of their parameter
+	names     map[string]string // parameter as typed -> name in the text
+	nilSlices []string          // the parameters, as typed, whose argument is a nil slice
+	sources   map[string]int    // see template
+	replaced  map[int]string    // the parameters for literals, by their offsets
 }
 
 // find finds the contract: that of the written table, or of the first one that is read.
@@ -222,7 +227,7 @@ func (w *rewriter) write(outline sqltype.Outline) error {
 		case outline.Qualified[t.Start] && w.name(i) == w.contract.Name:
 			list = append(list, replacement{t.Start, w.Tokens[i+1].End, ""})
 		case t.Kind == aergosql.Variable:
-			name, err := w.parameter(i)
+			name, err := w.parameter(i, outline)
 			if err != nil {
 				return err
 			}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/goarg"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
@@ -14,10 +15,13 @@ import (
 
 // parameter returns the parameter of the signed text for token i: ?, ?2, $2, :name, @name or $name. A value that every action
 // knows, such as @caller, stays as it is unless an argument has its name.
-func (w *rewriter) parameter(i int) (string, error) {
+func (w *rewriter) parameter(i int, outline sqltype.Outline) (string, error) {
 	typed := aergosql.Fold(w.Val(i))
 	if name, ok := w.names[typed]; ok && typed != "?" {
 		return name, nil
+	}
+	if typed != "?" && slices.Contains(w.nilSlices, typed) {
+		return w.nilSliceAt(i, outline), nil
 	}
 	if w.named == nil {
 		w.named = map[string]int{}
@@ -54,6 +58,10 @@ func (w *rewriter) parameter(i int) (string, error) {
 		v = n.Value
 	}
 	w.used[k] = true
+	if goarg.IsNilSlice(v) {
+		w.nilSlices = append(w.nilSlices, typed)
+		return w.nilSliceAt(i, outline), nil
+	}
 	cell := ir.FromGo(v, "INTEGER")
 	if w.dialect > 1 {
 		cell = ir.FromGo(v, "ANY")
@@ -72,6 +80,28 @@ func (w *rewriter) parameter(i int) (string, error) {
 	}
 	w.names[typed] = ":" + name
 	return w.names[typed], nil
+}
+
+// nilSliceAt returns a new parameter for a nil slice at token i. Each place gets its own, since their values may differ.
+func (w *rewriter) nilSliceAt(i int, outline sqltype.Outline) string {
+	notNull := outline.NotNull.HasOffset(w.Offset(i)) && !w.inNullableArgument(w.Tokens[i])
+	return ":" + w.next(ir.NilSlice(notNull))
+}
+
+// inNullableArgument reports whether the statement is a CALL that passes a token to a parameter which accepts NULL.
+func (w *rewriter) inNullableArgument(token aergosql.Token) bool {
+	call, _ := ParseCall(w.Text) // the compiler reports what is wrong with it
+	if call == nil {
+		return false
+	}
+	action := w.contract.Action(call.Action)
+	at := slices.IndexFunc(call.expressions, func(e []aergosql.Token) bool { return slices.Contains(e, token) })
+	if action == nil || at < 0 {
+		return false
+	}
+
+	param, found := call.parameterOf(action, at)
+	return found && ir.Accepts(param, nil)
 }
 
 // wholeNumber returns the integer that a decimal such as 12.00 is.

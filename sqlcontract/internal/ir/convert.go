@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/goarg"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -55,11 +56,20 @@ func Argument(v any, typ string) (any, error) {
 //	DATE, TIME the date or the time of day that a time.Time has in its own zone
 //	TIMESTAMP  time.Time, in UTC and rounded to microseconds
 //	INTERVAL   time.Duration
-//	NULL       nil and nil pointers, where it is the parameter's default
+//	NULL       nil, nil pointers and nil slices, where it is the parameter's default
 //
-// Every type of dialect 2 also takes its text. A pointer stands for the value that it points to, and a named type for its
-// underlying type.
+// Every type of dialect 2 also takes its text. A pointer stands for the value that it points to, a driver.Valuer for
+// its Value, and another named type for its underlying type. A nil slice is an empty BLOB if the parameter cannot be
+// NULL. The result shares no memory with v.
 func (p Param) Value(v any) (any, error) {
+	v, err := CopyArgument(p.Name, v)
+	if err != nil {
+		return nil, err
+	}
+	if goarg.IsNilSlice(v) {
+		v = NilSlice(!Accepts(p, nil))
+	}
+
 	value := FromGo(v, p.Type)
 	if p.Type != "" && !IsBasicType(p.Type) && value != nil && TypeOf(value) != "NULL" {
 		cell, err := Argument(value, p.Type)
@@ -78,6 +88,41 @@ func (p Param) Value(v any) (any, error) {
 		FileType:  "It takes the text of a File, such as repo.StoreFile returns.",
 	}[p.Type]
 	return nil, fault.New(fault.ArgumentMismatch, remedy, "argument %s is %s and cannot hold %#v (%T)", p.Name, p.Type, v, v)
+}
+
+// CopyArgument is [goarg.Copy] with an error that names the argument.
+func CopyArgument(name string, arg any) (any, error) {
+	value, err := goarg.Copy(arg)
+	if err != nil {
+		return nil, fault.New(fault.ArgumentMismatch, "", "argument %s cannot be used: %w", name, err)
+	}
+	return value, nil
+}
+
+// CopyArguments is CopyArgument for the arguments of a statement, which may be Named.
+func CopyArguments(args []any) ([]any, error) {
+	copies := make([]any, len(args))
+	for i, arg := range args {
+		var err error
+		if named, isNamed := arg.(Named); isNamed {
+			named.Value, err = CopyArgument(named.Name, named.Value)
+			copies[i] = named
+		} else {
+			copies[i], err = CopyArgument(strconv.Itoa(i+1), arg)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return copies, nil
+}
+
+// NilSlice returns the cell for a nil slice: NULL, or an empty BLOB in a place that cannot be NULL.
+func NilSlice(notNull bool) any {
+	if notNull {
+		return []byte{}
+	}
+	return nil
 }
 
 // FromGo returns the cell for a Go value that is meant for a type, or v itself if no cell can hold it. For a basic type a bool is

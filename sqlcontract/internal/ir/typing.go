@@ -1,6 +1,8 @@
 package ir
 
 import (
+	"slices"
+
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -101,7 +103,7 @@ func TableRelation(c *Contract, t *Table) *sqltype.Table {
 	for i, x := range t.Columns {
 		id := x.filling.Identity
 		r.Columns[i] = sqltype.Column{Name: x.Name, Type: sqltype.Named(x.Type), Generated: x.Generated, Default: x.filling.SQL, Identity: id != nil, Always: id != nil && id.Always,
-			Supplied: x.storage.HasDefault}
+			Supplied: x.storage.HasDefault, NotNull: x.NotNull || slices.Contains(t.Key, i)}
 		if c.Dialect < 2 && x.Default != nil {
 			r.Columns[i].Default = sqltype.Literal(x.Default)
 		}

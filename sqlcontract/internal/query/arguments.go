@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/goarg"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
@@ -40,6 +41,9 @@ func (s *statement) bind(args []any) error {
 			return wrong()
 		}
 		bound[at] = true
+		if goarg.IsNilSlice(v) {
+			v = ir.NilSlice(s.notNull.HasNumber(at))
+		}
 		if err := s.Bind(at, queryArgument(v, s.params[at])); err != nil {
 			return queryError("", err)
 		}

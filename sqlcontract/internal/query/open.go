@@ -35,9 +35,13 @@ const maxAttached = 10
 // Open opens a query. with calls its argument with the queried state, and may lock that state. So the tables AS OF other
 // revisions are opened first, because their states may have to be computed again.
 func (e States) Open(ctx context.Context, now func() *Stored, past Past, sql string, args []any, with func(open func(Source) error) error) (*Rows, error) {
+	args, err := ir.CopyArguments(args)
+	if err != nil {
+		return nil, err
+	}
+
 	o, key := &opening{Rows: Rows{ctx: ctx}, original: sql, cache: e.Cache}, keyOf(sql, args)
 	o.asker = access.Query{Context: ctx, Access: past.Access, Index: e.Index}
-	var err error
 	if contract, known := e.Cache.contracts.Get(sql); known {
 		err = with(func(on Source) error { return o.repeat(o.restrict(on), contract, key, args) })
 	}

@@ -17,9 +17,10 @@ import (
 type statement struct {
 	*sqlite.Stmt
 	params      map[int]sqltype.Type // the extended types that the binder has given to parameters
-	places      map[int]int          // see numberedParameters
-	unqualified []string             // the tables that it names without their contract
-	kept        bool                 // by its reader
+	notNull     sqltype.NotNull
+	places      map[int]int // see numberedParameters
+	unqualified []string    // the tables that it names without their contract
+	kept        bool        // by its reader
 
 	columns, types []string
 	kinds          []sqlvalue.Kind // see Rows
@@ -43,7 +44,8 @@ func keyOf(sql string, args []any) statementKey {
 }
 
 func newStatement(st *sqlite.Stmt, bound sqltype.Bound, unqualified []string) *statement {
-	s := &statement{Stmt: st, params: bound.Params, places: numberedParameters(st), unqualified: unqualified,
+	s := &statement{Stmt: st, params: bound.Params, notNull: bound.NotNull,
+		places: numberedParameters(st), unqualified: unqualified,
 		columns: st.ColumnNames(), types: TypeNames(bound.Columns, st.ColumnCount())}
 	for i, typ := range s.types {
 		if typ == "" {
