@@ -303,11 +303,31 @@ var qualifiedName = lazyregexp.New(`^[a-z][a-z0-9_]{0,62}\.[a-z][a-z0-9_]{0,62}$
 // notNumber matches the flag parser's error for a wrong number.
 var notNumber = lazyregexp.New(`^invalid value (".*") for flag -(\S+): parse error$`)
 
-func FlagValueError(_ *ucli.Context, err error, _ bool) error {
-	if m := notNumber().FindStringSubmatch(err.Error()); m != nil {
-		return fault.New(fault.InvalidFlagValue, "", "--%s takes a number, not %s", m[2], m[1])
+func FlagValueError(c *ucli.Context, err error, _ bool) error {
+	m := notNumber().FindStringSubmatch(err.Error())
+	if m == nil {
+		return fault.New(fault.InvalidFlagValue, "", "%s", err.Error())
 	}
-	return fault.New(fault.InvalidFlagValue, "", "%s", err.Error())
+	quoted, name := m[1], m[2]
+	if !takesDuration(c.Command, name) {
+		return fault.New(fault.InvalidFlagValue, "", "--%s takes a number, not %s", name, quoted)
+	}
+
+	example := "30s"
+	if number := strings.Trim(quoted, `"`); plainNumber().MatchString(number) {
+		example = number + "s"
+	}
+	return fault.New(fault.InvalidFlagValue, "The units are ms, s, m and h.",
+		"--%s takes a duration with a unit, such as %s, not %s", name, example, quoted)
+}
+
+var plainNumber = lazyregexp.New(`^\d+(\.\d+)?$`)
+
+func takesDuration(command *ucli.Command, name string) bool {
+	return slices.ContainsFunc(command.Flags, func(flag ucli.Flag) bool {
+		_, isDuration := flag.(*ucli.DurationFlag)
+		return isDuration && slices.Contains(flag.Names(), name)
+	})
 }
 
 func UnknownCommand(verbs []*ucli.Command, where, given string) error {
