@@ -26,6 +26,10 @@ const verdictBatch = 1000
 
 // Judge implements sync.Repository.
 func (s Node) Judge(key []byte) (sync.Judge, error) {
+	if err := s.admitWrite(context.Background()); err != nil {
+		return nil, err
+	}
+
 	account, err := s.replica().Member(key)
 	if ledger.IsDenial(err) {
 		err = s.checkSender(account)
@@ -77,6 +81,10 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 // the idempotency key and content of an earlier call. A request for another producer is stored (Answer.Waiting). Branches that
 // the account cannot read are treated as nonexistent. If too many calls are queued, Accept fails with a Busy of package sync.
 func (s Node) Accept(ctx context.Context, account objectstore.Account, list []request.Request) ([]Answer, error) {
+	if err := s.admitWrite(ctx); err != nil {
+		return nil, err
+	}
+
 	answers := make([]Answer, 0, len(list))
 	for len(list) > 0 {
 		by, n := account, len(list)

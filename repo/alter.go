@@ -11,6 +11,10 @@ import (
 // Alter runs CREATE, ALTER and DROP statements on one contract as one deploy, so that all of them take effect or none. The result is
 // empty if they change nothing. From engine 2 on it is brief, see [DeployOptions].
 func (r *Repository) Alter(ctx context.Context, key crypto.Signer, branch string, statements ...string) (Result, error) {
+	if err := r.admitWrite(ctx, &branch); err != nil {
+		return Result{}, err
+	}
+
 	engine, err := r.ledger.CurrentEngine()
 	if err != nil {
 		return Result{}, err

@@ -43,6 +43,10 @@ type Archived struct {
 // temporary folder and executed it again. It never overwrites a bundle, but uses one that has the blocks. So after an interruption,
 // call it again. With a nil place, Archive only returns what it would move.
 func (r *Repository) Archive(ctx context.Context, key crypto.Signer, before string, to ArchivePlace) (did Archived, err error) {
+	if err := r.admitWriteUnless(ctx, to == nil); err != nil {
+		return did, err
+	}
+
 	if err := r.ledger.CheckUnrestricted("archive blocks"); err != nil {
 		return did, err
 	}

@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"bytes"
 	"context"
 	"crypto"
 	"errors"
@@ -25,6 +26,15 @@ var finalityTimeout = 30 * time.Second
 // RunValidator takes part in consensus until ctx ends, for the directory and all branches where the node's account is a validator.
 // send passes a message to another producer, which calls Hear with it. send may lose messages, and must not block.
 func (s Node) RunValidator(ctx context.Context, send func(to objectstore.Account, message []byte), log func(error)) {
+	if err := s.admitWrite(ctx); err != nil {
+		if ctx.Err() == nil { // otherwise this is its usual end
+			log(err)
+		}
+		return
+	}
+	ctx, release := s.untilClosed(ctx)
+	defer release()
+
 	var running sync.WaitGroup
 	defer running.Wait()
 	for {
@@ -79,6 +89,10 @@ func (r *Repository) startValidators(ctx context.Context, running *sync.WaitGrou
 
 // Hear implements sync.Repository. With a nil message it only checks whether the key may send messages.
 func (s Node) Hear(key []byte, message []byte) error {
+	if err := s.admitWrite(context.Background()); err != nil {
+		return err
+	}
+
 	if key == nil {
 		return validator.NotValidatorError()
 	}
@@ -90,6 +104,7 @@ func (s Node) Hear(key []byte, message []byte) error {
 	if err != nil {
 		return err
 	}
+	message = bytes.Clone(message) // a validator reads it later
 	if len(message) > 0 && !directory.IsMessage(message) {
 		return s.validators.Receive(account, message)
 	}

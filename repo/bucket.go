@@ -149,6 +149,10 @@ func (at BucketConfig) admit(db *objectstore.DB, host, data []byte) error {
 // other machines are refused from then on. Call TakeStore before any other method. Only with BucketConfig.Hosts may other goroutines
 // read meanwhile.
 func (s Node) TakeStore() error {
+	if err := s.admitWrite(context.Background()); err != nil {
+		return err
+	}
+
 	at, _, err := readBucketConfig(s.dir)
 	if err != nil {
 		return err
@@ -271,6 +275,10 @@ func Attach(dir string, at BucketConfig, key crypto.Signer, o Options) (_ *Repos
 
 // RepairStore replaces the content of the bucket with the ledger on this disk.
 func (s Node) RepairStore(ctx context.Context) error {
+	if err := s.admitWrite(ctx); err != nil {
+		return err
+	}
+
 	if err := s.ledger.Store().Rebase(ctx); err != nil {
 		return err
 	}
@@ -303,6 +311,10 @@ func noBucket() error {
 // SetCache sets BucketConfig.Cache of the ledger in dir, and drops what is beyond that from this disk. With zero, it reads all cold parts
 // back. It returns the open ledger. The ledger must not be open before.
 func SetCache(ctx context.Context, dir string, bytes int64, o Options) (_ *Repository, err error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+
 	if dir, err = Find(dir); err != nil {
 		return nil, err
 	}
@@ -412,6 +424,10 @@ type BucketStatus struct {
 
 // BucketStatus returns nil if only this machine has the ledger.
 func (s Node) BucketStatus() (*BucketStatus, error) {
+	if err := s.checkOpen(); err != nil {
+		return nil, err
+	}
+
 	status, err := s.ledger.Store().BucketStatus()
 	if status == nil || err != nil {
 		return nil, err

@@ -24,13 +24,14 @@ func (r *Repository) openBucket(at BucketConfig, o Options) (objectstore.Bucket,
 	if err != nil || !at.Encrypted {
 		return b, err
 	}
+	given := slices.Clone(o.Identities)
 	identity := agefile.Lazy(func() ([]age.Identity, error) {
 		key, err := MachineKey(r.dir)
 		if err != nil {
 			return nil, err
 		}
 		machine, err := agefile.IdentityOf(key)
-		return append([]age.Identity{machine}, o.Identities...), err
+		return append([]age.Identity{machine}, given...), err
 	})
 	denied := fault.New(fault.CannotDecrypt, "Name the key of a recipient with --decrypt-with KEY, or have yours added on the machine that writes the ledger: aergo store recipients --add KEY",
 		"the store %s is encrypted for other keys than yours", at.Address)
@@ -92,6 +93,10 @@ func notEncrypted() error {
 
 // Recipients returns the public keys that can decrypt the ledger's bucket.
 func (s Node) Recipients(ctx context.Context) ([]string, error) {
+	if err := s.checkOpen(); err != nil {
+		return nil, err
+	}
+
 	if s.encryption() == nil {
 		return nil, notEncrypted()
 	}
@@ -101,6 +106,10 @@ func (s Node) Recipients(ctx context.Context) ([]string, error) {
 // ChangeRecipients adds and removes recipients of an encrypted bucket, in the form of Options.Recipients. This machine must have the
 // write lease, and becomes a recipient too. After a removal, new objects get a new key; a removed recipient may have kept the old ones.
 func (s Node) ChangeRecipients(ctx context.Context, add, remove []string) error {
+	if err := s.admitWrite(ctx); err != nil {
+		return err
+	}
+
 	if s.encryption() == nil {
 		return notEncrypted()
 	}

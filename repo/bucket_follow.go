@@ -22,6 +22,15 @@ const (
 //
 // After objectstore.ErrReplaced, close the repository and open it again. After other errors it calls onError and tries again.
 func (s Node) FollowBucket(ctx context.Context, onError func(error)) error {
+	if err := s.checkOpen(); err != nil {
+		return err
+	}
+	if err := s.checkNotReadOnlyView(); err != nil {
+		return err
+	}
+	ctx, release := s.untilClosed(ctx)
+	defer release()
+
 	db := s.ledger.Store()
 	if db.Bucket() == nil {
 		return nil
@@ -33,11 +42,11 @@ func (s Node) FollowBucket(ctx context.Context, onError func(error)) error {
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
-			return nil
+			return s.checkOpen()
 		}
 		err := db.Follow(ctx)
 		if ctx.Err() != nil {
-			return nil
+			return s.checkOpen()
 		}
 		if errors.Is(err, objectstore.ErrReplaced) {
 			return err

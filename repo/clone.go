@@ -18,6 +18,10 @@ import (
 // source. If a clone was interrupted, call Clone again to continue it. Fetched.Err returns the errors of
 // single branches.
 func Clone(ctx context.Context, dir string, ledger objectstore.Hash, from Source, f FetchOptions, o Options) (_ *Repository, did Fetched, err error) {
+	if err := ctx.Err(); err != nil {
+		return nil, did, err
+	}
+
 	if dir, err = filepath.Abs(dir); err != nil {
 		return nil, did, fmt.Errorf("making a clone: %w", err)
 	}

@@ -18,6 +18,10 @@ type Garbage = gc.Garbage
 // once with now. Of the stored states, it keeps those that (*states.Store).Thin names. With dry, it
 // only returns what it would delete.
 func (r *Repository) Collect(ctx context.Context, now, dry bool) (Garbage, error) {
+	if err := r.admitWriteUnless(ctx, dry); err != nil {
+		return Garbage{}, err
+	}
+
 	return r.collector.Collect(ctx, now, dry)
 }
 
@@ -30,9 +34,17 @@ func (s Node) OnErase(forget func() error) { s.collector.OnErase(forget) }
 // Failed joins the errors of all background work whose last attempt has failed: the work with the bucket, erasing, collecting
 // garbage and publishing heads. It returns nil if there are none.
 func (s Node) Failed() error {
+	if err := s.checkOpen(); err != nil {
+		return err
+	}
+
 	return errors.Join(s.ledger.Store().Failed(), s.collector.Err(), s.publishing.Err())
 }
 
 // RetryFailed erases and collects garbage again if the last attempt has failed. Close does that, too, so only a program that keeps
 // the repository open needs it.
-func (s Node) RetryFailed() { s.collector.RetryFailed() }
+func (s Node) RetryFailed() {
+	if s.admitWrite(context.Background()) == nil {
+		s.collector.RetryFailed()
+	}
+}

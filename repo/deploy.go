@@ -29,11 +29,16 @@ type DeployOptions struct {
 
 // Deploy deploys a contract, or a new version of it. Use Plan to see the effect first.
 func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, contract, source string, opts ...DeployOptions) (Result, error) {
+	dryRun := slices.ContainsFunc(opts, func(o DeployOptions) bool { return o.DryRun })
+	if err := r.admitWriteUnless(ctx, dryRun, &branch); err != nil {
+		return Result{}, err
+	}
+
 	request, err := r.deployRequest(branch, contract, source, opts...)
 	if err != nil {
 		return Result{}, err
 	}
-	if slices.ContainsFunc(opts, func(o DeployOptions) bool { return o.DryRun }) {
+	if dryRun {
 		return Result{}, r.tryDeploy(branch, request)
 	}
 	by, err := r.unrestrictedSigner(key, branch, "deploy")

@@ -1,6 +1,6 @@
 // Package repo embeds a ledger in a Go program: signed blocks, SQL contracts, branches, merges and proofs, in one folder.
 //
-//	key, err := keys.New(nil)
+//	key, err := keys.Load("owner.key", nil) // the same key at each start; see keys.New and keys.Save
 //	r, err := repo.OpenOrInit("books", key, repo.Options{})
 //	defer r.Close()
 //	_, err = r.Deploy(ctx, key, "", "shop", source)
@@ -26,6 +26,13 @@
 //
 // [Repository.Ledger] reads history, diffs and rights. Package server serves a repository to other machines, browsers and SQL
 // clients. Package sqldriver is a driver for database/sql, package keys loads and saves keys, and package aergofs stores files.
+//
+// # Rules for all methods
+//
+//   - Values are copied, so you can reuse a slice or a map as soon as the method has returned.
+//   - A closed Repository or Writer fails with [ErrClosed], and an ended Transaction with [ErrTxDone].
+//   - A write lands on the branch that was named or current when it began.
+//   - A cancelled context and a view of [Repository.As] write nothing.
 //
 // # Durability
 //

@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"context"
 	"crypto"
 	"fmt"
 	"io"
@@ -12,6 +13,10 @@ import (
 // Enroll makes one directory block with all changes of a registrar, or with none: names for people, and granted or revoked
 // roles. The block is signed by the folder's machine key if that key produces the directory, otherwise by the node's key.
 func (s Node) Enroll(registrar crypto.Signer, list ...dd.Change) error {
+	if err := s.admitWrite(context.Background()); err != nil {
+		return err
+	}
+
 	if len(list) == 0 {
 		return nil
 	}

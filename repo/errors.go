@@ -31,3 +31,11 @@ var (
 	ErrDuplicate     error = fault.Code(fault.UniqueViolation)      // a row with this key exists already
 	ErrSerialization error = fault.Code(fault.SerializationFailure) // run the transaction again, from its beginning
 )
+
+// Each of these errors says that something was used after its end.
+var (
+	// ErrClosed says that a Repository or a Writer is closed.
+	ErrClosed = fault.ErrClosed
+	// ErrTxDone says that a Transaction has ended, by Commit or Rollback.
+	ErrTxDone error = fault.New(fault.NoActiveTransaction, "Begin another transaction.", "the transaction has ended")
+)

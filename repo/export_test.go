@@ -300,3 +300,35 @@ func (r *Repository) MergeUnseen(machine crypto.Signer, q request.Request) (Merg
 	by.choosers, by.mergeRequest = []objectstore.Account{st.Account}, &st
 	return r.mergeBlock(context.Background(), by, st.Merging().Source, "", o)
 }
+
+// FillQueue stops the current branch, and uses up an account's share of its queue until the test ends.
+func FillQueue(t *testing.T, r *Repository, key crypto.Signer, account objectstore.Account) {
+	by, err := r.signer(key, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	running, ended := make(chan struct{}, commit.MaxQueued), make(chan error)
+	submit := func(n int) {
+		s := commit.Submission{Account: account, Len: n, Stored: func(int, objectstore.Hash) {}}
+		_, err := r.enqueue(by, s, func(*draft, int) error {
+			running <- struct{}{}
+			<-t.Context().Done()
+			return nil
+		})
+		ended <- err
+	}
+	t.Cleanup(func() {
+		for range 2 {
+			if err := <-ended; err != nil {
+				t.Error(err)
+			}
+		}
+	})
+
+	go submit(1)
+	<-running
+	go submit(commit.MaxQueued / 2)
+	for r.pipeline.Queued() == 1 {
+		time.Sleep(time.Millisecond)
+	}
+}

@@ -48,6 +48,9 @@ func (d *draft) fastForward(ctx context.Context, res *MergeResult, dryRun bool) 
 			return nil
 		})
 	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	return l.Store().Update(func(b objectstore.Batch) error {
 		return errors.Join(branch.Advance(b, d.record.ID, res.Target, res.Source), l.LogMove(b, d.record, ledger.MoveFastForward, res.Target, res.Source, d.Time()))
 	})

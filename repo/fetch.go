@@ -61,12 +61,24 @@ func (r *Repository) replica() *replicate.Replica {
 // verifies everything before it stores it. A branch only moves forward. After an error, verified
 // blocks stay stored, and the next Fetch continues there. A branch that is refused does not stop the others, and
 // Fetched.Err returns its error.
-func (r *Repository) Fetch(ctx context.Context, from Source, o FetchOptions) (Fetched, error) {
+func (r *Repository) Fetch(ctx context.Context, from Source, o FetchOptions) (_ Fetched, err error) {
+	if err := r.admitWrite(ctx); err != nil {
+		return Fetched{}, err
+	}
+	ctx, finish := r.interruptible(ctx)
+	defer finish(&err)
+
 	return r.replica().Fetch(ctx, from, o)
 }
 
 // FetchFile gets the bytes of a file that this replica lacks.
-func (r *Repository) FetchFile(ctx context.Context, from Source, name objectstore.Hash) error {
+func (r *Repository) FetchFile(ctx context.Context, from Source, name objectstore.Hash) (err error) {
+	if err := r.admitWrite(ctx); err != nil {
+		return err
+	}
+	ctx, finish := r.interruptible(ctx)
+	defer finish(&err)
+
 	return r.replica().FetchFile(ctx, from, name)
 }
 
@@ -75,6 +87,10 @@ func (r *Repository) FetchFile(ctx context.Context, from Source, name objectstor
 // one is kept as evidence, and its branch is contested: no block is made there until an admin decides (AG0606). Two
 // directory chains by one producer are also kept as evidence, and the better chain is followed as usual.
 func (r *Repository) TakeDirectory(ctx context.Context, data []byte) (Taken, error) {
+	if err := r.admitWrite(ctx); err != nil {
+		return Taken{}, err
+	}
+
 	return r.replica().TakeDirectory(ctx, data)
 }
 
@@ -83,6 +99,10 @@ func (r *Repository) TakeDirectory(ctx context.Context, data []byte) (Taken, err
 // of the files follow. Like a Node, WriteBundle publishes the heads of the branches that key produces. With a nil key it
 // writes all branches as they are, and publishes nothing.
 func (r *Repository) WriteBundle(ctx context.Context, to io.Writer, key crypto.Signer, after string, branches []string, files bool) error {
+	if err := r.admit(ctx); err != nil {
+		return err
+	}
+
 	return r.replica().WriteBundle(ctx, to, key, after, branches, files)
 }
 

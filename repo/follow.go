@@ -26,12 +26,36 @@ func (s Node) Follow(to Peer, tell func(Pushed)) *sync.Link {
 		tell = func(Pushed) {}
 	}
 	report := func(fetched Fetched, sent []SentBranch) { tell(Pushed{Fetched: fetched, Sent: sent}) }
-	return &sync.Link{Pair: s.replica().Pair(s.key, to, linkRequests{s, to, tell}, report)}
+	pair := s.replica().Pair(s.key, to, linkRequests{s, to, tell}, report)
+	return &sync.Link{Pair: gatedPair{pair, s.Repository}}
+}
+
+// gatedPair applies the checks of a method that writes to the work of a link.
+type gatedPair struct {
+	sync.Pair
+	r *Repository
+}
+
+// Settle implements sync.Pair.
+func (p gatedPair) Settle(ctx context.Context, there *sync.News, anew bool) error {
+	if err := p.r.admitWrite(ctx); err != nil {
+		return err
+	}
+	return p.Pair.Settle(ctx, there, anew)
+}
+
+// UntilClosed lets the link end with the repository.
+func (p gatedPair) UntilClosed(ctx context.Context) (context.Context, context.CancelFunc) {
+	return p.r.untilClosed(ctx)
 }
 
 // AwaitForwarded waits for the answers to stored requests that a link forwards to their producer, see Follow. It
 // replaces each waiting entry of answers until none is left or ctx ends. answers[i] belongs to list[i].
 func (s Node) AwaitForwarded(ctx context.Context, list []request.Request, answers []Answer) error {
+	if err := s.checkOpen(); err != nil {
+		return err
+	}
+
 	effects := changeReader{l: s.ledger}
 	defer effects.close()
 	for {
@@ -63,6 +87,8 @@ func (s Node) AwaitForwarded(ctx context.Context, list []request.Request, answer
 		}
 		select {
 		case <-changed:
+		case <-s.lifetime.Done():
+			return s.checkOpen()
 		case <-ctx.Done():
 			return nil
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -25,6 +26,7 @@ type commitOf struct {
 	kind    sqlcontract.TransactionKind // zero: a call
 	created time.Time                   // zero: now
 	owner   *txlock.Owner               // holds the locks
+	ends    *atomic.Bool                // the transaction's flag that it has ended
 	signed  func(id objectstore.Hash) error
 
 	members      func(emit func(Call) error) error // of a group

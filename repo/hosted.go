@@ -17,6 +17,10 @@ import (
 // Apply makes one directory block with all of the operations, which people have signed, or with none. They may only change names, keys and
 // roles. The node's key must belong to the producer of the directory, or one of its validators must run here.
 func (s Node) Apply(ops ...dd.SignedOperation) error {
+	if err := s.admitWrite(context.Background()); err != nil {
+		return err
+	}
+
 	if len(ops) == 0 {
 		return nil
 	}
@@ -42,6 +46,10 @@ func (s Node) mayApply(head dd.State, ops []dd.SignedOperation) error {
 // BeginProducing declares that no other replica has newer blocks of the directory and of the branches that name the node's key as their producer.
 // A replica that has received these blocks makes none before.
 func (s Node) BeginProducing(ctx context.Context) error {
+	if err := s.admitWrite(ctx); err != nil {
+		return err
+	}
+
 	state, own, err := s.produced()
 	if err != nil {
 		return err

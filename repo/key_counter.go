@@ -71,6 +71,10 @@ func (r *Repository) writerOn(branch string, who objectstore.Account) (s signer,
 
 // Next takes a key.
 func (k KeyCounter) Next() (int64, error) {
+	if err := k.r.checkOpen(); err != nil {
+		return 0, err
+	}
+
 	span, err := k.r.cursors.Reserve(k.writer, sqlcontract.KeyNeed{Sequence: k.of, Count: 1})
 	if err == nil && span.Count == 0 {
 		err = fault.New(fault.KeysExhausted, "", "column %s has no free keys left", k.of)
@@ -81,11 +85,20 @@ func (k KeyCounter) Next() (int64, error) {
 // Set chooses the next key. Until the repository is closed or the branch gets another producer, the counter then ignores the keys of the rows. It does so only
 // for the producer of the branch on which the column was created; creates says that an open transaction is doing that. Elsewhere ok is false.
 func (k KeyCounter) Set(to KeyPosition, creates bool) (undo func(), ok bool, err error) {
+	if err := k.r.checkOpen(); err != nil {
+		return undo, ok, err
+	}
+
 	return k.r.cursors.Set(k.writer, k.of, to, creates)
 }
 
 // Save stores the counter now. Otherwise the next block stores it.
-func (k KeyCounter) Save() error { return k.r.saveCursors() }
+func (k KeyCounter) Save() error {
+	if err := k.r.checkOpen(); err != nil {
+		return err
+	}
+	return k.r.saveCursors()
+}
 
 // NextKey returns the key with which a copy of a revision can continue an identity column.
 func (r *Repository) NextKey(revision string, of sqlcontract.Sequence) (at KeyPosition, err error) {

@@ -73,6 +73,10 @@ func mayMakeBlocks(engine uint64) error {
 // CannotSign returns an error if one of the accounts, or this machine, is a producer but would be refused a block here: because
 // the folder was restored from a backup (AG0557), or because the program has another SQLite (AG0940). It changes nothing.
 func (s Node) CannotSign(accounts ...objectstore.Account) error {
+	if err := s.checkOpen(); err != nil {
+		return err
+	}
+
 	if s.sealer != nil {
 		accounts = append(slices.Clone(accounts), keys.Account(s.sealer))
 	}

@@ -68,6 +68,10 @@ func (d *draft) executeSource(ctx context.Context, source objectstore.Hash, byCe
 // ExecuteBranch executes the blocks of a branch that main lacks and that never ran in this replica. Call it before an erasure: afterwards
 // they cannot run, and a merge by cell would refuse them.
 func (r *Repository) ExecuteBranch(ctx context.Context, name string) error {
+	if err := r.admitWrite(ctx); err != nil {
+		return err
+	}
+
 	source, err := r.ledger.Resolve(name)
 	if err != nil {
 		return err

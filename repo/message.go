@@ -20,7 +20,7 @@ func (r *Repository) WithMessage(text string) *Repository {
 	}
 	v := r.view()
 	v.observer.Store(r.observer.Load())
-	v.includePending, v.allowChanged, v.message = r.includePending, r.allowChanged, text
+	v.message = text
 	return v
 }
 

@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"crypto"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -27,8 +28,9 @@ type Node struct {
 // Node returns the repository as a node with a key, which may be nil. The node refuses calls and deploys of others (AG0439)
 // if they take longer than Options.Patience; zero means 10 seconds here.
 func (r *Repository) Node(key crypto.Signer) Node {
-	if r.timeout == 0 {
-		r = r.With(Options{Patience: servedTimeout, Slow: r.slow})
+	if r.timeout == 0 || r.includePending || r.allowChanged {
+		r = r.viewForOthers()
+		r.timeout = cmp.Or(r.timeout, servedTimeout)
 	}
 	if key != nil {
 		r.nodeKeys.add(key)

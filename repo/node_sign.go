@@ -23,6 +23,10 @@ type ownCall struct {
 // SignCall is Ask for a call that a server signs for its client. Pass the request to Accept of the returned node. If that node makes the
 // block, it neither decodes the request nor verifies its signature.
 func (s Node) SignCall(ctx context.Context, key crypto.Signer, c Call) (Node, request.Request, error) {
+	if err := s.admit(ctx, &c.Branch); err != nil {
+		return Node{}, request.Request{}, err
+	}
+
 	q := c.request()
 	by, err := s.signer(key, c.Branch)
 	if err != nil || c.IsGroup() || q.Kind != sqlcontract.KindCall || !s.runsAtOnce(by) {

@@ -67,6 +67,10 @@ func (r *Repository) needsOtherProducer(by signer) (bool, error) {
 // result names no block, because the producer has not made one yet. If the request needs more
 // signatures, CallAhead does not try it, and its status is not Ready.
 func (r *Repository) CallAhead(ctx context.Context, key crypto.Signer, what RequestBody) (st request.Status, res Result, err error) {
+	if err := r.admitWrite(ctx); err != nil {
+		return st, res, err
+	}
+
 	asks := r
 	if _, ok := what.(Call); ok {
 		asks = r.Ahead()

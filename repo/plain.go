@@ -39,6 +39,8 @@ func (r *Repository) Plain(revision, name string) (Plain, error) {
 	rec, err := r.ledger.Record(revision)
 	if p.key.Branch, p.isBranch = rec.ID, err == nil; !p.isBranch {
 		p.key.Branch, err = r.ledger.Resolve(revision)
+	} else {
+		p.revision = string(rec.Name)
 	}
 	return p, err
 }
@@ -48,6 +50,10 @@ func (p Plain) Lock() (txlock.Key, *txlock.Table) { return p.key, &p.r.locks }
 
 // Head returns its newest block.
 func (p Plain) Head() (branch.Block, error) {
+	if err := p.r.checkOpen(); err != nil {
+		return branch.Block{}, err
+	}
+
 	if !p.isBranch {
 		return p.r.ledger.History().Read(p.key.Branch)
 	}
@@ -56,6 +62,10 @@ func (p Plain) Head() (branch.Block, error) {
 
 // Shared returns the object that all its sessions share. open makes it, with the path of a new file. The repository closes it.
 func (p Plain) Shared(open func(path string) (io.Closer, error)) (io.Closer, error) {
+	if err := p.r.checkOpen(); err != nil {
+		return nil, err
+	}
+
 	type gateKey txlock.Key
 	scratch := p.r.pipeline.Scratch()
 	shared, err := scratch.Shared(gateKey(p.key), func(string) (io.Closer, error) { return &gate{}, nil })
@@ -125,9 +135,18 @@ func (p Plain) setRanges(ranges plaindb.Ranges) error {
 // Call returns the call that commits what a comparison finds. some is false if that is nothing. owner has the lock, and signed gets the id of the last
 // transaction before that can take effect. Both may be nil.
 func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id objectstore.Hash) error) (call Call, some bool, err error) {
+	if err := p.r.checkOpen(); err != nil {
+		return call, some, err
+	}
+
 	step, fits, err := c.Step()
 	if err != nil || fits && step.IsEmpty() {
 		return call, false, err
+	}
+	if p.isBranch {
+		if err := p.r.checkSameBranch(p.revision, p.key.Branch); err != nil {
+			return call, false, err
+		}
 	}
 	ranges, err := c.Ranges()
 	if err == nil {
@@ -147,6 +166,10 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 
 // Check fails (AG0444) unless a state has a version of the database.
 func (p Plain) Check(v plaindb.Version, state objectstore.Hash) error {
+	if err := p.r.checkOpen(); err != nil {
+		return err
+	}
+
 	if v.Rows.Root() == state {
 		return nil
 	}
@@ -171,6 +194,10 @@ func (p Plain) callOf(step plaindb.Step) Call {
 // After returns a version after the transaction with these arguments, which are nil for a group. block has that transaction, or is zero. If it has brought nothing else, the result is
 // the block's version, and stored is true.
 func (p Plain) After(v plaindb.Version, args map[string]any, block objectstore.Hash) (next plaindb.Version, stored bool, err error) {
+	if err := p.r.checkOpen(); err != nil {
+		return next, stored, err
+	}
+
 	l := p.r.ledger
 	if !block.IsZero() {
 		b, err := l.History().Read(block)

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/goarg"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
@@ -39,7 +40,20 @@ func (r *Repository) LinkProofs() *Repository {
 // key, because the proof has the signatures of a quorum.
 //
 // In the view of an account that read rules restrict, the proof has only the visible columns. A hidden or missing row gives AG0574.
-func (r *Repository) ProveRow(_ context.Context, key crypto.Signer, rev, contract, table string, pk []any) ([]byte, error) {
+func (r *Repository) ProveRow(ctx context.Context, key crypto.Signer, rev, contract, table string, pk []any) ([]byte, error) {
+	if err := r.admit(ctx); err != nil {
+		return nil, err
+	}
+
+	cells := make([]any, len(pk))
+	for i, given := range pk {
+		cell, err := goarg.Copy(given)
+		if err != nil {
+			return nil, fault.New(fault.ArgumentMismatch, "", "value %d of the key cannot be used: %w", i+1, err)
+		}
+		cells[i] = cell
+	}
+
 	at, err := r.resolveForProof(key, rev)
 	if err != nil {
 		return nil, err
@@ -48,12 +62,16 @@ func (r *Repository) ProveRow(_ context.Context, key crypto.Signer, rev, contrac
 	if err != nil {
 		return nil, err
 	}
-	return proof.RowProof(r.ledger, word, at, contract, table, pk)
+	return proof.RowProof(r.ledger, word, at, contract, table, cells)
 }
 
 // ProveTransaction proves that a transaction is in the history of the current branch, and proves
 // its receipt. For the key, see ProveRow.
-func (r *Repository) ProveTransaction(_ context.Context, key crypto.Signer, id string) ([]byte, error) {
+func (r *Repository) ProveTransaction(ctx context.Context, key crypto.Signer, id string) ([]byte, error) {
+	if err := r.admit(ctx); err != nil {
+		return nil, err
+	}
+
 	if err := r.mayProve(key, objectstore.Hash{}); err != nil {
 		return nil, err
 	}
@@ -79,7 +97,11 @@ func (r *Repository) ProveTransaction(_ context.Context, key crypto.Signer, id s
 
 // ProveConsistency proves that the head of a branch ("" for the current one) has the revision earlier in its first-parent history.
 // It needs engine 2. For the key, see ProveRow.
-func (r *Repository) ProveConsistency(_ context.Context, key crypto.Signer, name, earlier string) ([]byte, error) {
+func (r *Repository) ProveConsistency(ctx context.Context, key crypto.Signer, name, earlier string) ([]byte, error) {
+	if err := r.admit(ctx); err != nil {
+		return nil, err
+	}
+
 	old, err := r.resolveForProof(key, earlier)
 	if err != nil {
 		return nil, err
@@ -226,6 +248,10 @@ func (r *Repository) survivesEpoch(st dd.Statement, at objectstore.Hash) (bool, 
 // PublishHead signs the head of a branch that the node's key produces, so that clones can fetch it while that key is away. A published
 // block cannot be undone.
 func (s Node) PublishHead(name string) error {
+	if err := s.admitWrite(context.Background()); err != nil {
+		return err
+	}
+
 	rec, err := s.ledger.Record(name)
 	if err != nil {
 		return err

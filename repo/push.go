@@ -50,7 +50,13 @@ type Pushed struct {
 // Push deletes a request here when a block with the request has arrived, or when the other replica did
 // not admit it. Other requests stay and can be pushed again, because no request runs twice. If the
 // connection breaks, Push returns the error and the results so far. Pushed.Err returns the errors of single branches and requests.
-func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions) (Pushed, error) {
+func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions) (_ Pushed, err error) {
+	if err := r.admitWrite(ctx); err != nil {
+		return Pushed{}, err
+	}
+	ctx, finish := r.interruptible(ctx)
+	defer finish(&err)
+
 	blocks, err := r.replica().PushBlocks(ctx, key, to, branches, o)
 	return r.finishPush(ctx, to, o, blocks, err)
 }
@@ -58,6 +64,12 @@ func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, bra
 // PushRequests stores requests, and is a Push that sends no other requests. If there are requests, and none of them is a merge, it sends blocks
 // only if branches are named. If a branch is rejected, it deletes the requests instead of sending them.
 func (r *Repository) PushRequests(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions, list ...request.Request) (did Pushed, err error) {
+	if err := r.admitWrite(ctx); err != nil {
+		return did, err
+	}
+	ctx, finish := r.interruptible(ctx)
+	defer finish(&err)
+
 	var blocks replicate.PushResult
 	ready := make([]request.Status, len(list))
 	for i, q := range list {
@@ -99,7 +111,13 @@ func (r *Repository) PlanPush(ctx context.Context, key crypto.Signer, to Target,
 }
 
 // PlanPushTo is PlanPush for a push whose options name a FetchOptions.Remote.
-func (r *Repository) PlanPushTo(ctx context.Context, key crypto.Signer, to Target, remote string, branches []string) (PushPlan, error) {
+func (r *Repository) PlanPushTo(ctx context.Context, key crypto.Signer, to Target, remote string, branches []string) (_ PushPlan, err error) {
+	if err := r.checkOpen(); err != nil {
+		return PushPlan{}, err
+	}
+	ctx, finish := r.interruptible(ctx)
+	defer finish(&err)
+
 	return r.replica().PlanPush(ctx, key, to, branches, remote)
 }
 

@@ -19,6 +19,10 @@ import (
 //
 // It returns the error of the fetch if key does not make the blocks of the branch, or has published the local ones.
 func (r *Repository) Reconcile(ctx context.Context, key crypto.Signer, from Source, diverged FetchedBranch, o FetchOptions) (MergeResult, error) {
+	if err := r.admitWrite(ctx); err != nil {
+		return MergeResult{}, err
+	}
+
 	by, err := r.unrestrictedSigner(key, diverged.Name, "merge")
 	if err != nil {
 		return MergeResult{}, err

@@ -2,6 +2,7 @@ package repo
 
 import (
 	"cmp"
+	"context"
 	"crypto"
 	"errors"
 
@@ -14,6 +15,10 @@ import (
 // Reject refuses a waiting request for good, with the message of the repository as the reason. Push takes the rejection to the server at which the
 // request waits, and from there it reaches the author. key must belong to the request's producer, or see request.MayReject.
 func (r *Repository) Reject(key crypto.Signer, q request.Request) error {
+	if err := r.admitWrite(context.Background()); err != nil {
+		return err
+	}
+
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return err

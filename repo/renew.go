@@ -30,6 +30,10 @@ const beforeDir = "before"
 //
 // It refuses (AG0541) a private branch that has other branches, or changes of its directory: these would be lost.
 func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Options) (_ *Repository, did Copied, err error) {
+	if err := ctx.Err(); err != nil {
+		return nil, did, err
+	}
+
 	r, err := Open(dir, o)
 	if err != nil {
 		return nil, did, err

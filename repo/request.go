@@ -45,6 +45,10 @@ type Change struct{ dd.Change }
 // Without a key (nil), the request has no signature yet. Ask does not run or store the request. It
 // fails if the request could not run with all signatures.
 func (r *Repository) Ask(ctx context.Context, key crypto.Signer, what RequestBody, as objectstore.Account) (request.Status, error) {
+	if err := r.admit(ctx); err != nil {
+		return request.Status{}, err
+	}
+
 	s, err := r.ledger.DD().Head()
 	if err == nil && as == "" {
 		as, _, err = s.Signer(nil, key)
@@ -69,6 +73,10 @@ func (r *Repository) Ask(ctx context.Context, key crypto.Signer, what RequestBod
 // Keep stores a request while it waits for signatures, and joins it with stored copies.
 // request.Kept lists the stored requests.
 func (r *Repository) Keep(q request.Request) (st request.Status, err error) {
+	if err := r.admitWrite(context.Background()); err != nil {
+		return st, err
+	}
+
 	err = r.pipeline.Update(func(b objectstore.Batch) (err error) {
 		st, err = request.Keep(r.ledger, b, q)
 		return err
@@ -78,6 +86,10 @@ func (r *Repository) Keep(q request.Request) (st request.Status, err error) {
 
 // Drop deletes a stored request. Copies elsewhere stay valid.
 func (r *Repository) Drop(id objectstore.Hash) error {
+	if err := r.admitWrite(context.Background()); err != nil {
+		return err
+	}
+
 	return r.pipeline.Update(func(b objectstore.Batch) error { return request.Drop(r.ledger, b, id) })
 }
 
@@ -95,6 +107,9 @@ func (c Call) ask(ctx context.Context, r *Repository, s dd.State, as objectstore
 func (d Deploy) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
 	if d.DryRun {
 		return request.Request{}, fault.New(fault.InvalidChoice, "Call Deploy with DryRun.", "a dry run cannot be requested")
+	}
+	if err := r.admit(ctx, &d.Branch); err != nil {
+		return request.Request{}, err
 	}
 	q, err := r.deployRequest(d.Branch, d.Contract, d.Source, d.With)
 	if err != nil {
@@ -139,6 +154,9 @@ func (a Approve) ask(ctx context.Context, r *Repository, s dd.State, as objectst
 }
 
 func (a ApprovePreview) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
+	if err := r.admit(ctx, &a.Into); err != nil {
+		return request.Request{}, err
+	}
 	if err := r.checkUnrestricted(as, "approve a merge"); err != nil {
 		return request.Request{}, err
 	}

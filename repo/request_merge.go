@@ -31,6 +31,9 @@ type Merge struct {
 }
 
 func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
+	if err := r.admit(ctx, &m.Into); err != nil {
+		return request.Request{}, err
+	}
 	if err := r.checkUnrestricted(as, "merge"); err != nil {
 		return request.Request{}, err
 	}

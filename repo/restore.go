@@ -47,6 +47,10 @@ type RestoreResult struct {
 // A single producer commits all or nothing. Validators, and the producer of a clone, decide about each transaction by itself. There are several
 // for many rows, for a dropped table, and for several databases. After a failure, the same call restores the rest.
 func (r *Repository) RestoreRows(ctx context.Context, key crypto.Signer, rev string, o RestoreOptions) (res RestoreResult, err error) {
+	if err := r.admitWriteUnless(ctx, o.DryRun, &o.Into); err != nil {
+		return res, err
+	}
+
 	if res.To, err = r.blockOn(cmp.Or(o.Into, r.ledger.Current()), rev); err != nil {
 		return res, err
 	}

@@ -39,8 +39,15 @@ type Answer struct {
 // copies (AG0505). Answer i belongs to request i. Run stops at a local error, and at a
 // block that key may not make (AG0502, AG0503). Then it returns the error and the answers so far.
 func (r *Repository) Run(ctx context.Context, key crypto.Signer, list ...request.Request) ([]Answer, error) {
+	if err := r.admitWrite(ctx); err != nil {
+		return nil, err
+	}
+
 	answers := make([]Answer, 0, len(list))
 	for len(answers) < len(list) {
+		if err := ctx.Err(); err != nil {
+			return answers, err
+		}
 		txs, on, err := r.leadingTransactions(list[len(answers):min(len(answers)+DefaultBlockSize, len(list))])
 		if err != nil {
 			return answers, err
@@ -111,14 +118,7 @@ func (r *Repository) runOne(ctx context.Context, key crypto.Signer, q request.Re
 	}
 	switch q.Kind {
 	case request.Transaction:
-		var answers []Answer
-		rec, err := r.ledger.Record(st.Branch)
-		if err != nil {
-			return a, err
-		}
-		if answers, err = r.submit(ctx, key, batch{on: rec, txs: []sqlcontract.Transaction{st.Transaction()}}); err == nil {
-			return answers[0], nil
-		}
+		return r.runSignedTransaction(ctx, key, st)
 	case request.Merge:
 		a.Chosen = st.Chosen
 		err = r.runMerge(ctx, key, st, &a)
@@ -131,6 +131,20 @@ func (r *Repository) runOne(ctx context.Context, key crypto.Signer, q request.Re
 		a.Err, err = err, nil
 	}
 	return a, err
+}
+
+// runSignedTransaction runs a transaction whose signatures had to be collected. Its errors stop Run, as those of any
+// other transaction do.
+func (r *Repository) runSignedTransaction(ctx context.Context, key crypto.Signer, st request.Status) (Answer, error) {
+	rec, err := r.ledger.Record(st.Branch)
+	if err != nil {
+		return Answer{}, err
+	}
+	answers, err := r.submit(ctx, key, batch{on: rec, txs: []sqlcontract.Transaction{st.Transaction()}})
+	if err != nil {
+		return Answer{}, err
+	}
+	return answers[0], nil
 }
 
 func (r *Repository) runChange(ctx context.Context, key crypto.Signer, st request.Status, a *Answer) error {

@@ -19,10 +19,18 @@ func (s Node) Moved() <-chan struct{} { return s.changed.Next() }
 
 // Take implements sync.Repository. A client can push blocks of the branches that it produces, published
 // blocks of other producers, and the sources of requested merges.
-func (s Node) Take(key []byte) (sync.Take, error) { return s.server().Take(key) }
+func (s Node) Take(key []byte) (sync.Take, error) {
+	if err := s.admitWrite(context.Background()); err != nil {
+		return nil, err
+	}
+	return s.server().Take(key)
+}
 
 // Files implements sync.Repository.
 func (s Node) Files(key []byte, writes bool) (sync.Files, error) {
+	if err := s.admitWriteUnless(context.Background(), !writes); err != nil {
+		return nil, err
+	}
 	return s.server().Files(key, writes)
 }
 
@@ -31,12 +39,21 @@ func (s Node) Names(file objectstore.Hash) (bool, error) { return s.server().Nam
 
 // NoteFile notes that an account has uploaded a stored file. Accept refuses calls that name the uploads of other accounts.
 func (s Node) NoteFile(by objectstore.Account, name objectstore.Hash) error {
+	if err := s.admitWrite(context.Background()); err != nil {
+		return err
+	}
+
 	return s.server().NoteFile(by, name)
 }
 
 // KeepGitTag stores the signed Git tag of a branch's head, so that it goes to other replicas with the head statement. It ignores a
 // tag that is older than the stored one, or that no key of the newest head statement has signed.
-func (s Node) KeepGitTag(id branch.ID, tag []byte) error { return s.server().KeepGitTag(id, tag) }
+func (s Node) KeepGitTag(id branch.ID, tag []byte) error {
+	if err := s.admitWrite(context.Background()); err != nil {
+		return err
+	}
+	return s.server().KeepGitTag(id, tag)
+}
 
 // Take creates a replica of a ledger in dir from a pushed stream, and returns a verdict for each branch. It
 // executes no transactions.

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
@@ -25,9 +27,9 @@ import (
 // so no update is lost. On engine 1 nobody waits.
 //
 // A Transaction can outlive the Repository. It is not safe for concurrent use. A copy of the struct is a savepoint: later statements on the original do not
-// affect it.
+// affect it. Commit and Rollback end the transaction with all its copies, whose methods then fail with ErrTxDone.
 type Transaction struct {
-	Branch string           // its name; empty: the current branch
+	Branch string           // its name; Begin puts that of the current branch for an empty one
 	Block  objectstore.Hash // the block that it sees
 	// Authorize is asked before a statement writes or locks a contract. It may be nil.
 	Authorize func(contract string) error
@@ -49,6 +51,9 @@ type begun struct {
 	alone   bool // see Alone
 	reads   bool // its client has seen rows
 
+	target branch.Record // the branch at Begin; empty for another kind of revision
+	ended  atomic.Bool
+
 	stateAt, state objectstore.Hash // the block that it sees, and its state
 
 	follows bool // see Refresh
@@ -61,11 +66,28 @@ type begun struct {
 	on    *openedOn // nil until its first statement
 }
 
-// Begin begins a transaction on a branch for an account.
+// Begin begins a transaction on a branch (empty: the one that is current now) for an account.
 func (r *Repository) Begin(branch string, who objectstore.Account) (*Transaction, error) {
-	head, err1 := r.ledger.Resolve(branch)
-	engine, err2 := r.ledger.CurrentEngine()
-	return &Transaction{Branch: branch, Block: head, begun: &begun{who: who, created: r.ledger.Now(), engine: engine}}, cmp.Or(err1, err2)
+	t := &Transaction{Branch: branch, begun: &begun{who: who, created: r.ledger.Now()}}
+	err := r.admit(context.Background(), &t.Branch)
+	if err != nil {
+		return t, err
+	}
+	if t.Block, err = r.ledger.Resolve(t.Branch); err != nil {
+		return t, err
+	}
+
+	t.target, _ = r.ledger.Record(t.Branch) // a write reports that it is no branch
+	t.engine, err = r.ledger.CurrentEngine()
+	return t, err
+}
+
+// checkActive fails if the transaction has ended, or the repository is closed.
+func (t *Transaction) checkActive(r *Repository) error {
+	if t.begun != nil && t.ended.Load() {
+		return ErrTxDone
+	}
+	return r.checkOpen()
 }
 
 // Alone says that the transaction stands for one statement outside BEGIN, so a replay may give it another result. It returns t.
@@ -77,9 +99,13 @@ func (t *Transaction) Alone() *Transaction {
 // Began returns the time of Begin, which is the value of now().
 func (t *Transaction) Began() time.Time { return t.created }
 
-// Rollback lets the transactions that wait for this one go on. After Commit it does nothing.
+// Rollback ends the transaction, and lets those that wait for it go on. After Commit it does nothing.
 func (t *Transaction) Rollback() {
-	if t.begun != nil && t.on != nil {
+	if t.begun == nil {
+		t.begun = &begun{}
+	}
+	t.ended.Store(true)
+	if t.on != nil {
 		t.owner.Release()
 		t.on.r.pipeline.Scratch().Forget(t.begun)
 	}
@@ -96,9 +122,12 @@ type openedOn struct {
 
 // enter begins a statement. Unless it fails, the caller must let the owner rest.
 func (t *Transaction) enter(r *Repository) error {
+	if err := t.checkActive(r); err != nil {
+		return err
+	}
 	if t.begun == nil { // a program has filled in the struct
 		fresh, err := r.Begin(t.Branch, "")
-		if t.begun = fresh.begun; err != nil {
+		if t.begun, t.Branch = fresh.begun, fresh.Branch; err != nil {
 			return err
 		}
 	}
@@ -324,6 +353,9 @@ func (t *Transaction) callReadOnly(ctx context.Context, r *Repository, c *sqlcon
 
 // Alter is [ledger.Ledger.Alter] on what the transaction sees. Deploy applies the result.
 func (t *Transaction) Alter(r *Repository, d sqlcontract.Draft, sql string) (next sqlcontract.Draft, err error) {
+	if err := t.checkActive(r); err != nil {
+		return d, err
+	}
 	if err := r.ledger.CheckUnrestricted("change tables"); err != nil {
 		return d, err
 	} else if !t.writes() {

@@ -20,7 +20,7 @@ import (
 )
 
 // Commit signs the transaction and runs it on the head of the branch. The result is empty if nothing
-// was written.
+// was written. The transaction ends even if Commit fails.
 func (t *Transaction) Commit(ctx context.Context, r *Repository, key crypto.Signer) (Result, error) {
 	defer t.Rollback()
 	call, writes, err := t.Call(r)
@@ -33,12 +33,20 @@ func (t *Transaction) Commit(ctx context.Context, r *Repository, key crypto.Sign
 // Call gives the call that commits the transaction. It gives false if the transaction wrote nothing:
 // then there is nothing to sign. Call Rollback when the call has run.
 func (t *Transaction) Call(r *Repository) (call Call, writes bool, err error) {
+	if err := t.checkActive(r); err != nil {
+		return call, false, err
+	}
 	if !t.writes() {
 		return call, false, nil
 	} else if err := t.enter(r); err != nil {
 		return call, false, err
 	}
 	defer t.owner.Rest()
+	if t.Branch == string(t.target.Name) {
+		if err := r.checkSameBranch(t.Branch, t.target.ID); err != nil {
+			return call, false, err
+		}
+	}
 	if err := t.checkEarlier(r); err != nil {
 		return call, false, err
 	}
@@ -67,7 +75,7 @@ func (t *Transaction) Call(r *Repository) (call Call, writes bool, err error) {
 	}
 	if call, writes, err = groupOf(func(emit func(Call) error) error { return whole.eachCall(r, emit) }); call.IsGroup() {
 		call.unchanged = func(head objectstore.Hash) error { return r.checkUnchanged(t.state, head, t.used) }
-		call.size = size
+		call.size, call.ends = size, &t.ended
 	}
 	return call, writes, err
 }
@@ -82,6 +90,9 @@ func onlyTextFails(err error) bool {
 
 // Check fails (AG0444) if the head of the branch has other rows than the transaction sees, in a contract that it has used.
 func (t *Transaction) Check(r *Repository) error {
+	if err := t.checkActive(r); err != nil {
+		return err
+	}
 	head, err := r.ledger.StateOf(t.Branch)
 	if err != nil {
 		return err
@@ -104,6 +115,7 @@ func changedError(contract string) error {
 
 // own marks a call as part of the transaction.
 func (t *Transaction) own(c Call) Call {
+	c.ends = &t.ended
 	if c.Branch, c.owner = t.Branch, t.owner; t.engine > 1 {
 		c.created = t.created
 	}

@@ -158,6 +158,9 @@ func (s statement) joins() bool {
 
 // run runs a step in the workspace, and adds its changes to the log.
 func (t *Transaction) run(ctx context.Context, r *Repository, step sqlcontract.Input) (e sqlcontract.Effect, err error) {
+	if err := ctx.Err(); err != nil {
+		return e, err
+	}
 	step.Ledger, step.Account, step.Created = r.ledger.ID(), t.who, t.created
 	known := false
 	if step.ProposedTo, known = t.on.proposed[step.Contract]; !known || step.Kind == sqlcontract.KindDeploy {

@@ -10,6 +10,9 @@ import (
 // Refresh moves a transaction that has not written to the head of its branch. Calling it before each statement gives READ COMMITTED, except that no update
 // is lost: if the transaction writes after all, Commit fails (AG0444) unless its earlier queries still have the same results.
 func (t *Transaction) Refresh(r *Repository) error {
+	if err := t.checkActive(r); err != nil {
+		return err
+	}
 	if t.writes() {
 		return nil
 	} else if err := t.enter(r); err != nil {

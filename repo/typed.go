@@ -37,6 +37,10 @@ func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any)
 // Exec runs a typed SQL statement, and returns when its block is synced to disk. For INSERT, UPDATE,
 // DELETE and CALL, see Typed. CREATE, ALTER and DROP deploy a changed version of the contract.
 func (r *Repository) Exec(ctx context.Context, key crypto.Signer, branch, sql string, args ...any) (Result, error) {
+	if err := r.admit(ctx, &branch); err != nil {
+		return Result{}, err
+	}
+
 	if sqlcontract.Reshapes(sql) {
 		if len(args) > 0 {
 			return Result{}, fault.New(fault.ArgumentMismatch, "", "CREATE, ALTER and DROP take no arguments, but got %d", len(args))

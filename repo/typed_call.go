@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/goarg"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -69,6 +71,9 @@ func argumentsOf(c *sqlcontract.CallStatement, query queryFunc, action *sqlcontr
 		if row, err = computeArguments(c, query, action, params); err != nil {
 			return nil, err
 		}
+		if err := keepEmptyBlobs(row, c, query, action, params); err != nil {
+			return nil, err
+		}
 	}
 	for i, v := range row {
 		args[c.Names[i]] = v
@@ -93,6 +98,34 @@ func computeArguments(c *sqlcontract.CallStatement, query queryFunc, action *sql
 		}
 	}
 	return nil, fault.New(fault.InvalidArgument, callForm(c, action), "each argument must be a single expression in a CALL statement")
+}
+
+// keepEmptyBlobs corrects the computed arguments of a CALL: for a BLOB parameter that cannot be NULL, a nil slice
+// is an empty BLOB.
+func keepEmptyBlobs(row []any, c *sqlcontract.CallStatement, query queryFunc, action *sqlcontract.Action, params []any) error {
+	for _, p := range action.Params {
+		at := slices.Index(c.Names, p.Name)
+		nullable := p.HasDefault && p.Default == nil
+		if at < 0 || row[at] != nil || p.Type != "BLOB" || nullable {
+			continue
+		}
+		withEmpty, err := computeArguments(c, query, action, slicesx.Map(params, emptyIfNilSlice))
+		if err != nil {
+			return err
+		}
+		row[at] = withEmpty[at]
+	}
+	return nil
+}
+
+func emptyIfNilSlice(arg any) any {
+	if named, isNamed := arg.(sqlcontract.Named); isNamed {
+		return sqlcontract.Named{Name: named.Name, Value: emptyIfNilSlice(named.Value)}
+	}
+	if value, err := goarg.Copy(arg); err == nil && goarg.IsNilSlice(value) { // the query reports the error
+		return []byte{}
+	}
+	return arg
 }
 
 // callForm shows how to write a call.

@@ -16,6 +16,7 @@ import (
 	"cmp"
 	"context"
 	"crypto"
+	"errors"
 	"log/slog"
 	"os"
 
@@ -67,13 +68,18 @@ type Addresses struct {
 }
 
 // Serve serves a repository until ctx ends. Then it waits up to 20 seconds for running requests, and returns nil. It does not
-// close the repository.
+// close the repository. If the program closes it, Serve ends with [repo.ErrClosed].
 //
 // It returns an error if a port cannot be opened, or if the repository must be opened again, for example after a failed write.
 func Serve(ctx context.Context, r *repo.Repository, o Options) error {
 	if r.Dir() == "" {
 		return fault.New(fault.InvalidArgument, "Open the ledger in a folder, with repo.OpenOrInit.", "a ledger in memory cannot be served")
 	}
+	node := r.Node(nil)
+	if err := checkOpen(node); err != nil || ctx.Err() != nil {
+		return err
+	}
+
 	settings, err := daemon.ReadSettings(r.Dir())
 	if err != nil {
 		return err
@@ -83,6 +89,7 @@ func Serve(ctx context.Context, r *repo.Repository, o Options) error {
 	s.Certificate, s.Key = cmp.Or(o.CertFile, s.Certificate), cmp.Or(o.KeyFile, s.Key)
 	config := daemon.Config{
 		Settings: settings, Log: cmp.Or(o.Log, slog.Default()), Version: "embedded", RunCommand: cli.RunInDaemon, Test: contracttest.Summary, Import: webimport.Mount,
+		Embedded: true,
 		Announce: func(started daemon.Started) error {
 			if o.Ready != nil {
 				o.Ready(addressesOf(started))
@@ -90,7 +97,39 @@ func Serve(ctx context.Context, r *repo.Repository, o Options) error {
 			return nil
 		},
 	}
-	return daemon.Serve(ctx, config, daemon.Ledger{Repository: r, Key: o.Key})
+
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	go func() { stop(awaitClose(ctx, node)) }()
+
+	err = daemon.Serve(ctx, config, daemon.Ledger{Repository: r, Key: o.Key})
+	if cause := context.Cause(ctx); errors.Is(cause, repo.ErrClosed) {
+		return errors.Join(cause, err)
+	}
+	return err
+}
+
+// awaitClose returns the error of a closed repository as soon as there is one, or nil when ctx ends.
+func awaitClose(ctx context.Context, node repo.Node) error {
+	for {
+		changed := node.Reconfigured() // Close sends this signal, too
+		if err := checkOpen(node); err != nil {
+			return err
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// checkOpen fails if the repository is closed. The server's health checks report its other failures.
+func checkOpen(node repo.Node) error {
+	if err := node.Failed(); errors.Is(err, repo.ErrClosed) {
+		return err
+	}
+	return nil
 }
 
 func addressesOf(s daemon.Started) Addresses {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/goarg"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -26,16 +27,39 @@ type conn struct {
 	account objectstore.Account // of the key
 	session sqlsession.Session
 	ctx     context.Context // of BeginTx
+	target  string          // the revision of the running script or the open transaction, see fixTarget
 	closes  *connector      // closed with the connection, if set
+}
+
+// fixTarget looks up the current branch at the start of a script or a transaction, so that a Switch cannot redirect
+// the rest of it.
+func (c *conn) fixTarget() error {
+	if c.session.InTransaction() {
+		return c.checkOpen()
+	}
+	if c.rev != "" {
+		c.target = c.rev
+		return nil
+	}
+
+	current, err := c.repo.Ledger().Record("")
+	c.target = string(current.Name)
+	return err
+}
+
+// checkOpen fails if the repository is closed. A statement in a transaction might not notice that by itself.
+func (c *conn) checkOpen() error {
+	_, err := c.repo.Ledger().DD().Head()
+	return err
 }
 
 // run runs a statement in the connection's session.
 func (c *conn) run(ctx context.Context, st sqlsession.Statement, args ...any) (sqlsession.Result, error) {
 	t := sqlsession.Target{
-		Repository: c.repo, Revision: c.rev,
+		Repository: c.repo, Revision: c.target,
 		Submit: func(call repo.Call) (repo.Result, error) { return c.repo.Call(ctx, c.key, call) },
 		Alter: func(statements ...string) error {
-			_, err := c.repo.WithMessage(c.session.Message()).Alter(ctx, c.key, c.branch, statements...)
+			_, err := c.repo.WithMessage(c.session.Message()).Alter(ctx, c.key, c.target, statements...)
 			return err
 		},
 	}
@@ -89,6 +113,9 @@ func (c *conn) BeginTx(ctx context.Context, o driver.TxOptions) (driver.Tx, erro
 	if err := cmp.Or(ctx.Err(), checkIsolation(o)); err != nil {
 		return nil, err
 	}
+	if err := c.fixTarget(); err != nil {
+		return nil, err
+	}
 	begin := sqlsession.Statement{Kind: sqlsession.Begin}
 	if o.ReadOnly {
 		begin.Access = sqlsession.ReadOnly
@@ -127,6 +154,9 @@ func (c *conn) ExecContext(ctx context.Context, query string, args []driver.Name
 	}
 	if len(list) > 1 && len(args) > 0 {
 		return nil, fault.New(fault.ArgumentMismatch, "Run the statements one by one.", "a script that changes tables or controls a transaction takes no arguments")
+	}
+	if err := c.fixTarget(); err != nil {
+		return nil, err
 	}
 	inTransaction := c.session.InTransaction()
 	var res sqlsession.Result
@@ -206,6 +236,9 @@ func (c *conn) QueryContext(ctx context.Context, query string, args []driver.Nam
 	if len(list) > 1 {
 		return nil, fault.New(fault.InvalidQuery, "Use Exec.", "a script that changes tables or controls a transaction returns no rows")
 	}
+	if err := c.fixTarget(); err != nil {
+		return nil, err
+	}
 	res, err := c.run(ctx, list[0], arguments(args)...)
 	if err != nil {
 		return nil, err
@@ -216,16 +249,14 @@ func (c *conn) QueryContext(ctx context.Context, query string, args []driver.Nam
 	return newRows(res.Rows), nil
 }
 
-// CheckNamedValue converts an argument to a type that a ledger has.
+// CheckNamedValue copies an argument, and converts it to a type that a ledger has.
 func (c *conn) CheckNamedValue(v *driver.NamedValue) (err error) {
-	switch x := v.Value.(type) {
+	if v.Value, err = goarg.Copy(v.Value); err != nil {
+		return fault.New(fault.ArgumentMismatch, "", "argument %d cannot be used: %w", v.Ordinal, err)
+	}
+	switch v.Value.(type) {
 	case decimal.Decimal, time.Duration, json.RawMessage: // their cells depend on the type of the parameter
 		return nil
-	case *decimal.Decimal:
-		if x != nil {
-			v.Value = *x
-			return nil
-		}
 	}
 	if v.Value, err = driver.DefaultParameterConverter.ConvertValue(v.Value); err != nil {
 		return fault.New(fault.ArgumentMismatch, "Pass an integer, float64, string, []byte, bool, time.Time, decimal.Decimal or nil.", "argument %d has a type that a ledger cannot store: %w", v.Ordinal, err)

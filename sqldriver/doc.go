@@ -16,7 +16,7 @@
 //
 // # Data source
 //
-// The data source is the path of the folder with .aergo, or of a folder below it. After a
+// The data source is the path of the folder with .aergo, or of an existing folder below it. After a
 // question mark it may have these options:
 //
 //	branch=eu    read the head of this branch instead of the current one
@@ -57,7 +57,8 @@
 // text, which scans into a decimal.Decimal, a string or a float64.
 //
 // Arguments may also be any integer, a decimal.Decimal and a time.Duration. For an INTEGER column, a bool is 0 or 1, and a
-// time.Time is milliseconds since 1970. A time.Time is refused beside a text (AG0136).
+// time.Time is milliseconds since 1970. Beside a text, a time.Time is refused (AG0136), except on engine 1,
+// where it is milliseconds, too. A nil slice is NULL, but an empty BLOB for a NOT NULL column.
 //
 // Parameters are ?, ?1, or :name with
 // sql.Named. Each parameter needs a value, and each value a parameter. An argument named

@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"database/sql/driver"
 	"net/url"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -95,6 +96,9 @@ func parse(source string) (*connector, error) {
 	values, err := url.ParseQuery(query)
 	if err != nil {
 		return nil, fault.New(fault.InvalidDataSource, form, "the data source cannot be read: %w", err)
+	}
+	if dir, err = filepath.Abs(dir); err != nil { // now, because the working folder may change before the first Connect
+		return nil, fault.MarkOS(err)
 	}
 	c := &connector{dir: dir}
 	var o Options

@@ -107,6 +107,9 @@ func (c *plainConn) PrepareContext(ctx context.Context, query string) (driver.St
 }
 
 func (c *plainConn) ExecContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Result, error) {
+	if err := c.checkOpen(); err != nil {
+		return nil, err
+	}
 	res, err := c.run(ctx, query, args)
 	if err == nil {
 		err = sqlsession.Result{Rows: res.Rows}.Drain()
@@ -118,6 +121,9 @@ func (c *plainConn) ExecContext(ctx context.Context, query string, args []driver
 }
 
 func (c *plainConn) QueryContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Rows, error) {
+	if err := c.checkOpen(); err != nil {
+		return nil, err
+	}
 	res, err := c.run(ctx, query, args)
 	if err != nil {
 		return nil, err
@@ -127,6 +133,9 @@ func (c *plainConn) QueryContext(ctx context.Context, query string, args []drive
 }
 
 func (c *plainConn) CheckNamedValue(v *driver.NamedValue) (err error) {
+	if err := c.conn.CheckNamedValue(v); err != nil {
+		return err
+	}
 	v.Value, err = driver.DefaultParameterConverter.ConvertValue(v.Value)
 	switch x := v.Value.(type) {
 	case time.Time:

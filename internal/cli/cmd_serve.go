@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"log/slog"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -202,13 +203,21 @@ func (a *app) announceSSO(d *sso.Provider) error {
 	return nil
 }
 
+// nearestExisting returns an absolute path if it exists, or else the nearest folder above it that does.
+func nearestExisting(path string) string {
+	if _, err := os.Stat(path); err == nil || path == filepath.Dir(path) {
+		return path
+	}
+	return nearestExisting(filepath.Dir(path))
+}
+
 // serveMany serves all ledgers in a folder.
 func (a *app) serveMany(root string) error {
 	root, err := filepath.Abs(root)
 	if err != nil {
 		return err
 	}
-	if at, err := repo.Find(root); err == nil {
+	if at, err := repo.Find(nearestExisting(root)); err == nil {
 		return fault.New(fault.InvalidArgument, "aergo serve --root DIR", "--root needs a folder that is not in a ledger, and %s is one", at)
 	}
 	set, err := daemon.InitHost(root)

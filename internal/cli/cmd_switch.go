@@ -73,5 +73,9 @@ func (a *app) switchTo(c *ucli.Context) error {
 		return err
 	}
 	a.Done("%s %s, block %s (number %d)%s.", how, b.Name, b.Head.Short(), b.Number, branchNote(b))
+	if name != before && a.forwarded != nil && a.forwarded.Embedded {
+		a.Note("Warning: a running program has this ledger open. Wherever it names no branch, it follows the current one, "+
+			"so it now reads and writes %s. To go back: aergo switch %s", b.Name, before)
+	}
 	return a.document(jsonview.BranchOf(b))
 }

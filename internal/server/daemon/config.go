@@ -23,6 +23,8 @@ type Config struct {
 	Settings Settings // with absolute paths
 	Log      *slog.Logger
 	Version  string // of the program, for the other members of the gossip
+	// Embedded says that a program serves the repository, and uses it itself, too.
+	Embedded bool
 	// Build identifies the program. The socket refuses commands of another build, unless Build is empty.
 	Build string
 	// RunCommand runs a command line that has arrived at the socket, and returns its exit status.
@@ -39,6 +41,7 @@ type Config struct {
 type Target struct {
 	Repository *repo.Repository
 	Err        error // why the repository cannot be opened, or nil
+	Embedded   bool  // see Config
 
 	CloneAddress string // for aergo clone; empty on a host, or if the server does not listen
 	SQLAddress   string // HOST:PORT, or empty
