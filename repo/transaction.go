@@ -105,7 +105,12 @@ func (t *Transaction) Rollback() {
 		t.begun = &begun{}
 	}
 	t.ended.Store(true)
-	if t.on != nil {
+	t.release()
+}
+
+// release gives up the locks and the workspace.
+func (t *Transaction) release() {
+	if t.begun != nil && t.on != nil {
 		t.owner.Release()
 		t.on.r.pipeline.Scratch().Forget(t.begun)
 	}

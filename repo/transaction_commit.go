@@ -20,12 +20,18 @@ import (
 )
 
 // Commit signs the transaction and runs it on the head of the branch. The result is empty if nothing
-// was written. The transaction ends even if Commit fails.
+// was written. Commit ends the transaction, unless [Transaction.Call] fails: then further statements may still repair
+// it, for example to satisfy an INVARIANT.
 func (t *Transaction) Commit(ctx context.Context, r *Repository, key crypto.Signer) (Result, error) {
-	defer t.Rollback()
 	call, writes, err := t.Call(r)
-	if err != nil || !writes {
+	if err != nil {
+		t.release()
 		return Result{}, err
+	}
+
+	defer t.Rollback()
+	if !writes {
+		return Result{}, nil
 	}
 	return r.Call(ctx, key, call)
 }

@@ -91,8 +91,8 @@ func TestTransactionLosesNoUpdate(t *testing.T) {
 	d := open()
 	s.gives(s.in(d, "SELECT avg(price), count(*) FROM shop.item"), "[[400 1]]")
 	s.gives(s.in(d, "SELECT count(*) FROM log()"), "[[7]]")
-	s.gives(commit(d), "")
 	s.gives(s.in(d, "UPDATE item SET stock = 1"), "AG0445") // nobody could check the avg again
+	s.gives(commit(d), "")
 	e := open()
 	s.gives(s.in(e, "UPDATE item SET stock = -1"), "AG0411")
 	s.gives(s.in(e, "UPDATE item SET stock = 8"), "[]")

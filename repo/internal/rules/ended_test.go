@@ -31,11 +31,10 @@ func TestEveryMethodOfAClosedRepositoryRefuses(t *testing.T) {
 		}
 	}
 	for _, m := range methodsOf(&tx) {
-		if m.canFail() && m.name != "Commit" { // it comes last, because it ends the transaction
+		if m.canFail() {
 			wantError(t, "Transaction."+m.name, s.try(m), repo.ErrClosed)
 		}
 	}
-	wantError(t, "Commit", errorOf(tx.Commit(ctx, s.Repository, s.key)), repo.ErrClosed)
 	for _, m := range methodsOf(writer) {
 		wantError(t, "Writer."+m.name, s.try(m), repo.ErrClosed)
 	}
