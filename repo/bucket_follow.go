@@ -2,11 +2,9 @@ package repo
 
 import (
 	"context"
-	"crypto"
 	"errors"
 	"time"
 
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -63,7 +61,7 @@ func (s Node) FollowBucket(ctx context.Context, onError func(error)) error {
 		case <-moved:
 			moved = s.changed.Next()
 			if s.key != nil && db.Writable() == nil {
-				err = s.publishAll(s.key)
+				_, err = s.replica().BackedUp(s.key)
 			}
 			if s.publishing.Report("publishing the heads", err); err != nil {
 				moved = first // try again without waiting for a change
@@ -71,13 +69,4 @@ func (s Node) FollowBucket(ctx context.Context, onError func(error)) error {
 		default:
 		}
 	}
-}
-
-// publishAll publishes the heads of the branches for which key is the producer.
-func (r *Repository) publishAll(key crypto.Signer) error {
-	public, err := keys.PublicKey(key)
-	if err == nil {
-		_, err = r.Node(key).Readable(public)
-	}
-	return err
 }

@@ -96,8 +96,9 @@ func (r *Repository) TakeDirectory(ctx context.Context, data []byte) (Taken, err
 
 // WriteBundle writes the part of the ledger that key may read, in the format of OpenBundle. after is a
 // revision that the reader already has with all its ancestors; it may be empty. If files is set, the bytes
-// of the files follow. Like a Node, WriteBundle publishes the heads of the branches that key produces. With a nil key it
-// writes all branches as they are, and publishes nothing.
+// of the files follow. WriteBundle signs the heads of the branches that key produces, so their blocks cannot be undone.
+// That does not offer an unregistered branch to other accounts. With a nil key it writes all branches as they are, and
+// signs nothing.
 func (r *Repository) WriteBundle(ctx context.Context, to io.Writer, key crypto.Signer, after string, branches []string, files bool) error {
 	if err := r.admit(ctx); err != nil {
 		return err

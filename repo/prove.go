@@ -198,7 +198,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 			return proof.HeadWord{Branch: rec, Short: true, Unpublished: head}, nil
 		}
 	} else {
-		word.Statement, word.Seal, err = r.publishHead(key, rec)
+		word.Statement, word.Seal, err = r.publishHead(key, rec, replicate.ForReaders)
 	}
 	if fault.Is(err, fault.RestoredFolder) && at != head { // a clone of an archive must not sign, and the past needs no new statement
 		if st, seal, unpublished := r.published(rec, at, under); unpublished == nil {
@@ -262,17 +262,17 @@ func (s Node) PublishHead(name string) error {
 	now := s.ledger.Now()
 	return commit.SignUnlocked(s.key, func(key crypto.Signer) error {
 		defer s.pipeline.Exclusive()()
-		_, _, err := s.publishHeadAt(key, rec, now)
+		_, _, err := s.publishHeadAt(key, rec, replicate.ForReaders, now)
 		return err
 	})
 }
 
 // publishHead publishes the head of a branch with the key of its producer. The caller holds Exclusive.
-func (r *Repository) publishHead(key crypto.Signer, rec branch.Record) (dd.Statement, []byte, error) {
-	return r.publishHeadAt(key, rec, r.ledger.Now())
+func (r *Repository) publishHead(key crypto.Signer, rec branch.Record, audience replicate.Audience) (dd.Statement, []byte, error) {
+	return r.publishHeadAt(key, rec, audience, r.ledger.Now())
 }
 
-func (r *Repository) publishHeadAt(key crypto.Signer, rec branch.Record, now time.Time) (dd.Statement, []byte, error) {
+func (r *Repository) publishHeadAt(key crypto.Signer, rec branch.Record, audience replicate.Audience, now time.Time) (dd.Statement, []byte, error) {
 	fail := func(err error) (dd.Statement, []byte, error) { return dd.Statement{}, nil, err }
 	state, err := r.ledger.DD().Head()
 	if err != nil {
@@ -296,6 +296,9 @@ func (r *Repository) publishHeadAt(key crypto.Signer, rec branch.Record, now tim
 	defer batch.Close()
 	st, seal, err := r.publish(batch, by, rec, head, now)
 	if err != nil {
+		return fail(err)
+	}
+	if err := r.replica().RecordAudience(batch, st, audience); err != nil {
 		return fail(err)
 	}
 	return st, seal, batch.Commit()

@@ -13,7 +13,6 @@ import (
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -57,11 +56,7 @@ func (r *Replica) WriteBundle(ctx context.Context, to io.Writer, key crypto.Sign
 // bundled returns what a key may read. Without a key, that is all that the folder has, also the heads that nobody has published.
 func (r *Replica) bundled(key crypto.Signer) (sync.Readable, error) {
 	if key != nil {
-		pub, err := keys.PublicKey(key)
-		if err != nil {
-			return sync.Readable{}, err
-		}
-		return r.Server(key, false).Readable(pub)
+		return r.BackedUp(key)
 	}
 	what, err1 := r.offer()
 	state, err2 := r.ledger.DD().Head()

@@ -29,7 +29,7 @@ type Config struct {
 // Hooks are the parts of replication that the repository decides. All must be set.
 type Hooks struct {
 	// PublishHead signs a head statement for a branch, if key belongs to its producer. The caller holds Pipeline.Exclusive.
-	PublishHead func(key crypto.Signer, rec branch.Record) (st dd.Statement, seal []byte, err error)
+	PublishHead func(key crypto.Signer, rec branch.Record, audience Audience) (st dd.Statement, seal []byte, err error)
 	// StoreRequests stores requests that waited in another replica. refused[i] says why request i was not stored, or is nil.
 	StoreRequests func([]request.Request) (refused []error, err error)
 	// EraseAfter deletes erased values that may have arrived, unless *err is set. It is deferred, and runs without locks.

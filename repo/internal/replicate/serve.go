@@ -16,7 +16,6 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -26,11 +25,12 @@ type Server struct {
 	*Replica
 	key         crypto.Signer // may be nil
 	unpublished bool
+	audience    Audience // of the heads that it signs
 }
 
 // Server returns the replica as a server with a key. With unpublished, it also sends heads that have no head statement.
 func (r *Replica) Server(key crypto.Signer, unpublished bool) Server {
-	return Server{r, key, unpublished}
+	return Server{r, key, unpublished, ForReaders}
 }
 
 // Readable returns what the client with a public key may read. key is nil for an anonymous client.
@@ -183,12 +183,7 @@ func (s Server) headFor(state dd.State, account objectstore.Account, rec branch.
 	} else if newest {
 		return s.head(state, rec)
 	}
-	h, err1 := s.Server(nil, false).head(state, rec)
-	received, err2 := marks.MayBeStale(s.ledger.Store(), rec.ID) // the source of a requested merge has no statement
-	if len(h.Statement) == 0 && !received {
-		h = sync.Head{}
-	}
-	return h, cmp.Or(err1, err2)
+	return s.sharedHead(state, rec)
 }
 
 // PublishesFor reports whether a server publishes the newest block of a branch when an account asks for it. A published block cannot be undone.
@@ -239,9 +234,15 @@ func (s Server) head(state dd.State, rec branch.Record) (h sync.Head, err error)
 	if err != nil {
 		return h, err
 	}
-	if s.key != nil && (!known || st.Block != now.ID || st.Epoch != in.Epoch || st.Due(l.Now().UnixMilli())) {
+	mark, err := s.backupMark(st)
+	if err != nil {
+		return h, err
+	}
+	outdated := !known || st.Block != now.ID || st.Epoch != in.Epoch || st.Due(l.Now().UnixMilli())
+	withheld := mark != nil && s.audience == ForReaders
+	if s.key != nil && (outdated || withheld) {
 		done := s.pipeline.Exclusive()
-		newer, its, err := s.hooks.PublishHead(s.key, rec)
+		newer, its, err := s.hooks.PublishHead(s.key, rec, s.audience)
 		done()
 		if err == nil {
 			st, seal, known = newer, its, true
