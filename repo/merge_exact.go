@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -39,6 +40,7 @@ type mismatch struct {
 	noRebase   bool // a rebase would be refused for the same reason
 	onlyTimes  bool // the replay is right, if a merge by cell is impossible
 	rowChanges bool // signed row changes do not fit, so only a merge by cell can say why
+	announced  bool // the replay reports excluded calls, and loses no settled or erased row
 }
 
 func (m *mismatch) Error() string { return m.reason }
@@ -97,6 +99,7 @@ func (d *draft) checkReplay(res *MergeResult, part objectstore.Hash, outcomes []
 	case all && len(rows) > 0:
 		m.reason, m.rows = "the source has all blocks of "+string(d.record.Name)+", but a replay would give other rows than the source has", rows
 		m.refused, m.byCell = sameOrder, m.byCell && !sameOrder // a merge by cell must not get round a refusal
+		m.announced = res.Excluded > 0
 	default:
 		return nil
 	}
@@ -114,6 +117,15 @@ func (r *Repository) mergeExactly(ctx context.Context, by signer, from objectsto
 	m, ok := errors.AsType[*mismatch](err)
 	if !ok {
 		return res, err
+	}
+	firstRelease, unknown := compatmode.Applies(ctx, r.ledger)
+	if unknown != nil {
+		return res, unknown
+	}
+	own := !o.requested && !o.forReview // the requests and approvals of others must not depend on the mode
+	if firstRelease && own && m.announced { // its programs expect the verdicts, not a stop before them
+		o.anyTimes = true
+		return r.mergePart(ctx, by, from, policy, at, o)
 	}
 	if !m.byCell {
 		return res, r.mismatchError(m, by, res.Source, nil)

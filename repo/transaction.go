@@ -260,7 +260,10 @@ func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args 
 		return nil, err
 	}
 	return rows, t.inWorkspace(r, func(w *sqlcontract.Workspace) error {
-		rows, err = w.Query(ctx, r.pastOf(t.Block, access), sql, args...)
+		open := func(ctx context.Context, past sqlcontract.Past) (*sqlcontract.Rows, error) {
+			return w.Query(ctx, past, sql, args...)
+		}
+		rows, err = r.openQuery(ctx, r.pastOf(t.Block, access), open)
 		return err
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -117,6 +118,9 @@ func (t *Transaction) write(ctx context.Context, r *Repository, s statement) (*s
 	*t = next
 	t.last, t.reads = e.Receipt, t.reads || len(e.Answer.Columns) > 0
 	e.Answer.Columns = sqlcontract.NamesWithValues(e.Answer.Columns, s.Args)
+	if t.engine == 1 && compatmode.Of(ctx) == compatmode.FirstRelease {
+		e.Answer.Changed = e.Written
+	}
 	return e.Answer.Result(ctx), nil
 }
 

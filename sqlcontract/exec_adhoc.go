@@ -147,6 +147,9 @@ func (r *run) collectResult(q *Query) error {
 		all = append(all, h[:]...)
 	}
 	r.answers = objectstore.Sum(objectstore.KindAnswer, all)
+	if r.s.open != nil {
+		r.s.open.written = changed
+	}
 	if r.s.tried != nil {
 		*r.s.tried = Answer{Columns: columns, Rows: rows, Changed: r.matched.rows, Hash: r.answers, Types: query.TypeNames(ir.TypingOf(q).Results, len(columns))}
 	}

@@ -205,6 +205,7 @@ type Effect struct {
 	Draws    *Draws
 	Used     []string // the contracts that it has used
 	Size     int      // of its changes, see rowset.Change.Size
+	Written  int      // rows that its last statement has written, with those of triggers and cascades
 	Gas      uint64   // with the work that no receipt counts
 	NoRows   string   // why its changes cannot be signed as row changes, or ""
 	Deferred bool     // it leaves a deferred foreign key violated
@@ -240,6 +241,7 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 		e.Used = slices.Sorted(maps.Keys(s.touched))
 	}
 	db, prefix := s.touched[step.Contract], []byte{0xff}
+	e.Written = s.open.written
 	e.Deferred = s.violatesDeferred()
 	e.Settled = step.Kind == KindCall && len(s.touched) == 1 && len(db.contract.Invariants) == 0 && !e.Deferred && e.Draws == nil && s.open.tier == 0
 	if rows := done.rows; len(rows) == 1 && e.Answer.Changed == 1 && rows[0].Old != nil && rows[0].New != nil {
@@ -269,6 +271,8 @@ type openStep struct {
 	ctx   context.Context
 	drawn *Draws // by its last attempt
 	tier  int    // of its last attempt
+
+	written int // see Effect.Written
 }
 
 // transactionOf returns a transaction without a signature. That of a statement is not even encoded.

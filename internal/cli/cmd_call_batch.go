@@ -15,6 +15,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/cli/batchfile"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
@@ -479,6 +480,9 @@ func (a *app) readBatch(c *ucli.Context, r *repo.Repository, in io.Reader, name 
 	at := c.String("branch")
 	if c.Bool("create") {
 		at = "" // a new branch starts at the current branch
+	}
+	if o.Verbatim, err = compatmode.Applies(a.ctx, r.Ledger()); err != nil {
+		return nil, err
 	}
 	switch o.Format, err = flags.TableFormat(c); {
 	case err != nil:

@@ -128,6 +128,8 @@ var notServed = map[string]string{
 	"on-host":          "the same",
 	"nodes":            "the same",
 	"mirrors":          "the same",
+	"backup_drafts":    "the same",
+	"first_release":    "the same",
 	"private_branch":   "aergo init --origin reads the origin's store itself",
 	"mallory_verbs":    "the test itself opens the repository",
 }

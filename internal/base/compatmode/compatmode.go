@@ -1,8 +1,8 @@
 // Package compatmode reads the setting AERGO_COMPAT, with which a program asks for the answers of release 1.0 where
 // later releases answer differently. docs/how-to/upgrade.md lists them.
 //
-// The mode may change how input is read and how a result is reported. It must never reach the code that executes,
-// merges or verifies transactions, because replicas with different settings have to agree on every block.
+// The mode may change how input is read, what its user agrees to sign, and how a result is reported. It must never
+// decide a receipt or a verdict, because replicas with different settings have to agree on every block.
 //
 // A command carries its mode in its context, since a daemon runs the commands of other processes. All other work has
 // the mode of the process.
@@ -62,4 +62,18 @@ func (m Mode) DefaultEngine(latest uint64) uint64 {
 		return 1
 	}
 	return latest
+}
+
+// Ledger is the part of a ledger on which the answers depend.
+type Ledger interface {
+	CurrentEngine() (uint64, error)
+}
+
+// Applies reports whether work on a ledger gets the answers of release 1.0. That release has none for a later engine.
+func Applies(ctx context.Context, ledger Ledger) (bool, error) {
+	if Of(ctx) != FirstRelease {
+		return false, nil
+	}
+	engine, err := ledger.CurrentEngine()
+	return engine == 1, err
 }

@@ -44,6 +44,15 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 	if w.isCatalogQuery() {
 		return c.inferCatalogQuery(w, params)
 	}
+	firstRelease, err := c.firstRelease()
+	if err != nil {
+		return d, err
+	}
+	describe := sqltype.Describe
+	if firstRelease {
+		w, describe = w.withFloatCasts(), describeLoosely
+	}
+
 	sql, err := w.forLedger()
 	if err != nil {
 		return d, err
@@ -54,7 +63,7 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 	}
 	schema := sqlsession.NewLedgerSchema(c.Gate.View.Ledger(), c.Revision(), has.List)
 	query, _ := sqlsession.CutLocking(sql)
-	d, err = sqltype.Describe(query, params, schema)
+	d, err = describe(query, params, schema)
 	d.SQL += sql[len(query):]
 	if e, ok := errors.AsType[*sqltype.Error](err); ok {
 		if wrong, is := errors.AsType[*sqlvalue.Error](e); is {

@@ -9,9 +9,11 @@ package pgsqlite
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/pgsetting"
@@ -39,6 +41,11 @@ func (c *session) Start(settings []pgclient.Setting) error {
 	c.startupReadOnly = c.ReadOnly
 	c.timeout.KeepAsDefaults()
 	return nil
+}
+
+// firstRelease reports whether the session gets the answers of release 1.0. Clients have the mode of the server.
+func (c *session) firstRelease() (bool, error) {
+	return compatmode.Applies(context.Background(), c.Gate.View.Ledger())
 }
 
 func (c *session) Reported() []pgclient.Setting { return reported }

@@ -96,6 +96,11 @@ func (c *session) set(w wordList) error {
 // assign gives a setting a value, for the session or else (local) for the transaction. It refuses a value that would change results
 // in PostgreSQL and cannot do so here.
 func (c *session) assign(setting, value string, local bool) error {
+	firstRelease, err := c.firstRelease()
+	if err != nil {
+		return err
+	}
+
 	setting, lower := strings.ToLower(setting), strings.ToLower(value)
 	switch allowed, fixed := fixedSettings[setting]; {
 	case strings.EqualFold(setting, readOnly), setting == "transaction_read_only":
@@ -125,6 +130,7 @@ func (c *session) assign(setting, value string, local bool) error {
 			return pgclient.NewError("0A000", "a session has the rights of its token, and cannot take another role", "Connect with another token.")
 		}
 	case lower == "default", withoutEffect().MatchString(setting), slices.Contains(allowed, lower):
+	case firstRelease && setting != "client_encoding": // that release accepts every other setting, without effect
 	case setting == "search_path":
 		return c.checkSearchPath(lower)
 	case fixed:

@@ -102,7 +102,15 @@ func (c *session) runStatement(text string, args []any) (sqlsession.Result, erro
 	if err != nil {
 		return sqlsession.Result{}, err
 	}
+	firstRelease, err := c.firstRelease()
+	if err != nil {
+		return sqlsession.Result{}, err
+	}
+
 	t := c.Target()
+	if firstRelease {
+		t.More = false // each statement of a batch commits by itself
+	}
 	t.Alter, t.MayAlter = c.alter, c.mayAlter
 	return c.SQL.Run(c.Context(), t, st, args...)
 }

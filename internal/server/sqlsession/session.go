@@ -50,6 +50,8 @@ type Result struct {
 	Rows *sqlcontract.Rows
 	// Submitted is set if Target.Submit has committed a call for the statement.
 	Submitted bool
+	// Changed is the number of rows that a CALL or a write has changed in all tables, if it was a call of its own.
+	Changed int
 	// Unprinted is set if the receipt of that call does not have the Rows.
 	Unprinted bool
 	// Withheld is set if an action has returned rows in a transaction. The client does not get them, because COMMIT could not check
@@ -252,7 +254,7 @@ func (s *Session) writeCall(ctx context.Context, t Target, st Statement, args []
 		return Result{}, err
 	}
 	count := func() (int, error) { return t.Repository.RowsAffected(context.WithoutCancel(ctx), done) }
-	res := Result{Rows: rowsOf(ctx, done.Receipt, call.Args, types), Submitted: true, count: count}
+	res := Result{Rows: rowsOf(ctx, done.Receipt, call.Args, types), Submitted: true, Changed: len(done.Changes), count: count}
 	res.LastInsertID, res.Inserted = done.Receipt.LastInsertID()
 	return res, nil
 }
@@ -291,7 +293,7 @@ func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) 
 		if err != nil {
 			return Result{}, err
 		}
-		return Result{Rows: rowsOf(ctx, done.Receipt, nil, types), Submitted: true}, nil
+		return Result{Rows: rowsOf(ctx, done.Receipt, nil, types), Submitted: true, Changed: len(done.Changes)}, nil
 	}
 	var receipt sqlcontract.Receipt
 	if s.tx != nil {

@@ -96,8 +96,8 @@ var allowed = map[string]string{
 	"internal/tool/csvfile":        "",
 	"internal/tool/tablefile":      "internal/tool/csvfile internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/tool/importer":       "internal/base/compatmode branch objectstore internal/base/wire internal/tool/tablefile internal/engine/sqlvalue internal/tool/csvfile repo sqlcontract internal/engine/aergosql internal/engine/sqlite",
-	"internal/server/sqlsession":   "internal/base/compatmode internal/base/wire repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqltype internal/engine/sqlvalue ledger ledger/history internal/engine/plaindb internal/server/plainsql internal/engine/affinity",
-	"sqldriver":                    "internal/base/goarg internal/server/sqlsession repo sqlcontract keys internal/engine/sqlvalue internal/engine/plaindb internal/engine/sqlite internal/server/plainsql objectstore internal/engine/affinity",
+	"internal/server/sqlsession":   "internal/base/wire repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqltype internal/engine/sqlvalue ledger ledger/history internal/engine/plaindb internal/server/plainsql internal/engine/affinity",
+	"sqldriver":                    "internal/base/compatmode internal/base/goarg internal/server/sqlsession repo sqlcontract keys internal/engine/sqlvalue internal/engine/plaindb internal/engine/sqlite internal/server/plainsql objectstore internal/engine/affinity",
 	"internal/server/jsonview":     "repo request ledger/proof ledger/audit ledger sqlcontract dd objectstore internal/engine/sqlvalue ledger/stamp",
 	"internal/server/stdwebhook":   "",
 	"internal/server/sharedtoken":  "internal/server/token keys dd objectstore internal/base/agefile internal/base/sign",
@@ -161,7 +161,7 @@ var allowed = map[string]string{
 	"bench/verifier":               "ledger/proof/short",
 	"bench":                        "*",
 
-	"internal/server/webui/rowedit": "internal/server/webui/browse internal/server/sqlsession repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue",
+	"internal/server/webui/rowedit": "internal/base/compatmode internal/server/webui/browse internal/server/sqlsession repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/server/webui/edit":    "internal/server/webui/rowedit internal/server/webui/browse sqlcontract internal/server/webui/signing internal/server/gateway internal/server/human internal/server/mergerequest internal/server/preview aergofs files request repo ledger/change ledger dd branch objectstore internal/engine/sqlvalue",
 	"internal/server/webui/signing": "internal/server/gateway internal/server/jsonview internal/base/fairshare",
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
@@ -37,6 +38,7 @@ type Options struct {
 	tablefile.Format
 
 	unfilled map[string]bool // TABLE.COLUMN, see findUnfilled
+	verbatim bool            // see tablefile.Options
 }
 
 // checkForDatabase refuses the options that say nothing about a database or a dump.
@@ -81,7 +83,7 @@ func Open(ctx context.Context, path string, o Options) (*File, error) {
 	if err := Readable(path, info, err); err != nil {
 		return nil, err
 	}
-	f := newFile(path, o)
+	f := newFile(ctx, path, o)
 	ext := filepath.Ext(path)
 	head := beginning(path)
 	if dump := dumpStart().FindSubmatch(decoded(head)); dump != nil {
@@ -104,7 +106,7 @@ func Open(ctx context.Context, path string, o Options) (*File, error) {
 
 // Read is Open for CSV, xlsx or JSON in memory. It never uses the disk, and the File needs no Close.
 func Read(ctx context.Context, name string, data []byte, o Options) (*File, error) {
-	f := newFile(name, o)
+	f := newFile(ctx, name, o)
 	head := decoded(data[:min(len(data), headBytes)])
 	if bytes.HasPrefix(data, []byte(sqliteMagic)) || dumpStart().Match(head) || editedDump().Match(head) {
 		return nil, fault.New(fault.ImportRefused, "Import it with the command: aergo import FILE", "%s is a database or a dump, not a table", f.Draft.From)
@@ -116,7 +118,10 @@ func Read(ctx context.Context, name string, data []byte, o Options) (*File, erro
 	return f, nil
 }
 
-func newFile(path string, o Options) *File {
+func newFile(ctx context.Context, path string, o Options) *File {
+	if o.Dialect == 0 && compatmode.Of(ctx) == compatmode.FirstRelease { // a draft for a ledger that does not exist yet
+		o.Dialect, o.verbatim = 1, true
+	}
 	o.Dialect = cmp.Or(o.Dialect, 2)
 	return &File{options: o, Draft: &Draft{From: filepath.Base(path), Contract: o.contract(path), Dialect: o.Dialect}}
 }

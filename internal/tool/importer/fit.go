@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -21,6 +22,9 @@ import (
 // ledger runs.
 func (o *Options) Target(ctx context.Context, r *repo.Repository, branch, path string) (err error) {
 	if o.Deployed, err = deployed(r, branch, o.contract(path)); err != nil {
+		return err
+	}
+	if o.verbatim, err = compatmode.Applies(ctx, r.Ledger()); err != nil {
 		return err
 	}
 	engine, err := r.Ledger().CurrentEngine()

@@ -195,6 +195,7 @@ func (s *sender) table(ctx context.Context, t *Table) error {
 			return fault.New(fault.ImportRefused, "Wait until the file is complete, and repeat the command.", "%s has grown while it was read", t.From)
 		}
 		fate := t.Plan.fates[n]
+		number, numbered := t.Plan.numbers[n]
 		switch {
 		case fate == Repeated:
 			s.count(func(l *Loaded) { l.Repeated++ })
@@ -202,8 +203,8 @@ func (s *sender) table(ctx context.Context, t *Table) error {
 		case fate == Skipped:
 			s.count(func(l *Loaded) { l.Skipped++ })
 			return nil
-		case t.Counted() && fate == Updated:
-			row[0] = t.Plan.numbers[n]
+		case numbered:
+			row[0] = number
 		case t.Counted():
 			row[0], next = next, next+1
 		}

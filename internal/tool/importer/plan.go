@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/decimal"
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -26,7 +27,7 @@ type Plan struct {
 	fates []Fate // by row of the file
 	// If the key counts the rows:
 	next    int64         // the number of the first new row
-	numbers map[int]int64 // by row of the file: the number of the stored row that it updates
+	numbers map[int]int64 // by row of the file: the number of the stored row that it updates, or of the deleted one that it restores
 }
 
 // Fate is what becomes of a row of the file.
@@ -65,10 +66,33 @@ type matcher interface {
 }
 
 // plan reads the stored rows and those of the file, and sets t.Plan.
-func (f *File) plan(ctx context.Context, r *repo.Repository, o LoadOptions, t *Table) (err error) {
+func (f *File) plan(ctx context.Context, r *repo.Repository, o LoadOptions, t *Table) error {
+	engine, err := r.Ledger().CurrentEngine()
+	if err != nil {
+		return err
+	}
+	addsColumn := slices.ContainsFunc(t.Columns, func(c Column) bool { return c.added })
+	mayAlign := engine == 1 && t.Counted() && t.Exists && !addsColumn && o.Other != Append && o.Other != Replace
+	if mayAlign && compatmode.Of(ctx) == compatmode.FirstRelease {
+		return f.planByPosition(ctx, r, o, t)
+	}
+
+	m, err := f.matchRows(ctx, r, o, t)
+	if err != nil {
+		return err
+	}
+	refusal := m.finish()
+	if refusal != nil && mayAlign {
+		return f.planByPosition(ctx, r, o, t)
+	}
+	return refusal
+}
+
+// matchRows begins t.Plan, and gives each row of the file its fate.
+func (f *File) matchRows(ctx context.Context, r *repo.Repository, o LoadOptions, t *Table) (m matcher, err error) {
 	p := &Plan{Sums: make([]decimal.Decimal, len(t.Columns)), fates: make([]Fate, 0, t.Rows)}
 	t.Plan, t.appends = p, o.Other == Append
-	var m matcher = &byKey{Table: t, other: o.Other, stored: map[uint64]uint64{}}
+	m = &byKey{Table: t, other: o.Other, stored: map[uint64]uint64{}}
 	if t.Counted() {
 		m, err = matchByValues(r, o, t)
 	}
@@ -76,7 +100,7 @@ func (f *File) plan(ctx context.Context, r *repo.Repository, o LoadOptions, t *T
 		err = f.eachStored(ctx, r, o.Branch, t, m.addStored)
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	summed := make([]bool, len(t.Columns))
 	for i := range summed {
@@ -100,10 +124,7 @@ func (f *File) plan(ctx context.Context, r *repo.Repository, o LoadOptions, t *T
 		}
 		return err
 	})
-	if err != nil {
-		return err
-	}
-	return m.finish()
+	return m, err
 }
 
 // eachStored reads a table of the ledger in the order of its key, with NULL in the columns that it does not have yet.

@@ -105,7 +105,7 @@ func (s *sheetSource) target(single bool, names ...string) *sqlcontract.Table {
 
 // optionsFor returns the options for a file of a deployed table, which may be nil.
 func (s *sheetSource) optionsFor(kept *sqlcontract.Table) (o tablefile.Options, err error) {
-	if o = (tablefile.Options{Format: s.Format, Progress: s.Progress}); kept != nil {
+	if o = (tablefile.Options{Format: s.Format, Verbatim: s.verbatim, Progress: s.Progress}); kept != nil {
 		known := slicesx.Set(slicesx.Map(kept.Columns, func(c sqlcontract.Column) string { return plainName(c.Name) }))
 		o.Expects = func(name string) bool { return known[plainName(name)] }
 		o.Earlier, err = rememberedFormat(s.Deployed.Source, kept.Name)
@@ -161,7 +161,9 @@ func (s *sheetSource) columns(d *Draft, t *Table, kept *sqlcontract.Table) error
 			return fault.New(fault.ImportRefused, "", "the name of column %d of %s %s", i+1, t.From, bad)
 		}
 		c, deployed, want := Column{From: strings.TrimSpace(header[i]), Name: name, Type: "TEXT", field: i}, columnNamed(kept, name), sqlvalue.Type{}
-		if c.From == "" && t.sheet.Empty(i) && deployed == nil && !t.sheet.Headless {
+		unused := c.From == "" && t.sheet.Empty(i) && deployed == nil && !t.sheet.Headless
+		draftsAll := s.verbatim && kept == nil
+		if unused && !draftsAll {
 			continue
 		}
 		if c.stated = s.statedType(t, &c); deployed != nil && !s.retypes(t, &c, *deployed) {

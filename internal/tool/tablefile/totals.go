@@ -31,7 +31,7 @@ const (
 // whyNoRow says why a line below the header is no row of the table, or returns "". last is set if no line with content follows.
 func (t *Table) whyNoRow(r record, last bool) (why string, err error) {
 	switch {
-	case t.keys != nil, t.width == 1:
+	case t.keys != nil, t.width == 1, t.options.Verbatim:
 		return "", nil
 	case !t.Headless && len(r.fields) >= len(t.Columns) && slices.EqualFunc(r.fields[:len(t.Columns)], t.Columns, func(f Field, name string) bool { return f.Text == name }):
 		return headerAgain, nil

@@ -125,14 +125,22 @@ func (w *rewriter) hasParameter(name string) bool {
 	})
 }
 
-// allUsed fails if no parameter has taken some argument.
+// allUsed fails if no parameter has taken some argument. Dialect 1 allows spare names, so that several statements can
+// share one list of arguments.
 func (w *rewriter) allUsed() error {
-	k := slices.Index(w.used, false)
-	if k < 0 {
-		return nil
+	for k, used := range w.used {
+		if used {
+			continue
+		}
+		n, named := w.given[k].(ir.Named)
+		if !named {
+			return fault.New(fault.ArgumentMismatch, "", "the statement got %d values, but has no parameter for value %d", len(w.given), k+1)
+		}
+		first := w.named[aergosql.Fold(n.Name)]
+		givenTwice := first > 0 && w.used[first-1]
+		if w.dialect > 1 || givenTwice {
+			return fault.New(fault.ArgumentMismatch, "", "no parameter of the statement takes the argument %s, or it is given twice", n.Name)
+		}
 	}
-	if n, named := w.given[k].(ir.Named); named {
-		return fault.New(fault.ArgumentMismatch, "", "no parameter of the statement takes the argument %s, or it is given twice", n.Name)
-	}
-	return fault.New(fault.ArgumentMismatch, "", "the statement got %d values, but has no parameter for value %d", len(w.given), k+1)
+	return nil
 }

@@ -41,6 +41,7 @@ func (e States) Open(ctx context.Context, now func() *Stored, past Past, sql str
 	}
 
 	o, key := &opening{Rows: Rows{ctx: ctx}, original: sql, cache: e.Cache}, keyOf(sql, args)
+	key.unbound = sqltype.SkipsBinding(o.ctx)
 	o.asker = access.Query{Context: ctx, Access: past.Access, Index: e.Index}
 	if contract, known := e.Cache.contracts.Get(sql); known {
 		err = with(func(on Source) error { return o.repeat(o.restrict(on), contract, key, args) })
