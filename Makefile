@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer container needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: frontend frontend-bundles frontend-check build quick test race served processes limits spreadsheet judges applications regression evm languages starlark modules engines released freeze other-sqlite kills drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
+.PHONY: frontend frontend-bundles frontend-check build quick test race served processes limits spreadsheet judges applications regression evm languages starlark modules engines released released-stories released-replication freeze other-sqlite kills drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -106,7 +106,8 @@ engines: ## ledgers on other S3 engines, behind a proxy that spoils requests
 
 # See docs/reference/compatibility.md. The package is found by a file of its own, so it may move.
 FROZEN = ./$(dir $(shell find internal -name frozen_test.go))
-RELEASED ?= 8e4403e7
+FIRST_RELEASE = 8e4403e7
+LATER_RELEASES = 7b43f767
 COMMITS ?= $(HOME)/.cache/aergo/commits
 
 # The source of a commit with its program. This needs the Git history.
@@ -115,14 +116,26 @@ $(COMMITS)/%/bin/aergo:
 	rm -rf $(COMMITS)/$* && mkdir -p $(COMMITS)/$* && git archive $* | tar -x -C $(COMMITS)/$*
 	go -C $(COMMITS)/$* build -o bin/aergo ./cmd/aergo
 
-released: $(COMMITS)/$(RELEASED)/bin/aergo ## builds the released commit, and replicates with it in both directions
-	AERGO_RELEASED=$(COMMITS)/$(RELEASED) go test -count=1 -run 'TestReplicateWithRelease|TestTheFirstReleaseMeets' -v $(FROZEN)
+# The scripts, guides and Go examples of a commit, with the files that they read.
+$(COMMITS)/%/stories.zip: $(COMMITS)/%/bin/aergo
+	git archive -9 -o $@ $* internal/cli/testdata/script examples clients README.md docs/how-to/embed.md \
+	  '*/templates/shop.sql' '*/function/testdata/sample.wasm' ':!clients/testdata' ':!clients/*.go' ':!examples/branchbench' \
+	  $$(git grep -lE '^```console|^func Example' $* -- '*.md' '*_test.go' ':!internal' | cut -d: -f2)
+
+released: released-stories released-replication ## checks that the programs of each release keep working
+
+released-stories: ## plays the scripts, guides and Go examples of the releases; STORY=1.1/script/json selects some
+	AERGO_ALL_STORIES=1 go test -count=1 -p 1 -timeout 1h -run 'TestReleasedStories/$(STORY)' ./internal/cli $(FROZEN)
+
+released-replication: $(patsubst %,$(COMMITS)/%/bin/aergo,$(FIRST_RELEASE) $(LATER_RELEASES)) ## builds each release, and replicates with it in both directions
+	AERGO_FIRST_RELEASE=$(COMMITS)/$(FIRST_RELEASE) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' \
+	  go test -count=1 -run 'TestReplicateWithRelease|TestTheFirstReleaseMeets' -v $(FROZEN)
 
 # It only adds files. The line of a new golden vector goes to the end of testdata/SHA256SUMS by hand.
 freeze: ## records what a new release promises: make freeze RELEASE=1.1 COMMIT=HASH
 	@[ -n '$(RELEASE)' ] && [ -n '$(COMMIT)' ] || { echo 'Name the new release and its commit: make freeze RELEASE=1.1 COMMIT=HASH'; exit 1; }
 	@! grep -qF '  testdata/releases/$(RELEASE)/' testdata/SHA256SUMS || { echo 'Release $(RELEASE) is recorded, and what is released does not change.'; exit 1; }
-	c=$$(git rev-parse --verify '$(COMMIT)^{commit}') && $(MAKE) $(COMMITS)/$$c/bin/aergo && \
+	c=$$(git rev-parse --verify '$(COMMIT)^{commit}') && $(MAKE) $(COMMITS)/$$c/bin/aergo $(COMMITS)/$$c/stories.zip && \
 	  AERGO_FREEZE=$(COMMITS)/$$c AERGO_RELEASE='$(RELEASE)' go test -count=1 -run TestRecordRelease $(FROZEN)
 	go test -count=1 $(FROZEN)
 

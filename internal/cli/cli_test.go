@@ -123,9 +123,10 @@ func scripts() testscript.Params {
 }
 
 // storyEnv returns the environment of a story that is no script, and starts its worker.
-func storyEnv(t *testing.T) []string {
+func storyEnv(t *testing.T, extra ...string) []string {
 	t.Helper()
 	env := append(os.Environ(), "AERGO_KEY=", "TZ=UTC", "AWS_EC2_METADATA_DISABLED=true")
+	env = append(env, extra...)
 	vars, stop, err := startWorker(append(slices.Clip(env), "GOMAXPROCS=1"))
 	if err != nil {
 		t.Fatal(err)

@@ -64,9 +64,9 @@ type job struct {
 // stepTimeout bounds the wait for a command, for the output of a job, and for an eventual result.
 const stepTimeout = 2 * time.Minute
 
-func newStage(t *testing.T, example string) *stage {
+func newStage(t *testing.T, example string, env ...string) *stage {
 	s := &stage{T: t, root: t.TempDir(), people: map[string]*person{}, actual: map[string]string{}, shown: map[string]string{}}
-	s.env, s.running = storyEnv(t), awaitProcesses(t)
+	s.env, s.running = storyEnv(t, env...), awaitProcesses(t)
 	s.turnTo("$ ")
 	s.check(os.CopyFS(s.last.home, os.DirFS(example)))
 	return s
@@ -110,16 +110,17 @@ var (
 	showsFailure = lazyregexp.New(`^✗|^ERROR:|\n✗ AG|  CONFLICT  `)
 )
 
-// play runs the command of a line and returns its output.
-func (s *stage) play(line, want string, eventually bool) string {
-	command := s.turnTo(line)
+// play runs the command of a step and returns its output. The error is a failure that the page does not show.
+// An eventual step is repeated until isDone accepts its output.
+func (s *stage) play(step guideStep, isDone func(output string) bool) (string, error) {
+	command, want := s.turnTo(step.command), step.want
 	if m := killJob().FindStringSubmatch(command); m != nil {
 		s.last.jobs[m[2][0]-'1'].stop(m[1] != "")
-		return ""
+		return "", nil
 	}
 	s.needProgram(command)
 	if command, isJob := strings.CutSuffix(command, " &"); isJob {
-		return s.start(command, strings.Count(want, "\n"))
+		return s.start(command, strings.Count(want, "\n")), nil
 	}
 	deadline := time.Now().Add(stepTimeout)
 	if os.Getenv("UPDATE") != "" { // the output on the page may be outdated
@@ -127,13 +128,13 @@ func (s *stage) play(line, want string, eventually bool) string {
 	}
 	for ; ; time.Sleep(100 * time.Millisecond) {
 		out, err := s.run(command)
-		if eventually && steady(out) != steady(want) && time.Now().Before(deadline) {
+		if step.eventually && !isDone(out) && time.Now().Before(deadline) {
 			continue
 		}
-		if err != nil && !showsFailure().MatchString(want) {
-			s.Fatalf("%s%v\n%s", line, err, out)
+		if showsFailure().MatchString(want) {
+			return out, nil
 		}
-		return out
+		return out, err
 	}
 }
 
@@ -144,7 +145,7 @@ func (s *stage) needProgram(command string) {
 	if err == nil && program == "python3" {
 		err = exec.Command(program, "-c", "import cryptography").Run()
 	}
-	if err != nil && !slices.Contains([]string{"cd", "for"}, program) && !strings.ContainsAny(program, "=/") {
+	if err != nil && !slices.Contains([]string{"cd", "for", "until"}, program) && !strings.ContainsAny(program, "=/") {
 		tier.Missing(s, fmt.Sprintf("%s, or a package for it (%v)", program, err))
 	}
 }

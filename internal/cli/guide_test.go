@@ -34,33 +34,41 @@ import (
 func TestDocs(t *testing.T) {
 	tier.Needs(t)
 	t.Parallel()
-	pages := []string{"../../README.md"}
-	for _, dir := range []string{"../../docs", "../../examples"} {
-		err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-			if err == nil && filepath.Ext(path) == ".md" && d.Name() != "testing.md" { // package contracttest plays that one
-				pages = append(pages, path)
-			}
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	played := 0
-	for _, path := range pages {
+	for _, name := range guidesIn(t, "../..") {
+		path := filepath.Join("../..", name)
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if strings.Contains(string(text), "\n```console\n") {
-			played++
-			t.Run(strings.TrimPrefix(strings.TrimPrefix(filepath.ToSlash(path), "../../"), "docs/how-to/"), func(t *testing.T) { playPage(t, path, string(text)) })
-		}
-	}
-	if played < 20 {
-		t.Errorf("only %d pages have commands", played)
+		t.Run(strings.TrimPrefix(name, "docs/how-to/"), func(t *testing.T) { playPage(t, path, string(text)) })
 	}
 }
+
+// guidesIn returns the pages of a source tree that have commands, relative to its root.
+func guidesIn(t *testing.T, root string) (pages []string) {
+	tree := os.DirFS(root)
+	visit := func(name string, d fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(name) != ".md" || d.Name() == "testing.md" { // package contracttest plays that one
+			return err
+		}
+		text, err := fs.ReadFile(tree, name)
+		if hasCommands(string(text)) {
+			pages = append(pages, name)
+		}
+		return err
+	}
+	for _, top := range []string{"README.md", "docs", "examples"} {
+		if err := fs.WalkDir(tree, top, visit); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if len(pages) < 20 {
+		t.Errorf("only %d pages have commands", len(pages))
+	}
+	return pages
+}
+
+func hasCommands(text string) bool { return strings.Contains(text, "\n```console\n") }
 
 const newStory = "<!-- new story -->\n"
 
@@ -81,7 +89,7 @@ func playPage(t *testing.T, path, text string) {
 		}
 	})
 	for i, story := range stories {
-		if !strings.Contains(story, "\n```console\n") {
+		if !hasCommands(story) {
 			continue
 		}
 		t.Run(strconv.Itoa(i+1), func(t *testing.T) {
@@ -92,17 +100,30 @@ func playPage(t *testing.T, path, text string) {
 				t.Skip("it needs the EVM module and solc: make evm")
 			}
 			t.Parallel()
-			example := "examples/bank"
-			if named := exampleFolder().FindString(filepath.ToSlash(path) + " " + story); named != "" {
-				example = named
-			}
-			stories[i] = playStory(newStage(t, filepath.Join("../..", example)), story)
+			s := newStage(t, filepath.Join("../..", exampleOf(path, story)))
+			stories[i] = playStory(s, story, s.compareWithPage)
 		})
 	}
 }
 
-// playStory plays a part of a page, and returns it with the present output.
-func playStory(s *stage, story string) string {
+// exampleOf returns the folder in a copy of which a story starts.
+func exampleOf(path, story string) string {
+	if named := exampleFolder().FindString(filepath.ToSlash(path) + " " + story); named != "" {
+		return named
+	}
+	return "examples/bank"
+}
+
+// A guideStep is a command of a console block.
+type guideStep struct {
+	line       int    // in the story, from 1
+	command    string // with its prompt
+	want       string // the output that the page shows
+	eventually bool
+}
+
+// playStory gives each command of a part of a page to play. It returns that part with the outputs that play returns.
+func playStory(s *stage, story string, play func(guideStep) string) string {
 	var result strings.Builder
 	lines, eventually := strings.SplitAfter(story, "\n"), false
 	for i := 0; i < len(lines); i++ {
@@ -123,15 +144,15 @@ func playStory(s *stage, story string) string {
 			s.writeFile(name, strings.Join(block, ""))
 		}
 		if info == "console" {
-			block, eventually = playBlock(s, block, eventually), false
+			block, eventually = playBlock(s, block, guideStep{line: first + 1, eventually: eventually}, play), false
 		}
 		result.WriteString(strings.Join(block, "") + strings.Join(lines[i:min(i+1, len(lines))], ""))
 	}
 	return result.String()
 }
 
-// playBlock plays the lines of a console block, and returns them with the present output.
-func playBlock(s *stage, block []string, eventually bool) (now []string) {
+// playBlock plays the lines of a console block, which begins at step.line, and returns them with the present output.
+func playBlock(s *stage, block []string, step guideStep, play func(guideStep) string) (now []string) {
 	for len(block) > 0 {
 		if !prompt().MatchString(block[0]) {
 			s.Fatalf("a console block must begin with a prompt: %s", block[0])
@@ -140,19 +161,34 @@ func playBlock(s *stage, block []string, eventually bool) (now []string) {
 		for end < len(block) && !prompt().MatchString(block[end]) {
 			end++
 		}
-		want := strings.Join(block[1:end], "")
-		got := s.play(block[0], want, eventually)
-		if s.learn(got, want); steady(got) == steady(want) {
-			got = want
-		} else if got = s.asShown(got); os.Getenv("UPDATE") == "" {
-			s.Errorf("%s%s\nbut the page says\n%s", block[0], got, want)
-		}
+		step.command, step.want = block[0], strings.Join(block[1:end], "")
+		got := play(step)
+		step.line += end
 		if got != "" && !strings.HasSuffix(got, "\n") {
 			got += "\n"
 		}
 		now, block = append(now, block[0], got), block[end:]
 	}
 	return now
+}
+
+// compareWithPage plays a step, which must print what the page shows. It returns the output for an update.
+func (s *stage) compareWithPage(step guideStep) string {
+	isShown := func(got string) bool { return steady(got) == steady(step.want) }
+	got, err := s.play(step, isShown)
+	if err != nil {
+		s.Fatalf("%s%v\n%s", step.command, err, got)
+	}
+	s.learn(got, step.want)
+	if isShown(got) {
+		return step.want
+	}
+
+	got = s.asShown(got)
+	if os.Getenv("UPDATE") == "" {
+		s.Errorf("%s%s\nbut the page says\n%s", step.command, got, step.want)
+	}
+	return got
 }
 
 // changing has the parts of an output that differ from run to run.

@@ -78,7 +78,7 @@ CREATE ACTION weigh() PUBLIC AS BEGIN INSERT INTO sack SELECT 0, coalesce(sum(ki
 
 // TestTheFirstReleaseMeetsAnEncryptedBucket uses a ledger of engine 1, to which release 1.0 would otherwise append plaintext.
 func TestTheFirstReleaseMeetsAnEncryptedBucket(t *testing.T) {
-	_, program := built(t, "AERGO_RELEASED", "released")
+	_, program := built(t, "AERGO_FIRST_RELEASE", "released")
 	s := unpack(t)
 	s.ok("-C shop store attach ../encrypted --encrypt")
 	s.with(program).tooOld("clone encrypted copy")
@@ -87,7 +87,7 @@ func TestTheFirstReleaseMeetsAnEncryptedBucket(t *testing.T) {
 
 // TestTheFirstReleaseMeetsEngine2 shows the program of release 1.0 a new and an upgraded ledger in every form.
 func TestTheFirstReleaseMeetsEngine2(t *testing.T) {
-	_, program := built(t, "AERGO_RELEASED", "released")
+	_, program := built(t, "AERGO_FIRST_RELEASE", "released")
 	s := unpack(t)
 	old := s.with(program)
 	old.ok("clone shop early")

@@ -25,6 +25,7 @@ import (
 //	source.txt   its JSON, CBOR and TOML records, and the routes, metrics and flags that only its source shows
 //	names.txt    its commands, flags, routes and outputs, as the running program showed them
 //	folders.zip  the folders that the story left behind
+//	stories.zip  its scripts, guides and Go examples: see package released
 
 // releases returns the folders of all recorded releases.
 func releases(t *testing.T) []string {
@@ -72,6 +73,7 @@ func TestRecordRelease(t *testing.T) {
 		"source.txt": []byte(strings.Join(sourceLines(module), "\n") + "\n"),
 		"names.txt":  []byte(strings.Join(s.names(source), "\n") + "\n"),
 	}
+	files["stories.zip"] = must(os.ReadFile(filepath.Join(source, "stories.zip")))
 	files["folders.zip"] = s.pack(keptFolders...)
 	if t.Failed() {
 		return

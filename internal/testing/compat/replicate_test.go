@@ -3,27 +3,39 @@ package compat_test
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/keys"
 )
 
-// TestReplicateWithRelease lets this code and the program of a release exchange a ledger, each of them once as the server.
+// TestReplicateWithRelease lets this code and the program of each release exchange a ledger, each of them once as the server.
 func TestReplicateWithRelease(t *testing.T) {
-	_, program := built(t, "AERGO_RELEASED", "released")
-	for name, sides := range map[string][2]string{"the release serves": {program, ""}, "this code serves": {"", program}} {
-		t.Run(name, func(t *testing.T) {
+	firstRelease, _ := built(t, "AERGO_FIRST_RELEASE", "released")
+	laterReleases := strings.Fields(os.Getenv("AERGO_LATER_RELEASES"))
+	if want := len(releases(t)) - 1; len(laterReleases) != want {
+		t.Fatalf("LATER_RELEASES in the Makefile must name %d commits, one for each recorded release after the first", want)
+	}
+
+	for _, source := range append(laterReleases, firstRelease) {
+		program := filepath.Join(source, "bin", "aergo")
+		t.Run(filepath.Base(source)+" serves", func(t *testing.T) {
 			t.Parallel()
-			s := newShell(t)
-			replicate(s.with(sides[0]), s.with(sides[1]))
+			today := newShell(t)
+			replicate(today.with(program), today)
+		})
+		t.Run(filepath.Base(source)+" clones", func(t *testing.T) {
+			t.Parallel()
+			today := newShell(t)
+			today.engine1 = source == firstRelease
+			replicate(today, today.with(program))
 		})
 	}
 }
 
 // replicate lets first make and serve a ledger, and second replicate and continue it.
 func replicate(first, second shell) {
-	first.engine1 = first.program == ""
 	first.play(func(string, []byte) {}, "story.txt")
 	id := first.field("-C shop dd verify", "ledger")
 	agree := func(dir string) {
