@@ -93,14 +93,14 @@ func (r *Repository) untilClosed(ctx context.Context) (context.Context, context.
 	}
 }
 
-// interruptible is untilClosed for a method that returns an error. The method defers finish, which adds ErrClosed to
-// the error if Close has interrupted it.
+// interruptible is untilClosed for a method that returns an error. The method defers finish, which reports an
+// interruption by Close as ErrClosed.
 func (r *Repository) interruptible(ctx context.Context) (_ context.Context, finish func(*error)) {
 	ctx, release := r.untilClosed(ctx)
 	return ctx, func(err *error) {
 		release()
-		if closed := r.checkOpen(); closed != nil && *err != nil && !errors.Is(*err, ErrClosed) {
-			*err = errors.Join(closed, *err)
+		if closed := r.checkOpen(); closed != nil && errors.Is(*err, context.Canceled) {
+			*err = closed
 		}
 	}
 }
