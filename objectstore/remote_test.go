@@ -179,7 +179,7 @@ func TestSpoiledBucket(t *testing.T) {
 	one, err := attach(vfs.NewMem(), machine("one", b))
 	must(t, err)
 	large := make([]byte, 600_000) // its file is an object of its own
-	rng := rand.New(rand.NewPCG(1, 1))
+	rng := rand.New(rand.NewPCG(seed.New(t), 1))
 	for i := range large {
 		large[i] = byte(rng.Uint32())
 	}
@@ -197,7 +197,7 @@ func TestSpoiledBucket(t *testing.T) {
 		whole, err := b.Get(t.Context(), name)
 		must(t, err)
 		spoiled := bytes.Clone(whole)
-		spoiled[rand.IntN(len(spoiled))] ^= 1
+		spoiled[rng.IntN(len(spoiled))] ^= 1
 		b.Set(name, spoiled)
 		two, err := openFar(vfs.NewMem(), machine("two", b))
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -95,8 +96,10 @@ func TestFullNodesAndNamedNodes(t *testing.T) {
 			t.Fatalf("newer jobs have moved ledger %s", id.Short())
 		}
 	}
-	rand.Shuffle(len(jobs), func(i, j int) { jobs[i], jobs[j] = jobs[j], jobs[i] })
-	if !maps.EqualFunc(placed, Place(shuffled(members), jobs), slices.Equal) {
+	random := rand.New(rand.NewPCG(seed.New(t), 0))
+	random.Shuffle(len(jobs), func(i, j int) { jobs[i], jobs[j] = jobs[j], jobs[i] })
+	random.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
+	if !maps.EqualFunc(placed, Place(members, jobs), slices.Equal) {
 		t.Error("the order of the rows matters")
 	}
 }
