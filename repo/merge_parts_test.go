@@ -59,10 +59,13 @@ func TestMergeInParts(t *testing.T) {
 
 // TestPartsChangeNoRow draws histories with branches and merges twice: with the usual
 // budget, and with one that has room for one transaction. All branches hold the same.
+//
+// All merges are replays. Otherwise the small budget would turn a merge back into a merge by cell, which brings several
+// transactions in one block, and no later merge could split that block.
 func TestPartsChangeNoRow(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	manyTimes(t, 2, func(t *testing.T, seed uint64) {
+	play := func(t *testing.T, seed uint64) {
 		wide, tight := begin(t, fixed(seed)), begin(t, fixed(seed))
 		tight.SetBudget(1, 1)
 		both := func(do func(s *story)) { do(wide); do(tight) }
@@ -84,7 +87,7 @@ func TestPartsChangeNoRow(t *testing.T) {
 						t.Fatal(err)
 					}
 				case kind < 3:
-					s.merge(from, name, repo.MergeOptions{})
+					s.replay(from, name, repo.MergeOptions{})
 				default:
 					_, _ = s.Call(ctx, s.key, call) // refused or not, as the rows will say
 				}
@@ -96,7 +99,9 @@ func TestPartsChangeNoRow(t *testing.T) {
 		}
 		tight.SetBudget(sqlcontract.BlockGas, sqlcontract.BlockBytes)
 		both(func(s *story) { s.verify() })
-	})
+	}
+	t.Run("a merge back is merged into a third branch", func(t *testing.T) { play(t, 108576595955036) })
+	manyTimes(t, 2, play)
 }
 
 // stopped is a context that ends when the head of main has moved.

@@ -46,6 +46,10 @@ func TestRandomMergesOfSchemas(t *testing.T) {
 		tier.Slow(t)
 		play(t, 58101447183323)
 	})
+	t.Run("a strict merge back meets a renamed table", func(t *testing.T) {
+		tier.Slow(t)
+		play(t, 178318369684559)
+	})
 	manyTimes(t, tier.Rounds(1, 4), play)
 }
 
@@ -282,8 +286,10 @@ func (m *schemaModel) combine(into string) {
 		}
 		return
 	}
-	// After an exclusion, no merge may be able to give the rows of a source that contains the target.
-	cannotMatch := m.partial && code(err) == fault.ReplayDiffers
+	// After an exclusion, no merge may be able to give the rows of a source that contains the target. A strict merge can stop
+	// without one: the source's older calls may not fit the target's schema, and no merge by cell takes the replay's place.
+	mustReplay := way == "strict merge" && m.contains(from, into)
+	cannotMatch := (m.partial || mustReplay) && code(err) == fault.ReplayDiffers
 	if cannotMatch || slices.Contains([]string{fault.NotMergeableByCell, fault.NothingToPick, fault.NotPickable, fault.NotRebasable}, code(err)) {
 		if mustBlock(m.story, into).ID != before {
 			m.Fatalf("%s has moved, although the %s failed: %v", into, way, err)
@@ -298,6 +304,20 @@ func (m *schemaModel) combine(into string) {
 	m.included, m.excluded = m.included+res.Included, m.excluded+res.Excluded
 	m.partial = m.partial || res.Excluded > 0 || way == "pick one"
 	m.check(m.on(into), m.on(from))
+}
+
+// contains reports whether the history of source has the head of target.
+func (m *schemaModel) contains(source, target string) bool {
+	head := mustBlock(m.story, target).ID
+	for b, err := range m.Ledger().History().Walk(false, mustBlock(m.story, source).ID) {
+		if err != nil {
+			m.Fatal(err)
+		}
+		if b.ID == head {
+			return true
+		}
+	}
+	return false
 }
 
 // check compares a branch with the model, and with the branch whose work it has got.
