@@ -142,6 +142,8 @@ func (w *brute) afterLooking(name string, c repo.Call) repo.Call {
 	if err != nil {
 		w.Fatal(err)
 	}
+	defer open.Rollback() // or the next call waits for its locks
+
 	t := w.versions[0][w.rng.IntN(2)]
 	var named []any
 	for name, v := range c.Args {
@@ -315,7 +317,7 @@ func (w *brute) plain(name string, theirs *bruteBlock, noFF, nothing bool, m rep
 		kind = "up to date"
 	case !noFF && w.forward(name, ours, theirs):
 		kind, w.heads[name] = "fast-forward", theirs
-	case nothing:
+	case nothing && theirs.before[ours]: // branches that both have blocks of their own are always joined
 		kind = "up to date"
 	}
 	if kind != "" {
@@ -326,20 +328,6 @@ func (w *brute) plain(name string, theirs *bruteBlock, noFF, nothing bool, m rep
 	}
 	w.kinds[kind]++
 	return kind != ""
-}
-
-// crossed tells whether a merge without new calls makes a block without transactions. It must if a row of a call that both sides
-// have judged differs, and it may only if the sides differ at all.
-func (w *brute) crossed(ours, theirs *bruteBlock) (must, may bool) {
-	if ours.before[theirs] || theirs.before[ours] {
-		return false, false
-	}
-	for _, t := range offered(theirs, ours) {
-		for key := range t.rows {
-			must = must || ours.version == theirs.version && !slices.Equal(ours.state[key], theirs.state[key])
-		}
-	}
-	return must, ours.version != theirs.version || !maps.Equal(ours.roles, theirs.roles) || !maps.EqualFunc(ours.state, theirs.state, slices.Equal[anyRow])
 }
 
 // automatic merges by the plain replay. The result is what the same calls give one after
@@ -357,10 +345,6 @@ func (w *brute) automatic(name, from string) {
 	}
 	m, err := w.AllowChanged().Merge(ctx, producer, from, repo.MergeOptions{Into: name, Strict: strict, NoFF: noFF, Disclose: true})
 	nothing := !slices.ContainsFunc(offered(theirs, ours), func(t bruteTx) bool { return ours.seen[t.once] != t.id })
-	if must, may := w.crossed(ours, theirs); nothing && (must || may && m.Kind == "automatic") {
-		nothing = false
-		w.kinds["crossed"]++
-	}
 	if w.plain(name, theirs, noFF, nothing, m, err) {
 		return
 	}
