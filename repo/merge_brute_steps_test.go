@@ -269,6 +269,10 @@ func (w *brute) upgrade(name string, version int) {
 	b := w.next(name, w.heads[name])
 	t := bruteTx{id: res.Transaction.String(), once: res.Transaction.String(), who: "alice", kind: "deploy", verdict: "failed", version: version, replaces: b.version}
 	t.call = func(branch string) error {
+		if version == t.replaces { // it has no change to bring
+			return nil
+		}
+
 		c, _, err := w.Ledger().Contract(branch, "s")
 		if err == nil && c.Source != w.source(version) && c.Source != w.source(t.replaces) {
 			return errors.New("another version is in force")

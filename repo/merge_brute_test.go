@@ -57,6 +57,7 @@ func TestBruteMerges(t *testing.T) {
 	t.Run("a deploy without a change meets another version", func(t *testing.T) { play(t, 7035807015920) })
 	t.Run("a call is picked after it has replaced its twin", func(t *testing.T) { play(t, 40583534064439) })
 	t.Run("diverged branches have the same calls", func(t *testing.T) { play(t, 25765604539882) })
+	t.Run("a deploy without a change is repeated by itself", func(t *testing.T) { play(t, 165698175376701) })
 	manyTimes(t, 8, play)
 	t.Logf("%v", kinds)
 }
