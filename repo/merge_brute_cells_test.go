@@ -28,6 +28,7 @@ type cellMerge struct {
 // "theirs", or a row with one cell, the value.
 func (w *brute) cells(name string, ours, theirs *bruteBlock, chosen map[string]any) (m cellMerge) {
 	m.block = bruteBlock{state: maps.Clone(ours.state), version: ours.version, roles: maps.Clone(ours.roles)}
+	m.block.earlier = ours.earlier
 	for _, t := range offered(theirs, ours) {
 		if t.kind != "deploy" && t.kind != "role" || ours.seen[t.once] != "" {
 			continue
@@ -160,6 +161,7 @@ func (w *brute) byCell(name, from string) {
 	made := func() {
 		b := w.next(name, ours, theirs)
 		b.version, b.roles, b.state = want.block.version, want.block.roles, want.merged
+		b.earlier = want.block.earlier
 		w.tables = w.versions[b.version]
 		counts, mixed := w.counted(ours, theirs, chosen)
 		b.counts, b.mixed = counts, b.mixed || mixed

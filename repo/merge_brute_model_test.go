@@ -67,7 +67,8 @@ type bruteBlock struct {
 	parents      []*bruteBlock
 	before       map[*bruteBlock]bool // ancestors, itself included
 	state        anyState
-	version      int // of the contract in force
+	version      int     // of the contract in force
+	earlier      [3]bool // the versions that it has had before
 	roles        map[string]bool
 	seen         map[string]string  // once: id
 	verdicts     map[string]string  // once: ok, failed, excluded

@@ -247,9 +247,14 @@ func (w *brute) deployed(b *bruteBlock, t bruteTx) bool {
 	if t.version == t.replaces { // a replayed deploy brings only what it has changed
 		return true
 	}
+	if t.version != b.version && t.replaces != b.version && b.earlier[t.version] {
+		w.verify()
+		w.Skip("the history ends at a deploy that may mix two versions, see TestMergeOfADeployThatTheTargetHasHad")
+	}
 	if t.version != b.version && (t.replaces != b.version || len(w.versions[t.version][0].columns) < len(w.versions[b.version][0].columns)) {
 		return false
 	}
+	b.earlier[b.version] = true
 	b.version, w.tables = t.version, w.versions[t.version]
 	for key, row := range b.state {
 		b.state[key] = w.wide(key, row)
@@ -367,12 +372,12 @@ func (w *brute) automatic(name, from string) {
 		}
 		v := m.Verdicts[i]
 		i++
+		t.rows = w.replayed(b, t, v, name)
 		if v.Included && serial != "" || !v.Included && serial != "" && v.Code[:4] != "AG05" && v.Code != "AG0434" && t.kind != "patch" {
 			if err := t.call(serial); (err == nil) != v.Included {
 				w.Fatalf("%s is included %v %s, by itself %v", v.Text, v.Included, v.Code, err)
 			}
 		}
-		t.rows = w.replayed(b, t, v, name)
 		if !v.Included {
 			t.verdict = "excluded"
 			if v.Code == "AG0434" {

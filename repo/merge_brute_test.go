@@ -267,7 +267,7 @@ func (w *brute) source(version int) string {
 		fmt.Fprintf(&actions, "CREATE ACTION del_%s(%s) PUBLIC AS BEGIN DELETE FROM %s WHERE %s; END;\n", t.name, strings.Join(keyParams, ", "), t.name, where)
 		fmt.Fprintf(&actions, "CREATE ACTION again_%s(%s) PUBLIC AS BEGIN DELETE FROM %s WHERE %s; %s END;\n", t.name, all, t.name, where, insert)
 	}
-	// All versions change this action, so two deploys always conflict. The model does not merge sources.
+	// All versions change this action, so two different deploys conflict. The model does not merge sources.
 	fmt.Fprintf(&actions, "CREATE ACTION edition() PUBLIC READONLY RETURNS (n INTEGER) AS BEGIN RETURN %d; END;\n", version)
 	return b.String() + actions.String() + more.String() + `
 CREATE ACTION start() PUBLIC AS BEGIN INSERT INTO tally VALUES (0, 0), (1, 0); END;
@@ -374,6 +374,7 @@ func (w *brute) next(name string, parents ...*bruteBlock) *bruteBlock {
 	head := parents[0]
 	b := &bruteBlock{id: w.head(name), producer: w.owner(name), parents: parents, before: map[*bruteBlock]bool{}, state: maps.Clone(head.state),
 		version: head.version, roles: maps.Clone(head.roles), seen: maps.Clone(head.seen), verdicts: maps.Clone(head.verdicts), counts: maps.Clone(head.counts)}
+	b.earlier = head.earlier
 	for _, p := range parents {
 		maps.Copy(b.before, p.before)
 		b.mixed = b.mixed || p.mixed
