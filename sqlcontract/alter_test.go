@@ -319,6 +319,15 @@ func TestChangeOfType(t *testing.T) {
 	w.replay("", func(int) bool { return true })
 }
 
+func TestConversionReadsANewColumn(t *testing.T) {
+	w := newCRM(t)
+	w.alter("ALTER TABLE invoice ADD fee INTEGER DEFAULT NULL", "ALTER TABLE invoice ALTER fee TYPE INTEGER USING fee + 1")
+	w.alter("ALTER TABLE invoice ADD tax INTEGER, ALTER tax TYPE DECIMAL(8,2) USING coalesce(tax, id)")
+	w.alter("ALTER TABLE invoice ADD note TEXT", "ALTER TABLE invoice ALTER day TYPE TEXT USING coalesce(note, 'open')")
+	w.shows("SELECT id, fee, tax, note, day FROM invoice ORDER BY id", "7 <nil> 7.00 <nil> open", "8 <nil> 8.00 <nil> open")
+	w.replay("", func(int) bool { return true })
+}
+
 func TestChangeOfTypeLosesNothing(t *testing.T) {
 	w := newAlterWorld(t, `DIALECT 2;
 		CREATE TABLE e (id INTEGER PRIMARY KEY, at TIMESTAMP, day TIMESTAMP, fine DECIMAL, price DECIMAL, big INTEGER, said TEXT, took INTERVAL);

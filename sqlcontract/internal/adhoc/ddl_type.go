@@ -40,7 +40,7 @@ func newFill(old, new *ir.Table) fill {
 	return f
 }
 
-// value returns the expression for a column, or "" if it gets a computed default.
+// value returns the expression for a column, or "" if it is new and gets NULL or a computed default.
 func (f fill) value(c ir.Column) string {
 	if value := f.values[c.StoredAs()]; value != "" || c.StoredDefault() == nil && !ir.ColumnStorage(&c).HasDefault {
 		return value
@@ -60,12 +60,22 @@ func (f fill) named(t *ir.Table, expression string) fill {
 	}
 	var list []string
 	for _, c := range t.Columns {
-		if value := f.value(c); value != "" {
+		value := f.value(c)
+		if value == "" && !isComputed(c) && slices.Contains(words, aergosql.Fold(c.Name)) {
+			value = "CAST(NULL AS " + castType(c.Type) + ")" // the draft has added it
+		}
+		if value != "" {
 			list, f.values[c.StoredAs()] = append(list, value+" AS "+aergosql.Name(c.Name)), aergosql.Name(c.Name)
 		}
 	}
 	f.before, f.after, f.table = "(SELECT "+strings.Join(list, ", ")+" FROM "+f.before, f.after+") AS "+aergosql.Name(t.Name), t.Name
 	return f
+}
+
+// isComputed reports whether a column gets a computed value if an INSERT leaves it out.
+func isComputed(c ir.Column) bool {
+	filling := ir.FillingOf(&c)
+	return c.Generated || filling.Computed != "" || filling.Identity != nil
 }
 
 // migration returns the statements of the MIGRATION that the draft needs, or "".
