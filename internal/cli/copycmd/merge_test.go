@@ -143,7 +143,7 @@ func TestRevertRebuildsAFullTextIndex(t *testing.T) {
 
 // A merge of random changes either stops with a reason, or gives a sound file that a clone also gets.
 func TestRandomMerges(t *testing.T) {
-	eachSeed(t, func(s site, rng *rand.Rand) {
+	play := func(s site, rng *rand.Rand) {
 		edit := func(statements int) {
 			_ = s.sqlite3(randomSQL(rng, statements, 10)).Run()
 			s.aergo("track", s.file)
@@ -158,6 +158,9 @@ func TestRandomMerges(t *testing.T) {
 		out, ok := s.try("merge", "other")
 		for i := 0; !ok && strings.Contains(out, "aergo resolve") && i < 3; i++ {
 			out, ok = s.try("resolve", "--theirs")
+			if !ok && strings.Contains(out, "Take the other side") { // their row breaks a constraint here
+				out, ok = s.try("resolve", "--ours")
+			}
 		}
 		if !ok && !strings.Contains(out, fault.NotMergeableByCell) && !strings.Contains(out, "each branch has its own row") {
 			conflicts, _ := s.try("conflicts")
@@ -165,5 +168,9 @@ func TestRandomMerges(t *testing.T) {
 		}
 		s.checkClean()
 		s.equal("the clone", s.clone().dump(), s.dump())
+	}
+	t.Run("their new row refers to a deleted one", func(t *testing.T) {
+		play(newSite(t), rand.New(rand.NewPCG(117021370967972, 0)))
 	})
+	eachSeed(t, play)
 }

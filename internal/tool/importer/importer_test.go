@@ -321,9 +321,13 @@ func same(c Column, file, cell any) bool {
 // no digit may differ.
 func TestRandomCSV(t *testing.T) {
 	tier.Slow(t)
-	first := seed.New(t)
+	const withEmptyRows = 129744906968008
+	first, seeds := seed.New(t), []uint64{withEmptyRows}
 	for round := range rounds() {
-		seed := first + uint64(round)
+		seeds = append(seeds, first+uint64(round))
+	}
+
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 2))
 			field := []func() string{
@@ -383,12 +387,25 @@ func TestRandomCSV(t *testing.T) {
 				got = append(got, strings.Join(textRow(table, row), "\x00"))
 			}
 			var want []string
+			empty, listed := 0, 0
 			for _, row := range all[1:] {
+				if strings.Join(row, "") == "" {
+					empty++
+					continue
+				}
 				for i, v := range row { // encoding/csv reads \r\n as \n
 					row[i] = sameDecimal(table, i, v)
 				}
 				want = append(want, strings.Join(row, "\x00"))
 			}
+
+			for _, lines := range table.LeftOut() {
+				listed += int(lines.Last-lines.Line) + 1
+			}
+			if listed != empty {
+				t.Errorf("%d lines are listed as left out, but %d are empty", listed, empty)
+			}
+
 			slices.Sort(got)
 			slices.Sort(want)
 			if !slices.Equal(got, want) {
