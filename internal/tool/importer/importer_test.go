@@ -321,8 +321,8 @@ func same(c Column, file, cell any) bool {
 // no digit may differ.
 func TestRandomCSV(t *testing.T) {
 	tier.Slow(t)
-	const withEmptyRows = 129744906968008
-	first, seeds := seed.New(t), []uint64{withEmptyRows}
+	const withEmptyRows, onlyEmptyRows, paddedNumber = 129744906968008, 191798863297704, 93436222856395
+	first, seeds := seed.New(t), []uint64{withEmptyRows, onlyEmptyRows, paddedNumber}
 	for round := range rounds() {
 		seeds = append(seeds, first+uint64(round))
 	}
@@ -375,10 +375,19 @@ func TestRandomCSV(t *testing.T) {
 			}
 			f := open(t, path, Options{Dialect: 1 + int(seed%2)})
 			r, o := books(t)
-			if _, err := f.Load(context.Background(), r, o); err != nil {
+			_, err := f.Load(context.Background(), r, o)
+			if strings.Join(slices.Concat(all[1:]...), "") == "" {
+				if err == nil || !strings.Contains(err.Error(), "has no rows") {
+					t.Errorf("a file of empty rows gives %v", err)
+				}
+				return
+			}
+			if err != nil {
 				t.Fatalf("%v\n%s", err, f.Draft.Source())
 			}
+
 			table := f.Draft.Tables[0]
+			columns := table.Columns[len(table.Columns)-width:]
 			var got []string
 			for _, row := range rowsOf(t, r, "file", table) {
 				if table.Counted() {
@@ -394,6 +403,9 @@ func TestRandomCSV(t *testing.T) {
 					continue
 				}
 				for i, v := range row { // encoding/csv reads \r\n as \n
+					if columns[i].Type != "TEXT" { // spaces around a number are no part of it
+						v = strings.TrimSpace(v)
+					}
 					row[i] = sameDecimal(table, i, v)
 				}
 				want = append(want, strings.Join(row, "\x00"))
