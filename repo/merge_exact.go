@@ -122,7 +122,7 @@ func (r *Repository) mergeExactly(ctx context.Context, by signer, from objectsto
 	if unknown != nil {
 		return res, unknown
 	}
-	own := !o.requested && !o.forReview // the requests and approvals of others must not depend on the mode
+	own := !o.requested && !o.forReview     // the requests and approvals of others must not depend on the mode
 	if firstRelease && own && m.announced { // its programs expect the verdicts, not a stop before them
 		o.anyTimes = true
 		return r.mergePart(ctx, by, from, policy, at, o)
