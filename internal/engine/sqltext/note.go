@@ -68,6 +68,18 @@ func NotesIn(s *aergosql.Source, from, to int) Notes {
 	return notes
 }
 
+// Labels returns the labels of an enum. It takes the statement that creates the enum's view, without the notes at its end.
+func Labels(view *aergosql.Source) []string {
+	labels := []string{}
+	for i, token := range view.Tokens {
+		if token.Kind == aergosql.String {
+			label, _ := Literal(view.Val(i), token.Kind, false)
+			labels = append(labels, label.(string))
+		}
+	}
+	return labels
+}
+
 // NoteClause writes a note. Its text has Go's escapes, because a source cannot have control characters.
 func NoteClause(key, text string) string {
 	quoted := strconv.Quote(text)

@@ -334,16 +334,11 @@ func (s *Schema) readView(o object) *Table {
 
 // readEnum adds the enum whose labels a view has, and reports whether there is one.
 func (s *Schema) readEnum(o object) bool {
-	name, labels := o.notes[sqltext.TypeNote], []string{}
+	name := o.notes[sqltext.TypeNote]
 	if name == "" {
 		return false
 	}
-	for i, token := range o.Tokens {
-		if token.Kind == aergosql.String {
-			label, _ := sqltext.Literal(o.Val(i), token.Kind, false)
-			labels = append(labels, label.(string))
-		}
-	}
+	labels := sqltext.Labels(o.Source)
 	if s.Positions[name] = parsePositions(o.notes[sqltext.ValueNote]); len(s.Positions[name]) != len(labels) {
 		s.Positions[name] = firstPositions(len(labels))
 	}

@@ -3,7 +3,6 @@ package pgschema
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/sqlc-dev/oliphant/ast"
 
@@ -14,9 +13,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/pgsql"
 )
 
-// enumPrefix and the view of its labels name an enum in a note, so renaming the type changes no column.
-const enumPrefix = "enum."
-
 // typeNote writes a type for a note, such as int4, bpchar(3) or enum.mood[].
 func (s *Schema) typeNote(t pgvalue.Sized) string {
 	base := cmp.Or(t.Elem, t.Type)
@@ -25,7 +21,7 @@ func (s *Schema) typeNote(t pgvalue.Sized) string {
 	switch {
 	case base.Category == pgvalue.Enums:
 		refuseIf(base.Schema != s.Name, "a column with an enum of another schema")
-		note = enumPrefix + s.labels[base.Name]
+		note = pgvalue.EnumPrefix + s.labels[base.Name]
 	case t.Limited && base == pgvalue.Numeric:
 		note += fmt.Sprintf("(%d,%d)", t.Size, t.Scale)
 	case t.Limited:
@@ -37,26 +33,11 @@ func (s *Schema) typeNote(t pgvalue.Sized) string {
 	return note
 }
 
-// notedType reads what typeNote has written. Anybody can deploy a note, so it may be invalid.
+// notedType reads what typeNote has written.
 func (s *Schema) notedType(note string) (_ pgvalue.Sized, ok bool) {
-	note, array := strings.CutSuffix(note, "[]")
-	name, modifier, _ := strings.Cut(note, "(")
-	t := pgvalue.Named(name)
-	if view, is := strings.CutPrefix(name, enumPrefix); is {
-		t = slicesx.Find(s.Enums, func(t *pgvalue.Type) bool { return s.labels[t.Name] == view })
-	}
-	if t != nil && array {
-		t = t.Array
-	}
-	if t == nil || t.Category == pgvalue.Pseudo {
-		return pgvalue.Sized{}, false
-	} else if modifier == "" {
-		return t.Plain(), true
-	}
-	var numbers [2]int
-	n, _ := fmt.Sscanf(modifier, "%d,%d", &numbers[0], &numbers[1])
-	sized, err := t.With(numbers[:n]...)
-	return sized, err == nil
+	return pgvalue.NotedType(note, func(view string) *pgvalue.Type {
+		return slicesx.Find(s.Enums, func(t *pgvalue.Type) bool { return s.labels[t.Name] == view })
+	})
 }
 
 // columnType returns the type of a column in the source, and its note if it needs one. A note also moves a contract to dialect 2.
