@@ -207,6 +207,11 @@ func (r *Ledger) MergedInto(id branch.ID, block objectstore.Hash) (has bool, exc
 		if !own || kept || listed[v.Transaction] {
 			continue
 		}
+		if restated, err := there.HasRestated(v.Transaction); err != nil {
+			return true, nil, err
+		} else if restated {
+			continue
+		}
 		if f, err := r.Find(v.Transaction); err != nil {
 			return true, nil, err
 		} else if !f.Header.OfMerge() && f.Args != nil { // these have no work that could be brought again

@@ -58,6 +58,11 @@ func (r *Ledger) TakenBack(at contracts, source, target objectstore.Hash) (list 
 		if err != nil {
 			return nil, err
 		}
+		if restated, err := r.PastOf(source).HasRestated(x.Transaction); err != nil {
+			return nil, err
+		} else if restated { // the source has its change
+			continue
+		}
 		if !ok || why.Status == sqlcontract.StatusOK { // it was excluded on a line that the source has merged
 			why = sqlcontract.Receipt{Status: sqlcontract.StatusExcluded, Code: fmt.Sprintf("AG%04d", x.Reason)}
 		}

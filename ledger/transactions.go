@@ -93,7 +93,7 @@ func (r *Ledger) Ran(tx objectstore.Hash, id branch.ID) (bool, error) {
 // PastOf returns the history that a merge or a cherry-pick needs when its block follows target.
 func (r *Ledger) PastOf(target objectstore.Hash) *merge.Past {
 	r = r.unfiltered() // a hidden revert counts, too
-	return &merge.Past{Store: r.db, History: r.history, Engine: r.engine, Target: target, Places: r.known(r.BlocksOf), Reverts: r.known(r.revertsOf)}
+	return &merge.Past{Store: r.db, Refs: r.db, History: r.history, Engine: r.engine, Target: target, Places: r.known(r.BlocksOf), Reverts: r.known(r.revertsOf)}
 }
 
 // PastFor is PastOf for a merge or cherry-pick, whose block names a directory block.

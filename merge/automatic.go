@@ -30,6 +30,7 @@ type Outcome struct {
 	Transaction sqlcontract.VerifiedTransaction
 	Receipt     sqlcontract.Receipt
 	Changes     []sqlcontract.RowChange // empty if excluded
+	Restated    bool                    // Changes are those of the transactions that Planner.Restate has put in its place
 	Compared
 }
 
@@ -62,6 +63,9 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 	if len(candidates) > 0 {
 		past.Guard.expect(candidates[len(candidates)-1].Block)
 	}
+	if err := past.planner.expectCandidates(candidates, verified); err != nil {
+		return nil, err
+	}
 	var outcomes []Outcome
 	for i, c := range candidates {
 		if err := ctx.Err(); err != nil {
@@ -86,6 +90,9 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 		}
 		compared, err := runOne(s, t, c, &rows, o)
 		if errors.Is(err, sqlcontract.ErrDeclined) {
+			if err := past.planner.observeStop(s, t.ID()); err != nil {
+				return nil, err
+			}
 			continue
 		}
 		if err != nil {
@@ -98,7 +105,11 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 				return nil, err
 			}
 		}
-		outcomes = append(outcomes, Outcome{Verdict: v, Transaction: t, Receipt: receipt, Changes: changes, Compared: compared})
+		outcome := Outcome{Verdict: v, Transaction: t, Receipt: receipt, Changes: changes, Compared: compared}
+		if err := past.planner.observe(s, outcome); err != nil {
+			return nil, err
+		}
+		outcomes = append(outcomes, outcome)
 	}
 	return outcomes, nil
 }

@@ -24,6 +24,7 @@ type Candidate struct {
 	by       objectstore.Account // sqlcontract.Header.By
 	contract string
 	ofMerge  bool // it is the patch of a merge
+	edits    bool // see mayBeEdit
 	keyed    bool // its salt was made from an idempotency key
 	stale    bool // it reverts something that is not in the target's state
 
@@ -50,6 +51,29 @@ func Candidates(history *branch.History, source, target objectstore.Hash) ([]Can
 		return nil, err
 	}
 	return candidates(history, blocks)
+}
+
+// HasEdits tells whether a block that the source has and the target lacks may have a deploy, ad-hoc SQL, row changes or the call of an
+// import. A plan has findings only about these.
+func HasEdits(history *branch.History, source, target objectstore.Hash) (bool, error) {
+	ids, err := history.Only(source, target)
+	if err != nil {
+		return false, err
+	}
+	for _, id := range ids {
+		b, err := history.Read(id)
+		if err != nil {
+			return false, err
+		}
+		entries, err := readBlock(history, b)
+		if err != nil {
+			return false, err
+		}
+		if slices.ContainsFunc(entries, func(c Candidate) bool { return c.edits }) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // candidates selects the candidates from blocks, which are in the order of replay with the head
@@ -173,7 +197,7 @@ func readBlock(history *branch.History, b branch.Block) ([]Candidate, error) {
 		if err != nil {
 			return nil, err
 		}
-		entries[i] = Candidate{Transaction: t, status: r.Status, kind: h.Kind, account: h.Account, by: h.By, once: h.Once(), contract: h.Contract, ofMerge: h.OfMerge(), keyed: h.Keyed}
+		entries[i] = Candidate{Transaction: t, status: r.Status, kind: h.Kind, account: h.Account, by: h.By, once: h.Once(), contract: h.Contract, ofMerge: h.OfMerge(), keyed: h.Keyed, edits: mayBeEdit(h)}
 	}
 	return entries, nil
 }

@@ -47,6 +47,8 @@ type Guard struct {
 	missing   map[string]bool                             // tells of a changed row whether it was missing before the session
 	effects   map[objectstore.Hash]map[string]tableEffect // cache of effectOf
 
+	restatedRows map[string]bool // the state keys of the rows that restated edits of the session have inserted
+
 	// About the blocks from which calls come:
 	last       objectstore.Hash // see expect
 	origins    map[objectstore.Hash]*origin
@@ -136,14 +138,16 @@ func (g *Guard) run(s *sqlcontract.Session, c *checkedCall, accept func([]sqlcon
 	}
 	var failed error
 	receipt, err = s.RunIf(t, func(written []sqlcontract.RowChange) string {
+		code := ""
 		if accept != nil {
-			if code := accept(written); code != "" {
-				return code
-			}
+			code = accept(written)
+		}
+		if code != "" && code != sqlcontract.Decline {
+			return code
 		}
 		if stop.Cause == "" {
 			if stop.Cause, failed = g.wrongRow(c, written); stop.Cause == "" && failed == nil {
-				return ""
+				return code
 			}
 		}
 		return sqlcontract.Decline
@@ -151,7 +155,7 @@ func (g *Guard) run(s *sqlcontract.Session, c *checkedCall, accept func([]sqlcon
 	if failed != nil {
 		return receipt, failed
 	}
-	if errors.Is(err, sqlcontract.ErrDeclined) {
+	if errors.Is(err, sqlcontract.ErrDeclined) && stop.Cause != "" {
 		g.Stopped = append(g.Stopped, stop)
 	}
 	return receipt, err
@@ -178,7 +182,14 @@ func (g *Guard) moved(s *sqlcontract.Session, c *checkedCall) (list []movedRow, 
 		if err != nil {
 			return nil, err
 		}
+		arrived := g.restatedRows[string(row.Key)]
+		if !arrived && len(effect.changed) == 0 {
+			if arrived, err = g.past.hasRestatedWhole(row.By); err != nil {
+				return nil, err
+			}
+		}
 		switch {
+		case arrived:
 		case len(effect.inserted) == row.Count:
 			if now := effect.inserted[row.Index]; !bytes.Equal(now, row.Key) {
 				list = append(list, movedRow{row, now})

@@ -53,7 +53,9 @@ func (r *Repository) mergeBFT(ctx context.Context, key crypto.Signer, by signer,
 	case fault.Is(err, fault.RequestDone):
 		return r.upToDateResult(source, by.record)
 	case fault.Is(err, fault.OpenConflicts): // Ask has opened the merge
-		res, err = r.Conflicts(ctx, key, o.Into)
+		if res, err = r.Conflicts(ctx, key, o.Into); err == nil && res.planned {
+			err = conflictsError(res)
+		}
 	}
 	res.Policy = policy
 	return res, err
@@ -238,6 +240,9 @@ func (r *Repository) recomputeMerge(ctx context.Context, st request.Status, b br
 	} else {
 		o := optionsOf(m)
 		o.NoFF, o.DryRun = true, true
+		if o.planned, err = branch.Head(r.ledger.Store(), by.record.ID); err != nil { // the block is final, so there is nothing to decide
+			return res, err
+		}
 		res, err = r.mergePart(ctx, by, info.Merge.Source, "", at, o)
 	}
 	if fault.IsLocalFailure(err) {
@@ -269,7 +274,7 @@ func (r *Repository) proposeMerge(ctx context.Context, by signer, st request.Sta
 	// The replica that accepted the request has checked who may read the source: only that replica knows its branch names.
 	o := optionsOf(m)
 	o.NoFF, o.Disclose = true, true
-	res, err := r.mergeExactly(ctx, by, m.Source, "", r.ledger.Now(), o)
+	res, err := r.mergePlanned(ctx, by, m.Source, "", r.ledger.Now(), o)
 	if err == nil {
 		err = checkChoicesCurrent(res, st)
 	}
@@ -327,6 +332,10 @@ func (r *Repository) cherryPickBFT(ctx context.Context, key crypto.Signer, by si
 	res, err := r.cherryPick(ctx, ask, rev, dry)
 	if err != nil || o.DryRun {
 		return res, err
+	}
+	if res.restates {
+		return res, fault.New(fault.ReplayDiffers, "Cherry-pick on a new branch (aergo switch -c NAME), and merge that branch.",
+			"nothing was picked: the validators of %s can only replay transactions, and that would lose work:\n  %s", by.record.Name, firstLines(res.reasons))
 	}
 	m := request.Merging{Version: 1, Ledger: r.ledger.ID(), Branch: by.record.ID, Target: res.Target, Account: by.account, Created: r.ledger.Now().UnixMilli(), Disclose: len(res.Shown)+len(res.Uncovered) > 0, Message: r.message}
 	var chosen []chosenTx
@@ -389,9 +398,10 @@ func (r *Repository) runRequestedPick(ctx context.Context, by signer, m request.
 	if err != nil {
 		return res, err
 	}
-	record, err := d.pick(ctx, picks, &res)
-	if err == nil {
-		err = d.refuseStopped("Pick these calls into a new branch with --skip-changed or --allow-changed, and merge that branch.")
+	advice := "Pick these calls into a new branch with --skip-changed or --allow-changed, and merge that branch."
+	record, err := d.pick(ctx, picks, &res, MergeOptions{requested: true}, advice)
+	if other, ok := errors.AsType[*detour](err); ok {
+		err = r.stopError(other, by, objectstore.Hash{}, nil)
 	}
 	switch {
 	case err != nil || by.preview:

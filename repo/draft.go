@@ -127,6 +127,14 @@ func (d *draft) finish(ctx context.Context, record *branch.MergeRecord) (branch.
 	return d.Finish(record)
 }
 
+// hold stores the block without moving the head.
+func (d *draft) hold(ctx context.Context, record *branch.MergeRecord) (branch.Block, error) {
+	if err := d.prepare(ctx, record); err != nil {
+		return branch.Block{}, err
+	}
+	return d.Hold(record)
+}
+
 // finishPart stores a block of a cherry-pick without moving the head, and returns the draft of the next one.
 func (d *draft) finishPart(ctx context.Context, record *branch.MergeRecord) (*draft, error) {
 	if err := d.prepare(ctx, record); err != nil {

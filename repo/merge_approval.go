@@ -193,7 +193,7 @@ func (r *Repository) effectOn(ctx context.Context, by signer, head, source objec
 	}
 	for _, try := range tries {
 		try.forReview, viewer.brief = true, true
-		res, err := r.mergeExactly(ctx, viewer, source, "", at, try)
+		res, err := r.mergePlanned(ctx, viewer, source, "", at, try)
 		if err == nil && len(res.Conflicts)+len(res.unused) == 0 {
 			return &res.effect, nil
 		}

@@ -37,6 +37,11 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions
 	}
 	in := d.r.ledger.MergeInput(directory, d.record, res.Source, d.Parent().ID)
 	in.Compact = compact
+	terms, err := d.terms(ctx, res.Source, o)
+	if err != nil {
+		return err
+	}
+	planner := merge.NewPlanner(in.Past, d.Guard(), terms)
 	plan, err := merge.Consistent(ctx, in, d.Session(), o.choices)
 	if errors.Is(err, sqlcontract.ErrFull) {
 		return d.tooLargeError(res.Source)
@@ -53,17 +58,19 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions
 	if err := d.describePlan(plan, res, o); err != nil {
 		return err
 	}
-	if o.AllOrNothing {
-		if err := checkAllIncluded(*res, plan.Outcomes); err != nil {
-			return err
-		}
+	findings, err := planner.DecideByCell(d.Session(), plan)
+	if err != nil {
+		return err
+	}
+	if len(findings) > 0 {
+		return d.r.stopError(d.detour(merge.Decision{Findings: findings}, res), d.signer, res.Source, nil)
 	}
 	if len(plan.Unused) > 0 {
 		res.unused = plan.Unused
 		return nil
 	}
 	if plan.Open > 0 {
-		return d.addConflictAuthors(res)
+		return d.addAuthors(res.Conflicts, res.Source)
 	}
 	patch, err := d.patch(directory, res.Source, res.choices)
 	if err != nil {
@@ -81,7 +88,7 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions
 		if err := d.addViolations(in, &plan, violations, res); err != nil {
 			return err
 		}
-		return d.addConflictAuthors(res)
+		return d.addAuthors(res.Conflicts, res.Source)
 	}
 	if plan.Nothing {
 		res.Kind = upToDate
@@ -240,13 +247,13 @@ func violationKind(code string) string {
 	return fmt.Sprintf("limit (%s)", code)
 }
 
-// addConflictAuthors adds to each conflict the calls that wrote the row on each side.
-func (d *draft) addConflictAuthors(res *MergeResult) error {
-	ours, err1 := d.r.ledger.History().Only(d.Parent().ID, res.Source)
-	theirs, err2 := d.r.ledger.History().Only(res.Source, d.Parent().ID)
+// addAuthors adds to each conflict the calls that wrote the row on each side.
+func (d *draft) addAuthors(conflicts []Conflict, source objectstore.Hash) error {
+	ours, err1 := d.r.ledger.History().Only(d.Parent().ID, source)
+	theirs, err2 := d.r.ledger.History().Only(source, d.Parent().ID)
 	return errors.Join(err1, err2,
-		d.r.eachWriter(res.Conflicts, ours, func(c *Conflict, _ branch.Place, by ledger.CallSummary) { c.OursBy = append(c.OursBy, by) }),
-		d.r.eachWriter(res.Conflicts, theirs, func(c *Conflict, _ branch.Place, by ledger.CallSummary) { c.TheirsBy = append(c.TheirsBy, by) }))
+		d.r.eachWriter(conflicts, ours, func(c *Conflict, _ branch.Place, by ledger.CallSummary) { c.OursBy = append(c.OursBy, by) }),
+		d.r.eachWriter(conflicts, theirs, func(c *Conflict, _ branch.Place, by ledger.CallSummary) { c.TheirsBy = append(c.TheirsBy, by) }))
 }
 
 // eachWriter calls fn for each transaction of the blocks that wrote the row of a conflict.

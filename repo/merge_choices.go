@@ -7,7 +7,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -20,7 +22,7 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 	for _, want := range slices.SortedStableFunc(slices.Values(more), func(a, b request.Choice) int { return specificity(b) - specificity(a) }) {
 		found := false
 		for i, c := range m.Conflicts {
-			if !c.Resolvable() || !c.Matches(want) {
+			if len(c.Unit) > 0 || !c.Resolvable() || !c.Matches(want) {
 				continue
 			}
 			found = true
@@ -55,7 +57,7 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 // choices returns what a choice means for a conflict that it matches.
 func (c Conflict) choices(want request.Choice) (list []merge.Choice, err error) {
 	if c.Open() {
-		x := merge.Choice{Key: c.key, Column: c.Column, Take: want.Take}
+		x := merge.Choice{Key: c.key, Column: c.Column, Take: c.side(want.Take)}
 		if want.Take == merge.Value {
 			x.Value, err = c.cell(want.Value)
 		}
@@ -67,8 +69,92 @@ func (c Conflict) choices(want request.Choice) (list []merge.Choice, err error) 
 	return list, nil
 }
 
+// side returns the side of the merge that a side of the conflict is.
+func (c Conflict) side(take merge.Side) merge.Side {
+	switch {
+	case c.swapped && take == merge.Ours:
+		return merge.Theirs
+	case c.swapped && take == merge.Theirs:
+		return merge.Ours
+	}
+	return take
+}
+
+// matchUnits finds the conflicts about units to which choices apply, and returns the choices that remain for cells and rows. A side that is
+// taken for a whole contract or merge also applies to units. The target's side leaves them out. The source's side accepts a drop or a stale
+// read, but no half or repeated work: that needs a choice with Transaction.
+func (m MergeResult) matchUnits(more []request.Choice) (units []merge.UnitChoice, others []request.Choice, err error) {
+	chosen := map[objectstore.Hash]bool{}
+	for _, want := range slices.SortedStableFunc(slices.Values(more), func(a, b request.Choice) int { return len(b.Transaction) - len(a.Transaction) }) {
+		found := false
+		for _, c := range m.Conflicts {
+			accept, applies := c.unitChoice(want)
+			if applies && !chosen[c.Unit[0].Transaction] {
+				chosen[c.Unit[0].Transaction] = true
+				units = append(units, merge.UnitChoice{Transaction: c.Unit[0].Transaction, Accept: accept})
+			}
+			found = found || applies
+		}
+		if id, collides := m.collidingEdit(want); !found && collides {
+			units, found = append(units, merge.UnitChoice{Transaction: id}), true
+		}
+
+		matchesCell := slices.ContainsFunc(m.Conflicts, func(c Conflict) bool { return len(c.Unit) == 0 && c.Matches(want) })
+		switch {
+		case want.Transaction != "" && !found:
+			return nil, nil, fault.New(fault.NoSuchConflict, "To list the open conflicts: aergo conflicts", "no open conflict is about %s", want)
+		case want.Transaction == "" && (matchesCell || !found):
+			others = append(others, want)
+		}
+	}
+	return units, others, nil
+}
+
+// collidingEdit finds the transaction that a choice leaves out among those that wrote a conflicting cell on the source.
+func (m MergeResult) collidingEdit(want request.Choice) (id objectstore.Hash, found bool) {
+	if !m.planned || want.Transaction == "" || want.Take != merge.Ours {
+		return id, false
+	}
+	for _, c := range m.Conflicts {
+		writers := c.TheirsBy
+		if c.swapped {
+			writers = c.OursBy
+		}
+		if i := slices.IndexFunc(writers, hasID(want.Transaction)); i >= 0 {
+			return writers[i].Transaction, true
+		}
+	}
+	return id, false
+}
+
+func hasID(prefix string) func(ledger.CallSummary) bool {
+	return func(call ledger.CallSummary) bool { return strings.HasPrefix(call.Transaction.String(), prefix) }
+}
+
+// unitChoice tells whether a choice applies to the unit of a conflict, and whether it accepts the loss.
+func (c Conflict) unitChoice(want request.Choice) (accept, applies bool) {
+	switch {
+	case len(c.Unit) == 0, want.Take != merge.Ours && want.Take != merge.Theirs:
+		return false, false
+	case want.Transaction != "":
+		return want.Take == merge.Theirs, slices.ContainsFunc(c.Unit, hasID(want.Transaction))
+	case want.Table != "", want.Contract != "" && want.Contract != c.Contract:
+		return false, false
+	}
+	accept = c.side(want.Take) == merge.Theirs
+	return accept, !accept || c.Kind == string(merge.Dropped) || c.Kind == string(merge.Stale)
+}
+
 // forceValue returns the choice that sets a cell without a conflict, in a row that the merge touches.
 func (m MergeResult) forceValue(want request.Choice) (merge.Choice, error) {
+	for _, unit := range m.Conflicts {
+		for _, c := range unit.Rows {
+			if unit.Kind == string(merge.Invalid) && want.Take == merge.Value && want.Key != nil && c.Matches(want) {
+				value, err := c.cell(want.Value)
+				return merge.Choice{Key: c.key, Column: c.Column, Take: merge.ForceValue, Value: value}, err
+			}
+		}
+	}
 	for i := 0; want.Take == merge.Value && want.Key != nil && i < len(m.touched); i++ {
 		row := m.touched[i]
 		_, _, key, err := sqlcontract.RowKey(row.Key)
@@ -86,6 +172,11 @@ func (m MergeResult) forceValue(want request.Choice) (merge.Choice, error) {
 	if slices.ContainsFunc(m.Conflicts, func(c Conflict) bool { return !c.Resolvable() && c.Matches(want) }) {
 		return merge.Choice{}, fault.New(fault.NoSuchConflict, "Correct the rows with a call on this branch. Then: aergo merge --continue",
 			"no choice can settle %s: that needs engine 2, and a conflict that names a row", want)
+	}
+	if i := slices.IndexFunc(m.Conflicts, func(c Conflict) bool { return len(c.Unit) > 0 }); i >= 0 && want.Table == "" {
+		id := m.Conflicts[i].Unit[0].Transaction.Short()
+		return merge.Choice{}, fault.New(fault.NoSuchConflict, "To leave it out: aergo resolve --leave-out "+id+". For the other ways: aergo conflicts",
+			"taking a side does not settle the conflict about transaction %s, because it cannot arrive as its author meant it", id)
 	}
 	return merge.Choice{}, fault.New(fault.NoSuchConflict, "To list the open conflicts: aergo conflicts", "no open conflict matches %s", want)
 }
@@ -127,7 +218,7 @@ func specificity(w request.Choice) int {
 // everything.
 func (c Conflict) Matches(w request.Choice) bool {
 	switch {
-	case w.Contract != "" && w.Contract != c.Contract, w.Table != "" && !strings.EqualFold(w.Table, c.Table),
+	case w.Transaction != "", w.Contract != "" && w.Contract != c.Contract, w.Table != "" && !strings.EqualFold(w.Table, c.Table),
 		w.Column != "" && !strings.EqualFold(w.Column, c.Column), w.Take == merge.Value && c.Column == "":
 		return false
 	}
@@ -136,5 +227,8 @@ func (c Conflict) Matches(w request.Choice) bool {
 
 // choiceAt names the cell or row of a conflict, as a choice does.
 func choiceAt(c Conflict) request.Choice {
+	if len(c.Unit) > 0 {
+		return request.Choice{Transaction: c.Unit[0].Transaction.Short()}
+	}
 	return request.Choice{Contract: c.Contract, Table: c.Table, Key: slicesx.Map(c.Key, sqlvalue.CellText), Column: c.Column}
 }

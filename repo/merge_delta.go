@@ -23,7 +23,11 @@ func (c Conflict) Sum() bool {
 // What the other side added there is lost. Settle refuses such a choice (AG0732) without
 // Choice.GiveUp.
 func (m MergeResult) GivenUp(choices ...request.Choice) ([]Conflict, error) {
-	_, lost, err := m.matchChoices(choices)
+	_, forCells, err := m.matchUnits(choices)
+	if err != nil {
+		return nil, err
+	}
+	_, lost, err := m.matchChoices(forCells)
 	return lost, err
 }
 

@@ -23,8 +23,8 @@ const _ = uint(branch.MaxVerdicts - sqlcontract.MaxTransactions)
 
 // replayFitting runs as much of the source again as fits the block, and writes the merge record. If a
 // single source block does not fit, it merges it all the same, and excludes the transactions for
-// which there is no room (AG0423).
-func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, strict bool) (branch.MergeRecord, []merge.Outcome, error) {
+// which there is no room (AG0423). The planner is nil if a plan has decided already.
+func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, o MergeOptions) (record branch.MergeRecord, outcomes []merge.Outcome, planner *merge.Planner, err error) {
 	limits := partLimits{transactions: d.maxTransactions(), small: d.inParts}
 	part, steps, err := d.r.largestFittingPart(source, d.Parent().ID, limits)
 	if err == nil && !limits.small && part.ID != source {
@@ -32,29 +32,80 @@ func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, stri
 		part, steps, err = d.r.largestFittingPart(source, d.Parent().ID, limits)
 	}
 	if err != nil {
-		return branch.MergeRecord{}, nil, err
+		return record, nil, nil, err
 	}
 	for {
-		record, outcomes, err := d.replay(ctx, part.ID, merge.Options{Strict: strict, Compare: true, Parted: steps > 1})
-		if !errors.Is(err, sqlcontract.ErrFull) {
-			if part.ID != source {
-				record.Asked = source
-			}
-			if err == nil {
-				err = d.refuseStopped(d.branchAdvice(source, "merge that branch instead"))
-			}
-			return record, outcomes, err
+		if err := d.checkPart(part.ID, source, o); err != nil {
+			return record, nil, nil, err
 		}
-		// The transactions need more room here than on the source.
-		back := steps / 2
+		past, err := d.past()
+		if err == nil && o.planned.IsZero() {
+			past, planner, err = d.plannedPast(ctx, source, o)
+		}
+		if err != nil {
+			return record, nil, nil, err
+		}
+
+		back := 0 // the number of blocks to leave for a later part
+		record, outcomes, err = d.replay(ctx, past, part.ID, merge.Options{Strict: o.Strict, Compare: true, Parted: steps > 1})
+		if errors.Is(err, sqlcontract.ErrFull) { // the transactions need more room here than on the source
+			back, err = steps/2, nil
+		} else if err == nil && part.ID != source {
+			record.Asked = source
+			back, err = d.blocksOfCutUnit(planner, part, steps)
+		}
+		if err != nil || back == 0 {
+			return record, outcomes, planner, err
+		}
+
 		steps -= back
 		if part, err = d.r.ancestorAt(part, back); err != nil {
-			return record, nil, err
+			return record, nil, nil, err
 		}
 		if err := d.Restart(nil); err != nil {
-			return record, nil, err
+			return record, nil, nil, err
 		}
 	}
+}
+
+// checkPart fails if a merge may not simply begin with a part of its source.
+func (d *draft) checkPart(part, source objectstore.Hash, o MergeOptions) error {
+	switch {
+	case part == source:
+		return nil
+	case d.restarts:
+		return fault.New(fault.NotRebasable, "Merge the upstream into the branch instead.", "the calls of the branch do not fit one block")
+	case o.AllOrNothing:
+		return fault.New(fault.MergeTooLarge, "Merge a part first: aergo merge "+part.Short()+" --all-or-nothing", "the merge needs several blocks, so it cannot be all or nothing")
+	case !o.planned.IsZero() || d.inParts || d.round != nil || d.r.allowChanged:
+		return nil
+	}
+	hasEdits, err := merge.HasEdits(d.r.ledger.History(), source, d.Parent().ID)
+	if err == nil && hasEdits {
+		return errNeedsWholePlan
+	}
+	return err
+}
+
+// blocksOfCutUnit returns how many of the last blocks of a part belong to a SQL transaction or an import that goes on after it. The parts of
+// a validator set become final one by one, so each must have whole units. steps is the number of blocks of the part.
+func (d *draft) blocksOfCutUnit(planner *merge.Planner, part branch.Block, steps int) (int, error) {
+	if planner == nil || d.round == nil {
+		return 0, nil
+	}
+	id, isCut, err := planner.CutUnit()
+	if err != nil || !isCut {
+		return 0, err
+	}
+	first, err := d.r.ledger.History().Read(id)
+	if err != nil {
+		return 0, err
+	}
+	if blocks := int(part.Number-first.Number) + 1; first.Number <= part.Number && blocks < steps {
+		return blocks, nil
+	}
+	return 0, fault.New(fault.MergeTooLarge, "To bring it in parts all the same, merge its blocks one after the other: aergo merge "+part.ID.Short(),
+		"the transaction or import that begins in block %s does not fit one block, and the blocks of a validator set become final one by one", id.Short())
 }
 
 // partLeaves is the number of full leaves in the change lists of one part: some 80,000 small rows. A merge that needs several blocks

@@ -67,7 +67,16 @@ func (r *Repository) openConflicts(ctx context.Context, into string) ([]Conflict
 		return nil, cmp.Or(err, ledger.NoMerge(by.record.Name))
 	}
 	by.choosers = []objectstore.Account{open.Account}
-	res, _, err := r.computeOpenMerge(ctx, by, false, false)
+	plan, isPlan, err := r.resumed(by, false)
+	if err != nil {
+		return nil, err
+	}
+	var res MergeResult
+	if isPlan {
+		res, err = r.runPlan(ctx, by, plan, true)
+	} else {
+		res, _, err = r.computeOpenMerge(ctx, by, false, false)
+	}
 	return res.Conflicts, err
 }
 
@@ -89,6 +98,9 @@ func (c Conflict) column(i int) (any, error) {
 			return object(c.Columns, cells)
 		}
 		return queryValue(cells[0]), nil
+	}
+	if name := conflictColumns[i].Name; len(c.Unit) > 0 && name != "path" && name != "kind" {
+		return nil, nil
 	}
 	switch conflictColumns[i].Name {
 	case "path":

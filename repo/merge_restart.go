@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -8,7 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/disclosure"
 )
@@ -16,8 +16,8 @@ import (
 // On engine 2 a branch can restart at the head of its upstream without losing a block. It makes the merge of its old head into the
 // upstream's head, as its own block. So its calls run in the order in which they will land, and whoever has the old head can follow.
 
-// update is a merge with MergeOptions.Update. done is false if the source has to be merged in the usual way.
-func (r *Repository) update(ctx context.Context, by signer, upstream objectstore.Hash, o MergeOptions) (res MergeResult, done bool, err error) {
+// update is a merge with MergeOptions.Update. name is the revision of upstream. done is false if the source has to be merged in the usual way.
+func (r *Repository) update(ctx context.Context, by signer, name string, upstream objectstore.Hash, o MergeOptions) (res MergeResult, done bool, err error) {
 	head, err := branch.Head(r.ledger.Store(), by.record.ID)
 	if err != nil {
 		return res, false, err
@@ -28,10 +28,16 @@ func (r *Repository) update(ctx context.Context, by signer, upstream objectstore
 	if may, err := r.mayRestart(by); !may || err != nil {
 		return res, false, err
 	}
-	if err = r.mayRebase(by, upstream); err == nil {
+	if err = r.mayRebase(by, upstream, o); err == nil {
 		res, err = r.restart(ctx, by, upstream, o)
 	}
-	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+	if err == nil {
+		return res, true, r.concludePlan(by, res, upstream, openPlan{Operation: opUpdate, Upstream: name}, o)
+	}
+
+	// A merge in the other direction is no answer to a loss that the plan has found.
+	isLoss := res.restates && !fault.Is(err, fault.NotRebasable)
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) && !isLoss {
 		return res, false, nil
 	}
 	return res, true, err
@@ -59,8 +65,8 @@ func (r *Repository) restart(ctx context.Context, by signer, upstream objectstor
 	}
 	by.onto, by.restarts = upstream, true
 	o.NoFF = true
-	res, err := r.mergeExactly(ctx, by, head, "", r.ledger.Now(), o)
-	if res.Restarted, res.Shown = true, shown; err == nil && (len(res.Conflicts) > 0 || res.Kind == upToDate) {
+	res, err := r.mergePlanned(ctx, by, head, "", r.ledger.Now(), o)
+	if res.Restarted, res.Shown = true, shown; err == nil && (len(res.Conflicts) > 0 && !res.restates || res.Kind == upToDate) {
 		err = fault.New(fault.NotRebasable, "Merge the upstream into the branch instead: aergo merge "+upstream.Short()+" --into "+string(by.record.Name)+" --consistent",
 			"%s, and a consistent merge has %s", res.ByCellBecause, openConflicts(res.Conflicts))
 	}
@@ -74,7 +80,7 @@ func (d *draft) restartAt(ctx context.Context, merged bool, res *MergeResult, o 
 		return fault.New(fault.BranchChanged, "Run the command again.", "branch %s got another block meanwhile", d.record.Name)
 	}
 	old := d.record
-	d.record.From = d.Parent().ID
+	d.record.From, res.head = cmp.Or(d.begins, d.Parent().ID), d.Head()
 	var lost MergeResult
 	if err := d.addLostCalls(old.From, nil, &lost); err != nil {
 		return err
@@ -116,19 +122,4 @@ func (d *draft) begin(b objectstore.Batch, old branch.Record, head branch.Block)
 		_, _, err = d.r.publish(b, d.sealer, d.record, head, d.r.ledger.Now())
 	}
 	return err
-}
-
-// checkRestart refuses a restart that does not fit one block. For an update it also refuses one that loses a call for another reason
-// than the upstream's rows or actions, because the usual merge keeps such a call on the branch.
-func checkRestart(res MergeResult, o MergeOptions) error {
-	if !res.Part.IsZero() {
-		return fault.New(fault.NotRebasable, "Merge the upstream into the branch instead.", "the calls of the branch do not fit one block")
-	}
-	avoidable := []string{fault.Expired, fault.MergeBlockFull, fault.DeployOutdated, merge.StaysCode}
-	if i := slices.IndexFunc(res.Verdicts, func(v ledger.Verdict) bool {
-		return !v.Included && (slices.Contains(avoidable, v.Code) || fault.ClassOf(v.Code) == fault.ClassDenied)
-	}); o.Update && i >= 0 {
-		return fault.New(fault.NotRebasable, "Merge the upstream into the branch instead.", "%s would be excluded: %s", res.Verdicts[i].Text, res.Verdicts[i].Reason)
-	}
-	return nil
 }

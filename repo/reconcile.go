@@ -19,6 +19,11 @@ import (
 //
 // It returns the error of the fetch if key does not make the blocks of the branch, or has published the local ones.
 func (r *Repository) Reconcile(ctx context.Context, key crypto.Signer, from Source, diverged FetchedBranch, o FetchOptions) (MergeResult, error) {
+	return r.ReconcileWith(ctx, key, from, diverged, o, MergeOptions{})
+}
+
+// ReconcileWith is Reconcile with options for its merge. It sets Into and Keep itself.
+func (r *Repository) ReconcileWith(ctx context.Context, key crypto.Signer, from Source, diverged FetchedBranch, o FetchOptions, how MergeOptions) (MergeResult, error) {
 	if err := r.admitWrite(ctx); err != nil {
 		return MergeResult{}, err
 	}
@@ -36,7 +41,8 @@ func (r *Repository) Reconcile(ctx context.Context, key crypto.Signer, from Sour
 		back := r.pipeline.Update(func(b objectstore.Batch) error { return branch.Advance(b, by.record.ID, shared, ours) })
 		return MergeResult{}, errors.Join(diverged.Refused, err, did.Err(), back)
 	}
-	res, err := r.Merge(ctx, key, ours.String(), MergeOptions{Into: diverged.Name, Keep: true})
+	how.Into, how.Keep = diverged.Name, true
+	res, err := r.Merge(ctx, key, ours.String(), how)
 	if err != nil {
 		err = fmt.Errorf("%s now has the blocks of the source, and the work of this replica is still at block %s: %w", diverged.Name, ours.Short(), err)
 	}

@@ -56,6 +56,10 @@ func (r *Repository) Ask(ctx context.Context, key crypto.Signer, what RequestBod
 	if err != nil {
 		return request.Status{}, err
 	}
+	if m, ok := what.(Merge); ok {
+		m.key = key
+		what = m
+	}
 	q, err := what.ask(ctx, r, s, as)
 	if err != nil {
 		return request.Status{}, err

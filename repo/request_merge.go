@@ -47,21 +47,11 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	if err != nil {
 		return request.Request{}, err
 	}
-	var res MergeResult
 	if m.FFOnly || m.AllOrNothing || m.Update {
 		return request.Request{}, fault.New(fault.InvalidChoice, "Preview the merge, and ask for it without the option. A branch that needs approvals takes only the reviewed effect.",
 			"a request for a merge cannot demand a fast-forward, an update, or all or nothing")
 	}
-	o, going := m.MergeOptions, m.Source == ""
-	if o.DryRun, o.Keep = true, true; going {
-		o.Consistent, o.Disclose = true, true // the merge could only open if the user allowed this
-		res, _, err = r.computeOpenMerge(ctx, by, true, false)
-	} else if o, _, err = r.applyMergePolicy(o, m.Source, by.record); err == nil {
-		res, err = r.merge(ctx, by, m.Source, o)
-	}
-	if err == nil && len(m.Choices) > 0 {
-		res, err = r.withChoices(ctx, by, res, m.Choices)
-	}
+	res, o, err := m.preview(ctx, r, by)
 	if err == nil && res.Kind == upToDate {
 		err = fault.New(fault.RequestDone, "aergo log "+string(by.record.Name), "branch %s already has block %s with all its ancestors, so there is nothing to merge", by.record.Name, res.Source.Short())
 	}
@@ -76,25 +66,29 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	if err := cmp.Or(err1, err2); err != nil {
 		return request.Request{}, err
 	}
-	if len(res.Conflicts) > 0 && m.Choices != nil {
-		return request.Request{}, fault.New(fault.OpenConflicts, "Choose a value for each conflict. Where values break a rule of the contract together, choose other ones.",
-			"the merge of %s into %s has %s", res.Source.Short(), by.record.Name, openConflicts(res.Conflicts))
+	if res.restates {
+		if _, err := r.checkRestatable(by, res); err != nil {
+			return request.Request{}, err
+		}
 	}
 	if len(res.Conflicts) > 0 {
-		if !going {
-			if err = r.checkNoOpenMerge(by.record); err == nil {
-				err = r.saveMerge(by.record.ID, ledger.OpenMerge{Source: res.Source, Account: as}, nil)
-			}
+		return request.Request{}, m.openForRequest(r, by, res, o)
+	}
+	discloses := len(shown)+len(uncovered) > 0
+	if res.restates { // the producer can only replay, so the request is for the restated work
+		if m.key == nil {
+			return request.Request{}, fault.New(fault.ReplayDiffers, "Run on the source: aergo rebase "+string(by.record.Name)+" --careful. Then ask again.",
+				"a replay would lose edits, and restating them needs a key:\n  %s", firstLines(res.reasons))
 		}
-		if err == nil {
-			err = fault.New(fault.OpenConflicts, "Resolve the conflicts with aergo resolve. Then: aergo request merge --continue",
-				"the merge of %s into %s has %s", res.Source.Short(), by.record.Name, openConflicts(res.Conflicts))
+		side, err := r.restateBeside(ctx, m.key, res, o)
+		if err != nil {
+			return request.Request{}, err
 		}
-		return request.Request{}, err
+		res.Source, discloses, o.NoFF = side.Block, true, true
 	}
 	what := request.Merging{
 		Version: 1, Ledger: r.ledger.ID(), Branch: by.record.ID, Source: res.Source, Account: as, Created: r.ledger.Now().UnixMilli(),
-		ByCell: o.Consistent || res.ByCellBecause != "", Strict: o.Strict, NoFF: o.NoFF, Disclose: len(shown)+len(uncovered) > 0, Message: r.message,
+		ByCell: o.Consistent || res.ByCellBecause != "", Strict: o.Strict, NoFF: o.NoFF, Disclose: discloses, Message: r.message,
 	}
 	if len(res.choices) > 0 {
 		what.Target, what.Choices = res.Target, res.choices
@@ -110,7 +104,65 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	return request.New(request.Merge, data), err
 }
 
-// withChoices computes a merge again, with choices for its conflicts.
+// preview computes the merge that the request will ask for, and returns it with its options.
+func (m Merge) preview(ctx context.Context, r *Repository, by signer) (res MergeResult, o MergeOptions, err error) {
+	o = m.MergeOptions
+	o.DryRun, o.Keep = true, true
+	plan, isPlan, source := resumedPlan{}, false, m.Source
+	if source == "" {
+		plan, isPlan, err = r.resumed(by, true)
+	}
+	switch {
+	case m.Source != "":
+		o, _, err = r.applyMergePolicy(o, source, by.record)
+	case err != nil:
+	case isPlan && plan.Operation != opMerge:
+		err = fault.New(fault.InvalidChoice, "aergo merge --continue", "only a merge can be requested, and the open conflicts are those of a rebase or a cherry-pick")
+	case isPlan:
+		o, source = plan.options(by, true), plan.open.Source.String()
+	default:
+		o.Consistent, o.Disclose = true, true // the merge could only open if the user allowed this
+		res, _, err = r.computeOpenMerge(ctx, by, true, false)
+	}
+	if err == nil && source != "" {
+		res, err = r.merge(ctx, by, source, o)
+	}
+	if err != nil || len(m.Choices) == 0 {
+		return res, o, err
+	}
+
+	if !res.planned {
+		res, err = r.withChoices(ctx, by, res, m.Choices)
+		return res, o, err
+	}
+	if o.resolved, err = res.resolve(o.resolved, m.Choices); err != nil {
+		return res, o, err
+	}
+	res, err = r.merge(ctx, by, res.Source.String(), o)
+	return res, o, err
+}
+
+// openForRequest opens a merge with conflicts, unless the request has its choices or continues one. It always returns an error.
+func (m Merge) openForRequest(r *Repository, by signer, res MergeResult, o MergeOptions) error {
+	next := "Resolve the conflicts with aergo resolve. Then: aergo request merge --continue"
+	if m.Choices != nil {
+		next = "Choose a value for each conflict. Where values break a rule of the contract together, choose other ones."
+	} else if m.Source != "" {
+		var plan *openPlan
+		if res.planned {
+			plan = &openPlan{Operation: opMerge, Careful: o.Careful, Disclose: o.Disclose}
+		}
+		if err := r.checkNoOpenMerge(by.record); err != nil {
+			return err
+		}
+		if err := r.saveMerge(by.record.ID, ledger.OpenMerge{Source: res.Source, Account: by.choosers[0]}, nil, plan); err != nil {
+			return err
+		}
+	}
+	return fault.New(fault.OpenConflicts, next, "the merge of %s into %s has %s", res.Source.Short(), by.record.Name, openConflicts(res.Conflicts))
+}
+
+// withChoices computes a merge by cell again, with choices for its conflicts.
 func (r *Repository) withChoices(ctx context.Context, by signer, res MergeResult, more []request.Choice) (MergeResult, error) {
 	choices, lost, err := res.matchChoices(more)
 	if err == nil {

@@ -33,13 +33,16 @@ type signer struct {
 	round        *validator.BlockContext // consensus round; nil: the signer makes the blocks alone
 
 	// The following fields are for a merge.
-	onto      objectstore.Hash          // the first parent, if it is not the head
-	restarts  bool                      // the source is the head of the branch, which begins again at onto
-	reviewed  reviewed                  // what the approvers saw
-	brief     bool                      // see MergeOptions.Brief
-	noInserts map[objectstore.Hash]bool // see merge.Guard
-	inParts   bool                      // the merge has needed more than one block
-	onRequest bool                      // somebody else has asked for it, so the key accepts no proposal
+	onto         objectstore.Hash          // the first parent, if it is not the head
+	restarts     bool                      // the source is the head of the branch, which begins again at onto
+	begins       objectstore.Hash          // where it begins again, if that is not onto
+	skipsChanged bool                      // see PickOptions.SkipChanged
+	holdsHead    bool                      // the head moves only with the last part
+	reviewed     reviewed                  // what the approvers saw
+	brief        bool                      // see MergeOptions.Brief
+	noInserts    map[objectstore.Hash]bool // see merge.Guard
+	inParts      bool                      // the merge has needed more than one block
+	onRequest    bool                      // somebody else has asked for it, so the key accepts no proposal
 }
 
 // identity is an account that signs with a key.

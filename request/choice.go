@@ -22,6 +22,10 @@ type Choice struct {
 	Take            merge.Side
 	Value           any // only with merge.Value: a cell of the column's type, or nil
 
+	// Transaction, an id or its beginning, makes this a choice for the unit of work that has this transaction. merge.Ours leaves the unit
+	// out, and merge.Theirs accepts the loss that it causes. The other fields must be empty.
+	Transaction string
+
 	// GiveUp allows a choice of one side in a column with MERGE RULE DELTA, which loses what the
 	// other side added. See repo.MergeResult.GivenUp.
 	GiveUp bool
@@ -29,6 +33,9 @@ type Choice struct {
 
 // String returns the path of the choice in the form that the command accepts.
 func (w Choice) String() string {
+	if w.Transaction != "" {
+		return "transaction " + w.Transaction
+	}
 	s := w.Contract
 	if w.Table != "" {
 		s += "." + w.Table

@@ -25,6 +25,7 @@ func (a *app) cherryPickCommand() *ucli.Command {
 			&ucli.BoolFlag{Name: "allow-empty", Usage: "make the block even if all transactions are excluded"},
 			&ucli.BoolFlag{Name: "disclose", Usage: "pick even if this shows transactions or hidden data to accounts that cannot read them now"},
 			&ucli.BoolFlag{Name: "skip-changed", Usage: "leave out calls whose meaning has changed since they were made"},
+			flags.Careful(),
 			flags.AllowChanged(),
 		},
 		Action: a.cherryPick,
@@ -34,7 +35,7 @@ func (a *app) cherryPickCommand() *ucli.Command {
 func (a *app) cherryPick(c *ucli.Context) error {
 	rev := c.Args().First()
 	o := repo.PickOptions{Into: c.String("into"), Transactions: c.StringSlice("tx"), Contract: c.String("contract"),
-		DryRun: c.Bool("dry-run"), Empty: c.Bool("allow-empty"), Disclose: c.Bool("disclose"), SkipChanged: c.Bool("skip-changed")}
+		DryRun: c.Bool("dry-run"), Empty: c.Bool("allow-empty"), Disclose: c.Bool("disclose"), SkipChanged: c.Bool("skip-changed"), Careful: c.Bool("careful")}
 	if o.SkipChanged && c.Bool("allow-changed") {
 		return fault.New(fault.InvalidChoice, "aergo cherry-pick ..SRC --skip-changed", "--skip-changed cannot be used with --allow-changed")
 	}
@@ -54,15 +55,27 @@ func (a *app) cherryPick(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
+	into := cmp.Or(o.Into, r.Ledger().Current())
+	if !o.DryRun && a.asksAboutLosses() {
+		dry := o
+		dry.DryRun = true
+		tried, err := r.CherryPick(a.ctx, key, rev, dry)
+		if err != nil {
+			return a.branchError(r, rev, err)
+		}
+		if err := a.confirmLosses(tried, into); err != nil {
+			return err
+		}
+	}
 	m, err := flags.View(c, r).CherryPick(a.ctx, key, rev, o)
 	if err != nil {
-		return a.branchError(r, rev, err)
+		return a.showStop(m, a.branchError(r, rev, err))
 	}
-	return a.pickedLines(m, cmp.Or(o.Into, r.Ledger().Current()), o.DryRun)
+	return a.pickedLines(m, into, o.DryRun)
 }
 
 func (a *app) pickedLines(m repo.MergeResult, into string, dry bool) error {
-	if m.Excluded > 0 {
+	if m.Excluded > 0 || len(m.Conflicts) > 0 {
 		a.status = 1
 	}
 	a.merges().Uncovered(m, dry)
@@ -71,6 +84,11 @@ func (a *app) pickedLines(m repo.MergeResult, into string, dry bool) error {
 	}
 	if a.JSON {
 		return a.emitMerge(m, into)
+	}
+	if len(m.Conflicts) > 0 {
+		a.merges().ConflictLines(m.Conflicts)
+		a.Say("Dry run, this would happen: %s.", mergeview.WouldBe(m))
+		return nil
 	}
 	a.merges().Verdicts(m)
 	for _, c := range m.Skipped {
@@ -85,6 +103,7 @@ func (a *app) pickedLines(m repo.MergeResult, into string, dry bool) error {
 	}
 	switch {
 	case dry:
+		a.merges().Losses(m, false)
 		a.Say("Dry run, this would happen: %d included, %d excluded%s.", m.Included, m.Excluded, left(m))
 	case m.Block.IsZero() && len(m.Skipped) > 0:
 		a.Say("All transactions were skipped or excluded, so no block was made.")

@@ -11,7 +11,7 @@ import (
 
 func (a *app) conflictsCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "conflicts", Usage: "list the open conflicts of a consistent merge", Category: "history",
+		Name: "conflicts", Usage: "list the open conflicts of a merge, pull, rebase or cherry-pick", Category: "history",
 		Flags: []ucli.Flag{&ucli.StringFlag{Name: "into", Usage: "for the merge into branch `B`, not the current one"}},
 		Action: func(c *ucli.Context) error {
 			r, key, err := a.openSigning()

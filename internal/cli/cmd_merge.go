@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"crypto"
 	"fmt"
 
 	ucli "github.com/urfave/cli/v2"
@@ -29,6 +30,7 @@ func (a *app) mergeCommand() *ucli.Command {
 			&ucli.BoolFlag{Name: "squash", Usage: "bring the net change of SRC as one transaction: --consistent with --no-ff"},
 			&ucli.BoolFlag{Name: "all-or-nothing", Usage: "fail, and merge nothing, if a transaction would be excluded"},
 			&ucli.BoolFlag{Name: "strict", Usage: "exclude transactions whose effect on this branch would differ from their effect on SRC"},
+			flags.Careful(),
 			flags.AllowChanged(),
 		},
 		Action: a.merge,
@@ -62,7 +64,7 @@ func (a *app) merge(c *ucli.Context) error {
 	source, into := c.Args().First(), cmp.Or(c.String("into"), r.Ledger().Current())
 	o := repo.MergeOptions{
 		Into: into, NoFF: noFF, FFOnly: c.Bool("ff-only"), AllOrNothing: c.Bool("all-or-nothing"), Strict: c.Bool("strict"),
-		Consistent: c.Bool("consistent") || c.Bool("squash"), Automatic: c.Bool("automatic"), Disclose: c.Bool("disclose"),
+		Consistent: c.Bool("consistent") || c.Bool("squash"), Automatic: c.Bool("automatic"), Disclose: c.Bool("disclose"), Careful: c.Bool("careful"),
 	}
 	if c.Bool("dry-run") {
 		return a.preview(r, source, o)
@@ -81,6 +83,11 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 		return err
 	}
 	o.Keep, o.Brief = true, !a.JSON
+	if a.asksAboutLosses() {
+		if err := a.confirmLosses(a.tryMerge(r, key, source, o), into); err != nil {
+			return err
+		}
+	}
 	m, err := r.Merge(a.ctx, key, source, o)
 	if fault.Is(err, fault.NotProducer) && a.hosted() {
 		return a.mergeOnHost(source, o, err)
@@ -95,9 +102,22 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 		m, err = r.Merge(a.ctx, key, source, o)
 	}
 	if err != nil {
-		return a.branchError(r, source, a.askProducer(err, "merge "+human.ShellWord(source)))
+		return a.showStop(m, a.branchError(r, source, a.askProducer(err, "merge "+human.ShellWord(source))))
 	}
 	return a.merged(m, source, into)
+}
+
+// tryMerge returns the dry run of a merge. The result is empty if that fails, because the merge itself then reports the error.
+func (a *app) tryMerge(r *repo.Repository, key crypto.Signer, source string, o repo.MergeOptions) repo.MergeResult {
+	o.DryRun = true
+	tried, err := r.Merge(a.ctx, key, source, o)
+	if fault.Is(err, fault.NotProducer) { // a host may make the merge
+		tried, err = r.Merge(a.ctx, nil, source, o)
+	}
+	if err != nil {
+		return repo.MergeResult{}
+	}
+	return tried
 }
 
 // merged prints the result of a merge.
@@ -124,6 +144,7 @@ func (a *app) merged(m repo.MergeResult, source, into string) (err error) {
 		a.Done("%s moved to block %s of %s (fast-forward).", into, m.Block.Short(), source)
 	case m.Restarted:
 		a.Done("Merge block %s on %s, whose own calls now follow those of %s: %d included, %d excluded.", m.Block.Short(), into, source, m.Included, m.Excluded)
+		a.merges().Losses(m, true)
 	default:
 		what := "Merge block " + m.Block.Short()
 		if m.Blocks > 1 {

@@ -42,7 +42,7 @@ func (a *app) byCells(m repo.MergeResult, into string) error {
 
 // endMerge is merge --abort and --continue.
 func (a *app) endMerge(c *ucli.Context) error {
-	for _, flag := range []string{"automatic", "consistent", "disclose", "dry-run", "no-ff", "strict", "ff-only", "squash", "all-or-nothing", "allow-changed"} {
+	for _, flag := range []string{"automatic", "consistent", "disclose", "dry-run", "no-ff", "strict", "ff-only", "squash", "all-or-nothing", "careful", "allow-changed"} {
 		if c.NArg() > 0 || c.Bool(flag) || c.Bool("abort") && c.Bool("continue") {
 			return fault.New(fault.InvalidChoice, "aergo merge --abort", "--abort and --continue can be combined only with --into")
 		}

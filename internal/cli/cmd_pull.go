@@ -15,7 +15,7 @@ import (
 func (a *app) pullCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "pull", Usage: "fetch new blocks, and merge them into your own branch", ArgsUsage: "[SOURCE [BRANCH]]", Category: "work",
-		Flags: append(flags.Fetch(), flags.DecryptWith(), pruneFlag(), flags.AllowChanged(), &ucli.BoolFlag{Name: "ff-only", Usage: "fail unless the merge is a fast-forward"}), Action: a.pull,
+		Flags: append(flags.Fetch(), flags.DecryptWith(), pruneFlag(), flags.Careful(), flags.AllowChanged(), &ucli.BoolFlag{Name: "ff-only", Usage: "fail unless the merge is a fast-forward"}), Action: a.pull,
 	}
 }
 
@@ -57,7 +57,7 @@ func (a *app) pull(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	o := repo.MergeOptions{Into: here.Name, NoFF: a.message != "", FFOnly: c.Bool("ff-only"), Update: true}
+	o := repo.MergeOptions{Into: here.Name, NoFF: a.message != "", FFOnly: c.Bool("ff-only"), Update: true, Careful: c.Bool("careful")}
 	switch name := c.Args().Get(1); {
 	case name != "" && !slices.ContainsFunc(did.Branches, func(b repo.FetchedBranch) bool { return b.Name == name }):
 		return fault.New(fault.NoSuchBranch, "To list the branches: aergo branch", "the source has no branch %q that you can read", name)
@@ -95,7 +95,7 @@ func (a *app) reconcile(from repo.Source, o repo.FetchOptions, did *repo.Fetched
 		return nil, err
 	}
 	b := &did.Branches[i]
-	m, err := flags.View(a.cmd, a.repo).Reconcile(a.ctx, key, from, *b, o)
+	m, err := flags.View(a.cmd, a.repo).ReconcileWith(a.ctx, key, from, *b, o, repo.MergeOptions{Careful: a.cmd.Bool("careful")})
 	if errors.Is(err, b.Refused) { // it is printed with the other branches
 		return nil, nil
 	}

@@ -6,8 +6,10 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 func (a *app) rebaseCommand() *ucli.Command {
@@ -16,6 +18,7 @@ func (a *app) rebaseCommand() *ucli.Command {
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "into", Usage: "rebase branch `B`, not the current one"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would happen, and change nothing"},
+			flags.Careful(),
 			flags.AllowChanged(),
 		},
 		Action: a.rebase,
@@ -28,27 +31,30 @@ func (a *app) rebase(c *ucli.Context) error {
 		return err
 	}
 	r = flags.View(c, r)
-	upstream, into := c.Args().First(), c.String("into")
-	res, err := r.Rebase(a.ctx, key, upstream, into, true)
+	upstream := c.Args().First()
+	o := repo.RebaseOptions{Into: c.String("into"), DryRun: true, Careful: c.Bool("careful")}
+	res, err := r.RebaseWith(a.ctx, key, upstream, o)
 	if err != nil {
 		return a.branchError(r, upstream, err)
 	}
-	if !a.JSON {
+	stops := len(res.Conflicts) > 0
+	if !a.JSON && !stops {
 		a.merges().Verdicts(res.MergeResult)
 		if err := a.merges().Overwritten(res.MergeResult, "This rebase would overwrite", upstream, "aergo rebase "+human.ShellWord(upstream)+" --dry-run --json"); err != nil {
 			return err
 		}
 	}
-	if !c.Bool("dry-run") && res.From != res.To {
-		if res.Excluded > 0 {
-			question := fmt.Sprintf("%s of %s will be undone. Continue?", human.Plural(res.Excluded, "call"), res.Branch)
-			if err := a.confirm(question, "aergo rebase "+human.ShellWord(upstream)+" --into "+human.ShellWord(res.Branch)+" --yes"); err != nil {
-				return err
-			}
-		}
-		if res, err = r.Rebase(a.ctx, key, upstream, into, false); err != nil {
+	if !c.Bool("dry-run") && (res.From != res.To || stops) {
+		if err := a.confirmRebase(res, upstream); err != nil {
 			return err
 		}
+		o.DryRun = false
+		if res, err = r.RebaseWith(a.ctx, key, upstream, o); err != nil {
+			return a.showStop(res.MergeResult, err)
+		}
+	}
+	if stops {
+		a.status = 1
 	}
 	switch {
 	case a.JSON:
@@ -62,6 +68,10 @@ func (a *app) rebase(c *ucli.Context) error {
 			}
 		}
 		return a.emit(j)
+	case stops:
+		a.merges().ConflictLines(res.Conflicts)
+		a.Say("Dry run, this would happen: %s.", mergeview.WouldBe(res.MergeResult))
+		return nil
 	case res.Kind == "up to date":
 		a.Say("%s already starts from the head of %s.", res.Branch, upstream)
 		return nil
@@ -71,12 +81,28 @@ func (a *app) rebase(c *ucli.Context) error {
 		what += fmt.Sprintf(": %d included, %d excluded", res.Included, res.Excluded)
 	}
 	if c.Bool("dry-run") {
+		a.merges().Losses(res.MergeResult, false)
 		a.Say("Dry run, this would happen: %s.", what)
 		return nil
 	}
 	a.Done("%s.", what)
+	a.merges().Losses(res.MergeResult, true)
 	a.merges().Notes(res.MergeResult, upstream, false)
 	a.Say("The old head was %s. To keep it under another name: aergo branch NAME %s", res.From.Short(), res.From.Short())
 	_, err = a.joined(res.MergeResult, res.Branch)
 	return err
+}
+
+// confirmRebase asks before a rebase undoes calls of the branch, or overwrites values of the upstream.
+func (a *app) confirmRebase(tried repo.RebaseResult, upstream string) error {
+	switch {
+	case len(tried.Conflicts) > 0:
+		return nil
+	case tried.Excluded > 0:
+		question := fmt.Sprintf("%s of %s will be undone. Continue?", human.Plural(tried.Excluded, "call"), tried.Branch)
+		return a.confirm(question, "aergo rebase "+human.ShellWord(upstream)+" --into "+human.ShellWord(tried.Branch)+" --yes")
+	case tried.Losses > 0 && a.asksAboutLosses():
+		return a.confirmLossCount(tried.Losses)
+	}
+	return nil
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -14,14 +15,16 @@ import (
 
 func (a *app) resolveCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "resolve", Usage: "resolve the conflicts of a consistent merge", ArgsUsage: "[PATH…]", Category: "history",
+		Name: "resolve", Usage: "resolve the conflicts of a merge, pull, rebase or cherry-pick", ArgsUsage: "[PATH…]", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "ours", Usage: "take the values of this branch"},
 			&ucli.BoolFlag{Name: "theirs", Usage: "take the values of the source branch"},
 			&ucli.StringFlag{Name: "where", Usage: "with --ours or --theirs: only the conflicts that meet an SQL `CONDITION` on conflicts()"},
 			&ucli.StringSliceFlag{Name: "set", Usage: "set a cell to another value, `PATH=VALUE`"},
 			&ucli.StringSliceFlag{Name: "set-null", Usage: "set the cell `PATH` to NULL"},
-			&ucli.StringSliceFlag{Name: "undo", Usage: "reopen the conflicts of `PATH`"},
+			&ucli.StringSliceFlag{Name: "leave-out", Usage: "leave out the SQL transaction or import that has transaction `ID`"},
+			&ucli.StringSliceFlag{Name: "accept", Usage: "merge the SQL transaction or import that has transaction `ID`, and accept the loss"},
+			&ucli.StringSliceFlag{Name: "undo", Usage: "reopen the conflicts of `PATH`, or of a transaction"},
 			&ucli.StringFlag{Name: "into", Usage: "for the merge into branch `B`, not the current one"},
 		},
 		Action: a.inRepo(a.resolve),
@@ -88,6 +91,15 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 		}
 		choices = append(choices, choice)
 	}
+	for _, id := range c.StringSlice("leave-out") {
+		choices = append(choices, request.Choice{Transaction: id, Take: merge.Ours})
+	}
+	for _, id := range c.StringSlice("accept") {
+		choices = append(choices, request.Choice{Transaction: id, Take: merge.Theirs})
+	}
+	if slices.Contains(slices.Concat(c.StringSlice("leave-out"), c.StringSlice("accept")), "") {
+		return fault.New(fault.InvalidChoice, "aergo conflicts", "the id of a transaction is empty")
+	}
 	if len(choices) == 0 {
 		if !a.inTerminal || a.JSON {
 			return fault.New(fault.ConfirmationNeeded, "aergo resolve --theirs", "this command asks about each conflict, but there is no terminal")
@@ -132,7 +144,7 @@ func (a *app) choicesWhere(c *ucli.Context, r *repo.Repository, side merge.Side)
 
 // settled prints the state of a merge after new choices.
 func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error {
-	done := m.Kind == "up to date"
+	done := m.Kind == "up to date" || m.Kind == "picked" && m.Included == 0 && len(m.Conflicts) == 0
 	if m.Block.IsZero() && !done {
 		return a.openState(m, a.merges().ConflictLines)
 	}
@@ -140,7 +152,7 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 	if a.JSON {
 		return a.emitMerge(m, into)
 	}
-	if done {
+	if done && m.Block.IsZero() {
 		a.Done("%s has all these changes already. The merge is closed without a block.", into)
 		return nil
 	}
@@ -148,6 +160,11 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 		return err
 	}
 	a.merges().SideEffects(m)
+	if m.Kind != "consistent" {
+		a.merges().ShortVerdicts(m)
+		a.merges().DoneVerdicts("Checks pass. Block "+m.Block.Short(), into, m)
+		return nil
+	}
 	a.Done("Checks pass. Merge block %s on %s.", m.Block.Short(), into)
 	return nil
 }

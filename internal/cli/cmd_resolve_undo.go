@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"strings"
+
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -11,16 +13,12 @@ import (
 
 // unsettle is resolve --undo: it removes choices.
 func (a *app) unsettle(c *ucli.Context, r *repo.Repository) error {
-	if c.NArg() > 0 || c.Bool("ours") || c.Bool("theirs") || c.IsSet("set") || c.IsSet("set-null") {
+	if c.NArg() > 0 || c.Bool("ours") || c.Bool("theirs") || c.IsSet("set") || c.IsSet("set-null") || c.IsSet("leave-out") || c.IsSet("accept") {
 		return fault.New(fault.InvalidChoice, "aergo resolve --undo shop.item[tea].price", "--undo cannot be combined with new choices")
 	}
 	total := 0
 	for _, p := range c.StringSlice("undo") {
-		about, err := request.ParsePath(p)
-		if err != nil {
-			return err
-		}
-		n, err := r.Unsettle(c.String("into"), about)
+		n, err := undoChoices(r, c.String("into"), p)
 		if err != nil {
 			return err
 		}
@@ -36,4 +34,17 @@ func (a *app) unsettle(c *ucli.Context, r *repo.Repository) error {
 	}
 	a.Done("%s undone.", human.Plural(total, "choice"))
 	return a.openState(m, a.merges().ConflictLines)
+}
+
+// undoChoices removes the choices for a path, or else the choice for the transaction whose id begins like that.
+func undoChoices(r *repo.Repository, into, path string) (int, error) {
+	about, err := request.ParsePath(path)
+	if err != nil {
+		return 0, err
+	}
+	n, err := r.Unsettle(into, about)
+	if mayBeID := path != "" && strings.Trim(path, "0123456789abcdef") == ""; mayBeID && fault.Is(err, fault.NoSuchConflict) {
+		return r.Unsettle(into, request.Choice{Transaction: path})
+	}
+	return n, err
 }

@@ -16,7 +16,12 @@ func All() ucli.Flag {
 
 // AllowChanged returns the flag --allow-changed.
 func AllowChanged() ucli.Flag {
-	return &ucli.BoolFlag{Name: "allow-changed", Usage: "run calls even if their meaning has changed since they were made"}
+	return &ucli.BoolFlag{Name: "allow-changed", Usage: "run calls even if their meaning has changed since they were made, or work is lost"}
+}
+
+// Careful returns the flag --careful.
+func Careful() ucli.Flag {
+	return &ucli.BoolFlag{Name: "careful", Usage: "treat an edit that would overwrite a value, or would not arrive, as a conflict"}
 }
 
 // View returns the view of a repository that --allow-changed asks for.

@@ -21,7 +21,11 @@ func Command(m repo.MergeResult) string {
 }
 
 func (p View) ConflictNext(m repo.MergeResult) {
-	list := m.Conflicts
+	list := slices.DeleteFunc(slices.Clone(m.Conflicts), isAboutUnit)
+	if len(list) == 0 {
+		p.unitsNext(m)
+		return
+	}
 	if i := slices.IndexFunc(list, repo.Conflict.Sum); i >= 0 && m.ByCellBecause != "" { // a replay is known to give wrong rows
 		p.Next("set the sum that keeps the changes of both sides: aergo resolve --set %s · aergo merge --abort", human.ShellWord(jsonview.ConflictPath(list[i])+"=VALUE"))
 		return
@@ -54,16 +58,27 @@ func (p View) AllConflictLines(list []repo.Conflict) { p.conflictLines(list, len
 
 func (p View) conflictLines(list []repo.Conflict, most int) {
 	var lines [][]string
+	var units []repo.Conflict
 	for _, c := range list[:min(len(list), most)] {
+		if isAboutUnit(c) {
+			units = append(units, c)
+			continue
+		}
 		where := []string{"  " + c.Contract + "." + c.Table, human.KeyTextWith(ledger.RowDiff{Columns: c.KeyNames, Key: c.Key}, human.ShortCell), c.Column}
 		if c.Open() {
 			what := p.sideText(c, c.InOurs, c.Ours) + " | " + p.sideText(c, c.InTheirs, c.Theirs)
 			lines = append(lines, append(where, what, p.conflictWord(c), p.byText(c)))
+			if c.Column == "" && len(c.Columns) > 0 && (c.InOurs || c.InTheirs) {
+				lines = append(lines, []string{"", "", "", valuesText(c)})
+			}
 			continue
 		}
 		lines = append(lines, append(where, strings.TrimSpace(RowCells(c.Columns, c.Merged)), p.conflictWord(c), p.byText(c)))
 	}
 	p.Columns(lines)
+	for _, c := range units {
+		p.unitConflict(c)
+	}
 	p.omitted(len(list)-most, "add --json; for an open merge, aergo conflicts")
 }
 

@@ -16,7 +16,10 @@ func WouldBe(m repo.MergeResult) string {
 	switch m.Kind {
 	case "fast-forward", "up to date":
 		return m.Kind
-	case "automatic":
+	case "automatic", "picked":
+		if len(m.Conflicts) > 0 {
+			return "it stops with " + human.Plural(len(m.Conflicts), "conflict")
+		}
 		return fmt.Sprintf("%d included, %d excluded", m.Included, m.Excluded)
 	}
 	conflicts := "no conflict"
@@ -76,7 +79,9 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 		return nil
 	}
 	p.TakenBack(m, o.Into)
-	p.ShortVerdicts(m)
+	if len(m.Conflicts) == 0 || m.Kind == "consistent" { // otherwise the verdicts depend on the choices
+		p.ShortVerdicts(m)
+	}
 	p.Changes(m, all)
 	if m.Kind == "fast-forward" {
 		p.Say("Dry run: %s would move to block %s of %s (fast-forward).", o.Into, m.Source.Short(), source)
@@ -91,6 +96,7 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 	if !o.Strict && len(m.Overwritten) > 0 && m.Kind != "consistent" {
 		p.Say("  To exclude calls that have another effect here, add --strict.")
 	}
+	p.Losses(m, false)
 	p.Say("Dry run, this would happen: %s.", WouldBe(m))
 	if !m.Part.IsZero() {
 		p.Say("This merge needs several blocks. The first one merges the transactions of %s up to block %s, and the others follow automatically.", source, m.Part.Short())

@@ -84,6 +84,7 @@ func (p View) DoneVerdicts(block, into string, m repo.MergeResult) {
 		tail = " Excluded transactions changed nothing here."
 	}
 	p.Done("%s on %s: %d included, %d excluded.%s", block, into, m.Included, m.Excluded, tail)
+	p.Losses(m, true)
 }
 
 // ShortVerdicts prints the first verdicts of a merge, and counts the rest.
@@ -137,6 +138,8 @@ func (p View) Verdicts(m repo.MergeResult) {
 
 func verdictText(v ledger.Verdict) string {
 	switch {
+	case v.Restated:
+		return "included, restated for the rows of this branch"
 	case !v.Included:
 		return "excluded: " + Reason(v.CallSummary)
 	case v.NoEffect:

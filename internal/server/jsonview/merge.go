@@ -34,6 +34,8 @@ type Merge struct {
 
 	OverwrittenUnknown string `json:"overwritten_unknown,omitempty"` // why this replica cannot list them
 
+	Losses int `json:"losses,omitempty"` // number of edits that overwrite a value or do not arrive; with --careful they are conflicts
+
 	TakenBack []Verdict `json:"taken_back,omitempty"` // calls that no longer count on the target, because the source has excluded them
 
 	Skipped []Call `json:"skipped,omitempty"` // calls that a cherry-pick has left out, because their meaning has changed
@@ -119,6 +121,7 @@ type Verdict struct {
 	Verdict  string `json:"verdict"` // included or excluded; the result of a merge also has different, which means included, but with another effect than on its branch
 	Changes  []Row  `json:"changes"`
 	NoEffect bool   `json:"no_effect,omitempty"` // included, but it changes no row here, although it did on its branch
+	Restated bool   `json:"restated,omitempty"`  // its change has arrived in a transaction that the merging account has signed
 }
 
 func MergeOf(m repo.MergeResult) Merge {
@@ -126,7 +129,7 @@ func MergeOf(m repo.MergeResult) Merge {
 		Kind: m.Kind, Block: ID(m.Block), Source: ID(m.Source), Target: ID(m.Target), Bases: IDs(m.Bases), Included: m.Included, Excluded: m.Excluded,
 		Verdicts: []Verdict{}, Part: ID(m.Part), Left: m.Left, Policy: m.Policy, Rows: m.Rows, Conflicts: Conflicts(m.Conflicts), Patch: ID(m.Patch),
 		Approved: Accounts(m.Approved), Missing: m.Missing, ShownTo: Accounts(m.Shown), Uncovers: m.Uncovered, Chosen: slicesx.Map(m.Chosen, ChoiceOf), Changes: Rows(m.Changes),
-		Void: Accounts(m.Void), Restarted: m.Restarted, NewRowids: m.NewRowids, ByCellBecause: m.ByCellBecause, SideEffects: slicesx.Map(m.SideEffects, sideEffectOf),
+		Losses: m.Losses, Void: Accounts(m.Void), Restarted: m.Restarted, NewRowids: m.NewRowids, ByCellBecause: m.ByCellBecause, SideEffects: slicesx.Map(m.SideEffects, sideEffectOf),
 	}
 	for _, p := range m.Proposals {
 		j.Effect, j.Proposals = ID(m.Effect), append(j.Proposals, Proposal{CallOf(p.CallSummary), string(p.Owner), string(p.AcceptedBy)})
@@ -135,7 +138,7 @@ func MergeOf(m repo.MergeResult) Merge {
 		j.Blocks = m.Blocks
 	}
 	for _, v := range m.Verdicts {
-		j.Verdicts = append(j.Verdicts, Verdict{CallOf(v.CallSummary), VerdictWord(v), Rows(v.Changes), v.NoEffect})
+		j.Verdicts = append(j.Verdicts, Verdict{CallOf(v.CallSummary), VerdictWord(v), Rows(v.Changes), v.NoEffect, v.Restated})
 	}
 	for _, c := range m.Skipped {
 		call := CallOf(c)
@@ -143,7 +146,7 @@ func MergeOf(m repo.MergeResult) Merge {
 		j.Skipped = append(j.Skipped, call)
 	}
 	for _, v := range m.TakenBack {
-		j.TakenBack = append(j.TakenBack, Verdict{CallOf(v.CallSummary), VerdictWord(v), Rows(nil), false})
+		j.TakenBack = append(j.TakenBack, Verdict{CallOf(v.CallSummary), VerdictWord(v), Rows(nil), false, false})
 	}
 	return j
 }
@@ -217,6 +220,10 @@ type Conflict struct {
 	Text     string         `json:"text,omitempty"`
 	OursBy   []Call         `json:"ours_by"`
 	TheirsBy []Call         `json:"theirs_by"`
+
+	// Only for a conflict about a whole SQL transaction or import. Its path is the id for aergo resolve --leave-out or --accept.
+	Unit []Call     `json:"unit,omitempty"` // its transactions
+	Rows []Conflict `json:"rows,omitempty"` // some of the rows concerned
 }
 
 // Conflicts gives conflicts as records; nil for none.
@@ -232,14 +239,20 @@ func Conflicts(list []repo.Conflict) []Conflict {
 		j := Conflict{Kind: c.Kind, Path: ConflictPath(c), Contract: c.Contract, Table: c.Table, Key: Object(c.KeyNames, c.Key), Column: c.Column,
 			Base: side(c.InBase && !c.BaseUnknown, c.Base), Ours: side(c.InOurs, c.Ours), Theirs: side(c.InTheirs, c.Theirs), Merged: side(c.Merged != nil, c.Merged),
 			Rule: c.Rule, Code: c.Code, Text: c.Text, OursBy: slicesx.Map(c.OursBy, CallOf), TheirsBy: slicesx.Map(c.TheirsBy, CallOf)}
+		if len(c.Unit) > 0 {
+			j.Unit, j.Rows = slicesx.Map(c.Unit, CallOf), Conflicts(c.Rows)
+		}
 		out = append(out, j)
 	}
 	return out
 }
 
 // ConflictPath returns the path of a conflict: shop.item[tea].price. A text in the key is quoted
-// like JSON if it would be ambiguous otherwise.
+// like JSON if it would be ambiguous otherwise. For a unit of work, it is the id of its first transaction.
 func ConflictPath(c repo.Conflict) string {
+	if len(c.Unit) > 0 {
+		return c.Unit[0].Transaction.String()
+	}
 	keys := make([]string, len(c.Key))
 	for i, v := range c.Key {
 		keys[i] = sqlvalue.CellText(v)

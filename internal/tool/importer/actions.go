@@ -1,107 +1,76 @@
 package importer
 
 import (
-	"fmt"
 	"slices"
 	"strings"
-	"text/template"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// ownerActions writes the actions of a table's owner: three for one row, as far as an action may have so many parameters, and
-// one for many rows.
-var ownerActions = template.Must(template.New("").Funcs(template.FuncMap{"list": list, "sql": aergosql.Name, "param": aergosql.Fold}).Parse(`
-{{- define "same"}}{{range $i, $key := .}}{{if $i}} AND {{end}}{{sql $key.Name}} = :{{param $key.Name}}{{end}}{{end}}
-{{- if .OneRow}}
--- Add, change or remove one row of {{.Name}}. What change_{{.Plain}} is not given stays.
-CREATE ACTION add_{{.Plain}}({{list 2 ":NAME TYPE OPTIONAL" .All}}) OWNER AS
-BEGIN
-  INSERT INTO {{sql .Name}} ({{list 4 "NAME" .All}})
-  VALUES ({{list 4 ":NAME" .All}});
-END;
-{{if .Others}}
-CREATE ACTION change_{{.Plain}}({{list 2 ":NAME TYPE IFGIVEN" .All}}) OWNER AS
-BEGIN
-  REQUIRE EXISTS (SELECT 1 FROM {{sql .Name}} WHERE {{template "same" .Keys}}) ELSE 'there is no such row';
-  UPDATE {{sql .Name}} SET {{list 4 "NAME = coalesce(:NAME, NAME)" .Others}}
-  WHERE {{template "same" .Keys}};
-END;
-{{end}}{{end}}{{if .Removes}}
-CREATE ACTION remove_{{.Plain}}({{list 2 ":NAME TYPE" .Keys}}) OWNER AS
-BEGIN
-  REQUIRE EXISTS (SELECT 1 FROM {{sql .Name}} WHERE {{template "same" .Keys}}) ELSE 'there is no such row';
-  DELETE FROM {{sql .Name}} WHERE {{template "same" .Keys}};
-END;
-{{end}}
--- Add many rows of {{.Name}}: a JSON array of rows, each an array{{if .Blobs}}, BLOBs in hex{{end}}. Rows that are there stay, or change with update=1.
-CREATE ACTION load_{{.Plain}}(:rows TEXT, :update INTEGER DEFAULT 0) OWNER AS
-BEGIN
-  INSERT INTO {{sql .Name}} ({{list 4 "NAME" .All}})
-  SELECT {{list 4 "CELL" .All}}
-  FROM json_each(:rows) WHERE true
-  ON CONFLICT ({{list 4 "NAME" .Keys}}) DO {{if .Others}}UPDATE SET {{list 4 "NAME = excluded.NAME" .Others}}
-  WHERE :update{{else}}NOTHING{{end}};
-END;
-`))
+// A load action takes values by their position, so it must list the columns that the table has now. The import writes an action again
+// only if it is still as it was drafted.
+
+var draftedName = lazyregexp.New(`^(add|change|remove|load)_`)
+
+// IsGenerated reports whether an action has the name and form of those that an import generates, with which the owner writes any values.
+func IsGenerated(c *sqlcontract.Contract, action string) bool {
+	_, table, _ := strings.Cut(action, "_")
+	load := c.Action("load_" + table)
+	return load != nil && len(load.Params) > 0 && load.Params[0].Name == "rows" && draftedName().MatchString(action)
+}
+
+// generated describes the table for the actions that an import generates.
+func (t *Table) generated() importactions.Table {
+	columns := make([]importactions.Column, len(t.Columns))
+	for i, c := range t.Columns {
+		columns[i] = importactions.Column{Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, c.Name)}
+	}
+	return importactions.Table{Name: t.Name, Columns: columns}
+}
 
 // actions gives the actions of the table. Without oneRow it gives only the action for many rows.
-func (t *Table) actions(oneRow bool) string {
-	var keys, others []Column
-	for i := range t.Columns {
-		c := &t.Columns[i]
-		if c.inKey = slices.Contains(t.Key, c.Name); c.inKey {
-			keys = append(keys, *c)
-		} else {
-			others = append(others, *c)
-		}
-	}
-	var b strings.Builder
-	if err := ownerActions.Execute(&b, map[string]any{
-		"Name": t.Name, "Plain": aergosql.Fold(t.Name), "Removes": oneRow, "All": t.Columns, "Keys": keys, "Others": others, "OneRow": oneRow && len(t.Columns) <= maxParams,
-		"Blobs": slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Type == "BLOB" }),
-	}); err != nil {
-		panic(err) // the template does not fit its data
-	}
-	return b.String()
-}
-
-// list formats each column with text and joins the results with commas, in lines of about 100 characters.
-func list(indent int, text string, columns []Column) string {
-	var b strings.Builder
-	at := 0
-	for i, c := range columns {
-		cell, optional, ifGiven := fmt.Sprintf("value ->> %d", i), " DEFAULT NULL", " DEFAULT NULL"
-		switch kind := c.kind(); kind {
-		case sqlvalue.Integer, sqlvalue.Text:
-		case sqlvalue.Blob:
-			cell = "unhex(" + cell + ")"
-		default:
-			cell = fmt.Sprintf("CAST(%s AS %s)", cell, kind) // without the limits of the column, which may be widened
-		}
-		if c.inKey || c.NotNull {
-			optional = ""
-		}
-		if c.inKey {
-			ifGiven = ""
-		}
-		s := strings.NewReplacer(":NAME", ":"+aergosql.Fold(c.Name), "NAME", aergosql.Name(c.Name), "TYPE", c.Type, "CELL", cell, " OPTIONAL", optional, " IFGIVEN", ifGiven).Replace(text)
-		switch {
-		case i > 0 && at+len(s) > 100:
-			b.WriteString(",\n" + strings.Repeat(" ", indent))
-			at = indent
-		case i > 0:
-			b.WriteString(", ")
-		}
-		b.WriteString(s)
-		at += len(s) + 2
-	}
-	return b.String()
-}
+func (t *Table) actions(oneRow bool) string { return t.generated().Actions(oneRow) }
 
 // LoadAction returns the name of the action that stores the rows.
 func (t *Table) LoadAction() string { return t.action("load") }
 
 // action returns the name of the table's action for a verb.
-func (t *Table) action(verb string) string { return verb + "_" + aergosql.Fold(t.Name) }
+func (t *Table) action(verb string) string { return importactions.Table{Name: t.Name}.ActionName(verb) }
+
+// withActions returns a source whose actions load all columns of the table, and with removes also delete a row. actions are those of
+// the source. A contract with actions of its own gets no new ones, which would bypass its rules.
+func (t *Table) withActions(source string, actions importactions.Actions, c *sqlcontract.Contract, removes bool) (string, error) {
+	load, fresh := t.action("load"), importactions.In(t.actions(true))
+	needed := []string{load}
+	if removes {
+		needed = append(needed, t.action("remove"))
+	}
+	for _, name := range needed {
+		if c.Action(name) != nil {
+			continue
+		}
+		if len(c.OwnerMayNot) > 0 || slices.ContainsFunc(c.Actions, func(a *sqlcontract.Action) bool {
+			return !draftedName().MatchString(a.Name) || a.Visibility != sqlcontract.Owner
+		}) {
+			return "", mismatch(c, "it has no action %s", strings.Replace(name, load, load+"(:rows TEXT)", 1))
+		}
+		source += "\n" + fresh[name].Text + ";\n"
+	}
+	if c.Action(load) == nil {
+		return source, nil
+	}
+	source, edited := actions.Refresh(source, t.generated())
+	if !edited {
+		return source, nil
+	}
+	listed := actions[load].Inserts(t.Name)
+	if i := slices.IndexFunc(t.Columns, func(c Column) bool {
+		return c.added || listed != nil && !slices.Contains(listed, aergosql.Fold(c.Name))
+	}); i >= 0 {
+		return "", mismatch(c, "its action %s was edited, and does not store the column %s", load, t.Columns[i].Name)
+	}
+	return source, nil
+}

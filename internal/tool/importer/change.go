@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -120,7 +121,7 @@ func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlc
 	if err != nil {
 		return err
 	}
-	actions := actionsIn(c.Source)
+	actions := importactions.In(c.Source)
 	for _, t := range d.Tables {
 		if !t.Exists {
 			c.Source += "\n" + d.laidOut(t.create(true)+t.actions(true))

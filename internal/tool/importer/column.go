@@ -19,7 +19,6 @@ type Column struct {
 	Scale   int    // a stored INTEGER counts units of 10^-Scale
 	NotNull bool
 
-	inKey    bool // part of the primary key
 	computed bool // a generated column of a database
 	filled   bool // an empty field of a CSV becomes '', since the deployed contract takes no NULL
 	scaled   int  // the INTEGERs of a database count units of 10^-scaled already, as those of an export do

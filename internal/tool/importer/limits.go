@@ -3,13 +3,13 @@ package importer
 import (
 	"fmt"
 
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Limits of contracts, in bytes unless noted.
 const (
 	maxActions  = 4000        // of a contract in dialect 2
-	maxParams   = 64          // arguments of an action
 	maxKeyBytes = 1024 - 2*66 // a key, less the names of contract and table
 	maxScale    = 9           // decimals of a column in dialect 1
 )
@@ -41,7 +41,7 @@ const (
 const (
 	// usualCall bounds the JSON of several rows in one call. The gas price of texts rises in steps of their
 	// length: beyond 8 KiB a row costs twenty times as much.
-	usualCall    = 8<<10 - 200
+	usualCall    = importactions.UsualCall
 	callsInBlock = 128  // about 1 MB
 	sureRows     = 1000 // a column that is unique in this many rows is not unique by chance
 	surelyEqual  = 20   // this many equal rows in a file and a table are no coincidence
@@ -77,8 +77,8 @@ func (t *Table) observeRow(row []cell, most limits) error {
 	switch {
 	case size > most.row:
 		return fmt.Errorf("the row has %d bytes, but the limit is %d", size, most.row)
-	case len(row) > maxParams && 2*size > most.call && jsonBytes(row) > most.call: // no action adds one row
-		return fmt.Errorf("the row has %d bytes as JSON, but the limit is %d in a table of over %d columns", jsonBytes(row), most.call, maxParams)
+	case len(row) > importactions.MaxParams && 2*size > most.call && jsonBytes(row) > most.call: // no action adds one row
+		return fmt.Errorf("the row has %d bytes as JSON, but the limit is %d in a table of over %d columns", jsonBytes(row), most.call, importactions.MaxParams)
 	}
 	return t.checkKey(row)
 }

@@ -303,11 +303,16 @@ func (b *Builder) Finish(record *branch.MergeRecord) (branch.Block, error) {
 	return g.last, nil
 }
 
+// Hold is Finish without moving the head, and without the writes of AlsoWrite. A later block, begun with Spec.Onto, moves the head.
+func (b *Builder) Hold(record *branch.MergeRecord) (branch.Block, error) {
+	b.keepHead = true
+	return b.Finish(record)
+}
+
 // Continue stores the block without moving the head, and begins another one on top of it. The head moves once, when the last block
 // is finished, and the writes of AlsoWrite wait until then. So an interrupted series of blocks changes nothing.
 func (b *Builder) Continue(record *branch.MergeRecord) (*Builder, error) {
-	b.keepHead = true
-	block, err := b.Finish(record)
+	block, err := b.Hold(record)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,73 @@
+package mergeview
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func isAboutUnit(c repo.Conflict) bool { return len(c.Unit) > 0 }
+
+// unitConflict prints a conflict about a whole SQL transaction or import, with some of its rows and the ways out.
+func (p View) unitConflict(c repo.Conflict) {
+	first := c.Unit[0]
+	id := first.Transaction.Short()
+	p.Say("  transaction %s by %s  CONFLICT (%s)", id, p.Who(first.Account), c.Kind)
+	for _, line := range strings.Split(c.Text, "\n") {
+		p.Say("    %s", human.Clean(strings.TrimSpace(line)))
+	}
+
+	var rows [][]string
+	for _, row := range c.Rows {
+		where := []string{"    " + row.Contract + "." + row.Table, human.KeyTextWith(ledger.RowDiff{Columns: row.KeyNames, Key: row.Key}, human.ShortCell)}
+		rows = append(rows, append(where, valuesText(row), p.byText(row)))
+	}
+	p.Columns(rows)
+
+	if len(c.Unit) > 1 {
+		p.Say("    To leave out its %d parts: aergo resolve --leave-out %s", len(c.Unit), id)
+	} else {
+		p.Say("    To leave it out: aergo resolve --leave-out %s", id)
+	}
+	switch merge.FindingKind(c.Kind) {
+	case merge.Dropped:
+		p.Say("    To merge it and lose these values: aergo resolve --accept %s", id)
+	case merge.Stale:
+		p.Say("    If its changes are still right: aergo resolve --accept %s", id)
+	case merge.Invalid:
+		p.Say("    To merge it with a valid value: aergo resolve --set PATH=VALUE")
+	}
+}
+
+// valuesText shows the cells of a conflict on each side that has its row.
+func valuesText(c repo.Conflict) string {
+	var sides []string
+	if c.InOurs {
+		sides = append(sides, "ours:"+RowCells(c.Columns, c.Ours))
+	}
+	if c.InTheirs {
+		sides = append(sides, "theirs:"+RowCells(c.Columns, c.Theirs))
+	}
+	return strings.Join(sides, " | ")
+}
+
+// Losses tells of the careful merge, if the result has an edit that overwrites a value or does not arrive.
+func (p View) Losses(m repo.MergeResult, isDone bool) {
+	switch {
+	case m.Losses == 0 || len(m.Conflicts) > 0:
+	case isDone:
+		p.Say("With --careful, an edit that overwrites a value or does not arrive is a conflict instead.")
+	default:
+		p.Say("  To treat the edits that overwrite a value or do not arrive as conflicts, add --careful.")
+	}
+}
+
+// unitsNext prints the next steps for conflicts that are all about units.
+func (p View) unitsNext(m repo.MergeResult) {
+	first := m.Conflicts[slices.IndexFunc(m.Conflicts, isAboutUnit)].Unit[0]
+	p.Next("aergo resolve --leave-out %s · correct the rows, and run %s --continue · aergo merge --abort", first.Transaction.Short(), Command(m))
+}

@@ -1,0 +1,248 @@
+package merge
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// An effect is what an edit does on the target, beside what it should do there.
+type effect struct {
+	here []sqlcontract.RowChange // the changes of its replay
+
+	// rows and unchanged together are the merged change. In a Row, Base and Theirs are the versions before and after the edit on the source,
+	// Ours is the present one, and Merged keeps the present value of each cell in conflict.
+	rows      []Row
+	unchanged []sqlcontract.RowChange // changes of the replay that are the same as on the source
+
+	troubled  []Row // rows with a conflict, and rows that the replay would leave otherwise than Merged
+	differing []Row // rows that the replay changes otherwise than on the source; Merged has its result
+	repeated  []Row // rows in which the replay finds its own result, and changes it again
+
+	overwrites  bool     // a troubled row would lose a value of the target
+	computes    bool     // the replay computes from rows of the target, or reaches more of them
+	unlike      bool     // it computes another change than on the source, and not just the same difference
+	skipsRows   bool     // it does not change a row that it changed on the source
+	otherKeys   bool     // it inserts a row under another key than on the source
+	unfit       string   // why the rows of the source have no place on the target, or ""
+	lostColumns []string // columns that the edit sets and the target lacks
+}
+
+func (x *effect) changesRows() bool {
+	return slices.ContainsFunc(x.here, func(c sqlcontract.RowChange) bool { return isData(c.Key) })
+}
+
+// finding returns the finding about the troubled rows.
+func (x *effect) finding() Finding {
+	if x.overwrites {
+		return Finding{Kind: Overwritten, Text: "would overwrite values that its author never saw", Rows: x.troubled}
+	}
+	return Finding{Kind: Omitted, Text: "would not bring all of its changes", Rows: x.troubled}
+}
+
+// rowStates has one row in four states, in the columns of the target. An edit changed it from a to b on the source, and its replay changes
+// it from c to d. A row that does not exist is nil.
+type rowStates struct {
+	pair       *tablePair
+	key        []byte // on the target
+	present    []byte // c in the state map
+	a, b, c, d []any
+	onSource   bool // the edit has changed the row on the source
+	replayed   bool // the replay changes it
+}
+
+// row returns the row as it is before the edit.
+func (r rowStates) row() Row {
+	return Row{Key: r.key, Contract: r.pair.contract, Table: r.pair.here, Base: r.a, Ours: r.c, Theirs: r.b, Merged: slices.Clone(r.c), stored: r.present}
+}
+
+// compare returns the effect of a step whose replay makes the changes here. It does not matter whether the session has them already.
+func (j *judge) compare(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) (*effect, error) {
+	there, err := j.changesOnSource(e)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case e.class == signedRows, sameChanges(there, here) && !j.redirects(there):
+		return &effect{here: here, unchanged: here}, nil
+	case e.class == imported:
+		return j.mergeRows(s, e, here)
+	}
+	return j.compareStatement(s, e, here)
+}
+
+func sameChanges(a, b []sqlcontract.RowChange) bool {
+	return slices.EqualFunc(withoutDerived(a), withoutDerived(b), sameChange)
+}
+
+func sameChange(a, b sqlcontract.RowChange) bool { return bytes.Equal(a.Key, b.Key) && a.Same(b) }
+
+// redirects tells whether an earlier conflict has decided about one of the rows.
+func (j *judge) redirects(changes []sqlcontract.RowChange) bool {
+	if len(j.kept)+len(j.renumbered) == 0 {
+		return false
+	}
+	return slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return j.kept[string(c.Key)] || j.renumbered[string(c.Key)] != nil })
+}
+
+// eachRow calls fn for each row that a step changes on the source or in its replay. With skipSame, it adds those that change in the same
+// way to x.unchanged instead.
+func (j *judge) eachRow(s *sqlcontract.Session, e *step, x *effect, skipSame bool, fn func(rowStates) error) error {
+	there, err := j.changesOnSource(e)
+	if err != nil {
+		return err
+	}
+	replayed := make(map[string]*sqlcontract.RowChange, len(x.here))
+	for i, c := range x.here {
+		replayed[string(c.Key)] = &x.here[i]
+	}
+
+	visit := func(key []byte, onSource *sqlcontract.RowChange) error {
+		r, err := j.statesOf(s, e, x, key, onSource, replayed)
+		if errors.Is(err, errUnreadable) {
+			x.unfit = "a value of " + r.pair.name() + " is erased, or does not fit the type that its column has here"
+			return nil
+		}
+		if err != nil || r.pair == nil {
+			return err
+		}
+		return fn(r)
+	}
+	for i, c := range there {
+		if here := replayed[string(c.Key)]; skipSame && here != nil && c.Same(*here) {
+			x.unchanged = append(x.unchanged, c)
+			delete(replayed, string(c.Key))
+		} else if err := visit(c.Key, &there[i]); err != nil {
+			return err
+		}
+	}
+	for _, c := range x.here {
+		if replayed[string(c.Key)] == nil {
+			continue
+		}
+		if err := visit(c.Key, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// statesOf reads the states of a row, and removes it from replayed. The result has no pair if there is nothing to compare.
+func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte, onSource *sqlcontract.RowChange, replayed map[string]*sqlcontract.RowChange) (rowStates, error) {
+	pair, err := j.pairOf(s, e, key)
+	if pair == nil {
+		return rowStates{}, err
+	}
+	r := rowStates{pair: pair, key: key, onSource: onSource != nil}
+	if pair.here == nil {
+		if onSource != nil && len(onSource.New) > 0 {
+			x.unfit = j.terms.Target + " has no table " + pair.name() + " with its key"
+		}
+		return rowStates{}, nil
+	}
+
+	if onSource != nil {
+		if err := r.readSource(x, *onSource); err != nil {
+			return r, err
+		}
+		if moved := j.renumbered[string(r.key)]; moved != nil {
+			r.key = moved
+		}
+	}
+	return r, r.readTarget(s, replayed)
+}
+
+// readSource sets a, b and the key.
+func (r *rowStates) readSource(x *effect, change sqlcontract.RowChange) error {
+	old, err := decodeCells(r.pair.there, change.Old)
+	if err != nil {
+		return err
+	}
+	new, err := decodeCells(r.pair.there, change.New)
+	if err != nil {
+		return err
+	}
+	for _, name := range r.pair.lostChanges(old, new) {
+		if !slices.Contains(x.lostColumns, name) {
+			x.lostColumns = append(x.lostColumns, name)
+		}
+	}
+
+	if r.a, err = r.pair.placed(old, false); err != nil {
+		return err
+	}
+	if r.b, err = r.pair.placed(new, old == nil); err != nil {
+		return err
+	}
+	r.key, err = r.pair.keyHere(change.Key)
+	return err
+}
+
+// readTarget sets c and d.
+func (r *rowStates) readTarget(s *sqlcontract.Session, replayed map[string]*sqlcontract.RowChange) (err error) {
+	change := replayed[string(r.key)]
+	delete(replayed, string(r.key))
+	if r.replayed = change != nil; r.replayed {
+		r.present = change.Old
+	} else if r.present, err = s.Row(r.key); err != nil {
+		return asUnreadable(err)
+	}
+
+	if r.c, err = decodeCells(r.pair.here, r.present); err != nil || !r.replayed {
+		r.d = r.c
+		return err
+	}
+	r.d, err = decodeCells(r.pair.here, change.New)
+	return err
+}
+
+// sameRow tells whether two rows are equal, or both missing.
+func sameRow(a, b []any) bool {
+	return (a == nil) == (b == nil) && slices.EqualFunc(a, b, equalCell)
+}
+
+// inConflict returns a row with a conflict of the whole row.
+func inConflict(row Row, kind Kind) Row {
+	row.Conflicts = []Conflict{{Kind: kind, Column: WholeRow}}
+	return row
+}
+
+// replacesValues tells whether changes do more than fill empty cells.
+func replacesValues(s *sqlcontract.Session, changes []sqlcontract.RowChange) (bool, error) {
+	for _, c := range changes {
+		if !isData(c.Key) {
+			continue
+		}
+		table, old, new, err := decodeChange(s, c)
+		if table == nil || err != nil {
+			return true, ignoreUnreadable(err)
+		}
+		if old == nil || new == nil {
+			return true, nil
+		}
+		for i, cell := range old {
+			if cell != nil && !equalCell(cell, new[i]) {
+				return true, nil
+			}
+		}
+	}
+	return false, nil
+}
+
+// decodeChange decodes a change with the table that the session has now, which may be nil.
+func decodeChange(s *sqlcontract.Session, c sqlcontract.RowChange) (table *sqlcontract.Table, old, new []any, err error) {
+	contract, name, _, err := sqlcontract.RowKey(c.Key)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	if table, err = tableOf(s)(contract, name); table == nil {
+		return nil, nil, nil, err
+	}
+	if old, err = decodeCells(table, c.Old); err != nil {
+		return nil, nil, nil, err
+	}
+	new, err = decodeCells(table, c.New)
+	return table, old, new, err
+}

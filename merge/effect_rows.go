@@ -1,0 +1,154 @@
+package merge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// An import means the cells that it has changed, and not the SQL of its generated action. So do signed row changes. An excluded statement
+// has nothing else to offer. This file merges such changes with the present rows, cell by cell.
+
+// mergeRows merges the changes that a step made on the source with the rows of the target. here has the changes of its replay, or is nil.
+func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) (*effect, error) {
+	isIndirect, err := j.writtenByTriggers(s, e)
+	if err != nil {
+		return nil, err
+	}
+
+	x := &effect{here: here}
+	err = j.eachRow(s, e, x, false, func(r rowStates) error {
+		if isIndirect(r.pair.here) {
+			return nil
+		}
+		row := r.row()
+		if r.onSource {
+			if row, err = j.mergeRow(e, r); err != nil {
+				return err
+			}
+		}
+
+		if len(row.Conflicts) > 0 || !sameRow(row.Merged, r.c) {
+			x.rows = append(x.rows, row)
+		}
+		if len(row.Conflicts) > 0 || !sameRow(row.Merged, r.d) {
+			x.troubled = append(x.troubled, row)
+			x.overwrites = x.overwrites || r.replayed
+		}
+		return nil
+	})
+	return x, err
+}
+
+// writtenByTriggers returns a function that tells whether only triggers can have changed a table in a step. These changes are not merged,
+// because the triggers fire again.
+func (j *judge) writtenByTriggers(s *sqlcontract.Session, e *step) (func(*sqlcontract.Table) bool, error) {
+	c, err := contractIn(s, e.contract())
+	if err != nil {
+		return nil, err
+	}
+	direct, err := j.directTables(s, e)
+	if err != nil {
+		return nil, err
+	}
+	fires := c != nil && slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool {
+		return o.Type == "trigger" && slices.Contains(direct, aergosql.Fold(o.Table))
+	})
+	return func(t *sqlcontract.Table) bool { return fires && !slices.Contains(direct, aergosql.Fold(t.Name)) }, nil
+}
+
+// directTables returns the names that the tables which a step writes by itself have on the target, in small letters.
+func (j *judge) directTables(s *sqlcontract.Session, e *step) ([]string, error) {
+	names := []string{e.table}
+	if e.class == adHoc {
+		names = j.textOf(e).Targets
+	}
+	theirs, err := j.contractOnSource(e, e.contract())
+	if theirs == nil {
+		return nil, err
+	}
+
+	var direct []string
+	for _, t := range theirs.Tables {
+		if e.class != signedRows && !slices.Contains(names, aergosql.Fold(t.Name)) {
+			continue
+		}
+		pair, err := j.pairOfTable(s, e, theirs.Name, t.StoredAs())
+		if err != nil {
+			return nil, err
+		}
+		if pair.here != nil {
+			direct = append(direct, aergosql.Fold(pair.here.Name))
+		}
+	}
+	return direct, nil
+}
+
+// mergeRow merges the change of one row.
+func (j *judge) mergeRow(e *step, r rowStates) (Row, error) {
+	row := r.row()
+	switch {
+	case j.kept[string(r.key)]:
+		return inConflict(row, KindRow), nil
+	case r.b == nil && r.c == nil: // both sides have deleted it
+		return row, nil
+	case r.b == nil && sameRow(r.a, r.c):
+		row.Merged = nil
+		return row, nil
+	case r.a == nil && r.c == nil:
+		row.Merged = r.b
+		return row, nil
+	case r.a == nil:
+		return j.mergeInserts(e, r)
+	case r.b == nil || r.c == nil:
+		return inConflict(row, KindRow), nil
+	}
+
+	for i := range r.c {
+		switch {
+		case equalCell(r.a[i], r.b[i]):
+		case equalCell(r.a[i], r.c[i]):
+			row.Merged[i] = r.b[i]
+		case equalCell(r.b[i], r.c[i]) && !j.mayHaveComputed(e, r.pair, i):
+		default:
+			row.Conflicts = append(row.Conflicts, Conflict{Kind: KindCell, Column: i})
+		}
+	}
+	return row, nil
+}
+
+// mayHaveComputed tells whether a step may have computed a cell from its old value. Then equal values are two changes, like two sales.
+func (j *judge) mayHaveComputed(e *step, pair *tablePair, i int) bool {
+	if e.class != adHoc {
+		return e.class == signedRows
+	}
+	return j.textOf(e).Computes(pair.nameOnSource(i))
+}
+
+// mergeInserts merges a row that both sides have inserted. It is one row if it agrees in all columns that both sides have.
+func (j *judge) mergeInserts(e *step, r rowStates) (Row, error) {
+	atHead, err := j.target.tableAtHead(r.pair.contract, r.pair.here.StoredAs())
+	if err != nil {
+		return Row{}, err
+	}
+
+	row := r.row()
+	agrees := e.class != signedRows
+	for i, from := range r.pair.source {
+		isNewColumn := atHead != nil && cellOf(atHead, r.pair.column(i)) < 0
+		switch {
+		case from < 0:
+		case isNewColumn && equalCell(r.c[i], r.pair.column(i).StoredDefault()):
+			row.Merged[i] = r.b[i]
+		case !equalCell(r.b[i], r.c[i]):
+			agrees = false
+		}
+	}
+	if agrees {
+		return row, nil
+	}
+
+	j.needsReplay = j.needsReplay || r.pair.counts // only restating can keep both rows
+	return inConflict(r.row(), KindKey), nil
+}

@@ -1,0 +1,237 @@
+package merge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/merge/internal/statement"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A statement means its SQL: n = n - 1 subtracts from the target's value, and a backfill converts the target's rows. So its replay is right,
+// except where it replaces a value that its author never saw, or no longer finds a row. This file finds these cells.
+
+// statementJudge compares the replay of one adHoc step with its changes on the source.
+type statementJudge struct {
+	*judge
+	*effect
+	step *step
+	text *statement.Text
+
+	missing  []Row                      // rows that it has inserted only on the source
+	inserted map[*sqlcontract.Table]int // number of rows that it inserts only here
+	deleted  []Row                      // rows that it deletes with values that its author never saw
+}
+
+func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) (*effect, error) {
+	c := &statementJudge{judge: j, effect: &effect{here: here}, step: e, text: j.textOf(e), inserted: map[*sqlcontract.Table]int{}}
+	if err := j.eachRow(s, e, c.effect, true, c.compareRow); err != nil {
+		return nil, err
+	}
+
+	for _, row := range c.missing {
+		if c.inserted[row.Table] > 0 { // it has another key here, as with max(id) + 1
+			c.inserted[row.Table]--
+			c.otherKeys = true
+			continue
+		}
+		c.unlike = true
+		c.omit(inConflict(row, KindRow))
+	}
+	own := &carrier{rows: c.differing}
+	for _, row := range c.deleted {
+		if c.isMoved(row, own) {
+			row.Merged = nil
+			c.rows = append(c.rows, row)
+			continue
+		}
+		if err := c.overwrite(inConflict(row, KindRow), nil); err != nil {
+			return nil, err
+		}
+	}
+	return c.effect, nil
+}
+
+func (c *statementJudge) compareRow(r rowStates) error {
+	row := r.row()
+	if r.replayed {
+		result := row
+		result.Merged = r.d
+		c.differing = append(c.differing, result)
+	} else {
+		c.skipsRows = true
+	}
+	if !r.onSource {
+		c.computes, c.unlike, row.Theirs = true, true, r.d
+	}
+
+	switch {
+	case r.c != nil && r.d == nil:
+		c.compareDeletion(r, row)
+	case r.c != nil && r.onSource && r.b == nil: // the row stays, although the source has deleted it
+		c.omit(inConflict(row, KindRow))
+	case r.c != nil:
+		return c.compareCells(r, row)
+	case r.a != nil && r.b != nil: // the target has deleted a row that the source has changed
+		c.omit(inConflict(row, KindRow))
+	case r.d != nil:
+		if !r.onSource {
+			c.inserted[row.Table]++
+		} else if !sameRow(r.b, r.d) {
+			c.computes, c.unlike = true, true
+		}
+		row.Merged = r.d
+		c.rows = append(c.rows, row)
+	case r.b != nil:
+		c.missing = append(c.missing, row)
+	}
+	return nil
+}
+
+func (c *statementJudge) compareDeletion(r rowStates, row Row) {
+	row.Theirs = nil
+	if r.onSource && r.b == nil && sameRow(r.a, r.c) {
+		row.Merged = nil
+		c.rows = append(c.rows, row)
+	} else {
+		c.deleted = append(c.deleted, row)
+	}
+}
+
+// isMoved tells whether all unseen values of a deleted row have been copied: by an earlier step, or by this one, as when a key changes.
+func (c *statementJudge) isMoved(row Row, own *carrier) bool {
+	unseen := unseenCells(row)
+	if len(unseen) == 0 {
+		return c.isCarried(row, WholeRow)
+	}
+	return !slices.ContainsFunc(unseen, func(i int) bool { return !own.hasValue(row.Ours[i]) && !c.isCarried(row, i) })
+}
+
+func (c *statementJudge) compareCells(r rowStates, row Row) error {
+	row.Theirs, row.Merged = slices.Clone(row.Theirs), slices.Clone(r.d)
+	overwrites := false
+	for i := range r.c {
+		verdict, err := c.judgeCell(r, i)
+		if err != nil {
+			return err
+		}
+		switch verdict {
+		case cellOverwritten, cellOmitted:
+			row.Conflicts = append(row.Conflicts, Conflict{Kind: KindCell, Column: i})
+			row.Merged[i] = r.c[i]
+		case cellReset:
+			row.Merged[i] = r.c[i]
+		case cellRepeated:
+			again := r.row()
+			again.Theirs, again.Conflicts = r.d, []Conflict{{Kind: KindCell, Column: i}}
+			c.repeated = append(c.repeated, again)
+		}
+		if verdict == cellOverwritten {
+			row.Theirs[i] = r.d[i]
+		}
+		overwrites = overwrites || verdict == cellOverwritten || verdict == cellReset
+		c.needsReplay = c.needsReplay || verdict == cellOmitted
+	}
+
+	switch {
+	case overwrites:
+		return c.overwrite(row, r.d)
+	case len(row.Conflicts) > 0:
+		c.omit(row)
+	case r.replayed:
+		c.rows = append(c.rows, row)
+	}
+	return nil
+}
+
+type cellVerdict int
+
+const (
+	cellRight       cellVerdict = iota
+	cellOverwritten             // both sides have set it
+	cellReset                   // the statement writes back the old value, as an ORM does for the columns that have not changed
+	cellOmitted                 // the change does not arrive
+	cellRepeated                // both sides have the same computed value, and the statement changes it again
+)
+
+func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
+	name := r.pair.nameOnSource(i)
+	computes, assigns := c.text.Computes(name), c.text.Assigns(name)
+	present, result := r.c[i], r.d[i]
+	if !r.onSource {
+		return c.judgeReachedCell(r, i, assigns && !computes)
+	}
+
+	var before, after any = absent{}, r.b[i]
+	if r.a != nil {
+		before = r.a[i]
+	} else if name == "" {
+		before = after
+	}
+	changedThere, changedHere := !equal(before, after), !equal(present, result)
+
+	switch {
+	case !changedHere && !changedThere, equal(before, present) && equal(after, result):
+		return cellRight, nil
+	case !changedHere && equal(after, present):
+		if _, isNumber := sqlvalue.Exact(present); computes && isNumber { // two sales, of which this one finds nothing left
+			return cellOmitted, nil
+		}
+		return cellRight, nil
+	case !changedHere && !(computes && r.replayed):
+		return cellOmitted, nil
+	}
+
+	isBlind := equal(after, result) && (assigns || !computes) || assigns && !computes
+	if changedHere && isBlind && !equal(before, present) && !c.isCarried(r.row(), i) {
+		if !changedThere && equal(after, result) {
+			return cellReset, nil
+		}
+		return cellOverwritten, nil
+	}
+
+	adds := new(comparison).alike(before, after, present, result)
+	c.computes, c.unlike = true, c.unlike || !adds
+	if changedThere && changedHere && equal(after, present) && (c.step.unit.migrates() || !adds && computes && !c.text.Mentions("@time")) {
+		return cellRepeated, nil
+	}
+	return cellRight, nil
+}
+
+// judgeReachedCell judges a cell of a row that the statement did not change on the source.
+func (c *statementJudge) judgeReachedCell(r rowStates, i int, isBlind bool) (cellVerdict, error) {
+	if !isBlind || r.c[i] == nil || equalCell(r.c[i], r.d[i]) || c.isCarried(r.row(), i) {
+		return cellRight, nil
+	}
+	atHead, err := c.target.tableAtHead(r.pair.contract, r.pair.here.StoredAs())
+	if atHead == nil || cellOf(atHead, r.pair.column(i)) < 0 { // the source has added the column, so the value is only its default
+		return cellRight, err
+	}
+
+	seen, err := c.target.seenRow(c.step.Block, r.row())
+	if seen != nil && equalCell(seen[i], r.d[i]) {
+		return cellReset, err
+	}
+	return cellOverwritten, err
+}
+
+// overwrite adds a row in which the replay, whose result is replayed, would lose a value of the target.
+func (c *statementJudge) overwrite(row Row, replayed []any) error {
+	settled, err := c.target.isSettled(row.Key)
+	if err != nil {
+		return err
+	}
+	if settled {
+		row.Conflicts, row.Merged = nil, replayed
+	} else {
+		c.troubled, c.overwrites = append(c.troubled, row), true
+	}
+	c.rows = append(c.rows, row)
+	return nil
+}
+
+// omit adds a row whose change does not arrive. A merge by cell would bring it in spite of the statement's condition.
+func (c *statementJudge) omit(row Row) {
+	c.rows, c.troubled = append(c.rows, row), append(c.troubled, row)
+	c.needsReplay = c.needsReplay || row.Ours != nil || row.Base == nil
+}

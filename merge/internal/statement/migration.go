@@ -1,0 +1,87 @@
+package statement
+
+import (
+	"slices"
+	"strconv"
+)
+
+// A Migration is a MIGRATION block of a contract.
+type Migration struct {
+	*Text
+	From int
+	SQL  string // of its statements
+}
+
+// Migrations returns the MIGRATION blocks of a contract's source.
+func Migrations(source string) []Migration {
+	_, list := cutMigrations(source)
+	return list
+}
+
+// SameSchema tells whether two sources differ only in their layout, their comments and their MIGRATION blocks.
+func SameSchema(a, b string) bool {
+	first, _ := cutMigrations(a)
+	second, _ := cutMigrations(b)
+	return slices.Equal(first, second)
+}
+
+// cutMigrations separates the MIGRATION blocks of a source from its other tokens.
+func cutMigrations(source string) (rest []string, list []Migration) {
+	const head = 5 // MIGRATION FROM n AS BEGIN
+	s := wordsOf(source)
+	for len(s) > 0 {
+		from, err := strconv.Atoi(s.at(2))
+		if err != nil || len(s) <= head || !s.is(0, "migration") || !s.is(head-1, "begin") {
+			rest = append(rest, source[s[0].start:s[0].end])
+			s = s[1:]
+			continue
+		}
+
+		end := head
+		for end < len(s)-1 && !s.endsBlock(end) {
+			end++
+		}
+		sql := source[s[head-1].end:s[end].start]
+		list = append(list, Migration{Text: Parse(sql), From: from, SQL: sql})
+		s = s[min(end+2, len(s)):]
+	}
+	return rest, list
+}
+
+// endsBlock tells whether a word is the END of a block, and not of a CASE.
+func (s words) endsBlock(i int) bool {
+	return s.is(i, "end") && (s.is(i-1, ";") || s.is(i-1, "begin"))
+}
+
+// KeepsValues tells whether the migration only checks rows and copies them, at most with a cast to another type.
+func (m Migration) KeepsValues() bool {
+	for _, s := range m.words.split(";") {
+		if !s.is(0, "require") && !s.copiesRows() {
+			return false
+		}
+	}
+	return true
+}
+
+// copiesRows tells whether a statement is INSERT INTO t (a, b) SELECT a, CAST(b AS type) FROM old.t.
+func (s words) copiesRows() bool {
+	if !s.is(0, "insert") {
+		return false
+	}
+	columns, values, _, ok := s[1:].insertSelect()
+	for i := 0; ok && i < len(columns); i++ {
+		value := values[i]
+		isCast := value.is(0, "cast") && value.is(3, "as") && value[2:].closesAtEnd()
+		if isCast {
+			value = value[2:3]
+		}
+		column, plain := value.column()
+		ok = plain && column == columns[i]
+	}
+	return ok
+}
+
+// closesAtEnd tells whether only the last word is outside the parentheses in which the words begin.
+func (s words) closesAtEnd() bool {
+	return slices.IndexFunc(s, func(w word) bool { return w.depth < s[0].depth }) == len(s)-1
+}

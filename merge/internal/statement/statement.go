@@ -1,0 +1,201 @@
+// Package statement tells the plan of a merge what the signed text of an edit reads and writes.
+//
+// It works on tokens, and does not bind names to tables. So it cannot tell two columns of one name apart. The plan therefore combines
+// each answer with the rows that the edit has really changed. No verifier uses this package.
+package statement
+
+import (
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+)
+
+// Text describes one or more SQL statements. All names are in small letters.
+type Text struct {
+	Targets []string // the tables after INSERT INTO, UPDATE and DELETE FROM
+	Queries bool     // the client has seen stored rows, through a SELECT or a RETURNING
+	Calls   bool     // it has a CALL or an EMIT, whose effect is more than its rows
+	Copies  []Copy
+
+	sql      string
+	words    words
+	names    map[string]bool
+	values   map[string]bool
+	assigned map[string]bool
+	computed map[string]bool
+}
+
+// A Copy fills a column with the unchanged values of another column, in all rows.
+type Copy struct {
+	FromTable, FromColumn string
+	ToTable, ToColumn     string
+}
+
+// Parse reads statements that the engine has compiled before. It never fails.
+func Parse(sql string) *Text {
+	t := &Text{
+		sql: sql, words: wordsOf(sql),
+		names: map[string]bool{}, values: map[string]bool{}, assigned: map[string]bool{}, computed: map[string]bool{},
+	}
+	for _, w := range t.words {
+		t.names[w.text] = true
+	}
+	for _, statement := range t.words.split(";") {
+		t.read(statement)
+	}
+	return t
+}
+
+// Mentions tells whether a name appears anywhere.
+func (t *Text) Mentions(name string) bool { return t.names[aergosql.Fold(name)] }
+
+// Reads tells whether a name appears in a value that is written, and not only in a condition or as the place of a value.
+func (t *Text) Reads(name string) bool { return t.values[aergosql.Fold(name)] }
+
+// CopiesValues tells whether a value that is written may come from another column.
+func (t *Text) CopiesValues() bool {
+	for name := range t.values {
+		isName := name != "" && (name[0] == '_' || 'a' <= name[0] && name[0] <= 'z' || name[0] >= utf8.RuneSelf)
+		if isName && !t.computed[name] && !slices.Contains([]string{"values", "null", "true", "false"}, name) {
+			return true
+		}
+	}
+	return false
+}
+
+// Assigns tells whether a SET gives a column a value that does not depend on its old value.
+func (t *Text) Assigns(column string) bool { return t.assigned[aergosql.Fold(column)] }
+
+// Computes tells whether a SET computes a column from its old value, or from the time of the block.
+func (t *Text) Computes(column string) bool { return t.computed[aergosql.Fold(column)] }
+
+// Renamed returns the SQL with other names. It leaves the names of functions alone.
+func (t *Text) Renamed(names map[string]string) string {
+	var renamed strings.Builder
+	done := 0
+	for i, w := range t.words {
+		name, ok := names[w.text]
+		isFunction := t.words.is(i+1, "(") && !t.words.is(i-1, "into")
+		if !ok || isFunction {
+			continue
+		}
+		renamed.WriteString(t.sql[done:w.start])
+		renamed.WriteString(aergosql.Name(name))
+		done = w.end
+	}
+	renamed.WriteString(t.sql[done:])
+	return renamed.String()
+}
+
+// read adds one statement.
+func (t *Text) read(s words) {
+	verb := s.find("select", "values", "insert", "replace", "update", "delete", "call", "emit")
+	if verb == len(s) {
+		return
+	}
+	t.readValues(s[:verb]) // common table expressions
+
+	s = s[verb:]
+	returning := s.find("returning")
+	returnsOwnValues := s.find("values") < returning && s.find("conflict") == len(s)
+	if returning < len(s) && !returnsOwnValues {
+		t.Queries = true
+	}
+
+	switch s = s[:returning]; s[0].text {
+	case "insert", "replace":
+		t.readInsert(s[s.find("into"):])
+	case "update":
+		t.readUpdate(s)
+	case "delete":
+		t.Targets = append(t.Targets, s.at(2))
+	case "call", "emit":
+		t.Calls = true
+		t.readValues(s)
+	default:
+		t.Queries = true
+	}
+}
+
+// readInsert reads an INSERT from its word INTO.
+func (t *Text) readInsert(s words) {
+	table := s.at(1)
+	t.Targets = append(t.Targets, table)
+
+	source := s.find("select", "values", "with")
+	conflict := s.find("conflict")
+	t.readValues(s[source:max(source, conflict)])
+	t.readAssignments(s[conflict:])
+
+	columns, values, from, ok := s.insertSelect()
+	for i := 0; ok && i < len(columns); i++ {
+		if column, plain := values[i].column(); plain {
+			t.Copies = append(t.Copies, Copy{from, column, table, columns[i]})
+		}
+	}
+}
+
+func (t *Text) readUpdate(s words) {
+	table := s.at(1)
+	if s.is(1, "or") {
+		table = s.at(3)
+	}
+	t.Targets = append(t.Targets, table)
+
+	assignments := t.readAssignments(s)
+	from, where := s.find("from"), s.find("where")
+	if from < where {
+		t.readValues(s[from:])
+	}
+	if from < len(s) || where < len(s) {
+		return
+	}
+	for _, a := range assignments {
+		if column, plain := a[min(2, len(a)):].column(); plain {
+			t.Copies = append(t.Copies, Copy{table, column, table, a.at(0)})
+		}
+	}
+}
+
+// readAssignments reads the first SET clause, if there is one, and returns its items.
+func (t *Text) readAssignments(s words) []words {
+	set := s.find("set")
+	if set == len(s) {
+		return nil
+	}
+	s = s[set+1:]
+	assignments := s[:s.find("from", "where")].split(",")
+	for _, a := range assignments {
+		equals := a.find("=")
+		value := a[equals:]
+		t.readValues(value)
+		for _, column := range a[:equals] {
+			if value.readsOld(column.text) {
+				t.computed[column.text] = true
+			} else {
+				t.assigned[column.text] = true
+			}
+		}
+	}
+	return assignments
+}
+
+// readValues notes the names of an expression or a query that are outside its conditions.
+func (t *Text) readValues(s words) {
+	const outside = -1
+	condition := outside // the depth of the condition that is being skipped
+	for _, w := range s {
+		endsCondition := w.depth == condition && slices.Contains([]string{"union", "select", "join"}, w.text)
+		if w.depth < condition || endsCondition {
+			condition = outside
+		}
+		if condition == outside && slices.Contains([]string{"where", "having", "on", "order"}, w.text) {
+			condition = w.depth
+		}
+		if condition == outside {
+			t.values[w.text] = true
+		}
+	}
+}

@@ -1,0 +1,362 @@
+package merge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/merge/internal/statement"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A judge compares what each edit did on the source with what it does on the target, and collects the findings. Calls of actions keep
+// their verdicts: they matter only where an edit depends on them, or they on an edit.
+type judge struct {
+	*Past
+	guard *Guard
+	terms Terms
+
+	steps    map[objectstore.Hash]*step // empty if the source has no edit
+	units    []*unit
+	findings []Finding
+
+	// What decides whether a merge by cell can take the place of the replay:
+	needsReplay bool // it would skip a check, a refusal, or a computation on the target's rows
+	backfills   bool // a migration reaches rows of the target
+	hasSigned   bool // equal values of signed row changes may have been computed
+	hasTracked  bool
+
+	// The following two are set only by Planner.Restate. They have state keys of the target.
+	kept       map[string]bool   // rows that stay as the target has them, after a conflict of the whole row
+	renumbered map[string][]byte // the keys that new rows of an import have got instead
+
+	missed   missedWork
+	carriers map[carrierName]*carrier
+	beside   lineBlock // the last block that neighbour has read
+	target   ownWork
+
+	generated map[generatedAction]string
+	texts     map[string]*statement.Text
+	pairs     map[[2]*sqlcontract.Table]*tablePair
+}
+
+func newJudge(past *Past, guard *Guard, terms Terms) judge {
+	return judge{
+		Past: past, guard: guard, terms: terms, missed: newMissedWork(), target: ownWork{past: past, guard: guard, source: terms.Source},
+		steps: map[objectstore.Hash]*step{}, generated: map[generatedAction]string{}, texts: map[string]*statement.Text{},
+		pairs: map[[2]*sqlcontract.Table]*tablePair{}, carriers: map[carrierName]*carrier{},
+	}
+}
+
+// judgesEdits tells whether the planner, which may be nil, has to watch the single transactions.
+func (p *Planner) judgesEdits() bool { return p != nil && !p.terms.AllowChanged }
+
+// expectPicks tells the planner, which may be nil, the transactions of a cherry-pick.
+func (p *Planner) expectPicks(picks []Pick) error {
+	if !p.judgesEdits() || !slices.ContainsFunc(picks, Pick.MayBeEdit) {
+		return nil
+	}
+	_, err := p.judge.prepare(picks, nil)
+	return err
+}
+
+// expectCandidates tells the planner, which may be nil, the transactions of a merge.
+func (p *Planner) expectCandidates(candidates []Candidate, verified []sqlcontract.VerifiedTransaction) error {
+	if !p.judgesEdits() || !slices.ContainsFunc(candidates, func(c Candidate) bool { return c.edits }) {
+		return nil
+	}
+	picks, positions := make([]Pick, len(candidates)), make([]int, len(candidates))
+	for i, c := range candidates {
+		picks[i], positions[i] = Pick{Transaction: verified[i], Block: c.Block}, c.Position
+	}
+	_, err := p.judge.prepare(picks, positions)
+	return err
+}
+
+func (j *judge) prepare(picks []Pick, positions []int) ([]*step, error) {
+	steps, err := j.stepsOf(picks, positions)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range steps {
+		j.steps[e.id] = e
+		if e.class != action && e == e.unit.steps[0] {
+			j.units = append(j.units, e.unit)
+		}
+		j.hasSigned = j.hasSigned || e.class == signedRows
+		j.hasTracked = j.hasTracked || e.class == tracked
+		j.needsReplay = j.needsReplay || e.class == action && !sqlcontract.IsSystem(e.contract())
+	}
+	if len(picks) > 0 && j.target.source.IsZero() {
+		j.target.source = picks[len(picks)-1].Block
+	}
+	return steps, nil
+}
+
+// observe judges the outcome of the last transaction in s. The planner may be nil.
+func (p *Planner) observe(s *sqlcontract.Session, o Outcome) error {
+	if p == nil {
+		return nil
+	}
+	e := p.judge.steps[o.Transaction.ID()]
+	if e == nil || o.Transaction.Arguments() == nil {
+		return nil
+	}
+	if o.excluded() {
+		return p.judge.judgeExcluded(s, e, o.Receipt)
+	}
+	return p.judge.judgeIncluded(s, e, o.Changes)
+}
+
+// observeStop judges a transaction that the guard has stopped. The planner may be nil.
+func (p *Planner) observeStop(s *sqlcontract.Session, tx objectstore.Hash) error {
+	if p == nil || p.judge.steps[tx] == nil {
+		return nil
+	}
+	j, e := &p.judge, p.judge.steps[tx]
+	stop := j.guard.Stopped[len(j.guard.Stopped)-1]
+	if e.class != action && !j.guard.Skip {
+		j.add(e, Finding{Kind: Misplaced, Text: "would have another meaning: " + stop.Cause, listed: e.class != imported})
+	}
+	j.needsReplay = true
+	return j.miss(s, e, sqlcontract.Receipt{Code: stop.Code})
+}
+
+// add records a finding about a step.
+func (j *judge) add(e *step, f Finding) {
+	f.Transaction, f.Rows = e.Transaction, f.Rows[:min(len(f.Rows), listedRows)]
+	j.findings = append(j.findings, f)
+}
+
+// judgeIncluded judges a step that has run and made these changes.
+func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) error {
+	if e.class == deployment {
+		return j.judgeDeploy(s, e, here)
+	}
+	if e.class == action || e.class == tracked {
+		return j.arrive(s, e, &effect{here: here})
+	}
+
+	x, err := j.compare(s, e, here)
+	if err != nil {
+		return err
+	}
+	repeats, err := j.hasChangeOf(e.Pick)
+	switch {
+	case err != nil:
+		return err
+	case repeats && x.changesRows():
+		j.needsReplay = true
+		j.add(e, Finding{Kind: Twice, Text: "has arrived already, through a merge that restated it"})
+	case len(x.troubled) > 0:
+		f := x.finding()
+		f.listed = e.class == adHoc
+		j.add(e, f)
+	}
+	return j.arrive(s, e, x)
+}
+
+// judgeExcluded judges a step that has failed.
+func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontract.Receipt) error {
+	conflicting := excludedOutcome(e.Pick, receipt).Conflicting()
+	switch {
+	case conflicting: // the plan has a finding about all of them, see compareWithSource
+		return nil
+	case e.class == action:
+		return j.miss(s, e, receipt)
+	}
+
+	if arrived, err := j.hasArrived(s, e); err != nil || arrived {
+		return err
+	}
+	refused := isRefusal(receipt.Code)
+	j.needsReplay = j.needsReplay || refused || e.class != imported
+	if e.class == imported && !refused {
+		if _, err := j.mergeRows(s, e, nil); err != nil { // it notes what a merge by cell would miss
+			return err
+		}
+	}
+
+	f := Finding{Kind: Omitted, Text: "would be excluded", Receipt: receipt, listed: refused || e.class != imported}
+	if isStale(receipt.Code) {
+		f.Kind = Stale
+	}
+	j.add(e, f)
+	return j.miss(s, e, receipt)
+}
+
+// hasArrived tells whether the target has all that an excluded step would bring.
+func (j *judge) hasArrived(s *sqlcontract.Session, e *step) (bool, error) {
+	if repeats, err := j.hasChangeOf(e.Pick); err != nil || repeats {
+		return repeats, err
+	}
+	if e.class != adHoc && e.class != imported {
+		return false, nil
+	}
+	if e.class == adHoc && (j.textOf(e).Calls || e.unit.migrates()) {
+		return false, nil
+	}
+	x, err := j.mergeRows(s, e, nil)
+	if err != nil {
+		return false, err
+	}
+	return x.unfit == "" && len(x.lostColumns) == 0 && len(x.rows) == 0, nil
+}
+
+// isRefusal tells whether the target excludes a transaction for another reason than its rows and its schema. No other way of merging may
+// get round that.
+func isRefusal(code string) bool {
+	codes := []string{StaysCode, StaleCode, StrictCode, fault.CallerNotAllowed, fault.ContractOwnerChanged, fault.Expired, fault.IdempotencyKeyReused, fault.ArgumentsErased}
+	return slices.Contains(codes, code) || fault.ClassOf(code) == fault.ClassDenied
+}
+
+// isStale tells whether a transaction was excluded because it had read other rows.
+func isStale(code string) bool {
+	return code == fault.SerializationFailure || code == fault.PreconditionFailed
+}
+
+// arrive notes the effect that a step has on the target, and checks whether it depends on a step that is missing.
+func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
+	u := e.unit
+	if e.class != action && u.changed == nil && x.changesRows() {
+		u.changed = e
+	}
+	if e.class == adHoc {
+		text := j.textOf(e)
+		j.addCarrier(carrierName{e.contract(), text}, x.differing)
+		j.needsReplay = j.needsReplay || text.Calls || x.computes
+		j.backfills = j.backfills || u.migrates() && len(x.differing) > 0
+	}
+	if err := j.noteRepetition(s, e, x); err != nil {
+		return err
+	}
+	return j.judgeDependence(s, e, x)
+}
+
+// noteRepetition notes what the step of a migration changes again.
+func (j *judge) noteRepetition(s *sqlcontract.Session, e *step, x *effect) error {
+	u := e.unit
+	if e.class == adHoc && len(x.repeated) > 0 && u.repeatedBy == nil {
+		u.repeatedBy, u.repeated = e, x.repeated
+	}
+	if u.replacesRows != nil || u.changesCode || !u.migrates() {
+		return nil
+	}
+	replaces, err := replacesValues(s, x.here)
+	if replaces {
+		u.replacesRows = e
+	}
+	return err
+}
+
+// conclude judges the units and the result as a whole. It returns the findings that the merge minds, and those that it only lists.
+func (j *judge) conclude(s *sqlcontract.Session, outcomes []Outcome) (minded, listed []Finding, err error) {
+	for _, u := range j.units {
+		j.judgeUnit(u)
+	}
+	if err := j.judgeLabels(s, outcomes); err != nil {
+		return nil, nil, err
+	}
+	if isPick := j.terms.Source.IsZero() && !j.terms.Restart; isPick {
+		if err := j.judgeSelection(); err != nil {
+			return nil, nil, err
+		}
+	}
+	minded, listed = j.sortFindings()
+	return minded, listed, nil
+}
+
+// judgeUnit finds a unit that arrives in part, or that the target has had already.
+func (j *judge) judgeUnit(u *unit) {
+	migrates := u.migrates()
+	switch {
+	case u.repeatedBy != nil:
+		j.add(u.repeatedBy, Finding{Kind: Twice, Text: "would change values that have its result already", Rows: u.repeated, listed: !migrates})
+	case migrates && u.replacesRows != nil && !u.changesCode && u.missed == nil:
+		j.add(u.replacesRows, Finding{Kind: Twice, Text: "belongs to a migration whose schema " + j.terms.Target + " has already"})
+	case u.missed != nil && u.changed != nil:
+		j.add(u.missed, Finding{Kind: Split, Text: "would be excluded, but the rest of its " + u.noun() + " would arrive", Receipt: u.missedBy})
+	}
+}
+
+func (u *unit) noun() string {
+	if u.imports() {
+		return "import"
+	}
+	return "transaction"
+}
+
+// sortFindings gives each finding its unit, and separates those that the merge minds from those that it only lists.
+func (j *judge) sortFindings() (minded, listed []Finding) {
+	picks := map[*unit][]Pick{}
+	for _, f := range j.findings {
+		u := j.steps[f.Transaction.ID()].unit
+		if picks[u] == nil {
+			picks[u] = u.picks()
+		}
+		f.Unit = picks[u]
+
+		if f.listed && !j.terms.Careful {
+			listed = append(listed, f)
+			continue
+		}
+		minded = append(minded, f)
+		onlyCells := f.Kind == Overwritten || u.imports() && (f.Kind == Omitted || f.Kind == Split)
+		j.needsReplay = j.needsReplay || !onlyCells
+	}
+	return minded, listed
+}
+
+// suitsMergeByCell tells whether a merge by cell would give all that a replay gives, apart from the cells in conflict.
+func (j *judge) suitsMergeByCell() bool { return !j.needsReplay && !j.hasSigned && !j.hasTracked }
+
+// textOf returns the statements of an adHoc step.
+func (j *judge) textOf(e *step) *statement.Text {
+	if e.text == nil {
+		sql := e.header.Action
+		if j.texts[sql] == nil {
+			j.texts[sql] = statement.Parse(sql)
+		}
+		e.text = j.texts[sql]
+	}
+	return e.text
+}
+
+// locate finds the position of a step in its block.
+func (j *judge) locate(e *step) error {
+	if e.position != unknownPosition {
+		return nil
+	}
+	found, err := j.find(e.Block, e.id)
+	e.position = found.position
+	return err
+}
+
+// changesOnSource returns the rows that a step changed on the source, in key order.
+func (j *judge) changesOnSource(e *step) ([]sqlcontract.RowChange, error) {
+	if err := j.locate(e); err != nil {
+		return nil, err
+	}
+	return j.guard.rows.of(e.Block, e.position)
+}
+
+// contractOnSource returns a contract as the source had it after a step, or nil.
+func (j *judge) contractOnSource(e *step, name string) (*sqlcontract.Contract, error) {
+	if err := j.locate(e); err != nil {
+		return nil, err
+	}
+	versions, _, err := j.guard.versionsIn(e.Block, e.position, name)
+	if err != nil || len(versions) == 0 {
+		return nil, err
+	}
+	return versions[0].Contract(), nil
+}
+
+// contractIn returns a contract of a session, or nil.
+func contractIn(s *sqlcontract.Session, name string) (*sqlcontract.Contract, error) {
+	c, _, _, err := s.Contract(name)
+	if fault.Is(err, fault.NotDeployed) {
+		return nil, nil
+	}
+	return c, err
+}

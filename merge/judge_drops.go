@@ -1,0 +1,260 @@
+package merge
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/merge/internal/statement"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A deploy may drop the values that its author has seen, and those that a replayed step has carried to another place. This file finds the
+// others.
+
+// A drop is a table or a column that a deploy removes.
+type drop struct {
+	contract string
+	table    *sqlcontract.Table  // as it was before
+	column   *sqlcontract.Column // nil for the whole table
+}
+
+func (d drop) String() string {
+	if d.column == nil {
+		return "the table " + d.contract + "." + d.table.Name
+	}
+	return "the column " + d.contract + "." + d.table.Name + "." + d.column.Name
+}
+
+// judgeDeploy judges a deploy that has run and made these changes.
+func (j *judge) judgeDeploy(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) error {
+	before, after, err := versionsAround(s, here)
+	if after == nil || before != nil && before.Code == after.Code {
+		return err
+	}
+	if e.unit.changesCode = true; e.unit.changed == nil {
+		e.unit.changed = e
+	}
+	if before == nil {
+		return nil
+	}
+
+	migration := newMigration(before, after)
+	deleted, err := deletedRows(here)
+	if err != nil {
+		return err
+	}
+	for _, d := range dropsOf(before, after, migration, deleted) {
+		if reader := j.missed.readerOf(d); reader != nil {
+			j.addDependent(e, reader, "drops "+d.String())
+			continue
+		}
+		if err := j.judgeDrop(s, e, d, migration, deleted[d.table.StoredAs()]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// versionsAround returns a contract before and after the last deploy of a session. before is nil for a new contract, and both are nil if the
+// deploy has changed nothing.
+func versionsAround(s *sqlcontract.Session, changes []sqlcontract.RowChange) (before, after *sqlcontract.Contract, err error) {
+	d, ok, err := sqlcontract.DeploymentIn(changes)
+	if err != nil || !ok {
+		return nil, nil, err
+	}
+	if d.Before > 0 {
+		if before, err = s.Deployed(d.Contract, d.Before); err != nil {
+			return nil, nil, err
+		}
+	}
+	after, err = contractIn(s, d.Contract)
+	return before, after, err
+}
+
+// newMigrations returns the MIGRATION blocks that only the later of two versions has.
+func newMigrations(earlier, later *sqlcontract.Contract) []statement.Migration {
+	known := statement.Migrations(earlier.Source)
+	return slices.DeleteFunc(statement.Migrations(later.Source), func(m statement.Migration) bool {
+		return slices.ContainsFunc(known, func(k statement.Migration) bool { return k.From == m.From && k.SQL == m.SQL })
+	})
+}
+
+// newMigration returns the statements of all these blocks.
+func newMigration(earlier, later *sqlcontract.Contract) *statement.Text {
+	sql := ""
+	for _, m := range newMigrations(earlier, later) {
+		sql += m.SQL
+	}
+	return statement.Parse(sql)
+}
+
+// deletedRows returns the state keys of the rows that changes delete, by the stored name of their table.
+func deletedRows(changes []sqlcontract.RowChange) (map[string]map[string]bool, error) {
+	deleted := map[string]map[string]bool{}
+	for _, c := range changes {
+		if len(c.New) > 0 || !isData(c.Key) {
+			continue
+		}
+		_, table, _, err := sqlcontract.RowKey(c.Key)
+		if err != nil {
+			return nil, err
+		}
+		if deleted[table] == nil {
+			deleted[table] = map[string]bool{}
+		}
+		deleted[table][string(c.Key)] = true
+	}
+	return deleted, nil
+}
+
+func dropsOf(before, after *sqlcontract.Contract, migration *statement.Text, deleted map[string]map[string]bool) []drop {
+	var drops []drop
+	for _, t := range before.Tables {
+		next := after.TableStoredAs(t.StoredAs())
+		startsEmpty := len(deleted[t.StoredAs()]) > 0 && !migration.Mentions(t.Name)
+		if next == nil || startsEmpty {
+			drops = append(drops, drop{contract: before.Name, table: t})
+			continue
+		}
+		for _, at := range t.Values {
+			if kept, _ := findStored(after, storedColumn{before.Name, t.StoredAs(), t.Columns[at].StoredAs()}); kept == nil {
+				drops = append(drops, drop{before.Name, t, &t.Columns[at]})
+			}
+		}
+	}
+	return drops
+}
+
+// judgeDrop finds the unseen values that a drop loses. deleted has the rows of its table that the deploy deletes.
+func (j *judge) judgeDrop(s *sqlcontract.Session, e *step, d drop, migration *statement.Text, deleted map[string]bool) error {
+	var lost []Row
+	count := 0
+	err := j.target.eachUnseenRow(e.Block, d.contract, d.table.StoredAs(), func(row Row) error {
+		conflict, loses := j.lossIn(row, d, migration)
+		if !loses {
+			return nil
+		}
+		exists, err := s.HasRow(row.Key)
+		if err != nil || !exists && !deleted[string(row.Key)] { // an earlier step has deleted the row, and was judged for that
+			return err
+		}
+		if settled, err := j.target.isSettled(row.Key); err != nil || settled {
+			return err
+		}
+		if count++; len(lost) < listedRows {
+			row.Conflicts = []Conflict{conflict}
+			lost = append(lost, row)
+		}
+		return nil
+	})
+	if err == nil && count > 0 {
+		text := fmt.Sprintf("would drop %s, but its author never saw the values that %s has in %s", d, j.terms.Target, aergosql.Plural(count, "row"))
+		j.add(e, Finding{Kind: Dropped, Text: text, Rows: lost})
+	}
+	return err
+}
+
+// lossIn tells whether a drop loses an unseen value of a row of the target's head.
+func (j *judge) lossIn(row Row, d drop, migration *statement.Text) (conflict Conflict, loses bool) {
+	isLost := func(i int) bool {
+		name := row.Table.Columns[row.Table.Values[i]].Name
+		return !j.isCarried(row, i) && !(migration.Reads(name) && migration.Mentions(row.Table.Name))
+	}
+	unseen := unseenCells(row)
+	if d.column != nil {
+		i := cellOf(row.Table, *d.column)
+		return Conflict{Kind: KindCell, Column: i}, slices.Contains(unseen, i) && isLost(i)
+	}
+	isLostRow := row.Base == nil && !j.isCarried(row, WholeRow) && !migration.Mentions(row.Table.Name)
+	return Conflict{Kind: KindRow, Column: WholeRow}, isLostRow || slices.ContainsFunc(unseen, isLost)
+}
+
+// unseenCells returns the cells in which Ours has a value that Base lacks, and that is not just the default of a new row.
+func unseenCells(row Row) []int {
+	var cells []int
+	for i, cell := range row.Ours {
+		seen := row.Table.Columns[row.Table.Values[i]].Default
+		if row.Base != nil {
+			seen = row.Base[i]
+		}
+		if cell != nil && !equalCell(cell, seen) {
+			cells = append(cells, i)
+		}
+	}
+	return cells
+}
+
+// A carrier has what the replays of one statement may have copied from the target's rows to another place.
+type carrier struct {
+	rows         []Row           // see effect.differing; index moves them into the following sets
+	keys, values map[string]bool // their primary keys and their new cells
+}
+
+type carrierName struct {
+	contract string
+	text     *statement.Text
+}
+
+func (j *judge) addCarrier(name carrierName, rows []Row) {
+	if len(rows) == 0 || !name.text.CopiesValues() {
+		return
+	}
+	if j.carriers[name] == nil {
+		j.carriers[name] = &carrier{}
+	}
+	j.carriers[name].rows = append(j.carriers[name].rows, rows...)
+}
+
+// isCarried tells whether an earlier step has copied a cell of a row, or with WholeRow the row. Such a step reads the column, and has either
+// written a row with the same primary key in another way than on the source, or written this very value.
+func (j *judge) isCarried(row Row, i int) bool {
+	for by, c := range j.carriers {
+		if by.contract != row.Contract || !by.text.Mentions(row.Table.Name) {
+			continue
+		}
+		name, cells := row.Table.Name, row.Ours
+		if i != WholeRow {
+			name, cells = row.Table.Columns[row.Table.Values[i]].Name, row.Ours[i:i+1]
+		}
+		copies := by.text.Reads(name) && !by.text.Computes(name)
+		if copies && (c.hasKey(row.Key) || slices.ContainsFunc(cells, c.hasValue)) {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *carrier) hasKey(key []byte) bool {
+	c.index()
+	return c.keys[primaryKeyText(key)]
+}
+
+func (c *carrier) hasValue(cell any) bool {
+	c.index()
+	return cell != nil && c.values[sqlvalue.CellText(cell)]
+}
+
+func (c *carrier) index() {
+	if c.keys == nil {
+		c.keys, c.values = map[string]bool{}, map[string]bool{}
+	}
+	for _, row := range c.rows {
+		if row.Merged != nil {
+			c.keys[primaryKeyText(row.Key)] = true
+		}
+		for i, cell := range row.Merged {
+			if cell != nil && (row.Ours == nil || !equalCell(row.Ours[i], cell)) {
+				c.values[sqlvalue.CellText(cell)] = true
+			}
+		}
+	}
+	c.rows = nil
+}
+
+// primaryKeyText returns the primary key in a state key that has been read before.
+func primaryKeyText(key []byte) string {
+	_, cells, _ := tableOfRow(key)
+	return keyText(cells)
+}

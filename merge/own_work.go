@@ -1,0 +1,262 @@
+package merge
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/merge/internal/statement"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// ownWork is what the target has done that the source has not seen. It reads the history only when it is asked.
+type ownWork struct {
+	past   *Past
+	guard  *Guard
+	source objectstore.Hash
+
+	statements map[string]bool                     // the texts of its ad-hoc statements; nil until they are read
+	copies     map[storedColumn][]storedColumn     // the columns into which it has copied a column
+	bases      map[objectstore.Hash][2]*prolly.Map // the last result of states
+	settled    map[string]bool                     // see Past.Settled; nil until it is read
+}
+
+// storedColumn identifies a column by the names that no rename changes.
+type storedColumn struct{ contract, table, column string }
+
+// follow finds a column in the target's contract, which may be nil. If the target has dropped the column, it finds the only column into
+// which the target had copied it. The table is nil if there is none.
+func (w *ownWork) follow(c *sqlcontract.Contract, from storedColumn) (table *sqlcontract.Table, column int, err error) {
+	if c == nil {
+		return nil, 0, nil
+	}
+	for seen := map[storedColumn]bool{}; !seen[from]; from = w.copies[from][0] {
+		if table, column = findStored(c, from); table != nil {
+			return table, column, nil
+		}
+		if err := w.readStatements(); err != nil {
+			return nil, 0, err
+		}
+		if seen[from] = true; len(w.copies[from]) != 1 {
+			break
+		}
+	}
+	return nil, 0, nil
+}
+
+func findStored(c *sqlcontract.Contract, name storedColumn) (*sqlcontract.Table, int) {
+	t := c.TableStoredAs(name.table)
+	if t == nil {
+		return nil, 0
+	}
+	at := slices.IndexFunc(t.Columns, func(c sqlcontract.Column) bool { return c.StoredAs() == name.column })
+	if at < 0 {
+		return nil, 0
+	}
+	return t, at
+}
+
+// hasRun tells whether the target has run ad-hoc statements with this text.
+func (w *ownWork) hasRun(sql string) (bool, error) {
+	err := w.readStatements()
+	return w.statements[sql], err
+}
+
+func (w *ownWork) readStatements() error {
+	if w.statements != nil {
+		return nil
+	}
+	w.statements, w.copies = map[string]bool{}, map[storedColumn][]storedColumn{}
+	own, err := Candidates(w.past.History, w.past.Target, w.source)
+	if err != nil {
+		return lacking(err)
+	}
+	copying := map[string][]statement.Copy{}
+	for _, c := range own {
+		h, err := sqlcontract.DecodeHeader(c.Transaction.Data)
+		if err != nil {
+			return err
+		}
+		if h.Kind != sqlcontract.KindCall || !sqlcontract.IsTyped(h.Action) {
+			continue
+		}
+		if !w.statements[h.Action] {
+			w.statements[h.Action], copying[h.Action] = true, statement.Parse(h.Action).Copies
+		}
+		if err := w.addCopies(c, copying[h.Action]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addCopies notes the columns that a transaction of the target has copied.
+func (w *ownWork) addCopies(by Candidate, copies []statement.Copy) error {
+	if len(copies) == 0 {
+		return nil
+	}
+	versions, _, err := w.guard.versionsIn(by.Block, by.Position, by.contract)
+	if err != nil || len(versions) == 0 {
+		return err
+	}
+	c := versions[0].Contract()
+	for _, x := range copies {
+		from, known := storedName(c, x.FromTable, x.FromColumn)
+		to, placed := storedName(c, x.ToTable, x.ToColumn)
+		if known && placed && !slices.Contains(w.copies[from], to) {
+			w.copies[from] = append(w.copies[from], to)
+		}
+	}
+	return nil
+}
+
+func storedName(c *sqlcontract.Contract, table, column string) (name storedColumn, ok bool) {
+	t := c.Table(table)
+	if t == nil {
+		return name, false
+	}
+	for _, x := range t.Columns {
+		if aergosql.Fold(x.Name) == column {
+			return storedColumn{c.Name, t.StoredAs(), x.StoredAs()}, true
+		}
+	}
+	return name, false
+}
+
+// states returns the last state of the target that the author of a block has seen, and the state of the target's head.
+func (w *ownWork) states(block objectstore.Hash) (seen, head *prolly.Map, err error) {
+	if known, ok := w.bases[block]; ok {
+		return known[0], known[1], nil
+	}
+	target, err := w.past.History.Read(w.past.Target)
+	if err != nil {
+		return nil, nil, err
+	}
+	bases, err := w.past.History.MergeBases(block, target.ID)
+	if err != nil {
+		return nil, nil, lacking(err)
+	}
+	base := target
+	if len(bases) > 0 {
+		if base, err = w.past.History.Read(bases[0]); err != nil {
+			return nil, nil, err
+		}
+	}
+	nodes := prolly.Shared(w.past.Engine)
+	seen, head = prolly.Load(nodes, base.State), prolly.Load(nodes, target.State)
+	w.bases = map[objectstore.Hash][2]*prolly.Map{block: {seen, head}}
+	return seen, head, nil
+}
+
+// seenRow returns a row as the target had it when the author of a block last saw the target, in the columns of row.Table, or nil.
+func (w *ownWork) seenRow(block objectstore.Hash, row Row) ([]any, error) {
+	seen, _, err := w.states(block)
+	if err != nil {
+		return nil, err
+	}
+	table, err := w.past.tableIn(seen.Root(), row.Contract, row.Table.StoredAs())
+	if table == nil {
+		return nil, err
+	}
+	value, _, err := seen.Get(row.Key)
+	if err != nil {
+		return nil, ignoreUnreadable(asUnreadable(err))
+	}
+	cells, err := cellsIn(row.Table, table, value)
+	return cells, ignoreUnreadable(err)
+}
+
+// tableAtHead returns a table as the head of the target has it, or nil.
+func (w *ownWork) tableAtHead(contract, table string) (*sqlcontract.Table, error) {
+	target, err := w.past.History.Read(w.past.Target)
+	if err != nil {
+		return nil, err
+	}
+	return w.past.tableIn(target.State, contract, table)
+}
+
+// eachUnseenRow calls fn for each row of a table that the target has inserted or changed since the author of a block has seen it. In the
+// row, Base is that earlier version in the columns of the head, and Ours the present one.
+func (w *ownWork) eachUnseenRow(block objectstore.Hash, contract, table string, fn func(Row) error) error {
+	here, err := w.tableAtHead(contract, table)
+	if here == nil {
+		return err
+	}
+	seen, head, err := w.states(block)
+	if err != nil {
+		return err
+	}
+	before, err := w.past.tableIn(seen.Root(), contract, table)
+	if err != nil {
+		return err
+	}
+	prefix, err := tablePrefix(contract, here)
+	if err != nil {
+		return err
+	}
+
+	return prolly.Diff(seen, head, prefix, wire.KeyPrefixEnd(prefix), func(key, old, new []byte) error {
+		row := Row{Key: bytes.Clone(key), Contract: contract, Table: here}
+		var err error
+		if row.Ours, err = decodeCells(here, new); row.Ours == nil {
+			return ignoreUnreadable(err)
+		}
+		if before != nil {
+			if row.Base, err = cellsIn(here, before, old); ignoreUnreadable(err) != nil {
+				return err
+			}
+		}
+		return fn(row)
+	})
+}
+
+// cellsIn decodes a row of an earlier version of a table, and returns it in the columns of a later one.
+func cellsIn(later, earlier *sqlcontract.Table, value []byte) ([]any, error) {
+	cells, err := decodeCells(earlier, value)
+	if cells == nil {
+		return nil, err
+	}
+	row := make([]any, len(later.Values))
+	for i, at := range later.Values {
+		column := later.Columns[at]
+		row[i] = column.StoredDefault()
+		if from := cellOf(earlier, column); from >= 0 {
+			row[i], _ = convertCell(cells[from], earlier.Columns[earlier.Values[from]].Type, column.Type)
+		}
+	}
+	return row, nil
+}
+
+func ignoreUnreadable(err error) error {
+	if errors.Is(err, errUnreadable) {
+		return nil
+	}
+	return err
+}
+
+// isSettled tells whether somebody on the source has chosen for a row, and has then seen it as the target still has it.
+func (w *ownWork) isSettled(key []byte) (bool, error) {
+	if w.settled == nil {
+		var err error
+		if w.settled, err = w.past.Settled(w.source); err != nil {
+			return false, err
+		}
+	}
+	if !w.settled[string(key)] {
+		return false, nil
+	}
+	seen, head, err := w.states(w.source)
+	if err != nil {
+		return false, err
+	}
+	then, _, err := seen.Get(key)
+	if err != nil {
+		return false, err
+	}
+	now, _, err := head.Get(key)
+	return bytes.Equal(then, now), err
+}

@@ -1,0 +1,141 @@
+package merge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// This file has the decision of every merge, pull, rebase and cherry-pick. The caller replays the source without signing anything, and a
+// Planner compares each edit with what it did on the source. Then Decide says which block the caller may make.
+//
+// No verifier needs the plan. It decides only which of several valid blocks a producer makes.
+
+// Terms are the demands on one merge or cherry-pick.
+type Terms struct {
+	Target    string           // name of the branch, for the texts of findings
+	Source    objectstore.Hash // head of the source; zero for a cherry-pick
+	Contained objectstore.Hash // the head of the target, if the source has that block
+
+	Careful      bool // mind also the losses that the result would list
+	AllowChanged bool // mind no loss at all
+	AllOrNothing bool // mind every excluded transaction
+	OnlyReplay   bool // a request or an option has fixed the kind of merge
+	Restart      bool // the source is the branch itself, which begins again at its upstream
+	Update       bool // the restart is that of a pull, which can merge the upstream instead
+	UnitChoices  bool // somebody has made a UnitChoice, which only restating can follow
+	FirstRelease bool // the caller expects the verdicts of release 1.0, and no stop before them
+}
+
+// A Way is a method to bring the work of the source.
+type Way int
+
+const (
+	Replay  Way = iota + 1 // run the transactions again, as they were signed
+	ByCell                 // compare the rows three-way, see Consistent
+	Restate                // replay, but sign the merged change in place of each edit with a finding, see Planner.Restate
+)
+
+// A Decision is the result of a plan.
+type Decision struct {
+	// Ways has the methods to try, the best one first. If none succeeds, the merge stops and changes nothing.
+	Ways []Way
+	// Findings say why the merge is not simply a replay.
+	Findings []Finding
+	// Listed has the losses that only a careful merge minds.
+	Listed []Finding
+}
+
+// Replays tells whether the replay can be signed as it is.
+func (d Decision) Replays() bool { return len(d.Ways) > 0 && d.Ways[0] == Replay }
+
+// AboutEdits tells whether a replay would lose an edit, and not only depart from the source as a whole.
+func (d Decision) AboutEdits() bool { return slices.ContainsFunc(d.Findings, Finding.AboutEdit) }
+
+// A Planner watches one replay. It serves one session, in one goroutine.
+type Planner struct {
+	terms Terms
+	past  *Past
+	judge judge
+}
+
+// NewPlanner returns a planner that watches the next call of Automatic, Picks or Consistent with past. It reads the source through
+// guard, which must be past.Guard unless that is nil.
+func NewPlanner(past *Past, guard *Guard, terms Terms) *Planner {
+	past.planner = &Planner{terms: terms, past: past, judge: newJudge(past, guard, terms)}
+	return past.planner
+}
+
+// Decide decides about the outcomes of a replay in s. part is the last block of the source that was replayed, or zero for a cherry-pick.
+func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes []Outcome) (Decision, error) {
+	losses, listed, err := p.judge.conclude(s, outcomes)
+	if err != nil {
+		return Decision{}, err
+	}
+	departure, err := p.compareWithSource(s, part, outcomes)
+	if err != nil {
+		return Decision{}, err
+	}
+
+	d := Decision{Findings: losses, Listed: listed}
+	if departure != nil {
+		d.Findings = slices.Insert(losses, 0, *departure)
+	}
+	if len(d.Findings) == 0 {
+		d.Findings = p.unmetDemands(outcomes)
+	}
+
+	switch {
+	case p.terms.UnitChoices:
+		d.Ways = []Way{Restate}
+	case len(d.Findings) == 0:
+		d.Ways = []Way{Replay}
+	case p.terms.OnlyReplay || p.judge.guard.Skip || !s.MergesSchemas(): // the way is fixed, or engine 1 has no other
+	case departure != nil:
+		d.Ways = p.waysToRowsOfSource(*departure, len(losses) > 0)
+	case len(losses) > 0:
+		d.Ways = p.waysWithoutLoss()
+	}
+	return d, nil
+}
+
+// waysWithoutLoss returns the ways to bring edits whose replay would lose data. A merge by cell comes first, because it makes one block
+// and needs no right to write the tables.
+func (p *Planner) waysWithoutLoss() []Way {
+	isMerge := !p.terms.Source.IsZero() && !p.terms.Restart
+	if isMerge && p.judge.suitsMergeByCell() {
+		return []Way{ByCell, Restate}
+	}
+	return []Way{Restate}
+}
+
+// waysToRowsOfSource returns the ways to go on if a replay does not give rows that the source shows. A merge by cell brings exactly these rows.
+func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) []Way {
+	canRestate := hasLosses || departure.Kind == Unfit && !p.judge.hasTracked
+	isPick := p.terms.Source.IsZero()
+	needsReplay := hasLosses || p.judge.backfills || p.terms.Careful && p.judge.needsReplay
+
+	switch {
+	case departure.Kind == Refused: // no other way may get round the refusal
+		return nil
+	case isPick && !canRestate:
+		return nil
+	case isPick, departure.Kind == Unfit && needsReplay && !p.judge.hasTracked:
+		return []Way{Restate}
+	case canRestate:
+		return []Way{ByCell, Restate}
+	case departure.onlyTimes():
+		return []Way{ByCell, Replay}
+	}
+	return []Way{ByCell}
+}
+
+// DecideByCell returns the findings that forbid a merge by cell, after Consistent has computed it in s.
+func (p *Planner) DecideByCell(s *sqlcontract.Session, plan Plan) ([]Finding, error) {
+	losses, err := p.judge.concludeByCell(s, plan)
+	if err != nil || len(losses) > 0 {
+		return losses, err
+	}
+	return p.unmetDemands(plan.Outcomes), nil
+}

@@ -1,0 +1,186 @@
+package merge
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// What was reviewed is what lands. So a replay must give the rows of its source in four cases:
+//
+//   - signed row changes, which are a conflict where they do not fit
+//   - the rows of calls that cannot run, because another row of theirs was erased
+//   - the rows whose conflicts somebody has settled on the source
+//   - all rows, if the source contains the target's head
+
+// compareWithSource returns a finding if the outcomes of a replay up to the block part are not what the source shows, or nil.
+func (p *Planner) compareWithSource(s *sqlcontract.Session, part objectstore.Hash, outcomes []Outcome) (*Finding, error) {
+	isPick := part.IsZero()
+	switch {
+	case p.terms.AllowChanged && !isPick, p.judge.guard.Skip:
+		return nil, nil
+	case slices.ContainsFunc(outcomes, Outcome.Conflicting):
+		return &Finding{Kind: Unfit, Text: "row changes of the source do not fit the rows of " + p.terms.Target}, nil
+	case isPick:
+		return nil, nil
+	}
+
+	source, err := p.past.History.Read(part)
+	if err != nil {
+		return nil, err
+	}
+	target, err := p.past.History.Read(p.past.Target)
+	if err != nil {
+		return nil, err
+	}
+	index, err := Unindexed(p.past.Engine, target.State, source.State, outcomes)
+	if err != nil {
+		return nil, err
+	}
+	if index != "" && p.terms.Contained.IsZero() {
+		return &Finding{Kind: Unfit, Text: "only one branch has the full-text index " + index}, nil
+	}
+
+	departure, err := p.compareRows(s, source, outcomes)
+	if departure == nil || err != nil {
+		return nil, err
+	}
+	if p.tolerates(s, *departure, outcomes) {
+		return nil, nil
+	}
+	return departure, nil
+}
+
+// compareRows compares the rows after a replay with those of the source, as far as they must be equal.
+func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outcomes []Outcome) (*Finding, error) {
+	settled, err := p.past.Settled(source.ID)
+	if err != nil {
+		return nil, err
+	}
+	erased, err := p.past.LostToErasure(outcomes)
+	if err != nil {
+		return nil, err
+	}
+	sameOrder, err := p.runsInOrderOfSource(outcomes)
+	if err != nil {
+		return nil, err
+	}
+
+	// The same calls in the same order on the same rows differ only by what they read of their block, such as its time.
+	all := !p.terms.Contained.IsZero() && (!sameOrder || slices.ContainsFunc(outcomes, Outcome.excluded))
+	if all && !sameOrder && source.ID != p.terms.Source {
+		return &Finding{Kind: Differs, Text: "the source has merged " + p.terms.Target + ", and is too large to check that a replay gives its rows"}, nil
+	}
+	if !all && len(settled)+len(erased) == 0 {
+		return nil, nil
+	}
+
+	rows, err := p.past.Differences(s, source, outcomes)
+	if err != nil {
+		return nil, err
+	}
+	if lost := among(rows, erased); len(lost) > 0 {
+		return &Finding{Kind: Undone, Text: "calls of the source cannot run again, because their arguments were erased", Differences: lost}, nil
+	}
+	if undone := among(rows, settled); len(undone) > 0 {
+		return &Finding{Kind: Undone, Text: "conflicts were settled on the source, and a replay would undo that", Differences: undone}, nil
+	}
+	if !all || len(rows) == 0 {
+		return nil, nil
+	}
+
+	departure := &Finding{Kind: Differs, Differences: rows}
+	departure.Text = "the source has all blocks of " + p.terms.Target + ", but a replay would give other rows than the source has"
+	if sameOrder {
+		departure.Kind = Refused
+	}
+	return departure, nil
+}
+
+// runsInOrderOfSource tells whether the source simply continues from the head of the target, without a merge by cell.
+func (p *Planner) runsInOrderOfSource(outcomes []Outcome) (bool, error) {
+	hasPatch := slices.ContainsFunc(outcomes, func(o Outcome) bool { return o.Transaction.Header().OfMerge() })
+	if hasPatch || p.terms.Contained.IsZero() {
+		return false, nil
+	}
+	return p.past.History.OnLine(p.terms.Contained, p.terms.Source)
+}
+
+// tolerates tells whether a replay may stay although it departs from the source.
+func (p *Planner) tolerates(s *sqlcontract.Session, departure Finding, outcomes []Outcome) bool {
+	hasOtherWay := s.MergesSchemas() && !p.terms.OnlyReplay && departure.Kind != Refused
+	if departure.onlyTimes() && !hasOtherWay {
+		return true
+	}
+	listsTheCause := departure.Kind != Undone && len(departure.Differences) > 0 && slices.ContainsFunc(outcomes, Outcome.excluded)
+	return p.terms.FirstRelease && listsTheCause
+}
+
+// unmetDemands returns a finding if the terms forbid one of the exclusions.
+func (p *Planner) unmetDemands(outcomes []Outcome) []Finding {
+	for _, o := range outcomes {
+		if p.terms.Update && o.excluded() && isAvoidable(o.Receipt.Code) {
+			return []Finding{{Kind: Avoidable, Text: "a call of the branch would be excluded, although it fits the rows"}}
+		}
+	}
+	for _, o := range outcomes {
+		if p.terms.AllOrNothing && o.excluded() && !o.Transaction.Header().OfMerge() {
+			return []Finding{{Kind: Excluded, Text: "transactions would be excluded"}}
+		}
+	}
+	return nil
+}
+
+// isAvoidable tells whether a restart excludes a call for another reason than the rows or the actions of the upstream.
+func isAvoidable(code string) bool {
+	codes := []string{fault.Expired, fault.MergeBlockFull, fault.DeployOutdated, StaysCode}
+	return slices.Contains(codes, code) || fault.ClassOf(code) == fault.ClassDenied
+}
+
+func (o Outcome) excluded() bool { return o.Code == branch.Excluded }
+
+// among selects the rows with some state keys.
+func among(rows []Difference, keys map[string]bool) []Difference {
+	return slices.DeleteFunc(slices.Clone(rows), func(d Difference) bool { return !keys[string(d.Key)] })
+}
+
+// addSettled adds the state keys of the rows whose conflicts somebody has settled by restating the edits of a picked block.
+func (p *Past) addSettled(keys map[string]bool, b branch.Block, record branch.MergeRecord) error {
+	receipts, err := p.restatedIn(b, record)
+	if err != nil {
+		return err
+	}
+	rows := sourceRows{Past: p}
+	for _, v := range record.Verdicts {
+		if receipts[v.Transaction] != restatedWithChoicesText {
+			continue
+		}
+		if whole, err := p.History.Whole(v.Block); err != nil {
+			return err
+		} else if !whole { // a rebase has left the block behind
+			continue
+		}
+		e, err := p.find(v.Block, v.Transaction)
+		if err != nil {
+			return err
+		}
+		changes, err := rows.of(v.Block, e.position)
+		if err != nil {
+			return err
+		}
+		maps.Copy(keys, keysOf(changes))
+	}
+	return nil
+}
+
+func keysOf(changes []sqlcontract.RowChange) map[string]bool {
+	keys := make(map[string]bool, len(changes))
+	for _, c := range changes {
+		keys[string(c.Key)] = true
+	}
+	return keys
+}

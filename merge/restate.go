@@ -1,0 +1,401 @@
+package merge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A verifier computes the verdicts of a merge again, so a merge cannot exclude an edit that succeeds, and cannot change one. But a picked
+// block may exclude any transaction. So an edit whose replay would lose data is restated: a picked block excludes it, and the merging account
+// signs the merged change in its place. This file goes through the source once more, and decides that for each edit.
+
+// Restating is the input of Planner.Restate.
+type Restating struct {
+	Picks  []Pick    // the transactions of the source, in order
+	Branch branch.ID // of the new blocks
+	Ledger objectstore.Hash
+	// Signer will sign the restated edits. If it is empty, as in a preview, the plan assumes the owner of each contract.
+	Signer objectstore.Account
+	// Complete adds what the signer's transactions on the branch need, such as the mark of a proposal. It may be nil.
+	Complete func(*sqlcontract.Request) error
+
+	Choices []Choice
+	Units   []UnitChoice
+}
+
+// A Script says how to bring the source without a loss.
+type Script struct {
+	Steps    []ScriptStep
+	Outcomes []Outcome // one for each step
+	// Findings has the conflicts that need a choice, or else a finding about the whole result. With findings, the script must not run.
+	Findings []Finding
+	Listed   []Finding
+}
+
+// A ScriptStep is a transaction for Picks, with a Past that has no Guard. After its block, the signer signs and runs Requests.
+type ScriptStep struct {
+	Pick
+	Included bool // the verdict that Picks must give
+	Requests []sqlcontract.Request
+}
+
+// IsExcluded tells whether the transaction does not run at all.
+func (s ScriptStep) IsExcluded() bool { return s.exclusion != "" }
+
+// Restate plans the merge in s, a session for a picked block that the caller rolls back afterwards.
+func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restating) (Script, error) {
+	s.LiftLimits()
+	steps, err := p.judge.prepare(in.Picks, nil)
+	if err != nil || len(steps) == 0 {
+		return Script{}, err
+	}
+	p.judge.guard.expect(in.Picks[len(in.Picks)-1].Block)
+
+	r := newRestater(&p.judge, s, in)
+	for _, e := range steps {
+		if err := ctx.Err(); err != nil {
+			return Script{}, err
+		}
+		if err := r.bring(e); err != nil {
+			return Script{}, fmt.Errorf("planning for %s: %w", e.id.Short(), err)
+		}
+	}
+
+	script := r.script
+	if script.Findings, script.Listed, err = r.conclude(); err != nil || len(script.Findings) > 0 {
+		return script, err
+	}
+	if isMerge := !p.terms.Source.IsZero(); isMerge && !r.departs {
+		departure, err := p.compareWithSource(s, p.terms.Source, script.Outcomes)
+		if err != nil {
+			return script, err
+		}
+		if departure != nil && departure.Kind != Unfit && !departure.onlyTimes() {
+			script.Findings = []Finding{*departure}
+			return script, nil
+		}
+	}
+	script.Findings = p.unmetDemands(script.Outcomes)
+	return script, nil
+}
+
+// A restater brings the steps of the source into a session, one after the other.
+type restater struct {
+	*judge
+	resolver
+	s  *sqlcontract.Session
+	in Restating
+
+	script  Script
+	accepts map[*unit]bool  // by the units that have a choice: false leaves the unit out
+	brought map[string]bool // the state keys of the rows that steps have changed
+	departs bool            // choices or new row numbers make the result differ from the source
+}
+
+func newRestater(j *judge, s *sqlcontract.Session, in Restating) *restater {
+	r := &restater{judge: j, resolver: newResolver(in.Choices), s: s, in: in, accepts: map[*unit]bool{}, brought: map[string]bool{}}
+	for _, c := range in.Units {
+		if e := j.steps[c.Transaction]; e != nil {
+			r.accepts[e.unit], r.departs = c.Accept, true
+		}
+	}
+	j.kept, j.renumbered, j.guard.restatedRows = map[string]bool{}, map[string][]byte{}, map[string]bool{}
+	return r
+}
+
+// conclude returns the conflicts that no choice settles, and the losses that the merge only lists.
+func (r *restater) conclude() (conflicts, listed []Finding, err error) {
+	minded, listed, err := r.judge.conclude(r.s, r.script.Outcomes)
+	if err != nil {
+		return nil, nil, err
+	}
+	minded = slices.DeleteFunc(minded, func(f Finding) bool {
+		_, isChosen := r.accepts[r.steps[f.Transaction.ID()].unit]
+		return isChosen
+	})
+	return append(r.openCollisions(), minded...), listed, nil
+}
+
+// bring decides about one step.
+func (r *restater) bring(e *step) error {
+	status, err := r.Status(r.s, e.Transaction)
+	if err != nil {
+		return err
+	}
+	isPick := r.terms.Source.IsZero()
+	if e.header.OfMerge() || status != 0 && !(isPick && status == sqlcontract.StatusExcluded) {
+		return nil
+	}
+
+	if accepted, isChosen := r.accepts[e.unit]; isChosen && !accepted {
+		return r.leaveOut(e)
+	}
+	if e.class != action {
+		repeats, err := r.hasChangeOf(e.Pick)
+		if err != nil {
+			return err
+		}
+		if repeats {
+			r.addRestated(e, restatedText, nil, nil)
+			return nil
+		}
+	}
+
+	outcome, held, err := r.try(e)
+	switch {
+	case errors.Is(err, errStopped):
+		return r.bringStopped(e)
+	case errors.Is(err, sqlcontract.ErrDeclined):
+		return r.bringChanged(e, held)
+	case err != nil:
+		return err
+	case outcome.excluded():
+		return r.bringExcluded(e, outcome)
+	}
+	return r.keep(e, outcome)
+}
+
+// errStopped tells that the guard has stopped a step.
+var errStopped = errors.New("the guard has stopped the transaction")
+
+// try runs a step. If its changes need a closer look, it undoes them, and returns them with sqlcontract.ErrDeclined.
+func (r *restater) try(e *step) (o Outcome, held []sqlcontract.RowChange, err error) {
+	if e.class != adHoc && e.class != imported && e.class != signedRows {
+		o, err = r.run(e, nil)
+		return o, nil, err
+	}
+	there, err := r.changesOnSource(e)
+	if err != nil {
+		return o, nil, err
+	}
+	isDecided := r.redirects(there) || r.concerns(there)
+	mayDiffer := e.class == signedRows || e.class == adHoc && !r.terms.Careful
+
+	o, err = r.run(e, func(written []sqlcontract.RowChange) string {
+		if held = onlyChanged(written); !isDecided && (mayDiffer || sameChanges(there, held)) {
+			return ""
+		}
+		return sqlcontract.Decline
+	})
+	return o, held, err
+}
+
+// run is Past.pickOne, but tells a stop by the guard from one by accept.
+func (r *restater) run(e *step, accept func([]sqlcontract.RowChange) string) (Outcome, error) {
+	stops := len(r.guard.Stopped)
+	o, err := r.pickOne(r.s, r.in.Branch, e.Pick, accept)
+	if len(r.guard.Stopped) > stops {
+		return o, errStopped
+	}
+	return o, err
+}
+
+// runUnguarded runs a step that the guard has checked already, or that a person has accepted, and adds it to the script.
+func (r *restater) runUnguarded(e *step) error {
+	r.guard.Allow = true
+	o, err := r.run(e, nil)
+	if r.guard.Allow = false; err != nil {
+		return err
+	}
+	return r.keep(e, o)
+}
+
+func onlyChanged(written []sqlcontract.RowChange) []sqlcontract.RowChange {
+	return slices.DeleteFunc(slices.Clone(written), func(c sqlcontract.RowChange) bool { return slices.Equal(c.Old, c.New) })
+}
+
+// keep adds a step to the script with the verdict that it has got by itself.
+func (r *restater) keep(e *step, o Outcome) error {
+	pick := e.Pick
+	if o.Receipt.Code == sqlcontract.CodeMeaningChanged { // the script runs without the guard
+		pick.exclusion = o.Receipt.Said.Text
+	}
+	r.addStep(ScriptStep{Pick: pick, Included: !o.excluded()}, o)
+
+	switch {
+	case e.args == nil:
+		return nil
+	case o.Conflicting():
+		r.add(e, Finding{Kind: Omitted, Text: "would be excluded", Receipt: o.Receipt})
+		return r.miss(r.s, e, o.Receipt)
+	case o.excluded():
+		return r.judgeExcluded(r.s, e, o.Receipt)
+	}
+	return r.judgeIncluded(r.s, e, o.Changes)
+}
+
+func (r *restater) addStep(step ScriptStep, o Outcome) {
+	r.script.Steps, r.script.Outcomes = append(r.script.Steps, step), append(r.script.Outcomes, o)
+	for _, c := range o.Changes {
+		r.brought[string(c.Key)] = true
+	}
+}
+
+// addRestated adds a step to the script that is excluded with a text, and whose change the requests make.
+func (r *restater) addRestated(e *step, text string, requests []sqlcontract.Request, changes []sqlcontract.RowChange) {
+	pick := e.Pick
+	pick.exclusion = text
+	o := Outcome{
+		Verdict:     branch.Verdict{Transaction: e.id, Block: e.Block, Code: branch.Included},
+		Transaction: e.Transaction, Receipt: sqlcontract.Receipt{Transaction: e.id, Status: sqlcontract.StatusOK}, Changes: changes, Restated: true,
+	}
+	r.addStep(ScriptStep{Pick: pick, Requests: requests}, o)
+}
+
+// exclude adds a step to the script that does not arrive.
+func (r *restater) exclude(e *step) sqlcontract.Receipt {
+	pick := e.Pick
+	pick.exclusion = leftOutText
+	receipt := sqlcontract.Receipt{Transaction: e.id, Status: sqlcontract.StatusExcluded, Code: sqlcontract.CodeMeaningChanged}
+	receipt.Said.Text = leftOutText
+	r.addStep(ScriptStep{Pick: pick}, excludedOutcome(e.Pick, receipt))
+	return receipt
+}
+
+// leaveOut excludes a step by choice. If the target has run the same migration, only the rows that this merge has brought still need it.
+func (r *restater) leaveOut(e *step) error {
+	repeats, err := r.repeatsMigration(e.unit)
+	if err != nil {
+		return err
+	}
+	if repeats && e.class == adHoc {
+		x, err := r.mergeRows(r.s, e, nil)
+		if err != nil {
+			return err
+		}
+		if x.rows = r.ownUpdates(x.rows); len(x.rows) > 0 {
+			return r.restateRows(e, x, restatedWithChoicesText)
+		}
+	}
+
+	receipt := r.exclude(e)
+	if repeats || e.args == nil {
+		return nil
+	}
+	return r.miss(r.s, e, receipt)
+}
+
+// repeatsMigration tells whether a unit is a migration, and the target has run one of its statements by itself.
+func (r *restater) repeatsMigration(u *unit) (bool, error) {
+	for _, e := range u.steps {
+		if e.class != adHoc || !u.migrates() {
+			continue
+		}
+		if has, err := r.target.hasRun(e.header.Action); has || err != nil {
+			return has, err
+		}
+	}
+	return false, nil
+}
+
+// ownUpdates keeps the changed cells of the rows that earlier steps have brought.
+func (r *restater) ownUpdates(rows []Row) []Row {
+	var own []Row
+	for _, row := range rows {
+		row.Conflicts = nil
+		if r.brought[string(row.Key)] && row.Ours != nil && row.Merged != nil && !sameRow(row.Merged, row.Ours) {
+			own = append(own, row)
+		}
+	}
+	return own
+}
+
+// bringStopped decides about a step that the guard has stopped, because a key means another row here.
+func (r *restater) bringStopped(e *step) error {
+	stop := r.guard.Stopped[len(r.guard.Stopped)-1]
+	there, err := r.changesOnSource(e)
+	if err != nil {
+		return err
+	}
+	switch {
+	case r.accepts[e.unit]:
+		return r.runUnguarded(e)
+	case (e.class == imported || e.class == adHoc || e.class == signedRows) && r.redirects(there):
+		return r.restateFromSource(e, nil)
+	}
+	r.add(e, Finding{Kind: Misplaced, Text: "would have another meaning: " + stop.Cause})
+	return r.miss(r.s, e, r.exclude(e))
+}
+
+// bringChanged decides about a step that succeeds with other changes than on the source.
+func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
+	there, err := r.changesOnSource(e)
+	if err != nil {
+		return err
+	}
+	if r.redirects(there) || r.concerns(there) && (e.class != adHoc || sameChanges(there, held)) {
+		return r.restateFromSource(e, nil)
+	}
+	x, err := r.compare(r.s, e, held)
+	if err != nil {
+		return err
+	}
+	if len(x.troubled) == 0 && !r.concerns(there) {
+		return r.runUnguarded(e)
+	}
+	return r.restateRows(e, x, restatedText)
+}
+
+// bringExcluded decides about a step that has failed.
+func (r *restater) bringExcluded(e *step, o Outcome) error {
+	if e.class == action || e.class == tracked || isRefusal(o.Receipt.Code) {
+		return r.keep(e, o)
+	}
+	if e.class == deployment {
+		return r.restateDeploy(e, o)
+	}
+	allowed, err := r.mayRestate(e, o.Receipt)
+	if err != nil {
+		return err
+	}
+	if !allowed {
+		return r.keep(e, o)
+	}
+
+	if e.class == adHoc {
+		if done, err := r.signAgain(e, o.Receipt); done || err != nil {
+			return err
+		}
+	}
+	accepted := r.accepts[e.unit]
+	isMinded := r.terms.Careful || accepted || e.class == imported || o.Conflicting() || len(e.unit.steps) > 1
+	needsItsSQL := e.class == adHoc && (r.textOf(e).Calls || e.unit.migrates() && !accepted)
+	if !isMinded || needsItsSQL {
+		return r.keep(e, o)
+	}
+	return r.restateFromSource(e, &o)
+}
+
+// restateFromSource restates a step by the changes that it made on the source. failed is its outcome if it has failed here.
+func (r *restater) restateFromSource(e *step, failed *Outcome) error {
+	x, err := r.mergeRows(r.s, e, nil)
+	if err != nil {
+		return err
+	}
+	if x.unfit != "" {
+		r.add(e, Finding{Kind: Omitted, Text: "cannot arrive: " + x.unfit})
+		return r.miss(r.s, e, r.exclude(e))
+	}
+	if len(x.lostColumns) > 0 {
+		r.add(e, Finding{Kind: Dropped, Text: "sets " + x.lostColumns[0] + ", which " + r.terms.Target + " has dropped"})
+	}
+
+	// Whoever resolves a collision sees that the rows have changed. Without one, a stale read needs a choice of its own.
+	collides := slices.ContainsFunc(x.rows, func(row Row) bool { return len(row.Conflicts) > 0 })
+	if failed != nil && e.class == adHoc && !collides && r.mayBeStale(e, failed.Receipt) {
+		r.add(e, Finding{Kind: Stale, Text: "has read rows that are different on " + r.terms.Target, Receipt: failed.Receipt})
+	}
+	return r.restateRows(e, x, restatedText)
+}
+
+// mayBeStale tells whether an excluded transaction has read other rows than the target has, or could not check that.
+func (r *restater) mayBeStale(e *step, receipt sqlcontract.Receipt) bool {
+	unchecked := len(e.header.Preconditions) > 0 && r.textOf(e).Queries
+	return isStale(receipt.Code) || unchecked
+}

@@ -1,0 +1,200 @@
+package merge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A resolver applies choices to the conflicts of restated rows, and collects the conflicts without a choice. Several steps may change one
+// cell. They are one conflict, which shows the source's last value.
+type resolver struct {
+	choices    map[string][]Choice // by state key
+	collisions []*collision
+	open       map[string][]*collision // by state key
+	nextNumber map[*sqlcontract.Table]int64
+}
+
+// A collision is a conflict of a cell or a row. Until it has a choice, the target's value stays.
+type collision struct {
+	Row    // with one conflict
+	column string
+	step   *step
+	void   bool // a later step has set the target's value, or the old one
+}
+
+func newResolver(choices []Choice) resolver {
+	r := resolver{choices: map[string][]Choice{}, open: map[string][]*collision{}, nextNumber: map[*sqlcontract.Table]int64{}}
+	for _, c := range choices {
+		r.choices[string(c.Key)] = append(r.choices[string(c.Key)], c)
+	}
+	return r
+}
+
+// concerns tells whether one of the rows has a choice or an open conflict.
+func (r *resolver) concerns(changes []sqlcontract.RowChange) bool {
+	if len(r.choices)+len(r.open) == 0 {
+		return false
+	}
+	return slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool {
+		return r.choices[string(c.Key)] != nil || r.open[string(c.Key)] != nil
+	})
+}
+
+func (r *resolver) choiceFor(key []byte, column string) (Choice, bool) {
+	i := slices.IndexFunc(r.choices[string(key)], func(c Choice) bool { return c.Column == column })
+	if i < 0 {
+		return Choice{}, false
+	}
+	return r.choices[string(key)][i], true
+}
+
+// A settlement says what resolve has done with the rows of a step.
+type settlement struct {
+	chosen bool // a choice or a new number has changed a row
+	open   bool // a conflict has no choice
+}
+
+// resolve sets Merged in the rows of a step by the choices, and notes the conflicts that remain.
+func (r *restater) resolve(e *step, rows []Row) (settlement, error) {
+	var result settlement
+	for i := range rows {
+		row := &rows[i]
+		renumbered, err := r.renumber(e, row)
+		if err != nil {
+			return result, err
+		}
+		result.chosen = result.chosen || renumbered
+
+		for _, conflict := range row.Conflicts {
+			choice, ok := r.choiceFor(row.Key, columnOf(*row, conflict))
+			if ok {
+				applyChoice(row, conflict, choice)
+			} else {
+				r.addCollision(e, *row, conflict)
+			}
+			result.chosen, result.open = result.chosen || ok, result.open || !ok
+			if conflict.Column == WholeRow && choice.Take != Theirs {
+				r.kept[string(row.Key)] = true
+			}
+		}
+		result.chosen = r.setChosenValues(row) || result.chosen
+	}
+	r.departs = r.departs || result.chosen
+	return result, nil
+}
+
+func columnOf(row Row, c Conflict) string {
+	if c.Column == WholeRow {
+		return ""
+	}
+	return row.Table.Columns[row.Table.Values[c.Column]].Name
+}
+
+func applyChoice(row *Row, c Conflict, choice Choice) {
+	switch {
+	case c.Column == WholeRow && choice.Take == Theirs:
+		row.Merged = row.Theirs
+	case choice.Take == Theirs:
+		row.Merged[c.Column] = row.Theirs[c.Column]
+	case choice.Take == Value:
+		row.Merged[c.Column] = choice.Value
+	}
+}
+
+// setChosenValues replaces the values that a step writes by those that somebody has chosen without a collision, as for an invalid value.
+func (r *resolver) setChosenValues(row *Row) (changed bool) {
+	for _, choice := range r.choices[string(row.Key)] {
+		i := slices.Index(row.Table.Names(row.Table.Values), choice.Column)
+		if choice.Take != ForceValue || i < 0 || row.Merged == nil {
+			continue
+		}
+		row.Merged = slices.Clone(row.Merged)
+		row.Merged[i], changed = choice.Value, true
+	}
+	return changed
+}
+
+// addCollision notes a conflict, or updates the one that an earlier step has had with the same cell or row.
+func (r *resolver) addCollision(e *step, row Row, conflict Conflict) {
+	column := columnOf(row, conflict)
+	row.Conflicts = []Conflict{conflict}
+	for _, c := range r.open[string(row.Key)] {
+		if c.column != column || c.Table != row.Table {
+			continue
+		}
+		c.Theirs, c.step = row.Theirs, e
+		if conflict.Column == WholeRow {
+			c.void = sameRow(c.Theirs, c.Base) || sameRow(c.Theirs, c.Ours)
+		} else {
+			c.void = c.Base != nil && equalCell(c.Theirs[conflict.Column], c.Base[conflict.Column])
+		}
+		return
+	}
+	c := &collision{Row: row, column: column, step: e}
+	r.collisions, r.open[string(row.Key)] = append(r.collisions, c), append(r.open[string(row.Key)], c)
+}
+
+// openCollisions returns the conflicts of cells and rows that need a choice.
+func (r *resolver) openCollisions() []Finding {
+	var findings []Finding
+	units := map[*unit][]Pick{}
+	for _, c := range r.collisions {
+		if c.void {
+			continue
+		}
+		if units[c.step.unit] == nil {
+			units[c.step.unit] = c.step.unit.picks()
+		}
+		f := Finding{Kind: Overwritten, Text: "collides with a change of the target", Collision: true}
+		f.Transaction, f.Unit, f.Rows = c.step.Transaction, units[c.step.unit], []Row{c.Row}
+		findings = append(findings, f)
+	}
+	return findings
+}
+
+// renumber gives a new row of an import the next free number, if its key only counts rows and the target has used that number. The later
+// rows of the table follow it, so that they keep their order.
+func (r *restater) renumber(e *step, row *Row) (bool, error) {
+	collides := len(row.Conflicts) == 1 && row.Conflicts[0].Kind == KindKey
+	next, follows := r.nextNumber[row.Table]
+	if e.class != imported || row.Base != nil || row.Theirs == nil || !collides && !(follows && row.Ours == nil) {
+		return false, nil
+	}
+	pair, err := r.pairOf(r.s, e, row.Key)
+	if pair == nil || !pair.counts {
+		return false, err
+	}
+	_, primary, err := tableOfRow(row.Key)
+	if err != nil {
+		return false, err
+	}
+	own, _ := primary[0].(int64)
+
+	key, number, err := r.freeKey(row, max(own, next))
+	if err != nil {
+		return false, err
+	}
+	if r.nextNumber[row.Table] = number + 1; number == own {
+		return false, nil
+	}
+	r.renumbered[string(row.Key)] = key
+	*row = Row{Key: key, Contract: row.Contract, Table: row.Table, Theirs: row.Theirs, Merged: row.Theirs}
+	return true, nil
+}
+
+// freeKey returns the first unused row number of a table from a number on, and its state key.
+func (r *restater) freeKey(row *Row, number int64) ([]byte, int64, error) {
+	prefix, err := tablePrefix(row.Contract, row.Table)
+	if err != nil {
+		return nil, 0, err
+	}
+	for ; ; number++ {
+		key := wire.AppendKeyInt(slices.Clone(prefix), number)
+		taken, err := r.s.HasRow(key)
+		if err != nil || !taken {
+			return key, number, err
+		}
+	}
+}

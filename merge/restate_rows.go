@@ -1,0 +1,295 @@
+package merge
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// This file turns the merged rows of an edit into transactions for the merging account.
+
+// restateRows puts the merged change of a step in its place. text is for its receipt, unless choices have changed the rows.
+func (r *restater) restateRows(e *step, x *effect, text string) error {
+	settled, err := r.resolve(e, x.rows)
+	if err != nil {
+		return err
+	}
+	changes, err := mergedChanges(x)
+	if err != nil {
+		return err
+	}
+	if x.here != nil && !settled.open && sameChanges(changes, onlyData(x.here)) { // the choices want what the replay gives
+		return r.runAsChosen(e, x)
+	}
+
+	requests, made, failure, err := r.runChanges(e, changes)
+	switch {
+	case err != nil:
+		return err
+	case failure.Code != "" && r.accepts[e.unit] && x.here != nil:
+		return r.runUnguarded(e)
+	case failure.Code != "":
+		if !settled.open { // otherwise the cause may be a value that stays only until somebody has chosen
+			r.add(e, Finding{Kind: Omitted, Text: "cannot be merged with the rows of " + r.terms.Target, Receipt: failure, Rows: x.troubled})
+		}
+		return r.miss(r.s, e, r.exclude(e))
+	case settled.chosen:
+		text = restatedWithChoicesText
+	}
+
+	for _, row := range x.rows {
+		if row.Ours == nil && row.Merged != nil && r.renumbered[string(row.Key)] == nil {
+			r.guard.restatedRows[string(row.Key)] = true
+		}
+	}
+	r.addRestated(e, text, requests, made)
+	x.here = made
+	return r.arrive(r.s, e, x)
+}
+
+// runAsChosen runs a step as it was signed, after somebody has chosen all of its values.
+func (r *restater) runAsChosen(e *step, x *effect) error {
+	r.guard.Allow = true
+	o, err := r.run(e, nil)
+	if r.guard.Allow = false; err != nil {
+		return err
+	}
+	r.addStep(ScriptStep{Pick: e.Pick, Included: !o.excluded()}, o)
+	return r.arrive(r.s, e, x)
+}
+
+func onlyData(changes []sqlcontract.RowChange) []sqlcontract.RowChange {
+	return slices.DeleteFunc(slices.Clone(changes), func(c sqlcontract.RowChange) bool { return !isData(c.Key) })
+}
+
+// mergedChanges returns the merged change of an effect, in key order.
+func mergedChanges(x *effect) ([]sqlcontract.RowChange, error) {
+	changes := onlyData(x.unchanged)
+	for _, row := range x.rows {
+		if sameRow(row.Merged, row.Ours) {
+			continue
+		}
+		change := sqlcontract.RowChange{Key: row.Key, Old: row.stored}
+		if row.Merged != nil {
+			var err error
+			if change.New, err = row.Table.AppendRow(nil, row.Merged); err != nil {
+				return nil, err
+			}
+		}
+		changes = append(changes, change)
+	}
+	slices.SortFunc(changes, func(a, b sqlcontract.RowChange) int { return bytes.Compare(a.Key, b.Key) })
+	return changes, nil
+}
+
+// runChanges makes changes in the session. It returns the requests that do that and the rows that they have changed, or the receipt of the
+// one that has failed.
+func (r *restater) runChanges(e *step, changes []sqlcontract.RowChange) (requests []sqlcontract.Request, made []sqlcontract.RowChange, failure sqlcontract.Receipt, err error) {
+	if len(changes) == 0 {
+		return nil, nil, failure, nil
+	}
+	if e.class == adHoc && r.textOf(e).Calls {
+		failure.Code, failure.Said.Text = fault.RowChangesForbidden, "it has a CALL or an EMIT"
+		return nil, nil, failure, nil
+	}
+	if requests, err = r.rowRequests(e, changes); err != nil {
+		return nil, nil, failure, err
+	}
+	made, failure, err = r.runAll(requests)
+	if err != nil || failure.Code != fault.RowChangesForbidden {
+		return requests, made, failure, err
+	}
+
+	// A table with a trigger or a FILE column takes only statements.
+	if requests, err = r.statementRequests(e, changes); err != nil {
+		return nil, nil, failure, err
+	}
+	made, failure, err = r.runAll(requests)
+	return requests, made, failure, err
+}
+
+// runAll runs requests until one fails. It returns their changes, or the receipt of the failure.
+func (r *restater) runAll(requests []sqlcontract.Request) (made []sqlcontract.RowChange, failure sqlcontract.Receipt, err error) {
+	for _, q := range requests {
+		receipt, err := r.runUnsigned(q, nil)
+		if err != nil || receipt.Status != sqlcontract.StatusOK {
+			return nil, receipt, err
+		}
+		_, changes := r.s.Last()
+		made = append(made, changes...)
+	}
+	if len(requests) > 1 {
+		made = Net([]Outcome{{Changes: made}})
+	}
+	return made, failure, nil
+}
+
+// runUnsigned is Session.RunUnsigned, but also gives a receipt for a transaction that the session refuses.
+func (r *restater) runUnsigned(q sqlcontract.Request, accept func([]sqlcontract.RowChange) string) (sqlcontract.Receipt, error) {
+	receipt, err := r.s.RunUnsigned(q, accept)
+	if f := fault.Of(err); f != nil && !fault.IsLocalFailure(err) && !errors.Is(err, sqlcontract.ErrDeclined) {
+		receipt = sqlcontract.Receipt{Status: sqlcontract.StatusExcluded, Code: f.ID}
+		receipt.Said.Text = f.What
+		return receipt, nil
+	}
+	return receipt, err
+}
+
+// request returns a transaction of the signer that restates a step.
+func (r *restater) request(e *step, kind sqlcontract.TransactionKind, action string, args map[string]any) (sqlcontract.Request, error) {
+	_, owner, _, err := r.s.Contract(e.contract())
+	if err != nil {
+		return sqlcontract.Request{}, err
+	}
+	account, created := e.header.Account, e.header.Created
+	q := sqlcontract.Request{
+		Kind: kind, Ledger: r.in.Ledger, Branch: r.in.Branch, Contract: e.contract(), Action: action, Args: args,
+		Account: r.in.Signer, GasLimit: sqlcontract.MaxGas, Message: e.header.Message(),
+		Created:  time.UnixMilli(created), // now() keeps its value
+		Expiry:   time.UnixMilli(r.s.Time()).Add(sqlcontract.DefaultLife),
+		Restates: &sqlcontract.Original{Transaction: e.id, Account: account, Created: created},
+	}
+	if q.Account == "" {
+		q.Account = owner
+	}
+	if kind == sqlcontract.KindDeploy {
+		q.Owners = e.header.Owners
+	} else if owner != q.Account {
+		q.Owners = append(q.Owners, owner)
+	}
+	if r.in.Complete != nil {
+		err = r.in.Complete(&q)
+	}
+	return q, err
+}
+
+// rowRequests returns changes as signed row changes.
+func (r *restater) rowRequests(e *step, changes []sqlcontract.RowChange) ([]sqlcontract.Request, error) {
+	c, _, _, err := r.s.Contract(e.contract())
+	if err != nil {
+		return nil, err
+	}
+	var requests []sqlcontract.Request
+	parts := rowset.Parts{Whole: true, Emit: func(rows []rowset.Change) error {
+		data, err := sqlcontract.EncodeRowChanges(c, rows)
+		if err != nil {
+			return err
+		}
+		q, err := r.request(e, sqlcontract.KindCall, sqlcontract.RowChanges, map[string]any{sqlcontract.RowsArg: data})
+		requests = append(requests, q)
+		return err
+	}}
+	for _, change := range changes {
+		if err := parts.Add(rowset.Change{Key: change.Key, Old: change.Old, New: change.New}); err != nil {
+			return nil, err
+		}
+	}
+	err = parts.Flush()
+	return requests, err
+}
+
+// valuesInRequest is the number of values from which statementRequests begins another transaction.
+const valuesInRequest = 500
+
+// statementRequests returns changes as statements by key. It leaves out the tables that only triggers have written.
+func (r *restater) statementRequests(e *step, changes []sqlcontract.RowChange) ([]sqlcontract.Request, error) {
+	isIndirect, err := r.writtenByTriggers(r.s, e)
+	if err != nil {
+		return nil, err
+	}
+	var batches []*statementBatch
+	for _, change := range deletionsFirst(changes) {
+		table, old, new, err := decodeChange(r.s, change)
+		if err != nil {
+			return nil, err
+		}
+		if isIndirect(table) {
+			continue
+		}
+		_, key, err := tableOfRow(change.Key)
+		if err != nil {
+			return nil, err
+		}
+		if len(batches) == 0 || len(batches[len(batches)-1].args) >= valuesInRequest {
+			batches = append(batches, &statementBatch{args: map[string]any{}})
+		}
+		batches[len(batches)-1].add(table, key, old, new)
+	}
+
+	requests := make([]sqlcontract.Request, len(batches))
+	for i, b := range batches {
+		if requests[i], err = r.request(e, sqlcontract.KindCall, strings.Join(b.statements, "\n"), b.args); err != nil {
+			return nil, err
+		}
+	}
+	return requests, nil
+}
+
+// deletionsFirst orders changes so that a unique value is free before another row takes it.
+func deletionsFirst(changes []sqlcontract.RowChange) []sqlcontract.RowChange {
+	var deletions, others []sqlcontract.RowChange
+	for _, c := range changes {
+		if len(c.New) == 0 {
+			deletions = append(deletions, c)
+		} else {
+			others = append(others, c)
+		}
+	}
+	return append(deletions, others...)
+}
+
+// A statementBatch has the statements of one call, with their values as parameters.
+type statementBatch struct {
+	statements []string
+	args       map[string]any
+}
+
+// add adds the statement that changes one row.
+func (b *statementBatch) add(t *sqlcontract.Table, key, old, new []any) {
+	table, names := aergosql.Name(t.Name), t.Names(t.Values)
+	var sql string
+	switch {
+	case old == nil:
+		var values []string
+		for _, cell := range slices.Concat(key, new) {
+			values = append(values, b.parameter(cell))
+		}
+		sql = "INSERT INTO " + table + " (" + aergosql.Names(slices.Concat(t.KeyNames(), names)...) + ") VALUES (" + strings.Join(values, ", ") + ")"
+	case new == nil:
+		sql = "DELETE FROM " + table + b.whereKey(t, key)
+	default:
+		var assignments []string
+		for i, name := range names {
+			if !equalCell(old[i], new[i]) {
+				assignments = append(assignments, aergosql.Name(name)+" = "+b.parameter(new[i]))
+			}
+		}
+		sql = "UPDATE " + table + " SET " + strings.Join(assignments, ", ") + b.whereKey(t, key)
+	}
+	b.statements = append(b.statements, sql+";")
+}
+
+func (b *statementBatch) whereKey(t *sqlcontract.Table, key []any) string {
+	var conditions []string
+	for i, name := range t.KeyNames() {
+		conditions = append(conditions, aergosql.Name(name)+" = "+b.parameter(key[i]))
+	}
+	return " WHERE " + strings.Join(conditions, " AND ")
+}
+
+func (b *statementBatch) parameter(cell any) string {
+	if cell == nil {
+		return "NULL"
+	}
+	name := "p" + strconv.Itoa(len(b.args)+1)
+	b.args[name] = cell
+	return ":" + name
+}

@@ -1,0 +1,220 @@
+package merge
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Statements that the target excludes may still be right: a column has another name there, or a backfill meets more rows than its gas and its
+// recorded row counts allow. Signing them again keeps their meaning, so that they also compute from the target's rows.
+
+// mayRestate tells whether the values of an excluded step still mean the same on the target, and whether its author may write there.
+func (r *restater) mayRestate(e *step, receipt sqlcontract.Receipt) (bool, error) {
+	if receipt.Code != sqlcontract.CodeMeaningChanged { // the engine has checked both
+		return receipt.Code != fault.NotDeployed, nil
+	}
+	theirs, err := r.contractOnSource(e, e.contract())
+	if err != nil {
+		return false, err
+	}
+	ours, err := contractIn(r.s, e.contract())
+	if err != nil || ours == nil || theirs == nil {
+		return false, err
+	}
+	direct, err := r.directTables(r.s, e)
+	if err != nil {
+		return false, err
+	}
+	if !keepsValues(theirs, ours, direct, receipt.Said.Text) || !sameUnits(theirs, ours) {
+		return false, nil
+	}
+	return r.authorMayWrite(e)
+}
+
+// keepsValues tells whether the target's versions of a contract have left the values of some tables as they are. cause is the text of the
+// verdict AG0750, which is part of the engine.
+func keepsValues(theirs, ours *sqlcontract.Contract, tables []string, cause string) bool {
+	if strings.Contains(cause, "it was made after") || strings.Contains(cause, "does not have") || strings.Contains(cause, "created again") {
+		return false
+	}
+	isExplained := !strings.Contains(cause, "MIGRATION FROM")
+	for _, m := range newMigrations(theirs, ours) {
+		if !m.KeepsValues() && (len(m.Targets) > 0 || slices.ContainsFunc(tables, m.Mentions)) {
+			return false
+		}
+		isExplained = isExplained || strings.Contains(cause, "MIGRATION FROM "+strconv.Itoa(m.From)+" ")
+	}
+	return isExplained // otherwise the source no longer has the migration
+}
+
+// sameUnits tells whether no column of dialect 1 counts in another unit, such as cents instead of euros.
+func sameUnits(theirs, ours *sqlcontract.Contract) bool {
+	there, here := aergosql.UnitsOf(theirs.Source), aergosql.UnitsOf(ours.Source)
+	for _, t := range theirs.Tables {
+		for _, c := range t.Columns {
+			table, at := findStored(ours, storedColumn{theirs.Name, t.StoredAs(), c.StoredAs()})
+			if table != nil && there.Scale(t.Name, c.Name) != here.Scale(table.Name, table.Columns[at].Name) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// authorMayWrite tells whether the target lets the author of a step write its contract. The verdict AG0750 comes before that check.
+func (r *restater) authorMayWrite(e *step) (bool, error) {
+	_, owner, _, err := r.s.Contract(e.contract())
+	if err != nil || owner == e.header.Account {
+		return err == nil, err
+	}
+	probe, err := r.request(e, sqlcontract.KindCall, sqlcontract.RowChanges, map[string]any{sqlcontract.RowsArg: []byte{}})
+	if err != nil {
+		return false, err
+	}
+	probe.Account, probe.ProposedTo, probe.Owners = e.header.Account, e.header.ProposedTo(), e.header.Owners
+	receipt, err := r.runUnsigned(probe, func([]sqlcontract.RowChange) string { return sqlcontract.Decline })
+	if errors.Is(err, sqlcontract.ErrDeclined) {
+		return true, nil
+	}
+	return !isRefusal(receipt.Code), err
+}
+
+// signAgain restates an excluded adHoc step by its statements, if they then do on the author's rows what they did on the source.
+func (r *restater) signAgain(e *step, receipt sqlcontract.Receipt) (done bool, err error) {
+	q, ok, err := r.statementsAgain(e, receipt)
+	if !ok {
+		return false, err
+	}
+	here, failure, err := r.tryUnsigned(q)
+	onlyCounts := isStale(failure.Code) && !r.textOf(e).Queries && onlyAnswers(q.Preconditions)
+	if onlyCounts {
+		q.Preconditions = nil
+		here, failure, err = r.tryUnsigned(q)
+	}
+	if err != nil || failure.Code != "" {
+		return false, err
+	}
+
+	there, err := r.changesOnSource(e)
+	if err != nil || r.redirects(there) {
+		return false, err
+	}
+	x, err := r.compareStatement(r.s, e, here)
+	if err != nil {
+		return false, err
+	}
+	if x.unfit != "" || x.otherKeys || onlyCounts && x.skipsRows {
+		return false, nil
+	}
+	if len(x.troubled) > 0 || r.concerns(there) {
+		x.here = nil // the step itself cannot run
+		return true, r.restateRows(e, x, restatedText)
+	}
+
+	made, failure, err := r.runAll([]sqlcontract.Request{q})
+	if err != nil || failure.Code != "" {
+		return false, err
+	}
+	for _, c := range made {
+		r.guard.restatedRows[string(c.Key)] = r.guard.restatedRows[string(c.Key)] || len(c.Old) == 0
+	}
+	r.addRestated(e, restatedText, []sqlcontract.Request{q}, made)
+	return true, r.arrive(r.s, e, x)
+}
+
+func onlyAnswers(list []sqlcontract.Precondition) bool {
+	return !slices.ContainsFunc(list, func(p sqlcontract.Precondition) bool { return p.Kind != sqlcontract.AnswerIs })
+}
+
+// tryUnsigned runs a request and undoes it. It returns its changes, or the receipt of its failure.
+func (r *restater) tryUnsigned(q sqlcontract.Request) (changes []sqlcontract.RowChange, failure sqlcontract.Receipt, err error) {
+	failure, err = r.runUnsigned(q, func(written []sqlcontract.RowChange) string {
+		changes = onlyChanged(written)
+		return sqlcontract.Decline
+	})
+	if errors.Is(err, sqlcontract.ErrDeclined) {
+		return changes, sqlcontract.Receipt{}, nil
+	}
+	return nil, failure, err
+}
+
+// statementsAgain returns the statements of a step as a request of the signer. ok is false if that cannot help.
+func (r *restater) statementsAgain(e *step, receipt sqlcontract.Receipt) (q sqlcontract.Request, ok bool, err error) {
+	text, sql := r.textOf(e), e.header.Action
+	switch {
+	case text.Calls:
+		return q, false, nil
+	case receipt.Code == sqlcontract.CodeMeaningChanged:
+		names, moved, err := r.newNames(e)
+		if !moved {
+			return q, false, err
+		}
+		sql = text.Renamed(names)
+	case receipt.Code != fault.OutOfGas && !isStale(receipt.Code):
+		return q, false, nil
+	}
+
+	if q, err = r.request(e, sqlcontract.KindCall, sql, e.args); err != nil {
+		return q, false, err
+	}
+	if text.Mentions("@caller") && q.Account != e.header.Account {
+		return q, false, nil
+	}
+	q.Preconditions = e.header.Preconditions
+	if e.header.HasReservation() {
+		q.Reservation, err = e.header.Reservation()
+	}
+	return q, err == nil, err
+}
+
+// newNames returns the names that the tables and columns in the statements of a step have on the target. moved is false if none of them is
+// in another place there, or if one is missing or ambiguous.
+func (r *restater) newNames(e *step) (names map[string]string, moved bool, err error) {
+	theirs, err := r.contractOnSource(e, e.contract())
+	if theirs == nil {
+		return nil, false, err
+	}
+	text, names, ambiguous := r.textOf(e), map[string]string{}, false
+	rename := func(from, to string) {
+		if !text.Mentions(from) {
+			return
+		}
+		earlier, known := names[aergosql.Fold(from)]
+		ambiguous = ambiguous || to == "" || known && earlier != to
+		names[aergosql.Fold(from)] = to
+	}
+
+	for _, t := range theirs.Tables {
+		if !text.Mentions(t.Name) {
+			continue
+		}
+		pair, err := r.pairOfTable(r.s, e, theirs.Name, t.StoredAs())
+		if err != nil || pair.here == nil {
+			return nil, false, err
+		}
+		moved = moved || pair.here.StoredAs() != t.StoredAs()
+		rename(t.Name, pair.here.Name)
+		for i, at := range t.Key {
+			rename(t.Columns[at].Name, pair.here.Columns[pair.here.Key[i]].Name)
+		}
+		for i := range pair.source {
+			rename(pair.nameOnSource(i), pair.column(i).Name)
+		}
+		for _, i := range pair.lost {
+			rename(t.Columns[t.Values[i]].Name, "")
+		}
+	}
+
+	for from, to := range names {
+		if from == aergosql.Fold(to) {
+			delete(names, from)
+		}
+	}
+	return names, !ambiguous && (moved || len(names) > 0), nil
+}

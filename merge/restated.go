@@ -1,0 +1,148 @@
+package merge
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A restated edit is excluded by its verdict, but its change has arrived. So a later merge must bring neither the edit nor another
+// restatement of it. This file finds such edits in the history.
+
+// restatedIn returns the texts of the receipts of the edits that a block has restated, by transaction.
+func (p *Past) restatedIn(b branch.Block, record branch.MergeRecord) (map[objectstore.Hash]string, error) {
+	hasExclusion := slices.ContainsFunc(record.Verdicts, func(v branch.Verdict) bool { return v.Code == branch.Excluded })
+	if record.Kind != branch.Picked || !hasExclusion {
+		return nil, nil
+	}
+	leaves, err := p.History.Leaves(b, objectstore.KindReceiptList)
+	if err != nil {
+		return nil, err
+	}
+	texts := map[objectstore.Hash]string{}
+	for _, leaf := range leaves {
+		receipt, err := sqlcontract.DecodeReceipt(leaf)
+		if err != nil {
+			return nil, err
+		}
+		if Restated(receipt) {
+			texts[receipt.Transaction] = receipt.Said.Text
+		}
+	}
+	return texts, nil
+}
+
+// A restatement is the verdict that a block has restated an edit.
+type restatement struct {
+	block objectstore.Hash
+	text  string
+}
+
+// restatements returns the verdicts by which ancestors of the target have restated a transaction. It does not read the block ran, in
+// which the transaction has succeeded. That may be zero.
+func (p *Past) restatements(tx, ran objectstore.Hash) ([]restatement, error) {
+	places, err := p.Places(tx)
+	if err != nil {
+		return nil, err
+	}
+	var list []restatement
+	for _, place := range places {
+		if place == ran {
+			continue
+		}
+		texts, err := p.restatedBy(place)
+		if err != nil {
+			return nil, err
+		}
+		if text, ok := texts[tx]; ok {
+			list = append(list, restatement{place, text})
+		}
+	}
+	return list, nil
+}
+
+// restatedBy is restatedIn for a block id, if that is an ancestor of the target.
+func (p *Past) restatedBy(block objectstore.Hash) (map[objectstore.Hash]string, error) {
+	if texts, known := p.restated[block]; known {
+		return texts, nil
+	}
+	texts, err := p.readRestated(block)
+	if errors.Is(err, objectstore.ErrNotFound) { // the block is archived, or was removed
+		texts, err = nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if p.restated == nil {
+		p.restated = map[objectstore.Hash]map[objectstore.Hash]string{}
+	}
+	p.restated[block] = texts
+	return texts, nil
+}
+
+func (p *Past) readRestated(block objectstore.Hash) (map[objectstore.Hash]string, error) {
+	b, err := p.History.Read(block)
+	if err != nil || b.MergeRecord.IsZero() || len(b.Parents) != 1 {
+		return nil, err
+	}
+	if has, err := p.History.IsAncestor(block, p.Target); err != nil || !has {
+		return nil, err
+	}
+	record, err := branch.ReadMergeRecord(p.Store, b.MergeRecord)
+	if err != nil {
+		return nil, err
+	}
+	return p.restatedIn(b, record)
+}
+
+// HasRestated tells whether the change of a transaction has reached the target in another transaction.
+func (p *Past) HasRestated(tx objectstore.Hash) (bool, error) {
+	list, err := p.restatements(tx, objectstore.Hash{})
+	return len(list) > 0, err
+}
+
+// Restates tells whether a block that head has and the target lacks has restated an edit.
+func (p *Past) Restates(head objectstore.Hash) (found bool, err error) {
+	err = p.eachMerge(head, p.Target, func(b branch.Block, record branch.MergeRecord) error {
+		texts, err := p.restatedIn(b, record)
+		found = found || len(texts) > 0
+		return err
+	})
+	return found, err
+}
+
+// hasChangeOf tells whether the target has the change of an edit already, through its restatement or through the edit that it restates.
+func (p *Past) hasChangeOf(edit Pick) (bool, error) {
+	list, err := p.restatements(edit.Transaction.ID(), edit.Block)
+	original, restates := edit.Transaction.Header().Restates()
+	if err != nil || len(list) > 0 || !restates {
+		return len(list) > 0, err
+	}
+	if counts, err := p.Counts(original.Transaction); err != nil || counts {
+		return counts, err
+	}
+
+	if list, err = p.restatements(original.Transaction, objectstore.Hash{}); err != nil {
+		return false, err
+	}
+	for _, r := range list {
+		// A merge in parts can bring the verdict before the transaction that belongs to it.
+		isOwn, err := p.History.IsAncestor(r.block, edit.Block)
+		if err != nil {
+			return false, err
+		}
+		if !isOwn {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// hasRestatedWhole tells whether all rows that a transaction inserted have reached the target with their keys, in another transaction.
+func (p *Past) hasRestatedWhole(tx objectstore.Hash) (bool, error) {
+	list, err := p.restatements(tx, objectstore.Hash{})
+	return slices.ContainsFunc(list, func(r restatement) bool { return r.text == restatedText }), err
+}

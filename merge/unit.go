@@ -1,0 +1,240 @@
+package merge
+
+import (
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
+	"github.com/aergo-git/aergo-git/merge/internal/statement"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// class says what a transaction is to the plan. All classes but action are edits.
+type class uint8
+
+const (
+	action     class = iota // a call of a hand-written action, a revert, or a transaction whose arguments were erased
+	adHoc                   // SQL statements
+	imported                // a call that an import has made
+	signedRows              // row changes of a contract
+	tracked                 // a commit of a plain database
+	deployment
+)
+
+// A step is a transaction of the source.
+type step struct {
+	Pick
+	id       objectstore.Hash
+	header   sqlcontract.Header
+	args     map[string]any // nil if they are erased
+	index    int            // among the steps
+	position int            // in Block, or unknownPosition
+	class    class
+	unit     *unit
+	table    string          // that an imported step writes
+	text     *statement.Text // of an adHoc step; see judge.textOf
+}
+
+func (e *step) contract() string { return e.header.Contract }
+
+// removes tells whether an imported step deletes a row.
+func (e *step) removes() bool { return strings.HasPrefix(e.header.Action, "remove_") }
+
+// loadedBytes returns the size of the rows of a call of load_T.
+func (e *step) loadedBytes() int {
+	rows, _ := e.args["rows"].(string)
+	return len(rows)
+}
+
+// origin identifies the SQL transaction of a step, whose parts share their signer and their time.
+func (e *step) origin() (objectstore.Account, int64) {
+	h := e.header
+	if original, ok := h.Restates(); ok {
+		return original.Account, original.Created
+	}
+	return h.Account, h.Created
+}
+
+// A unit has the steps of one SQL transaction or one import, which merge together or not at all. Any other step is a unit by itself.
+type unit struct {
+	steps   []*step
+	classes [deployment + 1]bool // of the steps
+
+	// What the replay has done with the unit:
+	changed      *step // the first step that has changed something
+	missed       *step // the first step whose change has not arrived
+	missedBy     sqlcontract.Receipt
+	changesCode  bool  // a deploy has changed its contract
+	replacesRows *step // the first step that has done more than fill empty cells
+	repeated     []Row // rows that had the result of a step already, and were changed again
+	repeatedBy   *step
+}
+
+func (u *unit) imports() bool { return u.classes[imported] }
+
+// migrates tells whether the unit is a SQL transaction that changes both the schema and rows.
+func (u *unit) migrates() bool {
+	return u.classes[deployment] && (u.classes[adHoc] || u.classes[signedRows])
+}
+
+func (u *unit) picks() []Pick { return slicesx.Map(u.steps, func(e *step) Pick { return e.Pick }) }
+
+// mayBeEdit tells from a header alone whether a transaction may be an edit.
+func mayBeEdit(h sqlcontract.Header) bool {
+	if h.Kind != sqlcontract.KindCall {
+		return h.Kind == sqlcontract.KindDeploy
+	}
+	return h.HasRowChanges() || sqlcontract.IsTyped(h.Action) || mayBeImport(h)
+}
+
+// mayBeImport tells whether a call has the name and the gas limit that an import gives it. People call add_T and remove_T too, with
+// the usual gas limit. On a branch with a price, an import does the same.
+func mayBeImport(h sqlcontract.Header) bool {
+	verb, _, _ := strings.Cut(h.Action, "_")
+	hasImportGas := h.GasLimit == sqlcontract.MaxGas || h.Price > 0
+	return verb == "load" || (verb == "remove" || verb == "add") && hasImportGas
+}
+
+// stepsOf returns the steps of the source, with their classes and units. positions may be nil.
+func (j *judge) stepsOf(picks []Pick, positions []int) ([]*step, error) {
+	steps := make([]*step, len(picks))
+	for i, p := range picks {
+		t := p.Transaction
+		steps[i] = &step{Pick: p, id: t.ID(), header: t.Header(), args: t.Arguments(), index: i, position: unknownPosition}
+		if positions != nil {
+			steps[i].position = positions[i]
+		}
+		if err := j.classify(steps[i]); err != nil {
+			return nil, err
+		}
+	}
+
+	for i, e := range steps {
+		e.unit = &unit{}
+		if i > 0 {
+			last := steps[i-1]
+			continues, err := j.continuesUnit(last, e)
+			if err != nil {
+				return nil, err
+			}
+			endsMigration := e.class == imported && last.class == deployment && len(last.unit.steps) > 1
+			if continues && !endsMigration {
+				e.unit = last.unit
+			}
+		}
+		e.unit.steps, e.unit.classes[e.class] = append(e.unit.steps, e), true
+	}
+	return steps, nil
+}
+
+func (j *judge) classify(e *step) error {
+	h := e.header
+	if e.args == nil || !mayBeEdit(h) {
+		return nil
+	}
+	if sqlcontract.IsTyped(h.Action) && !h.HasRowChanges() {
+		e.class = adHoc
+		return nil
+	}
+
+	c, err := j.contractOnSource(e, h.Contract)
+	switch {
+	case c == nil:
+		return err
+	case c.Plain() != nil:
+		e.class = tracked
+	case h.Kind == sqlcontract.KindDeploy:
+		e.class = deployment
+	case h.HasRowChanges():
+		e.class = signedRows
+	default:
+		if e.table = j.importedTable(c, h.Action); e.table != "" {
+			e.class = imported
+		}
+	}
+	return nil
+}
+
+// importedTable returns the table that an action writes if an import has generated it, or "".
+func (j *judge) importedTable(c *sqlcontract.Contract, action string) string {
+	name := generatedAction{c.Code, action}
+	table, known := j.generated[name]
+	if !known {
+		table, _ = importactions.In(c.Source).Generated(action)
+		j.generated[name] = table
+	}
+	return table
+}
+
+type generatedAction struct {
+	code objectstore.Hash
+	name string
+}
+
+// continuesUnit tells whether a step belongs to the unit of the step before it. Blocks do not record units, so this follows from the way in
+// which transactions and imports are signed. Joining two units causes at worst a needless stop.
+func (j *judge) continuesUnit(last, e *step) (bool, error) {
+	if last.class == action || e.class == action || last.class == tracked || e.class == tracked {
+		return false, nil
+	}
+	lastAccount, lastCreated := last.origin()
+	account, created := e.origin()
+	switch {
+	case account != lastAccount:
+		return false, nil
+	case e.class == imported || last.class == imported:
+		return continuesImport(last, e), nil
+	case created != lastCreated:
+		return false, nil
+	}
+	return j.continuesTransaction(last, e)
+}
+
+// continuesImport knows that an import has a deploy, then the loads of each table, and then its removals.
+func continuesImport(last, e *step) bool {
+	switch {
+	case e.class != imported || e.contract() != last.contract():
+		return false
+	case last.class != imported:
+		return last.class == deployment
+	case e.removes() || last.removes():
+		return e.removes()
+	case e.header.Action != last.header.Action:
+		return true
+	}
+	return last.loadedBytes()+e.loadedBytes() > importactions.UsualCall
+}
+
+// Two transactions of one account can have the same millisecond. These limits tell them from the parts of one transaction, which is
+// divided only where it is large.
+const (
+	longText   = 1000 // statements or values in one part
+	largeBlock = 10   // leaves of the change list, beyond one for each transaction
+)
+
+// continuesTransaction tells whether two steps with the same signer and time can be parts of one SQL transaction.
+func (j *judge) continuesTransaction(last, e *step) (bool, error) {
+	_, lastRestates := last.header.Restates()
+	_, restates := e.header.Restates()
+	if lastRestates || restates {
+		return true, nil
+	}
+	if last.class == adHoc && e.class == adHoc && last.contract() == e.contract() {
+		return strings.Count(last.header.Action, ";") >= longText || len(last.args) >= longText, nil
+	}
+	if last.Block == e.Block {
+		return true, nil
+	}
+
+	for _, id := range []objectstore.Hash{last.Block, e.Block} {
+		b, err := j.History.Read(id)
+		if err != nil {
+			return false, err
+		}
+		if b.Changes.Count > b.Transactions.Count+largeBlock {
+			return true, nil
+		}
+	}
+	return false, nil
+}

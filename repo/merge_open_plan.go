@@ -1,0 +1,255 @@
+package repo
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// A merge, pull, rebase or cherry-pick whose plan has conflicts stays open, like a merge by cell. Only the command and the choices are
+// stored. The plan is made again each time, so a correction on the target takes effect, and the merge cannot be half finished.
+
+type operation uint8
+
+const (
+	opMerge operation = iota + 1
+	opUpdate
+	opRebase
+	opPick
+)
+
+// openPlan is stored beside a ledger.OpenMerge.
+type openPlan struct {
+	Operation    operation          `cbor:"1,keyasint"`
+	Careful      bool               `cbor:"2,keyasint,omitempty"`
+	Disclose     bool               `cbor:"3,keyasint,omitempty"`
+	AllOrNothing bool               `cbor:"4,keyasint,omitempty"`
+	Upstream     string             `cbor:"5,keyasint,omitempty"` // of a rebase or a pull, as the user has named it
+	Picks        []storedPick       `cbor:"6,keyasint,omitempty"`
+	Units        []merge.UnitChoice `cbor:"7,keyasint,omitempty"`
+}
+
+type storedPick struct {
+	_                  struct{} `cbor:",toarray"`
+	Transaction, Block objectstore.Hash
+}
+
+// resolutions are the choices for the conflicts of a plan.
+type resolutions struct {
+	cells []merge.Choice
+	units []merge.UnitChoice
+}
+
+func openPlanRef(id branch.ID) string { return ledger.OpenRef(id) + ".plan" }
+
+// openPlanOf reads the plan of a branch's open merge. ok is false if no merge is open, or only a merge by cell.
+func (r *Repository) openPlanOf(id branch.ID) (plan openPlan, ok bool, err error) {
+	data, err := r.ledger.Store().Ref(openPlanRef(id))
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return plan, false, nil
+	}
+	if err != nil {
+		return plan, false, err
+	}
+	if err := wire.Unmarshal(data, &plan); err != nil {
+		return plan, false, fault.New(fault.OpenMergeDamaged, "Abort the merge with aergo merge --abort, and merge again. The branch itself is not affected.",
+			"the stored plan of the open merge cannot be read: %w", err)
+	}
+	return plan, true, nil
+}
+
+// isUntouchedPlan tells whether the open merge of a branch is a plan without any choice. The next merge replaces such a one.
+func (r *Repository) isUntouchedPlan(id branch.ID, choices []merge.Choice) (bool, error) {
+	plan, ok, err := r.openPlanOf(id)
+	return ok && len(choices)+len(plan.Units) == 0, err
+}
+
+// concludePlan ends a command that has made or tried a merge. With the conflicts of a plan, it opens the merge and fails. source is the block
+// that the open merge names.
+func (r *Repository) concludePlan(by signer, res MergeResult, source objectstore.Hash, plan openPlan, o MergeOptions) error {
+	switch {
+	case o.DryRun || o.resumes:
+		return nil
+	case len(res.Conflicts) == 0:
+		return r.closePlan(by.record.ID)
+	case !res.planned:
+		return nil
+	}
+	plan.Careful, plan.Disclose, plan.AllOrNothing = o.Careful, o.Disclose, o.AllOrNothing
+	if err := r.saveMerge(by.record.ID, ledger.OpenMerge{Source: source, Account: by.choosers[0]}, nil, &plan); err != nil {
+		return err
+	}
+	return conflictsError(res)
+}
+
+// closePlan closes the open merge of a branch if it is a plan.
+func (r *Repository) closePlan(id branch.ID) error {
+	isOpen, err := objectstore.Exists(r.ledger.Store().Ref(openPlanRef(id)))
+	if err != nil || !isOpen {
+		return err
+	}
+	return r.pipeline.Update(func(b objectstore.Batch) error { return r.ledger.CloseMerge(b, id) })
+}
+
+// A resumedPlan is an open plan with the choices that still hold.
+type resumedPlan struct {
+	openPlan
+	open  ledger.OpenMerge
+	cells []merge.Choice
+}
+
+// resumed reads the open plan of the signer's branch. ok is false if there is none. settles is that of opened.
+func (r *Repository) resumed(by signer, settles bool) (p resumedPlan, ok bool, err error) {
+	plan, ok, err := r.openPlanOf(by.record.ID)
+	if err != nil || !ok {
+		return p, false, err
+	}
+	open, choices, err := r.opened(by, settles)
+	if err != nil {
+		return p, false, err
+	}
+	p, err = r.withoutStaleChoices(by, open, choices, plan)
+	return p, err == nil, err
+}
+
+// withoutStaleChoices drops the choices for cells that have changed since. If the target has any new block, it also drops the accepted
+// losses, which may have grown.
+func (r *Repository) withoutStaleChoices(by signer, open ledger.OpenMerge, choices []merge.Choice, plan openPlan) (resumedPlan, error) {
+	target, err := branch.Head(r.ledger.Store(), by.record.ID)
+	if err == nil && plan.Upstream != "" {
+		target, err = r.ledger.Resolve(plan.Upstream)
+	}
+	if err != nil {
+		return resumedPlan{}, err
+	}
+	stale, err := audit.StaleChoices(r.ledger, r.ledger.History(), open.Seen, target, choices)
+	if err != nil {
+		return resumedPlan{}, err
+	}
+	if open.Seen != target {
+		plan.Units = slices.DeleteFunc(plan.Units, func(c merge.UnitChoice) bool { return c.Accept })
+	}
+	open.Seen = target
+	return resumedPlan{plan, open, withoutChoices(choices, stale)}, nil
+}
+
+// options returns the options with which the plan is made again.
+func (p resumedPlan) options(by signer, dryRun bool) MergeOptions {
+	return MergeOptions{
+		Into: string(by.record.Name), DryRun: dryRun, NoFF: true, Automatic: true, Keep: true,
+		Careful: p.Careful, Disclose: p.Disclose, AllOrNothing: p.AllOrNothing, Update: p.Operation == opUpdate,
+		resumes: true, resolved: resolutions{p.cells, p.Units},
+	}
+}
+
+// runPlan runs the command of an open plan again.
+func (r *Repository) runPlan(ctx context.Context, by signer, p resumedPlan, dryRun bool) (MergeResult, error) {
+	o := p.options(by, dryRun)
+	switch p.Operation {
+	case opUpdate:
+		return r.merge(ctx, by, p.Upstream, o)
+	case opRebase:
+		res, err := r.rebase(ctx, by, p.Upstream, o)
+		return res.MergeResult, err
+	case opPick:
+		chosen, err := r.storedPicks(p.Picks)
+		if err != nil {
+			return MergeResult{}, err
+		}
+		return r.pickChosen(ctx, by, chosen, PickOptions{}, o)
+	}
+	return r.mergeBlock(ctx, by, p.open.Source, "", o)
+}
+
+// continuePlan is continueMerge for an open plan. It makes the blocks if write is set and no conflict remains.
+func (r *Repository) continuePlan(ctx context.Context, by signer, p resumedPlan, more []request.Choice, write bool) (MergeResult, error) {
+	bft, err := r.validates(by.record.ID)
+	if err != nil {
+		return MergeResult{}, err
+	}
+	if len(more) > 0 {
+		shown, err := r.runPlan(ctx, by, p, true)
+		if err != nil {
+			return shown, err
+		}
+		chosen, err := shown.resolve(resolutions{p.cells, p.Units}, more)
+		if err != nil {
+			return shown, err
+		}
+		p.cells, p.Units = chosen.cells, chosen.units
+	}
+
+	makes := write && !by.preview && !bft
+	res, err := r.runPlan(ctx, by, p, !makes)
+	res.ByRequest = by.preview && !bft
+	switch {
+	case fault.Is(err, fault.ApprovalsMissing) && len(more) > 0:
+		err = fault.New(fault.ApprovalsMissing, "Your choices are saved. To have them approved: aergo request merge --continue", "%s", fault.Of(err).What)
+	case err != nil || !write:
+		return res, err
+	case makes && len(res.Conflicts) == 0:
+		return res, r.closePlan(by.record.ID)
+	}
+	return res, errors.Join(err, r.saveMerge(by.record.ID, p.open, p.cells, &p.openPlan))
+}
+
+// resolve returns earlier choices together with more choices for the conflicts of the result.
+func (m MergeResult) resolve(earlier resolutions, more []request.Choice) (resolutions, error) {
+	units, others, err := m.matchUnits(more)
+	if err != nil {
+		return earlier, err
+	}
+	cells, lost, err := m.matchChoices(others)
+	if err != nil {
+		return earlier, err
+	}
+	if err := refuseGivenUp(lost, m.Source); err != nil {
+		return earlier, err
+	}
+
+	kept := slices.DeleteFunc(slices.Clone(earlier.units), func(c merge.UnitChoice) bool {
+		return slices.ContainsFunc(units, func(u merge.UnitChoice) bool { return u.Transaction == c.Transaction })
+	})
+	return resolutions{withLater(earlier.cells, cells), append(kept, units...)}, nil
+}
+
+// unsettleUnit deletes the stored choice for the unit of a transaction, and returns the number of deleted choices.
+func (r *Repository) unsettleUnit(rec branch.Record, about request.Choice) (int, error) {
+	if about.Transaction == "" {
+		return 0, nil
+	}
+	open, choices, _, err := r.ledger.Opened(rec.ID)
+	if err != nil {
+		return 0, err
+	}
+	plan, _, err := r.openPlanOf(rec.ID)
+	if err != nil {
+		return 0, err
+	}
+	i := slices.IndexFunc(plan.Units, func(c merge.UnitChoice) bool { return strings.HasPrefix(c.Transaction.String(), about.Transaction) })
+	if i < 0 {
+		return 0, fault.New(fault.NoSuchConflict, "To list the open conflicts: aergo conflicts", "there is no choice for %s", about)
+	}
+	plan.Units = slices.Delete(plan.Units, i, i+1)
+	return 1, r.saveMerge(rec.ID, open, choices, &plan)
+}
+
+// withoutChoices returns choices without those for the same cells as others.
+func withoutChoices(choices, others []merge.Choice) []merge.Choice {
+	type cell struct{ key, column string }
+	gone := map[cell]bool{}
+	for _, c := range others {
+		gone[cell{string(c.Key), c.Column}] = true
+	}
+	return slices.DeleteFunc(slices.Clone(choices), func(c merge.Choice) bool { return gone[cell{string(c.Key), c.Column}] })
+}

@@ -1,0 +1,279 @@
+package repo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gcpace"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A merge begins as a replay, which a merge.Planner watches. If the planner has no finding, that replay is signed. Otherwise it is rolled
+// back, and this file tries the ways that the planner has named. merge/plan.go has the decision itself.
+
+// A detour is the error of a replay that must not be signed as it is.
+type detour struct {
+	merge.Decision
+	lines     []string         // the findings about edits, for people
+	verdicts  []ledger.Verdict // of the replay
+	isEngine1 bool
+}
+
+func (d *detour) Error() string { return "the replay must not be signed as it is" }
+
+// errNeedsWholePlan tells that a source with edits does not fit one block. It must be judged as a whole before its first part is signed.
+var errNeedsWholePlan = errors.New("the merge needs several blocks")
+
+// terms returns the demands on a merge of a source in the draft, or with a zero source on a cherry-pick.
+func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptions) (merge.Terms, error) {
+	firstRelease, err := compatmode.Applies(ctx, d.r.ledger)
+	if err != nil {
+		return merge.Terms{}, err
+	}
+	careful, err := d.r.MergesCarefully()
+	if err != nil {
+		return merge.Terms{}, err
+	}
+	isOwn := !o.requested && !o.forReview // the requests and approvals of others must not depend on the mode
+	return merge.Terms{
+		Target: string(d.record.Name), Source: source, Contained: o.contained,
+		Careful: o.Careful || careful, AllowChanged: d.r.allowChanged, AllOrNothing: o.AllOrNothing, OnlyReplay: o.Strict || o.requested,
+		Restart: d.restarts || o.rebases, Update: o.Update && d.restarts, UnitChoices: len(o.resolved.units) > 0, FirstRelease: firstRelease && isOwn,
+	}, nil
+}
+
+// plannedPast returns the history for a replay in the draft, and the planner that watches it.
+func (d *draft) plannedPast(ctx context.Context, source objectstore.Hash, o MergeOptions) (*merge.Past, *merge.Planner, error) {
+	past, err := d.past()
+	if err != nil {
+		return nil, nil, err
+	}
+	terms, err := d.terms(ctx, source, o)
+	if err != nil {
+		return nil, nil, err
+	}
+	return past, merge.NewPlanner(past, past.Guard, terms), nil
+}
+
+// decide returns a *detour unless the replay in the draft can be signed. stopAdvice is for the calls that the guard has stopped.
+func (d *draft) decide(p *merge.Planner, part objectstore.Hash, outcomes []merge.Outcome, res *MergeResult, stopAdvice string) error {
+	decision, err := p.Decide(d.Session(), part, outcomes)
+	if err != nil {
+		return err
+	}
+	bringsStopped := decision.AboutEdits() && len(decision.Ways) > 0
+	if !bringsStopped && !d.Guard().Skip {
+		if err := d.refuseStopped(stopAdvice); err != nil {
+			return err
+		}
+	}
+	if res.Losses = len(decision.Listed); decision.Replays() {
+		return nil
+	}
+	return d.detour(decision, res)
+}
+
+// decideReplay is decide for a merge block. Without a planner, a plan has accepted the replay already, but without the limits of a block.
+func (d *draft) decideReplay(p *merge.Planner, part objectstore.Hash, outcomes []merge.Outcome, res *MergeResult) error {
+	advice := d.branchAdvice(res.Source, "merge that branch instead")
+	if p != nil {
+		return d.decide(p, part, outcomes, res, advice)
+	}
+	for _, o := range outcomes {
+		if o.Receipt.Code == sqlcontract.FullCode && d.holdsHead {
+			return fault.New(fault.MergeTooLarge, "Copy its transactions, which takes as many blocks as needed: aergo cherry-pick .."+res.Source.Short(),
+				"nothing was merged: the transactions of block %s do not fit one block here", o.Block.Short())
+		}
+	}
+	return d.refuseStopped(advice)
+}
+
+func (d *draft) detour(decision merge.Decision, res *MergeResult) *detour {
+	res.reasons = d.findingLines(decision.Findings)
+	return &detour{Decision: decision, lines: res.reasons, verdicts: res.Verdicts, isEngine1: !d.Session().MergesSchemas()}
+}
+
+// mergePlanned makes the first block of a merge, or all of its blocks if the source has edits.
+func (r *Repository) mergePlanned(ctx context.Context, by signer, from objectstore.Hash, policy string, at time.Time, o MergeOptions) (MergeResult, error) {
+	res, err := r.mergePart(ctx, by, from, policy, at, o)
+	if errors.Is(err, errNeedsWholePlan) {
+		res, err = r.mergeLarge(ctx, by, res, policy, at, o)
+	}
+	other, ok := errors.AsType[*detour](err)
+	if !ok {
+		return res, err
+	}
+
+	o.contained = res.contained
+	var refusal error // of the merge by cell
+	for _, way := range other.Ways {
+		switch way {
+		case merge.Replay:
+			o.planned = res.head
+			return r.mergePart(ctx, by, from, policy, at, o)
+		case merge.Restate:
+			return r.restateMerge(ctx, by, res, at, o)
+		case merge.ByCell:
+			byCell, err := r.mergeByCellInstead(ctx, by, res, at, o, other)
+			if !triesNextWay(byCell, err, by, other) {
+				return byCell, err
+			}
+			refusal = err
+		}
+	}
+	return res, r.stopError(other, by, res.Source, refusal)
+}
+
+// triesNextWay tells whether the result of a merge by cell leaves the merge to another way, or to a stop.
+func triesNextWay(res MergeResult, err error, by signer, d *detour) bool {
+	canRestate := slices.Contains(d.Ways, merge.Restate)
+	switch {
+	case err == nil:
+		return by.restarts && canRestate && len(res.Conflicts) > 0 // a restart cannot open the conflicts of a merge by cell
+	case fault.Of(err) == nil, fault.IsLocalFailure(err), fault.Is(err, fault.ApprovalsMissing), fault.Is(err, fault.ProposalNotAccepted):
+		return false
+	}
+	return canRestate || d.Findings[0].Kind != merge.Unfit || !fault.Is(err, fault.NotMergeableByCell)
+}
+
+// mergeByCellInstead merges by cell in the place of a replay, whose result so far is first.
+func (r *Repository) mergeByCellInstead(ctx context.Context, by signer, first MergeResult, at time.Time, o MergeOptions, d *detour) (MergeResult, error) {
+	cells := o
+	cells.Consistent, cells.Automatic, cells.Keep, cells.NoFF = true, false, true, true
+	because := d.Findings[0].Text
+	if d.Findings[0].AboutEdit() {
+		because = d.lines[0]
+	}
+	if !d.AboutEdits() {
+		res, err := r.mergePart(ctx, by, first.Source, "", at, cells)
+		res.ByCellBecause = because
+		return res, err
+	}
+
+	// Values that both sides have assigned alike need no question. The first round finds them.
+	cells.DryRun, cells.choices, cells.choicesAt = true, o.resolved.cells, first.Target
+	res, err := r.mergePart(ctx, by, first.Source, "", at, cells)
+	for err == nil && len(res.unused) > 0 {
+		cells.choices = withoutChoices(cells.choices, res.unused)
+		res, err = r.mergePart(ctx, by, first.Source, "", at, cells)
+	}
+	if equal := equalChoices(res.Conflicts); err == nil && len(equal) > 0 && d.Findings[0].AboutEdit() {
+		if cells.choices = append(slices.Clip(cells.choices), equal...); len(cells.choices) > merge.MaxChoices {
+			return res, fault.New(fault.MergeTooLarge, "", "a merge by cell would need more than %d choices", merge.MaxChoices)
+		}
+		res, err = r.mergePart(ctx, by, first.Source, "", at, cells)
+	}
+	if err == nil && len(res.Conflicts) == 0 && !o.DryRun {
+		cells.DryRun = false
+		res, err = r.mergePart(ctx, by, first.Source, "", at, cells)
+	}
+	if err == nil && len(res.unused) > 0 {
+		err = changedMeanwhile(by)
+	}
+	res.ByCellBecause, res.planned = because, true
+	return res, err
+}
+
+// equalChoices settles the conflicts in which both sides have the same value.
+func equalChoices(conflicts []Conflict) []merge.Choice {
+	var choices []merge.Choice
+	for _, c := range conflicts {
+		isOrdinary := slices.Contains([]merge.Kind{merge.KindCell, merge.KindRow, merge.KindKey}, merge.Kind(c.Kind))
+		if isOrdinary && c.InOurs == c.InTheirs && slices.EqualFunc(c.Ours, c.Theirs, sqlcontract.SameCell) {
+			choices = append(choices, merge.Choice{Key: c.key, Column: c.Column, Take: merge.Ours})
+		}
+	}
+	return choices
+}
+
+func changedMeanwhile(by signer) error {
+	return fault.New(fault.BranchChanged, "Run the command again.", "branch %s got another block meanwhile, so nothing was merged", by.record.Name)
+}
+
+// mergeLarge merges a source with edits that needs several blocks. It judges the whole source first, and moves the head once.
+func (r *Repository) mergeLarge(ctx context.Context, by signer, first MergeResult, policy string, at time.Time, o MergeOptions) (MergeResult, error) {
+	if !o.DryRun {
+		release, err := by.lockBranch(ctx, nil)
+		if err != nil {
+			return first, err
+		}
+		defer release()
+	}
+	o.contained = first.contained
+	whole, err := r.planWhole(ctx, by, first, at, o)
+	if err != nil {
+		return whole, err
+	}
+
+	o.planned, by.holdsHead = whole.head, true
+	res, err := r.mergePart(ctx, by, first.Source, policy, at, o)
+	by.inParts, by.noInserts = true, map[objectstore.Hash]bool{}
+	for err == nil && !res.Part.IsZero() && !o.DryRun {
+		gcpace.Bulk()
+		by.onto = res.Block
+		var next MergeResult
+		if next, err = r.mergePart(ctx, by, first.Source, policy, at, o); err != nil {
+			return whole, err
+		}
+		res.addPart(next)
+	}
+	res.Losses = whole.Losses
+	return res, err
+}
+
+// planWhole replays a whole source in one session that makes no block. Its error is a *detour if the replay must not be signed.
+func (r *Repository) planWhole(ctx context.Context, by signer, res MergeResult, at time.Time, o MergeOptions) (MergeResult, error) {
+	by.preview, by.brief = true, true
+	d, err := r.beginMerge(by, at, res.Source, false)
+	if err != nil {
+		return res, err
+	}
+	defer d.Abort()
+	d.Session().LiftLimits()
+	res.Target, res.head = d.Parent().ID, d.Head()
+
+	candidates, err := merge.Candidates(r.ledger.History(), res.Source, res.Target)
+	if err != nil {
+		return res, err
+	}
+	past, planner, err := d.plannedPast(ctx, res.Source, o)
+	if err != nil {
+		return res, err
+	}
+	outcomes, err := merge.Automatic(ctx, past, d.Session(), r.ledger.Verifier(), candidates, merge.Options{Strict: o.Strict})
+	if err != nil {
+		return res, err
+	}
+	for _, out := range outcomes {
+		if out.Receipt.Status == sqlcontract.StatusExcluded {
+			res.Add(ledger.Verdict{CallSummary: d.summary(out.Transaction, out.Receipt), From: out.Block})
+		}
+	}
+	err = d.decideReplay(planner, res.Source, outcomes, &res)
+	return res, err
+}
+
+// mergeRest makes the further blocks of a merge whose source has only calls of actions. The head moves with each of them.
+func (r *Repository) mergeRest(ctx context.Context, by signer, res MergeResult, policy string, at time.Time, o MergeOptions) (MergeResult, error) {
+	o.contained, by.inParts, by.noInserts = res.contained, true, map[objectstore.Hash]bool{}
+	for !res.Part.IsZero() {
+		gcpace.Bulk()
+		next, err := r.mergePart(ctx, by, res.Source, policy, at, o)
+		if other, ok := errors.AsType[*detour](err); ok {
+			err = r.stopError(other, by, res.Source, nil)
+		}
+		if err != nil {
+			return res, fmt.Errorf("the merge stopped after a part: %s now has the source up to block %s. To continue, merge again: %w", by.record.Name, res.Part.Short(), err)
+		}
+		res.addPart(next)
+	}
+	return res, nil
+}

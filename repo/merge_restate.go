@@ -1,0 +1,372 @@
+package repo
+
+import (
+	"context"
+	"crypto"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// This file runs a merge.Script. Its picked blocks and the ordinary blocks with the restated edits follow one another, and a merge ends
+// with a merge block that only makes the source an ancestor. The head moves once, after the last block.
+
+// restateMerge brings a source by restating. first is the result of its replay so far.
+func (r *Repository) restateMerge(ctx context.Context, by signer, first MergeResult, at time.Time, o MergeOptions) (MergeResult, error) {
+	if !o.DryRun {
+		release, err := by.lockBranch(ctx, nil)
+		if err != nil {
+			return first, err
+		}
+		defer release()
+	}
+	res, script, err := r.planRestating(ctx, by, first, nil, at, o)
+	if err != nil || o.DryRun {
+		return res, err
+	}
+	protected, err := r.checkRestatable(by, res)
+	if err != nil || len(res.Conflicts) > 0 {
+		return res, err
+	}
+	if protected {
+		return r.restateAndLand(ctx, by, res, o)
+	}
+
+	last, err := r.runScript(ctx, by, script, &res, at)
+	if err != nil {
+		return res, err
+	}
+	by.begins, by.onto = by.onto, last
+	o.planned, o.contained, o.NoFF, o.AllOrNothing = res.head, objectstore.Hash{}, true, false
+	joined, err := r.mergePart(ctx, by, res.Source, "", at, o)
+	res.Block, res.Blocks = joined.Block, res.Blocks+1
+	return res, err
+}
+
+// checkRestatable tells whether the signer's branch is protected, so that it takes restated edits only through a merge. It fails if that merge
+// would need approvals, because nobody has approved the restated edits.
+func (r *Repository) checkRestatable(by signer, res MergeResult) (protected bool, err error) {
+	known, _, err := r.ledger.DD().Branch(by.record.ID)
+	if err != nil || known.Protection == nil {
+		return false, err
+	}
+	if known.Protection.Approvals == 0 {
+		return true, nil
+	}
+	next := fmt.Sprintf("Run on the source: aergo rebase %s --careful. Then have the source approved, and merge it.", by.record.Name)
+	return true, fault.New(fault.ReplayDiffers, next, "nothing was merged: %s takes only approved blocks, and a replay of these would lose edits:\n  %s",
+		by.record.Name, firstLines(res.reasons))
+}
+
+// planRestating decides about each transaction, without signing anything. picks is nil for a merge of first.Source. The result is that of the
+// whole merge, or has its conflicts.
+func (r *Repository) planRestating(ctx context.Context, by signer, first MergeResult, picks []merge.Pick, at time.Time, o MergeOptions) (MergeResult, merge.Script, error) {
+	res := first.withoutOutcomes()
+	by.preview = true
+	d, err := r.beginOnto(by, at, commit.Pick, by.onto)
+	if err != nil {
+		return res, merge.Script{}, err
+	}
+	defer d.Abort()
+	res.Target, res.head = d.Parent().ID, d.Head()
+
+	if picks == nil {
+		if picks, err = d.candidatePicks(res.Source); err != nil {
+			return res, merge.Script{}, err
+		}
+	}
+	_, planner, err := d.plannedPast(ctx, res.Source, o)
+	if err != nil {
+		return res, merge.Script{}, err
+	}
+	in := merge.Restating{Picks: picks, Branch: by.record.ID, Ledger: r.ledger.ID(), Choices: o.resolved.cells, Units: o.resolved.units}
+	if len(by.choosers) > 0 {
+		d.account = by.choosers[0]
+		in.Signer, in.Complete = d.account, d.completeRestated
+	}
+	script, err := planner.Restate(ctx, d.Session(), in)
+	if err != nil {
+		return res, script, err
+	}
+	err = d.describeScript(script, &res, o)
+	return res, script, err
+}
+
+// withoutOutcomes returns what remains true of a result if the source is brought in another way.
+func (m MergeResult) withoutOutcomes() MergeResult {
+	return MergeResult{
+		Merged: ledger.Merged{Kind: m.Kind, Source: m.Source, Target: m.Target, Bases: m.Bases, Approved: m.Approved},
+		Policy: m.Policy, Void: m.Void, Missing: m.Missing, Shown: m.Shown, Uncovered: m.Uncovered,
+		reasons: m.reasons, planned: true, restates: true,
+	}
+}
+
+// candidatePicks returns the transactions that a merge of a source into the draft would replay.
+func (d *draft) candidatePicks(source objectstore.Hash) ([]merge.Pick, error) {
+	candidates, err := merge.Candidates(d.r.ledger.History(), source, d.Parent().ID)
+	if err != nil {
+		return nil, err
+	}
+	return d.verifyPicks(slicesx.Map(candidates, func(c merge.Candidate) chosenTx { return chosenTx{c.Transaction, c.Block} }), true)
+}
+
+// completeRestated adds what a restated edit needs on the signer's branch.
+func (s signer) completeRestated(q *sqlcontract.Request) error {
+	if data, ok := q.Args[sqlcontract.RowsArg].([]byte); ok {
+		q.GasLimit = rowsCall(q.Contract, data).GasLimit
+	}
+	err := s.markProposal(q)
+	if fault.Is(err, fault.NotDeployed) { // the source has deployed the contract
+		return nil
+	}
+	return err
+}
+
+// describeScript adds the verdicts of a script to a result, and either its conflicts or its changes.
+func (d *draft) describeScript(script merge.Script, res *MergeResult, o MergeOptions) error {
+	l, err := d.addVerdicts(script.Outcomes, res)
+	if err != nil {
+		return err
+	}
+	if len(script.Findings) > 0 && !script.Findings[0].AboutEdit() {
+		return d.r.stopError(d.detour(merge.Decision{Findings: script.Findings}, res), d.signer, res.Source, nil)
+	}
+	if len(script.Findings) > 0 {
+		return d.addFindings(script, res, d.restarts || o.rebases)
+	}
+
+	replayed := slices.Clone(script.Outcomes)
+	for i := range replayed {
+		if replayed[i].Restated { // it overwrites only what somebody has chosen
+			replayed[i].Code, replayed[i].Changes = branch.Excluded, nil
+		}
+	}
+	if res.Overwritten, err = d.r.ledger.OverwrittenAgain(res.Bases, res.Target, d.Time(), l, replayed); err != nil {
+		return err
+	}
+	ledger.Compared(res.Verdicts, replayed)
+	if res.Losses = len(script.Listed); !o.DryRun {
+		return nil
+	}
+	res.effect = merge.Effect{Rows: merge.Net(script.Outcomes), State: d.Parent().State, Time: d.Time()}
+	return d.listChanges(res, res.effect.Rows, l.Across(len(script.Outcomes)))
+}
+
+// runScript stores the blocks of a script on res.Target without moving the head, and returns the last one.
+func (r *Repository) runScript(ctx context.Context, by signer, script merge.Script, res *MergeResult, at time.Time) (last objectstore.Hash, err error) {
+	last, steps := res.Target, script.Steps
+	for len(steps) > 0 {
+		// A restated edit must be in effect before the next transaction runs.
+		end := slices.IndexFunc(steps, func(s merge.ScriptStep) bool { return len(s.Requests) > 0 })
+		if end < 0 {
+			end = len(steps)
+		}
+		var requests []sqlcontract.Request
+		for ; end < len(steps) && steps[end].IsExcluded(); end++ {
+			requests = append(requests, steps[end].Requests...)
+		}
+
+		for picks := steps[:end]; len(picks) > 0; res.Blocks++ {
+			var done int
+			if last, done, err = r.storePicks(ctx, by, last, picks, res, at); err != nil {
+				return last, err
+			}
+			picks = picks[done:]
+		}
+		for ; len(requests) > 0; res.Blocks++ {
+			var done int
+			if last, done, err = r.storeRestated(ctx, by, last, requests, res, at); err != nil {
+				return last, err
+			}
+			requests = requests[done:]
+		}
+		steps = steps[end:]
+	}
+	return last, nil
+}
+
+// beginHeld starts a block of a series after parent. head is the head of the branch, which stays until the last block.
+func (r *Repository) beginHeld(by signer, kind commit.Kind, parent, head objectstore.Hash, at time.Time) (*draft, error) {
+	spec := by.spec(kind)
+	spec.Time, spec.Onto = at, parent
+	if by.restarts { // it is the old head that must have the published blocks
+		old, err := r.ledger.History().Read(head)
+		if err != nil {
+			return nil, err
+		}
+		spec.Authorize = func(state dd.State, _ branch.Block) error { return by.authorize(state, old, kind) }
+	}
+	d, err := r.beginSpec(by, spec)
+	if err != nil {
+		return nil, err
+	}
+	if d.Head() != head {
+		d.Abort()
+		return nil, changedMeanwhile(by)
+	}
+	return d, nil
+}
+
+// storePicks stores a picked block with as many steps as fit, and returns their number.
+func (r *Repository) storePicks(ctx context.Context, by signer, parent objectstore.Hash, steps []merge.ScriptStep, res *MergeResult, at time.Time) (block objectstore.Hash, done int, err error) {
+	d, err := r.beginHeld(by, commit.Pick, parent, res.head, at)
+	if err != nil {
+		return block, 0, err
+	}
+	defer d.Abort()
+	directory, err := r.ledger.DD().At(d.Directory())
+	if err != nil {
+		return block, 0, err
+	}
+
+	picks := slicesx.Map(steps, func(s merge.ScriptStep) merge.Pick { return s.Pick })
+	outcomes, err := merge.Picks(ctx, r.ledger.PastFor(directory, parent), d.Session(), by.record.ID, picks)
+	if isFull := errors.Is(err, sqlcontract.ErrFull) && len(outcomes) > 0; err != nil && !isFull {
+		return block, 0, err
+	}
+	record := branch.MergeRecord{Version: 1, Kind: branch.Picked}
+	for i, o := range outcomes {
+		if included := o.Code != branch.Excluded; included != steps[i].Included {
+			return block, 0, unplannedError(d.summary(o.Transaction, o.Receipt))
+		}
+		record.Verdicts = append(record.Verdicts, o.Verdict)
+	}
+
+	if err := d.acceptProposals(&record, res, false); err != nil {
+		return block, 0, err
+	}
+	stored, err := d.hold(ctx, &record)
+	return stored.ID, len(outcomes), err
+}
+
+// storeRestated signs as many requests as fit an ordinary block, stores that, and returns their number.
+func (r *Repository) storeRestated(ctx context.Context, by signer, parent objectstore.Hash, requests []sqlcontract.Request, res *MergeResult, at time.Time) (block objectstore.Hash, done int, err error) {
+	d, err := r.beginHeld(by, commit.Ordinary, parent, res.head, at)
+	if err != nil {
+		return block, 0, err
+	}
+	defer d.Abort()
+
+	for _, q := range requests {
+		err := d.runRestated(q)
+		if errors.Is(err, sqlcontract.ErrFull) && done > 0 {
+			break
+		}
+		if err != nil {
+			return block, 0, err
+		}
+		if done++; q.Kind == sqlcontract.KindDeploy { // the next one is completed for the new version
+			break
+		}
+	}
+	stored, err := d.hold(ctx, nil)
+	return stored.ID, done, err
+}
+
+// runRestated signs and runs a restated edit.
+func (d *draft) runRestated(q sqlcontract.Request) error {
+	t, err := d.sign(q)
+	if err != nil {
+		return err
+	}
+	receipt, err := d.runSigned(t)
+	if err == nil && receipt.Status != sqlcontract.StatusOK {
+		return unplannedError(d.summary(t, receipt))
+	}
+	return err
+}
+
+// unplannedError is the error for a transaction that gets another verdict than in the plan, as when a fee or a right has changed since.
+func unplannedError(call ledger.CallSummary) error {
+	outcome := "succeeds"
+	if call.Code != "" {
+		outcome = fmt.Sprintf("fails: %s [%s]", call.Reason, call.Code)
+	}
+	return fault.New(fault.ReplayDiffers, "Run the command again.", "nothing was merged: unlike in the plan, %s %s", call.Text, outcome)
+}
+
+// restateAndLand restates a source beside the signer's branch, and merges the result into that branch.
+func (r *Repository) restateAndLand(ctx context.Context, by signer, planned MergeResult, o MergeOptions) (MergeResult, error) {
+	side, err := r.restateBeside(ctx, by.key, planned, o)
+	if err != nil {
+		return planned, err
+	}
+	landing := MergeOptions{Into: o.Into, Automatic: true, NoFF: true, Disclose: true, Careful: o.Careful, Brief: o.Brief}
+	landed, err := r.mergePlanned(ctx, by, side.Block, "", r.ledger.Now(), landing)
+	if err == nil && !landed.Part.IsZero() {
+		landed, err = r.mergeRest(ctx, by, landed, "", r.ledger.Now(), landing)
+	}
+	planned.Block, planned.Blocks, planned.Proposals = landed.Block, landed.Blocks, landed.Proposals
+	return planned, err
+}
+
+// restateBeside makes the planned merge on a temporary branch of the key, for a target on which the key cannot make these blocks. A plain
+// merge of the result then brings the source to the target.
+func (r *Repository) restateBeside(ctx context.Context, key crypto.Signer, planned MergeResult, o MergeOptions) (res MergeResult, err error) {
+	creator, err := r.signer(key, o.Into)
+	if err != nil {
+		return res, err
+	}
+	name := fmt.Sprintf("merge-%s-%d", planned.Source.Short(), r.ledger.Now().UnixMilli())
+	if _, err := r.createBranch(name, planned.Target.String(), creator, false); err != nil {
+		return res, err
+	}
+	side, err := r.signer(key, name)
+	if err != nil {
+		return res, err
+	}
+
+	side.brief = true
+	o.Into, o.DryRun, o.Disclose = name, false, true
+	res, err = r.restateMerge(ctx, side, planned, r.ledger.Now(), o)
+	if err == nil && len(res.Conflicts) > 0 {
+		err = changedMeanwhile(creator)
+	}
+	removed := r.pipeline.Update(func(b objectstore.Batch) error { return r.ledger.RemoveBranch(b, side.record) })
+	return res, errors.Join(err, removed)
+}
+
+// restatePicks brings the transactions of a cherry-pick or a rebase by restating. moved adds its writes to the batch that moves the head.
+func (r *Repository) restatePicks(ctx context.Context, by signer, first MergeResult, picks []merge.Pick, o MergeOptions, moved func(*draft, objectstore.Batch) error) (MergeResult, error) {
+	if !o.DryRun {
+		release, err := by.lockBranch(ctx, nil)
+		if err != nil {
+			return first, err
+		}
+		defer release()
+	}
+	at := r.ledger.Now()
+	res, script, err := r.planRestating(ctx, by, first, picks, at, o)
+	hasNoEffect := res.Included == 0 && !o.rebases && len(o.resolved.units) == 0
+	if err != nil || o.DryRun || len(res.Conflicts) > 0 || hasNoEffect {
+		return res, err
+	}
+
+	last, err := r.runScript(ctx, by, script, &res, at)
+	if err != nil {
+		return res, err
+	}
+	d, err := r.beginHeld(by, commit.Pick, last, res.head, at)
+	if err != nil {
+		return res, err
+	}
+	defer d.Abort()
+	res.Block = last
+	return res, r.ledger.Store().Update(func(b objectstore.Batch) error {
+		if err := branch.Advance(b, by.record.ID, res.head, last); err != nil {
+			return err
+		}
+		return moved(d, b)
+	})
+}
