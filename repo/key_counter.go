@@ -10,6 +10,9 @@ import (
 )
 
 // KeyCounter is the position of this replica in the keys of an identity column on one branch. It is local, and belongs to no transaction.
+//
+// If its sequence names no column, it has a range of the values of a PostgreSQL sequence whose position is in the table, unless it
+// [KeyCounter.CountsFromStart].
 type KeyCounter struct {
 	r      *Repository
 	writer keyrange.Writer
@@ -44,12 +47,19 @@ func (r *Repository) KeyCounter(branch string, who objectstore.Account, of sqlco
 		return KeyCounter{}, err
 	}
 	_, w, err := r.writerOn(branch, who)
+	if err == nil && of.Column == "" && !w.Produces {
+		w.Validates, err = r.validatesHere(w.Branch)
+	}
 	return KeyCounter{r, w, of}, err
 }
 
 // checkCounter refuses a counter that would tell a reader of hidden rows or cells.
 func checkCounter(access *sqlcontract.Access, of sqlcontract.Sequence) error {
-	if table, column := of.Place(); access.HidesRows(of.Contract, table) || access.HidesColumn(of.Contract, table, column) {
+	table, column := of.Place()
+	if table == nil { // a range of a table's sequence is random, and the table's row is read with a query
+		return nil
+	}
+	if access.HidesRows(of.Contract, table) || access.HidesColumn(of.Contract, table, column) {
 		return access.Refuse("use the sequence of " + of.String())
 	}
 	return nil
@@ -92,6 +102,27 @@ func (k KeyCounter) Set(to KeyPosition, creates bool) (undo func(), ok bool, err
 	return k.r.cursors.Set(k.writer, k.of, to, creates)
 }
 
+// CountsFromStart reports whether the counter has the low keys, and not a range as most branches and clones have. If the sequence is
+// a table, the caller then counts in its row, and must not call Next.
+func (k KeyCounter) CountsFromStart() (bool, error) {
+	if err := k.r.checkOpen(); err != nil {
+		return false, err
+	}
+
+	return k.r.cursors.IsFirst(k.writer, k.of)
+}
+
+// MovePast moves the counter to a fresh range above a key from the range of another branch or clone, unless it is above that key
+// already. It returns the next key, which the caller stores if it counts in a table's row. ok is false, and the counter stays, if the
+// key is one of the low keys, or if no row of an identity column has it or one just below it.
+func (k KeyCounter) MovePast(key int64) (next int64, ok bool, err error) {
+	if err := k.r.checkOpen(); err != nil {
+		return 0, false, err
+	}
+
+	return k.r.cursors.MovePast(k.writer, k.of, key)
+}
+
 // Save stores the counter now. Otherwise the next block stores it.
 func (k KeyCounter) Save() error {
 	if err := k.r.checkOpen(); err != nil {
@@ -122,6 +153,9 @@ func (r *Repository) NextKey(revision string, of sqlcontract.Sequence) (at KeyPo
 		} else if at, exact, err = r.cursors.Position(w, of); exact || err != nil {
 			return at, err
 		}
+	}
+	if of.Column == "" {
+		return at, nil
 	}
 	highest, found, err := r.ledger.Engine().HighestKey(state, of, at.Next, of.Max+1)
 	if found {

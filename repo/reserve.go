@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -67,10 +68,50 @@ func (s signer) keyWriter(q sqlcontract.Request) (w keyrange.Writer, ok bool, er
 		return w, false, err
 	}
 	w = keyrange.Writer{Branch: s.record.ID, State: s.state, Signer: keyrange.Signer{Account: q.Account, Created: q.Created.UnixMilli()}}
+	if w.Main, err = s.mainBranch(); err != nil {
+		return w, false, err
+	}
 	if w.Epoch, err = epochOf(state, w.Branch); err == nil {
 		w.Produces, err = s.producesHere(state)
 	}
 	return w, err == nil, err
+}
+
+// mainBranch returns the id of main, or zero if this replica lacks that branch.
+func (s signer) mainBranch() (none objectstore.Hash, err error) {
+	if s.record.Name == branch.Main {
+		return s.record.ID, nil
+	}
+	main, err := s.r.ledger.Record(string(branch.Main))
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+		return none, nil
+	}
+	return main.ID, err
+}
+
+// validatesHere reports whether this replica runs one of the BFT validators of a branch.
+func (r *Repository) validatesHere(id branch.ID) (bool, error) {
+	validators, err := validatorset.Producers(r.ledger, id)
+	if err != nil || len(validators) == 0 {
+		return false, err
+	}
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return false, err
+	}
+	for _, key := range r.nodeKeys.Range {
+		node, err := identityOf(state, key.(crypto.Signer))
+		if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // the key is revoked or replaced
+			continue
+		}
+		if err != nil {
+			return false, err
+		}
+		if slices.Contains(validators, node.account) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // epochOf returns how often a branch has got another producer.

@@ -17,6 +17,7 @@ import (
 // joined handles contracts of which both sides of a merge deployed a new version. It writes a file
 // with both changes for each, and prints how to deploy it.
 func (a *app) joined(m repo.MergeResult, into string) ([]jsonview.Joined, error) {
+	a.adviseSetval(m, into)
 	var list []jsonview.Joined
 	for _, j := range m.Joined {
 		file, how, err := a.writeJoined(j, into)

@@ -166,5 +166,6 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 		return nil
 	}
 	a.Done("Checks pass. Merge block %s on %s.", m.Block.Short(), into)
+	a.adviseSetval(m, into)
 	return nil
 }

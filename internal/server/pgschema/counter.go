@@ -3,10 +3,8 @@ package pgschema
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"sync"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -97,14 +95,8 @@ func counterOf(h Host, q *Sequence) (*counter, error) {
 // storedPosition reads the committed row of a sequence.
 func storedPosition(r *repo.Repository, revision string, q *Sequence) (position, error) {
 	at := position{last: q.Start}
-	c, _, err := r.Ledger().Contract(revision, q.schema)
-	if fault.Is(err, fault.NotDeployed) {
-		return at, nil
-	} else if err != nil {
-		return at, err
-	}
-	s, err := Of(c)
-	if err != nil {
+	s, err := schemaAt(r, revision, q.schema)
+	if err != nil || s == nil {
 		return at, err
 	}
 	committed := slicesx.Find(s.Sequences, func(x *Sequence) bool { return x.row != nil && x.row.StoredAs() == q.row.StoredAs() })
@@ -201,7 +193,7 @@ func moveKeys(h Host, q *Sequence, to position, isNew bool) (undo func(), err er
 	if ok || err != nil {
 		return undo, err
 	} else if !isNew {
-		h.Notice(fmt.Sprintf("sequence %q stays in the range of this branch, so that its keys can be merged", q.Name))
+		staysInRange(h, q)
 	}
 	return func() {}, nil
 }

@@ -12,5 +12,6 @@
 // A table without a primary key gets a hidden one. An enum is a view of its labels.
 //
 // A sequence has one of two forms, and changes it when a statement requires that. If it counts up by one for the column that owns it, the ledger generates the
-// keys of that column, so branches can be merged. Any other sequence is a table with at most one row, see [Counters].
+// keys of that column, so branches can be merged. Any other sequence is a table with at most one row, see [Counters]. That row has the position of
+// main. Other branches and clones take their values from ranges, as they do for generated keys.
 package pgschema

@@ -25,9 +25,10 @@ type Sequences struct {
 // use is a sequence that a statement moves.
 type use struct {
 	*Sequence
-	keyCounter repo.KeyCounter
-	counter    *counter
-	set        bool // by setval
+	keyCounter  repo.KeyCounter
+	counter     *counter // of a sequence that is a table
+	countsInRow bool     // that counter gives the values, and not keyCounter
+	set         bool     // by setval
 }
 
 // NewSequences returns the state of a new session.
@@ -66,11 +67,11 @@ func (s *Sequences) After() (err error) {
 	used := s.used
 	s.used, s.schemas = nil, nil
 	for _, oid := range slices.Sorted(maps.Keys(used)) {
-		if u := used[oid]; u.row != nil {
+		if u := used[oid]; u.countsInRow {
 			var at position
 			s.host.Counters().locked(func() { at = u.counter.at })
 			err = store(s.host, u.Sequence, at, !u.set)
-		} else if u.set {
+		} else if u.set || u.row != nil {
 			err = u.keyCounter.Save()
 		}
 		if err != nil {
@@ -91,25 +92,38 @@ func sequenceWithOID(schemas []*Schema, oid int64) (*Sequence, error) {
 	return nil, pgvalue.Errorf("42809", "the relation with OID %d is not a sequence", oid)
 }
 
-func (s *Sequences) use(oid int64) (u *use, err error) {
-	if u = s.used[oid]; u != nil {
+func (s *Sequences) use(oid int64) (*use, error) {
+	if u := s.used[oid]; u != nil {
 		return u, nil
 	}
-	u = &use{}
-	if u.Sequence, err = sequenceWithOID(s.schemas, oid); err != nil {
-		return nil, err
-	} else if err = mayMove(s.host, u.Sequence); err != nil {
+	q, err := sequenceWithOID(s.schemas, oid)
+	if err != nil {
 		return nil, err
 	}
-	if u.keys != nil {
-		u.keyCounter, err = keyCounter(s.host, u.Sequence)
-	} else {
-		u.counter, err = counterOf(s.host, u.Sequence)
+	schema := slicesx.Find(s.schemas, func(x *Schema) bool { return x.Name == q.schema })
+	u, err := newUse(s.host, schema, q)
+	if err != nil {
+		return nil, err
 	}
-	if err == nil {
-		s.used[oid] = u
+	s.used[oid] = u
+	return u, nil
+}
+
+// newUse checks the right to move a sequence of a schema, and finds its counter.
+func newUse(h Host, s *Schema, q *Sequence) (u *use, err error) {
+	if err := mayMove(h, q); err != nil {
+		return nil, err
 	}
-	return u, err
+	u = &use{Sequence: q}
+	if q.keys != nil {
+		u.keyCounter, err = keyCounter(h, q)
+		return u, err
+	}
+	u.counter, err = counterOf(h, q)
+	if err != nil {
+		return nil, err
+	}
+	return u, u.useRange(h, s)
 }
 
 func (s *Sequences) nextval(oid int64) (n int64, err error) {
@@ -117,13 +131,13 @@ func (s *Sequences) nextval(oid int64) (n int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if u.keys == nil {
+	if u.countsInRow {
 		s.host.Counters().locked(func() {
 			u.counter.at, err = u.after(u.counter.at)
 			n = u.counter.at.last
 		})
-	} else if n, err = u.keyCounter.Next(); fault.Is(err, fault.KeysExhausted) {
-		err = u.exhausted()
+	} else {
+		n, err = u.takeFromRange()
 	}
 	if err == nil {
 		s.current[oid], s.last = n, oid
@@ -144,13 +158,27 @@ func (s *Sequences) setval(oid int64, to position) error {
 		return err
 	} else if to.last < u.Min || to.last > u.Max {
 		return pgvalue.Errorf("22003", "setval: value %d is out of bounds for sequence %q (%d..%d)", to.last, u.Name, u.Min, u.Max)
-	} else if _, err := move(s.host, u.Sequence, to, false); err != nil {
+	} else if err := u.moveTo(s.host, to); err != nil {
 		return err
 	}
 	if u.set = true; to.called {
 		s.current[oid] = to.last
 	}
 	return nil
+}
+
+// moveTo moves a sequence for setval.
+func (u *use) moveTo(h Host, to position) error {
+	handled, err := u.moveToFreshRange(h, to)
+	if err != nil || handled {
+		return err
+	}
+	if u.row != nil && !u.countsInRow {
+		staysInRange(h, u.Sequence)
+		return nil
+	}
+	_, err = move(h, u.Sequence, to, false)
+	return err
 }
 
 // Inserted notes the last key that an INSERT has generated, for currval.
@@ -170,6 +198,8 @@ func (s *Sequences) State(_ string, q *Sequence) (last int64, called bool, err e
 	at, err := positionOf(s.host, q)
 	if fault.Is(err, fault.Restricted) {
 		at, err = visiblePosition(s.host, q)
+	} else if err == nil && q.row != nil {
+		at, err = positionInRange(s.host, q, at)
 	}
 	return at.last, at.called, err
 }

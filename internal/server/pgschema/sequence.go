@@ -227,38 +227,64 @@ func (d *ddl) withoutSequence(t *Table, c *pgsql.Column, change func(*Sequence))
 	d.attach(&next, at)
 }
 
-// detach removes a sequence from the source, but leaves the defaults that name it.
+// detach removes a sequence from its column, but leaves the defaults that name it. If the sequence is a table, that stays.
 func (d *ddl) detach(q *Sequence) {
 	if t := d.schema(q.schema).Table(q.Table); q.keys != nil {
 		d.alterColumn(t, t.column(q.Column), "DROP IDENTITY", setNote(sqltext.ValueNote, t.Defaults[q.Column]))
-		return
 	} else if q.Identity {
 		d.alterColumn(t, t.column(q.Column), setNote(q.ownerNote(), ""), setNote(sqltext.ValueNote, ""))
 	} else if t != nil {
 		d.alterColumn(t, t.column(q.Column), setNote(q.ownerNote(), ""))
 	}
-	d.alter(q.schema, "DROP TABLE "+qualified(q.schema, q.row.Name))
 }
 
 // attach adds a sequence to the source, in the form that fits it.
 func (d *ddl) attach(q *Sequence, at position) {
+	keepsTable := q.row != nil
 	if t := d.schema(q.schema).Table(q.Table); t != nil {
 		c, actions := t.column(q.Column), []string{setNote(q.ownerNote(), q.Name)}
 		if q.countsKeys(c) && at.last >= q.Start && (q.Identity || t.Defaults[c.Name] == q.nextval()) {
-			actions = append(actions, setNote(sqltext.ValueNote, ""), "ADD "+q.identityClause())
+			actions, keepsTable = append(actions, setNote(sqltext.ValueNote, ""), "ADD "+q.identityClause()), false
+			d.dropRow(q)
 		} else if q.always {
 			actions = append(actions, setNote(sqltext.ValueNote, always))
 		}
 		d.alterColumn(t, c, actions...)
 	}
-	d.startSequence(q, at)
+	if keepsTable {
+		d.alterRow(q)
+	} else {
+		d.startSequence(q, at)
+	}
+}
+
+// options returns the note of a sequence's table.
+func (q *Sequence) options() string {
+	return fmt.Sprintf(sequenceFormat, q.Type.Name, q.Start, q.Increment, q.Min, q.Max, q.Cycle)
+}
+
+// alterRow gives the table of a sequence its present name and options. The row stays, so a merge does not reset the target's position.
+func (d *ddl) alterRow(q *Sequence) {
+	actions := []string{setNote(sqltext.SequenceNote, q.options())}
+	if s := d.schema(q.schema); s.Sequence(q.Name) == nil {
+		as := s.declare(q.Name)
+		actions = append(actions, "RENAME TO "+quote(as.stored), setNote(sqltext.NameNote, as.notes[sqltext.NameNote]))
+	}
+	d.alter(q.schema, "ALTER TABLE "+qualified(q.schema, q.row.Name)+" "+commas(actions))
+}
+
+// dropRow drops the table of a sequence, if it is one.
+func (d *ddl) dropRow(q *Sequence) {
+	if q.row != nil {
+		d.alter(q.schema, "DROP TABLE "+qualified(q.schema, q.row.Name))
+	}
 }
 
 // startSequence completes a sequence after its column, if it has one, was declared.
 func (d *ddl) startSequence(q *Sequence, at position) {
 	if s := d.schema(q.schema); s.Sequence(q.Name) == nil {
 		row := s.declare(q.Name)
-		row.body, row.notes[sqltext.SequenceNote] = positionColumns, fmt.Sprintf(sequenceFormat, q.Type.Name, q.Start, q.Increment, q.Min, q.Max, q.Cycle)
+		row.body, row.notes[sqltext.SequenceNote] = positionColumns, q.options()
 		d.alter(s.Name, "CREATE TABLE "+quote(s.Name)+"."+row.sql())
 	}
 	if now := d.schema(q.schema).Sequence(q.Name); q.keys == nil || now.keys == nil { // a column that still generates keys keeps its counter
@@ -269,6 +295,10 @@ func (d *ddl) startSequence(q *Sequence, at position) {
 // restart moves a sequence. Unlike setval, it is undone with its transaction.
 func (d *ddl) restart(q *Sequence, at position, isNew bool) {
 	check(mayMove(d, q))
+	if q.row != nil && !isNew && !must(newUse(d, d.schema(q.schema), q)).countsInRow {
+		staysInRange(d, q)
+		return
+	}
 	d.OnRollback(must(move(d, q, at, isNew)))
 	if q.row != nil && (!isNew || at != position{last: q.Start}) {
 		check(store(d, q, at, false))
@@ -292,14 +322,13 @@ func (d *ddl) drawingFrom(q *Sequence) iter.Seq2[*Table, *pgsql.Column] {
 
 func (d *ddl) dropSequence(q *Sequence) {
 	d.detach(q)
+	d.dropRow(q)
 	d.dropDefaults(q, nil)
 }
 
 // dropOrphan drops what is left of a sequence after its column. named has the tables that the statement drops.
 func (d *ddl) dropOrphan(q *Sequence, named []*Table) {
-	if q.row != nil {
-		d.alter(q.schema, "DROP TABLE "+qualified(q.schema, q.row.Name))
-	}
+	d.dropRow(q)
 	d.dropDefaults(q, named)
 }
 

@@ -38,6 +38,9 @@ type Writer struct {
 	State    objectstore.Hash // of the branch's head
 	Produces bool             // this replica makes the branch's blocks
 	Epoch    uint64           // of the branch's producer
+	// Validates says that this replica is one of the branch's BFT validators. Only a sequence that is a table needs it.
+	Validates bool
+	Main      objectstore.Hash // the branch main; zero if this replica lacks it
 	Signer
 }
 
@@ -61,7 +64,8 @@ type Cursors struct {
 type cursor struct {
 	position
 	exactness
-	last struct { // the last reservation, which Release can cancel
+	spare int64    // in a table's sequence: how many keys before Other are not given out yet
+	last  struct { // the last reservation, which Release can cancel
 		by   Signer
 		span sqlcontract.KeySpan
 		next *int64 // First or Other
@@ -93,6 +97,16 @@ func indexKey(branch objectstore.Hash, s sqlcontract.SequenceName) string {
 
 // load returns a writer's cursor, which counts as changed from now on.
 func (c *Cursors) load(w Writer, s sqlcontract.Sequence) (*cursor, error) {
+	at, err := c.find(w, s)
+	if err != nil {
+		return nil, err
+	}
+	c.unsaved[indexKey(w.Branch, s.Name)] = at
+	return at, nil
+}
+
+// find returns a writer's cursor.
+func (c *Cursors) find(w Writer, s sqlcontract.Sequence) (*cursor, error) {
 	key := indexKey(w.Branch, s.Name)
 	at := c.cursors[key]
 	if at == nil {
@@ -108,7 +122,7 @@ func (c *Cursors) load(w Writer, s sqlcontract.Sequence) (*cursor, error) {
 			return nil, fmt.Errorf("finding the next key of %s: %w", s, err)
 		}
 	}
-	c.cursors[key], c.unsaved[key] = at, at
+	c.cursors[key] = at
 	return at, nil
 }
 
@@ -153,6 +167,9 @@ func parts(s sqlcontract.Sequence) (first, unreserved, step int64) {
 	if unreserved-first < 1000 {
 		return s.Max + 1, s.Max + 1, step
 	}
+	if hasTable(s) { // no transaction generates its keys from a seed
+		unreserved = s.Max
+	}
 	return first - first%step + step, unreserved, step
 }
 
@@ -165,6 +182,10 @@ func (c *Cursors) place(at *cursor, w Writer, need sqlcontract.KeyNeed) (*int64,
 			return nil, exhausted(s)
 		}
 		return &at.First, nil
+	} else if at.isMoved(w, s) {
+		if placed, err := c.placeMoved(at, w, need); err != nil || placed {
+			return &at.First, err
+		}
 	} else if at.Created && w.Produces {
 		if at.First = max(at.First, s.Start); need.From != 0 && need.From <= first {
 			at.First = max(at.First, need.From)
@@ -188,22 +209,37 @@ func (c *Cursors) place(at *cursor, w Writer, need sqlcontract.KeyNeed) (*int64,
 	if need.From > first {
 		at.Other = max(at.Other, need.From)
 	}
+	floor, err := c.movedMain(w, s)
+	if err != nil {
+		return nil, err
+	}
 	for range tries {
 		if need.Count == 0 || first > s.Max {
 			break
 		}
-		if at.Other > first && at.Other+need.Count <= unreserved {
+		if at.Other > max(first, floor) && at.Other+need.Count <= unreserved {
 			if free, err := c.isFree(w, s, at.Other, at.Other+max(need.Count, step)); free || err != nil {
 				return &at.Other, err
 			}
 		}
-		n, err := c.draw(w)
-		if err != nil {
+		if at.Other, err = c.newStart(w, s, floor); err != nil {
 			return nil, err
 		}
-		at.Other = first + int64(n%uint64((unreserved-first)/step))*step + 1
 	}
 	return nil, nil
+}
+
+// newStart chooses where a writer that is not the first one begins to count. floor is the result of movedMain.
+func (c *Cursors) newStart(w Writer, s sqlcontract.Sequence, floor int64) (int64, error) {
+	if floor != 0 {
+		return c.startAbove(w, s, floor)
+	}
+	first, unreserved, step := parts(s)
+	n, err := c.draw(w)
+	if err != nil {
+		return 0, err
+	}
+	return first + int64(n%uint64((unreserved-first)/step))*step + 1, nil
 }
 
 func exhausted(s sqlcontract.Sequence) error {
@@ -256,6 +292,13 @@ func (c *Cursors) Reserve(w Writer, need sqlcontract.KeyNeed) (sqlcontract.KeySp
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	span := sqlcontract.KeySpan{Contract: need.Contract, Table: need.Table, Column: need.Column}
+	if hasTable(need.Sequence) {
+		key, err := c.takeFromTable(w, need.Sequence)
+		if key != 0 {
+			span.First, span.Count = key, 1
+		}
+		return span, err
+	}
 	at, err := c.load(w, need.Sequence)
 	if err != nil {
 		return span, err
@@ -352,7 +395,7 @@ func (c *Cursors) Copied(b objectstore.Batch) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, at := range c.cursors {
-		at.Other, at.last.next = 0, nil
+		at.Other, at.spare, at.last.next = 0, 0, nil
 	}
 	return c.ledger.Store().ScanIndex([]byte(indexPrefix), func(key, value []byte) error {
 		var p position

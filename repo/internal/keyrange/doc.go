@@ -11,6 +11,11 @@
 // a new one when it sees a key of somebody else ahead.
 //
 // For a sequence of PostgreSQL, [Cursors.Set] lets the first writer count without regard to the rows.
+// [Cursors.MovePast] takes a writer to a fresh range above a merged key. Once main has moved so, the other branches of its replica
+// choose their starts above it.
+//
+// A sequence of PostgreSQL can also be a table, whose row has the first writer's position. Its first writer is main, or the branch that
+// created it for as long as main lacks it. Its middle part reaches to Max.
 //
 // Cursors are local: no hash depends on them. If one is lost, the first writer continues after the highest stored key, and any other
 // chooses a new start. So they are kept in memory, and [Cursors.Save] adds them to a batch that is written anyway.

@@ -44,6 +44,10 @@ func (c *Cursors) Set(w Writer, s sqlcontract.Sequence, to Setting, creates bool
 func (c *Cursors) Position(w Writer, s sqlcontract.Sequence) (now Setting, exact bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if hasTable(s) {
+		now, err = c.positionInTable(w, s)
+		return now, true, err
+	}
 	at, err := c.load(w, s)
 	if err != nil {
 		return now, false, err

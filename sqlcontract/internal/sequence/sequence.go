@@ -13,6 +13,7 @@ import (
 )
 
 // Name identifies an identity column by the names under which its table and the column are stored, so it survives a rename.
+// Without a Column it identifies a sequence of PostgreSQL whose position is in the table. The engine generates no keys for that one.
 type Name struct{ Contract, Table, Column string }
 
 // Sequence describes the keys of an identity column. No state holds a counter: a signer reserves keys, see Reservation.
@@ -36,8 +37,8 @@ func Of(c *ir.Contract, t *ir.Table, column int) (s Sequence, ok bool) {
 // In tells whether a version of the contract has the sequence.
 func (n Name) In(c *ir.Contract) bool {
 	t := c.TableStoredAs(n.Table)
-	if t == nil {
-		return false
+	if t == nil || n.Column == "" {
+		return t != nil
 	}
 	i := slices.IndexFunc(t.Columns, func(c ir.Column) bool { return c.StoredAs() == n.Column })
 	return i >= 0 && ir.IdentityOf(t, i) != nil
@@ -47,7 +48,12 @@ func (n Name) In(c *ir.Contract) bool {
 func (s Sequence) Place() (*ir.Table, int) { return s.table, s.column }
 
 // String returns the present names of the table and the column.
-func (s Sequence) String() string { return s.table.Name + "." + s.table.Columns[s.column].Name }
+func (s Sequence) String() string {
+	if s.table == nil {
+		return s.Table
+	}
+	return s.table.Name + "." + s.table.Columns[s.column].Name
+}
 
 // Unreserved returns the lowest key that a transaction generates without a span. The keys from there to Max are the last quarter of
 // a narrow column, and fifteen sixteenths of a wide one. So the lower keys of a wide column have at most 15 digits, which

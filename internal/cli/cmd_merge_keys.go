@@ -1,0 +1,29 @@
+package cli
+
+import (
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/pgschema"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// adviseSetval says if a merge or cherry-pick has brought keys to main that are higher than its next ones, and how to move past them.
+func (a *app) adviseSetval(m repo.MergeResult, into string) {
+	movedMain := into == string(branch.Main) && !m.Block.IsZero() && !m.Target.IsZero() && m.Block != m.Target
+	if !movedMain || m.Restarted || a.JSON || a.Quiet {
+		return
+	}
+	statements, err := pgschema.SetvalsAfterMerge(a.ctx, a.repo, m.Target, m.Block)
+	if err != nil { // the merge is made, so the command must not fail
+		a.Note("The merged keys could not be compared with those of main: %s", human.Clean(err.Error()))
+		return
+	}
+	if len(statements) == 0 {
+		return
+	}
+
+	a.Say("  The next keys of main are lower than merged ones. If a tool orders rows by key, as some migration tools do, run this at main's SQL port:")
+	for _, statement := range statements {
+		a.Say("    %s", human.Clean(statement))
+	}
+}
