@@ -20,7 +20,8 @@ import (
 // Transaction has the statements between BEGIN and COMMIT. They see one block and their own writes. Others see the writes only after Commit.
 //
 // Commit signs the statements as one call if they can be replayed. A merge runs them again, and excludes the call if a statement then returns other rows or
-// changes another number of rows. On engine 2, any other transaction is signed as the rows that it has changed.
+// changes another number of rows. On engine 2, any other transaction is signed as the rows that it has changed. The
+// statements of a migration may change any number of rows in a merge, unless the client has read stored rows before.
 //
 // On engine 2 a transaction waits for those before it that use the same contracts, and misses none of their writes. So end it with Commit or Rollback. If it is
 // idle for five seconds, or has only read and is older than one second, others go ahead. Commit then fails (AG0444) if they have changed what it has read,
@@ -41,6 +42,8 @@ type Transaction struct {
 	unsigned string              // a query that no replay could check
 	last     sqlcontract.Receipt // of its last write
 	deferred bool
+
+	recordsMigration bool // it has inserted into one of migrationTables
 }
 
 // begun is what all copies of a transaction share.
@@ -50,6 +53,7 @@ type begun struct {
 	engine  uint64
 	alone   bool // see Alone
 	reads   bool // its client has seen rows
+	sawRows bool // some of them came from a table, and not from the values of an INSERT
 
 	target branch.Record // the branch at Begin; empty for another kind of revision
 	ended  atomic.Bool

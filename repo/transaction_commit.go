@@ -67,6 +67,9 @@ func (t *Transaction) Call(r *Repository) (call Call, writes bool, err error) {
 		if call, err = t.replayed(r, *p); err == nil && whole.unsigned != "" {
 			err = t.Check(r)
 		}
+		if whole.backfills(*p) {
+			call.Preconditions = nil
+		}
 		if err == nil || p.noRows || !onlyTextFails(err) {
 			return call, err == nil, err
 		}
@@ -197,14 +200,15 @@ func (t *Transaction) try(r *Repository, call Call, now time.Time) (none objects
 func (t *Transaction) eachCall(r *Repository, emit func(Call) error) (err error) {
 	contracts := map[string]*sqlcontract.Contract{}
 	for _, p := range t.parts {
+		mayBeStale := t.reads && !t.backfills(p)
 		switch {
 		case p.deploys != nil:
 			call := t.own(deployCall(p.deploys))
 			contracts[call.Contract], call.reservation.Seed = p.deploys, p.seed
 			err = emit(call)
-		case p.text != nil && (p.noRows || !t.reads && p.values <= maxValues):
+		case p.text != nil && (p.noRows || !mayBeStale && p.values <= maxValues):
 			call := t.textCall(p)
-			call.checksAnswer = t.reads
+			call.checksAnswer = mayBeStale
 			err = emit(call)
 		default:
 			err = eachRowSet(p, func(name string, rows []rowset.Change) (err error) {

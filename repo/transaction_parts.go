@@ -24,6 +24,7 @@ type part struct {
 	deploys  *sqlcontract.Contract
 	from, to rowset.Log
 	writes   bool
+	blind    bool // when it ended, the client had seen no stored row
 
 	text           *textNode // its last statement; nil if noText
 	noText, noRows bool      // it cannot be signed in that way
@@ -76,7 +77,7 @@ func (t *Transaction) noteRead(sql string, s statement, compiled bool) error {
 	default:
 		t.unsigned = sql
 	}
-	t.reads = true
+	t.reads, t.sawRows = true, true
 	return nil
 }
 
@@ -116,7 +117,8 @@ func (t *Transaction) write(ctx context.Context, r *Repository, s statement) (*s
 			"the statement cannot be replayed, and its row changes cannot be signed either, because %s", cmp.Or(e.NoRows, "it has a CALL or an EMIT"))
 	}
 	*t = next
-	t.last, t.reads = e.Receipt, t.reads || len(e.Answer.Columns) > 0
+	t.last = e.Receipt
+	t.noteWrite(s, e.Answer)
 	e.Answer.Columns = sqlcontract.NamesWithValues(e.Answer.Columns, s.Args)
 	if t.engine == 1 && compatmode.Of(ctx) == compatmode.FirstRelease {
 		e.Answer.Changed = e.Written
@@ -126,6 +128,7 @@ func (t *Transaction) write(ctx context.Context, r *Repository, s statement) (*s
 
 func (t *Transaction) endPart() {
 	if t.open.writes {
+		t.open.blind = !t.sawRows
 		t.parts = append(slices.Clip(t.parts), t.open)
 	} else if t.open.text != nil {
 		t.unsigned = t.open.text.Text
