@@ -79,12 +79,9 @@ func sameChanges(a, b []sqlcontract.RowChange) bool {
 
 func sameChange(a, b sqlcontract.RowChange) bool { return bytes.Equal(a.Key, b.Key) && a.Same(b) }
 
-// redirects tells whether an earlier conflict has decided about one of the rows.
+// redirects tells whether one of the rows stays as the target has it, after an earlier conflict.
 func (j *judge) redirects(changes []sqlcontract.RowChange) bool {
-	if len(j.kept)+len(j.renumbered) == 0 {
-		return false
-	}
-	return slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return j.kept[string(c.Key)] || j.renumbered[string(c.Key)] != nil })
+	return len(j.kept) > 0 && slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return j.kept[string(c.Key)] })
 }
 
 // eachRow calls fn for each row that a step changes on the source or in its replay. With skipSame, it adds those that change in the same
@@ -147,11 +144,9 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 		if err := r.readSource(x, *onSource); err != nil {
 			return r, err
 		}
-		if moved := j.renumbered[string(r.key)]; moved != nil {
-			r.key = moved
-		}
 	}
-	return r, r.readTarget(s, replayed)
+	err = r.readTarget(s, replayed)
+	return r, err
 }
 
 // readSource sets a, b and the key.

@@ -148,7 +148,5 @@ func (j *judge) mergeInserts(e *step, r rowStates) (Row, error) {
 	if agrees {
 		return row, nil
 	}
-
-	j.needsReplay = j.needsReplay || r.pair.counts // only restating can keep both rows
 	return inConflict(r.row(), KindKey), nil
 }

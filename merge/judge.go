@@ -26,9 +26,8 @@ type judge struct {
 	hasSigned   bool // equal values of signed row changes may have been computed
 	hasTracked  bool
 
-	// The following two are set only by Planner.Restate. They have state keys of the target.
-	kept       map[string]bool   // rows that stay as the target has them, after a conflict of the whole row
-	renumbered map[string][]byte // the keys that new rows of an import have got instead
+	// kept has the state keys of the rows that stay as the target has them, after a conflict of the whole row. Only Planner.Restate sets it.
+	kept map[string]bool
 
 	missed   missedWork
 	carriers map[carrierName]*carrier
@@ -171,10 +170,8 @@ func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontra
 	}
 	refused := isRefusal(receipt.Code)
 	j.needsReplay = j.needsReplay || refused || e.class != imported
-	if e.class == imported && !refused {
-		if _, err := j.mergeRows(s, e, nil); err != nil { // it notes what a merge by cell would miss
-			return err
-		}
+	if err := j.noteTriggersAndRules(s, e); err != nil {
+		return err
 	}
 
 	f := Finding{Kind: Omitted, Text: "would be excluded", Receipt: receipt, listed: refused || e.class != imported}
@@ -221,6 +218,9 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 	if e.class != action && u.changed == nil && x.changesRows() {
 		u.changed = e
 	}
+	if err := j.noteTriggersAndRules(s, e); err != nil {
+		return err
+	}
 	if e.class == adHoc {
 		text := j.textOf(e)
 		j.addCarrier(carrierName{e.contract(), text}, x.differing)
@@ -231,6 +231,19 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 		return err
 	}
 	return j.judgeDependence(s, e, x)
+}
+
+// noteTriggersAndRules rules out a merge by cell if the contract of an edit has triggers, which would not fire, or merge rules, which a replay
+// does not apply.
+func (j *judge) noteTriggersAndRules(s *sqlcontract.Session, e *step) error {
+	if j.needsReplay {
+		return nil
+	}
+	c, err := contractIn(s, e.contract())
+	if c != nil {
+		j.needsReplay = len(c.Rules) > 0 || slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool { return o.Type == "trigger" })
+	}
+	return err
 }
 
 // noteRepetition notes what the step of a migration changes again.

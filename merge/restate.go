@@ -95,7 +95,7 @@ type restater struct {
 	script  Script
 	accepts map[*unit]bool  // by the units that have a choice: false leaves the unit out
 	brought map[string]bool // the state keys of the rows that steps have changed
-	departs bool            // choices or new row numbers make the result differ from the source
+	departs bool            // choices make the result differ from the source
 }
 
 func newRestater(j *judge, s *sqlcontract.Session, in Restating) *restater {
@@ -105,7 +105,7 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) *restater {
 			r.accepts[e.unit], r.departs = c.Accept, true
 		}
 	}
-	j.kept, j.renumbered, j.guard.restatedRows = map[string]bool{}, map[string][]byte{}, map[string]bool{}
+	j.kept, j.guard.restatedRows = map[string]bool{}, map[string]bool{}
 	return r
 }
 

@@ -3,7 +3,6 @@ package merge
 import (
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -13,7 +12,6 @@ type resolver struct {
 	choices    map[string][]Choice // by state key
 	collisions []*collision
 	open       map[string][]*collision // by state key
-	nextNumber map[*sqlcontract.Table]int64
 }
 
 // A collision is a conflict of a cell or a row. Until it has a choice, the target's value stays.
@@ -25,7 +23,7 @@ type collision struct {
 }
 
 func newResolver(choices []Choice) resolver {
-	r := resolver{choices: map[string][]Choice{}, open: map[string][]*collision{}, nextNumber: map[*sqlcontract.Table]int64{}}
+	r := resolver{choices: map[string][]Choice{}, open: map[string][]*collision{}}
 	for _, c := range choices {
 		r.choices[string(c.Key)] = append(r.choices[string(c.Key)], c)
 	}
@@ -52,21 +50,15 @@ func (r *resolver) choiceFor(key []byte, column string) (Choice, bool) {
 
 // A settlement says what resolve has done with the rows of a step.
 type settlement struct {
-	chosen bool // a choice or a new number has changed a row
+	chosen bool // a choice has changed a row
 	open   bool // a conflict has no choice
 }
 
 // resolve sets Merged in the rows of a step by the choices, and notes the conflicts that remain.
-func (r *restater) resolve(e *step, rows []Row) (settlement, error) {
+func (r *restater) resolve(e *step, rows []Row) settlement {
 	var result settlement
 	for i := range rows {
 		row := &rows[i]
-		renumbered, err := r.renumber(e, row)
-		if err != nil {
-			return result, err
-		}
-		result.chosen = result.chosen || renumbered
-
 		for _, conflict := range row.Conflicts {
 			choice, ok := r.choiceFor(row.Key, columnOf(*row, conflict))
 			if ok {
@@ -82,7 +74,7 @@ func (r *restater) resolve(e *step, rows []Row) (settlement, error) {
 		result.chosen = r.setChosenValues(row) || result.chosen
 	}
 	r.departs = r.departs || result.chosen
-	return result, nil
+	return result
 }
 
 func columnOf(row Row, c Conflict) string {
@@ -152,49 +144,4 @@ func (r *resolver) openCollisions() []Finding {
 		findings = append(findings, f)
 	}
 	return findings
-}
-
-// renumber gives a new row of an import the next free number, if its key only counts rows and the target has used that number. The later
-// rows of the table follow it, so that they keep their order.
-func (r *restater) renumber(e *step, row *Row) (bool, error) {
-	collides := len(row.Conflicts) == 1 && row.Conflicts[0].Kind == KindKey
-	next, follows := r.nextNumber[row.Table]
-	if e.class != imported || row.Base != nil || row.Theirs == nil || !collides && !(follows && row.Ours == nil) {
-		return false, nil
-	}
-	pair, err := r.pairOf(r.s, e, row.Key)
-	if pair == nil || !pair.counts {
-		return false, err
-	}
-	_, primary, err := tableOfRow(row.Key)
-	if err != nil {
-		return false, err
-	}
-	own, _ := primary[0].(int64)
-
-	key, number, err := r.freeKey(row, max(own, next))
-	if err != nil {
-		return false, err
-	}
-	if r.nextNumber[row.Table] = number + 1; number == own {
-		return false, nil
-	}
-	r.renumbered[string(row.Key)] = key
-	*row = Row{Key: key, Contract: row.Contract, Table: row.Table, Theirs: row.Theirs, Merged: row.Theirs}
-	return true, nil
-}
-
-// freeKey returns the first unused row number of a table from a number on, and its state key.
-func (r *restater) freeKey(row *Row, number int64) ([]byte, int64, error) {
-	prefix, err := tablePrefix(row.Contract, row.Table)
-	if err != nil {
-		return nil, 0, err
-	}
-	for ; ; number++ {
-		key := wire.AppendKeyInt(slices.Clone(prefix), number)
-		taken, err := r.s.HasRow(key)
-		if err != nil || !taken {
-			return key, number, err
-		}
-	}
 }

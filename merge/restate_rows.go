@@ -18,10 +18,7 @@ import (
 
 // restateRows puts the merged change of a step in its place. text is for its receipt, unless choices have changed the rows.
 func (r *restater) restateRows(e *step, x *effect, text string) error {
-	settled, err := r.resolve(e, x.rows)
-	if err != nil {
-		return err
-	}
+	settled := r.resolve(e, x.rows)
 	changes, err := mergedChanges(x)
 	if err != nil {
 		return err
@@ -46,7 +43,7 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 	}
 
 	for _, row := range x.rows {
-		if row.Ours == nil && row.Merged != nil && r.renumbered[string(row.Key)] == nil {
+		if row.Ours == nil && row.Merged != nil {
 			r.guard.restatedRows[string(row.Key)] = true
 		}
 	}

@@ -6,10 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
-	"github.com/aergo-git/aergo-git/merge/internal/statement"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -21,7 +18,6 @@ type tablePair struct {
 
 	source []int // for each of here.Values, the index into there.Values, or -1
 	lost   []int // the indexes into there.Values that have no place here
-	counts bool  // the key only counts the rows of an import, and no row refers to it
 }
 
 // pairOf returns the pair for a state key of the source, or nil if the row is no data.
@@ -50,7 +46,6 @@ func (j *judge) pairOfTable(s *sqlcontract.Session, e *step, name, table string)
 	var there, here *sqlcontract.Table
 	if ours != nil {
 		here = ours.TableStoredAs(table)
-		j.needsReplay = j.needsReplay || len(ours.Rules) > 0 // a merge by cell would apply them
 	}
 	if theirs != nil {
 		there = theirs.TableStoredAs(table)
@@ -96,10 +91,6 @@ func (j *judge) newPair(contract string, ours *sqlcontract.Contract, there, here
 			p.lost = append(p.lost, i-len(there.Key))
 		}
 	}
-
-	key := there.Columns[there.Key[0]]
-	isRowNumber := len(there.Key) == 1 && key.Type == "INTEGER" && strings.TrimRight(aergosql.Fold(key.Name), "_") == importactions.RowNumber
-	p.counts = isRowNumber && ours != nil && !statement.Parse(ours.Source).Mentions("references")
 	return p, nil
 }
 

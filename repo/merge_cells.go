@@ -70,7 +70,7 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions
 		return nil
 	}
 	if plan.Open > 0 {
-		return d.addAuthors(res.Conflicts, res.Source)
+		return d.addAuthors(res.Conflicts, res.Source, res.Source)
 	}
 	patch, err := d.patch(directory, res.Source, res.choices)
 	if err != nil {
@@ -88,7 +88,7 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions
 		if err := d.addViolations(in, &plan, violations, res); err != nil {
 			return err
 		}
-		return d.addAuthors(res.Conflicts, res.Source)
+		return d.addAuthors(res.Conflicts, res.Source, res.Source)
 	}
 	if plan.Nothing {
 		res.Kind = upToDate
@@ -247,9 +247,9 @@ func violationKind(code string) string {
 	return fmt.Sprintf("limit (%s)", code)
 }
 
-// addAuthors adds to each conflict the calls that wrote the row on each side.
-func (d *draft) addAuthors(conflicts []Conflict, source objectstore.Hash) error {
-	ours, err1 := d.r.ledger.History().Only(d.Parent().ID, source)
+// addAuthors adds to each conflict the calls that wrote the row on each side. On the target, these are the calls that the block seen lacks.
+func (d *draft) addAuthors(conflicts []Conflict, seen, source objectstore.Hash) error {
+	ours, err1 := d.r.ledger.History().Only(d.Parent().ID, seen)
 	theirs, err2 := d.r.ledger.History().Only(source, d.Parent().ID)
 	return errors.Join(err1, err2,
 		d.r.eachWriter(conflicts, ours, func(c *Conflict, _ branch.Place, by ledger.CallSummary) { c.OursBy = append(c.OursBy, by) }),

@@ -150,7 +150,7 @@ func (r *Repository) mergeByCellInstead(ctx context.Context, by signer, first Me
 	cells.Consistent, cells.Automatic, cells.Keep, cells.NoFF = true, false, true, true
 	because := d.Findings[0].Text
 	if d.Findings[0].AboutEdit() {
-		because = d.lines[0]
+		because = "in a replay, " + d.lines[0]
 	}
 	if !d.AboutEdits() {
 		res, err := r.mergePart(ctx, by, first.Source, "", at, cells)

@@ -93,7 +93,7 @@ func (d *draft) addFindings(script merge.Script, res *MergeResult, isOwnWork boo
 	if source.IsZero() {
 		source = script.Steps[len(script.Steps)-1].Block
 	}
-	if err := d.addAuthors(rows, source); err != nil {
+	if err := d.addAuthors(rows, script.Steps[0].Block, source); err != nil {
 		return err
 	}
 	details := map[objectstore.Hash][]Conflict{}

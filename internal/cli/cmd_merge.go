@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto"
 	"fmt"
+	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -147,7 +149,9 @@ func (a *app) merged(m repo.MergeResult, source, into string) (err error) {
 		a.merges().Losses(m, true)
 	default:
 		what := "Merge block " + m.Block.Short()
-		if m.Blocks > 1 {
+		if slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.Restated }) {
+			what = fmt.Sprintf("Merge block %s, after the restated edits,", m.Block.Short())
+		} else if m.Blocks > 1 {
 			what = fmt.Sprintf("%d merge blocks, the last one %s,", m.Blocks, m.Block.Short())
 		}
 		a.merges().DoneVerdicts(what, into, m)

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Command is the command with which the user merges: aergo merge, or aergo request merge.
@@ -108,11 +109,11 @@ func (p View) sideText(c repo.Conflict, in bool, cells []any) string {
 	if in {
 		after = CellsText(c, cells)
 	}
+	if c.Column == "" && in && c.InBase && !slices.EqualFunc(c.Base, cells, sqlcontract.SameCell) {
+		return "changed"
+	}
 	if before == after {
 		return "kept"
-	}
-	if c.Column == "" && in && c.InBase {
-		return "changed"
 	}
 	return before + " → " + after
 }

@@ -10,9 +10,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
-// RowNumber is the name of the key that counts the rows of a file without a key of its own.
-const RowNumber = "row_number"
-
 // UsualCall is the size of the rows, in bytes of JSON, at which an import begins another call of load_T.
 const UsualCall = 8<<10 - 200
 

@@ -9,7 +9,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 )
 
 const keyWords = "(id|key|code|no|nr|num|number|uuid|guid|sku|isbn|ean|gtin)_?$"
@@ -119,7 +118,7 @@ func (t *Table) keyOf(row []any) []any {
 
 // rowNumber is the column that numberRows adds, numberOfRow its field in a CSV.
 const (
-	rowNumber   = importactions.RowNumber
+	rowNumber   = "row_number"
 	numberOfRow = -1
 	absent      = -2 // the field of a column that no JSON object has
 )
