@@ -77,6 +77,7 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 			return nil, err
 		}
 		if status != 0 {
+			past.planner.observeKnown()
 			continue // it has run on the target already
 		}
 		if t, err = past.bare(t); err != nil {

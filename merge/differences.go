@@ -198,7 +198,7 @@ func (p *Past) Settled(source objectstore.Hash) (map[string]bool, error) {
 	keys, rows := map[string]bool{}, sourceRows{Past: p}
 	return keys, p.eachMerge(source, p.Target, func(b branch.Block, record branch.MergeRecord) error {
 		if record.Kind != branch.Consistent {
-			return p.addSettled(keys, b, record)
+			return nil
 		}
 		entries, err := readBlock(p.History, b)
 		if err != nil {

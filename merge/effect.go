@@ -47,6 +47,7 @@ func (x *effect) finding() Finding {
 type rowStates struct {
 	pair       *tablePair
 	key        []byte // on the target
+	keyThere   []byte // on the source
 	present    []byte // c in the state map
 	a, b, c, d []any
 	onSource   bool // the edit has changed the row on the source
@@ -65,9 +66,9 @@ func (j *judge) compare(s *sqlcontract.Session, e *step, here []sqlcontract.RowC
 		return nil, err
 	}
 	switch {
-	case e.class == signedRows, sameChanges(there, here) && !j.redirects(there):
+	case sameChanges(there, here) && !j.redirects(there):
 		return &effect{here: here, unchanged: here}, nil
-	case e.class == imported:
+	case e.class != adHoc:
 		return j.mergeRows(s, e, here)
 	}
 	return j.compareStatement(s, e, here)
@@ -132,7 +133,7 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 	if pair == nil {
 		return rowStates{}, err
 	}
-	r := rowStates{pair: pair, key: key, onSource: onSource != nil}
+	r := rowStates{pair: pair, key: key, keyThere: key, onSource: onSource != nil}
 	if pair.here == nil {
 		if onSource != nil && len(onSource.New) > 0 {
 			x.unfit = j.terms.Target + " has no table " + pair.name() + " with its key"

@@ -27,6 +27,9 @@ func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.Ro
 			if row, err = j.mergeRow(e, r); err != nil {
 				return err
 			}
+			if row, err = j.withoutSettled(row); err != nil {
+				return err
+			}
 		}
 
 		if len(row.Conflicts) > 0 || !sameRow(row.Merged, r.c) {
@@ -93,16 +96,25 @@ func (j *judge) mergeRow(e *step, r rowStates) (Row, error) {
 		return inConflict(row, KindRow), nil
 	case r.b == nil && r.c == nil: // both sides have deleted it
 		return row, nil
-	case r.b == nil && sameRow(r.a, r.c):
-		row.Merged = nil
-		return row, nil
-	case r.a == nil && r.c == nil:
+	case sameRow(r.a, r.c):
 		row.Merged = r.b
 		return row, nil
 	case r.a == nil:
 		return j.mergeInserts(e, r)
-	case r.b == nil || r.c == nil:
+	case r.c == nil && e.class == adHoc && j.textOf(e).Sweeps():
+		return row, nil
+	case r.c == nil:
 		return inConflict(row, KindRow), nil
+	}
+
+	reused, err := j.isReusedNumber(e, r.key)
+	switch {
+	case err != nil, reused && r.b == nil: // both sides have deleted the row that had this key
+		return row, err
+	case reused:
+		return inConflict(row, KindKey), nil
+	case r.b == nil:
+		return j.mergeDeletion(e, r)
 	}
 
 	for i := range r.c {
@@ -116,6 +128,26 @@ func (j *judge) mergeRow(e *step, r rowStates) (Row, error) {
 		}
 	}
 	return row, nil
+}
+
+// isReusedNumber tells whether a key has a number, and means another row on the target. A name that is used again means the same thing.
+func (j *judge) isReusedNumber(e *step, key []byte) (bool, error) {
+	_, cells, err := tableOfRow(key)
+	if err != nil || !slices.ContainsFunc(cells, isNumber) {
+		return false, err
+	}
+	return j.target.isReused(e.Block, key)
+}
+
+// mergeDeletion merges the deletion of a row that is different on the target. A conversion of all rows is no reason to keep it.
+func (j *judge) mergeDeletion(e *step, r rowStates) (Row, error) {
+	row := r.row()
+	edited, err := j.target.isEdited(e.Block, true, r.keyThere, r.key)
+	if edited {
+		return inConflict(row, KindRow), err
+	}
+	row.Merged = nil
+	return row, err
 }
 
 // mayHaveComputed tells whether a step may have computed a cell from its old value. Then equal values are two changes, like two sales.

@@ -36,7 +36,12 @@ func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcont
 			continue
 		}
 		c.unlike = true
-		c.omit(inConflict(row, KindRow))
+		if c.text.Sweeps() { // it copies rows, and the target has deleted this one
+			continue
+		}
+		if err := c.omit(inConflict(row, KindRow), nil); err != nil {
+			return nil, err
+		}
 	}
 	own := &carrier{rows: c.differing}
 	for _, row := range c.deleted {
@@ -58,7 +63,7 @@ func (c *statementJudge) compareRow(r rowStates) error {
 		result := row
 		result.Merged = r.d
 		c.differing = append(c.differing, result)
-	} else {
+	} else if r.c != nil || !c.text.Sweeps() {
 		c.skipsRows = true
 	}
 	if !r.onSource {
@@ -67,13 +72,14 @@ func (c *statementJudge) compareRow(r rowStates) error {
 
 	switch {
 	case r.c != nil && r.d == nil:
-		c.compareDeletion(r, row)
+		return c.compareDeletion(r, row)
 	case r.c != nil && r.onSource && r.b == nil: // the row stays, although the source has deleted it
-		c.omit(inConflict(row, KindRow))
+		return c.omit(inConflict(row, KindRow), r.d)
 	case r.c != nil:
 		return c.compareCells(r, row)
+	case r.a != nil && r.b != nil && r.d == nil && c.text.Sweeps(): // it converts the rows that there are
 	case r.a != nil && r.b != nil: // the target has deleted a row that the source has changed
-		c.omit(inConflict(row, KindRow))
+		return c.omit(inConflict(row, KindRow), r.d)
 	case r.d != nil:
 		if !r.onSource {
 			c.inserted[row.Table]++
@@ -88,14 +94,21 @@ func (c *statementJudge) compareRow(r rowStates) error {
 	return nil
 }
 
-func (c *statementJudge) compareDeletion(r rowStates, row Row) {
+func (c *statementJudge) compareDeletion(r rowStates, row Row) (err error) {
 	row.Theirs = nil
-	if r.onSource && r.b == nil && sameRow(r.a, r.c) {
-		row.Merged = nil
-		c.rows = append(c.rows, row)
-	} else {
-		c.deleted = append(c.deleted, row)
+	isUnseen := !r.onSource || r.b != nil
+	if !isUnseen && !sameRow(r.a, r.c) { // a conversion of all rows is no reason to keep it
+		if isUnseen, err = c.target.isEdited(c.step.Block, true, r.keyThere, r.key); err != nil {
+			return err
+		}
 	}
+	if isUnseen {
+		c.deleted = append(c.deleted, row)
+		return nil
+	}
+	row.Merged = nil
+	c.rows = append(c.rows, row)
+	return nil
 }
 
 // isMoved tells whether all unseen values of a deleted row have been copied: by an earlier step, or by this one, as when a key changes.
@@ -137,7 +150,7 @@ func (c *statementJudge) compareCells(r rowStates, row Row) error {
 	case overwrites:
 		return c.overwrite(row, r.d)
 	case len(row.Conflicts) > 0:
-		c.omit(row)
+		return c.omit(row, r.d)
 	case r.replayed:
 		c.rows = append(c.rows, row)
 	}
@@ -184,6 +197,9 @@ func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
 
 	isBlind := equal(after, result) && (assigns || !computes) || assigns && !computes
 	if changedHere && isBlind && !equal(before, present) && !c.isCarried(r.row(), i) {
+		if edited, err := c.target.isEdited(c.step.Block, false, r.keyThere, r.key); err != nil || !edited {
+			return cellRight, err // the value is one that the author has replaced before, as when a cherry-pick skips a step
+		}
 		if !changedThere && equal(after, result) {
 			return cellReset, nil
 		}
@@ -217,21 +233,25 @@ func (c *statementJudge) judgeReachedCell(r rowStates, i int, isBlind bool) (cel
 
 // overwrite adds a row in which the replay, whose result is replayed, would lose a value of the target.
 func (c *statementJudge) overwrite(row Row, replayed []any) error {
-	settled, err := c.target.isSettled(row.Key)
-	if err != nil {
-		return err
-	}
-	if settled {
-		row.Conflicts, row.Merged = nil, replayed
-	} else {
-		c.troubled, c.overwrites = append(c.troubled, row), true
-	}
-	c.rows = append(c.rows, row)
-	return nil
+	isTroubled, err := c.addRow(row, replayed)
+	c.overwrites = c.overwrites || isTroubled
+	return err
 }
 
 // omit adds a row whose change does not arrive. A merge by cell would bring it in spite of the statement's condition.
-func (c *statementJudge) omit(row Row) {
-	c.rows, c.troubled = append(c.rows, row), append(c.troubled, row)
+func (c *statementJudge) omit(row Row, replayed []any) error {
 	c.needsReplay = c.needsReplay || row.Ours != nil || row.Base == nil
+	_, err := c.addRow(row, replayed)
+	return err
+}
+
+func (c *statementJudge) addRow(row Row, replayed []any) (isTroubled bool, err error) {
+	if row, err = c.withoutSettled(row); err != nil {
+		return false, err
+	}
+	c.rows = append(c.rows, row)
+	if isTroubled = len(row.Conflicts) > 0 || !sameRow(row.Merged, replayed); isTroubled {
+		c.troubled = append(c.troubled, row)
+	}
+	return isTroubled, nil
 }

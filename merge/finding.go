@@ -29,7 +29,8 @@ const (
 	Unfit     FindingKind = "unfit"     // signed row changes do not fit the rows of the target
 	Differs   FindingKind = "differs"   // the source contains the target, but the replay gives other rows than the source has
 	Refused   FindingKind = "refused"   // like Differs, because the target refuses one of the transactions
-	Undone    FindingKind = "undone"    // the replay would undo choices of the source, or lose the rows of erased calls
+	Undone    FindingKind = "undone"    // the replay would undo the choices of a merge on the source
+	Erased    FindingKind = "erased"    // it would lose the rows of calls whose arguments were erased
 	Excluded  FindingKind = "excluded"  // Terms.AllOrNothing, and a transaction is excluded
 	Avoidable FindingKind = "avoidable" // Terms.Update, and a call is excluded that a merge of the upstream would keep
 )
@@ -47,7 +48,7 @@ type Finding struct {
 	// Collision tells that a Choice for the only conflict in Rows settles the finding. Any other finding needs a UnitChoice.
 	Collision bool
 
-	Differences []Difference // for Differs, Refused and Undone
+	Differences []Difference // for Differs, Refused, Undone and Erased
 
 	listed bool // release 1.1 has this result and lists it, so only a careful merge minds it
 }

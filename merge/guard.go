@@ -47,6 +47,8 @@ type Guard struct {
 	missing   map[string]bool                             // tells of a changed row whether it was missing before the session
 	effects   map[objectstore.Hash]map[string]tableEffect // cache of effectOf
 
+	// isReused, which a plan sets, tells whether the target has given the key of a deleted row to another one, although it did not generate it.
+	isReused     func(block objectstore.Hash, key []byte) (bool, error)
 	restatedRows map[string]bool // the state keys of the rows that restated edits of the session have inserted
 
 	// About the blocks from which calls come:
@@ -76,6 +78,8 @@ type Stop struct {
 	Transaction sqlcontract.VerifiedTransaction
 	Code        string // sqlcontract.CodeMeaningChanged or sqlcontract.CodeKeyChanged
 	Cause       string
+
+	byPlan bool // only Guard.isReused has found the cause
 }
 
 // NewGuard returns a guard for a block on past.Target.
@@ -93,12 +97,12 @@ func NewGuard(past *Past, sources Sources) *Guard {
 func (g *Guard) Run(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction) (sqlcontract.Receipt, error) {
 	b, _, err := t.Basis()
 	if err != nil {
-		g.Stopped = append(g.Stopped, Stop{t, sqlcontract.CodeMeaningChanged, err.Error()})
+		g.Stopped = append(g.Stopped, Stop{Transaction: t, Code: sqlcontract.CodeMeaningChanged, Cause: err.Error()})
 		return sqlcontract.Receipt{}, sqlcontract.ErrDeclined
 	}
 	receipt, err := g.run(s, &checkedCall{VerifiedTransaction: t, basis: b, from: viewpoint{number: branch.Number(b.Seen)}}, nil)
 	if fault.Is(err, branch.ShallowCode) { // the call has waited since before an archive was made; the block goes on without it
-		g.Stopped = append(g.Stopped, Stop{t, sqlcontract.CodeKeyChanged, "its rows may have been replaced since, and " + err.Error()})
+		g.Stopped = append(g.Stopped, Stop{Transaction: t, Code: sqlcontract.CodeKeyChanged, Cause: "its rows may have been replaced since, and " + err.Error()})
 		return sqlcontract.Receipt{}, sqlcontract.ErrDeclined
 	}
 	return receipt, err
@@ -112,6 +116,8 @@ type checkedCall struct {
 	from     viewpoint
 	versions []sqlcontract.ContractVersion // on the target
 	moved    []movedRow
+
+	reusesChosenKey bool // see Guard.isReused
 }
 
 // run runs a call unless its basis does not hold.
@@ -156,6 +162,7 @@ func (g *Guard) run(s *sqlcontract.Session, c *checkedCall, accept func([]sqlcon
 		return receipt, failed
 	}
 	if errors.Is(err, sqlcontract.ErrDeclined) && stop.Cause != "" {
+		stop.byPlan = c.reusesChosenKey
 		g.Stopped = append(g.Stopped, stop)
 	}
 	return receipt, err

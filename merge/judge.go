@@ -31,7 +31,8 @@ type judge struct {
 
 	missed   missedWork
 	carriers map[carrierName]*carrier
-	beside   lineBlock // the last block that neighbour has read
+	copied   map[storedColumn]map[string]Row // the rows into which carriers have written, by table and state key
+	beside   lineBlock                       // the last block that neighbour has read
 	target   ownWork
 
 	generated map[generatedAction]string
@@ -43,7 +44,7 @@ func newJudge(past *Past, guard *Guard, terms Terms) judge {
 	return judge{
 		Past: past, guard: guard, terms: terms, missed: newMissedWork(), target: ownWork{past: past, guard: guard, source: terms.Source},
 		steps: map[objectstore.Hash]*step{}, generated: map[generatedAction]string{}, texts: map[string]*statement.Text{},
-		pairs: map[[2]*sqlcontract.Table]*tablePair{}, carriers: map[carrierName]*carrier{},
+		pairs: map[[2]*sqlcontract.Table]*tablePair{}, carriers: map[carrierName]*carrier{}, copied: map[storedColumn]map[string]Row{},
 	}
 }
 
@@ -86,6 +87,7 @@ func (j *judge) prepare(picks []Pick, positions []int) ([]*step, error) {
 		j.hasTracked = j.hasTracked || e.class == tracked
 		j.needsReplay = j.needsReplay || e.class == action && !sqlcontract.IsSystem(e.contract())
 	}
+	j.guard.isReused = j.target.isReused
 	if len(picks) > 0 && j.target.source.IsZero() {
 		j.target.source = picks[len(picks)-1].Block
 	}
@@ -107,6 +109,14 @@ func (p *Planner) observe(s *sqlcontract.Session, o Outcome) error {
 	return p.judge.judgeIncluded(s, e, o.Changes)
 }
 
+// observeKnown notes that the target has had a transaction of the source already. A merge by cell would take its changes for a conflict. The
+// planner may be nil.
+func (p *Planner) observeKnown() {
+	if p != nil {
+		p.judge.needsReplay = true
+	}
+}
+
 // observeStop judges a transaction that the guard has stopped. The planner may be nil.
 func (p *Planner) observeStop(s *sqlcontract.Session, tx objectstore.Hash) error {
 	if p == nil || p.judge.steps[tx] == nil {
@@ -115,7 +125,7 @@ func (p *Planner) observeStop(s *sqlcontract.Session, tx objectstore.Hash) error
 	j, e := &p.judge, p.judge.steps[tx]
 	stop := j.guard.Stopped[len(j.guard.Stopped)-1]
 	if e.class != action && !j.guard.Skip {
-		j.add(e, Finding{Kind: Misplaced, Text: "would have another meaning: " + stop.Cause, listed: e.class != imported})
+		j.add(e, Finding{Kind: Misplaced, Text: "would have another meaning: " + stop.Cause, listed: e.class != imported && !stop.byPlan})
 	}
 	j.needsReplay = true
 	return j.miss(s, e, sqlcontract.Receipt{Code: stop.Code})
@@ -145,8 +155,7 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 	case err != nil:
 		return err
 	case repeats && x.changesRows():
-		j.needsReplay = true
-		j.add(e, Finding{Kind: Twice, Text: "has arrived already, through a merge that restated it"})
+		j.addRepeated(e)
 	case len(x.troubled) > 0:
 		f := x.finding()
 		f.listed = e.class == adHoc
@@ -155,14 +164,29 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 	return j.arrive(s, e, x)
 }
 
+// addRepeated records that the target has the change of a step already, in another transaction. Restating skips such a step.
+func (j *judge) addRepeated(e *step) {
+	j.needsReplay = true
+	j.add(e, Finding{Kind: Twice, Text: "has arrived already, through a merge that restated it"})
+}
+
 // judgeExcluded judges a step that has failed.
 func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontract.Receipt) error {
 	conflicting := excludedOutcome(e.Pick, receipt).Conflicting()
+	if e.class == action {
+		return j.miss(s, e, receipt)
+	}
+	repeats, err := j.hasChangeOf(e.Pick)
 	switch {
+	case err != nil:
+		return err
+	case repeats && isRefusal(receipt.Code):
+		return nil
+	case repeats:
+		j.addRepeated(e)
+		return nil
 	case conflicting: // the plan has a finding about all of them, see compareWithSource
 		return nil
-	case e.class == action:
-		return j.miss(s, e, receipt)
 	}
 
 	if arrived, err := j.hasArrived(s, e); err != nil || arrived {
@@ -184,9 +208,6 @@ func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontra
 
 // hasArrived tells whether the target has all that an excluded step would bring.
 func (j *judge) hasArrived(s *sqlcontract.Session, e *step) (bool, error) {
-	if repeats, err := j.hasChangeOf(e.Pick); err != nil || repeats {
-		return repeats, err
-	}
 	if e.class != adHoc && e.class != imported {
 		return false, nil
 	}
@@ -285,7 +306,7 @@ func (j *judge) judgeUnit(u *unit) {
 	switch {
 	case u.repeatedBy != nil:
 		j.add(u.repeatedBy, Finding{Kind: Twice, Text: "would change values that have its result already", Rows: u.repeated, listed: !migrates})
-	case migrates && u.replacesRows != nil && !u.changesCode && u.missed == nil:
+	case u.classes[deployment] && u.replacesRows != nil && !u.changesCode && u.missed == nil:
 		j.add(u.replacesRows, Finding{Kind: Twice, Text: "belongs to a migration whose schema " + j.terms.Target + " has already"})
 	case u.missed != nil && u.changed != nil:
 		j.add(u.missed, Finding{Kind: Split, Text: "would be excluded, but the rest of its " + u.noun() + " would arrive", Receipt: u.missedBy})

@@ -14,6 +14,7 @@ import (
 
 // missedWork is what the steps that are missing on the target did on the source.
 type missedWork struct {
+	rows     map[string]bool      // the state keys of all rows that they changed
 	inserted map[string]*step     // by state key
 	keys     map[any][]missedKey  // the primary keys of the inserted rows that have one column, by their value
 	written  map[columnName]*step // the columns in which they changed cells
@@ -37,7 +38,7 @@ type reader struct {
 }
 
 func newMissedWork() missedWork {
-	return missedWork{inserted: map[string]*step{}, keys: map[any][]missedKey{}, written: map[columnName]*step{}, readers: map[string]reader{}}
+	return missedWork{rows: map[string]bool{}, inserted: map[string]*step{}, keys: map[any][]missedKey{}, written: map[columnName]*step{}, readers: map[string]reader{}}
 }
 
 // miss notes that the change of a step does not arrive.
@@ -119,6 +120,7 @@ const (
 
 func (m *missedWork) add(e *step, c sourceChange) {
 	table := aergosql.Fold(c.table.Name)
+	m.rows[string(c.key)] = true
 	for i := range c.table.Values {
 		if c.sets(i) {
 			m.written[c.columnName(i)] = e

@@ -2,6 +2,7 @@ package merge
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -130,30 +131,44 @@ func dropsOf(before, after *sqlcontract.Contract, migration *statement.Text, del
 // judgeDrop finds the unseen values that a drop loses. deleted has the rows of its table that the deploy deletes.
 func (j *judge) judgeDrop(s *sqlcontract.Session, e *step, d drop, migration *statement.Text, deleted map[string]bool) error {
 	var lost []Row
-	count := 0
-	err := j.target.eachUnseenRow(e.Block, d.contract, d.table.StoredAs(), func(row Row) error {
+	counted := map[string]bool{}
+	check := func(row Row, isCopy bool) error {
 		conflict, loses := j.lossIn(row, d, migration)
-		if !loses {
+		if !loses || counted[string(row.Key)] {
 			return nil
 		}
 		exists, err := s.HasRow(row.Key)
 		if err != nil || !exists && !deleted[string(row.Key)] { // an earlier step has deleted the row, and was judged for that
 			return err
 		}
-		if settled, err := j.target.isSettled(row.Key); err != nil || settled {
+		if settled, err := j.target.isSettled(row, conflict); err != nil || settled {
 			return err
 		}
-		if count++; len(lost) < listedRows {
+		if edited, err := j.target.isEdited(e.Block, false, row.Key); err != nil || !edited && !isCopy {
+			return err
+		}
+		if counted[string(row.Key)] = true; len(lost) < listedRows {
 			row.Conflicts = []Conflict{conflict}
 			lost = append(lost, row)
 		}
 		return nil
-	})
-	if err == nil && count > 0 {
-		text := fmt.Sprintf("would drop %s, but its author never saw the values that %s has in %s", d, j.terms.Target, aergosql.Plural(count, "row"))
+	}
+
+	if err := j.target.eachUnseenRow(e.Block, d.contract, d.table.StoredAs(), func(row Row) error { return check(row, false) }); err != nil {
+		return err
+	}
+	copies := j.copied[storedColumn{contract: d.contract, table: d.table.StoredAs()}]
+	for _, key := range slices.Sorted(maps.Keys(copies)) {
+		if err := check(copies[key].withLayout(d.table), true); err != nil {
+			return err
+		}
+	}
+
+	if len(counted) > 0 {
+		text := fmt.Sprintf("would drop %s, but its author never saw the values that %s has in %s", d, j.terms.Target, aergosql.Plural(len(counted), "row"))
 		j.add(e, Finding{Kind: Dropped, Text: text, Rows: lost})
 	}
-	return err
+	return nil
 }
 
 // lossIn tells whether a drop loses an unseen value of a row of the target's head.
@@ -167,7 +182,7 @@ func (j *judge) lossIn(row Row, d drop, migration *statement.Text) (conflict Con
 		i := cellOf(row.Table, *d.column)
 		return Conflict{Kind: KindCell, Column: i}, slices.Contains(unseen, i) && isLost(i)
 	}
-	isLostRow := row.Base == nil && !j.isCarried(row, WholeRow) && !migration.Mentions(row.Table.Name)
+	isLostRow := row.Base == nil && row.Ours != nil && !j.isCarried(row, WholeRow) && !migration.Mentions(row.Table.Name)
 	return Conflict{Kind: KindRow, Column: WholeRow}, isLostRow || slices.ContainsFunc(unseen, isLost)
 }
 
@@ -205,6 +220,55 @@ func (j *judge) addCarrier(name carrierName, rows []Row) {
 		j.carriers[name] = &carrier{}
 	}
 	j.carriers[name].rows = append(j.carriers[name].rows, rows...)
+
+	for _, row := range rows {
+		table := storedColumn{contract: row.Contract, table: row.Table.StoredAs()}
+		if j.copied[table] == nil {
+			j.copied[table] = map[string]Row{}
+		}
+		j.copied[table][string(row.Key)] = copiedCells(row, j.copied[table][string(row.Key)])
+	}
+}
+
+// copiedCells returns the row that a carrier has written, as a change from Base to Ours in the cells that are not as on the source. earlier is
+// the result for the same row after an earlier carrier, or empty.
+func copiedCells(written, earlier Row) Row {
+	row := Row{Key: written.Key, Contract: written.Contract, Table: written.Table, Ours: written.Merged}
+	if written.Ours == nil || written.Merged == nil {
+		row.Base = written.Theirs // nil if the source did not insert it
+		return row
+	}
+
+	row.Base = slices.Clone(written.Merged)
+	for i, cell := range written.Merged {
+		isOwn := written.Base == nil || written.Theirs == nil || !equalCell(written.Theirs[i], cell)
+		if isOwn && !equalCell(written.Ours[i], cell) {
+			row.Base[i] = nil
+		}
+	}
+	if earlier.Table != nil {
+		for _, i := range unseenCells(earlier.withLayout(row.Table)) {
+			row.Base[i] = nil
+		}
+	}
+	return row
+}
+
+// withLayout returns Base and Ours of a row in the columns of a later version of its table.
+func (r Row) withLayout(t *sqlcontract.Table) Row {
+	place := func(cells []any) []any {
+		if cells == nil {
+			return nil
+		}
+		placed := make([]any, len(t.Values))
+		for i, at := range t.Values {
+			if from := cellOf(r.Table, t.Columns[at]); from >= 0 {
+				placed[i] = cells[from]
+			}
+		}
+		return placed
+	}
+	return Row{Key: r.Key, Contract: r.Contract, Table: t, Base: place(r.Base), Ours: place(r.Ours)}
 }
 
 // isCarried tells whether an earlier step has copied a cell of a row, or with WholeRow the row. Such a step reads the column, and has either

@@ -19,10 +19,11 @@ type ownWork struct {
 	guard  *Guard
 	source objectstore.Hash
 
-	statements map[string]bool                     // the texts of its ad-hoc statements; nil until they are read
-	copies     map[storedColumn][]storedColumn     // the columns into which it has copied a column
-	bases      map[objectstore.Hash][2]*prolly.Map // the last result of states
-	settled    map[string]bool                     // see Past.Settled; nil until it is read
+	statements map[string]bool                            // the texts of its ad-hoc statements; nil until they are read
+	copies     map[storedColumn][]storedColumn            // the columns into which it has copied a column
+	bases      map[objectstore.Hash][2]*prolly.Map        // the last result of states
+	writes     map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
+	settled    settledRows                                // nil until it is read
 }
 
 // storedColumn identifies a column by the names that no rename changes.
@@ -158,15 +159,7 @@ func (w *ownWork) seenRow(block objectstore.Hash, row Row) ([]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	table, err := w.past.tableIn(seen.Root(), row.Contract, row.Table.StoredAs())
-	if table == nil {
-		return nil, err
-	}
-	value, _, err := seen.Get(row.Key)
-	if err != nil {
-		return nil, ignoreUnreadable(asUnreadable(err))
-	}
-	cells, err := cellsIn(row.Table, table, value)
+	cells, err := w.rowIn(seen, row)
 	return cells, ignoreUnreadable(err)
 }
 
@@ -236,27 +229,4 @@ func ignoreUnreadable(err error) error {
 		return nil
 	}
 	return err
-}
-
-// isSettled tells whether somebody on the source has chosen for a row, and has then seen it as the target still has it.
-func (w *ownWork) isSettled(key []byte) (bool, error) {
-	if w.settled == nil {
-		var err error
-		if w.settled, err = w.past.Settled(w.source); err != nil {
-			return false, err
-		}
-	}
-	if !w.settled[string(key)] {
-		return false, nil
-	}
-	seen, head, err := w.states(w.source)
-	if err != nil {
-		return false, err
-	}
-	then, _, err := seen.Get(key)
-	if err != nil {
-		return false, err
-	}
-	now, _, err := head.Get(key)
-	return bytes.Equal(then, now), err
 }

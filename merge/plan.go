@@ -58,6 +58,8 @@ type Planner struct {
 	terms Terms
 	past  *Past
 	judge judge
+
+	hasRestored bool // restating has kept the choices of the source
 }
 
 // NewPlanner returns a planner that watches the next call of Automatic, Picks or Consistent with past. It reads the source through
@@ -93,11 +95,11 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 		d.Ways = []Way{Replay}
 	case p.terms.OnlyReplay || p.judge.guard.Skip || !s.MergesSchemas(): // the way is fixed, or engine 1 has no other
 	case departure != nil:
-		d.Ways = p.waysToRowsOfSource(*departure, len(losses) > 0)
+		d.Ways, err = p.waysToRowsOfSource(*departure, len(losses) > 0)
 	case len(losses) > 0:
 		d.Ways = p.waysWithoutLoss()
 	}
-	return d, nil
+	return d, err
 }
 
 // waysWithoutLoss returns the ways to bring edits whose replay would lose data. A merge by cell comes first, because it makes one block
@@ -111,24 +113,35 @@ func (p *Planner) waysWithoutLoss() []Way {
 }
 
 // waysToRowsOfSource returns the ways to go on if a replay does not give rows that the source shows. A merge by cell brings exactly these rows.
-func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) []Way {
-	canRestate := hasLosses || departure.Kind == Unfit && !p.judge.hasTracked
+func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, error) {
+	j := &p.judge
 	isPick := p.terms.Source.IsZero()
-	needsReplay := hasLosses || p.judge.backfills || p.terms.Careful && p.judge.needsReplay
+	canRestate := hasLosses || departure.Kind == Unfit && !j.hasTracked
+	needsReplay := hasLosses || j.backfills || p.terms.Careful && j.needsReplay
+
+	if departure.Kind == Undone && !j.hasTracked {
+		follows, err := j.target.followsChoices()
+		if err != nil {
+			return nil, err
+		}
+		if follows && (needsReplay && len(j.steps) > 0 || j.target.settled.byRestating()) {
+			return []Way{Restate}, nil
+		}
+	}
 
 	switch {
 	case departure.Kind == Refused: // no other way may get round the refusal
-		return nil
+		return nil, nil
 	case isPick && !canRestate:
-		return nil
-	case isPick, departure.Kind == Unfit && needsReplay && !p.judge.hasTracked:
-		return []Way{Restate}
+		return nil, nil
+	case isPick, departure.Kind == Unfit && needsReplay && !j.hasTracked:
+		return []Way{Restate}, nil
 	case canRestate:
-		return []Way{ByCell, Restate}
+		return []Way{ByCell, Restate}, nil
 	case departure.onlyTimes():
-		return []Way{ByCell, Replay}
+		return []Way{ByCell, Replay}, nil
 	}
-	return []Way{ByCell}
+	return []Way{ByCell}, nil
 }
 
 // DecideByCell returns the findings that forbid a merge by cell, after Consistent has computed it in s.

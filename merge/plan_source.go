@@ -1,7 +1,6 @@
 package merge
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -57,7 +56,7 @@ func (p *Planner) compareWithSource(s *sqlcontract.Session, part objectstore.Has
 
 // compareRows compares the rows after a replay with those of the source, as far as they must be equal.
 func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outcomes []Outcome) (*Finding, error) {
-	settled, err := p.past.Settled(source.ID)
+	settled, err := p.settledKeys(source.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +83,7 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 		return nil, err
 	}
 	if lost := among(rows, erased); len(lost) > 0 {
-		return &Finding{Kind: Undone, Text: "calls of the source cannot run again, because their arguments were erased", Differences: lost}, nil
+		return &Finding{Kind: Erased, Text: "calls of the source cannot run again, because their arguments were erased", Differences: lost}, nil
 	}
 	if undone := among(rows, settled); len(undone) > 0 {
 		return &Finding{Kind: Undone, Text: "conflicts were settled on the source, and a replay would undo that", Differences: undone}, nil
@@ -99,6 +98,22 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 		departure.Kind = Refused
 	}
 	return departure, nil
+}
+
+// settledKeys returns the state keys of the rows for which somebody has chosen on the source, up to the block part.
+func (p *Planner) settledKeys(part objectstore.Hash) (map[string]bool, error) {
+	if p.hasRestored {
+		return nil, nil
+	}
+	if part != p.terms.Source {
+		return p.past.Settled(part)
+	}
+	settled, err := p.judge.target.settledOnSource()
+	keys := make(map[string]bool, len(settled))
+	for key := range settled {
+		keys[key] = true
+	}
+	return keys, err
 }
 
 // runsInOrderOfSource tells whether the source simply continues from the head of the target, without a merge by cell.
@@ -116,7 +131,7 @@ func (p *Planner) tolerates(s *sqlcontract.Session, departure Finding, outcomes 
 	if departure.onlyTimes() && !hasOtherWay {
 		return true
 	}
-	listsTheCause := departure.Kind != Undone && len(departure.Differences) > 0 && slices.ContainsFunc(outcomes, Outcome.excluded)
+	listsTheCause := departure.Kind != Undone && departure.Kind != Erased && len(departure.Differences) > 0 && slices.ContainsFunc(outcomes, Outcome.excluded)
 	return p.terms.FirstRelease && listsTheCause
 }
 
@@ -146,35 +161,6 @@ func (o Outcome) excluded() bool { return o.Code == branch.Excluded }
 // among selects the rows with some state keys.
 func among(rows []Difference, keys map[string]bool) []Difference {
 	return slices.DeleteFunc(slices.Clone(rows), func(d Difference) bool { return !keys[string(d.Key)] })
-}
-
-// addSettled adds the state keys of the rows whose conflicts somebody has settled by restating the edits of a picked block.
-func (p *Past) addSettled(keys map[string]bool, b branch.Block, record branch.MergeRecord) error {
-	receipts, err := p.restatedIn(b, record)
-	if err != nil {
-		return err
-	}
-	rows := sourceRows{Past: p}
-	for _, v := range record.Verdicts {
-		if receipts[v.Transaction] != restatedWithChoicesText {
-			continue
-		}
-		if whole, err := p.History.Whole(v.Block); err != nil {
-			return err
-		} else if !whole { // a rebase has left the block behind
-			continue
-		}
-		e, err := p.find(v.Block, v.Transaction)
-		if err != nil {
-			return err
-		}
-		changes, err := rows.of(v.Block, e.position)
-		if err != nil {
-			return err
-		}
-		maps.Copy(keys, keysOf(changes))
-	}
-	return nil
 }
 
 func keysOf(changes []sqlcontract.RowChange) map[string]bool {

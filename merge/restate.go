@@ -52,10 +52,12 @@ func (s ScriptStep) IsExcluded() bool { return s.exclusion != "" }
 func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restating) (Script, error) {
 	s.LiftLimits()
 	steps, err := p.judge.prepare(in.Picks, nil)
-	if err != nil || len(steps) == 0 {
+	if err != nil {
 		return Script{}, err
 	}
-	p.judge.guard.expect(in.Picks[len(in.Picks)-1].Block)
+	if len(steps) > 0 {
+		p.judge.guard.expect(in.Picks[len(in.Picks)-1].Block)
+	}
 
 	r := newRestater(&p.judge, s, in)
 	for _, e := range steps {
@@ -67,11 +69,18 @@ func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restat
 		}
 	}
 
+	isMerge := !p.terms.Source.IsZero()
+	if isMerge {
+		if p.hasRestored, err = r.restoreChoices(); err != nil {
+			return Script{}, err
+		}
+	}
+
 	script := r.script
 	if script.Findings, script.Listed, err = r.conclude(); err != nil || len(script.Findings) > 0 {
 		return script, err
 	}
-	if isMerge := !p.terms.Source.IsZero(); isMerge && !r.departs {
+	if isMerge && !r.departs {
 		departure, err := p.compareWithSource(s, p.terms.Source, script.Outcomes)
 		if err != nil {
 			return script, err
@@ -175,7 +184,7 @@ func (r *restater) try(e *step) (o Outcome, held []sqlcontract.RowChange, err er
 		return o, nil, err
 	}
 	isDecided := r.redirects(there) || r.concerns(there)
-	mayDiffer := e.class == signedRows || e.class == adHoc && !r.terms.Careful
+	mayDiffer := e.class == adHoc && !r.terms.Careful
 
 	o, err = r.run(e, func(written []sqlcontract.RowChange) string {
 		if held = onlyChanged(written); !isDecided && (mayDiffer || sameChanges(there, held)) {

@@ -103,9 +103,27 @@ func (r *restater) withColumns(v sqlcontract.ContractVersion, before, after *sql
 	if err != nil {
 		return "", false, err
 	}
-	for _, name := range tables {
+	was, wanted := importactions.In(before.Source), importactions.In(after.Source)
+	for _, t := range after.Tables {
+		table := altered.TableStoredAs(t.StoredAs())
+		generated := importactions.Table{Name: t.Name}
+		load, remove := generated.ActionName("load"), generated.ActionName("remove")
+		if was[load].Text == wanted[load].Text && was[remove].Text == wanted[remove].Text && !slices.Contains(tables, t.StoredAs()) {
+			continue
+		}
+		if table == nil {
+			return "", false, nil
+		}
+
+		generated = actionTable(table)
+		present, fresh := importactions.In(source), importactions.In(generated.Actions(true))
+		for _, name := range []string{load, remove} {
+			if wanted[name].Text != "" && present[name].Text == "" && fresh[name].Text != "" {
+				source += "\n" + fresh[name].Text + ";\n"
+			}
+		}
 		var edited bool
-		if source, edited = importactions.In(source).Refresh(source, actionTable(altered.TableStoredAs(name))); edited {
+		if source, edited = importactions.In(source).Refresh(source, generated); edited {
 			return "", false, nil
 		}
 	}
@@ -143,7 +161,7 @@ func columnChanges(c, before, after *sqlcontract.Contract) (statements, tables [
 			}
 		}
 	}
-	return statements, tables, len(tables) > 0
+	return statements, tables, true
 }
 
 func actionTable(t *sqlcontract.Table) importactions.Table {

@@ -150,9 +150,11 @@ func (r *restater) request(e *step, kind sqlcontract.TransactionKind, action str
 	q := sqlcontract.Request{
 		Kind: kind, Ledger: r.in.Ledger, Branch: r.in.Branch, Contract: e.contract(), Action: action, Args: args,
 		Account: r.in.Signer, GasLimit: sqlcontract.MaxGas, Message: e.header.Message(),
-		Created:  time.UnixMilli(created), // now() keeps its value
-		Expiry:   time.UnixMilli(r.s.Time()).Add(sqlcontract.DefaultLife),
-		Restates: &sqlcontract.Original{Transaction: e.id, Account: account, Created: created},
+		Created: time.UnixMilli(created), // now() keeps its value
+		Expiry:  time.UnixMilli(r.s.Time()).Add(sqlcontract.DefaultLife),
+	}
+	if !e.id.IsZero() {
+		q.Restates = &sqlcontract.Original{Transaction: e.id, Account: account, Created: created}
 	}
 	if q.Account == "" {
 		q.Account = owner

@@ -121,6 +121,9 @@ func (p *Past) hasChangeOf(edit Pick) (bool, error) {
 	if err != nil || len(list) > 0 || !restates {
 		return len(list) > 0, err
 	}
+	if corrects, err := p.countsAt(original.Transaction, edit.Block); err != nil || corrects { // see restoreChoices
+		return false, err
+	}
 	if counts, err := p.Counts(original.Transaction); err != nil || counts {
 		return counts, err
 	}

@@ -175,9 +175,14 @@ func (g *Guard) reusedKey(c *checkedCall, refers map[string]bool) (string, error
 		if !u.existed && !g.senderInserted(c, table, key) {
 			continue
 		}
-		if generated, err := generatedNumber(c.versions, *u.inserted, c.Arguments()); err != nil {
+		generated, err := generatedNumber(c.versions, *u.inserted, c.Arguments())
+		if err == nil && !generated && g.isReused != nil && mayBeEdit(c.Header()) {
+			c.reusesChosenKey, err = g.isReused(c.from.block, []byte(key))
+		}
+		if err != nil {
 			return "", err
-		} else if generated {
+		}
+		if generated || c.reusesChosenKey {
 			return fmt.Sprintf("it refers to the row of %s with the key %s, but here that row was deleted, and call %s has given the key to a new row",
 				table, keyText(cells), u.inserted.row.By.Short()), nil
 		}

@@ -58,8 +58,9 @@ func (e *step) origin() (objectstore.Account, int64) {
 
 // A unit has the steps of one SQL transaction or one import, which merge together or not at all. Any other step is a unit by itself.
 type unit struct {
-	steps   []*step
-	classes [deployment + 1]bool // of the steps
+	steps      []*step
+	classes    [deployment + 1]bool // of the steps
+	isRecorded bool                 // a migration tool notes in it that it has run
 
 	// What the replay has done with the unit:
 	changed      *step // the first step that has changed something
@@ -73,9 +74,9 @@ type unit struct {
 
 func (u *unit) imports() bool { return u.classes[imported] }
 
-// migrates tells whether the unit is a SQL transaction that changes both the schema and rows.
+// migrates tells whether the unit is a SQL transaction that changes both the schema and rows, or the transaction of a migration tool.
 func (u *unit) migrates() bool {
-	return u.classes[deployment] && (u.classes[adHoc] || u.classes[signedRows])
+	return u.isRecorded || u.classes[deployment] && (u.classes[adHoc] || u.classes[signedRows])
 }
 
 func (u *unit) picks() []Pick { return slicesx.Map(u.steps, func(e *step) Pick { return e.Pick }) }
@@ -124,6 +125,7 @@ func (j *judge) stepsOf(picks []Pick, positions []int) ([]*step, error) {
 			}
 		}
 		e.unit.steps, e.unit.classes[e.class] = append(e.unit.steps, e), true
+		e.unit.isRecorded = e.unit.isRecorded || e.class == adHoc && j.textOf(e).RecordsMigration()
 	}
 	return steps, nil
 }

@@ -43,8 +43,12 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 		return merge.Terms{}, err
 	}
 	isOwn := !o.requested && !o.forReview // the requests and approvals of others must not depend on the mode
+	target := string(d.record.Name)
+	if d.restarts || o.rebases {
+		target = "the upstream"
+	}
 	return merge.Terms{
-		Target: string(d.record.Name), Source: source, Contained: o.contained,
+		Target: target, Source: source, Contained: o.contained,
 		Careful: o.Careful || careful, AllowChanged: d.r.allowChanged, AllOrNothing: o.AllOrNothing, OnlyReplay: o.Strict || o.requested,
 		Restart: d.restarts || o.rebases, Update: o.Update && d.restarts, UnitChoices: len(o.resolved.units) > 0, FirstRelease: firstRelease && isOwn,
 	}, nil

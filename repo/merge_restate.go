@@ -170,10 +170,10 @@ func (r *Repository) runScript(ctx context.Context, by signer, script merge.Scri
 		// A restated edit must be in effect before the next transaction runs.
 		end := slices.IndexFunc(steps, func(s merge.ScriptStep) bool { return len(s.Requests) > 0 })
 		if end < 0 {
-			end = len(steps)
+			end = len(steps) - 1
 		}
-		var requests []sqlcontract.Request
-		for ; end < len(steps) && steps[end].IsExcluded(); end++ {
+		requests := slices.Clone(steps[end].Requests)
+		for end++; end < len(steps) && steps[end].IsExcluded(); end++ {
 			requests = append(requests, steps[end].Requests...)
 		}
 

@@ -230,7 +230,7 @@ func (r *Repository) waysOn(kind merge.FindingKind, by signer, source objectstor
 	if (byCell == nil || fault.Is(byCell, fault.ExcludedCallsLost)) && audit.GuardKind(known, branch.Consistent) == nil && !by.restarts {
 		ways = append(ways, fmt.Sprintf("To take the rows of the source: aergo merge %s --into %s --consistent", source.Short(), by.record.Name))
 	}
-	rebaseIsRefusedToo := kind == merge.Unfit || kind == merge.Undone && !canRestart
+	rebaseIsRefusedToo := kind == merge.Unfit || (kind == merge.Undone || kind == merge.Erased) && !canRestart
 	switch {
 	case by.restarts, rebaseIsRefusedToo:
 	case known.Fixed() || by.record.Name == branch.Main:

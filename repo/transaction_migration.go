@@ -12,19 +12,13 @@ import (
 // must not require that they change as many rows as before. That is safe as long as the client has seen no stored row, because no
 // value in the statements can then be out of date.
 
-// migrationTables are the tables into which common tools insert a row for each migration, in its transaction.
-var migrationTables = []string{
-	"__drizzle_migrations", "django_migrations", "doctrine_migration_versions", "flyway_schema_history", "goose_db_version",
-	"knex_migrations", "kysely_migration", "migrations", "schema_migrations", "sequelizemeta",
-}
-
 // noteWrite records what a write and its result tell about the transaction.
 func (t *Transaction) noteWrite(s statement, answer sqlcontract.Answer) {
 	returnsRows := len(answer.Columns) > 0
 	table, plain := s.plainInsert()
 	t.reads = t.reads || returnsRows
 	t.sawRows = t.sawRows || returnsRows && !plain
-	t.recordsMigration = t.recordsMigration || plain && slices.Contains(migrationTables, table)
+	t.recordsMigration = t.recordsMigration || plain && sqltext.IsMigrationTable(table)
 }
 
 // plainInsert returns the table of an INSERT that reads no stored row. Its RETURNING can show only the given values, the defaults

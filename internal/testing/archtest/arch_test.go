@@ -73,7 +73,7 @@ var allowed = map[string]string{
 	"sqlcontract":                   "internal/base/goarg sqlcontract/txformat internal/engine/rowproof internal/engine/evm internal/engine/function internal/engine/wasm internal/bft/lightclient internal/base/prolly objectstore internal/base/sign internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite internal/base/wire internal/engine/sqltype internal/engine/sqlvalue internal/engine/plaindb internal/engine/rowset internal/engine/pgvalue internal/engine/sqltext internal/engine/affinity",
 	"sqlcontract/txformat":          "internal/base/sign internal/base/wire objectstore/object",
 	"merge":                         "merge/internal/statement internal/engine/importactions internal/engine/rowset internal/engine/aergosql internal/engine/pgvalue internal/engine/sqltext internal/engine/sqlvalue sqlcontract branch internal/base/prolly objectstore internal/base/wire internal/engine/plaindb",
-	"merge/internal/statement":      "internal/engine/aergosql",
+	"merge/internal/statement":      "internal/engine/aergosql internal/engine/sqltext",
 	"states":                        "sqlcontract branch internal/base/prolly objectstore",
 	"keys":                          "objectstore internal/base/sign",
 	"ledger":                        "states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue internal/engine/rowset internal/engine/rowproof",

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
 
 // Text describes one or more SQL statements. All names are in small letters.
@@ -25,6 +26,7 @@ type Text struct {
 	values   map[string]bool
 	assigned map[string]bool
 	computed map[string]bool
+	singles  bool // a statement names rows: by its VALUES, or by a condition with = or IN
 }
 
 // A Copy fills a column with the unchanged values of another column, in all rows.
@@ -63,6 +65,14 @@ func (t *Text) CopiesValues() bool {
 		}
 	}
 	return false
+}
+
+// Sweeps tells whether the statements treat all rows of their tables alike, as a backfill does, and name no single rows.
+func (t *Text) Sweeps() bool { return len(t.Targets) > 0 && !t.singles && !t.Calls }
+
+// RecordsMigration tells whether a statement writes the table in which a migration tool lists what it has run.
+func (t *Text) RecordsMigration() bool {
+	return slices.ContainsFunc(t.Targets, sqltext.IsMigrationTable)
 }
 
 // Assigns tells whether a SET gives a column a value that does not depend on its old value.
@@ -104,7 +114,13 @@ func (t *Text) read(s words) {
 		t.Queries = true
 	}
 
-	switch s = s[:returning]; s[0].text {
+	s = s[:returning]
+	isBookkeeping := s.is(1, "into") && sqltext.IsMigrationTable(s.at(2))
+	if !isBookkeeping && !s.is(0, "select") && s.namesRows() {
+		t.singles = true
+	}
+
+	switch s[0].text {
 	case "insert", "replace":
 		t.readInsert(s[s.find("into"):])
 	case "update":

@@ -98,3 +98,11 @@ func (s words) insertSelect() (columns []string, values []words, from string, ok
 	from, ok = s[source+1:].column()
 	return columns, values, from, ok && len(columns) == len(values)
 }
+
+// namesRows tells whether a statement has VALUES, or a condition that compares with = or IN.
+func (s words) namesRows() bool {
+	if s.find("values") < len(s) {
+		return true
+	}
+	return slices.ContainsFunc(s[s.find("where"):], func(w word) bool { return !w.quoted && (w.text == "=" || w.text == "==" || w.text == "in") })
+}

@@ -1,0 +1,261 @@
+package merge
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// If the source has merged the target, somebody may have resolved conflicts there. A replay knows nothing of these choices. So the plan
+// does not ask again, as long as the target has not changed such a cell since, and in the end it gives the cell the source's value.
+
+// settledRows has the rows for which somebody on the source has chosen, by state key.
+type settledRows map[string]settledBy
+
+type settledBy struct {
+	transaction objectstore.Hash // the restated edit; zero for a merge by cell
+}
+
+// byRestating tells whether one of the choices was made for a restated edit.
+func (rows settledRows) byRestating() bool {
+	for _, by := range rows {
+		if !by.transaction.IsZero() {
+			return true
+		}
+	}
+	return false
+}
+
+// settledOnSource reads the choices of the merges that the source has and the target lacks.
+func (w *ownWork) settledOnSource() (settledRows, error) {
+	if w.settled != nil {
+		return w.settled, nil
+	}
+	byCell, err := w.past.Settled(w.source)
+	if err != nil {
+		return nil, err
+	}
+	settled := settledRows{}
+	err = w.past.eachMerge(w.source, w.past.Target, func(b branch.Block, record branch.MergeRecord) error {
+		return w.past.addRestatedWithChoices(settled, b, record)
+	})
+	for key := range byCell {
+		settled[key] = settledBy{}
+	}
+	w.settled = settled
+	return settled, err
+}
+
+// addRestatedWithChoices adds the rows of the target's edits that a picked block has restated with choices.
+func (p *Past) addRestatedWithChoices(settled settledRows, b branch.Block, record branch.MergeRecord) error {
+	texts, err := p.restatedIn(b, record)
+	if err != nil {
+		return err
+	}
+	rows := sourceRows{Past: p}
+	for _, v := range record.Verdicts {
+		if texts[v.Transaction] != restatedWithChoicesText {
+			continue
+		}
+		block, position, err := p.Execution(v.Transaction)
+		if err != nil {
+			return err
+		}
+		if block.IsZero() { // it is an edit of another branch
+			continue
+		}
+		changes, err := rows.of(block, position)
+		if err != nil {
+			return err
+		}
+		for _, c := range onlyData(changes) {
+			settled[string(c.Key)] = settledBy{v.Transaction}
+		}
+	}
+	return nil
+}
+
+// isSettled tells whether somebody on the source has chosen for a conflict, and the target still has the value that they saw.
+func (w *ownWork) isSettled(row Row, c Conflict) (bool, error) {
+	settled, err := w.settledOnSource()
+	if _, ok := settled[string(row.Key)]; !ok {
+		return false, err
+	}
+	seen, present, err := w.seenAndPresent(row)
+	if err != nil {
+		return false, ignoreUnreadable(err)
+	}
+	if c.Column == WholeRow || seen == nil || present == nil {
+		return sameRow(seen, present), nil
+	}
+	return equalCell(seen[c.Column], present[c.Column]), nil
+}
+
+// seenAndPresent returns a row of the target as the source last saw it and as the head has it, in the columns of row.Table.
+func (w *ownWork) seenAndPresent(row Row) (seen, present []any, err error) {
+	base, head, err := w.states(w.source)
+	if err != nil {
+		return nil, nil, err
+	}
+	if seen, err = w.rowIn(base, row); err != nil {
+		return nil, nil, err
+	}
+	present, err = w.rowIn(head, row)
+	return seen, present, err
+}
+
+// rowIn returns a row of a state in the columns of row.Table, or nil.
+func (w *ownWork) rowIn(state *prolly.Map, row Row) ([]any, error) {
+	table, err := w.past.tableIn(state.Root(), row.Contract, row.Table.StoredAs())
+	if table == nil {
+		return nil, err
+	}
+	value, _, err := state.Get(row.Key)
+	if err != nil {
+		return nil, asUnreadable(err)
+	}
+	return cellsIn(row.Table, table, value)
+}
+
+// followsChoices tells whether restating can keep all choices of the source. It cannot where the target has changed a row again that a merge by
+// cell has settled, because the chosen value may be in no transaction.
+func (w *ownWork) followsChoices() (bool, error) {
+	settled, err := w.settledOnSource()
+	if err != nil || len(settled) == 0 {
+		return false, err
+	}
+	base, head, err := w.states(w.source)
+	if err != nil {
+		return false, err
+	}
+	for key, by := range settled {
+		seen, _, err := base.Get([]byte(key))
+		if err != nil {
+			return false, ignoreUnreadable(asUnreadable(err))
+		}
+		present, _, err := head.Get([]byte(key))
+		if err != nil {
+			return false, ignoreUnreadable(asUnreadable(err))
+		}
+		if by.transaction.IsZero() && !bytes.Equal(seen, present) {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+// withoutSettled takes the source's side in the conflicts of a row that somebody has settled there.
+func (j *judge) withoutSettled(row Row) (Row, error) {
+	var open []Conflict
+	for _, c := range row.Conflicts {
+		settled, err := j.target.isSettled(row, c)
+		if err != nil {
+			return row, err
+		}
+		if settled {
+			applyChoice(&row, c, Choice{Take: Theirs})
+		} else {
+			open = append(open, c)
+		}
+	}
+	row.Conflicts = open
+	return row, nil
+}
+
+// restoreChoices gives the settled rows the values of the source, after the last step. kept is false if that is impossible.
+func (r *restater) restoreChoices() (kept bool, err error) {
+	settled, err := r.target.settledOnSource()
+	if err != nil || len(settled) == 0 {
+		return true, err
+	}
+	byContract := map[string]*effect{}
+	for _, key := range slices.Sorted(maps.Keys(settled)) {
+		row, err := r.settledRow([]byte(key))
+		if err != nil {
+			return false, ignoreUnreadable(err)
+		}
+		if row.Table == nil || sameRow(row.Merged, row.Ours) || r.choices[key] != nil {
+			continue
+		}
+		if r.missed.rows[key] || len(r.script.Steps) == 0 { // the source's value contains a change that has not arrived
+			return false, nil
+		}
+		if byContract[row.Contract] == nil {
+			byContract[row.Contract] = &effect{}
+		}
+		byContract[row.Contract].rows = append(byContract[row.Contract].rows, row)
+	}
+
+	for _, contract := range slices.Sorted(maps.Keys(byContract)) {
+		x := byContract[contract]
+		if kept, err := r.restore(contract, x, settled[string(x.rows[0].Key)]); err != nil || !kept {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// settledRow returns a row of the session, with the source's value in Merged for each cell that the target has not changed since.
+func (r *restater) settledRow(key []byte) (Row, error) {
+	contract, name, _, err := sqlcontract.RowKey(key)
+	if err != nil {
+		return Row{}, err
+	}
+	row := Row{Key: key, Contract: contract}
+	if row.Table, err = tableOf(r.s)(contract, name); row.Table == nil {
+		return row, err
+	}
+	if row.stored, err = r.s.Row(key); err != nil {
+		return row, asUnreadable(err)
+	}
+	if row.Ours, err = decodeCells(row.Table, row.stored); err != nil {
+		return row, err
+	}
+
+	source, err := r.History.Read(r.terms.Source)
+	if err != nil {
+		return row, err
+	}
+	if row.Theirs, err = r.target.rowIn(prolly.Load(prolly.Shared(r.Engine), source.State), row); err != nil {
+		return row, err
+	}
+	seen, present, err := r.target.seenAndPresent(row)
+	if err != nil {
+		return row, err
+	}
+
+	row.Merged = slices.Clone(row.Ours)
+	if sameRow(seen, present) && (row.Ours == nil || row.Theirs == nil) {
+		row.Merged = row.Theirs
+	} else if row.Ours != nil && row.Theirs != nil && (seen == nil) == (present == nil) {
+		for i := range row.Merged {
+			if seen == nil || equalCell(seen[i], present[i]) {
+				row.Merged[i] = row.Theirs[i]
+			}
+		}
+	}
+	return row, nil
+}
+
+// restore makes the changes of settled rows in one contract, and adds them to the last step of the script.
+func (r *restater) restore(contract string, x *effect, by settledBy) (bool, error) {
+	changes, err := mergedChanges(x)
+	if err != nil {
+		return false, err
+	}
+	last := len(r.script.Steps) - 1
+	e := &step{Pick: r.script.Steps[last].Pick, id: by.transaction, class: signedRows, position: unknownPosition}
+	e.header.Contract, e.header.Created = contract, r.s.Time()
+	requests, made, failure, err := r.runChanges(e, changes)
+	if err != nil || failure.Code != "" {
+		return false, err
+	}
+	r.script.Steps[last].Requests = append(r.script.Steps[last].Requests, requests...)
+	r.script.Outcomes[last].Changes = slices.Concat(r.script.Outcomes[last].Changes, made)
+	return true, nil
+}

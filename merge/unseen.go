@@ -1,0 +1,138 @@
+package merge
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/merge/internal/statement"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Two versions of a row do not tell an update from a reused key, or an edit from a conversion of all rows. The change lists of the target's
+// blocks do. This file reads them for the few rows in which the sides differ.
+
+// A rowWrite is the change of a row by a transaction of the target.
+type rowWrite struct {
+	sqlcontract.RowChange
+	*rowWriter
+}
+
+type rowWriter struct {
+	id     objectstore.Hash
+	header sqlcontract.Header
+	text   *statement.Text // nil until it is needed
+}
+
+// unseenWrites returns the changes of a row on the target that the author of a block has not seen, newest first.
+func (w *ownWork) unseenWrites(block objectstore.Hash, key []byte) ([]rowWrite, error) {
+	var writes []rowWrite
+	err := w.past.History.Changed(w.guard.sources.Scan, w.past.Target, key, false, func(b branch.Block) (bool, error) {
+		if seen, err := w.past.History.IsAncestor(b.ID, block); err != nil || seen {
+			return false, err
+		}
+		inBlock, err := w.writesIn(b)
+		if err != nil {
+			return false, err
+		}
+		for _, write := range slices.Backward(inBlock[string(key)]) {
+			known, err := w.isKnownAt(block, write.rowWriter)
+			if err != nil {
+				return false, err
+			}
+			if !known {
+				writes = append(writes, write)
+			}
+		}
+		return true, nil
+	})
+	return writes, lacking(err)
+}
+
+// isKnownAt tells whether a block has the effect of a transaction of the target, as after a cherry-pick.
+func (w *ownWork) isKnownAt(block objectstore.Hash, by *rowWriter) (bool, error) {
+	id := by.id
+	if original, ok := by.header.Restates(); ok {
+		id = original.Transaction
+	}
+	return w.past.countsAt(id, block)
+}
+
+// writesIn returns the changes of a block of the target, by state key.
+func (w *ownWork) writesIn(b branch.Block) (map[string][]rowWrite, error) {
+	if writes, known := w.writes[b.ID]; known {
+		return writes, nil
+	}
+	entries, err := readBlock(w.past.History, b)
+	if err != nil {
+		return nil, err
+	}
+	rows, writes := sourceRows{Past: w.past}, map[string][]rowWrite{}
+	for position, entry := range entries {
+		changes, err := rows.of(b.ID, position)
+		if err != nil {
+			return nil, err
+		}
+		by := &rowWriter{id: entry.Transaction.ID()}
+		if by.header, err = sqlcontract.DecodeHeader(entry.Transaction.Data); err != nil {
+			return nil, err
+		}
+		for _, c := range changes {
+			writes[string(c.Key)] = append(writes[string(c.Key)], rowWrite{c, by})
+		}
+	}
+	if w.writes == nil {
+		w.writes = map[objectstore.Hash]map[string][]rowWrite{}
+	}
+	w.writes[b.ID] = writes
+	return writes, nil
+}
+
+// isReused tells whether the target has deleted a row that the author of a block knew, and has given its key to another row.
+func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
+	writes, err := w.unseenWrites(block, key)
+	if err != nil {
+		return false, err
+	}
+	var inserted []byte
+	for _, write := range writes {
+		_, restates := write.header.Restates()
+		restores := restates || write.header.Kind == sqlcontract.KindPatch
+		switch {
+		case len(write.Old) == 0 && !restores:
+			inserted = write.New
+		case len(write.New) == 0 && inserted != nil && !bytes.Equal(write.Old, inserted):
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// isEdited tells whether somebody on the target has changed one of some rows, and the author of a block has not seen that. A deploy is no
+// such change. With exceptSweeps, neither is a statement that converts all rows of its table.
+func (w *ownWork) isEdited(block objectstore.Hash, exceptSweeps bool, keys ...[]byte) (bool, error) {
+	for _, key := range keys {
+		writes, err := w.unseenWrites(block, key)
+		if err != nil {
+			return false, err
+		}
+		for _, write := range writes {
+			if write.header.Kind != sqlcontract.KindDeploy && !(exceptSweeps && write.sweeps()) {
+				return true, nil
+			}
+		}
+	}
+	return false, nil
+}
+
+// sweeps tells whether a transaction has only statements that treat all rows alike.
+func (by *rowWriter) sweeps() bool {
+	if !sqlcontract.IsTyped(by.header.Action) || by.header.HasRowChanges() {
+		return false
+	}
+	if by.text == nil {
+		by.text = statement.Parse(by.header.Action)
+	}
+	return by.text.Sweeps()
+}
