@@ -17,6 +17,17 @@
 // The state after the merge is the state after running the included
 // transactions one after the other on the target's head, byte for byte.
 //
+// # The plan
+//
+// Replaying and excluding is right for the calls of actions, but can lose edits: SQL, imports and deploys. So a producer lets a [Planner]
+// watch each replay before it signs anything.
+//
+//	plan.go       decides: replay, merge by cell, restate, or stop
+//	unit.go       groups edits into SQL transactions and imports
+//	judge*.go     finds what a replay would split, drop or repeat
+//	effect*.go    compares the rows of one edit on both sides
+//	restate*.go   turns edits with findings into new transactions, or into conflicts
+//
 // # The guard
 //
 // A call may succeed on the target and yet mean something else there, because its contract has changed or because a row to which
