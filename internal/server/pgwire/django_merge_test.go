@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // djangoModels takes the fields of an item beside its name.
@@ -159,4 +161,17 @@ func TestApplicationDjangoMergesADataMigration(t *testing.T) {
 	inOneAndInThree(t, "update", "migrations.RunPython(at_once)", merges)
 	inOneAndInThree(t, "filter and update", "migrations.RunPython(where_missing)", merges)
 	inOneAndInThree(t, "RunSQL", `migrations.RunSQL("UPDATE shop_item SET cents = price * 100")`, merges)
+}
+
+// A loop over objects cannot convert a row that it never saw, so the merge must not drop that row's price.
+func TestApplicationDjangoKeepsWhatALoopNeverSaw(t *testing.T) {
+	inOneAndInThree(t, "a loop", "migrations.RunPython(one_by_one)", func(t *testing.T, migrations []string) {
+		b, production, _ := divergedShops(t, migrations)
+		m, err := b.r.Merge(ctx, b.key, "dev", repo.MergeOptions{Into: "main"})
+		if err == nil && len(m.Conflicts) == 0 {
+			t.Fatalf("the merge has not stopped: %+v", m)
+		}
+		production.wantItems("price", "new=3 old=1")
+		production.manage("migrate", "--check")
+	})
 }
