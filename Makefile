@@ -169,7 +169,7 @@ fuzz: ## every decoder, FUZZTIME each
 	done
 
 SOAK ?= 2m
-soak torture weeks expressions kills services directory-worlds: export AERGO_SEEDS ?= fresh
+soak torture weeks merges expressions kills services directory-worlds: export AERGO_SEEDS ?= fresh
 soak: ## all tests with fresh seeds; then random histories and contracts, for SOAK each
 	go test -count=1 -timeout 1h ./...
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TakenBackLater|TakeOversS' ./repo
@@ -181,6 +181,11 @@ soak: ## all tests with fresh seeds; then random histories and contracts, for SO
 WEEKS ?= 10000
 weeks: ## WEEKS random weeks of a team, which SQLite judges; about a second each
 	AERGO_WEEKS=$(WEEKS) go test -count=1 -timeout 0 -run TestATeamsWeek ./repo
+
+.PHONY: merges
+HISTORIES ?= 5000
+merges: $(LATER_RELEASES:%=$(COMMITS)/%/bin/aergo) ## HISTORIES random histories of edits and merges, in which nobody's work may get lost; about ten a second
+	AERGO_HISTORIES=$(HISTORIES) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' go test -count=1 -timeout 0 -v ./internal/testing/mergeoracle
 
 .PHONY: directory-worlds
 directory-worlds: ## the directory's validators in 100,000 simulated networks

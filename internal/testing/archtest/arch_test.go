@@ -40,6 +40,7 @@ var allowed = map[string]string{
 	"internal/base/slicesx":         "",
 	"internal/base/jsontext":        "",
 	"internal/base/lazyregexp":      "",
+	"internal/testing/mergeoracle":  "",
 	"internal/testing/released":     "",
 	"internal/testing/seed":         "",
 	"internal/testing/pgtest":       "internal/engine/sqlvalue internal/testing/tier",

@@ -1,0 +1,288 @@
+package mergeoracle
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// A story is the outline of a history. What a step does exactly is drawn when it is played, from the seed and the step's number.
+type story struct {
+	seed     uint64
+	careful  bool
+	imported bool // an import makes the table
+	takes    bool // the contract has an action that lowers a counter
+	branches []string
+	steps    []step
+
+	// These are the percentages of the edits.
+	imports, migrations, calls int
+}
+
+// A step is an edit of a branch, or a command that brings the work of source to it.
+type step struct {
+	number  int
+	branch  string
+	command command // empty for an edit
+	source  string
+}
+
+// newStory draws rounds of edits and commands. Other branches exchange work only with main.
+func newStory(seed uint64) story {
+	random := rand.New(rand.NewPCG(seed, 0))
+	s := story{seed: seed, careful: random.IntN(3) > 0, imported: random.IntN(5) < 2}
+	s.branches = oneOf(random, []string{"work"}, []string{"work"}, []string{"work"}, []string{"work", "side"})
+	s.migrations = oneOf(random, 0, 20, 40)
+	s.calls = oneOf(random, 0, 0, 35)
+	s.takes = s.calls > 0 && random.IntN(2) == 0
+	switch {
+	case s.imported:
+		s.imports = oneOf(random, 50, 100)
+	case s.calls == 0: // The importer adds no actions to a table whose contract has some of its own.
+		s.imports = oneOf(random, 0, 0, 0, 20)
+	}
+
+	for range 1 + random.IntN(3) {
+		branch := oneOf(random, s.branches...)
+		for range oneOf(random, 0, 1, 1, 1, 2, 2, 3) {
+			s.add(step{branch: "main"})
+		}
+		for range oneOf(random, 0, 1, 1, 1, 2, 2, 3) {
+			s.add(step{branch: branch})
+		}
+		s.add(drawCommand(random, branch))
+	}
+	for _, branch := range s.branches {
+		s.add(step{branch: "main", command: mergeCommand, source: branch})
+	}
+	return s
+}
+
+func drawCommand(random *rand.Rand, branch string) step {
+	up := step{branch: "main", source: branch}
+	up.command = oneOf(random, mergeCommand, mergeCommand, mergeCommand, pickCommand)
+	down := step{branch: branch, source: "main"}
+	down.command = oneOf(random, mergeCommand, mergeCommand, pullCommand, pullCommand, rebaseCommand, rebaseCommand, pickCommand)
+	return oneOf(random, up, down)
+}
+
+// add numbers the steps from 2, because step 1 makes the table.
+func (s *story) add(next step) {
+	next.number = len(s.steps) + 2
+	s.steps = append(s.steps, next)
+}
+
+// A branch is what a branch of the ledger shows, and the model of it.
+type branch struct {
+	known knowledge
+	head  objectstore.Hash
+	sheet sheet
+	bank  bank
+}
+
+// A history is a story while it is played.
+type history struct {
+	story
+	*driver
+	ids    identities
+	state  map[string]branch
+	units  map[objectstore.Hash]*unit // by transaction
+	counts tally
+
+	// blurred has the slots whose values depend on the order of the units, after an overwrite that was allowed or chosen.
+	blurred []slot
+	// beyondModel tells that somebody has chosen a table which the model cannot describe. The history ends there.
+	beyondModel bool
+	// minding makes a needless stop a failure.
+	minding bool
+}
+
+// play plays all steps, and verifies the ledger.
+func (h *history) play() error {
+	if err := h.begin(); err != nil {
+		return err
+	}
+
+	for _, next := range h.steps {
+		if h.beyondModel {
+			h.counts[endedEarly]++
+			break
+		}
+		if err := h.playStep(next); err != nil {
+			return fmt.Errorf("step %d: %w", next.number, err)
+		}
+	}
+
+	if _, err := h.repo.Verify(h.ctx, audit.Options{Full: true}); err != nil {
+		return failf(notVerified, "%v", err)
+	}
+	return nil
+}
+
+func (h *history) begin() error {
+	if h.calls > 0 {
+		if err := h.deploy(bankSource); err != nil {
+			return err
+		}
+	}
+	head, err := h.head("main")
+	if err != nil {
+		return err
+	}
+	h.state["main"] = branch{known: newKnowledge(), head: head}
+
+	a := h.newAuthor(step{number: 1, branch: "main"})
+	a.unit.form = asTransaction
+	if h.imported {
+		a.unit.form = asImport
+	}
+	a.createTable()
+	if err := h.commit(a); err != nil {
+		return err
+	}
+	if h.takes {
+		if err := h.addTake(); err != nil {
+			return err
+		}
+	}
+
+	for _, name := range h.branches {
+		if err := h.createBranch(name); err != nil {
+			return err
+		}
+		h.state[name] = h.state["main"]
+	}
+	return nil
+}
+
+// addTake adds the action take to the contract on main.
+func (h *history) addTake() error {
+	if err := h.extendContract(takeSource); err != nil {
+		return err
+	}
+
+	main, err := h.observe("main")
+	main.known = h.state["main"].known
+	h.state["main"] = main
+	return err
+}
+
+func (h *history) playStep(s step) error {
+	h.noteSwitch(s.branch)
+	if s.command != "" {
+		return h.exchange(s)
+	}
+
+	a := h.newAuthor(s)
+	h.drawEdit(a)
+	return h.commit(a)
+}
+
+func (h *history) randomFor(s step) *rand.Rand {
+	return rand.New(rand.NewPCG(h.seed, uint64(s.number)))
+}
+
+func (h *history) newAuthor(s step) *author {
+	b := h.state[s.branch]
+	u := &unit{step: s.number, branch: s.branch}
+	u.assigns = map[slot]string{}
+	return &author{random: h.randomFor(s), ids: h.ids, known: b.known, before: b.sheet, sheet: b.sheet.clone(), unit: u}
+}
+
+func (h *history) drawEdit(a *author) {
+	switch {
+	case len(a.sheet.lines) == 0:
+		a.insert()
+	case a.chance(h.calls):
+		a.unit.form = asCall
+		if h.takes && a.chance(40) {
+			a.take()
+		} else {
+			a.pay(h.state[a.unit.branch].bank)
+		}
+	case a.chance(h.imports):
+		a.unit.form = asImport
+		a.editRows()
+		if a.chance(40) {
+			a.editRows()
+		}
+		if a.chance(h.migrations) {
+			a.addColumn()
+		}
+	case a.chance(h.migrations):
+		a.migrate()
+	case a.chance(30):
+		a.unit.form = asTransaction
+		if a.chance(30) {
+			a.read()
+		}
+		a.editRows()
+		a.editRows()
+	default:
+		a.editRows()
+	}
+}
+
+// commit makes the unit of an author on its branch, which must then show what the author wanted.
+func (h *history) commit(a *author) error {
+	a.finish()
+	u := a.unit
+	before := h.state[u.branch]
+	h.note("# step %d", u.step)
+	if err := h.express(a); err != nil {
+		return err
+	}
+
+	after, err := h.observe(u.branch)
+	if err != nil {
+		return err
+	}
+	transactions, err := h.transactions(before.head, after.head)
+	if err != nil {
+		return err
+	}
+	for id := range transactions {
+		h.units[id] = u
+	}
+	u.headBefore, u.headAfter = before.head, after.head
+	u.deploys = u.rebuilds || !before.sheet.hasSchemaOf(after.sheet)
+
+	after.known = before.known.clone()
+	after.known.units[u] = true
+	h.state[u.branch] = after
+	for _, d := range differences(after.known, after.sheet) {
+		if !h.isBlurred(d.slot) {
+			return fmt.Errorf("the model does not describe the edit: %s", d.text)
+		}
+	}
+	return nil
+}
+
+func (h *history) express(a *author) error {
+	u := a.unit
+	if u.form != asImport {
+		return h.runSQL(u.branch, a.script())
+	}
+	return h.importFile(u.branch, a.sheet.csv(), len(u.clears) > 0 || a.chance(30))
+}
+
+// observe reads a branch. The result has no model yet.
+func (h *history) observe(name string) (branch, error) {
+	head, err := h.head(name)
+	if err != nil {
+		return branch{}, err
+	}
+	sheet, err := h.readSheet(name, h.ids)
+	if err != nil || h.calls == 0 {
+		return branch{head: head, sheet: sheet}, err
+	}
+	bank, err := h.readBank(name)
+	return branch{head: head, sheet: sheet, bank: bank}, err
+}
+
+func (h *history) isBlurred(s slot) bool {
+	return slices.ContainsFunc(h.blurred, func(blurred slot) bool { return blurred.contains(s) })
+}

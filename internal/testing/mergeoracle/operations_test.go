@@ -1,0 +1,73 @@
+package mergeoracle
+
+import (
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// A command is one of the four ways to bring work to a branch.
+type command string
+
+const (
+	mergeCommand  command = "merge"
+	pullCommand   command = "pull"
+	rebaseCommand command = "rebase"
+	pickCommand   command = "cherry-pick"
+)
+
+// An operation brings the work of a revision to a branch.
+type operation struct {
+	command  command
+	revision string
+	into     string
+	careful  bool
+	dryRun   bool
+}
+
+func (o operation) String() string {
+	text := fmt.Sprintf("aergo %s %s", o.command, o.revision)
+	if o.command == pullCommand {
+		text = "aergo pull"
+	}
+	if o.careful {
+		text += " --careful"
+	}
+	return text
+}
+
+func (d *driver) run(o operation) (repo.MergeResult, error) {
+	switch o.command {
+	case rebaseCommand:
+		options := repo.RebaseOptions{Into: o.into, DryRun: o.dryRun, Careful: o.careful}
+		result, err := d.repo.RebaseWith(d.ctx, d.key, o.revision, options)
+		return result.MergeResult, err
+	case pickCommand:
+		options := repo.PickOptions{Into: o.into, DryRun: o.dryRun, Careful: o.careful}
+		return d.repo.CherryPick(d.ctx, d.key, o.revision, options)
+	}
+
+	options := repo.MergeOptions{Into: o.into, DryRun: o.dryRun, Careful: o.careful, Update: o.command == pullCommand}
+	return d.repo.Merge(d.ctx, d.key, o.revision, options)
+}
+
+// choiceAbout returns the choice of a side in a conflict.
+func choiceAbout(c repo.Conflict, side merge.Side) request.Choice {
+	if len(c.Unit) > 0 {
+		return request.Choice{Transaction: c.Unit[0].Transaction.String(), Take: side}
+	}
+
+	choice := request.Choice{Contract: c.Contract, Table: c.Table, Column: c.Column, Take: side}
+	for _, value := range c.Key {
+		choice.Key = append(choice.Key, text(value))
+	}
+	return choice
+}
+
+// isExcluded reports whether a verdict lists its transaction as one that did not arrive.
+func isExcluded(v ledger.Verdict) bool {
+	return !v.Included && !v.Restated
+}

@@ -1,0 +1,205 @@
+package mergeoracle
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+const (
+	// maxNeedlessPercent bounds the share of the merges, pulls, rebases and cherry-picks that stop although no intentions collide.
+	maxNeedlessPercent = 3
+	// maxReports is how many failed histories of one kind are shortened and printed.
+	maxReports = 3
+	// releaseSample says that one of so many ledgers is verified by the released programs.
+	releaseSample = 10
+)
+
+// A tally counts events by their names.
+type tally map[string]int
+
+const (
+	exchanges     = "merges, pulls, rebases and cherry-picks"
+	stops         = "stops"
+	needlessStops = "needless stops"
+	guarded       = "stops by the older guards, which open no merge"
+	choices       = "choices"
+	endedEarly    = "histories that ended early, at a table that the model cannot describe"
+	byReleases    = "ledgers that the released programs verified"
+)
+
+func TestMergesLoseNoWork(t *testing.T) {
+	count := historyCount(t)
+	o := &oracle{t: t, releases: strings.Fields(os.Getenv("AERGO_LATER_RELEASES")), counts: tally{}, failures: map[failureKind]int{}}
+	if testing.Short() {
+		o.releases = nil
+	}
+
+	seeds := make(chan uint64)
+	var workers sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			for next := range seeds {
+				o.judge(newStory(next))
+			}
+		})
+	}
+	first := seed.New(t)
+	for i := range uint64(count) {
+		seeds <- first + i
+	}
+	close(seeds)
+	workers.Wait()
+
+	o.summarize(count)
+}
+
+func historyCount(t *testing.T) int {
+	if playsOneHistory() {
+		return 1
+	}
+	setting := os.Getenv("AERGO_HISTORIES")
+	if setting == "" {
+		return tier.Rounds(3, 100)
+	}
+
+	count, err := strconv.Atoi(setting)
+	if err != nil || count < 1 {
+		t.Fatalf("AERGO_HISTORIES takes a positive number, not %q", setting)
+	}
+	return count
+}
+
+func playsOneHistory() bool {
+	return os.Getenv("AERGO_SEED") != ""
+}
+
+// An oracle plays histories, and adds up what happens in them.
+type oracle struct {
+	t        *testing.T
+	releases []string // folders with bin/aergo
+
+	mu       sync.Mutex // guards the counts and the failures
+	counts   tally
+	failures map[failureKind]int
+}
+
+// An outcome is what happened in one history.
+type outcome struct {
+	commands []string
+	counts   tally
+	err      error
+}
+
+func (o *oracle) judge(s story) {
+	played := o.play(s)
+	kind := kindOf(played.err)
+	if playsOneHistory() && kind == "" {
+		o.t.Log("\n" + strings.Join(played.commands, "\n"))
+	}
+
+	earlier := o.record(played)
+	if kind == "" {
+		return
+	}
+	if earlier >= maxReports {
+		o.t.Errorf("AERGO_SEED=%d (careful: %t): %s", s.seed, s.careful, kind)
+		return
+	}
+
+	short := o.shorten(s, played)
+	o.t.Errorf("%v\nThese steps of the history are enough:\n%s\nTo repeat it: AERGO_SEED=%d go test ./internal/testing/mergeoracle",
+		short.err, strings.Join(short.commands, "\n"), s.seed)
+}
+
+// record adds an outcome to the totals. It returns how many earlier histories have failed in the same way.
+func (o *oracle) record(played outcome) int {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for name, n := range played.counts {
+		o.counts[name] += n
+	}
+	if played.err == nil {
+		return 0
+	}
+
+	kind := kindOf(played.err)
+	o.failures[kind]++
+	return o.failures[kind] - 1
+}
+
+// shorten leaves out each step without which the history still fails in the same way.
+func (o *oracle) shorten(s story, played outcome) outcome {
+	for i := len(s.steps) - 1; i >= 0; i-- {
+		shorter := s
+		shorter.steps = slices.Delete(slices.Clone(s.steps), i, i+1)
+		if again := o.play(shorter); kindOf(again.err) == kindOf(played.err) {
+			s, played = shorter, again
+		}
+	}
+	return played
+}
+
+func (o *oracle) play(s story) outcome {
+	dir := ""
+	if len(o.releases) > 0 && s.seed%releaseSample == 0 {
+		dir = o.t.TempDir()
+		defer os.RemoveAll(dir)
+	}
+	d, err := newDriver(o.t.Context(), dir)
+	if err != nil {
+		return outcome{err: err}
+	}
+
+	h := &history{story: s, driver: d, ids: newIdentities(), state: map[string]branch{}, units: map[objectstore.Hash]*unit{}, counts: tally{}}
+	h.minding = os.Getenv("AERGO_NEEDLESS") != ""
+	err = h.play()
+	err = errors.Join(err, d.repo.Close())
+	if err == nil && dir != "" {
+		h.counts[byReleases]++
+		err = verifyWithReleases(o.t.Context(), o.releases, dir)
+	}
+	return outcome{commands: d.commands, counts: h.counts, err: err}
+}
+
+func verifyWithReleases(ctx context.Context, releases []string, dir string) error {
+	for _, release := range releases {
+		verify := exec.CommandContext(ctx, filepath.Join(release, "bin", "aergo"), "-C", dir, "verify", "--full")
+		verify.Env = []string{"HOME=" + filepath.Join(dir, "home"), "TMPDIR=" + os.TempDir()}
+		if output, err := verify.CombinedOutput(); err != nil {
+			return failf(notVerified, "%s: %v\n%s", release, err, output)
+		}
+	}
+	return nil
+}
+
+func (o *oracle) summarize(histories int) {
+	lines := []string{fmt.Sprintf("%6d histories", histories)}
+	for _, name := range slices.Sorted(maps.Keys(o.counts)) {
+		lines = append(lines, fmt.Sprintf("%6d %s", o.counts[name], name))
+	}
+	for _, kind := range slices.Sorted(maps.Keys(o.failures)) {
+		lines = append(lines, fmt.Sprintf("%6d histories failed: %s", o.failures[kind], kind))
+	}
+	share := 100 * float64(o.counts[needlessStops]) / float64(max(o.counts[exchanges], 1))
+	o.t.Logf("\n%s\n%.1f %% of the %s stopped needlessly.", strings.Join(lines, "\n"), share, exchanges)
+
+	// The share of a few histories says nothing.
+	if histories >= 100 && share > maxNeedlessPercent {
+		o.t.Errorf("more than %d %% stopped needlessly; AERGO_NEEDLESS=1 shows their histories", maxNeedlessPercent)
+	}
+}
