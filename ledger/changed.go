@@ -187,13 +187,21 @@ func (c Change) same() (bool, error) {
 	if !relaid(c.Before, c.After) {
 		return bytes.Equal(c.Old, c.New), nil
 	}
-	_, was := wire.ErasedHash(c.Old)
-	_, is := wire.ErasedHash(c.New)
-	if was || is {
+	if erased(c.Old) || erased(c.New) {
 		return false, nil // erased values cannot be compared
 	}
 	list, err := c.Diffs("")
-	return len(list) == 1 && slices.EqualFunc(list[0].Old, list[0].New, sqlcontract.SameCell), err
+	return unchanged(list), err
+}
+
+func erased(value []byte) bool {
+	_, is := wire.ErasedHash(value)
+	return is
+}
+
+// unchanged reports whether the result of Diffs is a row that has the same values on both sides.
+func unchanged(diffs []RowDiff) bool {
+	return len(diffs) == 1 && !diffs[0].changesCell()
 }
 
 // Diffs makes a change readable. If the keys of the two sides have different columns, it returns
@@ -260,6 +268,12 @@ func (d *RowDiff) align(before, after *sqlcontract.Table, old, new []any) {
 	}
 	d.Old, d.New = spread(was, old), spread(is, new)
 	d.Columns = slicesx.Map(columns, func(c sqlcontract.Column) string { return c.Name })
+	for i, c := range is {
+		at := placeOf(was, c)
+		if at >= 0 && d.Differs(i) && converts(was[at], c, d.Old[i], d.New[i]) {
+			d.converted = append(d.converted, c.Name)
+		}
+	}
 }
 
 // storedColumns returns the columns that ColumnsOf names.

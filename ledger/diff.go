@@ -328,7 +328,7 @@ func (f *Filter) rowDiffs(l Layouts, position int, changes []sqlcontract.RowChan
 
 // DiffRow makes the change of one row readable, by the layouts of both sides. It returns nothing
 // for a row of a system contract. If the keys of the two sides have different columns, it returns
-// two entries: the deleted row and the new row.
+// two entries: the deleted row and the new row. It returns nothing for a row that only has another layout.
 func DiffRow(tables bothSides, key, old, new []byte) ([]RowDiff, error) {
 	return (*Filter)(nil).diffRow(tables, key, old, new)
 }
@@ -342,7 +342,14 @@ func (f *Filter) diffRow(tables bothSides, key, old, new []byte) ([]RowDiff, err
 	if err != nil {
 		return nil, err
 	}
-	return f.diffs(contract, Change{Before: before, After: after, OldKey: key, Old: old, NewKey: key, New: new})
+	diffs, err := f.diffs(contract, Change{Before: before, After: after, OldKey: key, Old: old, NewKey: key, New: new})
+	if err != nil {
+		return nil, err
+	}
+	if relaid(before, after) && unchanged(diffs) && !erased(old) && !erased(new) {
+		return nil, nil
+	}
+	return diffs, nil
 }
 
 // Cells returns the values of a row in the order of RowDiff.Columns, with the defaults of trailing

@@ -57,10 +57,17 @@ func (r visibleRow) differsFrom(other visibleRow) bool {
 	return slices.ContainsFunc(r.table.Columns, func(c sqlcontract.Column) bool {
 		cell, visible := r.cells[c.StoredAs()]
 		there, has := other.cells[c.StoredAs()]
-		if visible && !has && placeOf(other.table.Columns, c) < 0 {
+		if !visible {
+			return false
+		}
+		at := placeOf(other.table.Columns, c)
+		if !has && at < 0 {
 			there = c.StoredDefault()
 		}
-		return visible && !sqlcontract.SameCell(cell, there)
+		if at >= 0 && converts(other.table.Columns[at], c, there, cell) {
+			return false
+		}
+		return !sqlcontract.SameCell(cell, there)
 	})
 }
 

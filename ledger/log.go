@@ -236,6 +236,9 @@ func (r *Ledger) Block(rev string) (BlockInfo, error) {
 	if info.Rows, err = r.countChanges(filter, b); err != nil {
 		return BlockInfo{}, err
 	}
+	if info.Schema, err = r.schemaChangesOf(b); err != nil {
+		return BlockInfo{}, err
+	}
 	if !b.MergeRecord.IsZero() {
 		if info.Merge, err = r.recorded(filter, b, e.Calls); err != nil {
 			return BlockInfo{}, err

@@ -37,7 +37,7 @@ func (r *Ledger) recorded(filter *Filter, b branch.Block, calls []CallSummary) (
 	}
 	for _, v := range rec.Verdicts {
 		if len(calls) > 0 && (filter == nil || calls[0].Transaction == v.Transaction) { // calls lacks the hidden ones
-			m.Add(Verdict{CallSummary: calls[0], Included: v.Code != branch.Excluded, From: v.Block})
+			m.Add(Verdict{CallSummary: calls[0], Included: v.Code != branch.Excluded, Restated: calls[0].Restated, From: v.Block})
 			calls = calls[1:]
 		}
 	}

@@ -338,8 +338,8 @@ func (d RowDiff) overwrites(known []map[string]any, columns []string) []RowDiff 
 	var list []RowDiff
 	for i := n; i < len(d.Columns); i++ {
 		name, value := d.Columns[i], d.Old[i]
-		if !slices.Contains(columns, "") && !slices.Contains(columns, name) || d.New != nil && sqlcontract.SameCell(value, d.New[i]) ||
-			slices.ContainsFunc(known, func(row map[string]any) bool { was, ok := row[name]; return ok && sqlcontract.SameCell(was, value) }) {
+		if !slices.Contains(columns, "") && !slices.Contains(columns, name) || d.New != nil && equalValues(value, d.New[i]) ||
+			slices.ContainsFunc(known, func(row map[string]any) bool { was, ok := row[name]; return ok && equalValues(was, value) }) {
 			continue
 		}
 		if d.New == nil && len(list) > 0 { // one entry for the deleted row

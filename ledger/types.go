@@ -50,6 +50,8 @@ type RowDiff struct {
 	Old      []any    // nil if there is no row; only the key if the other values were erased
 	New      []any
 	Internal bool // the row belongs to the statistics or a full-text index of a plain database
+
+	converted []string // the columns whose number is only stored in another form, see Differs
 }
 
 // Entry is one block in a log.
@@ -80,6 +82,7 @@ type CallSummary struct {
 	Changed     uint64 // number of changed rows, from the receipt
 	Message     string // the signer's explanation, or ""
 	Proposed    bool   // see sqlcontract.Header.ProposedTo
+	Restated    bool   // it is excluded, but another transaction has brought its change; see sqlcontract.Original
 }
 
 // BlockInfo is a block with all its transactions.
@@ -90,6 +93,8 @@ type BlockInfo struct {
 	Engine                                             uint64
 	Rows                                               uint64 // number of changed rows
 	Merge                                              *Merged
+
+	Schema []sqlcontract.SchemaChange // what the block has changed in contracts and plain databases
 }
 
 // TransactionInfo is a transaction with its receipt, from the block that executed it last.

@@ -43,6 +43,11 @@ func (d *draft) mayFastForward(source objectstore.Hash) (bool, error) {
 func (d *draft) fastForward(ctx context.Context, res *MergeResult, dryRun bool) error {
 	l := d.r.ledger
 	if res.Kind, res.Block = "fast-forward", res.Source; dryRun {
+		schema, err := l.DiffSchema(res.Target.String(), res.Source.String())
+		if err != nil {
+			return err
+		}
+		res.Schema = schema
 		return l.Diff(ctx, res.Target.String(), res.Source.String(), func(row ledger.RowDiff) error {
 			d.listRows(res, row)
 			return nil

@@ -52,6 +52,7 @@ var questions = []question{
 	{"Resolve: tag", func(l *ledger.Ledger, x asked) (any, error) { return l.Resolve(x.tag) }},
 	{"StateOf", func(l *ledger.Ledger, x asked) (any, error) { return l.StateOf(x.block.String()) }},
 	{"MergeBase", func(l *ledger.Ledger, x asked) (any, error) { return l.MergeBase("main", x.branch) }},
+	{"DiffSchema", func(l *ledger.Ledger, x asked) (any, error) { return l.DiffSchema("main#0", x.branch) }},
 	{"Diff", func(l *ledger.Ledger, x asked) (any, error) {
 		var list []ledger.RowDiff
 		return &list, l.Diff(ctx, "main", x.branch, func(d ledger.RowDiff) error { list = append(list, d); return nil })

@@ -154,6 +154,15 @@ var aboutRows = []question{
 		return values, err
 	})},
 	{"history.Of: diff", asks("SELECT * FROM diff('bank.account', 'main#1', ?1)")},
+	{"history.Of: authors", asks("SELECT author_tx, author_account, author_message FROM history('bank.account') WHERE ?1 IS NOT NULL")},
+	{"history.RowEntry.Authors", func(l *ledger.Ledger, _ asked) (any, error) {
+		var list []history.Author
+		return &list, history.RowLog(ctx, l, "main", "bank.account", nil, func(e history.RowEntry) error {
+			authors, err := e.Authors(ctx)
+			list = append(list, authors...)
+			return err
+		})
+	}},
 	{"history.RowLog", func(l *ledger.Ledger, _ asked) (any, error) {
 		var list []history.RowEntry
 		return &list, history.RowLog(ctx, l, "main", "bank.account", nil, func(e history.RowEntry) error { list = append(list, e); return nil })

@@ -44,3 +44,12 @@ const (
 func PlanDeploy(old, new *Contract, from int) (Plan, error) {
 	return deployplan.Compare(old, new, from)
 }
+
+// SchemaChange is one difference between two versions of a contract or of a plain database.
+type SchemaChange = deployplan.SchemaChange
+
+// CompareSchemas lists what differs between any two versions of a contract or of a plain database: tables, columns and all other
+// parts. Pass nil for a side that does not have the contract. Unlike PlanDeploy, it does not judge the changes.
+func CompareSchemas(old, new *Contract) ([]SchemaChange, error) {
+	return deployplan.Differences(old, new)
+}

@@ -297,6 +297,9 @@ func (a *app) callLine(c ledger.CallSummary, producer objectstore.Account) strin
 	if c.Proposed {
 		s += " (proposal)"
 	}
+	if c.Restated {
+		return s + "  " + mergeview.Refusal(c)
+	}
 	if c.Status != sqlcontract.StatusOK && c.Status != 0 {
 		s += "  " + a.Paint("31", c.Status.String()+": "+mergeview.Reason(c))
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -8,11 +9,11 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/history"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -57,20 +58,19 @@ func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit 
 	}
 	shown := 0
 	err = history.RowLog(a.ctx, r.Ledger(), "", args[0], key, func(e history.RowEntry) error {
-		if f.author != "" && e.Call.Account != f.author {
+		cause, err := jsonview.CauseWithAuthors(a.ctx, e)
+		if err != nil {
+			return err
+		}
+		if f.author != "" && !involves(cause, f.author) {
 			return nil
 		}
 		if a.JSON {
-			if err := a.emitLine(jsonview.RowChange{Cause: mergeview.CauseOf(e), Row: jsonview.Row(e.Change)}); err != nil {
+			if err := a.emitLine(jsonview.RowChange{Cause: cause, Row: jsonview.Row(e.Change)}); err != nil {
 				return err
 			}
 		} else {
-			block := e.Block.Short()
-			if c.Bool("full-id") {
-				block = e.Block.String()
-			}
-			a.Say("%s  #%s  %s  %s  %s", a.Paint("33", block), strconv.FormatUint(e.Number, 10), a.Date(e.Time), a.Who(e.Call.Account), human.Clean(e.Call.Text))
-			a.Say("  %s", a.RowText(e.Change))
+			a.logRow(e, cause.Authors, c.Bool("full-id"))
 		}
 		if shown++; shown == limit {
 			return fault.ErrEnough
@@ -84,6 +84,41 @@ func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit 
 		}
 	}
 	return err
+}
+
+// involves reports whether an account has signed a change, or has written one of its values.
+func involves(cause jsonview.Cause, account objectstore.Account) bool {
+	wrote := func(author jsonview.Author) bool { return author.Call.Account == string(account) }
+	return cause.Call.Account == string(account) || slices.ContainsFunc(cause.Authors, wrote)
+}
+
+// logRow prints one change of a row. If a merge has brought it, it names the authors of its values and the merging account.
+func (a *app) logRow(e history.RowEntry, authors []jsonview.Author, fullID bool) {
+	block := e.Block.Short()
+	if fullID {
+		block = e.Block.String()
+	}
+	who, call := a.Who(e.Call.Account), jsonview.CallOf(e.Call)
+	if len(authors) == 1 {
+		call = authors[0].Call
+		who = a.Who(objectstore.Account(call.Account)) + ", merged by " + who
+	}
+	a.Say("%s  #%s  %s  %s  %s", a.Paint("33", block), strconv.FormatUint(e.Number, 10), a.Date(e.Time), who, human.Clean(call.Call))
+	a.SayMessage("", call.Message)
+	a.Say("  %s", a.RowText(e.Change))
+	if len(authors) < 2 {
+		return
+	}
+	for _, author := range authors {
+		columns := human.Clean(strings.Join(author.Columns, ", "))
+		by := a.Who(objectstore.Account(author.Call.Account))
+		if author.Call.Transaction == call.Transaction {
+			a.Say("    %s by %s, in the merge", columns, by)
+			continue
+		}
+		a.Say("    %s by %s  %s", columns, by, human.Clean(author.Call.Call))
+		a.SayMessage("    ", author.Call.Message)
+	}
 }
 
 // keyBegin parses the first values of a key; with whole it requires all of them.

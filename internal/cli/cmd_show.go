@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 
 	ucli "github.com/urfave/cli/v2"
@@ -96,8 +97,9 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 	}
 	a.Columns(append(lines, []string{"rows", strconv.FormatUint(b.Rows, 10) + " changed"}))
 	a.SayMessage("", b.Message)
+	a.merges().SchemaLines(b.Schema)
 	if b.Merge != nil {
-		a.Say("merge %s: %d included, %d excluded", b.Merge.Kind, b.Merge.Included, b.Merge.Excluded)
+		a.Say("merge %s: %s", b.Merge.Kind, verdictCounts(*b.Merge))
 		if len(b.Merge.Approved) > 0 {
 			a.Say("  approved by %s", a.merges().Approvers(b.Merge.Approved))
 		}
@@ -118,6 +120,21 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 		}
 	}
 	return nil
+}
+
+// verdictCounts counts the verdicts of a merge block. It counts restated transactions apart from the excluded ones.
+func verdictCounts(m ledger.Merged) string {
+	restated := 0
+	for _, v := range m.Verdicts {
+		if v.Restated {
+			restated++
+		}
+	}
+	text := fmt.Sprintf("%d included, %d excluded", m.Included, m.Excluded-restated)
+	if restated > 0 {
+		text += fmt.Sprintf(", %d restated", restated)
+	}
+	return text
 }
 
 func (a *app) chosen(list []ledger.Chosen) {

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -49,7 +50,9 @@ func (a *app) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.Tran
 		return a.emit(jsonview.TransactionOf(t, trace))
 	}
 	status := rc.Status.String()
-	if rc.Status != sqlcontract.StatusOK {
+	if merge.Restated(rc) {
+		status = "restated: " + jsonview.ReasonOf(rc)
+	} else if rc.Status != sqlcontract.StatusOK {
 		status += ": " + jsonview.ReasonOf(rc) + " [" + rc.Code + "]"
 	}
 	lines := [][]string{{"transaction", jsonview.ID(t.ID)}, {"what", human.Clean(t.Kind + " " + strings.TrimPrefix(t.Text, t.Kind+" "))},

@@ -1,4 +1,4 @@
 // Package history gives queries the functions on the history of a revision: log(), txs(), events(), history(), blame(), diff()
 // and the tables of the directory. docs/reference/history.md describes them for users. Bisect finds the call that changed the
-// answer of a query.
+// answer of a query. RowLog lists the changes of rows, and RowEntry.Authors follows a merged value to the call that wrote it.
 package history

@@ -69,14 +69,14 @@ func functions(r *ledger.Ledger, head objectstore.Hash) []sqlcontract.TableFunct
 			},
 		},
 		{
-			Name: "history", Params: rowParams, Lookups: []string{"block", "number"},
+			Name: "history", Params: rowParams, Hidden: authorColumns, Lookups: []string{"block", "number"},
 			Columns: columns("number INTEGER, block TEXT, time INTEGER, tx TEXT, account TEXT, op TEXT, key TEXT, old TEXT, new TEXT"),
 			Rows: func(ctx context.Context, args map[string]any, yield func(cellOf) bool) error {
 				return historyRows(ctx, r, head, args, yield)
 			},
 		},
 		{
-			Name: "blame", Params: rowParams,
+			Name: "blame", Params: rowParams, Hidden: authorColumns,
 			Columns: columns("key TEXT, number INTEGER, block TEXT, time INTEGER, tx TEXT, account TEXT"),
 			Rows: func(ctx context.Context, args map[string]any, yield func(cellOf) bool) error {
 				return blameRows(ctx, r, head, args, yield)
@@ -311,9 +311,13 @@ func historyRows(ctx context.Context, r *ledger.Ledger, head objectstore.Hash, a
 		return err
 	}
 	return p.changes(ctx, args, rows, func(b *bodies, position int, c ledger.Change) bool {
+		author := authorCells{rows: rows, block: b, position: position, change: c}
 		return yield(func(column int) (any, error) {
 			if column < 5 {
 				return b.writerCell(position, column)
+			}
+			if column >= 9 {
+				return author.cell(ctx, column-9)
 			}
 			if c.After == nil {
 				var err error
@@ -353,10 +357,18 @@ func blameRows(ctx context.Context, r *ledger.Ledger, head objectstore.Hash, arg
 		if _, ok := open[string(key)]; !ok {
 			return true
 		}
+		var reshaped bool
+		if reshaped, failed = rows.onlyReshapes(c); reshaped || failed != nil {
+			return failed == nil
+		}
 		delete(open, string(key))
+		author := authorCells{rows: rows, block: b, position: position, change: c}
 		return yield(func(column int) (any, error) {
 			if column == 0 {
 				return rows.keyJSON(rows.table, key)
+			}
+			if column >= 6 {
+				return author.cell(ctx, column-6)
 			}
 			return b.writerCell(position, column-1)
 		}) && len(open) > 0

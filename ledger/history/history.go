@@ -56,19 +56,25 @@ func pastOf(r *ledger.Ledger, head objectstore.Hash, arg any) (past, error) {
 	if err != nil {
 		return past{}, err
 	}
+	p.floor, err = p.firstUnknownTo(base)
+	return p, err
+}
+
+// firstUnknownTo returns the number of the oldest block of the line that base does not reach.
+func (p past) firstUnknownTo(base objectstore.Hash) (number uint64, err error) {
 	// base reaches the older part of the line, so a binary search finds the boundary.
-	p.floor = uint64(sort.Search(int(p.head.Number)+1, func(n int) bool {
-		id, e := r.History().AtNumber(p.head.ID, branch.Number(n))
+	number = uint64(sort.Search(int(p.head.Number)+1, func(n int) bool {
+		id, e := p.r.History().AtNumber(p.head.ID, branch.Number(n))
 		known := false
 		if e == nil {
-			known, e = r.History().IsAncestor(id, base)
+			known, e = p.r.History().IsAncestor(id, base)
 		}
 		if err == nil {
 			err = e
 		}
 		return !known
 	}))
-	return p, err
+	return number, err
 }
 
 // has tells whether a block is on this part of the line.
@@ -232,42 +238,47 @@ func (p past) whole() error {
 // changes calls fn for each change of the rows, newest first. It reads the change lists backwards.
 func (p past) changes(ctx context.Context, args map[string]any, rows *tableRows, fn func(b *bodies, position int, c ledger.Change) bool) error {
 	return p.changing(ctx, args, rows, func(b branch.Block) (bool, error) {
-		leaves, err := p.r.History().Leaves(b, objectstore.KindChangeList)
+		return p.changesIn(b, rows, fn)
+	})
+}
+
+// changesIn is changes for one block. more is false if fn has returned false.
+func (p past) changesIn(b branch.Block, rows *tableRows, fn func(b *bodies, position int, c ledger.Change) bool) (more bool, err error) {
+	leaves, err := p.r.History().Leaves(b, objectstore.KindChangeList)
+	if err != nil {
+		return false, fmt.Errorf("block %s: %w", b.ID.Short(), err)
+	}
+	list := p.bodies(b)
+	var of []sqlcontract.RowChange // changes of the table by the transaction at position
+	position := 0
+	give := func() (bool, error) {
+		changes, err := rows.changed(p.filter, b, position, of)
+		for _, c := range slices.Backward(changes) {
+			if err == nil && !fn(list, position, c) {
+				return false, nil
+			}
+		}
+		of = nil
+		return err == nil, err
+	}
+	for _, l := range slices.Backward(leaves) {
+		// A leaf has the key verbatim, so most leaves can be skipped without decoding.
+		if !bytes.Contains(l.Data, rows.whole) {
+			continue
+		}
+		g, err := sqlcontract.DecodeChanges(l)
 		if err != nil {
 			return false, fmt.Errorf("block %s: %w", b.ID.Short(), err)
 		}
-		list := p.bodies(b)
-		var of []sqlcontract.RowChange // changes of the table by the transaction at position
-		position := 0
-		give := func() (bool, error) {
-			changes, err := rows.changed(p.filter, b, position, of)
-			for _, c := range slices.Backward(changes) {
-				if err == nil && !fn(list, position, c) {
-					return false, nil
-				}
+		if int(g.Transaction) != position {
+			if more, err := give(); !more {
+				return false, err
 			}
-			of = nil
-			return err == nil, err
+			position = int(g.Transaction)
 		}
-		for _, l := range slices.Backward(leaves) {
-			// A leaf has the key verbatim, so most leaves can be skipped without decoding.
-			if !bytes.Contains(l.Data, rows.whole) {
-				continue
-			}
-			g, err := sqlcontract.DecodeChanges(l)
-			if err != nil {
-				return false, fmt.Errorf("block %s: %w", b.ID.Short(), err)
-			}
-			if int(g.Transaction) != position {
-				if more, err := give(); !more {
-					return false, err
-				}
-				position = int(g.Transaction)
-			}
-			of = append(slices.DeleteFunc(g.Rows, func(r sqlcontract.RowChange) bool { return !bytes.HasPrefix(r.Key, rows.whole) }), of...)
-		}
-		return give()
-	})
+		of = append(slices.DeleteFunc(g.Rows, func(r sqlcontract.RowChange) bool { return !bytes.HasPrefix(r.Key, rows.whole) }), of...)
+	}
+	return give()
 }
 
 // bodies reads the transactions and receipts of a block when they are needed. It caches those of
@@ -282,6 +293,8 @@ type bodies struct {
 	at      int // position of header and receipt
 	header  *sqlcontract.Header
 	receipt *sqlcontract.Receipt
+
+	lastWriter *writer
 }
 
 func (p past) bodies(b branch.Block) *bodies { return &bodies{r: p.r, filter: p.filter, Block: b} }
@@ -327,16 +340,24 @@ func (b *bodies) signed(position int) (*sqlcontract.Header, error) {
 
 // arguments returns the arguments of the transaction at a position, or nil if they were erased.
 func (b *bodies) arguments(position int) (map[string]any, error) {
-	l, err := b.leaf(&b.transactions, objectstore.KindTransactionList, position)
+	t, err := b.body(position)
 	if err != nil {
 		return nil, err
 	}
-	t, err := ledger.DecodeBody(l)
-	if err != nil {
-		return nil, fmt.Errorf("block %s, transaction %d: %w", b.ID.Short(), position, err)
-	}
 	b.header = &t.Header
 	return t.Header.Shown(t.Args), nil
+}
+
+func (b *bodies) body(position int) (ledger.Body, error) {
+	l, err := b.leaf(&b.transactions, objectstore.KindTransactionList, position)
+	if err != nil {
+		return ledger.Body{}, err
+	}
+	t, err := ledger.DecodeBody(l)
+	if err != nil {
+		return ledger.Body{}, fmt.Errorf("block %s, transaction %d: %w", b.ID.Short(), position, err)
+	}
+	return t, nil
 }
 
 func (b *bodies) answer(position int) (*sqlcontract.Receipt, error) {

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // LastSet finds the last change to the non-key columns of row on the line of a revision. It returns who made the change, and
@@ -32,7 +31,7 @@ func sets(c ledger.RowDiff, columns []string) bool {
 		return true
 	}
 	for i, name := range c.Columns {
-		if slices.Contains(columns, name) && (i >= len(c.Old) || i >= len(c.New) || !sqlcontract.SameCell(c.Old[i], c.New[i])) {
+		if slices.Contains(columns, name) && c.Differs(i) {
 			return true
 		}
 	}

@@ -16,8 +16,10 @@ type RowEntry struct {
 	Block  objectstore.Hash
 	Number uint64
 	Time   time.Time
-	Call   ledger.CallSummary
+	Call   ledger.CallSummary // as it was signed; see Authors for the values that a merge has brought
 	Change ledger.RowDiff
+
+	write *write
 }
 
 // RowLog calls fn for each change of a table's rows on the line of a revision, newest first. table is
@@ -47,17 +49,15 @@ func RowLog(ctx context.Context, r *ledger.Ledger, revision, table string, key [
 
 // entry reads one change with its call, and passes it to fn.
 func (t *tableRows) entry(b *bodies, position int, c ledger.Change, fn func(RowEntry) error) error {
-	var err error
-	if c.After == nil {
-		if c.Before, c.After, err = t.tablesAt(b.Block, position); err != nil {
-			return err
-		}
-	}
-	e := RowEntry{Block: b.ID, Number: uint64(b.Number), Time: time.UnixMilli(b.Time).UTC()}
-	if e.Call, err = b.summary(position, t.states); err != nil {
+	w, err := t.writeOf(b, position, c)
+	if err != nil {
 		return err
 	}
-	diffs, err := c.Diffs(t.contract)
+	e := RowEntry{Block: b.ID, Number: uint64(b.Number), Time: time.UnixMilli(b.Time).UTC(), write: w}
+	if e.Call, err = w.by.summary(); err != nil {
+		return err
+	}
+	diffs, err := w.change.Diffs(t.contract)
 	for _, d := range diffs {
 		if err != nil {
 			break
@@ -77,13 +77,9 @@ func (b *bodies) summary(position int, states *ledger.ContractStates) (s ledger.
 	if err != nil {
 		return s, err
 	}
-	l, err := b.leaf(&b.transactions, objectstore.KindTransactionList, position)
+	body, err := b.body(position)
 	if err != nil {
 		return s, err
-	}
-	body, err := ledger.DecodeBody(l)
-	if err != nil {
-		return s, fmt.Errorf("block %s, transaction %d: %w", b.ID.Short(), position, err)
 	}
 	tree, err := states.Tree(b.Block)
 	if err != nil {

@@ -44,6 +44,10 @@ type tableRows struct {
 	steady   bool               // all versions have the same layout
 	keyed    bool               // all versions have the same key
 	keys     map[*sqlcontract.Table]rowKeys
+	plain    bool   // the table belongs to a plain database
+	rowid    string // the column in which a plain database stores a rowid that is not the key, or ""
+
+	restatement *restatement // the last one that was read
 
 	last  []byte // the last decoded state key, and its values
 	tuple []any
@@ -91,6 +95,10 @@ func newTableRowsLike(r *ledger.Ledger, state objectstore.Hash, args map[string]
 		return nil, ledger.NoTable(c, table)
 	}
 	rows := &tableRows{r: r, states: r.ContractStates(), contract: name, table: t, versions: map[int]*sqlcontract.Table{}, keys: map[*sqlcontract.Table]rowKeys{}}
+	rows.plain = c.Plain() != nil
+	if rows.plain && c.Plain().Table(t.StoredAs()).HasRowidValue() {
+		rows.rowid = t.Columns[t.Values[0]].StoredAs()
+	}
 	if rows.steady, rows.keyed, err = steady(tree, name, t); err != nil {
 		return nil, err
 	}
@@ -113,6 +121,23 @@ func newTableRowsLike(r *ledger.Ledger, state objectstore.Hash, args map[string]
 	}
 	rows.prefix, err = wire.AppendKey(slices.Clone(rows.whole), rows.given...)
 	return rows, err
+}
+
+// onOtherBranch selects the same rows in another first-parent history, where a version number may mean another layout.
+func (t *tableRows) onOtherBranch() *tableRows {
+	return &tableRows{
+		r: t.r, states: t.r.ContractStates(), contract: t.contract, table: t.table, plain: t.plain, rowid: t.rowid,
+		whole: t.whole, prefix: t.prefix, given: t.given,
+		versions: map[int]*sqlcontract.Table{}, keys: map[*sqlcontract.Table]rowKeys{},
+	}
+}
+
+// allOnOtherBranch is onOtherBranch for all rows of the table.
+func (t *tableRows) allOnOtherBranch() *tableRows {
+	all := t.onOtherBranch()
+	all.prefix = t.whole
+	all.given = nil
+	return all
 }
 
 // steady tells whether all versions of a contract have the same layout and the same key as the

@@ -45,20 +45,25 @@ func (a Env) blame(c *ucli.Context, r *repo.Repository) error {
 	for i := range key {
 		marks += ", ?" + strconv.Itoa(i+2)
 	}
+	format, err := a.RowFormat()
+	if err != nil {
+		return err
+	}
+	columns := `key, number, block, time, tx AS "transaction", account`
+	if format != "csv" && format != "md" {
+		columns += ", author_tx, author_account, author_message"
+	}
+
 	list := []jsonview.Blame{}
 	l := &lister{
 		a: a,
 		document: func(row []any) error {
-			list = append(list, jsonview.Blame{Key: json.RawMessage(row[0].(string)), Number: row[1].(int64), Block: row[2].(string),
-				Time: jsonview.Time(time.UnixMilli(row[3].(int64))), Transaction: row[4].(string), Account: row[5].(string)})
+			list = append(list, blameOf(row))
 			return nil
 		},
-		text: func(row []any) []string {
-			return []string{fieldsText(row[0].(string)), "#" + strconv.FormatInt(row[1].(int64), 10), row[2].(string)[:7],
-				a.Date(time.UnixMilli(row[3].(int64))), a.Who(objectstore.Account(row[5].(string))), row[4].(string)[:7]}
-		},
+		text: a.blameLine,
 	}
-	if err := l.run(c.String("at"), "SELECT key, number, block, time, tx AS \"transaction\", account FROM blame("+marks+")", args...); err != nil {
+	if err := l.run(c.String("at"), "SELECT "+columns+" FROM blame("+marks+")", args...); err != nil {
 		return err
 	}
 	if a.JSON {
@@ -66,6 +71,38 @@ func (a Env) blame(c *ucli.Context, r *repo.Repository) error {
 	}
 	return l.close()
 }
+
+// blameOf reads a row of the query of blame. A text that is NULL becomes empty.
+func blameOf(row []any) jsonview.Blame {
+	text := func(i int) string {
+		value, _ := row[i].(string)
+		return value
+	}
+	return jsonview.Blame{
+		Key: json.RawMessage(text(0)), Number: row[1].(int64), Block: text(2), Time: jsonview.Time(time.UnixMilli(row[3].(int64))),
+		Transaction: text(4), Account: text(5),
+		Author: jsonview.BlameAuthor{Transaction: text(6), Account: text(7), Message: text(8)},
+	}
+}
+
+// blameLine returns the line for a row of the query: the block that brought the row's latest value, and the author of that value.
+func (a Env) blameLine(row []any) []string {
+	b := blameOf(row)
+	who := a.Who(objectstore.Account(b.Author.Account))
+	if b.Author.Transaction != b.Transaction {
+		who += ", merged by " + a.Who(objectstore.Account(b.Account))
+	}
+	line := []string{
+		fieldsText(string(b.Key)), "#" + strconv.FormatInt(b.Number, 10), shortID(b.Block),
+		a.Date(time.UnixMilli(row[3].(int64))), who, shortID(b.Author.Transaction),
+	}
+	if b.Author.Message != "" {
+		line = append(line, human.Subject(b.Author.Message))
+	}
+	return line
+}
+
+func shortID(id string) string { return id[:min(len(id), 7)] }
 
 // lister prints the rows of queries that all have the same columns: as lines for people, in the
 // chosen format, or as JSON.

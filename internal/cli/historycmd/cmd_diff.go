@@ -22,7 +22,7 @@ import (
 // DiffCommand returns aergo diff.
 func (a Env) DiffCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "diff", Usage: "show rows that differ; without revisions, those of the working copies", ArgsUsage: "[A B [TABLE]] | A...B [TABLE]", Category: "work",
+		Name: "diff", Usage: "show schemas and rows that differ; without revisions, those of the working copies", ArgsUsage: "[A B [TABLE]] | A...B [TABLE]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "exit-code", Usage: "exit with status 1 if there is a difference"},
 			&ucli.BoolFlag{Name: "stat", Usage: "print only how many rows differ"},
@@ -71,8 +71,7 @@ func (a Env) diff(c *ucli.Context) error {
 	rows := func(fn func(ledger.RowDiff) error) error {
 		files, exitCode := c.Bool("files"), c.Bool("exit-code")
 		return r.Ledger().Diff(a.Ctx, x.String(), y.String(), func(d ledger.RowDiff) error {
-			named := table == "" || slices.ContainsFunc([]string{d.Contract, d.Table, d.Contract + "." + d.Table}, func(name string) bool { return strings.EqualFold(name, table) })
-			if !named || files && (d.Contract != ledger.FilesContract || d.Table != ledger.FilesTable) {
+			if !selects(table, d.Contract, d.Table) || files && (d.Contract != ledger.FilesContract || d.Table != ledger.FilesTable) {
 				return nil
 			} else if exitCode {
 				*a.Status = 1
@@ -80,12 +79,49 @@ func (a Env) diff(c *ucli.Context) error {
 			return fn(d)
 		})
 	}
+
+	var schema []sqlcontract.SchemaChange
+	if !c.Bool("files") {
+		if schema, err = r.Ledger().DiffSchema(x.String(), y.String()); err != nil {
+			return err
+		}
+	}
+	schema = slices.DeleteFunc(schema, func(s sqlcontract.SchemaChange) bool { return !selects(table, s.Contract, s.Table) })
+	if c.Bool("exit-code") && len(schema) > 0 {
+		*a.Status = 1
+	}
 	if a.JSON {
-		return jsonview.WriteDiff(a.Out, x, y, rows)
-	} else if listed, err := a.printDiff(c, rows); !listed || !sinceBase {
+		return jsonview.WriteDiff(a.Out, x, y, jsonview.SchemaChanges(schema), rows)
+	}
+	if err := a.printSchema(schema); err != nil {
+		return err
+	}
+	if listed, err := a.printDiff(c, rows, len(schema) > 0); !listed || !sinceBase {
 		return err
 	}
 	return a.diffCalls(r, x, y)
+}
+
+// selects reports whether the argument TABLE of diff names a table or its contract. An empty argument selects everything.
+func selects(argument, contract, table string) bool {
+	names := []string{contract, table, contract + "." + table}
+	return argument == "" || slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, argument) })
+}
+
+// printSchema prints changes of schemas. If the output is for a program, they go to standard error.
+func (a Env) printSchema(changes []sqlcontract.SchemaChange) error {
+	format, err := a.RowFormat()
+	if err != nil {
+		return err
+	}
+	if format == "table" {
+		a.Merges().SchemaLines(changes)
+		return nil
+	}
+	for _, c := range changes {
+		a.Note("Schema of %s: %s %s", human.Clean(c.Contract), c.Sign, human.Clean(c.What))
+	}
+	return nil
 }
 
 type uncommittedJSON struct {
@@ -119,7 +155,7 @@ func (a Env) diffUncommitted(c *ucli.Context) error {
 			}
 		}
 	}
-	_, err = a.printDiff(c, sourceOf(rows))
+	_, err = a.printDiff(c, sourceOf(rows), len(schema) > 0)
 	return err
 }
 
@@ -136,7 +172,7 @@ func sourceOf(rows []ledger.RowDiff) rowSource {
 }
 
 // printDiff prints rows as the flags ask. listed is true if that is a list for people.
-func (a Env) printDiff(c *ucli.Context, rows rowSource) (listed bool, err error) {
+func (a Env) printDiff(c *ucli.Context, rows rowSource, schemaDiffers bool) (listed bool, err error) {
 	if format, err := a.RowFormat(); err != nil {
 		return false, err
 	} else if format != "table" {
@@ -150,6 +186,8 @@ func (a Env) printDiff(c *ucli.Context, rows rowSource) (listed bool, err error)
 	switch {
 	case err != nil:
 		return false, err
+	case len(counts) == 0 && schemaDiffers:
+		a.Say("Apart from the schema, no rows differ.")
 	case len(counts) == 0:
 		a.Say("No %s differ.", what)
 	case stat:
@@ -219,7 +257,7 @@ func (a Env) diffTable(rows rowSource) error {
 	err = rows(func(r ledger.RowDiff) error {
 		for i := len(r.Key); i < len(r.Columns); i++ {
 			before, after := human.CellAt(r.Old, i), human.CellAt(r.New, i)
-			if r.Old != nil && r.New != nil && human.SameCell(r.Old, r.New, i) {
+			if r.Old != nil && r.New != nil && human.SameCell(r, i) {
 				continue
 			}
 			if err := w.Row([]any{r.Contract, r.Table, human.KeyText(r), r.Columns[i], before, after}); err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -44,7 +45,12 @@ func (p View) Overwritten(m repo.MergeResult, does, into, all string) error {
 			if row.Old == nil {
 				what = "row deleted"
 			}
-			line = append(line, what+" on "+into+" "+p.Date(by.Time)+" by "+p.Who(by.Call.Account))
+			cause, err := jsonview.CauseWithAuthors(p.Ctx, by)
+			if err != nil {
+				return err
+			}
+			author := cause.AuthorOf(row.Columns[len(row.Columns)-1]).Call.Account
+			line = append(line, what+" on "+into+" "+p.Date(by.Time)+" by "+p.Who(objectstore.Account(author)))
 		}
 		lines = append(lines, line)
 	}
@@ -81,13 +87,9 @@ func (p View) OverwrittenRecords(m repo.MergeResult) ([]jsonview.Overwritten, er
 		}
 		list[i].Row = jsonview.Row(row)
 		if known {
-			cause := CauseOf(by)
+			cause := jsonview.CauseOf(by)
 			list[i].OldBy = &cause
 		}
 	}
 	return list, nil
-}
-
-func CauseOf(e history.RowEntry) jsonview.Cause {
-	return jsonview.Cause{Block: jsonview.ID(e.Block), Number: e.Number, Time: jsonview.Time(e.Time), Call: jsonview.CallOf(e.Call)}
 }

@@ -108,8 +108,9 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 	return nil
 }
 
-// Changes prints the first rows that a merge changes on its target. all is the command that lists all.
+// Changes prints the schemas and the first rows that a merge changes on its target. all is the command that lists all.
 func (p View) Changes(m repo.MergeResult, all string) {
+	p.SchemaLines(m.Schema)
 	p.DiffLines(m.Changes[:min(len(m.Changes), maxChanges)])
 	p.omitted(m.Counts.Rows()-maxChanges, all)
 }

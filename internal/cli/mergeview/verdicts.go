@@ -138,10 +138,10 @@ func (p View) Verdicts(m repo.MergeResult) {
 
 func verdictText(v ledger.Verdict) string {
 	switch {
-	case v.Restated:
+	case v.Restated && v.Included:
 		return "included, restated for the rows of this branch"
 	case !v.Included:
-		return "excluded: " + Reason(v.CallSummary)
+		return Refusal(v.CallSummary)
 	case v.NoEffect:
 		return "included, but it changes nothing here"
 	case v.Different:

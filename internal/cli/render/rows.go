@@ -37,7 +37,7 @@ func (p *Printer) RowValues(r ledger.RowDiff) (mark, values string) {
 		case r.New == nil:
 			parts = append(parts, r.Columns[i]+"="+value(r.Old, i))
 		default:
-			if !human.SameCell(r.Old, r.New, i) {
+			if !human.SameCell(r, i) {
 				before, after := value(r.Old, i), value(r.New, i)
 				if before == after { // times in the same minute
 					before, after = human.ShortCell(r.Old[i]), human.ShortCell(r.New[i])

@@ -38,7 +38,7 @@ func (e Env) branches(q mergerequest.Request) string {
 	return fmt.Sprintf("%s into %s, by %s", human.Clean(q.From), cmp.Or(q.Into, "another branch"), e.Who(q.Author))
 }
 
-// Show prints a merge request with its discussion and, while it is open, with what its merge would do.
+// Show prints a merge request with its discussion and with what its merge would do or has done.
 func (e Env) Show(number int64) error {
 	book, err := e.book(true)
 	if err != nil {
@@ -61,6 +61,10 @@ func (e Env) Show(number int64) error {
 	if r.IsOpen() {
 		e.Say("")
 		return e.review(r)
+	}
+	if r.Outcome != nil {
+		e.Say("")
+		e.outcome(r)
 	}
 	return nil
 }

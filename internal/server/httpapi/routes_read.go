@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -13,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Revision is the parameter that selects the block to read. It is exported because huma ignores unexported embedded structs.
@@ -47,7 +49,7 @@ func readRoutes(api huma.API) {
 		t, err := c.view.Ledger().Transaction(in.ID)
 		return jsonview.TransactionOf(t, nil), err
 	})
-	addList(api, "GET", "/diff", "diff", "List the rows that differ between two revisions", jsonOf[jsonview.Diff](api), diff)
+	addList(api, "GET", "/diff", "diff", "List the schemas and rows that differ between two revisions", jsonOf[jsonview.Diff](api), diff)
 	addRoute(api, "GET", "/contracts", "contracts", "List the deployed contracts", func(_ context.Context, c *call, in *Revision) ([]jsonview.Contract, error) {
 		c.dependsOn(in.At)
 		known, err := c.Definitions(in.At)
@@ -155,10 +157,18 @@ func diff(ctx context.Context, in *struct {
 			return err
 		}
 	}
+	schema, err := l.DiffSchema(from, to)
+	if err != nil {
+		return err
+	}
+	schema = slices.DeleteFunc(schema, func(c sqlcontract.SchemaChange) bool {
+		return in.Table != "" && !strings.EqualFold(in.Table, c.Contract+"."+c.Table)
+	})
 	if err := out.head(struct {
-		From string `json:"from"`
-		To   string `json:"to"`
-	}{from, to}, "changes"); err != nil {
+		From   string                  `json:"from"`
+		To     string                  `json:"to"`
+		Schema []jsonview.SchemaChange `json:"schema,omitempty"`
+	}{from, to, jsonview.SchemaChanges(schema)}, "changes"); err != nil {
 		return err
 	}
 	return l.Diff(ctx, from, to, func(d ledger.RowDiff) error {

@@ -102,8 +102,10 @@ func WasErased(r ledger.RowDiff, side []any) bool {
 	return side != nil && len(side) == len(r.Key) && len(r.Key) < len(r.Columns)
 }
 
-// SameCell compares one cell of two rows. A missing cell counts as NULL.
-func SameCell(a, b []any, i int) bool { return literal(CellAt(a, i)) == literal(CellAt(b, i)) }
+// SameCell reports whether a cell of a changed row reads the same on both sides. A missing cell counts as NULL.
+func SameCell(r ledger.RowDiff, i int) bool {
+	return !r.Differs(i) || literal(CellAt(r.Old, i)) == literal(CellAt(r.New, i))
+}
 
 // CellAt returns a cell of a row, or NULL if the row is shorter.
 func CellAt(row []any, i int) any {

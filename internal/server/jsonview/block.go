@@ -48,10 +48,11 @@ type Call struct {
 	Changed     uint64 `json:"changed" doc:"number of changed rows"`
 	Message     string `json:"message,omitempty" doc:"the signer's message"`
 	Proposed    bool   `json:"proposed,omitempty" doc:"true for a proposal, which a merge brings only with an approval"`
+	Restated    bool   `json:"restated,omitempty" csv:"-" doc:"true if it is excluded, but another transaction has brought its change"`
 }
 
 func CallOf(c ledger.CallSummary) Call {
-	return Call{ID(c.Transaction), c.Text, string(c.Account), c.Status.String(), c.Code, c.Reason, c.Gas, c.Changed, c.Message, c.Proposed}
+	return Call{ID(c.Transaction), c.Text, string(c.Account), c.Status.String(), c.Code, c.Reason, c.Gas, c.Changed, c.Message, c.Proposed, c.Restated}
 }
 
 // Entry is a line of log.
@@ -132,6 +133,8 @@ type Block struct {
 	Engine           uint64 `json:"engine" doc:"version of the execution rules used for the block"`
 	Rows             uint64 `json:"rows" doc:"number of changed rows"`
 	Merge            *Merge `json:"merge,omitempty" doc:"present only for a merge block"`
+
+	Schema []SchemaChange `json:"schema,omitempty" doc:"what the block has changed in contracts and plain databases"`
 }
 
 // Status is a summary of a repository. StatusOf does not set Key, Account and Next: they depend on
@@ -203,6 +206,8 @@ type Cause struct {
 	Number uint64 `json:"number"`
 	Time   string `json:"time"`
 	Call   Call   `json:"call"`
+
+	Authors []Author `json:"authors,omitempty" csv:"-"` // who wrote the values, if a merge has brought them; the latest first
 }
 
 // Blame is the last change of a row.
@@ -213,13 +218,15 @@ type Blame struct {
 	Time        string          `json:"time"`
 	Transaction string          `json:"transaction"`
 	Account     string          `json:"account"`
+	Author      BlameAuthor     `json:"author"` // differs from the signer if a merge has brought the value
 }
 
 // Diff is what differs between two revisions.
 type Diff struct {
-	From    string `json:"from" doc:"block id"`
-	To      string `json:"to" doc:"block id"`
-	Changes []Row  `json:"changes"`
+	From    string         `json:"from" doc:"block id"`
+	To      string         `json:"to" doc:"block id"`
+	Schema  []SchemaChange `json:"schema,omitempty" doc:"what differs between the contracts and plain databases"`
+	Changes []Row          `json:"changes"`
 }
 
 // WhatIf is the outcome of a replay with another contract, or without a call.
@@ -292,7 +299,7 @@ func BlockOf(b ledger.BlockInfo) Block {
 	j := Block{
 		Entry: EntryOf(b.Entry), State: ID(b.State), TransactionsRoot: ID(b.TransactionsRoot),
 		ReceiptsRoot: ID(b.ReceiptsRoot), ChangesRoot: ID(b.ChangesRoot), Directory: ID(b.Directory),
-		Engine: b.Engine, Rows: b.Rows,
+		Engine: b.Engine, Rows: b.Rows, Schema: SchemaChanges(b.Schema),
 	}
 	if b.Merge != nil {
 		m := MergeOf(repo.MergeResult{Merged: *b.Merge})

@@ -1,7 +1,6 @@
 package jsonview
 
 import (
-	"fmt"
 	"io"
 	"strings"
 
@@ -10,11 +9,16 @@ import (
 )
 
 // WriteDiff writes what Write does for a Diff, without holding its rows. After an error the document is incomplete.
-func WriteDiff(w io.Writer, from, to objectstore.Hash, rows func(func(ledger.RowDiff) error) error) error {
+func WriteDiff(w io.Writer, from, to objectstore.Hash, schema []SchemaChange, rows func(func(ledger.RowDiff) error) error) error {
 	const indent = "\n    "
-	before := fmt.Sprintf("{\n  \"from\": %q,\n  \"to\": %q,\n  \"changes\": [", ID(from), ID(to))
+	var withoutRows strings.Builder
+	err := Write(&withoutRows, Diff{From: ID(from), To: ID(to), Schema: schema, Changes: []Row{}})
+	if err != nil {
+		return err
+	}
+	before := strings.TrimSuffix(withoutRows.String(), "]\n}\n")
 	end := before
-	err := rows(func(d ledger.RowDiff) error {
+	err = rows(func(d ledger.RowDiff) error {
 		var text strings.Builder
 		err := Write(&text, Row(d))
 		if err == nil {

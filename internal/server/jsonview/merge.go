@@ -58,6 +58,8 @@ type Merge struct {
 	Patch  string   `json:"patch,omitempty"`
 	Chosen []Choice `json:"chosen,omitempty"`
 
+	Schema []SchemaChange `json:"schema,omitempty"` // changes of the target's contracts and plain databases
+
 	Joined []Joined `json:"joined,omitempty"` // contracts of which both sides deployed a new version
 
 	Preview *Preview `json:"preview,omitempty"`
@@ -131,6 +133,7 @@ func MergeOf(m repo.MergeResult) Merge {
 		Approved: Accounts(m.Approved), Missing: m.Missing, ShownTo: Accounts(m.Shown), Uncovers: m.Uncovered, Chosen: slicesx.Map(m.Chosen, ChoiceOf), Changes: Rows(m.Changes),
 		Losses: m.Losses, Void: Accounts(m.Void), Restarted: m.Restarted, NewRowids: m.NewRowids, ByCellBecause: m.ByCellBecause, SideEffects: slicesx.Map(m.SideEffects, sideEffectOf),
 	}
+	j.Schema = SchemaChanges(m.Schema)
 	for _, p := range m.Proposals {
 		j.Effect, j.Proposals = ID(m.Effect), append(j.Proposals, Proposal{CallOf(p.CallSummary), string(p.Owner), string(p.AcceptedBy)})
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -127,6 +128,7 @@ type Transaction struct {
 	Number      uint64           `json:"number" doc:"block number"`
 	Position    int              `json:"position" doc:"position in the block, starting at 0"`
 	Status      string           `json:"status" doc:"ok, failed or excluded"`
+	Restated    bool             `json:"restated,omitempty" doc:"true if it is excluded, but another transaction has brought its change"`
 	Code        string           `json:"code,omitempty" doc:"error code if the status is not ok; see aergo explain CODE"`
 	Reason      string           `json:"reason,omitempty" doc:"error message if the status is not ok"`
 	Why         *Refusal         `json:"why,omitempty"`
@@ -232,6 +234,7 @@ func TransactionOf(t ledger.TransactionInfo, trace *sqlcontract.Report) Transact
 		Status: rc.Status.String(), Code: rc.Code, Reason: ReasonOf(rc), Gas: rc.Gas, Fee: rc.Fee, Payer: rc.Payer, Columns: rc.Columns,
 		Rows: Objects(rc.Columns, rc.Rows), Events: Events(rc.Events), Changes: Rows(t.Changes), Trace: TraceOf(trace), Message: t.Message,
 	}
+	j.Restated = merge.Restated(rc)
 	if trace != nil {
 		j.Why = RefusalOf(trace.Refusal)
 	}

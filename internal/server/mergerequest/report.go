@@ -10,15 +10,17 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 )
 
-// Report is all that a reviewer sees of a merge request. A request that is not open has only its entries.
+// Report is all that a reviewer sees of a merge request. A merged request has its outcome, and another closed one only its entries.
 type Report struct {
 	Request
 	Merge     *jsonview.Merge  `json:"merge,omitempty"`
 	Problem   *jsonview.Error  `json:"problem,omitempty"` // why it cannot be merged now
 	Contracts []ContractChange `json:"contracts,omitempty"`
 	Tests     []TestResult     `json:"tests,omitempty"`
+	Outcome   *OutcomeRecord   `json:"outcome,omitempty"`
 
-	Review Review `json:"-"`
+	Review  Review  `json:"-"`
+	Landing Outcome `json:"-"` // what Outcome records
 }
 
 // ContractChange is how a branch has changed the source of a contract.
@@ -29,8 +31,17 @@ type ContractChange struct {
 
 // Report returns a merge request with its verdicts, changed contracts and test results.
 func (b *Book) Report(ctx context.Context, number int64, run Tester) (r Report, err error) {
-	if r.Request, err = b.Get(ctx, number); err != nil || !r.IsOpen() {
+	if r.Request, err = b.Get(ctx, number); err != nil {
 		return r, err
+	}
+	if r.State == string(Merged) {
+		if r.Landing, err = b.outcome(ctx, r.Request); err != nil {
+			return r, err
+		}
+		r.Outcome = r.Landing.record()
+	}
+	if !r.IsOpen() {
+		return r, nil
 	}
 	if r.Review, err = b.Review(ctx, r.Request); err != nil || r.Review.Problem != nil {
 		r.Problem = jsonview.Problem(r.Review.Problem)

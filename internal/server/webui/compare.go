@@ -27,11 +27,12 @@ type Compare struct {
 
 // Review is the effect of a merge on the head of its target. An approval is of these rows.
 type Review struct {
-	Target  string         `json:"target"`
-	Request string         `json:"request,omitempty"` // the stored request whose kind and choices decide the rows
-	Rows    []jsonview.Row `json:"rows"`
-	Omitted int            `json:"omitted,omitempty"` // number of further rows
-	Problem string         `json:"problem,omitempty"` // why there is no result
+	Target  string                  `json:"target"`
+	Request string                  `json:"request,omitempty"` // the stored request whose kind and choices decide the rows
+	Schema  []jsonview.SchemaChange `json:"schema,omitempty"`
+	Rows    []jsonview.Row          `json:"rows"`
+	Omitted int                     `json:"omitted,omitempty"` // number of further rows
+	Problem string                  `json:"problem,omitempty"` // why there is no result
 }
 
 // comparePage shows the preview of a merge, and changes nothing.
@@ -98,6 +99,7 @@ func (v *visit) review(c *Compare, shown repo.MergeResult) error {
 	}
 	rows := m.Changes[:min(len(m.Changes), rowLines)]
 	c.Review = Review{Target: jsonview.ID(m.Target), Request: jsonview.ID(m.Request), Rows: jsonview.Rows(rows), Omitted: len(m.Changes) - len(rows)}
+	c.Review.Schema = jsonview.SchemaChanges(m.Schema)
 	if err != nil {
 		c.Review.Problem = fault.Of(err).What
 	} else if len(m.Conflicts) > 0 {

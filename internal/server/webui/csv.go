@@ -53,7 +53,7 @@ func (v *visit) checkComplete(more bool) error {
 }
 
 // csvOf gives a list as CSV: a table, or a slice of records with a column for each field. A field that is no text and no
-// number is JSON.
+// number is JSON. A field with the tag csv:"-" has no column.
 func (v *visit) csvOf(list any) (string, error) {
 	textLine, err := v.csvLine()
 	if err != nil {
@@ -78,7 +78,7 @@ func (v *visit) csvOf(list any) (string, error) {
 	var names []any
 	var columns []reflect.StructField
 	for _, f := range reflect.VisibleFields(rows.Type().Elem()) {
-		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); !f.Anonymous {
+		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); !f.Anonymous && f.Tag.Get("csv") != "-" {
 			names, columns = append(names, cmp.Or(name, strings.ToLower(f.Name))), append(columns, f)
 		}
 	}

@@ -89,7 +89,11 @@ func (v *visit) file(f aergofs.File) (page, error) {
 		if l.More = len(l.Versions) == v.lines(historyLines); l.More {
 			return fault.ErrEnough
 		}
-		is := FileVersion{Cause: jsonview.Cause{Block: jsonview.ID(e.Block), Number: e.Number, Time: jsonview.Time(e.Time), Call: jsonview.CallOf(e.Call)}, File: File{Path: f.Path}}
+		cause, err := jsonview.CauseWithAuthors(v, e)
+		if err != nil {
+			return err
+		}
+		is := FileVersion{Cause: cause, File: File{Path: f.Path}}
 		if len(e.Change.New) > 1 {
 			version, _ := e.Change.New[1].(string)
 			if f, ok := sqlcontract.ParseFile(version); ok {

@@ -63,7 +63,7 @@ func draw(blocks []jsonview.Entry) graph {
 	slices.SortFunc(g.Branches, func(a, b lane) int { return cmp.Or(a.column-b.column, a.first-b.first) })
 	for i, b := range blocks {
 		at, y := lanes[b.Branch], rowHeight*i+rowHeight/2
-		left := slices.ContainsFunc(b.Calls, func(c jsonview.Call) bool { return c.Status == "excluded" })
+		left := slices.ContainsFunc(b.Calls, func(c jsonview.Call) bool { return c.Status == "excluded" && !c.Restated })
 		g.Dots = append(g.Dots, dot{at.x(), y, at.Color, b.Block, len(b.Parents) > 1, left})
 		for n, parent := range b.Parents {
 			row, shown := rows[parent]

@@ -87,6 +87,17 @@ func briefCall(call string) string {
 	return name + "(…)"
 }
 
+// blockRecord lets BlockPage embed a block without hiding its field Block.
+type blockRecord = jsonview.Block
+
+// BlockPage is the page of a block.
+type BlockPage struct {
+	blockRecord
+
+	Changes []jsonview.Row `json:"changes,omitempty"` // the first rows that a merge has changed
+	More    bool           `json:"more,omitempty"`    // it has changed more of them
+}
+
 // blockPage shows a block with all its calls.
 func blockPage(v *visit) (page, error) {
 	rev := v.r.PathValue("block")
@@ -94,7 +105,7 @@ func blockPage(v *visit) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
-	data := jsonview.BlockOf(b)
+	data := BlockPage{blockRecord: jsonview.BlockOf(b)}
 	p := page{name: "block", Title: "Block " + b.ID.Short(), Data: &data, list: data.Calls}
 	if p.forever = rev == data.Block; p.forever {
 		data.Refs = nil // refs can move, so they must not be cached
@@ -108,8 +119,27 @@ func blockPage(v *visit) (page, error) {
 			return p, err
 		}
 		data.Merge.Overwritten = overwritten(over)
+		if err := v.addMergedRows(&data, b); err != nil {
+			return p, err
+		}
 	}
 	return p, nil
+}
+
+// addMergedRows adds the first rows that a merge block has changed, unless this replica lacks the rows of its parent.
+func (v *visit) addMergedRows(data *BlockPage, b ledger.BlockInfo) error {
+	if shallow, err := v.History().Shallow(b.Parents[0]); shallow || err != nil {
+		return err
+	}
+	err := v.Diff(v, b.Parents[0].String(), b.ID.String(), func(row ledger.RowDiff) error {
+		if len(data.Changes) == rowLines || !v.hasRoomFor(row.Old, row.New) {
+			data.More = true
+			return fault.ErrEnough
+		}
+		data.Changes = append(data.Changes, jsonview.Row(row))
+		return nil
+	})
+	return fault.Enough(err)
 }
 
 func overwritten(rows []ledger.RowDiff) []jsonview.Overwritten {

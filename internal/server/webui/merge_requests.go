@@ -43,7 +43,7 @@ func mergeRequestsPage(v *visit) (page, error) {
 // MergeRequest is the page of a merge request.
 type MergeRequest struct {
 	mergerequest.Report
-	Omitted int `json:"omitted,omitempty"` // number of further changed rows
+	Omitted int `json:"omitted,omitempty"` // number of further changed rows, or of further entries of the outcome
 
 	May      map[string]bool `json:"-"` // the kinds of entries that the visitor can add
 	NoMerge  string          `json:"-"` // why a visitor who decides cannot merge yet
@@ -84,7 +84,35 @@ func mergeRequestPage(v *visit) (page, error) {
 			}
 		}
 	}
+	if m.Outcome != nil {
+		m.Omitted = v.shortenOutcome(m.Outcome)
+	}
 	return page{name: "merge-request", Title: fmt.Sprintf("Merge request %d: %s", m.Number, m.Title), Data: m}, nil
+}
+
+// shortenOutcome cuts the lists of an outcome to the size of a page, and returns the number of entries that it has removed.
+func (v *visit) shortenOutcome(o *mergerequest.OutcomeRecord) (omitted int) {
+	rows := 0
+	for _, value := range o.Overwritten {
+		if rows == rowLines || !v.hasRoomFor(value.Row.Old, value.Row.New) {
+			break
+		}
+		rows++
+	}
+	omitted += shorten(&o.Overwritten, rows)
+	omitted += shorten(&o.Excluded, rowLines)
+	omitted += shorten(&o.NoEffect, rowLines)
+	omitted += shorten(&o.Restated, rowLines)
+	omitted += shorten(&o.Chosen, rowLines)
+	return omitted
+}
+
+// shorten keeps at most n entries of a list, and returns the number of the others.
+func shorten[T any](list *[]T, n int) (removed int) {
+	kept := min(len(*list), n)
+	removed = len(*list) - kept
+	*list = (*list)[:kept]
+	return removed
 }
 
 // Opening is what the comparison of two branches offers about merge requests.

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"crypto"
 	"fmt"
-	"reflect"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/webui/browse"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
 )
 
@@ -85,7 +85,10 @@ func (e *explorer) readChanges(l *Life, key []any) error {
 	l.LastChanges = map[string]*jsonview.Cause{}
 	err := history.RowLog(v, v.Ledger, e.block.String(), l.Table, key, func(entry history.RowEntry) error {
 		row := jsonview.Row(entry.Change)
-		cause := jsonview.Cause{Block: jsonview.ID(entry.Block), Number: entry.Number, Time: jsonview.Time(entry.Time), Call: jsonview.CallOf(entry.Call)}
+		cause, err := jsonview.CauseWithAuthors(v, entry)
+		if err != nil {
+			return err
+		}
 		for _, column := range row.Columns {
 			if l.LastChanges[column] == nil && changesCell(row, column) {
 				l.LastChanges[column] = &cause
@@ -106,7 +109,7 @@ func (e *explorer) readChanges(l *Life, key []any) error {
 // changesCell tells whether a change of a row creates, alters or removes a cell. If its values are erased, it may have.
 func changesCell(change jsonview.Row, column string) bool {
 	i := browse.Index(change.Columns, column)
-	return i >= 0 && (i >= len(change.Old) || i >= len(change.New) || !reflect.DeepEqual(change.Old[i], change.New[i]))
+	return i >= 0 && ledger.RowDiff(change).Differs(i)
 }
 
 // currentRow reads the one selected row, and counts the rows that refer to it.

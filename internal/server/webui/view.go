@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/horde"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -37,6 +38,11 @@ func (v *visit) chargeBytes(values ...[]any) error {
 		return fault.New(fault.TooManyRequests, "Ask for fewer or shorter rows. The command aergo query gives all rows.", "this page would have more than %d MB", maxPageBytes>>20)
 	}
 	return nil
+}
+
+// hasRoomFor is chargeBytes for a list that can end early.
+func (v *visit) hasRoomFor(values ...[]any) bool {
+	return v.chargeBytes(values...) == nil
 }
 
 // templates has one for each page. Only a server needs them, and parsing them takes longer than most commands.
@@ -339,7 +345,7 @@ func changes(rows []jsonview.Row) (list []*tableChanges) {
 			if i < len(r.New) {
 				cell.New = jsonview.Cell(r.New[i])
 			}
-			cell.Changed = !reflect.DeepEqual(cell.Old, cell.New)
+			cell.Changed = ledger.RowDiff(r).Differs(i) && !reflect.DeepEqual(cell.Old, cell.New)
 			c.Cells = append(c.Cells, cell)
 		}
 		t.Rows, t.values = append(t.Rows, c), append(t.values, r.Old, r.New)

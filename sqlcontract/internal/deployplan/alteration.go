@@ -29,11 +29,13 @@ func (p *Plan) alter(old, new outline) {
 	p.alteration = &Alteration{Kept: map[string]bool{}, Rebuilt: map[string]bool{}, Indexes: map[string]string{},
 		References: map[string]bool{}, Invariants: map[string]bool{}, redefined: map[string]bool{}}
 	for _, t := range new.Tables {
+		first := len(p.Entries)
 		if was := old.tables[t.StoredAs()]; was != nil {
 			p.alterTable(old, new, was, t)
 		} else {
 			p.add(PlanSafe, "+", "table "+t.Name, "")
 		}
+		p.attribute(first, t.Name)
 	}
 	for _, t := range old.Tables {
 		if new.tables[t.StoredAs()] == nil {
@@ -70,7 +72,7 @@ func (p *Plan) alterTable(oldContract, newContract outline, old, new *ir.Table) 
 	was, is, first := oldContract.table(old), newContract.table(new), len(p.Entries)
 	p.alterKey(old, new)
 	p.alterColumns(oldContract.Contract, old, new, is)
-	if p.forbids(first) {
+	if p.forbids(first) && !p.describes {
 		if p.Migration != nil {
 			p.replaceRows(first, old, new)
 		}
@@ -111,6 +113,8 @@ func (p *Plan) alterTable(oldContract, newContract outline, old, new *ir.Table) 
 		p.add(PlanChecked, "~", "table "+new.Name, "")
 	case dropped && len(p.Entries) == named:
 		p.add(PlanSafe, "-", "constraint of "+new.Name, "")
+	case p.describes && len(p.Entries) == first:
+		p.add(PlanSafe, "~", "table "+new.Name, "")
 	}
 }
 
@@ -155,6 +159,8 @@ func (p *Plan) alterColumns(oldContract *ir.Contract, old, new *ir.Table, is tab
 			p.add(PlanForbidden, "-", "column "+new.Name+"."+s.Column.Name, "its values would be deleted; to drop it, write DROPPED COLUMN %s in its place", aergosql.Name(s.Name))
 		case slots[at].Column != nil:
 			p.alterColumn(new, s.Column, slots[at].Column, false)
+		case p.describes:
+			p.add(PlanBreaks, "-", "column "+new.Name+"."+s.Column.Name, "")
 		case old.AppendOnly:
 			p.breaksGuarantee("column "+new.Name+"."+s.Column.Name, "the table is APPEND ONLY")
 		case !oldContract.OwnerMay(ir.RightWrite):
@@ -242,6 +248,7 @@ func (p *Plan) alterObjects(old, new outline) {
 			name := gone[is][0]
 			a.Indexes[aergosql.Fold(o.Name)], renamed[name], gone[is] = name, true, gone[is][1:]
 			p.add(PlanSafe, "~", "index "+name+", renamed to "+o.Name, "")
+			p.attribute(len(p.Entries)-1, o.Table)
 			continue
 		case o.Type == "index":
 			id := new.Table(o.Table).StoredAs()
@@ -252,11 +259,11 @@ func (p *Plan) alterObjects(old, new outline) {
 				class = PlanChecked
 			}
 		}
-		p.add(class, sign, o.Type+" "+o.Name, "")
+		p.addObject(class, sign, o)
 	}
 	for _, o := range old.Schema {
 		if o.Type != "table" && new.meaning(o.Type, o.Name) == "" && !renamed[o.Name] {
-			p.add(PlanSafe, "-", o.Type+" "+o.Name, "")
+			p.addObject(PlanSafe, "-", o)
 		}
 	}
 }

@@ -42,6 +42,7 @@ type PlanEntry struct {
 	emptied    string      // table whose rows the deploy deletes; Preview counts them
 	needsEmpty string      // table that must have no rows; Preview looks
 	protected  *protection // set if KeepInvariants forbids the change
+	table      string      // the table that it concerns, if any
 }
 
 func (e PlanEntry) String() string {
@@ -72,13 +73,21 @@ type Plan struct {
 
 	replaced   map[string]bool // tables of the previous version whose rows are not copied
 	alteration *Alteration
+	describes  bool // it is made for Differences, so it goes on after a forbidden change
 }
 
 // Compare compares the active version (old, number from; nil for none) with a new version. It
 // prepares the new version's MIGRATION block for that number, if there is one. An error comes from
 // CompileMigration.
 func Compare(old, new *ir.Contract, from int) (Plan, error) {
-	p := Plan{Contract: new.Name, New: old == nil, From: from, replaced: map[string]bool{}}
+	return compare(Plan{From: from}, old, new)
+}
+
+// compare completes a plan that has only its settings.
+func compare(p Plan, old, new *ir.Contract) (Plan, error) {
+	p.Contract = new.Name
+	p.New = old == nil
+	p.replaced = map[string]bool{}
 	if old != nil && old.Plain() != nil && new.Plain() != nil { // its deploy has the changed rows, so there is nothing to plan
 		return p, nil
 	} else if new.Plain() != nil || old != nil && old.Plain() != nil {
@@ -88,7 +97,7 @@ func Compare(old, new *ir.Contract, from int) (Plan, error) {
 		old = &ir.Contract{}
 	} else {
 		var err error
-		if p.Migration, err = compiler.CompileMigration(old, new, from); err != nil {
+		if p.Migration, err = compiler.CompileMigration(old, new, p.From); err != nil {
 			return p, err
 		}
 	}

@@ -12,11 +12,13 @@ import (
 
 func (p *Plan) tables(old, new *ir.Contract) {
 	for _, t := range new.Tables {
+		first := len(p.Entries)
 		if o := old.TableStoredAs(t.StoredAs()); o != nil {
 			p.table(o, t, ir.FindObject(old, "table", o.Name), ir.FindObject(new, "table", t.Name))
 		} else {
 			p.add(PlanSafe, "+", "table "+t.Name, "")
 		}
+		p.attribute(first, t.Name)
 	}
 	for _, t := range old.Tables {
 		if new.TableStoredAs(t.StoredAs()) == nil {
@@ -33,6 +35,7 @@ func (p *Plan) dropTable(t *ir.Table) {
 		p.add(PlanChecked, "-", "table "+t.Name, "it must be empty")
 	}
 	p.Entries[len(p.Entries)-1].emptied = t.StoredAs()
+	p.attribute(len(p.Entries)-1, t.Name)
 }
 
 // table compares two versions of a table.
@@ -190,19 +193,19 @@ func (p *Plan) objects(old, new *ir.Contract) {
 		was := ir.FindObject(old, o.Type, o.Name)
 		switch {
 		case was == nil && o.Type == "index" && old.Table(o.Table) != nil && ir.IsUnique(o):
-			p.add(PlanChecked, "+", "index "+o.Name, "")
+			p.addObject(PlanChecked, "+", o)
 		case was == nil:
-			p.add(PlanSafe, "+", o.Type+" "+o.Name, "")
+			p.addObject(PlanSafe, "+", o)
 		case sqltext.Canonical(was.SQL) == sqltext.Canonical(o.SQL):
 		case ir.IsUnique(o):
-			p.add(PlanChecked, "~", "index "+o.Name, "")
+			p.addObject(PlanChecked, "~", o)
 		default:
-			p.add(PlanSafe, "~", o.Type+" "+o.Name, "")
+			p.addObject(PlanSafe, "~", o)
 		}
 	}
 	for _, o := range old.Schema {
 		if o.Type != "table" && ir.FindObject(new, o.Type, o.Name) == nil {
-			p.add(PlanSafe, "-", o.Type+" "+o.Name, "")
+			p.addObject(PlanSafe, "-", o)
 		}
 	}
 }

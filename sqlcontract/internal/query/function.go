@@ -30,6 +30,8 @@ type TableFunction struct {
 	Params []ir.Param
 	// Columns are the columns of the rows.
 	Columns []ir.Param
+	// Hidden are columns that a query gets only by name, and not by *. For Rows, they follow Columns.
+	Hidden []ir.Param
 	// Lookups are columns for which Rows can use a value to read less, if the query gives one
 	// (column = value, or a join). SQLite checks the condition again, so Rows may ignore it.
 	Lookups []string
@@ -89,7 +91,7 @@ func attachTables(ctx context.Context, conn *sqlite.Conn, functions []TableFunct
 }
 
 // functionTable is a function on one connection. Its parameters are hidden columns after the
-// others, as SQLite requires for table-valued functions.
+// others, as SQLite requires for table-valued functions. The columns of Hidden come last.
 type functionTable struct {
 	ctx context.Context
 	*TableFunction
@@ -100,10 +102,13 @@ func (f *functionTable) Connect(string, []string) (string, sqlite.Table, error) 
 	for _, p := range f.Params {
 		columns = append(columns, aergosql.Name(p.Name)+" HIDDEN")
 	}
+	for _, c := range f.Hidden {
+		columns = append(columns, aergosql.Name(c.Name)+" "+c.Type+" HIDDEN")
+	}
 	return "CREATE TABLE x(" + strings.Join(columns, ",") + ")", f, nil
 }
 
-// name gives the name of a column, hidden ones included.
+// name gives the name of a column or a parameter.
 func (f *functionTable) name(column int) string {
 	if column < len(f.Columns) {
 		return f.Columns[column].Name
@@ -122,6 +127,9 @@ func (f *functionTable) BestIndex(info *sqlite.IndexInfo) error {
 	var plan []rune
 	for i := range info.Constraints {
 		k := &info.Constraints[i]
+		if k.Column >= len(f.Columns)+len(f.Params) { // one of Hidden
+			continue
+		}
 		argument := k.Column >= len(f.Columns) // its collation does not matter, and a DECIMAL brings one
 		if k.Op != sqlite.EQ || k.Column < 0 || !argument && k.Collation != "" && k.Collation != "BINARY" {
 			continue
@@ -197,7 +205,9 @@ func (c *functionCursor) Next() (err error) {
 func (c *functionCursor) EOF() bool { return c.column == nil }
 
 func (c *functionCursor) Column(r *sqlite.Result, i int) error {
-	if i >= len(c.f.Columns) {
+	if i >= len(c.f.Columns)+len(c.f.Params) {
+		i -= len(c.f.Params)
+	} else if i >= len(c.f.Columns) {
 		return r.Set(c.args[c.f.name(i)])
 	}
 	v, err := c.column(i)

@@ -84,6 +84,13 @@ type Limits struct {
 	LoopRows    int
 }
 
+// mergeDecisions explains the texts of AG0750 that record a decision of a merge, and no fault of the transaction.
+var mergeDecisions = map[string]string{
+	"restated":              "its change has arrived in another transaction",
+	"restated with choices": "its change has arrived in another transaction, with some other values",
+	"left out by choice":    "it was left out by choice",
+}
+
 // Explain says why a transaction was refused. Receipts have only codes and the contract's own text;
 // this program supplies the words.
 func Explain(r txformat.Receipt, limits Limits) string {
@@ -95,6 +102,8 @@ func Explain(r txformat.Receipt, limits Limits) string {
 		return "its signer has no right to write on this branch"
 	case !ok:
 		return "refused with " + r.Code
+	case r.Code == fault.MeaningChanged && mergeDecisions[r.Text] != "":
+		return mergeDecisions[r.Text]
 	case r.Code == fault.CallerNotAllowed && r.Text == "typed":
 		return "this account cannot write these rows with SQL"
 	case r.Code == fault.Restricted && !r.Erased() && !strings.Contains(r.Text, " "): // see sqltype.HiddenFunction
