@@ -49,6 +49,9 @@ func (e Env) outcome(r mergerequest.Report) {
 	if o.Unknown != "" {
 		e.Say("This replica cannot tell all that the merge left out or overwrote: %s.", human.CleanLines(o.Unknown))
 	}
+	if !o.Target.IsZero() {
+		e.Next("to see what it changed: aergo diff %s %s", o.Target.Short(), o.Block.Short())
+	}
 }
 
 // calls prints the first transactions of a list with their signers and verdicts. all is the command that lists all.

@@ -17,7 +17,8 @@ import (
 
 // Outcome is what the merge of a request did with its changes. Everything that it does not list arrived as it was.
 type Outcome struct {
-	Block objectstore.Hash // the first block of the target that has the whole source
+	Block  objectstore.Hash // the first block of the target that has the whole source
+	Target objectstore.Hash // the head before the merge; zero for a fast-forward
 
 	Excluded    []ledger.CallSummary // did not arrive, and nothing has brought them since
 	NoEffect    []ledger.CallSummary // were included, but changed no row on the target
@@ -30,6 +31,7 @@ type Outcome struct {
 // OutcomeRecord is the JSON of an Outcome.
 type OutcomeRecord struct {
 	Block       string                 `json:"block"`
+	Target      string                 `json:"target,omitempty"`
 	Excluded    []jsonview.Call        `json:"excluded"`
 	NoEffect    []jsonview.Call        `json:"no_effect"`
 	Restated    []jsonview.Call        `json:"restated"`
@@ -41,6 +43,7 @@ type OutcomeRecord struct {
 func (o Outcome) record() *OutcomeRecord {
 	return &OutcomeRecord{
 		Block:       jsonview.ID(o.Block),
+		Target:      jsonview.ID(o.Target),
 		Excluded:    slicesx.Map(o.Excluded, jsonview.CallOf),
 		NoEffect:    slicesx.Map(o.NoEffect, jsonview.CallOf),
 		Restated:    slicesx.Map(o.Restated, jsonview.CallOf),
@@ -253,6 +256,9 @@ func (l *landing) add(b branch.Block) error {
 	} else if err != nil {
 		return err
 	}
+	if err := l.noteTarget(b); err != nil {
+		return err
+	}
 	l.Overwritten = append(l.Overwritten, overwritten...)
 	l.Chosen = append(l.Chosen, info.Merge.Chosen...)
 
@@ -286,6 +292,19 @@ func (l *landing) add(b branch.Block) error {
 		}
 	}
 	return nil
+}
+
+// noteTarget sets Target if b is the first block of the merge. All blocks of one merge have the same time.
+func (l *landing) noteTarget(b branch.Block) error {
+	last, err := l.ledger.History().Read(l.Block)
+	if err != nil || !l.Target.IsZero() || b.Time != last.Time {
+		return err
+	}
+	onTarget, err := l.ledger.History().OnLine(b.ID, l.Block)
+	if onTarget {
+		l.Target = b.Parents[0]
+	}
+	return err
 }
 
 // hasArrived reports whether the target has the change of a transaction, as it was or restated.

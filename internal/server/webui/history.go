@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Log is a part of the history, the newest blocks first.
@@ -93,9 +94,7 @@ type blockRecord = jsonview.Block
 // BlockPage is the page of a block.
 type BlockPage struct {
 	blockRecord
-
-	Changes []jsonview.Row `json:"changes,omitempty"` // the first rows that a merge has changed
-	More    bool           `json:"more,omitempty"`    // it has changed more of them
+	MergedRows
 }
 
 // blockPage shows a block with all its calls.
@@ -119,27 +118,33 @@ func blockPage(v *visit) (page, error) {
 			return p, err
 		}
 		data.Merge.Overwritten = overwritten(over)
-		if err := v.addMergedRows(&data, b); err != nil {
+		if data.MergedRows, err = v.mergedRows(b.Parents[0], b.ID); err != nil {
 			return p, err
 		}
 	}
 	return p, nil
 }
 
-// addMergedRows adds the first rows that a merge block has changed, unless this replica lacks the rows of its parent.
-func (v *visit) addMergedRows(data *BlockPage, b ledger.BlockInfo) error {
-	if shallow, err := v.History().Shallow(b.Parents[0]); shallow || err != nil {
-		return err
+// MergedRows are the first rows that a merge has changed.
+type MergedRows struct {
+	Changes []jsonview.Row `json:"changes,omitempty"`
+	More    bool           `json:"more,omitempty"` // it has changed more of them
+}
+
+// mergedRows compares the blocks before and after a merge, unless this replica lacks the rows of the first.
+func (v *visit) mergedRows(before, after objectstore.Hash) (rows MergedRows, err error) {
+	if shallow, err := v.History().Shallow(before); shallow || err != nil {
+		return rows, err
 	}
-	err := v.Diff(v, b.Parents[0].String(), b.ID.String(), func(row ledger.RowDiff) error {
-		if len(data.Changes) == rowLines || !v.hasRoomFor(row.Old, row.New) {
-			data.More = true
+	err = v.Diff(v, before.String(), after.String(), func(row ledger.RowDiff) error {
+		if len(rows.Changes) == rowLines || !v.hasRoomFor(row.Old, row.New) {
+			rows.More = true
 			return fault.ErrEnough
 		}
-		data.Changes = append(data.Changes, jsonview.Row(row))
+		rows.Changes = append(rows.Changes, jsonview.Row(row))
 		return nil
 	})
-	return fault.Enough(err)
+	return rows, fault.Enough(err)
 }
 
 func overwritten(rows []ledger.RowDiff) []jsonview.Overwritten {

@@ -43,7 +43,9 @@ func mergeRequestsPage(v *visit) (page, error) {
 // MergeRequest is the page of a merge request.
 type MergeRequest struct {
 	mergerequest.Report
-	Omitted int `json:"omitted,omitempty"` // number of further changed rows, or of further entries of the outcome
+	MergedRows
+	Schema  []jsonview.SchemaChange `json:"schema,omitempty"`  // what its merge has changed, like MergedRows
+	Omitted int                     `json:"omitted,omitempty"` // number of further changed rows, or of further entries of the outcome
 
 	May      map[string]bool `json:"-"` // the kinds of entries that the visitor can add
 	NoMerge  string          `json:"-"` // why a visitor who decides cannot merge yet
@@ -86,6 +88,16 @@ func mergeRequestPage(v *visit) (page, error) {
 	}
 	if m.Outcome != nil {
 		m.Omitted = v.shortenOutcome(m.Outcome)
+	}
+	if landing := m.Landing; !landing.Target.IsZero() && landing.Unknown == "" {
+		if m.MergedRows, err = v.mergedRows(landing.Target, landing.Block); err != nil {
+			return page{}, err
+		}
+		schema, err := v.DiffSchema(landing.Target.String(), landing.Block.String())
+		if err != nil {
+			return page{}, err
+		}
+		m.Schema = jsonview.SchemaChanges(schema)
 	}
 	return page{name: "merge-request", Title: fmt.Sprintf("Merge request %d: %s", m.Number, m.Title), Data: m}, nil
 }

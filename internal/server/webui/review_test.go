@@ -72,6 +72,7 @@ func TestPagesShowSchemaChanges(t *testing.T) {
 	s.expect("/shop/compare/main...work.json", `"what": "column price.note"`)
 	merged := sure(s.Merge(ctx, alice, "work", repo.MergeOptions{}))
 	s.expect("/shop/blocks/"+merged.Block.String(), texts...)
+	s.expect("/shop/merge-requests/1", append(texts, "All its calls arrived")...)
 	s.expect("/shop/rows/shop/price?key=tea", "!<del>7.25</del>")
 }
 
