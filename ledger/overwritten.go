@@ -23,6 +23,9 @@ import (
 func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []merge.Outcome) ([]RowDiff, error) {
 	rows, known := map[string]*overwriting{}, map[objectstore.Hash][]objectstore.Hash{}
 	for _, o := range outcomes {
+		if o.Converts {
+			continue
+		}
 		for key, columns := range o.Unlike {
 			if _, ok := known[o.Block]; !ok {
 				var err error

@@ -31,6 +31,7 @@ type Outcome struct {
 	Receipt     sqlcontract.Receipt
 	Changes     []sqlcontract.RowChange // empty if excluded
 	Restated    bool                    // Changes are those of the transactions that Planner.Restate has put in its place
+	Converts    bool                    // it is a step of a migration, and the plan has found that it loses no value of the target
 	Compared
 }
 

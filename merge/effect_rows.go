@@ -142,12 +142,23 @@ func (j *judge) isReusedNumber(e *step, key []byte) (bool, error) {
 // mergeDeletion merges the deletion of a row that is different on the target. A conversion of all rows is no reason to keep it.
 func (j *judge) mergeDeletion(e *step, r rowStates) (Row, error) {
 	row := r.row()
-	edited, err := j.target.isEdited(e.Block, true, r.keyThere, r.key)
+	edited, err := j.hasUnseenEdit(e, r, true)
 	if edited {
 		return inConflict(row, KindRow), err
 	}
 	row.Merged = nil
 	return row, err
+}
+
+// hasUnseenEdit is ownWork.isEdited for a row that may also be a copy of the target's work, as in a table that the source has rebuilt.
+func (j *judge) hasUnseenEdit(e *step, r rowStates, exceptSweeps bool) (bool, error) {
+	if _, isCopy := j.copied[storedColumn{contract: r.pair.contract, table: r.pair.here.StoredAs()}][string(r.key)]; isCopy {
+		atHead, err := j.target.tableAtHead(r.pair.contract, r.pair.here.StoredAs())
+		if atHead == nil { // the source has made the table, and has filled it with other values here
+			return true, err
+		}
+	}
+	return j.target.isEdited(e.Block, exceptSweeps, r.keyThere, r.key)
 }
 
 // mayHaveComputed tells whether a step may have computed a cell from its old value. Then equal values are two changes, like two sales.

@@ -98,7 +98,7 @@ func (c *statementJudge) compareDeletion(r rowStates, row Row) (err error) {
 	row.Theirs = nil
 	isUnseen := !r.onSource || r.b != nil
 	if !isUnseen && !sameRow(r.a, r.c) { // a conversion of all rows is no reason to keep it
-		if isUnseen, err = c.target.isEdited(c.step.Block, true, r.keyThere, r.key); err != nil {
+		if isUnseen, err = c.hasUnseenEdit(c.step, r, true); err != nil {
 			return err
 		}
 	}
@@ -197,7 +197,7 @@ func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
 
 	isBlind := equal(after, result) && (assigns || !computes) || assigns && !computes
 	if changedHere && isBlind && !equal(before, present) && !c.isCarried(r.row(), i) {
-		if edited, err := c.target.isEdited(c.step.Block, false, r.keyThere, r.key); err != nil || !edited {
+		if edited, err := c.hasUnseenEdit(c.step, r, false); err != nil || !edited {
 			return cellRight, err // the value is one that the author has replaced before, as when a cherry-pick skips a step
 		}
 		if !changedThere && equal(after, result) {

@@ -82,3 +82,7 @@ const (
 func Restated(r sqlcontract.Receipt) bool {
 	return r.Code == sqlcontract.CodeMeaningChanged && (r.Said.Text == restatedText || r.Said.Text == restatedWithChoicesText)
 }
+
+func isLeftOut(r sqlcontract.Receipt) bool {
+	return r.Code == sqlcontract.CodeMeaningChanged && r.Said.Text == leftOutText
+}

@@ -48,7 +48,7 @@ type Guard struct {
 	effects   map[objectstore.Hash]map[string]tableEffect // cache of effectOf
 
 	// isReused, which a plan sets, tells whether the target has given the key of a deleted row to another one, although it did not generate it.
-	isReused     func(block objectstore.Hash, key []byte) (bool, error)
+	isReused     func(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error)
 	restatedRows map[string]bool // the state keys of the rows that restated edits of the session have inserted
 
 	// About the blocks from which calls come:

@@ -87,11 +87,19 @@ func (j *judge) prepare(picks []Pick, positions []int) ([]*step, error) {
 		j.hasTracked = j.hasTracked || e.class == tracked
 		j.needsReplay = j.needsReplay || e.class == action && !sqlcontract.IsSystem(e.contract())
 	}
-	j.guard.isReused = j.target.isReused
 	if len(picks) > 0 && j.target.source.IsZero() {
 		j.target.source = picks[len(picks)-1].Block
 	}
 	return steps, nil
+}
+
+// refersToReusedKey tells whether a transaction of a block knew another row under a key than the target has. Only a careful merge asks
+// that of the call of an action.
+func (j *judge) refersToReusedKey(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error) {
+	if block.IsZero() || !j.terms.Careful && !mayBeEdit(h) {
+		return false, nil
+	}
+	return j.target.isReused(block, key)
 }
 
 // observe judges the outcome of the last transaction in s. The planner may be nil.
@@ -296,8 +304,22 @@ func (j *judge) conclude(s *sqlcontract.Session, outcomes []Outcome) (minded, li
 			return nil, nil, err
 		}
 	}
+	j.markConversions(outcomes)
 	minded, listed = j.sortFindings()
 	return minded, listed, nil
+}
+
+// markConversions sets Outcome.Converts.
+func (j *judge) markConversions(outcomes []Outcome) {
+	hasFinding := map[*unit]bool{}
+	for _, f := range j.findings {
+		hasFinding[j.steps[f.Transaction.ID()].unit] = true
+	}
+	for i, o := range outcomes {
+		if e := j.steps[o.Transaction.ID()]; e != nil && !hasFinding[e.unit] {
+			outcomes[i].Converts = e.isPlain || e.class == adHoc && e.unit.migrates()
+		}
+	}
 }
 
 // judgeUnit finds a unit that arrives in part, or that the target has had already.

@@ -209,7 +209,7 @@ func (j *judge) judgeDependence(s *sqlcontract.Session, e *step, x *effect) erro
 
 // destroyedBy returns the table from which a change deletes a row, or the columns that it clears or overwrites.
 func destroyedBy(j *judge, e *step, c sourceChange) []drop {
-	if c.old == nil {
+	if isTheCopy := j.missed.inserted[string(c.key)] != nil; c.old == nil || isTheCopy {
 		return nil
 	}
 	if c.new == nil {

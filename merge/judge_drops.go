@@ -41,6 +41,7 @@ func (j *judge) judgeDeploy(s *sqlcontract.Session, e *step, here []sqlcontract.
 		return nil
 	}
 
+	e.isPlain = len(newMigrations(before, after)) == 0
 	migration := newMigration(before, after)
 	deleted, err := deletedRows(here)
 	if err != nil {
@@ -205,6 +206,7 @@ func unseenCells(row Row) []int {
 type carrier struct {
 	rows         []Row           // see effect.differing; index moves them into the following sets
 	keys, values map[string]bool // their primary keys and their new cells
+	inserted     map[string]bool // the state keys of the rows that its last replay has inserted
 }
 
 type carrierName struct {
@@ -219,9 +221,13 @@ func (j *judge) addCarrier(name carrierName, rows []Row) {
 	if j.carriers[name] == nil {
 		j.carriers[name] = &carrier{}
 	}
-	j.carriers[name].rows = append(j.carriers[name].rows, rows...)
+	c := j.carriers[name]
+	c.rows, c.inserted = append(c.rows, rows...), map[string]bool{}
 
 	for _, row := range rows {
+		if row.Ours == nil {
+			c.inserted[string(row.Key)] = true
+		}
 		table := storedColumn{contract: row.Contract, table: row.Table.StoredAs()}
 		if j.copied[table] == nil {
 			j.copied[table] = map[string]Row{}
@@ -275,7 +281,8 @@ func (r Row) withLayout(t *sqlcontract.Table) Row {
 // written a row with the same primary key in another way than on the source, or written this very value.
 func (j *judge) isCarried(row Row, i int) bool {
 	for by, c := range j.carriers {
-		if by.contract != row.Contract || !by.text.Mentions(row.Table.Name) {
+		isTheCopy := c.inserted[string(row.Key)]
+		if isTheCopy || by.contract != row.Contract || !by.text.Mentions(row.Table.Name) {
 			continue
 		}
 		name, cells := row.Table.Name, row.Ours

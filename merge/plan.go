@@ -66,6 +66,9 @@ type Planner struct {
 // guard, which must be past.Guard unless that is nil.
 func NewPlanner(past *Past, guard *Guard, terms Terms) *Planner {
 	past.planner = &Planner{terms: terms, past: past, judge: newJudge(past, guard, terms)}
+	if past.planner.judgesEdits() {
+		guard.isReused = past.planner.judge.refersToReusedKey
+	}
 	return past.planner
 }
 
@@ -118,6 +121,10 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 	isPick := p.terms.Source.IsZero()
 	canRestate := hasLosses || departure.Kind == Unfit && !j.hasTracked
 	needsReplay := hasLosses || j.backfills || p.terms.Careful && j.needsReplay
+	restating := []Way{Restate}
+	if !p.terms.Contained.IsZero() { // the target has no row that the source has not seen
+		restating = []Way{ByCell, Restate}
+	}
 
 	if departure.Kind == Undone && !j.hasTracked {
 		follows, err := j.target.followsChoices()
@@ -125,7 +132,7 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 			return nil, err
 		}
 		if follows && (needsReplay && len(j.steps) > 0 || j.target.settled.byRestating()) {
-			return []Way{Restate}, nil
+			return restating, nil
 		}
 	}
 
@@ -135,7 +142,7 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 	case isPick && !canRestate:
 		return nil, nil
 	case isPick, departure.Kind == Unfit && needsReplay && !j.hasTracked:
-		return []Way{Restate}, nil
+		return restating, nil
 	case canRestate:
 		return []Way{ByCell, Restate}, nil
 	case departure.onlyTimes():

@@ -14,7 +14,7 @@ import (
 //   - signed row changes, which are a conflict where they do not fit
 //   - the rows of calls that cannot run, because another row of theirs was erased
 //   - the rows whose conflicts somebody has settled on the source
-//   - all rows, if the source contains the target's head
+//   - all rows, if the source contains the target's head and has left out none of its work
 
 // compareWithSource returns a finding if the outcomes of a replay up to the block part are not what the source shows, or nil.
 func (p *Planner) compareWithSource(s *sqlcontract.Session, part objectstore.Hash, outcomes []Outcome) (*Finding, error) {
@@ -71,6 +71,13 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 
 	// The same calls in the same order on the same rows differ only by what they read of their block, such as its time.
 	all := !p.terms.Contained.IsZero() && (!sameOrder || slices.ContainsFunc(outcomes, Outcome.excluded))
+	if all {
+		leftOut, err := p.past.leavesOutWorkOfTarget(source.ID)
+		if err != nil {
+			return nil, err
+		}
+		all = !leftOut
+	}
 	if all && !sameOrder && source.ID != p.terms.Source {
 		return &Finding{Kind: Differs, Text: "the source has merged " + p.terms.Target + ", and is too large to check that a replay gives its rows"}, nil
 	}

@@ -372,8 +372,12 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 			return err
 		}
 	}
+	wasSettled, err := r.changesSettledRow(e)
+	if err != nil {
+		return err
+	}
 	accepted := r.accepts[e.unit]
-	isMinded := r.terms.Careful || accepted || e.class == imported || o.Conflicting() || len(e.unit.steps) > 1
+	isMinded := r.terms.Careful || accepted || wasSettled || e.class == imported || o.Conflicting() || len(e.unit.steps) > 1
 	needsItsSQL := e.class == adHoc && (r.textOf(e).Calls || e.unit.migrates() && !accepted)
 	if !isMinded || needsItsSQL {
 		return r.keep(e, o)
@@ -392,7 +396,7 @@ func (r *restater) restateFromSource(e *step, failed *Outcome) error {
 		return r.miss(r.s, e, r.exclude(e))
 	}
 	if len(x.lostColumns) > 0 {
-		r.add(e, Finding{Kind: Dropped, Text: "sets " + x.lostColumns[0] + ", which " + r.terms.Target + " has dropped"})
+		r.add(e, Finding{Kind: Dropped, Text: "sets " + x.lostColumns[0] + ", a column that " + r.terms.Target + " does not have"})
 	}
 
 	// Whoever resolves a collision sees that the rows have changed. Without one, a stale read needs a choice of its own.

@@ -167,6 +167,19 @@ func (j *judge) withoutSettled(row Row) (Row, error) {
 	return row, nil
 }
 
+// changesSettledRow tells whether a step has changed a row on the source for which somebody has chosen there.
+func (j *judge) changesSettledRow(e *step) (bool, error) {
+	settled, err := j.target.settledOnSource()
+	if err != nil || len(settled) == 0 {
+		return false, err
+	}
+	changes, err := j.changesOnSource(e)
+	return slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool {
+		_, ok := settled[string(c.Key)]
+		return ok
+	}), err
+}
+
 // restoreChoices gives the settled rows the values of the source, after the last step. kept is false if that is impossible.
 func (r *restater) restoreChoices() (kept bool, err error) {
 	settled, err := r.target.settledOnSource()
@@ -179,7 +192,10 @@ func (r *restater) restoreChoices() (kept bool, err error) {
 		if err != nil {
 			return false, ignoreUnreadable(err)
 		}
-		if row.Table == nil || sameRow(row.Merged, row.Ours) || r.choices[key] != nil {
+		if row.Table == nil {
+			continue
+		}
+		if r.keepNewChoices(&row); sameRow(row.Merged, row.Ours) {
 			continue
 		}
 		if r.missed.rows[key] || len(r.script.Steps) == 0 { // the source's value contains a change that has not arrived
@@ -198,6 +214,18 @@ func (r *restater) restoreChoices() (kept bool, err error) {
 		}
 	}
 	return true, nil
+}
+
+// keepNewChoices resets Merged where somebody has chosen again in this merge.
+func (r *restater) keepNewChoices(row *Row) {
+	for _, choice := range r.choices[string(row.Key)] {
+		i := slices.Index(row.Table.Names(row.Table.Values), choice.Column)
+		if i < 0 || row.Merged == nil || row.Ours == nil {
+			row.Merged = row.Ours
+			return
+		}
+		row.Merged[i] = row.Ours[i]
+	}
 }
 
 // settledRow returns a row of the session, with the source's value in Merged for each cell that the target has not changed since.

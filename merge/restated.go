@@ -14,6 +14,11 @@ import (
 
 // restatedIn returns the texts of the receipts of the edits that a block has restated, by transaction.
 func (p *Past) restatedIn(b branch.Block, record branch.MergeRecord) (map[objectstore.Hash]string, error) {
+	return p.exclusionsIn(b, record, Restated)
+}
+
+// exclusionsIn returns the texts of some receipts of a picked block that excludes transactions, by transaction.
+func (p *Past) exclusionsIn(b branch.Block, record branch.MergeRecord, selects func(sqlcontract.Receipt) bool) (map[objectstore.Hash]string, error) {
 	hasExclusion := slices.ContainsFunc(record.Verdicts, func(v branch.Verdict) bool { return v.Code == branch.Excluded })
 	if record.Kind != branch.Picked || !hasExclusion {
 		return nil, nil
@@ -28,7 +33,7 @@ func (p *Past) restatedIn(b branch.Block, record branch.MergeRecord) (map[object
 		if err != nil {
 			return nil, err
 		}
-		if Restated(receipt) {
+		if selects(receipt) {
 			texts[receipt.Transaction] = receipt.Said.Text
 		}
 	}
@@ -110,6 +115,26 @@ func (p *Past) Restates(head objectstore.Hash) (found bool, err error) {
 		texts, err := p.restatedIn(b, record)
 		found = found || len(texts) > 0
 		return err
+	})
+	return found, err
+}
+
+// leavesOutWorkOfTarget tells whether somebody has chosen to leave a transaction of the target out of the line of head. That choice was about
+// their branch: the target keeps the transaction.
+func (p *Past) leavesOutWorkOfTarget(head objectstore.Hash) (found bool, err error) {
+	err = p.eachMerge(head, p.Target, func(b branch.Block, record branch.MergeRecord) error {
+		texts, err := p.exclusionsIn(b, record, isLeftOut)
+		if err != nil {
+			return err
+		}
+		for tx := range texts {
+			counts, err := p.Counts(tx)
+			if err != nil {
+				return err
+			}
+			found = found || counts
+		}
+		return nil
 	})
 	return found, err
 }

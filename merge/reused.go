@@ -176,8 +176,8 @@ func (g *Guard) reusedKey(c *checkedCall, refers map[string]bool) (string, error
 			continue
 		}
 		generated, err := generatedNumber(c.versions, *u.inserted, c.Arguments())
-		if err == nil && !generated && g.isReused != nil && mayBeEdit(c.Header()) {
-			c.reusesChosenKey, err = g.isReused(c.from.block, []byte(key))
+		if err == nil && !generated && g.isReused != nil {
+			c.reusesChosenKey, err = g.isReused(c.Header(), c.from.block, []byte(key))
 		}
 		if err != nil {
 			return "", err

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -71,8 +72,16 @@ func (j *judge) newPair(contract string, ours *sqlcontract.Contract, there, here
 	if here != nil {
 		p.source = slices.Repeat([]int{-1}, len(here.Values))
 	}
+	namesake, err := j.namesakeOf(ours, there)
+	if err != nil {
+		return nil, err
+	}
 	for i, at := range slices.Concat(there.Key, there.Values) {
-		table, column, err := j.target.follow(ours, storedColumn{contract, there.StoredAs(), there.Columns[at].StoredAs()})
+		name := storedColumn{contract, there.StoredAs(), there.Columns[at].StoredAs()}
+		if namesake != nil {
+			name, _ = storedName(ours, namesake.Name, aergosql.Fold(there.Columns[at].Name))
+		}
+		table, column, err := j.target.follow(ours, name)
 		if err != nil {
 			return nil, err
 		}
@@ -92,6 +101,23 @@ func (j *judge) newPair(contract string, ours *sqlcontract.Contract, there, here
 		}
 	}
 	return p, nil
+}
+
+// namesakeOf returns the target's table with the name of a table that the source has made and that has not arrived, or nil. That is the old
+// table, if the source's rebuild of it is left out.
+func (j *judge) namesakeOf(ours *sqlcontract.Contract, there *sqlcontract.Table) (*sqlcontract.Table, error) {
+	if ours == nil || ours.TableStoredAs(there.StoredAs()) != nil || ours.Table(there.Name) == nil {
+		return nil, nil
+	}
+	seen, _, err := j.target.states(j.target.source)
+	if err != nil {
+		return nil, err
+	}
+	known, err := j.tableIn(seen.Root(), ours.Name, there.StoredAs())
+	if known != nil || err != nil {
+		return nil, err
+	}
+	return ours.Table(there.Name), nil
 }
 
 func valuesOf(t *sqlcontract.Table) []int {

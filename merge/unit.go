@@ -34,6 +34,7 @@ type step struct {
 	unit     *unit
 	table    string          // that an imported step writes
 	text     *statement.Text // of an adHoc step; see judge.textOf
+	isPlain  bool            // a deployment that has run without a MIGRATION block
 }
 
 func (e *step) contract() string { return e.header.Contract }

@@ -35,8 +35,8 @@ func (r *Repository) update(ctx context.Context, by signer, name string, upstrea
 		return res, true, r.concludePlan(by, res, upstream, openPlan{Operation: opUpdate, Upstream: name}, o)
 	}
 
-	// A merge in the other direction is no answer to a loss that the plan has found.
-	isLoss := res.restates && !fault.Is(err, fault.NotRebasable)
+	// A merge in the other direction is no answer to a loss that the plan has found, and would ignore the choices for it.
+	isLoss := res.restates && !fault.Is(err, fault.NotRebasable) || len(o.resolved.units) > 0
 	if fault.Of(err) != nil && !fault.IsLocalFailure(err) && !isLoss {
 		return res, false, nil
 	}

@@ -149,7 +149,7 @@ func (d *draft) describeScript(script merge.Script, res *MergeResult, o MergeOpt
 	replayed := slices.Clone(script.Outcomes)
 	for i := range replayed {
 		if replayed[i].Restated { // it overwrites only what somebody has chosen
-			replayed[i].Code, replayed[i].Changes = branch.Excluded, nil
+			replayed[i].Code = branch.Excluded
 		}
 	}
 	if res.Overwritten, err = d.r.ledger.OverwrittenAgain(res.Bases, res.Target, d.Time(), l, replayed); err != nil {

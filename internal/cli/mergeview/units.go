@@ -12,6 +12,8 @@ import (
 
 func isAboutUnit(c repo.Conflict) bool { return len(c.Unit) > 0 }
 
+const migrateAgain = "    A migration that you leave out can run again after the merge, on all rows."
+
 // unitConflict prints a conflict about a whole SQL transaction or import, with some of its rows and the ways out.
 func (p View) unitConflict(c repo.Conflict) {
 	first := c.Unit[0]
@@ -36,8 +38,10 @@ func (p View) unitConflict(c repo.Conflict) {
 	switch merge.FindingKind(c.Kind) {
 	case merge.Dropped:
 		p.Say("    To merge it and lose these values: aergo resolve --accept %s", id)
+		p.Say(migrateAgain)
 	case merge.Stale:
 		p.Say("    If its changes are still right: aergo resolve --accept %s", id)
+		p.Say(migrateAgain)
 	case merge.Invalid:
 		p.Say("    To merge it with a valid value: aergo resolve --set PATH=VALUE")
 	}
@@ -60,7 +64,7 @@ func (p View) Losses(m repo.MergeResult, isDone bool) {
 	switch {
 	case m.Losses == 0 || len(m.Conflicts) > 0:
 	case isDone:
-		p.Say("With --careful, an edit that overwrites a value or does not arrive is a conflict instead.")
+		p.Say("In a careful merge (--careful), an edit that overwrites a value or does not arrive is a conflict instead.")
 	default:
 		p.Say("  To treat the edits that overwrite a value or do not arrive as conflicts, add --careful.")
 	}

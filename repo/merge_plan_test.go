@@ -1,0 +1,135 @@
+package repo_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// manyEdits has six statements on the branch work, and blocks with room for one of them. The last one collides with main.
+func manyEdits(t *testing.T) *story {
+	s := begin(t, repo.Options{})
+	s.execOn("", "CREATE TABLE d.t (id INTEGER PRIMARY KEY, x TEXT)")
+	s.execOn("", "INSERT INTO d.t VALUES (0, 'old')")
+	s.branch("work")
+	for id := 1; id <= 5; id++ {
+		s.execOn("work", fmt.Sprintf("INSERT INTO d.t VALUES (%d, 'new')", id))
+	}
+	s.execOn("work", "UPDATE d.t SET x = 'work' WHERE id = 0")
+	s.execOn("", "UPDATE d.t SET x = 'main' WHERE id = 0")
+	s.SetBudget(1, 1)
+	return s
+}
+
+func (s *story) execOn(branch, sql string) {
+	s.Helper()
+	if _, err := s.Exec(ctx, s.key, branch, sql); err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s *story) hasEdits(branch, want string) {
+	s.Helper()
+	if got := s.query(branch, "SELECT count(*), (SELECT x FROM d.t WHERE id = 0) FROM d.t"); got != want+"\n" {
+		s.Errorf("%s has %q, want %q", branch, got, want)
+	}
+}
+
+// TestAFindingInTheLastBlockStopsAllBlocks: work that needs several blocks is judged as a whole, in a preview too.
+func TestAFindingInTheLastBlockStopsAllBlocks(t *testing.T) {
+	commands := map[string]func(s *story, dryRun bool) (repo.MergeResult, error){
+		"merge": func(s *story, dryRun bool) (repo.MergeResult, error) {
+			return s.Merge(ctx, s.key, "work", repo.MergeOptions{Careful: true, DryRun: dryRun})
+		},
+		"cherry-pick": func(s *story, dryRun bool) (repo.MergeResult, error) {
+			return s.CherryPick(ctx, s.key, "..work", repo.PickOptions{Careful: true, DryRun: dryRun})
+		},
+	}
+	for name, command := range commands {
+		t.Run(name, func(t *testing.T) {
+			s := manyEdits(t)
+			if preview, err := command(s, true); err != nil || len(preview.Conflicts) != 1 {
+				t.Fatalf("the preview has %d conflicts: %v", len(preview.Conflicts), err)
+			}
+			if stopped, err := command(s, false); !fault.Is(err, fault.ReplayDiffers) || len(stopped.Conflicts) != 1 {
+				t.Fatalf("%d conflicts: %v", len(stopped.Conflicts), err)
+			}
+			s.hasEdits("main", "1|main")
+
+			both := request.Choice{Contract: "d", Table: "t", Key: []string{"0"}, Column: "x", Take: merge.Value, Value: "both"}
+			if _, err := s.Settle(ctx, s.key, "", both); err != nil {
+				t.Fatal(err)
+			}
+			s.hasEdits("main", "6|both")
+			s.SetBudget(sqlcontract.BlockGas, sqlcontract.BlockBytes)
+			s.verify()
+		})
+	}
+}
+
+// TestEditsInSeveralBlocksMoveTheHeadOnce: nobody sees a part of them, and one entry of the reflog undoes them.
+func TestEditsInSeveralBlocksMoveTheHeadOnce(t *testing.T) {
+	s := manyEdits(t)
+	before, err := s.Ledger().Reflog()
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := s.merge("work", "", repo.MergeOptions{})
+	if m.Blocks != 6 || m.Included != 6 || m.Losses != 1 {
+		t.Errorf("%d blocks, %d included, %d losses", m.Blocks, m.Included, m.Losses)
+	}
+	s.hasEdits("main", "6|work")
+
+	after, err := s.Ledger().Reflog()
+	if err != nil || len(after) != len(before)+1 {
+		t.Errorf("the head has moved %d times: %v", len(after)-len(before), err)
+	}
+	s.SetBudget(sqlcontract.BlockGas, sqlcontract.BlockBytes)
+	s.verify()
+}
+
+// TestAMigrationIsSignedAgainForMoreRows: the target has far more rows than the gas of the backfill allows.
+func TestAMigrationIsSignedAgainForMoreRows(t *testing.T) {
+	s := begin(t, repo.Options{})
+	s.execOn("", "CREATE TABLE d.t (id INTEGER PRIMARY KEY, euros INTEGER, cents INTEGER)")
+	s.execOn("", "INSERT INTO d.t VALUES (0, 1, NULL)")
+	s.branch("work")
+	backfill := repo.Call{Branch: "work", Contract: "d", Action: "UPDATE t SET cents = euros * 100;", GasLimit: 500}
+	if _, err := s.Call(ctx, s.key, backfill); err != nil {
+		t.Fatal(err)
+	}
+	s.execOn("work", "ALTER TABLE d.t DROP euros")
+	s.execOn("", "INSERT INTO d.t (id, euros) WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c WHERE i < 200) SELECT i, 2 FROM c")
+
+	if m := s.merge("work", "", repo.MergeOptions{}); m.Excluded != 0 || !m.Verdicts[0].Restated {
+		t.Errorf("%d excluded, verdicts %v", m.Excluded, m.Verdicts)
+	}
+	if got := s.query("main", "SELECT sum(cents) FROM d.t"); got != "40100\n" {
+		t.Errorf("the cents are %s", got)
+	}
+	s.verify()
+}
+
+// TestOnEngine1ALossStopsTheMerge: there is no other way than a replay, so nothing stays open.
+func TestOnEngine1ALossStopsTheMerge(t *testing.T) {
+	s := begin(t, repo.Options{Engine: 1})
+	s.execOn("", "CREATE TABLE d.kept (id INTEGER PRIMARY KEY)")
+	s.execOn("", "CREATE TABLE d.t (id INTEGER PRIMARY KEY)")
+	s.branch("work")
+	s.execOn("work", "DROP TABLE d.t")
+	s.execOn("", "INSERT INTO d.t VALUES (1)")
+	s.execOn("work", "INSERT INTO d.kept VALUES (1)")
+
+	m, err := s.Merge(ctx, s.key, "work", repo.MergeOptions{})
+	if err == nil && m.Excluded == 0 {
+		t.Error("the merge has dropped the table")
+	}
+	if got := s.query("main", "SELECT count(*) FROM d.t"); got != "1\n" {
+		t.Errorf("the table has %s rows", got)
+	}
+}
