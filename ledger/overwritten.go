@@ -322,6 +322,11 @@ func (r *Ledger) rowByName(state objectstore.Hash, d RowDiff, now *sqlcontract.T
 	}
 	cells, err := Cells(t, tuple[2:], value)
 	row := make(map[string]any, len(cells))
+	if now != nil { // nobody has written the default of a column that was added since
+		for _, c := range now.Columns {
+			row[c.Name] = c.StoredDefault()
+		}
+	}
 	for i, v := range cells {
 		row[names[i]] = v
 	}
