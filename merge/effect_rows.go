@@ -112,6 +112,7 @@ func (j *judge) mergeRow(e *step, r rowStates) (Row, error) {
 	case err != nil, reused && r.b == nil: // both sides have deleted the row that had this key
 		return row, err
 	case reused:
+		j.needsReplay = true // a merge by cell takes the two rows for one
 		return inConflict(row, KindKey), nil
 	case r.b == nil:
 		return j.mergeDeletion(e, r)

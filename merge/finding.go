@@ -86,3 +86,8 @@ func Restated(r sqlcontract.Receipt) bool {
 func isLeftOut(r sqlcontract.Receipt) bool {
 	return r.Code == sqlcontract.CodeMeaningChanged && r.Said.Text == leftOutText
 }
+
+// isOmission tells whether a receipt is that of an excluded transaction whose change has not arrived.
+func isOmission(r sqlcontract.Receipt) bool {
+	return r.Status == sqlcontract.StatusExcluded && !Restated(r)
+}

@@ -176,7 +176,8 @@ func (j *judge) judgeDrop(s *sqlcontract.Session, e *step, d drop, migration *st
 func (j *judge) lossIn(row Row, d drop, migration *statement.Text) (conflict Conflict, loses bool) {
 	isLost := func(i int) bool {
 		name := row.Table.Columns[row.Table.Values[i]].Name
-		return !j.isCarried(row, i) && !(migration.Reads(name) && migration.Mentions(row.Table.Name))
+		migrates := migration.Mentions(row.Table.Name) && (migration.Mentions(name) || migration.Reads(name))
+		return !j.isCarried(row, i) && !migrates
 	}
 	unseen := unseenCells(row)
 	if d.column != nil {

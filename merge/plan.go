@@ -131,7 +131,7 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 		if err != nil {
 			return nil, err
 		}
-		if follows && (needsReplay && len(j.steps) > 0 || j.target.settled.byRestating()) {
+		if j.backfills || follows && (needsReplay && len(j.steps) > 0 || j.target.settled.byRestating()) {
 			return restating, nil
 		}
 	}

@@ -71,8 +71,8 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 
 	// The same calls in the same order on the same rows differ only by what they read of their block, such as its time.
 	all := !p.terms.Contained.IsZero() && (!sameOrder || slices.ContainsFunc(outcomes, Outcome.excluded))
-	if all {
-		leftOut, err := p.past.leavesOutWorkOfTarget(source.ID)
+	if all { // a choice to leave something out was about the source, so the target keeps it
+		leftOut, err := p.past.excludesWorkOfTarget(source.ID, isLeftOut)
 		if err != nil {
 			return nil, err
 		}

@@ -76,22 +76,35 @@ func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restat
 		}
 	}
 
-	script := r.script
-	if script.Findings, script.Listed, err = r.conclude(); err != nil || len(script.Findings) > 0 {
-		return script, err
+	findings, listed, err := r.conclude()
+	if err != nil {
+		return Script{}, err
 	}
-	if isMerge && !r.departs {
-		departure, err := p.compareWithSource(s, p.terms.Source, script.Outcomes)
-		if err != nil {
-			return script, err
+	if len(findings) == 0 && isMerge && !r.departs {
+		if findings, err = p.arriveAtSource(r); err != nil {
+			return Script{}, err
 		}
-		if departure != nil && departure.Kind != Unfit && !departure.onlyTimes() {
-			script.Findings = []Finding{*departure}
-			return script, nil
-		}
+	}
+	script := r.script
+	if script.Findings, script.Listed = findings, listed; len(findings) > 0 {
+		return script, nil
 	}
 	script.Findings = p.unmetDemands(script.Outcomes)
 	return script, nil
+}
+
+// arriveAtSource makes sure that a script gives the rows of the source, as far as they must be equal. It returns a finding if that is impossible.
+func (p *Planner) arriveAtSource(r *restater) ([]Finding, error) {
+	departure, err := p.compareWithSource(r.s, p.terms.Source, r.script.Outcomes)
+	if err != nil || departure == nil || departure.Kind == Unfit || departure.onlyTimes() {
+		return nil, err
+	}
+	if departure.Kind == Differs && len(departure.Differences) > 0 {
+		if restored, err := r.restoreSource(departure.Differences); err != nil || restored {
+			return nil, err
+		}
+	}
+	return []Finding{*departure}, nil
 }
 
 // A restater brings the steps of the source into a session, one after the other.
@@ -399,9 +412,14 @@ func (r *restater) restateFromSource(e *step, failed *Outcome) error {
 		r.add(e, Finding{Kind: Dropped, Text: "sets " + x.lostColumns[0] + ", a column that " + r.terms.Target + " does not have"})
 	}
 
-	// Whoever resolves a collision sees that the rows have changed. Without one, a stale read needs a choice of its own.
+	// Whoever resolves a collision, or merges the target into the source, sees that the rows have changed. Otherwise a stale read needs a choice of its own.
 	collides := slices.ContainsFunc(x.rows, func(row Row) bool { return len(row.Conflicts) > 0 })
-	if failed != nil && e.class == adHoc && !collides && r.mayBeStale(e, failed.Receipt) {
+	wasSettled, err := r.changesSettledRow(e)
+	if err != nil {
+		return err
+	}
+	isSeen := collides || wasSettled || !r.terms.Contained.IsZero()
+	if failed != nil && e.class == adHoc && !isSeen && r.mayBeStale(e, failed.Receipt) {
 		r.add(e, Finding{Kind: Stale, Text: "has read rows that are different on " + r.terms.Target, Receipt: failed.Receipt})
 	}
 	return r.restateRows(e, x, restatedText)

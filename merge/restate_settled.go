@@ -109,6 +109,15 @@ func (w *ownWork) seenAndPresent(row Row) (seen, present []any, err error) {
 	return seen, present, err
 }
 
+// rowOnSource returns a row of the source's head in the columns of row.Table, or nil.
+func (w *ownWork) rowOnSource(row Row) ([]any, error) {
+	source, err := w.past.History.Read(w.source)
+	if err != nil {
+		return nil, err
+	}
+	return w.rowIn(prolly.Load(prolly.Shared(w.past.Engine), source.State), row)
+}
+
 // rowIn returns a row of a state in the columns of row.Table, or nil.
 func (w *ownWork) rowIn(state *prolly.Map, row Row) ([]any, error) {
 	table, err := w.past.tableIn(state.Root(), row.Contract, row.Table.StoredAs())
@@ -157,10 +166,16 @@ func (j *judge) withoutSettled(row Row) (Row, error) {
 		if err != nil {
 			return row, err
 		}
-		if settled {
-			applyChoice(&row, c, Choice{Take: Theirs})
-		} else {
+		if !settled {
 			open = append(open, c)
+			continue
+		}
+		chosen, err := j.target.rowOnSource(row)
+		if ignoreUnreadable(err) != nil {
+			return row, err
+		}
+		if staysDeleted := row.Ours == nil && chosen == nil; !staysDeleted {
+			applyChoice(&row, c, Choice{Take: Theirs})
 		}
 	}
 	row.Conflicts = open
@@ -186,6 +201,24 @@ func (r *restater) restoreChoices() (kept bool, err error) {
 	if err != nil || len(settled) == 0 {
 		return true, err
 	}
+	return r.restoreRows(settled)
+}
+
+// restoreSource gives rows the values of a source that contains the target, as a merge by cell would. It does not if one side has excluded a
+// transaction of the other, because that would bring or undo its change.
+func (r *restater) restoreSource(rows []Difference) (restored bool, err error) {
+	excludes, err := r.excludesWorkOfTarget(r.terms.Source, isOmission)
+	if err != nil || excludes || slices.ContainsFunc(r.script.Outcomes, Outcome.excluded) {
+		return false, err
+	}
+	differing := settledRows{}
+	for _, row := range rows {
+		differing[string(row.Key)] = settledBy{}
+	}
+	return r.restoreRows(differing)
+}
+
+func (r *restater) restoreRows(settled settledRows) (restored bool, err error) {
 	byContract := map[string]*effect{}
 	for _, key := range slices.Sorted(maps.Keys(settled)) {
 		row, err := r.settledRow([]byte(key))
@@ -245,11 +278,7 @@ func (r *restater) settledRow(key []byte) (Row, error) {
 		return row, err
 	}
 
-	source, err := r.History.Read(r.terms.Source)
-	if err != nil {
-		return row, err
-	}
-	if row.Theirs, err = r.target.rowIn(prolly.Load(prolly.Shared(r.Engine), source.State), row); err != nil {
+	if row.Theirs, err = r.target.rowOnSource(row); err != nil {
 		return row, err
 	}
 	seen, present, err := r.target.seenAndPresent(row)
@@ -258,9 +287,12 @@ func (r *restater) settledRow(key []byte) (Row, error) {
 	}
 
 	row.Merged = slices.Clone(row.Ours)
-	if sameRow(seen, present) && (row.Ours == nil || row.Theirs == nil) {
+	switch {
+	case sameRow(seen, present) && (row.Ours == nil || row.Theirs == nil):
 		row.Merged = row.Theirs
-	} else if row.Ours != nil && row.Theirs != nil && (seen == nil) == (present == nil) {
+	case present == nil && sameRow(seen, row.Theirs): // the source has chosen the row that the target has deleted since
+		row.Merged = nil
+	case row.Ours != nil && row.Theirs != nil && (seen == nil) == (present == nil):
 		for i := range row.Merged {
 			if seen == nil || equalCell(seen[i], present[i]) {
 				row.Merged[i] = row.Theirs[i]

@@ -14,13 +14,15 @@ import (
 
 // restatedIn returns the texts of the receipts of the edits that a block has restated, by transaction.
 func (p *Past) restatedIn(b branch.Block, record branch.MergeRecord) (map[objectstore.Hash]string, error) {
+	if record.Kind != branch.Picked {
+		return nil, nil
+	}
 	return p.exclusionsIn(b, record, Restated)
 }
 
-// exclusionsIn returns the texts of some receipts of a picked block that excludes transactions, by transaction.
+// exclusionsIn returns the texts of some receipts of a block that excludes transactions, by transaction.
 func (p *Past) exclusionsIn(b branch.Block, record branch.MergeRecord, selects func(sqlcontract.Receipt) bool) (map[objectstore.Hash]string, error) {
-	hasExclusion := slices.ContainsFunc(record.Verdicts, func(v branch.Verdict) bool { return v.Code == branch.Excluded })
-	if record.Kind != branch.Picked || !hasExclusion {
+	if !slices.ContainsFunc(record.Verdicts, func(v branch.Verdict) bool { return v.Code == branch.Excluded }) {
 		return nil, nil
 	}
 	leaves, err := p.History.Leaves(b, objectstore.KindReceiptList)
@@ -119,11 +121,10 @@ func (p *Past) Restates(head objectstore.Hash) (found bool, err error) {
 	return found, err
 }
 
-// leavesOutWorkOfTarget tells whether somebody has chosen to leave a transaction of the target out of the line of head. That choice was about
-// their branch: the target keeps the transaction.
-func (p *Past) leavesOutWorkOfTarget(head objectstore.Hash) (found bool, err error) {
+// excludesWorkOfTarget tells whether a block that head has and the target lacks has excluded a transaction of the target, with one of some receipts.
+func (p *Past) excludesWorkOfTarget(head objectstore.Hash, selects func(sqlcontract.Receipt) bool) (found bool, err error) {
 	err = p.eachMerge(head, p.Target, func(b branch.Block, record branch.MergeRecord) error {
-		texts, err := p.exclusionsIn(b, record, isLeftOut)
+		texts, err := p.exclusionsIn(b, record, selects)
 		if err != nil {
 			return err
 		}

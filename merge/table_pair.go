@@ -72,18 +72,15 @@ func (j *judge) newPair(contract string, ours *sqlcontract.Contract, there, here
 	if here != nil {
 		p.source = slices.Repeat([]int{-1}, len(here.Values))
 	}
-	namesake, err := j.namesakeOf(ours, there)
-	if err != nil {
-		return nil, err
-	}
+	namesake := namesakeOf(ours, there)
 	for i, at := range slices.Concat(there.Key, there.Values) {
-		name := storedColumn{contract, there.StoredAs(), there.Columns[at].StoredAs()}
-		if namesake != nil {
-			name, _ = storedName(ours, namesake.Name, aergosql.Fold(there.Columns[at].Name))
-		}
-		table, column, err := j.target.follow(ours, name)
+		table, column, err := j.target.follow(ours, storedColumn{contract, there.StoredAs(), there.Columns[at].StoredAs()})
 		if err != nil {
 			return nil, err
+		}
+		if table == nil && namesake != nil {
+			name, _ := storedName(ours, namesake.Name, aergosql.Fold(there.Columns[at].Name))
+			table, column = findStored(ours, name)
 		}
 		if p.here == nil && table != nil { // the target has rebuilt the table
 			p.here, p.source = table, slices.Repeat([]int{-1}, len(table.Values))
@@ -103,21 +100,13 @@ func (j *judge) newPair(contract string, ours *sqlcontract.Contract, there, here
 	return p, nil
 }
 
-// namesakeOf returns the target's table with the name of a table that the source has made and that has not arrived, or nil. That is the old
-// table, if the source's rebuild of it is left out.
-func (j *judge) namesakeOf(ours *sqlcontract.Contract, there *sqlcontract.Table) (*sqlcontract.Table, error) {
-	if ours == nil || ours.TableStoredAs(there.StoredAs()) != nil || ours.Table(there.Name) == nil {
-		return nil, nil
+// namesakeOf returns the table that has taken the place of a table of the source on the target, or nil. It has the same name, but another
+// stored name, as when a rebuild was left out.
+func namesakeOf(ours *sqlcontract.Contract, there *sqlcontract.Table) *sqlcontract.Table {
+	if ours == nil || ours.TableStoredAs(there.StoredAs()) != nil {
+		return nil
 	}
-	seen, _, err := j.target.states(j.target.source)
-	if err != nil {
-		return nil, err
-	}
-	known, err := j.tableIn(seen.Root(), ours.Name, there.StoredAs())
-	if known != nil || err != nil {
-		return nil, err
-	}
-	return ours.Table(there.Name), nil
+	return ours.Table(there.Name)
 }
 
 func valuesOf(t *sqlcontract.Table) []int {

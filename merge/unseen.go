@@ -37,7 +37,7 @@ func (w *ownWork) unseenWrites(block objectstore.Hash, key []byte) ([]rowWrite, 
 			return false, err
 		}
 		for _, write := range slices.Backward(inBlock[string(key)]) {
-			known, err := w.isKnownAt(block, write.rowWriter)
+			known, err := w.isKnownAt(block, write)
 			if err != nil {
 				return false, err
 			}
@@ -50,13 +50,27 @@ func (w *ownWork) unseenWrites(block objectstore.Hash, key []byte) ([]rowWrite, 
 	return writes, lacking(err)
 }
 
-// isKnownAt tells whether a block has the effect of a transaction of the target, as after a cherry-pick.
-func (w *ownWork) isKnownAt(block objectstore.Hash, by *rowWriter) (bool, error) {
-	id := by.id
-	if original, ok := by.header.Restates(); ok {
+// isKnownAt tells whether a block has a change of the target already, as after a cherry-pick.
+func (w *ownWork) isKnownAt(block objectstore.Hash, write rowWrite) (bool, error) {
+	id := write.id
+	if original, ok := write.header.Restates(); ok {
 		id = original.Transaction
 	}
-	return w.past.countsAt(id, block)
+	ran, _, err := w.past.executionAt(id, block)
+	if err != nil || ran.IsZero() {
+		return false, err
+	}
+	if isCopy := len(write.Old) == 0 && write.statements().CopiesValues(); !isCopy {
+		return true, nil
+	}
+
+	// The same statement may have copied other values there.
+	b, err := w.past.History.Read(ran)
+	if err != nil {
+		return false, err
+	}
+	there, err := w.writesIn(b)
+	return slices.ContainsFunc(there[string(write.Key)], func(other rowWrite) bool { return other.id == id && other.Same(write.RowChange) }), err
 }
 
 // writesIn returns the changes of a block of the target, by state key.
@@ -118,7 +132,7 @@ func (w *ownWork) isEdited(block objectstore.Hash, exceptSweeps bool, keys ...[]
 			return false, err
 		}
 		for _, write := range writes {
-			if write.header.Kind != sqlcontract.KindDeploy && !(exceptSweeps && write.sweeps()) {
+			if write.header.Kind != sqlcontract.KindDeploy && !(exceptSweeps && write.statements().Sweeps()) {
 				return true, nil
 			}
 		}
@@ -126,13 +140,15 @@ func (w *ownWork) isEdited(block objectstore.Hash, exceptSweeps bool, keys ...[]
 	return false, nil
 }
 
-// sweeps tells whether a transaction has only statements that treat all rows alike.
-func (by *rowWriter) sweeps() bool {
-	if !sqlcontract.IsTyped(by.header.Action) || by.header.HasRowChanges() {
-		return false
+// statements returns the ad-hoc statements of a transaction, which may be none.
+func (by *rowWriter) statements() *statement.Text {
+	if by.text != nil {
+		return by.text
 	}
-	if by.text == nil {
-		by.text = statement.Parse(by.header.Action)
+	sql := ""
+	if sqlcontract.IsTyped(by.header.Action) && !by.header.HasRowChanges() {
+		sql = by.header.Action
 	}
-	return by.text.Sweeps()
+	by.text = statement.Parse(sql)
+	return by.text
 }

@@ -160,7 +160,7 @@ func (r *Repository) stopError(d *detour, by signer, source objectstore.Hash, by
 		return fault.New(fault.NotMergeableByCell, "A merge shows the conflicts, and lets you resolve them. To leave the transaction out: aergo cherry-pick ..BRANCH --skip-changed",
 			"%s:\n  %s", first.Text, firstLines(exclusionLines(d.verdicts)))
 	case first.Kind == merge.Invalid && !first.AboutEdit():
-		return fault.New(fault.ReplayDiffers, "Correct the value on its branch, or merge with --automatic, which opens a conflict.", "nothing was merged: %s, as in %s", first.Text, rowPath(first.Rows[0]))
+		return fault.New(fault.ReplayDiffers, "Correct the value on its branch, or open a conflict for it: aergo merge SRC --automatic", "nothing was merged: %s, as in %s", first.Text, rowPath(first.Rows[0]))
 	case first.AboutEdit():
 		return fault.New(fault.ReplayDiffers, lossAdvice(d, by), "nothing was merged, because work would be lost:\n  %s", firstLines(d.lines))
 	}
@@ -189,7 +189,7 @@ func lossAdvice(d *detour, by signer) string {
 	case by.onRequest || by.mergeRequest != nil:
 		return fmt.Sprintf("Fetch, and ask for the merge again with --careful. Or resolve this on the source first: aergo rebase %s --careful", by.record.Name)
 	}
-	return "To merge these edits, or to resolve them as conflicts, use --automatic, without --consistent, --strict or --skip-changed."
+	return "To merge these edits, or to resolve them as conflicts, ask for no other kind of merge: aergo merge SRC --automatic"
 }
 
 func exclusionLines(verdicts []ledger.Verdict) []string {

@@ -40,6 +40,9 @@ func (r *Repository) Status() (Status, error) {
 	if s.Merging, _, err = r.ledger.OpenMerge(""); err != nil {
 		return Status{}, err
 	}
+	if _, s.MergingEdits, err = r.openPlanOf(rec.ID); err != nil {
+		return Status{}, err
+	}
 	if s.Branch, err = r.ledger.Describe(state, rec, r.ledger.CurrentName(), r.ledger.History().Read); err != nil {
 		return Status{}, err
 	}
@@ -85,6 +88,8 @@ type Status struct {
 	// Unusual has problems that the admins must decide: the producer of the directory made two
 	// chains (AG0607), or the producer of the branch published two heads (AG0606).
 	Unusual []error
+
+	MergingEdits bool // the open merge has the conflicts of a plan, and is no merge by cell
 }
 
 // Sizes has the approximate sizes of the parts of a ledger on the disk in bytes. The size of the

@@ -137,7 +137,11 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		lines = append(lines, []string{"  to erase", human.Clean(row.Text()) + " is not erased until a call changes or deletes the row on each branch"})
 	}
 	if !s.Merging.IsZero() {
-		lines = append(lines, []string{"  merging", "block " + s.Merging.Short() + ", with open conflicts; calls are possible meanwhile"})
+		way := " by cell"
+		if s.MergingEdits {
+			way = ""
+		}
+		lines = append(lines, []string{"  merging", "block " + s.Merging.Short() + way + ", with open conflicts; calls are possible meanwhile"})
 	}
 	if s.Together != nil {
 		lines = append(lines, []string{"  final", a.togetherText(s)}, []string{"  sitting", a.seatsText(s.Together)})

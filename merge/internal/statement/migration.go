@@ -48,9 +48,9 @@ func cutMigrations(source string) (rest []string, list []Migration) {
 	return rest, list
 }
 
-// endsBlock tells whether a word is the END of a block, and not of a CASE.
+// endsBlock tells whether a word is the END of a block, and not of a CASE, an IF or a loop.
 func (s words) endsBlock(i int) bool {
-	return s.is(i, "end") && (s.is(i-1, ";") || s.is(i-1, "begin"))
+	return s.is(i, "end") && s.is(i+1, ";") && (s.is(i-1, ";") || s.is(i-1, "begin"))
 }
 
 // KeepsValues tells whether the migration only checks rows and copies them, at most with a cast to another type.

@@ -26,6 +26,7 @@ type Text struct {
 	values   map[string]bool
 	assigned map[string]bool
 	computed map[string]bool
+	readsAll bool // a written value comes from a SELECT *
 	singles  bool // a statement names rows: by its VALUES, or by a condition with = or IN
 }
 
@@ -54,7 +55,7 @@ func Parse(sql string) *Text {
 func (t *Text) Mentions(name string) bool { return t.names[aergosql.Fold(name)] }
 
 // Reads tells whether a name appears in a value that is written, and not only in a condition or as the place of a value.
-func (t *Text) Reads(name string) bool { return t.values[aergosql.Fold(name)] }
+func (t *Text) Reads(name string) bool { return t.readsAll || t.values[aergosql.Fold(name)] }
 
 // CopiesValues tells whether a value that is written may come from another column.
 func (t *Text) CopiesValues() bool {
@@ -202,7 +203,7 @@ func (t *Text) readAssignments(s words) []words {
 func (t *Text) readValues(s words) {
 	const outside = -1
 	condition := outside // the depth of the condition that is being skipped
-	for _, w := range s {
+	for i, w := range s {
 		endsCondition := w.depth == condition && slices.Contains([]string{"union", "select", "join"}, w.text)
 		if w.depth < condition || endsCondition {
 			condition = outside
@@ -212,6 +213,7 @@ func (t *Text) readValues(s words) {
 		}
 		if condition == outside {
 			t.values[w.text] = true
+			t.readsAll = t.readsAll || w.text == "*" && slices.Contains([]string{"select", "distinct", "."}, s.at(i-1))
 		}
 	}
 }

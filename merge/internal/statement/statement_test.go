@@ -28,6 +28,8 @@ func TestAConditionCarriesNoValue(t *testing.T) {
 	for sql, want := range map[string]bool{
 		`UPDATE t SET b = upper(a);`:                                 true,
 		`UPDATE t SET b = 1 WHERE a IS NULL;`:                        false,
+		`INSERT INTO u SELECT * FROM t;`:                             true,
+		`INSERT INTO u SELECT count(*) FROM t;`:                      false,
 		`UPDATE t SET a = 1;`:                                        false,
 		`UPDATE t SET b = (SELECT x FROM u WHERE a = 1) || c;`:       false,
 		`UPDATE t SET b = (SELECT x FROM u WHERE c = 1) || a;`:       true,
