@@ -34,8 +34,7 @@ func (h *history) exchange(s step) error {
 			return nil
 		}
 		e.operation.revision = e.revisionOf(picked.headBefore, s.source) + ".." + e.revisionOf(picked.headAfter, s.source)
-		// A picked migration precedes the rows that it leaves behind.
-		picked.filled = slices.DeleteFunc(picked.filled, func(r *row) bool { return !e.target.sheet.hasRow(r) })
+		e.allowOtherOrder(picked)
 		e.brought = newKnowledge()
 		e.brought.units[picked] = true
 		remark = fmt.Sprintf(", picks the blocks of step %d", picked.step)
@@ -59,6 +58,21 @@ func (e *exchange) drawPick() *unit {
 		return nil
 	}
 	return oneOf(e.random, candidates...)
+}
+
+// allowOtherOrder follows a cherry-pick that takes a migration without the rows before it, or a row without the migration before it.
+func (e *exchange) allowOtherOrder(picked *unit) {
+	picked.filled = slices.DeleteFunc(picked.filled, func(r *row) bool { return !e.target.sheet.hasRow(r) })
+
+	price := e.ids.columns["price"]
+	if slices.ContainsFunc(e.target.known.inEffect(), func(u *unit) bool { return u.fills == price }) {
+		return
+	}
+	for _, r := range picked.rows() {
+		if r.cents {
+			e.blurred = append(e.blurred, slot{r, price, holds})
+		}
+	}
 }
 
 // start runs the operation, and resolves its conflicts. It reports whether the work has arrived.

@@ -66,7 +66,26 @@ func (e *exchange) hasVerdict(u *unit, matches func(ledger.Verdict) bool) bool {
 }
 
 func (e *exchange) isExcused(d difference, k knowledge, s sheet) bool {
-	return e.isBlurred(d.slot) || e.isChosen(d.slot) || e.isListed(d, k, s) || e.isVerdictOfCall(d, k, s)
+	if e.isBlurred(d.slot) || e.isChosen(d.slot) || e.revisesChoice(d, k) {
+		return true
+	}
+	return e.isListed(d, k, s) || e.isVerdictOfCall(d, k, s)
+}
+
+// revisesChoice reports whether an earlier choice between two rows with one key is void, because the row that won is left out now.
+func (e *exchange) revisesChoice(d difference, k knowledge) bool {
+	for a := range k.rulings {
+		loser := a.fact.row
+		if d.row == nil || loser == nil || loser.key != d.row.key {
+			continue
+		}
+
+		insertsWinner := func(f *fact) bool { return f.column == nil && f.row != loser && f.row.key == loser.key }
+		if slices.ContainsFunc(e.decisions.leftOut, func(u *unit) bool { return slices.ContainsFunc(u.writes, insertsWinner) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // isVerdictOfCall reports whether the difference comes from a call of take that has found no row, or another row under its key.

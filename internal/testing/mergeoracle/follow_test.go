@@ -4,7 +4,7 @@ import "slices"
 
 // follow changes the model so that it describes the sheet, all of whose differences have an excuse.
 func (e *exchange) follow(k knowledge, s sheet) {
-	if s.hasTwinColumns() || e.decisions.unbounded {
+	if s.hasTwinColumns() || mixesRows(k, s) || e.decisions.unbounded {
 		e.beyondModel = true
 		return
 	}
@@ -25,6 +25,17 @@ func (e *exchange) follow(k knowledge, s sheet) {
 	for _, d := range differences(k, s) {
 		e.blurred = append(e.blurred, d.slot)
 	}
+}
+
+// mixesRows reports whether choices have put a token of one row into another row with the same key. The two then have no identity.
+func mixesRows(k knowledge, s sheet) bool {
+	for _, c := range s.claims() {
+		isForeign := func(f *fact) bool { return f.aspect == holds && f.value == c.value && f.row != c.row }
+		if c.aspect == holds && slices.ContainsFunc(k.facts(), isForeign) {
+			return true
+		}
+	}
+	return false
 }
 
 // blur ends the checks of the slot of a difference, or of its row if that is gone.
