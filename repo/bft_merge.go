@@ -63,6 +63,8 @@ func (r *Repository) mergeBFT(ctx context.Context, key crypto.Signer, by signer,
 
 // requestMergeBFT signs the request for a merge, and waits for the validators' answer.
 func (r *Repository) requestMergeBFT(ctx context.Context, key crypto.Signer, by signer, m Merge) (MergeResult, error) {
+	var planned MergeResult
+	m.shown = &planned
 	st, err := r.Ask(ctx, key, m, by.account)
 	if f := fault.Of(err); f != nil && f.ID == fault.ExcludedCallsLost { // no confirmation helps here
 		err = fault.New(fault.WrongMergeKind, f.Next, "a validator set never undoes calls by a merge: %s", f)
@@ -76,7 +78,16 @@ func (r *Repository) requestMergeBFT(ctx context.Context, key crypto.Signer, by 
 	if err != nil {
 		return MergeResult{}, err
 	}
-	return r.submitMerge(ctx, st)
+
+	res, err := r.submitMerge(ctx, st)
+	if fault.Is(err, fault.OutcomeUnknown) { // the request still waits
+		return res, err
+	}
+	if err == nil && planned.restates { // the verdicts of the block are about the side branch
+		planned.Block, planned.Blocks, planned.Approved = res.Block, res.Blocks, res.Approved
+		res = planned
+	}
+	return res, errors.Join(err, r.dropSideBranchOf(st))
 }
 
 // settleBFT is Settle on a branch with a validator set. The merge stays open if they refuse it.

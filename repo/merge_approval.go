@@ -141,7 +141,7 @@ func requestSeen(a dd.Approval, asked []request.Status) (st request.Status, foun
 			return st, true
 		}
 	}
-	return request.Status{}, a.Request.IsZero()
+	return request.Status{ID: a.Request}, a.Request.IsZero() || a.Request == carefulReview
 }
 
 // partlyMerged tells whether the last merge before a head has brought a part of a source.
@@ -188,7 +188,9 @@ func (r *Repository) effectOn(ctx context.Context, by signer, head, source objec
 	sides := slices.DeleteFunc(slices.Clone(o.choices), func(c merge.Choice) bool { return c.Take != merge.Ours && c.Take != merge.Theirs })
 	asked := MergeOptions{DryRun: true, NoFF: true, Consistent: o.Consistent, Strict: o.Strict, choices: sides, choicesAt: head}
 	tries := []MergeOptions{usual, asked}
-	if !st.ID.IsZero() {
+	if st.ID == carefulReview {
+		tries[0].Careful = true
+	} else if !st.ID.IsZero() {
 		tries, viewer.choosers = []MergeOptions{previewOf(st)}, []objectstore.Account{st.Account}
 	}
 	for _, try := range tries {

@@ -104,7 +104,7 @@ func (d *draft) blocksOfCutUnit(planner *merge.Planner, part branch.Block, steps
 	if blocks := int(part.Number-first.Number) + 1; first.Number <= part.Number && blocks < steps {
 		return blocks, nil
 	}
-	return 0, fault.New(fault.MergeTooLarge, "To bring it in parts all the same, merge its blocks one after the other: aergo merge "+part.ID.Short(),
+	return 0, fault.New(fault.MergeTooLarge, "To bring the rows of imports in one block, merge with --consistent. To bring it in parts all the same, begin with: aergo merge "+part.ID.Short(),
 		"the transaction or import that begins in block %s does not fit one block, and the blocks of a validator set become final one by one", id.Short())
 }
 

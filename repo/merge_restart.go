@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -80,7 +79,7 @@ func (d *draft) restartAt(ctx context.Context, merged bool, res *MergeResult, o 
 		return fault.New(fault.BranchChanged, "Run the command again.", "branch %s got another block meanwhile", d.record.Name)
 	}
 	old := d.record
-	d.record.From, res.head = cmp.Or(d.begins, d.Parent().ID), d.Head()
+	d.record.From, res.head = d.Parent().ID, d.Head()
 	var lost MergeResult
 	if err := d.addLostCalls(old.From, nil, &lost); err != nil {
 		return err

@@ -2,7 +2,6 @@ package repo
 
 import (
 	"context"
-	"crypto"
 	"errors"
 	"fmt"
 	"slices"
@@ -47,26 +46,11 @@ func (r *Repository) restateMerge(ctx context.Context, by signer, first MergeRes
 	if err != nil {
 		return res, err
 	}
-	by.begins, by.onto = by.onto, last
+	by.onto = last // a restarted branch begins here, because verifiers look for its old head only in the next block
 	o.planned, o.contained, o.NoFF, o.AllOrNothing = res.head, objectstore.Hash{}, true, false
 	joined, err := r.mergePart(ctx, by, res.Source, "", at, o)
 	res.Block, res.Blocks = joined.Block, res.Blocks+1
 	return res, err
-}
-
-// checkRestatable tells whether the signer's branch is protected, so that it takes restated edits only through a merge. It fails if that merge
-// would need approvals, because nobody has approved the restated edits.
-func (r *Repository) checkRestatable(by signer, res MergeResult) (protected bool, err error) {
-	known, _, err := r.ledger.DD().Branch(by.record.ID)
-	if err != nil || known.Protection == nil {
-		return false, err
-	}
-	if known.Protection.Approvals == 0 {
-		return true, nil
-	}
-	next := fmt.Sprintf("Run on the source: aergo rebase %s --careful. Then have the source approved, and merge it.", by.record.Name)
-	return true, fault.New(fault.ReplayDiffers, next, "nothing was merged: %s takes only approved blocks, and a replay of these would lose edits:\n  %s",
-		by.record.Name, firstLines(res.reasons))
 }
 
 // planRestating decides about each transaction, without signing anything. picks is nil for a merge of first.Source. The result is that of the
@@ -294,47 +278,6 @@ func unplannedError(call ledger.CallSummary) error {
 		outcome = fmt.Sprintf("fails: %s [%s]", call.Reason, call.Code)
 	}
 	return fault.New(fault.ReplayDiffers, "Run the command again.", "nothing was merged: unlike in the plan, %s %s", call.Text, outcome)
-}
-
-// restateAndLand restates a source beside the signer's branch, and merges the result into that branch.
-func (r *Repository) restateAndLand(ctx context.Context, by signer, planned MergeResult, o MergeOptions) (MergeResult, error) {
-	side, err := r.restateBeside(ctx, by.key, planned, o)
-	if err != nil {
-		return planned, err
-	}
-	landing := MergeOptions{Into: o.Into, Automatic: true, NoFF: true, Disclose: true, Careful: o.Careful, Brief: o.Brief}
-	landed, err := r.mergePlanned(ctx, by, side.Block, "", r.ledger.Now(), landing)
-	if err == nil && !landed.Part.IsZero() {
-		landed, err = r.mergeRest(ctx, by, landed, "", r.ledger.Now(), landing)
-	}
-	planned.Block, planned.Blocks, planned.Proposals = landed.Block, landed.Blocks, landed.Proposals
-	return planned, err
-}
-
-// restateBeside makes the planned merge on a temporary branch of the key, for a target on which the key cannot make these blocks. A plain
-// merge of the result then brings the source to the target.
-func (r *Repository) restateBeside(ctx context.Context, key crypto.Signer, planned MergeResult, o MergeOptions) (res MergeResult, err error) {
-	creator, err := r.signer(key, o.Into)
-	if err != nil {
-		return res, err
-	}
-	name := fmt.Sprintf("merge-%s-%d", planned.Source.Short(), r.ledger.Now().UnixMilli())
-	if _, err := r.createBranch(name, planned.Target.String(), creator, false); err != nil {
-		return res, err
-	}
-	side, err := r.signer(key, name)
-	if err != nil {
-		return res, err
-	}
-
-	side.brief = true
-	o.Into, o.DryRun, o.Disclose = name, false, true
-	res, err = r.restateMerge(ctx, side, planned, r.ledger.Now(), o)
-	if err == nil && len(res.Conflicts) > 0 {
-		err = changedMeanwhile(creator)
-	}
-	removed := r.pipeline.Update(func(b objectstore.Batch) error { return r.ledger.RemoveBranch(b, side.record) })
-	return res, errors.Join(err, removed)
 }
 
 // restatePicks brings the transactions of a cherry-pick or a rebase by restating. moved adds its writes to the batch that moves the head.

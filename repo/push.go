@@ -101,7 +101,10 @@ func (r *Repository) finishPush(ctx context.Context, to Target, o FetchOptions, 
 		}
 		return request.Drop(r.ledger, b, a.Summary.Transaction)
 	})
-	return did, err
+	if err != nil {
+		return did, err
+	}
+	return did, r.dropSideBranchesAfter(blocks.Ready, did.Answers)
 }
 
 // PlanPush returns what Push would send with the same arguments. It asks the server for its heads, and changes nothing

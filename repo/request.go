@@ -94,6 +94,9 @@ func (r *Repository) Drop(id objectstore.Hash) error {
 		return err
 	}
 
+	if err := r.dropSideBranchOfStored(id); err != nil {
+		return err
+	}
 	return r.pipeline.Update(func(b objectstore.Batch) error { return request.Drop(r.ledger, b, id) })
 }
 

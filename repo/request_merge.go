@@ -1,10 +1,11 @@
 package repo
 
 import (
-	"cmp"
 	"context"
 	"crypto"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/dd"
@@ -24,10 +25,16 @@ import (
 // closes it.
 //
 // With Choices, even an empty list, Ask opens no merge: the choices must settle all conflicts.
+//
+// A producer can only replay the source, merge it by cell, or refuse. If edits must be restated, Ask does that with its key on a new
+// branch, whose name is that of the target followed by ".restated-" and a number. The request is then for the head of that branch, which is
+// deleted after the merge. Without a key, and if the target needs approvals, Ask fails with AG0752 instead.
 type Merge struct {
 	Source string
 	MergeOptions
 	Choices []request.Choice
+
+	shown *MergeResult // receives the plan, unless it is nil
 }
 
 func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
@@ -61,31 +68,79 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	if err != nil {
 		return request.Request{}, err
 	}
-	shown, err1 := disclosure.Check(r.ledger, res.Source, by.record, o.Disclose)
-	uncovered, err2 := disclosure.CheckMergedRules(r.ledger, res.Source, res.Target, by.record, o.Disclose)
-	if err := cmp.Or(err1, err2); err != nil {
+	if _, err := r.discloses(res, by, o); err != nil {
 		return request.Request{}, err
 	}
 	if res.restates {
-		if _, err := r.checkRestatable(by, res); err != nil {
+		if err := m.checkRestates(ctx, r, by, res, o); err != nil {
 			return request.Request{}, err
 		}
 	}
 	if len(res.Conflicts) > 0 {
 		return request.Request{}, m.openForRequest(r, by, res, o)
 	}
-	discloses := len(shown)+len(uncovered) > 0
-	if res.restates { // the producer can only replay, so the request is for the restated work
-		if m.key == nil {
-			return request.Request{}, fault.New(fault.ReplayDiffers, "Run on the source: aergo rebase "+string(by.record.Name)+" --careful. Then ask again.",
-				"a replay would lose edits, and restating them needs a key:\n  %s", firstLines(res.reasons))
-		}
-		side, err := r.restateBeside(ctx, m.key, res, o)
-		if err != nil {
+	if err := m.closeUntouchedPlan(r, by); err != nil {
+		return request.Request{}, err
+	}
+
+	if m.shown != nil {
+		*m.shown = res
+	}
+	if res.restates {
+		if res, o, err = r.restateForRequest(ctx, m.key, by, res, o); err != nil {
 			return request.Request{}, err
 		}
-		res.Source, discloses, o.NoFF = side.Block, true, true
 	}
+	return r.askPreviewed(ctx, s, by, res, o)
+}
+
+// checkRestates fails if the request cannot restate the edits of its source.
+func (m Merge) checkRestates(ctx context.Context, r *Repository, by signer, res MergeResult, o MergeOptions) error {
+	if _, err := r.checkRestatable(by, res); err != nil {
+		return err
+	}
+	if m.key != nil {
+		return r.checkMayRestate(ctx, by, res, o)
+	}
+	next := fmt.Sprintf("Merge in the pages, or in a clone: aergo request merge %s --into %s --careful\n%s Then ask again.",
+		res.Source.Short(), by.record.Name, "Or the author can "+rebaseAdvice(by.record.Name))
+	return fault.New(fault.ReplayDiffers, next, "a replay would lose edits, and one prepared request cannot restate them, because that takes several signatures:\n  %s", firstLines(res.reasons))
+}
+
+// closeUntouchedPlan closes the conflicts that an earlier request has opened, if nobody has begun to resolve them.
+func (m Merge) closeUntouchedPlan(r *Repository, by signer) error {
+	if m.Source == "" || m.Choices != nil {
+		return nil
+	}
+	_, choices, _, err := r.ledger.Opened(by.record.ID)
+	if err != nil {
+		return err
+	}
+	untouched, err := r.isUntouchedPlan(by.record.ID, choices)
+	if err != nil || !untouched {
+		return err
+	}
+	return r.closePlan(by.record.ID)
+}
+
+// discloses tells whether a merge shows anything to accounts that cannot read it now. It fails if the options do not allow that.
+func (r *Repository) discloses(res MergeResult, by signer, o MergeOptions) (bool, error) {
+	shown, err := disclosure.Check(r.ledger, res.Source, by.record, o.Disclose)
+	if err != nil {
+		return false, err
+	}
+	uncovered, err := disclosure.CheckMergedRules(r.ledger, res.Source, res.Target, by.record, o.Disclose)
+	return len(shown)+len(uncovered) > 0, err
+}
+
+// askPreviewed returns the request for a merge that has no conflicts and needs no restating.
+func (r *Repository) askPreviewed(ctx context.Context, s dd.State, by signer, res MergeResult, o MergeOptions) (request.Request, error) {
+	discloses, err := r.discloses(res, by, o)
+	if err != nil {
+		return request.Request{}, err
+	}
+
+	as := by.choosers[0]
 	what := request.Merging{
 		Version: 1, Ledger: r.ledger.ID(), Branch: by.record.ID, Source: res.Source, Account: as, Created: r.ledger.Now().UnixMilli(),
 		ByCell: o.Consistent || res.ByCellBecause != "", Strict: o.Strict, NoFF: o.NoFF, Disclose: discloses, Message: r.message,
@@ -119,6 +174,10 @@ func (m Merge) preview(ctx context.Context, r *Repository, by signer) (res Merge
 	case isPlan && plan.Operation != opMerge:
 		err = fault.New(fault.InvalidChoice, "aergo merge --continue", "only a merge can be requested, and the open conflicts are those of a rebase or a cherry-pick")
 	case isPlan:
+		if m.Careful && !plan.Careful { // the further conflicts belong to the open merge
+			plan.Careful = true
+			err = r.saveMerge(by.record.ID, plan.open, plan.cells, &plan.openPlan)
+		}
 		o, source = plan.options(by, true), plan.open.Source.String()
 	default:
 		o.Consistent, o.Disclose = true, true // the merge could only open if the user allowed this
@@ -135,16 +194,54 @@ func (m Merge) preview(ctx context.Context, r *Repository, by signer) (res Merge
 		res, err = r.withChoices(ctx, by, res, m.Choices)
 		return res, o, err
 	}
-	if o.resolved, err = res.resolve(o.resolved, m.Choices); err != nil {
-		return res, o, err
+	// A choice can cause another conflict, as when a later edit needs one that is left out. So each round takes the choices that apply by then.
+	for choices := m.Choices; len(choices) > 0; {
+		var now []request.Choice
+		now, choices = res.splitChoices(choices)
+		if o.resolved, err = res.resolve(o.resolved, now); err != nil {
+			return res, o, err
+		}
+		if res, err = r.merge(ctx, by, res.Source.String(), o); err != nil {
+			return res, o, err
+		}
 	}
-	res, err = r.merge(ctx, by, res.Source.String(), o)
-	return res, o, err
+	return res, o, nil
 }
+
+// splitChoices separates the choices that apply to the conflicts of a result from the others. If none applies, all count as applying.
+func (m MergeResult) splitChoices(choices []request.Choice) (applying, others []request.Choice) {
+	for _, choice := range choices {
+		applies := slices.ContainsFunc(m.Conflicts, func(c Conflict) bool {
+			_, isForUnit := c.unitChoice(choice)
+			return isForUnit || len(c.Unit) == 0 && c.Matches(choice)
+		})
+		if applies {
+			applying = append(applying, choice)
+		} else {
+			others = append(others, choice)
+		}
+	}
+	if len(applying) == 0 {
+		return others, nil
+	}
+	return applying, others
+}
+
+// unresolvedError is the error of a request for a merge that has conflicts. The pages read them from it.
+type unresolvedError struct {
+	error
+	conflicts []Conflict
+}
+
+func (e unresolvedError) Unwrap() error         { return e.error }
+func (e unresolvedError) Conflicts() []Conflict { return e.conflicts }
 
 // openForRequest opens a merge with conflicts, unless the request has its choices or continues one. It always returns an error.
 func (m Merge) openForRequest(r *Repository, by signer, res MergeResult, o MergeOptions) error {
 	next := "Resolve the conflicts with aergo resolve. Then: aergo request merge --continue"
+	if res.planned {
+		next = "To see the rows and the ways out: aergo conflicts. When they are resolved: aergo request merge --continue"
+	}
 	if m.Choices != nil {
 		next = "Choose a value for each conflict. Where values break a rule of the contract together, choose other ones."
 	} else if m.Source != "" {
@@ -159,7 +256,8 @@ func (m Merge) openForRequest(r *Repository, by signer, res MergeResult, o Merge
 			return err
 		}
 	}
-	return fault.New(fault.OpenConflicts, next, "the merge of %s into %s has %s", res.Source.Short(), by.record.Name, openConflicts(res.Conflicts))
+	err := fault.New(fault.OpenConflicts, next, "the merge of %s into %s has %s", res.Source.Short(), by.record.Name, openConflicts(res.Conflicts))
+	return unresolvedError{err, res.Conflicts}
 }
 
 // withChoices computes a merge by cell again, with choices for its conflicts.
@@ -211,6 +309,9 @@ func (r *Repository) runMerge(ctx context.Context, producer crypto.Signer, st re
 	if err == nil {
 		err = checkChoicesCurrent(res, st)
 	}
+	if fault.Is(err, fault.ReplayDiffers) { // the next request restates anew
+		err = errors.Join(err, r.dropSideBranchOf(st))
+	}
 	if err != nil {
 		return err
 	}
@@ -242,8 +343,12 @@ func checkChoicesCurrent(res MergeResult, st request.Status) (err error) {
 	return nil
 }
 
-// dropMerged deletes the stored requests for merges whose branch has the source by now.
+// dropMerged deletes the stored requests for merges whose branch has the source by now, and the side branches of such merges.
 func (r *Repository) dropMerged() error {
+	if err := r.dropLandedSideBranches(); err != nil {
+		return err
+	}
+
 	var gone []objectstore.Hash
 	if err := request.Each(r.ledger, func(id objectstore.Hash, data []byte) error {
 		q, err := request.Parse(data)

@@ -35,7 +35,6 @@ type signer struct {
 	// The following fields are for a merge.
 	onto         objectstore.Hash          // the first parent, if it is not the head
 	restarts     bool                      // the source is the head of the branch, which begins again at onto
-	begins       objectstore.Hash          // where it begins again, if that is not onto
 	skipsChanged bool                      // see PickOptions.SkipChanged
 	holdsHead    bool                      // the head moves only with the last part
 	reviewed     reviewed                  // what the approvers saw

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -114,14 +115,18 @@ func parseKey(text string) (key []string, rest string, ok bool) {
 }
 
 // ParseChoice parses a choice for a merge into a branch (empty: the current one). take is "ours",
-// "theirs" or "set". Only "set" uses value; nil means NULL.
+// "theirs" or "set". Only "set" uses value; nil means NULL. A path that is the whole id of a transaction makes a choice for its unit of work.
 func ParseChoice(l *ledger.Ledger, into, path, take string, value *string) (Choice, error) {
 	for _, side := range []merge.Side{merge.Ours, merge.Theirs} {
-		if take == side.String() {
-			c, err := ParsePath(path)
-			c.Take = side
-			return c, err
+		if take != side.String() {
+			continue
 		}
+		if _, err := objectstore.ParseHash(path); err == nil {
+			return Choice{Transaction: path, Take: side}, nil
+		}
+		c, err := ParsePath(path)
+		c.Take = side
+		return c, err
 	}
 	return SetPath(l, into, path, value)
 }

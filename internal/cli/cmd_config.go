@@ -39,12 +39,18 @@ func (a *app) configCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "config", Usage: "show or change the settings of this repository", ArgsUsage: "[NAME [VALUE]]", Category: "care",
 		Description: "Prints the settings as TOML, or the one named NAME, such as serve.listen. With VALUE it changes the\n" +
-			"setting; '' removes it. They are in .aergo/config.toml. A flag of a command takes precedence.",
+			"setting; '' removes it. They are in .aergo/config.toml. A flag of a command takes precedence.\n\n" +
+			"Two settings are stored with the blocks instead, and are true or false. With merge.careful, every merge,\n" +
+			"pull, rebase and cherry-pick in this replica runs as with --careful, also a merge that others ask for.\n" +
+			"host.merge.careful is the same setting on the host of this ledger, where an admin can change it.",
 		Action: a.config,
 	}
 }
 
 func (a *app) config(c *ucli.Context) error {
+	if name := c.Args().First(); name == carefulSetting || name == hostCarefulSetting {
+		return a.configCareful(c)
+	}
 	dir, err := repo.Find(a.repoDir())
 	if err != nil {
 		return err
@@ -60,7 +66,7 @@ func (a *app) config(c *ucli.Context) error {
 		_, err := a.Out.WriteString(s.Text())
 		return err
 	}
-	var names []string
+	names := []string{carefulSetting, hostCarefulSetting}
 	for _, x := range s.List() {
 		name := "serve." + x.Name
 		names = append(names, name)

@@ -104,7 +104,11 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 		m, err = r.Merge(a.ctx, key, source, o)
 	}
 	if err != nil {
-		return a.showStop(m, a.branchError(r, source, a.askProducer(err, "merge "+human.ShellWord(source))))
+		command := "merge " + human.ShellWord(source)
+		if o.Careful {
+			command += " --careful"
+		}
+		return a.showStop(m, a.branchError(r, source, a.askProducer(err, command)))
 	}
 	return a.merged(m, source, into)
 }

@@ -60,10 +60,11 @@ func (a *app) endMerge(c *ucli.Context) error {
 		return a.document(map[string]any{"aborted": true})
 	}
 	target := repo.MergeOptions{Into: cmp.Or(into, r.Ledger().Current())}
-	if a.asksHost() && a.decides(target.Into) {
+	byHost := a.asksHost() && a.decides(target.Into)
+	if byHost && !produces(r, a.account(), target.Into) {
 		return a.mergeOnHost("", target, nil)
 	}
-	if a.request != nil { // the request closes the open merge, as a merge block does
+	if a.request != nil && !byHost { // the request closes the open merge, as a merge block does
 		if err := a.ask(r, repo.Merge{MergeOptions: target}); err != nil {
 			return err
 		}

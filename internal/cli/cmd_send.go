@@ -266,7 +266,8 @@ type statusJSON struct {
 	Transfers []bridge.Transfer `json:"transfers,omitempty"` // see linkStatus
 	Problems  []health.Problem  `json:"problems,omitempty"`  // background work that fails
 	Copies    []copycmd.Status  `json:"working_copies,omitempty"`
-	Archives  []string          `json:"archives,omitempty"` // where this replica or its peers have moved old blocks
+	Archives  []string          `json:"archives,omitempty"`       // where this replica or its peers have moved old blocks
+	Careful   bool              `json:"careful_merges,omitempty"` // the setting merge.careful
 	absence
 }
 

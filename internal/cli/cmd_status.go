@@ -43,7 +43,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	plain := func(name string) bool { return copycmd.IsPlain(r, name) }
-	next := nextSteps(s, account != "", account == "" || producesMain(r, account), plain)
+	next := nextSteps(s, account != "", account == "" || produces(r, account, "main"), plain)
 	links, transfers, err := a.linkStatus(r, s, account)
 	if err != nil {
 		return err
@@ -56,6 +56,10 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	careful, err := r.MergesCarefully()
+	if err != nil {
+		return err
+	}
 	problems, storeProblems := a.problems(r), health.Of(r.Ledger().Store().Failed())
 	if a.JSON {
 		j := jsonview.StatusOf(s)
@@ -63,7 +67,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		if j.Store != nil && len(storeProblems) > 0 {
 			j.Store.Problem = cmp.Or(j.Store.Problem, storeProblems[0].Code, fault.StoreUnreachable)
 		}
-		return a.emit(statusJSON{j, transfers, problems, copies, branch.PlacesOf(archives), absent})
+		return a.emit(statusJSON{j, transfers, problems, copies, branch.PlacesOf(archives), careful, absent})
 	}
 	dir := s.Dir
 	if filepath.Base(dir) == ".aergo" {
@@ -158,6 +162,9 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	} else if s.Branch.Policy != "" {
 		lines = append(lines, []string{"  merges", s.Branch.Policy + " by default"})
 	}
+	if careful {
+		lines = append(lines, []string{"  careful", "every merge in this replica is a careful one: aergo config " + carefulSetting})
+	}
 	if s.Branch.Scratch {
 		lines = append(lines, []string{"  scratch", "calls on this branch can never be merged or published"})
 	}
@@ -239,12 +246,12 @@ func nextSteps(s repo.Status, hasKey, mayMerge bool, plain func(name string) boo
 	return next
 }
 
-// producesMain reports whether an account can make a block of main alone, which a merge needs.
-func producesMain(r *repo.Repository, account objectstore.Account) bool {
+// produces reports whether an account can make a block of a branch alone, which a merge needs.
+func produces(r *repo.Repository, account objectstore.Account, name string) bool {
 	state, err := r.Ledger().DD().Head()
 	if err != nil {
 		return false
 	}
-	main, err := r.Ledger().Record("main")
-	return err == nil && r.Ledger().MayProduce(state, account, main) == nil
+	rec, err := r.Ledger().Record(name)
+	return err == nil && r.Ledger().MayProduce(state, account, rec) == nil
 }

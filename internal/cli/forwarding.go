@@ -41,7 +41,8 @@ func isForwarded(name string) bool {
 // forward lets the daemon of the repository run the command, if there is one. dir is the value of
 // --repo. If done is true, the command has run, and a.status is its exit status.
 func (a *app) forward(name, dir string) (done bool, err error) {
-	if a.forwarded != nil || !isForwarded(name) || (name == "aergo access" || name == "aergo remove") && a.cmd.IsSet("on") {
+	needsStore := name == "aergo config" && a.cmd != nil && a.cmd.Args().First() == carefulSetting
+	if a.forwarded != nil || !isForwarded(name) && !needsStore || (name == "aergo access" || name == "aergo remove") && a.cmd.IsSet("on") {
 		return false, nil
 	}
 	if a.cmd != nil && a.cmd.IsSet("server") {

@@ -14,7 +14,7 @@ import (
 )
 
 // reviewed returns a request with its review. It fails if its author has pushed since this replica last fetched it: the user has seen other rows.
-func (e Env) reviewed(number int64, kind mergerequest.Kind) (q current, v mergerequest.Review, err error) {
+func (e Env) reviewed(number int64, kind mergerequest.Kind, careful bool) (q current, v mergerequest.Review, err error) {
 	book, err := mergerequest.Open(e.Repo)
 	if err != nil {
 		return q, v, err
@@ -30,6 +30,7 @@ func (e Env) reviewed(number int64, kind mergerequest.Kind) (q current, v merger
 		err = fault.New(fault.MergeRequestOutdated, fmt.Sprintf("Nothing was signed. Review it again: aergo request show %d", number), "merge request %d was updated since you fetched it", number)
 	}
 	if err == nil {
+		q.book.Careful = careful
 		v, err = q.book.Review(e.Ctx, q.Request)
 	}
 	return q, v, cmp.Or(err, v.Problem)
@@ -50,7 +51,7 @@ func approvalOf(preview repo.MergeResult, into string) repo.ApprovePreview {
 
 // Approve approves the rows that a merge request changes.
 func (e Env) Approve(number int64) error {
-	q, v, err := e.reviewed(number, mergerequest.Approved)
+	q, v, err := e.reviewed(number, mergerequest.Approved, false)
 	if err == nil {
 		e.ShortVerdicts(v.Preview)
 		err = e.confirm(q, v, "Approve")
@@ -76,12 +77,12 @@ func (e Env) Find(source, into string) (int64, error) {
 
 // Accept merges a merge request, and returns the merge and its target. The options give the kind of merge.
 func (e Env) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult, into string, err error) {
-	q, v, err1 := e.reviewed(number, mergerequest.Merged)
+	q, v, err1 := e.reviewed(number, mergerequest.Merged, o.Careful)
 	me, err2 := e.me()
 	if err = cmp.Or(err1, err2); err == nil {
 		err = q.book.MayMerge(q.Request, v, me)
 	}
-	if err == nil {
+	if err == nil && len(v.Preview.Conflicts) == 0 { // conflicts have their own questions
 		err = e.confirm(q, v, "Accept")
 	}
 	if err != nil {
@@ -94,10 +95,48 @@ func (e Env) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult, into
 }
 
 // Merge lets the producer make a merge that the user decides, and returns the result. As in a merge of their own, the user accepts its proposals.
-func (e Env) Merge(what repo.Merge) (m repo.MergeResult, err error) {
+//
+// The producer refuses a request that would lose an edit, if the branch has moved meanwhile or if it makes only careful merges. Then Merge plans
+// once more, carefully, so that the user gets the merge or its conflicts.
+func (e Env) Merge(what repo.Merge) (repo.MergeResult, error) {
+	m, err := e.mergeOnce(what)
+	if refused, ok := errors.AsType[refusedMerge](err); ok {
+		e.Note("The producer of %s has refused the merge as it was planned. It is planned again, as with --careful.", what.Into)
+		if err := e.Refresh(); err != nil {
+			return m, errors.Join(refused, err)
+		}
+		what.Careful = true
+		return e.mergeOnce(what)
+	}
+	return m, err
+}
+
+// refusedMerge is the error of a producer whose own plan has found a loss or a conflict.
+type refusedMerge struct{ error }
+
+func (r refusedMerge) Unwrap() error { return r.error }
+
+// mergeOnce plans a merge, and gives its request to the producer.
+func (e Env) mergeOnce(what repo.Merge) (m repo.MergeResult, err error) {
 	st, err := e.sign(e.Repo, what)
-	if err == nil {
-		st, err = e.Repo.Keep(st.Request) // the preview needs its kind and choices
+	if err != nil {
+		return m, err
+	}
+	if st, err = e.Repo.Keep(st.Request); err != nil { // the preview needs its kind and choices
+		return m, err
+	}
+	preview, err := e.Repo.Merge(e.Ctx, nil, st.Merging().Source.String(), repo.MergeOptions{Into: st.Branch, DryRun: true, AsRequested: true})
+	if err != nil {
+		return m, errors.Join(err, e.Repo.Drop(st.ID))
+	}
+	plan, isRestated, err := e.restatingPlan(what, st)
+	if err != nil {
+		return m, errors.Join(err, e.Repo.Drop(st.ID))
+	}
+
+	err = e.deliverMerge(st, preview)
+	if fault.Is(err, fault.ReplayDiffers) || fault.Is(err, fault.MergeRequestOutdated) {
+		return m, refusedMerge{err}
 	}
 	if err == nil && what.Source == "" { // the request closes the open merge, as a merge block does
 		err = e.Repo.AbortMerge(what.Into)
@@ -105,20 +144,49 @@ func (e Env) Merge(what repo.Merge) (m repo.MergeResult, err error) {
 	if err != nil {
 		return m, err
 	}
-	list := []request.Status{st}
-	m, err = e.Repo.Merge(e.Ctx, nil, st.Merging().Source.String(), repo.MergeOptions{Into: st.Branch, DryRun: true, AsRequested: true})
-	if err == nil && len(m.Proposals) > 0 {
-		var approval request.Status
-		approval, err = e.sign(e.Repo, approvalOf(m, st.Branch))
-		list = []request.Status{approval, st}
-	}
-	if err != nil {
-		return m, errors.Join(err, e.Repo.Drop(st.ID))
-	}
-	if _, err := e.Deliver(nil, list...); err != nil {
+
+	m, err = e.landed(preview, st)
+	if err != nil || !isRestated {
 		return m, err
 	}
-	return e.landed(m, st)
+	plan.Block, plan.Approved, plan.Missing, plan.Proposals = m.Block, m.Approved, 0, nil
+	return plan, nil
+}
+
+// restatingPlan returns the verdicts about the source of a merge, if its request is for restated edits. The merge block will have only those
+// about the branch with these edits.
+func (e Env) restatingPlan(what repo.Merge, st request.Status) (plan repo.MergeResult, isRestated bool, err error) {
+	if what.Source != "" {
+		source, err := e.Ledger.Resolve(what.Source)
+		if err != nil || source == st.Merging().Source {
+			return plan, false, err
+		}
+		o := what.MergeOptions
+		o.DryRun = true
+		plan, err = e.Repo.Merge(e.Ctx, nil, what.Source, o)
+		return plan, true, err
+	}
+
+	key, err := e.Key()
+	if err != nil {
+		return plan, false, err
+	}
+	plan, err = e.Repo.Conflicts(e.Ctx, key, what.Into)
+	return plan, plan.Source != st.Merging().Source, err
+}
+
+// deliverMerge gives a stored request to the producer, together with the user's approval of its proposals.
+func (e Env) deliverMerge(st request.Status, preview repo.MergeResult) error {
+	list := []request.Status{st}
+	if len(preview.Proposals) > 0 {
+		approval, err := e.sign(e.Repo, approvalOf(preview, st.Branch))
+		if err != nil {
+			return errors.Join(err, e.Repo.Drop(st.ID))
+		}
+		list = []request.Status{approval, st}
+	}
+	_, err := e.Deliver(nil, list...)
+	return err
 }
 
 // landed replaces a preview by what the producer has done.

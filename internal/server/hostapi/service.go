@@ -74,6 +74,7 @@ func New(h *tenant.Host) *Service {
 	handle(s, hosting.OpTokens, caller.listTokens)
 	handle(s, hosting.OpPutToken, void(caller.putToken))
 	handle(s, hosting.OpSQLPort, caller.sqlPort)
+	handle(s, hosting.OpCareful, caller.careful)
 	return s
 }
 

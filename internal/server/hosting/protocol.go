@@ -71,6 +71,7 @@ const (
 	OpTokens    Operation[string, []token.Token] = "tokens" // without their private keys
 	OpPutToken  Operation[TokenChange, None]     = "put-token"
 	OpSQLPort   Operation[string, int]           = "sql-port" // for PostgreSQL's protocol, or 0
+	OpCareful   Operation[Switch, bool]          = "careful"  // returns whether the host makes only careful merges in the ledger
 
 	OpInvite     Operation[SignedInvitation, None]   = "invite"
 	OpInvited    Operation[string, []Invited]        = "invited"
@@ -130,6 +131,12 @@ type NewLedger struct {
 type Named struct {
 	Place string `json:"place"`
 	Name  string `json:"name"`
+}
+
+// Switch reads a setting of a ledger. An admin changes it by giving To.
+type Switch struct {
+	Place string `json:"place"`
+	To    *bool  `json:"to,omitempty"`
 }
 
 // TokenChange stores a token, or deletes it if Token is nil.

@@ -83,6 +83,8 @@ func (q Request) IsOpen() bool { return q.State == "open" || q.State == string(U
 
 // Book reads the merge requests of a ledger, and makes the calls that change them.
 type Book struct {
+	Careful bool // a review shows the careful merge
+
 	r        *repo.Repository
 	l        *ledger.Ledger
 	head     ledger.Branch
@@ -120,7 +122,7 @@ func Open(r *repo.Repository) (*Book, error) {
 	if !builtin.Same(c.Source, source) {
 		return nil, ErrUnknownContract
 	}
-	return &Book{r, l, head, Branch}, nil
+	return &Book{r: r, l: l, head: head, revision: Branch}, nil
 }
 
 // Enable gives a ledger its branch for merge requests, unless it has one. The key must belong to an admin, and this replica must make the blocks

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -30,7 +32,7 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 		v.Problem = fault.New(fault.NoSuchBranch, "", "its target was deleted, or you cannot read it")
 		return v, nil
 	}
-	v.Preview, err = b.r.Merge(ctx, nil, q.Source, repo.MergeOptions{Into: q.Into, DryRun: true, NoFF: true, AsRequested: true})
+	v.Preview, err = b.r.Merge(ctx, nil, q.Source, repo.MergeOptions{Into: q.Into, DryRun: true, NoFF: true, AsRequested: true, Careful: b.Careful})
 	if err != nil && (fault.Of(err) == nil || fault.Local(err)) {
 		return v, err
 	}
@@ -71,6 +73,15 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 	return v, err
 }
 
+// NeedsRebase reports whether the edits must be restated on the source, because the target takes only blocks that somebody has approved.
+func (v Review) NeedsRebase() bool { return v.Needed > 0 && Restates(v.Preview) }
+
+// Restates reports whether the merge of a preview must sign edits anew, at once or after its conflicts are resolved.
+func Restates(preview repo.MergeResult) bool {
+	hasPlanConflicts := len(preview.Conflicts) > 0 && preview.Kind != branch.Consistent.String()
+	return hasPlanConflicts || slices.ContainsFunc(preview.Verdicts, func(v ledger.Verdict) bool { return v.Restated })
+}
+
 // accepts reports whether the approval of an account covers a proposal.
 func (b *Book) accepts(v Review, p repo.Proposal, account objectstore.Account) (bool, error) {
 	if account == p.Owner {
@@ -89,10 +100,19 @@ func (b *Book) MayMerge(q Request, v Review, by objectstore.Account) error {
 	if err := cmp.Or(b.May(q, Merged, by), v.Problem); err != nil {
 		return err
 	}
+	rebase := fmt.Sprintf("Ask %s to run on %s: aergo rebase %s --careful, and to push it. Then have it approved.", b.l.Called(q.Author), q.From, q.Into)
+	if v.NeedsRebase() {
+		return fault.New(fault.ReplayDiffers, rebase,
+			"%s takes only approved blocks, and the edits of %s cannot be replayed there without a loss", q.Into, q.From)
+	}
 	ask := fmt.Sprintf("aergo request approve %d", q.Number)
 	others := slices.DeleteFunc(slices.Clone(v.Approved), func(a objectstore.Account) bool { return a == by })
 	if len(others) < v.Needed {
-		return fault.New(fault.ApprovalsMissing, "Ask a colleague for: "+ask, "a merge into %s needs %s besides yours, and has %d", q.Into, human.Plural(v.Needed, "approval"), len(others))
+		next := "Ask a colleague for: " + ask
+		if len(v.Preview.Conflicts) > 0 && v.Preview.ByCellBecause != "" { // an approval of the replay is not one of the choices
+			next = "It has conflicts, which the page of the request shows. Resolve them there. Or: " + rebase
+		}
+		return fault.New(fault.ApprovalsMissing, next, "a merge into %s needs %s besides yours, and has %d", q.Into, human.Plural(v.Needed, "approval"), len(others))
 	}
 	for _, p := range v.Preview.Proposals {
 		if accepts, err := b.accepts(v, p, by); err != nil {

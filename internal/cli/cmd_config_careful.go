@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/cli/hostcmd"
+	"github.com/aergo-git/aergo-git/internal/server/hosting"
+)
+
+// The settings that make every merge a careful one: in this replica, and on the host of the ledger.
+const (
+	carefulSetting     = "merge.careful"
+	hostCarefulSetting = "host." + carefulSetting
+)
+
+// configCareful is aergo config for these two settings.
+func (a *app) configCareful(c *ucli.Context) error {
+	name := c.Args().First()
+	var wanted *bool // nil if the user only asks
+	if c.NArg() > 1 {
+		value := c.Args().Get(1)
+		if value != "true" && value != "false" && value != "" {
+			return fault.New(fault.InvalidArgument, "aergo config "+name+" true", "%s is true or false, and cannot be %q", name, value)
+		}
+		wanted = new(value == "true")
+	}
+
+	where, change := "in this replica", a.carefulHere
+	if name == hostCarefulSetting {
+		where, change = "on the host", a.carefulOnHost
+	}
+	isCareful, err := change(wanted)
+	if err != nil {
+		return err
+	}
+
+	switch {
+	case wanted == nil:
+		a.Say("%t", isCareful)
+	case isCareful:
+		a.Done("Every merge %s is now a careful one.", where)
+	default:
+		a.Done("A merge %s is now careful only with --careful, or in the pages.", where)
+	}
+	if wanted != nil && name == carefulSetting && a.hosted() {
+		a.Next("for the merges of everybody, an admin runs: aergo config %s %t", hostCarefulSetting, isCareful)
+	}
+	return a.document(map[string]bool{name: isCareful})
+}
+
+// carefulHere changes the setting of this replica unless wanted is nil, and returns its value.
+func (a *app) carefulHere(wanted *bool) (bool, error) {
+	r, err := a.open()
+	if err != nil {
+		return false, err
+	}
+	if wanted == nil {
+		return r.MergesCarefully()
+	}
+	return *wanted, r.SetCarefulMerges(*wanted)
+}
+
+// carefulOnHost is carefulHere for the host. This replica follows a change, so that its previews show what the host will do, unless a daemon has
+// it open.
+func (a *app) carefulOnHost(wanted *bool) (isCareful bool, err error) {
+	origin, _, err := a.originAddress()
+	if err != nil {
+		return false, err
+	}
+	if !strings.Contains(origin, "://") {
+		return false, fault.New(fault.NotHosted, "Run where the blocks are made: aergo config "+carefulSetting+" true", "this folder is not a clone of a hosted ledger")
+	}
+	hosts := a.hosts()
+	at, err := hosts.Locate("")
+	if err != nil {
+		return false, err
+	}
+
+	err = hosts.With(at, func(s hostcmd.Session) (err error) {
+		isCareful, err = hosting.OpCareful.Do(a.ctx, s.Client, hosting.Switch{Place: at.Path(), To: wanted})
+		return err
+	})
+	if err != nil || wanted == nil || forward.IsServed(a.repoDir()) {
+		return isCareful, err
+	}
+	return a.carefulHere(wanted)
+}

@@ -1,0 +1,280 @@
+package repo
+
+import (
+	"context"
+	"crypto"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// Only a person can sign restated edits, and a producer, a validator set or a protected branch takes them only through a merge. So the merging
+// account restates on a side branch of its own, which begins at the head of the target. A plain merge of that branch brings the source.
+//
+// The side branch makes its blocks readable for the producer while the request waits. Each replica deletes it when the target has them.
+
+// sideMark stands in the name of a side branch between the name of its target and a random number.
+const sideMark = ".restated-"
+
+// rebaseAdvice is the way to restate that needs no right on the target. It ends a sentence about the author of the source.
+func rebaseAdvice(target branch.Name) string {
+	return fmt.Sprintf("run on the source: aergo rebase %s --careful, and push it.", target)
+}
+
+// checkRestatable tells whether the signer's branch is protected, so that it takes restated edits only through a merge. It fails if that merge
+// would need approvals, because nobody has approved the restated edits.
+func (r *Repository) checkRestatable(by signer, res MergeResult) (protected bool, err error) {
+	known, _, err := r.ledger.DD().Branch(by.record.ID)
+	if err != nil || known.Protection == nil {
+		return false, err
+	}
+	if known.Protection.Approvals == 0 {
+		return true, nil
+	}
+	return true, fault.New(fault.ReplayDiffers, "The author can "+rebaseAdvice(by.record.Name)+" Then have it approved, and merge it.",
+		"nothing was merged: %s takes only approved blocks, and a replay of these would lose edits:\n  %s", by.record.Name, firstLines(res.reasons))
+}
+
+// checkMayRestate fails if a plan has conflicts only because its account may not write the tables. Leaving these edits out would lose them for
+// no reason.
+func (r *Repository) checkMayRestate(ctx context.Context, by signer, res MergeResult, o MergeOptions) error {
+	if !slices.ContainsFunc(res.Conflicts, func(c Conflict) bool { return len(c.Unit) > 0 }) {
+		return nil
+	}
+	owners, err := r.previewSigner(string(by.record.Name)) // a preview assumes that the owner of each contract signs
+	if err != nil {
+		return err
+	}
+	byOwners, err := r.mergeBlock(ctx, owners, res.Source, "", o)
+	if err != nil {
+		return err
+	}
+
+	needsRights := func(c Conflict) bool {
+		isSame := func(other Conflict) bool {
+			return len(other.Unit) > 0 && other.Unit[0].Transaction == c.Unit[0].Transaction
+		}
+		return len(c.Unit) > 0 && !slices.ContainsFunc(byOwners.Conflicts, isSame)
+	}
+	i := slices.IndexFunc(res.Conflicts, needsRights)
+	if i < 0 {
+		return nil
+	}
+	contract := res.Conflicts[i].Contract
+	return fault.New(fault.ReplayDiffers, "The owner of "+contract+" can make this merge. Or the author can "+rebaseAdvice(by.record.Name),
+		"nothing was merged: a replay would lose edits of %s, and you may not write its tables to restate them:\n  %s", contract, firstLines(res.reasons))
+}
+
+// restateAndLand restates a source beside the signer's branch, and merges the result into that branch.
+func (r *Repository) restateAndLand(ctx context.Context, by signer, planned MergeResult, o MergeOptions) (MergeResult, error) {
+	side, err := r.restateBeside(ctx, by.key, planned, o)
+	if err != nil {
+		return planned, err
+	}
+
+	landing := landingOptions(o)
+	landed, err := r.mergePlanned(ctx, by, side, "", r.ledger.Now(), landing)
+	if err == nil && !landed.Part.IsZero() {
+		landed, err = r.mergeRest(ctx, by, landed, "", r.ledger.Now(), landing)
+	}
+	planned.Block, planned.Blocks, planned.Proposals = landed.Block, landed.Blocks, landed.Proposals
+	return planned, errors.Join(err, r.dropSideBranch(by.account, side))
+}
+
+// landingOptions returns the options for the merge of a side branch. The plan has checked who may read the source.
+func landingOptions(o MergeOptions) MergeOptions {
+	return MergeOptions{Into: o.Into, Automatic: true, NoFF: true, Disclose: true, Careful: o.Careful, Brief: o.Brief}
+}
+
+// restateForRequest restates a source beside the signer's branch, and returns the preview of the merge that lands it.
+func (r *Repository) restateForRequest(ctx context.Context, key crypto.Signer, by signer, planned MergeResult, o MergeOptions) (MergeResult, MergeOptions, error) {
+	if err := r.checkNotReadOnlyView(); err != nil {
+		return planned, o, err
+	}
+	if err := r.ledger.CheckRead(by.choosers[0], planned.Source); err != nil { // the account can read its side branch, which will have the source
+		return planned, o, err
+	}
+	side, err := r.restateBeside(ctx, key, planned, o)
+	if err != nil {
+		return planned, o, err
+	}
+
+	landing := landingOptions(o)
+	landing.DryRun, landing.Keep = true, true
+	res, err := r.mergeBlock(ctx, by, side, "", landing)
+	if err == nil && (res.restates || len(res.Conflicts) > 0) {
+		err = changedMeanwhile(by)
+	}
+	if err != nil {
+		return res, landing, errors.Join(err, r.dropSideBranch(by.choosers[0], side))
+	}
+	return res, landing, nil
+}
+
+// restateBeside makes the planned merge on a new side branch of the key, and returns the head of that branch.
+func (r *Repository) restateBeside(ctx context.Context, key crypto.Signer, planned MergeResult, o MergeOptions) (head objectstore.Hash, err error) {
+	creator, err := r.signer(key, o.Into)
+	if err != nil {
+		return head, err
+	}
+	side, err := r.createSideBranch(key, creator, planned)
+	if err != nil {
+		return head, err
+	}
+
+	side.brief = true
+	o.Into, o.DryRun, o.Disclose = string(side.record.Name), false, true
+	res, err := r.restateMerge(ctx, side, planned, r.ledger.Now(), o)
+	if err == nil && len(res.Conflicts) > 0 {
+		err = changedMeanwhile(creator)
+	}
+	if fault.Is(err, fault.ProposalNotAccepted) {
+		next := "The owner of the contract can make this merge. Or the author can " + rebaseAdvice(creator.record.Name)
+		err = fault.New(fault.ProposalNotAccepted, next, "nothing was merged: a replay would lose edits, and you cannot restate them: %s", fault.Of(err).What)
+	}
+	if err != nil {
+		return head, errors.Join(err, r.removeBranch(side.record))
+	}
+	return res.Block, nil
+}
+
+// createSideBranch returns the signer for a new side branch of the creator's branch.
+func (r *Repository) createSideBranch(key crypto.Signer, creator signer, planned MergeResult) (signer, error) {
+	var number [4]byte
+	if _, err := io.ReadFull(r.random, number[:]); err != nil {
+		return signer{}, fmt.Errorf("reading randomness for a branch: %w", err)
+	}
+	name := fmt.Sprintf("%s%s%x", creator.record.Name, sideMark, number)
+
+	_, err := r.createBranch(name, planned.Target.String(), creator, false)
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+		return signer{}, fault.New(fault.ReplayDiffers, "The author can "+rebaseAdvice(creator.record.Name)+" Then merge it.",
+			"nothing was merged: a replay would lose edits, and you cannot create a branch on which to restate them (%s):\n  %s", fault.Of(err).What, firstLines(planned.reasons))
+	}
+	if err != nil {
+		return signer{}, err
+	}
+	return r.signer(key, name)
+}
+
+func (r *Repository) removeBranch(rec branch.Record) error {
+	return r.pipeline.Update(func(b objectstore.Batch) error { return r.ledger.RemoveBranch(b, rec) })
+}
+
+// A sideBranch has restated edits that wait for their merge.
+type sideBranch struct {
+	branch.Record
+	head   objectstore.Hash
+	target string
+}
+
+// sideBranches lists the side branches of this replica, except one that somebody has switched to or registered.
+func (r *Repository) sideBranches() ([]sideBranch, error) {
+	records, err := branch.Branches(r.ledger.Store())
+	if err != nil {
+		return nil, err
+	}
+
+	var list []sideBranch
+	for _, rec := range records {
+		target, _, isSide := strings.Cut(string(rec.Name), sideMark)
+		if !isSide {
+			continue
+		}
+		b, err := r.ledger.Branch(string(rec.Name))
+		if err != nil {
+			return nil, err
+		}
+		isFilled := !b.Head.IsZero() && b.Head != rec.From
+		if isFilled && !b.Registered && b.Name != r.ledger.Current() {
+			list = append(list, sideBranch{rec, b.Head, target})
+		}
+	}
+	return list, nil
+}
+
+// dropSideBranch deletes the side branch of an account that has a certain head, if there is one.
+func (r *Repository) dropSideBranch(creator objectstore.Account, head objectstore.Hash) error {
+	list, err := r.sideBranches()
+	if err != nil {
+		return err
+	}
+	for _, side := range list {
+		if side.Creator == creator && side.head == head {
+			return r.removeBranch(side.Record)
+		}
+	}
+	return nil
+}
+
+// dropLandedSideBranches deletes the side branches that their targets have merged.
+func (r *Repository) dropLandedSideBranches() error {
+	list, err := r.sideBranches()
+	if err != nil {
+		return err
+	}
+	for _, side := range list {
+		target, err := r.ledger.Branch(side.target)
+		if fault.Is(err, fault.NoSuchBranch) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		hasLanded, err := r.ledger.History().IsAncestor(side.head, target.Head)
+		if err != nil {
+			return err
+		}
+		if !hasLanded {
+			continue
+		}
+		if err := r.removeBranch(side.Record); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// dropSideBranchOf deletes the side branch whose merge a request asks for, if the same account has made both.
+func (r *Repository) dropSideBranchOf(st request.Status) error {
+	if st.Request.Kind != request.Merge {
+		return nil
+	}
+	return r.dropSideBranch(st.Account, st.Merging().Source)
+}
+
+// dropSideBranchOfStored is dropSideBranchOf for a stored request.
+func (r *Repository) dropSideBranchOfStored(id objectstore.Hash) error {
+	q, err := request.Stored(r.ledger, id)
+	if fault.IsLocalFailure(err) {
+		return err
+	}
+	if err != nil || q.Kind != request.Merge {
+		return nil //nolint:nilerr // a request that is missing or cannot be read names no branch
+	}
+	st, err := request.Look(r.ledger, q)
+	if err != nil {
+		return err
+	}
+	return r.dropSideBranchOf(st)
+}
+
+// dropSideBranchesAfter deletes the side branches of the pushed requests that the other replica has run or refused.
+func (r *Repository) dropSideBranchesAfter(pushed []request.Status, answers []Answer) error {
+	for i, a := range answers {
+		if a.Waiting {
+			continue
+		}
+		if err := r.dropSideBranchOf(pushed[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
