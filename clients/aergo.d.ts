@@ -37,6 +37,8 @@ export interface QueryOptions {
 
 export interface MergeOptions {
   kind?: 'automatic' | 'consistent'
+  /** Treats an edit that would overwrite a value, or would not arrive, as a conflict. */
+  careful?: boolean
   choices?: Array<{ path: string, take: 'ours' | 'theirs' | 'set', value?: string }>
   disclose?: boolean
   message?: string

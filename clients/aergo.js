@@ -237,9 +237,10 @@ class Ledger {
    *
    * kind is 'automatic', which runs the calls again, or 'consistent', which compares rows cell by cell. choices settle the
    * conflicts of the latter: [{ path: 'shop.item[tea].price', take: 'theirs' }], or take 'ours', or 'set' with a value as text.
+   * With careful, an edit that would overwrite a value, or would not arrive, is a conflict too.
    */
-  merge (source, { kind, choices, disclose, message } = {}) {
-    return this.#ask('merge', { source, into: this.branch, kind, choices, disclose, message })
+  merge (source, { kind, careful, choices, disclose, message } = {}) {
+    return this.#ask('merge', { source, into: this.branch, kind, careful, choices, disclose, message })
   }
 
   /** Approves that a revision is merged into the branch. target, request and effect are those of the preview that was reviewed, if it is not the present one. */
@@ -282,7 +283,8 @@ class Ledger {
     const made = await post('prepare/' + purpose, { ...what, source, key: base64(this.key.public) })
     const data = byteString(bytes(atob(made.request.split(' ')[1])).slice(6)) // after version and kind
     const about = hex(cbor(new Map([[1, 1], [2, unhex(this.id)], [3, unhex(this.branchID)], [4, unhex(source)], [5, this.account]]))).slice(2) + '06'
-    const inPatch = purpose === 'merge' && what.kind !== 'automatic' && this.#mergeIn(data)
+    const inPatch = purpose === 'merge' && this.#mergeIn(data)
+    if (inPatch && what.kind === 'automatic') throw new Refused('AG0601', 'the server has made a request for a merge by cell, as it does if a replay would lose edits', 'Nothing was signed. To allow that, leave out kind.')
     const asks = hex(inPatch || data).slice(2)
     const [, flags = ''] = asks.slice(about.length).match(/^1b.{16}((?:0[789a]f5)*)/) ?? [] // after the time
     if (!asks.startsWith(about) || flags.includes('0af5') && !what.disclose) throw new Refused('AG0601', 'the server has made a request for something else', 'Nothing was signed. Do not trust this server.')

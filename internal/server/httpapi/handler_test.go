@@ -398,6 +398,37 @@ func TestPrepareMerge(t *testing.T) {
 	}
 }
 
+// TestPrepareCarefulMerge settles an overwritten value, and is told who can restate an edit.
+func TestPrepareCarefulMerge(t *testing.T) {
+	m := open(t)
+	run := func(on, statement string) {
+		t.Helper()
+		if _, err := m.Exec(t.Context(), keyOf("alice"), on, statement); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expect := func(fields, want string) {
+		t.Helper()
+		w := m.ask("alice", `POST /prepare/merge {"source":"eu",`+fields+`"key":"`+publicOf("alice")+`"}`)
+		if !strings.Contains(w.Body.String(), want) {
+			t.Errorf("%s: %d %s", fields, w.Code, w.Body)
+		}
+	}
+	run("main", "CREATE TABLE d.t (id INTEGER PRIMARY KEY, n INTEGER)")
+	run("main", "INSERT INTO d.t VALUES (1, 1)")
+	if _, err := m.CreateBranch("eu", "main", keyOf("alice"), false); err != nil {
+		t.Fatal(err)
+	}
+	run("eu", "UPDATE d.t SET n = 2")
+	run("main", "UPDATE d.t SET n = 3")
+
+	expect(``, "merge block")
+	expect(`"careful":true,`, "1 open conflict, d.t[1].n")
+	expect(`"careful":true,"choices":[{"path":"d.t[1].n","take":"ours"}],`, "by cell, with 1 choice")
+	run("main", "ALTER TABLE d.t RENAME n TO m")
+	expect(`"careful":true,`, "aergo rebase main --careful")
+}
+
 // TestIdempotencyHeader: a tool repeats a call with the usual header.
 func TestIdempotencyHeader(t *testing.T) {
 	m := open(t)

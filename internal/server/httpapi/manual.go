@@ -51,7 +51,7 @@ var manual = map[string]entry{
 	"prepare": {"Write", `curl URL/prepare -d '{"contract": "CONTRACT", "action": "ACTION", "args": ARGUMENTS, "key": "PUBLIC"}'`,
 		"Use this operation if your program can sign with ed25519 but cannot encode a transaction. The response is a JSON object. Review its text field and sign the bytes in its message field. Then add a signature field to the object, and post it to /prepared."},
 	"prepare-merge": {"Write", `curl URL/prepare/merge -d '{"source": "SOURCE", "key": "PUBLIC"}'`,
-		"Sign the response's message field, add a signature field, and post the result to /prepared. If the signer may merge into the target branch, the server merges once the required approvals exist. Otherwise the request waits for the account that signs that branch's blocks."},
+		"Sign the response's message field, add a signature field, and post the result to /prepared. If the signer may merge into the target branch, the server merges once the required approvals exist. Otherwise the request waits for the account that signs that branch's blocks. If edits must be restated so that none is lost, the route refuses with AG0752, because that takes several signatures: merge in the pages or with the command, or rebase the source."},
 	"prepare-approval": {"Write", `curl URL/prepare/approval -d '{"source": "SOURCE", "key": "PUBLIC"}'`,
 		"A protected branch can require approvals before a merge into it. An approval names the source branch's current head, so a later call on that branch requires a new approval."},
 	"submit-prepared": {"Write", `curl URL/prepared -d @signed.json`, ""},

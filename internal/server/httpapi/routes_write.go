@@ -37,10 +37,10 @@ type CallRequest struct {
 	Message  string          `json:"message,omitempty" doc:"text that explains the call; it is signed with it"`
 }
 
-// MergeChoice settles conflicts of a merge by cell.
+// MergeChoice settles conflicts of a merge.
 type MergeChoice struct {
-	Path  string  `json:"path" doc:"path of the conflict" example:"shop.item[tea].price"`
-	Take  string  `json:"take" enum:"ours,theirs,set" doc:"which value to keep: the target's, the source's, or the one in value"`
+	Path  string  `json:"path" doc:"path of the conflict; for a whole SQL transaction or import, the id of one of its transactions" example:"shop.item[tea].price"`
+	Take  string  `json:"take" enum:"ours,theirs,set" doc:"which value to keep: the target's, the source's, or the one in value; for a transaction, ours leaves it out, and theirs accepts the loss"`
 	Value *string `json:"value,omitempty" doc:"for set, the new value as a string; omit it for NULL"`
 }
 
@@ -82,7 +82,8 @@ func writeRoutes(api huma.API) {
 			Into     string        `json:"into,omitempty" doc:"target branch (default: main)"`
 			Kind     string        `json:"kind,omitempty" enum:"automatic,consistent" doc:"automatic replays transactions; consistent is a three-way merge by cell (default: the branch's merge policy)"`
 			Disclose bool          `json:"disclose,omitempty" doc:"merge even if this reveals the source branch or hidden data to accounts that cannot read it"`
-			Choices  []MergeChoice `json:"choices,omitempty" doc:"resolutions for all conflicts of a consistent merge"`
+			Careful  bool          `json:"careful,omitempty" doc:"treat an edit that would overwrite a value of the target, or would not arrive, as a conflict"`
+			Choices  []MergeChoice `json:"choices,omitempty" doc:"resolutions for all conflicts"`
 			Message  string        `json:"message,omitempty" doc:"text that explains the merge; with it, the merge is never a fast-forward"`
 			Key      []byte        `json:"key" doc:"ed25519 public key of the signer (32 bytes, base64)"`
 		} `nameHint:"UnsignedMerge"`
@@ -90,6 +91,7 @@ func writeRoutes(api huma.API) {
 		w := in.Body
 		what := repo.Merge{Source: w.Source, Choices: []request.Choice{}}
 		what.MergeOptions = repo.MergeOptions{Into: w.Into, Automatic: w.Kind == "automatic", Consistent: w.Kind == "consistent", Disclose: w.Disclose, NoFF: w.Message != ""}
+		what.Careful = w.Careful
 		for _, x := range w.Choices {
 			choice, err := request.ParseChoice(c.view.Ledger(), w.Into, x.Path, x.Take, x.Value)
 			if err != nil {

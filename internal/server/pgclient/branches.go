@@ -20,9 +20,10 @@ func BranchColumns(verb string) []Column {
 	return nil
 }
 
-// CallBranch runs a procedure of aergo_branch with the only value of a result. create, delete and switch name their branch. The others change that of the session.
+// CallBranch runs a procedure of aergo_branch with the values of a result's only row. create, delete and switch name their branch. The others
+// change that of the session.
 func (c *Client) CallBranch(verb string, argument *Result) (_ *Result, err error) {
-	given, err := onlyText(argument)
+	given, careful, err := branchArguments(verb, argument)
 	if err != nil {
 		return nil, err
 	} else if verb == "switch" {
@@ -66,11 +67,9 @@ func (c *Client) CallBranch(verb string, argument *Result) (_ *Result, err error
 		}
 		return Tag("CALL"), err
 	case "merge":
-		var merged repo.MergeResult
-		merged, err = r.Merge(c.Context(), key, id.String(), repo.MergeOptions{Into: c.Branch, Automatic: true, Brief: true})
-		verdicts = merged.Verdicts
+		verdicts, err = preview.Merge(c.Context(), r, key, id.String(), repo.MergeOptions{Into: c.Branch, Automatic: true, Brief: true, Careful: careful})
 	case "rebase":
-		verdicts, err = preview.Rebase(c.Context(), r, key, c.Branch, id.String())
+		verdicts, err = preview.Rebase(c.Context(), r, key, c.Branch, id.String(), careful)
 	default:
 		err = NewError("42883", "aergo_branch has no "+verb, "The procedures are create, delete, merge, rebase, reset, revert and switch.")
 	}
@@ -104,18 +103,30 @@ func (c *Client) Discard() {
 	c.Place = c.first
 }
 
-// onlyText reads and closes a result that must have one text.
-func onlyText(a *Result) (string, error) {
+// branchArguments reads and closes the arguments of a procedure: a text, and for merge and rebase perhaps the word careful.
+func branchArguments(verb string, a *Result) (name string, careful bool, err error) {
 	defer a.Close()
 	row, err := a.Next()
+	if err != nil {
+		return "", false, err
+	}
+
+	takesOption := verb == "merge" || verb == "rebase"
+	if takesOption && len(row) == 2 {
+		if option, _ := row[1].(string); option != "careful" {
+			return "", false, NewError("22023", "the only option of "+verb+" is 'careful'", "CALL aergo_branch."+verb+"('main', 'careful')")
+		}
+		row, careful = row[:1], true
+	}
 	if len(row) == 1 {
-		if text, _ := row[0].(string); text != "" {
-			if row, err = a.Next(); row == nil {
-				return text, err
-			}
+		name, _ = row[0].(string)
+	}
+	if name != "" {
+		if row, err = a.Next(); row == nil {
+			return name, careful, err
 		}
 	}
-	return "", cmp.Or(err, NewError("22023", "the call needs one text: a branch or a block", "CALL aergo_branch.create('trial')"))
+	return "", false, cmp.Or(err, NewError("22023", "the call needs one text: a branch or a block", "CALL aergo_branch.create('trial')"))
 }
 
 // mayBranch fails if the session cannot change a branch now. A token with a list of calls never can: a merge runs any call.

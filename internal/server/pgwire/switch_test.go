@@ -1,6 +1,7 @@
 package pgwire_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -45,6 +46,33 @@ func TestOneConnectionBranchesAndMerges(t *testing.T) {
 		"DISCARD ALL", "",
 		"SELECT count(*) FROM t", "0",
 		"SELECT count(*) FROM u", "42P01")
+}
+
+func TestConflictsLeaveNoOpenMerge(t *testing.T) {
+	_, url := applicationPort(t)
+	c := succeeds(pgx.Connect(ctx, url))
+	defer c.Close(ctx)
+	expectAnswers(t, c,
+		"CREATE TABLE t (id int PRIMARY KEY, n int)", "",
+		"INSERT INTO t VALUES (1, 1)", "",
+		"CALL aergo_branch.create('a')", "",
+		"CALL aergo_branch.create('b')", "",
+		"CALL aergo_branch.switch('b')", "",
+		"UPDATE t SET n = 2", "",
+		"CALL aergo_branch.switch('a')", "",
+		"UPDATE t SET n = 3", "",
+		"CALL aergo_branch.merge('b', 'gently')", "22023")
+
+	for _, verb := range []string{"merge", "rebase"} {
+		_, err := c.Exec(ctx, "CALL aergo_branch."+verb+"('b', 'careful')")
+		if err == nil || !strings.Contains(err.Error(), `t[1].n is "3" on one branch, and "2" on the other`) {
+			t.Errorf("a careful %s: %v", verb, err)
+		}
+	}
+	expectAnswers(t, c,
+		"SELECT n FROM t", "3",
+		"CALL aergo_branch.merge('b')", "",
+		"SELECT n FROM t", "2")
 }
 
 func TestSwitchObeysRights(t *testing.T) {

@@ -26,22 +26,31 @@ func Reset(ctx context.Context, r *repo.Repository, user crypto.Signer, name, to
 
 // Rebase lets an unregistered branch of a user begin at another block, and runs its calls again there. If both sides have changed
 // a contract, the tables and columns that the branch has added are added again. It returns the verdicts about the calls. After
-// an error the branch is as it was.
-func Rebase(ctx context.Context, r *repo.Repository, user crypto.Signer, name, onto string) (list []ledger.Verdict, err error) {
-	res, err := r.Rebase(ctx, user, onto, name, true)
+// an error the branch is as it was. Conflicts are an error, as in [Merge].
+func Rebase(ctx context.Context, r *repo.Repository, user crypto.Signer, name, onto string, careful bool) (list []ledger.Verdict, err error) {
+	res, err := r.RebaseWith(ctx, user, onto, repo.RebaseOptions{Into: name, DryRun: true, Careful: careful})
+	if err == nil && len(res.Conflicts) > 0 {
+		return nil, conflictsError(res.Conflicts)
+	}
 	if err == nil && !slices.ContainsFunc(res.Verdicts, outdated) {
-		res, err = r.Rebase(ctx, user, onto, name, false)
-		return res.Verdicts, err
+		res, err = r.RebaseWith(ctx, user, onto, repo.RebaseOptions{Into: name, Careful: careful})
+		return res.Verdicts, refuseConflicts(r, name, res.Conflicts, err)
 	}
 	if err != nil && !fault.Is(err, fault.NotRebasable) {
 		return nil, err
 	}
 	err = restart(r, user, name, onto, func(next string) error {
 		// The new branch gets the name of the old one, and so its readers.
-		how := repo.MergeOptions{Into: next, Automatic: true, Disclose: true, DryRun: true}
+		how := repo.MergeOptions{Into: next, Automatic: true, Disclose: true, DryRun: true, Careful: careful}
 		tried, err := r.Merge(ctx, user, name, how)
 		if err != nil {
 			return err
+		}
+		if len(tried.Conflicts) > 0 {
+			return conflictsError(tried.Conflicts)
+		}
+		if !slices.ContainsFunc(tried.Verdicts, outdated) { // the merge itself brings the changes of the contracts
+			tried.Joined = nil
 		}
 		whole := true
 		for _, j := range tried.Joined {
@@ -53,8 +62,8 @@ func Rebase(ctx context.Context, r *repo.Repository, user crypto.Signer, name, o
 			}
 		}
 		how.DryRun = false
-		merged, err := r.Merge(ctx, user, name, how)
-		if list = merged.Verdicts; whole {
+		list, err = Merge(ctx, r, user, name, how)
+		if whole {
 			list = slices.DeleteFunc(list, outdated) // new deploys have taken their place
 		}
 		return err
@@ -63,7 +72,7 @@ func Rebase(ctx context.Context, r *repo.Repository, user crypto.Signer, name, o
 }
 
 // outdated tells whether a deploy was excluded because the other side has changed the contract, too.
-func outdated(v ledger.Verdict) bool { return v.Code == fault.DeployOutdated }
+func outdated(v ledger.Verdict) bool { return v.Code == fault.DeployOutdated && !v.Restated }
 
 // restart makes a branch at a revision and fills it. Then this branch replaces the one with the name. A crash leaves at least
 // one of the two.

@@ -93,7 +93,7 @@ var allowed = map[string]string{
 	"repo":                          "internal/base/goarg internal/base/compatmode internal/bft/directory internal/base/agefile internal/base/retry internal/bft/quorum internal/base/format0 files internal/bft/validator internal/engine/evm internal/bft/validatorset internal/base/notify internal/base/fairshare sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/engine/aergosql internal/base/wire internal/engine/sqlvalue internal/base/txlock internal/engine/plaindb internal/engine/rowset internal/engine/sqlite internal/engine/sqltext internal/engine/sqltype internal/engine/definitions",
 	"aergofs":                       "repo request ledger files sqlcontract internal/engine/aergosql",
 	"internal/tool/bridge":          "repo sync ledger/proof ledger sqlcontract objectstore internal/engine/definitions",
-	"internal/tool/contracttest":    "internal/bft/lightclient internal/base/prolly internal/base/sign internal/base/wire branch repo keys dd sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue",
+	"internal/tool/contracttest":    "internal/server/preview internal/bft/lightclient internal/base/prolly internal/base/sign internal/base/wire branch repo keys dd sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/tool/export":          "repo sqlcontract internal/server/jsonview internal/engine/aergosql internal/engine/sqlfunc internal/engine/sqlite internal/engine/sqlvalue",
 	"internal/tool/migrate":         "repo ledger/audit ledger sqlcontract dd branch objectstore internal/base/prolly internal/base/sign internal/base/wire internal/engine/definitions",
 	"internal/tool/webimport":       "internal/tool/importer internal/tool/tablefile internal/server/webui/edit internal/server/webui/signing internal/server/gateway internal/server/jsonview internal/server/human internal/base/fairshare repo sqlcontract objectstore",
@@ -109,7 +109,7 @@ var allowed = map[string]string{
 	"internal/server/hookchain":     "",
 	"internal/server/hook":          "internal/server/hookchain internal/server/stdwebhook",
 	"internal/testing/wasmtest":     "",
-	"internal/server/preview":       "repo ledger branch objectstore",
+	"internal/server/preview":       "internal/engine/sqlvalue request repo ledger branch objectstore",
 	"internal/server/gateway":       "dd internal/base/prolly internal/server/preview internal/server/token internal/base/fairshare repo sync request ledger sqlcontract keys branch objectstore",
 	"internal/testing/ssotest":      "",
 	"internal/server/sso":           "internal/server/token repo keys dd objectstore",
@@ -166,7 +166,7 @@ var allowed = map[string]string{
 	"bench":                         "*",
 
 	"internal/server/webui/rowedit": "internal/base/compatmode internal/server/webui/browse internal/server/sqlsession repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue",
-	"internal/server/webui/edit":    "internal/server/webui/rowedit internal/server/webui/browse sqlcontract internal/server/webui/signing internal/server/gateway internal/server/human internal/server/mergerequest internal/server/preview aergofs files request repo ledger/change ledger dd branch objectstore internal/engine/sqlvalue",
+	"internal/server/webui/edit":    "merge internal/server/jsonview internal/server/webui/rowedit internal/server/webui/browse sqlcontract internal/server/webui/signing internal/server/gateway internal/server/human internal/server/mergerequest internal/server/preview aergofs files request repo ledger/change ledger dd branch objectstore internal/engine/sqlvalue",
 	"internal/server/webui/signing": "internal/server/gateway internal/server/jsonview internal/base/fairshare",
 }
 

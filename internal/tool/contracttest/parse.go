@@ -277,6 +277,7 @@ func (p *parser) merge() (statement, error) {
 	}
 	m := merge{source: name, included: -1, excluded: -1}
 	m.strict = p.word("STRICT")
+	m.careful = p.word("CAREFUL")
 	if !p.word("EXPECT") {
 		return m, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/preview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -31,7 +32,7 @@ type (
 	switchTo  struct{ name string }
 	merge     struct {
 		source             string
-		strict             bool
+		strict, careful    bool
 		included, excluded int // -1: no expectation
 	}
 	grant struct {
@@ -223,7 +224,10 @@ func (m merge) run(w *world) error {
 	}
 	// Always make a merge block: the counted transactions must not depend on whether the target has
 	// a new block.
-	res, err := w.repo.Merge(w.ctx, w.owner, w.real(m.source), repo.MergeOptions{Into: w.real(w.branch), Strict: m.strict, NoFF: true})
+	res, err := w.repo.Merge(w.ctx, w.owner, w.real(m.source), repo.MergeOptions{Into: w.real(w.branch), Strict: m.strict, Careful: m.careful, NoFF: true})
+	if len(res.Conflicts) > 0 {
+		return w.failed(w.step.off, "the merge stops, because it has conflicts:\n  %s", preview.ConflictLines(res.Conflicts))
+	}
 	if err != nil {
 		return w.atStatement(err)
 	}
