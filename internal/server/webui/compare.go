@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -23,6 +24,8 @@ type Compare struct {
 	Rows     []jsonview.Row `json:"rows"`     // rows that the source has changed since the merge base
 	More     bool           `json:"more"`     // there are more of them
 	Review   Review         `json:"review"`
+
+	NeedsRebase bool `json:"-"` // see mergerequest.Review.NeedsRebase
 }
 
 // Review is the effect of a merge on the head of its target. An approval is of these rows.
@@ -43,24 +46,14 @@ func comparePage(v *visit) (page, error) {
 	}
 	c := Compare{Into: into, Source: source, Rows: []jsonview.Row{}}
 	kind := v.Asked("kind")
-	p, err := v.repo.Merge(v, nil, source, repo.MergeOptions{DryRun: true, Into: into, Automatic: kind == "automatic", Consistent: kind == "consistent"})
+	p, err := v.repo.Merge(v, nil, source, repo.MergeOptions{DryRun: true, Into: into, Automatic: kind == "automatic", Consistent: kind == "consistent", Careful: true})
 	if err != nil {
 		return page{}, err
 	}
 	c.Merge = jsonview.PreviewOf(p)
 	c.Merge.Overwritten = overwritten(p.Overwritten)
-	for i, conflict := range p.Conflicts {
-		if !conflict.Open() {
-			continue
-		}
-		at := &c.Merge.Conflicts[i]
-		at.OursBy, err = v.setBy(p.Target, conflict)
-		if err == nil {
-			at.TheirsBy, err = v.setBy(p.Source, conflict)
-		}
-		if err != nil {
-			return page{}, err
-		}
+	if err := v.addAuthors(c.Merge.Conflicts, p); err != nil {
+		return page{}, err
 	}
 	if c.Requests, err = v.waiting(); err != nil {
 		return page{}, err
@@ -92,11 +85,12 @@ func (v *visit) review(c *Compare, shown repo.MergeResult) error {
 	}
 	m := shown
 	if len(approved)+missing+len(c.Requests) > 0 {
-		m, err = v.repo.Merge(v, nil, shown.Source.String(), repo.MergeOptions{DryRun: true, Into: c.Into, AsRequested: true})
+		m, err = v.repo.Merge(v, nil, shown.Source.String(), repo.MergeOptions{DryRun: true, Into: c.Into, AsRequested: true, Careful: true})
 		if err != nil && (fault.Of(err) == nil || fault.IsLocalFailure(err)) {
 			return err
 		}
 	}
+	c.NeedsRebase = len(approved)+missing > 0 && mergerequest.Restates(shown) && mergerequest.Restates(m)
 	rows := m.Changes[:min(len(m.Changes), rowLines)]
 	c.Review = Review{Target: jsonview.ID(m.Target), Request: jsonview.ID(m.Request), Rows: jsonview.Rows(rows), Omitted: len(m.Changes) - len(rows)}
 	c.Review.Schema = jsonview.SchemaChanges(m.Schema)
@@ -115,6 +109,57 @@ func (v *visit) review(c *Compare, shown repo.MergeResult) error {
 	}
 	c.Merge.Approved, c.Merge.Void, c.Merge.Missing = jsonview.Accounts(approved), jsonview.Accounts(m.Void), max(missing, m.Missing)
 	return nil
+}
+
+// addAuthors leaves each side of the conflicts of a preview only the call that has set its value.
+func (v *visit) addAuthors(conflicts []jsonview.Conflict, p repo.MergeResult) (err error) {
+	for i, conflict := range p.Conflicts {
+		at := &conflicts[i]
+		if mergerequest.Restates(p) { // the source may know the cell by another name
+			keepLastAuthors(at)
+			continue
+		}
+		if !conflict.Open() {
+			continue
+		}
+		if at.OursBy, err = v.setBy(p.Target, conflict); err != nil {
+			return err
+		}
+		if at.TheirsBy, err = v.setBy(p.Source, conflict); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func keepLastAuthors(c *jsonview.Conflict) {
+	c.OursBy = c.OursBy[max(0, len(c.OursBy)-1):]
+	c.TheirsBy = c.TheirsBy[max(0, len(c.TheirsBy)-1):]
+	for i := range c.Rows {
+		keepLastAuthors(&c.Rows[i])
+	}
+}
+
+// MayRebase tells whether the visitor has created a branch, and this server may make its next block. It may not if a clone makes them.
+func (v *visit) MayRebase(name string) (bool, error) {
+	l := v.repo.Ledger()
+	rec, err := l.Record(name)
+	if fault.Of(err) != nil || err == nil && rec.Creator != v.Account { // the source may be a block
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	state, err := l.DD().Head()
+	if err != nil {
+		return false, err
+	}
+
+	_, err = l.Speaker(state, rec)
+	if fault.Of(err) != nil {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // setBy returns the call that last set a conflicting cell or row, as of a block.

@@ -106,7 +106,7 @@ func TestCompareTellsWhatIsLost(t *testing.T) {
 		}
 	}
 	_, text := s.get("alice", "/shop/compare/main...eu")
-	for _, want := range []string{"Other calls have changed its rows meanwhile.", "Values that it would replace", "<del>Black tea</del> → <ins>Green tea</ins>"} {
+	for _, want := range []string{"1 conflict", "main: <b>Black tea</b>", "eu: <b>Green tea</b>"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page does not say %q:\n%s", want, text)
 		}

@@ -53,6 +53,9 @@ type MergeRequest struct {
 	Paths    []string        `json:"-"` // of the changed rows, for comments
 }
 
+// Chosen returns no choice. The preview of a merge request has applied those that somebody has asked for, so their conflicts are gone.
+func (MergeRequest) Chosen(string) jsonview.Choice { return jsonview.Choice{} }
+
 func mergeRequestPage(v *visit) (page, error) {
 	number, err := strconv.ParseInt(v.r.PathValue("number"), 10, 64)
 	if err != nil {
@@ -62,6 +65,7 @@ func mergeRequestPage(v *visit) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
+	book.Careful = true
 	report, err := book.Report(v, number, v.Test)
 	if err != nil {
 		return page{}, err
@@ -74,6 +78,9 @@ func mergeRequestPage(v *visit) (page, error) {
 		if err := book.MayMerge(m.Request, m.Review, v.Account); fault.Of(err) != nil {
 			m.NoMerge = fault.Of(err).What
 		} else if err != nil {
+			return page{}, err
+		}
+		if err := v.addAuthors(m.Merge.Conflicts, m.Review.Preview); err != nil {
 			return page{}, err
 		}
 		rows := m.Merge.Changes[:min(len(m.Merge.Changes), rowLines)]

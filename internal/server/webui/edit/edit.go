@@ -24,6 +24,7 @@ func Changes() map[string]signing.Planner {
 		"enable-merge-requests": signing.Typed(enableMergeRequests),
 		"save-rows":             signing.Typed(saveRows),
 		"merge":                 signing.Typed(askForMerge),
+		"rebase":                signing.Typed(rebaseBranch),
 		"approve":               signing.Typed(approveMerge),
 		"open-request":          signing.Typed(openRequest),
 		"comment-request":       signing.Typed(commentOnRequest),

@@ -1,17 +1,19 @@
 package edit
 
 import (
-	"cmp"
 	"context"
 	"crypto"
+	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/webui/signing"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 var errOutdated = fault.New(fault.MergeRequestOutdated, "Load the page again, and review its rows.", "nothing was signed, because the branch has changed since this page showed it")
@@ -104,6 +106,7 @@ type decision struct {
 	reviewed
 	Message  string // of the merge
 	Disclose bool
+	Choices  []choiceInput
 }
 
 // current is find for a request that must still be as the page has shown it.
@@ -121,7 +124,7 @@ func approveRequest(ctx context.Context, s *gateway.Session, in decision) (signi
 		return signing.Change{}, err
 	}
 	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
-		if _, err := submit(ctx, s, key, in.approval(), ""); err != nil {
+		if err := approve(ctx, s, key, in.approval()); err != nil {
 			return signing.Result{}, err
 		}
 		res, _, err := send(ctx, s, key, q.Approval(repo.MergeResult{Effect: in.Effect}))
@@ -138,26 +141,95 @@ func finishRequest(ctx context.Context, s *gateway.Session, in decision) (signin
 	if err != nil {
 		return signing.Change{}, err
 	}
-	verb, approves := "Merge", !in.Effect.IsZero()
-	if approves {
+	verb := "Merge"
+	if !in.Effect.IsZero() {
 		verb = "Approve and merge"
 	}
 	summary := in.describe(fmt.Sprint(verb, " request ", q.Number), in.Disclose)
 	summary.Fields = append(summary.Fields, filledIn(signing.Field{"Message", in.Message})...)
+	choices, err := readChoices(s, in.Into, in.Target, in.Choices, &summary)
+	if err != nil {
+		return signing.Change{}, err
+	}
+	what := in.merge(repo.MergeOptions{NoFF: true, Disclose: in.Disclose}, choices)
+	if err := adoptRequest(s, in.Request, &what, &summary); err != nil {
+		return signing.Change{}, err
+	}
+
 	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
-		if approves {
-			if _, err := submit(ctx, s, key, in.approval(), ""); err != nil {
-				return signing.Result{}, err
-			}
-		}
-		what := in.merge(repo.MergeOptions{NoFF: true, Disclose: in.Disclose})
-		if waiting, err := submit(ctx, s, key, what, in.Message); waiting || err != nil {
-			return signing.Result{}, cmp.Or[error](err, errMergeWaits)
+		err := in.mergeNow(ctx, s, key, what)
+		if err != nil && !fault.Is(err, fault.RequestDone) { // an approval may have released the merge already
+			return signing.Result{}, err
 		}
 		res, _, err := send(ctx, s, key, q.Finish())
 		return res, err
 	}
 	return signing.Change{Summary: summary, Run: run}, nil
+}
+
+// mergeNow has the producer make the merge of a request.
+func (d decision) mergeNow(ctx context.Context, s *gateway.Session, key crypto.Signer, what repo.Merge) error {
+	signed, err := d.sign(ctx, s, key, what, d.Message)
+	if err != nil {
+		return err
+	}
+	if err := d.dropEarlierRequests(s, signed.Merging().Branch); err != nil {
+		return err
+	}
+	if err := d.approveProposals(ctx, s, key, signed); err != nil {
+		return errors.Join(err, s.Repository.Drop(signed.ID))
+	}
+
+	waiting, err := submitSigned(ctx, s, signed)
+	if err != nil {
+		return errors.Join(err, s.Repository.Drop(signed.ID))
+	}
+	if waiting {
+		return errMergeWaits
+	}
+	return nil
+}
+
+// dropEarlierRequests deletes the person's waiting requests for the same merge. Their approval would release these first, without the message.
+func (d decision) dropEarlierRequests(s *gateway.Session, target branch.ID) error {
+	waiting, err := request.Merges(s.Repository.Ledger(), target)
+	if err != nil {
+		return err
+	}
+	for _, st := range waiting {
+		if st.Account != s.Account || st.Merging().Source != d.Source {
+			continue
+		}
+		if err := s.Repository.Drop(st.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// approveProposals approves the proposals of a signed merge, if it has any. If the person has chosen or restated something, the effect is
+// not the one that the page has computed. Then they approve what follows from their choices on the head that they saw.
+func (d decision) approveProposals(ctx context.Context, s *gateway.Session, key crypto.Signer, signed request.Status) error {
+	source := signed.Merging().Source
+	if source == d.Source && len(d.Choices) == 0 {
+		if d.Effect.IsZero() {
+			return nil
+		}
+		return approve(ctx, s, key, d.approval())
+	}
+
+	if _, err := s.Repository.Keep(signed.Request); err != nil { // the preview needs its kind and choices
+		return err
+	}
+	m, err := s.View.Merge(ctx, nil, source.String(), repo.MergeOptions{Into: d.Into, DryRun: true, AsRequested: true, Careful: true})
+	if err != nil || len(m.Proposals) == 0 {
+		return err
+	}
+	if m.Target != d.Target {
+		return errOutdated
+	}
+	chosen := reviewed{comparison{d.From, d.Into, source}, branch.Review{Target: m.Target, Request: m.Request, Effect: m.Effect}}
+	return approve(ctx, s, key, chosen.approval())
 }
 
 // filledIn returns the fields that have a value.

@@ -1,7 +1,7 @@
 // The key of this browser. Pages read without it; it signs what the visitor sends.
 import { Key, connect, enter } from './aergo.js'
 import { loadAccessPage, sendAccessForm } from './js/access.js'
-import { Cancelled, change, confirmSigning } from './js/sign.js'
+import { Cancelled, change, confirmSigning, element } from './js/sign.js'
 
 const server = document.documentElement.dataset.server
 const address = document.documentElement.dataset.address
@@ -158,13 +158,38 @@ async function again () {
   if (!document.querySelector('[data-device]').dataset.device) await enter(key, server)
   location.reload()
 }
-submits('form[data-merge]', async (form, say) => {
-  const choices = Array.from(form.querySelectorAll('[data-path]'), conflict => {
+
+// Sends a merge with the choices for its conflicts. Those can cause further conflicts, which the page then shows too.
+async function changeWithChoices (name, input) {
+  const shown = document.querySelector('#conflicts')
+  const choices = Array.from(shown.querySelectorAll('[data-path]'), conflict => {
     const take = conflict.querySelector(':checked').value
     return { path: conflict.dataset.path, take: take === 'null' ? 'set' : take, value: take === 'set' ? conflict.querySelector('[data-value]').value : undefined }
   })
-  const { merge: source, from, into, kind } = form.dataset
-  await showResult(await change('merge', { source, from, into, byCell: kind === 'consistent', choices, disclose: form.elements.disclose?.checked }), say)
+  try {
+    return await change(name, { ...input, choices })
+  } catch (error) {
+    const further = (error.details ?? []).filter(conflict => !choices.some(choice => choice.path === conflict.path))
+    shown.append(...further.map(conflictFields))
+    throw error
+  }
+}
+
+function conflictFields ({ path, text, options }) {
+  const labels = options.map(([value, label]) => {
+    const radio = element('input', { type: 'radio', name: path, value, required: true })
+    radio.setAttribute('form', 'decision')
+    return element('label', {}, radio, ' ', label)
+  })
+  const fields = element('fieldset', {}, element('legend', {}, 'A further conflict'), element('p', {}, text), ...labels)
+  fields.dataset.path = path
+  return fields
+}
+
+submits('form[data-merge]', async (form, say) => {
+  const { merge: source, from, into, target, kind } = form.dataset
+  const input = { source, from, into, target, byCell: kind === 'consistent', disclose: form.elements.disclose?.checked }
+  await showResult(await changeWithChoices(kind === 'rebase' ? 'rebase' : 'merge', input), say)
 })
 submits('form[data-approve]', async (form, say) => {
   const { approve: source, ...reviewed } = form.dataset
@@ -190,8 +215,9 @@ signs('form[data-admit]', async (form, ledger, say) => {
 // A step of a merge request. A decision names the preview that the page shows.
 submits('form[data-step]', async (form, say) => {
   const { step, ...about } = form.dataset
-  const input = { ...about, ...form.closest('#review')?.dataset, ...Object.fromEntries(new FormData(form)), disclose: form.elements.disclose?.checked }
-  await showResult(await change(step + '-request', input), say)
+  const input = { ...about, ...form.closest('#review')?.dataset, disclose: form.elements.disclose?.checked }
+  if (step === 'finish') await showResult(await changeWithChoices('finish-request', input), say)
+  else await showResult(await change(step + '-request', { ...Object.fromEntries(new FormData(form)), ...input }), say)
 })
 
 try {

@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+)
+
+func TestConflictsInTheBrowser(t *testing.T) {
+	ann := newBrowser(t)
+	m, first := newTeam(t)
+	shop := m.host + "/ann/shop"
+	sql := func(where, text string) { m.runs(where, "sql", "--yes", text) }
+	m.runs("ann", "init", "shop")
+	sql("ann/shop", "CREATE TABLE d.t (id INTEGER PRIMARY KEY, n INTEGER, x TEXT, y TEXT); INSERT INTO d.t VALUES (1, 10, 'a', 'a')")
+	m.runs("ann", "join", first, "--name", "ann")
+	m.runs("ann/shop", "publish", shop)
+	link := joinLink.FindString(m.runs("ann/shop", "invite", "ben", "--role", "writer"))
+	_, address, _ := strings.Cut(m.runs("ben", "join", link), "Next: aergo clone ")
+	m.runs("ben", "clone", strings.TrimSpace(address))
+	m.runs("ben/shop", "switch", "-c", "work")
+	device := joinLink.FindString(m.runs("ann", "device", "add"))
+	ann.does("ann's browser joins", chromedp.Navigate(device), sees("#invitation", "will sign for ann"), presses(joinForm), clicks(`a[href="/ann/shop/"]`))
+
+	diverge := func(onWork, onMain string) {
+		m.runs("ben/shop", "pull")
+		sql("ben/shop", onWork)
+		m.runs("ben/shop", "request", "open")
+		sql("ann/shop", onMain)
+	}
+	mainHas := func(want, columns string) {
+		t.Helper()
+		m.runs("ann/shop", "pull")
+		m.reads(want, "ann/shop", "query", "SELECT "+columns+" FROM d.t", "--format", "csv")
+	}
+	const finish = "form[data-step=finish]"
+
+	diverge("UPDATE d.t SET n = 5, x = 'ben'", "UPDATE d.t SET x = 'ann'")
+	ann.does("a cell has two values", chromedp.Navigate(shop+"/merge-requests/1"), sees("#conflicts h2", "1 conflict"), sees("#conflicts label", "by ben"), sees(finish+" button:enabled", "Merge"))
+	ann.does("she keeps hers", clicks("#conflicts input[value=ours]"), submits(finish), sees("#state", "merged"))
+	mainHas("5,ann", "n, x")
+
+	diverge("ALTER TABLE d.t DROP y", "UPDATE d.t SET y = 'unseen'")
+	ann.does("a drop would lose a value", chromedp.Navigate(shop+"/merge-requests/2"), sees("#conflicts td", "unseen"), sees(finish+" button:enabled", "Merge"))
+	ann.does("she accepts that", clicks("#conflicts input[value=theirs]"), submits(finish), sees("#state", "merged"))
+	mainHas("id,n,x\n", "*")
+
+	diverge("UPDATE d.t SET n = n - 1", "ALTER TABLE d.t RENAME n TO m")
+	ann.does("her browser restates an edit", chromedp.Navigate(shop+"/merge-requests/3"), submits(finish), sees("#state", "merged"))
+	mainHas("4", "m")
+
+	diverge("UPDATE d.t SET m = m + 3", "ALTER TABLE d.t RENAME m TO k")
+	m.runs("ann/shop", "branch", "protect", "main", "--approvals", "1")
+	ann.does("approvals need an updated branch", chromedp.Navigate(shop+"/merge-requests/4"), sees("p.no", "ben must update work"), clicks("p.no a"), sees("p.no code", "aergo rebase main --careful"))
+
+	m.runs("ben/shop", "fetch")
+	m.runs("ben/shop", "verify", "--full")
+}
