@@ -66,7 +66,7 @@ func (e *exchange) hasVerdict(u *unit, matches func(ledger.Verdict) bool) bool {
 }
 
 func (e *exchange) isExcused(d difference, k knowledge, s sheet) bool {
-	if e.isBlurred(d.slot) || e.isChosen(d.slot) || e.revisesChoice(d, k) {
+	if e.isBlurred(d.slot) || e.isChosen(d.slot) || e.revisesChoice(d, k) || e.sparesFact(d, k) {
 		return true
 	}
 	return e.isListed(d, k, s) || e.isVerdictOfCall(d, k, s)
@@ -86,6 +86,17 @@ func (e *exchange) revisesChoice(d difference, k knowledge) bool {
 		}
 	}
 	return false
+}
+
+// sparesFact reports whether the target keeps a fact that was given up elsewhere, because the unit that caused the loss is left out now.
+func (e *exchange) sparesFact(d difference, k knowledge) bool {
+	wasGivenUp := slices.ContainsFunc(k.facts(), func(f *fact) bool {
+		return f.claim == d.claim && k.rulings[act{unit: f.writer, fact: f}].undone
+	})
+	if !wasGivenUp || !slices.Contains(e.target.sheet.claims(), d.claim) {
+		return false
+	}
+	return slices.ContainsFunc(e.decisions.leftOut, func(u *unit) bool { return u.covers(d.slot) })
 }
 
 // isVerdictOfCall reports whether the difference comes from a call of take that has found no row, or another row under its key.
