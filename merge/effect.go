@@ -20,6 +20,7 @@ type effect struct {
 	troubled  []Row // rows with a conflict, and rows that the replay would leave otherwise than Merged
 	differing []Row // rows that the replay changes otherwise than on the source; Merged has its result
 	repeated  []Row // rows in which the replay finds its own result, and changes it again
+	stranger  []Row // the first row that the replay takes for a deleted one with the same key
 
 	overwrites  bool     // a troubled row would lose a value of the target
 	computes    bool     // the replay computes from rows of the target, or reaches more of them
@@ -66,7 +67,7 @@ func (j *judge) compare(s *sqlcontract.Session, e *step, here []sqlcontract.RowC
 		return nil, err
 	}
 	switch {
-	case sameChanges(there, here) && !j.redirects(there):
+	case sameChanges(there, here) && !j.redirects(e, there):
 		return &effect{here: here, unchanged: here}, nil
 	case e.class != adHoc:
 		return j.mergeRows(s, e, here)
@@ -80,9 +81,13 @@ func sameChanges(a, b []sqlcontract.RowChange) bool {
 
 func sameChange(a, b sqlcontract.RowChange) bool { return bytes.Equal(a.Key, b.Key) && a.Same(b) }
 
-// redirects tells whether one of the rows stays as the target has it, after an earlier conflict.
-func (j *judge) redirects(changes []sqlcontract.RowChange) bool {
-	return len(j.kept) > 0 && slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return j.kept[string(c.Key)] })
+// redirects tells whether a step means one of the rows that stay as the target has them, after an earlier conflict. A statement for all rows
+// means the target's row as well.
+func (j *judge) redirects(e *step, changes []sqlcontract.RowChange) bool {
+	if len(j.kept) == 0 || e.class == adHoc && j.textOf(e).Sweeps() {
+		return false
+	}
+	return slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return j.kept[string(c.Key)] })
 }
 
 // eachRow calls fn for each row that a step changes on the source or in its replay. With skipSame, it adds those that change in the same

@@ -68,6 +68,9 @@ func (c *statementJudge) compareRow(r rowStates) error {
 	}
 	if !r.onSource {
 		c.computes, c.unlike, row.Theirs = true, true, r.d
+		if err := c.noteStranger(r); err != nil {
+			return err
+		}
 	}
 
 	switch {
@@ -92,6 +95,22 @@ func (c *statementJudge) compareRow(r rowStates) error {
 		c.missing = append(c.missing, row)
 	}
 	return nil
+}
+
+// noteStranger notes a row that the statement reaches only because it has the number of a deleted row.
+func (c *statementJudge) noteStranger(r rowStates) error {
+	if c.stranger != nil || r.c == nil || c.text.Sweeps() {
+		return nil
+	}
+	_, key, err := tableOfRow(r.key)
+	if err != nil || !slices.ContainsFunc(key, isNumber) {
+		return err
+	}
+	reused, err := c.target.wasReused(c.step, r.key)
+	if reused {
+		c.stranger = []Row{inConflict(r.row(), KindKey)}
+	}
+	return err
 }
 
 func (c *statementJudge) compareDeletion(r rowStates, row Row) (err error) {

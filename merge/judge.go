@@ -164,6 +164,8 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 		return err
 	case repeats && x.changesRows():
 		j.addRepeated(e)
+	case x.stranger != nil:
+		j.add(e, Finding{Kind: Misplaced, Text: "would change a new row that has the key of a deleted one", Rows: x.stranger})
 	case len(x.troubled) > 0:
 		f := x.finding()
 		f.listed = e.class == adHoc

@@ -196,7 +196,7 @@ func (r *restater) try(e *step) (o Outcome, held []sqlcontract.RowChange, err er
 	if err != nil {
 		return o, nil, err
 	}
-	isDecided := r.redirects(there) || r.concerns(there)
+	isDecided := r.redirects(e, there) || r.concerns(there)
 	mayDiffer := e.class == adHoc && !r.terms.Careful
 
 	o, err = r.run(e, func(written []sqlcontract.RowChange) string {
@@ -338,7 +338,7 @@ func (r *restater) bringStopped(e *step) error {
 	switch {
 	case r.accepts[e.unit]:
 		return r.runUnguarded(e)
-	case (e.class == imported || e.class == adHoc || e.class == signedRows) && r.redirects(there):
+	case (e.class == imported || e.class == adHoc || e.class == signedRows) && r.redirects(e, there):
 		return r.restateFromSource(e, nil)
 	}
 	r.add(e, Finding{Kind: Misplaced, Text: "would have another meaning: " + stop.Cause})
@@ -351,14 +351,14 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 	if err != nil {
 		return err
 	}
-	if r.redirects(there) || r.concerns(there) && (e.class != adHoc || sameChanges(there, held)) {
+	if r.redirects(e, there) || r.concerns(there) && (e.class != adHoc || sameChanges(there, held)) {
 		return r.restateFromSource(e, nil)
 	}
 	x, err := r.compare(r.s, e, held)
 	if err != nil {
 		return err
 	}
-	if len(x.troubled) == 0 && !r.concerns(there) {
+	if x.stranger != nil || len(x.troubled) == 0 && !r.concerns(there) {
 		return r.runUnguarded(e)
 	}
 	return r.restateRows(e, x, restatedText)

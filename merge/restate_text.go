@@ -102,7 +102,7 @@ func (r *restater) signAgain(e *step, receipt sqlcontract.Receipt) (done bool, e
 	}
 
 	there, err := r.changesOnSource(e)
-	if err != nil || r.redirects(there) {
+	if err != nil || r.redirects(e, there) {
 		return false, err
 	}
 	x, err := r.compareStatement(r.s, e, here)

@@ -17,6 +17,7 @@ import (
 type rowWrite struct {
 	sqlcontract.RowChange
 	*rowWriter
+	isOtherCopy bool // the source has run the same statement, but that has copied other values there
 }
 
 type rowWriter struct {
@@ -37,11 +38,11 @@ func (w *ownWork) unseenWrites(block objectstore.Hash, key []byte) ([]rowWrite, 
 			return false, err
 		}
 		for _, write := range slices.Backward(inBlock[string(key)]) {
-			known, err := w.isKnownAt(block, write)
+			hasRun, isAlike, err := w.hasRunAt(block, write)
 			if err != nil {
 				return false, err
 			}
-			if !known {
+			if write.isOtherCopy = hasRun; !isAlike {
 				writes = append(writes, write)
 			}
 		}
@@ -50,27 +51,27 @@ func (w *ownWork) unseenWrites(block objectstore.Hash, key []byte) ([]rowWrite, 
 	return writes, lacking(err)
 }
 
-// isKnownAt tells whether a block has a change of the target already, as after a cherry-pick.
-func (w *ownWork) isKnownAt(block objectstore.Hash, write rowWrite) (bool, error) {
+// hasRunAt tells whether a block has the transaction of a write already, as after a cherry-pick, and whether its author knows the write from that.
+func (w *ownWork) hasRunAt(block objectstore.Hash, write rowWrite) (hasRun, isAlike bool, err error) {
 	id := write.id
 	if original, ok := write.header.Restates(); ok {
 		id = original.Transaction
 	}
 	ran, _, err := w.past.executionAt(id, block)
 	if err != nil || ran.IsZero() {
-		return false, err
+		return false, false, err
 	}
 	if isCopy := len(write.Old) == 0 && write.statements().CopiesValues(); !isCopy {
-		return true, nil
+		return true, true, nil
 	}
 
-	// The same statement may have copied other values there.
 	b, err := w.past.History.Read(ran)
 	if err != nil {
-		return false, err
+		return false, false, err
 	}
 	there, err := w.writesIn(b)
-	return slices.ContainsFunc(there[string(write.Key)], func(other rowWrite) bool { return other.id == id && other.Same(write.RowChange) }), err
+	isAlike = slices.ContainsFunc(there[string(write.Key)], func(other rowWrite) bool { return other.id == id && other.Same(write.RowChange) })
+	return true, isAlike, err
 }
 
 // writesIn returns the changes of a block of the target, by state key.
@@ -93,7 +94,7 @@ func (w *ownWork) writesIn(b branch.Block) (map[string][]rowWrite, error) {
 			return nil, err
 		}
 		for _, c := range changes {
-			writes[string(c.Key)] = append(writes[string(c.Key)], rowWrite{c, by})
+			writes[string(c.Key)] = append(writes[string(c.Key)], rowWrite{RowChange: c, rowWriter: by})
 		}
 	}
 	if w.writes == nil {
@@ -123,6 +124,24 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 	return false, nil
 }
 
+// wasReused is isReused for the other blocks in which the transaction of a step has run. After a pull, the step's own block may lack the row
+// that its author meant.
+func (w *ownWork) wasReused(e *step, key []byte) (bool, error) {
+	places, err := w.past.Places(e.id)
+	if err != nil {
+		return false, err
+	}
+	for _, place := range places {
+		if place == e.Block {
+			continue
+		}
+		if reused, err := w.isReused(place, key); err != nil || reused {
+			return reused, err
+		}
+	}
+	return false, nil
+}
+
 // isEdited tells whether somebody on the target has changed one of some rows, and the author of a block has not seen that. A deploy is no
 // such change. With exceptSweeps, neither is a statement that converts all rows of its table.
 func (w *ownWork) isEdited(block objectstore.Hash, exceptSweeps bool, keys ...[]byte) (bool, error) {
@@ -132,7 +151,8 @@ func (w *ownWork) isEdited(block objectstore.Hash, exceptSweeps bool, keys ...[]
 			return false, err
 		}
 		for _, write := range writes {
-			if write.header.Kind != sqlcontract.KindDeploy && !(exceptSweeps && write.statements().Sweeps()) {
+			converts := exceptSweeps && !write.isOtherCopy && write.statements().Sweeps()
+			if write.header.Kind != sqlcontract.KindDeploy && !converts {
 				return true, nil
 			}
 		}
