@@ -25,6 +25,7 @@ type judge struct {
 	backfills   bool // a migration reaches rows of the target
 	hasSigned   bool // equal values of signed row changes may have been computed
 	hasTracked  bool
+	hasRestated bool // an earlier merge has restated one of the steps
 
 	// kept has the state keys of the rows that stay as the target has them, after a conflict of the whole row. Only Planner.Restate sets it.
 	kept map[string]bool
@@ -84,6 +85,8 @@ func (j *judge) prepare(picks []Pick, positions []int) ([]*step, error) {
 			j.units = append(j.units, e.unit)
 		}
 		j.hasSigned = j.hasSigned || e.class == signedRows
+		_, restates := e.header.Restates()
+		j.hasRestated = j.hasRestated || restates
 		j.hasTracked = j.hasTracked || e.class == tracked
 		j.needsReplay = j.needsReplay || e.class == action && !sqlcontract.IsSystem(e.contract())
 	}

@@ -120,7 +120,8 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 	j := &p.judge
 	isPick := p.terms.Source.IsZero()
 	canRestate := hasLosses || departure.Kind == Unfit && !j.hasTracked
-	needsReplay := hasLosses || j.backfills || p.terms.Careful && j.needsReplay
+	keepsReleasedWay := !p.terms.Careful && !j.hasRestated
+	needsReplay := hasLosses || j.backfills || j.needsReplay && !keepsReleasedWay
 	restating := []Way{Restate}
 	if !p.terms.Contained.IsZero() { // the target has no row that the source has not seen
 		restating = []Way{ByCell, Restate}

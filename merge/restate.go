@@ -188,7 +188,7 @@ var errStopped = errors.New("the guard has stopped the transaction")
 
 // try runs a step. If its changes need a closer look, it undoes them, and returns them with sqlcontract.ErrDeclined.
 func (r *restater) try(e *step) (o Outcome, held []sqlcontract.RowChange, err error) {
-	if e.class != adHoc && e.class != imported && e.class != signedRows {
+	if !e.editsRows() {
 		o, err = r.run(e, nil)
 		return o, nil, err
 	}
@@ -335,10 +335,14 @@ func (r *restater) bringStopped(e *step) error {
 	if err != nil {
 		return err
 	}
+	wasSettled, err := r.changesSettledRow(e)
+	if err != nil {
+		return err
+	}
 	switch {
 	case r.accepts[e.unit]:
 		return r.runUnguarded(e)
-	case (e.class == imported || e.class == adHoc || e.class == signedRows) && r.redirects(e, there):
+	case e.editsRows() && (wasSettled || r.redirects(e, there)):
 		return r.restateFromSource(e, nil)
 	}
 	r.add(e, Finding{Kind: Misplaced, Text: "would have another meaning: " + stop.Cause})

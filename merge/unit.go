@@ -39,6 +39,11 @@ type step struct {
 
 func (e *step) contract() string { return e.header.Contract }
 
+// editsRows tells whether a step is an edit that can be restated as changes of rows.
+func (e *step) editsRows() bool {
+	return e.class == adHoc || e.class == imported || e.class == signedRows
+}
+
 // removes tells whether an imported step deletes a row.
 func (e *step) removes() bool { return strings.HasPrefix(e.header.Action, "remove_") }
 
