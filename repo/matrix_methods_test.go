@@ -149,6 +149,10 @@ var methods = []method{
 	{"Undo", "AG0725", func(s *story, k crypto.Signer) error { _, err := s.Undo(ctx, k, "main", 1, ""); return err }},
 	{"Deploy", "AG0502", func(s *story, k crypto.Signer) error { _, err := s.Deploy(ctx, k, "main", "shop", shop); return err }},
 	{"Rebase", "AG05", func(s *story, k crypto.Signer) error { _, err := s.Rebase(ctx, k, "main", "late", false); return err }},
+	{"RebaseWith", "AG05", func(s *story, k crypto.Signer) error {
+		_, err := s.RebaseWith(ctx, k, "main", repo.RebaseOptions{Into: "late", Careful: true})
+		return err
+	}},
 	{"CherryPick", "AG0502", func(s *story, k crypto.Signer) error {
 		_, err := s.CherryPick(ctx, k, "dev", repo.PickOptions{})
 		return err
@@ -192,17 +196,17 @@ var methods = []method{
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
 	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotSign QueueLength ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close ConflictsWhere Dir GitDir Inspect Ledger
-		Brief ParsedCall
+		Brief MergesCarefully ParsedCall
 		AllowChanged FullProofs LinkProofs Failed RetryFailed Observe OnErase OnMerge Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"only the producer's key can: TestABranchBelongsToItsCreator in webui/edit":                `PublishHead`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
-	"it changes what only this repository has: names, an open merge, what is kept of files": `AbortMerge Archive Collect DeleteBranch Drop
-		RenameBranch Switch SwitchAt Unsettle`,
+	"it changes what only this repository has: names, a setting, an open merge, what is kept of files": `AbortMerge Archive Collect DeleteBranch Drop
+		RenameBranch SetCarefulMerges Switch SwitchAt Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile TakeDirectory`,
 	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable Reconfigured Take Unpublished WriteBundle`,
 	"it executes blocks that are here, to note that they are right":                                                   `ExecuteBranch`,
-	"it needs a branch that has diverged: TestOnlyTheProducerReconciles":                                              `Reconcile`,
+	"it needs a branch that has diverged: TestOnlyTheProducerReconciles":                                              `Reconcile ReconcileWith`,
 	"it puts a head back to where this package had it":                                                                `RestoreHead`,
 	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore MendStore RepairStore Recipients ChangeRecipients`,
 	"it only reads a counter of this replica":                                                                         `NextKey`,

@@ -35,8 +35,18 @@ func (r *Repository) restateMerge(ctx context.Context, by signer, first MergeRes
 		return res, err
 	}
 	protected, err := r.checkRestatable(by, res)
-	if err != nil || len(res.Conflicts) > 0 {
+	if err != nil {
 		return res, err
+	}
+	if !by.restarts && !o.resumes {
+		preview := o
+		preview.DryRun = true
+		if err := r.checkMayRestate(ctx, by, res, preview); err != nil {
+			return first.withoutOutcomes(), err
+		}
+	}
+	if len(res.Conflicts) > 0 {
+		return res, nil
 	}
 	if protected {
 		return r.restateAndLand(ctx, by, res, o)
