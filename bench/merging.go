@@ -67,6 +67,7 @@ func merging(b *bench) {
 	l.merges(b)
 	check(l.Close())
 	replays(b)
+	plans(b)
 }
 
 // merges measures with an open repository.
