@@ -137,7 +137,10 @@ func (j *judge) isReusedNumber(e *step, key []byte) (bool, error) {
 	if err != nil || !slices.ContainsFunc(cells, isNumber) {
 		return false, err
 	}
-	return j.target.isReused(e.Block, key)
+	if reused, err := j.target.isReused(e.Block, key); err != nil || reused {
+		return reused, err
+	}
+	return j.target.keepsOwnRow(e.Block, key)
 }
 
 // mergeDeletion merges the deletion of a row that is different on the target. A conversion of all rows is no reason to keep it.

@@ -23,6 +23,7 @@ type ownWork struct {
 	copies     map[storedColumn][]storedColumn            // the columns into which it has copied a column
 	bases      map[objectstore.Hash][2]*prolly.Map        // the last result of states
 	writes     map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
+	chosen     map[objectstore.Hash]bool                  // the last result of hasChosenSince
 	settled    settledRows                                // nil until it is read
 }
 

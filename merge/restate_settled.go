@@ -285,21 +285,36 @@ func (r *restater) settledRow(key []byte) (Row, error) {
 	if err != nil {
 		return row, err
 	}
+	there, err := r.tableOnSource(row)
+	if err != nil {
+		return row, err
+	}
 
 	row.Merged = slices.Clone(row.Ours)
 	switch {
+	case there == nil: // the drop of the table was left out
 	case sameRow(seen, present) && (row.Ours == nil || row.Theirs == nil):
 		row.Merged = row.Theirs
 	case present == nil && sameRow(seen, row.Theirs): // the source has chosen the row that the target has deleted since
 		row.Merged = nil
 	case row.Ours != nil && row.Theirs != nil && (seen == nil) == (present == nil):
-		for i := range row.Merged {
-			if seen == nil || equalCell(seen[i], present[i]) {
+		for i, at := range row.Table.Values {
+			isOnSource := cellOf(there, row.Table.Columns[at]) >= 0
+			if isOnSource && (seen == nil || equalCell(seen[i], present[i])) {
 				row.Merged[i] = row.Theirs[i]
 			}
 		}
 	}
 	return row, nil
+}
+
+// tableOnSource returns the table of a row as the head of the source has it, or nil.
+func (r *restater) tableOnSource(row Row) (*sqlcontract.Table, error) {
+	source, err := r.History.Read(r.terms.Source)
+	if err != nil {
+		return nil, err
+	}
+	return r.tableIn(source.State, row.Contract, row.Table.StoredAs())
 }
 
 // restore makes the changes of settled rows in one contract, and adds them to the last step of the script.

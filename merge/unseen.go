@@ -124,6 +124,39 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 	return false, nil
 }
 
+// keepsOwnRow tells whether both sides may have inserted a key, and somebody has chosen the target's row in an earlier merge.
+func (w *ownWork) keepsOwnRow(block objectstore.Hash, key []byte) (bool, error) {
+	writes, err := w.unseenWrites(block, key)
+	if err != nil {
+		return false, err
+	}
+	insertsOwn := func(write rowWrite) bool {
+		_, restates := write.header.Restates()
+		return len(write.Old) == 0 && !restates && write.header.Kind == sqlcontract.KindCall && !write.statements().Sweeps()
+	}
+	if !slices.ContainsFunc(writes, insertsOwn) {
+		return false, nil
+	}
+	return w.hasChosenSince(block)
+}
+
+// hasChosenSince tells whether the target has restated an edit with choices, in a merge that the author of a block has not seen.
+func (w *ownWork) hasChosenSince(block objectstore.Hash) (bool, error) {
+	hasChosen, known := w.chosen[block]
+	if known {
+		return hasChosen, nil
+	}
+	err := w.past.eachMerge(w.past.Target, block, func(b branch.Block, record branch.MergeRecord) error {
+		texts, err := w.past.restatedIn(b, record)
+		for _, text := range texts {
+			hasChosen = hasChosen || text == restatedWithChoicesText
+		}
+		return err
+	})
+	w.chosen = map[objectstore.Hash]bool{block: hasChosen}
+	return hasChosen, err
+}
+
 // wasReused is isReused for the other blocks in which the transaction of a step has run. After a pull, the step's own block may lack the row
 // that its author meant.
 func (w *ownWork) wasReused(e *step, key []byte) (bool, error) {
