@@ -249,11 +249,20 @@ func violationKind(code string) string {
 
 // addAuthors adds to each conflict the calls that wrote the row on each side. On the target, these are the calls that the block seen lacks.
 func (d *draft) addAuthors(conflicts []Conflict, seen, source objectstore.Hash) error {
-	ours, err1 := d.r.ledger.History().Only(d.Parent().ID, seen)
-	theirs, err2 := d.r.ledger.History().Only(source, d.Parent().ID)
-	return errors.Join(err1, err2,
-		d.r.eachWriter(conflicts, ours, func(c *Conflict, _ branch.Place, by ledger.CallSummary) { c.OursBy = append(c.OursBy, by) }),
-		d.r.eachWriter(conflicts, theirs, func(c *Conflict, _ branch.Place, by ledger.CallSummary) { c.TheirsBy = append(c.TheirsBy, by) }))
+	ours, err := d.r.ledger.History().Only(d.Parent().ID, seen)
+	if err != nil {
+		return err
+	}
+	theirs, err := d.r.ledger.History().Only(source, d.Parent().ID)
+	if err != nil {
+		return err
+	}
+
+	err = d.r.eachWriter(conflicts, ours, func(c *Conflict, _ branch.Place, by ledger.CallSummary) { c.OursBy = append(c.OursBy, by) })
+	if err != nil {
+		return err
+	}
+	return d.r.eachWriter(conflicts, theirs, func(c *Conflict, _ branch.Place, by ledger.CallSummary) { c.TheirsBy = append(c.TheirsBy, by) })
 }
 
 // eachWriter calls fn for each transaction of the blocks that wrote the row of a conflict.

@@ -78,7 +78,7 @@ func (v *visit) csvOf(list any) (string, error) {
 	var names []any
 	var columns []reflect.StructField
 	for _, f := range reflect.VisibleFields(rows.Type().Elem()) {
-		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); !f.Anonymous && f.Tag.Get("csv") != "-" {
+		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); f.IsExported() && !f.Anonymous && f.Tag.Get("csv") != "-" {
 			names, columns = append(names, cmp.Or(name, strings.ToLower(f.Name))), append(columns, f)
 		}
 	}
