@@ -98,7 +98,7 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("replaying %s: %w", t.ID().Short(), err)
+			return nil, fmt.Errorf("replaying %s: %w", t.ID().Short(), past.planner.observeError(t.ID(), err))
 		}
 		receipt, changes := s.Last()
 		if receipt.Status == sqlcontract.StatusExcluded {

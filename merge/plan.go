@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -103,6 +104,26 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 		d.Ways = p.waysWithoutLoss()
 	}
 	return d, err
+}
+
+// Unfinished is the error of a replay that has ended early, because a statement needs more gas on the target's rows than it was signed with.
+type Unfinished struct {
+	Decision
+	cause error
+}
+
+func (u *Unfinished) Error() string { return u.cause.Error() }
+func (u *Unfinished) Unwrap() error { return u.cause }
+
+// observeError returns the error of a transaction's replay, as an *Unfinished if restating may help. The planner may be nil.
+func (p *Planner) observeError(tx objectstore.Hash, err error) error {
+	if p == nil || p.terms.OnlyReplay || !errors.Is(err, sqlcontract.ErrUndecided) {
+		return err
+	}
+	if e := p.judge.steps[tx]; e == nil || e.class != adHoc {
+		return err
+	}
+	return &Unfinished{Decision{Ways: []Way{Restate}}, err}
 }
 
 // waysWithoutLoss returns the ways to bring edits whose replay would lose data. A merge by cell comes first, because it makes one block

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -388,6 +389,10 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 		if done, err := r.signAgain(e, o.Receipt); done || err != nil {
 			return err
 		}
+	}
+	if o.Receipt.Code == fault.OutOfGas { // no block can record this verdict
+		r.add(e, Finding{Kind: Omitted, Text: "does not finish here", Receipt: o.Receipt})
+		return r.miss(r.s, e, r.exclude(e))
 	}
 	wasSettled, err := r.changesSettledRow(e)
 	if err != nil {

@@ -210,7 +210,7 @@ var harmless = map[string]string{
 	"it puts a head back to where this package had it":                                                                `RestoreHead`,
 	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore MendStore RepairStore Recipients ChangeRecipients`,
 	"it only reads a counter of this replica":                                                                         `NextKey`,
-	"the tests' own": `Append Beside ServedPatience ChangesAt CheckStore Contents Direct MayBring Meet MergeCarelessly MergeUnseen Order Queued SetBudget State Store TakeFrom Transactions Unseen`,
+	"the tests' own": `Append Beside ServedPatience CallClaiming ChangesAt CheckStore Contents Direct MayBring Meet MergeCarelessly MergeUnseen Order Queued RecordDecision SetBudget State Store TakeFrom Transactions Unseen`,
 }
 
 func pay(on string) repo.Call {

@@ -29,6 +29,14 @@ type detour struct {
 
 func (d *detour) Error() string { return "the replay must not be signed as it is" }
 
+// detourOf returns the decision in the error of a replay, if it has one.
+func detourOf(err error) (*detour, bool) {
+	if unfinished, ok := errors.AsType[*merge.Unfinished](err); ok {
+		return &detour{Decision: unfinished.Decision}, true
+	}
+	return errors.AsType[*detour](err)
+}
+
 // errNeedsWholePlan tells that a source with edits does not fit one block. It must be judged as a whole before its first part is signed.
 var errNeedsWholePlan = errors.New("the merge needs several blocks")
 
@@ -111,7 +119,7 @@ func (r *Repository) mergePlanned(ctx context.Context, by signer, from objectsto
 	if errors.Is(err, errNeedsWholePlan) {
 		res, err = r.mergeLarge(ctx, by, res, policy, at, o)
 	}
-	other, ok := errors.AsType[*detour](err)
+	other, ok := detourOf(err)
 	if !ok {
 		return res, err
 	}

@@ -52,7 +52,10 @@ func TestHistoryAcrossMigration(t *testing.T) {
 	s.call("", "ledger", "add", args{"id": int64(4), "amount": "4.50"})
 	before := headOf(s)
 
-	m, err := s.Merge(ctx, s.key, "eu", repo.MergeOptions{})
+	if _, err := s.Merge(ctx, s.key, "eu", repo.MergeOptions{}); code(err) != "AG0752" {
+		t.Fatalf("the migration drops the column who of main's new rows: %v", err)
+	}
+	m, err := s.AllowChanged().Merge(ctx, s.key, "eu", repo.MergeOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -106,7 +106,7 @@ func TestRowChangesSpendNothingTwice(t *testing.T) {
 	for branch, to := range map[string]string{"main": "b", "eu": "c"} {
 		s.inOne(branch, "UPDATE vault.account SET n = n - 40 WHERE id = 'a'", "UPDATE vault.account SET n = 40 + 0 * random() WHERE id = '"+to+"'")
 	}
-	if _, err := s.Rebase(ctx, s.key, "main", "eu", false); code(err) != "AG0713" {
+	if _, err := s.Rebase(ctx, s.key, "main", "eu", false); code(err) != "AG0752" {
 		t.Errorf("a rebase would drop the payment: %s %v", code(err), err)
 	}
 	if m := s.merge("eu", "main", repo.MergeOptions{}); !m.Block.IsZero() || len(m.Conflicts) == 0 {

@@ -12,11 +12,13 @@ import (
 // The plan of a merge tries out work in one session that will need several blocks, or that nobody has signed yet. Such a session
 // must end with Rollback.
 
-// LiftLimits lets the session take transactions beyond the budget of a block.
+// LiftLimits lets the session take transactions beyond the budget of a block. A transaction that needs too much work then fails with a receipt,
+// and does not end the session.
 func (s *Session) LiftLimits() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tally.gas, s.tally.bytes = math.MaxUint64, math.MaxUint64
+	s.planning = true
 }
 
 // RunUnsigned is RunIf for a transaction that nobody has signed. It checks the rights within the contract, but not those on the branch,

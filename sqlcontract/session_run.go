@@ -79,7 +79,7 @@ func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChang
 	if err == nil && s.payer != "" {
 		err = r.charge(fail(fault.FeeSpent, ""))
 	}
-	if undecided != nil && s.tried == nil && !s.rehearsed && !s.omitFailed { // otherwise no block gets the receipt
+	if undecided != nil && s.tried == nil && !s.rehearsed && !s.omitFailed && !s.planning { // otherwise no block gets the receipt
 		err = s.block.undecidedError("transaction "+tx.id.Short(), undecided, r.meter.gas())
 	}
 	if NotAdmitted(err) && s.capture.mismatch == "" { // it is undecided, or this machine lacks an EVM module

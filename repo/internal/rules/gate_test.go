@@ -15,7 +15,7 @@ import (
 // Each method of a Node that can fail counts as a write, unless it is listed here.
 const (
 	reading = `AwaitForwarded Begin BucketStatus CallReadOnly CannotSign Carried Conflicts ConflictsWhere Elsewhere Failed
-		MayWriteRows MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPush PlanPushTo Query Recipients
+		MayWriteRows MergesCarefully MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPush PlanPushTo Query Recipients
 		RowsAffected Status Together Typed ValidatorStatus Verify Waiting Watch`
 	// A server runs these for its readers. They may publish a head or reserve keys, but change no row and no branch.
 	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable SignCall WriteBundle"

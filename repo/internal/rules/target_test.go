@@ -49,7 +49,7 @@ func (s *shop) wantOn(branch, what string, write func() error) {
 func TestASwitchRedirectsNoMethod(t *testing.T) {
 	// These take a key, but do not move the current branch.
 	const others = `Archive CallAhead CallFinal Change CreateBranch Enroll NewWriter Node Push PushRequests Reconcile
-		Reject Run SetPolicy SwitchAt`
+		ReconcileWith Reject Run SetPolicy SwitchAt`
 	arguments := map[string][]any{
 		"Alter":       {[]string{"CREATE TABLE shop.post (id INTEGER PRIMARY KEY)"}},
 		"Call":        {},
@@ -58,6 +58,7 @@ func TestASwitchRedirectsNoMethod(t *testing.T) {
 		"Exec":        {"", takeTen},
 		"Merge":       {"sale"},
 		"Rebase":      {"sale"},
+		"RebaseWith":  {"sale"},
 		"RestoreRows": {"main~1"},
 		"Revert":      {"main"},
 		"Settle":      {[]request.Choice{{Take: merge.Theirs}}},
@@ -77,7 +78,7 @@ func TestASwitchRedirectsNoMethod(t *testing.T) {
 		must(s.CreateBranch("work", "main~1", s.key, false))
 
 		write := func() error { return s.try(methodsOf(s.Node(nil))[i], append(arguments[m.name], s.switchingKey())...) }
-		if m.name == "Rebase" { // main cannot be rebased
+		if m.isIn("Rebase RebaseWith") { // main cannot be rebased
 			s.wantOn("work", m.name, write)
 		} else {
 			s.wantOn("main", m.name, write)
