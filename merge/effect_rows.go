@@ -147,11 +147,21 @@ func (j *judge) isReusedNumber(e *step, key []byte) (bool, error) {
 func (j *judge) mergeDeletion(e *step, r rowStates) (Row, error) {
 	row := r.row()
 	edited, err := j.hasUnseenEdit(e, r, true)
+	if err != nil {
+		return row, err
+	}
 	if edited {
-		return inConflict(row, KindRow), err
+		return inConflict(row, KindRow), j.noteReplacedRow(row)
 	}
 	row.Merged = nil
-	return row, err
+	return row, nil
+}
+
+// noteReplacedRow rules out a merge by cell if the source has given the key of a deleted row to another one. It would take the two for one.
+func (j *judge) noteReplacedRow(row Row) error {
+	later, err := j.target.rowOnSource(row)
+	j.needsReplay = j.needsReplay || later != nil
+	return ignoreUnreadable(err)
 }
 
 // hasUnseenEdit is ownWork.isEdited for a row that may also be a copy of the target's work, as in a table that the source has rebuilt.

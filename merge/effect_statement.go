@@ -50,6 +50,9 @@ func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcont
 			c.rows = append(c.rows, row)
 			continue
 		}
+		if err := c.noteReplacedRow(row); err != nil {
+			return nil, err
+		}
 		if err := c.overwrite(inConflict(row, KindRow), nil); err != nil {
 			return nil, err
 		}
@@ -136,7 +139,8 @@ func (c *statementJudge) isMoved(row Row, own *carrier) bool {
 	if len(unseen) == 0 {
 		return c.isCarried(row, WholeRow)
 	}
-	return !slices.ContainsFunc(unseen, func(i int) bool { return !own.hasValue(row.Ours[i]) && !c.isCarried(row, i) })
+	isKept := func(i int) bool { return own.hasValue(row.Ours[i]) || c.isCarried(row, i) && c.copiesToOtherRows() }
+	return !slices.ContainsFunc(unseen, func(i int) bool { return !isKept(i) })
 }
 
 func (c *statementJudge) compareCells(r rowStates, row Row) error {
@@ -215,7 +219,7 @@ func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
 	}
 
 	isBlind := equal(after, result) && (assigns || !computes) || assigns && !computes
-	if changedHere && isBlind && !equal(before, present) && !c.isCarried(r.row(), i) {
+	if changedHere && isBlind && !equal(before, present) && !c.clearsCopied(r, i) {
 		if edited, err := c.hasUnseenEdit(c.step, r, false); err != nil || !edited {
 			return cellRight, err // the value is one that the author has replaced before, as when a cherry-pick skips a step
 		}
@@ -231,6 +235,11 @@ func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
 		return cellRepeated, nil
 	}
 	return cellRight, nil
+}
+
+// clearsCopied tells whether the statement belongs to a conversion, and replaces a value that an earlier step has copied.
+func (c *statementJudge) clearsCopied(r rowStates, i int) bool {
+	return (c.text.Sweeps() || c.step.unit.migrates()) && c.isCarried(r.row(), i)
 }
 
 // judgeReachedCell judges a cell of a row that the statement did not change on the source.

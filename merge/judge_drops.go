@@ -298,6 +298,16 @@ func (j *judge) isCarried(row Row, i int) bool {
 	return false
 }
 
+// copiesToOtherRows tells whether a carrier has inserted rows. A copy within one row is lost with that row.
+func (j *judge) copiesToOtherRows() bool {
+	for _, c := range j.carriers {
+		if len(c.inserted) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 func (c *carrier) hasKey(key []byte) bool {
 	c.index()
 	return c.keys[primaryKeyText(key)]
