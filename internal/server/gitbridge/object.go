@@ -206,6 +206,16 @@ func (o *objects) content(id ID) (kind, []byte, error) {
 	return e.kind, data, nil
 }
 
+// tagText returns the text of an annotated tag. It is empty if the store has no such tag.
+func (o *objects) tagText(id ID) (string, error) {
+	data, err := o.get('o', id[:])
+	if err != nil || len(data) < 2 || kind(data[1]) != kindTag {
+		return "", err
+	}
+	_, text, err := o.content(id)
+	return string(text), err
+}
+
 // worthDelta is the smallest size of an object that is stored as a delta, in bytes.
 const worthDelta = 512
 

@@ -64,7 +64,19 @@ func (g *Projection) plan(ctx context.Context, q request, refs []ref) (p plan, e
 			others = append(others, id)
 		}
 	}
-	if err := g.reach(ctx, heads, others); err != nil {
+	tagged, err := g.replacedHeadTags(others, refs)
+	if err != nil {
+		return p, err
+	}
+	var files []ID
+	for _, id := range others {
+		if block, isTag := tagged[id]; isTag {
+			want[block] = true
+			continue
+		}
+		files = append(files, id)
+	}
+	if err := g.reach(ctx, heads, files); err != nil {
 		return p, err
 	}
 	p.loose = append(p.loose, others...)

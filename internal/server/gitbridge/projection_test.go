@@ -554,6 +554,21 @@ func TestLastHeadIsSigned(t *testing.T) {
 	}
 }
 
+// TestReplacedHeadTagCanBeFetched has a client that lists the refs just before the head gets a newer tag.
+func TestReplacedHeadTagCanBeFetched(t *testing.T) {
+	w := newWorld(t)
+	w.run("", "init", "-q", "a")
+	listed := strings.Fields(w.run("a", "ls-remote", "--refs", w.url, "refs/tags/head/main/*"))
+	w.sell("", 1)
+	w.late.Store(int64(time.Minute))
+	if refs := w.run("a", "ls-remote", w.url); strings.Contains(refs, listed[0]) {
+		t.Fatalf("the tag was not replaced:\n%s", refs)
+	}
+
+	w.run("a", "fetch", "-q", w.url, listed[0]+":"+listed[1])
+	w.run("a", "fsck", "--full", "--strict")
+}
+
 // TestReaderOfOneBranch has a reader of main ask for the commit, the folder and a file of another branch, by their ids.
 func TestReaderOfOneBranch(t *testing.T) {
 	w := newWorld(t)
@@ -571,7 +586,8 @@ func TestReaderOfOneBranch(t *testing.T) {
 	if refs := w.run("erin", "ls-remote"); strings.Contains(refs, "vault") || !strings.Contains(refs, "refs/heads/main") {
 		t.Error(refs)
 	}
-	for _, id := range strings.Fields(w.run("owner", "rev-parse", "origin/vault", "origin/vault:shop", "origin/vault:shop/item.csv")) {
+	headTag := strings.TrimSpace(w.run("owner", "tag", "--list", "head/vault/*"))
+	for _, id := range strings.Fields(w.run("owner", "rev-parse", "origin/vault", "origin/vault:shop", "origin/vault:shop/item.csv", headTag)) {
 		out, _ := w.try("erin", "fetch", "origin", id)
 		w.has(out, "there is no object "+id)
 	}

@@ -253,6 +253,38 @@ func (g *Projection) headTag(ctx context.Context, r *repo.Repository, h sync.Hea
 	return t, g.objects.set('h', branch[:], data)
 }
 
+// replacedHeadTags returns the blocks of those ids that are earlier head tags of the branches in refs. A newer tag can replace one
+// between the moment at which a client lists the refs and its request for the objects.
+func (g *Projection) replacedHeadTags(ids []ID, refs []ref) (map[ID]objectstore.Hash, error) {
+	tagged := map[ID]objectstore.Hash{}
+	for _, id := range ids {
+		text, err := g.objects.tagText(id)
+		if err != nil {
+			return nil, err
+		}
+		w, err := headStatementIn(text)
+		if err != nil || w.data == nil { // it is no head tag
+			continue
+		}
+
+		at := slices.IndexFunc(refs, func(f ref) bool {
+			branch, isBranch := strings.CutPrefix(ledgerName(f.name), "refs/heads/")
+			return isBranch && strings.Contains(text, "\ntype commit\ntag "+nameOfHead(branch, w.Number)+"\n")
+		})
+		if at < 0 {
+			continue
+		}
+		isReached, err := g.reached(w.Block, []sync.Head{{Block: refs[at].block}})
+		if err != nil {
+			return nil, err
+		}
+		if isReached {
+			tagged[id] = w.Block
+		}
+	}
+	return tagged, nil
+}
+
 // signedTag returns the tag that the producer has signed, if one came with the head and fits the commits of this replica. It does
 // not fit after an erasure, for example.
 func (g *Projection) signedTag(ctx context.Context, h sync.Head) (t headTag, err error) {
