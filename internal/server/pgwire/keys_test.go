@@ -159,18 +159,12 @@ func TestSetvalMovesMainToAFreshRange(t *testing.T) {
 				on.runs(fmt.Sprintf("INSERT INTO step (n) VALUES (%d)", count))
 			}
 
-			isNarrow := name == "serial" || name == "a sequence"
 			var devs []migrator
 			for round := range 3 {
 				name := fmt.Sprint("dev", round)
 				devs = append(devs, b.fork(name))
 				insert(devs[round])
 				advice := b.merge(name, "main")
-				if isNarrow && round > 0 && len(advice) == 0 {
-					// The first range is random. Near the end of 32 bits it leaves no room, so later branches draw lower keys.
-					b.main.gives(fmt.Sprintf("SELECT id < (SELECT max(id) FROM step) FROM step WHERE n = %d", count), "t")
-					return
-				}
 				if len(advice) != 1 {
 					t.Fatalf("round %d: the advice is %q", round, advice)
 				}

@@ -239,7 +239,9 @@ func (c *Cursors) newStart(w Writer, s sqlcontract.Sequence, floor int64) (int64
 	if err != nil {
 		return 0, err
 	}
-	return first + int64(n%uint64((unreserved-first)/step))*step + 1, nil
+	count := (unreserved - first) / step
+	count -= count / 8 // the highest starts stay free, so that main can move past any range
+	return first + int64(n%uint64(count))*step + 1, nil
 }
 
 func exhausted(s sqlcontract.Sequence) error {
