@@ -52,6 +52,9 @@ func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []mer
 				row.Key, row.Old = c.Key, c.Old
 			}
 			row.New = c.New
+			if o.Loses && row.loss.Key == nil && o.Unlike[string(c.Key)] != nil {
+				row.loss = c
+			}
 		}
 	}
 	return r.overwritten(rows, l.Across(len(outcomes)))
@@ -124,7 +127,7 @@ func (r *Ledger) OverwrittenIn(block objectstore.Hash) ([]RowDiff, error) {
 // Compared sets Different and NoEffect in the verdicts about outcomes that were compared with their source.
 func Compared(verdicts []Verdict, outcomes []merge.Outcome) {
 	for i := range min(len(verdicts), len(outcomes)) {
-		verdicts[i].Different, verdicts[i].NoEffect = outcomes[i].Different, outcomes[i].NoEffect
+		verdicts[i].Different, verdicts[i].NoEffect = outcomes[i].HasOtherEffect(), outcomes[i].NoEffect
 	}
 }
 
@@ -175,7 +178,7 @@ func (r *Ledger) CompareMerge(block objectstore.Hash, verdicts []Verdict) ([]Row
 	rows := map[string]*overwriting{}
 	for _, c := range groups[patch] {
 		if !c.Derived() {
-			rows[string(c.Key)] = &overwriting{c, []string{""}, rec.Bases}
+			rows[string(c.Key)] = &overwriting{RowChange: c, columns: []string{""}, bases: rec.Bases}
 		}
 	}
 	list, err := r.overwritten(rows, func(contract, table string) (before, after *sqlcontract.Table, err error) {
@@ -225,7 +228,7 @@ func (r *Ledger) OverwrittenByCell(bases []objectstore.Hash, tables func(contrac
 			return nil, err
 		}
 		if changed {
-			rows[string(c.Key)] = &overwriting{c, columns, bases}
+			rows[string(c.Key)] = &overwriting{RowChange: c, columns: columns, bases: bases}
 		}
 	}
 	return r.overwritten(rows, tables)
@@ -236,6 +239,10 @@ type overwriting struct {
 	sqlcontract.RowChange
 	columns []string
 	bases   []objectstore.Hash // whose values the source has seen
+
+	// loss is the first change that overwrites the row. It is listed if the effect hides it, as when a counter is reset and then
+	// counted down to the value that it had.
+	loss sqlcontract.RowChange
 }
 
 func (r *Ledger) overwritten(rows map[string]*overwriting, tables bothSides) ([]RowDiff, error) {
@@ -246,22 +253,38 @@ func (r *Ledger) overwritten(rows map[string]*overwriting, tables bothSides) ([]
 	var list []RowDiff
 	for _, key := range slices.Sorted(maps.Keys(rows)) {
 		row := rows[key]
-		if row.Key == nil || bytes.Equal(row.Old, row.New) {
-			continue
-		}
-		diffs, err := DiffRow(tables, row.Key, row.Old, row.New)
+		values, err := r.overwrittenBy(row.RowChange, row, tables)
 		if err != nil {
 			return nil, err
 		}
-		for _, d := range diffs {
-			_, table, _, _ := sqlcontract.RowKey(row.Key) // DiffRow has read the key and found the tables
-			_, now, _ := tables(d.Contract, table)
-			known, err := r.knownRows(row.bases, d, now)
-			if err != nil {
+		if len(values) == 0 {
+			if values, err = r.overwrittenBy(row.loss, row, tables); err != nil {
 				return nil, err
 			}
-			list = append(list, d.overwrites(known, row.columns)...)
 		}
+		list = append(list, values...)
+	}
+	return list, nil
+}
+
+// overwrittenBy returns the values of a row that one change overwrites. The change may be empty.
+func (r *Ledger) overwrittenBy(c sqlcontract.RowChange, row *overwriting, tables bothSides) ([]RowDiff, error) {
+	if bytes.Equal(c.Old, c.New) {
+		return nil, nil
+	}
+	diffs, err := DiffRow(tables, c.Key, c.Old, c.New)
+	if err != nil {
+		return nil, err
+	}
+	var list []RowDiff
+	for _, d := range diffs {
+		_, table, _, _ := sqlcontract.RowKey(c.Key) // DiffRow has read the key and found the tables
+		_, now, _ := tables(d.Contract, table)
+		known, err := r.knownRows(row.bases, d, now)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, d.overwrites(known, row.columns)...)
 	}
 	return list, nil
 }

@@ -32,8 +32,13 @@ type Outcome struct {
 	Changes     []sqlcontract.RowChange // empty if excluded
 	Restated    bool                    // Changes are those of the transactions that Planner.Restate has put in its place
 	Converts    bool                    // it is a step of a migration, and the plan has found that it loses no value of the target
+	Loses       bool                    // the plan has found that it overwrites a value or omits a change, and the merge only lists that
 	Compared
 }
+
+// HasOtherEffect tells whether the transaction does something else on the target than its author saw. Equal values can hide that from
+// the comparison, but not from the plan.
+func (o Outcome) HasOtherEffect() bool { return o.Different || o.Loses }
 
 // Compared says how a transaction's effect on the target compares with that on the source. It is filled
 // in with Options.Compare, for included transactions.
@@ -78,7 +83,9 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 			return nil, err
 		}
 		if status != 0 {
-			past.planner.observeKnown()
+			if err := past.planner.observeKnown(s, t.ID()); err != nil {
+				return nil, err
+			}
 			continue // it has run on the target already
 		}
 		if t, err = past.bare(t); err != nil {

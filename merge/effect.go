@@ -81,8 +81,7 @@ func sameChanges(a, b []sqlcontract.RowChange) bool {
 
 func sameChange(a, b sqlcontract.RowChange) bool { return bytes.Equal(a.Key, b.Key) && a.Same(b) }
 
-// redirects tells whether a step means one of the rows that stay as the target has them, after an earlier conflict. A statement for all rows
-// means the target's row as well.
+// redirects tells whether a step means one of the kept rows. A statement for all rows means the target's row as well.
 func (j *judge) redirects(e *step, changes []sqlcontract.RowChange) bool {
 	if len(j.kept) == 0 || e.class == adHoc && j.textOf(e).Sweeps() {
 		return false

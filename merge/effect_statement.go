@@ -220,12 +220,13 @@ func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
 
 	isBlind := equal(after, result) && (assigns || !computes) || assigns && !computes
 	if changedHere && isBlind && !equal(before, present) && !c.clearsCopied(r, i) {
-		if edited, err := c.hasUnseenEdit(c.step, r, false); err != nil || !edited {
-			return cellRight, err // the value is one that the author has replaced before, as when a cherry-pick skips a step
-		}
 		if !changedThere && equal(after, result) {
 			return cellReset, nil
 		}
+		if edited, err := c.hasUnseenEdit(c.step, r, false); err != nil || !edited {
+			return cellRight, err // the value is one that the author has replaced before, as when a cherry-pick skips a step
+		}
+		c.computes = c.computes || computes
 		return cellOverwritten, nil
 	}
 

@@ -27,8 +27,11 @@ type judge struct {
 	hasTracked  bool
 	hasRestated bool // an earlier merge has restated one of the steps
 
-	// kept has the state keys of the rows that stay as the target has them, after a conflict of the whole row. Only Planner.Restate sets it.
+	// kept has the state keys of the rows for which one choice decides about all later steps, after a conflict of the whole row. Only
+	// Planner.Restate sets it.
 	kept map[string]bool
+	// troubledRows has the state keys of the rows that the replay has left otherwise than a merged change would.
+	troubledRows map[string]bool
 
 	missed   missedWork
 	carriers map[carrierName]*carrier
@@ -44,7 +47,7 @@ type judge struct {
 func newJudge(past *Past, guard *Guard, terms Terms) judge {
 	return judge{
 		Past: past, guard: guard, terms: terms, missed: newMissedWork(), target: ownWork{past: past, guard: guard, source: terms.Source},
-		steps: map[objectstore.Hash]*step{}, generated: map[generatedAction]string{}, texts: map[string]*statement.Text{},
+		steps: map[objectstore.Hash]*step{}, troubledRows: map[string]bool{}, generated: map[generatedAction]string{}, texts: map[string]*statement.Text{},
 		pairs: map[[2]*sqlcontract.Table]*tablePair{}, carriers: map[carrierName]*carrier{}, copied: map[storedColumn]map[string]Row{},
 	}
 }
@@ -120,12 +123,21 @@ func (p *Planner) observe(s *sqlcontract.Session, o Outcome) error {
 	return p.judge.judgeIncluded(s, e, o.Changes)
 }
 
-// observeKnown notes that the target has had a transaction of the source already. A merge by cell would take its changes for a conflict. The
-// planner may be nil.
-func (p *Planner) observeKnown() {
-	if p != nil {
-		p.judge.needsReplay = true
+// observeKnown judges a transaction of the source that the target has had already. The planner may be nil.
+func (p *Planner) observeKnown(s *sqlcontract.Session, tx objectstore.Hash) error {
+	if p == nil {
+		return nil
 	}
+	j, e := &p.judge, p.judge.steps[tx]
+	j.needsReplay = true // a merge by cell would take its changes for a conflict
+	if e == nil {
+		return nil
+	}
+	rows, err := j.deletedTooEarly(s, e)
+	if len(rows) > 0 {
+		j.add(e, Finding{Kind: Omitted, Text: "was picked before the rows that it deletes", Rows: rows, listed: !e.isGenerated()})
+	}
+	return err
 }
 
 // observeStop judges a transaction that the guard has stopped. The planner may be nil.
@@ -136,7 +148,7 @@ func (p *Planner) observeStop(s *sqlcontract.Session, tx objectstore.Hash) error
 	j, e := &p.judge, p.judge.steps[tx]
 	stop := j.guard.Stopped[len(j.guard.Stopped)-1]
 	if e.class != action && !j.guard.Skip {
-		j.add(e, Finding{Kind: Misplaced, Text: "would have another meaning: " + stop.Cause, listed: e.class != imported && !stop.byPlan})
+		j.add(e, Finding{Kind: Misplaced, Text: "would have another meaning: " + stop.Cause, listed: !e.isGenerated() && !stop.byPlan})
 	}
 	j.needsReplay = true
 	return j.miss(s, e, sqlcontract.Receipt{Code: stop.Code})
@@ -211,7 +223,7 @@ func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontra
 		return err
 	}
 
-	f := Finding{Kind: Omitted, Text: "would be excluded", Receipt: receipt, listed: refused || e.class != imported}
+	f := Finding{Kind: Omitted, Text: "would be excluded", Receipt: receipt, listed: refused || !e.isGenerated()}
 	if isStale(receipt.Code) {
 		f.Kind = Stale
 	}
@@ -258,13 +270,23 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 	if e.class == adHoc {
 		text := j.textOf(e)
 		j.addCarrier(carrierName{e.contract(), text}, x.differing)
-		j.needsReplay = j.needsReplay || text.Calls || x.computes
+		j.needsReplay = j.needsReplay || text.Calls || x.computes || j.computesInTroubledRow(text, x)
 		j.backfills = j.backfills || u.migrates() && len(x.differing) > 0
+	}
+	for _, row := range x.troubled {
+		j.troubledRows[string(row.Key)] = true
 	}
 	if err := j.noteRepetition(s, e, x); err != nil {
 		return err
 	}
 	return j.judgeDependence(s, e, x)
+}
+
+// computesInTroubledRow tells whether statements compute in a row that an earlier step has overwritten. They then only seem to do the same
+// as on the source.
+func (j *judge) computesInTroubledRow(text *statement.Text, x *effect) bool {
+	isTroubled := func(c sqlcontract.RowChange) bool { return j.troubledRows[string(c.Key)] }
+	return text.ComputesAny() && slices.ContainsFunc(x.here, isTroubled)
 }
 
 // noteTriggersAndRules rules out a merge by cell if the contract of an edit has triggers, which would not fire, or merge rules, which a replay
@@ -309,21 +331,26 @@ func (j *judge) conclude(s *sqlcontract.Session, outcomes []Outcome) (minded, li
 			return nil, nil, err
 		}
 	}
-	j.markConversions(outcomes)
+	j.markOutcomes(outcomes)
 	minded, listed = j.sortFindings()
 	return minded, listed, nil
 }
 
-// markConversions sets Outcome.Converts.
-func (j *judge) markConversions(outcomes []Outcome) {
-	hasFinding := map[*unit]bool{}
+// markOutcomes sets Outcome.Converts and Outcome.Loses.
+func (j *judge) markOutcomes(outcomes []Outcome) {
+	hasFinding, loses := map[*unit]bool{}, map[*step]bool{}
 	for _, f := range j.findings {
-		hasFinding[j.steps[f.Transaction.ID()].unit] = true
+		e := j.steps[f.Transaction.ID()]
+		hasFinding[e.unit] = true
+		loses[e] = loses[e] || f.listed && (f.Kind == Overwritten || f.Kind == Omitted)
 	}
 	for i, o := range outcomes {
-		if e := j.steps[o.Transaction.ID()]; e != nil && !hasFinding[e.unit] {
-			outcomes[i].Converts = e.isPlain || e.class == adHoc && e.unit.migrates()
+		e := j.steps[o.Transaction.ID()]
+		if e == nil {
+			continue
 		}
+		outcomes[i].Loses = loses[e] && !o.excluded()
+		outcomes[i].Converts = !hasFinding[e.unit] && (e.isPlain || e.class == adHoc && e.unit.migrates())
 	}
 }
 

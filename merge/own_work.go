@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -164,6 +165,42 @@ func (w *ownWork) seenRow(block objectstore.Hash, row Row) ([]any, error) {
 	return cells, ignoreUnreadable(err)
 }
 
+// rowIn returns a row of a state in the columns of row.Table, or nil.
+func (w *ownWork) rowIn(state *prolly.Map, row Row) ([]any, error) {
+	table, key, err := w.placeIn(state.Root(), row)
+	if table == nil {
+		return nil, err
+	}
+	value, _, err := state.Get(key)
+	if err != nil {
+		return nil, asUnreadable(err)
+	}
+	return cellsIn(row.Table, table, value)
+}
+
+// placeIn returns the table and the state key that a row has in a state. If a rebuild lies between the two, that is the table with the same
+// name and key. The table is nil if there is none.
+func (w *ownWork) placeIn(state objectstore.Hash, row Row) (table *sqlcontract.Table, key []byte, err error) {
+	c, err := w.past.Engine.ContractAt(state, row.Contract)
+	if fault.Is(err, fault.NotDeployed) {
+		return nil, nil, nil
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if table = c.TableStoredAs(row.Table.StoredAs()); table != nil {
+		return table, row.Key, nil
+	}
+
+	table = c.Table(row.Table.Name)
+	if table == nil || !slices.Equal(table.KeyNames(), row.Table.KeyNames()) {
+		return nil, nil, nil
+	}
+	pair := tablePair{contract: row.Contract, there: row.Table, here: table}
+	key, err = pair.keyHere(row.Key)
+	return table, key, err
+}
+
 // tableAtHead returns a table as the head of the target has it, or nil.
 func (w *ownWork) tableAtHead(contract, table string) (*sqlcontract.Table, error) {
 	target, err := w.past.History.Read(w.past.Target)
@@ -218,7 +255,11 @@ func cellsIn(later, earlier *sqlcontract.Table, value []byte) ([]any, error) {
 	for i, at := range later.Values {
 		column := later.Columns[at]
 		row[i] = column.StoredDefault()
-		if from := cellOf(earlier, column); from >= 0 {
+		from := cellOf(earlier, column)
+		if isRebuilt := later.StoredAs() != earlier.StoredAs(); isRebuilt {
+			from = slices.Index(earlier.Names(earlier.Values), column.Name)
+		}
+		if from >= 0 {
 			row[i], _ = convertCell(cells[from], earlier.Columns[earlier.Values[from]].Type, column.Type)
 		}
 	}

@@ -152,8 +152,11 @@ func (r *restater) bring(e *step) error {
 		return err
 	}
 	isPick := r.terms.Source.IsZero()
-	if e.header.OfMerge() || status != 0 && !(isPick && status == sqlcontract.StatusExcluded) {
+	if e.header.OfMerge() {
 		return nil
+	}
+	if status != 0 && !(isPick && status == sqlcontract.StatusExcluded) {
+		return r.deleteAgain(e)
 	}
 
 	if accepted, isChosen := r.accepts[e.unit]; isChosen && !accepted {
@@ -182,6 +185,22 @@ func (r *restater) bring(e *step) error {
 		return r.bringExcluded(e, outcome)
 	}
 	return r.keep(e, outcome)
+}
+
+// deleteAgain removes the rows of judge.deletedTooEarly.
+func (r *restater) deleteAgain(e *step) error {
+	if !r.terms.Careful && !e.isGenerated() {
+		return nil
+	}
+	rows, err := r.deletedTooEarly(r.s, e)
+	if err != nil || len(rows) == 0 {
+		return err
+	}
+	deleted, err := r.restore(e.contract(), &effect{rows: rows}, settledBy{e.id})
+	if err == nil && !deleted {
+		r.add(e, Finding{Kind: Omitted, Text: "was picked before the rows that it deletes, and cannot delete them now", Rows: rows})
+	}
+	return err
 }
 
 // errStopped tells that the guard has stopped a step.
@@ -399,7 +418,7 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 		return err
 	}
 	accepted := r.accepts[e.unit]
-	isMinded := r.terms.Careful || accepted || wasSettled || e.class == imported || o.Conflicting() || len(e.unit.steps) > 1
+	isMinded := r.terms.Careful || accepted || wasSettled || e.isGenerated() || o.Conflicting() || len(e.unit.steps) > 1
 	needsItsSQL := e.class == adHoc && (r.textOf(e).Calls || e.unit.migrates() && !accepted)
 	if !isMinded || needsItsSQL {
 		return r.keep(e, o)

@@ -67,7 +67,7 @@ func (r *restater) resolve(e *step, rows []Row) settlement {
 				r.addCollision(e, *row, conflict)
 			}
 			result.chosen, result.open = result.chosen || ok, result.open || !ok
-			if conflict.Column == WholeRow && choice.Take != Theirs {
+			if conflict.Kind == KindKey || conflict.Column == WholeRow && choice.Take != Theirs {
 				r.kept[string(row.Key)] = true
 			}
 		}

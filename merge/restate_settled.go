@@ -47,8 +47,40 @@ func (w *ownWork) settledOnSource() (settledRows, error) {
 	for key := range byCell {
 		settled[key] = settledBy{}
 	}
+	if err != nil {
+		return nil, err
+	}
 	w.settled = settled
-	return settled, err
+	return settled, w.followRebuilds(settled)
+}
+
+// followRebuilds adds the keys that settled rows have in the tables that the source has rebuilt since.
+func (w *ownWork) followRebuilds(settled settledRows) error {
+	source, err := w.past.History.Read(w.source)
+	if err != nil {
+		return err
+	}
+	for key, by := range maps.Clone(settled) {
+		contract, name, _, err := sqlcontract.RowKey([]byte(key))
+		if err != nil {
+			return err
+		}
+		table, err := w.tableAtHead(contract, name)
+		if err != nil {
+			return err
+		}
+		if table == nil {
+			continue
+		}
+		rebuilt, keyThere, err := w.placeIn(source.State, Row{Key: []byte(key), Contract: contract, Table: table})
+		if err != nil {
+			return err
+		}
+		if rebuilt != nil {
+			settled[string(keyThere)] = by
+		}
+	}
+	return nil
 }
 
 // addRestatedWithChoices adds the rows of the target's edits that a picked block has restated with choices.
@@ -116,19 +148,6 @@ func (w *ownWork) rowOnSource(row Row) ([]any, error) {
 		return nil, err
 	}
 	return w.rowIn(prolly.Load(prolly.Shared(w.past.Engine), source.State), row)
-}
-
-// rowIn returns a row of a state in the columns of row.Table, or nil.
-func (w *ownWork) rowIn(state *prolly.Map, row Row) ([]any, error) {
-	table, err := w.past.tableIn(state.Root(), row.Contract, row.Table.StoredAs())
-	if table == nil {
-		return nil, err
-	}
-	value, _, err := state.Get(row.Key)
-	if err != nil {
-		return nil, asUnreadable(err)
-	}
-	return cellsIn(row.Table, table, value)
 }
 
 // followsChoices tells whether restating can keep all choices of the source. It cannot where the target has changed a row again that a merge by
@@ -290,9 +309,16 @@ func (r *restater) settledRow(key []byte) (Row, error) {
 		return row, err
 	}
 
+	isDeleted, err := r.target.hasDeleted(row, present)
+	if err != nil {
+		return row, err
+	}
+
 	row.Merged = slices.Clone(row.Ours)
 	switch {
 	case there == nil: // the drop of the table was left out
+	case isDeleted:
+		row.Merged = nil
 	case sameRow(seen, present) && (row.Ours == nil || row.Theirs == nil):
 		row.Merged = row.Theirs
 	case present == nil && sameRow(seen, row.Theirs): // the source has chosen the row that the target has deleted since
@@ -306,6 +332,20 @@ func (r *restater) settledRow(key []byte) (Row, error) {
 		}
 	}
 	return row, nil
+}
+
+// hasDeleted tells whether the target has deleted the very row that the source has in row.Theirs, after the source had picked it. present is
+// the row at the target's head.
+func (w *ownWork) hasDeleted(row Row, present []any) (bool, error) {
+	if present != nil || row.Theirs == nil {
+		return false, nil
+	}
+	writes, err := w.unseenWrites(w.source, row.Key)
+	if err != nil || len(writes) == 0 {
+		return false, err
+	}
+	deleted, err := decodeCells(row.Table, writes[0].Old)
+	return sameRow(deleted, row.Theirs), ignoreUnreadable(err)
 }
 
 // tableOnSource returns the table of a row as the head of the source has it, or nil.

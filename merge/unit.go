@@ -44,6 +44,13 @@ func (e *step) editsRows() bool {
 	return e.class == adHoc || e.class == imported || e.class == signedRows
 }
 
+// isGenerated tells whether an import or a merge has made a step in its author's place. No merge may lose such a step unasked, because nobody
+// has written SQL whose result could be meant.
+func (e *step) isGenerated() bool {
+	_, restates := e.header.Restates()
+	return e.class == imported || e.class == signedRows && restates
+}
+
 // removes tells whether an imported step deletes a row.
 func (e *step) removes() bool { return strings.HasPrefix(e.header.Action, "remove_") }
 

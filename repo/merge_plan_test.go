@@ -133,3 +133,61 @@ func TestOnEngine1ALossStopsTheMerge(t *testing.T) {
 		t.Errorf("the table has %s rows", got)
 	}
 }
+
+// twoCounters has two rows on main and on the branch work.
+func twoCounters(t *testing.T) *story {
+	s := begin(t, repo.Options{})
+	s.execOn("", "CREATE TABLE d.t (id INTEGER PRIMARY KEY, x TEXT, n INTEGER)")
+	s.execOn("", "INSERT INTO d.t VALUES (1, 'old', 10), (2, 'old', 10)")
+	s.branch("work")
+	return s
+}
+
+func (s *story) hasCounters(want string) {
+	s.Helper()
+	if got := s.query("", "SELECT group_concat(id || ':' || x || ':' || n, ' ') FROM d.t"); got != want+"\n" {
+		s.Errorf("main has %q, want %q", got, want)
+	}
+}
+
+// TestAResetCounterIsNeverLostUnnoticed has an ORM write back an old count, which a sale then lowers to the target's value.
+func TestAResetCounterIsNeverLostUnnoticed(t *testing.T) {
+	sellOnBothSides := func(t *testing.T) *story {
+		s := twoCounters(t)
+		s.execOn("", "UPDATE d.t SET n = n - 1 WHERE id = 1")
+		s.execOn("work", "UPDATE d.t SET x = 'work', n = 10 WHERE id = 1")
+		s.execOn("work", "UPDATE d.t SET n = n - 1 WHERE id = 1")
+		return s
+	}
+
+	t.Run("a plain merge lists the value", func(t *testing.T) {
+		s := sellOnBothSides(t)
+		res, err := s.Merge(ctx, s.key, "work", repo.MergeOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(res.Overwritten) != 1 || fmt.Sprint(res.Overwritten[0].Old, res.Overwritten[0].New) != "[1 9] [1 10]" {
+			t.Errorf("it lists %v, want the reset from 9 to 10", res.Overwritten)
+		}
+	})
+	t.Run("a careful merge keeps both sales", func(t *testing.T) {
+		s := sellOnBothSides(t)
+		if _, err := s.Merge(ctx, s.key, "work", repo.MergeOptions{Careful: true}); err != nil {
+			t.Fatal(err)
+		}
+		s.hasCounters("1:work:8 2:old:10")
+	})
+}
+
+func TestARowStaysDeletedIfItsDeletionWasPickedFirst(t *testing.T) {
+	s := twoCounters(t)
+	s.execOn("work", "INSERT INTO d.t VALUES (3, 'draft', 1)")
+	s.execOn("work", "DELETE FROM d.t WHERE id >= 2")
+	if _, err := s.CherryPick(ctx, s.key, "work", repo.PickOptions{Careful: true}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.Merge(ctx, s.key, "work", repo.MergeOptions{Careful: true}); err != nil {
+		t.Fatal(err)
+	}
+	s.hasCounters("1:old:10")
+}

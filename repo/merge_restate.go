@@ -106,13 +106,13 @@ func (m MergeResult) withoutOutcomes() MergeResult {
 	}
 }
 
-// candidatePicks returns the transactions that a merge of a source into the draft would replay.
+// candidatePicks returns the transactions of a source that the draft lacks, or has only picked.
 func (d *draft) candidatePicks(source objectstore.Hash) ([]merge.Pick, error) {
 	candidates, err := merge.Candidates(d.r.ledger.History(), source, d.Parent().ID)
 	if err != nil {
 		return nil, err
 	}
-	return d.verifyPicks(slicesx.Map(candidates, func(c merge.Candidate) chosenTx { return chosenTx{c.Transaction, c.Block} }), true)
+	return d.verifyPicks(slicesx.Map(candidates, func(c merge.Candidate) chosenTx { return chosenTx{c.Transaction, c.Block} }), false)
 }
 
 // completeRestated adds what a restated edit needs on the signer's branch.

@@ -89,7 +89,7 @@ func (e *exchange) checkChosenValues(s sheet) error {
 		}
 		for _, h := range s.headings {
 			value := p.values[h.column]
-			if e.isCurrent(value) && l.cells[h.column] != value {
+			if e.isCurrent(value) && l.cells[h.column] != value && !e.isReplaced(value, l.cells[h.column]) {
 				return failf(wrongChoice, "column %s of row %d is %q, although %q was chosen", h.name, p.key, l.cells[h.column], value)
 			}
 		}
@@ -116,6 +116,16 @@ func (e *exchange) isCurrent(value string) bool {
 	}
 	shown := slices.Concat(e.target.sheet.claims(), e.source.sheet.claims())
 	return slices.ContainsFunc(shown, func(c claim) bool { return c.aspect == holds && c.value == value })
+}
+
+// isReplaced reports whether somebody who had picked a token has replaced it by a later one. That edit also follows a choice of the token.
+func (e *exchange) isReplaced(token, later string) bool {
+	has := func(facts []*fact, value string) bool {
+		return slices.ContainsFunc(facts, func(f *fact) bool { return f.aspect == holds && f.value == value })
+	}
+	return slices.ContainsFunc(e.target.known.with(e.brought).inEffect(), func(u *unit) bool {
+		return has(u.removes, token) && has(u.writes, later)
+	})
 }
 
 // checkBackfills fails if a backfill or migration that is merged or picked skips a row that only the target has.

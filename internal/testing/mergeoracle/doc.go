@@ -20,8 +20,8 @@
 // A third of the histories merge without the option Careful. There a SQL statement may overwrite a value or match no row, and a whole
 // SQL transaction may be excluded, if the result lists it. An import may do none of these.
 //
-// The calls of actions keep their verdicts in every merge. A cell that SQL was allowed to overwrite, or about which somebody chose in a
-// cherry-pick, is not checked for the rest of its history.
+// The calls of actions keep their verdicts in every merge. A cell is not checked for the rest of its history once SQL was allowed to
+// overwrite it, or a choice has changed it that holds on one branch only: one in a cherry-pick, or one about a whole unit.
 //
 // # Settings
 //

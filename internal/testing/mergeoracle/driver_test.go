@@ -217,8 +217,8 @@ func (d *driver) readSheet(branch string, ids identities) (sheet, error) {
 	for _, values := range rows {
 		l := line{cells: map[*column]string{}}
 		for i, h := range s.headings {
-			// In the middle of a move, the token may be in either of two columns.
-			if !isToken(l.cells[h.column]) {
+			// In the middle of a move, or after two sides have moved one column, the newest token may be in either of two columns.
+			if known := l.cells[h.column]; !isToken(known) || stepOf(values[i+1]) > stepOf(known) {
 				l.cells[h.column] = values[i+1]
 			}
 		}

@@ -69,7 +69,55 @@ func (e *exchange) isExcused(d difference, k knowledge, s sheet) bool {
 	if e.isBlurred(d.slot) || e.isChosen(d.slot) || e.revisesChoice(d, k) || e.sparesFact(d, k) {
 		return true
 	}
+	if isConverted(d, k, s) || e.isDroppedKnowingly(d, k, s) || e.isDeletedAsSeen(d, k) {
+		return true
+	}
 	return e.isListed(d, k, s) || e.isVerdictOfCall(d, k, s)
+}
+
+// isConverted reports whether a token has left with its column, and a backfill has carried it into another one.
+func isConverted(d difference, k knowledge, s sheet) bool {
+	if d.missing == nil || d.aspect != holds || s.hasColumn(d.column) {
+		return false
+	}
+	l, found := s.lineOf(d.row)
+	return found && slices.ContainsFunc(k.inEffect(), func(u *unit) bool {
+		return u.fillsFrom == d.column && l.cells[u.fills] == copyPrefix+d.value
+	})
+}
+
+// isDroppedKnowingly reports whether a token is missing because somebody who had seen it has dropped its column. The drop has not removed the
+// fact if the row was deleted at that time, and a choice has brought it back.
+func (e *exchange) isDroppedKnowingly(d difference, k knowledge, s sheet) bool {
+	if d.missing == nil || d.aspect != holds || s.hasColumn(d.column) {
+		return false
+	}
+	return slices.ContainsFunc(k.list(), func(u *unit) bool {
+		return u.saw[d.missing.writer] && slices.Contains(u.clears, slot{column: d.column})
+	})
+}
+
+// isDeletedAsSeen reports whether an addition is gone with a row whose counter had the value that the author of the deletion saw. Unlike
+// tokens, the sums of two branches can be equal.
+func (e *exchange) isDeletedAsSeen(d difference, k knowledge) bool {
+	if d.missing == nil || d.aspect != isAdded {
+		return false
+	}
+	sum := func(facts []*fact) (total int) {
+		for _, f := range facts {
+			if f.slot == d.slot {
+				total += number(f.value)
+			}
+		}
+		return total
+	}
+	return slices.ContainsFunc(k.inEffect(), func(u *unit) bool {
+		if !u.deletes(d.row) {
+			return false
+		}
+		arrived := slices.DeleteFunc(slices.Clone(u.removes), func(f *fact) bool { return !k.units[f.writer] })
+		return sum(u.removes) == sum(slices.Concat(arrived, k.live()))
+	})
 }
 
 // revisesChoice reports whether an earlier choice between two rows with one key is void, because the row that won is left out now.
@@ -136,7 +184,7 @@ func (e *exchange) isListed(d difference, k knowledge, s sheet) bool {
 		return true
 	}
 	if !e.listsOverwriteAt(d.row.key) {
-		return false
+		return d.column != nil && e.listsAssignment(slot{d.row, d.column, holds}, k, l)
 	}
 	return slices.ContainsFunc(k.inEffect(), func(u *unit) bool {
 		if !rowIsThere {
@@ -144,6 +192,16 @@ func (e *exchange) isListed(d difference, k knowledge, s sheet) bool {
 		}
 		value, assigns := u.assigns[slot{d.row, d.column, holds}]
 		return u.isSQL() && assigns && (d.column.kind == counterColumn || value == l.cells[d.column])
+	})
+}
+
+// listsAssignment reports whether the result counts a loss, and marks a statement that assigns the cell. It lists no value if the statement
+// finds its own result, or writes back one that the target has never had.
+func (e *exchange) listsAssignment(cell slot, k knowledge, l line) bool {
+	return e.result.Losses > 0 && slices.ContainsFunc(k.inEffect(), func(u *unit) bool {
+		value, assigns := u.assigns[cell]
+		isShown := cell.column.kind == counterColumn || value == l.cells[cell.column]
+		return assigns && isShown && e.matchedNothing(u)
 	})
 }
 

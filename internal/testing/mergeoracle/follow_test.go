@@ -12,13 +12,22 @@ func (e *exchange) follow(k knowledge, s sheet) {
 	chosen := &unit{step: e.step.number, form: asChoice}
 	for _, d := range differences(k, s) {
 		// A choice in a cherry-pick holds only on its target, because a later merge does not know that the two branches have met.
-		if e.step.command == pickCommand || !e.isChosen(d.slot) && d.row != nil {
+		// So does a choice about a unit, because the other side keeps the unit.
+		isLocal := e.step.command == pickCommand || d.row != nil && len(e.decisions.leftOut)+len(e.decisions.accepted) > 0
+		if isLocal || !e.isChosen(d.slot) && d.row != nil {
 			e.blur(d, s)
 		}
 		e.followDifference(k, d, chosen)
 	}
 	if len(chosen.writes) > 0 {
 		k.units[chosen] = true
+	}
+
+	// Of two opposite choices, the later one holds.
+	for _, f := range k.live() {
+		if slices.ContainsFunc(e.decisions.places, func(p place) bool { return p.contains(f.slot) }) {
+			k.rulings[act{unit: f.writer, fact: f}] = ruling{step: e.step.number}
+		}
 	}
 
 	// A row that was kept has its additions again, and a computed cell that was chosen has no rule.

@@ -104,6 +104,15 @@ func isToken(value string) bool {
 	return value != "" && value != filler
 }
 
+// stepOf returns the step that has written a token such as a-12-1, and 0 for any other value.
+func stepOf(value string) int {
+	parts := strings.Split(value, "-")
+	if len(parts) != 3 {
+		return 0
+	}
+	return number(parts[1])
+}
+
 // csv returns the sheet as a file.
 func (s sheet) csv() string {
 	var text strings.Builder

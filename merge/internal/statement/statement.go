@@ -82,6 +82,9 @@ func (t *Text) Assigns(column string) bool { return t.assigned[aergosql.Fold(col
 // Computes tells whether a SET computes a column from its old value, or from the time of the block.
 func (t *Text) Computes(column string) bool { return t.computed[aergosql.Fold(column)] }
 
+// ComputesAny tells whether Computes is true of any column.
+func (t *Text) ComputesAny() bool { return len(t.computed) > 0 }
+
 // Renamed returns the SQL with other names. It leaves the names of functions alone.
 func (t *Text) Renamed(names map[string]string) string {
 	var renamed strings.Builder
