@@ -42,7 +42,7 @@ func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []mer
 	if len(rows) == 0 {
 		return nil, nil
 	}
-	for _, o := range outcomes {
+	for position, o := range outcomes {
 		for _, c := range o.Changes {
 			row := rows[string(c.Key)]
 			if row == nil {
@@ -54,6 +54,9 @@ func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []mer
 			row.New = c.New
 			if o.Loses && row.loss.Key == nil && o.Unlike[string(c.Key)] != nil {
 				row.loss = c
+				row.tablesOfLoss = func(contract, table string) (before, after *sqlcontract.Table, err error) {
+					return l.Tables(contract, table, position)
+				}
 			}
 		}
 	}
@@ -242,7 +245,8 @@ type overwriting struct {
 
 	// loss is the first change that overwrites the row. It is listed if the effect hides it, as when a counter is reset and then
 	// counted down to the value that it had.
-	loss sqlcontract.RowChange
+	loss         sqlcontract.RowChange
+	tablesOfLoss bothSides
 }
 
 func (r *Ledger) overwritten(rows map[string]*overwriting, tables bothSides) ([]RowDiff, error) {
@@ -257,8 +261,8 @@ func (r *Ledger) overwritten(rows map[string]*overwriting, tables bothSides) ([]
 		if err != nil {
 			return nil, err
 		}
-		if len(values) == 0 {
-			if values, err = r.overwrittenBy(row.loss, row, tables); err != nil {
+		if existedBefore := len(row.Old) > 0; len(values) == 0 && existedBefore {
+			if values, err = r.overwrittenBy(row.loss, row, row.tablesOfLoss); err != nil {
 				return nil, err
 			}
 		}
@@ -369,8 +373,13 @@ func (d RowDiff) overwrites(known []map[string]any, columns []string) []RowDiff 
 	var list []RowDiff
 	for i := n; i < len(d.Columns); i++ {
 		name, value := d.Columns[i], d.Old[i]
-		if !slices.Contains(columns, "") && !slices.Contains(columns, name) || d.New != nil && equalValues(value, d.New[i]) ||
-			slices.ContainsFunc(known, func(row map[string]any) bool { was, ok := row[name]; return ok && equalValues(was, value) }) {
+		isCompared := d.New == nil || slices.Contains(columns, "") || slices.Contains(columns, name)
+		stays := d.New != nil && equalValues(value, d.New[i])
+		wasSeen := slices.ContainsFunc(known, func(row map[string]any) bool {
+			was, ok := row[name]
+			return ok && equalValues(was, value)
+		})
+		if !isCompared || stays || wasSeen {
 			continue
 		}
 		if d.New == nil && len(list) > 0 { // one entry for the deleted row

@@ -36,7 +36,7 @@ type judge struct {
 	missed   missedWork
 	carriers map[carrierName]*carrier
 	copied   map[storedColumn]map[string]Row // the rows into which carriers have written, by table and state key
-	beside   lineBlock                       // the last block that neighbour has read
+	lastRead lineBlock                       // cache of entryAt
 	target   ownWork
 
 	generated map[generatedAction]string

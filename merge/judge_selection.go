@@ -133,14 +133,10 @@ func (j *judge) neighbour(e *step, offset int) (*step, error) {
 		}
 	}
 
-	if j.beside.ID != block.ID {
-		entries, err := readBlock(j.History, block)
-		if err != nil {
-			return nil, err
-		}
-		j.beside = lineBlock{block, entries}
+	c, err := j.entryAt(block, position)
+	if err != nil {
+		return nil, err
 	}
-	c := j.beside.entries[position]
 	if !c.OK() || !c.edits || j.steps[c.Transaction.ID()] != nil {
 		return nil, nil
 	}
@@ -149,6 +145,18 @@ func (j *judge) neighbour(e *step, offset int) (*step, error) {
 		return nil, err
 	}
 	return other, j.classify(other)
+}
+
+// entryAt returns a transaction of a block with its result.
+func (j *judge) entryAt(block branch.Block, position int) (Candidate, error) {
+	if j.lastRead.ID != block.ID {
+		entries, err := readBlock(j.History, block)
+		if err != nil {
+			return Candidate{}, err
+		}
+		j.lastRead = lineBlock{block, entries}
+	}
+	return j.lastRead.entries[position], nil
 }
 
 // blockBeside returns the parent of a block, or its child on the source. The result is empty if there is none.

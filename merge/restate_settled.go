@@ -44,14 +44,53 @@ func (w *ownWork) settledOnSource() (settledRows, error) {
 	err = w.past.eachMerge(w.source, w.past.Target, func(b branch.Block, record branch.MergeRecord) error {
 		return w.past.addRestatedWithChoices(settled, b, record)
 	})
-	for key := range byCell {
-		settled[key] = settledBy{}
-	}
 	if err != nil {
 		return nil, err
 	}
+	if err := w.addRowsOfRestatements(settled); err != nil {
+		return nil, err
+	}
+	for key := range byCell {
+		settled[key] = settledBy{}
+	}
 	w.settled = settled
 	return settled, w.followRebuilds(settled)
+}
+
+// addRowsOfRestatements adds the rows that the source has changed in place of the settled edits. A statement can have reached more rows
+// there than on the target.
+func (w *ownWork) addRowsOfRestatements(settled settledRows) error {
+	if len(settled) == 0 {
+		return nil
+	}
+	edits := map[objectstore.Hash]bool{}
+	for _, by := range settled {
+		edits[by.transaction] = true
+	}
+	onSource, err := Candidates(w.past.History, w.source, w.past.Target)
+	if err != nil {
+		return lacking(err)
+	}
+
+	rows := sourceRows{Past: w.past}
+	for _, c := range onSource {
+		h, err := sqlcontract.DecodeHeader(c.Transaction.Data)
+		if err != nil {
+			return err
+		}
+		original, restates := h.Restates()
+		if !restates || !edits[original.Transaction] {
+			continue
+		}
+		changes, err := rows.of(c.Block, c.Position)
+		if err != nil {
+			return err
+		}
+		for _, change := range onlyData(changes) {
+			settled[string(change.Key)] = settledBy{original.Transaction}
+		}
+	}
+	return nil
 }
 
 // followRebuilds adds the keys that settled rows have in the tables that the source has rebuilt since.
@@ -247,7 +286,12 @@ func (r *restater) restoreRows(settled settledRows) (restored bool, err error) {
 		if row.Table == nil {
 			continue
 		}
-		if r.keepNewChoices(&row); sameRow(row.Merged, row.Ours) {
+		if len(row.Conflicts) > 0 {
+			row = r.resolveLast(row)
+		} else {
+			r.keepNewChoices(&row)
+		}
+		if sameRow(row.Merged, row.Ours) {
 			continue
 		}
 		if r.missed.rows[key] || len(r.script.Steps) == 0 { // the source's value contains a change that has not arrived
@@ -266,6 +310,14 @@ func (r *restater) restoreRows(settled settledRows) (restored bool, err error) {
 		}
 	}
 	return true, nil
+}
+
+// resolveLast applies the choice for a conflict that appears only after the last step, or notes that conflict.
+func (r *restater) resolveLast(row Row) Row {
+	last := r.script.Steps[len(r.script.Steps)-1]
+	rows := []Row{row}
+	r.resolve(r.steps[last.Transaction.ID()], rows)
+	return rows[0]
 }
 
 // keepNewChoices resets Merged where somebody has chosen again in this merge.
@@ -319,6 +371,8 @@ func (r *restater) settledRow(key []byte) (Row, error) {
 	case there == nil: // the drop of the table was left out
 	case isDeleted:
 		row.Merged = nil
+	case seen == nil && present != nil && r.keepsOtherRow(row):
+		row = inConflict(row, KindKey)
 	case sameRow(seen, present) && (row.Ours == nil || row.Theirs == nil):
 		row.Merged = row.Theirs
 	case present == nil && sameRow(seen, row.Theirs): // the source has chosen the row that the target has deleted since
@@ -332,6 +386,12 @@ func (r *restater) settledRow(key []byte) (Row, error) {
 		}
 	}
 	return row, nil
+}
+
+// keepsOtherRow tells whether the source has kept a deleted row whose key the target has used again, and no step has had that conflict.
+func (r *restater) keepsOtherRow(row Row) bool {
+	isOpen := len(r.script.Steps) > 0 && !r.kept[string(row.Key)]
+	return isOpen && row.Theirs != nil && row.Ours != nil && !sameRow(row.Theirs, row.Ours)
 }
 
 // hasDeleted tells whether the target has deleted the very row that the source has in row.Theirs, after the source had picked it. present is

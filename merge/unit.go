@@ -1,6 +1,9 @@
 package merge
 
 import (
+	"bytes"
+	"cmp"
+	"errors"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -34,6 +37,7 @@ type step struct {
 	unit     *unit
 	table    string          // that an imported step writes
 	text     *statement.Text // of an adHoc step; see judge.textOf
+	original *step           // the call of an import that it restates, or nil
 	isPlain  bool            // a deployment that has run without a MIGRATION block
 }
 
@@ -50,6 +54,9 @@ func (e *step) isGenerated() bool {
 	_, restates := e.header.Restates()
 	return e.class == imported || e.class == signedRows && restates
 }
+
+// asWritten returns the call of an import in place of the step that restates it.
+func (e *step) asWritten() *step { return cmp.Or(e.original, e) }
 
 // removes tells whether an imported step deletes a row.
 func (e *step) removes() bool { return strings.HasPrefix(e.header.Action, "remove_") }
@@ -132,12 +139,13 @@ func (j *judge) stepsOf(picks []Pick, positions []int) ([]*step, error) {
 			if err != nil {
 				return nil, err
 			}
-			endsMigration := e.class == imported && last.class == deployment && len(last.unit.steps) > 1
+			endsMigration := e.asWritten().class == imported && last.class == deployment && len(last.unit.steps) > 1
 			if continues && !endsMigration {
 				e.unit = last.unit
 			}
 		}
-		e.unit.steps, e.unit.classes[e.class] = append(e.unit.steps, e), true
+		e.unit.steps = append(e.unit.steps, e)
+		e.unit.classes[e.asWritten().class] = true
 		e.unit.isRecorded = e.unit.isRecorded || e.class == adHoc && j.textOf(e).RecordsMigration()
 	}
 	return steps, nil
@@ -163,12 +171,50 @@ func (j *judge) classify(e *step) error {
 		e.class = deployment
 	case h.HasRowChanges():
 		e.class = signedRows
+		e.original, err = j.restatedImport(h)
+		return err
 	default:
 		if e.table = j.importedTable(c, h.Action); e.table != "" {
 			e.class = imported
 		}
 	}
 	return nil
+}
+
+// restatedImport returns the call of an import that a transaction restates. It is nil if there is none, or if this replica lacks it.
+func (j *judge) restatedImport(h sqlcontract.Header) (*step, error) {
+	original, restates := h.Restates()
+	if !restates {
+		return nil, nil
+	}
+	places, err := j.Places(original.Transaction)
+	if err != nil || len(places) == 0 {
+		return nil, err
+	}
+	found, err := j.find(places[0], original.Transaction)
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	block, err := j.History.Read(places[0])
+	if err != nil {
+		return nil, err
+	}
+	entry, err := j.entryAt(block, found.position)
+	if err != nil {
+		return nil, err
+	}
+
+	call := &step{id: original.Transaction, class: imported}
+	if call.header, call.args, err = entry.Transaction.Read(); err != nil {
+		return nil, err
+	}
+	if call.header.HasRowChanges() || !mayBeImport(call.header) {
+		return nil, nil
+	}
+	return call, nil
 }
 
 // importedTable returns the table that an action writes if an import has generated it, or "".
@@ -198,8 +244,8 @@ func (j *judge) continuesUnit(last, e *step) (bool, error) {
 	switch {
 	case account != lastAccount:
 		return false, nil
-	case e.class == imported || last.class == imported:
-		return continuesImport(last, e), nil
+	case e.asWritten().class == imported || last.asWritten().class == imported:
+		return continuesImport(last.asWritten(), e.asWritten()), nil
 	case created != lastCreated:
 		return false, nil
 	}
@@ -213,6 +259,8 @@ func continuesImport(last, e *step) bool {
 		return false
 	case last.class != imported:
 		return last.class == deployment
+	case !bytes.Equal(e.header.Branch, last.header.Branch): // one of them was picked or merged
+		return false
 	case e.removes() || last.removes():
 		return e.removes()
 	case e.header.Action != last.header.Action:

@@ -113,7 +113,7 @@ func checkPrice(k knowledge, l line, c *column) string {
 	return ""
 }
 
-// checkCopy accepts the copy of any token that the cell of the backfill has ever had.
+// checkCopy accepts the copy of any token that the column of the backfill has ever had under the key of the line.
 func checkCopy(k knowledge, l line, c *column) string {
 	units := k.list()
 	at := slices.IndexFunc(units, func(u *unit) bool { return u.fills == c })
@@ -127,9 +127,11 @@ func checkCopy(k knowledge, l line, c *column) string {
 		return fmt.Sprintf("although step %d has filled it", backfill.step)
 	}
 
-	original := claim{slot{l.row, backfill.fillsFrom, holds}, copied}
-	if isToken(copied) && !slices.ContainsFunc(k.facts(), func(f *fact) bool { return f.claim == original }) {
-		return "which is no copy of " + original.slot.String()
+	isOriginal := func(f *fact) bool {
+		return f.aspect == holds && f.column == backfill.fillsFrom && f.row.key == l.key && f.value == copied
+	}
+	if isToken(copied) && copied != l.cells[backfill.fillsFrom] && !slices.ContainsFunc(k.facts(), isOriginal) {
+		return "which is no copy of " + slot{l.row, backfill.fillsFrom, holds}.String()
 	}
 	return ""
 }
