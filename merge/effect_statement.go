@@ -44,6 +44,9 @@ func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcont
 		}
 	}
 	own := &carrier{rows: c.differing}
+	if !c.text.CopiesValues() { // a new count can equal a deleted one by chance
+		own.rows = slices.DeleteFunc(slices.Clone(c.differing), func(row Row) bool { return row.Ours != nil })
+	}
 	for _, row := range c.deleted {
 		if c.isMoved(row, own) {
 			row.Merged = nil
@@ -71,9 +74,9 @@ func (c *statementJudge) compareRow(r rowStates) error {
 	}
 	if !r.onSource {
 		c.computes, c.unlike, row.Theirs = true, true, r.d
-		if err := c.noteStranger(r); err != nil {
-			return err
-		}
+	}
+	if err := c.noteStranger(r); err != nil {
+		return err
 	}
 
 	switch {
@@ -100,17 +103,23 @@ func (c *statementJudge) compareRow(r rowStates) error {
 	return nil
 }
 
-// noteStranger notes a row that the statement reaches only because it has the number of a deleted row.
+// noteStranger notes a row that the statement reaches only because it has the number of a deleted row, or of one that a choice has rejected.
 func (c *statementJudge) noteStranger(r rowStates) error {
-	if c.stranger != nil || r.c == nil || c.text.Sweeps() {
+	if c.stranger != nil || r.c == nil || !r.replayed || sameRow(r.a, r.c) || c.text.Sweeps() {
 		return nil
 	}
 	_, key, err := tableOfRow(r.key)
 	if err != nil || !slices.ContainsFunc(key, isNumber) {
 		return err
 	}
-	reused, err := c.target.wasReused(c.step, r.key)
-	if reused {
+
+	var isOther bool
+	if r.onSource {
+		isOther, err = c.target.keepsOwnRow(c.step.Block, r.key)
+	} else {
+		isOther, err = c.target.wasReused(c.step, r.key)
+	}
+	if isOther {
 		c.stranger = []Row{inConflict(r.row(), KindKey)}
 	}
 	return err

@@ -3,6 +3,7 @@ package merge
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -87,7 +88,8 @@ func isLeftOut(r sqlcontract.Receipt) bool {
 	return r.Code == sqlcontract.CodeMeaningChanged && r.Said.Text == leftOutText
 }
 
-// isOmission tells whether a receipt is that of an excluded transaction whose change has not arrived.
+// isOmission tells whether a receipt is that of an excluded transaction whose change has not arrived. The patch of a merge only repeats the
+// changes of others.
 func isOmission(r sqlcontract.Receipt) bool {
-	return r.Status == sqlcontract.StatusExcluded && !Restated(r)
+	return r.Status == sqlcontract.StatusExcluded && !Restated(r) && r.Code != fault.PatchNotApplicable
 }

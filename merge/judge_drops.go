@@ -172,6 +172,30 @@ func (j *judge) judgeDrop(s *sqlcontract.Session, e *step, d drop, migration *st
 	return nil
 }
 
+// emptiedByCell finds a cell that a merge by cell would empty because the source lacks its column, although the drop of that column is excluded.
+func (j *judge) emptiedByCell(rows []Row) ([]Finding, error) {
+	if !slices.ContainsFunc(j.units, func(u *unit) bool { return u.missed != nil }) {
+		return nil, nil
+	}
+	for _, row := range rows {
+		if row.Ours == nil || row.Merged == nil {
+			continue
+		}
+		there, err := j.target.tableOnSource(row)
+		if err != nil {
+			return nil, err
+		}
+		for i, at := range row.Table.Values {
+			column := row.Table.Columns[at]
+			if there != nil && cellOf(there, column) < 0 && !equalCell(row.Ours[i], row.Merged[i]) {
+				text := "the merge would empty cells of " + drop{row.Contract, row.Table, &column}.String() + ", whose drop is excluded"
+				return []Finding{{Kind: Dropped, Text: text, Rows: []Row{row}}}, nil
+			}
+		}
+	}
+	return nil, nil
+}
+
 // lossIn tells whether a drop loses an unseen value of a row of the target's head.
 func (j *judge) lossIn(row Row, d drop, migration *statement.Text) (conflict Conflict, loses bool) {
 	isLost := func(i int) bool {

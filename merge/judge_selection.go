@@ -206,6 +206,11 @@ func (j *judge) concludeByCell(s *sqlcontract.Session, plan Plan) ([]Finding, er
 		}
 	}
 	minded, _ := j.sortFindings()
+	emptied, err := j.emptiedByCell(plan.Rows)
+	if err != nil {
+		return nil, err
+	}
+	minded = append(minded, emptied...)
 
 	changes, err := plan.Changes()
 	if err != nil {

@@ -24,7 +24,7 @@ type ownWork struct {
 	copies     map[storedColumn][]storedColumn            // the columns into which it has copied a column
 	bases      map[objectstore.Hash][2]*prolly.Map        // the last result of states
 	writes     map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
-	chosen     map[objectstore.Hash]bool                  // the last result of hasChosenSince
+	chosen     *bool                                      // the result of hasChosen; nil until it is known
 	settled    settledRows                                // nil until it is read
 }
 
@@ -208,6 +208,15 @@ func (w *ownWork) tableAtHead(contract, table string) (*sqlcontract.Table, error
 		return nil, err
 	}
 	return w.past.tableIn(target.State, contract, table)
+}
+
+// tableOnSource returns the table of a row as the head of the source has it, or nil.
+func (w *ownWork) tableOnSource(row Row) (*sqlcontract.Table, error) {
+	source, err := w.past.History.Read(w.source)
+	if err != nil {
+		return nil, err
+	}
+	return w.past.tableIn(source.State, row.Contract, row.Table.StoredAs())
 }
 
 // eachUnseenRow calls fn for each row of a table that the target has inserted or changed since the author of a block has seen it. In the

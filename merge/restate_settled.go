@@ -40,15 +40,19 @@ func (w *ownWork) settledOnSource() (settledRows, error) {
 	if err != nil {
 		return nil, err
 	}
-	settled := settledRows{}
-	err = w.past.eachMerge(w.source, w.past.Target, func(b branch.Block, record branch.MergeRecord) error {
-		return w.past.addRestatedWithChoices(settled, b, record)
-	})
+	settled, err := w.rowsOfExcluded(func(r sqlcontract.Receipt) bool { return Restated(r) && r.Said.Text == restatedWithChoicesText })
 	if err != nil {
 		return nil, err
 	}
 	if err := w.addRowsOfRestatements(settled); err != nil {
 		return nil, err
+	}
+	leftOut, err := w.rowsOfExcluded(isLeftOut)
+	if err != nil {
+		return nil, err
+	}
+	for key := range leftOut { // the target keeps what the source has left out
+		delete(settled, key)
 	}
 	for key := range byCell {
 		settled[key] = settledBy{}
@@ -122,33 +126,36 @@ func (w *ownWork) followRebuilds(settled settledRows) error {
 	return nil
 }
 
-// addRestatedWithChoices adds the rows of the target's edits that a picked block has restated with choices.
-func (p *Past) addRestatedWithChoices(settled settledRows, b branch.Block, record branch.MergeRecord) error {
-	texts, err := p.restatedIn(b, record)
-	if err != nil {
-		return err
-	}
-	rows := sourceRows{Past: p}
-	for _, v := range record.Verdicts {
-		if texts[v.Transaction] != restatedWithChoicesText {
-			continue
-		}
-		block, position, err := p.Execution(v.Transaction)
+// rowsOfExcluded returns the rows of the target's edits that merges on the source have excluded with one of some receipts.
+func (w *ownWork) rowsOfExcluded(selects func(sqlcontract.Receipt) bool) (settledRows, error) {
+	found, rows := settledRows{}, sourceRows{Past: w.past}
+	err := w.past.eachMerge(w.source, w.past.Target, func(b branch.Block, record branch.MergeRecord) error {
+		texts, err := w.past.exclusionsIn(b, record, selects)
 		if err != nil {
 			return err
 		}
-		if block.IsZero() { // it is an edit of another branch
-			continue
+		for _, v := range record.Verdicts {
+			if _, isSelected := texts[v.Transaction]; !isSelected {
+				continue
+			}
+			block, position, err := w.past.Execution(v.Transaction)
+			if err != nil {
+				return err
+			}
+			if block.IsZero() { // it is an edit of another branch
+				continue
+			}
+			changes, err := rows.of(block, position)
+			if err != nil {
+				return err
+			}
+			for _, c := range onlyData(changes) {
+				found[string(c.Key)] = settledBy{v.Transaction}
+			}
 		}
-		changes, err := rows.of(block, position)
-		if err != nil {
-			return err
-		}
-		for _, c := range onlyData(changes) {
-			settled[string(c.Key)] = settledBy{v.Transaction}
-		}
-	}
-	return nil
+		return nil
+	})
+	return found, err
 }
 
 // isSettled tells whether somebody on the source has chosen for a conflict, and the target still has the value that they saw.
@@ -356,7 +363,7 @@ func (r *restater) settledRow(key []byte) (Row, error) {
 	if err != nil {
 		return row, err
 	}
-	there, err := r.tableOnSource(row)
+	there, err := r.target.tableOnSource(row)
 	if err != nil {
 		return row, err
 	}
@@ -406,15 +413,6 @@ func (w *ownWork) hasDeleted(row Row, present []any) (bool, error) {
 	}
 	deleted, err := decodeCells(row.Table, writes[0].Old)
 	return sameRow(deleted, row.Theirs), ignoreUnreadable(err)
-}
-
-// tableOnSource returns the table of a row as the head of the source has it, or nil.
-func (r *restater) tableOnSource(row Row) (*sqlcontract.Table, error) {
-	source, err := r.History.Read(r.terms.Source)
-	if err != nil {
-		return nil, err
-	}
-	return r.tableIn(source.State, row.Contract, row.Table.StoredAs())
 }
 
 // restore makes the changes of settled rows in one contract, and adds them to the last step of the script.

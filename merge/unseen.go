@@ -2,6 +2,7 @@ package merge
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -124,37 +125,85 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 	return false, nil
 }
 
-// keepsOwnRow tells whether both sides may have inserted a key, and somebody has chosen the target's row in an earlier merge.
+// keepsOwnRow tells whether the row that the author of a block knew under a key has never arrived, because somebody has chosen the target's
+// row in an earlier merge.
 func (w *ownWork) keepsOwnRow(block objectstore.Hash, key []byte) (bool, error) {
-	writes, err := w.unseenWrites(block, key)
-	if err != nil {
+	if hasChosen, err := w.hasChosen(); err != nil || !hasChosen {
 		return false, err
 	}
-	insertsOwn := func(write rowWrite) bool {
-		_, restates := write.header.Restates()
-		return len(write.Old) == 0 && !restates && write.header.Kind == sqlcontract.KindCall && !write.statements().Sweeps()
+	insert, err := w.lastWrite(block, key, func(write rowWrite) bool { return len(write.Old) == 0 })
+	if insert == nil {
+		return false, err
 	}
-	if !slices.ContainsFunc(writes, insertsOwn) {
-		return false, nil
+	verdicts, err := w.past.restatements(insert.id, objectstore.Hash{})
+	if err != nil || !slices.ContainsFunc(verdicts, func(r restatement) bool { return r.text == restatedWithChoicesText }) {
+		return false, err
 	}
-	return w.hasChosenSince(block)
+	arrived, err := w.lastWrite(w.past.Target, key, func(write rowWrite) bool {
+		original, restates := write.header.Restates()
+		return restates && original.Transaction == insert.id
+	})
+	return arrived == nil, err
 }
 
-// hasChosenSince tells whether the target has restated an edit with choices, in a merge that the author of a block has not seen.
-func (w *ownWork) hasChosenSince(block objectstore.Hash) (bool, error) {
-	hasChosen, known := w.chosen[block]
-	if known {
-		return hasChosen, nil
+// lastWrite returns the newest of some changes of a row in the first-parent history of a block, or nil.
+func (w *ownWork) lastWrite(block objectstore.Hash, key []byte, selects func(rowWrite) bool) (found *rowWrite, err error) {
+	err = w.past.History.Changed(w.guard.sources.Scan, block, key, false, func(b branch.Block) (bool, error) {
+		inBlock, err := w.writesIn(b)
+		for _, write := range inBlock[string(key)] {
+			if selects(write) {
+				found = &write
+			}
+		}
+		return found == nil, err
+	})
+	return found, lacking(err)
+}
+
+// hasChosen tells whether the target has restated an edit with choices, in a merge that the source has not seen.
+func (w *ownWork) hasChosen() (bool, error) {
+	if w.chosen != nil {
+		return *w.chosen, nil
 	}
-	err := w.past.eachMerge(w.past.Target, block, func(b branch.Block, record branch.MergeRecord) error {
+	hasChosen := false
+	err := w.past.eachMerge(w.past.Target, w.source, func(b branch.Block, record branch.MergeRecord) error {
 		texts, err := w.past.restatedIn(b, record)
 		for _, text := range texts {
 			hasChosen = hasChosen || text == restatedWithChoicesText
 		}
 		return err
 	})
-	w.chosen = map[objectstore.Hash]bool{block: hasChosen}
+	w.chosen = &hasChosen
 	return hasChosen, err
+}
+
+// replacesRow tells whether a step restates an edit of another row with the same key. Its change of the row is then the choice between the two.
+func (w *ownWork) replacesRow(e *step, key []byte) (bool, error) {
+	original, restates := e.header.Restates()
+	if !restates {
+		return false, nil
+	}
+	places, err := w.past.Places(original.Transaction)
+	if err != nil {
+		return false, err
+	}
+	for _, place := range places {
+		write, err := w.lastWrite(place, key, func(rowWrite) bool { return true })
+		if errors.Is(err, objectstore.ErrNotFound) { // the branch has begun again, and its old blocks are gone
+			continue
+		}
+		if err != nil {
+			return false, err
+		}
+		if write == nil || write.id != original.Transaction {
+			continue
+		}
+		if len(write.Old) == 0 {
+			return true, nil
+		}
+		return w.isReused(place, key)
+	}
+	return false, nil
 }
 
 // wasReused is isReused for the other blocks in which the transaction of a step has run. After a pull, the step's own block may lack the row

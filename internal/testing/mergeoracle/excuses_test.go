@@ -66,7 +66,7 @@ func (e *exchange) hasVerdict(u *unit, matches func(ledger.Verdict) bool) bool {
 }
 
 func (e *exchange) isExcused(d difference, k knowledge, s sheet) bool {
-	if e.isBlurred(d.slot) || e.isChosen(d.slot) || e.revisesChoice(d, k) || e.sparesFact(d, k) {
+	if e.isBlurred(d.slot) || e.isChosen(d.slot) || e.revisesChoice(d, k) || e.followsLeftOut(d, k) {
 		return true
 	}
 	if isConverted(d, k, s) || e.isDroppedKnowingly(d, k, s) || e.isDeletedAsSeen(d, k) {
@@ -136,12 +136,14 @@ func (e *exchange) revisesChoice(d difference, k knowledge) bool {
 	return false
 }
 
-// sparesFact reports whether the target keeps a fact that was given up elsewhere, because the unit that caused the loss is left out now.
-func (e *exchange) sparesFact(d difference, k knowledge) bool {
-	wasGivenUp := slices.ContainsFunc(k.facts(), func(f *fact) bool {
-		return f.claim == d.claim && k.rulings[act{unit: f.writer, fact: f}].undone
+// followsLeftOut reports whether the target stays as it is, because the unit for which a fact was given up or kept elsewhere is left out now.
+func (e *exchange) followsLeftOut(d difference, k knowledge) bool {
+	hasRuling := slices.ContainsFunc(k.facts(), func(f *fact) bool {
+		_, isRuled := k.rulings[act{unit: f.writer, fact: f}]
+		return f.claim == d.claim && isRuled
 	})
-	if !wasGivenUp || !slices.Contains(e.target.sheet.claims(), d.claim) {
+	isShown := d.missing == nil
+	if !hasRuling || slices.Contains(e.target.sheet.claims(), d.claim) != isShown {
 		return false
 	}
 	return slices.ContainsFunc(e.decisions.leftOut, func(u *unit) bool { return u.covers(d.slot) })

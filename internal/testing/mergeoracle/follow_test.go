@@ -25,8 +25,10 @@ func (e *exchange) follow(k knowledge, s sheet) {
 
 	// Of two opposite choices, the later one holds.
 	for _, f := range k.live() {
-		if slices.ContainsFunc(e.decisions.places, func(p place) bool { return p.contains(f.slot) }) {
-			k.rulings[act{unit: f.writer, fact: f}] = ruling{step: e.step.number}
+		written := act{unit: f.writer, fact: f}
+		isChosen := slices.ContainsFunc(e.decisions.places, func(p place) bool { return p.contains(f.slot) })
+		if isChosen && e.source.known.rulings[written].undone {
+			k.rulings[written] = ruling{step: e.step.number}
 		}
 	}
 
