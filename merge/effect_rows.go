@@ -169,7 +169,7 @@ func (j *judge) noteReplacedRow(row Row) error {
 
 // hasUnseenEdit is ownWork.isEdited for a row that may also be a copy of the target's work, as in a table that the source has rebuilt.
 func (j *judge) hasUnseenEdit(e *step, r rowStates, exceptSweeps bool) (bool, error) {
-	if _, isCopy := j.copied[storedColumn{contract: r.pair.contract, table: r.pair.here.StoredAs()}][string(r.key)]; isCopy {
+	if _, isCopy := j.copiesIn(r.pair.contract, r.pair.here)[string(r.key)]; isCopy {
 		atHead, err := j.target.tableAtHead(r.pair.contract, r.pair.here.StoredAs())
 		if atHead == nil { // the source has made the table, and has filled it with other values here
 			return true, err

@@ -25,6 +25,7 @@ type statementJudge struct {
 
 func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) (*effect, error) {
 	c := &statementJudge{judge: j, effect: &effect{here: here}, step: e, text: j.textOf(e), inserted: map[*sqlcontract.Table]int{}}
+	c.rows, c.differing = make([]Row, 0, len(here)), make([]Row, 0, len(here))
 	if err := j.eachRow(s, e, c.effect, true, c.compareRow); err != nil {
 		return nil, err
 	}
@@ -43,10 +44,7 @@ func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcont
 			return nil, err
 		}
 	}
-	own := &carrier{rows: c.differing}
-	if !c.text.CopiesValues() { // a new count can equal a deleted one by chance
-		own.rows = slices.DeleteFunc(slices.Clone(c.differing), func(row Row) bool { return row.Ours != nil })
-	}
+	own := c.ownCarrier()
 	for _, row := range c.deleted {
 		if c.isMoved(row, own) {
 			row.Merged = nil
@@ -61,6 +59,15 @@ func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcont
 		}
 	}
 	return c.effect, nil
+}
+
+// ownCarrier returns the rows into which the statement itself may have moved the values of a row that it deletes.
+func (c *statementJudge) ownCarrier() *carrier {
+	rows := c.differing
+	if len(c.deleted) > 0 && !c.text.CopiesValues() { // a new count can equal a deleted one by chance
+		rows = slices.DeleteFunc(slices.Clone(rows), func(row Row) bool { return row.Ours != nil })
+	}
+	return &carrier{rows: [][]Row{rows}}
 }
 
 func (c *statementJudge) compareRow(r rowStates) error {

@@ -33,11 +33,12 @@ type judge struct {
 	// troubledRows has the state keys of the rows that the replay has left otherwise than a merged change would.
 	troubledRows map[string]bool
 
-	missed   missedWork
-	carriers map[carrierName]*carrier
-	copied   map[storedColumn]map[string]Row // the rows into which carriers have written, by table and state key
-	lastRead lineBlock                       // cache of entryAt
-	target   ownWork
+	missed    missedWork
+	carriers  map[carrierName]*carrier
+	copied    map[storedColumn]map[string]Row // see copiesIn
+	newCopies [][]Row                         // the rows of carriers that copied lacks
+	lastRead  lineBlock                       // cache of entryAt
+	target    ownWork
 
 	generated map[generatedAction]string
 	texts     map[string]*statement.Text

@@ -158,7 +158,7 @@ func (j *judge) judgeDrop(s *sqlcontract.Session, e *step, d drop, migration *st
 	if err := j.target.eachUnseenRow(e.Block, d.contract, d.table.StoredAs(), func(row Row) error { return check(row, false) }); err != nil {
 		return err
 	}
-	copies := j.copied[storedColumn{contract: d.contract, table: d.table.StoredAs()}]
+	copies := j.copiesIn(d.contract, d.table)
 	for _, key := range slices.Sorted(maps.Keys(copies)) {
 		if err := check(copies[key].withLayout(d.table), true); err != nil {
 			return err
@@ -229,7 +229,7 @@ func unseenCells(row Row) []int {
 
 // A carrier has what the replays of one statement may have copied from the target's rows to another place.
 type carrier struct {
-	rows         []Row           // see effect.differing; index moves them into the following sets
+	rows         [][]Row         // effect.differing of each replay; index moves them into the following sets
 	keys, values map[string]bool // their primary keys and their new cells
 	inserted     map[string]bool // the state keys of the rows that its last replay has inserted
 }
@@ -247,18 +247,27 @@ func (j *judge) addCarrier(name carrierName, rows []Row) {
 		j.carriers[name] = &carrier{}
 	}
 	c := j.carriers[name]
-	c.rows, c.inserted = append(c.rows, rows...), map[string]bool{}
+	c.rows, c.inserted = append(c.rows, rows), map[string]bool{}
+	j.newCopies = append(j.newCopies, rows)
 
 	for _, row := range rows {
 		if row.Ours == nil {
 			c.inserted[string(row.Key)] = true
 		}
+	}
+}
+
+// copiesIn returns the rows of a table into which carriers have written, by state key. Most merges never ask.
+func (j *judge) copiesIn(contract string, t *sqlcontract.Table) map[string]Row {
+	for _, row := range slices.Concat(j.newCopies...) {
 		table := storedColumn{contract: row.Contract, table: row.Table.StoredAs()}
 		if j.copied[table] == nil {
 			j.copied[table] = map[string]Row{}
 		}
 		j.copied[table][string(row.Key)] = copiedCells(row, j.copied[table][string(row.Key)])
 	}
+	j.newCopies = nil
+	return j.copied[storedColumn{contract: contract, table: t.StoredAs()}]
 }
 
 // copiedCells returns the row that a carrier has written, as a change from Base to Ours in the cells that are not as on the source. earlier is
@@ -346,7 +355,7 @@ func (c *carrier) index() {
 	if c.keys == nil {
 		c.keys, c.values = map[string]bool{}, map[string]bool{}
 	}
-	for _, row := range c.rows {
+	for _, row := range slices.Concat(c.rows...) {
 		if row.Merged != nil {
 			c.keys[primaryKeyText(row.Key)] = true
 		}
