@@ -261,7 +261,7 @@ func (r *Ledger) overwritten(rows map[string]*overwriting, tables bothSides) ([]
 		if err != nil {
 			return nil, err
 		}
-		if existedBefore := len(row.Old) > 0; len(values) == 0 && existedBefore {
+		if len(values) == 0 {
 			if values, err = r.overwrittenBy(row.loss, row, row.tablesOfLoss); err != nil {
 				return nil, err
 			}

@@ -143,7 +143,7 @@ func (j *judge) isReusedNumber(e *step, key []byte) (bool, error) {
 	if replaces, err := j.target.replacesRow(e, key); err != nil || replaces {
 		return replaces, err
 	}
-	return j.target.keepsOwnRow(e.Block, key)
+	return j.meansOtherRow(e, key)
 }
 
 // mergeDeletion merges the deletion of a row that is different on the target. A conversion of all rows is no reason to keep it.

@@ -110,7 +110,7 @@ func (c *statementJudge) compareRow(r rowStates) error {
 	return nil
 }
 
-// noteStranger notes a row that the statement reaches only because it has the number of a deleted row, or of one that a choice has rejected.
+// noteStranger notes a row that the statement reaches only because it has the number of a deleted row, or of one that has never arrived.
 func (c *statementJudge) noteStranger(r rowStates) error {
 	if c.stranger != nil || r.c == nil || !r.replayed || sameRow(r.a, r.c) || c.text.Sweeps() {
 		return nil
@@ -122,7 +122,7 @@ func (c *statementJudge) noteStranger(r rowStates) error {
 
 	var isOther bool
 	if r.onSource {
-		isOther, err = c.target.keepsOwnRow(c.step.Block, r.key)
+		isOther, err = c.meansOtherRow(c.step, r.key)
 	} else {
 		isOther, err = c.target.wasReused(c.step, r.key)
 	}

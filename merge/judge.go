@@ -181,7 +181,7 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 	case repeats && x.changesRows():
 		j.addRepeated(e)
 	case x.stranger != nil:
-		j.add(e, Finding{Kind: Misplaced, Text: "would change a new row that has the key of a deleted one", Rows: x.stranger})
+		j.add(e, Finding{Kind: Misplaced, Text: "would change another row that has the same key", Rows: x.stranger})
 	case len(x.troubled) > 0:
 		f := x.finding()
 		f.listed = e.class == adHoc
@@ -327,7 +327,7 @@ func (j *judge) conclude(s *sqlcontract.Session, outcomes []Outcome) (minded, li
 	if err := j.judgeLabels(s, outcomes); err != nil {
 		return nil, nil, err
 	}
-	if isPick := j.terms.Source.IsZero() && !j.terms.Restart; isPick {
+	if j.terms.isPick() {
 		if err := j.judgeSelection(); err != nil {
 			return nil, nil, err
 		}

@@ -29,6 +29,9 @@ type Terms struct {
 	FirstRelease bool // the caller expects the verdicts of release 1.0, and no stop before them
 }
 
+// isPick tells whether somebody has selected the transactions, so that earlier ones may be missing.
+func (t Terms) isPick() bool { return t.Source.IsZero() && !t.Restart }
+
 // A Way is a method to bring the work of the source.
 type Way int
 

@@ -85,6 +85,9 @@ func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restat
 		if findings, err = p.arriveAtSource(r); err != nil {
 			return Script{}, err
 		}
+		if len(findings) > 0 && len(listed) > 0 { // these losses are the cause, and a choice about each is the way out
+			findings, listed = listed, nil
+		}
 	}
 	script := r.script
 	if script.Findings, script.Listed = findings, listed; len(findings) > 0 {

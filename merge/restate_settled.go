@@ -174,6 +174,19 @@ func (w *ownWork) isSettled(row Row, c Conflict) (bool, error) {
 	return equalCell(seen[c.Column], present[c.Column]), nil
 }
 
+// revokesDeletion tells whether a conflict is about the deletion of a row that a choice on the source has brought back.
+func (w *ownWork) revokesDeletion(row Row, c Conflict) (bool, error) {
+	if c.Kind != KindRow || row.Theirs != nil || row.Ours == nil {
+		return false, nil
+	}
+	settled, err := w.settledOnSource()
+	if _, ok := settled[string(row.Key)]; !ok {
+		return false, err
+	}
+	chosen, err := w.rowOnSource(row)
+	return chosen != nil, ignoreUnreadable(err)
+}
+
 // seenAndPresent returns a row of the target as the source last saw it and as the head has it, in the columns of row.Table.
 func (w *ownWork) seenAndPresent(row Row) (seen, present []any, err error) {
 	base, head, err := w.states(w.source)
@@ -227,6 +240,13 @@ func (w *ownWork) followsChoices() (bool, error) {
 func (j *judge) withoutSettled(row Row) (Row, error) {
 	var open []Conflict
 	for _, c := range row.Conflicts {
+		isRevoked, err := j.target.revokesDeletion(row, c)
+		if err != nil {
+			return row, err
+		}
+		if isRevoked {
+			continue
+		}
 		settled, err := j.target.isSettled(row, c)
 		if err != nil {
 			return row, err

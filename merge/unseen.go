@@ -125,16 +125,29 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 	return false, nil
 }
 
-// keepsOwnRow tells whether the row that the author of a block knew under a key has never arrived, because somebody has chosen the target's
-// row in an earlier merge.
-func (w *ownWork) keepsOwnRow(block objectstore.Hash, key []byte) (bool, error) {
-	if hasChosen, err := w.hasChosen(); err != nil || !hasChosen {
+// meansOtherRow tells whether the row that the author of a step knew under a key has never arrived: a cherry-pick leaves its insertion
+// behind, or somebody has chosen the target's row in an earlier merge.
+func (j *judge) meansOtherRow(e *step, key []byte) (bool, error) {
+	hasChosen, err := j.target.hasChosen()
+	if err != nil || !hasChosen && !j.terms.isPick() {
 		return false, err
 	}
-	insert, err := w.lastWrite(block, key, func(write rowWrite) bool { return len(write.Old) == 0 })
+	insert, err := j.target.lastWrite(e.Block, key, func(write rowWrite) bool { return len(write.Old) == 0 })
 	if insert == nil {
 		return false, err
 	}
+	_, restates := insert.header.Restates()
+	isLeftBehind := j.terms.isPick() && j.steps[insert.id] == nil && insert.header.Kind == sqlcontract.KindCall && !restates
+	if isLeftBehind {
+		if has, err := j.hasRun(insert.id); err != nil || !has {
+			return !has, err
+		}
+	}
+	return j.target.hasRejected(*insert, key)
+}
+
+// hasRejected tells whether somebody has chosen the target's row instead of the one that a transaction inserts.
+func (w *ownWork) hasRejected(insert rowWrite, key []byte) (bool, error) {
 	verdicts, err := w.past.restatements(insert.id, objectstore.Hash{})
 	if err != nil || !slices.ContainsFunc(verdicts, func(r restatement) bool { return r.text == restatedWithChoicesText }) {
 		return false, err

@@ -69,7 +69,7 @@ func (e *exchange) isExcused(d difference, k knowledge, s sheet) bool {
 	if e.isBlurred(d.slot) || e.isChosen(d.slot) || e.revisesChoice(d, k) || e.followsLeftOut(d, k) {
 		return true
 	}
-	if isConverted(d, k, s) || e.isDroppedKnowingly(d, k, s) || e.isDeletedAsSeen(d, k) {
+	if isConverted(d, k, s) || e.isDroppedKnowingly(d, k, s) || isCopyOfDropped(d, k) || e.isDeletedAsSeen(d, k) {
 		return true
 	}
 	return e.isListed(d, k, s) || e.isVerdictOfCall(d, k, s)
@@ -94,6 +94,15 @@ func (e *exchange) isDroppedKnowingly(d difference, k knowledge, s sheet) bool {
 	}
 	return slices.ContainsFunc(k.list(), func(u *unit) bool {
 		return u.saw[d.missing.writer] && slices.Contains(u.clears, slot{column: d.column})
+	})
+}
+
+// isCopyOfDropped reports whether a cell has the value that one side has copied, although the other side has replaced it and dropped the column.
+func isCopyOfDropped(d difference, k knowledge) bool {
+	all := k.list()
+	return d.aspect == holds && slices.ContainsFunc(all, func(u *unit) bool {
+		knewCell := slices.ContainsFunc(u.removes, func(f *fact) bool { return f.slot == d.slot && (d.missing == nil || f == d.missing) })
+		return knewCell && slices.ContainsFunc(all, u.missesCopyBy)
 	})
 }
 

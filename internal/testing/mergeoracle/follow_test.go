@@ -13,7 +13,7 @@ func (e *exchange) follow(k knowledge, s sheet) {
 	for _, d := range differences(k, s) {
 		// A choice in a cherry-pick holds only on its target, because a later merge does not know that the two branches have met.
 		// So does a choice about a unit, because the other side keeps the unit.
-		isLocal := e.step.command == pickCommand || d.row != nil && len(e.decisions.leftOut)+len(e.decisions.accepted) > 0
+		isLocal := e.step.command == pickCommand || len(e.decisions.leftOut)+len(e.decisions.accepted) > 0
 		if isLocal || !e.isChosen(d.slot) && d.row != nil {
 			e.blur(d, s)
 		}
