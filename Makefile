@@ -7,7 +7,7 @@ build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
 
 # npm works on a copy in .frontend, where Go's tools do not look. There the scripts' imports from ../lib find typed sources.
-WEBUI = internal/server/webui
+WEBUI = internal/server/web/webui
 .frontend/node_modules: $(WEBUI)/frontend/package.json $(WEBUI)/frontend/package-lock.json
 	mkdir -p .frontend && cp $^ .frontend && cd .frontend && npm ci --ignore-scripts --no-audit --no-fund
 
@@ -34,7 +34,7 @@ test: ## all tests
 # Compiling repo takes longer than these tests, and is faster without inlining.
 RACE = CGO_ENABLED=1 go test -vet=off -race -gcflags='./repo/...=-l -dwarf=false'
 race: ## the tests of what runs at once, with the race detector
-	$(RACE) -skip TestModules ./internal/server/gossip ./internal/server/hook
+	$(RACE) -skip TestModules ./internal/server/peers/gossip ./internal/server/hook
 	$(RACE) -short ./objectstore
 	$(RACE) -short -run 'Batch|ReadersWhileEditing' ./internal/base/sign ./internal/base/prolly
 	$(RACE) -short -run 'TheSameStock|TestSubmit|TestObserve|ManyAtOnce|CallersShare|WatchWaits' ./repo
@@ -55,16 +55,16 @@ limits: ## the stories that reach a large limit or a long timeout
 # It needs the npm package standardwebhooks, 1.4 or later, in NODE_PATH.
 judges: engines languages evm ## PostgreSQL's tools, rclone, litmus, LibreOffice and Firefox read and write a ledger, OpenLDAP lets people in, nginx proxies, Varnish caches and Mosquitto carries messages; says which program is missing
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestBehindNginx|TestDocs/use-the-http-api' -v ./internal/cli
-	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/server/pgwire ./internal/server/sso ./internal/server/stdwebhook ./internal/server/webdav ./internal/tool/importer
+	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/server/postgres/pgwire ./internal/server/auth/sso ./internal/server/hook/stdwebhook ./internal/server/web/webdav ./internal/tool/importer
 
 # It needs Debian's python3-django, python3-psycopg2 and alembic, Gitea, and the npm packages knex and pg in NODE_PATH.
 applications: ## unmodified applications run on working copies, the Go driver and the SQL port; says which program is missing
-	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run TestApplication -v ./internal/cli/copycmd ./internal/server/pgwire ./internal/server/pgcatalog
+	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run TestApplication -v ./internal/cli/copycmd ./internal/server/postgres/pgwire ./internal/server/postgres/pgcatalog
 	go -C examples/orm test -count=1 ./...
 
 regression: ## the tests of others, on the SQL port and on PostgreSQL 15: make regression POSTGRESQL_TESTS=src/test/regress/sql DJANGO_SOURCE=DIR
 	@[ -n '$(POSTGRESQL_TESTS)$(DJANGO_SOURCE)' ] || { echo 'Name POSTGRESQL_TESTS, DJANGO_SOURCE or both.'; exit 1; }
-	AERGO_REQUIRE_JUDGES=1 POSTGRESQL_TESTS=$(abspath $(POSTGRESQL_TESTS)) DJANGO_SOURCE=$(abspath $(DJANGO_SOURCE)) go test -count=1 -run 'TestRegressionFiles|TestDjangosOwnTests' -v ./internal/server/pgwire
+	AERGO_REQUIRE_JUDGES=1 POSTGRESQL_TESTS=$(abspath $(POSTGRESQL_TESTS)) DJANGO_SOURCE=$(abspath $(DJANGO_SOURCE)) go test -count=1 -run 'TestRegressionFiles|TestDjangosOwnTests' -v ./internal/server/postgres/pgwire
 
 languages: starlark modules ## the pages on functions, with Go, npm, clang and rustc; the whole WebAssembly test suite
 	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestDocs/write-functions' -v ./internal/cli
@@ -101,7 +101,7 @@ evm: ## installs the EVM module, and runs OpenZeppelin's tokens, hostile contrac
 ENGINES ?= versitygw weed radosgw
 engines: ## ledgers on other S3 engines, behind a proxy that spoils requests
 	for e in $(ENGINES); do \
-	  AERGO_ENGINE=$$e go test -count=1 -p 1 -timeout 1h -run '(S3|NoVersionIsLeft|TestRemote|ShareAStore)$$/s3' ./objectstore/... ./repo ./internal/server/tenant || exit 1; \
+	  AERGO_ENGINE=$$e go test -count=1 -p 1 -timeout 1h -run '(S3|NoVersionIsLeft|TestRemote|ShareAStore)$$/s3' ./objectstore/... ./repo ./internal/server/host/tenant || exit 1; \
 	done
 
 # See docs/reference/compatibility.md. The package is found by a file of its own, so it may move.
@@ -196,23 +196,23 @@ TORTURE = Torture|Killed|Kills|Power|Crash|Damage|Disk|MakeRoom|Clock|TimesThatJ
 torture: ## kills, power cuts, bad disks, bit rot, wrong clocks, limits and partitions, for SOAK each; all output is in bin/torture.log
 	@mkdir -p bin
 	AERGO_SOAK=$(SOAK) go test -count=1 -p 1 -timeout 0 -v -run '$(TORTURE)' ./keys ./objectstore ./files ./dd ./sync ./repo \
-	  ./internal/bft/simplex ./internal/server/gossip ./internal/server/hook ./internal/server/httpapi ./internal/server/gitbridge ./internal/cli 2>&1 | tee bin/torture.log | grep --line-buffered -E '^(--- |ok|FAIL|panic)|counted:'
+	  ./internal/bft/simplex ./internal/server/peers/gossip ./internal/server/hook ./internal/server/web/httpapi ./internal/server/web/gitbridge ./internal/cli 2>&1 | tee bin/torture.log | grep --line-buffered -E '^(--- |ok|FAIL|panic)|counted:'
 	@! grep -q '^FAIL' bin/torture.log
 
 sabotage: ## breaks each promise of that page on purpose, and wants its tests to fail
 	AERGO_SABOTAGE=1 go test -count=1 -timeout 0 -v -run TestSabotage ./internal/testing/archtest
 
 services: ## 20 hooks on two hosts that fail, for SOAK (1h has the end of summer time); ten nodes with 1,000 ledgers
-	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'TestHookOnTwoHosts|TestHorde' -v ./internal/cli ./internal/server/horde
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'TestHookOnTwoHosts|TestHorde' -v ./internal/cli ./internal/server/host/horde
 
 corpus: ## every record of SQLite's own test corpus: some minutes; SLT_DIR=… for another
 	AERGO_SOAK=1s go test -count=1 -timeout 6h -run 'SQLLogic' -v ./sqlcontract
 
 EXPRESSIONS ?= 100000
 expressions: ## PostgreSQL 15 judges EXPRESSIONS random expressions over the types of dialect 2
-	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_EXPRESSIONS=$(EXPRESSIONS) go test -count=1 -timeout 1h -run 'SameAsPostgreSQL|GeneratedStatements' -v ./internal/engine/sqlvalue ./internal/engine/pgvalue ./sqlcontract ./internal/server/pgwire
+	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_EXPRESSIONS=$(EXPRESSIONS) go test -count=1 -timeout 1h -run 'SameAsPostgreSQL|GeneratedStatements' -v ./internal/engine/sqlvalue ./internal/engine/pgvalue ./sqlcontract ./internal/server/postgres/pgwire
 
-CROSS = -count=1 -run 'Vectors|Golden' ./internal/base/wire ./internal/base/prolly ./internal/base/sign ./internal/engine/wasm ./internal/engine/function ./internal/engine/sqlvalue ./dd ./sqlcontract ./repo ./internal/testing/corpus ./internal/server/gitbridge ./internal/tool/bridge
+CROSS = -count=1 -run 'Vectors|Golden' ./internal/base/wire ./internal/base/prolly ./internal/base/sign ./internal/engine/wasm ./internal/engine/function ./internal/engine/sqlvalue ./dd ./sqlcontract ./repo ./internal/testing/corpus ./internal/server/web/gitbridge ./internal/tool/bridge
 cross: ## golden vectors on other processors, a big-endian one too; needs qemu-user, takes some minutes
 	GOOS=linux GOARCH=s390x go test -exec qemu-s390x $(CROSS)
 	GOOS=linux GOARCH=arm64 go test -exec qemu-aarch64 $(CROSS)

@@ -22,7 +22,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
-	"github.com/aergo-git/aergo-git/internal/server/httpapi"
+	"github.com/aergo-git/aergo-git/internal/server/web/httpapi"
 	"github.com/aergo-git/aergo-git/repo"
 )
 

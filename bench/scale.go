@@ -22,7 +22,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/server/tenant"
+	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/internal/tool/sim"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 	"github.com/aergo-git/aergo-git/keys"
@@ -115,7 +115,7 @@ func costs(b *bench) {
 	c["pause"] = sim.Cost{sim.Writes: c["pause"][sim.Writes]} // one push is too little to measure CPU time
 	t.Yard = f.yard()
 
-	test := exec.Command("go", "test", "-vet=off", "-count=1", "-v", "-run", "TestManyMachines", "./internal/server/gossip")
+	test := exec.Command("go", "test", "-vet=off", "-count=1", "-v", "-run", "TestManyMachines", "./internal/server/peers/gossip")
 	test.Env = append(os.Environ(), "AERGO_SOAK=1s")
 	for line := range strings.Lines(string(must(test.Output()))) {
 		var g sim.Gossip

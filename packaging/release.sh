@@ -88,8 +88,8 @@ pack() (
 
 # program builds the command for GOOS and GOARCH.
 program() {
-  local name=aergo-git_${VERSION}_${GOOS}_$GOARCH cli scripts=internal/server/webui/static/libraries.js
-  local bundled=(internal/server/webui/static/lib/*.LICENSE.txt)
+  local name=aergo-git_${VERSION}_${GOOS}_$GOARCH cli scripts=internal/server/web/webui/static/libraries.js
+  local bundled=(internal/server/web/webui/static/lib/*.LICENSE.txt)
   local to=$work/$name file=aergo kind=tar.gz
   [ "$GOOS" != windows ] || file=aergo.exe kind=zip
   cli=$(go list ./internal/cli)

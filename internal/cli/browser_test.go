@@ -17,7 +17,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
-	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
@@ -243,7 +243,7 @@ func TestBrowser(t *testing.T) {
 	proof := filepath.Join(t.TempDir(), "tea.proof")
 	aergo("proof", "row", "shop.item", "tea", "-o", proof)
 	owner.does("the owner checks a proof", chromedp.Navigate(host+"/shop/trust"), chooses("input[name=proof]", proof), clicks("form[method=post] button"), sees(".good", "The proof is good"))
-	picture, err := filepath.Abs("../server/webui/static/icon.svg")
+	picture, err := filepath.Abs("../server/web/webui/static/icon.svg")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,8 +2,8 @@ package cli
 
 import (
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/server/human"
-	"github.com/aergo-git/aergo-git/internal/server/pgschema"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgschema"
 	"github.com/aergo-git/aergo-git/repo"
 )
 

@@ -2,7 +2,7 @@ package cli
 
 import (
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
-	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 

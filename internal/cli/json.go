@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
 // emit prints the one JSON document of a command.

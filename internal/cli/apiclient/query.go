@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"github.com/aergo-git/aergo-git/internal/server/httpapi"
-	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/web/httpapi"
 )
 
 // Query returns all rows of a query at a revision. The empty revision is the head of main.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
-	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
 // A mark stands for a value that cannot be shown as it is. Both formats set it apart from a text with the same letters.

@@ -10,7 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
-	"github.com/aergo-git/aergo-git/internal/server/hosting"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 )
 
 // InviteCommand returns aergo invite.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 

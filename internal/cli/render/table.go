@@ -7,14 +7,14 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
-	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 
 	"github.com/mattn/go-runewidth"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
-	"github.com/aergo-git/aergo-git/internal/server/human"
-	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/server/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 )
 
 // Commands returns the commands of aergo request that only merge requests have. open returns the Env of the current ledger.

@@ -11,7 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
-// The table of statements that PostgreSQL judges is in internal/server/pgwire/testdata/types.txt.
+// The table of statements that PostgreSQL judges is in internal/server/postgres/pgwire/testdata/types.txt.
 
 const (
 	table = "CREATE TABLE t (i INTEGER PRIMARY KEY, g INTEGER AS (i + 1), s TEXT, b BLOB)"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
-	"github.com/aergo-git/aergo-git/internal/server/preview"
+	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
 )
 
 // watchDisk ends the server with errStuck when the ledger has to be opened again.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/activity"
-	"github.com/aergo-git/aergo-git/internal/server/tlscert"
+	"github.com/aergo-git/aergo-git/internal/server/auth/tlscert"
 	"github.com/aergo-git/aergo-git/keys"
 )
 

@@ -9,8 +9,8 @@ import (
 	gosync "sync"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/server/gossip"
-	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/peers/gossip"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
 )

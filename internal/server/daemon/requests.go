@@ -9,9 +9,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
-	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
-	"github.com/aergo-git/aergo-git/internal/server/hosting"
-	"github.com/aergo-git/aergo-git/internal/server/webdav"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
+	"github.com/aergo-git/aergo-git/internal/server/web/gitbridge"
+	"github.com/aergo-git/aergo-git/internal/server/web/webdav"
 )
 
 // instrumented makes each request a session that can be listed and cancelled. It logs and counts the request.

@@ -9,11 +9,11 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 
-	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
-	"github.com/aergo-git/aergo-git/internal/server/httpapi"
-	"github.com/aergo-git/aergo-git/internal/server/jsonview"
-	"github.com/aergo-git/aergo-git/internal/server/webdav"
-	"github.com/aergo-git/aergo-git/internal/server/webui"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/web/gitbridge"
+	"github.com/aergo-git/aergo-git/internal/server/web/httpapi"
+	"github.com/aergo-git/aergo-git/internal/server/web/webdav"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"

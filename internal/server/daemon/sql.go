@@ -6,9 +6,9 @@ import (
 	"net"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/server/pgwire"
-	"github.com/aergo-git/aergo-git/internal/server/tlscert"
-	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/internal/server/auth/tlscert"
+	"github.com/aergo-git/aergo-git/internal/server/auth/token"
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgwire"
 	"github.com/aergo-git/aergo-git/repo"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
-	"github.com/aergo-git/aergo-git/internal/server/sharedtoken"
+	"github.com/aergo-git/aergo-git/internal/server/auth/sharedtoken"
 	"github.com/aergo-git/aergo-git/repo"
 )
 

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/aergo-git/aergo-git/internal/server/hookchain"
+	"github.com/aergo-git/aergo-git/internal/server/hook/hookchain"
 )
 
 // errStopped marks a message that would take a chain of hooks past its limits.

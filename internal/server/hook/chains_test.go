@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/server/hookchain"
+	"github.com/aergo-git/aergo-git/internal/server/hook/hookchain"
 )
 
 // echo is a ledger that receives its own webhooks, and emits some events for each.

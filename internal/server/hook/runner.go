@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/health"
-	"github.com/aergo-git/aergo-git/internal/server/hookchain"
+	"github.com/aergo-git/aergo-git/internal/server/hook/hookchain"
 )
 
 // Message is what a hook gets.

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/server/hookchain"
-	"github.com/aergo-git/aergo-git/internal/server/stdwebhook"
+	"github.com/aergo-git/aergo-git/internal/server/hook/hookchain"
+	"github.com/aergo-git/aergo-git/internal/server/hook/stdwebhook"
 )
 
 // post sends one message to a URL. Any answer but 2xx is an error, also a redirection.

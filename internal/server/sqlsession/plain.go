@@ -8,7 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
-	"github.com/aergo-git/aergo-git/internal/server/plainsql"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession/plainsql"
 	"github.com/aergo-git/aergo-git/repo"
 )
 

@@ -34,7 +34,7 @@ const (
 var sabotages = []sabotage{
 	{"a batch is acknowledged without a sync", "objectstore/batch.go", commitsBatch, "if BROKEN { how = pebble.NoSync }\nSAME", []notice{
 		{"the process is killed", "repo.TestTortureKills", lostWrites},
-		{"the process is killed", "internal/server/httpapi.TestKilled", lostWrites},
+		{"the process is killed", "internal/server/web/httpapi.TestKilled", lostWrites},
 		{"the power fails", "repo.TestTorturePowerCuts", lostWrites + "|acknowledged is lost"},
 		{"the power fails", "objectstore.TestPowerCuts", lostWrites + `|batch \d+ of \d+: .*not found`}}},
 	{"a head moves before its block is stored", "objectstore/batch.go", commitsBatch,
@@ -66,9 +66,9 @@ var sabotages = []sabotage{
 		{"the disk is full", "files.TestDiskErrors", `file \w+ of \d+ bytes: `}}},
 	{"a full disk is an error without a code", "internal/cli/errors.go", namesError, "SAME\nif BROKEN && fault.DiskFull(err) { return errors.New(err.Error()) }", []notice{
 		{"the disk is full", allPlagues, "full disk at change .* no clear answer"}}},
-	{"a full disk under Git is an error without a code", "internal/server/gitbridge/object.go", "objectstore.OpenCache(dir, &o)",
+	{"a full disk under Git is an error without a code", "internal/server/web/gitbridge/object.go", "objectstore.OpenCache(dir, &o)",
 		"SAME\nif BROKEN && err != nil { return nil, err }", []notice{
-			{"the disk is full", "internal/server/gitbridge.TestFullDisk", `full after \d+ writes, used \w+: .*no space left`}}},
+			{"the disk is full", "internal/server/web/gitbridge.TestFullDisk", `full after \d+ writes, used \w+: .*no space left`}}},
 	{"a store drops its log to make room", "objectstore/db.go", "case err := <-health.failing:",
 		"SAME\nif names, _ := disk.List(dir); BROKEN { for _, n := range names { if isLog(n) { disk.FS.Remove(disk.PathJoin(dir, n)) } } }", []notice{
 			{"the disk is full", "objectstore.TestOpenOnAFullDisk", "not found|" + lostWrites}}},
@@ -103,8 +103,8 @@ var sabotages = []sabotage{
 	{"a copy does not connect again", "sync/follow.go", "worked, err := l.connected(ctx)", "SAME\nif BROKEN && worked { return }", []notice{
 		{"the network splits and heals", "sync.TestCopiesSettle", "copies are not alike"},
 		{"the network splits and heals", "internal/cli.TestChaos/ledger0@5s", `after \w+: m\d.* (has another head|waits)`}}},
-	{"nobody looks for a machine that has gone", "internal/server/gossip/list.go", "begin(p.address, false)", "if !BROKEN { SAME }", []notice{
-		{"the network splits and heals", "internal/server/gossip.TestPartitionHeals", `sees "\d", not "\d \d \d"`}}},
+	{"nobody looks for a machine that has gone", "internal/server/peers/gossip/list.go", "begin(p.address, false)", "if !BROKEN { SAME }", []notice{
+		{"the network splits and heals", "internal/server/peers/gossip.TestPartitionHeals", `sees "\d", not "\d \d \d"`}}},
 	{"half of the producers are a quorum", "internal/bft/simplex/messages.go", "return (all+faulty)/2 + 1", "if BROKEN { return (all + faulty) / 2 }\nSAME", []notice{
 		{"the network splits between", "internal/bft/simplex.TestWorlds@1s", "FORK"},
 		{"the network splits between", "internal/bft/directory.TestWorlds", "FORK|no quorum has finalized"},

@@ -7,7 +7,7 @@ import (
 	"encoding/json"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
 // csv writes the values raw, for programs: a text that begins like a formula is not escaped.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/aergo-git/aergo-git/internal/server/horde"
+	"github.com/aergo-git/aergo-git/internal/server/host/horde"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 

@@ -19,9 +19,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
-	"github.com/aergo-git/aergo-git/internal/server/jsonview"
-	"github.com/aergo-git/aergo-git/internal/server/webui/edit"
-	"github.com/aergo-git/aergo-git/internal/server/webui/signing"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
 )
 
 const prefix = "/-/import/"

@@ -1,0 +1,125 @@
+package mergerequest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// Review is what the merge of an open request would do now.
+type Review struct {
+	Preview repo.MergeResult
+	Problem error  // why there is no preview, or nil
+	Message string // for the merge; empty on engine 1, where its request cannot have one
+
+	Approved []objectstore.Account
+	Void     []objectstore.Account // have approved an earlier block, or other rows
+	Needed   int                   // approvals that the target's protection demands
+}
+
+// Review computes the merge of a request, and sorts its approvals.
+func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
+	if q.Into == "" || q.Source == "" {
+		v.Problem = fault.New(fault.NoSuchBranch, "", "its target was deleted, or you cannot read it")
+		return v, nil
+	}
+	v.Preview, err = b.r.Merge(ctx, nil, q.Source, repo.MergeOptions{Into: q.Into, DryRun: true, NoFF: true, AsRequested: true, Careful: b.Careful})
+	if err != nil && (fault.Of(err) == nil || fault.Local(err)) {
+		return v, err
+	}
+	v.Problem = err
+	for _, e := range slices.Backward(q.Entries) {
+		switch {
+		case e.Kind != Approved || slices.Contains(v.Approved, e.Author) || slices.Contains(v.Void, e.Author):
+		case e.Source == q.Source && e.Effect == jsonview.ID(v.Preview.Effect) && !slices.Contains(v.Preview.Void, e.Author):
+			v.Approved = append(v.Approved, e.Author)
+		default:
+			v.Void = append(v.Void, e.Author)
+		}
+	}
+	state, err := b.l.DD().Head()
+	if err != nil {
+		return v, err
+	}
+	if engine, err := state.Engine(); err != nil {
+		return v, err
+	} else if engine >= 2 {
+		v.Message = fmt.Sprintf("Merge request %d: %s", q.Number, q.Title)
+	}
+	known, _, err := state.Branch(q.target)
+	if known.Protection != nil {
+		v.Needed = int(known.Protection.Approvals)
+	}
+	// Only the producer has the approvals themselves, so the preview of another replica lacks them.
+	v.Preview.Approved, v.Preview.Void, v.Preview.Missing = v.Approved, v.Void, max(0, v.Needed-len(v.Approved))
+	for i := range v.Preview.Proposals {
+		p := &v.Preview.Proposals[i]
+		for _, account := range v.Approved {
+			accepts, failed := b.accepts(v, *p, account)
+			if err = cmp.Or(err, failed); accepts {
+				p.AcceptedBy = account
+			}
+		}
+	}
+	return v, err
+}
+
+// NeedsRebase reports whether the edits must be restated on the source, because the target takes only blocks that somebody has approved.
+func (v Review) NeedsRebase() bool { return v.Needed > 0 && Restates(v.Preview) }
+
+// Restates reports whether the merge of a preview must sign edits anew, at once or after its conflicts are resolved.
+func Restates(preview repo.MergeResult) bool {
+	hasPlanConflicts := len(preview.Conflicts) > 0 && preview.Kind != branch.Consistent.String()
+	return hasPlanConflicts || slices.ContainsFunc(preview.Verdicts, func(v ledger.Verdict) bool { return v.Restated })
+}
+
+// accepts reports whether the approval of an account covers a proposal.
+func (b *Book) accepts(v Review, p repo.Proposal, account objectstore.Account) (bool, error) {
+	if account == p.Owner {
+		return true, nil
+	}
+	found, err1 := b.l.Find(p.Transaction)
+	target, err2 := b.l.History().Read(v.Preview.Target)
+	if err := cmp.Or(err1, err2); err != nil {
+		return false, err
+	}
+	return b.l.MayAccept(target.State, found.Header, account)
+}
+
+// MayMerge fails unless an account can merge a request now. It must approve the proposals while it does.
+func (b *Book) MayMerge(q Request, v Review, by objectstore.Account) error {
+	if err := cmp.Or(b.May(q, Merged, by), v.Problem); err != nil {
+		return err
+	}
+	rebase := fmt.Sprintf("Ask %s to run on %s: aergo rebase %s --careful, and to push it. Then have it approved.", b.l.Called(q.Author), q.From, q.Into)
+	if v.NeedsRebase() {
+		return fault.New(fault.ReplayDiffers, rebase,
+			"%s takes only approved blocks, and the edits of %s cannot be replayed there without a loss", q.Into, q.From)
+	}
+	ask := fmt.Sprintf("aergo request approve %d", q.Number)
+	others := slices.DeleteFunc(slices.Clone(v.Approved), func(a objectstore.Account) bool { return a == by })
+	if len(others) < v.Needed {
+		next := "Ask a colleague for: " + ask
+		if len(v.Preview.Conflicts) > 0 && v.Preview.ByCellBecause != "" { // an approval of the replay is not one of the choices
+			next = "It has conflicts, which the page of the request shows. Resolve them there. Or: " + rebase
+		}
+		return fault.New(fault.ApprovalsMissing, next, "a merge into %s needs %s besides yours, and has %d", q.Into, human.Plural(v.Needed, "approval"), len(others))
+	}
+	for _, p := range v.Preview.Proposals {
+		if accepts, err := b.accepts(v, p, by); err != nil {
+			return err
+		} else if !accepts && p.AcceptedBy == "" {
+			return fault.New(fault.ProposalNotAccepted, "Ask "+b.l.Called(p.Owner)+" for: "+ask, "%s is a proposal, which needs the approval of %s", p.Text, b.l.Called(p.Owner))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,162 @@
+package pgschema
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sqlc-dev/oliphant/ast"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
+)
+
+// Every index is a b-tree over its keys. A method, an operator class, INCLUDE and the place of NULLs change only plans.
+
+var indexMethods = []string{"hash", "gin", "brin"}
+
+// operatorClasses has the type that each class takes.
+var operatorClasses = map[string]*pgvalue.Type{
+	"text_pattern_ops": pgvalue.Text, "varchar_pattern_ops": pgvalue.Text, "bpchar_pattern_ops": pgvalue.Bpchar, "text_ops": pgvalue.Text, "varchar_ops": pgvalue.Text,
+	"jsonb_ops": pgvalue.JSONB, "jsonb_path_ops": pgvalue.JSONB, "int4_ops": pgvalue.Int4, "int8_ops": pgvalue.Int8, "uuid_ops": pgvalue.UUID,
+}
+
+// maxIndexKeys is PostgreSQL's limit.
+const maxIndexKeys = 32
+
+func (d *ddl) createIndex(n *ast.IndexStmt) {
+	t, method := d.table(n.Relation), unless(n.AccessMethod, "btree")
+	refuseIf(n.NullsNotDistinct, "NULLS NOT DISTINCT")
+	refuseIf(method != "" && (n.Unique || !slices.Contains(indexMethods, method)), "this index with the method "+method)
+	checkStorage(n.Options, n.TableSpace)
+	if len(n.IndexParams)+len(n.IndexIncludingParams) > maxIndexKeys {
+		panic(errorf("54011", "cannot use more than %d columns in an index", maxIndexKeys))
+	}
+	var keys, classes, naming []string
+	for i, item := range slices.Concat(n.IndexParams, n.IndexIncludingParams) {
+		e := item.GetIndexElem()
+		sql, typ := d.indexKey(t, e)
+		if i < len(n.IndexParams) {
+			checkKeyType(typ, n.Unique)
+			keys, classes = append(keys, sql), append(classes, operatorClass(e, typ, method))
+		}
+		base := cmp.Or(e.Name, pgsql.NameOf(e.Expr), "expr")
+		name := base
+		for n := 1; slices.Contains(naming, name); n++ {
+			name = fmt.Sprint(base, n)
+		}
+		naming = append(naming, name)
+	}
+	s := d.schema(t.Schema)
+	name := cmp.Or(n.Idxname, chooseName(t.Name, naming, "idx", s.hasRelation))
+	x := Index{Unique: n.Unique, declaration: s.declare(name)}
+	x.body = d.indexBody(t, keys, n.WhereClause)
+	x.notes[sqltext.MethodNote], x.notes[sqltext.ColumnsNote] = method, strings.TrimRight(strings.Join(classes, ","), ",")
+	if s.hasRelation(name) {
+		d.skip(n.IfNotExists, errorf("42P07", "relation %q already exists", name))
+		return
+	}
+	d.addIndex(t, x)
+}
+
+func (d *ddl) indexKey(t *Table, e *ast.IndexElem) (sql string, typ pgvalue.Sized) {
+	if e.Expr == nil {
+		sql, typ = columnSQL(t.column(e.Name)), t.column(e.Name).Type
+	} else {
+		x := d.immutable(e.Expr, "index expressions", t, nil)
+		sql, typ = x.SQL, x.Type
+	}
+	if checkCollation(e.Collation); e.Ordering == ast.SortByDir_SORTBY_DESC {
+		sql += " DESC"
+	}
+	return sql, typ
+}
+
+func operatorClass(e *ast.IndexElem, typ pgvalue.Sized, method string) string {
+	if e.Opclass == nil {
+		if method == "gin" && typ.Elem == nil && typ.Type != pgvalue.JSONB {
+			panic(errorf("42704", "data type %s has no default operator class for access method %q", typ.SQL, method))
+		}
+		return ""
+	}
+	_, class := pgsql.Qualified(e.Opclass)
+	takes := operatorClasses[class]
+	refuseIf(takes == nil || e.Opclassopts != nil, "the operator class "+class)
+	if takes != typ.Type && (takes != pgvalue.Text || typ.Type != pgvalue.Varchar) {
+		panic(errorf("42804", "operator class %q does not accept data type %s", class, typ.SQL))
+	}
+	return class
+}
+
+func (d *ddl) indexBody(t *Table, keys []string, where *ast.Node) string {
+	body := "ON " + quote(t.stored) + " (" + commas(keys) + ")"
+	if where != nil {
+		body += " WHERE " + d.immutable(where, "index predicates", t, condition()).SQL
+	}
+	return body
+}
+
+// create returns the statement that creates the index with a declaration.
+func (x Index) create(schema string, as declaration) string {
+	if x.Unique {
+		return "CREATE UNIQUE INDEX " + quote(schema) + "." + as.sql()
+	}
+	return "CREATE INDEX " + quote(schema) + "." + as.sql()
+}
+
+func (d *ddl) addIndex(t *Table, x Index) {
+	if d.alter(t.Schema, x.create(t.Schema, x.declaration)); x.Unique {
+		d.validate(t.notUnique(x.name()))
+	} else {
+		check(d.Validate())
+	}
+}
+
+func (d *ddl) removeIndex(t *Table, x Index) {
+	d.alter(t.Schema, "DROP INDEX "+qualified(t.Schema, x.stored))
+}
+
+func (x Index) hasExpressions() bool {
+	return x.Where != "" || slices.ContainsFunc(x.Keys, func(k IndexKey) bool { return k.Column == "" })
+}
+
+// retranslate runs a change of a column's type, and translates the checks and indexes that use the column again.
+func (d *ddl) retranslate(t *Table, column string, change func()) {
+	checks := slices.DeleteFunc(slices.Clone(t.Constraints), func(k Constraint) bool { return k.Kind != 'c' || !slices.Contains(k.Columns, column) })
+	indexes := slices.DeleteFunc(slices.Clone(t.Indexes), func(x Index) bool { return !x.hasExpressions() || !slices.Contains(x.columns, column) })
+	for _, k := range slices.Backward(checks) {
+		d.alterTable(t, k.drop())
+	}
+	for _, x := range indexes {
+		d.removeIndex(t, x)
+	}
+	change()
+	t = d.fresh(t)
+	for _, k := range checks {
+		again := d.newCheck(t, must(parseExpression(k.Check)))
+		k.body, k.notes = again.body, k.notes.With(sqltext.ZoneNote, again.notes[sqltext.ZoneNote])
+		d.alterTable(t, k.add())
+		d.validate(k.violation(t))
+	}
+	for _, x := range indexes {
+		x.body = d.indexBody(t, slicesx.Map(x.Keys, func(k IndexKey) string {
+			e := &ast.IndexElem{Name: k.Column, Expr: optionalExpression(k.Expression)}
+			if k.Descending {
+				e.Ordering = ast.SortByDir_SORTBY_DESC
+			}
+			sql, _ := d.indexKey(t, e)
+			return sql
+		}), optionalExpression(x.Where))
+		d.addIndex(t, x)
+	}
+}
+
+func optionalExpression(text string) *ast.Node {
+	if text == "" {
+		return nil
+	}
+	return must(parseExpression(text))
+}

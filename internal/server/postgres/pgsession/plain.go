@@ -1,0 +1,89 @@
+package pgsession
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A plain database has SQLite's rules, so a statement that names one has SQLite's meaning. It need not even have PostgreSQL's syntax.
+
+func (s *session) hasPlain() bool {
+	n, err := s.namespace() // the statement reports the error
+	return err == nil && slices.ContainsFunc(n.List, func(c *sqlcontract.Contract) bool { return c.Plain() != nil })
+}
+
+func (s *session) isPlain(schema string) bool {
+	n, err := s.namespace()
+	return err == nil && n.contract(schema) != nil && n.contract(schema).Plain() != nil
+}
+
+// inPlain reports whether a name stands for a table of a plain database, where case does not matter.
+func (s *session) inPlain(schema, name string) bool {
+	n, err := s.namespace()
+	if err != nil || schema != "" {
+		return s.isPlain(schema)
+	} else if r, _ := s.Relation("", name, ""); r != nil { // the statement reports the error
+		return s.isPlain(r.Schema)
+	}
+	return slices.ContainsFunc(slices.Concat(s.derived.path, s.beyondPath(n.List)), func(schema string) bool {
+		return s.isPlain(schema) && slices.ContainsFunc(n.contract(schema).Plain().Objects, func(o sqlite.SchemaRow) bool { return strings.EqualFold(o.Name, name) })
+	})
+}
+
+// withPlain hands the statements on plain databases to their dialect. list and syntax are the results of PostgreSQL's grammar for the script.
+func (s *session) withPlain(script string, list []pgclient.Statement, syntax error) (mixed []pgclient.Statement, err error) {
+	if syntax != nil {
+		if list, err = s.plain.Split(script); err != nil || !slices.ContainsFunc(list, s.namesPlain) {
+			return nil, syntax
+		}
+	}
+	for _, st := range list {
+		same := []pgclient.Statement{st}
+		if s.namesPlain(st) {
+			same, err = s.plain.Split(st.String())
+		} else if syntax != nil {
+			same, err = s.Split(st.String())
+		}
+		if err != nil {
+			return nil, err
+		}
+		mixed = append(mixed, same...)
+	}
+	return mixed, nil
+}
+
+// beforeTable has the words after which a statement names a table or another object of a schema.
+var beforeTable = slicesx.Set(strings.Fields("FROM JOIN INTO UPDATE TABLE INDEX VIEW TRIGGER EXISTS COPY"))
+
+func (s *session) namesPlain(st pgclient.Statement) bool {
+	words := aergosql.PlainText("statement", st.String())
+	if words.Tokens = aergosql.Split(words.Text); words.Has(0, "LOCK") {
+		return false
+	}
+	if outline, _ := sqltype.OutlineOf(words.Text, nil); len(outline.Tables) > 0 {
+		for _, t := range outline.Tables {
+			if s.inPlain(t.Schema, t.Name) {
+				return true
+			}
+		}
+		return false
+	}
+	creates := words.Has(0, "CREATE")
+	for i := 1; i < len(words.Tokens); i++ {
+		switch name, on := aergosql.NameOf(words.Val(i)), creates && words.Has(i-1, "ON"); {
+		case !on && !beforeTable[words.Upper(i-1)]:
+		case words.Op(i+1, "."):
+			return s.isPlain(name)
+		case on == creates && s.inPlain("", name):
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,141 @@
+package edit
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// choiceInput is what a person has chosen for one conflict.
+type choiceInput struct {
+	Path, Take string
+	Value      *string // nil: NULL
+}
+
+// readChoices returns the choices for a merge into a branch, and adds them to its summary. seen is the head of that branch which the page has
+// shown, or zero. A later block could have values that the person has not seen.
+func readChoices(s *gateway.Session, into string, seen objectstore.Hash, inputs []choiceInput, summary *signing.Summary) ([]request.Choice, error) {
+	target, err := s.View.Ledger().Branch(into)
+	if err != nil {
+		return nil, err
+	}
+	if len(inputs) > 0 && !seen.IsZero() && seen != target.Head {
+		return nil, errOutdated
+	}
+
+	choices := []request.Choice{} // not nil, so that a conflict leaves no open merge on the server
+	for _, in := range inputs {
+		choice, err := request.ParseChoice(s.View.Ledger(), into, in.Path, in.Take, in.Value)
+		if err != nil {
+			return nil, err
+		}
+		choices = append(choices, choice)
+		summary.Fields = append(summary.Fields, in.describe(choice))
+	}
+	return choices, nil
+}
+
+func (in choiceInput) describe(choice request.Choice) signing.Field {
+	if choice.Transaction != "" {
+		name := fmt.Sprintf("Transaction %.7s", choice.Transaction)
+		if choice.Take == merge.Ours {
+			return signing.Field{name, "is left out"}
+		}
+		return signing.Field{name, "is merged, and you accept the loss"}
+	}
+	text := map[string]string{"ours": "stays as it is", "theirs": "as on the merged branch", "set": "no value"}[in.Take]
+	if in.Take == "set" && in.Value != nil {
+		text = *in.Value
+	}
+	return signing.Field{in.Path, text}
+}
+
+// adoptRequest gives a merge the kind and the choices of the stored request whose rows a page has shown, and adds these choices to the summary.
+func adoptRequest(s *gateway.Session, id objectstore.Hash, what *repo.Merge, summary *signing.Summary) error {
+	stored, err := request.Stored(s.Repository.Ledger(), id)
+	if errors.Is(err, objectstore.ErrNotFound) { // the page has shown the merge for which nobody has asked yet
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	st, err := request.Look(s.View.Ledger(), stored)
+	if err != nil {
+		return err
+	}
+	asked := st.Merging()
+	if asked.Source.String() != what.Source || st.Branch != what.Into {
+		return errOutdated
+	}
+
+	what.Consistent, what.Automatic, what.Strict = asked.ByCell, !asked.ByCell, asked.Strict
+	for _, c := range st.Chosen {
+		choice := request.Choice{Contract: c.Contract, Table: c.Table, Key: slicesx.Map(c.Key, sqlvalue.CellText), Column: c.Column, Take: c.Take, Value: c.Value}
+		what.Choices = append(what.Choices, choice)
+
+		in := choiceInput{Path: choice.String(), Take: c.Take.String()}
+		if c.Value != nil {
+			in.Value = new(sqlvalue.CellText(c.Value))
+		}
+		summary.Fields = append(summary.Fields, in.describe(choice))
+	}
+	return nil
+}
+
+// furtherConflict is a conflict that only the choices for others have caused, so the page has not shown it yet.
+type furtherConflict struct {
+	Path    string      `json:"path"`
+	Text    string      `json:"text"`
+	Options [][2]string `json:"options"` // each a side and its label
+}
+
+// furtherConflictsError asks the page to add conflicts to its form.
+type furtherConflictsError struct {
+	error
+	conflicts []furtherConflict
+}
+
+func (e furtherConflictsError) Unwrap() error { return e.error }
+func (e furtherConflictsError) Details() any  { return e.conflicts }
+
+// A conflictList is the error of a request for a merge whose choices leave conflicts.
+type conflictList interface {
+	error
+	Conflicts() []repo.Conflict
+}
+
+// withFurtherConflicts adds the conflicts that remain to the error of a merge, if a choice can settle them.
+func (c comparison) withFurtherConflicts(err error) error {
+	remaining, ok := errors.AsType[conflictList](err)
+	if !ok {
+		return err
+	}
+
+	var list []furtherConflict
+	for _, conflict := range remaining.Conflicts() {
+		if !conflict.Resolvable() {
+			return err
+		}
+		options := [][2]string{{"ours", "As on " + c.Into}, {"theirs", "As on " + c.From}}
+		switch kind := merge.FindingKind(conflict.Kind); {
+		case len(conflict.Unit) == 0:
+		case kind == merge.Dropped || kind == merge.Stale:
+			options = [][2]string{{"ours", "Leave it out"}, {"theirs", "Merge it, and accept the loss"}}
+		default:
+			options = [][2]string{{"ours", "Leave it out"}}
+		}
+		list = append(list, furtherConflict{jsonview.ConflictPath(conflict), preview.ConflictLines([]repo.Conflict{conflict}), options})
+	}
+	return furtherConflictsError{fault.New(fault.OpenConflicts, "Choose for each conflict on this page, and try again.", "nothing was merged, because conflicts remain"), list}
+}

@@ -1,0 +1,161 @@
+package webui
+
+import (
+	"cmp"
+	"crypto"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// Log is a part of the history, the newest blocks first.
+type Log struct {
+	Branch string           `json:"branch,omitempty"` // only what this branch has
+	Blocks []jsonview.Entry `json:"blocks"`
+	Next   string           `json:"next,omitempty"` // value of the parameter from for the older blocks
+}
+
+func historyPage(v *visit) (page, error) {
+	l, err := v.log(v.r.PathValue("branch"), v.r.FormValue("from"), v.lines(logLines))
+	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, cmp.Or(err, v.checkComplete(len(l.Blocks) == csvLines && l.Next != ""))
+}
+
+// log reads up to lines blocks of a branch, or else of the chosen revision, or else of all branches. from has the ids of the blocks where it begins.
+func (v *visit) log(branch, from string, lines int) (l Log, err error) {
+	l = Log{Branch: branch, Blocks: []jsonview.Entry{}}
+	open := map[string]bool{} // blocks that follow
+	switch {
+	case from != "":
+		for _, id := range strings.Fields(from) {
+			open[id] = true
+		}
+	case branch != "":
+		b, err := v.Branch(branch)
+		if err != nil {
+			return l, err
+		}
+		open[b.Head.String()] = true
+	case v.At() != "":
+		id, err := v.Resolve(v.At())
+		if err != nil {
+			return l, err
+		}
+		open[id.String()] = true
+	default:
+		all, err := v.Branches()
+		if err != nil {
+			return l, err
+		}
+		for _, b := range all {
+			open[b.Head.String()] = !b.Deleted
+		}
+	}
+	next := func() string {
+		return strings.Join(slices.DeleteFunc(slices.Sorted(maps.Keys(open)), func(id string) bool { return !open[id] }), " ")
+	}
+	shown := map[string]bool{}
+	err = v.Log(v, next(), false, lines, func(e ledger.Entry) error {
+		b := jsonview.EntryOf(e)
+		l.Blocks, shown[b.Block] = append(l.Blocks, b), true
+		for _, p := range b.Parents {
+			open[p] = true
+		}
+		return nil
+	})
+	for id := range shown {
+		delete(open, id)
+	}
+	l.Next = next()
+	return l, err
+}
+
+// briefCall returns a call for a line of the log. Arguments that would fill the line, such as imported rows, are left out.
+func briefCall(call string) string {
+	fits := func(args string) bool { return len(args) <= 70 && !strings.Contains(args, "=[[") }
+	name, args, _ := strings.Cut(call, "(")
+	if strings.Contains(name, " ") || fits(args) {
+		return call
+	}
+	if first, _, _ := strings.Cut(args, ", "); fits(first) {
+		return name + "(" + first + ", …)"
+	}
+	return name + "(…)"
+}
+
+// blockRecord lets BlockPage embed a block without hiding its field Block.
+type blockRecord = jsonview.Block
+
+// BlockPage is the page of a block.
+type BlockPage struct {
+	blockRecord
+	MergedRows
+}
+
+// blockPage shows a block with all its calls.
+func blockPage(v *visit) (page, error) {
+	rev := v.r.PathValue("block")
+	b, err := v.Block(rev)
+	if err != nil {
+		return page{}, err
+	}
+	data := BlockPage{blockRecord: jsonview.BlockOf(b)}
+	p := page{name: "block", Title: "Block " + b.ID.Short(), Data: &data, list: data.Calls}
+	if p.forever = rev == data.Block; p.forever {
+		data.Refs = nil // refs can move, so they must not be cached
+	}
+	if data.Merge != nil {
+		p.list = data.Merge.Verdicts
+		over, err := v.OverwrittenIn(b.ID)
+		if fault.Is(err, fault.Shallow) || fault.Is(err, fault.Restricted) {
+			data.Merge.OverwrittenUnknown, p.forever = err.Error(), false
+		} else if err != nil {
+			return p, err
+		}
+		data.Merge.Overwritten = overwritten(over)
+		if data.MergedRows, err = v.mergedRows(b.Parents[0], b.ID); err != nil {
+			return p, err
+		}
+	}
+	return p, nil
+}
+
+// MergedRows are the first rows that a merge has changed.
+type MergedRows struct {
+	Changes []jsonview.Row `json:"changes,omitempty"`
+	More    bool           `json:"more,omitempty"` // it has changed more of them
+}
+
+// mergedRows compares the blocks before and after a merge, unless this replica lacks the rows of the first.
+func (v *visit) mergedRows(before, after objectstore.Hash) (rows MergedRows, err error) {
+	if shallow, err := v.History().Shallow(before); shallow || err != nil {
+		return rows, err
+	}
+	err = v.Diff(v, before.String(), after.String(), func(row ledger.RowDiff) error {
+		if len(rows.Changes) == rowLines || !v.hasRoomFor(row.Old, row.New) {
+			rows.More = true
+			return fault.ErrEnough
+		}
+		rows.Changes = append(rows.Changes, jsonview.Row(row))
+		return nil
+	})
+	return rows, fault.Enough(err)
+}
+
+func overwritten(rows []ledger.RowDiff) []jsonview.Overwritten {
+	return slicesx.Map(rows, func(row ledger.RowDiff) jsonview.Overwritten { return jsonview.Overwritten{Row: jsonview.Row(row)} })
+}
+
+// transactionPage shows a call with its answer and the rows that it changed.
+func transactionPage(v *visit) (page, error) {
+	t, err := v.Transaction(v.r.PathValue("transaction"))
+	data := jsonview.TransactionOf(t, nil)
+	p := page{name: "transaction", Title: "Transaction " + t.ID.Short(), Data: data, list: data.Changes}
+	p.proof = func(by crypto.Signer) ([]byte, error) { return v.repo.ProveTransaction(v, by, data.Transaction) }
+	return p, err
+}
