@@ -140,7 +140,7 @@ func (j *judge) isReusedNumber(e *step, key []byte) (bool, error) {
 	if reused, err := j.target.isReused(e.Block, key); err != nil || reused {
 		return reused, err
 	}
-	if replaces, err := j.target.replacesRow(e, key); err != nil || replaces {
+	if replaces, err := j.target.replacesRow(e.header, key); err != nil || replaces {
 		return replaces, err
 	}
 	return j.meansOtherRow(e, key)

@@ -172,28 +172,51 @@ func (j *judge) judgeDrop(s *sqlcontract.Session, e *step, d drop, migration *st
 	return nil
 }
 
-// emptiedByCell finds a cell that a merge by cell would empty because the source lacks its column, although the drop of that column is excluded.
+// emptiedByCell finds a cell that a merge by cell would empty because the source has dropped its column, although the target keeps that.
 func (j *judge) emptiedByCell(rows []Row) ([]Finding, error) {
-	if !slices.ContainsFunc(j.units, func(u *unit) bool { return u.missed != nil }) {
-		return nil, nil
-	}
+	dropped := map[*sqlcontract.Table][]int{}
 	for _, row := range rows {
-		if row.Ours == nil || row.Merged == nil {
-			continue
+		cells, known := dropped[row.Table]
+		if !known {
+			var err error
+			if cells, err = j.droppedOnSource(row); err != nil {
+				return nil, err
+			}
+			dropped[row.Table] = cells
 		}
-		there, err := j.target.tableOnSource(row)
-		if err != nil {
-			return nil, err
-		}
-		for i, at := range row.Table.Values {
-			column := row.Table.Columns[at]
-			if there != nil && cellOf(there, column) < 0 && !equalCell(row.Ours[i], row.Merged[i]) {
-				text := "the merge would empty cells of " + drop{row.Contract, row.Table, &column}.String() + ", whose drop is excluded"
-				return []Finding{{Kind: Dropped, Text: text, Rows: []Row{row}}}, nil
+
+		for _, i := range cells {
+			if row.Ours != nil && row.Merged != nil && !equalCell(row.Ours[i], row.Merged[i]) {
+				column := drop{row.Contract, row.Table, &row.Table.Columns[row.Table.Values[i]]}
+				return []Finding{{Kind: Dropped, Text: "the merge would empty cells of " + column.String() + ", whose drop is excluded", Rows: []Row{row}}}, nil
 			}
 		}
 	}
 	return nil, nil
+}
+
+// droppedOnSource returns the cells of a row whose columns the source has seen, and does not have.
+func (j *judge) droppedOnSource(row Row) ([]int, error) {
+	there, err := j.target.tableOnSource(row)
+	if there == nil {
+		return nil, err
+	}
+	seen, _, err := j.target.states(j.target.source)
+	if err != nil {
+		return nil, err
+	}
+	before, err := j.tableIn(seen.Root(), row.Contract, row.Table.StoredAs())
+	if before == nil {
+		return nil, err
+	}
+
+	var cells []int
+	for i, at := range row.Table.Values {
+		if column := row.Table.Columns[at]; cellOf(before, column) >= 0 && cellOf(there, column) < 0 {
+			cells = append(cells, i)
+		}
+	}
+	return cells, nil
 }
 
 // lossIn tells whether a drop loses an unseen value of a row of the target's head.

@@ -40,14 +40,14 @@ func (w *ownWork) settledOnSource() (settledRows, error) {
 	if err != nil {
 		return nil, err
 	}
-	settled, err := w.rowsOfExcluded(func(r sqlcontract.Receipt) bool { return Restated(r) && r.Said.Text == restatedWithChoicesText })
+	settled, edits, err := w.rowsOfExcluded(func(r sqlcontract.Receipt) bool { return Restated(r) && r.Said.Text == restatedWithChoicesText })
 	if err != nil {
 		return nil, err
 	}
-	if err := w.addRowsOfRestatements(settled); err != nil {
+	if err := w.addRowsOfRestatements(settled, edits); err != nil {
 		return nil, err
 	}
-	leftOut, err := w.rowsOfExcluded(isLeftOut)
+	leftOut, _, err := w.rowsOfExcluded(isLeftOut)
 	if err != nil {
 		return nil, err
 	}
@@ -61,15 +61,11 @@ func (w *ownWork) settledOnSource() (settledRows, error) {
 	return settled, w.followRebuilds(settled)
 }
 
-// addRowsOfRestatements adds the rows that the source has changed in place of the settled edits. A statement can have reached more rows
+// addRowsOfRestatements adds the rows that the source has changed in place of some edits. A statement can have reached more rows
 // there than on the target.
-func (w *ownWork) addRowsOfRestatements(settled settledRows) error {
-	if len(settled) == 0 {
+func (w *ownWork) addRowsOfRestatements(settled settledRows, edits map[objectstore.Hash]bool) error {
+	if len(edits) == 0 {
 		return nil
-	}
-	edits := map[objectstore.Hash]bool{}
-	for _, by := range settled {
-		edits[by.transaction] = true
 	}
 	onSource, err := Candidates(w.past.History, w.source, w.past.Target)
 	if err != nil {
@@ -126,10 +122,11 @@ func (w *ownWork) followRebuilds(settled settledRows) error {
 	return nil
 }
 
-// rowsOfExcluded returns the rows of the target's edits that merges on the source have excluded with one of some receipts.
-func (w *ownWork) rowsOfExcluded(selects func(sqlcontract.Receipt) bool) (settledRows, error) {
-	found, rows := settledRows{}, sourceRows{Past: w.past}
-	err := w.past.eachMerge(w.source, w.past.Target, func(b branch.Block, record branch.MergeRecord) error {
+// rowsOfExcluded returns the target's edits that merges on the source have excluded with one of some receipts, and their rows.
+func (w *ownWork) rowsOfExcluded(selects func(sqlcontract.Receipt) bool) (found settledRows, edits map[objectstore.Hash]bool, err error) {
+	found, edits = settledRows{}, map[objectstore.Hash]bool{}
+	rows := sourceRows{Past: w.past}
+	err = w.past.eachMerge(w.source, w.past.Target, func(b branch.Block, record branch.MergeRecord) error {
 		texts, err := w.past.exclusionsIn(b, record, selects)
 		if err != nil {
 			return err
@@ -149,13 +146,14 @@ func (w *ownWork) rowsOfExcluded(selects func(sqlcontract.Receipt) bool) (settle
 			if err != nil {
 				return err
 			}
+			edits[v.Transaction] = true
 			for _, c := range onlyData(changes) {
 				found[string(c.Key)] = settledBy{v.Transaction}
 			}
 		}
 		return nil
 	})
-	return found, err
+	return found, edits, err
 }
 
 // isSettled tells whether somebody on the source has chosen for a conflict, and the target still has the value that they saw.

@@ -125,12 +125,15 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 	return false, nil
 }
 
-// meansOtherRow tells whether the row that the author of a step knew under a key has never arrived: a cherry-pick leaves its insertion
+// meansOtherRow tells whether the row that the author of a step knew under a key is not the one here: a cherry-pick leaves its insertion
 // behind, or somebody has chosen the target's row in an earlier merge.
 func (j *judge) meansOtherRow(e *step, key []byte) (bool, error) {
 	hasChosen, err := j.target.hasChosen()
 	if err != nil || !hasChosen && !j.terms.isPick() {
 		return false, err
+	}
+	if replaced, err := j.target.hasReplaced(e.Block, key); err != nil || replaced {
+		return replaced, err
 	}
 	insert, err := j.target.lastWrite(e.Block, key, func(write rowWrite) bool { return len(write.Old) == 0 })
 	if insert == nil {
@@ -190,9 +193,26 @@ func (w *ownWork) hasChosen() (bool, error) {
 	return hasChosen, err
 }
 
-// replacesRow tells whether a step restates an edit of another row with the same key. Its change of the row is then the choice between the two.
-func (w *ownWork) replacesRow(e *step, key []byte) (bool, error) {
-	original, restates := e.header.Restates()
+// hasReplaced tells whether a choice on the target has put another row in the place of one that the author of a block knew.
+func (w *ownWork) hasReplaced(block objectstore.Hash, key []byte) (bool, error) {
+	writes, err := w.unseenWrites(block, key)
+	if err != nil {
+		return false, err
+	}
+	for _, write := range writes {
+		if isUpdate := len(write.Old) > 0 && len(write.New) > 0; !isUpdate {
+			continue
+		}
+		if replaces, err := w.replacesRow(write.header, key); err != nil || replaces {
+			return replaces, err
+		}
+	}
+	return false, nil
+}
+
+// replacesRow tells whether a transaction restates an edit of another row with the same key. Its change of the row is then the choice between the two.
+func (w *ownWork) replacesRow(h sqlcontract.Header, key []byte) (bool, error) {
+	original, restates := h.Restates()
 	if !restates {
 		return false, nil
 	}

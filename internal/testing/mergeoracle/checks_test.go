@@ -118,7 +118,7 @@ func (e *exchange) isCurrent(value string) bool {
 	return slices.ContainsFunc(shown, func(c claim) bool { return c.aspect == holds && c.value == value })
 }
 
-// isReplaced reports whether somebody who had picked a token has replaced it by a later one. That edit also follows a choice of the token.
+// isReplaced reports whether somebody who had seen a token has replaced it by a later one.
 func (e *exchange) isReplaced(token, later string) bool {
 	has := func(facts []*fact, value string) bool {
 		return slices.ContainsFunc(facts, func(f *fact) bool { return f.aspect == holds && f.value == value })

@@ -94,16 +94,21 @@ func checkCounter(live []*fact, l line, c *column) string {
 	return ""
 }
 
-// checkPrice leaves it open whether a migration converts a row that its author never saw.
+// checkPrice leaves it open whether a migration converts a row that its author never saw, or that a choice has brought back.
 func checkPrice(k knowledge, l line, c *column) string {
 	migrations := slices.DeleteFunc(k.inEffect(), func(u *unit) bool { return u.fills != c })
 	wasSeen := slices.ContainsFunc(migrations, func(u *unit) bool { return slices.Contains(u.filled, l.row) })
+
+	wasRestored := slices.ContainsFunc(k.facts(), func(f *fact) bool {
+		_, isRuled := k.rulings[act{unit: f.writer, fact: f}]
+		return isRuled && f.slot == slot{row: l.row}
+	})
 
 	allowed := []int{l.price, l.price * centsPerUnit}
 	switch {
 	case l.cents || len(migrations) == 0:
 		allowed = allowed[:1]
-	case wasSeen:
+	case wasSeen && !wasRestored:
 		allowed = allowed[1:]
 	}
 

@@ -202,7 +202,11 @@ func (e *exchange) isListed(d difference, k knowledge, s sheet) bool {
 			return u.isSQL() && u.deletes(d.row)
 		}
 		value, assigns := u.assigns[slot{d.row, d.column, holds}]
-		return u.isSQL() && assigns && (d.column.kind == counterColumn || value == l.cells[d.column])
+		if !u.isSQL() || !assigns {
+			return false
+		}
+		shown := l.cells[d.column]
+		return d.column.kind == counterColumn || value == shown || e.isReplaced(value, shown)
 	})
 }
 

@@ -27,7 +27,11 @@ func (e *exchange) follow(k knowledge, s sheet) {
 	for _, f := range k.live() {
 		written := act{unit: f.writer, fact: f}
 		isChosen := slices.ContainsFunc(e.decisions.places, func(p place) bool { return p.contains(f.slot) })
-		if isChosen && e.source.known.rulings[written].undone {
+		switch {
+		case !isChosen || !e.source.known.rulings[written].undone:
+		case e.step.command == pickCommand:
+			e.blurred = append(e.blurred, f.slot)
+		default:
 			k.rulings[written] = ruling{step: e.step.number}
 		}
 	}
