@@ -59,7 +59,7 @@ judges: engines languages evm ## PostgreSQL's tools, rclone, litmus, LibreOffice
 
 # It needs Debian's python3-django, python3-psycopg2 and alembic, Gitea, and the npm packages knex and pg in NODE_PATH.
 applications: ## unmodified applications run on working copies, the Go driver and the SQL port; says which program is missing
-	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run TestApplication -v ./internal/cli/copycmd ./internal/server/postgres/pgwire ./internal/server/postgres/pgcatalog
+	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run TestApplication -v ./internal/cli ./internal/server/postgres/pgwire ./internal/server/postgres/pgcatalog
 	go -C examples/orm test -count=1 ./...
 
 regression: ## the tests of others, on the SQL port and on PostgreSQL 15: make regression POSTGRESQL_TESTS=src/test/regress/sql DJANGO_SOURCE=DIR

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"sync"
 
-	ucli "github.com/urfave/cli/v2"
-
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
@@ -28,7 +26,7 @@ var (
 	bareFlag     = lazyregexp.New(`(?:^|[\s("'])(--[a-z][a-z-]*[a-z])\b`)
 	plainWord    = lazyregexp.New(`^[a-z']+$`)
 
-	allCommands = sync.OnceValue(func() []*ucli.Command { return (&app{}).commands() })
+	allCommands = sync.OnceValue(func() []*cmdline.Command { return (&app{}).commands() })
 )
 
 // splitAdvice splits a text into the aergo commands that it names, and the flags that it names outside of any command.
@@ -97,7 +95,7 @@ func parseAdvised(words []string) (cmdline.Invocation, error) {
 		arguments = arguments[:n-1]
 	}
 	switch _, most := cmdline.ArgumentsIn(command); {
-	case v.Request != nil && !slices.Contains(requested, strings.ReplaceAll(v.Name(), " ", "_")):
+	case v.Request != nil && !command.Requestable:
 		return v, fmt.Errorf("aergo %s cannot be requested", v.Name())
 	case cmdline.IsFamily(command) && len(arguments) > 0 && !strings.HasSuffix(arguments[0], "s"): // "aergo proof makes …" is prose
 		return v, cmdline.UnknownCommand(command.Subcommands, "aergo "+v.Name(), arguments[0])

@@ -162,6 +162,9 @@ func textsOf(name string, files *token.FileSet, file *ast.File) (list []sourceTe
 			text, _ := textOfExpr(field.Value)
 			defined = append(defined, text)
 		}
+		if field, ok := n.(*ast.KeyValueExpr); ok && nameOfExpr(field.Key) == "Description" { // a help text is prose
+			return false
+		}
 		text, literal := textOfExpr(n)
 		if literal && strings.Contains(strings.TrimSpace(text), " ") {
 			advice := slices.ContainsFunc(adviceAt, func(a ast.Node) bool { return a.Pos() <= n.Pos() && n.End() <= a.End() })

@@ -179,13 +179,13 @@ func TestSplitLine(t *testing.T) {
 }
 
 func TestArgumentsIn(t *testing.T) {
-	list := &ucli.Command{Name: "list"}
+	list := &cmdline.Command{Name: "list"}
 	for line, want := range map[string][2]int{
 		"": {0, 0}, "[list]": {0, 0}, "NAME": {1, 1}, "[NAME [VALUE]]": {0, 2}, "[NAME] WHO": {1, 2}, "NAME[@VERSION] [NAME[@VERSION]|FILE.sql]": {1, 2},
 		"A B | A...B": {1, 2}, "SRC | --abort": {0, 1}, "ROLE [--contract=C] --to=WHO": {1, 1},
 		"TX…": {1, math.MaxInt}, "NAME [KEY] ADDRESS…": {2, math.MaxInt}, "[REV|TABLE [KEY…]]": {0, math.MaxInt},
 	} {
-		if least, most := cmdline.ArgumentsIn(&ucli.Command{ArgsUsage: line, Subcommands: []*ucli.Command{list}}); least != want[0] || most != want[1] {
+		if least, most := cmdline.ArgumentsIn(&cmdline.Command{ArgsUsage: line, Subcommands: []*cmdline.Command{list}}); least != want[0] || most != want[1] {
 			t.Errorf("%s: %d to %d, want %v", line, least, most, want)
 		}
 	}

@@ -3,22 +3,31 @@ package cli
 import (
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) approveCommand() *ucli.Command {
-	return &ucli.Command{
+type approveCmd struct{ *app }
+
+func (a approveCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "approve", Usage: "approve a merge into a protected branch", ArgsUsage: "SRC", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "into", Usage: "approve for branch `B`, not the current one"},
 		},
-		Action: a.inRepo(a.approve),
+		Action:      a.inRepo(a.approve),
+		Requestable: true, Completes: cmdline.Branch, Rights: connects,
+		Description: `Prints the rows that merging SRC would change on the target branch, and signs your approval of that
+effect. A new block on SRC requires a new approval. New blocks on the target require one only if
+they change the merge's effect. You cannot approve your own merge.
+
+aergo merge counts only the approvals stored in this replica. To approve a merge of the branch SRC
+that runs on another machine, write your approval to a file: aergo request -o FILE approve SRC`,
 	}
 }
 
-func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
+func (a approveCmd) approve(c *ucli.Context, r *repo.Repository) error {
 	source := c.Args().First()
 	what := repo.Approve{Source: source, Into: c.String("into")}
 	e, number, is := a.numbered(source)
@@ -64,15 +73,4 @@ func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
 	}
 	a.Next("aergo merge %s --into %s", source, p.Branch)
 	return a.document(jsonview.ApprovalOf(p))
-}
-
-// showApproved prints the rows that an approval is of.
-func (a *app) showApproved(r *repo.Repository, source, into string) {
-	m, err := r.Merge(a.ctx, nil, source, repo.MergeOptions{Into: into, DryRun: true, AsRequested: true})
-	if err != nil {
-		a.Note("The merge is not possible yet: %s", human.CleanLines(err.Error()))
-		return
-	}
-	a.merges().Changes(m, "aergo merge "+m.Source.Short()+" --preview --json")
-	a.merges().ConflictLines(m.Conflicts)
 }

@@ -5,19 +5,25 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) banCommand() *ucli.Command {
-	return &ucli.Command{
+type banCmd struct{ *app }
+
+func (a banCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "ban", Usage: "block an account on this server", ArgsUsage: "[WHO]", Category: "trust", Action: a.inRepo(a.ban),
 		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "end", Usage: "unblock WHO"}},
+		Description: `Bans WHO: a name, key or account. This server responds to a banned account as if the ledger did not
+exist, and never connects to it. Without WHO, the command lists the bans. To remove read access on
+all replicas, use aergo revoke.`,
 	}
 }
 
-func (a *app) ban(c *ucli.Context, r *repo.Repository) error {
+func (a banCmd) ban(c *ucli.Context, r *repo.Repository) error {
 	list, err := gateway.Banned(r.Dir())
 	if err != nil {
 		return err

@@ -11,17 +11,19 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
-	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) branchCommand() *ucli.Command {
-	return &ucli.Command{
+type branchCmd struct{ *app }
+
+func (a branchCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "branch", Usage: "list, create, rename or delete branches", ArgsUsage: "[NAME [START]] | -d NAME…", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "scratch", Usage: "make a scratch branch: its calls can never be merged or published"},
@@ -35,14 +37,22 @@ func (a *app) branchCommand() *ucli.Command {
 			&ucli.BoolFlag{Name: "no-merged", Usage: "list only the others"},
 			&ucli.StringFlag{Name: "register", Usage: "register branch `B` in the directory, so that everybody sees it under this name"},
 		},
-		Subcommands: append([]*ucli.Command{{
+		Everyday: 10, Requestable: true, Completes: cmdline.Revisions, ValuesAreNames: true,
+		Description: `Creating a branch copies no data. A branch that is registered (listed in the ledger's record of
+rights) has the same name in all replicas. Renaming (-m) or deleting (-d) such a branch affects all
+replicas, and requires the admin role on the branch. Other replicas keep their blocks.
+
+-d refuses a branch that is not merged, or whose calls a merge excluded; -D deletes it anyway. Both
+print the head, from which you can create the branch again. From engine 2 on, a branch name may
+contain capital letters, but two names cannot differ only in case.`,
+		Subcommands: append([]*cmdline.Command{{
 			Name: "policy", Usage: "set the kind of merge that a branch uses by default", ArgsUsage: "NAME automatic|consistent", Action: a.branchPolicy,
 		}}, a.protectCommands()...),
 		Action: a.inRepo(a.branch),
 	}
 }
 
-func (a *app) branch(c *ucli.Context, r *repo.Repository) error {
+func (a branchCmd) branch(c *ucli.Context, r *repo.Repository) error {
 	args := c.Args().Slice()
 	edits := slices.ContainsFunc([]string{"delete", "force-delete", "move", "register"}, c.IsSet)
 	if c.IsSet("merge") && (len(args) == 0 || edits) {
@@ -103,7 +113,7 @@ func checkBranchFlags(c *ucli.Context, edits bool) error {
 	return nil
 }
 
-func (a *app) newBranch(c *ucli.Context, r *repo.Repository, args []string) error {
+func (a branchCmd) newBranch(c *ucli.Context, r *repo.Repository, args []string) error {
 	if len(args) > 1 && args[0] == "new" { // branch new NAME
 		args = args[1:]
 	}
@@ -119,7 +129,7 @@ func (a *app) newBranch(c *ucli.Context, r *repo.Repository, args []string) erro
 	return a.document(jsonview.BranchOf(b))
 }
 
-func (a *app) registerBranch(r *repo.Repository, name string) error {
+func (a branchCmd) registerBranch(r *repo.Repository, name string) error {
 	change, err := change.Registration(r.Ledger(), name)
 	if err != nil {
 		return a.branchError(r, name, err)
@@ -132,7 +142,7 @@ func (a *app) registerBranch(r *repo.Repository, name string) error {
 }
 
 // listMerged is branch --merged and --no-merged. A branch with excluded calls is not merged.
-func (a *app) listMerged(c *ucli.Context, r *repo.Repository) error {
+func (a branchCmd) listMerged(c *ucli.Context, r *repo.Repository) error {
 	into, err := r.Ledger().Resolve(c.Args().First())
 	if err != nil {
 		return err
@@ -154,7 +164,7 @@ func (a *app) listMerged(c *ucli.Context, r *repo.Repository) error {
 	return a.listBranches(c, list)
 }
 
-func (a *app) listBranches(c *ucli.Context, list []ledger.Branch) error {
+func (a branchCmd) listBranches(c *ucli.Context, list []ledger.Branch) error {
 	if a.JSON {
 		return a.emit(append([]jsonview.Branch{}, slicesx.Map(list, jsonview.BranchOf)...))
 	}
@@ -191,7 +201,7 @@ func (a *app) listBranches(c *ucli.Context, list []ledger.Branch) error {
 }
 
 // deleteBranches deletes the branches that -d or -D and the arguments name.
-func (a *app) deleteBranches(c *ucli.Context, r *repo.Repository) error {
+func (a branchCmd) deleteBranches(c *ucli.Context, r *repo.Repository) error {
 	force := c.IsSet("force-delete")
 	if c.IsSet("delete") && force {
 		return fault.New(fault.InvalidArgument, "aergo branch -d NAME, or -D NAME", "-d and -D cannot be used together")
@@ -213,7 +223,7 @@ func (a *app) deleteBranches(c *ucli.Context, r *repo.Repository) error {
 // deleteBranch deletes a branch in this copy. A registered branch is deleted from the directory
 // too, unless the user limits this to the copy. waits is true if the change still waits for
 // signatures.
-func (a *app) deleteBranch(r *repo.Repository, name string, force, local bool) (waits bool, err error) {
+func (a branchCmd) deleteBranch(r *repo.Repository, name string, force, local bool) (waits bool, err error) {
 	was := ""
 	if b, err := r.Ledger().Branch(name); err == nil {
 		was = " Its head was " + b.Head.Short() + "."
@@ -244,16 +254,8 @@ func (a *app) deleteBranch(r *repo.Repository, name string, force, local bool) (
 	return false, nil
 }
 
-// nothingToSign refuses aergo request for a command that does not change the directory.
-func (a *app) nothingToSign() error {
-	if a.request == nil {
-		return nil
-	}
-	return fault.New(fault.InvalidArgument, "Run the command without the word request.", "only changes of the directory can be requested, and this command does not change it (the directory is the ledger's record of rights)")
-}
-
 // renameBranch renames a branch. The name of a registered branch is changed in the directory.
-func (a *app) renameBranch(r *repo.Repository, old, name string) error {
+func (a branchCmd) renameBranch(r *repo.Repository, old, name string) error {
 	change, err := change.Renaming(r.Ledger(), old, name)
 	if err != nil {
 		return a.branchError(r, old, err)
@@ -273,7 +275,7 @@ func (a *app) renameBranch(r *repo.Repository, old, name string) error {
 	return a.branchesJSON(r)
 }
 
-func (a *app) branchPolicy(c *ucli.Context) error {
+func (a branchCmd) branchPolicy(c *ucli.Context) error {
 	name, policy := c.Args().Get(0), c.Args().Get(1)
 	if err := branch.CheckPolicy(policy); err != nil {
 		return err
@@ -293,23 +295,7 @@ func (a *app) branchPolicy(c *ucli.Context) error {
 	return a.document(jsonview.BranchOf(b))
 }
 
-// branchNote describes the special properties of a new branch.
-func branchNote(b ledger.Branch) string {
-	note := ""
-	if b.Policy != "" {
-		note = ", merge policy " + b.Policy
-	}
-	if b.Scratch {
-		note += ", a scratch branch: its calls can never be merged or published"
-	}
-	return note
-}
-
-func mergePolicyFlag() ucli.Flag {
-	return &ucli.StringFlag{Name: "merge", Usage: "with a new branch: its default kind of merge, `automatic|consistent`"}
-}
-
-func (a *app) branchesJSON(r *repo.Repository) error {
+func (a branchCmd) branchesJSON(r *repo.Repository) error {
 	if !a.JSON {
 		return nil
 	}
@@ -319,48 +305,4 @@ func (a *app) branchesJSON(r *repo.Repository) error {
 	}
 	list := slicesx.Map(branches, jsonview.BranchOf)
 	return a.emit(list)
-}
-
-// createBranch creates a branch; args are its name and, optionally, where it starts.
-func (a *app) createBranch(r *repo.Repository, c *ucli.Context, args []string) (ledger.Branch, error) {
-	policy, start := c.String("merge"), ""
-	if len(args) > 1 {
-		start = args[1]
-	}
-	if c.IsSet("merge") {
-		if err := branch.CheckPolicy(policy); err != nil {
-			return ledger.Branch{}, err
-		}
-	}
-	key, err := a.key()
-	if err != nil {
-		return ledger.Branch{}, err
-	}
-	b, err := r.CreateBranch(args[0], start, key, c.Bool("scratch"))
-	if err != nil || !c.IsSet("merge") {
-		return b, err
-	}
-	b.Policy = policy
-	return b, r.SetPolicy(a.ctx, key, args[0], policy)
-}
-
-// branchError adds a "did you mean" hint if the branch does not exist.
-func (a *app) branchError(r *repo.Repository, name string, err error) error {
-	if fault.Of(err) == nil || fault.ExitStatus(err) != 3 {
-		return err
-	}
-	list, _ := r.Ledger().Branches() // without them there is no hint
-	names := slicesx.Map(list, func(b ledger.Branch) string { return b.Name })
-	if end := strings.IndexAny(name, "~^@"); end > 0 && slices.Contains(names, name[:end]) { // the branch of the revision exists
-		return err
-	}
-	return withSuggestion(err, name, names)
-}
-
-// withSuggestion adds to a fault the name that the user probably meant.
-func withSuggestion(err error, typed string, names []string) error {
-	if f, hint := fault.Of(err), suggest.DidYouMean(typed, names); hint != "" {
-		return fault.New(f.ID, suggest.JoinHints(hint, f.Next), "%w", err)
-	}
-	return err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/peers/election"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
@@ -16,18 +17,24 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-func (a *app) priceCommand() *ucli.Command {
-	return &ucli.Command{
+func (a branchCmd) priceCommand() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "price", Usage: "charge a fee in coins for each transaction on a branch", ArgsUsage: "NAME COINS", Action: a.inRepo(a.price),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "coin", Usage: "fees are paid in contract `NAME` (default: coin)"},
 			&ucli.BoolFlag{Name: "stake", Usage: "elect the producers by stake, and pay the fees to the accounts that back them"},
 			&ucli.Uint64Flag{Name: "min-stake", Usage: "like --stake, and anybody with a stake of `N` coins can stand for election; 0 ends that"},
 		},
+		Description: `Sets a branch's transaction fee to COINS per million gas; a typical call uses a few hundred gas. 0
+removes the fee. Fees are paid to you in a coin, a contract made from the coin template. The coin
+cannot be changed later. Only an admin of all branches can set a price.
+
+On a branch with fees, a transaction is refused unless its signer or a sponsor can pay for its gas
+limit. It is charged for the gas used, even if it fails. See docs/how-to/coins-and-links.md.`,
 	}
 }
 
-func (a *app) price(c *ucli.Context, r *repo.Repository) error {
+func (a branchCmd) price(c *ucli.Context, r *repo.Repository) error {
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
 		return err
@@ -97,7 +104,7 @@ func nameCoin(r *repo.Repository, b ledger.Branch, given string, change *dd.SetP
 	return nil
 }
 
-func (a *app) priceText(p *dd.Price) string {
+func (a branchCmd) priceText(p *dd.Price) string {
 	text := "a million gas costs " + sqlcontract.Coins(p.PerMillion)
 	if p.MinStake > 0 {
 		return fmt.Sprintf("%s, and anybody with a stake of %d coins can stand for election as a validator", text, p.MinStake)

@@ -10,8 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -20,8 +19,8 @@ import (
 )
 
 // protectCommands are the sub-verbs of aergo branch.
-func (a *app) protectCommands() []*ucli.Command {
-	return []*ucli.Command{
+func (a branchCmd) protectCommands() []*cmdline.Command {
+	return []*cmdline.Command{
 		{
 			Name: "protect", Usage: "set rules for merges and deploys on a registered branch", ArgsUsage: "[NAME]", Action: a.inRepo(a.protect),
 			Flags: []ucli.Flag{
@@ -33,26 +32,49 @@ func (a *app) protectCommands() []*ucli.Command {
 				&ucli.StringFlag{Name: "merge", Usage: "allow only this kind of merge, `automatic|consistent`"},
 				&ucli.IntFlag{Name: "approvals", Usage: "require each merge to be approved by `N` accounts, not counting its producer"},
 			},
+			Requestable: true, Completes: cmdline.Branch,
+			Description: `A protected branch accepts other branches' changes only by merge, never by fast-forward. Each flag
+of this command adds a rule for merges, and existing rules remain. To remove a rule, use --approvals
+0 or --require-invariants=false. You need the admin role on the branch.`,
 		},
 		{
 			Name: "unprotect", Usage: "remove the protection of a branch", ArgsUsage: "[NAME]", Action: a.inRepo(a.unprotect),
+			Requestable: true, Completes: cmdline.Branch,
 		},
 		a.priceCommand(),
 		{
 			Name: "takeover", Usage: "take over a branch as its standby producer", ArgsUsage: "[NAME]", Action: a.inRepo(a.takeOver),
+			Requestable: true,
+			Description: `Makes you a branch's producer (its block signer) after the producer's machine is lost. The change is
+recorded in the directory, the ledger's record of rights. If the lost machine also signed the
+directory and you are its standby (named successor), you become the directory's producer too.
+Otherwise the directory's producer must apply the change.
+
+When you take over signing a branch's blocks, the branch continues from this replica's head, and any
+newer blocks are abandoned. A replica that has such blocks can resend their calls with aergo push.
+The old signer goes to the end of the list of standbys, the accounts that may take over. If this
+machine is the standby, its server key becomes the signer.`,
 		},
 		{
 			Name: "producer", Usage: "appoint the producer of a registered branch", ArgsUsage: "[NAME] WHO", Action: a.inRepo(a.appoint),
-			Flags: []ucli.Flag{&ucli.StringFlag{Name: "at", Usage: "continue after block `REV`"}},
+			Flags:       []ucli.Flag{&ucli.StringFlag{Name: "at", Usage: "continue after block `REV`"}},
+			Requestable: true,
+			Description: `Makes WHO the branch's producer (its block signer), starting after this replica's head or after REV.
+Blocks that only other replicas have are abandoned. To continue a branch whose newest blocks were
+lost, name the current producer again. You need the admin role on the branch.`,
 		},
 		{
 			Name: "restore", Usage: "resume a branch from its local head, as after restoring a backup", ArgsUsage: "[NAME]", Action: a.restoreHead,
-			Flags: []ucli.Flag{&ucli.BoolFlag{Name: "all", Usage: "resume all branches, as after moving the folder to another disk"}},
+			Flags:     []ucli.Flag{&ucli.BoolFlag{Name: "all", Usage: "resume all branches, as after moving the folder to another disk"}},
+			Completes: cmdline.Branch,
+			Description: `A ledger restored from a backup refuses to create blocks (AG0557). This command allows new blocks
+again, on the branch and in the ledger's record of rights. Use the command only if no other replica
+has newer blocks. It also resets a branch head that another program has moved (AG0556).`,
 		},
 	}
 }
 
-func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
+func (a branchCmd) protect(c *ucli.Context, r *repo.Repository) error {
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
 		return err
@@ -131,17 +153,7 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 	return err
 }
 
-// sayHandover says if a validator set still makes the blocks of a branch for which the directory names other producers.
-func (a *app) sayHandover(r *repo.Repository, b ledger.Branch) error {
-	pending, err := validatorset.HandoverPending(r.Ledger(), b.ID)
-	if pending {
-		a.Say("  The handover is pending: the previous validators make the blocks of %s until they have agreed on it. Keep their servers running.", b.Name)
-		a.Say("  If their quorum is lost, see \"Restore a validator\" in docs/how-to/run-validators.md.")
-	}
-	return err
-}
-
-func (a *app) unprotect(c *ucli.Context, r *repo.Repository) error {
+func (a branchCmd) unprotect(c *ucli.Context, r *repo.Repository) error {
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
 		return err
@@ -168,7 +180,7 @@ func (a *app) unprotect(c *ucli.Context, r *repo.Repository) error {
 }
 
 // branchDocument prints the record of a branch with --json.
-func (a *app) branchDocument(r *repo.Repository, name string) error {
+func (a branchCmd) branchDocument(r *repo.Repository, name string) error {
 	b, err := a.branchNamed(r, name)
 	if err != nil {
 		return err
@@ -176,7 +188,7 @@ func (a *app) branchDocument(r *repo.Repository, name string) error {
 	return a.document(jsonview.BranchOf(b))
 }
 
-func (a *app) appoint(c *ucli.Context, r *repo.Repository) error {
+func (a branchCmd) appoint(c *ucli.Context, r *repo.Repository) error {
 	name := ""
 	if c.NArg() == 2 {
 		name = c.Args().First()
@@ -192,7 +204,7 @@ func (a *app) appoint(c *ucli.Context, r *repo.Repository) error {
 	return a.beginEpoch(r, b.Name, who, c.String("at"))
 }
 
-func (a *app) beginEpoch(r *repo.Repository, name string, who objectstore.Account, rev string) error {
+func (a branchCmd) beginEpoch(r *repo.Repository, name string, who objectstore.Account, rev string) error {
 	change, lost, err := change.Epoch(r.Ledger(), name, who, rev)
 	if err != nil {
 		return err
@@ -204,7 +216,7 @@ func (a *app) beginEpoch(r *repo.Repository, name string, who objectstore.Accoun
 	return a.sayEpoch(r, name, change)
 }
 
-func (a *app) restoreHead(c *ucli.Context) error {
+func (a branchCmd) restoreHead(c *ucli.Context) error {
 	r, err := a.openMoved()
 	if err != nil {
 		return err
@@ -233,7 +245,7 @@ func (a *app) restoreHead(c *ucli.Context) error {
 }
 
 // restoreBranch continues one branch, and returns the result for --json.
-func (a *app) restoreBranch(r *repo.Repository, name string) (map[string]any, error) {
+func (a branchCmd) restoreBranch(r *repo.Repository, name string) (map[string]any, error) {
 	from, to, err := r.RestoreHead(name)
 	if err != nil {
 		return nil, a.branchError(r, name, err)
@@ -254,32 +266,4 @@ func (a *app) restoreBranch(r *repo.Repository, name string) (map[string]any, er
 	a.Done("The head of %s is restored to block %s; it was moved to %s.", name, to.Short(), from.Short())
 	a.Next("aergo verify")
 	return did, nil
-}
-
-// branchNamed describes a branch; an empty name means the current one.
-func (a *app) branchNamed(r *repo.Repository, name string) (ledger.Branch, error) {
-	name = cmp.Or(name, r.Ledger().Current())
-	b, err := r.Ledger().Branch(name)
-	return b, a.branchError(r, name, err)
-}
-
-func (a *app) protection(b ledger.Branch) string {
-	p := b.Protection
-	list := []string{"no fast-forward"}
-	if b.Policy != "" {
-		list = append(list, "merge policy "+b.Policy)
-	}
-	if p.Approvals > 0 {
-		list = append(list, human.Plural(p.Approvals, "approval"))
-	}
-	if p.Invariants {
-		list = append(list, "INVARIANTs cannot be removed")
-	}
-	if len(p.Standbys) > 0 {
-		list = append(list, "standby "+a.WhoAll(p.Standbys))
-	}
-	if len(p.Council) > 0 {
-		return strings.Join(append(list, "validators "+a.merges().Approvers(p.Council)), ", ")
-	}
-	return strings.Join(append(list, "producer "+a.Who(p.Producer)), ", ")
 }

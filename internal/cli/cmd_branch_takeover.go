@@ -1,28 +1,20 @@
 package cli
 
 import (
-	"cmp"
-	"crypto"
-	"fmt"
 	"slices"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) takeOver(c *ucli.Context, r *repo.Repository) error {
+func (a branchCmd) takeOver(c *ucli.Context, r *repo.Repository) error {
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
 		return err
@@ -38,131 +30,9 @@ func (a *app) takeOver(c *ucli.Context, r *repo.Repository) error {
 	return a.takeOverBranch(r, b, key, as)
 }
 
-func (a *app) takeOverBranch(r *repo.Repository, b ledger.Branch, key crypto.Signer, as objectstore.Account) error {
-	list, epoch, lost, err := change.TakeOver(r.Ledger(), b.Name, as)
-	if err != nil {
-		return err
-	}
-	if a.request != nil { // the directory's producer is there to run the request
-		list = list[len(list)-1:]
-	}
-	a.sayLost(lost, epoch)
-	for _, change := range list {
-		if done, err := a.changeBy(r, key, as, change); done || err != nil {
-			return err
-		}
-		if _, ok := change.(dd.TakeDirectory); ok {
-			a.Done("The producer of the directory is now %s.", a.Who(as))
-		}
-	}
-	return a.sayEpoch(r, b.Name, epoch)
-}
-
-// standby returns the key that acts for a stand-by: the user's key or, if this machine is the stand-by,
-// the key of its folder.
-func (a *app) standby(r *repo.Repository, standbys []objectstore.Account) (key crypto.Signer, as objectstore.Account, err error) {
-	if key, as, err = a.asks(); err != nil {
-		return nil, "", err
-	}
-	if as == "" {
-		if as, err = r.Ledger().AccountFor(key); err != nil {
-			return nil, "", err
-		}
-	}
-	if a.request != nil || slices.Contains(standbys, as) {
-		return key, as, nil
-	}
-	machine, err := repo.MachineKey(r.Dir())
-	if err != nil {
-		return nil, "", err
-	}
-	if account := keys.Account(machine); slices.Contains(standbys, account) {
-		return machine, account, nil
-	}
-	return key, as, nil
-}
-
-func (a *app) sayLost(lost string, epoch dd.BeginEpoch) {
-	if lost != "" {
-		a.Note("%s, is missing before block #%d %s and is abandoned. If another replica has these blocks, run aergo fetch and aergo push there: that repeats their calls.", lost, epoch.Number, epoch.Block.Short())
-	}
-}
-
-// sayEpoch prints who makes the blocks of a branch now.
-func (a *app) sayEpoch(r *repo.Repository, name string, epoch dd.BeginEpoch) error {
-	b, err := a.branchNamed(r, name)
-	if err != nil {
-		return err
-	}
-	if pending, err := validatorset.HandoverPending(r.Ledger(), b.ID); err != nil {
-		return err
-	} else if pending {
-		a.Done("The next producer of %s will be %s.", name, a.Who(epoch.Producer))
-		return cmp.Or(a.sayHandover(r, b), a.document(jsonview.BranchOf(b)))
-	}
-	a.Done("The producer of %s is now %s, after block #%d %s.", name, a.Who(epoch.Producer), b.Number, b.Head.Short())
-	if b.Head != epoch.Block {
-		a.Say("  Block #%d %s is the anchor, but --at removes no block: this replica keeps the later ones. To undo their changes: aergo revert BLOCK", epoch.Number, epoch.Block.Short())
-	}
-	return a.document(jsonview.BranchOf(b))
-}
-
-// directoryProducer appoints the producer of the directory. A stand-by can appoint himself.
-func (a *app) directoryProducer(c *ucli.Context, r *repo.Repository) error {
-	if strings.Contains(c.Args().First(), ",") {
-		return a.directoryValidators(c, r)
-	}
-	state, err := r.Ledger().DD().Head()
-	if err != nil {
-		return err
-	}
-	who := state.Producer()
-	if c.NArg() > 0 {
-		if who, err = a.accountOf(c.Args().First()); err != nil {
-			return err
-		}
-	}
-	named, err := a.accountsOf(c.StringSlice("standby"))
-	if err != nil {
-		return err
-	}
-	standbys, err := state.Standbys()
-	if err != nil {
-		return err
-	}
-	if slices.Contains(standbys, who) && !c.IsSet("standby") && !c.IsSet("after") {
-		if key, as, err := a.standby(r, []objectstore.Account{who}); err != nil {
-			return err
-		} else if as == who {
-			return a.changeAndTellBy(r, key, as, dd.TakeDirectory{})
-		}
-	}
-	change, err := change.DirectoryProducer(r.Ledger(), who, named, c.String("after"))
-	if err != nil {
-		return err
-	}
-	return a.changeAndTell(r, change)
-}
-
-// directoryValidators appoints the validators of the directory.
-func (a *app) directoryValidators(c *ucli.Context, r *repo.Repository) error {
-	if c.IsSet("standby") || c.IsSet("after") {
-		return fault.New(fault.InvalidFlagValue, "Leave the flag out, or name one producer.", "--standby and --after need a single producer, not a validator set")
-	}
-	validators, err := a.accountsOf(strings.Split(c.Args().First(), ","))
-	if err != nil {
-		return err
-	}
-	change, err := change.DirectoryValidators(r.Ledger(), validators)
-	if err != nil {
-		return err
-	}
-	return a.changeAndTell(r, change)
-}
-
 // nextStandby tells an admin how the stand-bys of a branch can take over the directory too, if the
 // same producer makes both.
-func (a *app) nextStandby(r *repo.Repository, b ledger.Branch) error {
+func (a branchCmd) nextStandby(r *repo.Repository, b ledger.Branch) error {
 	state, err := r.Ledger().DD().Head()
 	if err != nil || b.Protection == nil || state.Producer() != b.Protection.Producer || dd.Decide(state, dd.Question{Account: a.account(), Right: dd.RightAdmin, Name: "*"}) != nil {
 		return err
@@ -184,27 +54,4 @@ func (a *app) nextStandby(r *repo.Repository, b ledger.Branch) error {
 	a.Say("  The same key also produces the directory. To take over, a standby must be a standby of the directory, too.")
 	a.Next("aergo dd producer %s", strings.Join(flags, " "))
 	return nil
-}
-
-// sayLeft prints which blocks of this copy a branch has left, and what happens to their calls.
-func (a *app) sayLeft(b repo.FetchedBranch) {
-	l := b.Left
-	blocks := fmt.Sprintf("Block #%d of %s is", l.From, human.Clean(b.Name))
-	if l.To != l.From {
-		blocks = fmt.Sprintf("Blocks #%d to #%d of %s are", l.From, l.To, human.Clean(b.Name))
-	}
-	why, verb := fmt.Sprintf("another producer continues after block #%d: %s", l.From-1, a.Who(l.Producer)), "push"
-	if l.Producer == "" {
-		why, verb = "a takeover has removed the rights under which they were made", "submit"
-	}
-	a.Say("  %s abandoned, because %s.", blocks, why)
-	if l.Calls > 0 {
-		a.Say("  To repeat %s of these blocks: aergo %s", human.Plural(l.Calls, "call"), verb)
-	}
-	if l.Lost > 0 {
-		a.Say("  %s in these blocks cannot be repeated, because the signatures are for the old blocks. To read them: aergo log %s", human.Plural(l.Lost, "other change"), l.Head.Short())
-	}
-	if l.Unread > 0 {
-		a.Say("  This replica has only the headers of %s of them, so it does not know their calls.", human.Plural(l.Unread, "block"))
-	}
 }

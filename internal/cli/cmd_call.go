@@ -1,32 +1,26 @@
 package cli
 
 import (
-	"cmp"
-	"crypto"
 	"strings"
 	"unicode/utf8"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
-	"github.com/aergo-git/aergo-git/internal/cli/render"
-	"github.com/aergo-git/aergo-git/internal/cli/shell"
-	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/internal/server/peers/election"
-	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-func (a *app) callCommand() *ucli.Command {
-	return &ucli.Command{
+type callCmd struct{ *app }
+
+func (a callCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "call", Usage: "run an action of a contract", ArgsUsage: "CONTRACT.ACTION [name=value…] | --batch=FILE", Category: "work",
 		Flags: append([]ucli.Flag{
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "call on branch `B`, not the current one"},
@@ -46,11 +40,37 @@ func (a *app) callCommand() *ucli.Command {
 			&ucli.StringFlag{Name: "refused", Usage: "write refused lines to `FILE`"},
 			&ucli.BoolFlag{Name: "stop-on-error", Usage: "stop a batch at the first refused line"},
 		}, flags.Table()...),
-		Action: a.call,
+		Action:   a.call,
+		Everyday: 5, TakesMessage: true, PrintsRows: true, Requestable: true,
+		Completes: cmdline.ActionAndArguments,
+		Rights: func(c *ucli.Context) forward.Rights {
+			isLinked := len(c.StringSlice("row")) > 0
+			return forward.Rights{TakesCalls: true, LogsIn: isLinked, OtherLedgers: isLinked}
+		},
+		FlagHint: func(name string) string { return "Arguments of an action have no dashes: " + name + "=VALUE." },
+		Description: `Signs a call of an action (a contract's stored procedure), and runs it in a new block. A READONLY
+action creates no block. Given only a contract name, the command lists its actions.
+
+With --server ADDRESS you need no clone: the call is signed here, and runs on that server. Write
+other people as whole accounts (ag1…), because names in the directory are not looked up.
+
+--batch FILE.jsonl runs one call per line, such as {"call":"bank.post","args":{…}}. Refused lines
+go to FILE.jsonl.refused with their errors, and the batch continues. With --idempotency-key FIELD,
+a second run skips calls that were already applied.
+
+CONTRACT.ACTION --csv FILE runs one call per row of a table, which is read as aergo import reads it.
+Each argument takes the column of the same name, unless --map or name=value overrides it. An empty
+field means the argument's default; without a default, it means '' for TEXT and NULL for other types.
+An argument of type FILE takes a path within the current folder. The file is refused if an unused
+column's name looks like a misspelled argument, or if a used column occurs twice.
+
+Only one account, the producer, creates a branch's blocks. In a clone of a server's ledger, your
+call runs locally, and is queued until aergo push sends it to the server. If the producer has no
+server, use aergo request call to sign a call that the producer runs later.`,
 	}
 }
 
-func (a *app) call(c *ucli.Context) error {
+func (a callCmd) call(c *ucli.Context) error {
 	if err := a.checkServerFlags(c); err != nil {
 		return err
 	}
@@ -139,223 +159,15 @@ func (a *app) call(c *ucli.Context) error {
 }
 
 // sayBranchRemains says that the branch of -c exists although the command has failed with err.
-func (a *app) sayBranchRemains(c *ucli.Context, err error) {
+func (a callCmd) sayBranchRemains(c *ucli.Context, err error) {
 	if err != nil && c.Bool("create") {
 		a.Note("Branch %s was created, and remains. To call on it again, leave out -c. To delete it with its calls: aergo branch -D %[1]s", c.String("branch"))
 	}
 }
 
-const repeatedNote = "  (applied before; nothing was changed this time)"
-
-// submitCall signs and runs a call, and prints and returns the result.
-func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) (repo.Result, error) {
-	format, err := a.RowFormat()
-	if err != nil {
-		return repo.Result{}, err
-	}
-	var report sqlcontract.Report
-	r.Observe(report.Observe)
-	name := call.Contract
-	if !sqlcontract.IsTyped(call.Action) && call.Action != "" { // the user has just typed the statement
-		name += "." + call.Action
-	}
-	res, done, err := a.runCall(r, key, call)
-	if done {
-		return res, err
-	}
-	if err != nil {
-		return res, a.explained(a.callFailed(name, res, err), report.Refusal, keys.Account(key))
-	}
-	repeated := ""
-	if res.Repeated {
-		repeated = repeatedNote
-	}
-	tell := a.Say
-	if format != "table" {
-		tell = a.Note // standard output is for rows
-	}
-	tell("%s %s  %s%s  %s  gas %d%s", a.Paint("32", "✓"), name, ranIn(res), a.onBranch(res.Branch), changeText(call, res), res.Receipt.Gas, feeText(res.Receipt)+repeated)
-	for _, e := range res.Receipt.Events {
-		tell("  %s", render.EventText(e))
-	}
-	if warning := election.Warning(a.ctx, r.Ahead(), keys.Account(key), call); warning != "" {
-		a.Note("Warning: %s", warning)
-	}
-	if res.Block.IsZero() {
-		defer a.nextPush()
-	}
-	if len(res.Receipt.Columns) > 0 && !a.JSON {
-		return res, a.PrintRows(res.Receipt.Columns, res.Receipt.Rows)
-	}
-	return res, nil
-}
-
-// runCall runs a call. If another machine makes the blocks of the branch, the call waits here until it is pushed, and the result
-// has no block. With --json, runCall prints the result. done means that the call lacks signatures, and that the missing signers
-// were printed.
-func (a *app) runCall(r *repo.Repository, key crypto.Signer, call repo.Call) (res repo.Result, done bool, err error) {
-	res, err = r.Call(a.ctx, key, call)
-	if a.waits(err) {
-		var st request.Status
-		if a.cmd.Bool("final") {
-			st, res, err = a.callFinal(r, key, call)
-		} else {
-			st, res, err = a.callAhead(r, key, call)
-		}
-		if err == nil && !st.Ready {
-			return res, true, a.leave(r, "", st)
-		}
-	}
-	if a.JSON && !res.Transaction.IsZero() {
-		j := jsonview.ResultOf(res)
-		j.Call, j.Waiting = ledger.ActionName(call.Contract, call.Action), err == nil && res.Block.IsZero()
-		if fault.Is(err, fault.OutcomeUnknown) { // the call is stored, and has no receipt yet
-			j.Waiting, j.Status = true, "waiting"
-		}
-		if e := a.emit(j); e != nil {
-			return res, false, e
-		}
-	}
-	return res, false, err
-}
-
-// callFinal brings a call to the server, and waits there for its answer.
-func (a *app) callFinal(r *repo.Repository, key crypto.Signer, call repo.Call) (st request.Status, res repo.Result, err error) {
-	server, err := a.remoteOr("")
-	if err != nil {
-		return st, res, err
-	}
-	to, _, err := a.target(server, key)
-	if err != nil {
-		return st, res, err
-	}
-	defer to.Close()
-	return r.CallFinal(a.ctx, key, call, to)
-}
-
-// ranIn names the block that contains a call, if any.
-func ranIn(res repo.Result) string {
-	if res.Block.IsZero() {
-		return "in this replica"
-	}
-	if res.Proposed {
-		return "block " + res.Block.Short() + ", as a proposal"
-	}
-	if res.Final {
-		return "final block " + res.Block.Short()
-	}
-	return "block " + res.Block.Short()
-}
-
-// askProducer says how to request a command that only the producer of the branch may run.
-func (a *app) askProducer(err error, command string) error {
-	if err = a.serverDown(err); !fault.Is(err, fault.NotProducer) {
-		return err
-	}
-	if b, e := a.branchNamed(a.repo, a.cmd.String("into")); e == nil && b.Protection != nil && len(b.Protection.Council) > 0 {
-		return err // none of its producers can run the command for the user
-	}
-	if a.pushes() {
-		return fault.New(fault.NotProducer, "aergo request "+command+", then aergo push. Or work on a branch of your own: aergo switch -c NAME", "%w", err)
-	}
-	return fault.New(fault.NotProducer, "Ask its producer: aergo request "+command+" -o FILE, and send FILE to the producer, who runs: aergo submit FILE. Or work on a branch of your own: aergo switch -c NAME", "%w", err)
-}
-
-// callFailed adds to the error of a refused call the name of the action and the block that records
-// the attempt.
-func (a *app) callFailed(name string, res repo.Result, err error) error {
-	f := fault.Of(err)
-	if fault.Is(err, fault.NotProducer) {
-		command := "call " + name + " …"
-		if !strings.Contains(name, ".") { // for a typed statement, name is only the contract
-			command = `sql "…"`
-		}
-		return a.askProducer(err, command)
-	}
-	if f == nil || res.Transaction.IsZero() {
-		return err
-	}
-	next := cmp.Or(f.Next, linkAdvice[f.ID])
-	if next == "" && !res.Block.IsZero() {
-		next = "No row changed. The ledger records the attempt: aergo show " + res.Transaction.Short()
-	}
-	return fault.New(f.ID, next, "%s: %w", name, err)
-}
-
-// findAction finds contract.action at a revision. If there is none, the error suggests a similar
-// name.
-func (a *app) findAction(r *repo.Repository, rev, full string) (string, *sqlcontract.Action, error) {
-	name, action, ok := strings.Cut(full, ".")
-	if !ok || name == "" || action == "" {
-		next := "aergo call CONTRACT.ACTION name=value…"
-		list, _ := shell.DeployedContracts(r, rev) // on an error the advice shows the general form
-		for _, k := range list {
-			if k.Action(full) != nil {
-				next = strings.Join(append([]string{"aergo call " + k.Name + "." + full}, slicesx.Map(a.cmd.Args().Tail(), human.ShellWord)...), " ")
-			}
-		}
-		return "", nil, fault.New(fault.InvalidArgument, next, "%q does not name an action: write CONTRACT.ACTION", full)
-	}
-	contract, err := a.contract(r, rev, name)
-	if err != nil {
-		return "", nil, err
-	}
-	found, err := actionOf(contract, action)
-	return name, found, err
-}
-
-// actionOf finds an action, or suggests a similar name.
-func actionOf(contract *sqlcontract.Contract, action string) (*sqlcontract.Action, error) {
-	if found := contract.Action(action); found != nil {
-		return found, nil
-	}
-	var names []string
-	for _, x := range contract.Actions {
-		if x.Visibility != sqlcontract.Private && !x.Constructor {
-			names = append(names, x.Name)
-		}
-	}
-	hint := "Its actions: " + strings.Join(names, ", ")
-	if best := suggest.Closest(action, names); best != "" {
-		hint = "Did you mean " + contract.Name + "." + best + "?  " + hint
-	}
-	return nil, fault.New(fault.NoSuchAction, hint, "contract %s has no action %s", contract.Name, action)
-}
-
-// contract finds a contract at a revision. If there is none, the error suggests a similar name.
-func (a *app) contract(r *repo.Repository, rev, name string) (*sqlcontract.Contract, error) {
-	contract, _, err := r.Ledger().Contract(rev, name)
-	if err == nil {
-		return contract, nil
-	}
-	if !fault.Is(err, fault.NotDeployed) && fault.ExitStatus(err) != 3 {
-		return nil, err
-	}
-	if _, e := r.Ledger().Resolve(rev); e != nil {
-		return nil, err // the revision is missing, not the contract
-	}
-	list, e := r.Ledger().Contracts(rev)
-	if e != nil {
-		return nil, err
-	}
-	var names []string
-	for _, x := range list {
-		if x.Current {
-			names = append(names, x.Name)
-		}
-	}
-	hint := "aergo contract list"
-	if len(names) == 0 {
-		hint = "No contract is deployed yet. To deploy one: aergo deploy FILE.sql"
-	} else if best := suggest.Closest(name, names); best != "" {
-		hint = "Did you mean " + best + "?  " + hint
-	}
-	return nil, fault.New(fault.NoSuchAction, hint, "there is no contract %s", name)
-}
-
 // callArgs reads --args or name=value arguments by the types that the action
 // declares. r is nil with --server.
-func (a *app) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontract.Action) (map[string]any, error) {
+func (a callCmd) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontract.Action) (map[string]any, error) {
 	given := c.Args().Tail()
 	for _, w := range c.StringSlice("who") {
 		name, who, ok := strings.Cut(w, "=")
@@ -422,46 +234,24 @@ func (a *app) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontract.
 	return args, err
 }
 
-func (a *app) callReadOnly(r *repo.Repository, rev string, call repo.Call) error {
-	var report sqlcontract.Report
-	r.Observe(report.Observe)
-	receipt, err := a.ahead(r, rev).CallReadOnly(a.ctx, rev, a.account(), call)
-	if err != nil {
-		return a.explained(a.callFailed(ledger.ActionName(call.Contract, call.Action), repo.Result{}, err), report.Refusal, a.account())
+// printActions prints a table of the actions that can be called.
+func (a callCmd) printActions(contracts ...*sqlcontract.Contract) error {
+	var rows [][]any
+	for _, c := range contracts {
+		for _, x := range c.Actions {
+			if x.Visibility == sqlcontract.Private || x.Constructor {
+				continue
+			}
+			who := map[sqlcontract.Visibility]string{sqlcontract.Public: "every writer", sqlcontract.Owner: "owner"}[x.Visibility]
+			if x.Visibility == sqlcontract.Role {
+				who = "role " + strings.Join(x.Roles, ", ")
+			}
+			does := "writes"
+			if x.ReadOnly {
+				does = "reads"
+			}
+			rows = append(rows, []any{c.Name + "." + x.Name, human.ActionForm(x), who, does})
+		}
 	}
-	if a.JSON {
-		return a.emit(jsonview.Result{
-			Call: ledger.ActionName(call.Contract, call.Action), Status: sqlcontract.StatusOK.String(), Gas: receipt.Gas,
-			Columns: receipt.Columns, Rows: jsonview.Objects(receipt.Columns, receipt.Rows), Changes: []jsonview.Row{},
-		})
-	}
-	return a.PrintRows(receipt.Columns, receipt.Rows)
-}
-
-// changeText says what a call has changed, and how that was signed.
-func changeText(call repo.Call, res repo.Result) string {
-	text := human.ChangeSummary(res.Changes)
-	if call.IsGroup() {
-		return human.Plural(int(res.Receipt.Changed), "row") + " changed, signed as several transactions"
-	} else if call.Args[sqlcontract.RowsArg] == nil {
-		return text
-	} else if res.Changes == nil && call.Action != "" {
-		text = human.Plural(int(res.Receipt.Changed), "row") + " changed"
-	}
-	if call.Args[sqlcontract.BaseArg] != nil {
-		text = "new schema, " + text
-	}
-	return text + ", signed as row changes"
-}
-
-// submitOrAsk signs and runs a call, and prints the result. The result is empty if the call is only requested.
-func (a *app) submitOrAsk(r *repo.Repository, call repo.Call) (repo.Result, error) {
-	if a.request != nil {
-		return repo.Result{}, a.ask(r, call)
-	}
-	key, err := a.key()
-	if err != nil {
-		return repo.Result{}, err
-	}
-	return a.submitCall(r, key, call)
+	return a.PrintRows([]string{"action", "arguments", "who", "does"}, rows)
 }

@@ -15,18 +15,17 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"github.com/aergo-git/aergo-git/internal/base/compatmode"
-	"github.com/aergo-git/aergo-git/internal/cli/batchfile"
-	"github.com/aergo-git/aergo-git/internal/cli/flags"
-	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
-
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/batchfile"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -75,7 +74,7 @@ type found struct {
 // batch is a running batch. One goroutine reads lines and adds them; the Writer's goroutine
 // reports the results. mu guards the fields below it.
 type batch struct {
-	a       *app
+	a       callCmd
 	r       *repo.Repository
 	branch  string
 	keyed   string // the field that holds the idempotency key, or ""
@@ -94,7 +93,7 @@ type batch struct {
 	failed  error   // error while writing refused lines
 }
 
-func (a *app) callBatch(c *ucli.Context) (failed error) {
+func (a callCmd) callBatch(c *ucli.Context) (failed error) {
 	file := c.String("batch")
 	if c.IsSet("csv") {
 		file = c.String("csv")
@@ -154,7 +153,7 @@ func (a *app) callBatch(c *ucli.Context) (failed error) {
 }
 
 // refusedPath returns the file for the lines of a batch that are refused.
-func (a *app) refusedPath(c *ucli.Context, batch string) (string, error) {
+func (a callCmd) refusedPath(c *ucli.Context, batch string) (string, error) {
 	path := batch + ".refused"
 	if c.IsSet("refused") {
 		path = c.String("refused")
@@ -212,7 +211,7 @@ var errStopped = errors.New("the batch stopped at the first refused line, as --s
 
 // openBatch opens the file and counts its lines, for the progress; -1 for a
 // pipe.
-func (a *app) openBatch(file string) (io.ReadCloser, string, int, error) {
+func (a callCmd) openBatch(file string) (io.ReadCloser, string, int, error) {
 	if file == "-" {
 		return io.NopCloser(a.stdin), "stdin.jsonl", -1, nil
 	}
@@ -472,7 +471,7 @@ func (f *refusedFile) close() error {
 }
 
 // readBatch starts to read the calls of --batch or --csv. rereadable is false for a pipe.
-func (a *app) readBatch(c *ucli.Context, r *repo.Repository, in io.Reader, name string, rereadable bool) (calls *batchfile.Batch, err error) {
+func (a callCmd) readBatch(c *ucli.Context, r *repo.Repository, in io.Reader, name string, rereadable bool) (calls *batchfile.Batch, err error) {
 	o := batchfile.Options{
 		Name: name, Rereadable: rereadable, Ask: a.untilClear,
 		Call: c.Args().First(), Map: c.StringSlice("map"), Constants: c.Args().Tail(), KeyColumn: c.String("idempotency-key"),

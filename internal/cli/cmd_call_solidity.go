@@ -11,7 +11,7 @@ import (
 )
 
 // resolveAddresses replaces the names of keys and identities by their accounts, wherever a Solidity function takes an address.
-func (a *app) resolveAddresses(r *repo.Repository, rev, contract string, action *sqlcontract.Action, args map[string]any) error {
+func (a callCmd) resolveAddresses(r *repo.Repository, rev, contract string, action *sqlcontract.Action, args map[string]any) error {
 	if !takesAddress(action) {
 		return nil
 	}
@@ -39,30 +39,6 @@ func resolveInputs(action *sqlcontract.Action, args map[string]any, resolve evm.
 		}
 	}
 	return nil
-}
-
-// addressResolver resolves names for the contract self, which has the given module. It refuses a name that also means a contract,
-// since anybody who may deploy could take what is sent to that name. With the module of engine 1, it has always meant the contract.
-func (a *app) addressResolver(r *repo.Repository, rev, module, self string) evm.Resolver {
-	return func(name string) (string, error) {
-		if name == "" || strings.HasPrefix(name, "0x") {
-			return name, nil
-		}
-		account, unknown := a.accountOf(name)
-		if string(account) == name || fault.Is(unknown, fault.NoSuchKey) { // the module knows the contracts
-			return name, nil
-		}
-		switch _, _, err := r.Ledger().Contract(rev, name); {
-		case err != nil && !fault.Is(err, fault.NotDeployed):
-			return "", err
-		case err != nil && name != self:
-			return string(account), unknown
-		case module == evm.Module1:
-			return name, nil
-		}
-		return "", fault.New(fault.InvalidArgument, "Write the whole account (ag1…), or the address of the contract: "+evm.AddressOf(name).String(),
-			"the name %s is ambiguous: it means a contract and an account", name)
-	}
 }
 
 // refuseName is the resolver for --server. Without the directory, nobody can tell whether a name means a contract or an account.

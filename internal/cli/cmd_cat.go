@@ -4,14 +4,20 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) catCommand() *ucli.Command {
-	return &ucli.Command{Name: "cat", Usage: "print a file of the ledger", ArgsUsage: "PATH[@REV]", Category: "files", Action: a.inRepo(a.cat)}
+type catCmd struct{ *app }
+
+func (a catCmd) command() *cmdline.Command {
+	return &cmdline.Command{
+		Name: "cat", Usage: "print a file of the ledger", ArgsUsage: "PATH[@REV]", Category: "files", Action: a.inRepo(a.cat),
+		Rights: connects,
+	}
 }
 
-func (a *app) cat(c *ucli.Context, r *repo.Repository) error {
+func (a catCmd) cat(c *ucli.Context, r *repo.Repository) error {
 	r, rev, path, err := a.atRevision(r, c.Args().First())
 	if err != nil {
 		return err

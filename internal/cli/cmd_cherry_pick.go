@@ -7,14 +7,17 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) cherryPickCommand() *ucli.Command {
-	return &ucli.Command{
+type cherryPickCmd struct{ *app }
+
+func (a cherryPickCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "cherry-pick", Usage: "apply selected transactions of another branch to this one", ArgsUsage: "[REV|A..B]", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringSliceFlag{Name: "tx", Usage: "pick transaction `ID`"},
@@ -28,11 +31,21 @@ func (a *app) cherryPickCommand() *ucli.Command {
 			flags.Careful(),
 			flags.AllowChanged(),
 		},
-		Action: a.cherryPick,
+		Action:       a.cherryPick,
+		TakesMessage: true, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
+		Description: `Replays selected transactions on this branch, in one new block:
+- REV: the successful transactions of that block, or of a branch's head
+- A..B: the transactions of B that are not in A; ..B compares with this branch
+- REV with --contract or --author: the matching transactions of REV that this branch lacks
+- --tx ID: single transactions, in the given order
+
+If a cherry-picked transaction fails, it is left out, and the exit status is 1. If all fail, no
+block is created. Transactions that already ran on this branch are skipped, but you can retry one
+that a merge left out.`,
 	}
 }
 
-func (a *app) cherryPick(c *ucli.Context) error {
+func (a cherryPickCmd) cherryPick(c *ucli.Context) error {
 	rev := c.Args().First()
 	o := repo.PickOptions{Into: c.String("into"), Transactions: c.StringSlice("tx"), Contract: c.String("contract"),
 		DryRun: c.Bool("dry-run"), Empty: c.Bool("allow-empty"), Disclose: c.Bool("disclose"), SkipChanged: c.Bool("skip-changed"), Careful: c.Bool("careful")}
@@ -74,7 +87,7 @@ func (a *app) cherryPick(c *ucli.Context) error {
 	return a.pickedLines(m, into, o.DryRun)
 }
 
-func (a *app) pickedLines(m repo.MergeResult, into string, dry bool) error {
+func (a cherryPickCmd) pickedLines(m repo.MergeResult, into string, dry bool) error {
 	if m.Excluded > 0 || len(m.Conflicts) > 0 {
 		a.status = 1
 	}

@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/complete"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
@@ -25,8 +26,10 @@ var completionScripts embed.FS
 
 var shells = [...]string{"bash", "zsh", "fish", "powershell"}
 
-func (a *app) completionCommand() *ucli.Command {
-	return &ucli.Command{
+type completionCmd struct{ *app }
+
+func (a completionCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "completion", Usage: "print the script that completes commands with the Tab key", ArgsUsage: "bash|zsh|fish|powershell", Category: "care",
 		Action: func(c *ucli.Context) error {
 			name := c.Args().First()
@@ -40,23 +43,31 @@ func (a *app) completionCommand() *ucli.Command {
 			_, err = a.Out.Write(script)
 			return err
 		},
+		Completes: cmdline.Shell, RunsLocally: cmdline.Always,
+		Description: `For bash, in ~/.bashrc:            source <(aergo completion bash)
+For zsh, in ~/.zshrc:              source <(aergo completion zsh)
+For fish, once:                    aergo completion fish > ~/.config/fish/completions/aergo.fish
+For PowerShell, in its $PROFILE:   aergo completion powershell | Out-String | Invoke-Expression
+
+Tab completes commands, flags, error codes, and names in your ledger.`,
 	}
 }
 
 // complete prints the candidates. It never returns an error, because a shell cannot show one after
 // Tab.
-func (a *app) complete(global []ucli.Flag, verbs []*ucli.Command, line string) error {
+func (a *app) complete(global []ucli.Flag, verbs []*cmdline.Command, line string) error {
 	defer func() { _ = recover() }()
 	t := complete.Parse(global, verbs, line)
 	a.dir = t.Flags["C"]
-	if done, err := a.forward(completeVerb, t.Flags["repo"]); done || err != nil {
+	a.invocation.Path = []*cmdline.Command{{Name: completeVerb}}
+	if done, err := a.forward(t.Flags["repo"]); done || err != nil {
 		return nil
 	}
 	a.completer(global, verbs).Write(a.Out, t)
 	return nil
 }
 
-func (a *app) completer(global []ucli.Flag, verbs []*ucli.Command) *complete.Completer {
+func (a *app) completer(global []ucli.Flag, verbs []*cmdline.Command) *complete.Completer {
 	return &complete.Completer{Global: global, Commands: verbs, Shells: shells[:], Keys: a.keyring, Ledger: a.ledgerWords, Codes: func() map[string]string {
 		codes := map[string]string{}
 		for code, e := range explanations() {

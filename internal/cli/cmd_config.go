@@ -1,53 +1,35 @@
 package cli
 
 import (
-	"cmp"
-	"path/filepath"
-	"strings"
 	"unicode/utf8"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// applyServeFlags overrides the settings with the values of flags.
-func (a *app) applyServeFlags(s *daemon.Settings) {
-	for _, x := range s.List() {
-		if a.cmd.IsSet(x.Name) {
-			a.setSetting(x, cmp.Or(strings.Join(a.cmd.StringSlice(x.Name), ","), a.cmd.String(x.Name)))
-		}
-	}
-}
+type configCmd struct{ *app }
 
-// setSetting changes a setting. File names are made absolute, so that they work from any folder.
-func (a *app) setSetting(x daemon.Setting, value string) {
-	if file := strings.HasPrefix(x.Name, "tls-") || x.Name == "gossip-key"; file && value != "" {
-		if path, err := filepath.Abs(a.path(value)); err == nil {
-			value = path
-		}
-	}
-	*x.Value = value
-}
-
-func (a *app) configCommand() *ucli.Command {
-	return &ucli.Command{
+func (a configCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "config", Usage: "show or change the settings of this repository", ArgsUsage: "[NAME [VALUE]]", Category: "care",
 		Description: "Prints the settings as TOML, or the one named NAME, such as serve.listen. With VALUE it changes the\n" +
 			"setting; '' removes it. They are in .aergo/config.toml. A flag of a command takes precedence.\n\n" +
 			"Two settings are stored with the blocks instead, and are true or false. With merge.careful, every merge,\n" +
 			"pull, rebase and cherry-pick in this replica runs as with --careful, also a merge that others ask for.\n" +
 			"host.merge.careful is the same setting on the host of this ledger, where an admin can change it.",
-		Action: a.config,
+		Action:      a.config,
+		RunsLocally: func(c *ucli.Context) bool { return c.Args().First() != carefulSetting },
 	}
 }
 
-func (a *app) config(c *ucli.Context) error {
+func (a configCmd) config(c *ucli.Context) error {
 	if name := c.Args().First(); name == carefulSetting || name == hostCarefulSetting {
 		return a.configCareful(c)
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
-	"github.com/aergo-git/aergo-git/internal/cli/hostcmd"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 )
 
@@ -18,7 +17,7 @@ const (
 )
 
 // configCareful is aergo config for these two settings.
-func (a *app) configCareful(c *ucli.Context) error {
+func (a configCmd) configCareful(c *ucli.Context) error {
 	name := c.Args().First()
 	var wanted *bool // nil if the user only asks
 	if c.NArg() > 1 {
@@ -53,7 +52,7 @@ func (a *app) configCareful(c *ucli.Context) error {
 }
 
 // carefulHere changes the setting of this replica unless wanted is nil, and returns its value.
-func (a *app) carefulHere(wanted *bool) (bool, error) {
+func (a configCmd) carefulHere(wanted *bool) (bool, error) {
 	r, err := a.open()
 	if err != nil {
 		return false, err
@@ -66,7 +65,7 @@ func (a *app) carefulHere(wanted *bool) (bool, error) {
 
 // carefulOnHost is carefulHere for the host. This replica follows a change, so that its previews show what the host will do, unless a daemon has
 // it open.
-func (a *app) carefulOnHost(wanted *bool) (isCareful bool, err error) {
+func (a configCmd) carefulOnHost(wanted *bool) (isCareful bool, err error) {
 	origin, _, err := a.originAddress()
 	if err != nil {
 		return false, err
@@ -74,13 +73,12 @@ func (a *app) carefulOnHost(wanted *bool) (isCareful bool, err error) {
 	if !strings.Contains(origin, "://") {
 		return false, fault.New(fault.NotHosted, "Run where the blocks are made: aergo config "+carefulSetting+" true", "this folder is not a clone of a hosted ledger")
 	}
-	hosts := a.hosts()
-	at, err := hosts.Locate("")
+	at, err := a.locateOnHost("")
 	if err != nil {
 		return false, err
 	}
 
-	err = hosts.With(at, func(s hostcmd.Session) (err error) {
+	err = a.withHost(at, func(s hostSession) (err error) {
 		isCareful, err = hosting.OpCareful.Do(a.ctx, s.Client, hosting.Switch{Place: at.Path(), To: wanted})
 		return err
 	})

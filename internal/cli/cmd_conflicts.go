@@ -3,14 +3,13 @@ package cli
 import (
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
-func (a *app) conflictsCommand() *ucli.Command {
-	return &ucli.Command{
+type conflictsCmd struct{ *app }
+
+func (a conflictsCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "conflicts", Usage: "list the open conflicts of a merge, pull, rebase or cherry-pick", Category: "history",
 		Flags: []ucli.Flag{&ucli.StringFlag{Name: "into", Usage: "for the merge into branch `B`, not the current one"}},
 		Action: func(c *ucli.Context) error {
@@ -24,25 +23,8 @@ func (a *app) conflictsCommand() *ucli.Command {
 			}
 			return a.openState(m, a.merges().AllConflictLines)
 		},
+		Description: `A conflict is a cell or row that both sides of a merge changed, a constraint that the merged rows
+violate, or a SQL transaction or import that cannot arrive whole. The exit status is 1 while
+conflicts remain. In SQL, use conflicts(): docs/reference/history.md`,
 	}
-}
-
-// openState prints an open merge. list prints its conflicts.
-func (a *app) openState(m repo.MergeResult, list func([]repo.Conflict)) error {
-	if len(m.Conflicts) > 0 {
-		a.status = 1
-	}
-	if a.JSON {
-		return a.emit(jsonview.MergeOf(m))
-	}
-	list(m.Conflicts)
-	a.merges().SideEffects(m)
-	if len(m.Conflicts) == 0 {
-		a.Say("All conflicts are resolved.")
-		a.Next("%s --continue", mergeview.Command(m))
-		return nil
-	}
-	a.Say("%s in the merge of %s.", human.Plural(len(m.Conflicts), "conflict"), m.Source.Short())
-	a.merges().ConflictNext(m)
-	return nil
 }

@@ -2,40 +2,44 @@ package cli
 
 import (
 	"fmt"
-	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-func (a *app) contractCommand() *ucli.Command {
-	files := a.contractFiles()
+type contractCmd struct{ *app }
+
+func (a contractCmd) command() *cmdline.Command {
 	at := &ucli.StringFlag{Name: "at", Usage: "read the contract at revision `REV`"}
-	return &ucli.Command{
+	return &cmdline.Command{
 		Name: "contract", Usage: "list, show, create and format contracts", Category: "work",
-		Subcommands: []*ucli.Command{
+		Subcommands: []*cmdline.Command{
 			{
 				Name: "list", Usage: "list the deployed contracts", Action: a.inRepo(a.contractList),
 				Flags: []ucli.Flag{at, &ucli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list earlier versions too"}},
 			},
-			files.NewCommand(),
-			files.GetCommand(),
-			files.FmtCommand(),
-			{Name: "show", Usage: "print a contract's source", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(a.contractShow)},
+			a.newCommand(),
+			a.getCommand(),
+			a.fmtCommand(),
+			{
+				Name: "show", Usage: "print a contract's source", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(a.contractShow),
+				Completes: cmdline.Contracts,
+			},
 			a.contractDiffCommand(),
-			{Name: "abi", Usage: "describe its actions and tables in JSON", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(a.contractABI)},
+			{
+				Name: "abi", Usage: "describe its actions and tables in JSON", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(a.contractABI),
+				Completes: cmdline.Contracts,
+			},
 		},
 	}
 }
 
-func nameVersion(c ledger.ContractInfo) string { return fmt.Sprintf("%s@%d", c.Name, c.Version) }
-
-func (a *app) contractList(c *ucli.Context, r *repo.Repository) error {
+func (a contractCmd) contractList(c *ucli.Context, r *repo.Repository) error {
 	contracts, err := r.Ledger().Contracts(c.String("at"))
 	if err != nil {
 		return err
@@ -75,7 +79,7 @@ func versions(r *repo.Repository, rev string, newest []ledger.ContractInfo) ([]l
 	return list, nil
 }
 
-func (a *app) contractShow(c *ucli.Context, r *repo.Repository) error {
+func (a contractCmd) contractShow(c *ucli.Context, r *repo.Repository) error {
 	k, err := a.contract(r, c.String("at"), c.Args().First())
 	if err != nil {
 		return err
@@ -101,29 +105,7 @@ func (a *app) contractShow(c *ucli.Context, r *repo.Repository) error {
 	return err
 }
 
-// printActions prints a table of the actions that can be called.
-func (a *app) printActions(contracts ...*sqlcontract.Contract) error {
-	var rows [][]any
-	for _, c := range contracts {
-		for _, x := range c.Actions {
-			if x.Visibility == sqlcontract.Private || x.Constructor {
-				continue
-			}
-			who := map[sqlcontract.Visibility]string{sqlcontract.Public: "every writer", sqlcontract.Owner: "owner"}[x.Visibility]
-			if x.Visibility == sqlcontract.Role {
-				who = "role " + strings.Join(x.Roles, ", ")
-			}
-			does := "writes"
-			if x.ReadOnly {
-				does = "reads"
-			}
-			rows = append(rows, []any{c.Name + "." + x.Name, human.ActionForm(x), who, does})
-		}
-	}
-	return a.PrintRows([]string{"action", "arguments", "who", "does"}, rows)
-}
-
-func (a *app) contractABI(c *ucli.Context, r *repo.Repository) error {
+func (a contractCmd) contractABI(c *ucli.Context, r *repo.Repository) error {
 	k, err := a.contract(r, c.String("at"), c.Args().First())
 	if err != nil {
 		return err

@@ -7,20 +7,28 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-func (a *app) contractDiffCommand() *ucli.Command {
-	return &ucli.Command{
+func (a contractCmd) contractDiffCommand() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "diff", Usage: "compare versions of a contract", ArgsUsage: "NAME[@VERSION] [NAME[@VERSION]|FILE.sql]",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "read the contract at revision `REV`"},
 			&ucli.BoolFlag{Name: "exit-code", Usage: "exit with status 1 if there is a difference"},
 		},
-		Action: a.inRepo(a.contractDiff),
+		Action:    a.inRepo(a.contractDiff),
+		Completes: cmdline.Contracts,
+		Rights: func(c *ucli.Context) forward.Rights {
+			return forward.Rights{Contracts: c.Args().Slice()}
+		},
+		Description: `Compares two versions of a contract. It prints the differing source lines, and what would change if
+the second version replaced the first. If you give one version, it is compared with its predecessor.`,
 	}
 }
 
@@ -31,7 +39,7 @@ type side struct {
 	version int // 0 for a file
 }
 
-func (a *app) contractDiff(c *ucli.Context, r *repo.Repository) error {
+func (a contractCmd) contractDiff(c *ucli.Context, r *repo.Repository) error {
 	const form = "contract diff NAME[@VERSION] [NAME[@VERSION]|FILE.sql]"
 	first, second := c.Args().Get(0), c.Args().Get(1)
 	name, _, _ := strings.Cut(first, "@")
@@ -68,7 +76,7 @@ func isSourceFile(arg string) bool {
 }
 
 // contractSide reads a version of a contract, or a file as a version of it.
-func (a *app) contractSide(r *repo.Repository, at, arg string) (side, error) {
+func (a contractCmd) contractSide(r *repo.Repository, at, arg string) (side, error) {
 	if isSourceFile(arg) {
 		source, _, err := a.readContract(arg, arg)
 		return side{title: arg, source: source}, err
@@ -81,7 +89,7 @@ func (a *app) contractSide(r *repo.Repository, at, arg string) (side, error) {
 	return side{nameVersion(info), k.Source, info.Version}, err
 }
 
-func (a *app) compareSources(name string, from, to side, exitCode bool) error {
+func (a contractCmd) compareSources(name string, from, to side, exitCode bool) error {
 	older, err := sqlcontract.Compile(name, from.source)
 	if err != nil {
 		return err

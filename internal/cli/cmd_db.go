@@ -9,23 +9,39 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) dbCommand() *ucli.Command {
-	return &ucli.Command{
+type dbCmd struct{ *app }
+
+func (a dbCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "db", Usage: "manage the ledgers of a host, and pull-request previews", Category: "work",
-		Subcommands: append([]*ucli.Command{
+		Subcommands: append([]*cmdline.Command{
 			{
 				Name: "create", Usage: "create a ledger on a multi-ledger host", ArgsUsage: "NAME", Action: a.dbCreate,
-				Flags: []ucli.Flag{&ucli.StringFlag{Name: "on", Usage: "the address of the host, followed by your owner name there: `https://HOST:7070/OWNER`"}},
+				Flags:       []ucli.Flag{&ucli.StringFlag{Name: "on", Usage: "the address of the host, followed by your owner name there: `https://HOST:7070/OWNER`"}},
+				RunsLocally: cmdline.Always,
+				Description: `Creates a ledger in the new folder NAME, and pushes it to OWNER/NAME on a shared server. If the
+server's address ends with its key, include that part: --on https://HOST:7070/OWNER#.KEY
+
+If you have joined the host, it makes the blocks as after aergo publish, and --on is optional.
+If the server runs with --sql, aergo db create also prints an address for psql.`,
 			},
-			{Name: "password", Usage: "give this ledger a new password for psql on its host", Action: a.inRepo(a.dbPassword)},
-			{Name: "preview", Usage: "make a database for a pull request, with the rows of main", ArgsUsage: "NAME", Action: a.inRepo(a.dbPreview)},
-		}, a.hosts().LedgerCommands()...),
+			{
+				Name: "password", Usage: "give this ledger a new password for psql on its host", Action: a.inRepo(a.dbPassword),
+				Rights: connects,
+			},
+			{
+				Name: "preview", Usage: "make a database for a pull request, with the rows of main", ArgsUsage: "NAME", Action: a.inRepo(a.dbPreview),
+				Description: `Creates or resets preview/NAME, a disposable branch of main, and prints how psql, curl and CI
+connect to it. The server deletes the branch after 7 days.`,
+			},
+		}, a.ledgerCommands()...),
 	}
 }
 
@@ -41,7 +57,7 @@ type previewJSON struct {
 	Secret string    `json:"secret,omitempty"` // of a new token
 }
 
-func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
+func (a dbCmd) dbPreview(c *ucli.Context, r *repo.Repository) error {
 	if a.forwarded == nil || a.forwarded.Follower == nil {
 		return fault.New(fault.InvalidArgument, "aergo serve --sql localhost:5432, in the folder of the ledger", "previews need a server that serves only this ledger, not a host of many ledgers")
 	}
@@ -95,13 +111,13 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 }
 
 // previewToken returns the token for previews, and makes it the first time. The token has no name if others must sign first.
-func (a *app) previewToken(r *repo.Repository) (token.Token, error) {
+func (a dbCmd) previewToken(r *repo.Repository) (token.Token, error) {
 	dir := metadir.Path(r.Dir(), "")
 	t, err := token.Make(token.Folder(dir), previewToken)
 	if err != nil || t.Hash != nil {
 		return t, err
 	}
-	if done, err := a.tokens().Admit(r, t, preview.Folder+"*", true); done || err != nil {
+	if done, err := a.admitToken(r, t, preview.Folder+"*", true); done || err != nil {
 		return token.Token{}, err
 	}
 	return token.Allow(token.Folder(dir), t.Name, []string{token.All})

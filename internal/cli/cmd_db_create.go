@@ -29,13 +29,13 @@ type createdJSON struct {
 }
 
 // dbCreate makes a ledger and stores it on a host of many, or makes nothing.
-func (a *app) dbCreate(c *ucli.Context) error {
+func (a dbCmd) dbCreate(c *ucli.Context) error {
 	name := c.Args().First()
-	place, err := a.hosts().Locate(c.String("on"))
+	place, err := a.locateOnHost(c.String("on"))
 	if !c.IsSet("on") && err != nil || filepath.Base(name) != name {
 		return fault.New(fault.InvalidArgument, "aergo db create shop --on https://HOST:7070/OWNER", "db create needs a name for the ledger, and --on with the address of your folder on a host")
 	}
-	known, failed := a.hosts().Hosts.Get(place.Host)
+	known, failed := a.knownHosts().Get(place.Host)
 	if err := cmp.Or(err, failed, a.close()); err != nil {
 		return err
 	}

@@ -4,47 +4,58 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
-	"github.com/aergo-git/aergo-git/internal/cli/proofcmd"
-	"github.com/aergo-git/aergo-git/internal/cli/upkeepcmd"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) directoryCommand() *ucli.Command {
+type ddCmd struct{ *app }
+
+func (a ddCmd) command() *cmdline.Command {
 	output := &ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write to `FILE`"}
-	return &ucli.Command{
+	return &cmdline.Command{
 		Name: "dd", Usage: "manage the directory: identities, rights and registered branches", Category: "trust",
-		Subcommands: append([]*ucli.Command{
+		Subcommands: append([]*cmdline.Command{
 			{
 				Name: "show", Usage: "show identities, grants, branches and tags", Action: a.inRepo(a.directoryShow),
 				Flags: []ucli.Flag{&ucli.BoolFlag{Name: "all", Usage: "print all entries of long lists"}},
+				Description: `Summarizes the directory, the ledger's record of identities and rights. Warnings are marked with !.
+In SQL, use dd.identities, dd.grants, dd.branches, dd.tags, dd.peers and dd.log:
+docs/reference/history.md`,
 			},
 			{
 				Name: "log", Usage: "list the changes of the directory, newest first", Flags: []ucli.Flag{&ucli.IntFlag{Name: "limit", Aliases: []string{"n"}, Usage: "show `N` changes"}, flags.All()}, Action: a.directoryLog,
+				Description: `Lists changes to the ledger's identities and rights; --json prints one per line.`,
 			},
 			{
 				Name: "verify", Usage: "verify the directory from its first block", ArgsUsage: "[FILE]", Action: a.directoryVerify,
-				Flags: []ucli.Flag{&ucli.StringFlag{Name: "ledger", Usage: "the directory must belong to ledger `ID` (default: the ledger of this folder)"}},
+				Flags:     []ucli.Flag{&ucli.StringFlag{Name: "ledger", Usage: "the directory must belong to ledger `ID` (default: the ledger of this folder)"}},
+				Completes: cmdline.Files,
+				Description: `Verifies the directory (the ledger's record of rights), or one exported to FILE, trusting only the
+ledger id. The exit status is 6 on failure. The command warns if the directory's signer has signed
+two conflicting histories.`,
 			},
 			{
 				Name: "export", Usage: "write the whole directory to a file that anybody can verify", Flags: []ucli.Flag{output}, Action: a.inRepo(a.directoryExport),
+				Description: `Exports the ledger's signed history of identities and rights. To verify the file: aergo dd verify
+FILE`,
 			},
 			a.directoryImportCommand(),
 		}, a.rootCommands()...),
 	}
 }
 
-func (a *app) directoryVerify(c *ucli.Context) error {
+func (a ddCmd) directoryVerify(c *ucli.Context) error {
 	ledger, err := a.expectedLedger(c)
 	if err != nil {
 		return err
 	}
 	var rep dd.Report
 	if c.NArg() == 1 {
-		data, err := a.readText(c.Args().First(), proofcmd.MaxFile)
+		data, err := a.readText(c.Args().First(), maxProofFile)
 		if err != nil {
 			return err
 		}
@@ -58,7 +69,7 @@ func (a *app) directoryVerify(c *ucli.Context) error {
 			return err
 		}
 		if *ledger != r.Ledger().ID() {
-			return upkeepcmd.OtherLedger(r, *ledger)
+			return otherLedgerError(r, *ledger)
 		}
 		if rep, err = audit.VerifyDirectory(a.ctx, r.Ledger()); err != nil {
 			return err
@@ -75,7 +86,7 @@ func (a *app) directoryVerify(c *ucli.Context) error {
 	return a.document(jsonview.DirectoryReportOf(rep, ledger != nil))
 }
 
-func (a *app) directoryExport(_ *ucli.Context, r *repo.Repository) error {
+func (a ddCmd) directoryExport(_ *ucli.Context, r *repo.Repository) error {
 	data, err := r.Ledger().ExportDirectory(a.account())
 	if err != nil {
 		return err

@@ -10,20 +10,27 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/cli/proofcmd"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) directoryImportCommand() *ucli.Command {
-	return &ucli.Command{
+func (a ddCmd) directoryImportCommand() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "import", Usage: "import the directory of another replica of this ledger", ArgsUsage: "FILE", Action: a.directoryImport,
+		Description: `Verifies FILE, written by aergo dd export or aergo proof, and adopts the directory (the ledger's
+record of rights) in it if that is newer. A short proof brings only its signed head.
+
+If the imported FILE shows that a block producer signed two conflicting histories, the evidence is
+stored and the exit status is 6:
+- A branch accepts no blocks until an admin chooses one history: aergo dd resolve BRANCH BLOCK
+- If the conflict is in the record of rights, the admins choose: aergo dd producer WHO --after BLOCK`,
 	}
 }
 
-func (a *app) directoryImport(c *ucli.Context) error {
-	data, err := a.readText(c.Args().First(), proofcmd.MaxFile)
+func (a ddCmd) directoryImport(c *ucli.Context) error {
+	data, err := a.readText(c.Args().First(), maxProofFile)
 	if err != nil {
 		return err
 	}
@@ -59,7 +66,7 @@ func (a *app) directoryImport(c *ucli.Context) error {
 }
 
 // told prints the result of an import.
-func (a *app) told(t repo.Taken) {
+func (a ddCmd) told(t repo.Taken) {
 	number := strconv.FormatUint(t.Number, 10)
 	switch {
 	case t.Before == t.Block:
@@ -83,6 +90,6 @@ func (a *app) told(t repo.Taken) {
 }
 
 // forkText says which blocks show that a producer made two chains.
-func (a *app) forkText(f dd.Fork) string {
+func (a ddCmd) forkText(f dd.Fork) string {
 	return fmt.Sprintf("the directory's %s made two chains: block #%d %s and block #%d %s", f.Signer(a.Who), f.A.Number, f.A.ID.Short(), f.B.Number, f.B.ID.Short())
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
-func (a *app) directoryLog(c *ucli.Context) error {
+func (a ddCmd) directoryLog(c *ucli.Context) error {
 	limit := c.Int("limit")
 	if limit < 0 || limit == 0 && c.IsSet("limit") {
 		return fault.New(fault.InvalidFlagValue, "aergo dd log -n 5", "-n must be 1 or more")
@@ -39,7 +39,7 @@ func (a *app) directoryLog(c *ucli.Context) error {
 	return fault.Enough(err)
 }
 
-func (a *app) showOperation(o dd.Entry) error {
+func (a ddCmd) showOperation(o dd.Entry) error {
 	if a.JSON {
 		return a.emitLine(jsonview.OperationOf(o))
 	}

@@ -18,14 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// screenful is how many lines dd show prints of each list, so that all lists fit on one screen. If
-// the lists together have at most fitting lines, it prints all of them.
-const (
-	screenful = 5
-	fitting   = 20
-)
-
-func (a *app) directoryShow(c *ucli.Context, r *repo.Repository) error {
+func (a ddCmd) directoryShow(c *ucli.Context, r *repo.Repository) error {
 	d, err := r.Ledger().Directory()
 	if err != nil {
 		return err
@@ -127,7 +120,7 @@ func rankBranch(b ledger.DirectoryBranch) []int64 {
 
 // section prints under a heading the lines with the given indices from a list of n entries, and counts the other entries. Each line can have more
 // lines below it.
-func (a *app) section(title string, places []int, n int, line func(i int) (cells []string, below string)) {
+func (a ddCmd) section(title string, places []int, n int, line func(i int) (cells []string, below string)) {
 	if n == 0 {
 		return
 	}
@@ -143,7 +136,7 @@ func (a *app) section(title string, places []int, n int, line func(i int) (cells
 	}
 }
 
-func (a *app) directoryBranch(b ledger.DirectoryBranch) (cells []string, below string) {
+func (a ddCmd) directoryBranch(b ledger.DirectoryBranch) (cells []string, below string) {
 	head := "not in this replica"
 	if b.Local != "" {
 		head = b.Head.Short() + "  #" + strconv.FormatUint(b.Number, 10)
@@ -156,26 +149,4 @@ func (a *app) directoryBranch(b ledger.DirectoryBranch) (cells []string, below s
 		below = "protected: " + strings.TrimSuffix(a.protection(ledger.Branch{Policy: b.Policy, Protection: p}), ", producer "+a.Who(b.Producer))
 	}
 	return []string{human.Clean(b.Name), head, "producer " + a.Who(b.Producer), state}, below
-}
-
-// unusual prints warnings with their remedies.
-func (a *app) unusual(list []ledger.Notice, all bool) {
-	if len(list) == 0 {
-		return
-	}
-	a.Say("unusual")
-	left := 0
-	if !all && len(list) > screenful {
-		left = len(list) - screenful + 1
-		list = list[:screenful-1]
-	}
-	for _, n := range list {
-		a.Say("  %s %s", a.Paint("33", "!"), strings.TrimPrefix(n.Code+" "+human.Clean(n.Text), " "))
-		if n.Next != "" {
-			a.Say("    %s", human.Clean(n.Next))
-		}
-	}
-	if left > 0 {
-		a.Say("  … and %s more: aergo dd show --all", human.Grouped(left))
-	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
@@ -47,17 +48,20 @@ type demoJSON struct {
 	Output  string `json:"output"`
 }
 
-func (a *app) demoCommand() *ucli.Command {
-	return &ucli.Command{
+type demoCmd struct{ *app }
+
+func (a demoCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "demo", Usage: "run a short demonstration", Category: "start",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "keep", Usage: "run in the new folder `DIR`, and keep it"},
 		},
-		Action: a.demo,
+		Action:      a.demo,
+		RunsLocally: cmdline.Always,
 	}
 }
 
-func (a *app) demo(c *ucli.Context) error {
+func (a demoCmd) demo(c *ucli.Context) error {
 	dir := a.path(c.String("keep"))
 	if dir == "" || !c.IsSet("keep") {
 		tmp, err := os.MkdirTemp("", "aergo-demo-")
@@ -108,7 +112,7 @@ func newFolder(dir string) error {
 
 // playDemo runs the commands of the script in this process. It fails if a command has another exit
 // status than the script expects.
-func (a *app) playDemo(dir string) error {
+func (a demoCmd) playDemo(dir string) error {
 	env := func(name string) string {
 		switch name {
 		case "AERGO_KEYS":

@@ -2,25 +2,24 @@ package cli
 
 import (
 	"cmp"
+	"fmt"
 	"path/filepath"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/cli/contractcmd"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-func (a *app) deployCommand() *ucli.Command {
-	return &ucli.Command{
+type deployCmd struct{ *app }
+
+func (a deployCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "deploy", Usage: "deploy a contract, or a new version of one", ArgsUsage: "FILE.sql | Solidity.json [name=value…]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "name", Usage: "name the contract `N` (default: the name of the file)"},
@@ -30,11 +29,25 @@ func (a *app) deployCommand() *ucli.Command {
 			&ucli.StringSliceFlag{Name: "use", Usage: "let a Solidity contract call a contract of the ledger through an interface: `CONTRACT=INTERFACE`"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "try the deploy on the stored rows, and change nothing"},
 		},
-		Action: a.deploy,
+		Action:   a.deploy,
+		Everyday: 4, TakesMessage: true, Requestable: true, Completes: cmdline.Files,
+		Rights: func(c *ucli.Context) forward.Rights {
+			return forward.Rights{Contracts: c.Args().Slice()}
+		},
+		GasAdvice: "let the deploy change fewer rows, and change the others afterwards with calls of an action",
+		Description: `Shows what deploying a contract would change, asks for confirmation, and deploys it. The contract is
+named after the file. The .wasm modules of its functions are read from the same folder.
+
+If someone deployed a newer version of the contract while you edited it, the deploy is refused, and
+both sets of changes are written to NAME.merged.sql.
+
+A .json file is a Solidity contract compiled by solc, Hardhat or Foundry; name=value sets
+constructor arguments. Its functions become actions: balanceOf becomes balance_of. Solidity needs
+the EVM module: docs/how-to/run-solidity.md`,
 	}
 }
 
-func (a *app) deploy(c *ucli.Context) error {
+func (a deployCmd) deploy(c *ucli.Context) error {
 	file, name := c.Args().First(), c.String("name")
 	if isSolidity(file) {
 		return a.deploySolidity(c, file, cmp.Or(name, evm.Name(solidityName(file))))
@@ -63,115 +76,33 @@ func (a *app) deploy(c *ucli.Context) error {
 	return a.putInForce(r, name, branch, source, repo.DeployOptions{Modules: modules}, func() error { return a.outdated(c, r, file, name, source) }, "aergo deploy "+file+" --yes")
 }
 
-// putInForce shows the plan of a deploy and runs it. outdated fails if the source was made from an older version. command is the
-// command line that confirms the deploy; "" means that no confirmation is needed.
-func (a *app) putInForce(r *repo.Repository, name, branch, source string, with repo.DeployOptions, outdated func() error, command string) error {
-	with.Origin, with.Brief = a.cmd.String("origin"), !a.JSON
-	plan, err := r.Plan(a.ctx, branch, name, source)
+// outdated refuses a deploy if the file was edited from an older version than the one in force,
+// since it would silently undo newer changes. It writes a file with both changes. With --replaces
+// the user allows the deploy.
+func (a deployCmd) outdated(c *ucli.Context, r *repo.Repository, file, name, source string) error {
+	j, err := r.Outdated(c.String("branch"), name, source)
 	if err != nil {
 		return err
 	}
-	a.warnOfModule1(name, source)
-	if now, info, err := r.Ledger().Contract(branch, name); err == nil {
-		if now.Source == source {
-			a.Done("Nothing to deploy: %s@%d is the current version and has the same source.", name, info.Version)
-			return a.document(jsonview.Result{Contract: name, Version: info.Version, Status: "unchanged", Plan: []string{}, Changes: []jsonview.Row{}})
+	if n := c.Int("replaces"); c.IsSet("replaces") {
+		if n != j.Version {
+			return fault.New(fault.DeployOutdated, fmt.Sprintf("To see the current version: aergo contract show %s", name), "the current version is %s@%d, not %s@%d, the version that you expected", name, j.Version, name, n)
 		}
-		if err := outdated(); err != nil {
+		return nil
+	}
+	if j.From == 0 {
+		return nil
+	}
+	into := cmp.Or(c.String("branch"), r.Ledger().Current())
+	next := fmt.Sprintf("To discard the newer changes on purpose: aergo deploy %s --name %s --branch %s --replaces %d", file, name, into, j.Version)
+	if j.Source != j.Ours && !c.Bool("dry-run") {
+		_, how, err := a.writeJoined(j, into)
+		if err != nil {
 			return err
 		}
+		next = "To keep both changes: " + how + "\n" + next
 	}
-	a.Say("%s", strings.TrimSpace(human.CleanLines(plan.String())))
-	if err := plan.Forbidden(); err != nil {
-		return err
-	}
-	var report sqlcontract.Report
-	r.Observe(report.Observe)
-	if a.cmd.Bool("dry-run") {
-		with.DryRun = true
-		if _, err := r.Deploy(a.ctx, nil, branch, name, source, with); err != nil {
-			return a.explained(err, report.Refusal, a.account())
-		}
-		a.Done("Dry run: the deploy would succeed, and all stored rows fit the contract. Nothing was changed.")
-		return a.document(jsonview.Result{Contract: name, Plan: planLines(plan), Class: plan.Summary(), Status: "planned", Changes: []jsonview.Row{}})
-	}
-	if command != "" {
-		if err := a.confirm("Deploy?", command); err != nil {
-			return err
-		}
-	}
-	if a.request != nil {
-		return a.ask(r, repo.Deploy{Branch: branch, Contract: name, Source: source, With: with})
-	}
-	key, err := a.key()
-	if err != nil {
-		return err
-	}
-	res, err := r.Deploy(a.ctx, key, branch, name, source, with)
-	if a.waits(err) {
-		var st request.Status
-		st, res, err = a.callAhead(r, key, repo.Deploy{Branch: branch, Contract: name, Source: source, With: with})
-		switch {
-		case !res.Block.IsZero(): // a connected producer has answered
-		case err != nil:
-			return a.explained(err, report.Refusal, keys.Account(key))
-		default:
-			return a.leave(r, "", st)
-		}
-	}
-	if err != nil && res.Transaction.IsZero() {
-		return err
-	}
-	if err != nil {
-		err = a.explained(err, report.Refusal, keys.Account(key))
-	}
-	_, info, infoErr := r.Ledger().Contract(res.Branch, name)
-	if a.JSON {
-		j := jsonview.ResultOf(res)
-		j.Contract, j.Version, j.Plan, j.Class = name, info.Version, planLines(plan), plan.Summary()
-		return cmp.Or(a.emit(j), err)
-	}
-	if err != nil {
-		return err
-	}
-	if infoErr != nil {
-		return infoErr
-	}
-	a.Done("Deployed %s@%d in %s%s.", name, info.Version, ranIn(res), a.onBranch(res.Branch))
-	if command != "" {
-		a.Next("aergo contract show %s · aergo call %s.ACTION name=value…", name, name)
-	}
-	return nil
-}
-
-// onBranch returns " on branch NAME", or "" for the current branch.
-func (a *app) onBranch(name string) string {
-	if name == "" || a.repo == nil || name == a.repo.Ledger().Current() {
-		return ""
-	}
-	return " on branch " + name
-}
-
-// readContract reads the source of a contract, with the modules that it names. Their paths begin in the folder of the file.
-func (a *app) readContract(name, file string) (string, sqlcontract.Modules, error) {
-	source, err := a.readText(file, contractcmd.MaxSource)
-	if err != nil {
-		return "", nil, err
-	}
-	if strings.HasPrefix(source, "\xff\xfe") || strings.HasPrefix(source, "\xfe\xff") {
-		return "", nil, fault.New(fault.ContractSyntax, "Save it as UTF-8. Redirection with > writes UTF-16 in Windows PowerShell, but not in cmd or PowerShell 7.", "%s is UTF-16, but a contract must be UTF-8", file)
-	}
-	// Git for Windows checks files out with CRLF. The contract must be the same on every machine.
-	return sqlcontract.PinModules(name, strings.ReplaceAll(source, "\r\n", "\n"), func(path string) ([]byte, error) {
-		code, err := a.readText(filepath.Join(filepath.Dir(file), filepath.FromSlash(path)), sqlcontract.MaxModules)
-		return []byte(code), err
-	})
-}
-
-func planLines(p sqlcontract.Plan) []string {
-	lines := slicesx.Map(p.Entries, sqlcontract.PlanEntry.String)
-	for _, sentence := range p.Disclosures {
-		lines = append(lines, "! "+sentence)
-	}
-	return lines
+	a.Say("%s lacks these changes, made after %s@%d:", file, name, j.From)
+	a.merges().TextDiff(file, source, fmt.Sprintf("%s@%d", name, j.Version), j.Source)
+	return fault.New(fault.DeployOutdated, next, "%s was edited from %s@%d, but %s@%d is the current version, so the deploy would undo newer changes", file, name, j.From, name, j.Version)
 }

@@ -22,7 +22,7 @@ func isSolidity(file string) bool { return strings.HasSuffix(file, ".json") }
 // solidityName returns the name of the Solidity contract that a file is named after.
 func solidityName(file string) string { return strings.TrimSuffix(filepath.Base(file), ".json") }
 
-func (a *app) deploySolidity(c *ucli.Context, file, name string) error {
+func (a deployCmd) deploySolidity(c *ucli.Context, file, name string) error {
 	r, err := a.open()
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func (a *app) deploySolidity(c *ucli.Context, file, name string) error {
 }
 
 // soliditySource writes the source of a contract for the JSON of a Solidity compiler, and for the arguments of aergo deploy.
-func (a *app) soliditySource(c *ucli.Context, r *repo.Repository, file, name string) (string, error) {
+func (a deployCmd) soliditySource(c *ucli.Context, r *repo.Repository, file, name string) (string, error) {
 	read := func(file, contract string) (*evm.Artifact, error) {
 		text, err := a.readText(file, maxArtifact)
 		if err != nil {
@@ -104,14 +104,6 @@ func moduleFor(r *repo.Repository, branch, name string) (string, error) {
 		return "", err
 	}
 	return evm.Default(engine)
-}
-
-// warnOfModule1 warns if a source names the EVM module of engine 1.
-func (a *app) warnOfModule1(name, source string) {
-	if evm.Names(source, evm.Module1) {
-		a.Note("Warning: %s has the EVM module %.7s, which takes a contract that --use does not name for an empty account: a low-level call to it succeeds and does nothing.", name, evm.Module1)
-		a.Note("  The module %s refuses such a call, and needs engine 2. To upgrade, see docs/how-to/run-solidity.md.", evm.Module2)
-	}
 }
 
 // solidityFunctions returns the actions of a Solidity contract, by the signature that each passes to the EVM.

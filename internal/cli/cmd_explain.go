@@ -11,6 +11,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 )
 
@@ -39,14 +40,18 @@ func explanations() map[string]explainJSON {
 	return all
 }
 
-func (a *app) explainCommand() *ucli.Command {
-	return &ucli.Command{
+type explainCmd struct{ *app }
+
+func (a explainCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "explain", Usage: "explain an error code", ArgsUsage: "[CODE]", Category: "care",
-		Action: a.explain,
+		Action:    a.explain,
+		Completes: cmdline.ErrorCode, RunsLocally: cmdline.Always,
+		Description: `Without a code, aergo explain lists all error codes.`,
 	}
 }
 
-func (a *app) explain(c *ucli.Context) error {
+func (a explainCmd) explain(c *ucli.Context) error {
 	codes := explanations()
 	if c.NArg() == 0 {
 		var list []explainJSON

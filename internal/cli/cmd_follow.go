@@ -9,21 +9,32 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-func (a *app) followCommand() *ucli.Command {
-	return &ucli.Command{
+type followCmd struct{ *app }
+
+func (a followCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "follow", Usage: "replicate continuously with a remote", ArgsUsage: "[NAME|SOURCE]", Category: "work", Action: a.inRepo(a.follow),
-		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "end", Usage: "stop following that remote"}},
+		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "end", Usage: "stop following that remote"}},
+		Rights: connects,
+		Description: `Continuously exchanges blocks, changes of rights, requests and results with the remote NAME
+(default: origin). If aergo serve is running here, it does the replication. Otherwise this command
+runs until Ctrl-C, and other commands remain usable.
+
+aergo follow replicates over outgoing connections only, so it works behind a firewall. It reconnects
+automatically, and also connects to some servers listed by aergo peers. If the remote lacks a
+branch, send it once with aergo push.`,
 	}
 }
 
 // follow marks a copy as followed. The process that serves the repository does the syncing: a daemon, or else this command.
-func (a *app) follow(c *ucli.Context, r *repo.Repository) error {
+func (a followCmd) follow(c *ucli.Context, r *repo.Repository) error {
 	if !c.Bool("end") && cmp.Or(c.Args().First(), defaultRemote) == defaultRemote && a.hosted() {
 		if err := a.refresh(); fault.Is(err, fault.PermissionDenied) { // the link retries and reports any other error
 			return err
@@ -62,7 +73,7 @@ func (a *app) follow(c *ucli.Context, r *repo.Repository) error {
 }
 
 // followed changes whether a copy is followed. given is its name or its address; a new address gets the name of its host.
-func (a *app) followed(given string, follow bool) (is daemon.Remote, err error) {
+func (a followCmd) followed(given string, follow bool) (is daemon.Remote, err error) {
 	list, err := a.readRemotes()
 	if err != nil {
 		return is, err

@@ -10,47 +10,36 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/aergofs"
-	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) getCommand() *ucli.Command {
-	return &ucli.Command{
+type getCmd struct{ *app }
+
+func (a getCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "get", Usage: "copy a file out of the ledger", ArgsUsage: "PATH[@REV] [FILE]", Category: "files",
 		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "copy a folder recursively"}},
 		Action: a.inRepo(a.get),
+		Rights: func(c *ucli.Context) forward.Rights {
+			rights := connects(c)
+			rights.HidesArguments = true
+			rights.Trees = map[string]forward.Access{c.Args().Get(1): forward.Create}
+			if c.Args().Get(1) == "" {
+				rights.NamedAfter = c.Args().First()
+			}
+			return rights
+		},
+		Description: `PATH@REV is an earlier version of a file, such as /deals/acme.pdf@main~30. Without FILE, the output
+keeps the file's name. Existing files are never overwritten.`,
 	}
 }
 
-// openFile opens the contents of a file. If this copy lacks them, it fetches them from the origin.
-func (a *app) openFile(r *repo.Repository, f aergofs.File) (*files.File, error) {
-	in, missing := aergofs.Open(r, f)
-	if !fault.Is(missing, fault.FileIncomplete) {
-		return in, missing
-	}
-	given, err := a.remoteOr("")
-	if err != nil {
-		return nil, missing
-	}
-	key, err := a.reader()
-	if err != nil {
-		return nil, err
-	}
-	from, _, _, err := a.source(given, key)
-	if err != nil {
-		return nil, err
-	}
-	defer from.Close()
-	if err := r.FetchFile(a.ctx, from, f.Name); err != nil {
-		return nil, err
-	}
-	return aergofs.Open(r, f)
-}
-
-func (a *app) get(c *ucli.Context, r *repo.Repository) error {
+func (a getCmd) get(c *ucli.Context, r *repo.Repository) error {
 	r, rev, path, err := a.atRevision(r, c.Args().First())
 	if err != nil {
 		return err
@@ -126,7 +115,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 }
 
 // makeFolders makes a folder and those above it, up to top.
-func (a *app) makeFolders(dir, top string, made map[string]bool) error {
+func (a getCmd) makeFolders(dir, top string, made map[string]bool) error {
 	if made[dir] {
 		return nil
 	}
@@ -143,7 +132,7 @@ func (a *app) makeFolders(dir, top string, made map[string]bool) error {
 }
 
 // writeFile copies a file of the ledger to a new local file. If verification fails, it removes the new file.
-func (a *app) writeFile(r *repo.Repository, f aergofs.File, to string, wrote func(n int)) error {
+func (a getCmd) writeFile(r *repo.Repository, f aergofs.File, to string, wrote func(n int)) error {
 	in, err := a.openFile(r, f)
 	if err != nil {
 		return err
@@ -172,21 +161,3 @@ func (a *app) writeFile(r *repo.Repository, f aergofs.File, to string, wrote fun
 type writerFunc func(p []byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
-
-// filesComing shows the progress of a file download. It shows nothing until the first bytes arrive.
-func (a *app) filesComing() (came func(bytes int), end func()) {
-	var bar *render.ProgressBar
-	done := 0
-	came = func(n int) {
-		if bar == nil {
-			bar = a.Progress("KB of files", -1)
-		}
-		done += n
-		bar.Set(done>>10, -1)
-	}
-	return came, func() {
-		if bar != nil {
-			bar.End()
-		}
-	}
-}

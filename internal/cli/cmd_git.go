@@ -12,31 +12,62 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/web/gitbridge"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) gitCommand() *ucli.Command {
+type gitCmd struct{ *app }
+
+func (a gitCmd) command() *cmdline.Command {
 	ledger := &ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}
-	return &ucli.Command{
+	return &cmdline.Command{
 		Name: "git", Usage: "read the ledger with Git, editors and code hosts", Category: "trust",
-		Subcommands: []*ucli.Command{
-			{Name: "export", Usage: "export the ledger to a bare Git repository, or update an export", ArgsUsage: "DIR", Action: a.gitExport},
-			{Name: "push", Usage: "push the ledger to a Git host", ArgsUsage: "REMOTE", Action: a.gitPush, Flags: []ucli.Flag{
-				&ucli.BoolFlag{Name: "force", Usage: "delete the branches and tags on the Git host that are not from this ledger"},
-			}},
-			{Name: "verify", Usage: "verify a git clone of a ledger, using only the ledger's id", ArgsUsage: "CLONE", Flags: []ucli.Flag{ledger}, Action: a.gitVerify},
-			{Name: "import", Usage: "make a ledger from a git clone", ArgsUsage: "CLONE [DIR]", Flags: append(flags.Fetch(), ledger), Action: a.clone},
-			{Name: "allowed-signers", Usage: "print the keys for git verify-tag", Action: a.inRepo(a.gitSigners)},
+		Subcommands: []*cmdline.Command{
+			{
+				Name: "export", Usage: "export the ledger to a bare Git repository, or update an export", ArgsUsage: "DIR", Action: a.gitExport,
+				Rights: func(c *ucli.Context) forward.Rights {
+					return forward.Rights{TextNamespace: sign.GitNamespace, Trees: map[string]forward.Access{c.Args().First(): forward.Everything}}
+				},
+				Description: `Exports blocks as commits, and branches and tags as refs, to the bare Git repository DIR. Each head
+gets a tag signed by you. Repeat the command to add new blocks. Only registered (ledger-wide)
+branches are exported: aergo branch --register B`,
+			},
+			{
+				Name: "push", Usage: "push the ledger to a Git host", ArgsUsage: "REMOTE", Action: a.gitPush, Flags: []ucli.Flag{
+					&ucli.BoolFlag{Name: "force", Usage: "delete the branches and tags on the Git host that are not from this ledger"},
+				},
+				Rights: func(*ucli.Context) forward.Rights { return forward.Rights{TextNamespace: sign.GitNamespace} },
+				Description: `REMOTE is a Git address: https://TOKEN@HOST/PATH, git@HOST:PATH or a folder. Use that repository
+for this ledger only. After aergo erase, old commits remain there until you push with --force.`,
+			},
+			{
+				Name: "verify", Usage: "verify a git clone of a ledger, using only the ledger's id", ArgsUsage: "CLONE", Flags: []ucli.Flag{ledger}, Action: a.gitVerify,
+				RunsLocally: cmdline.Always,
+				Description: `CLONE is a Git clone of an exported ledger. The command verifies its blocks as aergo clone does,
+regenerates their commits, and compares every file, message and author.`,
+			},
+			{
+				Name: "import", Usage: "make a ledger from a git clone", ArgsUsage: "CLONE [DIR]", Flags: append(flags.Fetch(), ledger), Action: a.clone,
+				RunsLocally: cmdline.Always,
+				Description: `A ledger imported from its Git export keeps the same block ids.`,
+			},
+			{
+				Name: "allowed-signers", Usage: "print the keys for git verify-tag", Action: a.inRepo(a.gitSigners),
+				Description: `aergo git allowed-signers > signers
+git -c gpg.ssh.allowedSignersFile=signers verify-tag head/main/1204`,
+			},
 		},
 	}
 }
 
 // gate opens the git view of the ledger.
-func (a *app) gate(r *repo.Repository) (g *gitbridge.Projection, done func() error, err error) {
+func (a gitCmd) gate(r *repo.Repository) (g *gitbridge.Projection, done func() error, err error) {
 	if !a.cmd.Bool("read-only") {
 		return gitbridge.Use(r)
 	}
@@ -48,7 +79,7 @@ func (a *app) gate(r *repo.Repository) (g *gitbridge.Projection, done func() err
 	return g, func() error { return errors.Join(g.Close(), os.RemoveAll(dir)) }, err
 }
 
-func (a *app) gitExport(c *ucli.Context) (err error) {
+func (a gitCmd) gitExport(c *ucli.Context) (err error) {
 	r, key, err := a.openSigning()
 	if err != nil {
 		return err
@@ -100,7 +131,7 @@ func (a *app) gitExport(c *ucli.Context) (err error) {
 
 // writeMirror writes the files of a bare repository. config is the config file of a new repository, or nil. The refs are written
 // last, so that they never point to missing objects.
-func (a *app) writeMirror(dir string, m gitbridge.Mirror, config []byte) error {
+func (a gitCmd) writeMirror(dir string, m gitbridge.Mirror, config []byte) error {
 	packs := filepath.Join(dir, "objects", "pack")
 	if config != nil {
 		for _, sub := range []string{"objects", filepath.Join("objects", "pack"), "refs"} {
@@ -138,7 +169,7 @@ func (a *app) writeMirror(dir string, m gitbridge.Mirror, config []byte) error {
 }
 
 // removeBut removes everything in a folder but some names.
-func (a *app) removeBut(dir string, names ...string) error {
+func (a gitCmd) removeBut(dir string, names ...string) error {
 	all, err := a.disk.ReadDir(dir)
 	for _, f := range all {
 		if !slices.Contains(names, f.Name()) {
@@ -148,7 +179,7 @@ func (a *app) removeBut(dir string, names ...string) error {
 	return err
 }
 
-func (a *app) gitPush(c *ucli.Context) (err error) {
+func (a gitCmd) gitPush(c *ucli.Context) (err error) {
 	r, key, err := a.openSigning()
 	if err != nil {
 		return err
@@ -170,7 +201,7 @@ func (a *app) gitPush(c *ucli.Context) (err error) {
 	return nil
 }
 
-func (a *app) gitVerify(c *ucli.Context) error {
+func (a gitCmd) gitVerify(c *ucli.Context) error {
 	id, err := flags.Ledger(c)
 	if err != nil {
 		return err
@@ -207,7 +238,7 @@ func (a *app) gitVerify(c *ucli.Context) error {
 	return a.document(jsonview.FetchedOf(r.Ledger().ID(), did))
 }
 
-func (a *app) gitSigners(_ *ucli.Context, r *repo.Repository) error {
+func (a gitCmd) gitSigners(_ *ucli.Context, r *repo.Repository) error {
 	text, err := gitbridge.AllowedSigners(r.Ledger())
 	if err == nil {
 		_, err = a.Out.WriteString(text)

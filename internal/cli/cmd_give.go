@@ -4,19 +4,31 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/request"
 )
 
-func (a *app) giveCommand() *ucli.Command {
-	return &ucli.Command{
+type giveCmd struct{ *app }
+
+func (a giveCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "give", Usage: "send calls of a private branch to its origin", ArgsUsage: "TX…", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "add the calls to `FILE`"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "run them on the origin's branch `B` (default: the branch from which the private branch started)"},
 		},
 		Action: a.give,
+		Rights: func(*ucli.Context) forward.Rights { return forward.Rights{OtherLedgers: true} },
+		Description: `If you forked a ledger with aergo init --origin, this command signs your calls again for the
+original ledger. Each new call reveals only the action, the arguments, and the transaction's id in
+your fork. A call sent twice runs once.
+
+aergo give -o FILE appends calls from your fork to a file. The account that signs the original
+ledger's blocks runs them with aergo submit FILE. If you have a clone of that ledger, run
+aergo submit FILE and aergo push there.`,
 	}
 }
 
@@ -31,7 +43,7 @@ type giftJSON struct {
 	Call        string `json:"call"`
 }
 
-func (a *app) give(c *ucli.Context) error {
+func (a giveCmd) give(c *ucli.Context) error {
 	const form = "give TX… -o FILE"
 	if !c.IsSet("output") {
 		return fault.New(fault.InvalidArgument, "aergo "+form, "give needs a file for the calls: -o FILE")

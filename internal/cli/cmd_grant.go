@@ -1,199 +1,30 @@
 package cli
 
 import (
-	"slices"
-	"strings"
-
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/sqlcontract"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
-// roleContract is the system contract that stores the roles of all contracts.
-const roleContract = "aergo_role"
+type grantCmd struct{ *app }
 
-func (a *app) grantCommand() *ucli.Command {
-	return a.roleCommand("grant", "to", "grant an account a role in a contract or on branches")
-}
+func (a grantCmd) command() *cmdline.Command {
+	return &cmdline.Command{
+		Name: "grant", Usage: "grant an account a role in a contract or on branches", ArgsUsage: "ROLE [--contract=C] --to=WHO", Category: "trust",
+		Flags:        roleFlags("to"),
+		Action:       func(c *ucli.Context) error { return a.changeRole(c, "grant", "to") },
+		TakesMessage: true, Requestable: true, Completes: cmdline.Role,
+		Description: `Branch roles are reader, writer, producer and admin. --branch selects the branches: main, eu/*, or *
+(the default). A writer can call actions, and produce blocks on branches they create. A producer
+signs blocks. The role registrar, which a single sign-on server needs, can name accounts and make
+them readers or writers. A caller can call actions on registered branches, and reads nothing.
 
-func (a *app) roleCommand(verb, who, usage string) *ucli.Command {
-	return &ucli.Command{
-		Name: verb, Usage: usage, ArgsUsage: "ROLE [--contract=C] --" + who + "=WHO", Category: "trust",
-		Flags: []ucli.Flag{
-			&ucli.StringFlag{Name: "contract", Usage: "the role belongs to contract `C`"},
-			&ucli.StringFlag{Name: who, Usage: "the account, key or contract `WHO`"},
-			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "with --contract: on branch `B`, not the current one; otherwise the branches, as a pattern"},
-		},
-		Action: func(c *ucli.Context) error { return a.changeRole(c, verb, who) },
-	}
-}
+aergo grant caller --to anybody --contract C lets every account call the PUBLIC actions of C on main,
+which must have a price.
 
-func (a *app) changeRole(c *ucli.Context, verb, who string) error {
-	form := verb + " ROLE [--contract C] --" + who + " WHO"
-	role, contract, name, branch := strings.ToLower(c.Args().First()), c.String("contract"), c.String(who), c.String("branch")
-	_, unknown := dd.ParseRole(role)
-	directory := unknown == nil
-	switch {
-	case name == "":
-		return fault.New(fault.InvalidArgument, "aergo "+form, "--%s WHO is missing", who)
-	case name == anybody && role == string(dd.Caller):
-		return a.changeOpening(verb == "grant", contract, branch)
-	case contract == "" && !directory:
-		return fault.New(fault.InvalidArgument, "aergo "+form, "%s is not a role on branches (reader, writer, producer, admin, machine, registrar, caller); for a role of a contract add --contract", role)
-	case contract != "" && directory && !slices.Contains([]dd.Role{dd.Machine, dd.Registrar, dd.Caller}, dd.Role(role)): // contracts may have roles of these names
-		return fault.New(fault.InvalidArgument, "Run the command without --contract.", "%s is a role on branches, not of a contract", role)
-	case contract == "":
-		return a.changeDirectoryRole(c, verb, role, name)
+A contract defines its own roles, as in ROLE (manager), and its owner grants them with --contract.
+The recipient WHO is an account (ag1…), one of your keys, or another contract that calls this one.
+The grant is a call on the current branch, and reaches other branches by merge. SELECT * FROM
+aergo_role.role lists the grants.`,
 	}
-	r, err := a.openCurrent()
-	if err != nil {
-		return err
-	}
-	k, err := a.contract(r, branch, contract)
-	if err != nil {
-		return err
-	}
-	account, err := a.holderOf(r, branch, name)
-	if err != nil {
-		return err
-	}
-	change := func() error { return a.changeContractRole(c, verb, who, k.Roles(), account) }
-	if verb == "revoke" {
-		return a.revoking(r, account, change)
-	}
-	return change()
-}
-
-// changeContractRole grants or revokes a role of a contract, which uses the given roles.
-func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []string, account objectstore.Account) error {
-	r := a.repo
-	role, contract, name, branch := strings.ToLower(c.Args().First()), c.String("contract"), c.String(who), c.String("branch")
-	held, err := a.holdsRole(r, branch, contract, role, account)
-	if err != nil {
-		return err
-	}
-	if held == (verb == "grant") {
-		has, already := "does not have", ""
-		if held {
-			has, already = "has", " already"
-		}
-		a.Say("%s the role %s of %s%s%s. Nothing to do.", a.WhoDoes(account, has), role, contract, already, a.onBranch(branch))
-		return a.document(jsonview.Result{Call: roleContract + "." + verb, Status: sqlcontract.StatusOK.String(), Changes: []jsonview.Row{}})
-	}
-	if verb == "grant" && !slices.Contains(roles, role) {
-		hint := "It has no roles."
-		if len(roles) > 0 {
-			hint = "Its roles: " + strings.Join(roles, ", ")
-		}
-		a.Note("Contract %s does not use the role %s. %s", contract, role, hint)
-	}
-	call := repo.Call{Contract: roleContract, Action: verb, Branch: branch, Args: map[string]any{"contract": contract, "role": role, "account": string(account)}}
-	if a.request != nil {
-		return a.ask(r, call)
-	}
-	key, err := a.key()
-	if err != nil {
-		return err
-	}
-	res, done, err := a.runCall(r, key, call)
-	command := strings.Join([]string{verb, role, "--contract", contract, "--" + who, name}, " ")
-	if fault.Is(err, fault.NotProducer) {
-		return a.askProducer(err, command)
-	}
-	if fault.Is(err, fault.ContractOwnerChanged) {
-		_, info, e := r.Ledger().Contract(branch, contract)
-		if e != nil {
-			return e
-		}
-		owner := a.Who(info.Owner)
-		if strings.HasSuffix(owner, "…") {
-			owner = string(info.Owner)
-		}
-		return fault.New(fault.ContractOwnerChanged, "Only its owner, "+owner+", can grant and revoke its roles. If your key is one of the owner's keys: aergo request --as "+owner+" "+command, "%s %s: %w", verb, role, err)
-	}
-	if done || err != nil {
-		return a.callFailed(verb+" "+role, res, err)
-	}
-	has := map[string]string{"grant": "has", "revoke": "no longer has"}[verb]
-	a.Done("%s the role %s of %s  %s%s", a.WhoDoes(account, has), role, contract, ranIn(res), a.onBranch(res.Branch))
-	a.unpushed, a.requested = !res.Block.IsZero() && !a.hosted(), res.Block.IsZero()
-	if a.requested && !a.JSON {
-		a.nextPush()
-	}
-	return nil
-}
-
-func (a *app) changeDirectoryRole(c *ucli.Context, verb, role, name string) error {
-	pattern := "*"
-	if c.IsSet("branch") {
-		pattern = c.String("branch")
-	}
-	r, err := a.openCurrent()
-	if err != nil {
-		return err
-	}
-	account, err := a.accountOf(name)
-	if fault.Of(err) != nil && verb == "grant" && slices.Contains([]string{anybody, "anyone", "everybody", "public", "*"}, name) {
-		return fault.New(fault.Of(err).ID, "To let anybody call a contract: aergo grant caller --to anybody --contract NAME", "%v", err)
-	}
-	if err != nil {
-		return err
-	}
-	if verb == "revoke" {
-		return a.revoking(r, account, func() error { return a.changeRoleOn(r, verb, role, pattern, account) })
-	}
-	return a.changeRoleOn(r, verb, role, pattern, account)
-}
-
-// changeRoleOn grants or revokes a role on the branches of a pattern.
-func (a *app) changeRoleOn(r *repo.Repository, verb, role, pattern string, account objectstore.Account) error {
-	var change dd.Change = dd.Grant{Role: dd.Role(role), Pattern: pattern, Account: account}
-	what := "now"
-	if verb == "revoke" {
-		change, what = dd.Revoke{Role: dd.Role(role), Pattern: pattern, Account: account}, "no longer"
-	}
-	state, err := r.Ledger().DD().Head()
-	if err != nil {
-		return err
-	}
-	newcomer := verb == "grant" && dd.Role(role) == dd.Reader && ledger.MayRead(state, account, nil) != nil
-	if done, err := a.change(r, change); done || err != nil {
-		return err
-	}
-	a.Done("%s %s %s of %s.", a.WhoDoes(account, "is"), what, role, human.Branches(pattern))
-	if newcomer {
-		a.Note("  Now visible to %s: the whole history of these branches, including merged blocks, and the names and rights of all people and branches.", a.Who(account))
-	}
-	return a.document(jsonview.RoleChange{Role: role, Account: string(account), Branches: pattern, Granted: verb == "grant"})
-}
-
-// holderOf finds the account that gets a role. who is an account, the name of a key, or a contract
-// on the branch.
-func (a *app) holderOf(r *repo.Repository, branch, who string) (objectstore.Account, error) {
-	account, err := a.accountOf(who)
-	_, _, noContract := r.Ledger().Contract(branch, who)
-	switch {
-	case noContract != nil || strings.Contains(who, "@"):
-		return account, err
-	case err != nil:
-		return objectstore.Account(who), nil
-	}
-	return "", fault.New(fault.InvalidArgument, "If you mean the key, write its account: "+string(account)+". If you mean the contract: aergo call aergo_role.grant contract=… role=… account="+who,
-		"%s is both one of your keys and a contract", who)
-}
-
-func (a *app) holdsRole(r *repo.Repository, branch, contract, role string, account objectstore.Account) (bool, error) {
-	rows, err := a.ahead(r, branch).Query(a.ctx, branch, "SELECT 1 FROM aergo_role.role WHERE contract = ?1 AND role = ?2 AND account = ?3", contract, role, string(account))
-	if err != nil {
-		return false, err
-	}
-	defer rows.Close()
-	return rows.Next(), rows.Err()
 }

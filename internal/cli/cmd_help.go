@@ -2,8 +2,6 @@ package cli
 
 import (
 	_ "embed"
-	"strings"
-	"sync"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -11,19 +9,22 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 )
 
-func (a *app) helpCommand() *ucli.Command {
-	return &ucli.Command{
+type helpCmd struct{ *app }
+
+func (a helpCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "help", Usage: "show the help of a command", ArgsUsage: "[COMMAND…]", Category: "care",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list every command"},
 		},
 		Action: func(c *ucli.Context) error {
-			return a.help(c.App.Commands, c.Args().Slice(), c.Bool("all"))
+			return a.help(a.commands(), c.Args().Slice(), c.Bool("all"))
 		},
+		Completes: cmdline.Commands, RunsLocally: cmdline.Always,
 	}
 }
 
-func (a *app) help(verbs []*ucli.Command, path []string, all bool) error {
+func (a *app) help(verbs []*cmdline.Command, path []string, all bool) error {
 	if len(path) == 0 {
 		if all {
 			cmdline.PrintAllCommands(&a.Printer, verbs, flags.Global())
@@ -38,19 +39,3 @@ func (a *app) help(verbs []*ucli.Command, path []string, all bool) error {
 	}
 	return a.document(command)
 }
-
-// descriptions has a part for each command that needs more than a line: "# branch policy", then the
-// text, with lines of at most 100 characters.
-//
-//go:embed help.txt
-var descriptions string
-
-// described has the parts by command.
-var described = sync.OnceValue(func() map[string]string {
-	all := map[string]string{}
-	for part := range strings.SplitSeq("\n\n"+descriptions, "\n\n# ") {
-		command, text, _ := strings.Cut(part, "\n")
-		all[command] = strings.TrimSpace(text)
-	}
-	return all
-})

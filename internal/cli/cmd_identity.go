@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -19,19 +20,38 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) identityCommand() *ucli.Command {
-	return &ucli.Command{
+type identityCmd struct{ *app }
+
+func (a identityCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "identity", Usage: "name accounts in the directory, and manage their keys", Category: "trust",
-		Subcommands: []*ucli.Command{
+		Subcommands: []*cmdline.Command{
 			{
 				Name: "add", Usage: "give an account a name in the directory", ArgsUsage: "NAME KEY|FILE|ACCOUNT…", Action: a.inRepo(a.identityAdd),
-				Flags: []ucli.Flag{&ucli.IntFlag{Name: "threshold", Usage: "make a joint account of all these keys, of which any `M` must sign"}},
+				Flags:       []ucli.Flag{&ucli.IntFlag{Name: "threshold", Usage: "make a joint account of all these keys, of which any `M` must sign"}},
+				Requestable: true,
+				Description: `Gives an account a name. Identify the account by a public key line, a .pub file, or the name or
+account of one of your keys. Only an admin of all branches can name accounts. A name gives no
+rights; use aergo grant.
+
+A joint (multi-signature) account cannot produce blocks. It acts through aergo request --as NAME,
+which collects its signatures.`,
 			},
 			{
 				Name: "add-key", Usage: "add a key to an account", ArgsUsage: "NAME KEY|FILE…", Action: a.identityNewKeys(true),
+				Requestable: true,
+				Description: `Any of an account's keys can sign for it, so you can use one per machine. The account itself or an
+admin of all branches can add a key.`,
 			},
 			{
 				Name: "rotate", Usage: "replace all keys of an account by a new key", ArgsUsage: "NAME KEY|FILE…", Action: a.identityNewKeys(false),
+				Requestable: true,
+				Description: `Replaces an account's keys, keeping its name and rights. The old keys stay valid only in existing
+blocks, and can never be reused. The account or an admin of all branches can do this.
+
+The account that signs the ledger's record of rights needs the admins' signatures to rotate its
+keys. So do its standbys, the accounts that may take over from it. A thief therefore cannot replace
+these keys with a stolen key alone.`,
 			},
 			a.identityRevokeCommand(),
 			{Name: "list", Usage: "list the names", Flags: []ucli.Flag{flags.All()}, Action: a.inRepo(a.identityList)},
@@ -40,7 +60,7 @@ func (a *app) identityCommand() *ucli.Command {
 	}
 }
 
-func (a *app) identityAdd(c *ucli.Context, r *repo.Repository) error {
+func (a identityCmd) identityAdd(c *ucli.Context, r *repo.Repository) error {
 	name, given := c.Args().First(), strings.Join(c.Args().Tail(), " ") // a key's line has spaces
 	descriptor, account, err := a.descriptorOf(c, r, given)
 	if err != nil {
@@ -62,7 +82,7 @@ func (a *app) identityAdd(c *ucli.Context, r *repo.Repository) error {
 
 // descriptorOf returns the descriptor of an account with one key or, with --threshold, with several
 // keys that sign together. An identity of one key can stand for that key.
-func (a *app) descriptorOf(c *ucli.Context, r *repo.Repository, given string) ([]byte, objectstore.Account, error) {
+func (a identityCmd) descriptorOf(c *ucli.Context, r *repo.Repository, given string) ([]byte, objectstore.Account, error) {
 	if !c.IsSet("threshold") {
 		line, err := a.keyring.PublicLine(given)
 		if err != nil {
@@ -88,7 +108,7 @@ func (a *app) descriptorOf(c *ucli.Context, r *repo.Repository, given string) ([
 	return keys.Joint(c.Int("threshold"), lines)
 }
 
-func (a *app) identityList(c *ucli.Context, r *repo.Repository) error {
+func (a identityCmd) identityList(c *ucli.Context, r *repo.Repository) error {
 	list, err := r.Ledger().Identities()
 	if err != nil {
 		return err
@@ -103,7 +123,7 @@ func (a *app) identityList(c *ucli.Context, r *repo.Repository) error {
 	return a.document(jsonview.IdentitiesOf(list))
 }
 
-func (a *app) identityDocument(r *repo.Repository, i dd.Identity) error {
+func (a identityCmd) identityDocument(r *repo.Repository, i dd.Identity) error {
 	threshold, lines, changes, err := r.Ledger().KeysOf(i)
 	if err != nil {
 		return err
@@ -115,7 +135,7 @@ func (a *app) identityDocument(r *repo.Repository, i dd.Identity) error {
 	return a.emit(jsonview.IdentityDetails{Identity: jsonview.IdentityOf(i), Threshold: threshold, Keys: lines, Changes: changes, Grants: slicesx.Map(grants, jsonview.GrantOf)})
 }
 
-func (a *app) identityShow(c *ucli.Context, r *repo.Repository) error {
+func (a identityCmd) identityShow(c *ucli.Context, r *repo.Repository) error {
 	i, err := a.identity(r, c.Args().First())
 	if err != nil {
 		return err

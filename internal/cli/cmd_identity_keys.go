@@ -19,7 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-func (a *app) identityNewKeys(add bool) ucli.ActionFunc {
+func (a identityCmd) identityNewKeys(add bool) ucli.ActionFunc {
 	return a.inRepo(func(c *ucli.Context, r *repo.Repository) error {
 		name, given := c.Args().First(), strings.Join(c.Args().Tail(), " ") // a key's line has spaces
 		i, err := a.identity(r, name)
@@ -64,7 +64,7 @@ func (a *app) identityNewKeys(add bool) ucli.ActionFunc {
 
 // tellUnsettled lists calls and approvals that would become invalid if the keys of an account
 // change. waits is true if there are any.
-func (a *app) tellUnsettled(r *repo.Repository, i dd.Identity) (waits bool, err error) {
+func (a identityCmd) tellUnsettled(r *repo.Repository, i dd.Identity) (waits bool, err error) {
 	branches, err := change.Unmerged(r.Ledger(), i.Account)
 	if err != nil {
 		return false, err
@@ -101,7 +101,7 @@ func keysInWords(threshold, n int) string {
 }
 
 // useKey makes a new key the default key of this repository if it replaced the default key.
-func (a *app) useKey(r *repo.Repository, name string) error {
+func (a identityCmd) useKey(r *repo.Repository, name string) error {
 	file := recordedKey(r.Dir())
 	old, err := os.ReadFile(file)
 	usual := err == nil && filepath.Base(name) == name && !a.cmd.IsSet("key") && a.env("AERGO_KEY") == ""
@@ -120,7 +120,7 @@ func (a *app) useKey(r *repo.Repository, name string) error {
 }
 
 // identity finds an identity by name or account.
-func (a *app) identity(r *repo.Repository, who string) (dd.Identity, error) {
+func (a identityCmd) identity(r *repo.Repository, who string) (dd.Identity, error) {
 	list, err := r.Ledger().Identities()
 	if err != nil {
 		return dd.Identity{}, err

@@ -8,24 +8,35 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) identityRevokeCommand() *ucli.Command {
-	return &ucli.Command{
+func (a identityCmd) identityRevokeCommand() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "revoke", Usage: "revoke a stolen key", ArgsUsage: "NAME [KEY|FILE…]", Action: a.inRepo(a.identityRevoke),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "replace", Usage: "replace the revoked key by `KEY`"},
 			&ucli.StringSliceFlag{Name: "last", Usage: "the last block of a branch in which the key's signatures stay valid, `BRANCH=BLOCK`; may be repeated"},
 			&ucli.StringFlag{Name: "reason", Usage: "give the reason, `TEXT`, which everybody can read"},
 		},
+		Requestable: true,
+		Description: `Permanently invalidates new signatures by a key. Earlier signatures stay valid up to each branch's
+head in this replica, or up to the block given by --last. On branches that this replica lacks, all
+the key's signatures become invalid.
+
+KEY is a public key line, a .pub file, the name of one of your keys, or the 8 digits that
+aergo identity show prints. To revoke an account's only key, add --replace with a new key. Without
+KEY, the whole account is permanently revoked.
+
+Revoking a key can require several admins' signatures: see aergo help dd threshold.`,
 	}
 }
 
-func (a *app) identityRevoke(c *ucli.Context, r *repo.Repository) error {
+func (a identityCmd) identityRevoke(c *ucli.Context, r *repo.Repository) error {
 	name, key := c.Args().First(), strings.Join(c.Args().Tail(), " ")
 	i, err := a.identity(r, name)
 	if err != nil {

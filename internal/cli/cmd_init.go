@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -33,8 +34,10 @@ type initJSON struct {
 	Origin *jsonview.Copied `json:"origin,omitempty"`
 }
 
-func (a *app) initCommand() *ucli.Command {
-	return &ucli.Command{
+type initCmd struct{ *app }
+
+func (a initCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "init", Usage: "create a ledger", ArgsUsage: "[NAME]", Category: "start",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "origin", Usage: "create a private branch of the ledger in `PATH[:REV]`"},
@@ -44,7 +47,14 @@ func (a *app) initCommand() *ucli.Command {
 			&ucli.StringFlag{Name: "ledger", Usage: "with --origin: check that the origin is ledger `ID`"},
 			&ucli.BoolFlag{Name: "final", Usage: "with --origin: a quorum of validators must have signed the block"},
 		},
-		Action: a.init,
+		Action:   a.init,
+		Everyday: 1, Completes: cmdline.Folders, RunsLocally: cmdline.Always,
+		Description: `Creates an empty, private ledger in the new folder NAME, or in the current folder. Your key, created
+if necessary, owns the ledger.
+
+--origin PATH[:REV] creates a private branch: a separate ledger forked from block REV (default:
+main) of the ledger in PATH. That origin ledger is verified and stays unchanged. aergo give sends
+your calls back to it.`,
 	}
 }
 
@@ -53,7 +63,7 @@ func (a *app) defaultEngine() uint64 {
 	return compatmode.Of(a.ctx).DefaultEngine(sqlcontract.LatestEngine)
 }
 
-func (a *app) init(c *ucli.Context) error {
+func (a initCmd) init(c *ucli.Context) error {
 	threshold := c.Uint64("threshold")
 	if threshold == 0 || threshold > dd.MaxThreshold {
 		return fault.New(fault.InvalidFlagValue, "aergo init NAME --threshold 2", "--threshold is %d, but it must be from 1 to %d", threshold, dd.MaxThreshold)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -25,16 +26,19 @@ func keyRecord(k keyring.Key, used objectstore.Account) keyJSON {
 	return keyJSON{k.Name, string(k.Account), k.Line, k.Path, k.Account == used, k.Path == ""}
 }
 
-func (a *app) keyCommand() *ucli.Command {
-	return &ucli.Command{
+type keyCmd struct{ *app }
+
+func (a keyCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "key", Usage: "create and show keys", Category: "start",
-		Subcommands: []*ucli.Command{
+		Subcommands: []*cmdline.Command{
 			{
 				Name: "new", Usage: "create a key", ArgsUsage: "NAME",
 				Flags: []ucli.Flag{
 					&ucli.BoolFlag{Name: "passphrase", Usage: "ask for a passphrase and encrypt the key with it"},
 				},
-				Action: a.keyNew,
+				Action:      a.keyNew,
+				RunsLocally: cmdline.Always,
 			},
 			{Name: "list", Usage: "list the keys in the key folder and in ssh-agent", Action: a.keyList},
 			{
@@ -43,13 +47,14 @@ func (a *app) keyCommand() *ucli.Command {
 					&ucli.BoolFlag{Name: "public", Usage: "print only the public key"},
 					&ucli.BoolFlag{Name: "account", Usage: "print only the account"},
 				},
-				Action: a.keyShow,
+				Action:    a.keyShow,
+				Completes: cmdline.Keys,
 			},
 		},
 	}
 }
 
-func (a *app) keyNew(c *ucli.Context) error {
+func (a keyCmd) keyNew(c *ucli.Context) error {
 	name := c.Args().First()
 	if err := keyring.CheckName(name); err != nil {
 		return err
@@ -72,7 +77,7 @@ func (a *app) keyNew(c *ucli.Context) error {
 }
 
 // newPassphrase returns the passphrase for a new key, or nil for a key without one.
-func (a *app) newPassphrase(name string) ([]byte, error) {
+func (a keyCmd) newPassphrase(name string) ([]byte, error) {
 	if !a.cmd.Bool("passphrase") && a.cmd.String("passphrase-file") == "" {
 		return nil, nil
 	}
@@ -99,7 +104,7 @@ func (a *app) newPassphrase(name string) ([]byte, error) {
 	return phrase, nil
 }
 
-func (a *app) keyList(c *ucli.Context) error {
+func (a keyCmd) keyList(c *ucli.Context) error {
 	a.openQuietly()
 	own := a.account()
 	keys := append(a.keyring.List(), a.keyring.Agent()...)
@@ -121,11 +126,11 @@ func (a *app) keyList(c *ucli.Context) error {
 }
 
 // openQuietly opens the repository, if there is one, to find the name of its default key.
-func (a *app) openQuietly() {
+func (a keyCmd) openQuietly() {
 	_, _ = a.open() // outside of a repository use the default key
 }
 
-func (a *app) keyShow(c *ucli.Context) error {
+func (a keyCmd) keyShow(c *ucli.Context) error {
 	name := c.Args().First()
 	if name == "" {
 		a.openQuietly()

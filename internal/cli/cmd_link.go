@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,38 +14,26 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/cli/contractcmd"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
-	"github.com/aergo-git/aergo-git/internal/cli/forward"
-	"github.com/aergo-git/aergo-git/internal/cli/proofcmd"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/bridge"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
-	"github.com/aergo-git/aergo-git/sync"
 )
 
-// The ledger knows whom a link trusts. Where the other ledger is, only this machine knows: .aergo/links/NAME has the file
-// address and, for a server, a copy of the linked branch.
+type linkCmd struct{ *app }
 
-// linkAdvice has the next step after a refusal by a link.
-var linkAdvice = map[string]string{
-	fault.NoLink:                "The owner of this ledger can add a link: aergo link add NAME SOURCE",
-	fault.LinkFrozen:            "The owner of this ledger decides whether to trust the other ledger again: aergo link add NAME SOURCE",
-	fault.LinkBlockNotPublished: "If the other ledger has new producers, the owner of this one must agree: aergo link add NAME SOURCE",
-	fault.LinkVersionChanged:    "The owner of this ledger must review the new version of the contract, and accept it: aergo link add NAME SOURCE",
-	fault.LinkDailyLimit:        "Try again tomorrow. aergo link shows the limit.",
-}
-
-func (a *app) linkCommand() *ucli.Command {
-	return &ucli.Command{
+func (a linkCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "link", Usage: "accept proven rows from other ledgers", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(a.linkList),
-		Subcommands: []*ucli.Command{
+		Description: `A link is a setting that lets this ledger's contracts take rows of another ledger as arguments, each
+with a cryptographic proof. Declare such an argument as :name ROW OF link.contract.table. No
+intermediary has to be trusted.`,
+		Subcommands: []*cmdline.Command{
 			{Name: "list", Usage: "list the links, and whom they trust", Action: a.inRepo(a.linkList)},
 			{
 				Name: "add", Usage: "add a link, or accept changes of the linked ledger", ArgsUsage: "NAME SOURCE", Action: a.inRepo(a.linkAdd),
@@ -56,13 +43,35 @@ func (a *app) linkCommand() *ucli.Command {
 					&ucli.StringSliceFlag{Name: "limit", Usage: "for `TABLE[.COLUMN]=N`, accept at most N rows a day, or a daily sum of N in the column; may be repeated"},
 					&ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"},
 				},
+				Requestable: true, Rights: usesLinkedLedger,
+				Description: `Creates a link, which lets contracts accept proven rows from another ledger. SOURCE is that ledger's
+address, its folder, or a proof of one of its rows. The command shows whose signatures the link
+trusts. Only this ledger's owner can create a link. If anyone else runs the command, it only saves
+the address, for aergo send and aergo call --row.
+
+A link lets contracts accept proven rows from another ledger, but only from the APPEND ONLY tables
+on one of its branches. If that ledger's contract versions or block signers change, the link is
+suspended until you repeat aergo link add.
+
+--limit caps what a contract accepts from the other ledger per day: coin.sent.amount=500 caps a
+column's sum, and notes.delivery=20 a table's number of rows.`,
 			},
-			{Name: "relay", Usage: "advance pending coin transfers between linked ledgers", ArgsUsage: "[PROOF…]", Action: a.inRepo(a.linkRelay)},
+			{
+				Name: "relay", Usage: "advance pending coin transfers between linked ledgers", ArgsUsage: "[PROOF…]", Action: a.inRepo(a.linkRelay),
+				Rights: usesLinkedLedger,
+				Description: `Completes pending coin transfers between this ledger and the ledgers that it exchanges coins with,
+or refunds them after their deadline. Any writer of both ledgers may run this command, at any time.
+To run it every minute: aergo on "* * * * *" -- aergo link relay
+
+Given proof files, aergo link relay transfers no coins, and only records the other ledger's blocks
+that the proofs contain. If two different blocks have the same number, this ledger stops accepting
+rows from the other.`,
+			},
 		},
 	}
 }
 
-func (a *app) linkList(_ *ucli.Context, r *repo.Repository) error {
+func (a linkCmd) linkList(_ *ucli.Context, r *repo.Repository) error {
 	here := bridge.Side{Repository: r}
 	links, err := here.Links(a.ctx)
 	if err != nil {
@@ -88,7 +97,7 @@ func (a *app) linkList(_ *ucli.Context, r *repo.Repository) error {
 	return a.document(append([]bridge.Link{}, links...))
 }
 
-func (a *app) signersText(signers []objectstore.Account, needed int) string {
+func (a linkCmd) signersText(signers []objectstore.Account, needed int) string {
 	all := strings.Join(slicesx.Map(signers, a.WhoFull), ", ")
 	if needed == 0 {
 		return all + ", who is the only producer, and could prove rows that no call wrote"
@@ -111,9 +120,9 @@ func pinLines(pins []sqlcontract.Pin, coins []string) [][]string {
 	})
 }
 
-func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
+func (a linkCmd) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
-	if !contractcmd.ValidName.MatchString(name) {
+	if !validContractName.MatchString(name) {
 		return fault.New(fault.InvalidArgument, "aergo link add home SOURCE", "%q cannot be the name of a link: use lower-case letters, digits and _, and begin with a letter", name)
 	}
 	links, err := bridge.Side{Repository: r}.Links(a.ctx)
@@ -174,15 +183,8 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	return a.keepAddress(r, name, address)
 }
 
-func linkNamed(links []bridge.Link, name string) (bridge.Link, bool) {
-	if i := slices.IndexFunc(links, func(l bridge.Link) bool { return l.Name == name }); i >= 0 {
-		return links[i], true
-	}
-	return bridge.Link{}, false
-}
-
 // offers returns a proof for each contract that a link is to count, and the address of the ledger. A proof file has no address.
-func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want objectstore.Hash) (list []proof.Parts, address string, err error) {
+func (a linkCmd) offers(r *repo.Repository, name string, old bridge.Link, want objectstore.Hash) (list []proof.Parts, address string, err error) {
 	given, only, on := a.cmd.Args().Get(1), a.cmd.StringSlice("contract"), a.cmd.String("branch")
 	if info, e := a.disk.Stat(a.path(given)); e == nil && !info.IsDir() {
 		p, err := a.splitProof(given, proof.Split)
@@ -230,16 +232,8 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 	return list, address, err
 }
 
-func (a *app) splitProof(file string, split func([]byte, *objectstore.Hash) (proof.Parts, error)) (proof.Parts, error) {
-	data, err := a.readText(file, proofcmd.MaxFile)
-	if err != nil {
-		return proof.Parts{}, err
-	}
-	return split([]byte(data), nil)
-}
-
 // pinsOf returns the pins of a new term. Limits stay unless --limit sets them. With keep, there is one offer, and the other contracts of the link stay.
-func (a *app) pinsOf(offers []proof.Parts, old bridge.Link, keep bool) (pins []sqlcontract.Pin, err error) {
+func (a linkCmd) pinsOf(offers []proof.Parts, old bridge.Link, keep bool) (pins []sqlcontract.Pin, err error) {
 	for _, p := range offers {
 		list, err := p.InForce.Pins(p.Version)
 		if err != nil {
@@ -285,7 +279,7 @@ func coinsOf(offers []proof.Parts) (names []string) {
 }
 
 // sayTrust says whom a link trusts, and what has changed since its last term.
-func (a *app) sayTrust(name string, offers []proof.Parts, pins []sqlcontract.Pin, old bridge.Link) {
+func (a linkCmd) sayTrust(name string, offers []proof.Parts, pins []sqlcontract.Pin, old bridge.Link) {
 	p := offers[0]
 	a.Say("Link %s to branch %s of ledger %s", name, human.Clean(p.Branch), p.Ledger)
 	lines := [][]string{{"  trusts", a.signersText(p.Signers, p.Needed)}}
@@ -314,11 +308,7 @@ func (a *app) sayTrust(name string, offers []proof.Parts, pins []sqlcontract.Pin
 	a.Say("  Anything that depends on the link is only as safe as the weaker of the two ledgers.")
 }
 
-func linkFolder(r *repo.Repository, name string) string {
-	return filepath.Join(metadir.Path(r.Dir(), "links"), name)
-}
-
-func (a *app) keepAddress(r *repo.Repository, name, address string) error {
+func (a linkCmd) keepAddress(r *repo.Repository, name, address string) error {
 	if address == "" {
 		return nil
 	}
@@ -328,166 +318,6 @@ func (a *app) keepAddress(r *repo.Repository, name, address string) error {
 	}
 	if err != nil {
 		return fmt.Errorf("recording the address of the linked ledger: %w", err)
-	}
-	return nil
-}
-
-// there opens the branch at the other end of a link. The error is AG0229 if this machine does not know its address.
-func (a *app) there(r *repo.Repository, l bridge.Link) (bridge.Side, func(), error) {
-	address, err := os.ReadFile(filepath.Join(linkFolder(r, l.Name), "address"))
-	if errors.Is(err, fs.ErrNotExist) {
-		err = fault.New(fault.NoRemote, "aergo link add "+l.Name+" ADDRESS", "this machine does not know the address of ledger %s", l.Name)
-	}
-	if err != nil {
-		return bridge.Side{}, nil, err
-	}
-	return a.reach(r, l.Name, strings.TrimSpace(string(address)), l, "")
-}
-
-// reach opens another ledger: its folder, or a copy of what its server has now. If the link l exists, the ledger must be its
-// ledger, and an empty branch means its branch.
-func (a *app) reach(r *repo.Repository, name, address string, l bridge.Link, branch string) (s bridge.Side, done func(), err error) {
-	if s.Key, err = a.key(); err != nil {
-		return s, nil, err
-	}
-	if strings.Contains(address, "://") {
-		at, err := sync.ParseAddress(address)
-		if err != nil {
-			return s, nil, err
-		}
-		s.Server, s.Copy = &sync.Client{Address: at, Key: s.Key}, true
-		s.Repository, err = a.copyOf(filepath.Join(linkFolder(r, name), "copy"), at.Ledger, s.Server, cmp.Or(branch, "main"))
-		if err != nil {
-			s.Server.Close()
-			return s, nil, a.stranger(s.Key, "writer", err)
-		}
-	} else if s.Repository, err = openLinked(r, address); err != nil {
-		return s, nil, err
-	}
-	done = func() {
-		if _ = s.Close(); s.Server != nil { // every block is synced already
-			s.Server.Close()
-		}
-	}
-	s.Branch = cmp.Or(branch, "main")
-	if id := s.Ledger().ID().String(); l.Name != "" && id != l.Ledger {
-		err = fault.New(fault.VerificationFailed, "A link cannot be changed to another ledger. Correct the address, or choose another name.", "%s has ledger %.7s, but the link %s leads to %.7s, a different ledger", human.Clean(address), id, l.Name, l.Ledger)
-	} else if id, e := objectstore.ParseHash(l.Branch); e == nil && branch == "" {
-		if rec, e := s.Ledger().BranchByID(id); e == nil {
-			s.Branch = string(rec.Name)
-		}
-	}
-	if err == nil {
-		err = s.Refresh(a.ctx)
-	}
-	if err != nil {
-		done()
-	}
-	return s, done, err
-}
-
-// copyOf opens the copy in dir. If there is none, it clones the rows of a branch without their past.
-func (a *app) copyOf(dir string, ledger objectstore.Hash, from repo.Source, branch string) (*repo.Repository, error) {
-	if at, err := repo.Find(dir); err == nil && at == dir {
-		return repo.Open(dir, repo.Options{})
-	}
-	r, _, err := repo.Clone(a.ctx, dir, ledger, from, repo.FetchOptions{Branches: []string{branch}, Depth: repo.StateOnly, NoFiles: true}, repo.Options{})
-	if err != nil {
-		_ = os.RemoveAll(dir) // so that the next attempt does not open half a copy
-	}
-	return r, err
-}
-
-// openLinked opens the ledger in a folder of this machine.
-func openLinked(r *repo.Repository, dir string) (*repo.Repository, error) {
-	at, err := repo.Find(dir)
-	switch {
-	case err != nil || at != dir:
-		return nil, fault.New(fault.FileAccess, "Name the address that aergo serve prints, the folder of a ledger, or a proof file.", "there is no ledger in %s", dir)
-	case at == r.Dir():
-		return nil, fault.New(fault.InvalidArgument, "Name another ledger.", "a ledger cannot be linked to itself")
-	case forward.IsServed(dir):
-		return nil, fault.New(fault.LedgerLocked, "Use the address that the server prints: aergo link add NAME ADDRESS", "aergo serve has the ledger in %s open", dir)
-	}
-	return repo.Open(dir, repo.Options{Bucket: bucket.Open})
-}
-
-// rowArgument proves the row that --row names, and brings its block to the branch of the call. It returns name=0x….
-func (a *app) rowArgument(r *repo.Repository, action *sqlcontract.Action, given string) (string, error) {
-	name, value, _ := strings.Cut(given, "=")
-	i := slices.IndexFunc(action.Params, func(p sqlcontract.Param) bool { return p.Name == name && p.Of != nil })
-	if i < 0 || value == "" {
-		return "", fault.New(fault.InvalidArgument, action.Name+" "+human.ActionForm(action), "--row takes ARGUMENT=KEY or ARGUMENT=@FILE for a parameter ROW OF or NO ROW OF, not %q", given)
-	}
-	here := bridge.Side{Repository: r}
-	if !a.cmd.Bool("create") {
-		here.Branch = a.cmd.String("branch")
-	}
-	p, err := a.provenRow(here, action.Params[i].Of, value)
-	if err != nil {
-		return "", err
-	}
-	row := human.Clean(p.Contract + "." + p.Table + " " + strings.Join(slicesx.Map(p.Key, human.Cell), " "))
-	switch absent := action.Params[i].Of.Absent; {
-	case absent && p.Kind != "absent":
-		return "", fault.New(fault.LinkRowNotProven, "The call is possible only for a key that has no row in the linked ledger.", "%s needs the absence of a row, but the other ledger has the row %s", action.Name, row)
-	case !absent && p.Kind == "absent":
-		return "", fault.New(fault.LinkRowNotProven, "Check the key, or try again when the row exists.", "the other ledger has no row %s", row)
-	}
-	return fmt.Sprintf("%s=0x%x", name, p.Argument), a.bringHead(here, p)
-}
-
-// provenRow proves a row by its key, [LINK:]VALUE[,VALUE…], or reads the proof in @FILE.
-func (a *app) provenRow(here bridge.Side, of *sqlcontract.RowOf, value string) (p proof.Parts, err error) {
-	if file, ok := strings.CutPrefix(value, "@"); ok {
-		return a.splitProof(file, proof.Split)
-	}
-	links, err := here.Links(a.ctx)
-	if err != nil {
-		return p, err
-	}
-	name := of.Link
-	if name == sqlcontract.AnyLink {
-		name, value, _ = strings.Cut(value, ":")
-	}
-	l, _ := linkNamed(links, name)
-	pin, ok := l.Pin(of.Contract, of.Table)
-	if !ok && of.Link == sqlcontract.AnyLink {
-		return p, fault.New(fault.NoLink, "The parameter accepts rows from any link, so write LINK:KEY. aergo link lists the links.", "no link %s accepts rows of %s.%s", human.Clean(name), of.Contract, of.Table)
-	} else if !ok {
-		return p, fault.New(fault.NoLink, "aergo link add "+name+" SOURCE --contract "+of.Contract, "no link %s accepts rows of %s.%s", name, of.Contract, of.Table)
-	}
-	key, err := pin.Layout().ParseKey(strings.SplitN(value, ",", int(pin.Keys)), true)
-	if err != nil {
-		return p, err
-	}
-	there, done, err := a.there(here.Repository, l)
-	if err != nil {
-		return p, err
-	}
-	defer done()
-	return there.Prove(a.ctx, of.Contract, of.Table, key)
-}
-
-// bringHead brings the block of a proof to a branch. In a copy, the call waits for aergo push like the call that needs it.
-func (a *app) bringHead(here bridge.Side, p proof.Parts) error {
-	calls, err := here.HeadCall(a.ctx, p)
-	if len(calls) == 0 || err != nil {
-		return err
-	}
-	key, err := a.key()
-	if err != nil {
-		return err
-	}
-	res, err := here.Call(a.ctx, key, calls[0])
-	if a.waits(err) {
-		_, res, err = here.CallAhead(a.ctx, key, calls[0])
-	}
-	if err != nil {
-		return a.callFailed("aergo_link.head", res, err)
-	}
-	for _, e := range res.Receipt.Events {
-		return fault.New(fault.LinkFrozen, "A frozen link accepts no more rows from the other ledger. Keep the proof, and tell the owner of this ledger.", "the link %v is frozen now, because %v", e.Values[0], e.Values[1])
 	}
 	return nil
 }

@@ -10,19 +10,19 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
-	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-func (a *app) logCommand() *ucli.Command {
-	return &ucli.Command{
+type logCmd struct{ *app }
+
+func (a logCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "log", Usage: "list blocks, or the changes of rows", ArgsUsage: "[REV|A..B|CONTRACT.TABLE [KEY…]]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "graph", Usage: "draw how the branches are connected"},
@@ -34,11 +34,17 @@ func (a *app) logCommand() *ucli.Command {
 			&ucli.IntFlag{Name: "limit", Aliases: []string{"n"}, Usage: "show `N` blocks; short form: -5"},
 			&ucli.BoolFlag{Name: "full-id", Usage: "print ids in full"},
 		},
-		Action: a.log,
+		Action:   a.log,
+		Everyday: 9, Completes: cmdline.Revisions,
+		Description: `Blocks are listed newest first. A..B prints the blocks of B that are not in A.
+
+Given a table, or a row's key, aergo log prints each row change: time, author, call, and old and new
+values. For a merged change it names who wrote the values and who merged them, and --author matches
+both. --json prints one line per entry.`,
 	}
 }
 
-func (a *app) log(c *ucli.Context) error {
+func (a logCmd) log(c *ucli.Context) error {
 	limit, args := c.Int("limit"), c.Args().Slice()
 	if len(args) == 2 && !strings.Contains(strings.ReplaceAll(args[0], "..", ""), ".") && strings.HasPrefix(args[1], "-") { // log main -5; after a table, -5 is a key
 		args = []string{args[1], args[0]}
@@ -61,7 +67,7 @@ func (a *app) log(c *ucli.Context) error {
 		return a.logRows(c, r, args, limit)
 	}
 	if len(args) > 1 {
-		if full := historycmd.TableNamed(r, "", args[0]); full != "" {
+		if full := tableNamed(r, "", args[0]); full != "" {
 			return fault.New(fault.InvalidArgument, "aergo log "+full+" "+strings.Join(slicesx.Map(args[1:], human.ShellWord), " "), "%q does not name a table: write CONTRACT.TABLE", args[0])
 		}
 		return fault.New(fault.InvalidArgument, "aergo log [REV|A..B] [--graph] [-n N] · aergo log CONTRACT.TABLE [KEY…]", "unexpected argument %q", args[1])
@@ -70,14 +76,14 @@ func (a *app) log(c *ucli.Context) error {
 }
 
 // logBlocks prints the blocks of a revision or range, newest first. limit 0 means all.
-func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit int) (err error) {
+func (a logCmd) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit int) (err error) {
 	if c.Bool("all") {
 		if rev != "" {
 			return fault.New(fault.InvalidArgument, "aergo log --all", "--all shows all branches, so it cannot be combined with the revision %s", rev)
 		}
 		rev = "--all"
 	}
-	l := &blockLog{app: a, filter: logFilter{r: r}, limit: limit, stat: c.Bool("stat"), full: c.Bool("full-id"), firstParent: c.Bool("first-parent")}
+	l := &blockLog{logCmd: a, filter: logFilter{r: r}, limit: limit, stat: c.Bool("stat"), full: c.Bool("full-id"), firstParent: c.Bool("first-parent")}
 	if c.Bool("graph") && !a.JSON {
 		l.graph = &render.Graph{}
 	}
@@ -111,13 +117,13 @@ func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit i
 	}
 	err = fault.Enough(r.Ledger().Log(a.ctx, rev, l.firstParent, 0, l.block))
 	if l.shallow {
-		a.Note("This replica has only the headers of older blocks%s. To get their transactions: aergo fetch --unshallow", historycmd.ArchivesText(r.Ledger()))
+		a.Note("This replica has only the headers of older blocks%s. To get their transactions: aergo fetch --unshallow", archivesText(r.Ledger()))
 	}
 	if err == nil && l.shown == 0 {
 		a.Note("No block matches.")
 	}
 	if fault.Is(err, fault.NoSuchObject) {
-		if full := historycmd.TableNamed(r, "", rev); full != "" {
+		if full := tableNamed(r, "", rev); full != "" {
 			return fault.New(fault.NoSuchObject, "For the changes of a table: aergo log "+full, "%w", err)
 		}
 	}
@@ -144,7 +150,7 @@ func waitingAfter(l *ledger.Ledger, head objectstore.Hash, calls []repo.Answer) 
 
 // blockLog prints the blocks of a log.
 type blockLog struct {
-	*app
+	logCmd
 	filter      logFilter
 	graph       *render.Graph // nil without --graph
 	firstParent bool
@@ -192,7 +198,7 @@ func (l *blockLog) block(e ledger.Entry) error {
 }
 
 // logStat counts the rows that a block changed.
-func (a *app) logStat(r *repo.Repository, e ledger.Entry, margin string) error {
+func (a logCmd) logStat(r *repo.Repository, e ledger.Entry, margin string) error {
 	var rows []ledger.RowDiff
 	err := r.Ledger().Diff(a.ctx, e.Parents[0].String(), e.ID.String(), func(d ledger.RowDiff) error {
 		rows = append(rows, d)
@@ -211,7 +217,7 @@ type logFilter struct {
 
 // since applies --since, a time or a revision, and returns the revisions that the log must read.
 func (f *logFilter) since(since, rev string) (string, error) {
-	from, before, ok := historycmd.Beginning(f.r, since)
+	from, before, ok := beginning(f.r, since)
 	switch {
 	case since == "":
 	case ok:
@@ -245,7 +251,7 @@ func (f *logFilter) shows(e ledger.Entry) (bool, error) {
 }
 
 // logEntry prints a block and, below it, the graph's lines and its calls.
-func (a *app) logEntry(e ledger.Entry, node, margin string, below []string, full bool) {
+func (a logCmd) logEntry(e ledger.Entry, node, margin string, below []string, full bool) {
 	name := e.ID.Short()
 	if full {
 		name = e.ID.String()
@@ -285,23 +291,4 @@ func (a *app) logEntry(e ledger.Entry, node, margin string, below []string, full
 	if more := e.Transactions - len(e.Calls); more > 0 && !e.Shallow {
 		a.Say("%s  … %d more: aergo show %s", margin, more, e.ID.Short())
 	}
-}
-
-// callLine describes a transaction in one line. It names the caller only if the block's producer
-// is somebody else.
-func (a *app) callLine(c ledger.CallSummary, producer objectstore.Account) string {
-	s := human.Clean(c.Text)
-	if c.Account != "" && c.Account != producer {
-		s += " by " + a.Who(c.Account)
-	}
-	if c.Proposed {
-		s += " (proposal)"
-	}
-	if c.Restated {
-		return s + "  " + mergeview.Refusal(c)
-	}
-	if c.Status != sqlcontract.StatusOK && c.Status != 0 {
-		s += "  " + a.Paint("31", c.Status.String()+": "+mergeview.Reason(c))
-	}
-	return s
 }

@@ -8,19 +8,16 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // namesTable tells whether the arguments of log name a table: CONTRACT.TABLE [KEY…]. If a revision
 // has the same name, the argument means the revision.
-func (a *app) namesTable(r *repo.Repository, args []string) bool {
+func (a logCmd) namesTable(r *repo.Repository, args []string) bool {
 	if len(args) == 0 || strings.Contains(args[0], "..") {
 		return false
 	}
@@ -39,7 +36,7 @@ func (a *app) namesTable(r *repo.Repository, args []string) bool {
 }
 
 // logRows prints the changes of a table's rows, newest first.
-func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit int) error {
+func (a logCmd) logRows(c *ucli.Context, r *repo.Repository, args []string, limit int) error {
 	for _, flag := range []string{"graph", "all", "stat", "first-parent", "since"} {
 		if c.IsSet(flag) {
 			return fault.New(fault.InvalidArgument, "aergo log "+args[0], "--%s applies to blocks, but %s is a table", flag, args[0])
@@ -93,7 +90,7 @@ func involves(cause jsonview.Cause, account objectstore.Account) bool {
 }
 
 // logRow prints one change of a row. If a merge has brought it, it names the authors of its values and the merging account.
-func (a *app) logRow(e history.RowEntry, authors []jsonview.Author, fullID bool) {
+func (a logCmd) logRow(e history.RowEntry, authors []jsonview.Author, fullID bool) {
 	block := e.Block.Short()
 	if fullID {
 		block = e.Block.String()
@@ -119,18 +116,4 @@ func (a *app) logRow(e history.RowEntry, authors []jsonview.Author, fullID bool)
 		a.Say("    %s by %s  %s", columns, by, human.Clean(author.Call.Call))
 		a.SayMessage("    ", author.Call.Message)
 	}
-}
-
-// keyBegin parses the first values of a key; with whole it requires all of them.
-func (a *app) keyBegin(r *repo.Repository, rev, contract, table string, text []string, whole bool) ([]any, error) {
-	k, err := a.contract(r, rev, contract)
-	if err != nil {
-		return nil, err
-	}
-	t := k.Table(table)
-	if t == nil {
-		names := slicesx.Map(k.Tables, func(t *sqlcontract.Table) string { return t.Name })
-		return nil, fault.New(fault.NoSuchTable, suggest.JoinHints(suggest.DidYouMean(table, names), "Its tables: "+strings.Join(names, ", ")), "contract %s has no table %s", contract, table)
-	}
-	return t.ParseKey(text, whole)
 }

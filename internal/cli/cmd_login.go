@@ -13,21 +13,25 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/auth/sso"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-func (a *app) loginCommand() *ucli.Command {
-	return &ucli.Command{
+type loginCmd struct{ *app }
+
+func (a loginCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "login", Usage: "log in to a ledger with single sign-on (SSO)", ArgsUsage: "ADDRESS", Category: "start",
-		Flags:  []ucli.Flag{&ucli.StringFlag{Name: "user", Usage: "your SSO user `NAME`, if the server asks for a password"}},
-		Action: a.login,
+		Flags:       []ucli.Flag{&ucli.StringFlag{Name: "user", Usage: "your SSO user `NAME`, if the server asks for a password"}},
+		Action:      a.login,
+		RunsLocally: cmdline.Always,
 	}
 }
 
-func (a *app) login(c *ucli.Context) error {
+func (a loginCmd) login(c *ucli.Context) error {
 	at, err := sync.ParseAddress(c.Args().First())
 	if err != nil {
 		return err
@@ -69,7 +73,7 @@ func (a *app) login(c *ucli.Context) error {
 }
 
 // password reads a password from the terminal, or the first line of the input.
-func (a *app) password(user string) (string, error) {
+func (a loginCmd) password(user string) (string, error) {
 	if ask := a.hidden("Password of " + user + ": "); ask != nil {
 		text, err := ask()
 		return string(text), err
@@ -82,7 +86,7 @@ func (a *app) password(user string) (string, error) {
 }
 
 // asksDoor sends a step of a login to the server. waits is true if the user has not logged in yet.
-func (a *app) asksDoor(server *sync.Client, step string, what, into any) (waits bool, err error) {
+func (a loginCmd) asksDoor(server *sync.Client, step string, what, into any) (waits bool, err error) {
 	body, err := json.Marshal(what)
 	if err != nil {
 		return false, err

@@ -9,16 +9,19 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) lsCommand() *ucli.Command {
-	return &ucli.Command{Name: "ls", Usage: "list files of the ledger", ArgsUsage: "[PATH[@REV]]", Category: "files", Action: a.inRepo(a.ls)}
+type lsCmd struct{ *app }
+
+func (a lsCmd) command() *cmdline.Command {
+	return &cmdline.Command{Name: "ls", Usage: "list files of the ledger", ArgsUsage: "[PATH[@REV]]", Category: "files", Action: a.inRepo(a.ls)}
 }
 
-func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
+func (a lsCmd) ls(c *ucli.Context, r *repo.Repository) error {
 	given := cmp.Or(c.Args().First(), "/")
 	r, rev, folder, err := a.atRevision(r, given)
 	if err != nil {
@@ -50,7 +53,7 @@ func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
 }
 
 // lsJSON prints all files below a folder.
-func (a *app) lsJSON(r *repo.Repository, rev, folder string) error {
+func (a lsCmd) lsJSON(r *repo.Repository, rev, folder string) error {
 	list, err := aergofs.Below(a.ctx, r, rev, folder)
 	if err != nil {
 		return err

@@ -2,22 +2,19 @@ package cli
 
 import (
 	"cmp"
-	"crypto"
-	"fmt"
-	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) mergeCommand() *ucli.Command {
-	return &ucli.Command{
+type mergeCmd struct{ *app }
+
+func (a mergeCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "merge", Usage: "merge another branch into this one", ArgsUsage: "SRC | --abort | --continue", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "into", Usage: "merge into branch `B`, not the current one"},
@@ -35,11 +32,33 @@ func (a *app) mergeCommand() *ucli.Command {
 			flags.Careful(),
 			flags.AllowChanged(),
 		},
-		Action: a.merge,
+		Action:   a.merge,
+		Everyday: 12, TakesMessage: true, Requestable: true, Completes: cmdline.Branch,
+		Copies: cmdline.MustFollowMerge, Rights: connects,
+		Description: `If this branch has no new blocks since the branch SRC started from it, merging SRC is a
+fast-forward. Otherwise a flag chooses the kind of merge, or else this branch's merge policy, or
+else that of SRC. The default is an automatic merge.
+
+--automatic replays the transactions of the source branch SRC on this branch. A transaction that
+fails here is excluded and changes nothing.
+--consistent is a three-way merge by cell. If both sides changed a cell, the MERGE RULE that the
+column declares combines the changes. Without a rule, the cell is a conflict, and the merge waits
+for aergo resolve.
+
+SQL statements, imports and deploys are checked before anything is signed. The merge stops with
+conflicts (AG0752) if it would bring half of a transaction or import, drop unseen values, or run a
+migration twice. --careful also stops if an edit would overwrite a value or would not arrive, and
+brings an edit across a rename. Without it, the merge lists these, and asks first on a terminal.
+
+If SRC contains this branch's head, the merge must give the rows of SRC. If a replay would give
+other rows, the command merges in another way on engine 2, or stops (AG0752).
+
+A call may have succeeded on this branch, but failed when a merge replayed it on the branch SRC.
+Merging SRC back by cell would undo that call here too, so the command asks for confirmation.`,
 	}
 }
 
-func (a *app) merge(c *ucli.Context) error {
+func (a mergeCmd) merge(c *ucli.Context) error {
 	if c.Bool("abort") || c.Bool("continue") {
 		return a.endMerge(c)
 	}
@@ -75,104 +94,4 @@ func (a *app) merge(c *ucli.Context) error {
 		return a.requestMerge(r, source, o)
 	}
 	return a.mergeFrom(r, source, o)
-}
-
-// mergeFrom merges a branch into o.Into and prints the result.
-func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) error {
-	into := o.Into
-	key, err := a.key()
-	if err != nil {
-		return err
-	}
-	o.Keep, o.Brief = true, !a.JSON
-	if a.asksAboutLosses() {
-		if err := a.confirmLosses(a.tryMerge(r, key, source, o), into); err != nil {
-			return err
-		}
-	}
-	m, err := r.Merge(a.ctx, key, source, o)
-	if fault.Is(err, fault.NotProducer) && a.hosted() {
-		return a.mergeOnHost(source, o, err)
-	}
-	if fault.Is(err, fault.ExcludedCallsLost) {
-		a.merges().TakenBack(m, into)
-		question := fmt.Sprintf("%s of %s will be undone. Continue?", human.Plural(len(m.TakenBack), "call"), into)
-		if err := a.confirm(question, "aergo merge "+human.ShellWord(source)+" --into "+human.ShellWord(into)+" --consistent --yes"); err != nil {
-			return err
-		}
-		o.Keep = false
-		m, err = r.Merge(a.ctx, key, source, o)
-	}
-	if err != nil {
-		command := "merge " + human.ShellWord(source)
-		if o.Careful {
-			command += " --careful"
-		}
-		return a.showStop(m, a.branchError(r, source, a.askProducer(err, command)))
-	}
-	return a.merged(m, source, into)
-}
-
-// tryMerge returns the dry run of a merge. The result is empty if that fails, because the merge itself then reports the error.
-func (a *app) tryMerge(r *repo.Repository, key crypto.Signer, source string, o repo.MergeOptions) repo.MergeResult {
-	o.DryRun = true
-	tried, err := r.Merge(a.ctx, key, source, o)
-	if fault.Is(err, fault.NotProducer) { // a host may make the merge
-		tried, err = r.Merge(a.ctx, nil, source, o)
-	}
-	if err != nil {
-		return repo.MergeResult{}
-	}
-	return tried
-}
-
-// merged prints the result of a merge.
-func (a *app) merged(m repo.MergeResult, source, into string) (err error) {
-	a.merges().Notes(m, source, false)
-	if m.Kind == "consistent" {
-		return a.byCells(m, into)
-	}
-	if a.JSON {
-		return a.emitMerge(m, into)
-	}
-	a.merges().ShortVerdicts(m)
-	older := into
-	if m.Restarted {
-		older = source
-	}
-	if err := a.merges().Overwritten(m, "This merge overwrites", older, "aergo diff "+m.Target.Short()+" "+m.Block.Short()); err != nil {
-		return err
-	}
-	switch {
-	case m.Kind == "up to date":
-		a.Say("%s already has all blocks of %s.", into, source)
-	case m.Kind == "fast-forward":
-		a.Done("%s moved to block %s of %s (fast-forward).", into, m.Block.Short(), source)
-	case m.Restarted:
-		a.Done("Merge block %s on %s, whose own calls now follow those of %s: %d included, %d excluded.", m.Block.Short(), into, source, m.Included, m.Excluded)
-		a.merges().Losses(m, true)
-	default:
-		what := "Merge block " + m.Block.Short()
-		if slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.Restated }) {
-			what = fmt.Sprintf("Merge block %s, after the restated edits,", m.Block.Short())
-		} else if m.Blocks > 1 {
-			what = fmt.Sprintf("%d merge blocks, the last one %s,", m.Blocks, m.Block.Short())
-		}
-		a.merges().DoneVerdicts(what, into, m)
-	}
-	_, err = a.joined(m, into)
-	return err
-}
-
-// emitMerge prints a completed merge as JSON.
-func (a *app) emitMerge(m repo.MergeResult, into string) error {
-	j := jsonview.MergeOf(m)
-	var err error
-	if j.Joined, err = a.joined(m, into); err != nil {
-		return err
-	}
-	if j.Overwritten, err = a.merges().OverwrittenRecords(m); err != nil {
-		return err
-	}
-	return a.emit(j)
 }

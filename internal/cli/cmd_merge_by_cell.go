@@ -6,42 +6,11 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) byCells(m repo.MergeResult, into string) error {
-	if len(m.Conflicts) > 0 {
-		a.status = 1
-	}
-	if a.JSON {
-		return a.emitMerge(m, into)
-	}
-	if len(m.Conflicts) > 0 {
-		a.merges().TakenBack(m, into) // without conflicts, the merge has already listed them and asked for confirmation
-	}
-	a.merges().Verdicts(m)
-	all := "aergo diff " + m.Target.Short() + " " + m.Block.Short()
-	if m.Block.IsZero() {
-		all = "aergo merge " + m.Source.Short() + " --preview --json"
-	}
-	if err := a.merges().Overwritten(m, "This merge overwrites", into, all); err != nil {
-		return err
-	}
-	if len(m.Conflicts) == 0 {
-		a.Done("Merge block %s on %s: %s by cell, %s.", m.Block.Short(), into, human.Plural(m.Rows, "row"), human.CountSummary(m.Counts))
-		_, err := a.joined(m, into)
-		return err
-	}
-	a.merges().ConflictLines(m.Conflicts)
-	a.merges().SideEffects(m)
-	a.Say("%s. The merge waits until they are resolved; the branch is unchanged.", human.Plural(len(m.Conflicts), "conflict"))
-	a.merges().ConflictNext(m)
-	return nil
-}
-
 // endMerge is merge --abort and --continue.
-func (a *app) endMerge(c *ucli.Context) error {
+func (a mergeCmd) endMerge(c *ucli.Context) error {
 	for _, flag := range []string{"automatic", "consistent", "disclose", "dry-run", "no-ff", "strict", "ff-only", "squash", "all-or-nothing", "careful", "allow-changed"} {
 		if c.NArg() > 0 || c.Bool(flag) || c.Bool("abort") && c.Bool("continue") {
 			return fault.New(fault.InvalidChoice, "aergo merge --abort", "--abort and --continue can be combined only with --into")

@@ -1,13 +1,12 @@
 package cli
 
 import (
-	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 // preview is merge --preview: it shows what the merge would do, and writes nothing.
-func (a *app) preview(r *repo.Repository, source string, o repo.MergeOptions) error {
+func (a mergeCmd) preview(r *repo.Repository, source string, o repo.MergeOptions) error {
 	o.DryRun, o.Brief = true, !a.JSON
 	p, err := r.Merge(a.ctx, nil, source, o)
 	if err != nil {
@@ -24,13 +23,4 @@ func (a *app) preview(r *repo.Repository, source string, o repo.MergeOptions) er
 		return a.emit(j)
 	}
 	return a.merges().Preview(p, source, o)
-}
-
-// merges returns the view that prints merges of the open repository.
-func (a *app) merges() mergeview.View {
-	v := mergeview.View{Printer: &a.Printer, Ctx: a.ctx}
-	if a.repo != nil {
-		v.Ledger = a.repo.Ledger()
-	}
-	return v
 }

@@ -16,6 +16,8 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/host/horde"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -24,10 +26,12 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-func (a *app) nodeCommand() *ucli.Command {
-	return &ucli.Command{
+type nodeCmd struct{ *app }
+
+func (a nodeCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "node", Usage: "replicate ledgers on servers of several owners", Category: "trust",
-		Subcommands: []*ucli.Command{
+		Subcommands: []*cmdline.Command{
 			{
 				Name: "join", Usage: "run this machine as a node that stores ledgers for a hub", ArgsUsage: "URL", Action: a.nodeJoin,
 				Flags: []ucli.Flag{
@@ -35,8 +39,17 @@ func (a *app) nodeCommand() *ucli.Command {
 					&ucli.StringFlag{Name: "listen", Usage: "listen for connections at `ADDR`, such as :7070 (default)"},
 					&ucli.StringFlag{Name: "address", Usage: "others reach this server at `ADDR`: HOST:PORT, or https://HOST of a proxy"},
 				},
+				RunsLocally: cmdline.Always,
+				Description: `Makes this machine a node of the hub at URL. A hub is a ledger (with the contract named horde) that
+assigns other ledgers to nodes. Start in an empty folder the first time. Until interrupted, the node
+serves its ledgers, is ready to take over signing their blocks, and runs their hooks (event
+handlers). Other nodes test this node hourly; after three hours of failures, its jobs are
+reassigned.`,
 			},
-			{Name: "leave", Usage: "give the jobs of this machine to other nodes", ArgsUsage: "URL", Action: a.nodeLeave},
+			{
+				Name: "leave", Usage: "give the jobs of this machine to other nodes", ArgsUsage: "URL", Action: a.nodeLeave,
+				RunsLocally: cmdline.Always,
+			},
 			{
 				Name: "admit", Usage: "allow a node to join this hub", ArgsUsage: "NAME ACCOUNT", Action: a.inRepo(a.nodeAdmit),
 				Flags: []ucli.Flag{&ucli.StringFlag{Name: "owner", Usage: "record `WHO` as the owner of the node; nodes can share an owner (default: NAME)"}},
@@ -50,8 +63,18 @@ func (a *app) nodeCommand() *ucli.Command {
 					&ucli.BoolFlag{Name: "hooks", Usage: "let two nodes run the hooks that are WebAssembly modules and make calls"},
 					&ucli.StringFlag{Name: "reserve", Usage: "reserve `SIZE` on each node (default: 250MB, or four times the ledger)"},
 				},
+				Rights: func(*ucli.Context) forward.Rights {
+					return forward.Rights{LogsIn: true, Decrypts: true, OtherLedgers: true}
+				},
+				Description: `Asks the hub at URL, which coordinates a pool of servers (nodes), to replicate this ledger. The
+nodes fetch from the local server, or else from the remote named origin. Only nodes listed in
+--nodes keep or get the role "machine", which lets a server sign blocks. The flags of each run
+replace those of earlier runs.`,
 			},
-			{Name: "list", Usage: "list the nodes of a hub with their health", ArgsUsage: "[URL]", Action: a.nodeList},
+			{
+				Name: "list", Usage: "list the nodes of a hub with their health", ArgsUsage: "[URL]", Action: a.nodeList,
+				Rights: connects,
+			},
 		},
 	}
 }
@@ -70,7 +93,7 @@ func parseSize(c *ucli.Context, flag string) (int64, error) {
 }
 
 // nodeJoin serves the current folder as a node until an interrupt.
-func (a *app) nodeJoin(c *ucli.Context) error {
+func (a nodeCmd) nodeJoin(c *ucli.Context) error {
 	store, err := parseSize(c, "store")
 	if err != nil {
 		return err
@@ -111,7 +134,7 @@ func (a *app) nodeJoin(c *ucli.Context) error {
 }
 
 // atHub calls fn with a temporary copy of the hub whose address is the command's argument. role is what the command needs there.
-func (a *app) atHub(key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Tables) error) error {
+func (a nodeCmd) atHub(key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Tables) error) error {
 	at, err := sync.ParseAddress(a.cmd.Args().First())
 	if err != nil {
 		return err
@@ -132,7 +155,7 @@ func (a *app) atHub(key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Ta
 	return errors.Join(err, hub.Close())
 }
 
-func (a *app) nodeLeave(*ucli.Context) error {
+func (a nodeCmd) nodeLeave(*ucli.Context) error {
 	if _, err := os.Stat(metadir.Path(a.path("."), "lockbox")); err != nil {
 		return fault.New(fault.NotANode, "Run the command in the folder where aergo node join runs.", "this is not the folder of a node (a server that runs ledgers for others)")
 	}
@@ -153,7 +176,7 @@ func (a *app) nodeLeave(*ucli.Context) error {
 	})
 }
 
-func (a *app) nodeAdmit(c *ucli.Context, r *repo.Repository) error {
+func (a nodeCmd) nodeAdmit(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	if name == "" || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789._-") != "" {
 		return fault.New(fault.InvalidValue, "aergo node admit acme-1 ACCOUNT", "%q cannot be the name of a node: use a-z 0-9 . _ -", name)
@@ -188,7 +211,7 @@ func (a *app) nodeAdmit(c *ucli.Context, r *repo.Repository) error {
 	return a.document(call.Args)
 }
 
-func (a *app) nodeList(c *ucli.Context) error {
+func (a nodeCmd) nodeList(c *ucli.Context) error {
 	if c.NArg() > 0 {
 		key, err := a.reader()
 		if err != nil {
@@ -207,7 +230,7 @@ func (a *app) nodeList(c *ucli.Context) error {
 	return a.sayNodes(t)
 }
 
-func (a *app) sayNodes(t horde.Tables) error {
+func (a nodeCmd) sayNodes(t horde.Tables) error {
 	list := t.Status()
 	lines := [][]string{{"node", "owner", "copies", "standbys", "hooks", "blocks", "lag", "reserved", "health"}}
 	for _, s := range list {

@@ -35,7 +35,7 @@ type usedJSON struct {
 }
 
 // nodeUse gives the named nodes their rights in this ledger, takes them from the hub's other nodes, and offers the job.
-func (a *app) nodeUse(c *ucli.Context, r *repo.Repository) error {
+func (a nodeCmd) nodeUse(c *ucli.Context, r *repo.Repository) error {
 	key, err := a.key()
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (a *app) nodeUse(c *ucli.Context, r *repo.Repository) error {
 }
 
 // isClient fails unless the user may offer jobs to a hub.
-func (a *app) isClient(hub horde.Hub) error {
+func (a nodeCmd) isClient(hub horde.Hub) error {
 	account, err := hub.Ledger().AccountFor(hub.Client.Key)
 	if err != nil {
 		return err
@@ -127,7 +127,7 @@ func accountsOfNodes(list []horde.Member) []objectstore.Account {
 }
 
 // job returns the arguments of horde.offer.
-func (a *app) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (args map[string]any, handed []horde.DelegatedHook, err error) {
+func (a nodeCmd) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (args map[string]any, handed []horde.DelegatedHook, err error) {
 	address := ""
 	if a.forwarded != nil {
 		address = a.forwarded.CloneAddress
@@ -200,7 +200,7 @@ func handedHooks(r *repo.Repository) (list []horde.DelegatedHook, err error) {
 
 // trustNodes changes the directory, so that of the hub's nodes exactly the named ones read, and perhaps stand by. A node that has
 // taken over, or is a validator, keeps its role. If others must sign first, it returns done.
-func (a *app) trustNodes(r *repo.Repository, t horde.Tables, named []horde.Member, standby bool) (done bool, err error) {
+func (a nodeCmd) trustNodes(r *repo.Repository, t horde.Tables, named []horde.Member, standby bool) (done bool, err error) {
 	l, trusted := r.Ledger(), accountsOfNodes(named)
 	state, err := l.DD().Head()
 	if err != nil {
@@ -272,7 +272,7 @@ func (a *app) trustNodes(r *repo.Repository, t horde.Tables, named []horde.Membe
 }
 
 // sayPlaced prints where a ledger goes.
-func (a *app) sayPlaced(t horde.Tables, id objectstore.Hash, handed []horde.DelegatedHook) error {
+func (a nodeCmd) sayPlaced(t horde.Tables, id objectstore.Hash, handed []horde.DelegatedHook) error {
 	j := usedJSON{Nodes: []string{}, Hooks: slicesx.Map(handed, func(h horde.DelegatedHook) string { return h.Hook.Name })}
 	var lines [][]string
 	for rank, account := range horde.Place(t.Members, t.Jobs)[id] {

@@ -19,7 +19,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/cli/hookcmd"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
@@ -92,7 +91,7 @@ func TestWebhookThroughKills(t *testing.T) {
 	}}
 	web := httptest.NewServer(to)
 	defer web.Close()
-	var set hookcmd.Record
+	var set hookJSON
 	if err := json.Unmarshal(aergo("on", "block", web.URL, "--json"), &set); err != nil {
 		t.Fatal(err)
 	}

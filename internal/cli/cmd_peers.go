@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -18,16 +19,30 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) peersCommand() *ucli.Command {
-	return &ucli.Command{
+type peersCmd struct{ *app }
+
+func (a peersCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "peers", Usage: "list and change the servers that replicate the ledger", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(a.peers),
-		Subcommands: []*ucli.Command{
+		Description: `Lists the peers: servers that the ledger records as its replicas. Being a peer gives no rights.
+Anyone who can read the ledger's record of rights sees the peers' addresses.`,
+		Subcommands: []*cmdline.Command{
 			{Name: "list", Usage: "list the peers", Action: a.inRepo(a.peers)},
 			{
 				Name: "add", Usage: "add or change a peer", ArgsUsage: "NAME [KEY|WHO] ADDRESS…", Action: a.inRepo(a.peersAdd),
-				Flags: []ucli.Flag{&ucli.BoolFlag{Name: "mirror", Usage: "the peer is a mirror: it only passes on data that others can verify"}},
+				Flags:       []ucli.Flag{&ucli.BoolFlag{Name: "mirror", Usage: "the peer is a mirror: it only passes on data that others can verify"}},
+				Requestable: true,
+				Description: `Records a peer, a server that keeps a replica of the ledger. Identify the peer by its public key (a
+line, file or key name) or by an account known to the ledger. ADDRESS is https://HOST:PORT/PATH;
+list the preferred address first, or none if the peer only connects outward.
+
+When you update a peer (a recorded replica server) and omit KEY or --mirror, that setting stays
+unchanged. You must be an admin of all branches, but a peer's account can change its own addresses.`,
 			},
-			{Name: "remove", Usage: "remove a peer", ArgsUsage: "NAME", Action: a.inRepo(a.peersRemove)},
+			{
+				Name: "remove", Usage: "remove a peer", ArgsUsage: "NAME", Action: a.inRepo(a.peersRemove),
+				Requestable: true,
+			},
 		},
 	}
 }
@@ -44,7 +59,7 @@ func (a *app) peerLine(p dd.Peer) []string {
 	return []string{human.Clean(p.Name), kind, a.Who(p.Account), human.Clean(where), "by " + a.Who(p.By), a.Date(time.UnixMilli(p.Since))}
 }
 
-func (a *app) peers(c *ucli.Context, r *repo.Repository) error {
+func (a peersCmd) peers(c *ucli.Context, r *repo.Repository) error {
 	list, err := r.Ledger().Peers()
 	if err != nil {
 		return err
@@ -57,7 +72,7 @@ func (a *app) peers(c *ucli.Context, r *repo.Repository) error {
 	return a.document(jsonview.PeersOf(list))
 }
 
-func (a *app) peersAdd(c *ucli.Context, r *repo.Repository) error {
+func (a peersCmd) peersAdd(c *ucli.Context, r *repo.Repository) error {
 	name, rest := c.Args().First(), c.Args().Tail()
 	// A public key contains spaces: all arguments before the first address are the key.
 	at := slices.IndexFunc(rest, func(s string) bool { return strings.Contains(s, "://") })
@@ -122,7 +137,7 @@ func peerAddresses(r *repo.Repository, given []string) ([]string, error) {
 
 // descriptorFor is the descriptor of an account that the directory knows, or of
 // a key.
-func (a *app) descriptorFor(r *repo.Repository, given string) ([]byte, error) {
+func (a peersCmd) descriptorFor(r *repo.Repository, given string) ([]byte, error) {
 	account, err := a.accountOf(given)
 	if err != nil && !fault.Is(err, fault.NoSuchKey) {
 		return nil, err
@@ -138,7 +153,7 @@ func (a *app) descriptorFor(r *repo.Repository, given string) ([]byte, error) {
 	return descriptor, err
 }
 
-func (a *app) peersRemove(c *ucli.Context, r *repo.Repository) error {
+func (a peersCmd) peersRemove(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	if done, err := a.change(r, dd.SetPeer{Name: name, Off: true}); done || err != nil {
 		if fault.Is(err, fault.NoSuchEntry) {

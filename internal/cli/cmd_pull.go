@@ -7,19 +7,29 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) pullCommand() *ucli.Command {
-	return &ucli.Command{
+type pullCmd struct{ *app }
+
+func (a pullCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "pull", Usage: "fetch new blocks, and merge them into your own branch", ArgsUsage: "[SOURCE [BRANCH]]", Category: "work",
 		Flags: append(flags.Fetch(), flags.DecryptWith(), pruneFlag(), flags.Careful(), flags.AllowChanged(), &ucli.BoolFlag{Name: "ff-only", Usage: "fail unless the merge is a fast-forward"}), Action: a.pull,
+		Everyday: 13, TakesMessage: true, Copies: cmdline.MustFollow, Rights: connects,
+		Description: `Runs aergo fetch. If you created the current branch, aergo pull also merges in BRANCH, by default
+the branch that yours started from. On engine 2, the calls of BRANCH come first and yours are
+replayed after them, as a later merge of your branch will order them.
+
+If you added blocks to one branch on two machines, aergo pull takes the other machine's head and
+merges your local blocks into it, unless they were already published.`,
 	}
 }
 
-func (a *app) pull(c *ucli.Context) error {
+func (a pullCmd) pull(c *ucli.Context) error {
 	if r, err := a.open(); err != nil {
 		return err
 	} else if len(r.Ledger().Origins()) > 0 {
@@ -75,7 +85,7 @@ func (a *app) pull(c *ucli.Context) error {
 }
 
 // noMerge tells a user who has given a message that nothing will carry it.
-func (a *app) noMerge() {
+func (a pullCmd) noMerge() {
 	if a.message != "" {
 		a.Note("This pull makes no merge, so the message is not recorded.")
 	}
@@ -83,7 +93,7 @@ func (a *app) noMerge() {
 
 // reconcile joins the current branch with its other head, if the fetch has found that the two have diverged and the user makes its blocks.
 // Otherwise it returns nil.
-func (a *app) reconcile(from repo.Source, o repo.FetchOptions, did *repo.Fetched) (*repo.MergeResult, error) {
+func (a pullCmd) reconcile(from repo.Source, o repo.FetchOptions, did *repo.Fetched) (*repo.MergeResult, error) {
 	i := slices.IndexFunc(did.Branches, func(b repo.FetchedBranch) bool {
 		return b.Name == a.repo.Ledger().Current() && fault.Is(b.Refused, fault.Diverged)
 	})

@@ -2,41 +2,48 @@ package cli
 
 import (
 	"cmp"
-	"crypto"
 	"errors"
 	"fmt"
-	"net/url"
-	"path"
 	"slices"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
-	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 )
 
-func (a *app) pushCommand() *ucli.Command {
-	return &ucli.Command{
+type pushCmd struct{ *app }
+
+func (a pushCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "push", Usage: "send your calls and new blocks, and fetch the results", ArgsUsage: "[SOURCE [BRANCH…]]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, with the results on the newest blocks of this replica"},
 			&ucli.StringSliceFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete branch `B` on the server"},
 			&ucli.BoolFlag{Name: "force", Aliases: []string{"f"}, Usage: "replace another branch of yours that has the name on the server"},
 		},
-		Action: a.inRepo(a.push),
+		Action:   a.inRepo(a.push),
+		Everyday: 14, Copies: cmdline.Follow, Rights: connects,
+		Description: `When another machine creates a branch's blocks, aergo call and aergo deploy queue your change as a
+request. aergo push sends the fully signed requests to the server SOURCE in order, then fetches. If
+no remote is named origin, SOURCE gets that name.
+
+A pushed request (a signed change that waits to be run) never runs twice. If the server cannot
+create the branch's blocks, it keeps the request for the machine that can. The request is then
+reported as "waiting", and the next push checks again.
+
+If you renamed a branch, aergo push renames it on the server. :BRANCH is short for --delete, and
++BRANCH for --force. The push fails if any branch or request is rejected.`,
 	}
 }
 
-func (a *app) push(c *ucli.Context, r *repo.Repository) error {
+func (a pushCmd) push(c *ucli.Context, r *repo.Repository) error {
 	key, err := a.key()
 	if err != nil {
 		return err
@@ -111,7 +118,7 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 }
 
 // pushArguments returns the source of the command line, and its branches in the form of Repository.Push.
-func (a *app) pushArguments(c *ucli.Context, r *repo.Repository) (source string, names []string, err error) {
+func (a pushCmd) pushArguments(c *ucli.Context, r *repo.Repository) (source string, names []string, err error) {
 	source, names = c.Args().First(), c.Args().Tail()
 	mark := ""
 	switch deleted := c.StringSlice("delete"); {
@@ -135,7 +142,7 @@ func (a *app) pushArguments(c *ucli.Context, r *repo.Repository) (source string,
 }
 
 // pushAnswers prints the answers to the requests of a push. With --json, their record also has the rest of the push.
-func (a *app) pushAnswers(answers []repo.Answer, dry bool, rest jsonview.Push) error {
+func (a pushCmd) pushAnswers(answers []repo.Answer, dry bool, rest jsonview.Push) error {
 	if len(answers) == 0 && !a.JSON {
 		return nil
 	}
@@ -163,28 +170,14 @@ func storedAs(b repo.SentBranch) string {
 }
 
 // sayUnsent says how to send the branches on which the server stays behind.
-func (a *app) sayUnsent(source string, names []string) {
+func (a pushCmd) sayUnsent(source string, names []string) {
 	for _, name := range names {
 		a.Say("  Branch %s has newer blocks here, which another key made. To send them: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(source, defaultRemote)))
 	}
 }
 
-// target opens the server that takes a push.
-func (a *app) target(given string, key crypto.Signer) (repo.Target, string, error) {
-	from, address, _, err := a.source(given, key)
-	if err != nil {
-		return nil, "", err
-	}
-	to, ok := from.(repo.Target)
-	if !ok {
-		from.Close()
-		return nil, "", fault.New(fault.NoRemote, "To send your calls in a file: "+byFile+". Or let the producer run aergo serve, and then: aergo remote add origin ADDRESS", "push needs the address of a server, and %s is a folder or a file", human.Clean(given))
-	}
-	return to, address, nil
-}
-
 // rememberOrigin makes the server to which a push went the origin of a repository that has none.
-func (a *app) rememberOrigin(address string) error {
+func (a pushCmd) rememberOrigin(address string) error {
 	list, err := a.readRemotes()
 	if err != nil || slices.ContainsFunc(list, func(r daemon.Remote) bool { return r.Name == defaultRemote || r.Address == address }) {
 		return err
@@ -196,26 +189,8 @@ func (a *app) rememberOrigin(address string) error {
 	return nil
 }
 
-// unlisted adds to the error of a denied push how to get the ledger admitted.
-func (a *app) unlisted(r *repo.Repository, key crypto.Signer, address string, err error) error {
-	address, _, _ = strings.Cut(address, "#")
-	at, e := url.Parse(address)
-	account, e2 := r.Ledger().AccountFor(key)
-	if errors.Join(e, e2) != nil || !fault.Is(err, fault.PermissionDenied) || account != r.Ledger().Owner() {
-		return a.stranger(key, dd.Writer, err) // only its owner can store a ledger
-	}
-	if at.Path = strings.TrimSuffix(at.Path, "/"); path.Dir(at.Path) == "/" {
-		at.Path = "/OWNER" + at.Path
-		return fault.New(fault.PermissionDenied, "The host has a folder name for your account, and accepts new ledgers only there. Write that name instead of OWNER: aergo push "+at.String(), "%w", err)
-	}
-	if place := path.Base(path.Dir(at.Path)) + "/" + path.Base(at.Path); !tenant.IsPlace(place) {
-		return fault.New(fault.InvalidValue, "Use lower-case letters, digits, dots, hyphens and underscores, and no dot at the end.", "%q cannot be the name of a ledger on a host", place)
-	}
-	return fault.New(fault.PermissionDenied, fmt.Sprintf("The host accepts new ledgers only from accounts that it lists, each in its own folder. If the host does not list you yet, send this line to the person who runs the host, for [accounts] in .aergo/config.toml:\n%s = %q", path.Base(path.Dir(at.Path)), keys.Account(key)), "%w", err)
-}
-
 // nothingToPush says so, unless there are unsent branches, and prints which requests are not ready.
-func (a *app) nothingToPush(r *repo.Repository, unsent []string) {
+func (a pushCmd) nothingToPush(r *repo.Repository, unsent []string) {
 	if len(unsent) == 0 {
 		a.Done("Nothing to push.")
 	}
@@ -224,14 +199,8 @@ func (a *app) nothingToPush(r *repo.Repository, unsent []string) {
 	}
 }
 
-// keptIn returns the requests that wait in this copy, for a hint.
-func keptIn(r *repo.Repository) []request.Status {
-	kept, _ := request.Kept(r.Ledger()) // after an error the hint is left out
-	return slices.DeleteFunc(kept, func(st request.Status) bool { return fault.Is(st.Problem, fault.Rejected) })
-}
-
 // unsent says how to send the current branch to a server that lacks it.
-func (a *app) unsent(r *repo.Repository, to string, has repo.Fetched) error {
+func (a pushCmd) unsent(r *repo.Repository, to string, has repo.Fetched) error {
 	list, err := r.Ledger().Branches()
 	for _, b := range list {
 		there := slices.ContainsFunc(has.Branches, func(f repo.FetchedBranch) bool { return f.Name == b.Name })

@@ -16,7 +16,7 @@ import (
 )
 
 // pushDry prints what push would send. Without a server to ask, it can still show the waiting requests.
-func (a *app) pushDry(r *repo.Repository, key crypto.Signer, source string, names []string) error {
+func (a pushCmd) pushDry(r *repo.Repository, key crypto.Signer, source string, names []string) error {
 	kept, err := request.Kept(r.Ledger())
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func (a *app) pushDry(r *repo.Repository, key crypto.Signer, source string, name
 	return errors.Join(failed, err)
 }
 
-func (a *app) planPush(r *repo.Repository, key crypto.Signer, source string, names []string) (repo.PushPlan, error) {
+func (a pushCmd) planPush(r *repo.Repository, key crypto.Signer, source string, names []string) (repo.PushPlan, error) {
 	given, err := a.remoteOr(source)
 	if err != nil {
 		return repo.PushPlan{}, err
@@ -80,7 +80,7 @@ func (a *app) planPush(r *repo.Repository, key crypto.Signer, source string, nam
 }
 
 // expectedAnswers returns the results that requests have on the newest blocks of this copy.
-func (a *app) expectedAnswers(r *repo.Repository, list []request.Status) (answers []repo.Answer, err error) {
+func (a pushCmd) expectedAnswers(r *repo.Repository, list []request.Status) (answers []repo.Answer, err error) {
 	waiting := map[string]map[string]repo.Answer{} // by branch and transaction
 	for _, st := range list {
 		answer := repo.Answer{Summary: ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(a.Who)}, Operation: st.Change, Chosen: st.Chosen}

@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"fmt"
-	"io"
 	"io/fs"
 	"path"
 	"path/filepath"
@@ -13,25 +11,39 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) putCommand() *ucli.Command {
-	return &ucli.Command{
+type putCmd struct{ *app }
+
+func (a putCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "put", Usage: "store files in the ledger", ArgsUsage: "FILE… PATH", Category: "files",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "store folders recursively"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "write to branch `B`, not the current one"},
 		},
-		Action: a.putFiles,
+		Action:       a.putFiles,
+		TakesMessage: true,
+		Rights: func(c *ucli.Context) forward.Rights {
+			rights := forward.Rights{HidesArguments: true, Trees: map[string]forward.Access{}}
+			for _, source := range c.Args().Slice()[:c.NArg()-1] { // the last argument is a path in the ledger
+				rights.Trees[source] = forward.Read
+			}
+			return rights
+		},
+		Description: `PATH is the file's path in the ledger, and begins with /. If PATH ends in /, or you give several
+files, PATH is a folder. Write - for standard input. Each file is one signed call, so branch, merge,
+blame, log and revert work on files too.
+
+aergo put stores only content that the ledger lacks. To resume, repeat the command.`,
 	}
 }
 
-// local is a file of the user, with its path in the ledger.
-type local struct{ from, path string }
-
-func (a *app) putFiles(c *ucli.Context) error {
+func (a putCmd) putFiles(c *ucli.Context) error {
 	from, to := c.Args().Slice()[:c.NArg()-1], onePath(c.Args().Get(c.NArg()-1))
 	if !strings.HasPrefix(to, "/") {
 		return fault.New(fault.InvalidArgument, "aergo put "+human.ShellWord(from[0])+" /"+path.Base(filepath.ToSlash(from[0])), "%q is not a path in the ledger, because it does not begin with /", to)
@@ -74,7 +86,7 @@ func (a *app) putFiles(c *ucli.Context) error {
 }
 
 // sources finds the files that the command line names, and their size together.
-func (a *app) sources(from []string, to string) (list []local, total int64, err error) {
+func (a putCmd) sources(from []string, to string) (list []local, total int64, err error) {
 	folder := strings.HasSuffix(to, "/") || len(from) > 1
 	to = strings.TrimRight(to, "/")
 	var walk func(file, to string, given bool) error
@@ -128,38 +140,3 @@ func (a *app) sources(from []string, to string) (list []local, total int64, err 
 	}
 	return list, total, nil
 }
-
-// store copies the contents of files into the repository.
-func (a *app) store(r *repo.Repository, list []local, total int64) (stored []aergofs.File, err error) {
-	w := r.Files().NewWriter()
-	bar := a.Progress("KB", int(total>>10))
-	defer bar.End()
-	done := int64(0)
-	for _, l := range list {
-		in := io.NopCloser(a.stdin)
-		if l.from != "-" {
-			if in, err = a.disk.Open(l.from); err != nil {
-				return nil, fault.New(fault.FileAccess, "", "%s cannot be read: %w", l.from, err)
-			}
-		}
-		info, err := w.Write(readerFunc(func(p []byte) (int, error) {
-			if err := a.ctx.Err(); err != nil {
-				return 0, err
-			}
-			n, err := in.Read(p)
-			done += int64(n)
-			bar.Set(int(done>>10), int(total>>10))
-			return n, err
-		}))
-		_ = in.Close() // it was only read
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", l.from, err)
-		}
-		stored = append(stored, aergofs.File{Path: l.path, Info: info})
-	}
-	return stored, w.Flush()
-}
-
-type readerFunc func(p []byte) (int, error)
-
-func (f readerFunc) Read(p []byte) (int, error) { return f(p) }

@@ -8,29 +8,37 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/cli/contractcmd"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
-	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) queryCommand() *ucli.Command {
-	return &ucli.Command{
+type queryCmd struct{ *app }
+
+func (a queryCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "query", Usage: "query tables with SQL", ArgsUsage: "[SQL…]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "read at revision `REV`: eu, v1, 51d7a0e, main~3, #12, @2026-11-01T12:00"},
 			serverFlag(),
 		},
-		Action: a.query,
+		Action:   a.query,
+		Everyday: 6, PrintsRows: true,
+		Description: `In a query, table item of contract shop is written shop.item, and a query can span contracts.
+Without an argument, the SQL is read from standard input.
+
+FROM shop.item AS OF 'REV' reads one table at a different revision.
+
+With --server ADDRESS you need no clone, and you trust that server for the result.`,
 	}
 }
 
-func (a *app) query(c *ucli.Context) (err error) {
+func (a queryCmd) query(c *ucli.Context) (err error) {
 	if _, err := a.RowFormat(); err != nil { // check the statement before opening the ledger
 		return err
 	}
 	sql := strings.Join(c.Args().Slice(), " ")
 	if sql == "" && !a.inTerminal || sql == "-" {
-		if sql, err = a.readText("-", contractcmd.MaxSource); err != nil {
+		if sql, err = a.readText("-", maxSource); err != nil {
 			return err
 		}
 	}
@@ -55,18 +63,4 @@ func (a *app) query(c *ucli.Context) (err error) {
 		return suggest.WithDialectAdvice(sql, err)
 	}
 	return a.PrintQuery(rows)
-}
-
-// noteBlock says which block a revision means, if the revision is a time.
-func (a *app) noteBlock(r *repo.Repository, rev string) {
-	_, when, at := strings.Cut(rev, "@")
-	if !at {
-		when = rev
-	}
-	if _, _, err := r.Ledger().Period(when); err != nil {
-		return
-	}
-	if b, err := r.Ledger().Block(rev); err == nil {
-		a.Note("As of block %s (number %d, %s).", b.ID.Short(), b.Number, a.Date(b.Time))
-	}
 }

@@ -5,6 +5,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -12,8 +13,10 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) rebaseCommand() *ucli.Command {
-	return &ucli.Command{
+type rebaseCmd struct{ *app }
+
+func (a rebaseCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "rebase", Usage: "replay a branch on top of another branch", ArgsUsage: "UPSTREAM", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "into", Usage: "rebase branch `B`, not the current one"},
@@ -21,11 +24,19 @@ func (a *app) rebaseCommand() *ucli.Command {
 			flags.Careful(),
 			flags.AllowChanged(),
 		},
-		Action: a.rebase,
+		Action:       a.rebase,
+		TakesMessage: true, Completes: cmdline.Branch, Copies: cmdline.MustFollow,
+		Description: `Moves a branch to the head of the branch UPSTREAM, and replays the calls that UPSTREAM lacks. If
+some of the branch's calls fail there, or failed when it was merged, a rebase drops them after
+confirmation. main and protected branches cannot be rebased.
+
+If the branch is pushed or registered, or has resolved conflicts or erased calls, the rebase makes
+one merge block on top of UPSTREAM, so you can push it as usual. Engine 1 refuses such a rebase
+(AG0726); merge instead.`,
 	}
 }
 
-func (a *app) rebase(c *ucli.Context) error {
+func (a rebaseCmd) rebase(c *ucli.Context) error {
 	r, key, err := a.openSigning()
 	if err != nil {
 		return err
@@ -94,7 +105,7 @@ func (a *app) rebase(c *ucli.Context) error {
 }
 
 // confirmRebase asks before a rebase undoes calls of the branch, or overwrites values of the upstream.
-func (a *app) confirmRebase(tried repo.RebaseResult, upstream string) error {
+func (a rebaseCmd) confirmRebase(tried repo.RebaseResult, upstream string) error {
 	switch {
 	case len(tried.Conflicts) > 0:
 		return nil

@@ -1,26 +1,25 @@
 package cli
 
 import (
-	"cmp"
 	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
-	"github.com/aergo-git/aergo-git/internal/cli/upkeepcmd"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// defaultRemote is the name of the copy from which a clone was made.
-const defaultRemote = "origin"
+type remoteCmd struct{ *app }
 
-func (a *app) remoteCommand() *ucli.Command {
-	return &ucli.Command{
+func (a remoteCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "remote", Usage: "manage remotes: the named replicas to fetch from and push to", ArgsUsage: "[list]", Category: "work", Action: a.inRepo(a.remotes),
-		Subcommands: []*ucli.Command{
+		Description: `A remote is a named replica elsewhere. The one that you cloned is named origin.`,
+		Subcommands: []*cmdline.Command{
 			{Name: "list", Usage: "list the remotes", Action: a.inRepo(a.remotes)},
 			{Name: "add", Usage: "add or change a remote", ArgsUsage: "NAME SOURCE", Action: a.inRepo(a.remoteSet)},
 			{Name: "remove", Usage: "remove a remote", ArgsUsage: "NAME", Action: a.inRepo(a.remoteRemove)},
@@ -28,37 +27,7 @@ func (a *app) remoteCommand() *ucli.Command {
 	}
 }
 
-func (a *app) readRemotes() (list []daemon.Remote, err error) {
-	return daemon.ReadRemotes(a.repo.Dir())
-}
-
-func (a *app) setRemotes(list []daemon.Remote) error {
-	return daemon.WriteRemotes(a.repo.Dir(), list)
-}
-
-// remoteOr returns the address of a copy. given is the name of the copy or an address; empty means
-// origin.
-func (a *app) remoteOr(given string) (string, error) {
-	list, err := a.readRemotes()
-	if err != nil {
-		return "", err
-	}
-	name := cmp.Or(given, defaultRemote)
-	for _, r := range list {
-		if r.Name == name {
-			return r.Address, nil
-		}
-	}
-	if name == defaultRemote {
-		return "", upkeepcmd.NoRemote(a.repo)
-	}
-	if a.isStore(given) {
-		return "", upkeepcmd.StoreIsNoRemote(given)
-	}
-	return given, nil
-}
-
-func (a *app) remotes(c *ucli.Context, _ *repo.Repository) error {
+func (a remoteCmd) remotes(c *ucli.Context, _ *repo.Repository) error {
 	list, err := a.readRemotes()
 	if err != nil {
 		return err
@@ -74,7 +43,7 @@ func (a *app) remotes(c *ucli.Context, _ *repo.Repository) error {
 	return a.document(append([]daemon.Remote{}, list...))
 }
 
-func (a *app) remoteSet(c *ucli.Context, _ *repo.Repository) error {
+func (a remoteCmd) remoteSet(c *ucli.Context, _ *repo.Repository) error {
 	name := c.Args().First()
 	if err := keyring.CheckName(name); err != nil {
 		return fault.New(fault.InvalidArgument, "aergo remote add backup SOURCE", "%q cannot be the name of a remote", name)
@@ -99,7 +68,7 @@ func (a *app) remoteSet(c *ucli.Context, _ *repo.Repository) error {
 	return a.document(now)
 }
 
-func (a *app) remoteRemove(c *ucli.Context, _ *repo.Repository) error {
+func (a remoteCmd) remoteRemove(c *ucli.Context, _ *repo.Repository) error {
 	list, err := a.readRemotes()
 	if err != nil {
 		return err

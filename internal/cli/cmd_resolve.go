@@ -1,20 +1,22 @@
 package cli
 
 import (
-	"cmp"
 	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
 
-func (a *app) resolveCommand() *ucli.Command {
-	return &ucli.Command{
+type resolveCmd struct{ *app }
+
+func (a resolveCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "resolve", Usage: "resolve the conflicts of a merge, pull, rebase or cherry-pick", ArgsUsage: "[PATH…]", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "ours", Usage: "take the values of this branch"},
@@ -27,11 +29,28 @@ func (a *app) resolveCommand() *ucli.Command {
 			&ucli.StringSliceFlag{Name: "undo", Usage: "reopen the conflicts of `PATH`, or of a transaction"},
 			&ucli.StringFlag{Name: "into", Usage: "for the merge into branch `B`, not the current one"},
 		},
-		Action: a.inRepo(a.resolve),
+		Action:       a.inRepo(a.resolve),
+		TakesMessage: true, Copies: cmdline.MustFollow,
+		Description: `PATH selects the merge conflicts to resolve: shop.item[tea].price is a cell, shop.item.price a
+column, shop.item a table, and shop a whole contract. The most specific PATH applies. Quote a key
+value that contains a comma, ], = or a quote: '["a,b",1]'. aergo conflicts --json prints each PATH.
+
+Without PATH, --ours and --theirs resolve all conflicts. Without --ours, --theirs or --set, the
+command asks about each conflict. When no conflict remains, the merge block is created and records
+your choices. "Ours" is the branch that the command changes, also in a rebase.
+
+--leave-out and --accept decide about a whole SQL transaction or import. Without PATH, the target's
+side also leaves these out, and the source's side accepts a drop or a stale read.
+
+From engine 2 on, --ours and --theirs also resolve a violated FOREIGN KEY, UNIQUE or CHECK, by
+taking all rows involved from that side. You must own the contract or have its RESOLVE ROLE.
+
+In a column declared with MERGE RULE DELTA, a merge normally adds up both sides' changes. Choosing
+one side's value discards the other's change, so aergo resolve asks for confirmation.`,
 	}
 }
 
-func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
+func (a resolveCmd) resolve(c *ucli.Context, r *repo.Repository) error {
 	if c.IsSet("undo") {
 		return a.unsettle(c, r)
 	}
@@ -128,7 +147,7 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 }
 
 // choicesWhere returns the choices of resolve --where.
-func (a *app) choicesWhere(c *ucli.Context, r *repo.Repository, side merge.Side) ([]request.Choice, error) {
+func (a resolveCmd) choicesWhere(c *ucli.Context, r *repo.Repository, side merge.Side) ([]request.Choice, error) {
 	if side == 0 || c.NArg() > 0 {
 		return nil, fault.New(fault.InvalidChoice, `aergo resolve --theirs --where "theirs > ours"`, "--where needs --ours or --theirs, and no PATH")
 	}
@@ -140,32 +159,4 @@ func (a *app) choicesWhere(c *ucli.Context, r *repo.Repository, side merge.Side)
 		choices[i].Take = side
 	}
 	return choices, err
-}
-
-// settled prints the state of a merge after new choices.
-func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error {
-	done := m.Kind == "up to date" || m.Kind == "picked" && m.Included == 0 && len(m.Conflicts) == 0
-	if m.Block.IsZero() && !done {
-		return a.openState(m, a.merges().ConflictLines)
-	}
-	into = cmp.Or(into, r.Ledger().Current())
-	if a.JSON {
-		return a.emitMerge(m, into)
-	}
-	if done && m.Block.IsZero() {
-		a.Done("%s has all these changes already. The merge is closed without a block.", into)
-		return nil
-	}
-	if err := a.merges().Overwritten(m, "This merge overwrites", into, "aergo diff "+m.Target.Short()+" "+m.Block.Short()); err != nil {
-		return err
-	}
-	a.merges().SideEffects(m)
-	if m.Kind != "consistent" {
-		a.merges().ShortVerdicts(m)
-		a.merges().DoneVerdicts("Checks pass. Block "+m.Block.Short(), into, m)
-		return nil
-	}
-	a.Done("Checks pass. Merge block %s on %s.", m.Block.Short(), into)
-	a.adviseSetval(m, into)
-	return nil
 }

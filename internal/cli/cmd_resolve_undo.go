@@ -12,7 +12,7 @@ import (
 )
 
 // unsettle is resolve --undo: it removes choices.
-func (a *app) unsettle(c *ucli.Context, r *repo.Repository) error {
+func (a resolveCmd) unsettle(c *ucli.Context, r *repo.Repository) error {
 	if c.NArg() > 0 || c.Bool("ours") || c.Bool("theirs") || c.IsSet("set") || c.IsSet("set-null") || c.IsSet("leave-out") || c.IsSet("accept") {
 		return fault.New(fault.InvalidChoice, "aergo resolve --undo shop.item[tea].price", "--undo cannot be combined with new choices")
 	}

@@ -7,22 +7,27 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) rmCommand() *ucli.Command {
-	return &ucli.Command{
+type rmCmd struct{ *app }
+
+func (a rmCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "rm", Usage: "remove files from a branch; earlier blocks keep them", ArgsUsage: "PATH…", Category: "files",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "remove folders recursively"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "remove from branch `B`, not the current one"},
 		},
-		Action: a.rm,
+		Action:       a.rm,
+		TakesMessage: true,
+		Description:  `A removed file remains in earlier blocks. To delete its contents everywhere, use aergo erase.`,
 	}
 }
 
-func (a *app) rm(c *ucli.Context) error {
+func (a rmCmd) rm(c *ucli.Context) error {
 	r, key, err := a.openSigning()
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 
 // appointMachine appoints the key of a repository's folder to make the blocks that the user's key
 // makes now. done is true if others must sign first.
-func (a *app) appointMachine(dir string) (done bool, err error) {
+func (a serveCmd) appointMachine(dir string) (done bool, err error) {
 	machine, err := repo.MachineKey(dir)
 	if err != nil {
 		return false, err
@@ -42,7 +42,7 @@ func (a *app) appointMachine(dir string) (done bool, err error) {
 }
 
 // dismissMachine appoints the user's key to make the blocks again.
-func (a *app) dismissMachine(dir string) error {
+func (a serveCmd) dismissMachine(dir string) error {
 	machine, err := repo.MachineKey(dir)
 	if err != nil {
 		return err
@@ -70,7 +70,7 @@ func (a *app) dismissMachine(dir string) error {
 }
 
 // plan prints for which branches the changes appoint another producer.
-func (a *app) plan(list []dd.Change) {
+func (a serveCmd) plan(list []dd.Change) {
 	var names []string
 	for _, c := range list {
 		switch c := c.(type) {

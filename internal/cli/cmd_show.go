@@ -10,7 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/internal/cli/historycmd"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -18,18 +18,23 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) showCommand() *ucli.Command {
-	return &ucli.Command{
+type showCmd struct{ *app }
+
+func (a showCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "show", Usage: "show a block or a transaction", ArgsUsage: "[REV|TRANSACTION]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "trace", Usage: "execute the transaction again even if it takes long"},
 			&ucli.BoolFlag{Name: "no-trace", Usage: "do not execute the transaction again"},
 		},
-		Action: a.inRepo(a.show),
+		Action:    a.inRepo(a.show),
+		Completes: cmdline.Revisions,
+		Description: `For a transaction, prints the call, result, changed rows, events, and each statement's effect and
+cost. The statement details require a replay, which is skipped if slow, unless you add --trace.`,
 	}
 }
 
-func (a *app) show(c *ucli.Context, r *repo.Repository) error {
+func (a showCmd) show(c *ucli.Context, r *repo.Repository) error {
 	if c.Bool("trace") && c.Bool("no-trace") {
 		return fault.New(fault.UnknownFlag, "", "--trace and --no-trace cannot be used together")
 	}
@@ -57,7 +62,7 @@ func (a *app) show(c *ucli.Context, r *repo.Repository) error {
 	return txErr
 }
 
-func (a *app) showBlock(b ledger.BlockInfo) error {
+func (a showCmd) showBlock(b ledger.BlockInfo) error {
 	var m repo.MergeResult
 	unknown := "" // why the overwritten values are not listed
 	if b.Merge != nil {
@@ -92,7 +97,7 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 	lines = append(lines, []string{"state", jsonview.ID(b.State)}, []string{"directory", jsonview.ID(b.Directory)})
 	if b.Shallow {
 		a.Columns(lines)
-		a.Say("  %s, not in this replica%s: aergo fetch --unshallow", human.Plural(b.Transactions, "transaction"), historycmd.ArchivesText(a.repo.Ledger()))
+		a.Say("  %s, not in this replica%s: aergo fetch --unshallow", human.Plural(b.Transactions, "transaction"), archivesText(a.repo.Ledger()))
 		return nil
 	}
 	a.Columns(append(lines, []string{"rows", strconv.FormatUint(b.Rows, 10) + " changed"}))
@@ -135,10 +140,4 @@ func verdictCounts(m ledger.Merged) string {
 		text += fmt.Sprintf(", %d restated", restated)
 	}
 	return text
-}
-
-func (a *app) chosen(list []ledger.Chosen) {
-	for _, c := range list {
-		a.Say("    %s", human.ChosenText(c))
-	}
 }

@@ -24,7 +24,7 @@ import (
 
 // replay executes a transaction again if the user wants it or if it is fast. Otherwise trace is
 // nil, and left is a message with the reason.
-func (a *app) replay(c *ucli.Context, r *repo.Repository, t ledger.TransactionInfo) (trace *sqlcontract.Report, left string, err error) {
+func (a showCmd) replay(c *ucli.Context, r *repo.Repository, t ledger.TransactionInfo) (trace *sqlcontract.Report, left string, err error) {
 	if c.Bool("no-trace") {
 		return nil, "", nil
 	}
@@ -40,7 +40,7 @@ func (a *app) replay(c *ucli.Context, r *repo.Repository, t ledger.TransactionIn
 	return trace, "", err
 }
 
-func (a *app) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.TransactionInfo) error {
+func (a showCmd) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.TransactionInfo) error {
 	trace, left, err := a.replay(c, r, t)
 	if err != nil {
 		return err
@@ -125,7 +125,7 @@ func (a *app) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.Tran
 }
 
 // gasTable shows what each statement did and cost.
-func (a *app) gasTable(t *sqlcontract.Report) {
+func (a showCmd) gasTable(t *sqlcontract.Report) {
 	if len(t.Lines) == 0 {
 		return
 	}

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
@@ -19,25 +21,43 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-func (a *app) sqlCommand() *ucli.Command {
-	return &ucli.Command{
+type sqlCmd struct{ *app }
+
+func (a sqlCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "sql", Usage: "open an SQL shell, or run statements", ArgsUsage: "[SQL…]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "read at revision `REV`: eu, v1, 51d7a0e, main~3, #12, @2026-11-01T12:00"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "use branch `B` for queries and calls, not the current one"},
 			&ucli.BoolFlag{Name: "keep-going", Usage: "continue after an error; the exit status is that of the first error"},
 		},
-		Action: a.sql,
+		Action:   a.sql,
+		Everyday: 7, TakesMessage: true, PrintsRows: true, Requestable: true,
+		Copies: cmdline.Follow, OutlivesInterrupt: true,
+		ExtraArgument: func(*ucli.Context) error {
+			return fault.New(fault.InvalidArgument, `aergo sql "SELECT …" · aergo sql < QUERY.sql`, "aergo sql takes its statements as one argument: put them in quotes")
+		},
+		GasAdvice: "change fewer rows at a time, for example with a range of keys in WHERE; or put the statement into an action, which can get up to " +
+			strconv.Itoa(sqlcontract.MaxGas) + " gas: aergo call CONTRACT.ACTION --gas N",
+		Description: `In the SQL shell, statements end with a semicolon, .help lists the shell's commands, and Ctrl-C
+cancels a query. An idle shell does not lock the ledger.
+
+INSERT, UPDATE and DELETE are signed with your key and checked by the contract. They are allowed
+for the contract's owner and for roles that the contract names. CREATE, ALTER and DROP deploy a new
+contract version. CALL shop.sell(sku => 'tea', n => 2) runs an action. Statements between BEGIN and
+COMMIT form one transaction.
+
+Without a terminal, aergo sql reads standard input and stops at the first error.`,
 	}
 }
 
 // sqlRun is one run of aergo sql. It signs and prints what the statements of the shell write.
 type sqlRun struct {
 	*shell.Shell
-	a *app
+	a sqlCmd
 }
 
-func (a *app) sql(c *ucli.Context) error {
+func (a sqlCmd) sql(c *ucli.Context) error {
 	s := sqlRun{&shell.Shell{Printer: &a.Printer, Failed: a.keepGoing}, a}
 	s.Execute = s.runStatement
 	defer s.Session.Close()
@@ -68,7 +88,7 @@ func (a *app) sql(c *ucli.Context) error {
 }
 
 // LineEditor returns an editor for the user's terminal, or nil if that does not support editing.
-func (a *app) lineEditor() shell.LineEditor {
+func (a sqlCmd) lineEditor() shell.LineEditor {
 	if a.forwarded != nil {
 		return a.forwarded.user.LineEditor()
 	}
@@ -76,7 +96,7 @@ func (a *app) lineEditor() shell.LineEditor {
 }
 
 // keepGoing prints an error of a script and returns true, if --keep-going is set.
-func (a *app) keepGoing(err error) bool {
+func (a sqlCmd) keepGoing(err error) bool {
 	if !a.cmd.Bool("keep-going") || errors.Is(err, context.Canceled) {
 		return false
 	}

@@ -13,23 +13,24 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
-	"github.com/aergo-git/aergo-git/internal/cli/copycmd"
-	"github.com/aergo-git/aergo-git/internal/cli/upkeepcmd"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
 
-func (a *app) statusCommand() *ucli.Command {
-	return &ucli.Command{
+type statusCmd struct{ *app }
+
+func (a statusCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "status", Usage: "show the current branch and what to do next", Category: "work",
-		Action: a.inRepo(a.statusOf),
+		Action:   a.inRepo(a.statusOf),
+		Everyday: 8,
 	}
 }
 
-func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
+func (a statusCmd) statusOf(c *ucli.Context, r *repo.Repository) error {
 	if a.forwarded != nil { // otherwise opening the repository has just read the store
 		r.Ledger().Store().Probe(a.ctx)
 	}
@@ -38,11 +39,11 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	account := a.account()
-	copies, err := a.workingCopies().Statuses()
+	copies, err := a.workingCopyStatuses()
 	if err != nil {
 		return err
 	}
-	plain := func(name string) bool { return copycmd.IsPlain(r, name) }
+	plain := func(name string) bool { return isPlainDatabase(r, name) }
 	next := nextSteps(s, account != "", account == "" || produces(r, account, "main"), plain)
 	links, transfers, err := a.linkStatus(r, s, account)
 	if err != nil {
@@ -128,7 +129,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	}
 	lines = append(lines, []string{"  size", fmt.Sprintf("%s: blocks %s, states %s, working trees %s", human.Size(s.Size.Blocks+s.Size.States+s.Size.Trees), human.Size(s.Size.Blocks), human.Size(s.Size.States), human.Size(s.Size.Trees))})
 	if s.Elsewhere != nil {
-		lines = append(lines, []string{"  store", upkeepcmd.StoreText(s.Elsewhere, storeProblems)})
+		lines = append(lines, []string{"  store", storeText(s.Elsewhere, storeProblems)})
 	}
 	lines = append(lines, a.problemLines(problems)...)
 	if s.Shallow != nil {
@@ -176,7 +177,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 }
 
 // seatsText names the validators of the next block. Elections and faults make them differ from those that the directory lists.
-func (a *app) seatsText(t *repo.ValidatorStatus) string {
+func (a statusCmd) seatsText(t *repo.ValidatorStatus) string {
 	text := a.merges().Approvers(t.Members)
 	if len(t.Waiting) > 0 {
 		text += " · waiting: " + a.WhoAll(t.Waiting)
@@ -185,7 +186,7 @@ func (a *app) seatsText(t *repo.ValidatorStatus) string {
 }
 
 // togetherText says how the producers of the current branch agree.
-func (a *app) togetherText(s repo.Status) string {
+func (a statusCmd) togetherText(s repo.Status) string {
 	t := s.Together
 	text := fmt.Sprintf("%d validators produce the blocks after this one", len(t.Members))
 	if len(t.Signed) > 0 {
@@ -198,7 +199,7 @@ func (a *app) togetherText(s repo.Status) string {
 }
 
 // conductLines describes problems with the producers of the current branch, and their remedies.
-func (a *app) conductLines(t *repo.ValidatorStatus) (lines [][]string) {
+func (a statusCmd) conductLines(t *repo.ValidatorStatus) (lines [][]string) {
 	for _, equivocator := range t.Liars {
 		text := a.Who(equivocator) + " signed conflicting votes (equivocation) and is no longer a validator. Remove it from the list: aergo branch protect"
 		if slices.Contains(t.Members, equivocator) {
@@ -244,14 +245,4 @@ func nextSteps(s repo.Status, hasKey, mayMerge bool, plain func(name string) boo
 		next = append(next, "aergo contract show "+name+" · aergo call "+name+".ACTION name=value… · aergo log")
 	}
 	return next
-}
-
-// produces reports whether an account can make a block of a branch alone, which a merge needs.
-func produces(r *repo.Repository, account objectstore.Account, name string) bool {
-	state, err := r.Ledger().DD().Head()
-	if err != nil {
-		return false
-	}
-	rec, err := r.Ledger().Record(name)
-	return err == nil && r.Ledger().MayProduce(state, account, rec) == nil
 }

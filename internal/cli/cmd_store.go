@@ -1,12 +1,6 @@
 package cli
 
 import (
-	"cmp"
-	"crypto"
-	"fmt"
-	"os"
-	"path"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,11 +9,10 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
-	"github.com/aergo-git/aergo-git/internal/cli/upkeepcmd"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -28,60 +21,74 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) storeCommand() *ucli.Command {
-	return &ucli.Command{
+type storeCmd struct{ *app }
+
+func (a storeCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "store", Usage: "keep a ledger in a store: an S3 bucket or a shared folder", Category: "trust",
-		Subcommands: []*ucli.Command{
-			{Name: "check", Usage: "test whether a store handles concurrent writes safely", ArgsUsage: "ADDRESS", Action: a.storeCheck},
+		Subcommands: []*cmdline.Command{
+			{
+				Name: "check", Usage: "test whether a store handles concurrent writes safely", ArgsUsage: "ADDRESS", Action: a.storeCheck,
+				RunsLocally: cmdline.Always,
+				Description: `Tests whether a store (an S3 bucket or shared folder) is safe for ledgers: 20 writers race to create
+one object, and exactly one must succeed. Reads, ranges, lists and deletion are tested, too.
+
+ADDRESS is s3://BUCKET/NAME for an S3-compatible service, or a folder. Settings come from the
+standard AWS files and variables, such as AWS_PROFILE and AWS_ENDPOINT_URL. Credentials are never
+stored in the ledger.`,
+			},
 			{
 				Name: "attach", Usage: "keep this ledger in a store from now on", ArgsUsage: "ADDRESS", Action: a.storeAttach,
-				Flags: append([]ucli.Flag{&ucli.BoolFlag{Name: "behind", Usage: "acknowledge a write once it is on the local disk, and send it to the store afterwards"}}, flags.Encrypt()...),
+				Flags:       append([]ucli.Flag{&ucli.BoolFlag{Name: "behind", Usage: "acknowledge a write once it is on the local disk, and send it to the store afterwards"}}, flags.Encrypt()...),
+				RunsLocally: cmdline.Always,
+				Description: `After you attach a store (an S3 bucket or shared folder), a write is acknowledged only when the
+store has it. --behind uploads afterwards, which is faster, but losing this machine then loses the
+last writes. aergo status shows the lag.
+
+To move the ledger to another machine, run aergo clone there with the address of the ledger's store
+(its bucket). Then run aergo store take, which makes that machine the only writer.
+
+With --encrypt, the provider of the store sees only the sizes and times of writes. Your key and this
+machine's key can decrypt the store; aergo store recipients changes that list.`,
 			},
-			a.upkeep().RecipientsCommand(),
-			{Name: "standby", Usage: "allow another machine to take over if this one fails", ArgsUsage: "KEY", Action: a.inRepo(a.storeStandby)},
-			{Name: "take", Usage: "take over the write lease: make this machine the ledger's writer", Action: a.storeTake, Flags: []ucli.Flag{flags.DecryptWith()}},
-			{Name: "cache", Usage: "limit how much of the ledger is on this disk", ArgsUsage: "SIZE", Action: a.storeCache},
-			{Name: "detach", Usage: "stop writing this ledger to its store", Action: a.storeDetach},
-			{Name: "mend", Usage: "replace the contents of the store with this replica", Action: a.inRepo(a.storeMend)},
+			a.recipientsCommand(),
+			{
+				Name: "standby", Usage: "allow another machine to take over if this one fails", ArgsUsage: "KEY", Action: a.inRepo(a.storeStandby),
+				Description: `Lets another machine take over the ledger with its own key if this machine is lost. Run the command
+on the machine that writes the ledger. KEY is the other machine's public key, which aergo clone
+ADDRESS prints there.`,
+			},
+			{
+				Name: "take", Usage: "take over the write lease: make this machine the ledger's writer", Action: a.storeTake, Flags: []ucli.Flag{flags.DecryptWith()},
+				RunsLocally: cmdline.Always,
+				Description: `Makes this machine the only writer of the ledger's store (its bucket), for a failover or a move. The
+previous writer's next write is refused, even if it is still running. No write that reached the
+store is lost.`,
+			},
+			{
+				Name: "cache", Usage: "limit how much of the ledger is on this disk", ArgsUsage: "SIZE", Action: a.storeCache,
+				RunsLocally: cmdline.Always,
+				Description: `Limits the ledger's local disk use to SIZE, in MB, GB or TB; "all" downloads everything. Older
+blocks and row snapshots are evicted from the disk, and read from the store (the ledger's bucket) on
+demand. Eviction also happens when the disk is nearly full. Current rows always stay local.`,
+			},
+			{
+				Name: "detach", Usage: "stop writing this ledger to its store", Action: a.storeDetach,
+				RunsLocally: cmdline.Always,
+				Description: `Downloads any data that is only in the store (the ledger's bucket), then stops writing there. The
+ledger stays in the store, and other machines can continue it.`,
+			},
+			{
+				Name: "mend", Usage: "replace the contents of the store with this replica", Action: a.inRepo(a.storeMend),
+				Description: `Repairs a damaged object (error AG0912) in the store, the S3 bucket or shared folder that holds the
+ledger. Run it on the machine that writes the store. If that machine is lost, first run aergo store
+take on another replica.`,
+			},
 		},
 	}
 }
 
-// storeAddress returns the address of a store as the ledger notes it: a folder becomes an absolute path.
-func (a *app) storeAddress(given string) (string, error) {
-	if strings.Contains(given, "://") {
-		return given, nil
-	}
-	address, err := filepath.Abs(a.path(given))
-	if err != nil {
-		return "", fmt.Errorf("finding %s: %w", given, err)
-	}
-	return address, nil
-}
-
-// isStore tells whether a source of clone is a store, not a server or the folder of a ledger.
-func (a *app) isStore(given string) bool {
-	if strings.HasPrefix(given, "s3://") {
-		return !upkeepcmd.IsBucketBundle(given)
-	}
-	info, err := os.Stat(filepath.Join(a.path(given), "base"))
-	_, none := os.Stat(filepath.Join(a.path(given), ".aergo"))
-	return err == nil && info.IsDir() && none != nil
-}
-
-// goodStore checks a store. It makes a folder that does not exist.
-func (a *app) goodStore(address string) error {
-	b, err := bucket.Open(address)
-	if folder, ok := b.(bucket.Folder); ok && err == nil {
-		err = os.MkdirAll(string(folder), 0o700)
-	}
-	if err == nil {
-		err = bucket.Check(a.ctx, b)
-	}
-	return err
-}
-
-func (a *app) storeCheck(c *ucli.Context) error {
+func (a storeCmd) storeCheck(c *ucli.Context) error {
 	address, err := a.storeAddress(c.Args().First())
 	if err != nil {
 		return err
@@ -93,13 +100,13 @@ func (a *app) storeCheck(c *ucli.Context) error {
 	return a.document(map[string]any{"address": address, "good": true})
 }
 
-func (a *app) storeAttach(c *ucli.Context) error {
+func (a storeCmd) storeAttach(c *ucli.Context) error {
 	dir := a.repoDir()
 	if forward.IsServed(dir) {
 		return servedAlready()
 	}
 	behind := c.Bool("behind")
-	recipients, err := a.upkeep().Recipients(c)
+	recipients, err := a.recipients(c)
 	if err != nil {
 		return err
 	}
@@ -108,7 +115,7 @@ func (a *app) storeAttach(c *ucli.Context) error {
 		return err
 	}
 	a.Done("The ledger is kept in %s, too.", address)
-	a.upkeep().SayEncrypted(recipients)
+	a.sayEncrypted(recipients)
 	if behind {
 		a.Say("  A write is acknowledged once it is on the local disk. If this machine is lost, writes not yet in the store are lost. To see the lag: aergo status")
 	}
@@ -120,108 +127,7 @@ func servedAlready() error {
 	return fault.New(fault.LedgerLocked, "Stop aergo serve, run this command, and start aergo serve again.", "aergo serve has the ledger open, and this command needs exclusive access")
 }
 
-// attach checks a store and attaches it to the ledger in dir.
-func (a *app) attach(dir, given string, behind bool, recipients []string) (address string, err error) {
-	if address, err = a.storeAddress(given); err != nil {
-		return "", err
-	}
-	key, err := a.key()
-	if err != nil {
-		return "", err
-	}
-	if err := a.goodStore(address); err != nil {
-		return "", err
-	}
-	a.repo, err = repo.Attach(dir, repo.BucketConfig{Address: address, Behind: behind}, key, repo.Options{Bucket: bucket.Open, Recipients: recipients})
-	return address, err
-}
-
-// cloneStore makes a copy of a ledger from its store.
-func (a *app) cloneStore(c *ucli.Context) error {
-	address, err := a.storeAddress(c.Args().First())
-	if err != nil {
-		return err
-	}
-	id, err := flags.Ledger(c)
-	if err != nil {
-		return err
-	}
-	key, err := a.reader()
-	if err != nil {
-		return err
-	}
-	given := cmp.Or(c.Args().Get(1), path.Base(filepath.ToSlash(address)))
-	r, err := repo.Restore(a.path(given), repo.BucketConfig{Address: address}, id, repo.Options{Bucket: bucket.Open, Identities: []age.Identity{a.decrypter()}})
-	if err != nil {
-		return err
-	}
-	a.repo = r
-	if key != nil {
-		if err := a.recordKey(r.Dir()); err != nil {
-			return err
-		}
-	}
-	machine, err := repo.MachineKey(r.Dir())
-	if err != nil {
-		return err
-	}
-	a.Done("Ledger %s copied from %s into %s.  id %s", r.Ledger().ID().Short(), address, given, jsonview.ID(r.Ledger().ID()))
-	if id.IsZero() {
-		a.Say("  Ask somebody you trust for the id of the ledger, and compare it.")
-	}
-	a.Say("  This replica follows the machine that writes the ledger. To write here instead: aergo store take")
-	if state, err := r.Ledger().DD().Head(); err != nil {
-		return err
-	} else if state.HasValidators() {
-		a.Say("  %s", takeAdvice)
-	} else if _, err := a.taker(r); err != nil {
-		a.Say("  For that, this machine must be a standby. The owner must run this on the machine that writes the ledger now:")
-		a.Say("  aergo store standby '%s'", keys.PublicLine(machine, ""))
-	}
-	return a.document(map[string]any{"ledger": jsonview.ID(r.Ledger().ID()), "dir": r.Dir(), "machine": keys.PublicLine(machine, "")})
-}
-
-// takeAdvice is for a ledger whose directory has validators.
-const takeAdvice = "An admin or a validator of the directory can run aergo store take with their own key."
-
-// taker returns the key that authorizes this machine to write: the user's key or the machine's key.
-func (a *app) taker(r *repo.Repository) (key crypto.Signer, err error) {
-	state, err := r.Ledger().DD().Head()
-	if err != nil {
-		return nil, err
-	}
-	may, err := state.Standbys()
-	if err != nil {
-		return nil, err
-	}
-	may = append(slices.Clone(may), state.Producer())
-	if state.HasValidators() { // there is no producer, and no standby
-		if may, err = state.Admins(); err != nil {
-			return nil, err
-		}
-		may = append(may, state.Validators()...)
-	}
-	user, failed := a.key()
-	if failed == nil {
-		if as, err := r.Ledger().AccountFor(user); err == nil && slices.Contains(may, as) {
-			return user, nil
-		}
-	}
-	machine, err := repo.MachineKey(r.Dir())
-	if err != nil {
-		return nil, err
-	}
-	if slices.Contains(may, keys.Account(machine)) {
-		return machine, nil
-	}
-	next := "Run this on the machine that writes the ledger now, or with the owner's key: aergo store standby '" + keys.PublicLine(machine, "") + "'"
-	if state.HasValidators() {
-		next = takeAdvice
-	}
-	return nil, fault.New(fault.PermissionDenied, next, "neither your key nor this machine may write the ledger to its store (its bucket in object storage)")
-}
-
-func (a *app) storeTake(c *ucli.Context) error {
+func (a storeCmd) storeTake(c *ucli.Context) error {
 	dir := a.repoDir()
 	if forward.IsServed(dir) {
 		return servedAlready()
@@ -278,7 +184,7 @@ func (a *app) storeTake(c *ucli.Context) error {
 	return a.document(map[string]any{"address": at.Address, "account": as})
 }
 
-func (a *app) storeCache(c *ucli.Context) error {
+func (a storeCmd) storeCache(c *ucli.Context) error {
 	dir := a.repoDir()
 	bytes, ok := cacheSize(c.Args().First())
 	if !ok {
@@ -315,7 +221,7 @@ func cacheSize(text string) (bytes int64, ok bool) {
 	return 0, text == "all"
 }
 
-func (a *app) storeDetach(c *ucli.Context) error {
+func (a storeCmd) storeDetach(c *ucli.Context) error {
 	dir := a.repoDir()
 	if forward.IsServed(dir) {
 		return servedAlready()
@@ -331,7 +237,7 @@ func (a *app) storeDetach(c *ucli.Context) error {
 	return a.document(map[string]any{"detached": true})
 }
 
-func (a *app) storeStandby(c *ucli.Context, r *repo.Repository) error {
+func (a storeCmd) storeStandby(c *ucli.Context, r *repo.Repository) error {
 	descriptor, machine, err := keys.Descriptor(c.Args().First())
 	if err != nil {
 		return err
@@ -386,7 +292,7 @@ func (a *app) storeStandby(c *ucli.Context, r *repo.Repository) error {
 }
 
 // addRecipients lets this machine and some keys decrypt the store, if that is encrypted.
-func (a *app) addRecipients(r *repo.Repository, lines ...string) error {
+func (a storeCmd) addRecipients(r *repo.Repository, lines ...string) error {
 	at, err := r.Node(nil).BucketStatus()
 	if err != nil || at == nil || !at.Encrypted {
 		return err
@@ -394,7 +300,7 @@ func (a *app) addRecipients(r *repo.Repository, lines ...string) error {
 	return r.Node(nil).ChangeRecipients(a.ctx, lines, nil)
 }
 
-func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
+func (a storeCmd) storeMend(c *ucli.Context, r *repo.Repository) error {
 	at, err := r.Node(nil).BucketStatus()
 	if err != nil {
 		return err
@@ -411,7 +317,7 @@ func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
 
 // addStandby makes a machine a stand-by of a branch, if the same producer makes the directory. A branch with several
 // producers needs none.
-func (a *app) addStandby(r *repo.Repository, b ledger.Branch, machine objectstore.Account) (done bool, err error) {
+func (a storeCmd) addStandby(r *repo.Repository, b ledger.Branch, machine objectstore.Account) (done bool, err error) {
 	state, err := r.Ledger().DD().Head()
 	if err != nil || b.Scratch {
 		return false, err

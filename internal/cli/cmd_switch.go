@@ -9,22 +9,27 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
-func (a *app) switchCommand() *ucli.Command {
-	return &ucli.Command{
+type switchCmd struct{ *app }
+
+func (a switchCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "switch", Usage: "change the current branch", ArgsUsage: "NAME [START]", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "create", Aliases: []string{"c"}, Usage: "create the branch first"},
 			&ucli.BoolFlag{Name: "scratch", Usage: "with -c: make a scratch branch, whose calls can never be merged or published"},
 			mergePolicyFlag(),
 		},
-		Action: a.switchTo,
+		Action:   a.switchTo,
+		Everyday: 11, Completes: cmdline.Branch, Copies: cmdline.Follow,
+		Description: `To return to the previous branch, run "aergo switch -".`,
 	}
 }
 
-func (a *app) switchTo(c *ucli.Context) error {
+func (a switchCmd) switchTo(c *ucli.Context) error {
 	if c.NArg() > 1 && !c.Bool("create") {
 		return fault.New(fault.InvalidArgument, "aergo switch -c NAME START", "START works only with -c")
 	}
@@ -51,7 +56,7 @@ func (a *app) switchTo(c *ucli.Context) error {
 	if c.Bool("create") {
 		start = c.Args().Get(1)
 	}
-	if err := a.workingCopies().Guard(start); err != nil {
+	if err := a.guardWorkingCopies(start); err != nil {
 		return err
 	}
 	if c.Bool("create") {

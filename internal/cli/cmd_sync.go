@@ -13,6 +13,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -22,10 +23,18 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-func (a *app) syncCommand() *ucli.Command {
-	return &ucli.Command{
+type syncCmd struct{ *app }
+
+func (a syncCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "sync", Usage: "compare this replica with its remotes and followers", ArgsUsage: "[status]", Category: "work", Action: a.inRepo(a.copies),
-		Subcommands: []*ucli.Command{{Name: "status", Usage: "compare this replica with its remotes and followers", Action: a.inRepo(a.copies)}},
+		Rights: connects,
+		Description: `Shows which branches are ahead of or behind each remote, and what prevents replication. Replicas
+that continuously follow this one are listed only while aergo serve runs.`,
+		Subcommands: []*cmdline.Command{{
+			Name: "status", Usage: "compare this replica with its remotes and followers", Action: a.inRepo(a.copies),
+			Rights: connects,
+		}},
 	}
 }
 
@@ -33,7 +42,7 @@ func (a *app) syncCommand() *ucli.Command {
 const pingWait, askWait = 2 * time.Second, 10 * time.Second
 
 // replicas returns the state of all other copies. It asks them at the same time.
-func (a *app) replicas(r *repo.Repository) ([]jsonview.Copy, error) {
+func (a syncCmd) replicas(r *repo.Repository) ([]jsonview.Copy, error) {
 	var server daemon.Target
 	if a.forwarded != nil {
 		server = a.forwarded.Target
@@ -67,7 +76,7 @@ func (a *app) replicas(r *repo.Repository) ([]jsonview.Copy, error) {
 }
 
 // copies shows the sync state of each other copy, and any problems.
-func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
+func (a syncCmd) copies(_ *ucli.Context, r *repo.Repository) error {
 	all, err := a.replicas(r)
 	if err != nil {
 		return err
@@ -126,7 +135,7 @@ func askOnce(ctx context.Context, r daemon.Remote, key crypto.Signer) (s sync.Li
 	return s
 }
 
-func (a *app) sayCopy(c jsonview.Copy) {
+func (a syncCmd) sayCopy(c jsonview.Copy) {
 	state := "reachable, not followed: aergo follow " + c.Name
 	switch {
 	case c.Gone:
@@ -201,34 +210,4 @@ func (a *app) sayCopy(c jsonview.Copy) {
 			a.Say("    The next try is in %s.", max(time.Second, time.Until(*c.Again).Round(time.Second)))
 		}
 	}
-}
-
-// absence is what aergo status says about the user's other machines.
-type absence struct {
-	Producer objectstore.Account `json:"absent_producer,omitempty"`
-	Gone     []jsonview.Copy     `json:"gone,omitempty"`
-}
-
-// absent returns what the daemon knows about missing machines. It asks none of them.
-func (a *app) absent(r *repo.Repository, branch string) (absence, error) {
-	if !a.sends() {
-		return absence{}, nil
-	}
-	all, err := daemon.CompareReplicas(r.Ledger(), a.forwarded.Follower, a.forwarded.Replication, a.Who)
-	if err != nil {
-		return absence{}, err
-	}
-	producer, err := a.forwarded.Follower.AbsentProducer(branch, a.account(), all)
-	return absence{producer, slices.DeleteFunc(all, func(c jsonview.Copy) bool { return !c.Gone })}, err
-}
-
-func (a *app) absenceLines(m absence) (lines [][]string) {
-	mark := a.Paint("33", "!") + " "
-	if m.Producer != "" {
-		lines = append(lines, []string{"  producer", mark + a.Who(m.Producer) + " is gone, or not connected to this server. Calls wait until they reach it"})
-	}
-	for _, c := range m.Gone {
-		lines = append(lines, []string{"  server", mark + human.Clean(c.Name) + " is gone since " + a.Date(*c.Since) + ": aergo sync"})
-	}
-	return lines
 }

@@ -4,24 +4,30 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) tagCommand() *ucli.Command {
-	return &ucli.Command{
+type tagCmd struct{ *app }
+
+func (a tagCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "tag", Usage: "list tags, tag a block, or withdraw a tag", ArgsUsage: "[NAME [REV]] | -d NAME", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "add the message `TEXT`"},
 			&ucli.StringFlag{Name: "delete", Aliases: []string{"d"}, Usage: "withdraw the tag `NAME`, for everybody"},
 		},
-		Action: a.inRepo(a.tag),
+		Action:      a.inRepo(a.tag),
+		Requestable: true, Completes: cmdline.Revisions,
+		Description: `A tag is a signed name for a block, visible to everyone. It cannot be moved. From engine 2 on, -d
+withdraws a tag in all replicas, and its name can then be used again.`,
 	}
 }
 
-func (a *app) tag(c *ucli.Context, r *repo.Repository) error {
+func (a tagCmd) tag(c *ucli.Context, r *repo.Repository) error {
 	if c.IsSet("delete") {
 		return a.deleteTag(c, r)
 	}
@@ -61,7 +67,7 @@ func (a *app) tag(c *ucli.Context, r *repo.Repository) error {
 	return a.document(list)
 }
 
-func (a *app) deleteTag(c *ucli.Context, r *repo.Repository) error {
+func (a tagCmd) deleteTag(c *ucli.Context, r *repo.Repository) error {
 	if c.NArg() > 0 || c.IsSet("message") {
 		return fault.New(fault.InvalidArgument, "aergo tag -d NAME", "-d takes one name, and no message")
 	}

@@ -5,12 +5,15 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) undoCommand() *ucli.Command {
-	return &ucli.Command{
+type undoCmd struct{ *app }
+
+func (a undoCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "undo", Usage: "remove your newest blocks from a branch", ArgsUsage: "[N|REV]", Category: "history",
 		Flags: []ucli.Flag{&ucli.StringFlag{Name: "into", Usage: "on branch `B`, not the current one"}},
 		Action: func(c *ucli.Context) error {
@@ -35,11 +38,18 @@ func (a *app) undoCommand() *ucli.Command {
 			a.Done("The head of %s is now block %s; before it was %s. To bring the blocks back: aergo branch NAME %s", res.Branch, res.To.Short(), res.From.Short(), res.From.Short())
 			return a.document(jsonview.UndoOf(res))
 		},
+		Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
+		Description: `Removes the last block, the last N blocks, or all blocks after REV, and prints a command that
+restores them. You must have produced the blocks and signed everything in them. The blocks must
+never have been shared, and be in no other branch, tag, merge or cherry-pick.
+
+aergo undo also reverses a fast-forward or a pull's merge block, if you have not published the
+result. For any other block, use aergo revert.`,
 	}
 }
 
 // undone lists removed blocks with their transactions.
-func (a *app) undone(res repo.UndoResult) {
+func (a undoCmd) undone(res repo.UndoResult) {
 	for _, e := range res.Undone {
 		a.Say("  block %s", e.ID.Short())
 		for _, c := range e.Calls {

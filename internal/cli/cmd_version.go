@@ -1,12 +1,14 @@
 package cli
 
 import (
+	"fmt"
 	"runtime"
 	"runtime/debug"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -21,12 +23,15 @@ type versionJSON struct {
 	Engine   uint64 `json:"engine"`
 }
 
-func (a *app) versionCommand() *ucli.Command {
-	return &ucli.Command{
+type versionCmd struct{ *app }
+
+func (a versionCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "version", Usage: "print the version", Category: "care",
 		Action: func(c *ucli.Context) error {
 			return a.version()
 		},
+		RunsLocally: cmdline.Always,
 	}
 }
 
@@ -59,3 +64,6 @@ func (a *app) version() error {
 	}
 	return a.document(v)
 }
+
+// programText names this program and its engine in a report.
+func programText() string { return fmt.Sprintf("%s, engine %d", build(), thisVersion().Engine) }

@@ -7,18 +7,25 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a *app) visibilityCommand() *ucli.Command {
-	return &ucli.Command{
+type visibilityCmd struct{ *app }
+
+func (a visibilityCmd) command() *cmdline.Command {
+	return &cmdline.Command{
 		Name: "visibility", Usage: "show or set who can read the ledger", ArgsUsage: "[public|private]", Category: "trust",
-		Action: a.inRepo(a.visibility),
+		Action:       a.inRepo(a.visibility),
+		TakesMessage: true, Requestable: true,
+		Description: `Only accounts with a role can read a private ledger (the default). Anyone can read a public ledger
+and its history, but writing still requires a role. Making a ledger private does not delete
+existing replicas.`,
 	}
 }
 
-func (a *app) visibility(c *ucli.Context, r *repo.Repository) error {
+func (a visibilityCmd) visibility(c *ucli.Context, r *repo.Repository) error {
 	d, err := r.Ledger().DirectoryHead()
 	if err != nil {
 		return err

@@ -122,5 +122,5 @@ func (a *app) followValidators() error {
 	if err != nil {
 		return err
 	}
-	return a.tokens().FollowValidators(a.repo, func(c dd.Change) error { return a.repo.Change(a.ctx, key, c) })
+	return a.shareTokensWithValidators(a.repo, func(c dd.Change) error { return a.repo.Change(a.ctx, key, c) })
 }

@@ -1,8 +1,9 @@
 // Package cli is the command line: it parses flags, calls package repo or the daemon, and prints. It decides nothing about
 // a ledger.
 //
-// Each command has a file cmd_NAME.go with its flags and its action, and a large one has further files cmd_NAME_PART.go.
-// commands.go lists the commands, help.txt has their descriptions, and explain.txt has the text of each error code.
+// A command is declared in cmd_NAME.go, as a [cmdline.Command] with its flags, help, properties and action. A large one has further
+// files cmd_NAME_PART.go. Its type, such as tagCmd, embeds app, the context that all commands share. The other files have what several
+// commands use, by subject. commands.go lists the commands, dispatch.go runs one, and explain.txt has the text of each error code.
 //
 // [Run] gets its arguments, streams and environment from its caller, so a test or the demo can run a command inside the process:
 //
@@ -13,7 +14,7 @@
 //
 // # Rules
 //
-//   - Flags may appear anywhere, also before the command, and "--" ends them. A flag takes a value in all commands or in none.
+//   - Flags may appear anywhere, also before the command, and "--" ends them.
 //   - With --json, standard output is one JSON document, or JSON lines if the result is a stream. Errors are a JSON document on
 //     standard error. Field names are stable. INTEGER is a number, BLOB a string "0x…", NULL is null, and a time is RFC 3339 in UTC.
 //   - Output for people may change between versions. Text from a ledger loses its control characters before it is printed.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"path"
 	"path/filepath"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -100,7 +102,7 @@ func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb str
 
 // fileArgument stores a local file that is passed to an action, and returns the argument's value. text may already be such a
 // value.
-func (a *app) fileArgument(r *repo.Repository, text string) (string, error) {
+func (a callCmd) fileArgument(r *repo.Repository, text string) (string, error) {
 	if _, ok := sqlcontract.ParseFile(text); ok || text == "" {
 		return text, nil
 	}
@@ -150,7 +152,7 @@ func (a *app) inSight(file string) error {
 }
 
 // jsonArguments reads the arguments of a call, and stores the files whose paths they have.
-func (a *app) jsonArguments(r *repo.Repository, action *sqlcontract.Action, raw json.RawMessage, batch bool) (map[string]any, error) {
+func (a callCmd) jsonArguments(r *repo.Repository, action *sqlcontract.Action, raw json.RawMessage, batch bool) (map[string]any, error) {
 	var given map[string]json.RawMessage
 	for _, p := range action.Params {
 		if p.Type != sqlcontract.FileType || given == nil && json.Unmarshal(raw, &given) != nil {
@@ -198,3 +200,84 @@ func (a *app) atRevision(r *repo.Repository, given string) (at *repo.Repository,
 	}
 	return a.ahead(r, rev), rev, path, nil
 }
+
+// openFile opens the contents of a file. If this copy lacks them, it fetches them from the origin.
+func (a *app) openFile(r *repo.Repository, f aergofs.File) (*files.File, error) {
+	in, missing := aergofs.Open(r, f)
+	if !fault.Is(missing, fault.FileIncomplete) {
+		return in, missing
+	}
+	given, err := a.remoteOr("")
+	if err != nil {
+		return nil, missing
+	}
+	key, err := a.reader()
+	if err != nil {
+		return nil, err
+	}
+	from, _, _, err := a.source(given, key)
+	if err != nil {
+		return nil, err
+	}
+	defer from.Close()
+	if err := r.FetchFile(a.ctx, from, f.Name); err != nil {
+		return nil, err
+	}
+	return aergofs.Open(r, f)
+}
+
+// filesComing shows the progress of a file download. It shows nothing until the first bytes arrive.
+func (a *app) filesComing() (came func(bytes int), end func()) {
+	var bar *render.ProgressBar
+	done := 0
+	came = func(n int) {
+		if bar == nil {
+			bar = a.Progress("KB of files", -1)
+		}
+		done += n
+		bar.Set(done>>10, -1)
+	}
+	return came, func() {
+		if bar != nil {
+			bar.End()
+		}
+	}
+}
+
+// local is a file of the user, with its path in the ledger.
+type local struct{ from, path string }
+
+// store copies the contents of files into the repository.
+func (a *app) store(r *repo.Repository, list []local, total int64) (stored []aergofs.File, err error) {
+	w := r.Files().NewWriter()
+	bar := a.Progress("KB", int(total>>10))
+	defer bar.End()
+	done := int64(0)
+	for _, l := range list {
+		in := io.NopCloser(a.stdin)
+		if l.from != "-" {
+			if in, err = a.disk.Open(l.from); err != nil {
+				return nil, fault.New(fault.FileAccess, "", "%s cannot be read: %w", l.from, err)
+			}
+		}
+		info, err := w.Write(readerFunc(func(p []byte) (int, error) {
+			if err := a.ctx.Err(); err != nil {
+				return 0, err
+			}
+			n, err := in.Read(p)
+			done += int64(n)
+			bar.Set(int(done>>10), int(total>>10))
+			return n, err
+		}))
+		_ = in.Close() // it was only read
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", l.from, err)
+		}
+		stored = append(stored, aergofs.File{Path: l.path, Info: info})
+	}
+	return stored, w.Flush()
+}
+
+type readerFunc func(p []byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/cli/activitycmd"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
@@ -53,15 +52,6 @@ func RunInDaemon(ctx context.Context, t daemon.Target, l *control.Link, signals 
 	return a.main(l.Args)
 }
 
-// sessions returns what aergo activity needs.
-func (a *app) sessions() activitycmd.Env {
-	e := activitycmd.Env{Printer: &a.Printer}
-	if a.forwarded != nil {
-		e.Sessions, e.Own = a.forwarded.Activity, activity.From(a.ctx)
-	}
-	return e
-}
-
 // tracked runs a command. In a daemon, it reports the name and the error; the arguments may be secret.
 func (a *app) tracked(name string, run func() error) error {
 	session := activity.From(a.ctx)
@@ -80,7 +70,7 @@ func (a *app) trackKey(key crypto.Signer) {
 
 // takeSignals passes the interrupts of the user to the command, which may continue after them. The
 // context ends only when the command has gone.
-func (a *app) takeSignals() (ctx context.Context, signals <-chan os.Signal, done func()) {
+func (a sqlCmd) takeSignals() (ctx context.Context, signals <-chan os.Signal, done func()) {
 	if a.forwarded != nil {
 		close(a.forwarded.taken)
 		return a.ctx, a.forwarded.signals, func() {}
@@ -114,4 +104,12 @@ func zoneOf(tz string) *time.Location {
 		return time.UTC // as package time does
 	}
 	return zone
+}
+
+// daemonTarget returns nil unless a daemon runs the command.
+func (a *app) daemonTarget() *daemon.Target {
+	if a.forwarded == nil {
+		return nil
+	}
+	return &a.forwarded.Target
 }

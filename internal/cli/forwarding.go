@@ -9,40 +9,26 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"slices"
-	"strings"
 	"syscall"
 
-	"github.com/aergo-git/aergo-git/internal/cli/flags"
-	"github.com/aergo-git/aergo-git/internal/cli/forward"
-	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
-	"github.com/aergo-git/aergo-git/internal/server/web/gitbridge"
-	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/objectstore/bucket"
+	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
+	"github.com/aergo-git/aergo-git/internal/server/web/gitbridge"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// neverForwarded has the commands that a daemon never runs, because they need no open repository or create
-// one.
-var neverForwarded = [...]string{
-	"aergo init", "aergo clone", "aergo migrate", "aergo db create", "aergo login", "aergo bundle verify", "aergo git verify", "aergo git import", "aergo demo", "aergo serve", "aergo config", "aergo test", "aergo explain", "aergo completion", "aergo version", "aergo help",
-	"aergo join", "aergo invite", "aergo org", "aergo team", "aergo device", "aergo db list", "aergo db rename", "aergo db archive", "aergo db unarchive", "aergo db delete",
-	"aergo node join", "aergo node leave", "aergo key new", "aergo contract get", "aergo contract fmt", "aergo store check", "aergo store attach", "aergo store take", "aergo store cache", "aergo store detach",
-}
-
-func isForwarded(name string) bool {
-	return !slices.ContainsFunc(neverForwarded[:], func(command string) bool { return strings.HasPrefix(name+" ", command+" ") })
-}
-
 // forward lets the daemon of the repository run the command, if there is one. dir is the value of
 // --repo. If done is true, the command has run, and a.status is its exit status.
-func (a *app) forward(name, dir string) (done bool, err error) {
-	needsStore := name == "aergo config" && a.cmd != nil && a.cmd.Args().First() == carefulSetting
-	if a.forwarded != nil || !isForwarded(name) && !needsStore || (name == "aergo access" || name == "aergo remove") && a.cmd.IsSet("on") {
+func (a *app) forward(dir string) (done bool, err error) {
+	if a.forwarded != nil || a.invocation.RunsLocally(a.cmd) {
 		return false, nil
 	}
 	if a.cmd != nil && a.cmd.IsSet("server") {
@@ -50,7 +36,7 @@ func (a *app) forward(name, dir string) (done bool, err error) {
 	}
 	dir = a.path(cmp.Or(dir, "."))
 	found, err := repo.Find(dir)
-	if name == "aergo activity" && tenant.Is(dir) { // it needs no ledger
+	if a.invocation.Command().ActsOnServer && tenant.Is(dir) {
 		found, err = filepath.Abs(dir)
 	}
 	if err != nil {
@@ -63,7 +49,7 @@ func (a *app) forward(name, dir string) (done bool, err error) {
 	if a.cmd != nil && a.cmd.Bool("read-only") {
 		return false, errors.Join(c.Close(), fault.New(fault.UnknownFlag, "Leave --read-only out, or run the command on a copy.", "--read-only is not possible: aergo serve has the ledger open, and writes to its folder"))
 	}
-	a.status, err = a.runInDaemon(c, name, found)
+	a.status, err = a.runInDaemon(c, found)
 	if errors.Is(err, control.ErrNobody) {
 		a.status = 0
 		return false, nil
@@ -72,16 +58,17 @@ func (a *app) forward(name, dir string) (done bool, err error) {
 }
 
 // runInDaemon gives the command line to a daemon, and serves its requests until the command has run.
-func (a *app) runInDaemon(c net.Conn, name, repository string) (status int, err error) {
+func (a *app) runInDaemon(c net.Conn, repository string) (status int, err error) {
+	command := a.invocation.Command()
 	signals := make(chan os.Signal, 1)
-	if name == "aergo sql" && a.inTerminal { // the shell goes on after an interrupt
+	if command.OutlivesInterrupt && a.inTerminal {
 		signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 		defer signal.Stop(signals)
 	} else {
 		defer context.AfterFunc(a.ctx, func() { signals <- os.Interrupt })()
 	}
 	client := &forward.Client{
-		Version: build(), Command: name, Args: a.args, Dir: a.dir, Env: a.env,
+		Version: build(), Args: a.args, Dir: a.dir, Env: a.env,
 		Stdin: a.stdin, Stdout: a.stdout, Stderr: a.Err, Terminals: [3]bool{a.inTerminal, a.OutTerminal, a.ErrTerminal},
 		Keys: a.keyring, InSight: a.inSight,
 	}
@@ -92,7 +79,18 @@ func (a *app) runInDaemon(c net.Conn, name, repository string) (status int, err 
 			client.Flags["output"] = []string{cmp.Or(a.request.Output, a.cmd.String("output"))}
 		}
 	}
+	if command.Rights != nil {
+		client.Rights = command.Rights(a.cmd)
+	}
 	return client.Run(c, repository, signals, a.hangs(repository))
+}
+
+// connects is the Rights of a command that logs in at another server, or reads a bundle in its place.
+func connects(*ucli.Context) forward.Rights { return forward.Rights{LogsIn: true, Decrypts: true} }
+
+// usesLinkedLedger is the Rights of a command that also signs for a linked ledger.
+func usesLinkedLedger(*ucli.Context) forward.Rights {
+	return forward.Rights{LogsIn: true, OtherLedgers: true}
 }
 
 // hangs returns a function that says which daemon does not answer.

@@ -9,21 +9,11 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
-	"github.com/aergo-git/aergo-git/internal/cli/hostcmd"
-	"github.com/aergo-git/aergo-git/internal/cli/reviewcmd"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
-
-// hosts returns what the commands for hosts need.
-func (a *app) hosts() hostcmd.Env {
-	return hostcmd.Env{
-		Printer: &a.Printer, Ctx: a.ctx, Hosts: a.keyFiles().Folder, Key: a.folderKey, NewKey: a.keyOrNew, Origin: a.hostedOrigin,
-		Confirm: a.confirm, Document: a.document, Browse: openBrowser,
-	}
-}
 
 // folderKey is key for a command that has not opened the repository of its folder.
 func (a *app) folderKey() (crypto.Signer, error) {
@@ -185,14 +175,6 @@ func (a *app) callAhead(r *repo.Repository, key crypto.Signer, what repo.Request
 		res = answers[0].Result
 	}
 	return st, res, err
-}
-
-// reviews returns what the commands for merge requests need.
-func (a *app) reviews() (reviewcmd.Env, error) {
-	r, err := a.open()
-	return reviewcmd.Env{
-		View: a.merges(), Repo: r, Message: a.message, Key: a.key, Refresh: a.refresh, Deliver: a.deliver, Confirm: a.confirmOnTerminal, Document: a.document,
-	}, err
 }
 
 // refreshIfHosted fetches before a command that takes effect on a host at once, because the host may know people that this replica does not.

@@ -1,6 +1,8 @@
 package cli
 
-import "time"
+import (
+	"time"
+)
 
 const (
 	// maxSigned is the largest size of a file of requests: the calls of a full block.

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
-	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/repo"
@@ -102,8 +101,8 @@ func TestEveryVerbIsTriedByMallory(t *testing.T) {
 			reasons[strings.ReplaceAll(verb, "_", " ")] = true
 		}
 	}
-	var walk func(before string, list []*ucli.Command)
-	walk = func(before string, list []*ucli.Command) {
+	var walk func(before string, list []*cmdline.Command)
+	walk = func(before string, list []*cmdline.Command) {
 		for _, c := range list {
 			verb := before + c.Name
 			if has := strings.Contains(tried, "\n"+verb+" "); !cmdline.IsFamily(c) && has == reasons[verb] {

@@ -64,7 +64,9 @@ func (a *app) inRepo(action func(*ucli.Context, *repo.Repository) error) ucli.Ac
 func (a *app) open() (*repo.Repository, error) { return a.openWith(repo.Options{}) }
 
 // openMoved opens the repository even if another program has moved a head (AG0556).
-func (a *app) openMoved() (*repo.Repository, error) { return a.openWith(repo.Options{Moved: true}) }
+func (a branchCmd) openMoved() (*repo.Repository, error) {
+	return a.openWith(repo.Options{Moved: true})
+}
 
 // ledgerClock replaces the machine's clock in tests.
 var ledgerClock func() time.Time

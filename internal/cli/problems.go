@@ -9,7 +9,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
-	"github.com/aergo-git/aergo-git/internal/cli/tokencmd"
 	"github.com/aergo-git/aergo-git/internal/server/auth/sso"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -17,14 +16,14 @@ import (
 )
 
 // problems returns the background work of a repository that fails. Without a daemon, that is what earlier processes have recorded.
-func (a *app) problems(r *repo.Repository) []health.Problem {
+func (a statusCmd) problems(r *repo.Repository) []health.Problem {
 	dir := metadir.Path(r.Dir(), "")
 	err := errors.Join(r.Node(nil).Failed(), r.Node(nil).CannotSign(a.account()), hook.Failing(dir))
 	if _, e := os.Stat(metadir.Path(r.Dir(), "login.toml")); e == nil {
 		err = errors.Join(err, sso.Failed(dir))
 	}
 	list := health.Of(err)
-	if err := tokencmd.CheckValidators(r); err != nil {
+	if err := checkValidators(r); err != nil {
 		list = append(list, health.Failure("moving tokens to the present validators", err))
 	}
 	if a.forwarded != nil {
@@ -41,7 +40,7 @@ func (a *app) problems(r *repo.Repository) []health.Problem {
 }
 
 // problemLines describes problems for aergo status.
-func (a *app) problemLines(list []health.Problem) (lines [][]string) {
+func (a statusCmd) problemLines(list []health.Problem) (lines [][]string) {
 	for _, p := range list {
 		text := a.Paint("33", "!") + " " + p.Task
 		if !p.Since.IsZero() {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	_ "embed"
 	"strconv"
 	"strings"
 
@@ -72,13 +71,11 @@ func (a *app) why(f sqlcontract.Refusal, caller objectstore.Account) string {
 // gasAdvice says how to go on after a transaction ran out of gas. Only some commands can raise the limit.
 func (a *app) gasAdvice() string {
 	most := strconv.Itoa(sqlcontract.MaxGas)
-	switch command := a.cmd.Command; {
+	switch command := a.invocation.Command(); {
 	case cmdline.CanonicalFlag(command.Flags, "gas") != "" && !a.cmd.IsSet("batch") && !a.cmd.IsSet("csv"):
 		return "to allow more gas add --gas N, up to " + most
-	case command.Name == "sql":
-		return "change fewer rows at a time, for example with a range of keys in WHERE; or put the statement into an action, which can get up to " + most + " gas: aergo call CONTRACT.ACTION --gas N"
-	case command.Name == "deploy":
-		return "let the deploy change fewer rows, and change the others afterwards with calls of an action"
+	case command.GasAdvice != "":
+		return command.GasAdvice
 	}
 	return "a single call can get up to " + most + " gas: aergo call CONTRACT.ACTION --gas N"
 }

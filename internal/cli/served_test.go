@@ -17,6 +17,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
@@ -171,12 +172,13 @@ func TestEachFileIsNamedBesideAServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	takesFile, flagTakesFile := regexp.MustCompile(`FILE|DIR`), regexp.MustCompile("`[^` ]*(FILE|DIR)[^` ]*`")
-	var check func(parent string, commands []*ucli.Command)
-	check = func(parent string, commands []*ucli.Command) {
+	var check func(parent string, commands []*cmdline.Command)
+	check = func(parent string, commands []*cmdline.Command) {
 		for _, c := range commands {
 			name := parent + " " + c.Name
+			v, parsed := parse(t, name)
 			need := func(flag string) {
-				if isForwarded("aergo"+name) && !regexp.MustCompile(`aergo( -C \S+)?`+name+` .*`+flag).Match(script) {
+				if !v.RunsLocally(parsed) && !regexp.MustCompile(`aergo( -C \S+)?`+name+` .*`+flag).Match(script) {
 					t.Errorf("the script lacks aergo%s %s", name, flag)
 				}
 			}

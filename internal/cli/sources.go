@@ -9,9 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/cli/hostcmd"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
-	"github.com/aergo-git/aergo-git/internal/cli/upkeepcmd"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -26,8 +24,8 @@ const quickExecute = 50_000
 // address of a server.
 func (a *app) source(given string, key crypto.Signer) (from repo.Source, address string, ledger objectstore.Hash, err error) {
 	given = strings.TrimPrefix(given, "file://")
-	if upkeepcmd.IsBucketBundle(given) {
-		from, err = a.upkeep().OpenBundle(given)
+	if isBucketBundle(given) {
+		from, err = a.openBundle(given)
 		return from, given, ledger, err
 	}
 	if at, is, err := a.onHost(given); err != nil {
@@ -47,10 +45,10 @@ func (a *app) source(given string, key crypto.Signer) (from repo.Source, address
 		var done func()
 		if path, done, err = a.disk.Borrow(a.path(given)); err == nil {
 			defer done()
-			from, err = a.upkeep().OpenBundleFile(path)
+			from, err = a.openBundleFile(path)
 		}
 	} else if info, e := os.Stat(address); e == nil && !info.IsDir() { // a file that is stored as a remote
-		from, err = a.upkeep().OpenBundleFile(address)
+		from, err = a.openBundleFile(address)
 	} else {
 		from, err = a.folder(address, key)
 	}
@@ -58,11 +56,11 @@ func (a *app) source(given string, key crypto.Signer) (from repo.Source, address
 }
 
 // onHost completes the address of a ledger on a host that the user has joined. A folder or file of that name comes first.
-func (a *app) onHost(given string) (at hostcmd.Place, is bool, err error) {
+func (a *app) onHost(given string) (at hostPlace, is bool, err error) {
 	if _, noFile := a.disk.Stat(a.path(given)); noFile == nil || a.forwarded != nil {
 		return at, false, nil
 	}
-	at, is, err = a.hosts().Hosts.Parse(given)
+	at, is, err = a.knownHosts().Parse(given)
 	if !strings.Contains(given, at.Ledger.String()) && (a.repo != nil || a.cmd.IsSet("ledger")) { // these know the id better
 		at.Ledger = objectstore.Hash{}
 	}

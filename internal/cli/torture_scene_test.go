@@ -17,8 +17,6 @@ import (
 	"testing"
 	"time"
 
-	ucli "github.com/urfave/cli/v2"
-
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
@@ -63,8 +61,8 @@ func tortureStories(t *testing.T) map[string][]act {
 
 // allVerbs returns the names of all verbs that do something, such as "branch" and "branch protect".
 func allVerbs() (names []string) {
-	var add func(string, []*ucli.Command)
-	add = func(parent string, list []*ucli.Command) {
+	var add func(string, []*cmdline.Command)
+	add = func(parent string, list []*cmdline.Command) {
 		for _, c := range list {
 			if add(parent+c.Name+" ", c.Subcommands); !cmdline.IsFamily(c) {
 				names = append(names, parent+c.Name)

@@ -44,7 +44,7 @@ func (a *app) connectToRead(c *ucli.Context) (*apiclient.Client, error) {
 	return a.connectToServer(c, a.reader)
 }
 
-func (a *app) queryOnServer(c *ucli.Context, sql string) error {
+func (a queryCmd) queryOnServer(c *ucli.Context, sql string) error {
 	client, err := a.connectToRead(c)
 	if err != nil {
 		return err
@@ -58,7 +58,7 @@ func (a *app) queryOnServer(c *ucli.Context, sql string) error {
 }
 
 // checkServerFlags refuses the flags of call that need a clone, if --server is given.
-func (a *app) checkServerFlags(c *ucli.Context) error {
+func (a callCmd) checkServerFlags(c *ucli.Context) error {
 	if !c.IsSet("server") {
 		return nil
 	}
@@ -74,7 +74,7 @@ func (a *app) checkServerFlags(c *ucli.Context) error {
 	return err
 }
 
-func (a *app) callOnServer(c *ucli.Context) error {
+func (a callCmd) callOnServer(c *ucli.Context) error {
 	client, err := a.connectToServer(c, a.key)
 	if err != nil {
 		return err
@@ -116,7 +116,7 @@ func (a *app) callOnServer(c *ucli.Context) error {
 	return a.printReceipt(receipt)
 }
 
-func (a *app) printReceipt(r apiclient.Receipt) error {
+func (a callCmd) printReceipt(r apiclient.Receipt) error {
 	if err := cmp.Or(a.document(r), r.Err()); err != nil || a.JSON {
 		return err
 	}

@@ -69,7 +69,7 @@ var earlierForms = []earlierForm{
 
 // TranslateFormat0 translates a command line of the release of format 0. It returns any other line unchanged.
 // othersSign is set if the earlier form left the signing to others.
-func TranslateFormat0(global []ucli.Flag, verbs []*ucli.Command, args []string) (_ []string, othersSign bool, err error) {
+func TranslateFormat0(global []ucli.Flag, verbs []*Command, args []string) (_ []string, othersSign bool, err error) {
 	valued := ValuedFlags(global, verbs)
 	valued["lifetime"], valued["detached"], valued["signature"] = true, true, true
 	for _, form := range earlierForms {

@@ -2,6 +2,7 @@ package cmdline
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
@@ -10,11 +11,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 )
-
-// everyday are the commands that `aergo help` shows.
-var everyday = [...]string{
-	"init", "clone", "import", "deploy", "call", "query", "sql", "status", "log", "branch", "switch", "merge", "pull", "push", "serve", "verify",
-}
 
 // Families is the order of `aergo help -a`.
 var Families = [...]struct{ Name, Title string }{
@@ -37,9 +33,9 @@ type flagJSON struct {
 }
 
 // PrintCommand prints the help of the command at a path, and returns its description for programs.
-func PrintCommand(p *render.Printer, verbs []*ucli.Command, path []string) (CommandJSON, error) {
+func PrintCommand(p *render.Printer, verbs []*Command, path []string) (CommandJSON, error) {
 	level, where, family := verbs, "aergo", ""
-	var found *ucli.Command
+	var found *Command
 	for _, name := range path {
 		c := FindCommand(level, name)
 		if c == nil {
@@ -55,13 +51,14 @@ func PrintCommand(p *render.Printer, verbs []*ucli.Command, path []string) (Comm
 }
 
 // PrintOverview lists the everyday commands.
-func PrintOverview(p *render.Printer, verbs []*ucli.Command) {
+func PrintOverview(p *render.Printer, verbs []*Command) {
 	p.Say("A ledger that works like Git: signed blocks, branches, merges, SQL contracts.")
 	p.Say("  aergo COMMAND [ARGUMENTS]     flags may appear anywhere\n")
+	everyday := slices.DeleteFunc(slices.Clone(verbs), func(c *Command) bool { return c.Everyday == 0 })
+	slices.SortStableFunc(everyday, func(a, b *Command) int { return a.Everyday - b.Everyday })
 	var lines [][]string
-	for _, name := range everyday {
-		c := FindCommand(verbs, name)
-		lines = append(lines, []string{"  " + name, c.Usage})
+	for _, c := range everyday {
+		lines = append(lines, []string{"  " + c.Name, c.Usage})
 	}
 	p.Columns(lines)
 	p.Say("\n  aergo demo             run a short demonstration in a temporary folder")
@@ -71,7 +68,7 @@ func PrintOverview(p *render.Printer, verbs []*ucli.Command) {
 }
 
 // PrintAllCommands lists all commands by family, and the global flags.
-func PrintAllCommands(p *render.Printer, verbs []*ucli.Command, global []ucli.Flag) {
+func PrintAllCommands(p *render.Printer, verbs []*Command, global []ucli.Flag) {
 	for i, f := range Families {
 		if i > 0 {
 			p.Say("")
@@ -98,7 +95,7 @@ func PrintAllCommands(p *render.Printer, verbs []*ucli.Command, global []ucli.Fl
 const helpWidth = 64
 
 // subNames lists the subcommands of a command, on lines of at most helpWidth.
-func subNames(c *ucli.Command) []string {
+func subNames(c *Command) []string {
 	var lines []string
 	for i, s := range c.Subcommands {
 		last := len(lines) - 1
@@ -116,11 +113,11 @@ func subNames(c *ucli.Command) []string {
 }
 
 // runs tells whether a command can run without a subcommand.
-func runs(c *ucli.Command) bool {
+func runs(c *Command) bool {
 	return len(c.Subcommands) == 0 || c.ArgsUsage != "" || len(c.Flags) > 0
 }
 
-func helpText(name string, c *ucli.Command) string {
+func helpText(name string, c *Command) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s\n\n", name, c.Usage)
 	if runs(c) {
@@ -148,7 +145,7 @@ func helpText(name string, c *ucli.Command) string {
 }
 
 // formsOf gives the command lines that the usage line of a command allows.
-func formsOf(name string, c *ucli.Command, between string) string {
+func formsOf(name string, c *Command, between string) string {
 	flags := ""
 	if len(c.Flags) > 0 {
 		flags = " [FLAGS]"
@@ -189,12 +186,12 @@ func DescribeFlag(f ucli.Flag) flagJSON {
 	return j
 }
 
-func describe(name, family string, c *ucli.Command) CommandJSON {
+func describe(name, family string, c *Command) CommandJSON {
 	return CommandJSON{strings.TrimPrefix(name, "aergo "), formsOf(name, c, " · "), c.Usage, c.Description, family, slicesx.Map(c.Flags, DescribeFlag)}
 }
 
 // DescribeCommands lists every command that can be run.
-func DescribeCommands(verbs []*ucli.Command) []CommandJSON {
+func DescribeCommands(verbs []*Command) []CommandJSON {
 	var list []CommandJSON
 	for _, c := range verbs {
 		if runs(c) {

@@ -18,21 +18,52 @@ import (
 // Invocation is a parsed command line: the command, its flags and the global flags under their
 // first names, then the arguments.
 type Invocation struct {
-	Path []*ucli.Command // command, or command and subcommand
-	Argv []string        // the command line for the flag parser
-	Help bool            // --help or -h was among the flags
+	Path []*Command // command, or command and subcommand
+	Argv []string   // the command line for the flag parser
+	Help bool       // --help or -h was among the flags
 
 	Request *RequestFlags // the command after aergo request, or nil
 }
 
 func (v Invocation) Name() string {
-	names := slicesx.Map(v.Path, func(c *ucli.Command) string { return c.Name })
+	names := slicesx.Map(v.Path, func(c *Command) string { return c.Name })
 	return strings.Join(names, " ")
+}
+
+// FullName returns the command as users type it, such as "aergo git export".
+func (v Invocation) FullName() string { return strings.TrimSpace("aergo " + v.Name()) }
+
+// Command returns the declaration of the command. It is empty if the line names none.
+func (v Invocation) Command() *Command {
+	if len(v.Path) == 0 {
+		return &Command{}
+	}
+	return v.Path[len(v.Path)-1]
+}
+
+// RunsLocally tells whether the command must not be forwarded to a daemon.
+func (v Invocation) RunsLocally(c *ucli.Context) bool {
+	return slices.ContainsFunc(v.Path, func(command *Command) bool { return command.RunsLocally != nil && command.RunsLocally(c) })
+}
+
+// Check fails if the line uses aergo request or --format with a command that they do not apply to.
+func (v Invocation) Check() error {
+	command := v.Command()
+	if v.Request != nil && !command.Requestable {
+		return fault.New(fault.InvalidArgument, "aergo request grant admin --to WHO", "aergo %s cannot be requested, because nobody else has to sign or run it", v.Name())
+	}
+
+	flags := v.Argv[:slices.Index(v.Argv, "--")]
+	formatsRows := slices.ContainsFunc(flags, func(flag string) bool { return strings.HasPrefix(flag, "--format=") && flag != "--format=json" })
+	if formatsRows && len(v.Path) > 0 && !command.PrintsRows {
+		return fault.New(fault.UnknownFlag, "For programs: aergo "+v.Name()+" --json", "aergo %s prints no rows, so it has no --format", v.Name())
+	}
+	return nil
 }
 
 // ParseCommandLine sorts a command line so that flags can stand anywhere. The flag parser stops at the
 // first argument, and would silently take later flags as arguments.
-func ParseCommandLine(global []ucli.Flag, verbs []*ucli.Command, args []string) (Invocation, error) {
+func ParseCommandLine(global []ucli.Flag, verbs []*Command, args []string) (Invocation, error) {
 	var v Invocation
 	valued := ValuedFlags(global, verbs)
 	type given struct {
@@ -66,7 +97,7 @@ func ParseCommandLine(global []ucli.Flag, verbs []*ucli.Command, args []string) 
 		if n := len(v.Path); n > 0 && CanonicalFlag(v.Path[n-1].Flags, f.name) != "" { // a switch here may take a value in another command
 			takes = ValuedFlags(v.Path[n-1].Flags, nil)[f.name]
 		}
-		if takes && !f.hasValue && v.Name() == "branch" && i+2 < len(args) && IsFlag(args[i+1]) { // -D --local NAME: no branch name begins with a dash
+		if takes && !f.hasValue && v.Command().ValuesAreNames && i+2 < len(args) && IsFlag(args[i+1]) { // -D --local NAME
 			if next, ok := valued[strings.TrimLeft(args[i+1], "-")]; ok && !next {
 				args = slices.Clone(args)
 				args[i], args[i+1] = args[i+1], args[i]
@@ -93,10 +124,7 @@ func ParseCommandLine(global []ucli.Flag, verbs []*ucli.Command, args []string) 
 		return v, UnknownCommand(verbs, "aergo", rest[0])
 	}
 
-	var own []ucli.Flag
-	if len(v.Path) > 0 {
-		own = v.Path[len(v.Path)-1].Flags
-	}
+	own := v.Command().Flags
 	var before, after []string
 	for _, f := range flags {
 		token := func(first string) string {
@@ -105,7 +133,7 @@ func ParseCommandLine(global []ucli.Flag, verbs []*ucli.Command, args []string) 
 			}
 			return "--" + first
 		}
-		if v.Request != nil && v.Request.set(verbs, f.name, f.value) {
+		if v.Request != nil && v.Request.set(f.name, f.value) {
 			continue
 		}
 		if first := CanonicalFlag(own, f.name); first != "" {
@@ -113,7 +141,7 @@ func ParseCommandLine(global []ucli.Flag, verbs []*ucli.Command, args []string) 
 		} else if first := CanonicalFlag(global, f.name); first != "" {
 			before = append(before, token(first))
 		} else {
-			return v, unknownFlag(v.Name(), f.text, f.name, append(append([]ucli.Flag{}, own...), global...))
+			return v, unknownFlag(v, f.text, f.name, append(append([]ucli.Flag{}, own...), global...))
 		}
 	}
 	v.Argv = append([]string{"aergo"}, before...)
@@ -126,16 +154,16 @@ func ParseCommandLine(global []ucli.Flag, verbs []*ucli.Command, args []string) 
 
 // descend removes the command, and the subcommand if there is one, from the arguments. After aergo
 // request another command follows.
-func (v *Invocation) descend(verbs []*ucli.Command, rest *[]string) {
+func (v *Invocation) descend(verbs []*Command, rest *[]string) {
 	for len(*rest) > 0 {
 		level := verbs
 		if n := len(v.Path); n > 0 {
 			level = v.Path[n-1].Subcommands
 		}
 		c := FindCommand(level, (*rest)[0])
-		if c == nil && v.Name() == "request" && v.Request == nil {
+		if c == nil && v.Command().TakesCommand && v.Request == nil {
 			if c = FindCommand(verbs, (*rest)[0]); c != nil {
-				v.Path, v.Request = nil, &RequestFlags{}
+				v.Path, v.Request = nil, &RequestFlags{declared: v.Command().Flags}
 			}
 		}
 		if c == nil {
@@ -154,8 +182,8 @@ func shortNumber(s string) (name, number string, ok bool) {
 	return s[1:2], s[2:], true
 }
 
-func FindCommand(list []*ucli.Command, name string) *ucli.Command {
-	return slicesx.Find(list, func(c *ucli.Command) bool { return c.HasName(name) })
+func FindCommand(list []*Command, name string) *Command {
+	return slicesx.Find(list, func(c *Command) bool { return c.Name == name })
 }
 
 // IsFlag tells whether a word is a flag. These words are arguments: "-" (standard input), "-5" and
@@ -168,7 +196,7 @@ func IsFlag(s string) bool {
 }
 
 // ValuedFlags tells for each flag of all commands whether it takes a value.
-func ValuedFlags(global []ucli.Flag, verbs []*ucli.Command) map[string]bool {
+func ValuedFlags(global []ucli.Flag, verbs []*Command) map[string]bool {
 	m := map[string]bool{}
 	add := func(flags []ucli.Flag) {
 		for _, f := range flags {
@@ -209,7 +237,8 @@ func CanonicalFlag(flags []ucli.Flag, name string) string {
 	return ""
 }
 
-func unknownFlag(verb, text, name string, flags []ucli.Flag) error {
+func unknownFlag(v Invocation, text, name string, flags []ucli.Flag) error {
+	verb := v.Name()
 	if err := suggest.ForeignFlag(verb, text); err != nil {
 		return err
 	}
@@ -221,23 +250,21 @@ func unknownFlag(verb, text, name string, flags []ucli.Flag) error {
 	if best := suggest.Closest(name, names); best != "" {
 		hint = "Did you mean " + dashed(best) + "?  " + hint
 	}
-	if verb == "call" {
-		hint = "Arguments of an action have no dashes: " + name + "=VALUE.  " + hint
+	if own := v.Command().FlagHint; own != nil {
+		hint = own(name) + "  " + hint
 	}
-	return fault.New(fault.UnknownFlag, strings.TrimSpace(hint), "%s has no flag %s", strings.TrimSpace("aergo "+verb), text)
+	return fault.New(fault.UnknownFlag, strings.TrimSpace(hint), "%s has no flag %s", v.FullName(), text)
 }
 
 // CheckArguments compares the number of arguments with the command's usage line.
-func CheckArguments(name string, c *ucli.Context) error {
-	least, most := ArgumentsIn(c.Command)
-	next := strings.ReplaceAll(formsOf(name, c.Command, " · "), " [FLAGS]", "")
+func CheckArguments(name string, command *Command, c *ucli.Context) error {
+	least, most := ArgumentsIn(command)
+	next := strings.ReplaceAll(formsOf(name, command, " · "), " [FLAGS]", "")
 	switch n := c.NArg(); {
 	case n < least:
 		return fault.New(fault.InvalidArgument, next, "an argument is missing after %s", name)
-	case n > most && name == "aergo sql":
-		return fault.New(fault.InvalidArgument, `aergo sql "SELECT …" · aergo sql < QUERY.sql`, "aergo sql takes its statements as one argument: put them in quotes")
-	case n > most && name == "aergo verify":
-		return fault.New(fault.InvalidArgument, "aergo -C FOLDER verify · aergo bundle verify FILE · aergo proof verify FILE", "unexpected argument %q: verify checks the ledger of the current folder", c.Args().First())
+	case n > most && command.ExtraArgument != nil:
+		return command.ExtraArgument(c)
 	case n > most:
 		return fault.New(fault.InvalidArgument, next, "unexpected argument %q", c.Args().Get(most))
 	}
@@ -246,7 +273,7 @@ func CheckArguments(name string, c *ucli.Context) error {
 
 // ArgumentsIn reads how many arguments a command takes from its usage line: "NAME [REV]" are one or
 // two, "FILE…" one or more, and " | " separates forms. Flags and subcommands are no arguments.
-func ArgumentsIn(c *ucli.Command) (least, most int) {
+func ArgumentsIn(c *Command) (least, most int) {
 	least = math.MaxInt
 	for form := range strings.SplitSeq(c.ArgsUsage, " | ") {
 		needed, all, open := 0, 0, 0
@@ -276,11 +303,16 @@ func dashed(name string) string { return "--"[:min(len(name), 2)] + name }
 type RequestFlags struct {
 	As, Output string
 	Unsigned   bool
+
+	declared []ucli.Flag
 }
 
+// IsEmpty tells whether none of the flags was given.
+func (q *RequestFlags) IsEmpty() bool { return q.As == "" && q.Output == "" && !q.Unsigned }
+
 // set stores a flag of aergo request. It returns false if there is no such flag.
-func (q *RequestFlags) set(verbs []*ucli.Command, name, value string) bool {
-	switch CanonicalFlag(FindCommand(verbs, "request").Flags, name) {
+func (q *RequestFlags) set(name, value string) bool {
+	switch CanonicalFlag(q.declared, name) {
 	case "as":
 		q.As = value
 	case "output":
@@ -295,7 +327,7 @@ func (q *RequestFlags) set(verbs []*ucli.Command, name, value string) bool {
 
 // IsFamily tells whether a command only groups subcommands. branch has subcommands too, but also runs
 // by itself.
-func IsFamily(c *ucli.Command) bool { return len(c.Subcommands) > 0 && c.ArgsUsage == "" }
+func IsFamily(c *Command) bool { return len(c.Subcommands) > 0 && c.ArgsUsage == "" }
 
 // qualifiedName matches CONTRACT.ACTION.
 var qualifiedName = lazyregexp.New(`^[a-z][a-z0-9_]{0,62}\.[a-z][a-z0-9_]{0,62}$`)
@@ -330,8 +362,8 @@ func takesDuration(command *ucli.Command, name string) bool {
 	})
 }
 
-func UnknownCommand(verbs []*ucli.Command, where, given string) error {
-	names := slicesx.Map(verbs, func(c *ucli.Command) string { return c.Name })
+func UnknownCommand(verbs []*Command, where, given string) error {
+	names := slicesx.Map(verbs, func(c *Command) string { return c.Name })
 	all := where + " " + strings.Join(names, "|")
 	if where == "aergo" {
 		all = "aergo help -a"

@@ -23,7 +23,7 @@ type candidate struct{ word, what string }
 
 // Line is a command line up to the cursor.
 type Line struct {
-	path  []*ucli.Command
+	path  []*cmdline.Command
 	args  []string
 	Flags map[string]string // flags typed so far with their values, by first name
 	flag  string            // the first name of the flag whose value is being typed; "" for none
@@ -33,7 +33,7 @@ type Line struct {
 }
 
 // Parse parses a command line up to the cursor, and ignores errors.
-func Parse(global []ucli.Flag, verbs []*ucli.Command, line string) Line {
+func Parse(global []ucli.Flag, verbs []*cmdline.Command, line string) Line {
 	words := human.ShellWords(line)
 	for len(words) > 1 && strings.Contains(words[0], "=") { // A=b aergo …
 		words = words[1:]
@@ -73,7 +73,7 @@ func Parse(global []ucli.Flag, verbs []*ucli.Command, line string) Line {
 // A Completer finds the words that can follow a command line.
 type Completer struct {
 	Global   []ucli.Flag
-	Commands []*ucli.Command
+	Commands []*cmdline.Command
 	Shells   []string                 // the arguments of aergo completion
 	Codes    func() map[string]string // error codes, each with what it means
 	Keys     keyring.Keyring
@@ -107,8 +107,6 @@ func (cp *Completer) ledgerWords(t Line) shell.Words {
 // or ":dirs" and tells the shell what to offer.
 func (cp *Completer) candidates(t Line) (list []candidate, files string) {
 	global, verbs := cp.Global, cp.Commands
-	names := slicesx.Map(t.path, func(c *ucli.Command) string { return c.Name })
-	verb := strings.Join(names, " ")
 	switch {
 	case t.flag != "":
 		return cp.flagValues(t)
@@ -136,18 +134,18 @@ func (cp *Completer) candidates(t Line) (list []candidate, files string) {
 		}
 		return verbWords(level), ""
 	}
-	return cp.arguments(t, verb, verbs)
+	return cp.arguments(t, t.path[len(t.path)-1].Completes, verbs)
 }
 
 // arguments returns the candidates for the next argument of a command.
-func (cp *Completer) arguments(t Line, verb string, verbs []*ucli.Command) (list []candidate, files string) {
+func (cp *Completer) arguments(t Line, kind cmdline.Completion, verbs []*cmdline.Command) (list []candidate, files string) {
 	n := len(t.args)
-	switch verb {
-	case "deploy", "test", "import", "proof verify", "fmt", "submit", "dd verify":
+	switch kind {
+	case cmdline.Files:
 		return nil, ":files"
-	case "init":
+	case cmdline.Folders:
 		return nil, ":dirs"
-	case "help":
+	case cmdline.Commands:
 		level := verbs
 		for _, s := range t.args {
 			c := cmdline.FindCommand(level, s)
@@ -157,11 +155,11 @@ func (cp *Completer) arguments(t Line, verb string, verbs []*ucli.Command) (list
 			level = c.Subcommands
 		}
 		return verbWords(level), ""
-	case "completion":
+	case cmdline.Shell:
 		if n == 0 {
 			return plainWords(cp.Shells), ""
 		}
-	case "explain":
+	case cmdline.ErrorCode:
 		if n == 0 {
 			table := cp.Codes()
 			for _, code := range slices.Sorted(maps.Keys(table)) {
@@ -169,13 +167,13 @@ func (cp *Completer) arguments(t Line, verb string, verbs []*ucli.Command) (list
 				list = append(list, candidate{code, means})
 			}
 		}
-	case "key show":
+	case cmdline.Keys:
 		return cp.keyNames(), ""
-	case "grant", "revoke":
+	case cmdline.Role:
 		if n == 0 {
 			return plainWords([]string{"reader", "writer", "producer", "admin", "machine", "registrar"}), ""
 		}
-	case "call":
+	case cmdline.ActionAndArguments:
 		w := cp.ledgerWords(t)
 		if n == 0 {
 			return slicesx.Map(w.Actions, func(x shell.ActionWord) candidate { return candidate{x.Name, x.Form} }), ""
@@ -185,23 +183,23 @@ func (cp *Completer) arguments(t Line, verb string, verbs []*ucli.Command) (list
 				list = append(list, candidate{arg, ""})
 			}
 		}
-	case "switch", "merge", "rebase", "approve", "branch protect", "branch unprotect", "branch restore":
+	case cmdline.Branch:
 		if n == 0 {
 			return branchWords(cp.ledgerWords(t)), ""
 		}
-	case "log", "show", "diff", "branch", "tag", "cherry-pick", "revert", "restore", "undo":
+	case cmdline.Revisions, cmdline.RevisionRanges:
 		w := cp.ledgerWords(t)
 		list = append(branchWords(w), plainWords(w.Tags)...)
-		if verb == "diff" { // main..eu, main...eu
+		if kind == cmdline.RevisionRanges { // main..eu, main...eu
 			if i := strings.LastIndex(t.word, ".."); i >= 0 {
 				for j := range list {
 					list[j].word = t.word[:i+2] + list[j].word
 				}
 			}
 		}
-	case "contract show", "contract abi", "contract diff", "events":
+	case cmdline.Contracts:
 		return plainWords(cp.ledgerWords(t).Contracts), ""
-	case "blame", "proof row":
+	case cmdline.Table:
 		if n == 0 {
 			return plainWords(cp.ledgerWords(t).Tables), ""
 		}
@@ -213,8 +211,8 @@ func plainWords(words []string) []candidate {
 	return slicesx.Map(words, func(w string) candidate { return candidate{word: w} })
 }
 
-func verbWords(verbs []*ucli.Command) []candidate {
-	return slicesx.Map(verbs, func(c *ucli.Command) candidate { return candidate{c.Name, c.Usage} })
+func verbWords(verbs []*cmdline.Command) []candidate {
+	return slicesx.Map(verbs, func(c *cmdline.Command) candidate { return candidate{c.Name, c.Usage} })
 }
 
 func branchWords(w shell.Words) []candidate {

@@ -10,7 +10,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 
@@ -29,15 +28,6 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
-
-// textNamespaces has the commands that sign a text, with the namespace of their signatures: a report, and the tags of heads.
-var textNamespaces = map[string]string{"aergo verify": sign.FileNamespace, "aergo git export": sign.GitNamespace, "aergo git push": sign.GitNamespace}
-
-// connecting has the commands that log in at another server.
-var connecting = []string{
-	"aergo get", "aergo cat", "aergo fetch", "aergo follow", "aergo pull", "aergo push", "aergo sync", "aergo sync status", "aergo node use", "aergo node list", "aergo db password",
-	"aergo merge", "aergo approve", "aergo request", "aergo request list", "aergo request show", "aergo request open", "aergo request comment", "aergo request reject", "aergo request withdraw",
-}
 
 // environment has the variables that the commands read.
 var environment = [...]string{"AERGO_KEY", compatmode.Variable, "NO_COLOR", "TERM", "TZ"}
@@ -70,11 +60,11 @@ func Dial(dir string) (net.Conn, error) {
 // the daemon's program.
 type Client struct {
 	Version string   // of this build
-	Command string   // such as "aergo git export"
 	Args    []string // the command line
 	Dir     string   // the value of -C, to which paths are relative
 	Env     func(name string) string
 	Keys    keyring.Keyring
+	Rights  Rights // from this process's own declaration of the command
 
 	// The parsed command line, which decides the files that the daemon gets:
 	Arguments []string
@@ -159,7 +149,7 @@ func (n *clientSession) serve(m control.Message) (control.Message, error) {
 		key := n.keys[m.Name]
 		n.mu.Unlock()
 		namespace, text, _ := strings.Cut(string(m.Data), "\x00")
-		if key == nil || textNamespaces[n.Command] != namespace {
+		if key == nil || namespace == "" || namespace != n.Rights.TextNamespace {
 			return control.Message{}, fault.New(fault.PermissionDenied, "", "aergo serve asked for the signature of a text that does not belong to this command, so this command refused to sign")
 		}
 		signature, err := sign.SignText(key, namespace, []byte(text))
@@ -221,28 +211,22 @@ func (n *clientSession) sign(name string, what []byte) (control.Message, error) 
 	if n.ledger == [32]byte{} && purpose != sign.PurposeSession {
 		n.ledger = ledger
 	}
-	other := n.ledger != ledger && n.Command != "aergo give" && n.Command != "aergo node use" && !n.linked() // these also sign for the origin or the hub
-	if purpose == sign.PurposeSession {                                                                      // a session signature belongs to no ledger
-		other = !n.linked() && !slices.Contains(connecting, n.Command) && (n.Command != "aergo verify" || n.flag("witness") == "")
+	isAllowed := n.ledger == ledger || n.Rights.OtherLedgers
+	if purpose == sign.PurposeSession { // it belongs to no ledger
+		isAllowed = n.Rights.LogsIn
 	}
 	n.mu.Unlock()
-	if key == nil || other || !purpose.Known() {
+	if key == nil || !isAllowed || !purpose.Known() {
 		return control.Message{}, fault.New(fault.PermissionDenied, "", "aergo serve asked for a signature that does not belong to this command (%q for ledger %x)", string(purpose), ledger[:4])
 	}
 	s, err := sign.Sign(key, purpose, ledger, hash)
 	return control.Message{Data: s.Bytes}, err
 }
 
-// linked tells whether the command also works on a linked ledger.
-func (n *clientSession) linked() bool {
-	return slices.Contains([]string{"aergo link add", "aergo link relay", "aergo send"}, n.Command) || n.Command == "aergo call" && n.flag("row") != "" ||
-		n.Command == "aergo stamp now" && n.flag("witness") != "" && !strings.Contains(n.flag("witness"), "://")
-}
-
-// eraseHistory removes statements from the history of the SQL shell. Only aergo erase may do that.
+// eraseHistory removes statements from the history of the SQL shell.
 func (n *clientSession) eraseHistory(m control.Message) (control.Message, error) {
 	var values []string
-	if n.Command != "aergo erase" || json.Unmarshal(m.Data, &values) != nil {
+	if !n.Rights.ErasesHistory || json.Unmarshal(m.Data, &values) != nil {
 		return control.Message{}, fs.ErrInvalid
 	}
 	removed, err := shell.EraseHistory(n.Env, values)

@@ -18,20 +18,20 @@ func notNamed(path string) error {
 }
 
 // needs returns the access that a request needs.
-func needs(m control.Message) access {
+func needs(m control.Message) Access {
 	const onlyNew = os.O_CREATE | os.O_EXCL
 	switch flag := int(m.N); {
 	case m.Do == "readdir", m.Do == "open" && flag == os.O_RDONLY:
-		return read
+		return Read
 	case m.Do == "mkdir", m.Do == "open" && flag&onlyNew == onlyNew:
-		return create
+		return Create
 	case m.Do == "remove", m.Do == "open":
 		return toWrite(m.Name)
 	}
 	return 0
 }
 
-func (n *clientSession) may(path string, need access) bool {
+func (n *clientSession) may(path string, need Access) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	granted := n.grants.of(path)
@@ -40,7 +40,7 @@ func (n *clientSession) may(path string, need access) bool {
 
 // offerListed lets the daemon read a file that the batch names.
 func (n *clientSession) offerListed(name string) error {
-	if err := n.InSight(name); err != nil || n.may(n.grants.path(name), read) {
+	if err := n.InSight(name); err != nil || n.may(n.grants.path(name), Read) {
 		return err
 	}
 	n.mu.Lock()
@@ -51,7 +51,7 @@ func (n *clientSession) offerListed(name string) error {
 	if named, err := n.grants.batch.namesFile(name); !named {
 		return cmp.Or(err, notNamed(name))
 	}
-	n.grants.allow(name, read)
+	n.grants.allow(name, Read)
 	return nil
 }
 
@@ -92,7 +92,7 @@ func (n *clientSession) serveFile(m control.Message) (answer control.Message, er
 	default:
 		err = fmt.Errorf("aergo serve asked for %q, which this version does not know", m.Do)
 	}
-	if err == nil && need == create {
+	if err == nil && need == Create {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		n.grants.created(m.Name)

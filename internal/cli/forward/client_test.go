@@ -10,9 +10,29 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/control"
 )
 
+// rightsOf has the Rights of some command lines of this test.
+var rightsOf = map[string]Rights{
+	"put docs /docs":  {HidesArguments: true, Trees: map[string]Access{"docs": Read}},
+	"put . /docs":     {HidesArguments: true, Trees: map[string]Access{".": Read}},
+	"put .. /docs":    {HidesArguments: true, Trees: map[string]Access{"..": Read}},
+	"put a /":         {HidesArguments: true, Trees: map[string]Access{"a": Read}},
+	"put a /docs":     {HidesArguments: true, Trees: map[string]Access{"a": Read}},
+	"get /docs ./out": {HidesArguments: true, Trees: map[string]Access{"./out": Create}},
+	"get /docs .":     {HidesArguments: true, Trees: map[string]Access{".": Create}},
+	"get /docs":       {HidesArguments: true, NamedAfter: "/docs"},
+	"get /post.sql":   {HidesArguments: true, NamedAfter: "/post.sql"},
+	"git export out/": {Trees: map[string]Access{"out/": Everything}},
+	"git export out":  {Trees: map[string]Access{"out": Everything}},
+	"deploy post.sql": {Contracts: []string{"post.sql"}},
+	"call --batch=-":  {TakesCalls: true},
+	"call --csv=-":    {TakesCalls: true},
+
+	"export keys/alice": {Files: map[string]Access{filepath.FromSlash("keys/alice"): Create}},
+}
+
 // session begins a command. The line has its arguments, and its own flags as --name=value.
 func session(t *testing.T, verb, line, stdin string) *clientSession {
-	c := &Client{Command: "aergo " + verb, Flags: map[string][]string{}, Stdin: strings.NewReader(stdin), InSight: func(string) error { return nil }}
+	c := &Client{Rights: rightsOf[verb+" "+line], Flags: map[string][]string{}, Stdin: strings.NewReader(stdin), InSight: func(string) error { return nil }}
 	c.Args = strings.Fields(filepath.FromSlash("bin/aergo --key keys/alice --passphrase-file=phrase " + verb + " " + line))
 	for word := range strings.FieldsSeq(filepath.FromSlash(line)) {
 		if name, value, _ := strings.Cut(word, "="); strings.HasPrefix(name, "--") {

@@ -38,7 +38,7 @@ func (n *clientSession) unwrap(name string, header []byte) (control.Message, err
 	if n.unwrapped == nil {
 		n.unwrapped = header
 	}
-	allowed := bytes.Equal(n.unwrapped, header) && (n.Command == "aergo archive" || slices.Contains(connecting, n.Command))
+	allowed := bytes.Equal(n.unwrapped, header) && n.Rights.Decrypts
 	n.mu.Unlock()
 	var stanzas []*age.Stanza
 	if !allowed || json.Unmarshal(header, &stanzas) != nil || slices.Contains(stanzas, nil) {

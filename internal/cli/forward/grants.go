@@ -13,23 +13,11 @@ import (
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 )
 
-// access is a set of things that a daemon may do with a path. Each of them includes a look at its metadata.
-type access int
-
-const (
-	read   access = 1 << iota // the file, or the names in the folder
-	create                    // where nothing is
-	change                    // overwrite or delete
-
-	write      = create | change
-	everything = read | write
-)
-
 // grants has the files that a command line offers to a daemon. Its paths are resolved against -C.
 type grants struct {
 	dir   string
-	files map[string]access
-	trees map[string]access // for all that is below a folder
+	files map[string]Access
+	trees map[string]Access // for all that is below a folder
 	get   string            // the ledger's path, if aergo get derives the name of its file from that
 
 	contracts []*listing // they name modules
@@ -39,73 +27,64 @@ type grants struct {
 // grantsOf decides what a command needs. Only the ledger knows whether doc=offer.pdf names a file, so each argument and each value
 // of the command's own flags may be read. Only outputs may be written.
 func grantsOf(c *Client) *grants {
-	g := &grants{dir: c.Dir, files: map[string]access{}, trees: map[string]access{}}
-	words := c.Arguments
-	word := func(i int) string { return append(slices.Clip(words), "", "")[i] }
-	switch strings.TrimPrefix(c.Command, "aergo ") {
-	case "put":
-		words = words[:max(len(words)-1, 0)] // the last is a path in the ledger
-		for _, w := range words {
-			g.allowTree(w, read)
+	g := &grants{dir: c.Dir, files: map[string]Access{}, trees: map[string]Access{}}
+	g.addDeclared(c)
+
+	var words []string
+	if !c.Rights.HidesArguments {
+		words = c.Arguments
+	}
+	if !c.Rights.HidesFlags {
+		words = slices.Concat(words, g.addFlags(c))
+	}
+	for _, word := range words {
+		for _, path := range PathsIn(word) {
+			g.allow(path, Read)
 		}
-	case "get":
-		if g.allowTree(word(1), create); word(1) == "" {
-			g.get = word(0)
-		}
-		words = nil
-	case "store recipients": // it names only keys
-		return g
-	case "export":
-		g.allow(word(0), create)
-	case "git export":
-		g.allowTree(word(0), everything)
-	case "bundle create":
-		g.allow(word(0), write)
-	case "archive":
-		g.allow(word(1), write)
-	case "contract new":
-		g.allow(word(0)+".sql", create)
-		g.allow(word(0)+"_test.sql", create)
-		g.allow("coin.sql", create) // it looks whether the tests have their coin
-	case "import":
+	}
+	return g
+}
+
+// addDeclared adds the files of the command's Rights.
+func (g *grants) addDeclared(c *Client) {
+	rights := c.Rights
+	for path, access := range rights.Files {
+		g.allow(path, access)
+	}
+	for path, access := range rights.Trees {
+		g.allowTree(path, access)
+	}
+	if rights.Database != "" {
 		for _, suffix := range importer.SideFiles {
-			g.files[linkTarget(g.path(word(0)))+suffix] |= read
+			g.files[linkTarget(g.path(rights.Database))+suffix] |= Read
 		}
-	case "deploy", "contract diff":
-		g.addContracts(words...)
-	case "whatif":
-		g.addContracts(pathsIn(c.flag("contract"))...)
-	case "call":
+	}
+	if rights.TakesCalls {
 		g.addCall(c)
 	}
+	g.addContracts(rights.Contracts...)
+	g.get = rights.NamedAfter
+}
+
+// addFlags adds the files of the flags that mean the same in all commands. It returns the values of the others.
+func (g *grants) addFlags(c *Client) (words []string) {
 	for name, values := range c.Flags {
 		switch name {
 		case "output", "refused":
-			g.allow(c.flag(name), write)
+			g.allow(c.flag(name), Write)
 		case "report":
-			g.allow(c.flag(name), create)
-			g.allow(c.flag(name)+".sig", create)
+			g.allow(c.flag(name), Create)
+			g.allow(c.flag(name)+".sig", Create)
 		case "check":
-			g.allow(c.flag(name), read)
-			g.allow(c.flag(name)+".sig", read)
+			g.allow(c.flag(name), Read)
+			g.allow(c.flag(name)+".sig", Read)
 		case "message":
 		case "decrypt-with", "recipient": // they may name private keys, which stay with the client
 		default:
 			words = slices.Concat(words, values)
 		}
 	}
-	for _, w := range words {
-		for _, path := range pathsIn(w) {
-			g.allow(path, read)
-		}
-	}
-	return g
-}
-
-// pathsIn returns the files that a word can name: FILE, file://FILE, NAME=FILE or NAME=@FILE.
-func pathsIn(word string) []string {
-	_, value, _ := strings.Cut(word, "=")
-	return []string{word, strings.TrimPrefix(word, "file://"), value, strings.TrimPrefix(value, "@")}
+	return words
 }
 
 func (g *grants) addContracts(files ...string) {
@@ -116,7 +95,7 @@ func (g *grants) addContracts(files ...string) {
 
 func (g *grants) addCall(c *Client) {
 	for _, file := range textsOf([]byte(c.flag("args"))) {
-		g.allow(file, read)
+		g.allow(file, Read)
 	}
 	for _, flag := range []string{"batch", "csv"} {
 		file := c.flag(flag)
@@ -128,7 +107,7 @@ func (g *grants) addCall(c *Client) {
 		if file == "-" {
 			file = "stdin.jsonl"
 		}
-		g.allow(file+".refused", write)
+		g.allow(file+".refused", Write)
 	}
 }
 
@@ -153,14 +132,14 @@ func (g *grants) listings() []*listing {
 
 func (g *grants) path(name string) string { return ResolvePath(g.dir, name) }
 
-func (g *grants) allow(name string, a access) {
+func (g *grants) allow(name string, a Access) {
 	if name != "" {
 		g.files[g.path(name)] |= a
 		g.files[filepath.Clean(g.path(name))] |= a
 	}
 }
 
-func (g *grants) allowTree(name string, a access) {
+func (g *grants) allowTree(name string, a Access) {
 	if g.allow(name, a); name != "" {
 		g.trees[filepath.Clean(g.path(name))] |= a
 	}
@@ -168,25 +147,25 @@ func (g *grants) allowTree(name string, a access) {
 
 // created leaves to the daemon what it has made.
 func (g *grants) created(path string) {
-	if g.inTrees(path) != everything {
-		g.files[path], g.trees[filepath.Clean(path)] = everything, everything
+	if g.inTrees(path) != Everything {
+		g.files[path], g.trees[filepath.Clean(path)] = Everything, Everything
 	}
 }
 
 // of returns what the daemon may do with a path.
-func (g *grants) of(path string) access {
+func (g *grants) of(path string) Access {
 	a := g.files[path] | g.inTrees(path)
 	if name := filepath.Base(path); path == g.path(name) && g.isDerived(name) {
-		a |= create
+		a |= Create
 	}
 	if strings.HasSuffix(path, ".wasm") && slices.ContainsFunc(g.contracts, func(l *listing) bool { return l.namesModule(path) }) {
-		a |= read
+		a |= Read
 	}
 	return a
 }
 
 // inTrees returns the access that the folders above a path give. Neither ".." nor a symbolic link leads out of them.
-func (g *grants) inTrees(path string) (a access) {
+func (g *grants) inTrees(path string) (a Access) {
 	for len(g.trees) > 0 && path == filepath.Clean(path) && path != filepath.Dir(path) && filepath.Base(path) != ".." && !isLink(path) {
 		path = filepath.Dir(path)
 		a |= g.trees[path]
@@ -221,9 +200,9 @@ func linkTarget(path string) string {
 }
 
 // toWrite returns the access that writing or deleting a path needs.
-func toWrite(path string) access {
+func toWrite(path string) Access {
 	if _, err := os.Lstat(path); err != nil {
-		return create
+		return Create
 	}
 	return change
 }

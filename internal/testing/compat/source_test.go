@@ -29,9 +29,6 @@ import (
 // printers are the functions that print their last argument as JSON.
 var printers = []string{"emit", "emitLine", "document", "writeJSON", "(*encoding/json.Encoder).Encode"}
 
-// envPrinters are the same for the commands in subpackages, which get them as fields.
-var envPrinters = []string{"Emit", "EmitLine", "Document"}
-
 func sourceLines(module []*packages.Package) (lines []string) {
 	add := func(label string, words ...string) {
 		if slices.Sort(words); len(words) > 0 {
@@ -93,9 +90,6 @@ func sourceLines(module []*packages.Package) (lines []string) {
 						add("metric", text(n))
 					}
 				case *ast.CallExpr:
-					if field, ok := n.Fun.(*ast.SelectorExpr); ok && strings.HasSuffix(p.Name, "cmd") && slices.Contains(envPrinters, field.Sel.Name) {
-						add(function, wordsOf(n.Args[0])...)
-					}
 					f, _ := typeutil.Callee(p.TypesInfo, n).(*types.Func)
 					switch {
 					case f == nil || f.Pkg() == nil || len(n.Args) == 0:

@@ -1,0 +1,135 @@
+package cli
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// nothingToSign refuses aergo request for a command that does not change the directory.
+func (a *app) nothingToSign() error {
+	if a.request == nil {
+		return nil
+	}
+	return fault.New(fault.InvalidArgument, "Run the command without the word request.", "only changes of the directory can be requested, and this command does not change it (the directory is the ledger's record of rights)")
+}
+
+// branchNote describes the special properties of a new branch.
+func branchNote(b ledger.Branch) string {
+	note := ""
+	if b.Policy != "" {
+		note = ", merge policy " + b.Policy
+	}
+	if b.Scratch {
+		note += ", a scratch branch: its calls can never be merged or published"
+	}
+	return note
+}
+
+func mergePolicyFlag() ucli.Flag {
+	return &ucli.StringFlag{Name: "merge", Usage: "with a new branch: its default kind of merge, `automatic|consistent`"}
+}
+
+// createBranch creates a branch; args are its name and, optionally, where it starts.
+func (a *app) createBranch(r *repo.Repository, c *ucli.Context, args []string) (ledger.Branch, error) {
+	policy, start := c.String("merge"), ""
+	if len(args) > 1 {
+		start = args[1]
+	}
+	if c.IsSet("merge") {
+		if err := branch.CheckPolicy(policy); err != nil {
+			return ledger.Branch{}, err
+		}
+	}
+	key, err := a.key()
+	if err != nil {
+		return ledger.Branch{}, err
+	}
+	b, err := r.CreateBranch(args[0], start, key, c.Bool("scratch"))
+	if err != nil || !c.IsSet("merge") {
+		return b, err
+	}
+	b.Policy = policy
+	return b, r.SetPolicy(a.ctx, key, args[0], policy)
+}
+
+// branchError adds a "did you mean" hint if the branch does not exist.
+func (a *app) branchError(r *repo.Repository, name string, err error) error {
+	if fault.Of(err) == nil || fault.ExitStatus(err) != 3 {
+		return err
+	}
+	list, _ := r.Ledger().Branches() // without them there is no hint
+	names := slicesx.Map(list, func(b ledger.Branch) string { return b.Name })
+	if end := strings.IndexAny(name, "~^@"); end > 0 && slices.Contains(names, name[:end]) { // the branch of the revision exists
+		return err
+	}
+	return withSuggestion(err, name, names)
+}
+
+// withSuggestion adds to a fault the name that the user probably meant.
+func withSuggestion(err error, typed string, names []string) error {
+	if f, hint := fault.Of(err), suggest.DidYouMean(typed, names); hint != "" {
+		return fault.New(f.ID, suggest.JoinHints(hint, f.Next), "%w", err)
+	}
+	return err
+}
+
+// sayHandover says if a validator set still makes the blocks of a branch for which the directory names other producers.
+func (a *app) sayHandover(r *repo.Repository, b ledger.Branch) error {
+	pending, err := validatorset.HandoverPending(r.Ledger(), b.ID)
+	if pending {
+		a.Say("  The handover is pending: the previous validators make the blocks of %s until they have agreed on it. Keep their servers running.", b.Name)
+		a.Say("  If their quorum is lost, see \"Restore a validator\" in docs/how-to/run-validators.md.")
+	}
+	return err
+}
+
+// branchNamed describes a branch; an empty name means the current one.
+func (a *app) branchNamed(r *repo.Repository, name string) (ledger.Branch, error) {
+	name = cmp.Or(name, r.Ledger().Current())
+	b, err := r.Ledger().Branch(name)
+	return b, a.branchError(r, name, err)
+}
+
+func (a *app) protection(b ledger.Branch) string {
+	p := b.Protection
+	list := []string{"no fast-forward"}
+	if b.Policy != "" {
+		list = append(list, "merge policy "+b.Policy)
+	}
+	if p.Approvals > 0 {
+		list = append(list, human.Plural(p.Approvals, "approval"))
+	}
+	if p.Invariants {
+		list = append(list, "INVARIANTs cannot be removed")
+	}
+	if len(p.Standbys) > 0 {
+		list = append(list, "standby "+a.WhoAll(p.Standbys))
+	}
+	if len(p.Council) > 0 {
+		return strings.Join(append(list, "validators "+a.merges().Approvers(p.Council)), ", ")
+	}
+	return strings.Join(append(list, "producer "+a.Who(p.Producer)), ", ")
+}
+
+// produces reports whether an account can make a block of a branch alone, which a merge needs.
+func produces(r *repo.Repository, account objectstore.Account, name string) bool {
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return false
+	}
+	rec, err := r.Ledger().Record(name)
+	return err == nil && r.Ledger().MayProduce(state, account, rec) == nil
+}

@@ -1,0 +1,199 @@
+package cli
+
+import (
+	"cmp"
+	"crypto"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/peers/election"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+const repeatedNote = "  (applied before; nothing was changed this time)"
+
+// submitCall signs and runs a call, and prints and returns the result.
+func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) (repo.Result, error) {
+	format, err := a.RowFormat()
+	if err != nil {
+		return repo.Result{}, err
+	}
+	var report sqlcontract.Report
+	r.Observe(report.Observe)
+	name := call.Contract
+	if !sqlcontract.IsTyped(call.Action) && call.Action != "" { // the user has just typed the statement
+		name += "." + call.Action
+	}
+	res, done, err := a.runCall(r, key, call)
+	if done {
+		return res, err
+	}
+	if err != nil {
+		return res, a.explained(a.callFailed(name, res, err), report.Refusal, keys.Account(key))
+	}
+	repeated := ""
+	if res.Repeated {
+		repeated = repeatedNote
+	}
+	tell := a.Say
+	if format != "table" {
+		tell = a.Note // standard output is for rows
+	}
+	tell("%s %s  %s%s  %s  gas %d%s", a.Paint("32", "✓"), name, ranIn(res), a.onBranch(res.Branch), changeText(call, res), res.Receipt.Gas, feeText(res.Receipt)+repeated)
+	for _, e := range res.Receipt.Events {
+		tell("  %s", render.EventText(e))
+	}
+	if warning := election.Warning(a.ctx, r.Ahead(), keys.Account(key), call); warning != "" {
+		a.Note("Warning: %s", warning)
+	}
+	if res.Block.IsZero() {
+		defer a.nextPush()
+	}
+	if len(res.Receipt.Columns) > 0 && !a.JSON {
+		return res, a.PrintRows(res.Receipt.Columns, res.Receipt.Rows)
+	}
+	return res, nil
+}
+
+// runCall runs a call. If another machine makes the blocks of the branch, the call waits here until it is pushed, and the result
+// has no block. With --json, runCall prints the result. done means that the call lacks signatures, and that the missing signers
+// were printed.
+func (a *app) runCall(r *repo.Repository, key crypto.Signer, call repo.Call) (res repo.Result, done bool, err error) {
+	res, err = r.Call(a.ctx, key, call)
+	if a.waits(err) {
+		var st request.Status
+		if a.cmd.Bool("final") {
+			st, res, err = a.callFinal(r, key, call)
+		} else {
+			st, res, err = a.callAhead(r, key, call)
+		}
+		if err == nil && !st.Ready {
+			return res, true, a.leave(r, "", st)
+		}
+	}
+	if a.JSON && !res.Transaction.IsZero() {
+		j := jsonview.ResultOf(res)
+		j.Call, j.Waiting = ledger.ActionName(call.Contract, call.Action), err == nil && res.Block.IsZero()
+		if fault.Is(err, fault.OutcomeUnknown) { // the call is stored, and has no receipt yet
+			j.Waiting, j.Status = true, "waiting"
+		}
+		if e := a.emit(j); e != nil {
+			return res, false, e
+		}
+	}
+	return res, false, err
+}
+
+// callFinal brings a call to the server, and waits there for its answer.
+func (a *app) callFinal(r *repo.Repository, key crypto.Signer, call repo.Call) (st request.Status, res repo.Result, err error) {
+	server, err := a.remoteOr("")
+	if err != nil {
+		return st, res, err
+	}
+	to, _, err := a.target(server, key)
+	if err != nil {
+		return st, res, err
+	}
+	defer to.Close()
+	return r.CallFinal(a.ctx, key, call, to)
+}
+
+// ranIn names the block that contains a call, if any.
+func ranIn(res repo.Result) string {
+	if res.Block.IsZero() {
+		return "in this replica"
+	}
+	if res.Proposed {
+		return "block " + res.Block.Short() + ", as a proposal"
+	}
+	if res.Final {
+		return "final block " + res.Block.Short()
+	}
+	return "block " + res.Block.Short()
+}
+
+// askProducer says how to request a command that only the producer of the branch may run.
+func (a *app) askProducer(err error, command string) error {
+	if err = a.serverDown(err); !fault.Is(err, fault.NotProducer) {
+		return err
+	}
+	if b, e := a.branchNamed(a.repo, a.cmd.String("into")); e == nil && b.Protection != nil && len(b.Protection.Council) > 0 {
+		return err // none of its producers can run the command for the user
+	}
+	if a.pushes() {
+		return fault.New(fault.NotProducer, "aergo request "+command+", then aergo push. Or work on a branch of your own: aergo switch -c NAME", "%w", err)
+	}
+	return fault.New(fault.NotProducer, "Ask its producer: aergo request "+command+" -o FILE, and send FILE to the producer, who runs: aergo submit FILE. Or work on a branch of your own: aergo switch -c NAME", "%w", err)
+}
+
+// callFailed adds to the error of a refused call the name of the action and the block that records
+// the attempt.
+func (a *app) callFailed(name string, res repo.Result, err error) error {
+	f := fault.Of(err)
+	if fault.Is(err, fault.NotProducer) {
+		command := "call " + name + " …"
+		if !strings.Contains(name, ".") { // for a typed statement, name is only the contract
+			command = `sql "…"`
+		}
+		return a.askProducer(err, command)
+	}
+	if f == nil || res.Transaction.IsZero() {
+		return err
+	}
+	next := cmp.Or(f.Next, linkAdvice[f.ID])
+	if next == "" && !res.Block.IsZero() {
+		next = "No row changed. The ledger records the attempt: aergo show " + res.Transaction.Short()
+	}
+	return fault.New(f.ID, next, "%s: %w", name, err)
+}
+
+func (a *app) callReadOnly(r *repo.Repository, rev string, call repo.Call) error {
+	var report sqlcontract.Report
+	r.Observe(report.Observe)
+	receipt, err := a.ahead(r, rev).CallReadOnly(a.ctx, rev, a.account(), call)
+	if err != nil {
+		return a.explained(a.callFailed(ledger.ActionName(call.Contract, call.Action), repo.Result{}, err), report.Refusal, a.account())
+	}
+	if a.JSON {
+		return a.emit(jsonview.Result{
+			Call: ledger.ActionName(call.Contract, call.Action), Status: sqlcontract.StatusOK.String(), Gas: receipt.Gas,
+			Columns: receipt.Columns, Rows: jsonview.Objects(receipt.Columns, receipt.Rows), Changes: []jsonview.Row{},
+		})
+	}
+	return a.PrintRows(receipt.Columns, receipt.Rows)
+}
+
+// changeText says what a call has changed, and how that was signed.
+func changeText(call repo.Call, res repo.Result) string {
+	text := human.ChangeSummary(res.Changes)
+	if call.IsGroup() {
+		return human.Plural(int(res.Receipt.Changed), "row") + " changed, signed as several transactions"
+	} else if call.Args[sqlcontract.RowsArg] == nil {
+		return text
+	} else if res.Changes == nil && call.Action != "" {
+		text = human.Plural(int(res.Receipt.Changed), "row") + " changed"
+	}
+	if call.Args[sqlcontract.BaseArg] != nil {
+		text = "new schema, " + text
+	}
+	return text + ", signed as row changes"
+}
+
+// submitOrAsk signs and runs a call, and prints the result. The result is empty if the call is only requested.
+func (a *app) submitOrAsk(r *repo.Repository, call repo.Call) (repo.Result, error) {
+	if a.request != nil {
+		return repo.Result{}, a.ask(r, call)
+	}
+	key, err := a.key()
+	if err != nil {
+		return repo.Result{}, err
+	}
+	return a.submitCall(r, key, call)
+}

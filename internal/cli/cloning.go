@@ -1,0 +1,146 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"path/filepath"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+func (a *app) clone(c *ucli.Context) error {
+	if a.isStore(c.Args().First()) {
+		if err := flags.RefuseFetch(c, "a clone of a store is always complete"); err != nil {
+			return err
+		}
+		if c.IsSet("at") {
+			return fault.New(fault.InvalidArgument, "Clone the store, and then its folder: aergo clone DIR OTHER --at REV", "a clone of a store follows it, so it cannot stay at a revision")
+		}
+		return a.cloneStore(c)
+	}
+	o, err := flags.FetchOptions(c, quickExecute)
+	if err != nil {
+		return err
+	}
+	if c.IsSet("at") && (c.String("at") == "" || o.Depth != 0 || o.Headers) {
+		return fault.New(fault.InvalidArgument, "aergo clone SOURCE DIR --at REV", "--at needs a revision, and a clone that is not shallow")
+	}
+	key, err := a.reader()
+	if err != nil {
+		return err
+	}
+	id, err := flags.Ledger(c)
+	if err != nil {
+		return err
+	}
+	source, given, remember := c.Args().First(), c.Args().Get(1), func() error { return nil }
+	if a.isName(source) {
+		var at sync.Address
+		if at, remember, err = a.named(source, id); err != nil {
+			return err
+		}
+		source, given = at.String(), cmp.Or(given, path.Base(source))
+	}
+	from, address, ledger, err := a.source(source, key)
+	if err != nil {
+		return a.stranger(key, dd.Reader, err)
+	}
+	defer from.Close()
+	if !id.IsZero() {
+		if !ledger.IsZero() && ledger != id {
+			return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got from a source you trust.", "this is the address of ledger %s, not %s, the ledger that you asked for", ledger, id)
+		}
+		ledger = id
+	}
+	if given == "" {
+		at, _, _ := strings.Cut(address, "#")
+		if given = strings.TrimSuffix(path.Base(filepath.ToSlash(at)), ".bundle"); a.disk.Same(a.path(given), at) || given == "." || given == "/" {
+			return fault.New(fault.InvalidArgument, "aergo clone SOURCE DIR", "the clone needs a folder name, because none can be derived from the source")
+		}
+	}
+	if is, err := serves(a.path(given)); err != nil {
+		return err
+	} else if is {
+		return fault.New(fault.AlreadyExists, "To update it: aergo -C "+human.ShellWord(given)+" fetch", "there is a ledger in %s already", given)
+	}
+	o.Remote = remoteID(address)
+	bar := a.Progress("blocks", -1)
+	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
+	var filesEnd func()
+	o.FileProgress, filesEnd = a.filesComing()
+	defer filesEnd()
+	r, did, err := repo.Clone(a.ctx, a.path(given), ledger, from, o, repo.Options{})
+	bar.End()
+	if err != nil {
+		return a.stranger(key, dd.Reader, err)
+	}
+	a.repo = r
+	if err := errors.Join(a.setRemotes([]daemon.Remote{{Name: defaultRemote, Address: address}}), remember()); err != nil {
+		return err
+	}
+	if key != nil {
+		if err := a.recordKey(r.Dir()); err != nil {
+			return err
+		}
+	}
+	a.sayFetched(did)
+	if a.failRefused(did) {
+		a.Note("The clone in %s is incomplete. To try the missing branches again: aergo -C %s fetch", given, human.ShellWord(given))
+	}
+	if c.IsSet("at") {
+		b, err := r.SwitchAt(c.String("at"), key)
+		if err != nil {
+			a.Note("The clone in %s has the newest rows, not those of the revision.", given)
+			return err
+		}
+		a.Say("The current branch is %s, which begins at block %s.", b.Name, b.Head.Short())
+	}
+	if a.JSON || did.Err() != nil {
+		return a.document(jsonview.FetchedOf(r.Ledger().ID(), did))
+	}
+	executed := human.Plural(did.Transactions, "transaction")
+	if did.Executed > 0 {
+		executed += fmt.Sprintf(", %d of them re-executed", did.Executed)
+	}
+	a.Done("Ledger %s cloned into %s: %s, %s.  id %s", r.Ledger().ID().Short(), given, human.Plural(did.Blocks, "block"), executed, jsonview.ID(r.Ledger().ID()))
+	if err := a.sayShallow(); err != nil {
+		return err
+	}
+	if ledger.IsZero() {
+		a.Say("  Ask somebody you trust for the id of the ledger, and compare it.")
+	}
+	a.Next("cd %s && aergo status", human.ShellWord(given))
+	return nil
+}
+
+// recordKey stores the name of the key that the repository uses.
+func (a *app) recordKey(dir string) error {
+	name := a.chosenKey()
+	path, err := a.keyFiles().File(name)
+	if err != nil {
+		return err
+	}
+	if folder, err := a.keyFiles().Folder(); !strings.HasPrefix(name, keyring.AgentPrefix) && (err != nil || path != filepath.Join(folder, name)) { // the key is a file outside of the key folder
+		if name, err = filepath.Abs(path); err != nil {
+			return fmt.Errorf("finding the key %s: %w", name, err)
+		}
+	}
+	if err := atomicfile.Replace(recordedKey(dir), []byte(name+"\n"), 0o644); err != nil {
+		return fmt.Errorf("recording the key's name: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,130 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+type accessCmd struct{ *app }
+
+// command returns aergo access for the ledgers of an organisation.
+func (a accessCmd) command() *cmdline.Command {
+	return &cmdline.Command{
+		Name: "access", Usage: "show what a person may do, and who has allowed it", ArgsUsage: "WHO", Category: "trust", Flags: []ucli.Flag{onFlag("HOST/OWNER")},
+		Action:      a.withContractRoles(a.orLocal(a.inHostSession(a.hostedAccess), a.localAccess)),
+		RunsLocally: namesHost,
+		Description: `On a host, the list covers the ledgers of the organisation in which you have a role. Elsewhere it
+covers this ledger.`,
+	}
+}
+
+func (a accessCmd) hostedAccess(c *ucli.Context, s hostSession) error {
+	list, err := s.Access(a.ctx, s.Owner, c.Args().First())
+	if err != nil {
+		return err
+	}
+	return a.printAccess(c.Args().First(), "the ledgers of "+s.Owner+" that you can read", list)
+}
+
+// rightsOnHost says what each role allows.
+var rightsOnHost = map[dd.Role]string{
+	dd.Reader: "read", dd.Writer: "read, call, propose, approve", dd.Producer: "read, call, propose, approve, merge",
+	dd.Admin: "read, grant roles, and merge if also writer", dd.Machine: "read, make blocks", dd.Registrar: "add people", dd.Caller: "call",
+}
+
+// printAccess prints the roles of a person with their sources. where names the ledgers that were searched.
+func (e accessCmd) printAccess(who, where string, list []hosting.Access) error {
+	if len(list) == 0 {
+		e.Say("%s has no role in %s.", human.Clean(who), where)
+	}
+	for _, a := range list {
+		var lines [][]string
+		if hosting.IsOrg(a.Place) {
+			e.Say("organisation %s", human.Clean(hosting.OwnerOf(a.Place)))
+			lines = membership(a.Roles)
+		} else {
+			e.Say("%s", human.Clean(a.Place))
+			lines = slicesx.Map(a.Roles, func(r hosting.Role) []string {
+				source := fmt.Sprintf("%s, by %s, %s", cmp.Or(human.Subject(r.Source), "grant"), r.By, e.Date(r.Since))
+				return []string{"  " + string(r.Role) + " of " + human.Branches(r.Branches), rightsOnHost[r.Role], source}
+			})
+		}
+		if a.Owner {
+			lines = [][]string{{"  owner", "every right"}}
+		}
+		if a.Public {
+			lines = append(lines, []string{"  everybody", rightsOnHost[dd.Reader], "the ledger is public"})
+		}
+		for _, i := range a.Invited {
+			lines = append(lines, []string{"  invited", "nothing yet", human.Clean(fmt.Sprintf("to be %s, by %s, until %s", hosting.Position(i.Role, a.Place), i.By, e.Date(i.Expires)))})
+		}
+		e.Columns(lines)
+	}
+	return e.document(map[string]any{"who": who, "ledgers": append([]hosting.Access{}, list...)})
+}
+
+// membership returns the lines for the roles in an organisation.
+func membership(roles []hosting.Role) (lines [][]string) {
+	if slices.ContainsFunc(roles, func(r hosting.Role) bool { return r.Role == dd.Admin }) {
+		lines = [][]string{{"  admin", "manage its people, teams and ledgers"}}
+	} else if len(roles) > 0 {
+		lines = [][]string{{"  member", "see its people and teams"}}
+	}
+	for _, team := range hosting.Teams(roles) {
+		lines = append(lines, []string{"  team " + team})
+	}
+	return lines
+}
+
+func (a accessCmd) localAccess(r *repo.Repository, who string, account objectstore.Account) error {
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	here, err := hosting.AccessIn(state, r.Ledger().DD().Log(), account)
+	if err != nil {
+		return err
+	}
+	here.Place = "this ledger"
+	return a.printAccess(who, here.Place, slices.DeleteFunc([]hosting.Access{here}, hosting.Access.IsEmpty))
+}
+
+// withContractRoles adds to the output of aergo access the roles that a person has in the contracts of this replica.
+func (a accessCmd) withContractRoles(action ucli.ActionFunc) ucli.ActionFunc {
+	return func(c *ucli.Context) error {
+		return a.extended(func() (any, error) {
+			if err := action(c); err != nil || a.repo == nil || c.IsSet("on") {
+				return nil, err
+			}
+			if err := a.refreshIfHosted(); err != nil {
+				return nil, err
+			}
+			account, err := a.accountOf(c.Args().First())
+			if err != nil {
+				return nil, nil //nolint:nilerr // the person is only in other ledgers
+			}
+			if rules, err := a.repo.Ledger().AccessOf(account); err != nil {
+				return nil, err
+			} else if rules != nil {
+				a.Say("In this ledger: restricted by read rules, so no role allows cloning, branching, proposing, approving or merging")
+			}
+			is, err := a.accessOf(a.repo, account)
+			for _, role := range is.ContractRoles {
+				a.Say("In this ledger: role %s of contract %s, on %s", role.Role, role.Contract, strings.Join(role.Branches, ", "))
+			}
+			return map[string]any{"contract_roles": is.ContractRoles}, err
+		})
+	}
+}

@@ -1,0 +1,65 @@
+package cli
+
+import (
+	"cmp"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/activity"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+)
+
+type activityCmd struct{ *app }
+
+func (a activityCmd) command() *cmdline.Command {
+	return &cmdline.Command{
+		Name: "activity", Usage: "list or cancel the queries and sessions of the running server", Category: "care", Action: a.listOrStop,
+		Flags: []ucli.Flag{
+			&ucli.Int64Flag{Name: "cancel", Usage: "cancel the query, request or command of session `ID`"},
+			&ucli.Int64Flag{Name: "disconnect", Usage: "end session `ID`, and roll back its open transaction"},
+		},
+		PrintsRows: true, ActsOnServer: true,
+		Description: `Lists the SQL connections, HTTP requests and commands of the server that runs in this folder, each
+with its running or last query. On a host, the list covers all ledgers. The column seconds is the
+time in the present state.`,
+	}
+}
+
+func (a activityCmd) listOrStop(c *ucli.Context) error {
+	switch {
+	case a.forwarded == nil || a.forwarded.Activity == nil:
+		return fault.New(fault.InvalidArgument, "Run the command in the folder of a running server. To start one: aergo serve", "no server runs in this folder")
+	case c.IsSet("cancel") && c.IsSet("disconnect"):
+		return fault.New(fault.InvalidArgument, "Give one of them.", "--cancel and --disconnect exclude each other")
+	case c.IsSet("cancel"):
+		return a.stop(c.Int64("cancel"), (*activity.Session).Cancel)
+	case c.IsSet("disconnect"):
+		return a.stop(c.Int64("disconnect"), (*activity.Session).Disconnect)
+	}
+	return a.print(a.forwarded.Activity.List()...)
+}
+
+func (a activityCmd) stop(id int64, stop func(s, by *activity.Session)) error {
+	s := a.forwarded.Activity.Find(activity.ID(id))
+	if s == nil {
+		return fault.New(fault.NoSuchEntry, "To list the sessions: aergo activity", "there is no session %d; it may have ended", id)
+	}
+	before := s.Info()
+	stop(s, activity.From(a.ctx))
+	a.Note("This session was told to stop. A write that it has already submitted may still commit.")
+	return a.print(before)
+}
+
+func (a activityCmd) print(list ...activity.Info) error {
+	var rows [][]any
+	own := activity.From(a.ctx).Info().ID
+	for _, s := range list {
+		if s.ID != own {
+			rows = append(rows, []any{int64(s.ID), string(s.Protocol), cmp.Or(s.User, s.Account), s.From, s.Ledger, string(s.State),
+				int64(time.Since(s.Since).Seconds()), cmp.Or(s.Query, s.Request)})
+		}
+	}
+	return a.PrintRows([]string{"id", "protocol", "user", "client", "ledger", "state", "seconds", "query"}, rows)
+}

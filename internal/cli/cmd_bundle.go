@@ -1,0 +1,170 @@
+package cli
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+type bundleCmd struct{ *app }
+
+func (a bundleCmd) command() *cmdline.Command {
+	return &cmdline.Command{
+		Name: "bundle", Usage: "write a ledger to one file, for backup or offline transfer", Category: "trust",
+		Subcommands: []*cmdline.Command{
+			{
+				Name: "create", Usage: "write a file that aergo clone and aergo fetch read", ArgsUsage: "FILE", Action: a.inRepo(a.bundleCreate),
+				Flags: append([]ucli.Flag{
+					&ucli.StringFlag{Name: "since", Usage: "leave out block `REV` and all before it"},
+					&ucli.StringSliceFlag{Name: "branch", Aliases: []string{"b"}, Usage: "only branch `B`, or all under eu/*"},
+					&ucli.BoolFlag{Name: "no-files", Usage: "leave out the contents of files"},
+					noKeyFlag(),
+				}, flags.Encrypt()...),
+				Rights: func(c *ucli.Context) forward.Rights {
+					return forward.Rights{Files: map[string]forward.Access{c.Args().First(): forward.Write}}
+				},
+				Description: `A bundle is a ledger in one file. It contains what your key may read, but no keys, local tokens,
+hooks or settings. FILE - means standard output, and s3://BUCKET/NAME.bundle a bucket. If the key is
+lost, the bundle has all branches. To restore a bundle: aergo clone FILE DIR
+
+With --encrypt or --recipient, the bundle is an age file. aergo clone, fetch and bundle verify decrypt
+it with your key, or with the key that --decrypt-with names.`,
+			},
+			{
+				Name: "verify", Usage: "verify a whole ledger in a file, without keeping it", ArgsUsage: "FILE", Action: a.bundleVerify,
+				Flags:       append([]ucli.Flag{&ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}, flags.Unpublished(), flags.DecryptWith()}, gapFlags()...),
+				RunsLocally: cmdline.Always,
+				Description: `Replays every transaction in a bundle (a ledger in one file). A bundle made with --since lacks the
+older blocks; verify it with aergo fetch FILE.`,
+			},
+		},
+	}
+}
+
+// countingWriter counts the bytes that it passes on.
+type countingWriter struct {
+	to    io.Writer
+	bytes int64
+}
+
+func (w *countingWriter) Write(p []byte) (int, error) {
+	w.bytes += int64(len(p))
+	return w.to.Write(p)
+}
+
+func (a bundleCmd) bundleCreate(c *ucli.Context, r *repo.Repository) error {
+	key, err := a.bundleKey(c)
+	if err != nil {
+		return err
+	}
+	recipients, err := a.bundleRecipients(c, r, c.Args().First())
+	if err != nil {
+		return err
+	}
+	bundle := encrypting(func(to io.Writer) error {
+		return r.WriteBundle(a.ctx, to, key, c.String("since"), c.StringSlice("branch"), !c.Bool("no-files"))
+	}, recipients)
+	var out countingWriter
+	write := func(to io.Writer) error {
+		out.to = to
+		return bundle(&out)
+	}
+	if wanted, err := r.Ledger().WantedFiles(); err != nil {
+		return err
+	} else if len(wanted) > 0 && !c.Bool("no-files") {
+		a.Note("This replica lacks the contents of %s, so the bundle omits them. To get them first: aergo fetch --files", human.Plural(len(wanted), "file"))
+	}
+	if partial, err := r.Ledger().Partial(); err != nil {
+		return err
+	} else if partial && !c.IsSet("since") {
+		a.Note("This replica has only the headers of old blocks, and so has the bundle. To see which: aergo status")
+	}
+	if c.Args().First() == "-" {
+		if a.OutTerminal {
+			return fault.New(fault.InvalidArgument, "aergo bundle create FILE", "a bundle is binary data and cannot be printed on a terminal")
+		}
+		return write(a.Out)
+	}
+	to, err := a.bundlePlaceAt(c.Args().First())
+	if err == nil {
+		err = to.Create(write)
+	}
+	if errors.Is(err, fs.ErrExist) {
+		return fault.New(fault.OutputExists, "Choose another name, or move the file away.", "%s exists already, and is not overwritten", c.Args().First())
+	} else if err != nil {
+		return err
+	}
+	a.Done("%s written, %d KB.", c.Args().First(), (out.bytes+999)/1000)
+	a.sayEncrypted(recipients)
+	if n := len(keptIn(r)); n > 0 {
+		a.Say("  A bundle has blocks only. To send the %s of this replica, too: aergo request -o FILE", human.Plural(n, "request"))
+	}
+	if err := a.document(map[string]any{"file": c.Args().First(), "bytes": out.bytes}); err != nil {
+		return err
+	}
+	source := human.ShellWord(c.Args().First())
+	if key == nil {
+		source = "--unpublished " + source
+	}
+	if c.IsSet("since") {
+		a.Next("aergo fetch %s, in a replica that has the earlier blocks", source)
+	} else {
+		a.Next("aergo clone %s DIR", source)
+	}
+	return nil
+}
+
+type bundleJSON struct {
+	jsonview.Fetched
+	acceptedJSON
+}
+
+func (a bundleCmd) bundleVerify(c *ucli.Context) error {
+	ledger, err := flags.Ledger(c)
+	if err != nil {
+		return err
+	}
+	from, err := a.openBundle(c.Args().First())
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	dir, err := os.MkdirTemp("", "aergo-verify-")
+	if err != nil {
+		return fault.MarkOS(err)
+	}
+	defer os.RemoveAll(dir)
+	bar := a.Progress("blocks", -1)
+	r, did, err := repo.Clone(a.ctx, filepath.Join(dir, "clone"), ledger, from, repo.FetchOptions{Execute: math.MaxInt, Unpublished: c.Bool("unpublished"), Progress: func(_ string, done, total int) { bar.Set(done, total) }}, repo.Options{})
+	bar.End()
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	accepted, incomplete := a.acceptGaps(c, r.Ledger(), did.Report)
+	if err := a.document(bundleJSON{jsonview.FetchedOf(r.Ledger().ID(), did), acceptedOf(accepted)}); err != nil {
+		return err
+	}
+	a.sayFetched(did)
+	if did.Err() != nil {
+		return fault.New(fault.VerificationFailed, "Ask the sender for a new bundle.", "parts of the bundle are not valid")
+	}
+	if a.sayAcceptedGaps(accepted); incomplete != nil {
+		return incomplete
+	}
+	a.Done("The bundle has ledger %s: %s, %s re-executed.  id %s", r.Ledger().ID().Short(), human.Plural(did.Blocks, "block"), human.Plural(did.Executed, "transaction"), jsonview.ID(r.Ledger().ID()))
+	return nil
+}

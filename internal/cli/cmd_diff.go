@@ -1,0 +1,245 @@
+package cli
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+type diffCmd struct{ *app }
+
+func (a diffCmd) command() *cmdline.Command {
+	return &cmdline.Command{
+		Name: "diff", Usage: "show schemas and rows that differ; without revisions, those of the working copies", ArgsUsage: "[A B [TABLE]] | A...B [TABLE]", Category: "work",
+		Flags: []ucli.Flag{
+			&ucli.BoolFlag{Name: "exit-code", Usage: "exit with status 1 if there is a difference"},
+			&ucli.BoolFlag{Name: "stat", Usage: "print only how many rows differ"},
+			&ucli.BoolFlag{Name: "files", Usage: "print only the files that differ"},
+		},
+		Action:     a.diff,
+		PrintsRows: true, Completes: cmdline.RevisionRanges,
+		Description: `aergo diff A B and A..B compare the schemas and rows of two revisions. A...B prints what B changed
+since the merge base. A single revision is compared with the current branch. TABLE, such as
+shop.item, limits the comparison to one table. Without arguments, it prints the uncommitted changes
+of working copies. With --format csv or md, the changes of schemas go to standard error.`,
+	}
+}
+
+func (a diffCmd) diff(c *ucli.Context) error {
+	r, err := a.open()
+	if err != nil {
+		return err
+	} else if c.NArg() == 0 {
+		return a.diffUncommitted(c)
+	}
+	from, to, table, sinceBase := c.Args().Get(0), c.Args().Get(1), c.Args().Get(2), false
+	if x, y, ok := strings.Cut(from, ".."); ok {
+		if table != "" {
+			return fault.New(fault.InvalidArgument, "aergo diff A..B [TABLE]", "unexpected argument %q", table)
+		}
+		from, table = x, to
+		to, sinceBase = strings.CutPrefix(y, ".")
+	} else if _, err := r.Ledger().Resolve(to); err != nil && c.NArg() == 2 && tableNamed(r, "", to) != "" {
+		to, table = "", to
+	}
+	x, err := r.Ledger().Resolve(from)
+	if full := tableNamed(r, "", from); fault.Is(err, fault.NoSuchObject) && full != "" {
+		return fault.New(fault.NoSuchObject, "For the changes of a table: aergo log "+full, "%w", err)
+	}
+	if err != nil {
+		return err
+	}
+	y, err := r.Ledger().Resolve(to)
+	if err != nil {
+		return err
+	}
+	if sinceBase {
+		if x, err = r.Ledger().MergeBase(from, to); err != nil {
+			return err
+		}
+	}
+	if table != "" && tableNamed(r, x.String(), table) == "" && tableNamed(r, y.String(), table) == "" {
+		return fault.New(fault.NoSuchTable, "To list the contracts: aergo contract list", "neither revision has a table or contract %q", table)
+	}
+	rows := func(fn func(ledger.RowDiff) error) error {
+		files, exitCode := c.Bool("files"), c.Bool("exit-code")
+		return r.Ledger().Diff(a.ctx, x.String(), y.String(), func(d ledger.RowDiff) error {
+			if !selects(table, d.Contract, d.Table) || files && (d.Contract != ledger.FilesContract || d.Table != ledger.FilesTable) {
+				return nil
+			} else if exitCode {
+				a.status = 1
+			}
+			return fn(d)
+		})
+	}
+
+	var schema []sqlcontract.SchemaChange
+	if !c.Bool("files") {
+		if schema, err = r.Ledger().DiffSchema(x.String(), y.String()); err != nil {
+			return err
+		}
+	}
+	schema = slices.DeleteFunc(schema, func(s sqlcontract.SchemaChange) bool { return !selects(table, s.Contract, s.Table) })
+	if c.Bool("exit-code") && len(schema) > 0 {
+		a.status = 1
+	}
+	if a.JSON {
+		return jsonview.WriteDiff(a.Out, x, y, jsonview.SchemaChanges(schema), rows)
+	}
+	if err := a.printSchema(schema); err != nil {
+		return err
+	}
+	if listed, err := a.printDiff(c, rows, len(schema) > 0); !listed || !sinceBase {
+		return err
+	}
+	return a.diffCalls(r, x, y)
+}
+
+// selects reports whether the argument TABLE of diff names a table or its contract. An empty argument selects everything.
+func selects(argument, contract, table string) bool {
+	names := []string{contract, table, contract + "." + table}
+	return argument == "" || slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, argument) })
+}
+
+// printSchema prints changes of schemas. If the output is for a program, they go to standard error.
+func (a diffCmd) printSchema(changes []sqlcontract.SchemaChange) error {
+	format, err := a.RowFormat()
+	if err != nil {
+		return err
+	}
+	if format == "table" {
+		a.merges().SchemaLines(changes)
+		return nil
+	}
+	for _, c := range changes {
+		a.Note("Schema of %s: %s %s", human.Clean(c.Contract), c.Sign, human.Clean(c.What))
+	}
+	return nil
+}
+
+type uncommittedJSON struct {
+	Schema  []plaindb.SchemaChange `json:"schema"`
+	Changes []jsonview.Row         `json:"changes"`
+}
+
+// diffUncommitted prints what aergo commit would sign.
+func (a diffCmd) diffUncommitted(c *ucli.Context) error {
+	schema, rows, err := a.uncommitted()
+	if err != nil {
+		return err
+	} else if c.Bool("files") {
+		return fault.New(fault.InvalidArgument, "aergo diff A B --files", "--files needs revisions")
+	}
+	if c.Bool("exit-code") && len(schema)+len(rows) > 0 {
+		a.status = 1
+	}
+	if a.JSON {
+		return a.emit(uncommittedJSON{append([]plaindb.SchemaChange{}, schema...), jsonview.Rows(rows)})
+	}
+	format, _ := a.RowFormat() // printDiff reports the error
+	for _, change := range schema {
+		if format != "table" || c.Bool("stat") {
+			a.Note("Changed: %s", human.Clean(change.Name))
+			continue
+		}
+		for i, sql := range []string{change.Old, change.New} {
+			for line := range strings.Lines(sql) {
+				a.Say("%c %s", "-+"[i], human.Clean(strings.TrimSpace(line)))
+			}
+		}
+	}
+	_, err = a.printDiff(c, sourceOf(rows), len(schema) > 0)
+	return err
+}
+
+// printDiff prints rows as the flags ask. listed is true if that is a list for people.
+func (a diffCmd) printDiff(c *ucli.Context, rows rowSource, schemaDiffers bool) (listed bool, err error) {
+	if format, err := a.RowFormat(); err != nil {
+		return false, err
+	} else if format != "table" {
+		return false, a.diffTable(rows)
+	}
+	stat, what, list := c.Bool("stat"), "rows", a.merges().DiffLines
+	if c.Bool("files") {
+		what, list = "files", a.diffFiles
+	}
+	counts, shown, err := rows.inPages(func(d ledger.RowDiff) bool { return !stat && !d.Internal }, list)
+	switch {
+	case err != nil:
+		return false, err
+	case len(counts) == 0 && schemaDiffers:
+		a.Say("Apart from the schema, no rows differ.")
+	case len(counts) == 0:
+		a.Say("No %s differ.", what)
+	case stat:
+		a.Say("%s", human.CountSummary(counts))
+	case shown == 0:
+		_, shown, err = rows.inPages(func(d ledger.RowDiff) bool { return d.Internal }, list)
+	case shown < counts.Rows():
+		a.Say("  %s", human.InternalNote(counts.Rows()-shown))
+	}
+	return shown > 0 && !c.Bool("files") && err == nil, err
+}
+
+// diffCalls prints the number of calls between the revisions. If the log lists all of them, it also
+// prints their signers.
+func (a diffCmd) diffCalls(r *repo.Repository, base, head objectstore.Hash) error {
+	calls, authors, all := 0, map[string]bool{}, true
+	err := r.Ledger().Log(a.ctx, head.String(), true, 0, func(e ledger.Entry) error {
+		if e.ID == base {
+			return fault.ErrEnough
+		}
+		calls += e.Transactions
+		all = all && e.Transactions == len(e.Calls)
+		for _, c := range e.Calls {
+			authors[a.Who(c.Account)] = true
+		}
+		return nil
+	})
+	if fault.Enough(err) != nil {
+		return err
+	}
+	if by := slices.Sorted(maps.Keys(authors)); all && len(by) > 0 {
+		a.Say("  (%s by %s)", human.Plural(calls, "call"), strings.Join(by, ", "))
+	} else {
+		a.Say("  (%s)", human.Plural(calls, "call"))
+	}
+	return nil
+}
+
+// diffFiles prints the files among changed rows.
+func (a diffCmd) diffFiles(rows []ledger.RowDiff) {
+	var lines [][]string
+	size := func(row []any) string {
+		if len(row) > 1 {
+			version, _ := row[1].(string)
+			if f, ok := sqlcontract.ParseFile(version); ok {
+				return render.FileSize(f.Size)
+			}
+		}
+		return "?"
+	}
+	for _, d := range rows {
+		mark, text := "~", size(d.Old)+" → "+size(d.New)
+		if d.Old == nil {
+			mark, text = "+", size(d.New)
+		} else if d.New == nil {
+			mark, text = "-", size(d.Old)
+		}
+		lines = append(lines, []string{mark + " " + human.Cell(d.Key[0]), text})
+	}
+	a.Columns(lines)
+}

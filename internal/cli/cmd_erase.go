@@ -1,0 +1,248 @@
+package cli
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/cli/shell"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/change"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+type eraseCmd struct{ *app }
+
+func (a eraseCmd) command() *cmdline.Command {
+	return &cmdline.Command{
+		Name: "erase", Usage: "erase call arguments, row values or files in all replicas", ArgsUsage: "TX | CONTRACT.TABLE KEY… | /PATH[@REV]…", Category: "trust",
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "reason", Usage: "`WHY`: " + strings.Join(dd.Reasons, ", ")},
+			&ucli.BoolFlag{Name: "dry-run", Usage: "only show what would be erased"},
+		},
+		Action:       a.inRepo(a.erase),
+		TakesMessage: true, Requestable: true,
+		Rights: func(*ucli.Context) forward.Rights { return forward.Rights{ErasesHistory: true} },
+		Description: `Deletes data from every replica but keeps its hashes, so blocks and proofs stay valid. Given a
+transaction, the command erases its arguments, result and written values. Only an admin of all
+branches can erase; others can prepare the erasure for an admin to sign: aergo request --as ADMIN
+--unsigned erase
+
+Given a table and key, it erases that row's values throughout history, also under earlier keys and
+table names. It also erases the arguments and results of calls that wrote the row, or that contain a
+value which identifies it. If the key was reused, all rows that had it on the current branch are
+erased. An unrelated row that another branch has inserted under the key stays.
+
+Primary keys and messages always remain. A row's current values remain until a call changes or
+deletes the row; aergo status lists such rows. aergo erase lists what remains, and aergo grep
+searches for it.`,
+	}
+}
+
+type eraseJSON struct {
+	Transactions int              `json:"transactions"`
+	Values       int              `json:"values"`
+	Unexecuted   int              `json:"unexecuted"`              // blocks that verify --full can no longer execute again
+	Staying      []string         `json:"staying"`                 // rows whose value the head of a branch still has
+	Elsewhere    []jsonview.Found `json:"elsewhere"`               // other places with a value that identifies the row
+	Branches     []string         `json:"branches"`                // that differ from main in an erased transaction
+	Tags         []string         `json:"tags"`                    // whose state has an erased value
+	Spared       []string         `json:"spared,omitempty"`        // transactions by which other branches gave the key to an unrelated row
+	Unread       int              `json:"unread_blocks,omitempty"` // archived blocks whose calls and values are not erased
+	remnants
+}
+
+func (a eraseCmd) erase(c *ucli.Context, r *repo.Repository) error {
+	const form = "erase --reason WHY TX | CONTRACT.TABLE KEY… | /PATH | CELL"
+	if !c.IsSet("reason") {
+		return fault.New(fault.InvalidArgument, "aergo "+form, "--reason is missing: %s", strings.Join(dd.Reasons, ", "))
+	}
+	reason, err := dd.ParseReason(c.String("reason"))
+	if err != nil {
+		return err
+	}
+	if first := c.Args().First(); strings.HasPrefix(first, "/") || strings.Contains(first, "[") {
+		return a.eraseFiles(c, r, reason)
+	}
+	e, err := a.erasure(r, reason, c.Args().Slice())
+	if err != nil {
+		return err
+	}
+	elsewhere := jsonview.Places(r.Ledger(), e.Elsewhere)
+	if err := a.tellErasure(r, e, elsewhere); err != nil {
+		return err
+	}
+	if !c.Bool("dry-run") {
+		for _, name := range e.Branches {
+			if err := r.ExecuteBranch(a.ctx, name); fault.IsLocalFailure(err) {
+				return err
+			} else if err != nil { // that must not prevent the erasure
+				a.Note("The blocks of %s could not be verified, so a merge may refuse them: %s", name, human.CleanLines(err.Error()))
+			}
+		}
+		if done, err := a.changes(r, e.Changes); err != nil {
+			return err
+		} else if done { // it waits for others, or was done before
+			_, err := a.tellRemnants(c, r, e.Archives)
+			return err
+		}
+		if err := a.eraseShellHistory(e.Identifying); err != nil {
+			return fmt.Errorf("the ledger's data is erased, but not the history of aergo sql: %w", err)
+		}
+		a.Done("Erased in this replica. Other replicas erase the data when they fetch the directory.")
+	} else {
+		a.Say("Dry run: nothing was erased.")
+	}
+	left, err := a.tellRemnants(c, r, e.Archives)
+	if err != nil {
+		return err
+	}
+	return a.document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying), elsewhere, append([]string{}, e.Branches...), append([]string{}, e.Tags...), jsonview.IDs(e.Spared), e.Unread, left})
+}
+
+// erasure finds the values that the arguments of the command name.
+func (a eraseCmd) erasure(r *repo.Repository, reason dd.Reason, args []string) (change.Erasure, error) {
+	contract, table, row := strings.Cut(args[0], ".")
+	if !row {
+		if len(args) > 1 {
+			return change.Erasure{}, fault.New(fault.InvalidArgument, "aergo erase --reason WHY CONTRACT.TABLE KEY…", "%q is neither one transaction nor a table", args[0])
+		}
+		id, err := r.Ledger().TransactionID(args[0])
+		if err != nil {
+			return change.Erasure{}, err
+		}
+		return change.EraseTransaction(r.Ledger(), reason, id)
+	}
+	key, found, err := change.RowNamed(r.Ledger(), contract, table, args[1:])
+	if err == nil && !found {
+		_, err = a.keyBegin(r, "", contract, table, args[1:], true) // says what is missing
+	}
+	if err != nil {
+		return change.Erasure{}, err
+	}
+	return change.EraseRow(r.Ledger(), reason, key)
+}
+
+// eraseShellHistory removes the statements with one of the values from the history of aergo sql on this machine.
+func (a eraseCmd) eraseShellHistory(values []string) error {
+	n, err := a.eraseHistory(values)
+	if n > 0 && err == nil {
+		a.Say("Removed from the history of aergo sql on this machine: %s.", human.Plural(n, "statement"))
+	}
+	return err
+}
+
+// tellErasure prints what will be erased, what stays, and which checks become impossible.
+func (a eraseCmd) tellErasure(r *repo.Repository, e change.Erasure, elsewhere []jsonview.Found) error {
+	status, err := r.Status()
+	if err != nil || a.JSON {
+		return err
+	}
+	a.Say("To be erased: the arguments and results of %s, and %s in rows.", human.Plural(e.Transactions, "transaction"), human.Plural(e.Values, "value"))
+	if e.Rows > 1 {
+		a.Say("%d rows were inserted under this key, and all are erased. If they are different people, erase single transactions instead.", e.Rows)
+	}
+	for _, tx := range e.Spared {
+		a.Say("Another branch has given this key to an unrelated row, which stays. To see it: aergo show %s", tx.Short())
+	}
+	if e.Unread > 0 {
+		a.Say("NOT erased, also in replicas with the full history: the calls and older values in %s.", human.Plural(e.Unread, "archived block"))
+	}
+	if e.Unexecuted > 0 {
+		a.Say("aergo verify --full will execute %s only in part, and exit with status 1 unless you add --accept-erased.", human.Plural(e.Unexecuted, "block"))
+		a.Say("A call that changed an erased value can no longer be reverted.")
+	}
+	for _, text := range heldTexts(e.Staying) {
+		a.Say("%s is not erased until a call changes or deletes the row on each branch.", text)
+	}
+	if len(elsewhere) > 0 {
+		a.Say("A value that identifies the row stays in %s. Erase other rows by their own keys; keys, statements, sources and messages cannot be erased:", human.Plural(len(elsewhere), "other place"))
+		shown, left := render.Truncate(&a.Printer, false, elsewhere, func(jsonview.Found) bool { return false })
+		a.Columns(slicesx.Map(shown, foundLine))
+		a.SayOmitted(left, "aergo erase … --dry-run --json")
+	}
+	if names := strings.Join(e.Branches, ", "); names != "" && status.Engine < 2 {
+		a.Say("Erased calls cannot be replayed. A merge between main and %s stops if that would lose rows; then add --consistent.", names)
+	} else if names != "" {
+		a.Say("Erased calls cannot be replayed. A merge between main and %s brings their other rows by cell, unless a MIGRATION lies between the branches.", names)
+	}
+	if len(e.Tags) > 0 {
+		a.Say("Once it is erased, queries at %s show the row as erased, and a branch that starts there cannot write to its contract.", strings.Join(e.Tags, ", "))
+	}
+	a.Note("Primary keys are not erased. Anybody who guesses an erased value can confirm the guess with its hash. To check the result: aergo grep TEXT")
+	return nil
+}
+
+func heldTexts(rows []ledger.HeldRow) []string {
+	texts := slicesx.Map(rows, func(row ledger.HeldRow) string { return human.Clean(row.Text()) })
+	return slices.Compact(texts) // branches may hold different values of one row
+}
+
+type erasedFileJSON struct {
+	Path string `json:"path"`
+	Hash string `json:"hash"`
+	Size int64  `json:"size"`
+	remnants
+}
+
+// eraseFiles deletes the bytes of files in all copies.
+func (a eraseCmd) eraseFiles(c *ucli.Context, r *repo.Repository, reason dd.Reason) error {
+	var names []objectstore.Hash
+	list := []erasedFileJSON{}
+	for _, given := range c.Args().Slice() {
+		_, rev, path, err := a.atRevision(r, given)
+		if err != nil {
+			return err
+		}
+		f, err := aergofs.Find(a.ctx, r, rev, path)
+		if err != nil {
+			return err
+		}
+		if !slices.Contains(names, f.Name) {
+			names, list = append(names, f.Name), append(list, erasedFileJSON{Path: f.Path, Hash: f.Name.String(), Size: f.Size})
+		}
+		a.Say("%s: its contents are erased, also at every other path with the same contents. The row, its hash and all proofs remain.", human.Clean(given))
+	}
+	slices.SortFunc(names, func(a, b objectstore.Hash) int { return bytes.Compare(a[:], b[:]) })
+	if !c.Bool("dry-run") {
+		if done, err := a.changes(r, []dd.Change{dd.Erase{Reason: reason, Files: names}}); done || err != nil {
+			return err
+		}
+	}
+	left, err := a.tellRemnants(c, r, nil) // archives have no files
+	if err != nil {
+		return err
+	}
+	for i := range list {
+		list[i].remnants = left
+	}
+	if a.JSON {
+		return a.emit(list)
+	}
+	a.Note("Other versions of the file remain. To erase one: aergo erase PATH@REV. Anybody who has the same file can still match it to the hash.")
+	if !c.Bool("dry-run") {
+		a.Done("Erased in this replica. Other replicas erase the data when they fetch the directory.")
+	}
+	return nil
+}
+
+// eraseHistory removes the statements with some values from the history of aergo sql, and returns their number.
+func (a eraseCmd) eraseHistory(values []string) (int, error) {
+	if a.forwarded != nil {
+		return a.forwarded.user.EraseHistory(values)
+	}
+	return shell.EraseHistory(a.env, values)
+}

@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"cmp"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/bridge"
+	"github.com/aergo-git/aergo-git/ledger/proof"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a linkCmd) linkRelay(c *ucli.Context, r *repo.Repository) error {
+	for _, file := range c.Args().Slice() {
+		p, err := a.splitProof(file, proof.SplitHead)
+		if err == nil {
+			err = a.bringHead(bridge.Side{Repository: r}, p)
+		}
+		if err != nil {
+			return err
+		}
+		a.Done("This ledger knows block #%d of ledger %s.", p.Number, p.Ledger.Short())
+	}
+	all := []bridge.Transfer{}
+	if c.NArg() > 0 {
+		return a.document(all)
+	}
+	here, done, err := a.ownSide(r)
+	if err != nil {
+		return err
+	}
+	defer done()
+	if err := here.Refresh(a.ctx); err != nil {
+		return err
+	}
+	links, failed := here.Links(a.ctx)
+	for _, l := range links {
+		moved, err := a.relayLink(here, l)
+		all, failed = append(all, moved...), cmp.Or(failed, err) // the other links still get their turn
+	}
+	if len(all) == 0 && failed == nil {
+		a.Done("No transfers are pending.")
+	}
+	return cmp.Or(failed, a.document(all))
+}
+
+// relayLink relays all coins of a link in both directions.
+func (a linkCmd) relayLink(here bridge.Side, l bridge.Link) (all []bridge.Transfer, failed error) {
+	coins, err := here.Coins(l)
+	if len(coins) == 0 || err != nil {
+		return nil, err
+	}
+	there, done, err := a.there(here.Repository, l)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	for _, coin := range coins {
+		for _, way := range []struct {
+			from, to bridge.Side
+			name     string
+		}{{here, there, "to " + l.Name + ":"}, {there, here, "from " + l.Name + " to "}} {
+			list, err := bridge.Relay(a.ctx, way.from, way.to, coin)
+			all, failed = append(all, list...), cmp.Or(failed, err)
+			for _, t := range list {
+				if t.State != bridge.Sent {
+					a.Done("%s", a.transferText(t, way.name))
+				} else if a.Say("  %s", a.transferText(t, way.name)); t.Refused != nil {
+					a.Say("    The transfer is waiting, because %s.", human.Clean(t.Refused.Error()))
+				}
+			}
+		}
+	}
+	return all, failed
+}

@@ -1,0 +1,112 @@
+package cli
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+type restoreCmd struct{ *app }
+
+func (a restoreCmd) command() *cmdline.Command {
+	return &cmdline.Command{
+		Name: "restore", Usage: "bring rows back to a time or block, with a new block", ArgsUsage: "REV [CONTRACT[.TABLE]…]", Category: "history",
+		Flags:        withRestoreFlags(&ucli.BoolFlag{Name: "deleted", Usage: "only bring back deleted rows, and keep all present ones"}),
+		Action:       a.restore,
+		TakesMessage: true, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
+		Description: `Gives the rows of a branch the values that they had at REV, which is a block, a tag or a time. It
+shows the changes, asks, and signs a new block. Name contracts or tables to leave all others alone.
+With --deleted, the rows that were written since REV stay, too.
+
+History, code, roles, and newer tables and columns stay. A dropped table is created again. A table
+that was migrated or has lost a column is restored only if you name it.
+
+You need the same rights as for aergo revert. Constraints, APPEND ONLY and OWNER MAY NOT hold.`,
+	}
+}
+
+func (a restoreCmd) restore(c *ucli.Context) error {
+	rev := c.Args().First()
+	if rev == "" {
+		return fault.New(fault.InvalidArgument, "aergo restore main~1 --dry-run", "restore needs a time or a block")
+	}
+	r, key, err := a.openForRestoring()
+	if err != nil {
+		return err
+	}
+	dry := c.Bool("dry-run")
+	o := repo.RestoreOptions{Into: cmp.Or(c.String("into"), r.Ledger().Current()), Only: c.Args().Tail(), Deleted: c.Bool("deleted"), DryRun: dry || !c.Bool("yes")}
+	res, err := r.RestoreRows(a.ctx, key, rev, o)
+	if fault.Is(err, fault.NoSuchObject) && strings.Contains(rev, ".") { // a table, or a file as in Git
+		return fault.New(fault.NoSuchObject, "Name the time or block first: aergo restore REV CONTRACT.TABLE", "%w", err)
+	} else if err != nil {
+		return err
+	}
+	a.preview(res, o.Into)
+	if o.DryRun && !dry && changesText(res) && len(res.Conflicts) == 0 {
+		if err := a.confirm("Restore them?", confirmedRestore(res, o)); err != nil {
+			return err
+		}
+		o.DryRun, o.Effect = false, res.Effect
+		if res, err = r.RestoreRows(a.ctx, key, res.To.ID.String(), o); err != nil {
+			return err
+		}
+	}
+	return a.restored(res, o)
+}
+
+func changesText(res repo.RestoreResult) bool { return len(res.Counts)+len(res.Created) > 0 }
+
+// confirmedRestore returns the command that makes a restore without a question.
+func confirmedRestore(res repo.RestoreResult, o repo.RestoreOptions) string {
+	words := append([]string{"aergo", "restore", res.To.ID.Short()}, o.Only...)
+	if o.Deleted {
+		words = append(words, "--deleted")
+	}
+	return strings.Join(slicesx.Map(append(words, "--into", o.Into, "--yes"), human.ShellWord), " ")
+}
+
+func (a restoreCmd) preview(res repo.RestoreResult, into string) {
+	a.Say("Back to block #%d %s of %s, %s: %s.", res.To.Number, res.To.ID.Short(), into, a.Date(time.UnixMilli(res.To.Time)), human.CountSummary(res.Counts))
+	for _, table := range res.Created {
+		a.Say("+ table %s, with its indexes and triggers", human.Clean(table))
+	}
+	a.sayFirstRows(res.Changes, res.Counts)
+	for _, note := range res.Notes {
+		a.Say("%s", human.Clean(note))
+	}
+}
+
+func (a restoreCmd) restored(res repo.RestoreResult, o repo.RestoreOptions) error {
+	if len(res.Conflicts) > 0 {
+		a.status = 1
+	}
+	switch rows := human.Plural(res.Counts.Rows(), "row"); {
+	case a.JSON:
+		return a.emit(jsonview.RestoreOf(res))
+	case len(res.Conflicts) > 0:
+		a.merges().ConflictLines(res.Conflicts)
+		a.Say("%s: the old rows do not fit the other rows, or the present contract. No block was made.", human.Plural(len(res.Conflicts), "conflict"))
+	case !changesText(res):
+		a.Say("There is nothing to restore.")
+	case o.DryRun && res.InParts:
+		a.Say("Dry run: nothing was changed. So many rows need several blocks, and their constraints are checked only then.")
+	case o.DryRun:
+		a.Say("Dry run: nothing was changed.")
+	case res.Block.IsZero():
+		a.Done("Restored %s in this replica of %s.", rows, o.Into)
+		a.nextPush()
+	default:
+		a.Done("Restored %s in block %s on %s. The block before the restore is %s.", rows, res.Block.Short(), o.Into, res.Target.Short())
+	}
+	return nil
+}

@@ -1,0 +1,85 @@
+package cli
+
+import (
+	"cmp"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+type revertCmd struct{ *app }
+
+func (a revertCmd) command() *cmdline.Command {
+	return &cmdline.Command{
+		Name: "revert", Usage: "undo the changes of blocks or a transaction with a new block", ArgsUsage: "[REV] | A..B", Category: "history",
+		Flags: withRestoreFlags(&ucli.StringFlag{Name: "tx", Usage: "revert only transaction `ID`"}),
+		Action: func(c *ucli.Context) error {
+			if c.NArg() == 0 && c.String("tx") == "" {
+				return fault.New(fault.InvalidArgument, "aergo revert main", "revert needs a revision, or --tx ID")
+			}
+			r, key, err := a.openForRestoring()
+			if err != nil {
+				return err
+			}
+			rev := c.Args().First()
+			res, err := r.Revert(a.ctx, key, rev, repo.RevertOptions{Into: c.String("into"), Transaction: c.String("tx"), DryRun: c.Bool("dry-run"), Brief: !a.JSON})
+			if err != nil {
+				return a.branchError(r, rev, err)
+			}
+			return a.reverted(res, rev, cmp.Or(c.String("into"), r.Ledger().Current()), c.Bool("dry-run"))
+		},
+		TakesMessage: true, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
+		Description: `Creates a block that undoes the row changes of an earlier block. A..B reverts the blocks of B that
+are not in A.
+
+If a cell has changed again since the block that you revert, aergo revert reports a conflict and
+creates no block. A counter column (MERGE RULE DELTA) is an exception: the reverted change is
+subtracted from its current value.
+
+Reverting a merge undoes all of its changes. Merging the branch again does not restore them; revert
+the revert instead.
+
+A contract's owner can revert changes to its tables. Anyone else needs, for each changed column, the
+role named in that column's RESOLVE ROLE clause.`,
+	}
+}
+
+func (a revertCmd) reverted(res repo.RevertResult, rev, into string, dry bool) error {
+	if len(res.Conflicts) > 0 {
+		a.status = 1
+	}
+	if a.JSON {
+		return a.emit(jsonview.RevertOf(res))
+	}
+	if len(res.Conflicts) > 0 {
+		a.merges().ConflictLines(res.Conflicts)
+		a.Say("%s: these rows were changed later, or the contract does not allow the old values. No block was made.", human.Plural(len(res.Conflicts), "conflict"))
+		return nil
+	}
+	if len(res.Changes) < res.Counts.Rows() {
+		a.sayFirstRows(res.Changes, res.Counts)
+	} else {
+		a.merges().DiffLines(res.Changes)
+	}
+	if dry {
+		a.Say("Dry run, this would happen: %s.", human.CountSummary(res.Counts))
+		return nil
+	}
+	what := res.Of.Short()
+	if strings.Contains(rev, "..") {
+		what = res.Since.Short() + ".." + what
+	}
+	if res.Block.IsZero() {
+		a.Done("Reverted %s in this replica of %s: %s.", what, into, human.CountSummary(res.Counts))
+		a.nextPush()
+		return nil
+	}
+	a.Done("Reverted %s in block %s on %s: %s.", what, res.Block.Short(), into, human.CountSummary(res.Counts))
+	return nil
+}

@@ -1,0 +1,65 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// behindText says how many blocks the upstream of b has gained since the last merge into b; "" if none.
+func (a statusCmd) behindText(r *repo.Repository, b ledger.Branch) (string, error) {
+	l := r.Ledger()
+	up, err := l.Upstream(b)
+	if err != nil || up.ID == b.ID {
+		return "", nil //nolint:nilerr // it began in another ledger, or the branch is deleted
+	}
+	there, err := l.Branch(string(up.Name))
+	if err != nil {
+		return "", nil //nolint:nilerr // deleted
+	}
+	bases, err := l.History().MergeBases(there.Head, b.Head)
+	if err != nil || len(bases) == 0 || bases[0] == there.Head {
+		return "", err
+	}
+	base, err := l.History().Read(bases[0])
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%s is %s ahead: aergo merge %s", up.Name, human.Plural(int(there.Number-uint64(base.Number)), "block"), up.Name), nil
+}
+
+// absence is what aergo status says about the user's other machines.
+type absence struct {
+	Producer objectstore.Account `json:"absent_producer,omitempty"`
+	Gone     []jsonview.Copy     `json:"gone,omitempty"`
+}
+
+// absent returns what the daemon knows about missing machines. It asks none of them.
+func (a statusCmd) absent(r *repo.Repository, branch string) (absence, error) {
+	if !a.sends() {
+		return absence{}, nil
+	}
+	all, err := daemon.CompareReplicas(r.Ledger(), a.forwarded.Follower, a.forwarded.Replication, a.Who)
+	if err != nil {
+		return absence{}, err
+	}
+	producer, err := a.forwarded.Follower.AbsentProducer(branch, a.account(), all)
+	return absence{producer, slices.DeleteFunc(all, func(c jsonview.Copy) bool { return !c.Gone })}, err
+}
+
+func (a statusCmd) absenceLines(m absence) (lines [][]string) {
+	mark := a.Paint("33", "!") + " "
+	if m.Producer != "" {
+		lines = append(lines, []string{"  producer", mark + a.Who(m.Producer) + " is gone, or not connected to this server. Calls wait until they reach it"})
+	}
+	for _, c := range m.Gone {
+		lines = append(lines, []string{"  server", mark + human.Clean(c.Name) + " is gone since " + a.Date(*c.Since) + ": aergo sync"})
+	}
+	return lines
+}

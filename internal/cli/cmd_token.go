@@ -1,0 +1,360 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/server/auth/sharedtoken"
+	"github.com/aergo-git/aergo-git/internal/server/auth/token"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+type tokenCmd struct{ *app }
+
+func (a tokenCmd) command() *cmdline.Command {
+	expires := &ucli.StringFlag{Name: "expires", Usage: "the token expires after `TIME`, such as 90d, or on a day, or never"}
+	semantics := &ucli.StringFlag{Name: "semantics", Usage: "at the PostgreSQL port, statements mean what they do in `SYSTEM`: postgresql (the default) or sqlite"}
+	return &cmdline.Command{
+		Name: "token", Usage: "manage access tokens for HTTP and PostgreSQL clients", ArgsUsage: "[list]", Category: "trust", Action: a.withTokens(a.listTokens),
+		Subcommands: []*cmdline.Command{
+			{Name: "list", Usage: "list the tokens", Action: a.withTokens(a.listTokens)},
+			{
+				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: a.withTokens(a.tokenNew),
+				Flags: []ucli.Flag{
+					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated. CONTRACT.* allows INSERT, UPDATE and DELETE instead"},
+					&ucli.BoolFlag{Name: "no-read", Usage: "with --call: the token reads nothing but the results of its own calls"},
+					&ucli.BoolFlag{Name: "local", Usage: "on a validator: the token works only on this server, and no other validator can sign for it"},
+					&ucli.StringFlag{Name: "schema", Usage: "let the token create and write the tables of the new contract `NAME`, at the PostgreSQL port"},
+					expires, semantics,
+				},
+				Description: `A token is a name and secret that a client sends as HTTP Basic credentials. The server signs the
+client's calls with the token's own key, so the ledger records the token's name.
+
+A new token gets the reader role on the current branch, or writer with --call; aergo grant and
+aergo revoke change its roles. The token can call only the listed actions, which aergo token edit
+changes. An action with a ROLE also requires that role. The tokens of a published ledger are kept by
+its host. With --no-read a token gets the role caller, which needs engine 2.
+
+With --schema, an application can use the printed DATABASE_URL and run its own migrations, on the
+current branch and in previews. The token becomes the owner of that contract. It needs engine 2.`,
+			},
+			{
+				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: a.withTokens(a.tokenEdit),
+				Flags: []ucli.Flag{
+					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`, and no others; may be repeated"},
+					&ucli.BoolFlag{Name: "new-secret", Usage: "give the token a new secret; the old one stops working immediately"},
+					&ucli.BoolFlag{Name: "validators", Usage: "make the token work on the present validators of main, and on no other server"},
+					&ucli.StringFlag{Name: "sender", Usage: "accept only Standard Webhooks messages signed with `KEY`: whsec_… or whpk_…"},
+					&ucli.StringFlag{Name: "endpoint", Usage: "with --sender: the endpoint `ID` that v2a signatures name, such as those of another ledger"},
+					expires, semantics,
+				},
+				Description: `On engine 2, a statement at the PostgreSQL port has PostgreSQL's result, or is refused. With
+--semantics sqlite it means what it does on engine 1: for example, LIKE ignores case and 1/0 is NULL.
+Such a token changes tables only on its own branches. Open connections keep their semantics.`,
+			},
+			{
+				Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Action: a.withTokens(a.tokenRevoke),
+				Description: `When you revoke an API token, the server deletes the key that signed for it, and removes its roles.
+The token's past calls remain in the ledger. The key of a token with a schema stays, without a
+secret, because it owns that contract.`,
+			},
+		},
+	}
+}
+
+// expiryText says when a token expires, or returns "".
+func (a tokenCmd) expiryText(t token.Token) string {
+	switch {
+	case t.Expires.IsZero():
+		return ""
+	case t.Expired():
+		return "expired " + a.Date(t.Expires)
+	}
+	return "expires " + a.Date(t.Expires)
+}
+
+type tokenJSON struct {
+	Name    string              `json:"name"`
+	Account objectstore.Account `json:"account"`
+	Calls   []string            `json:"calls"`
+	NoRead  bool                `json:"no_read,omitempty"`
+	Shared  bool                `json:"validators,omitempty"`
+	Secret  string              `json:"secret,omitempty"` // of a new token
+	Expires time.Time           `json:"expires,omitzero"`
+
+	Schema    string `json:"schema,omitempty"`
+	Semantics string `json:"semantics,omitempty"`
+	URL       string `json:"url,omitempty"` // for an application, with a new secret
+}
+
+func tokenOf(t token.Token) tokenJSON {
+	return tokenJSON{Name: t.Name, Account: t.Account(), Calls: append([]string{}, t.Calls...), NoRead: t.NoRead, Shared: t.Shared != nil, Expires: t.Expires, Schema: t.Schema, Semantics: t.Semantics}
+}
+
+func (a tokenCmd) listTokens(c *ucli.Context, r *repo.Repository, store token.Store) error {
+	list, err := store.Load()
+	if err != nil {
+		return err
+	}
+	hooks, err := hook.List(metadir.Path(r.Dir(), ""))
+	if err != nil {
+		return err
+	}
+	records, lines := []tokenJSON{}, [][]string{}
+	for _, t := range list {
+		records = append(records, tokenOf(t))
+		grants, err := grantsOf(r, t.Account())
+		if err != nil {
+			return err
+		}
+		roles := slicesx.Map(grants, func(g dd.RoleRecord) string { return string(g.Role) + " of " + human.Clean(g.Pattern) })
+		state := sharedText(store, t)
+		if t.Hash == nil && !slices.ContainsFunc(hooks, func(h hook.Hook) bool { return h.Signs && h.Name == t.Name }) {
+			state = stoppedText(t, len(grants) > 0)
+		}
+		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing") + sqlText(t), a.expiryText(t), state})
+	}
+	a.Columns(lines)
+	return a.document(records)
+}
+
+func (a tokenCmd) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) error {
+	name := c.Args().First()
+	actions, err := a.tokenActions(r, "", c.StringSlice("call"))
+	if err != nil {
+		return err
+	}
+	if editor, ok := store.(*sharedtoken.Editor); ok && !c.Bool("local") {
+		if err := editor.Begin(name); err != nil {
+			return err
+		}
+	}
+	// The key is stored before the directory knows it, and has no secret until then. So the command can be
+	// repeated if it was interrupted, or if others must sign its changes.
+	t, err := token.Make(store, name)
+	if err != nil {
+		return err
+	}
+	if t.Hash != nil {
+		return fault.New(fault.AlreadyExists, fmt.Sprintf("To change what it may call: aergo token edit %s --call CONTRACT.ACTION\nFor a new secret: aergo token edit %[1]s --new-secret", name), "there is a token %s already", name)
+	}
+	if t.Shared != nil && c.Bool("local") {
+		return fault.New(fault.StateConflict, "Choose another name.", "the validators share the keys of the token %s", name)
+	}
+	if t.NoRead != c.Bool("no-read") {
+		if t, err = token.SetNoRead(store, name, c.Bool("no-read")); err != nil {
+			return err
+		}
+	}
+	if c.IsSet("schema") {
+		t.Schema = c.String("schema")
+		err = pgclient.CheckSchema(r, t)
+	}
+	if err == nil && t.NoRead {
+		err = checkNoRead(r, t)
+	}
+	if err == nil {
+		err = a.issueToken(r, store, t, actions, true)
+	}
+	if i, known, failed := r.Ledger().Identity(name); err != nil && failed == nil && (!known || i.Account != t.Account()) {
+		err = errors.Join(err, token.Remove(store, name))
+	}
+	return err
+}
+
+// checkNoRead fails unless a new token can call on the current branch, and would read nothing.
+func checkNoRead(r *repo.Repository, t token.Token) error {
+	l := r.Ledger()
+	switch b, err := l.Branch(l.Current()); {
+	case err != nil:
+		return err
+	case !b.Registered:
+		return fault.New(fault.InvalidArgument, "aergo branch --register "+b.Name, "a token with --no-read can call only on a registered branch")
+	case !readsNothing(r, t):
+		return fault.New(fault.StateConflict, "Make the ledger private, or hide its tables with READ RULE.", "--no-read would hide nothing, because the ledger is public or %s has a role already", t.Name)
+	}
+	return nil
+}
+
+func readsNothing(r *repo.Repository, t token.Token) bool {
+	return ledger.IsDenial(r.Ledger().CheckRead(t.Account(), objectstore.Hash{}))
+}
+
+func (a tokenCmd) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Store) error {
+	name := c.Args().First()
+	t, err := token.Get(store, name)
+	if err != nil {
+		return err
+	}
+	if !c.IsSet("call") && !c.Bool("new-secret") && !c.IsSet("sender") && !c.IsSet("expires") && !c.IsSet("semantics") && !c.Bool("validators") {
+		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --expires, --new-secret, --semantics, --sender or --validators")
+	}
+	if c.IsSet("sender") || c.IsSet("endpoint") {
+		if t, err = token.SignedBy(store, name, c.String("sender"), c.String("endpoint")); err != nil {
+			return err
+		}
+	}
+	calls := t.Calls
+	if c.IsSet("call") {
+		calls = c.StringSlice("call")
+	}
+	actions, err := a.tokenActions(r, "", calls)
+	if err != nil {
+		return err
+	}
+	if c.Bool("validators") {
+		if done, err := a.shareToken(r, store, t); done || err != nil {
+			return err
+		}
+	}
+	return a.issueToken(r, store, t, actions, c.Bool("new-secret"))
+}
+
+// issueToken gives a token its rights and, if asked, a new secret.
+func (a tokenCmd) issueToken(r *repo.Repository, store token.Store, t token.Token, actions []tokenAction, renew bool) error {
+	writesRows := func(x tokenAction) bool { return x.contract != "" && x.Name == "*" }
+	if t.NoRead && (len(actions) == 0 || t.Schema != "" || slices.ContainsFunc(actions, writesRows)) {
+		return fault.New(fault.InvalidArgument, "Name each action with --call CONTRACT.ACTION.", "a token with --no-read needs actions to call, and cannot write tables with SQL")
+	}
+	curl, err := a.curl(r)
+	if err != nil {
+		return err
+	}
+	if done, err := a.admitToken(r, t, r.Ledger().Current(), len(actions) > 0 || t.Schema != ""); done || err != nil {
+		return err
+	}
+	database, err := a.configureSQL(r, store, t)
+	if err != nil {
+		return err
+	}
+	calls, example := []string{}, "/status"
+	for _, x := range actions {
+		if example == "/status" && x.Name != "*" {
+			example = "/calls --json '" + exampleCall(x.contract, x.Action) + "'"
+		}
+		calls = append(calls, x.String())
+	}
+	if t, err = token.Allow(store, t.Name, calls); err != nil {
+		return err
+	}
+	if a.cmd.IsSet("expires") {
+		at, err := flags.Expiry(a.cmd, time.Now())
+		if err == nil {
+			t, err = token.Expire(store, t.Name, at)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	secret := ""
+	if renew {
+		if secret, err = token.Issue(store, t.Name); err != nil {
+			return err
+		}
+	}
+	if done, err := a.publishTokens(r, store); done || err != nil {
+		if err == nil && renew {
+			a.Note("Once this request has run, the token has the secret %s, which is shown only now.", secret)
+		}
+		return err
+	}
+	if a.JSON {
+		j := tokenOf(t)
+		j.Secret, j.URL = secret, database.url(t, secret)
+		return a.emit(j)
+	}
+	if what := cmp.Or(strings.Join(calls, ", "), "nothing"); t.Sender != "" {
+		a.Done("Token %s can deliver signed messages to %s, and do nothing else.", t.Name, what)
+		if strings.HasPrefix(t.Sender, "whpk_") && t.Endpoint == "" {
+			a.Say("  If the sender is a ledger or signs with v2a, repeat --sender together with --endpoint.")
+		}
+	} else if t.NoRead && readsNothing(r, t) {
+		a.Done("Token %s can call %s, and read only the results of its calls.", t.Name, what)
+	} else {
+		a.Done("Token %s can read, and call %s.", t.Name, what)
+	}
+	if i := slices.IndexFunc(actions, writesRows); i >= 0 {
+		a.Say("  %s allows INSERT, UPDATE and DELETE. Each action needs its own --call.", actions[i])
+	}
+	a.saySQL(t)
+	if text := sharedText(store, t); text != "" {
+		a.Say("  It %s.", text)
+	}
+	if text := a.expiryText(t); text != "" {
+		a.Say("  It %s.", text)
+	}
+	if renew {
+		a.Say("  Its secret is shown only now: %s", secret)
+		if t.Schema != "" {
+			a.Say("  DATABASE_URL=%s", database.url(t, secret))
+		} else if curl != "" {
+			a.Say("  curl -u %s:%s %s%s", t.Name, secret, curl, example)
+		}
+	}
+	if err := a.missingRoles(r, t, actions); err != nil {
+		return err
+	}
+	if t.Schema != "" {
+		if database.next != "" {
+			a.Next("%s", database.next)
+		}
+	} else if curl == "" {
+		a.Next("aergo serve --listen :7070, because the server does not accept connections from other machines now")
+	} else if a.daemonTarget() == nil && !a.hosted() {
+		a.Next("aergo serve")
+	}
+	return nil
+}
+
+// exampleCall returns the body of a call with the names and types of its arguments.
+func exampleCall(contract string, action *sqlcontract.Action) string {
+	args := make([]string, len(action.Params))
+	for i, p := range action.Params {
+		args[i] = fmt.Sprintf("%q: %q", p.Name, p.Type)
+		if example := jsonview.Example(p.Type); example != nil && p.Type != "TEXT" && p.Type != "BLOB" {
+			args[i] = fmt.Sprintf("%q: %#v", p.Name, example)
+		}
+	}
+	return fmt.Sprintf(`{"contract": %q, "action": %q, "args": {%s}}`, contract, action.Name, strings.Join(args, ", "))
+}
+
+// curl returns the end of a command line for the API; see serving.curl.
+func (a tokenCmd) curl(r *repo.Repository) (string, error) {
+	if a.daemonTarget() != nil {
+		return a.daemonTarget().Curl, nil
+	}
+	if a.hosted() {
+		at, err := a.locateOnHost("")
+		if err != nil {
+			return "", err
+		}
+		cert, err := at.Certificate(a.ctx)
+		return daemon.CurlAt(at.Host.URL, at.Path(), cert), err
+	}
+	dir := r.Dir()
+	set, err := daemon.ReadSettings(dir)
+	if err != nil {
+		return "", err
+	}
+	return daemon.Curl(dir, a.daemonConfig(set).Settings)
+}

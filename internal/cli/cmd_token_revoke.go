@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"fmt"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/auth/token"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a tokenCmd) tokenRevoke(c *ucli.Context, r *repo.Repository, store token.Store) error {
+	t, err := token.Revoke(store, c.Args().First())
+	if err != nil {
+		return err
+	}
+	return unfinishedRevocation(t, a.revoking(r, t.Account(), func() error { return a.removeToken(r, store, t) }))
+}
+
+// removeToken revokes the roles of a stopped token, and then deletes its key unless that owns a schema.
+func (a tokenCmd) removeToken(r *repo.Repository, store token.Store, t token.Token) error {
+	if done, err := a.publishTokens(r, store); done || err != nil {
+		return err
+	}
+	name := t.Name
+	grants, err := grantsOf(r, t.Account())
+	if err != nil {
+		return err
+	}
+	list := slicesx.Map(grants, func(g dd.RoleRecord) dd.Change {
+		return dd.Revoke{Role: g.Role, Pattern: g.Pattern, Account: g.Account}
+	})
+	if done, err := a.changes(r, list); done || err != nil {
+		return err
+	}
+	if t.Schema == "" {
+		if err := token.Remove(store, name); err != nil {
+			return err
+		}
+		if done, err := a.publishTokens(r, store); done || err != nil {
+			return err
+		}
+	}
+	a.Done("Token %s is revoked. Its transactions remain in the ledger under its name.", name)
+	if t.Schema != "" {
+		a.Say("  The server keeps its key, because no other can change the schema %s. To use it again: aergo token new %s", t.Schema, name)
+	}
+	return a.document(tokenOf(t))
+}
+
+// stoppedText describes a token without a secret.
+func stoppedText(t token.Token, hasRoles bool) string {
+	if t.Schema != "" && !hasRoles {
+		return "revoked"
+	}
+	return fmt.Sprintf("half revoked or half made. To finish: aergo token revoke %s · aergo token new %[1]s", human.Clean(t.Name))
+}

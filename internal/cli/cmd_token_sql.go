@@ -1,0 +1,107 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"net/url"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/auth/token"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// configureSQL stores the schema of a token, and the value of --semantics. For a token with a schema it returns the database.
+func (a tokenCmd) configureSQL(r *repo.Repository, store token.Store, t token.Token) (d sqlDatabase, err error) {
+	if a.cmd.IsSet("schema") || a.cmd.IsSet("semantics") {
+		_, err = token.SetSQL(store, t.Name, t.Schema, cmp.Or(a.cmd.String("semantics"), t.Semantics))
+	}
+	switch current := r.Ledger().Current(); {
+	case err != nil || t.Schema == "":
+		return d, err
+	case a.daemonTarget() == nil && a.hosted():
+		return a.hostedDatabase(current)
+	default:
+		return a.localDatabase(r.Dir(), current)
+	}
+}
+
+// defaultSQLPort is PostgreSQL's.
+const defaultSQLPort = 5432
+
+// sqlDatabase is where an application reaches a branch.
+type sqlDatabase struct {
+	address, name string
+	next          string // what must happen before it can connect
+}
+
+// url returns the connection string for a token with a schema and a new secret, or else "".
+func (d sqlDatabase) url(t token.Token, secret string) string {
+	if t.Schema == "" || secret == "" {
+		return ""
+	}
+	return (&url.URL{Scheme: "postgresql", User: url.UserPassword(t.Name, secret), Host: d.address, Path: "/" + d.name}).String()
+}
+
+func (a tokenCmd) localDatabase(dir, on string) (d sqlDatabase, err error) {
+	if a.daemonTarget() != nil && a.daemonTarget().SQLAddress != "" {
+		return sqlDatabase{address: a.daemonTarget().SQLAddress, name: on}, nil
+	}
+	set, err := daemon.ReadSettings(dir)
+	if err != nil {
+		return d, err
+	}
+	listen := cmp.Or(set.Serve.SQL, fmt.Sprint("localhost:", defaultSQLPort))
+	at, err := net.ResolveTCPAddr("tcp", listen)
+	if err != nil {
+		return d, fault.New(fault.InvalidArgument, "aergo config serve.sql localhost:5432", "the server cannot listen at %s: %w", listen, err)
+	}
+	return sqlDatabase{daemon.SQLAddress(at), on, "aergo serve --sql " + listen}, nil
+}
+
+func (a tokenCmd) hostedDatabase(on string) (d sqlDatabase, err error) {
+	at, err := a.locateOnHost("")
+	if err != nil {
+		return d, err
+	}
+	host, err := url.Parse(at.Host.URL)
+	if err != nil {
+		return d, err
+	}
+	port := 0
+	err = a.withHost(at, func(s hostSession) (err error) {
+		port, err = hosting.OpSQLPort.Do(a.ctx, s.Client, at.Path())
+		return err
+	})
+	if port == 0 {
+		port, d.next = defaultSQLPort, fmt.Sprint("the host has no port for PostgreSQL yet. Its operator can open one: aergo serve --root DIR --sql :", defaultSQLPort)
+	}
+	if d.address, d.name = net.JoinHostPort(host.Hostname(), fmt.Sprint(port)), at.Path(); on != string(branch.Main) {
+		d.name += "/" + on
+	}
+	return d, err
+}
+
+// sqlText continues the line of a token in a list.
+func sqlText(t token.Token) (text string) {
+	if t.Schema != "" {
+		text += "; schema " + human.Clean(t.Schema)
+	}
+	if t.Semantics == token.SQLite {
+		text += "; SQLite's semantics"
+	}
+	return text
+}
+
+// saySQL says what is special about a token at the PostgreSQL port.
+func (a tokenCmd) saySQL(t token.Token) {
+	if t.Semantics == token.SQLite {
+		a.Say("  At the PostgreSQL port its statements have SQLite's semantics.")
+	} else if t.Schema != "" {
+		a.Say("  At the PostgreSQL port it can create and write the tables of the schema %s.", t.Schema)
+	}
+}

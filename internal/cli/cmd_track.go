@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"cmp"
+	"path/filepath"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+type trackCmd struct{ *app }
+
+func (a trackCmd) command() *cmdline.Command {
+	return &cmdline.Command{
+		Name: "track", Usage: "keep the SQLite file of an application in the ledger", ArgsUsage: "FILE | --stop NAME", Category: "start", Action: a.changingCopyList(a.track),
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "as", Usage: "call the plain database `NAME` (default: the name of the file)"},
+			&ucli.BoolFlag{Name: "force", Usage: "if the database exists, make it equal to the file"},
+			&ucli.BoolFlag{Name: "stop", Usage: "forget the working copy of a database; the file and the database stay"},
+		},
+		TakesMessage: true,
+		Description: `Stores any SQLite file as a plain database, and makes the file its working copy. The application
+goes on using the file as before. See docs/how-to/track-a-sqlite-file.md.`,
+	}
+}
+
+func (a trackCmd) track(c *ucli.Context) error {
+	given := c.Args().First()
+	if c.Bool("stop") && (c.IsSet("as") || c.IsSet("force")) {
+		return fault.New(fault.InvalidArgument, "aergo track --stop NAME", "--stop takes no other flag")
+	} else if c.Bool("stop") {
+		return a.withWorkingCopies(a.open, func(_ *repo.Repository, s *workingcopy.Set) error { return a.stop(s, given) })
+	}
+	name := cmp.Or(c.String("as"), strings.TrimSuffix(filepath.Base(given), filepath.Ext(given)))
+	return a.withWorkingCopies(a.openCurrent, func(r *repo.Repository, s *workingcopy.Set) error {
+		if known := s.At(a.workingCopyPath(given)); known != nil && !c.IsSet("as") {
+			name = known.Name
+		}
+		return a.extended(func() (any, error) {
+			signed := false
+			err := s.Track(name, a.workingCopyPath(given), c.Bool("force"), a.commitCopy(r, &signed))
+			if fault.Is(err, fault.InvalidSchema) && !c.IsSet("as") {
+				return nil, fault.New(fault.InvalidSchema, "Choose a name: aergo track "+human.ShellWord(given)+" --as NAME", "%w", err)
+			} else if err != nil {
+				return nil, err
+			}
+			a.Done("%s is the working copy of the plain database %s.", human.Clean(given), name)
+			if a.Next("let the application write it, then: aergo commit -m TEXT"); !signed {
+				err = a.document(unchangedFile)
+			}
+			return copyJSON{name, a.workingCopyPath(given), true}, err
+		})
+	})
+}
+
+func (a trackCmd) stop(s *workingcopy.Set, name string) error {
+	c := cmp.Or(s.Named(name), s.At(a.workingCopyPath(name)))
+	if c == nil {
+		return fault.New(fault.NoSuchEntry, "To list them: aergo status", "there is no working copy of a database %s", human.Clean(name))
+	} else if err := s.Forget(c); err != nil {
+		return err
+	}
+	a.Done("%s is no longer the working copy of %s.", human.Clean(c.Path), c.Name)
+	return a.document(copyJSON{c.Name, c.File(), false})
+}

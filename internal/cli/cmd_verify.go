@@ -1,0 +1,170 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/cli/auditreport"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/peers/witness"
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+type verifyCmd struct{ *app }
+
+func (a verifyCmd) command() *cmdline.Command {
+	return &cmdline.Command{
+		Name: "verify", Usage: "verify the whole ledger", Category: "trust",
+		Flags: append([]ucli.Flag{
+			&ucli.BoolFlag{Name: "full", Usage: "execute every transaction again"},
+			&ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"},
+			&ucli.StringFlag{Name: "report", Usage: "write a signed report to `FILE`: .html, .xlsx or text"},
+			&ucli.StringFlag{Name: "since", Usage: "begin the report after revision `REV`, or at a time: yesterday, 2026-11-01"},
+			&ucli.StringFlag{Name: "until", Usage: "end the report with revision `REV`, or with a day or time"},
+			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "report on branch `B`, not the current one"},
+			&ucli.StringFlag{Name: "check", Usage: "recompute the report in `FILE`, and compare"},
+		}, append(gapFlags(), verifyStampFlags()...)...),
+		Action:   a.verify,
+		Everyday: 16,
+		Rights: func(c *ucli.Context) forward.Rights {
+			return forward.Rights{TextNamespace: sign.FileNamespace, LogsIn: c.String("witness") != ""}
+		},
+		ExtraArgument: func(c *ucli.Context) error {
+			return fault.New(fault.InvalidArgument, "aergo -C FOLDER verify · aergo bundle verify FILE · aergo proof verify FILE",
+				"unexpected argument %q: verify checks the ledger of the current folder", c.Args().First())
+		},
+		Description: `Verifies every block's signature, rights and content, and recomputes every state from the changed
+rows. With --report FILE, your signature of the report goes to FILE.sig.
+
+A report in FILE.html or FILE.xlsx covers a period of one branch, with old and new values, and
+--check recomputes it in any clone. Any other name gives a text about the whole replica.
+
+aergo verify exits with status 6 on failure. With --full, the status is 1 if no error was found but
+some blocks could not be fully checked, because data was erased or the replica lacks old
+transactions. For a regular check, --accept-erased and --accept-archived make that a success.`,
+	}
+}
+
+type verifyJSON struct {
+	jsonview.Verification
+	acceptedJSON
+	witness.Check
+	Checked *checkedJSON `json:"checked,omitempty"`
+}
+
+func (a verifyCmd) verify(c *ucli.Context) error {
+	if !c.Bool("full") && (c.Bool("accept-erased") || c.Bool("accept-archived")) {
+		return fault.New(fault.InvalidArgument, "Add --full.", "only a full verification has gaps to accept")
+	}
+	selection := auditreport.Selection{Branch: c.String("branch"), Since: c.String("since"), Until: c.String("until")}
+	if selection != (auditreport.Selection{}) && auditreport.FormatOf(c.String("report")) == nil {
+		return fault.New(fault.InvalidArgument, "Add --report FILE.html or --report FILE.xlsx.", "--since, --until and --branch select the period of a report in HTML or a workbook")
+	}
+	r, err := a.openWith(repo.Options{Moved: true, ReadOnly: true})
+	if err != nil {
+		a.unopened(c.String("report"), err)
+		return err
+	}
+	expected, err := a.expectedLedger(c)
+	if err != nil {
+		return err
+	}
+	if *expected != r.Ledger().ID() {
+		return otherLedgerError(r, *expected)
+	}
+	var out *signedReport
+	if file := c.String("report"); file != "" { // open the report before the long verification, because this can fail or ask for a passphrase
+		if out, err = a.newReport(file); err != nil {
+			return err
+		}
+		if err := out.choose(r.Ledger(), selection); err != nil {
+			return err
+		}
+	}
+	given, err := a.openChecked(c)
+	if err != nil {
+		return err
+	}
+	bar := a.Progress("blocks", -1)
+	report, failed := r.Verify(a.ctx, audit.Options{Full: c.Bool("full"), Activity: out != nil && (out.format == nil || a.JSON), Progress: bar.Set})
+	bar.End()
+	var stamps witness.Check
+	if failed == nil || fault.Is(failed, audit.IncompleteCode) {
+		if stamps, err = a.checkStamps(c, r); fault.Is(err, fault.HistoryRewritten) {
+			failed, err = err, nil
+		} else if err != nil { // it is no verdict on the ledger
+			return err
+		}
+	}
+	verdict, accepted := failed, audit.Accepted{} // the signed report says what is unproven, even if the user accepts that
+	if c.Bool("full") && (failed == nil || fault.Is(failed, audit.IncompleteCode)) {
+		accepted, failed = a.acceptGaps(c, r.Ledger(), report)
+	}
+	if out != nil && a.ctx.Err() == nil {
+		err = out.write(out.content(a.ctx, r.Ledger(), auditreport.Verification{
+			Found: report, Stamps: stamps.Findings, Failed: cmp.Or(failed, verdict), Full: c.Bool("full"), Known: c.String("ledger") != "",
+			Program: programText(), Key: out.key, File: filepath.Base(out.path),
+		}))
+	}
+	if failed != nil && !fault.Is(failed, audit.IncompleteCode) {
+		a.reported(out, err)
+		return failed
+	}
+	if err != nil {
+		return err
+	}
+	checked, err := a.check(r.Ledger(), c.String("check"), given)
+	if err != nil {
+		return err
+	}
+	if a.JSON {
+		j := jsonview.VerificationOf(r.Ledger().ID(), report, c.Bool("full"))
+		j.OK, j.Report = failed == nil, c.String("report")
+		return cmp.Or(a.emit(verifyJSON{j, acceptedOf(accepted), stamps, checked}), failed)
+	}
+	executed := human.Plural(report.Transactions, "transaction")
+	if c.Bool("full") {
+		executed = human.Plural(report.Executed, "transaction") + " re-executed"
+	}
+	say := a.Done
+	if failed != nil {
+		say = a.Say
+	}
+	say("%s, %s, %s, %s of change, %s.", human.Plural(report.Blocks, "block"), human.Plural(report.Signatures, "signature"),
+		executed, human.Plural(int(report.Rows), "row"), human.Plural(report.DirBlocks, "directory block"))
+	for _, line := range auditreport.Skipped(report) {
+		a.Say("  %s", line)
+	}
+	a.sayAcceptedGaps(accepted)
+	a.sayCheckedStamps(stamps)
+	if len(report.Liars) > 0 {
+		a.Say("  Proven: %s signed two conflicting votes as a validator (equivocation). No final block was lost.", a.WhoAll(report.Liars))
+	}
+	if report.Unchecked > 0 {
+		a.Say("  The tables below .aergo/work were not checked, because of --read-only. Queries with --read-only do not use them.")
+		a.Next("before other queries: aergo verify")
+	}
+	a.unusual(report.Notices, true)
+	a.sayChecked(checked)
+	if out != nil {
+		a.Done("Report in %s, signature in %s.sig.", out.name, out.name)
+	}
+	if !c.Bool("full") {
+		a.Next("to execute every transaction again: aergo verify --full")
+	}
+	return failed
+}
+
+// otherLedgerError is the error for a folder that does not hold the ledger of --ledger.
+func otherLedgerError(r *repo.Repository, expected fmt.Stringer) error {
+	return fault.New(fault.BadSignature, "aergo status shows the ledger of this folder.", "this folder holds ledger %s, not %s, the ledger that you asked for", r.Ledger().ID(), expected)
+}

@@ -1,0 +1,111 @@
+package cli
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// putInForce shows the plan of a deploy and runs it. outdated fails if the source was made from an older version. command is the
+// command line that confirms the deploy; "" means that no confirmation is needed.
+func (a *app) putInForce(r *repo.Repository, name, branch, source string, with repo.DeployOptions, outdated func() error, command string) error {
+	with.Origin, with.Brief = a.cmd.String("origin"), !a.JSON
+	plan, err := r.Plan(a.ctx, branch, name, source)
+	if err != nil {
+		return err
+	}
+	a.warnOfModule1(name, source)
+	if now, info, err := r.Ledger().Contract(branch, name); err == nil {
+		if now.Source == source {
+			a.Done("Nothing to deploy: %s@%d is the current version and has the same source.", name, info.Version)
+			return a.document(jsonview.Result{Contract: name, Version: info.Version, Status: "unchanged", Plan: []string{}, Changes: []jsonview.Row{}})
+		}
+		if err := outdated(); err != nil {
+			return err
+		}
+	}
+	a.Say("%s", strings.TrimSpace(human.CleanLines(plan.String())))
+	if err := plan.Forbidden(); err != nil {
+		return err
+	}
+	var report sqlcontract.Report
+	r.Observe(report.Observe)
+	if a.cmd.Bool("dry-run") {
+		with.DryRun = true
+		if _, err := r.Deploy(a.ctx, nil, branch, name, source, with); err != nil {
+			return a.explained(err, report.Refusal, a.account())
+		}
+		a.Done("Dry run: the deploy would succeed, and all stored rows fit the contract. Nothing was changed.")
+		return a.document(jsonview.Result{Contract: name, Plan: planLines(plan), Class: plan.Summary(), Status: "planned", Changes: []jsonview.Row{}})
+	}
+	if command != "" {
+		if err := a.confirm("Deploy?", command); err != nil {
+			return err
+		}
+	}
+	if a.request != nil {
+		return a.ask(r, repo.Deploy{Branch: branch, Contract: name, Source: source, With: with})
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	res, err := r.Deploy(a.ctx, key, branch, name, source, with)
+	if a.waits(err) {
+		var st request.Status
+		st, res, err = a.callAhead(r, key, repo.Deploy{Branch: branch, Contract: name, Source: source, With: with})
+		switch {
+		case !res.Block.IsZero(): // a connected producer has answered
+		case err != nil:
+			return a.explained(err, report.Refusal, keys.Account(key))
+		default:
+			return a.leave(r, "", st)
+		}
+	}
+	if err != nil && res.Transaction.IsZero() {
+		return err
+	}
+	if err != nil {
+		err = a.explained(err, report.Refusal, keys.Account(key))
+	}
+	_, info, infoErr := r.Ledger().Contract(res.Branch, name)
+	if a.JSON {
+		j := jsonview.ResultOf(res)
+		j.Contract, j.Version, j.Plan, j.Class = name, info.Version, planLines(plan), plan.Summary()
+		return cmp.Or(a.emit(j), err)
+	}
+	if err != nil {
+		return err
+	}
+	if infoErr != nil {
+		return infoErr
+	}
+	a.Done("Deployed %s@%d in %s%s.", name, info.Version, ranIn(res), a.onBranch(res.Branch))
+	if command != "" {
+		a.Next("aergo contract show %s · aergo call %s.ACTION name=value…", name, name)
+	}
+	return nil
+}
+
+// onBranch returns " on branch NAME", or "" for the current branch.
+func (a *app) onBranch(name string) string {
+	if name == "" || a.repo == nil || name == a.repo.Ledger().Current() {
+		return ""
+	}
+	return " on branch " + name
+}
+
+func planLines(p sqlcontract.Plan) []string {
+	lines := slicesx.Map(p.Entries, sqlcontract.PlanEntry.String)
+	for _, sentence := range p.Disclosures {
+		lines = append(lines, "! "+sentence)
+	}
+	return lines
+}

@@ -1,0 +1,226 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// sayShallow says what a shallow copy lacks.
+func (a *app) sayShallow() error {
+	s, err := a.repo.Ledger().Shallow()
+	if err != nil || s == nil {
+		return err
+	}
+	archives, err := a.repo.Ledger().History().Archives()
+	a.Say("  %s", shallowText(s, archives))
+	for _, archive := range archives {
+		a.Say("  Archive: %s", archive.Place)
+	}
+	return err
+}
+
+// shallowText says what a shallow copy lacks, and how to get it.
+func shallowText(s *ledger.Shallow, archives []branch.Archive) string {
+	text := fmt.Sprintf("This replica has only the headers of block #%d and earlier blocks", s.Newest)
+	switch {
+	case s.Contract != "":
+		text += fmt.Sprintf(", and only the rows of contract %s", human.Clean(s.Contract))
+	case s.NoState:
+		text += ", and no rows"
+	}
+	if len(archives) > 0 {
+		return text + ". To get the rest: aergo fetch --unshallow ARCHIVE"
+	}
+	return text + ". To get the rest: aergo fetch --unshallow"
+}
+
+func pruneFlag() ucli.Flag {
+	return &ucli.BoolFlag{Name: "prune", Aliases: []string{"p"}, Usage: "delete the branches that SOURCE no longer has"}
+}
+
+// fetched fetches and prints the branches that moved. If one could not move, it sets the exit
+// status. then, unless it is nil, may go on with the source before that.
+func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions, *repo.Fetched) error) (did repo.Fetched, err error) {
+	r, err := a.open()
+	if err != nil {
+		return did, err
+	}
+	o, err := flags.FetchOptions(c, 0)
+	if err != nil {
+		return did, err
+	}
+	key, err := a.reader()
+	if err != nil {
+		return did, err
+	}
+	given, err := a.remoteOr(c.Args().First())
+	if err != nil {
+		return did, err
+	}
+	from, address, _, err := a.source(given, key)
+	if err != nil {
+		return did, err
+	}
+	defer from.Close()
+	o.Remote, o.Prune = remoteID(address), c.Bool("prune")
+	bar := a.Progress("blocks", -1)
+	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
+	var filesEnd func()
+	o.FileProgress, filesEnd = a.filesComing()
+	defer filesEnd()
+	did, err = r.Fetch(a.ctx, from, o)
+	for n := 0; n < 3 && errors.As(err, new(*objectstore.ConflictError)); n++ { // aergo follow has stored the same blocks
+		did, err = r.Fetch(a.ctx, from, o)
+	}
+	if bar.End(); err == nil && then != nil {
+		err = then(from, o, &did)
+	}
+	a.sayFetched(did)
+	a.failRefused(did)
+	if err == nil && did.Blocks > 0 && !a.JSON && !a.sends() {
+		err = a.sayRan(r)
+	}
+	return did, err
+}
+
+// remoteID identifies a source by its address, without the key that may follow.
+func remoteID(address string) string {
+	address, _, _ = strings.Cut(address, "#")
+	return strings.TrimSuffix(address, "/")
+}
+
+// failRefused sets the exit status if a branch could not move, and reports whether that is so. sayFetched prints the reasons.
+func (a *app) failRefused(did repo.Fetched) bool {
+	err := did.Err()
+	if err != nil {
+		a.status = fault.ExitStatus(err)
+	}
+	return err != nil
+}
+
+// sayRan prints the results of the user's waiting requests that have run, and deletes these requests.
+func (a *app) sayRan(r *repo.Repository) error {
+	kept, err := request.Kept(r.Ledger())
+	if len(kept) == 0 || err != nil {
+		return err
+	}
+	own := a.account()
+	for _, st := range kept {
+		if !st.Ran() || st.Account != own || st.Request.Kind == request.Approval {
+			continue
+		}
+		answers := []repo.Answer{{Waiting: true}}
+		if err := r.Node(nil).AwaitForwarded(a.ctx, []request.Request{st.Request}, answers); err != nil {
+			return err
+		}
+		a.answer(answers[0], false)
+		if err := r.Drop(st.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sayNoBlocks prints the result of a fetch that brought no blocks. sayFetched has already printed the requests.
+func (a *app) sayNoBlocks(did repo.Fetched) {
+	switch {
+	case did.Directory.Block != did.Directory.Before:
+		a.Done("No new blocks. The directory has changed: aergo dd log")
+	case slices.ContainsFunc(did.Branches, func(b repo.FetchedBranch) bool { return b.Head != b.Before }): // a head moved to a known block
+	case did.Requests+did.Files+len(did.Renamed)+len(did.Pruned)+len(did.Rejected) == 0 && did.Stale == nil:
+		a.Done("Nothing new to fetch.")
+	}
+}
+
+// sayFetched prints the branches that moved, and those that could not.
+func (a *app) sayFetched(did repo.Fetched) {
+	var lines [][]string
+	for _, b := range did.Branches {
+		switch {
+		case b.Refused != nil:
+		case b.New:
+			lines = append(lines, []string{"  " + human.Clean(b.Name), "new", b.Head.Short(), human.Plural(b.Blocks, "block")})
+		case b.Head != b.Before && b.Blocks+did.Shallow == 0:
+			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), "moved to a block that this replica already had"})
+		case b.Head != b.Before:
+			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), human.Plural(b.Blocks, "block")})
+		}
+	}
+	for _, x := range did.Renamed {
+		lines = append(lines, []string{"  " + x.Old, "renamed", x.New})
+	}
+	for _, name := range did.Pruned {
+		lines = append(lines, []string{"  " + name, "deleted"})
+	}
+	a.Columns(lines)
+	for _, name := range did.Kept {
+		a.Say("  The source no longer has %s. It stays, because it is the current branch or has work that only this replica has.", name)
+	}
+	a.notExecuted(did.Report)
+	if f := fault.Shown(did.Stale); f != nil { // also with --quiet and --json, as in warnOfStore
+		if what := human.WithoutPasswords(did.Stale.Error()); a.JSON {
+			a.writeJSON(a.Err, map[string]any{"problems": []health.Problem{{Task: "fetching", Code: f.ID, What: what, Next: f.Next}}})
+		} else {
+			fmt.Fprintf(a.Err, "! %s\n  %s\n", human.Clean(what), f.Next)
+		}
+	}
+	if did.Files > 0 {
+		a.Say("  %s", human.Plural(did.Files, "file"))
+	}
+	if did.NoFiles > 0 {
+		a.Say("  The contents of %s are not in this replica. To get them: aergo fetch --files", human.Plural(did.NoFiles, "file"))
+	}
+	for _, b := range did.Branches {
+		if b.Left != nil {
+			a.sayLeft(b)
+		}
+	}
+	a.sayRejected(did)
+	if did.Requests > 0 && a.hosted() {
+		a.Say("  %s waiting on the host: aergo request", human.Plural(did.Requests, "request"))
+	} else if did.Requests > 0 {
+		a.Say("  %s waiting for you to run: aergo submit", human.Plural(did.Requests, "request"))
+	}
+	for _, b := range did.Branches {
+		if b.Refused == nil || a.JSON {
+			continue
+		}
+		code, next := "", ""
+		if f := fault.Shown(b.Refused); f != nil {
+			code, next = f.ID+" ", f.Next
+		}
+		fmt.Fprintf(a.Err, "✗ %sbranch %s did not move: %s\n", code, human.Clean(b.Name), human.CleanLines(b.Refused.Error())) // also with --quiet
+		if next != "" {
+			a.Note("  %s", human.CleanLines(next))
+		}
+	}
+}
+
+// notExecuted warns that blocks have arrived which should have been executed again, and were not.
+func (a *app) notExecuted(r audit.Report) {
+	if r.Unexecuted > 0 {
+		a.Note("  %s executed again only in part, because arguments or rows were erased. The results of the other calls may be wrong.", human.Plural(r.Unexecuted, "block"))
+	}
+	if r.WithoutGas > 0 {
+		a.Note("  The gas of %s was not recomputed, because this program was built with another SQLite: aergo explain AG0940", human.Plural(r.WithoutGas, "block"))
+	}
+	if r.WithoutEVM > 0 {
+		a.Note("  %s not executed again, because this machine lacks the EVM module. The results of all calls in them may be wrong.", human.Plural(r.WithoutEVM, "block"))
+		a.Note("  Install it (aergo explain AG0446), then run: aergo verify --full")
+	}
+}

@@ -1,0 +1,98 @@
+package cli
+
+import (
+	"strings"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/cli/shell"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// callLine describes a transaction in one line. It names the caller only if the block's producer
+// is somebody else.
+func (a *app) callLine(c ledger.CallSummary, producer objectstore.Account) string {
+	s := human.Clean(c.Text)
+	if c.Account != "" && c.Account != producer {
+		s += " by " + a.Who(c.Account)
+	}
+	if c.Proposed {
+		s += " (proposal)"
+	}
+	if c.Restated {
+		return s + "  " + mergeview.Refusal(c)
+	}
+	if c.Status != sqlcontract.StatusOK && c.Status != 0 {
+		s += "  " + a.Paint("31", c.Status.String()+": "+mergeview.Reason(c))
+	}
+	return s
+}
+
+// keyBegin parses the first values of a key; with whole it requires all of them.
+func (a *app) keyBegin(r *repo.Repository, rev, contract, table string, text []string, whole bool) ([]any, error) {
+	k, err := a.contract(r, rev, contract)
+	if err != nil {
+		return nil, err
+	}
+	t := k.Table(table)
+	if t == nil {
+		names := slicesx.Map(k.Tables, func(t *sqlcontract.Table) string { return t.Name })
+		return nil, fault.New(fault.NoSuchTable, suggest.JoinHints(suggest.DidYouMean(table, names), "Its tables: "+strings.Join(names, ", ")), "contract %s has no table %s", contract, table)
+	}
+	return t.ParseKey(text, whole)
+}
+
+// noteBlock says which block a revision means, if the revision is a time.
+func (a *app) noteBlock(r *repo.Repository, rev string) {
+	_, when, at := strings.Cut(rev, "@")
+	if !at {
+		when = rev
+	}
+	if _, _, err := r.Ledger().Period(when); err != nil {
+		return
+	}
+	if b, err := r.Ledger().Block(rev); err == nil {
+		a.Note("As of block %s (number %d, %s).", b.ID.Short(), b.Number, a.Date(b.Time))
+	}
+}
+
+func (a *app) chosen(list []ledger.Chosen) {
+	for _, c := range list {
+		a.Say("    %s", human.ChosenText(c))
+	}
+}
+
+// tableNamed returns CONTRACT.TABLE for the name of a table, or for the name of a contract with
+// tables; otherwise "".
+func tableNamed(r *repo.Repository, rev, name string) string {
+	list, _ := shell.DeployedContracts(r, rev) // after an error the hint may be missing
+	for _, c := range list {
+		for _, t := range c.Tables {
+			if full := c.Name + "." + t.Name; t == c.Table(name) || c.Name == name || full == name {
+				return full
+			}
+		}
+	}
+	return ""
+}
+
+// beginning parses a --since that is a time. It returns this time, and the last block before it as
+// a revision, or "" if there is none. ok is false if --since is not a time.
+func beginning(r *repo.Repository, since string) (from time.Time, before string, ok bool) {
+	from, _, err := r.Ledger().Period(strings.TrimPrefix(since, "@"))
+	if err != nil {
+		return from, "", false
+	}
+	before = "@" + from.Add(-time.Millisecond).UTC().Format("2006-01-02T15:04:05.000Z")
+	if _, err := r.Ledger().Resolve(before); err != nil {
+		before = ""
+	}
+	return from, before, true
+}

@@ -1,0 +1,202 @@
+package cli
+
+import (
+	"cmp"
+	"crypto"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// openState prints an open merge. list prints its conflicts.
+func (a *app) openState(m repo.MergeResult, list func([]repo.Conflict)) error {
+	if len(m.Conflicts) > 0 {
+		a.status = 1
+	}
+	if a.JSON {
+		return a.emit(jsonview.MergeOf(m))
+	}
+	list(m.Conflicts)
+	a.merges().SideEffects(m)
+	if len(m.Conflicts) == 0 {
+		a.Say("All conflicts are resolved.")
+		a.Next("%s --continue", mergeview.Command(m))
+		return nil
+	}
+	a.Say("%s in the merge of %s.", human.Plural(len(m.Conflicts), "conflict"), m.Source.Short())
+	a.merges().ConflictNext(m)
+	return nil
+}
+
+// mergeFrom merges a branch into o.Into and prints the result.
+func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) error {
+	into := o.Into
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	o.Keep, o.Brief = true, !a.JSON
+	if a.asksAboutLosses() {
+		if err := a.confirmLosses(a.tryMerge(r, key, source, o), into); err != nil {
+			return err
+		}
+	}
+	m, err := r.Merge(a.ctx, key, source, o)
+	if fault.Is(err, fault.NotProducer) && a.hosted() {
+		return a.mergeOnHost(source, o, err)
+	}
+	if fault.Is(err, fault.ExcludedCallsLost) {
+		a.merges().TakenBack(m, into)
+		question := fmt.Sprintf("%s of %s will be undone. Continue?", human.Plural(len(m.TakenBack), "call"), into)
+		if err := a.confirm(question, "aergo merge "+human.ShellWord(source)+" --into "+human.ShellWord(into)+" --consistent --yes"); err != nil {
+			return err
+		}
+		o.Keep = false
+		m, err = r.Merge(a.ctx, key, source, o)
+	}
+	if err != nil {
+		command := "merge " + human.ShellWord(source)
+		if o.Careful {
+			command += " --careful"
+		}
+		return a.showStop(m, a.branchError(r, source, a.askProducer(err, command)))
+	}
+	return a.merged(m, source, into)
+}
+
+// tryMerge returns the dry run of a merge. The result is empty if that fails, because the merge itself then reports the error.
+func (a *app) tryMerge(r *repo.Repository, key crypto.Signer, source string, o repo.MergeOptions) repo.MergeResult {
+	o.DryRun = true
+	tried, err := r.Merge(a.ctx, key, source, o)
+	if fault.Is(err, fault.NotProducer) { // a host may make the merge
+		tried, err = r.Merge(a.ctx, nil, source, o)
+	}
+	if err != nil {
+		return repo.MergeResult{}
+	}
+	return tried
+}
+
+// merged prints the result of a merge.
+func (a *app) merged(m repo.MergeResult, source, into string) (err error) {
+	a.merges().Notes(m, source, false)
+	if m.Kind == "consistent" {
+		return a.byCells(m, into)
+	}
+	if a.JSON {
+		return a.emitMerge(m, into)
+	}
+	a.merges().ShortVerdicts(m)
+	older := into
+	if m.Restarted {
+		older = source
+	}
+	if err := a.merges().Overwritten(m, "This merge overwrites", older, "aergo diff "+m.Target.Short()+" "+m.Block.Short()); err != nil {
+		return err
+	}
+	switch {
+	case m.Kind == "up to date":
+		a.Say("%s already has all blocks of %s.", into, source)
+	case m.Kind == "fast-forward":
+		a.Done("%s moved to block %s of %s (fast-forward).", into, m.Block.Short(), source)
+	case m.Restarted:
+		a.Done("Merge block %s on %s, whose own calls now follow those of %s: %d included, %d excluded.", m.Block.Short(), into, source, m.Included, m.Excluded)
+		a.merges().Losses(m, true)
+	default:
+		what := "Merge block " + m.Block.Short()
+		if slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.Restated }) {
+			what = fmt.Sprintf("Merge block %s, after the restated edits,", m.Block.Short())
+		} else if m.Blocks > 1 {
+			what = fmt.Sprintf("%d merge blocks, the last one %s,", m.Blocks, m.Block.Short())
+		}
+		a.merges().DoneVerdicts(what, into, m)
+	}
+	_, err = a.joined(m, into)
+	return err
+}
+
+// emitMerge prints a completed merge as JSON.
+func (a *app) emitMerge(m repo.MergeResult, into string) error {
+	j := jsonview.MergeOf(m)
+	var err error
+	if j.Joined, err = a.joined(m, into); err != nil {
+		return err
+	}
+	if j.Overwritten, err = a.merges().OverwrittenRecords(m); err != nil {
+		return err
+	}
+	return a.emit(j)
+}
+
+func (a *app) byCells(m repo.MergeResult, into string) error {
+	if len(m.Conflicts) > 0 {
+		a.status = 1
+	}
+	if a.JSON {
+		return a.emitMerge(m, into)
+	}
+	if len(m.Conflicts) > 0 {
+		a.merges().TakenBack(m, into) // without conflicts, the merge has already listed them and asked for confirmation
+	}
+	a.merges().Verdicts(m)
+	all := "aergo diff " + m.Target.Short() + " " + m.Block.Short()
+	if m.Block.IsZero() {
+		all = "aergo merge " + m.Source.Short() + " --preview --json"
+	}
+	if err := a.merges().Overwritten(m, "This merge overwrites", into, all); err != nil {
+		return err
+	}
+	if len(m.Conflicts) == 0 {
+		a.Done("Merge block %s on %s: %s by cell, %s.", m.Block.Short(), into, human.Plural(m.Rows, "row"), human.CountSummary(m.Counts))
+		_, err := a.joined(m, into)
+		return err
+	}
+	a.merges().ConflictLines(m.Conflicts)
+	a.merges().SideEffects(m)
+	a.Say("%s. The merge waits until they are resolved; the branch is unchanged.", human.Plural(len(m.Conflicts), "conflict"))
+	a.merges().ConflictNext(m)
+	return nil
+}
+
+// merges returns the view that prints merges of the open repository.
+func (a *app) merges() mergeview.View {
+	v := mergeview.View{Printer: &a.Printer, Ctx: a.ctx}
+	if a.repo != nil {
+		v.Ledger = a.repo.Ledger()
+	}
+	return v
+}
+
+// settled prints the state of a merge after new choices.
+func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error {
+	done := m.Kind == "up to date" || m.Kind == "picked" && m.Included == 0 && len(m.Conflicts) == 0
+	if m.Block.IsZero() && !done {
+		return a.openState(m, a.merges().ConflictLines)
+	}
+	into = cmp.Or(into, r.Ledger().Current())
+	if a.JSON {
+		return a.emitMerge(m, into)
+	}
+	if done && m.Block.IsZero() {
+		a.Done("%s has all these changes already. The merge is closed without a block.", into)
+		return nil
+	}
+	if err := a.merges().Overwritten(m, "This merge overwrites", into, "aergo diff "+m.Target.Short()+" "+m.Block.Short()); err != nil {
+		return err
+	}
+	a.merges().SideEffects(m)
+	if m.Kind != "consistent" {
+		a.merges().ShortVerdicts(m)
+		a.merges().DoneVerdicts("Checks pass. Block "+m.Block.Short(), into, m)
+		return nil
+	}
+	a.Done("Checks pass. Merge block %s on %s.", m.Block.Short(), into)
+	a.adviseSetval(m, into)
+	return nil
+}

@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"cmp"
+	"crypto"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// publishAt hands a ledger to a host, which becomes its origin.
+func (a *app) publishAt(r *repo.Repository, at hostPlace) (hostPlace, error) {
+	remotes, err := a.readRemotes()
+	if err := cmp.Or(err, at.NeedLedger()); err != nil {
+		return at, err
+	}
+	at.Ledger = r.Ledger().ID()
+	origin := daemon.Remote{Name: defaultRemote, Address: at.Address().String()}
+	err = a.withHost(at, func(s hostSession) error {
+		to := &sync.Client{Address: at.Address(), Key: s.Key}
+		defer to.Close()
+		return s.Publish(a.ctx, r, at.Path(), func() error {
+			return a.pushProducer(s.Key, to, repo.FetchOptions{Remote: remoteID(origin.Address)})
+		}, a.changeAll)
+	})
+	if err != nil {
+		return at, err
+	}
+	if i := slices.IndexFunc(remotes, func(r daemon.Remote) bool { return r.Name == defaultRemote }); i >= 0 {
+		if remoteID(remotes[i].Address) != remoteID(origin.Address) {
+			a.Note("The remote origin was %s, and is now the host.", human.Clean(remotes[i].Address))
+		}
+		remotes = slices.Delete(remotes, i, i+1)
+	}
+	return at, a.setRemotes(append(remotes, origin))
+}
+
+// pushProducer pushes the directory, and the registered branches that the user produces. Until a change of the producer has arrived, the host
+// announces the heads of the earlier one.
+func (a *app) pushProducer(key crypto.Signer, to repo.Target, o repo.FetchOptions) error {
+	state, err1 := a.repo.Ledger().DD().Head()
+	branches, err2 := a.repo.Ledger().Branches()
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	var names []string
+	for _, b := range branches {
+		if known, _, err := state.Branch(b.ID); err != nil {
+			return err
+		} else if known.Producer == a.account() && !b.Deleted {
+			names = append(names, b.Name)
+		}
+	}
+	did, err := a.repo.PushRequests(a.ctx, key, to, names, o)
+	did.Branches = slices.DeleteFunc(did.Branches, func(b repo.FetchedBranch) bool { return fault.Is(b.Refused, fault.StaleBranch) })
+	return cmp.Or(err, did.Err())
+}
+
+// changeAll makes changes of the directory, and fails if others must sign one first.
+func (a *app) changeAll(list []dd.Change) error {
+	waits, err := a.changes(a.repo, list)
+	if a.unpushed = false; waits && err == nil {
+		err = fault.New(fault.ApprovalsMissing, "When the request has run, repeat this command.", "other admins must sign a change first")
+	}
+	return err
+}

@@ -1,0 +1,84 @@
+package cli
+
+import (
+	"cmp"
+	"crypto"
+	"errors"
+	"fmt"
+	"net/url"
+	"path"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// target opens the server that takes a push.
+func (a *app) target(given string, key crypto.Signer) (repo.Target, string, error) {
+	from, address, _, err := a.source(given, key)
+	if err != nil {
+		return nil, "", err
+	}
+	to, ok := from.(repo.Target)
+	if !ok {
+		from.Close()
+		return nil, "", fault.New(fault.NoRemote, "To send your calls in a file: "+byFile+". Or let the producer run aergo serve, and then: aergo remote add origin ADDRESS", "push needs the address of a server, and %s is a folder or a file", human.Clean(given))
+	}
+	return to, address, nil
+}
+
+// unlisted adds to the error of a denied push how to get the ledger admitted.
+func (a *app) unlisted(r *repo.Repository, key crypto.Signer, address string, err error) error {
+	address, _, _ = strings.Cut(address, "#")
+	at, e := url.Parse(address)
+	account, e2 := r.Ledger().AccountFor(key)
+	if errors.Join(e, e2) != nil || !fault.Is(err, fault.PermissionDenied) || account != r.Ledger().Owner() {
+		return a.stranger(key, dd.Writer, err) // only its owner can store a ledger
+	}
+	if at.Path = strings.TrimSuffix(at.Path, "/"); path.Dir(at.Path) == "/" {
+		at.Path = "/OWNER" + at.Path
+		return fault.New(fault.PermissionDenied, "The host has a folder name for your account, and accepts new ledgers only there. Write that name instead of OWNER: aergo push "+at.String(), "%w", err)
+	}
+	if place := path.Base(path.Dir(at.Path)) + "/" + path.Base(at.Path); !tenant.IsPlace(place) {
+		return fault.New(fault.InvalidValue, "Use lower-case letters, digits, dots, hyphens and underscores, and no dot at the end.", "%q cannot be the name of a ledger on a host", place)
+	}
+	return fault.New(fault.PermissionDenied, fmt.Sprintf("The host accepts new ledgers only from accounts that it lists, each in its own folder. If the host does not list you yet, send this line to the person who runs the host, for [accounts] in .aergo/config.toml:\n%s = %q", path.Base(path.Dir(at.Path)), keys.Account(key)), "%w", err)
+}
+
+// defaultRemote is the name of the copy from which a clone was made.
+const defaultRemote = "origin"
+
+func (a *app) readRemotes() (list []daemon.Remote, err error) {
+	return daemon.ReadRemotes(a.repo.Dir())
+}
+
+func (a *app) setRemotes(list []daemon.Remote) error {
+	return daemon.WriteRemotes(a.repo.Dir(), list)
+}
+
+// remoteOr returns the address of a copy. given is the name of the copy or an address; empty means
+// origin.
+func (a *app) remoteOr(given string) (string, error) {
+	list, err := a.readRemotes()
+	if err != nil {
+		return "", err
+	}
+	name := cmp.Or(given, defaultRemote)
+	for _, r := range list {
+		if r.Name == name {
+			return r.Address, nil
+		}
+	}
+	if name == defaultRemote {
+		return "", noRemoteError(a.repo)
+	}
+	if a.isStore(given) {
+		return "", storeIsNoRemoteError(given)
+	}
+	return given, nil
+}

@@ -1,0 +1,72 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
+)
+
+// maxListedRows is how many entries of each list of an outcome are printed.
+const maxListedRows = 20
+
+// outcome prints what the merge of a request did with its changes.
+func (e reviewer) outcome(r mergerequest.Report) {
+	o := r.Landing
+	all := fmt.Sprintf("aergo request show %d --json", r.Number)
+	if !o.Block.IsZero() {
+		e.Say("Merged into %s by block %s.", human.Clean(r.Into), o.Block.Short())
+	}
+	if o.Complete() {
+		e.Say("All its transactions arrived.")
+	}
+	if len(o.Excluded) > 0 {
+		e.Say("%s %s did not arrive:", e.Paint("31", "✗"), human.Plural(len(o.Excluded), "transaction"))
+		e.calls(o.Excluded, mergeview.Refusal, all)
+	}
+	if len(o.NoEffect) > 0 {
+		e.Say("%s %s changed nothing on %s:", e.Paint("31", "✗"), human.Plural(len(o.NoEffect), "transaction"), human.Clean(r.Into))
+		e.calls(o.NoEffect, func(ledger.CallSummary) string { return "included, without an effect" }, all)
+	}
+	if len(o.Restated) > 0 {
+		e.Say("The merge signed the changes of %s again:", human.Plural(len(o.Restated), "transaction"))
+		e.calls(o.Restated, mergeview.Refusal, all)
+	}
+	if len(o.Chosen) > 0 {
+		e.Say("The merge settled %s by a choice, where ours is %s:", human.Plural(len(o.Chosen), "conflict"), human.Clean(r.Into))
+		for _, c := range o.Chosen[:min(len(o.Chosen), maxListedRows)] {
+			e.Say("  %s", human.ChosenText(c))
+		}
+		e.more(len(o.Chosen), all)
+	}
+	if len(o.Overwritten) > 0 {
+		e.Say("The merge overwrote %s made on %s:", human.Plural(len(o.Overwritten), "change"), human.Clean(r.Into))
+		e.DiffLines(o.Overwritten[:min(len(o.Overwritten), maxListedRows)])
+		e.more(len(o.Overwritten), all)
+	}
+	if o.Unknown != "" {
+		e.Say("This replica cannot tell all that the merge left out or overwrote: %s.", human.CleanLines(o.Unknown))
+	}
+	if !o.Target.IsZero() {
+		e.Next("to see what it changed: aergo diff %s %s", o.Target.Short(), o.Block.Short())
+	}
+}
+
+// calls prints the first transactions of a list with their signers and verdicts. all is the command that lists all.
+func (e reviewer) calls(list []ledger.CallSummary, verdict func(ledger.CallSummary) string, all string) {
+	for _, c := range list[:min(len(list), maxListedRows)] {
+		e.Say("  %s  %s by %s", c.Transaction.Short(), human.Clean(c.Text), e.Who(c.Account))
+		e.SayMessage("         ", c.Message)
+		e.Say("           %s", verdict(c))
+	}
+	e.more(len(list), all)
+}
+
+// more says how many entries of a list with n entries were not printed.
+func (e reviewer) more(n int, all string) {
+	if n > maxListedRows {
+		e.Say("  … and %d more. To list all: %s", n-maxListedRows, all)
+	}
+}

@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// List prints the open merge requests, or all.
+func (e reviewer) List(all bool) error {
+	book, err := e.book(true)
+	if err != nil {
+		return err
+	}
+	list, err := book.List(e.Ctx)
+	if err != nil {
+		return err
+	}
+	list = slices.DeleteFunc(list, func(q mergerequest.Request) bool { return !all && !q.IsOpen() })
+	e.Columns(slicesx.Map(list, func(q mergerequest.Request) []string {
+		return []string{strconv.FormatInt(q.Number, 10), q.State, human.Clean(q.Title), e.branches(q)}
+	}))
+	if len(list) == 0 {
+		e.Say("No merge request is open.")
+	}
+	return e.app.document(append([]mergerequest.Request{}, list...))
+}
+
+func (e reviewer) branches(q mergerequest.Request) string {
+	return fmt.Sprintf("%s into %s, by %s", human.Clean(q.From), cmp.Or(q.Into, "another branch"), e.Who(q.Author))
+}
+
+// Show prints a merge request with its discussion and with what its merge would do or has done.
+func (e reviewer) Show(number int64) error {
+	book, err := e.book(true)
+	if err != nil {
+		return err
+	}
+	r, err := book.Report(e.Ctx, number, contracttest.Summary)
+	if err != nil {
+		return err
+	}
+	if e.JSON {
+		return e.app.document(r)
+	}
+	e.Say("Merge request %d: %s", r.Number, human.Clean(r.Title))
+	e.Say("  %s: %s", r.State, e.branches(r.Request))
+	e.SayMessage("", r.Description)
+	e.Say("")
+	for _, entry := range r.Entries {
+		e.entry(entry)
+	}
+	if r.IsOpen() {
+		e.Say("")
+		return e.review(r)
+	}
+	if r.Outcome != nil {
+		e.Say("")
+		e.outcome(r)
+	}
+	return nil
+}
+
+func (e reviewer) entry(entry mergerequest.Entry) {
+	about := ""
+	if entry.Row != "" {
+		about = " on " + human.Clean(entry.Row)
+	} else if entry.Source != "" {
+		about = " at block " + entry.Source[:7]
+	}
+	if e.Say("%s  %s %s%s", e.Date(entry.Time), e.Who(entry.Author), entry.Kind, about); entry.Kind != mergerequest.Opened && entry.Kind != mergerequest.Updated {
+		e.SayMessage("", entry.Text)
+	}
+}
+
+func (e reviewer) review(r mergerequest.Report) error {
+	if r.Problem != nil {
+		e.Say("%s It cannot be merged now: %s", e.Paint("31", "✗"), human.CleanLines(r.Problem.What))
+		return nil
+	}
+	for _, c := range r.Contracts {
+		e.Say("%s", strings.TrimRight(human.CleanLines(c.Diff), "\n"))
+	}
+	if err := e.Preview(r.Review.Preview, r.Source[:7], repo.MergeOptions{Into: r.Into}); err != nil {
+		return err
+	}
+	for _, t := range r.Tests {
+		e.Say("Tests in %s: %d passed, %d failed.", t.File, t.Passed, len(t.Failures))
+		for _, f := range t.Failures {
+			e.Say("  %s %s", e.Paint("31", "✗"), human.Clean(f))
+		}
+	}
+	e.Next("aergo request comment|approve|merge|reject %d", r.Number)
+	return nil
+}

@@ -1,0 +1,161 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+)
+
+// reviewCommands returns the commands of aergo request that only merge requests have. open returns the Env of the current ledger.
+func reviewCommands(open func() (reviewer, error)) []*cmdline.Command {
+	action := func(fn func(reviewer, *ucli.Context) error) ucli.ActionFunc {
+		return func(c *ucli.Context) error {
+			e, err := open()
+			if err != nil {
+				return err
+			}
+			return fn(e, c)
+		}
+	}
+	return []*cmdline.Command{
+		{
+			Name: "list", Usage: "list the open merge requests", Action: action(func(e reviewer, c *ucli.Context) error { return e.List(c.Bool("all")) }),
+			Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "all", Usage: "also list those that are merged, refused or withdrawn"}},
+			Rights: connects,
+		},
+		{
+			Name: "open", Usage: "push a branch, and open a merge request for it", ArgsUsage: "[BRANCH]",
+			Flags: []ucli.Flag{
+				&ucli.StringFlag{Name: "title", Usage: "the title `TEXT` (default: the name of the branch)"},
+				&ucli.StringFlag{Name: "description", Usage: "explain the change with `TEXT`"},
+				&ucli.StringFlag{Name: "into", Value: string(branch.Main), Usage: "ask for a merge into branch `B`, not main"},
+			},
+			Action: action(func(e reviewer, c *ucli.Context) error {
+				return e.Open(cmp.Or(c.Args().First(), e.Ledger.Current()), c.String("into"), c.String("title"), c.String("description"))
+			}),
+			Rights: connects,
+			Description: `Without BRANCH, the request is for the current branch. If you have an open merge request for the
+same branches, this updates it. Each later aergo push of the branch updates it too.`,
+		},
+		{
+			Name: "comment", Usage: "comment on a merge request", ArgsUsage: "NUMBER TEXT", Action: action(reviewer.comment),
+			Flags:  []ucli.Flag{&ucli.StringFlag{Name: "row", Usage: "the comment is about the row `PATH`, such as 'shop.item[tea]'"}},
+			Rights: connects,
+		},
+		{
+			Name: "withdraw", Usage: "withdraw your merge request", ArgsUsage: "NUMBER", Action: action(reviewer.withdraw),
+			TakesMessage: true, Rights: connects,
+		},
+		{
+			Name: "enable", Usage: "turn on merge requests in a ledger that no host produces", Action: action(reviewer.enable),
+			Description: `aergo publish does this for you. Merge requests are signed calls on the branch merge-requests, so
+people need a role on it. Run this command as an admin, where the blocks are made.`,
+		},
+	}
+}
+
+func requestNumberIn(c *ucli.Context) (int64, error) {
+	n, err := strconv.ParseInt(c.Args().First(), 10, 64)
+	if err != nil {
+		return 0, fault.New(fault.InvalidArgument, "To list them: aergo request", "%q is not the number of a merge request", c.Args().First())
+	}
+	return n, nil
+}
+
+// Open opens a merge request, or updates the one that the user has for these branches.
+func (e reviewer) Open(from, into, title, description string) error {
+	me, err := e.me()
+	if err != nil {
+		return err
+	}
+	book, err := e.book(false)
+	if err != nil {
+		return err
+	}
+	call, number, err := book.Ask(e.Ctx, me, from, into, title, description)
+	if err != nil {
+		return err
+	}
+	if number != 0 {
+		return e.step(number, call, "is updated", from)
+	}
+	return e.step(0, call, "is open", from)
+}
+
+func (e reviewer) comment(c *ucli.Context) error {
+	number, err := requestNumberIn(c)
+	if err != nil {
+		return err
+	}
+	q, err := e.get(number, false)
+	if err != nil {
+		return err
+	}
+	call, err := q.book.Comment(q.Request, c.Args().Get(1), c.String("row"))
+	if err := cmp.Or(err, e.may(q, mergerequest.Commented)); err != nil {
+		return err
+	}
+	return e.step(number, call, "has your comment")
+}
+
+func (e reviewer) withdraw(c *ucli.Context) error {
+	number, err := requestNumberIn(c)
+	if err != nil {
+		return err
+	}
+	return e.Close(number, mergerequest.Withdrawn)
+}
+
+// Close refuses or withdraws a merge request.
+func (e reviewer) Close(number int64, how mergerequest.Kind) error {
+	q, err := e.get(number, false)
+	if err == nil {
+		err = e.may(q, how)
+	}
+	if err != nil {
+		return err
+	}
+	return e.step(number, q.Close(how, e.app.message), "is "+string(how))
+}
+
+func (e reviewer) enable(*ucli.Context) error {
+	key, err := e.app.key()
+	if err == nil {
+		err = mergerequest.Enable(e.Ctx, e.Repo, key)
+	}
+	if err != nil {
+		return err
+	}
+	e.Done("This ledger has merge requests, on its branch %s.", mergerequest.Branch)
+	e.Next("if others clone it from another machine: aergo push origin %s", mergerequest.Branch)
+	return e.app.document(map[string]string{"branch": mergerequest.Branch})
+}
+
+// CatchUp signs the steps that follow from a push or a merge, see mergerequest.Book.Due.
+func (e reviewer) CatchUp() error {
+	book, err1 := mergerequest.Open(e.Repo)
+	if errors.Is(err1, mergerequest.ErrNoBook) || errors.Is(err1, mergerequest.ErrUnknownContract) { // a push needs no requests
+		return nil
+	}
+	me, err2 := e.me()
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	steps, err := book.Due(e.Ctx, me)
+	for _, s := range steps {
+		if answer, err := e.send(s.Call); err != nil {
+			return fmt.Errorf("merge request %d is not marked as %s: %w", s.Number, s.Kind, err)
+		} else if !answer.Waiting {
+			e.Done("Merge request %d is %s.", s.Number, s.Kind)
+		}
+	}
+	return err
+}

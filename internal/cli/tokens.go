@@ -1,0 +1,147 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/server/auth/token"
+	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// withTokens makes an action on the tokens of the ledger. They are on its host, unless a server of this folder runs the command.
+func (a *app) withTokens(action func(*ucli.Context, *repo.Repository, token.Store) error) ucli.ActionFunc {
+	return a.inRepo(func(c *ucli.Context, r *repo.Repository) error {
+		if _, err := flags.Expiry(c, time.Now()); c.IsSet("expires") && err != nil {
+			return err
+		}
+		if s := c.String("semantics"); c.IsSet("semantics") && s != token.PostgreSQL && s != token.SQLite {
+			return fault.New(fault.InvalidArgument, "", "--semantics is %s or %s, not %q", token.PostgreSQL, token.SQLite, s)
+		}
+		if !a.direct() {
+			return action(c, r, a.serverTokens(r))
+		}
+		at, err := a.locateOnHost("")
+		if err != nil {
+			return err
+		}
+		if err := a.refresh(); err != nil {
+			return err
+		}
+		return a.withHost(at, func(s hostSession) error { return action(c, r, s.Tokens(a.ctx, at.Path())) })
+	})
+}
+
+// tokenAction is an action that a token may call.
+type tokenAction struct {
+	contract string
+	*sqlcontract.Action
+}
+
+func (x tokenAction) String() string {
+	if x.contract == "" {
+		return token.All
+	}
+	return x.contract + "." + x.Name
+}
+
+// tokenActions finds the actions with these names at a revision. A token cannot be the owner of a contract.
+func (a *app) tokenActions(r *repo.Repository, rev string, names []string) (list []tokenAction, err error) {
+	for _, full := range names {
+		if full == token.All {
+			list = append(list, tokenAction{"", &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Public}})
+			continue
+		}
+		if name, ok := strings.CutSuffix(full, ".*"); ok { // INSERT, UPDATE and DELETE
+			contract, err := a.contract(r, rev, name)
+			if err != nil {
+				return nil, err
+			}
+			if len(contract.Writers) == 0 {
+				return nil, fault.New(fault.CallerNotAllowed, "Save the contract: aergo contract show "+name+" > "+name+".sql. Add the line ROLE (clerk) MAY WRITE; to the file. Then: aergo deploy "+name+".sql", "only the owner of %s can write with SQL, and no token can be the owner", name)
+			}
+			list = append(list, tokenAction{name, &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Role, Roles: contract.Writers}})
+			continue
+		}
+		contract, action, err := a.findAction(r, rev, full)
+		if err != nil {
+			return nil, err
+		}
+		if action.Visibility != sqlcontract.Public && action.Visibility != sqlcontract.Role {
+			return nil, fault.New(fault.CallerNotAllowed, "Choose an action that is PUBLIC or has a ROLE: aergo contract show "+contract, "no token can call %s, because it is %s", full, strings.ToUpper(action.Visibility.String()))
+		}
+		list = append(list, tokenAction{contract, action})
+	}
+	return list, nil
+}
+
+// missingRoles says which roles of contracts a token still needs.
+func (a *app) missingRoles(r *repo.Repository, t token.Token, actions []tokenAction) error {
+	for _, x := range actions {
+		has := x.Visibility == sqlcontract.Public
+		for _, role := range x.Roles {
+			held, err := a.holdsRole(r, "", x.contract, role, t.Account())
+			if err != nil {
+				return err
+			}
+			has = has || held
+		}
+		if !has {
+			a.Say("  %s needs the role %s. Grant it: aergo grant %s --contract %s --to %s", x, strings.Join(x.Roles, " or "), x.Roles[0], x.contract, t.Name)
+		}
+	}
+	return nil
+}
+
+// admitToken registers the name of a token's account, and grants it a role on a branch unless it has a sufficient one. If others must
+// sign first, it returns done.
+func (a *app) admitToken(r *repo.Repository, t token.Token, branch string, calls bool) (done bool, err error) {
+	account := t.Account()
+	descriptor, err := t.Descriptor()
+	if err != nil {
+		return false, err
+	}
+	var list []dd.Change
+	switch i, known, err := r.Ledger().Identity(t.Name); {
+	case err != nil:
+		return false, err
+	case !known:
+		list = append(list, dd.AddIdentity{Name: t.Name, Descriptor: descriptor})
+	case i.Account != account:
+		roles, err := grantsOf(r, i.Account)
+		if err != nil {
+			return false, err
+		}
+		next := "Choose another name. If the token is on another server of yours, copy the file .aergo/tokens.json from that server."
+		if len(roles) == 0 {
+			next = "A name stays with its account, also after its token is revoked. Choose another name: aergo token new NAME"
+		}
+		return false, fault.New(fault.StateConflict, next, "the name %s belongs to the account %s, and this server has no token for it", t.Name, i.Account)
+	}
+	grants, err := grantsOf(r, account)
+	if err != nil {
+		return false, err
+	}
+	role := dd.Reader
+	if t.NoRead {
+		role = dd.Caller
+	} else if calls {
+		role = dd.Writer
+	}
+	if !slices.ContainsFunc(grants, func(g dd.RoleRecord) bool {
+		return !calls || g.Role == role || g.Role == dd.Writer || g.Role == dd.Producer
+	}) {
+		list = append(list, dd.Grant{Role: role, Pattern: branch, Account: account})
+		if t.Schema != "" {
+			list = append(list, dd.Grant{Role: role, Pattern: preview.Folder + "*", Account: account})
+		}
+	}
+	return a.changes(r.WithMessage(repo.TokenGrant), list)
+}

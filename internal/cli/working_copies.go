@@ -1,0 +1,161 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"path/filepath"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// isPlainDatabase reports whether the current branch has a plain database with a name.
+func isPlainDatabase(r *repo.Repository, name string) bool {
+	c, _, err := r.Ledger().Contract("", name)
+	return err == nil && c.Plain() != nil
+}
+
+var unchangedFile = map[string]string{"status": "unchanged"}
+
+// commitCopy returns a function that signs a commit, and notes that.
+func (a *app) commitCopy(r *repo.Repository, signed *bool) workingcopy.Submit {
+	return func(call repo.Call) (repo.Result, error) {
+		*signed = true
+		return a.submitOrAsk(r, call)
+	}
+}
+
+type copyJSON struct {
+	Database string `json:"database"`
+	File     string `json:"file"`
+	Tracked  bool   `json:"tracked"`
+}
+
+// workingCopyPath returns the absolute path of an argument.
+func (a *app) workingCopyPath(given string) string {
+	path, _ := filepath.Abs(a.absolutePath(given)) // without a current folder, no ledger was found either
+	return path
+}
+
+// ledgerFolder is repoDir, also for a daemon, which has another current folder.
+func (a *app) ledgerFolder() string { return a.absolutePath(cmp.Or(a.cmd.String("repo"), ".")) }
+
+// workingCopyPaths returns the working copies without opening the repository.
+func (a *app) workingCopyPaths() ([]string, error) {
+	dir, err := repo.Find(a.ledgerFolder())
+	if err != nil {
+		return nil, nil //nolint:nilerr // outside a ledger there are none
+	}
+	return workingcopy.Paths(dir)
+}
+
+func (a *app) withWorkingCopies(open func() (*repo.Repository, error), fn func(*repo.Repository, *workingcopy.Set) error) error {
+	r, err := open()
+	if err != nil {
+		return err
+	}
+	return workingcopy.With(a.ctx, r, func(s *workingcopy.Set) error { return fn(r, s) })
+}
+
+// changingCopyList refuses --read-only for an action that changes the list of working copies.
+func (a *app) changingCopyList(action ucli.ActionFunc) ucli.ActionFunc {
+	return func(c *ucli.Context) error {
+		if !c.Bool("read-only") {
+			return action(c)
+		}
+		return a.withWorkingCopies(a.open, func(r *repo.Repository, _ *workingcopy.Set) error { return r.Ledger().Store().Writable() })
+	}
+}
+
+// eachWorkingCopy calls fn for each working copy, also after an error.
+func (a *app) eachWorkingCopy(fn func(*repo.Repository, *workingcopy.Copy) error) error {
+	if paths, err := a.workingCopyPaths(); len(paths) == 0 {
+		return err
+	}
+	return a.withWorkingCopies(a.open, func(r *repo.Repository, s *workingcopy.Set) (failed error) {
+		for _, c := range s.Copies {
+			failed = errors.Join(failed, fn(r, c))
+		}
+		return failed
+	})
+}
+
+// guardWorkingCopies fails if a working copy cannot follow a switch to a revision.
+func (a switchCmd) guardWorkingCopies(revision string) error {
+	return a.eachWorkingCopy(func(r *repo.Repository, c *workingcopy.Copy) error {
+		if _, err := r.Ledger().Resolve(revision); err != nil || revision == "" {
+			return nil //nolint:nilerr // the command says what is wrong
+		}
+		return c.Guard(revision)
+	})
+}
+
+// runWithCopies runs the action of a command, and applies its rule for the working copies.
+func (a *app) runWithCopies(command *cmdline.Command, c *ucli.Context) error {
+	if command.Copies == 0 {
+		return command.Action(c)
+	}
+	if command.Copies != cmdline.Follow {
+		if err := a.checkCopiesCanFollow(command.Copies, c); err != nil {
+			return err
+		}
+	}
+
+	failure := command.Action(c)
+	changesNothing := isPreview(c) || c.Bool("read-only")
+	isUnexpected := failure != nil && fault.Of(failure) == nil
+	if changesNothing || isUnexpected || fault.Is(failure, fault.LedgerLocked) {
+		return failure
+	}
+	// A command that fails may have moved the branch all the same. Its own error comes first.
+	followed := a.eachWorkingCopy(a.updateCopy)
+	return cmp.Or(failure, followed)
+}
+
+func isPreview(c *ucli.Context) bool { return c.Bool("preview") || c.Bool("dry-run") }
+
+// checkCopiesCanFollow fails if a command would move the current branch away from a working copy that cannot follow.
+func (a *app) checkCopiesCanFollow(rule cmdline.CopyRule, c *ucli.Context) error {
+	return a.eachWorkingCopy(func(r *repo.Repository, file *workingcopy.Copy) error {
+		branch, _ := c.Value("branch").(string) // that of pull is a list of what to fetch
+		into := cmp.Or(c.String("into"), branch, r.Ledger().Current())
+		if isPreview(c) || c.Bool("abort") || into != r.Ledger().Current() {
+			return nil
+		}
+		if rule == cmdline.MustFollowMerge && mergeLeaves(r, c.Args().First(), file.Name) {
+			return nil
+		}
+		return file.Guard("")
+	})
+}
+
+// updateCopy brings a working copy to the current branch, unless it is in use or has changes.
+func (a *app) updateCopy(_ *repo.Repository, file *workingcopy.Copy) error {
+	written, err := file.Follow()
+	if fault.Is(err, fault.UncommittedChanges) || fault.Is(err, fault.FileInUse) {
+		a.Note("The working copy was not updated, because %s. See: aergo status", human.Clean(fault.Of(err).What))
+		return nil
+	}
+	if written && err == nil {
+		a.Note("Updated %s.", human.Clean(file.Path))
+	}
+	return err
+}
+
+// mergeLeaves reports whether the merge of a source is known to leave a database as it is.
+func mergeLeaves(r *repo.Repository, source, name string) bool {
+	l := r.Ledger()
+	base, err1 := l.MergeBase(l.Current(), source)
+	before, err2 := l.StateOf(base.String())
+	after, err3 := l.StateOf(source)
+	if source == "" || cmp.Or(err1, err2, err3) != nil {
+		return false
+	}
+	same, _ := l.Engine().SameContract(before, after, name)
+	return same
+}

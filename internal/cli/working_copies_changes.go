@@ -1,0 +1,115 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// workingCopyStatus is a working copy in the output of aergo status.
+type workingCopyStatus struct {
+	Database string `json:"database"`
+	File     string `json:"file"`
+	workingcopy.Status
+	Rows    map[string]int `json:"rows"`              // the number of uncommitted rows, by table; internal tables only if no other has any
+	Problem string         `json:"problem,omitempty"` // why the file cannot be compared
+}
+
+// workingCopyStatuses compares the working copies with their bases.
+func (a statusCmd) workingCopyStatuses() (list []workingCopyStatus, err error) {
+	return list, a.eachWorkingCopy(func(_ *repo.Repository, c *workingcopy.Copy) (err error) {
+		s := workingCopyStatus{Database: c.Name, File: c.Path, Rows: map[string]int{}}
+		internal := map[string]int{}
+		s.Status, err = c.Changes(func(r plaindb.RowChange) error {
+			if t := r.Table(); t.Internal {
+				internal[t.Name]++
+			} else {
+				s.Rows[t.Name]++
+			}
+			return nil
+		})
+		if len(s.Rows) == 0 {
+			s.Rows = internal
+		}
+		if f := fault.Of(err); f != nil {
+			s.Problem, err = f.What, nil
+		}
+		list = append(list, s)
+		return err
+	})
+}
+
+// maxNamedTables is the number of changes that a line of aergo status names.
+const maxNamedTables = 6
+
+func (s workingCopyStatus) String() string {
+	changes := slicesx.Map(s.Schema, func(c plaindb.SchemaChange) string { return c.Name })
+	for _, table := range slices.Sorted(maps.Keys(s.Rows)) {
+		changes = append(changes, human.Plural(s.Rows[table], "row")+" in "+table)
+	}
+	if more := len(changes) - maxNamedTables; more > 0 {
+		changes = append(changes[:maxNamedTables], fmt.Sprintf("and %d more", more))
+	}
+	text := "nothing to commit"
+	switch {
+	case s.Problem != "":
+		text = s.Problem
+	case s.Missing:
+		text = "the file is missing: aergo checkout " + s.Database
+	case s.Behind && s.Absent:
+		text = "which this branch lacks: aergo track " + human.ShellWord(s.File)
+	case len(changes) > 0 && s.Behind:
+		text = "behind the branch, with uncommitted changes (" + strings.Join(changes, ", ") + "): aergo commit says how to go on"
+	case len(changes) > 0:
+		text = "uncommitted changes (" + strings.Join(changes, ", ") + "): aergo commit"
+	case s.Behind:
+		text = "not the version of this branch: aergo checkout " + s.Database
+	}
+	return human.Clean(s.File + " as " + s.Database + ", " + text)
+}
+
+// uncommitted returns what has changed in the working copies. It fails if there is none.
+func (a diffCmd) uncommitted() (schema []plaindb.SchemaChange, rows []ledger.RowDiff, err error) {
+	if paths, err := a.workingCopyPaths(); len(paths) == 0 {
+		return nil, nil, cmp.Or[error](err, fault.New(fault.InvalidArgument, "aergo diff A B [TABLE] · aergo diff A...B [TABLE]", "diff needs revisions, because this ledger has no working copy"))
+	}
+	err = a.eachWorkingCopy(func(r *repo.Repository, c *workingcopy.Copy) error {
+		var changes []sqlcontract.RowChange
+		s, err := c.Changes(func(r plaindb.RowChange) error {
+			changes = append(changes, sqlcontract.RowChange{Key: bytes.Clone(r.Key), Old: r.Old, New: bytes.Clone(r.New)})
+			return nil
+		})
+		if err != nil || s.Missing {
+			return cmp.Or(err, c.MissingError())
+		}
+		was, err1 := r.Ledger().Engine().Compile(c.Name, cmp.Or(s.Base, plaindb.Empty))
+		is, err2 := r.Ledger().Engine().Compile(c.Name, s.Source)
+		if err := cmp.Or(err1, err2); err != nil {
+			return err
+		}
+		tables := func(_, table string) (before, after *sqlcontract.Table, err error) {
+			return was.TableStoredAs(table), is.TableStoredAs(table), nil
+		}
+		schema = append(schema, s.Schema...)
+		for _, c := range changes {
+			more, err := ledger.DiffRow(tables, c.Key, c.Old, c.New)
+			if rows = append(rows, more...); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return schema, rows, err
+}
