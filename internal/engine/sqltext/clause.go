@@ -119,6 +119,11 @@ func Closing(s *aergosql.Source, i int) int {
 	return i
 }
 
+// IsArrow reports whether token i begins the => of a named argument. SQLite's tokenizer gives two tokens for it.
+func IsArrow(s *aergosql.Source, i int) bool {
+	return s.Op(i, "=") && s.Op(i+1, ">") && s.Tokens[i].End == s.Tokens[i+1].Start
+}
+
 // A Declaration is a statement of a source that creates something with a name: the tokens [From, To), with the semicolon.
 type Declaration struct {
 	Kind     string // table, index, view, trigger, action, function, invariant; "rule", ReadRule and "migration" have no name

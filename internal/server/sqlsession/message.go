@@ -61,7 +61,7 @@ func (s *Session) submit(t Target, call repo.Call) (repo.Result, error) {
 }
 
 // setMessage reads SET [SESSION | LOCAL] aergo.message {= | TO} {'text' | DEFAULT}, if it comes next.
-func (p *parser) setMessage(st *Statement) (is bool, err error) {
+func (p parser) setMessage(st *Statement) (is bool, err error) {
 	name := 1
 	if st.local = p.Has(1, "LOCAL"); st.local || p.Has(1, "SESSION") {
 		name++
@@ -77,6 +77,6 @@ func (p *parser) setMessage(st *Statement) (is bool, err error) {
 		quoted := p.Val(value)
 		st.message = strings.ReplaceAll(quoted[1:len(quoted)-1], "''", "'")
 	}
-	st.Kind, p.at = SetMessage, value+1
+	st.Kind, p.Next = SetMessage, value+1
 	return true, nil
 }

@@ -1,11 +1,11 @@
 package sqlsession
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
 
 // Kind is the class of a statement.
@@ -95,64 +95,43 @@ func Parse(text string) (Statement, error) {
 }
 
 // parser reads the statements that control a transaction, in the forms of SQLite and of PostgreSQL.
-type parser struct {
-	*aergosql.Source
-	at int // the next token
-}
+type parser struct{ *sqltext.Cursor }
 
-func newParser(text string) *parser {
-	s := aergosql.PlainText("statement", text)
-	s.Tokens = aergosql.Split(text)
-	return &parser{Source: s}
-}
+func newParser(text string) parser { return parser{sqltext.NewCursor("statement", text)} }
 
-// take reads these words if they come next.
-func (p *parser) take(words ...string) bool {
-	if !p.Has(p.at, words...) {
-		return false
-	}
-	p.at += len(words)
-	return true
-}
-
-// takeOne reads one of these phrases if it comes next.
-func (p *parser) takeOne(phrases ...string) bool {
-	return slices.ContainsFunc(phrases, func(phrase string) bool { return p.take(strings.Fields(phrase)...) })
-}
-
-func (p *parser) control(st *Statement) error {
+func (p parser) control(st *Statement) error {
 	verb := p.Upper(0)
 	setsMessage, err := p.setMessage(st)
 	switch {
 	case err != nil:
 		return err
 	case setsMessage:
-	case p.take("BEGIN"):
-		st.locks = !p.take("DEFERRED") && p.takeOne("IMMEDIATE", "EXCLUSIVE")
-		p.takeOne("TRANSACTION", "WORK")
+	case p.Take("BEGIN"):
+		st.locks = !p.Take("DEFERRED") && p.TakeOne("IMMEDIATE", "EXCLUSIVE")
+		p.TakeOne("TRANSACTION", "WORK")
 		st.Kind, st.Access = Begin, p.modes()
-	case p.take("START", "TRANSACTION"):
+	case p.Take("START", "TRANSACTION"):
 		st.Kind, st.Access = Begin, p.modes()
-	case p.take("SET", "TRANSACTION"):
+	case p.Take("SET", "TRANSACTION"):
 		st.Kind, st.Access = SetTransaction, p.modes()
-	case p.take("SAVEPOINT"):
+	case p.Take("SAVEPOINT"):
 		st.Kind = Savepoint
-	case p.takeOne("RELEASE SAVEPOINT", "RELEASE"):
+	case p.TakeOne("RELEASE SAVEPOINT", "RELEASE"):
 		st.Kind = Release
-	case p.takeOne("COMMIT", "END", "ROLLBACK", "ABORT"):
+	case p.TakeOne("COMMIT", "END", "ROLLBACK", "ABORT"):
 		if st.Kind = Rollback; verb == "COMMIT" || verb == "END" {
 			st.Kind = Commit
 		}
-		p.takeOne("TRANSACTION", "WORK")
+		p.TakeOne("TRANSACTION", "WORK")
 		switch {
-		case verb == "ROLLBACK" && p.takeOne("TO SAVEPOINT", "TO"):
+		case verb == "ROLLBACK" && p.TakeOne("TO SAVEPOINT", "TO"):
 			st.Kind = RollbackTo
-		case p.take("AND", "CHAIN"):
+		case p.Take("AND", "CHAIN"):
 			return fault.New(fault.UnsupportedTransactionControl, verb+"; BEGIN;", "a ledger has no %s AND CHAIN", verb)
-		case p.take("PREPARED"):
+		case p.Take("PREPARED"):
 			return fault.New(fault.UnsupportedTransactionControl, "", "a ledger has no prepared transactions (two-phase commit)")
 		default:
-			p.take("AND", "NO", "CHAIN")
+			p.Take("AND", "NO", "CHAIN")
 		}
 	case verb == "SET":
 		return fault.New(fault.UnsupportedTransactionControl, "", "SET can only be followed by TRANSACTION or %s, because a ledger has no other settings", MessageSetting)
@@ -160,36 +139,36 @@ func (p *parser) control(st *Statement) error {
 		return p.Fail(fault.InvalidQuery, p.Offset(1), "", "expected TRANSACTION after START")
 	}
 	if st.Kind == Savepoint || st.Kind == Release || st.Kind == RollbackTo {
-		if p.at >= len(p.Tokens) || !slices.Contains([]aergosql.Kind{aergosql.Word, aergosql.Quoted, aergosql.String}, p.Tokens[p.at].Kind) {
-			return p.Fail(fault.InvalidQuery, p.Offset(p.at), "", "expected the name of a savepoint")
+		name := p.TakeKind(aergosql.Word, aergosql.Quoted, aergosql.String)
+		if name == "" {
+			return p.Fail(fault.InvalidQuery, p.Offset(p.Next), "", "expected the name of a savepoint")
 		}
-		st.Name = aergosql.NameOf(strings.Trim(p.Val(p.at), "'"))
-		p.at++
+		st.Name = aergosql.NameOf(strings.Trim(name, "'"))
 	}
-	for p.Op(p.at, ";") {
-		p.at++
+	for p.Sees(";") {
+		p.Next++
 	}
-	if p.at < len(p.Tokens) {
-		return p.Fail(fault.InvalidQuery, p.Offset(p.at), "", "%s cannot be followed by %s", verb, p.Val(p.at))
+	if !p.AtEnd() {
+		return p.Fail(fault.InvalidQuery, p.Offset(p.Next), "", "%s cannot be followed by %s", verb, p.Val(p.Next))
 	}
 	return nil
 }
 
 // modes reads the modes of a transaction. Every transaction is serializable, which satisfies each isolation level.
-func (p *parser) modes() (access Access) {
+func (p parser) modes() (access Access) {
 	for {
 		switch {
-		case p.take("READ", "ONLY"):
+		case p.Take("READ", "ONLY"):
 			access = ReadOnly
-		case p.take("READ", "WRITE"):
+		case p.Take("READ", "WRITE"):
 			access = ReadWrite
-		case p.takeOne("ISOLATION LEVEL SERIALIZABLE", "ISOLATION LEVEL REPEATABLE READ", "ISOLATION LEVEL READ COMMITTED", "ISOLATION LEVEL READ UNCOMMITTED",
+		case p.TakeOne("ISOLATION LEVEL SERIALIZABLE", "ISOLATION LEVEL REPEATABLE READ", "ISOLATION LEVEL READ COMMITTED", "ISOLATION LEVEL READ UNCOMMITTED",
 			"DEFERRABLE", "NOT DEFERRABLE", "WITH CONSISTENT SNAPSHOT"):
 		default:
 			return access
 		}
-		if p.Op(p.at, ",") && p.Upper(p.at+1) != "" {
-			p.at++
+		if p.Sees(",") && p.Upper(p.Next+1) != "" {
+			p.Next++
 		}
 	}
 }
@@ -202,7 +181,8 @@ func CutLocking(query string) (string, bool) {
 		end--
 	}
 	for start := max(1, end-4); start < end; start++ {
-		if p.at = start; p.takeOne("FOR UPDATE", "FOR NO KEY UPDATE", "FOR SHARE", "FOR KEY SHARE") && p.at == end {
+		p.Next = start
+		if p.TakeOne("FOR UPDATE", "FOR NO KEY UPDATE", "FOR SHARE", "FOR KEY SHARE") && p.Next == end {
 			return query[:p.Tokens[start-1].End], true
 		}
 	}

@@ -70,7 +70,7 @@ type parameterUse struct {
 }
 
 // parameterUses asks the binder for the type of each place that gets an argument. The places that any type fits come last.
-func (s *Session) parameterUses(r *repo.Repository, revision string, p *parser, args []any) ([]parameterUse, error) {
+func (s *Session) parameterUses(r *repo.Repository, revision string, p parser, args []any) ([]parameterUse, error) {
 	infos, err := r.Ledger().Contracts(revision)
 	if err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func (s *Session) parameterUses(r *repo.Repository, revision string, p *parser, 
 
 // numberParameters gives each place of a parameter a number of its own. It finds the arguments by name, or by the positions that
 // SQLite gives to parameters.
-func numberParameters(p *parser, args []any) (sql string, uses []parameterUse) {
+func numberParameters(p parser, args []any) (sql string, uses []parameterUse) {
 	byName := map[string]int{}
 	for i, arg := range args {
 		if named, is := arg.(sqlcontract.Named); is {

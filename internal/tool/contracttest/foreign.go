@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/lightclient"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -42,20 +43,20 @@ func ledgerOf(link string) objectstore.Hash {
 }
 
 func (p *parser) foreignRow() (row foreignRow, err error) {
-	if row.absent = p.word("NO"); !p.word("ROW") || !p.word("OF") {
+	if row.absent = p.Take("NO"); !p.Take("ROW") || !p.Take("OF") {
 		return row, p.wrong("ROW OF")
 	}
 	if row.link, err = p.name("the name of a link"); err != nil {
 		return row, err
 	}
-	for next := "("; p.op(next); next = "," {
+	for next := "("; p.Take(next); next = "," {
 		cell := argument{off: p.off()}
-		if !p.isArrow(p.at+1) || p.at+3 >= len(p.toks) {
+		if !sqltext.IsArrow(p.Source, p.Next+1) || p.Next+3 >= p.End {
 			return row, p.wrong("column => value")
 		}
-		cell.name = strings.ToLower(p.textOf(p.at))
-		if p.at += 3; strings.EqualFold(p.textOf(p.at), "@ledger") {
-			p.at, cell.value = p.at+1, thisLedger{}
+		cell.name = strings.ToLower(p.Val(p.Next))
+		if p.Next += 3; strings.EqualFold(p.Val(p.Next), "@ledger") {
+			p.Next, cell.value = p.Next+1, thisLedger{}
 		} else if cell.value, err = p.value(); err != nil {
 			return row, err
 		}
@@ -65,7 +66,7 @@ func (p *parser) foreignRow() (row foreignRow, err error) {
 			row.cells = append(row.cells, cell)
 		}
 	}
-	if len(row.cells) == 0 || !p.op(")") {
+	if len(row.cells) == 0 || !p.Take(")") {
 		return row, p.wrong("the columns of the row, as in (id => 7, amount => 5)")
 	}
 	return row, nil

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
 
 // owner is the persona that deploys the contracts and owns the ledger.
@@ -43,11 +44,10 @@ type step struct {
 	do  statement
 }
 
-// parser reads the tokens of a file. Each reading method moves at behind the tokens that it read.
+// parser reads the tokens of a file. Each reading method moves the cursor behind the tokens that it read.
 type parser struct {
 	script
-	toks []aergosql.Token
-	at   int
+	sqltext.Cursor
 
 	line, lineAt int // line of the last test, and its offset
 }
@@ -58,14 +58,16 @@ func parse(name, contract, text string) (*script, error) {
 	if !utf8.ValidString(text) || strings.IndexByte(text, 0) >= 0 {
 		return nil, fault.New(codeText, "Save the file as UTF-8.", "%s is not UTF-8 text", name)
 	}
-	p.toks = split(text)
-	for p.at < len(p.toks) {
+	p.Source = aergosql.PlainText(name, text)
+	p.Tokens = split(text)
+	p.End = len(p.Tokens)
+	for !p.AtEnd() {
 		switch {
-		case p.word("TEST"):
+		case p.Take("TEST"):
 			if err := p.test(); err != nil {
 				return nil, err
 			}
-		case len(p.tests) == 0 && p.peekWord("DEPLOY"):
+		case len(p.tests) == 0 && p.Sees("DEPLOY"):
 			s, err := p.statement()
 			if err != nil {
 				return nil, err
@@ -100,7 +102,7 @@ func split(text string) []aergosql.Token {
 }
 
 func (p *parser) test() error {
-	t := test{off: p.toks[p.at-1].Start}
+	t := test{off: p.Tokens[p.Next-1].Start}
 	t.line = p.line + strings.Count(p.text[p.lineAt:t.off], "\n")
 	p.line, p.lineAt = t.line, t.off
 	at := p.off()
@@ -116,11 +118,11 @@ func (p *parser) test() error {
 		return p.fail(at, "Give each test a different name.", "there is another test of this name")
 	case len(p.tests) == maxTests:
 		return p.fail(at, "Split the file.", "a file holds at most "+strconv.Itoa(maxTests)+" tests")
-	case !p.word("AS"):
+	case !p.Take("AS"):
 		return p.wrong("AS")
 	}
-	for !p.word("END") {
-		if p.at == len(p.toks) {
+	for !p.Take("END") {
+		if p.AtEnd() {
 			return p.fail(t.off, "", "this test has no END;")
 		}
 		s, err := p.statement()
@@ -140,29 +142,29 @@ func (p *parser) statement() (step, error) {
 	s := step{off: p.off()}
 	var err error
 	switch {
-	case p.word("AS"):
+	case p.Take("AS"):
 		return p.as(s)
-	case p.word("CALL"):
+	case p.Take("CALL"):
 		s.do, err = p.call(owner)
-	case p.word("BRANCH"):
+	case p.Take("BRANCH"):
 		var name string
 		name, err = p.branch()
 		s.do = newBranch{name}
-	case p.word("SWITCH"):
+	case p.Take("SWITCH"):
 		var name string
 		name, err = p.branch()
 		s.do = switchTo{name}
-	case p.word("MERGE"):
+	case p.Take("MERGE"):
 		s.do, err = p.merge()
-	case p.word("EXPECT"):
+	case p.Take("EXPECT"):
 		return p.expect(s, owner)
-	case p.word("AT"):
+	case p.Take("AT"):
 		s.do, err = p.clock()
-	case p.word("GRANT"):
+	case p.Take("GRANT"):
 		s.do, err = p.grant("grant", "TO")
-	case p.word("REVOKE"):
+	case p.Take("REVOKE"):
 		s.do, err = p.grant("revoke", "FROM")
-	case p.word("DEPLOY"):
+	case p.Take("DEPLOY"):
 		var name string
 		name, err = p.name("the name of a contract, whose NAME.sql lies beside the test")
 		s.do = deploy{name}
@@ -181,11 +183,11 @@ func (p *parser) as(s step) (step, error) {
 	switch {
 	case err != nil:
 		return s, err
-	case !p.op(":"):
+	case !p.Take(":"):
 		return s, p.wrong("a colon: AS " + who + ":")
-	case p.word("EXPECT"):
+	case p.Take("EXPECT"):
 		return p.expect(s, who)
-	case !p.word("CALL"):
+	case !p.Take("CALL"):
 		return s, p.wrong("CALL or EXPECT; only @owner can run other statements")
 	}
 	if s.do, err = p.call(who); err != nil {
@@ -201,28 +203,28 @@ func (p *parser) call(who string) (statement, error) {
 	if c.action, err = p.name("the action to call"); err != nil {
 		return nil, err
 	}
-	if p.op(".") {
+	if p.Take(".") {
 		c.contract = c.action
 		if c.action, err = p.name("the action to call"); err != nil {
 			return nil, err
 		}
 	}
-	if !p.op("(") {
+	if !p.Take("(") {
 		return nil, p.wrong("( and the arguments")
 	}
 	if c.args, err = p.args(); err != nil {
 		return nil, err
 	}
-	switch at := p.at + 1; {
-	case p.word("FAILS"):
+	switch at := p.Next + 1; {
+	case p.Take("FAILS"):
 		v, err := p.value()
 		text, ok := v.(string)
 		if err != nil || !ok {
-			p.at = at
+			p.Next = at
 			return nil, p.wrong("the code or the text of the failure: FAILS 'AG0410'")
 		}
 		c.fails = &text
-	case p.word("RETURNS"):
+	case p.Take("RETURNS"):
 		c.returns = &rows{off: p.off()}
 		if c.returns.list, err = p.rows(); err != nil {
 			return nil, err
@@ -234,20 +236,20 @@ func (p *parser) call(who string) (statement, error) {
 // args parses values or name => value up to the closing parenthesis.
 func (p *parser) args() ([]argument, error) {
 	var list []argument
-	if p.op(")") {
+	if p.Take(")") {
 		return list, nil
 	}
 	for {
 		a := argument{off: p.off()}
-		if p.at+2 < len(p.toks) && p.isArrow(p.at+1) && p.toks[p.at].Kind == aergosql.Word {
+		if p.SeesKind(aergosql.Word) && sqltext.IsArrow(p.Source, p.Next+1) {
 			var err error
 			if a.name, err = p.name("a name"); err != nil {
 				return nil, err
 			}
-			p.at += 2
+			p.Next += 2
 		}
 		var err error
-		if p.peekWord("ROW") || p.peekWord("NO") {
+		if p.Sees("ROW") || p.Sees("NO") {
 			a.value, err = p.foreignRow()
 		} else {
 			a.value, err = p.value()
@@ -257,17 +259,12 @@ func (p *parser) args() ([]argument, error) {
 		}
 		list = append(list, a)
 		switch {
-		case p.op(")"):
+		case p.Take(")"):
 			return list, nil
-		case !p.op(","):
+		case !p.Take(","):
 			return nil, p.wrong("a comma or )")
 		}
 	}
-}
-
-// isArrow tells whether => is at token i. SQLite's tokenizer gives two tokens.
-func (p *parser) isArrow(i int) bool {
-	return i+1 < len(p.toks) && p.textOf(i) == "=" && p.textOf(i+1) == ">" && p.toks[i].End == p.toks[i+1].Start
 }
 
 func (p *parser) merge() (statement, error) {
@@ -276,16 +273,16 @@ func (p *parser) merge() (statement, error) {
 		return nil, err
 	}
 	m := merge{source: name, included: -1, excluded: -1}
-	m.strict = p.word("STRICT")
-	m.careful = p.word("CAREFUL")
-	if !p.word("EXPECT") {
+	m.strict = p.Take("STRICT")
+	m.careful = p.Take("CAREFUL")
+	if !p.Take("EXPECT") {
 		return m, nil
 	}
 	for _, c := range []struct {
 		word string
 		to   *int
 	}{{"INCLUDED", &m.included}, {"EXCLUDED", &m.excluded}} {
-		if !p.word(c.word) {
+		if !p.Take(c.word) {
 			continue
 		}
 		off := p.off()
@@ -311,12 +308,12 @@ func (p *parser) grant(action, preposition string) (statement, error) {
 	if g.role, err = p.name("a role"); err != nil {
 		return nil, err
 	}
-	if p.word("OF") {
+	if p.Take("OF") {
 		if g.contract, err = p.name("a contract"); err != nil {
 			return nil, err
 		}
 	}
-	if !p.word(preposition) {
+	if !p.Take(preposition) {
 		return nil, p.wrong(preposition + " persona")
 	}
 	g.who, err = p.persona()
@@ -345,7 +342,7 @@ func (p *parser) clock() (statement, error) {
 
 // branch parses the name of a branch: eu, or 'eu/berlin'.
 func (p *parser) branch() (string, error) {
-	if p.at < len(p.toks) && p.toks[p.at].Kind == aergosql.String {
+	if p.SeesKind(aergosql.String) {
 		return p.string("")
 	}
 	return p.name("the name of a branch")
@@ -353,13 +350,13 @@ func (p *parser) branch() (string, error) {
 
 // persona parses @owner or another name.
 func (p *parser) persona() (string, error) {
-	if p.at < len(p.toks) && p.toks[p.at].Kind == aergosql.Variable && p.textOf(p.at)[0] == '@' {
-		p.at++
-		return p.actor(p.textOf(p.at - 1)[1:], p.toks[p.at-1].Start)
+	if p.SeesKind(aergosql.Variable) && p.Val(p.Next)[0] == '@' {
+		p.Next++
+		return p.actor(p.Val(p.Next - 1)[1:], p.Tokens[p.Next-1].Start)
 	}
-	if p.at < len(p.toks) && p.toks[p.at].Kind == aergosql.Word {
-		p.at++
-		return p.actor(p.textOf(p.at-1), p.toks[p.at-1].Start)
+	if p.SeesKind(aergosql.Word) {
+		p.Next++
+		return p.actor(p.Val(p.Next-1), p.Tokens[p.Next-1].Start)
 	}
 	return "", p.wrong("who: @owner, or a name such as bob")
 }

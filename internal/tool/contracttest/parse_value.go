@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -30,7 +31,7 @@ type rows struct {
 func (p *parser) value() (any, error) {
 	off := p.off()
 	v, err := p.literal()
-	for err == nil && p.op("||") {
+	for err == nil && p.Take("||") {
 		left, ok := v.(string)
 		if v, err = p.literal(); err != nil {
 			break
@@ -47,15 +48,15 @@ func (p *parser) value() (any, error) {
 // literal parses a literal, or @persona, which gives the persona's account. A number with a point is
 // a decimal, also if it is meant for a REAL.
 func (p *parser) literal() (any, error) {
-	negative := p.op("-")
-	if p.at == len(p.toks) {
+	negative := p.Take("-")
+	if p.AtEnd() {
 		return nil, p.wrong("a value")
 	}
-	t, text := p.toks[p.at], p.textOf(p.at)
+	t, text := p.Tokens[p.Next], p.Val(p.Next)
 	if negative && t.Kind != aergosql.Integer && t.Kind != aergosql.Float {
 		return nil, p.wrong("a number")
 	}
-	p.at++
+	p.Next++
 	switch t.Kind {
 	case aergosql.Integer:
 		if negative && text == "9223372036854775808" {
@@ -98,9 +99,9 @@ func (p *parser) literal() (any, error) {
 			link, err := p.name("the name of a link")
 			return ledgerOf(link).String(), err
 		}
-		if typ := sqlvalue.Of(strings.ToUpper(text)); typ.Kind > sqlvalue.Blob && p.at < len(p.toks) && p.toks[p.at].Kind == aergosql.String { // DATE '2026-03-01'
-			p.at++
-			v, err := sqlcontract.Param{Type: typ.String()}.Value(unquote(p.textOf(p.at - 1)))
+		if typ := sqlvalue.Of(strings.ToUpper(text)); typ.Kind > sqlvalue.Blob && p.SeesKind(aergosql.String) { // DATE '2026-03-01'
+			p.Next++
+			v, err := sqlcontract.Param{Type: typ.String()}.Value(unquote(p.Val(p.Next - 1)))
 			if err != nil {
 				return nil, p.fail(t.Start, "", "this is not a value of the type "+typ.String())
 			}
@@ -115,7 +116,7 @@ func (p *parser) literal() (any, error) {
 			return string(accountOf(name)), nil
 		}
 	}
-	p.at--
+	p.Next--
 	return nil, p.wrong("a value: 5, 'text', x'00ff', NULL, or @bob for that persona's account")
 }
 
@@ -127,10 +128,10 @@ func unquote(text string) string {
 func (p *parser) rows() ([][]any, error) {
 	list := [][]any{}
 	for {
-		if !p.op("(") {
+		if !p.Take("(") {
 			return nil, p.wrong("a row in parentheses: (5, 'tea')")
 		}
-		if len(list) == 0 && p.op(")") {
+		if len(list) == 0 && p.Take(")") {
 			return list, nil
 		}
 		var row []any
@@ -140,18 +141,18 @@ func (p *parser) rows() ([][]any, error) {
 				return nil, err
 			}
 			row = append(row, v)
-			if p.op(")") {
+			if p.Take(")") {
 				break
 			}
-			if !p.op(",") {
+			if !p.Take(",") {
 				return nil, p.wrong("a comma or )")
 			}
 		}
 		if len(list) > 0 && len(row) != len(list[0]) {
-			return nil, p.fail(p.toks[p.at-1].Start, "", "this row and the first row have different numbers of values")
+			return nil, p.fail(p.Tokens[p.Next-1].Start, "", "this row and the first row have different numbers of values")
 		}
 		list = append(list, row)
-		if !p.op(",") {
+		if !p.Take(",") {
 			return list, nil
 		}
 	}
@@ -160,15 +161,15 @@ func (p *parser) rows() ([][]any, error) {
 // expect parses the rest of a statement after EXPECT, with the semicolon.
 func (p *parser) expect(s step, reader string) (step, error) {
 	switch {
-	case reader != owner && p.peekWord("EVENT"):
+	case reader != owner && p.Sees("EVENT"):
 		return s, p.wrong("a query; EXPECT EVENT takes no AS")
-	case p.word("EVENT"):
+	case p.Take("EVENT"):
 		e := expectEvent{contract: p.contract}
 		var err error
 		if e.name, err = p.name("the name of an event"); err != nil {
 			return s, err
 		}
-		if p.op("(") {
+		if p.Take("(") {
 			if e.fields, err = p.args(); err != nil {
 				return s, err
 			}
@@ -180,7 +181,7 @@ func (p *parser) expect(s step, reader string) (step, error) {
 		}
 		s.do = e
 		return s, p.end()
-	case p.word("EMPTY"):
+	case p.Take("EMPTY"):
 		q, _, err := p.query(false)
 		s.do = expectRows{as: reader, query: q, want: rows{off: s.off}}
 		return s, err
@@ -189,20 +190,20 @@ func (p *parser) expect(s step, reader string) (step, error) {
 	if err != nil {
 		return s, err
 	}
-	end := p.at // after the semicolon
-	p.at = equals + 1
+	end := p.Next // after the semicolon
+	p.Next = equals + 1
 	e := expectRows{as: reader, query: q, want: rows{off: p.off()}}
-	if p.textOf(p.at) == "(" {
+	if p.Sees("(") {
 		e.want.list, err = p.rows()
 	} else {
 		var v any
 		v, err = p.value()
 		e.want.list, e.one = [][]any{{v}}, true
 	}
-	if err == nil && p.at != end-1 {
+	if err == nil && p.Next != end-1 {
 		err = p.wrong("; after the expected value")
 	}
-	p.at = end
+	p.Next = end
 	s.do = e
 	return s, err
 }
@@ -210,41 +211,30 @@ func (p *parser) expect(s step, reader string) (step, error) {
 // query parses a SELECT with its semicolon. With comparison, it stops at the last = outside
 // parentheses and gives the index of that token.
 func (p *parser) query(comparison bool) (query, int, error) {
-	first := p.at
-	if !p.peekWord("SELECT") && !p.peekWord("WITH") && !p.peekWord("VALUES") {
+	first := p.Next
+	if !p.Sees("SELECT") && !p.Sees("WITH") && !p.Sees("VALUES") {
 		return query{}, 0, p.wrong("SELECT … = value, EMPTY SELECT …, or EVENT name(…)")
 	}
-	depth, equals := 0, -1
-	for ; p.at < len(p.toks); p.at++ {
-		switch p.textOf(p.at) {
-		case "(":
-			depth++
-		case ")":
-			depth--
-		case "=":
-			if depth == 0 {
-				equals = p.at
-			}
-		}
-		if p.textOf(p.at) == ";" {
-			break
-		}
+	for !p.AtEnd() && !p.Sees(";") {
+		p.Next++
 	}
-	last := p.at
+	last := p.Next
 	if err := p.end(); err != nil {
 		return query{}, 0, err
 	}
+	equals := -1
 	if comparison {
+		equals = lastEquals(sqltext.Cursor{Source: p.Source, Next: first, End: last})
 		if equals < 0 {
-			return query{}, 0, p.fail(p.toks[first].Start, "EXPECT SELECT … = 5; or = (1, 'a'), (2, 'b'); or EXPECT EMPTY SELECT …;", "this query has no expected value")
+			return query{}, 0, p.fail(p.Tokens[first].Start, "EXPECT SELECT … = 5; or = (1, 'a'), (2, 'b'); or EXPECT EMPTY SELECT …;", "this query has no expected value")
 		}
 		last = equals
 	}
-	q := query{off: p.toks[first].Start}
+	q := query{off: p.Tokens[first].Start}
 	var b strings.Builder
 	at := q.off
 	numbers := map[string]int{}
-	for _, t := range p.toks[first:last] {
+	for _, t := range p.Tokens[first:last] {
 		text := p.text[t.Start:t.End]
 		if t.Kind != aergosql.Variable || text[0] != '@' {
 			continue
@@ -261,66 +251,44 @@ func (p *parser) query(comparison bool) (query, int, error) {
 		b.WriteString(p.text[at:t.Start] + number + strings.Repeat(" ", max(0, len(text)-len(number))))
 		at = t.End
 	}
-	b.WriteString(p.text[at:p.toks[last-1].End])
+	b.WriteString(p.text[at:p.Tokens[last-1].End])
 	q.sql = b.String()
 	return q, equals, nil
 }
 
-// Helpers for single tokens.
-
-func (p *parser) off() int {
-	if p.at < len(p.toks) {
-		return p.toks[p.at].Start
+// lastEquals returns the index of the last = outside parentheses, or -1.
+func lastEquals(c sqltext.Cursor) int {
+	last := -1
+	for ; !c.AtEnd(); c.Skip() {
+		if c.Sees("=") {
+			last = c.Next
+		}
 	}
-	return len(p.text)
+	return last
 }
 
-func (p *parser) textOf(i int) string {
-	if i >= len(p.toks) {
-		return ""
-	}
-	return p.text[p.toks[i].Start:p.toks[i].End]
-}
-
-func (p *parser) peekWord(word string) bool {
-	return p.at < len(p.toks) && p.toks[p.at].Kind == aergosql.Word && strings.EqualFold(p.textOf(p.at), word)
-}
-
-func (p *parser) word(word string) bool {
-	if p.peekWord(word) {
-		p.at++
-		return true
-	}
-	return false
-}
-
-func (p *parser) op(op string) bool {
-	if p.at < len(p.toks) && p.toks[p.at].Kind == aergosql.Op && p.textOf(p.at) == op {
-		p.at++
-		return true
-	}
-	return false
-}
+// off returns the offset of the next token.
+func (p *parser) off() int { return p.Offset(p.Next) }
 
 // name parses a name and folds it to lower case, as AERGOSQL does.
 func (p *parser) name(what string) (string, error) {
-	if p.at < len(p.toks) && p.toks[p.at].Kind == aergosql.Word {
-		p.at++
-		return strings.ToLower(p.textOf(p.at - 1)), nil
+	word := p.TakeKind(aergosql.Word)
+	if word == "" {
+		return "", p.wrong(what)
 	}
-	return "", p.wrong(what)
+	return strings.ToLower(word), nil
 }
 
 func (p *parser) string(what string) (string, error) {
-	if p.at < len(p.toks) && p.toks[p.at].Kind == aergosql.String {
-		p.at++
-		return unquote(p.textOf(p.at - 1)), nil
+	quoted := p.TakeKind(aergosql.String)
+	if quoted == "" {
+		return "", p.wrong(what)
 	}
-	return "", p.wrong(what)
+	return unquote(quoted), nil
 }
 
 func (p *parser) end() error {
-	if p.op(";") {
+	if p.Take(";") {
 		return nil
 	}
 	return p.wrong("a semicolon")
@@ -329,9 +297,9 @@ func (p *parser) end() error {
 // wrong returns an error that says what is expected at the present token.
 func (p *parser) wrong(expected string) error {
 	found := "the end of the file"
-	if p.at < len(p.toks) {
-		found = p.textOf(p.at)
-		if p.toks[p.at].Kind == aergosql.Bad && strings.ContainsAny(found[:1], "'\"`[") {
+	if !p.AtEnd() {
+		found = p.Val(p.Next)
+		if p.Tokens[p.Next].Kind == aergosql.Bad && strings.ContainsAny(found[:1], "'\"`[") {
 			found = "a quote is not closed"
 		} else if r := []rune(found); len(r) > 30 {
 			found = string(r[:30]) + "…"

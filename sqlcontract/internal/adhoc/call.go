@@ -116,72 +116,67 @@ func ParseCall(text string) (*CallStatement, error) {
 			return nil, nil // without reading the rest
 		}
 	}
-	toks := aergosql.Split(text)
-	word := func(i int) string {
-		if i < len(toks) {
-			return text[toks[i].Start:toks[i].End]
-		}
-		return ""
-	}
-	if !strings.EqualFold(word(0), "call") {
+	tokens := sqltext.NewCursor("", text)
+	if !tokens.Take("CALL") {
 		return nil, nil
 	}
-	c := &CallStatement{Text: text}
-	wrong := func(what string) (*CallStatement, error) {
-		return nil, fault.New(fault.InvalidArgument, "CALL shop.sell(sku => 'tea', n => 2);", "%s", what)
+	for tokens.Op(tokens.End-1, ";") {
+		tokens.End--
 	}
-	last := len(toks)
-	for last > 0 && word(last-1) == ";" {
-		last--
+
+	const firstArgument = 5 // after CALL contract . action (
+	namesAction := tokens.Op(2, ".") && tokens.Op(4, "(")
+	if !namesAction || !tokens.Op(tokens.End-1, ")") {
+		return nil, malformedCall("CALL needs contract.action and arguments in parentheses")
 	}
-	if last < 6 || word(2) != "." || word(4) != "(" || word(last-1) != ")" {
-		return wrong("CALL needs contract.action and arguments in parentheses")
+	c := &CallStatement{Contract: strings.ToLower(tokens.Val(1)), Action: strings.ToLower(tokens.Val(3)), Text: text}
+
+	tokens.Next = firstArgument
+	if err := c.readArguments(tokens); err != nil {
+		return nil, err
 	}
-	c.Contract, c.Action = strings.ToLower(word(1)), strings.ToLower(word(3))
-	// Make the SELECT from the statement by replacing everything except the expressions and their
-	// commas with blanks. So the offsets in errors stay correct.
-	sql := blanked(text[:toks[5].Start])
-	copy(sql[toks[0].Start:], "SELECT")
-	at, depth := 5, 0
-	for i := 5; i < last; i++ {
-		switch word(i) {
-		case "(":
-			depth++
-			continue
-		case ")":
-			depth--
+	return c, nil
+}
+
+func malformedCall(what string) error {
+	return fault.New(fault.InvalidArgument, "CALL shop.sell(sku => 'tea', n => 2);", "%s", what)
+}
+
+// readArguments reads the arguments up to the closing parenthesis, which is the last token of the cursor. It makes the SELECT from the
+// statement by replacing everything except the expressions and their commas with blanks. So the offsets in errors stay correct.
+func (c *CallStatement) readArguments(tokens *sqltext.Cursor) error {
+	sql := blanked(c.Text[:tokens.Offset(tokens.Next)])
+	copy(sql[tokens.Offset(0):], "SELECT")
+
+	closing := tokens.End - 1
+	for more := tokens.Next < closing; more; {
+		start := tokens.Next
+		tokens.UpTo(",")
+		end := tokens.Next
+		if tokens.AtEnd() {
+			return malformedCall("a closing parenthesis is missing")
 		}
-		end := i == last-1
-		if depth < 0 && !end {
-			return wrong("there is text after the closing parenthesis")
+		more = tokens.Take(",")
+		if !more && end < closing {
+			return malformedCall("there is text after the closing parenthesis")
 		}
-		if !end && (depth > 0 || word(i) != ",") {
-			continue
+
+		name, expression := "", start
+		if start+2 < end && sqltext.IsArrow(tokens.Source, start+1) {
+			name = strings.ToLower(strings.TrimPrefix(tokens.Val(start), ":"))
+			expression = start + 3
 		}
-		if i == at && end && len(c.Names) == 0 {
-			break // no arguments
+		if expression == end {
+			return malformedCall("an argument is missing")
 		}
-		name, from := "", at
-		if at+2 < i && word(at+1) == "=" && word(at+2) == ">" && toks[at+1].End == toks[at+2].Start {
-			name, from = strings.ToLower(strings.TrimPrefix(word(at), ":")), at+3
-		}
-		if from >= i {
-			return wrong("an argument is missing")
-		}
+
 		c.Names = append(c.Names, name)
-		c.expressions = append(c.expressions, toks[from:i])
-		stop := toks[i].Start
-		sql = append(sql, blanked(text[toks[at].Start:toks[from].Start])...)
-		sql = append(sql, text[toks[from].Start:stop]...)
-		if at = i + 1; !end {
-			sql = append(sql, text[stop:toks[at].Start]...)
-		}
-	}
-	if depth != -1 {
-		return wrong("a closing parenthesis is missing")
+		c.expressions = append(c.expressions, tokens.Tokens[expression:end])
+		sql = append(sql, blanked(c.Text[tokens.Offset(start):tokens.Offset(expression)])...)
+		sql = append(sql, c.Text[tokens.Offset(expression):tokens.Offset(tokens.Next)]...)
 	}
 	c.Select = string(sql)
-	return c, nil
+	return nil
 }
 
 // blanked replaces each byte of s with a blank, and keeps line ends.

@@ -333,17 +333,10 @@ var storageOptions = []string{"ENGINE", "CHARSET", "SET", "COMMENT", "ROW_FORMAT
 // options removes MySQL's options, such as ENGINE=InnoDB, after the columns of a CREATE TABLE. It refuses those that would have
 // an effect, and leaves any other text to the compiler. end is s.end less the removed tokens.
 func (s *ddl) options() (end int, err error) {
-	first := s.at + 1
-	for depth := 0; first < s.end; {
-		if s.Op(first, "(") {
-			depth++
-		} else if s.Op(first, ")") {
-			depth--
-		}
-		if first++; depth == 0 {
-			break
-		}
-	}
+	columns := sqltext.Cursor{Source: s.Source, Next: s.at + 1, End: s.end}
+	columns.Skip()
+	first := columns.Next
+
 	for i := first; i < s.end-1; i += 3 {
 		for s.Op(i, ",") || s.Has(i, "DEFAULT") || s.Has(i, "CHARACTER") {
 			i++

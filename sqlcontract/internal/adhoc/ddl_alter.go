@@ -15,19 +15,21 @@ import (
 // An alteration applies the actions of an ALTER TABLE to a source of dialect 2, one after another.
 type alteration struct {
 	*ddl
-	text   string // the source so far
-	i, end int    // the tokens of the action that are left
+	sqltext.Cursor        // the tokens of the action that are left
+	text           string // the source so far
+}
+
+// actions returns a cursor for the tokens between the name of the object and the semicolon.
+func (s *ddl) actions() sqltext.Cursor {
+	return sqltext.Cursor{Source: s.Source, Next: s.at + 1, End: s.end - 1}
 }
 
 // alter returns the source after an ALTER.
 func (s *ddl) alter() (string, error) {
-	a := &alteration{ddl: s, text: s.old.Source, i: s.at + 1}
-	for last := s.end - 1; a.i <= last; a.i = a.end + 1 {
-		for a.end = a.i; a.end < last && !s.Op(a.end, ","); a.end++ {
-			if s.Op(a.end, "(") {
-				a.end = min(sqltext.Closing(s.Source, a.end), last-1)
-			}
-		}
+	a := &alteration{ddl: s, text: s.old.Source}
+	actions := s.actions()
+	for _, action := range actions.List() {
+		a.Cursor = action
 		if err := a.action(); err != nil {
 			return "", err
 		}
@@ -37,33 +39,33 @@ func (s *ddl) alter() (string, error) {
 
 func (a *alteration) action() error {
 	switch {
-	case a.kind == "index" && a.take("RENAME", "TO"):
+	case a.kind == "index" && a.Take("RENAME", "TO"):
 		return a.renameIndex()
 	case a.kind == "index":
 		return a.expected("RENAME TO")
-	case a.take("ADD"):
+	case a.Take("ADD"):
 		return a.add()
-	case a.take("DROP", "CONSTRAINT"):
+	case a.Take("DROP", "CONSTRAINT"):
 		return a.dropConstraint()
-	case a.take("DROP", "PRIMARY", "KEY"):
+	case a.Take("DROP", "PRIMARY", "KEY"):
 		return a.dropKey()
-	case a.take("DROP"):
+	case a.Take("DROP"):
 		return a.dropColumn()
-	case a.take("RENAME", "CONSTRAINT"):
+	case a.Take("RENAME", "CONSTRAINT"):
 		return a.renameConstraint()
-	case a.take("RENAME", "TO"):
+	case a.Take("RENAME", "TO"):
 		return a.rename("")
-	case a.take("RENAME"):
-		a.take("COLUMN")
+	case a.Take("RENAME"):
+		a.Take("COLUMN")
 		column, err := a.name("the column")
-		if err == nil && !a.take("TO") {
+		if err == nil && !a.Take("TO") {
 			err = a.expected("TO")
 		}
 		if err != nil {
 			return err
 		}
 		return a.rename(column)
-	case a.take("ALTER"):
+	case a.Take("ALTER"):
 		return a.alterColumn()
 	case a.seesNote():
 		t := a.table()
@@ -75,31 +77,22 @@ func (a *alteration) action() error {
 	return a.expected("ADD, DROP, RENAME or ALTER COLUMN")
 }
 
-// take moves past these words, if they come next.
-func (a *alteration) take(words ...string) bool {
-	ok := a.i+len(words) <= a.end && a.Has(a.i, words...)
-	if ok {
-		a.i += len(words)
-	}
-	return ok
-}
-
 // fail returns an error at an offset of the statement.
 func (a *alteration) fail(code string, offset int, next, what string, args ...any) error {
 	return locate(a.Source, nil, a.Fail(code, offset, next, what, args...))
 }
 
 func (a *alteration) expected(what string) error {
-	return a.fail(fault.ContractSyntax, a.Offset(min(a.i, a.end)), "docs/how-to/evolve-a-contract.md lists the forms of ALTER", "expected %s", what)
+	return a.fail(fault.ContractSyntax, a.Offset(min(a.Next, a.End)), "docs/how-to/evolve-a-contract.md lists the forms of ALTER", "expected %s", what)
 }
 
 // name reads a name and returns it as it was written.
 func (a *alteration) name(of string) (string, error) {
-	if a.i >= a.end || a.Tokens[a.i].Kind != aergosql.Word && a.Tokens[a.i].Kind != aergosql.Quoted {
+	name := a.TakeName()
+	if name == "" {
 		return "", a.expected("the name of " + of)
 	}
-	a.i++
-	return a.Val(a.i - 1), nil
+	return name, nil
 }
 
 // lastName is name for the name at the end of an action.
@@ -113,16 +106,16 @@ func (a *alteration) lastName(of string) (string, error) {
 
 // dropped reads [IF EXISTS] name [RESTRICT | CASCADE]. Both words mean RESTRICT, as in a DROP TABLE.
 func (a *alteration) dropped(of string) (name string, conditional bool, err error) {
-	conditional = a.take("IF", "EXISTS")
+	conditional = a.Take("IF", "EXISTS")
 	if name, err = a.name(of); err != nil {
 		return "", false, err
 	}
-	_ = a.take("CASCADE") || a.take("RESTRICT")
+	a.TakeOne("CASCADE", "RESTRICT")
 	return aergosql.NameOf(name), conditional, a.done()
 }
 
 func (a *alteration) done() error {
-	if a.i < a.end {
+	if !a.AtEnd() {
 		return a.expected("a comma or the end of the statement")
 	}
 	return nil
@@ -130,11 +123,11 @@ func (a *alteration) done() error {
 
 // rest reads the remaining text of the action.
 func (a *alteration) rest(what string) (string, error) {
-	if a.i >= a.end {
+	if a.AtEnd() {
 		return "", a.expected(what)
 	}
-	text := a.Between(a.i, a.end)
-	a.i = a.end
+	text := a.Between(a.Next, a.End)
+	a.Next = a.End
 	return text, nil
 }
 
@@ -162,9 +155,9 @@ func (a *alteration) column(t declaredTable, name string) (sqltext.Definition, e
 
 // add adds a column or a constraint.
 func (a *alteration) add() error {
-	named := a.take("COLUMN")
-	conditional := a.take("IF", "NOT", "EXISTS")
-	at := a.Offset(a.i)
+	named := a.Take("COLUMN")
+	conditional := a.Take("IF", "NOT", "EXISTS")
+	at := a.Offset(a.Next)
 	text, err := a.rest("a column, as in ADD COLUMN color TEXT, or a constraint")
 	if err != nil {
 		return err
@@ -202,7 +195,7 @@ func (a *alteration) add() error {
 
 // dropColumn leaves DROPPED COLUMN in the place of a column. The table's constraints and indexes that use it go with it.
 func (a *alteration) dropColumn() error {
-	a.take("COLUMN")
+	a.Take("COLUMN")
 	name, conditional, err := a.dropped("the column")
 	if err != nil {
 		return err
@@ -260,7 +253,7 @@ func (a *alteration) dropColumn() error {
 
 // alterColumn changes the type, the default or the NOT NULL of a column.
 func (a *alteration) alterColumn() error {
-	a.take("COLUMN")
+	a.Take("COLUMN")
 	name, err := a.name("the column")
 	if err != nil {
 		return err
@@ -271,28 +264,28 @@ func (a *alteration) alterColumn() error {
 		return err
 	}
 	switch {
-	case a.take("TYPE"), a.take("SET", "DATA", "TYPE"):
+	case a.Take("TYPE"), a.Take("SET", "DATA", "TYPE"):
 		err = a.changeType(t, d)
-	case a.take("SET", "NOT", "NULL"):
+	case a.Take("SET", "NOT", "NULL"):
 		t.cutClauses(d, sqltext.Null)
 		if _, ok := t.clause(d, sqltext.NotNull); !ok {
 			t.addClause(d, "NOT NULL")
 		}
-	case a.take("DROP", "NOT", "NULL"):
+	case a.Take("DROP", "NOT", "NULL"):
 		if table := a.old.Table(a.object); slices.Contains(slicesx.Map(table.KeyNames(), aergosql.Fold), aergosql.NameOf(name)) {
 			return fault.New(fault.InvalidSchema, "", "the column %s.%s is part of the primary key, so it cannot be NULL", a.object, name)
 		}
 		t.cutClauses(d, sqltext.NotNull)
-	case a.take("SET", "DEFAULT"):
+	case a.Take("SET", "DEFAULT"):
 		var value string
 		if value, err = a.rest("the default"); err == nil {
 			a.changeDefault(t, d, value)
 		}
-	case a.take("DROP", "DEFAULT"):
+	case a.Take("DROP", "DEFAULT"):
 		a.changeDefault(t, d, "")
-	case a.Has(a.i, "ADD", "GENERATED") && a.take("ADD"):
+	case a.Sees("ADD", "GENERATED") && a.Take("ADD"):
 		err = a.addIdentity(t, d)
-	case a.take("DROP", "IDENTITY"):
+	case a.Take("DROP", "IDENTITY"):
 		t.dropIdentity(d)
 	case a.seesNote():
 		a.setNote(t, d.From, d.To)
@@ -339,7 +332,7 @@ func (a *alteration) changeDefault(t declaredTable, d sqltext.Definition, value 
 
 // addIdentity reads GENERATED … AS IDENTITY.
 func (a *alteration) addIdentity(t declaredTable, d sqltext.Definition) error {
-	if !a.Has(a.i+1, "ALWAYS", "AS", "IDENTITY") && !a.Has(a.i+1, "BY", "DEFAULT", "AS", "IDENTITY") {
+	if !a.Has(a.Next+1, "ALWAYS", "AS", "IDENTITY") && !a.Has(a.Next+1, "BY", "DEFAULT", "AS", "IDENTITY") {
 		return a.expected("GENERATED ALWAYS AS IDENTITY or GENERATED BY DEFAULT AS IDENTITY")
 	}
 	clause, err := a.rest("the identity")
@@ -364,13 +357,13 @@ func (t declaredTable) dropIdentity(d sqltext.Definition) {
 	}
 }
 
-func (a *alteration) seesNote() bool { return a.Has(a.i, "SET") && sqltext.IsNote(a.Source, a.i+1) }
+func (a *alteration) seesNote() bool { return a.Sees("SET") && sqltext.IsNote(a.Source, a.Next+1) }
 
 // setNote reads SET and a note, which replaces that among the tokens [from, to). An empty one only removes it.
 func (a *alteration) setNote(t declaredTable, from, to int) {
-	note := a.i + 1
-	a.i = note + sqltext.NoteTokens
+	note := a.Next + 1
+	a.Next = note + sqltext.NoteTokens
 	if t.CutNote(from, to, a.Upper(note+1)); a.Val(note+2) != "''" {
-		t.Append(to-1, " "+a.Between(note, a.i))
+		t.Append(to-1, " "+a.Between(note, a.Next))
 	}
 }

@@ -81,7 +81,7 @@ func (a *alteration) remove(t declaredTable, c sqltext.Constraint) {
 
 func (a *alteration) renameConstraint() error {
 	from, err := a.name("the constraint")
-	if err == nil && !a.take("TO") {
+	if err == nil && !a.Take("TO") {
 		err = a.expected("TO")
 	}
 	if err != nil {

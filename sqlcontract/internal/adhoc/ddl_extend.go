@@ -57,7 +57,8 @@ func (s *ddl) addition() (table, before, after string) {
 		after, _ = s.created()
 		return aergosql.NameOf(s.Val(s.at + 2)), "", after
 	case s.command == "ALTER" && s.kind == "table" && o.Type == s.kind && s.Has(s.at+1, "ADD", "CONSTRAINT"):
-		a := &alteration{ddl: s, text: o.Statement(), i: s.at + 2, end: s.end - 1}
+		a := &alteration{ddl: s, Cursor: s.actions(), text: o.Statement()}
+		a.Take("ADD")
 		if a.add() == nil { // it refuses a second action
 			return s.object, o.Statement(), a.text
 		}

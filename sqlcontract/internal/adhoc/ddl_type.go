@@ -112,15 +112,15 @@ func (d Draft) migration() string {
 
 // changeType reads TYPE name [USING expression].
 func (a *alteration) changeType(t declaredTable, d sqltext.Definition) error {
-	from := a.i
-	for a.i < a.end && !a.Has(a.i, "USING") {
-		a.i++
+	from := a.Next
+	for !a.AtEnd() && !a.Sees("USING") {
+		a.Next++
 	}
-	if a.i == from {
+	if a.Next == from {
 		return a.expected("a type")
 	}
-	written, using := a.Between(from, a.i), ""
-	if a.take("USING") {
+	written, using := a.Between(from, a.Next), ""
+	if a.Take("USING") {
 		var err error
 		if using, err = a.rest("an expression"); err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -17,17 +18,17 @@ type Subquery struct {
 
 // Subqueries returns those subqueries of a condition whose rows can be determined.
 func Subqueries(sql string) (list []Subquery) {
-	t := tokensOf(sql)
-	for t.i = 1; t.i < len(t.list); t.i++ { // the first SELECT wraps the condition
-		if !t.is(t.i, "SELECT") || !t.is(t.i-1, "(") {
+	t := sqltext.NewCursor("", sql)
+	for t.Next = 1; !t.AtEnd(); t.Next++ { // the first SELECT wraps the condition
+		if !t.Sees("SELECT") || !t.Op(t.Next-1, "(") {
 			continue
 		}
-		at, q := t.i, Subquery{}
+		at, q := t.Next, Subquery{}
 		if q.Columns, q.From, q.Rows = subquery(t); q.Rows == "" {
 			continue
 		}
-		if strings.Contains(q.Columns, "(") && !t.is(at-2, "EXISTS") && !t.is(at-2, "IN") {
-			q.Value = t.text(at, t.i)
+		if strings.Contains(q.Columns, "(") && !t.Has(at-2, "EXISTS") && !t.Has(at-2, "IN") {
+			q.Value = t.TextSince(at)
 		}
 		list = append(list, q)
 	}
@@ -36,31 +37,31 @@ func Subqueries(sql string) (list []Subquery) {
 
 // subquery parses "SELECT … FROM …" up to its closing parenthesis. look is a SELECT of the rows
 // that the subquery reads, or "" if they cannot be determined.
-func subquery(t *tokens) (list, title, look string) {
-	t.i++
-	list = t.upTo("FROM")
-	if !t.take("FROM") {
+func subquery(t *sqltext.Cursor) (list, title, look string) {
+	t.Next++
+	list = t.UpTo("FROM")
+	if !t.Take("FROM") {
 		return "", "", ""
 	}
-	from := t.upTo("WHERE", "GROUP", "HAVING", "ORDER", "LIMIT", "WINDOW", "UNION", "EXCEPT", "INTERSECT")
+	from := t.UpTo("WHERE", "GROUP", "HAVING", "ORDER", "LIMIT", "WINDOW", "UNION", "EXCEPT", "INTERSECT")
 	where := ""
-	if t.take("WHERE") {
-		where = " WHERE " + t.upTo("GROUP", "HAVING", "ORDER", "LIMIT", "WINDOW", "UNION", "EXCEPT", "INTERSECT")
+	if t.Take("WHERE") {
+		where = " WHERE " + t.UpTo("GROUP", "HAVING", "ORDER", "LIMIT", "WINDOW", "UNION", "EXCEPT", "INTERSECT")
 	}
 	var order string
-	if t.is(t.i, "ORDER") {
-		order = " " + t.upTo("LIMIT", "UNION", "EXCEPT", "INTERSECT")
+	if t.Sees("ORDER") {
+		order = " " + t.UpTo("LIMIT", "UNION", "EXCEPT", "INTERSECT")
 	}
-	if t.is(t.i, "LIMIT") {
+	if t.Sees("LIMIT") {
 		if strings.Contains(list, "(") {
 			return "", "", "" // the LIMIT may apply to the result of an aggregate, not to the rows read
 		}
-		order += " " + t.upTo("UNION", "EXCEPT", "INTERSECT")
+		order += " " + t.UpTo("UNION", "EXCEPT", "INTERSECT")
 	}
-	if t.is(t.i, "GROUP") {
-		t.upTo("UNION", "EXCEPT", "INTERSECT")
+	if t.Sees("GROUP") {
+		t.UpTo("UNION", "EXCEPT", "INTERSECT")
 	}
-	if !t.is(t.i, ")") {
+	if !t.Sees(")") {
 		return "", "", "" // a compound SELECT, or a window
 	}
 	return oneLine(list), oneLine(from), "SELECT * FROM " + from + where + order
@@ -71,24 +72,23 @@ func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
 // FindCheck finds the CHECK that SQLite names by its name or text: its table, condition and offset.
 func FindCheck(c *ir.Contract, text string) (table *ir.Table, check string, off int) {
-	t := tokensOf(c.Source)
-	for ; t.i < len(t.list); t.i++ {
-		if !t.is(t.i, "CREATE") || !t.is(t.i+1, "TABLE") {
+	t := sqltext.NewCursor("", c.Source)
+	for ; !t.AtEnd(); t.Next++ {
+		if !t.Take("CREATE", "TABLE") {
 			continue
 		}
-		t.i += 2
-		t.take("IF", "NOT", "EXISTS")
-		in := c.Table(t.name())
-		for ; t.i < len(t.list) && !t.is(t.i, ";"); t.i++ {
-			if !t.is(t.i, "CHECK") || !t.is(t.i+1, "(") {
+		t.Take("IF", "NOT", "EXISTS")
+		in := c.Table(aergosql.NameOf(t.TakeName()))
+		for ; !t.AtEnd() && !t.Sees(";"); t.Next++ {
+			if !t.Sees("CHECK", "(") {
 				continue
 			}
-			at, name := t.i, ""
-			if t.is(t.i-2, "CONSTRAINT") {
-				name = aergosql.NameOf(t.val(t.i - 1))
+			at, name := t.Next, ""
+			if t.Has(t.Next-2, "CONSTRAINT") {
+				name = aergosql.NameOf(t.Val(t.Next - 1))
 			}
-			t.i += 2
-			condition := t.upTo()
+			t.Next += 2
+			condition := t.UpTo()
 			if name == "" { // SQLite reports CHECK ("to" >= 0) under the name to
 				if name = condition; strings.ContainsAny(condition[:min(1, len(condition))], "\"`[") {
 					_, n := aergosql.Next(condition)
@@ -99,7 +99,7 @@ func FindCheck(c *ir.Contract, text string) (table *ir.Table, check string, off 
 				if table != nil {
 					return nil, "", 0 // ambiguous: two CHECKs match
 				}
-				table, check, off = in, condition, t.list[at].Start
+				table, check, off = in, condition, t.Tokens[at].Start
 			}
 		}
 	}
@@ -126,9 +126,9 @@ func OrphansQuery(k ir.ForeignKey, from string) string {
 
 // FindInvariant returns the offset of an INVARIANT in the source.
 func FindInvariant(c *ir.Contract, name string) (off int, ok bool) {
-	t := tokensOf(c.Source)
-	for i, token := range t.list {
-		if t.is(i, "INVARIANT") && aergosql.NameOf(t.val(i+1)) == name {
+	t := sqltext.NewCursor("", c.Source)
+	for i, token := range t.Tokens {
+		if t.Has(i, "INVARIANT") && aergosql.NameOf(t.Val(i+1)) == name {
 			return token.Start, true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
@@ -20,18 +21,18 @@ type Write struct {
 
 // ParseWrite parses a statement. ok is false if the statement is not simple enough.
 func ParseWrite(c *ir.Contract, sql string) (w Write, ok bool) {
-	t := tokensOf(sql)
+	t := sqltext.NewCursor("", sql)
 	switch {
-	case t.take("INSERT", "INTO"):
+	case t.Take("INSERT", "INTO"):
 		w.Verb = "INSERT"
-	case t.take("UPDATE"):
+	case t.Take("UPDATE"):
 		w.Verb = "UPDATE"
-	case t.take("DELETE", "FROM"):
+	case t.Take("DELETE", "FROM"):
 		w.Verb = "DELETE"
 	default:
 		return w, false
 	}
-	if w.Table = c.Table(t.name()); w.Table == nil {
+	if w.Table = c.Table(aergosql.NameOf(t.TakeName())); w.Table == nil {
 		return w, false
 	}
 	for _, col := range w.Table.Columns {
@@ -43,33 +44,33 @@ func ParseWrite(c *ir.Contract, sql string) (w Write, ok bool) {
 	case "INSERT":
 		ok = w.insert(t)
 	case "UPDATE":
-		ok = t.take("SET") && w.set(t)
+		ok = t.Take("SET") && w.set(t)
 	default:
 		ok = true
 	}
 	if !ok {
 		return w, false
 	}
-	if w.Verb != "INSERT" && t.take("WHERE") {
-		w.Where = " WHERE " + t.upTo("RETURNING", "ORDER", "LIMIT", ";")
+	if w.Verb != "INSERT" && t.Take("WHERE") {
+		w.Where = " WHERE " + t.UpTo("RETURNING", "ORDER", "LIMIT", ";")
 	}
-	return w, t.i == len(t.list) || t.is(t.i, "RETURNING") || t.is(t.i, ";")
+	return w, t.AtEnd() || t.Sees("RETURNING") || t.Sees(";")
 }
 
 // insert reads "(columns) VALUES (…), …".
-func (w *Write) insert(t *tokens) bool {
+func (w *Write) insert(t *sqltext.Cursor) bool {
 	var into []int
-	if t.take("(") {
+	if t.Take("(") {
 		for {
-			i := ir.ColumnIndex(w.Table, t.name())
+			i := ir.ColumnIndex(w.Table, aergosql.NameOf(t.TakeName()))
 			if i < 0 {
 				return false
 			}
 			into = append(into, i)
-			if t.take(")") {
+			if t.Take(")") {
 				break
 			}
-			if !t.take(",") {
+			if !t.Take(",") {
 				return false
 			}
 		}
@@ -78,11 +79,11 @@ func (w *Write) insert(t *tokens) bool {
 			into = append(into, i)
 		}
 	}
-	if !t.take("VALUES") {
+	if !t.Take("VALUES") {
 		return false
 	}
 	for {
-		if !t.take("(") {
+		if !t.Take("(") {
 			return false
 		}
 		values := slicesx.Map(w.Table.Columns, func(col ir.Column) string {
@@ -92,35 +93,35 @@ func (w *Write) insert(t *tokens) bool {
 			return ir.SQLLiteral(col.Default)
 		})
 		for k, i := range into {
-			if k > 0 && !t.take(",") {
+			if k > 0 && !t.Take(",") {
 				return false
 			}
-			if values[i] = t.upTo(","); values[i] == "" {
+			if values[i] = t.UpTo(","); values[i] == "" {
 				return false
 			}
 		}
-		if !t.take(")") {
+		if !t.Take(")") {
 			return false
 		}
 		w.rows = append(w.rows, w.row(values))
-		if !t.take(",") {
+		if !t.Take(",") {
 			return true
 		}
 	}
 }
 
 // set reads "column = expr, …".
-func (w *Write) set(t *tokens) bool {
+func (w *Write) set(t *sqltext.Cursor) bool {
 	values := slicesx.Map(w.Table.Columns, func(col ir.Column) string { return aergosql.Name(col.Name) })
 	for {
-		i := ir.ColumnIndex(w.Table, t.name())
-		if i < 0 || !t.take("=") {
+		i := ir.ColumnIndex(w.Table, aergosql.NameOf(t.TakeName()))
+		if i < 0 || !t.Take("=") {
 			return false
 		}
-		if values[i] = t.upTo(",", "FROM", "WHERE", "RETURNING", "ORDER", "LIMIT", ";"); values[i] == "" {
+		if values[i] = t.UpTo(",", "FROM", "WHERE", "RETURNING", "ORDER", "LIMIT", ";"); values[i] == "" {
 			return false
 		}
-		if !t.take(",") {
+		if !t.Take(",") {
 			w.rows = []string{w.row(values)}
 			return true
 		}
