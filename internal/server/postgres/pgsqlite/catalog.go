@@ -81,7 +81,7 @@ type catalog struct {
 	names   map[int64]string          // by OID: of tables, schemas and types
 	texts   map[int64]string          // by OID: the definition of a constraint, an index or an action
 	schemas []string                  // the contracts
-	indexed map[int64][]string        // by OID of an index: its columns
+	indexed map[int64][]string        // by OID of an index: its columns and expressions
 	tables  map[string]*sqltype.Table // the catalog's own tables, by name
 	err     error
 }
@@ -107,6 +107,7 @@ func (c *session) catalogOf() (*catalog, error) {
 	k := &catalog{Conn: db, of: of, last: 16383, names: map[int64]string{}, texts: map[int64]string{}, indexed: map[int64][]string{}}
 	k.exec("ATTACH ':memory:' AS pg_catalog; ATTACH ':memory:' AS information_schema")
 	k.exec(catalogTables)
+	k.types()
 	k.functions(c)
 	k.defineActivity(c)
 	k.insert("pg_database", "oid", int64(1), "datname", c.LedgerName)
@@ -199,13 +200,6 @@ func (k *catalog) rows(db *sqlite.Conn, sql string, args ...any) (list [][]any) 
 	}
 }
 
-// typeNames are PostgreSQL's names of types: short, and for people.
-var typeNames = map[uint32][2]string{typeInt8: {"int8", "bigint"}, typeText: {"text", "text"}, typeBytea: {"bytea", "bytea"}, typeBool: {"bool", "boolean"}, typeFloat8: {"float8", "double precision"}, typeFloat4: {"float4", "real"},
-	typeInt4: {"int4", "integer"}, typeInt2: {"int2", "smallint"}, typeOID: {"oid", "oid"}, typeName: {"name", "name"}, typeChar: {"char", `"char"`}, typeVarchar: {"varchar", "character varying"}, typeNumeric: {"numeric", "numeric"},
-	typeDate: {"date", "date"}, typeTime: {"time", "time without time zone"}, typeTimestamp: {"timestamp", "timestamp without time zone"},
-	typeTimestampTZ: {"timestamptz", "timestamp with time zone"}, typeInterval: {"interval", "interval"}, typeUUID: {"uuid", "uuid"}, typeJSON: {"json", "json"}, typeJSONB: {"jsonb", "jsonb"},
-	typeVector: {"int2vector", "int2vector"}, typeInt2s: {"_int2", "smallint[]"}, typeTexts: {"_text", "text[]"}, typeBools: {"_bool", "boolean[]"}}
-
 // contract adds the tables, views and actions of a contract. SQLite itself tells what its schema has.
 func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqltype.Schema) {
 	schema, err := sqlite.Open(":memory:", sqlite.Options{})
@@ -256,21 +250,22 @@ func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqlty
 				size = sqlvalue.Type{}
 			}
 			if size.Limited && size.Kind == sqlvalue.Text {
-				typ = typeVarchar
+				typ = pgvalue.Varchar
 			}
 			number, must := int64(i+1), x[2] == int64(1) || x[4] != int64(0)
 			numbers[o.Name][x[0].(string)] = number
-			k.attribute(oid, x[0], typ, modifierOf(size), number, must, x[3] != nil)
+			sized := pgvalue.Sized{Type: typ, Limited: size.Limited, Size: size.Size, Scale: size.Scale}
+			k.attribute(oid, x[0], sized, number, must, x[3] != nil)
 			if x[3] != nil {
 				k.insert("pg_attrdef", "oid", k.next(""), "adrelid", oid, "adnum", number, "adbin", x[3])
 			}
 			k.insert("columns", "table_catalog", database, "table_schema", c.Name, "table_name", o.Name, "column_name", x[0], "ordinal_position", number, "column_default", x[3],
-				"is_nullable", map[bool]string{true: "NO", false: "YES"}[must], "data_type", typeNames[typ][1], "udt_name", typeNames[typ][0],
+				"is_nullable", map[bool]string{true: "NO", false: "YES"}[must], "data_type", typ.SQL, "udt_name", typ.Name,
 				"character_maximum_length", sizeIf(size, sqlvalue.Text, size.Size), "numeric_precision", sizeIf(size, sqlvalue.Decimal, size.Size), "numeric_scale", sizeIf(size, sqlvalue.Decimal, size.Scale))
 		}
 	}
 	for _, t := range c.Tables {
-		k.keys(schema, c.Name, t.Name, space, tables, numbers)
+		k.keys(schema, c, t.Name, space, tables, numbers)
 	}
 	for _, t := range c.Tables {
 		k.foreign(schema, c, t.Name, space, tables, numbers)
@@ -281,7 +276,7 @@ func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqlty
 		}
 		oid, params := k.next(c.Name+"."+a.Name), []string{}
 		for _, p := range a.Params {
-			params = append(params, p.Name+" "+typeNames[inferred[sqltype.Named(p.Type)]][1])
+			params = append(params, p.Name+" "+typeFor(sqltype.Named(p.Type)).SQL)
 		}
 		k.texts[oid] = strings.Join(params, ", ")
 		k.insert("pg_proc", "oid", oid, "proname", a.Name, "pronamespace", space, "pronargs", int64(len(params)))
@@ -306,15 +301,16 @@ func declareObjects(db *sqlite.Conn, c *sqlcontract.Contract) (err error) {
 }
 
 // attribute adds a column of a table, a view or an index.
-func (k *catalog) attribute(of int64, name any, typ uint32, modifier, number int64, must, preset bool) {
-	length, storage, collation := int64(sizes[typ]), "p", int64(0)
-	if length == 0 {
-		length, storage = -1, "x"
+func (k *catalog) attribute(of int64, name any, typ pgvalue.Sized, number int64, must, preset bool) {
+	length, storage, collation := int64(typ.Type.Size), "p", int64(0)
+	if length < 0 {
+		storage = "x"
 	}
-	if typ == typeText {
-		collation = 950
+	if typ.Type == pgvalue.Text {
+		collation = collationC
 	}
-	k.insert("pg_attribute", "attrelid", of, "attname", name, "atttypid", int64(typ), "atttypmod", modifier, "attlen", length, "attnum", number, "attnotnull", must, "atthasdef", preset, "attstorage", storage, "attcollation", collation)
+	k.insert("pg_attribute", "attrelid", of, "attname", name, "atttypid", int64(typ.OID), "atttypmod", int64(typ.Modifier()), "attlen", length, "attnum", number,
+		"attnotnull", must, "atthasdef", preset, "attstorage", storage, "attcollation", collation)
 }
 
 // checks adds the CHECKs of a table, and gives their number.
@@ -341,33 +337,27 @@ func numbered(numbers map[string]int64, names []string) []string {
 }
 
 // keys adds the indexes and keys of a table.
-func (k *catalog) keys(schema *sqlite.Conn, contract, table string, space int64, tables map[string]int64, numbers map[string]map[string]int64) {
+func (k *catalog) keys(schema *sqlite.Conn, c *sqlcontract.Contract, table string, space int64, tables map[string]int64, numbers map[string]map[string]int64) {
 	oid := tables[table]
 	for _, x := range k.rows(schema, `SELECT name, "unique", origin FROM pragma_index_list(?) ORDER BY origin <> 'pk', name`, table) {
-		var names []string
-		for _, col := range k.rows(schema, "SELECT name FROM pragma_index_info(?)", x[0]) {
-			names = append(names, fmt.Sprint(col[0]))
-		}
 		name, origin := x[0].(string), x[2]
+		keys := k.indexKeys(schema, c, table, name)
+		names := slicesx.Map(keys, keyText)
 		switch origin {
 		case "pk":
 			name = table + "_pkey"
 		case "u":
 			name = table + "_" + strings.Join(names, "_") + "_key"
 		}
-		index, unique := k.next(contract+"."+name), ""
+		index, unique := k.next(c.Name+"."+name), ""
 		k.indexed[index] = names
 		if x[1] == int64(1) {
 			unique = "UNIQUE "
 		}
-		k.texts[index] = fmt.Sprintf("CREATE %sINDEX %s ON %s.%s USING btree (%s)", unique, name, contract, table, strings.Join(names, ", "))
+		k.texts[index] = fmt.Sprintf("CREATE %sINDEX %s ON %s.%s USING btree (%s)", unique, name, c.Name, table, strings.Join(names, ", "))
 		k.insert("pg_class", "oid", index, "relname", name, "relnamespace", space, "relkind", "i", "relam", int64(403), "relnatts", int64(len(names)))
-		for i, n := range names {
-			typ := k.rows(k.Conn, "SELECT atttypid FROM pg_catalog.pg_attribute WHERE attrelid = ? AND attname = ?", oid, n)
-			if len(typ) == 0 { // an expression
-				typ = [][]any{{int64(typeText)}}
-			}
-			k.attribute(index, n, uint32(typ[0][0].(int64)), -1, int64(i+1), false, false)
+		for i, key := range keys {
+			k.attribute(index, keyName(key), k.keyType(oid, key).Plain(), int64(i+1), false, false)
 		}
 		none := strings.TrimSpace(strings.Repeat("0 ", len(names)))
 		k.insert("pg_index", "indexrelid", index, "indrelid", oid, "indkey", strings.Join(numbered(numbers[table], names), " "), "indnkeyatts", int64(len(names)), "indnatts", int64(len(names)),

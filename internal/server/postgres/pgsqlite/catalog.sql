@@ -77,13 +77,3 @@ INSERT INTO information_schema.character_sets (character_set_name, character_rep
 INSERT INTO pg_catalog.pg_proc (oid, proname, pronamespace, prokind) VALUES (2400, 'array_recv', 11, 'f');
 INSERT INTO pg_catalog.pg_roles (oid, rolname) VALUES (10, 'ledger');
 INSERT INTO pg_catalog.pg_tablespace (oid, spcname) VALUES (1663, 'pg_default');
-INSERT INTO pg_catalog.pg_type (oid, typname, typlen, typcategory) VALUES (16, 'bool', 1, 'B'), (17, 'bytea', -1, 'U'), (18, 'char', 1, 'S'), (19, 'name', 64, 'S'), (20, 'int8', 8, 'N'), (21, 'int2', 2, 'N'),
-  (23, 'int4', 4, 'N'), (25, 'text', -1, 'S'), (26, 'oid', 4, 'N'), (700, 'float4', 4, 'N'), (701, 'float8', 8, 'N'), (1043, 'varchar', -1, 'S'), (1700, 'numeric', -1, 'N'),
-  (22, 'int2vector', -1, 'A'), (1005, '_int2', -1, 'A'), (1009, '_text', -1, 'A'), (1000, '_bool', -1, 'A');
-INSERT INTO pg_catalog.pg_type (oid, typname, typlen, typcategory) VALUES (1082, 'date', 4, 'D'), (1083, 'time', 8, 'D'), (1114, 'timestamp', 8, 'D'), (1184, 'timestamptz', 8, 'D'), (1186, 'interval', 16, 'T'), (2950, 'uuid', 16, 'U'), (114, 'json', -1, 'U'), (3802, 'jsonb', -1, 'U');
-UPDATE pg_catalog.pg_type SET typelem = 21 WHERE oid IN (22, 1005);
-UPDATE pg_catalog.pg_type SET typreceive = 2400 WHERE oid IN (1000, 1005, 1009);
-UPDATE pg_catalog.pg_type SET typelem = 25 WHERE oid = 1009;
-UPDATE pg_catalog.pg_type SET typelem = 16 WHERE oid = 1000;
-UPDATE pg_catalog.pg_type SET typarray = (SELECT oid FROM pg_catalog.pg_type a WHERE a.typelem = pg_type.oid AND a.typname LIKE '\_%' ESCAPE '\') WHERE oid IN (16, 21, 25);
-UPDATE pg_catalog.pg_type SET typcollation = 950 WHERE typcategory = 'S';

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
 )
@@ -93,9 +94,9 @@ var catalogTypes = sync.OnceValue(func() map[string]string {
 	return list
 })
 
-// arrayType returns the type of a column of the answer whose expression gives an array, or else 0. For SQLite, and so for
+// arrayType returns the type of a column of the answer whose expression gives an array, or else nil. For SQLite, and so for
 // the inference of types, an array is a text.
-func (w wordList) arrayType(column string) uint32 {
+func (w wordList) arrayType(column string) *pgvalue.Type {
 	x := w.expression(column)
 	var of wordList // f(t.x ORDER BY …)
 	if x.op(1, "(") && x.close(1) >= 3 {
@@ -106,11 +107,11 @@ func (w wordList) arrayType(column string) uint32 {
 	case (fn == "MIN" || fn == "MAX") && x.close(1) == len(x)-1 && of.integers():
 		return declared[catalogTypes()[of[len(of)-1].name()]]
 	case fn == "ARRAY_AGG" && of != nil && (of.decl() == "BOOL" || w.expression(of[len(of)-1].name()).decl() == "BOOL"):
-		return typeBools
+		return pgvalue.Bool.Array
 	case x.decl() == "TEXTS":
-		return typeTexts
+		return pgvalue.Text.Array
 	}
-	return 0
+	return nil
 }
 
 // integers tells whether an expression is a column of the catalog that holds an array of integers.

@@ -1,12 +1,11 @@
 package pgsqlite
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgcatalog"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -26,35 +25,49 @@ func declaredColumns(t *sqlcontract.Table, abi sqlcontract.ABI) (rows [][]any) {
 	return rows
 }
 
-// lengthWord is what PostgreSQL adds to the modifier of a type of variable length.
-const lengthWord = 4
+// listedTypes are the rows of pg_type.
+var listedTypes = []*pgvalue.Type{
+	pgvalue.Bool, pgvalue.Bytea, pgvalue.Char, pgvalue.Name, pgvalue.Int8, pgvalue.Int2, pgvalue.Int4, pgvalue.Text, pgvalue.OID,
+	pgvalue.Float4, pgvalue.Float8, pgvalue.Varchar, pgvalue.Numeric,
+	pgvalue.Int2Vector, pgvalue.Int2.Array, pgvalue.Text.Array, pgvalue.Bool.Array,
+	pgvalue.Date, pgvalue.Time, pgvalue.Timestamp, pgvalue.TimestampTZ, pgvalue.Interval, pgvalue.UUID, pgvalue.JSON, pgvalue.JSONB,
+}
 
-// modifierOf returns the size of a type as pg_attribute.atttypmod has it.
-func modifierOf(t sqlvalue.Type) int64 {
-	switch {
-	case !t.Limited:
-		return -1
-	case t.Kind == sqlvalue.Decimal:
-		return int64(t.Size<<16|t.Scale) + lengthWord
-	case t.Kind == sqlvalue.Text:
-		return int64(t.Size) + lengthWord
+// These OIDs belong to rows of catalog.sql.
+const (
+	collationC   int64 = 950
+	arrayReceive int64 = 2400
+)
+
+// types fills pg_type.
+func (k *catalog) types() {
+	for _, t := range listedTypes {
+		var element, array, receiver, collation int64
+		if t.Elem != nil {
+			element = int64(t.Elem.OID)
+		}
+		if t.Elem != nil && t != pgvalue.Int2Vector {
+			receiver = arrayReceive
+		}
+		if slices.Contains(listedTypes, t.Array) {
+			array = int64(t.Array.OID)
+		}
+		if t.Category == pgvalue.Strings {
+			collation = collationC
+		}
+
+		k.insert("pg_type", "oid", int64(t.OID), "typname", t.Name, "typlen", int64(t.Size), "typcategory", string(rune(t.Category)),
+			"typelem", element, "typarray", array, "typreceive", receiver, "typcollation", collation)
 	}
-	return int64(t.Size)
 }
 
 // formatType returns the name of a type with its modifier, which is negative if there is none.
-func formatType(typ uint32, modifier int64) string {
-	name := cmp.Or(typeNames[typ][1], "???")
-	switch {
-	case modifier < 0:
-	case typ == typeNumeric:
-		return fmt.Sprintf("%s(%d,%d)", name, (modifier-lengthWord)>>16, (modifier-lengthWord)&0xffff)
-	case typ == typeVarchar:
-		return fmt.Sprintf("%s(%d)", name, modifier-lengthWord)
-	case typ == typeTime, typ == typeTimestamp, typ == typeTimestampTZ:
-		return strings.Replace(name, " ", fmt.Sprintf("(%d) ", modifier), 1)
+func formatType(oid uint32, modifier int64) string {
+	t := pgvalue.WithOID(oid)
+	if t == nil {
+		return "???"
 	}
-	return name
+	return pgcatalog.WithModifier(t, int(modifier)).String()
 }
 
 // sizeIf returns n if a type has this kind and a size, and NULL otherwise.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
@@ -147,16 +148,16 @@ func (t translation) columns(names, decls []string) (list []column) {
 }
 
 // columnType returns the type of column i of n. If the columns could not be inferred, it is the declared type or text.
-func columnType(columns []sqltype.Column, n, i int, decl string) uint32 {
+func columnType(columns []sqltype.Column, n, i int, decl string) *pgvalue.Type {
 	if len(columns) == n {
-		return inferred[columns[i].Type]
+		return typeFor(columns[i].Type)
 	}
-	return cmp.Or(declared[strings.ToUpper(decl)], inferred[sqltype.Named(decl)])
+	return cmp.Or(declared[strings.ToUpper(decl)], typeFor(sqltype.Named(decl)))
 }
 
 // shape gives the columns of a query, write or call that has no values yet. It runs nothing.
 func (c *session) shape(w wordList, params []uint32) ([]column, error) {
-	t, err := c.translate(w, slicesx.Map(params, func(typ uint32) any { return argument{typ: cmp.Or(ledgerTypes[typ], sqltype.Text)} }))
+	t, err := c.translate(w, slicesx.Map(params, func(oid uint32) any { return argument{typ: parameterType(oid)} }))
 	switch {
 	case err != nil:
 		return nil, err
@@ -196,15 +197,15 @@ func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
 		return nil, pgclient.NewError("42601", "only a query, INSERT, UPDATE, DELETE or CALL can have parameters", "")
 	}
 	list, types := make([]uint32, n), make([]sqltype.Type, n)
-	for i, typ := range told[:min(n, len(told))] {
-		if typ == 0 || typ == typeUnknown {
+	for i, oid := range told[:min(n, len(told))] {
+		if oid == 0 || oid == pgvalue.Unknown.OID {
 			continue
 		}
-		if ledgerTypes[typ] == sqltype.Unknown && !w.isCatalogQuery() {
-			return nil, pgclient.NewError("0A000", fmt.Sprintf("parameter $%d has the type with the OID %d, which a ledger does not have", i+1, typ),
+		if ledgerTypes[pgvalue.WithOID(oid)] == sqltype.Unknown && !w.isCatalogQuery() {
+			return nil, pgclient.NewError("0A000", fmt.Sprintf("parameter $%d has the type with the OID %d, which a ledger does not have", i+1, oid),
 				"Declare it as bigint, text, or another type of docs/reference/types.md.")
 		}
-		list[i], types[i] = typ, cmp.Or(ledgerTypes[typ], sqltype.Text)
+		list[i], types[i] = oid, parameterType(oid)
 	}
 	d, err := c.infer(w, types)
 	if err != nil {
@@ -218,7 +219,7 @@ func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
 			return nil, cmp.Or(c.invalid(w, d), pgclient.NewError("42P18", fmt.Sprintf("could not determine the type of parameter $%d", i+1),
 				fmt.Sprintf("Cast it: $%d::bigint, $%[1]d::float8, $%[1]d::text or $%[1]d::bytea.", i+1)))
 		}
-		list[i] = inferred[d.Params[i]]
+		list[i] = typeFor(d.Params[i]).OID
 	}
 	return list, nil
 }

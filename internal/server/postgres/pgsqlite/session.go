@@ -4,17 +4,19 @@
 // # Invariants
 //
 //   - Its results stay as they were released.
+//   - Its catalog is a SQLite database of its own, because its queries may use SQLite's syntax, and its rows differ from those of package pgcatalog. They have
+//     the stored names, types and defaults, also those of hidden keys and of the tables behind sequences.
 //   - An unsupported catalog query fails with the name of the missing table or function. An empty result would tell a tool that a table has no columns.
 package pgsqlite
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsetting"
 )
@@ -145,13 +147,13 @@ func (st *statement) Run(args []any) (*pgclient.Result, error) {
 
 type column struct {
 	name string
-	typ  uint32
+	typ  *pgvalue.Type
 }
 
 // described returns columns as the protocol needs them.
 func described(columns []column) (list []pgclient.Column) {
 	for _, x := range columns {
-		list = append(list, pgclient.Column{Name: x.name, Type: x.typ, Size: cmp.Or(sizes[x.typ], -1), Modifier: -1,
+		list = append(list, pgclient.Column{Name: x.name, Type: x.typ.OID, Size: x.typ.Size, Modifier: -1,
 			Encode: func(v any, format int16) ([]byte, error) { return encode(v, x, format) }})
 	}
 	return list

@@ -3,7 +3,6 @@ package pgsqlite
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"encoding/csv"
 	"encoding/hex"
 	"encoding/json"
@@ -11,7 +10,6 @@ import (
 	"fmt"
 	"math"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -19,69 +17,50 @@ import (
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
-	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
 )
 
-// OIDs of PostgreSQL's types, see pg_type.dat.
-const (
-	typeBool        = 16
-	typeBytea       = 17
-	typeChar        = 18
-	typeName        = 19
-	typeInt8        = 20
-	typeInt2        = 21
-	typeVector      = 22 // int2vector
-	typeInt4        = 23
-	typeText        = 25
-	typeOID         = 26
-	typeJSON        = 114
-	typeFloat4      = 700
-	typeFloat8      = 701
-	typeUnknown     = 705
-	typeBools       = 1000 // bool[]
-	typeInt2s       = 1005 // int2[]
-	typeTexts       = 1009 // text[]
-	typeBpchar      = 1042
-	typeVarchar     = 1043
-	typeDate        = 1082
-	typeTime        = 1083
-	typeTimestamp   = 1114
-	typeTimestampTZ = 1184
-	typeInterval    = 1186
-	typeNumeric     = 1700
-	typeUUID        = 2950
-	typeJSONB       = 3802
-)
-
-// sizes are the lengths of values with a fixed length.
-var sizes = map[uint32]int16{typeBool: 1, typeChar: 1, typeName: 64, typeInt8: 8, typeInt2: 2, typeInt4: 4, typeOID: 4, typeFloat8: 8, typeFloat4: 4,
-	typeDate: 4, typeTime: 8, typeTimestamp: 8, typeTimestampTZ: 8, typeInterval: 16, typeUUID: 16}
-
 // declared are the types of columns of contracts, and of those of the catalog.
-var declared = map[string]uint32{
-	"INTEGER": typeInt8, "INT": typeInt8, "TEXT": typeText, "BLOB": typeBytea, "REAL": typeFloat8,
-	"BOOL": typeBool, "OID": typeOID, "NAME": typeName, "SMALLINT": typeInt2, "CHAR": typeChar, "INT4": typeInt4,
-	"INT2ARRAY": typeInt2s, "TEXTS": typeTexts, "BOOLS": typeBools, "INT2VECTOR": typeVector,
+var declared = map[string]*pgvalue.Type{
+	"INTEGER": pgvalue.Int8, "INT": pgvalue.Int8, "TEXT": pgvalue.Text, "BLOB": pgvalue.Bytea, "REAL": pgvalue.Float8,
+	"BOOL": pgvalue.Bool, "OID": pgvalue.OID, "NAME": pgvalue.Name, "SMALLINT": pgvalue.Int2, "CHAR": pgvalue.Char, "INT4": pgvalue.Int4,
+	"INT2ARRAY": pgvalue.Int2.Array, "TEXTS": pgvalue.Text.Array, "BOOLS": pgvalue.Bool.Array, "INT2VECTOR": pgvalue.Int2Vector,
 }
 
-// inferred are the types that stand for those of package sqltype. A result of unknown type is sent as text.
-var inferred = map[sqltype.Type]uint32{
-	sqltype.Unknown: typeText, sqltype.Bool: typeBool, sqltype.Integer: typeInt8, sqltype.Real: typeFloat8, sqltype.Text: typeText, sqltype.Blob: typeBytea,
-	sqltype.Boolean: typeBool, sqltype.Double: typeFloat8, sqltype.Decimal: typeNumeric, sqltype.Date: typeDate, sqltype.Time: typeTime, sqltype.Timestamp: typeTimestamp,
-	sqltype.TimestampTZ: typeTimestampTZ, sqltype.Interval: typeInterval, sqltype.UUID: typeUUID, sqltype.JSON: typeJSON, sqltype.JSONB: typeJSONB,
+// inferred are the types that stand for those of package sqltype.
+var inferred = map[sqltype.Type]*pgvalue.Type{
+	sqltype.Bool: pgvalue.Bool, sqltype.Integer: pgvalue.Int8, sqltype.Real: pgvalue.Float8, sqltype.Text: pgvalue.Text, sqltype.Blob: pgvalue.Bytea,
+	sqltype.Boolean: pgvalue.Bool, sqltype.Double: pgvalue.Float8, sqltype.Decimal: pgvalue.Numeric, sqltype.Date: pgvalue.Date, sqltype.Time: pgvalue.Time, sqltype.Timestamp: pgvalue.Timestamp,
+	sqltype.TimestampTZ: pgvalue.TimestampTZ, sqltype.Interval: pgvalue.Interval, sqltype.UUID: pgvalue.UUID, sqltype.JSON: pgvalue.JSON, sqltype.JSONB: pgvalue.JSONB,
 }
+
+// typeFor returns the type that stands for an inferred one. A value of unknown type is sent as text.
+func typeFor(t sqltype.Type) *pgvalue.Type { return cmp.Or(inferred[t], pgvalue.Text) }
 
 // ledgerTypes are the types of parameters that a ledger can give their meaning. A numeric is exact where it meets a DECIMAL.
-var ledgerTypes = map[uint32]sqltype.Type{
-	typeBool: sqltype.Bool, typeBytea: sqltype.Blob,
-	typeInt8: sqltype.Integer, typeInt4: sqltype.Integer, typeInt2: sqltype.Integer, typeOID: sqltype.Integer,
-	typeFloat8: sqltype.Real, typeFloat4: sqltype.Real, typeNumeric: sqltype.Real,
-	typeText: sqltype.Text, typeVarchar: sqltype.Text, typeBpchar: sqltype.Text, typeName: sqltype.Text, typeChar: sqltype.Text,
-	typeDate: sqltype.Date, typeTime: sqltype.Time, typeTimestamp: sqltype.Timestamp, typeTimestampTZ: sqltype.TimestampTZ, typeInterval: sqltype.Interval,
-	typeUUID: sqltype.UUID, typeJSON: sqltype.JSON, typeJSONB: sqltype.JSONB,
+var ledgerTypes = map[*pgvalue.Type]sqltype.Type{
+	pgvalue.Bool: sqltype.Bool, pgvalue.Bytea: sqltype.Blob,
+	pgvalue.Int8: sqltype.Integer, pgvalue.Int4: sqltype.Integer, pgvalue.Int2: sqltype.Integer, pgvalue.OID: sqltype.Integer,
+	pgvalue.Float8: sqltype.Real, pgvalue.Float4: sqltype.Real, pgvalue.Numeric: sqltype.Real,
+	pgvalue.Text: sqltype.Text, pgvalue.Varchar: sqltype.Text, pgvalue.Bpchar: sqltype.Text, pgvalue.Name: sqltype.Text, pgvalue.Char: sqltype.Text,
+	pgvalue.Date: sqltype.Date, pgvalue.Time: sqltype.Time, pgvalue.Timestamp: sqltype.Timestamp, pgvalue.TimestampTZ: sqltype.TimestampTZ, pgvalue.Interval: sqltype.Interval,
+	pgvalue.UUID: sqltype.UUID, pgvalue.JSON: sqltype.JSON, pgvalue.JSONB: sqltype.JSONB,
+}
+
+// parameterType returns the type under which a statement sees a parameter. Only the catalog takes types that a ledger lacks, such as arrays.
+func parameterType(oid uint32) sqltype.Type {
+	return cmp.Or(ledgerTypes[pgvalue.WithOID(oid)], sqltype.Text)
+}
+
+// typeName names a type in a message.
+func typeName(oid uint32) string {
+	if typ := pgvalue.WithOID(oid); typ != nil {
+		return typ.SQL
+	}
+	return fmt.Sprint("with the OID ", oid)
 }
 
 // converted and function match the names that SQLite gives to CAST(x AS TEXT), x::date and sum(x). PostgreSQL calls them x, x and sum.
@@ -99,58 +78,49 @@ func called(name string) string {
 	return name
 }
 
-// encode writes a value in the type that was announced for its column: format 0 is text, 1 binary. SQLite lets an
-// expression have values of any type, so encode fails if the announced type cannot hold the value exactly.
+// encode writes a value in the type that was announced for its column. SQLite lets an expression have values of any type, so
+// encode fails if the announced type cannot hold the value exactly.
 func encode(v any, of column, format int16) ([]byte, error) {
 	if v == nil {
 		return nil, nil
 	}
-	var plain, packed []byte
-	fits := true
-	switch of.typ {
-	case typeBool:
-		on, known := parseBool(string(textValue(v)))
-		plain, packed, fits = []byte("f"), []byte{0}, known
-		if on {
-			plain, packed = []byte("t"), []byte{1}
-		}
-	case typeBools: // SQLite has 0 and 1
-		list := elements(fmt.Sprint(v))
-		for i, x := range list {
-			list[i] = map[bool]string{true: "t", false: "f"}[x == "1"]
-		}
-		plain, packed = []byte(array(list)), binaryArray(array(list), of.typ)
-	case typeInt2s, typeTexts, typeVector:
-		plain, packed = textValue(v), binaryArray(fmt.Sprint(v), of.typ)
-	case typeBytea:
-		if packed, fits = v.([]byte); format == 0 {
-			plain = textValue(v)
-		}
-		if packed == nil {
-			packed = []byte{} // nil would be NULL
-		}
-	case typeInt8, typeInt4, typeInt2, typeOID:
-		n, ok := exactInteger(v)
-		plain, packed, fits = textValue(n), binary.BigEndian.AppendUint64(nil, uint64(n))[8-sizes[of.typ]:], ok && inRange(n, of.typ)
-	case typeFloat8:
-		f, ok := exactFloat(v)
-		plain, packed, fits = textValue(f), binary.BigEndian.AppendUint64(nil, math.Float64bits(f)), ok
-	case typeNumeric, typeDate, typeTime, typeTimestamp, typeTimestampTZ, typeInterval, typeUUID, typeJSONB:
-		if plain = textValue(v); format == 1 {
-			packed, fits = recode(plain, of.typ, 0)
-		}
-	default: // the text types, which have one form for both formats
-		plain = textValue(v)
-		packed = plain
+	cell, fits := exactCell(v, of.typ)
+	if !fits {
+		return nil, of.cannotHold(v)
 	}
-	switch {
-	case !fits:
-		return nil, pgclient.NewError("42804", fmt.Sprintf("column %s has the type %s, which cannot hold its value %.40s", of.name, typeNames[of.typ][1], textValue(v)),
-			"Cast the column to a type that holds all its values, such as CAST(… AS text).")
-	case format == 1:
-		return packed, nil
+	if format != pgclient.Binary {
+		return textValue(cell), nil
 	}
-	return plain, nil
+
+	data, err := send(cell, of.typ)
+	if err != nil {
+		return nil, of.cannotHold(v)
+	}
+	return data, nil
+}
+
+func (c column) cannotHold(v any) error {
+	return pgclient.NewError("42804", fmt.Sprintf("column %s has the type %s, which cannot hold its value %.40s", c.name, c.typ.SQL, textValue(v)),
+		"Cast the column to a type that holds all its values, such as CAST(… AS text).")
+}
+
+// exactCell converts a value of SQLite to a cell of a type, and reports whether nothing is lost.
+func exactCell(v any, typ *pgvalue.Type) (cell any, fits bool) {
+	switch typ {
+	case pgvalue.Bool:
+		return parseBool(string(textValue(v)))
+	case pgvalue.Bool.Array: // SQLite has 0 and 1
+		return array(slicesx.Map(elements(fmt.Sprint(v)), func(x string) bool { return x == "1" })), true
+	case pgvalue.Bytea:
+		_, isBlob := v.([]byte)
+		return v, isBlob
+	case pgvalue.Int8, pgvalue.Int4, pgvalue.Int2, pgvalue.OID:
+		n, whole := exactInteger(v)
+		return n, whole && inRange(n, typ)
+	case pgvalue.Float8:
+		return exactFloat(v)
+	}
+	return v, true
 }
 
 // exactInteger converts a value to an integer if nothing is lost.
@@ -180,17 +150,7 @@ func exactFloat(v any) (float64, bool) {
 }
 
 // inRange tells whether an integer type can hold n.
-func inRange(n int64, typ uint32) bool {
-	switch typ {
-	case typeInt2:
-		return n == int64(int16(n))
-	case typeInt4:
-		return n == int64(int32(n))
-	case typeOID:
-		return n == int64(uint32(n))
-	}
-	return true
-}
+func inRange(n int64, typ *pgvalue.Type) bool { return typ.Plain().CheckStored(n) == nil }
 
 // textValue gives a value as a text.
 func textValue(v any) []byte {
@@ -213,36 +173,6 @@ func textValue(v any) []byte {
 		return hex.AppendEncode([]byte(`\x`), x)
 	}
 	return []byte(fmt.Sprint(v))
-}
-
-// binaryArray writes an array of small numbers or texts, which we keep as {1,2} or 1 2.
-func binaryArray(text string, typ uint32) []byte {
-	list := elements(text)
-	first, of := uint32(1), uint32(typeInt2)
-	switch typ {
-	case typeVector:
-		first = 0
-	case typeTexts:
-		of = typeText
-	case typeBools:
-		of = typeBool
-	}
-	var b []byte
-	for _, n := range []uint32{1, 0, of, uint32(len(list)), first} { // dimensions, no NULL, type, length, first index
-		b = binary.BigEndian.AppendUint32(b, n)
-	}
-	for _, x := range list {
-		value := []byte(x)
-		switch of {
-		case typeInt2:
-			n, _ := strconv.Atoi(x)
-			value = binary.BigEndian.AppendUint16(nil, uint16(n))
-		case typeBool:
-			value = []byte{map[bool]byte{true: 1}[x == "t"]}
-		}
-		b = append(binary.BigEndian.AppendUint32(b, uint32(len(value))), value...)
-	}
-	return b
 }
 
 // elements cuts an array.
@@ -281,38 +211,34 @@ type argument struct {
 
 // decode reads a parameter as an [argument]: format 0 is text, 1 binary. It fails if the value is not one of the type, or
 // if the ledger cannot represent it exactly.
-func decode(b []byte, typ uint32, format int16) (any, error) {
-	as := cmp.Or(ledgerTypes[typ], sqltype.Text) // only the catalog takes other types, such as arrays
+func decode(b []byte, oid uint32, format int16) (any, error) {
+	typ, as := pgvalue.WithOID(oid), parameterType(oid)
 	if b == nil {
 		return argument{typ: as}, nil
 	}
-	if format == 1 && typ == typeBytea {
+	if format == pgclient.Binary && typ == pgvalue.Bytea {
 		return argument{as, bytes.Clone(b)}, nil // the next message overwrites b
 	}
-	kind := cmp.Or(typeNames[typ][1], fmt.Sprint("with the OID ", typ))
-	text, ok := string(b), format == 0
-	if format == 1 {
-		text, ok = binaryText(b, typ)
-	}
-	if !ok {
-		return nil, pgclient.NewError("22P03", "a parameter of the type "+kind+" cannot be read in binary format", "Send it in text format.")
+	text, err := parameterText(b, oid, format)
+	if err != nil {
+		return nil, err
 	}
 	if !utf8.ValidString(text) || strings.Contains(text, "\x00") {
 		return nil, pgclient.NewError("22021", "a parameter is not UTF-8, or has a zero byte", "")
 	}
-	if as.Extended() || typ == typeNumeric {
+	if as.Extended() || typ == pgvalue.Numeric {
 		v, err := extendedValue(text, as)
 		return argument{as, v}, err
 	}
 	v, ok := sqltype.Parse(text, as)
 	if !ok {
-		return nil, pgclient.NewError("22P02", fmt.Sprintf("the parameter '%.40s' is not a value of the type %s", text, kind), "")
+		return nil, pgclient.NewError("22P02", fmt.Sprintf("the parameter '%.40s' is not a value of the type %s", text, typeName(oid)), "")
 	}
 	switch typ {
-	case typeInt4, typeInt2, typeOID:
+	case pgvalue.Int4, pgvalue.Int2, pgvalue.OID:
 		ok = inRange(v.(int64), typ)
-	case typeFloat8, typeFloat4:
-		f, err := strconv.ParseFloat(strings.TrimSpace(text), 8*int(sizes[typ]))
+	case pgvalue.Float8, pgvalue.Float4:
+		f, err := strconv.ParseFloat(strings.TrimSpace(text), 8*int(typ.Size))
 		if v, ok = f, err == nil && (f != 0 || significant(text) == ""); ok {
 			if n, whole := sqltype.Whole(f); whole {
 				v = n
@@ -320,9 +246,20 @@ func decode(b []byte, typ uint32, format int16) (any, error) {
 		}
 	}
 	if !ok {
-		return nil, pgclient.NewError("22003", fmt.Sprintf("the parameter '%.40s' is out of range for the type %s, or has more digits than a ledger computes with", text, kind), "")
+		return nil, pgclient.NewError("22003", fmt.Sprintf("the parameter '%.40s' is out of range for the type %s, or has more digits than a ledger computes with", text, typeName(oid)), "")
 	}
 	return argument{as, v}, nil
+}
+
+// parameterText returns a parameter in text format.
+func parameterText(b []byte, oid uint32, format int16) (string, error) {
+	switch format {
+	case pgclient.Text:
+		return string(b), nil
+	case pgclient.Binary:
+		return receive(b, oid)
+	}
+	return "", unreadable(oid)
 }
 
 // extendedValue reads the text of a parameter that has a type of dialect 2. A numeric has the type Real.
@@ -358,89 +295,8 @@ func significant(number string) string {
 	}, digits), "0")
 }
 
-// binaryText converts a value from binary format to text format.
-func binaryText(b []byte, typ uint32) (string, bool) {
-	switch typ {
-	case typeText, typeVarchar, typeBpchar, typeName, typeChar, typeJSON, 0:
-		return string(b), true
-	case typeNumeric:
-		return numericText(b)
-	}
-	if ledgerTypes[typ].Extended() {
-		text, ok := recode(b, typ, 1)
-		return string(text), ok
-	}
-	if len(b) == 0 || len(b) != int(sizes[typ]) {
-		return "", false
-	}
-	var bits uint64
-	for _, c := range b {
-		bits = bits<<8 | uint64(c)
-	}
-	switch unused := 64 - 8*len(b); typ {
-	case typeBool:
-		return strconv.FormatBool(bits != 0), true
-	case typeOID:
-		return strconv.FormatUint(bits, 10), true
-	case typeFloat4:
-		return strconv.FormatFloat(float64(math.Float32frombits(uint32(bits))), 'e', -1, 32), true
-	case typeFloat8:
-		return strconv.FormatFloat(math.Float64frombits(bits), 'e', -1, 64), true
-	default:
-		return strconv.FormatInt(int64(bits<<unused)>>unused, 10), true
-	}
-}
-
-// numericText reads the binary format of numeric: the number of digits, the weight of the first digit, the sign, the
-// scale, and the digits to the base 10000. Each takes two bytes. See numeric_recv in PostgreSQL's numeric.c.
-func numericText(b []byte) (string, bool) {
-	if len(b) < 8 || len(b) != 8+2*int(binary.BigEndian.Uint16(b)) {
-		return "", false
-	}
-	sign, finite := map[uint16]string{0: "0", 0x4000: "-0"}[binary.BigEndian.Uint16(b[4:])]
-	text, exponent := []byte(sign), int(int16(binary.BigEndian.Uint16(b[2:])))+1
-	for pair := range slices.Chunk(b[8:], 2) {
-		digit := binary.BigEndian.Uint16(pair)
-		text, exponent, finite = fmt.Appendf(text, "%04d", digit), exponent-1, finite && digit < 10000
-	}
-	d, err := decimal.Parse(fmt.Sprintf("%se%d", text, 4*exponent))
-	scale := int(binary.BigEndian.Uint16(b[6:]))
-	if err != nil || scale > maxNumericScale {
-		return "", false
-	}
-	return d.Round(scale).String(), finite
-}
-
-// maxNumericScale is how many digits a numeric parameter may have after the point.
-const maxNumericScale = 1000
-
 // parseBool reads a boolean as PostgreSQL writes it.
 func parseBool(text string) (on, known bool) {
 	v, known := sqltype.Parse(text, sqltype.Bool)
 	return v == int64(1), known
 }
-
-// copyCSV writes a row in the format CSV of COPY.
-func copyCSV(row []any) []byte {
-	cells := make([]any, len(row))
-	for i, v := range row {
-		if v != nil {
-			cells[i] = string(textValue(v))
-		}
-	}
-	return []byte(jsonview.CSV(cells))
-}
-
-// copyText writes a row in the text format of COPY.
-func copyText(row []any) []byte {
-	cells := make([]string, len(row))
-	for i, v := range row {
-		cells[i] = `\N`
-		if v != nil {
-			cells[i] = copyEscapes.Replace(string(textValue(v)))
-		}
-	}
-	return []byte(strings.Join(cells, "\t") + "\n")
-}
-
-var copyEscapes = strings.NewReplacer(`\`, `\\`, "\n", `\n`, "\r", `\r`, "\t", `\t`)

@@ -189,3 +189,22 @@ func answered(t *testing.T, c *pgx.Conn) {
 		}
 	}
 }
+
+// TestIndexOnAnExpression asks for what psql's \d shows of an index, under both semantics.
+func TestIndexOnAnExpression(t *testing.T) {
+	m := open(t)
+	postgres := m.app()
+	m.is(last(postgres, `CREATE TABLE "a person" (id int PRIMARY KEY, email text UNIQUE)`), "CREATE TABLE")
+	m.is(last(postgres, `CREATE INDEX "by id" ON "a person" (id)`), "CREATE INDEX")
+	m.is(last(postgres, `CREATE INDEX "by email" ON "a person" (lower(email), id)`), "CREATE INDEX")
+	m.exec("", "CREATE INDEX dear ON shop.item ((price * 2))")
+	m.released.Store(true)
+	sqlite := m.app()
+
+	const keys = `SELECT pg_get_indexdef(indexrelid, 0, true), pg_get_indexdef(indexrelid, 1, true), attname
+		FROM pg_index JOIN pg_attribute ON attrelid = indexrelid AND attnum = 1 WHERE indkey[0] = 0 ORDER BY attname`
+	const dear = "CREATE INDEX dear ON shop.item USING btree ((price * 2)) (price * 2) expr "
+	const lowered = " USING btree (lower(email), id) lower(email) lower"
+	m.is(last(postgres, keys), dear+`CREATE INDEX "by email" ON "a person"`+lowered)
+	m.is(last(sqlite, keys), dear+"CREATE INDEX by_email ON public.a_person"+lowered)
+}
