@@ -143,6 +143,10 @@ func (r *restorer) call(name string, args []string) string {
 		if types, _ := parseSignature(strings.Trim(args[0], "'")); len(types) == 2 {
 			return "(" + args[1] + ")::" + types[1].qualified()
 		}
+	case "pg_order": // an imported column has an enum or an array as TEXT, which PostgreSQL would sort as a text
+		if types, _ := parseSignature(strings.Trim(args[0], "'")); len(types) == 1 {
+			return "(" + args[1] + ")::" + types[0].qualified()
+		}
 	case "pg_varchar": // PostgreSQL does not show the cast of an assignment
 		return args[0]
 	case "pg_int2", "pg_int4", "pg_int8", "pg_float4":

@@ -70,6 +70,7 @@ func TestOriginal(t *testing.T) {
 		`pg_int4(a + pg_int4(b)) > '1.5'::DECIMAL(3,1)`:    `(a + (b)::integer) > '1.5'::numeric(3, 1)`,
 		`pg_like(pg_lower("pg_a"), 'pg_b(%') OR b = x'00'`: `(lower("pg_a") ~~ 'pg_b(%') OR b = '\x00'::bytea`,
 		`pg_cast('text shop/Mood:a', m)::TEXT`:             `(m)::shop."Mood"`,
+		`pg_order('shop/mood:a', m)`:                       `(m)::shop.mood`,
 		`extract('year', pg_timezone('UTC', now()))`:       `EXTRACT('year' FROM timezone('UTC', now()))`,
 	} {
 		if got := pgvalue.Original(sql); got != want {

@@ -10,7 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
 )
 
-// This file writes definitions in PostgreSQL's wording, because clients parse them. With pretty, they have only the parentheses that they need.
+// This file gives the catalog's functions their definitions, in the wording of [pgschema.Wording] and with the names that the search path needs.
 
 const treeFormat = "{EXPRESSION :of %d :keys %t }"
 
@@ -45,29 +45,17 @@ func (m *model) expressionOf(oid int64, keys, pretty bool) any {
 	return nil
 }
 
-// expression writes an expression of a table. One for which the wording is not known stays as its author wrote it.
+func (m *model) wording(r *relation, pretty bool) pgschema.Wording {
+	qualify := func(sql string) string { return m.qualify(r.space, selectWord+sql)[len(selectWord):] }
+	return pgschema.Wording{Catalog: m.host, Row: &r.table.Relation, Qualify: qualify, Pretty: pretty}
+}
+
 func (m *model) expression(r *relation, sql string, into *pgsql.Column, pretty bool) string {
-	sql = m.qualifyExpression(r, sql)
-	if n := parseExpression(sql); n != nil {
-		if text, err := pgsql.Deparse(m.host, n, &r.table.Relation, into, pretty); err == nil {
-			return text
-		}
-	}
-	return choose(pretty, sql, "("+sql+")")
+	return m.wording(r, pretty).Expression(sql, into)
 }
 
-func (m *model) qualifyExpression(r *relation, sql string) string {
-	return m.qualify(r.space, selectWord+sql)[len(selectWord):]
-}
-
-// portable reports whether PostgreSQL takes an expression of a table. One in a contract's source may need SQLite's functions or its loose types.
 func (m *model) portable(r *relation, sql string, into *pgsql.Column) bool {
-	n := parseExpression(m.qualifyExpression(r, sql))
-	if n == nil {
-		return false
-	}
-	x, err := pgsql.TranslateExpression(m.host, n, "definitions", &r.table.Relation, into)
-	return err == nil && !x.Extension
+	return m.wording(r, false).IsPortable(sql, into)
 }
 
 // keyExpression describes the column that an index has for an expression.
@@ -85,51 +73,29 @@ func (m *model) keyExpression(of *relation, sql string) pgsql.Column {
 	return c
 }
 
+// constraintWords has the constraint_type of the information schema, by the kind of a constraint.
 var constraintWords = map[byte]string{'p': "PRIMARY KEY", 'u': "UNIQUE", 'f': "FOREIGN KEY", 'c': "CHECK"}
 
 func (m *model) constraintDefinition(c *constraint, pretty bool) string {
-	validity := choose(c.NotValid, " NOT VALID", "")
-	if c.Kind == 'c' {
-		return "CHECK (" + m.expression(c.of, c.Check, nil, pretty) + ")" + validity
-	}
-	text := constraintWords[c.Kind] + " (" + join(c.Columns, ", ", quote) + ")"
+	parent := ""
 	if c.parent != nil {
-		on := func(event, action string) string {
-			return choose(action == "" || action == noAction, "", " ON "+event+" "+action)
-		}
-		text += " REFERENCES " + m.relationName(c.parent) + "(" + join(c.ParentColumns, ", ", quote) + ")" + on("UPDATE", c.OnUpdate) + on("DELETE", c.OnDelete)
+		parent = m.relationName(c.parent)
 	}
-	return text + choose(c.Deferrable, " DEFERRABLE", "") + choose(c.Deferred, " INITIALLY DEFERRED", "") + validity
+	return m.wording(c.of, pretty).Constraint(c.Constraint, parent)
 }
 
 // indexDefinition writes one key of an index by its number, or for 0 the whole statement.
 func (m *model) indexDefinition(r *relation, number int64, pretty bool) any {
-	x := r.index
-	key := func(k pgschema.IndexKey) string {
-		if k.Column != "" {
-			return quote(k.Column)
-		}
-		text := m.expression(r.of, k.Expression, nil, pretty)
-		n := parseExpression(text)
-		return choose(n.GetFuncCall().GetFuncname() != nil && !strings.Contains(text, " AT TIME ZONE ") || n.GetCoalesceExpr() != nil, text, "("+text+")")
-	}
-	switch {
+	switch x := r.index; {
 	case x == nil:
 		return nil
 	case number < 0 || number > int64(len(x.Keys)):
 		return ""
 	case number > 0:
-		return key(x.Keys[number-1])
+		return m.wording(r.of, pretty).IndexKey(x.Keys[number-1])
 	}
-	text := fmt.Sprintf("CREATE %sINDEX %s ON %s USING %s (%s)", choose(x.Unique, "UNIQUE ", ""), quote(r.name),
-		choose(pretty, m.relationName(r.of), qualified(r.space.Name, r.of.name)), r.method(),
-		join(x.Keys, ", ", func(k pgschema.IndexKey) string {
-			return strings.TrimSpace(key(k)+" "+k.Class) + choose(k.Descending, " DESC", "")
-		}))
-	if x.Where != "" {
-		text += " WHERE " + m.expression(r.of, x.Where, nil, pretty)
-	}
-	return text
+	table := choose(pretty, m.relationName(r.of), qualified(r.space.Name, r.of.name))
+	return m.wording(r.of, pretty).Index(*r.index, table)
 }
 
 // viewDefinition returns the query of a view in its author's layout, or NULL.

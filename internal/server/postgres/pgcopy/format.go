@@ -26,6 +26,9 @@ type Format struct {
 	forceQuote, forceNull, forceNotNull []bool // by column
 }
 
+// Text returns the format of a COPY without options.
+func Text(columns []string) *Format { return &Format{columns: columns, delimiter: '\t', null: `\N`} }
+
 // options has the arguments of a statement's options, and the first error in them.
 type options struct {
 	args map[string]*ast.Node
@@ -96,7 +99,7 @@ func FormatOf(n *ast.CopyStmt, columns []string) (*Format, error) {
 		o.failIf(twice, "42601", "conflicting or redundant options")
 		o.args[d.Defname] = d.Arg
 	}
-	f := &Format{columns: columns, delimiter: '\t', null: `\N`}
+	f := Text(columns)
 	switch name := o.text("format", "text", true); name {
 	case "csv":
 		f.csv, f.delimiter, f.null = true, ',', ""

@@ -28,6 +28,17 @@ type ddl struct {
 
 type failure struct{ error }
 
+// catch is deferred. It recovers a failure, and stores its error.
+func catch(err *error) {
+	switch p := recover().(type) {
+	case nil:
+	case failure:
+		*err = p.error
+	default:
+		panic(p)
+	}
+}
+
 func check(err error) {
 	if err != nil {
 		panic(failure{err})
@@ -56,15 +67,7 @@ func Handles(p pgsql.Parsed) bool { return new(ddl).handler(p) != nil }
 
 // Apply runs such a statement, and returns its command tag. The caller has a transaction open, and undoes it after an error.
 func Apply(h Host, p pgsql.Parsed) (tag string, err error) {
-	defer func() {
-		switch p := recover().(type) {
-		case nil:
-		case failure:
-			err = p.error
-		default:
-			panic(p)
-		}
-	}()
+	defer catch(&err)
 	return (&ddl{Host: h}).handler(p)(), nil
 }
 

@@ -29,7 +29,7 @@ func (d *ddl) comment(n *ast.CommentStmt) {
 			return
 		}
 		t, x := s.index(name)
-		refuseIf(x.stored == "", "a comment on the index of a constraint")
+		refuseIf(x.OfConstraint(), "a comment on the index of a constraint")
 		d.removeIndex(t, *x)
 		d.alter(s.Name, x.create(s.Name, commented(x.declaration)))
 	default: // a dump repeats the comment that the schema public has from the start

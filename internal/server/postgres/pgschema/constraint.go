@@ -40,7 +40,7 @@ func (d *ddl) newConstraint(s *Schema, t *Table, n *ast.Constraint) (k Constrain
 	switch n.Contype {
 	case ast.ConstrType_CONSTR_CHECK:
 		refuseIf(!n.IsEnforced, "NOT ENFORCED")
-		if k, label = d.newCheck(t, n.RawExpr), "check"; len(k.Columns) == 1 {
+		if k, label = newCheck(d, t, n.RawExpr), "check"; len(k.Columns) == 1 {
 			naming = k.Columns
 		}
 	case ast.ConstrType_CONSTR_PRIMARY:
@@ -66,9 +66,9 @@ func (d *ddl) newConstraint(s *Schema, t *Table, n *ast.Constraint) (k Constrain
 	return k
 }
 
-func (d *ddl) newCheck(t *Table, n *ast.Node) Constraint {
+func newCheck(c pgsql.Catalog, t *Table, n *ast.Node) Constraint {
 	const place = "check constraints"
-	x := d.translate(n, place, &t.Relation, condition()).replayed(place)
+	x := translate(c, n, place, &t.Relation, condition()).replayed(place)
 	notes := sqltext.Notes{sqltext.ZoneNote: zoneNote(x.zoneMatters)}
 	return Constraint{Kind: 'c', Columns: slices.Compact(x.Columns), declaration: declaration{body: "CHECK (" + x.SQL + ")", notes: notes}}
 }
@@ -139,7 +139,11 @@ func (k Constraint) canUse(x Index) bool {
 }
 
 func (k Constraint) referenceSQL(t, parent *Table) string {
-	sql := "FOREIGN KEY " + t.list(k.Columns) + " REFERENCES " + quote(parent.stored) + " " + parent.list(k.ParentColumns)
+	return "FOREIGN KEY " + t.list(k.Columns) + " REFERENCES " + quote(parent.stored) + " " + parent.list(k.ParentColumns) + k.referenceOptions()
+}
+
+// referenceOptions writes what follows the columns of a foreign key. It is the same in PostgreSQL and in dialect 2.
+func (k Constraint) referenceOptions() (sql string) {
 	if k.OnUpdate != noAction {
 		sql += " ON UPDATE " + k.OnUpdate
 	}

@@ -64,15 +64,13 @@ const maxCounters = 1 << 20
 // counterOf returns the counter of a sequence, which has caught up with what merges and other servers have stored.
 func counterOf(h Host, q *Sequence) (*counter, error) {
 	r, revision, _ := h.Branch()
-	if access, err := r.Ledger().Access(); err != nil {
+	stored, err := committedPosition(r, revision, q)
+	if err != nil {
 		return nil, err
-	} else if access.Hides(q.schema, q.row) { // all sessions share the counter
-		return nil, access.Refuse("use the sequences of " + q.schema)
 	}
-	stored, err := storedPosition(r, revision, q)
 	record, noBranch := r.Ledger().Record(revision)
-	if err != nil || noBranch != nil {
-		return &counter{stored, stored}, err
+	if noBranch != nil {
+		return &counter{stored, stored}, nil
 	}
 	all, key := h.Counters(), counterKey{record.ID, q.schema, q.row.StoredAs()}
 	all.mu.Lock()
@@ -90,6 +88,26 @@ func counterOf(h Host, q *Sequence) (*counter, error) {
 	}
 	c.stored = stored
 	return c, nil
+}
+
+// committedPosition returns the position of a sequence without what open transactions have drawn from a counter.
+func committedPosition(r *repo.Repository, revision string, q *Sequence) (position, error) {
+	if q.keys != nil {
+		key, err := r.NextKey(revision, *q.keys)
+		if key.Called {
+			return position{key.Next - 1, true}, err
+		}
+		return position{last: key.Next}, err
+	}
+
+	access, err := r.Ledger().Access()
+	if err != nil {
+		return position{}, err
+	}
+	if access.Hides(q.schema, q.row) { // all sessions share the counter
+		return position{}, access.Refuse("use the sequences of " + q.schema)
+	}
+	return storedPosition(r, revision, q)
 }
 
 // storedPosition reads the committed row of a sequence.
@@ -143,11 +161,7 @@ func keyCounter(h Host, q *Sequence) (repo.KeyCounter, error) {
 func positionOf(h Host, q *Sequence) (at position, err error) {
 	if q.keys != nil {
 		r, revision, _ := h.Branch()
-		key, err := r.NextKey(revision, *q.keys)
-		if key.Called {
-			return position{key.Next - 1, true}, err
-		}
-		return position{last: key.Next}, err
+		return committedPosition(r, revision, q)
 	}
 	c, err := counterOf(h, q)
 	if err != nil {

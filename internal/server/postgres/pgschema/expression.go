@@ -166,8 +166,8 @@ type expression struct {
 	zoneMatters bool
 }
 
-func (d *ddl) translate(n *ast.Node, place string, row *pgsql.Relation, into *pgsql.Column) (x expression) {
-	x.Expression, x.zoneMatters = forEveryZone(d, func(c pgsql.Catalog) (pgsql.Expression, error) {
+func translate(c pgsql.Catalog, n *ast.Node, place string, row *pgsql.Relation, into *pgsql.Column) (x expression) {
+	x.Expression, x.zoneMatters = forEveryZone(c, func(c pgsql.Catalog) (pgsql.Expression, error) {
 		return pgsql.TranslateExpression(c, n, place, row, into)
 	}, func(x pgsql.Expression) string { return x.SQL })
 	return x
@@ -185,8 +185,8 @@ func (x expression) calls(names ...string) bool {
 }
 
 // immutable translates an expression whose value is stored.
-func (d *ddl) immutable(n *ast.Node, place string, t *Table, into *pgsql.Column) expression {
-	x := d.translate(n, place, &t.Relation, into)
+func immutable(c pgsql.Catalog, n *ast.Node, place string, t *Table, into *pgsql.Column) expression {
+	x := translate(c, n, place, &t.Relation, into)
 	changes := x.zoneMatters || x.calls("now", "gen_random_uuid")
 	each(n, func(n *ast.FuncCall) {
 		_, name := pgsql.Qualified(n.Funcname)
@@ -204,16 +204,22 @@ func (x expression) replayed(place string) expression {
 	return x
 }
 
+// needsPort reports whether a contract cannot compute the expression as a default.
+func (x expression) needsPort() bool {
+	_, err := aergosql.NewSourceIn(2, "", x.SQL)
+	return err != nil || x.Session
+}
+
 func condition() *pgsql.Column { return &pgsql.Column{Name: "condition", Type: pgvalue.Bool.Plain()} }
 
 // defaultOf returns the DEFAULT of a column for the source, and its note. With only a note, the port supplies the value.
 func (d *ddl) defaultOf(n *ast.Node, c *pgsql.Column) (sql, note string) {
-	x := d.translate(n, "DEFAULT expressions", nil, c)
+	x := translate(d, n, "DEFAULT expressions", nil, c)
 	if x.Constant && x.Value == nil {
 		return "", ""
 	}
 	sql, note = x.SQL, expressionText(d.qualify(n))
-	if _, err := aergosql.NewSourceIn(2, "", sql); err != nil || x.Session {
+	if x.needsPort() {
 		return "", note
 	}
 	if cast := n.GetTypeCast(); cast != nil && must(pgsql.TypeOf(d, cast.TypeName)).Is(c.Type.Type) {

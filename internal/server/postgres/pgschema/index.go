@@ -28,17 +28,33 @@ var operatorClasses = map[string]*pgvalue.Type{
 const maxIndexKeys = 32
 
 func (d *ddl) createIndex(n *ast.IndexStmt) {
-	t, method := d.table(n.Relation), unless(n.AccessMethod, "btree")
+	t := d.table(n.Relation)
+	x, naming := newIndex(d, t, n)
+
+	s := d.schema(t.Schema)
+	name := cmp.Or(n.Idxname, chooseName(t.Name, naming, "idx", s.hasRelation))
+	if s.hasRelation(name) {
+		d.skip(n.IfNotExists, errorf("42P07", "relation %q already exists", name))
+		return
+	}
+	x.declaration = x.renamed(s.declare(name))
+	d.addIndex(t, x)
+}
+
+// newIndex translates an index, which has no name yet. naming has the words from which PostgreSQL would make one.
+func newIndex(c pgsql.Catalog, t *Table, n *ast.IndexStmt) (x Index, naming []string) {
+	method := unless(n.AccessMethod, "btree")
 	refuseIf(n.NullsNotDistinct, "NULLS NOT DISTINCT")
 	refuseIf(method != "" && (n.Unique || !slices.Contains(indexMethods, method)), "this index with the method "+method)
 	checkStorage(n.Options, n.TableSpace)
 	if len(n.IndexParams)+len(n.IndexIncludingParams) > maxIndexKeys {
 		panic(errorf("54011", "cannot use more than %d columns in an index", maxIndexKeys))
 	}
-	var keys, classes, naming []string
+
+	var keys, classes []string
 	for i, item := range slices.Concat(n.IndexParams, n.IndexIncludingParams) {
 		e := item.GetIndexElem()
-		sql, typ := d.indexKey(t, e)
+		sql, typ := indexKey(c, t, e)
 		if i < len(n.IndexParams) {
 			checkKeyType(typ, n.Unique)
 			keys, classes = append(keys, sql), append(classes, operatorClass(e, typ, method))
@@ -50,23 +66,18 @@ func (d *ddl) createIndex(n *ast.IndexStmt) {
 		}
 		naming = append(naming, name)
 	}
-	s := d.schema(t.Schema)
-	name := cmp.Or(n.Idxname, chooseName(t.Name, naming, "idx", s.hasRelation))
-	x := Index{Unique: n.Unique, declaration: s.declare(name)}
-	x.body = d.indexBody(t, keys, n.WhereClause)
-	x.notes[sqltext.MethodNote], x.notes[sqltext.ColumnsNote] = method, strings.TrimRight(strings.Join(classes, ","), ",")
-	if s.hasRelation(name) {
-		d.skip(n.IfNotExists, errorf("42P07", "relation %q already exists", name))
-		return
-	}
-	d.addIndex(t, x)
+
+	x.Unique = n.Unique
+	x.body = indexBody(c, t, keys, n.WhereClause)
+	x.notes = sqltext.Notes{sqltext.MethodNote: method, sqltext.ColumnsNote: strings.TrimRight(strings.Join(classes, ","), ",")}
+	return x, naming
 }
 
-func (d *ddl) indexKey(t *Table, e *ast.IndexElem) (sql string, typ pgvalue.Sized) {
+func indexKey(c pgsql.Catalog, t *Table, e *ast.IndexElem) (sql string, typ pgvalue.Sized) {
 	if e.Expr == nil {
 		sql, typ = columnSQL(t.column(e.Name)), t.column(e.Name).Type
 	} else {
-		x := d.immutable(e.Expr, "index expressions", t, nil)
+		x := immutable(c, e.Expr, "index expressions", t, nil)
 		sql, typ = x.SQL, x.Type
 	}
 	if checkCollation(e.Collation); e.Ordering == ast.SortByDir_SORTBY_DESC {
@@ -91,10 +102,10 @@ func operatorClass(e *ast.IndexElem, typ pgvalue.Sized, method string) string {
 	return class
 }
 
-func (d *ddl) indexBody(t *Table, keys []string, where *ast.Node) string {
+func indexBody(c pgsql.Catalog, t *Table, keys []string, where *ast.Node) string {
 	body := "ON " + quote(t.stored) + " (" + commas(keys) + ")"
 	if where != nil {
-		body += " WHERE " + d.immutable(where, "index predicates", t, condition()).SQL
+		body += " WHERE " + immutable(c, where, "index predicates", t, condition()).SQL
 	}
 	return body
 }
@@ -136,18 +147,18 @@ func (d *ddl) retranslate(t *Table, column string, change func()) {
 	change()
 	t = d.fresh(t)
 	for _, k := range checks {
-		again := d.newCheck(t, must(parseExpression(k.Check)))
+		again := newCheck(d, t, must(parseExpression(k.Check)))
 		k.body, k.notes = again.body, k.notes.With(sqltext.ZoneNote, again.notes[sqltext.ZoneNote])
 		d.alterTable(t, k.add())
 		d.validate(k.violation(t))
 	}
 	for _, x := range indexes {
-		x.body = d.indexBody(t, slicesx.Map(x.Keys, func(k IndexKey) string {
+		x.body = indexBody(d, t, slicesx.Map(x.Keys, func(k IndexKey) string {
 			e := &ast.IndexElem{Name: k.Column, Expr: optionalExpression(k.Expression)}
 			if k.Descending {
 				e.Ordering = ast.SortByDir_SORTBY_DESC
 			}
-			sql, _ := d.indexKey(t, e)
+			sql, _ := indexKey(d, t, e)
 			return sql
 		}), optionalExpression(x.Where))
 		d.addIndex(t, x)

@@ -195,11 +195,22 @@ func (s *Sequences) Inserted(table *pgsql.Relation, key int64) {
 
 // State returns the row of a sequence.
 func (s *Sequences) State(_ string, q *Sequence) (last int64, called bool, err error) {
-	at, err := positionOf(s.host, q)
+	r, revision, _ := s.host.Branch()
+	return q.state(r, revision, func() (position, error) { return positionOf(s.host, q) })
+}
+
+// StateAt returns the row with which a copy of a revision continues the sequence.
+func (q *Sequence) StateAt(r *repo.Repository, revision string) (last int64, called bool, err error) {
+	return q.state(r, revision, func() (position, error) { return committedPosition(r, revision, q) })
+}
+
+// state adapts the position that read returns to the reader's rights and to the range of the branch.
+func (q *Sequence) state(r *repo.Repository, revision string, read func() (position, error)) (last int64, called bool, err error) {
+	at, err := read()
 	if fault.Is(err, fault.Restricted) {
-		at, err = visiblePosition(s.host, q)
+		at, err = visiblePosition(r, revision, q)
 	} else if err == nil && q.row != nil {
-		at, err = positionInRange(s.host, q, at)
+		at, err = positionInRange(r, revision, q, at)
 	}
 	return at.last, at.called, err
 }

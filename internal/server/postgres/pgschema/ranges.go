@@ -238,8 +238,7 @@ func schemaAt(r *repo.Repository, revision, name string) (*Schema, error) {
 }
 
 // positionInRange returns the position of a branch that has a range of a table's sequence, and otherwise that of the row.
-func positionInRange(h Host, q *Sequence, ofRow position) (position, error) {
-	r, revision, _ := h.Branch()
+func positionInRange(r *repo.Repository, revision string, q *Sequence, ofRow position) (position, error) {
 	s, err := schemaAt(r, revision, q.schema)
 	if err != nil || s == nil {
 		return ofRow, err

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
+	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -58,10 +59,9 @@ func (t *Table) Nullable() *pgsql.Relation {
 }
 
 // visiblePosition stands in for a position that read rules hide. It is the last value among the visible cells of the sequence's column.
-func visiblePosition(h Host, q *Sequence) (position, error) {
+func visiblePosition(r *repo.Repository, revision string, q *Sequence) (position, error) {
 	at := position{last: q.Start}
-	schemas, err := h.Schemas()
-	s := slicesx.Find(schemas, func(s *Schema) bool { return s.Name == q.schema })
+	s, err := schemaAt(r, revision, q.schema)
 	if err != nil || s == nil || s.Table(q.Table) == nil {
 		return at, err
 	}
@@ -70,7 +70,6 @@ func visiblePosition(h Host, q *Sequence) (position, error) {
 		last = "min"
 	}
 	column := quote(cmp.Or(t.Column(q.Column).Stored, q.Column))
-	r, revision, _ := h.Branch()
 	rows, err := r.Query(context.Background(), revision, "SELECT "+last+"("+column+") FROM "+t.path()+" WHERE "+column+" BETWEEN ? AND ?", q.Min, q.Max)
 	if err != nil {
 		return at, err

@@ -77,6 +77,9 @@ type Index struct {
 	columns     []string // all that it uses
 }
 
+// OfConstraint reports whether the index is that of a primary key or a UNIQUE constraint.
+func (x Index) OfConstraint() bool { return x.stored == "" }
+
 // IndexKey is a column or an expression of an index.
 type IndexKey struct {
 	Column, Expression string

@@ -133,8 +133,10 @@ func (d *ddl) setOwner(q *Sequence, names []*ast.Node) {
 
 // nextval returns the default of a column that draws from the sequence.
 func (q *Sequence) nextval() string {
-	return "nextval(" + pgsql.Literal(pgsql.Quote(q.schema)+"."+pgsql.Quote(q.Name)) + "::regclass)"
+	return "nextval(" + pgsql.Literal(q.path()) + "::regclass)"
 }
+
+func (q *Sequence) path() string { return pgsql.Quote(q.schema) + "." + pgsql.Quote(q.Name) }
 
 // maxStart is the highest first key of a column that leaves ranges for other branches.
 const maxStart = 1 << 29

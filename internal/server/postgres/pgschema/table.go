@@ -92,11 +92,7 @@ func (d *ddl) define(t *Table, c *newColumn) (supplied bool) {
 		}
 		return true
 	case c.Generated:
-		x := d.immutable(c.value, "column generation expressions", t, &c.Column)
-		if slices.ContainsFunc(x.Columns, func(name string) bool { return t.column(name).Generated }) {
-			panic(errorf("42P17", "cannot use a generated column in a column generation expression"))
-		}
-		c.body += " GENERATED ALWAYS AS (" + x.SQL + ") STORED"
+		c.body += " " + generatedClause(d, t, &c.Column, c.value)
 	case c.value != nil:
 		sql, note := d.defaultOf(c.value, &c.Column)
 		if c.notes[sqltext.ValueNote] = note; sql == "" {
@@ -105,6 +101,15 @@ func (d *ddl) define(t *Table, c *newColumn) (supplied bool) {
 		c.body += " DEFAULT " + sql
 	}
 	return false
+}
+
+// generatedClause translates the expression that generates a column.
+func generatedClause(c pgsql.Catalog, t *Table, column *pgsql.Column, n *ast.Node) string {
+	x := immutable(c, n, "column generation expressions", t, column)
+	if slices.ContainsFunc(x.Columns, func(name string) bool { return t.column(name).Generated }) {
+		panic(errorf("42P17", "cannot use a generated column in a column generation expression"))
+	}
+	return "GENERATED ALWAYS AS (" + x.SQL + ") STORED"
 }
 
 // storageOption matches the parameters of tables and indexes that change no result.
@@ -197,12 +202,17 @@ func (t *Table) hiddenKeySQL() string {
 	return name + " BIGSERIAL CONSTRAINT _row_key PRIMARY KEY " + sqltext.NoteClause(sqltext.HiddenNote, "key")
 }
 
-// resultColumns gives a new table or view the columns of a query.
-func (s *Schema) resultColumns(t *Table, query *pgsql.Statement, aliases []*ast.Node) (columns []*newColumn) {
+// checkResult fails unless a query can define the columns of a table or view.
+func checkResult(query *pgsql.Statement, aliases []*ast.Node) {
 	refuseIf(len(query.Params) > 0, "a parameter in a definition")
 	if len(aliases) > len(query.Columns) {
 		panic(errorf("42601", "too many column names were specified"))
 	}
+}
+
+// resultColumns gives a new table or view the columns of a query.
+func (s *Schema) resultColumns(t *Table, query *pgsql.Statement, aliases []*ast.Node) (columns []*newColumn) {
+	checkResult(query, aliases)
 	for i, result := range query.Columns {
 		if i < len(aliases) {
 			result.Name = aliases[i].GetString_().Sval

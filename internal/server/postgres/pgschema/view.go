@@ -17,7 +17,7 @@ import (
 )
 
 func (d *ddl) createView(n *ast.ViewStmt) {
-	refuseIf(n.Options != nil || n.WithCheckOption > ast.ViewCheckOption_NO_CHECK_OPTION, "an option of a view")
+	checkViewOptions(n)
 	s, name := d.schema(n.View.Schemaname), n.View.Relname
 	if !n.Replace || !s.hasRelation(name) || n.View.Relpersistence == "t" {
 		d.creating(n.View, false)
@@ -35,11 +35,21 @@ func (d *ddl) createView(n *ast.ViewStmt) {
 	d.replaceView(old, v.declaration)
 }
 
-func (d *ddl) newView(s *Schema, as declaration, query *ast.Node, aliases []*ast.Node) *Table {
-	st, zoneMatters := forEveryZone(d, func(c pgsql.Catalog) (*pgsql.Statement, error) {
+func checkViewOptions(n *ast.ViewStmt) {
+	refuseIf(n.Options != nil || n.WithCheckOption > ast.ViewCheckOption_NO_CHECK_OPTION, "an option of a view")
+}
+
+// translateQuery translates the query of a view.
+func translateQuery(c pgsql.Catalog, query *ast.Node) (st *pgsql.Statement, zoneMatters bool) {
+	st, zoneMatters = forEveryZone(c, func(c pgsql.Catalog) (*pgsql.Statement, error) {
 		return pgsql.Translate(c, pgsql.Parsed{Node: query}, nil)
 	}, func(st *pgsql.Statement) string { return st.SQL })
 	refuseIf(st.UsesSession(), "a function that depends on the session or the machine in a view")
+	return st, zoneMatters
+}
+
+func (d *ddl) newView(s *Schema, as declaration, query *ast.Node, aliases []*ast.Node) *Table {
+	st, zoneMatters := translateQuery(d, query)
 	refuseIf(slices.ContainsFunc(st.Reads, func(r *pgsql.Relation) bool { return r.Schema != s.Name || r.Local }), "a view on another schema")
 	v := s.newTable(as)
 	v.View = true

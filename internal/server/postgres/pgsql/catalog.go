@@ -34,6 +34,22 @@ type Catalog interface {
 	Zone() string
 }
 
+// NoSession has the methods of a Catalog that only a session can answer. A catalog for stored definitions embeds it, and adds its relations and enums.
+type NoSession struct{}
+
+func (NoSession) IsNewLabel(*pgvalue.Type, string) bool { return false }
+func (NoSession) Functions(string) []*pgvalue.Func      { return nil }
+func (NoSession) Routine(_, _ string) *sqltype.Routine  { return nil }
+func (NoSession) Zone() string                          { return "" }
+
+func (NoSession) Lookup(alias *pgvalue.Type, _ string) (int64, error) {
+	return 0, pgvalue.Unsupported("the type %s outside of a session", alias.SQL)
+}
+
+func (NoSession) NameOf(alias *pgvalue.Type, _ int64) (string, error) {
+	return "", pgvalue.Unsupported("the type %s outside of a session", alias.SQL)
+}
+
 // Relation is a table or a view.
 type Relation struct {
 	Schema, Name string

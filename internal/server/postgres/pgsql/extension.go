@@ -53,6 +53,7 @@ func (t *translator) extension(name string, args []*expr) (*pgvalue.Func, []*exp
 	}
 	result := ColumnOf(d.Columns[0])
 	f := &pgvalue.Func{Name: name, Params: typesOf(args), Result: result.Type.Type, SQL: result.read(name + "$($*)")}
+	t.Extension = true
 	if t.ledger = t.ledger || len(t.Reads) == 0; sqltype.IsAggregate(name) {
 		f.Form = pgvalue.Aggregate
 	}

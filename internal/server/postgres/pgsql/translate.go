@@ -24,6 +24,7 @@ type Statement struct {
 	Reads       []*Relation     // also the one that it writes
 	Local       bool            // it needs nothing of the ledger, so the session's own database runs it
 	Effects     bool            // it calls a function such as nextval, so it must run only once, and only when the client says so
+	Extension   bool            // it calls a function that PostgreSQL lacks
 	ChoosesKeys bool            // it gives values to a column whose keys the ledger generates
 	// Distinct is the number of values after Columns that identify a written row. If two rows have the same, the statement must be undone, and
 	// fail with ErrAffectedTwice.
