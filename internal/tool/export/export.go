@@ -188,9 +188,13 @@ func (e *exporter) rows(t table, fn func(row []any) error) error {
 	})
 }
 
+func (e *exporter) query(t table, columns []string) (*sqlcontract.Rows, error) {
+	return e.Repo.Query(e.ctx, e.At, "SELECT "+aergosql.Names(columns...)+" FROM "+aergosql.Name(t.contract.Name)+"."+aergosql.Name(t.Name))
+}
+
 // read calls fn for each row of a table as it is stored.
 func (e *exporter) read(t table, columns []string, fn func(row []any) error) (err error) {
-	rows, err := e.Repo.Query(e.ctx, e.At, "SELECT "+aergosql.Names(columns...)+" FROM "+aergosql.Name(t.contract.Name)+"."+aergosql.Name(t.Name))
+	rows, err := e.query(t, columns)
 	if err != nil {
 		return err
 	}

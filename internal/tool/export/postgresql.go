@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgschema"
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -17,107 +19,182 @@ const (
 	dumpBegins = "--\n-- PostgreSQL database dump\n--\n\n-- Written by aergo export. Load it with: psql -v ON_ERROR_STOP=1 -f FILE\n\n" +
 		"SET client_encoding = 'UTF8';\nSET standard_conforming_strings = on;\nBEGIN;\n"
 	dumpEnds = "\nCOMMIT;\n\n--\n-- PostgreSQL database dump complete\n--\n"
-
-	maxVarchar = 10 << 20 // PostgreSQL's limit
 )
 
-var copyEscapes = strings.NewReplacer(`\`, `\\`, "\t", `\t`, "\n", `\n`, "\r", `\r`)
-
-func quoted(names ...string) string {
-	return strings.Join(slicesx.Map(names, func(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }), ", ")
+// dump writes a script for PostgreSQL from the description that the SQL port has of each contract.
+//
+// Whatever restricts rows comes after the rows, because only reading them shows which tables have erased ones.
+type dump struct {
+	*exporter
+	out     *bufio.Writer // it keeps the first error of a write
+	target  *pgschema.Destination
+	schemas []*pgschema.Schema
+	tables  []*dumpTable
+	omitted []string // such as "view shop.sales"
 }
 
-func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
-
-// postgreSQL writes tables, rows and keys. If the tables belong to several contracts, each contract is a schema.
+// postgreSQL writes tables with all that belongs to them. If they are those of several contracts, each contract is a schema.
 func (e *exporter) postgreSQL(out *bufio.Writer, tables []table) error {
+	d := &dump{exporter: e, out: out}
+	if err := d.describe(tables); err != nil {
+		return err
+	}
+
 	fmt.Fprint(out, dumpBegins)
-	var references strings.Builder // they come last, when all tables exist
-	var abi []sqlcontract.ABITable
-	schema := ""
-	for i, t := range tables {
-		if i == 0 || t.contract != tables[i-1].contract {
-			if abi = t.contract.ABI().Tables; tables[0].contract != tables[len(tables)-1].contract {
-				schema = quoted(t.contract.Name) + "."
-				fmt.Fprintf(out, "\nCREATE SCHEMA IF NOT EXISTS %s;\n", quoted(t.contract.Name))
-			}
-		}
-		name, about := schema+quoted(t.Name), slicesx.Find(abi, func(a sqlcontract.ABITable) bool { return a.Name == t.Name })
-		if err := e.postgreSQLTable(out, t, name, about); err != nil {
+	for _, s := range d.schemas {
+		d.writeSchema(s)
+	}
+	for _, t := range d.tables {
+		d.writeTable(t)
+		if err := d.writeRows(t); err != nil {
 			return err
 		}
-		for _, k := range sqlcontract.ForeignKeys(t.Table) {
-			parent := t.contract.Table(k.Parent)
-			if !slices.ContainsFunc(tables, func(other table) bool { return other.Table == parent }) {
-				continue
-			}
-			to := spelled(parent, k.To)
-			if !slices.Equal(to, parent.KeyNames()) {
-				fmt.Fprintf(&references, "ALTER TABLE %s ADD UNIQUE (%s);\n", schema+quoted(parent.Name), quoted(to...))
-			}
-			fmt.Fprintf(&references, "ALTER TABLE %s ADD FOREIGN KEY (%s) REFERENCES %s (%s) ON DELETE %s;\n",
-				name, quoted(spelled(t.Table, k.From)...), schema+quoted(parent.Name), quoted(to...), cmp.Or(k.OnDelete, "NO ACTION"))
+		d.writeConstraints(t)
+		d.writeIndexes(t)
+	}
+	for _, s := range d.schemas {
+		if err := d.writeSequences(s); err != nil {
+			return err
 		}
 	}
-	e.note("The SQL has types, NOT NULL, identity columns, and primary and foreign keys. It has no other constraints, defaults, indexes, views or actions.")
-	_, err := fmt.Fprint(out, "\n", references.String(), dumpEnds)
-	return err
-}
-
-// spelled returns the names of columns with the capitals that the table gives them.
-func spelled(t *sqlcontract.Table, names []string) []string {
-	return slicesx.Map(names, func(name string) string {
-		return slicesx.Find(t.Columns, func(c sqlcontract.Column) bool { return strings.EqualFold(c.Name, name) }).Name
-	})
-}
-
-func (e *exporter) postgreSQLTable(out *bufio.Writer, t table, name string, about sqlcontract.ABITable) error {
-	var columns []string
-	for i, c := range t.Columns {
-		columns = append(columns, "    "+quoted(c.Name)+" "+postgreSQLType(sqlvalue.Of(c.Type), t.scales[i]))
+	for _, t := range d.tables {
+		d.writeSequenceDefaults(t)
+		d.writeForeignKeys(t)
 	}
-	fmt.Fprintf(out, "\nCREATE TABLE %s (\n%s\n);\n\nCOPY %[1]s (%[3]s) FROM stdin;\n", name, strings.Join(columns, ",\n"), quoted(t.columnNames()...))
-	fields := make([]string, len(columns))
-	err := e.rows(t, func(row []any) error {
-		for i, v := range row {
-			switch text := sqlvalue.CellText(v); v.(type) {
-			case nil:
-				fields[i] = `\N`
-			case []byte:
-				fields[i] = `\\x` + text[len("0x"):]
-			default:
-				if fields[i] = copyEscapes.Replace(text); strings.ContainsRune(text, 0) {
-					return unfitValue(t, row, i, "has a NUL character, which PostgreSQL cannot store")
-				}
-			}
-		}
-		_, err := fmt.Fprintln(out, strings.Join(fields, "\t"))
+	if len(d.Only) == 0 {
+		d.writeViews()
+	}
+	fmt.Fprint(out, dumpEnds)
+
+	d.report()
+	return nil
+}
+
+// describe finds the schemas and tables of the script. The table that stores a sequence is not among them.
+func (d *dump) describe(tables []table) error {
+	access, err := d.Repo.Ledger().Access()
+	if err != nil {
 		return err
-	})
-	fmt.Fprintf(out, "\\.\n\nALTER TABLE %s ADD PRIMARY KEY (%s);\n", name, quoted(t.KeyNames()...))
-	for i, c := range about.Columns {
-		key := slices.Contains(t.Key, i)
-		if e.erased[t.Table] && !key { // an erased row has NULL there
+	}
+	for _, c := range d.Contracts {
+		own := slices.DeleteFunc(slices.Clone(tables), func(t table) bool { return t.contract != c })
+		if len(own) == 0 {
+			if len(d.Only) == 0 && len(c.Schema) > 0 {
+				d.omitted = append(d.omitted, "contract "+c.Name+", which has no tables")
+			}
 			continue
 		}
-		if (c.NotNull || c.Identity) && !key {
-			fmt.Fprintf(out, "ALTER TABLE %s ALTER COLUMN %s SET NOT NULL;\n", name, quoted(c.Name))
+		described, err := pgschema.Of(c)
+		if err != nil {
+			return err
 		}
-		if c.Identity && c.Type == "INTEGER" {
-			fmt.Fprintf(out, "ALTER TABLE %s ALTER COLUMN %s ADD GENERATED BY DEFAULT AS IDENTITY;\n", name, quoted(c.Name))
-			fmt.Fprintf(out, "SELECT setval(pg_get_serial_sequence(%s, %s), max(%s)) FROM %s WHERE %[3]s > 0;\n", literal(name), literal(c.Name), quoted(c.Name), name)
-		}
+		d.addSchema(*described.SeenBy(access), own)
 	}
-	return err
+
+	d.target = pgschema.NewDestination(d.schemas)
+	for _, t := range d.tables {
+		if err := d.widenUnfitColumns(t); err != nil {
+			return err
+		}
+		t.usable = t.usableRelation()
+		d.target.Add(t.usable)
+		t.name = d.target.Name(t.Schema, t.Name)
+		t.wording = d.target.Wording(t.usable)
+	}
+	return nil
 }
 
-func postgreSQLType(t sqlvalue.Type, scale int) string {
-	switch {
-	case scale > 0:
-		return fmt.Sprintf("numeric(19,%d)", scale)
-	case t.Kind == sqlvalue.Text && t.Size > maxVarchar:
-		return "text"
+// addSchema adds a schema with some of its tables. It leaves out the sequences of the others.
+func (d *dump) addSchema(s pgschema.Schema, tables []table) {
+	for _, stored := range tables {
+		described := slicesx.Find(s.Tables, func(t *pgschema.Table) bool { return strings.EqualFold(cmp.Or(t.Stored, t.Name), stored.Name) })
+		if described != nil {
+			d.tables = append(d.tables, newDumpTable(described, stored))
+		}
 	}
-	others := map[sqlvalue.Kind]string{sqlvalue.Integer: "bigint", sqlvalue.Blob: "bytea", sqlvalue.Real: "double precision"}
-	return cmp.Or(others[t.Kind], strings.ToLower(t.String()))
+	s.Sequences = slices.DeleteFunc(slices.Clone(s.Sequences), func(q *pgschema.Sequence) bool {
+		return q.Table != "" && d.table(s.Name, q.Table) == nil
+	})
+	d.schemas = append(d.schemas, &s)
+}
+
+// table returns a table of the script, or nil.
+func (d *dump) table(schema, name string) *dumpTable {
+	return slicesx.Find(d.tables, func(t *dumpTable) bool { return t.Schema == schema && t.Name == name })
+}
+
+func (d *dump) statement(format string, args ...any) { fmt.Fprintf(d.out, format+";\n", args...) }
+
+// comment writes the comment on an object, if there is one.
+func (d *dump) comment(object, text string) {
+	if text != "" {
+		d.statement("COMMENT ON %s IS %s", object, pgsql.Literal(text))
+	}
+}
+
+// omit notes something that the script lacks.
+func (d *dump) omit(kind string, names ...string) {
+	d.omitted = append(d.omitted, kind+" "+strings.Join(names, "."))
+}
+
+// writeSchema writes a schema with its enums.
+func (d *dump) writeSchema(s *pgschema.Schema) {
+	if d.target.HasSchemas() {
+		d.statement("\nCREATE SCHEMA IF NOT EXISTS %s", pgvalue.QuoteIdentifier(s.Name))
+	}
+	for _, e := range s.Enums {
+		labels := slicesx.Map(e.Labels, pgsql.Literal)
+		d.statement("\nCREATE TYPE %s AS ENUM (%s)", d.target.Name(s.Name, e.Name), strings.Join(labels, ", "))
+	}
+}
+
+// writeViews writes each view after those that it reads.
+func (d *dump) writeViews() {
+	var waiting []*pgschema.Table
+	for _, s := range d.schemas {
+		for _, t := range s.Tables {
+			if t.View {
+				waiting = append(waiting, t)
+			}
+		}
+	}
+
+	for before := 0; len(waiting) != before; {
+		before = len(waiting)
+		waiting = slices.DeleteFunc(waiting, d.writeView)
+	}
+	for _, v := range waiting {
+		d.omit("view", v.Schema, v.Name)
+	}
+}
+
+// writeView reports whether PostgreSQL takes the view at this place of the script.
+func (d *dump) writeView(v *pgschema.Table) bool {
+	create, err := d.target.View(v)
+	if err != nil {
+		return false
+	}
+	d.statement("\n%s", create)
+	d.comment("VIEW "+d.target.Name(v.Schema, v.Name), v.Comments[""])
+	return true
+}
+
+// report notes all that the script lacks.
+func (d *dump) report() {
+	if len(d.omitted) > 0 {
+		d.note("Not exported, because PostgreSQL would refuse them, give them another meaning, or lack what they use: %s.", strings.Join(d.omitted, ", "))
+	}
+
+	if len(d.erased) > 0 {
+		d.note("Tables with erased rows have NOT NULL only in their primary keys. Checks and foreign keys that such rows may break are NOT VALID.")
+	}
+	hasProgram := func(s *pgschema.Schema) bool { return hasRulesOrCode(s.Contract) }
+	if slices.ContainsFunc(d.schemas, hasProgram) {
+		d.note("The SQL has no actions, triggers, functions, invariants or read rules.")
+	}
+}
+
+func hasRulesOrCode(c *sqlcontract.Contract) bool {
+	hasTrigger := slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool { return o.Type == "trigger" })
+	return hasTrigger || len(c.Actions)+len(c.Functions)+len(c.Invariants)+len(c.ReadRules) > 0
 }
