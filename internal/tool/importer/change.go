@@ -124,7 +124,7 @@ func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlc
 	actions := importactions.In(c.Source)
 	for _, t := range d.Tables {
 		if !t.Exists {
-			c.Source += "\n" + d.laidOut(t.create(true)+t.actions(true))
+			c.Source += "\n" + d.laidOut(t.create(true, nil)+t.actions(true))
 			c.why = cmp.Or(c.why, fmt.Sprintf("%s has no table %s, and the import cannot add it", d.Contract, t.Name))
 			continue
 		}

@@ -17,6 +17,9 @@
 //   - File.plan decides whether the table has the row already, by its key (byKey) or by its values (byValues).
 //   - sender sends it.
 //
+// The definitions in a dump of PostgreSQL go to the parser and the translator of the SQL port. In dialect 2, dumpSource.addRules adds the checks,
+// defaults, generated columns, indexes and views that these can translate, and that all rows of the dump obey.
+//
 // A draft that has triggers, or foreign keys between tables that refer to each other, is deployed twice:
 // without them before the rows, and complete after the rows, when the deploy checks all rows.
 //

@@ -21,6 +21,8 @@ type Draft struct {
 	Tables   []*Table // parents before the tables that refer to them
 	Objects  []Object // indexes, views, triggers
 	Notes    []Note   // what was changed or left out, and why
+
+	rules []rule // of a PostgreSQL dump
 }
 
 // Note describes something that the draft changed or left out.
@@ -135,7 +137,7 @@ func (d *Draft) write(whole, actions bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "-- Drafted from %s. Change it as you like.\nDIALECT %d;\n", short(d.From), d.Dialect)
 	for _, t := range d.Tables {
-		b.WriteString(t.create(whole))
+		b.WriteString(t.create(whole, d.rules))
 	}
 	for i, o := range d.Objects {
 		if o.Type == "trigger" && !whole {
@@ -146,6 +148,7 @@ func (d *Draft) write(whole, actions bool) string {
 		}
 		b.WriteString(o.SQL + ";\n")
 	}
+	b.WriteString(ruleStatements(d.rules))
 	for _, t := range d.Tables {
 		if actions {
 			b.WriteString(t.actions(4*len(d.Tables) <= maxActions))
@@ -182,24 +185,25 @@ func addFitting[T any](ctx context.Context, d *Draft, list *[]T, more []T) (rest
 	return append(rest, addFitting(ctx, d, list, more[half:])...)
 }
 
-// create gives the CREATE TABLE statement.
-func (t *Table) create(circles bool) string {
+// create gives the CREATE TABLE statement, with those of some rules that belong into it.
+func (t *Table) create(circles bool, rules []rule) string {
 	var lines []string
 	for i := range t.Columns {
 		c := &t.Columns[i]
-		rule := ""
+		constraint := ""
 		switch {
 		case len(t.Key) == 1 && t.Key[0] == c.Name:
-			rule = " PRIMARY KEY"
+			constraint = " PRIMARY KEY"
 		case c.NotNull || slices.Contains(t.Key, c.Name):
-			rule = " NOT NULL"
+			constraint = " NOT NULL"
 		}
-		lines = append(lines, aergosql.Name(c.Name)+" "+c.Type+c.generator+rule+c.check())
+		lines = append(lines, aergosql.Name(c.Name)+" "+c.Type+c.generator+t.defaultOf(c, rules)+constraint+c.check())
 	}
+	lines = append(lines, t.clauses(generatedRule, rules)...)
 	if len(t.Key) > 1 {
 		lines = append(lines, "PRIMARY KEY ("+aergosql.Names(t.Key...)+")")
 	}
-	lines = append(lines, t.Unique...)
+	lines = slices.Concat(lines, t.Unique, t.clauses(checkRule, rules))
 	for _, f := range t.Foreign {
 		switch {
 		case !f.Late:

@@ -15,12 +15,14 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sqlc-dev/oliphant/ast"
+
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 )
@@ -43,30 +45,13 @@ type dumpSource struct {
 	lexer
 	dialect int
 	dumped  map[string]*dumpTable
-	types   map[string]dumpType // domains and enums
 	indexes []string            // SQL for SQLite
 	omitted map[string][]string // by kind, such as CHECK: the tables that have it, or the names
-}
 
-type dumpTable struct {
-	name    string
-	columns []dumpColumn
-	parts   []string   // of CREATE TABLE, for SQLite
-	parent  *dumpTable // of a partition, which gets its rows
-}
-
-type dumpColumn struct {
-	name, kind string // kind is the first word of the type, or "array"
-	scale      int
-	bytes      bool
-
-	declared  sqlvalue.Type // in dialect 2
-	generator string
-	labels    []string
-}
-
-func (t *dumpTable) column(name string) dumpColumn {
-	return slicesx.Find(t.columns, func(c dumpColumn) bool { return c.name == name })
+	// Of PostgreSQL:
+	domains map[string]*domain
+	enums   map[string]*pgvalue.Type
+	views   []*ast.ViewStmt
 }
 
 // openDump reads the dump twice: first the schema, because pg_dump writes the keys after the rows, and then the rows.
@@ -79,7 +64,8 @@ func openDump(ctx context.Context, path string, dolt bool, o Options) (_ source,
 		return nil, fault.New(fault.FileAccess, "", "%s cannot be read: %w", path, err)
 	}
 	defer func() { _ = file.Close() }() // it was only read
-	s := &dumpSource{sqliteSource: &sqliteSource{name: filepath.Base(path), shows: filepath.Base(path), only: o.Tables}, dialect: o.Dialect, dumped: map[string]*dumpTable{}, types: map[string]dumpType{}, omitted: map[string][]string{}}
+	s := &dumpSource{sqliteSource: &sqliteSource{name: filepath.Base(path), shows: filepath.Base(path), only: o.Tables}, dialect: o.Dialect, dumped: map[string]*dumpTable{}, omitted: map[string][]string{}}
+	s.domains, s.enums = map[string]*domain{}, map[string]*pgvalue.Type{}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.close())
@@ -98,7 +84,7 @@ func openDump(ctx context.Context, path string, dolt bool, o Options) (_ source,
 	schema := []string{"PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; BEGIN"}
 	for _, name := range slices.Sorted(maps.Keys(s.dumped)) {
 		if t := s.dumped[name]; t.parent == nil {
-			schema = append(schema, "CREATE TABLE "+aergosql.Name(name)+" ("+strings.Join(t.parts, ", ")+")")
+			schema = append(schema, "CREATE TABLE "+aergosql.Name(name)+" ("+t.definitions()+")")
 		}
 	}
 	if err = s.conn.Exec(strings.Join(append(schema, s.indexes...), ";\n")); err != nil {
@@ -138,216 +124,18 @@ func (s *dumpSource) pass(ctx context.Context, file *os.File, dolt bool) error {
 	return cmp.Or(ctx.Err(), s.err)
 }
 
-func (s *dumpSource) omit(kind, name string) {
-	if list := s.omitted[kind]; !slices.Contains(list, short(name)) && len(list) < maxOmitted {
-		s.omitted[kind] = append(list, short(name))
-	}
-}
+// omit notes something that the draft will not have.
+func (s *dumpSource) omit(kind, name string) { addName(s.omitted, kind, name) }
 
 // declare notes what a statement adds to the schema.
 func (s *dumpSource) declare(ts tokens) {
 	switch {
-	case ts.take("CREATE TABLE"), ts.take("CREATE UNLOGGED TABLE"):
-		t := &dumpTable{name: ts.name()}
-		if s.dumped[t.name] != nil || len(s.dumped) == maxSchemaRows {
-			s.fail(notPlain, "table %s is there twice, or the dump has too many tables", short(t.name))
-		}
-		if s.dumped[t.name] = t; ts.take("PARTITION OF") {
-			s.attach(t, s.dumped[ts.name()])
-			return
-		}
-		for _, item := range ts.list() {
-			if len(item) > 0 && item[0].quote == 0 && (s.dolt || item[0].is("CONSTRAINT")) {
-				s.constraint(t, item)
-			} else if len(item) > 1 {
-				s.column(t, item)
-			}
-		}
-		if ts.take("INHERITS") {
-			s.fail("Copy its rows into an ordinary table, or leave it out: pg_dump -T TABLE", "table %s inherits from another table", short(t.name))
-		}
-	case ts.take("ALTER TABLE"):
-		ts.take("ONLY")
-		switch t := s.dumped[ts.name()]; {
-		case t == nil: // a view or a sequence
-		case ts.take("ATTACH PARTITION"):
-			s.attach(s.dumped[ts.name()], t)
-		case t.parent != nil:
-			if ts.has("FOREIGN KEY") {
-				s.omit("FOREIGN KEY of a partition", t.name)
-			}
-		case ts.take("ADD"):
-			s.constraint(t, ts)
-		case ts.take("ALTER COLUMN"):
-			name := ts.name()
-			if i := slices.IndexFunc(t.columns, func(c dumpColumn) bool { return c.name == name }); i >= 0 {
-				if s.rules(t, &t.columns[i], ts); ts.take("SET NOT NULL") {
-					at := slices.IndexFunc(t.parts, func(part string) bool { return strings.HasPrefix(part, aergosql.Name(name)+" ") })
-					t.parts[at] += " NOT NULL"
-				}
-			}
-		default:
-			s.omitWords(t, ts)
-		}
-	case ts.take("CREATE DOMAIN"):
-		s.domain(ts)
-	case ts.has("AS ENUM") && s.dialect > 1 && ts.take("CREATE TYPE"):
-		name := ts.name()
-		ts.take("AS ENUM")
-		s.types[name] = dumpType{base: tokens{{text: "text"}}, labels: ts.names()}
-	case ts.take("CREATE"):
-		unique := ts.take("UNIQUE")
-		if !ts.take("INDEX") {
-			_ = ts.take("OR REPLACE") || ts.take("MATERIALIZED") || ts.take("CONSTRAINT") || ts.take("FOREIGN")
-			if kind := strings.ToLower(ts.name()); !slices.Contains([]string{"database", "schema", "sequence"}, kind) {
-				s.omit(short(kind), ts.name())
-			}
-			return
-		}
-		name := ts.name()
-		_ = ts.take("ON ONLY") || ts.take("ON")
-		if t := s.dumped[ts.name()]; t == nil || t.parent == nil && (!ts.take("USING btree") || !s.index(t, unique, ts)) {
-			s.omit("index", name)
-		}
-	case ts.take("SET client_encoding =") && !slices.Contains([]string{"UTF8", "SQL_ASCII"}, ts.name()):
-		s.fail("Make the dump with pg_dump -E UTF8.", "the dump is not in UTF-8")
-	case ts.take("SELECT pg_catalog . lo_create"):
-		s.omit("large objects", "all")
 	case ts.take("UPDATE"), ts.take("DELETE"), ts.take("REPLACE"), ts.take("INSERT"):
 		s.fail(notPlain, "this statement is not expected in a dump")
-	}
-}
-
-// omitWords notes the rules of a column or table that the draft will not have.
-func (s *dumpSource) omitWords(t *dumpTable, ts tokens, kept ...string) {
-	for _, word := range []string{"DEFAULT", "COLLATE", "AUTO_INCREMENT", "IDENTITY", "DEFERRABLE"} {
-		if ts.has(word) && !slices.Contains(kept, word) {
-			s.omit(word, t.name)
-		}
-	}
-}
-
-// rules keeps the generator of a column in dialect 2, and notes its other rules as left out.
-func (s *dumpSource) rules(t *dumpTable, c *dumpColumn, ts tokens) {
-	switch {
-	case s.dialect == 1:
-		s.omitWords(t, ts)
-		return
-	case c.declared.Kind == sqlvalue.Integer && (ts.has("AUTO_INCREMENT") || ts.has("AS IDENTITY") || ts.has("DEFAULT nextval")):
-		c.generator = identity
-	case c.declared.Kind == sqlvalue.UUID && (ts.has("DEFAULT gen_random_uuid") || ts.has("DEFAULT public . uuid_generate_v4")):
-		c.generator = randomUUID
+	case s.dolt:
+		s.declareDolt(ts)
 	default:
-		s.omitWords(t, ts)
-		return
-	}
-	s.omitWords(t, ts, "DEFAULT", "AUTO_INCREMENT", "IDENTITY")
-}
-
-// typeOf returns the type in dialect 2 of a column with these numbers in parentheses. rest is what follows them. A type that
-// dialect 2 lacks, such as an array, becomes TEXT.
-func (c dumpColumn) typeOf(size []string, rest tokens) sqlvalue.Type {
-	name := c.kind + "(" + strings.Join(size, ",") + ")"
-	switch {
-	case c.bytes:
-		name = "BLOB"
-	case name == "tinyint(1)": // MySQL's BOOLEAN
-		name = "BOOLEAN"
-	case c.kind == "year":
-		name = "INTEGER"
-	case rest.take("WITH TIME ZONE"):
-		name += " WITH TIME ZONE"
-	}
-	t := declaredType(name)
-	t.Kind = cmp.Or(t.Kind, sqlvalue.Text)
-	return t
-}
-
-func (s *dumpSource) column(t *dumpTable, ts tokens) {
-	typ := s.resolve(ts[1:])
-	c := dumpColumn{name: ts[0].text, kind: strings.ToLower(typ.base[0].text), labels: typ.labels}
-	ts = typ.base[1:]
-	ts.take("varying")
-	size := ts.names()
-	if c.kind == "enum" {
-		c.labels = size
-	} else if len(size) == 2 {
-		c.scale, _ = strconv.Atoi(size[1]) // no number: no scale
-	}
-	sql := aergosql.Name(c.name) + " TEXT"
-	switch {
-	case len(t.columns) == maxDumpColumns:
-		s.fail("Leave the table out of the dump.", "table %s has too many columns", short(t.name))
-		return
-	case ts.has("GENERATED ALWAYS AS ("): // the dump has no values for it
-		s.omit("generated column", t.name+"."+c.name)
-		return
-	case ts.has("["):
-		c.kind, c.labels = "array", nil
-	case c.kind == "bit" && s.dolt:
-		s.fail("Give the column the type INT on a branch, and dump that branch.", "%s.%s is BIT, whose values dolt dump does not write as SQL", short(t.name), short(c.name))
-	case bytesType().MatchString(c.kind):
-		c.bytes, sql = true, aergosql.Name(c.name)+" BLOB"
-	}
-	if ts.has("NOT NULL") {
-		sql += " NOT NULL"
-	}
-	c.declared = c.typeOf(size, ts)
-	s.rules(t, &c, ts)
-	t.columns, t.parts = append(t.columns, c), append(t.parts, sql)
-}
-
-// own removes a list of columns of the table, and gives it as SQL. It gives "" if the list has anything else.
-func (t *dumpTable) own(ts *tokens) string {
-	names := ts.names()
-	if len(names) > limitsOf(1).columns || slices.ContainsFunc(names, func(name string) bool { return t.column(name).kind == "" }) {
-		return ""
-	}
-	return aergosql.Names(names...)
-}
-
-// index adds an index on plain columns without a condition, and tells whether it is one.
-func (s *dumpSource) index(t *dumpTable, unique bool, ts tokens) bool {
-	switch columns := t.own(&ts); {
-	case columns == "" || ts.has("WHERE") || ts.has("NULLS"):
-		return false
-	case unique:
-		t.parts = append(t.parts, "UNIQUE ("+columns+")")
-	default:
-		name := rename("table", t.name)[0] + "_index_" + strconv.Itoa(len(s.indexes)+1)
-		s.indexes = append(s.indexes, "CREATE INDEX "+aergosql.Name(name)+" ON "+aergosql.Name(t.name)+" ("+columns+")")
-	}
-	return true
-}
-
-func (s *dumpSource) constraint(t *dumpTable, ts tokens) {
-	if ts.take("CONSTRAINT") {
-		ts.name()
-	}
-	s.omitWords(t, ts)
-	kind := strings.ToUpper(ts.name())
-	if keyed := ts.take("KEY"); kind == "KEY" || kind == "UNIQUE" && keyed {
-		ts.name()
-	}
-	if kind == "KEY" || kind == "UNIQUE" {
-		if !s.index(t, kind == "UNIQUE", ts) {
-			s.omit(kind, t.name)
-		}
-		return
-	}
-	switch columns := t.own(&ts); {
-	case columns != "" && kind == "PRIMARY":
-		t.parts = append(t.parts, "PRIMARY KEY ("+columns+")")
-	case columns != "" && kind == "FOREIGN" && ts.take("REFERENCES"):
-		sql := "FOREIGN KEY (" + columns + ") REFERENCES " + aergosql.Name(ts.name()) + " (" + aergosql.Names(ts.names()...) + ")"
-		for _, action := range []string{"ON DELETE CASCADE", "ON DELETE SET NULL", "ON DELETE RESTRICT", "ON UPDATE CASCADE", "ON UPDATE SET NULL", "ON UPDATE RESTRICT"} {
-			if ts.has(action) {
-				sql += " " + action
-			}
-		}
-		t.parts = append(t.parts, sql)
-	default:
-		s.omit(short(kind), t.name)
+		s.declarePostgreSQL(ts)
 	}
 }
 
@@ -467,7 +255,7 @@ func (s *dumpSource) scan(t *Table, fn func(at int64, row []cell) error) error {
 	})
 }
 
-// complete gives columns without values the type that the dump declares in dialect 1, and lists what the draft lacks.
+// complete gives columns without values the type that the dump declares in dialect 1, adds its keys and rules, and lists what the draft lacks.
 func (s *dumpSource) complete(ctx context.Context, d *Draft) error {
 	for _, t := range d.Tables {
 		for i := range t.Columns {
@@ -477,8 +265,21 @@ func (s *dumpSource) complete(ctx context.Context, d *Draft) error {
 			}
 		}
 	}
-	for _, kind := range slices.Sorted(maps.Keys(s.omitted)) {
-		s.lacks = append(s.lacks, kind+" ("+strings.Join(s.omitted[kind], ", ")+")")
+	if err := s.addKeysAndObjects(ctx, d); err != nil {
+		return err
 	}
-	return s.sqliteSource.complete(ctx, d)
+	if err := s.addRules(ctx, d); err != nil {
+		return err
+	}
+
+	s.lacks = listByKind(s.omitted)
+	return s.leftOut(d)
+}
+
+// listByKind returns texts such as "CHECK (invoice, item)".
+func listByKind(names map[string][]string) (list []string) {
+	for _, kind := range slices.Sorted(maps.Keys(names)) {
+		list = append(list, kind+" ("+strings.Join(names[kind], ", ")+")")
+	}
+	return list
 }

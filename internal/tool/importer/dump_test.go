@@ -117,6 +117,8 @@ func TestRefusedDumps(t *testing.T) {
 		{"postgresql.sql", "\tBob\t", "\t" + strings.Repeat("x", limitsOf(1).read+1) + "\t", "name is too long"},
 		{"postgresql.sql", "CREATE TABLE audit.log", "CREATE TABLE audit.other", "not its CREATE TABLE"},
 		{"postgresql.sql", "what text\n)", "what text\n) INHERITS (public.customer)", "inherits"},
+		{"postgresql.sql", "COPY public.customer", "COPY\u00a0public.customer", "no statement begins with"},
+		{"postgresql.sql", "what text\n)", "what text,\n)", "the definition of table audit.log cannot be read"},
 		{"dolt.sql", "`y` year", "`y` bit(3)", "odd name.y is BIT"},
 		{"dolt.sql", "'Bob'", "upper('Bob')", "plain value"},
 		{"dolt.sql", "DROP TABLE IF EXISTS `orders`", "DELETE FROM `customer`", "not expected in a dump"},

@@ -8,12 +8,14 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // token is a piece of the SQL in a dump.
 type token struct {
-	quote byte // ' for a text, " for a name in quotes, 0 for a word or a sign
-	text  string
+	quote  byte // ' for a text, " for a name in quotes, 0 for a word or a sign
+	text   string
+	spaced bool // a blank or a comment comes before it
 }
 
 func (t token) is(word string) bool { return t.quote == 0 && strings.EqualFold(t.text, word) }
@@ -94,6 +96,42 @@ func (ts *tokens) names() (names []string) {
 	return names
 }
 
+// sql writes a statement of PostgreSQL for its parser. What is nested too deeply for that becomes a parameter, which no definition can have. So
+// the rest of the statement is still read.
+func (ts tokens) sql() string {
+	var b strings.Builder
+	depth := 0
+	for _, t := range ts {
+		if t.is(")") {
+			depth--
+		}
+		if depth < maxDumpNesting {
+			b.WriteString(t.sql())
+		}
+		if t.is("(") {
+			depth++
+		}
+		if t.is("(") && depth == maxDumpNesting {
+			b.WriteString("$1")
+		}
+	}
+	return b.String()
+}
+
+func (t token) sql() string {
+	if t.is("system_user") { // the parser reserves it, but PostgreSQL before version 16 writes it as a name
+		t.quote = '"'
+	}
+	text := t.text
+	if quote := string(t.quote); t.quote != 0 {
+		text = quote + strings.ReplaceAll(text, quote, quote+quote) + quote
+	}
+	if t.spaced {
+		return " " + text
+	}
+	return text
+}
+
 // lexer reads a dump. After its first error it reads nothing more.
 type lexer struct {
 	in      *bufio.Reader
@@ -101,7 +139,8 @@ type lexer struct {
 	dolt    bool // MySQL's quotes and escapes, not PostgreSQL's
 	longest int  // bytes of a text
 	line    int
-	ended   bool // pg_dump's last comment was read
+	offset  int64 // counts the bytes that were read
+	ended   bool  // pg_dump's last comment was read
 	text    []byte
 	err     error
 }
@@ -125,6 +164,7 @@ func (l *lexer) atEnd() bool {
 // read gives a byte that must be there.
 func (l *lexer) read() byte {
 	b, err := l.in.ReadByte()
+	l.offset++
 	switch {
 	case err == io.EOF:
 		l.fail("Copy the file again, or make a new dump; nothing was written.", "the end of the dump is missing")
@@ -178,7 +218,17 @@ func inWord(b byte) bool {
 
 // next reads a token that must be there.
 func (l *lexer) next() token {
+	before := l.offset
 	l.more()
+	spaced := l.offset > before
+
+	t := l.token()
+	t.spaced = spaced
+	return t
+}
+
+// token reads the token that begins at the next byte.
+func (l *lexer) token() token {
 	first := l.read()
 	l.text = l.text[:0]
 	switch {
@@ -194,18 +244,19 @@ func (l *lexer) next() token {
 		if first != '\'' {
 			first = '"'
 		}
-		return token{first, string(l.text)}
+		return token{quote: first, text: string(l.text)}
 	case first == '$' && !l.dolt && (l.peek("$") || l.peek("_")): // pg_dump quotes the body of a function with $$, $_$, $_X$ and so on
 		tag := ""
 		for !strings.HasSuffix(tag, "$") && len(tag) < 64 {
 			tag += string(l.read())
 		}
-		for (l.read() != '$' || !l.peek(tag)) && l.err == nil {
+		for b := l.read(); (b != '$' || !l.peek(tag)) && l.err == nil; b = l.read() {
+			l.add(b)
 		}
 		for range tag {
 			l.read()
 		}
-		return token{quote: '\''}
+		return token{quote: '\'', text: string(l.text)}
 	}
 	l.add(first)
 	for b, _ := l.in.Peek(1); inWord(first) && len(b) > 0 && (inWord(b[0]) || b[0] == '$'); b, _ = l.in.Peek(1) {
@@ -218,6 +269,9 @@ func (l *lexer) next() token {
 func (l *lexer) statement() (ts tokens) {
 	for depth, size, atomic := 0, 0, false; l.err == nil; {
 		t := l.next()
+		if t.quote == 0 && !l.dolt {
+			t.text = aergosql.Fold(t.text) // as PostgreSQL's parser does
+		}
 		n := len(ts)
 		switch {
 		case t.is("("):

@@ -143,6 +143,7 @@ func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sq
 			return mismatch(c, "it has no table %s", t.Name)
 		}
 	}
+	f.Draft.noteMissingRules(c)
 	return f.planChange(ctx, r, o, c)
 }
 

@@ -52,10 +52,12 @@ const (
 
 // Limits on databases, which may be hostile.
 const (
-	maxSchemaRows  = 10_000  // in the answer to a query about the schema
-	maxSteps       = 100_000 // of the program that reads a table: generated columns that use one another can double it each time
-	maxDumpColumns = 2000    // of a table in a dump: SQLite's limit
-	maxOmitted     = 256     // names of one kind in the list of what a draft lacks
+	maxSchemaRows   = 10_000  // in the answer to a query about the schema
+	maxSteps        = 100_000 // of the program that reads a table: generated columns that use one another can double it each time
+	maxDumpColumns  = 2000    // of a table in a dump: SQLite's limit
+	maxDumpNesting  = 80      // of parentheses in a definition, below the limit of the parser
+	maxDomainChecks = 64      // of a domain with those that it is made from, since each of its columns gets a copy
+	maxOmitted      = 256     // names of one kind in the list of what a draft lacks
 )
 
 // observeRow looks at the next row of the file. Its values decide the types of the columns and the key, and the

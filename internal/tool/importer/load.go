@@ -76,6 +76,9 @@ func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loa
 		return err
 	}
 	whole, loading := f.Draft.Source(), f.Draft.loading()
+	if bare := f.Draft.withoutRules(); inForce != "" && len(f.Draft.rules) > 0 && inForce == bare.loading() {
+		whole, loading = bare.Source(), inForce // the import was begun by a release that translated no rules
+	}
 	if inForce == "" {
 		if err := deploy(loading); err != nil {
 			return s.loaded, err

@@ -1,7 +1,6 @@
 package importer
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -117,7 +116,14 @@ func (t *Table) named(from string) (list []string) {
 
 // complete adds keys, constraints, indexes, views and triggers, and lists the SQL that the user must translate by hand.
 func (s *sqliteSource) complete(ctx context.Context, d *Draft) error {
-	var err error
+	if err := s.addKeysAndObjects(ctx, d); err != nil {
+		return err
+	}
+	return s.leftOut(d)
+}
+
+// addKeysAndObjects adds what the database has beside its columns, and orders the tables by their foreign keys.
+func (s *sqliteSource) addKeysAndObjects(ctx context.Context, d *Draft) error {
 	for _, t := range d.Tables {
 		if t.noKey != "" {
 			d.note("table "+t.Name, "its PRIMARY KEY is left out: in some row it %s; the rowid is the key", t.noKey)
@@ -125,19 +131,25 @@ func (s *sqliteSource) complete(ctx context.Context, d *Draft) error {
 		if t.Key == nil {
 			t.numberRows("is the rowid of the file")
 		}
-		err = cmp.Or(err, s.unique(d, t))
+		if err := s.unique(d, t); err != nil {
+			return err
+		}
 	}
-	if err = cmp.Or(err, d.compile(ctx)); err != nil {
+	if err := d.compile(ctx); err != nil {
 		return err
 	}
-	err = s.objects(ctx, d)
+
+	if err := s.objects(ctx, d); err != nil {
+		return err
+	}
 	for _, t := range d.Tables {
-		err = cmp.Or(err, s.foreign(d, t))
+		if err := s.foreign(d, t); err != nil {
+			return err
+		}
 	}
 	d.dropUnfitForeignKeys(ctx)
-	err = cmp.Or(err, s.leftOut(d))
 	d.order()
-	return err
+	return nil
 }
 
 // unique adds the UNIQUE constraints, among them a PRIMARY KEY that is not the key.
