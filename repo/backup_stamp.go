@@ -12,18 +12,18 @@ import (
 
 // checkStamp marks the branches and the directory if the folder was restored or copied, and stamps a folder that has no valid stamp.
 func (r *Repository) checkStamp() error {
-	if r.stamp.Dir == "" || r.ledger.Store().Writable() != nil || r.ledger.Store().Lost() != nil {
+	if r.stamp.dir == "" || r.ledger.Store().Writable() != nil || r.ledger.Store().Lost() != nil {
 		return nil
 	}
-	return r.stamp.Check(r.markRestored)
+	return r.stamp.check(r.markRestored)
 }
 
 // beforeSigning makes all earlier backups of the folder recognisable. Call it before reading marks.MayBeStale.
 func (r *Repository) beforeSigning() error {
-	if r.stamp.Dir == "" || r.ledger.Store().Writable() != nil {
+	if r.stamp.dir == "" || r.ledger.Store().Writable() != nil {
 		return nil
 	}
-	return r.stamp.Renew(r.markRestored)
+	return r.stamp.renew(r.markRestored)
 }
 
 // markRestored marks all branches and the directory as copied, and makes the validators of this folder forget the folder's identity.

@@ -18,7 +18,6 @@ import (
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
-	"github.com/aergo-git/aergo-git/repo/internal/disclosure"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -354,7 +353,7 @@ func (r *Repository) cherryPickBFT(ctx context.Context, key crypto.Signer, by si
 		m.Picks, chosen = append(m.Picks, v.Transaction), append(chosen, chosenTx{block: v.From})
 	}
 	if _, err = r.disclosedByPicks(chosen, by.record, o.Disclose); err == nil {
-		err = cmp.Or(disclosure.CheckUncovered(res.Uncovered, o.Disclose), mayMergeBFT(state, by.account, by.record))
+		err = cmp.Or(checkUncovered(res.Uncovered, o.Disclose), mayMergeBFT(state, by.account, by.record))
 	}
 	switch {
 	case err != nil:

@@ -72,7 +72,7 @@ func (r *Repository) createStore(on vfs.FS, o Options) error {
 	}
 	err := r.checkEmpty()
 	if err == nil {
-		err = r.stamp.Create()
+		err = r.stamp.create()
 	}
 	if err == nil || on != nil && errors.Is(err, errLeftOver) {
 		return nil
@@ -92,7 +92,7 @@ func (r *Repository) createStore(on vfs.FS, o Options) error {
 	if err := r.openStore(on, o); err != nil {
 		return err
 	}
-	if err := r.stamp.Create(); err != nil {
+	if err := r.stamp.create(); err != nil {
 		return errors.Join(err, r.ledger.Store().Close())
 	}
 	return nil

@@ -9,7 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo/internal/disclosure"
 )
 
 // On engine 2 a branch can restart at the head of its upstream without losing a block. It makes the merge of its old head into the
@@ -58,7 +57,7 @@ func (r *Repository) restart(ctx context.Context, by signer, upstream objectstor
 	if err != nil {
 		return MergeResult{}, err
 	}
-	shown, err := disclosure.Check(r.ledger, upstream, by.record, o.Disclose || o.DryRun)
+	shown, err := checkNewReaders(r.ledger, upstream, by.record, o.Disclose || o.DryRun)
 	if err != nil {
 		return MergeResult{}, err
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo/internal/linemerge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -62,7 +61,7 @@ func (d *draft) mergeContractSources(outcomes []merge.Outcome) ([]Joined, error)
 			return nil, err
 		}
 		j := Joined{Contract: name, Version: version, Ours: ours.Source, Additions: sqlcontract.Additions(name, base, theirs.Source)}
-		j.Source, j.Open = linemerge.Join(base, ours.Source, theirs.Source, string(d.record.Name), "deployed in "+last[name].Short())
+		j.Source, j.Open = mergeLines(base, ours.Source, theirs.Source, string(d.record.Name), "deployed in "+last[name].Short())
 		if j.Source != j.Ours { // otherwise the target already has the other change
 			list = append(list, j)
 		}
@@ -93,16 +92,16 @@ func (r *Repository) Outdated(branch, contract, source string) (j Joined, err er
 		if err != nil {
 			return j, err
 		}
-		kept, undone := linemerge.Compare(v.Source, ours.Source, source)
+		kept, undone := compareLineChanges(v.Source, ours.Source, source)
 		if kept {
 			break
 		}
-		if far := linemerge.Distance(v.Source, source); undone && (j.From == 0 || far < nearest) {
+		if far := lineDistance(v.Source, source); undone && (j.From == 0 || far < nearest) {
 			j.From, base, nearest = n, v.Source, far
 		}
 	}
 	if j.From > 0 {
-		j.Source, j.Open = linemerge.Join(base, ours.Source, source, contract+"@"+strconv.Itoa(current), "the file")
+		j.Source, j.Open = mergeLines(base, ours.Source, source, contract+"@"+strconv.Itoa(current), "the file")
 	}
 	return j, nil
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo/internal/disclosure"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -125,11 +124,11 @@ func (m Merge) closeUntouchedPlan(r *Repository, by signer) error {
 
 // discloses tells whether a merge shows anything to accounts that cannot read it now. It fails if the options do not allow that.
 func (r *Repository) discloses(res MergeResult, by signer, o MergeOptions) (bool, error) {
-	shown, err := disclosure.Check(r.ledger, res.Source, by.record, o.Disclose)
+	shown, err := checkNewReaders(r.ledger, res.Source, by.record, o.Disclose)
 	if err != nil {
 		return false, err
 	}
-	uncovered, err := disclosure.CheckMergedRules(r.ledger, res.Source, res.Target, by.record, o.Disclose)
+	uncovered, err := checkMergedRules(r.ledger, res.Source, res.Target, by.record, o.Disclose)
 	return len(shown)+len(uncovered) > 0, err
 }
 

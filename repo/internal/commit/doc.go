@@ -58,7 +58,7 @@
 //
 // A repository's folder .aergo holds:
 //
-//	db/         Pebble: objects, refs and the index. db/PLACE detects a restored backup (package folderstamp).
+//	db/         Pebble: objects, refs and the index. db/PLACE detects a restored backup (repo/folder_stamp.go).
 //	files/      the chunks of stored files (package files)
 //	work/       this package's working trees: a few folders for all branches, one SQLite file per contract. A cache.
 //	git/        Git commits that a server has derived from the ledger. A cache.

@@ -1,5 +1,4 @@
-// Package linemerge compares and merges texts line by line, as diff3 does.
-package linemerge
+package repo
 
 import (
 	"iter"
@@ -7,9 +6,11 @@ import (
 	"strings"
 )
 
-// Join merges two texts with the same base, line by line. If both changed the same lines in
+// This file compares and merges texts line by line, as diff3 does.
+
+// mergeLines merges two texts with the same base, line by line. If both changed the same lines in
 // different ways, the result has both forms between markers. open is the number of these conflicts.
-func Join(base, ours, theirs, ourName, theirName string) (text string, open int) {
+func mergeLines(base, ours, theirs, ourName, theirName string) (text string, open int) {
 	var out strings.Builder
 	write := func(lines []string) {
 		for _, l := range lines {
@@ -40,8 +41,8 @@ func Join(base, ours, theirs, ourName, theirName string) (text string, open int)
 	return out.String(), open
 }
 
-// Distance returns the number of lines that differ between two texts.
-func Distance(a, b string) (n int) {
+// lineDistance returns the number of lines that differ between two texts.
+func lineDistance(a, b string) (n int) {
 	for was, now := range diff3(a, b, b) {
 		if !slices.Equal(was, now[0]) {
 			n += len(was) + len(now[0])
@@ -50,8 +51,8 @@ func Distance(a, b string) (n int) {
 	return n
 }
 
-// Compare tells whether text has any of the changes from older to newer, and whether it has the older lines in place of any.
-func Compare(older, newer, text string) (kept, undone bool) {
+// compareLineChanges tells whether text has any of the changes from older to newer, and whether it has the older lines in place of any.
+func compareLineChanges(older, newer, text string) (kept, undone bool) {
 	for was, now := range diff3(older, newer, text) {
 		kept = kept || !slices.Equal(was, now[0]) && slices.Equal(now[0], now[1])
 		undone = undone || !slices.Equal(was, now[0]) && slices.Equal(was, now[1])

@@ -1,4 +1,4 @@
-package folderstamp
+package repo
 
 import (
 	"os"

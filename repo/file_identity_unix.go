@@ -1,6 +1,6 @@
 //go:build unix && !linux && !darwin
 
-package folderstamp
+package repo
 
 import "golang.org/x/sys/unix"
 

@@ -1,5 +1,4 @@
-// Package disclosure finds what a merge or cherry-pick would show to accounts that cannot read it yet: blocks, or data that read rules hide.
-package disclosure
+package repo
 
 import (
 	"slices"
@@ -12,9 +11,12 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Check returns the accounts that could read a block only after a merge or cherry-pick into a
+// A merge or cherry-pick can show something to accounts that cannot read it yet. This file finds such blocks, and
+// disclosure_rules.go finds such data that read rules hide.
+
+// checkNewReaders returns the accounts that could read a block only after a merge or cherry-pick into a
 // branch. If there are any, it fails with AG0730, unless allowed is set.
-func Check(l *ledger.Ledger, source objectstore.Hash, target branch.Record, allowed bool) ([]objectstore.Account, error) {
+func checkNewReaders(l *ledger.Ledger, source objectstore.Hash, target branch.Record, allowed bool) ([]objectstore.Account, error) {
 	state, err := l.DD().Head()
 	if err != nil {
 		return nil, err
