@@ -8,10 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/replicate"
@@ -37,7 +35,7 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 	if err != nil {
 		return nil, err
 	}
-	ac := s.newAcceptor(account, false)
+	ac := s.newAcceptor(account, s.options)
 	return func(ctx context.Context, list [][]byte, tell func([]sync.Verdict) error) error {
 		for part := range slices.Chunk(list, verdictBatch) {
 			if err := ctx.Err(); err != nil {
@@ -85,6 +83,11 @@ func (s Node) Accept(ctx context.Context, account objectstore.Account, list []re
 		return nil, err
 	}
 
+	return s.accept(ctx, account, list, s.options)
+}
+
+// accept is Accept with options.
+func (s Node) accept(ctx context.Context, account objectstore.Account, list []request.Request, o CallOptions) ([]Answer, error) {
 	answers := make([]Answer, 0, len(list))
 	for len(list) > 0 {
 		by, n := account, len(list)
@@ -100,7 +103,8 @@ func (s Node) Accept(ctx context.Context, account objectstore.Account, list []re
 		} else if err != nil {
 			return answers, err
 		}
-		ac := s.newAcceptor(by, account == "")
+		ac := s.newAcceptor(by, o)
+		ac.unauthenticated = account == ""
 		more, err := ac.acceptRouted(ctx, list[:n], (*acceptor).acceptOrRepeat)
 		if answers = append(answers, more...); err != nil {
 			return answers, err
@@ -114,37 +118,46 @@ type acceptor struct {
 	Node
 	account objectstore.Account // the client
 	visible *ledger.Ledger      // the ledger as the client may read it
+	asked   CallOptions         // how the client wants to be answered
 	// unauthenticated is set if only the signature of a request shows who has sent it.
 	unauthenticated bool
 	callsOnly       bool // see withoutView
 	fileCheck       *replicate.FileCheck
 }
 
-func (s Node) newAcceptor(account objectstore.Account, stranger bool) *acceptor {
-	return &acceptor{Node: s, account: account, visible: s.ledger.For(account), unauthenticated: stranger, fileCheck: s.replica().FileCheck(account)}
+func (s Node) newAcceptor(account objectstore.Account, o CallOptions) *acceptor {
+	return &acceptor{Node: s, account: account, visible: s.ledger.For(account), asked: o, fileCheck: s.replica().FileCheck(account)}
 }
 
 // acceptOrRepeat is acceptAll, but a call with the idempotency key and content of an earlier one gets its answer.
 func (ac *acceptor) acceptOrRepeat(ctx context.Context, list []request.Request) ([]Answer, error) {
 	answers, err := ac.acceptAll(ctx, list)
+	if err != nil {
+		return answers, err
+	}
+	return answers, ac.answerAllRepeated(list, answers)
+}
+
+// answerAllRepeated applies answerRepeated to each answer. It returns only local errors.
+func (ac *acceptor) answerAllRepeated(list []request.Request, answers []Answer) error {
 	for i := range answers {
-		if err == nil && fault.Is(answers[i].Err, fault.IdempotencyKeyReused) {
-			if err = ac.replaceWithPriorAnswer(list[i], &answers[i]); fault.Of(err) != nil && !fault.IsLocalFailure(err) {
-				answers[i].Err, err = err, nil
-			}
+		err := ac.answerRepeated(ac.visible, list[i], &answers[i])
+		if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+			answers[i].Err = err
+		} else if err != nil {
+			return err
 		}
 	}
-	return answers, err
+	return nil
 }
 
 // acceptAll answers requests in order. It runs a request if the server's key can produce the branch, and
 // otherwise stores it for the producer, after all others have run.
 func (ac *acceptor) acceptAll(ctx context.Context, requests []request.Request) ([]Answer, error) {
 	answers := make([]Answer, 0, len(requests))
-	var waiting []request.Request
-	var at []int // indexes in answers of the waiting requests
-	for len(requests) > 0 {
-		more, err := ac.submitBatch(ctx, requests)
+	for len(answers) < len(requests) {
+		rest := requests[len(answers):]
+		more, err := ac.submitLeading(ctx, rest)
 		if err != nil {
 			return nil, err
 		}
@@ -152,42 +165,49 @@ func (ac *acceptor) acceptAll(ctx context.Context, requests []request.Request) (
 			// Answer a refused transaction again with acceptOne, which reveals only data that the client may
 			// read, and gives a repeated transaction its first answer.
 			if more[i].Err != nil {
-				if more[i], err = ac.acceptOne(ctx, requests[i]); err != nil {
+				if more[i], err = ac.acceptOne(ctx, rest[i]); err != nil {
 					return nil, err
 				}
 			}
 		}
 		if len(more) == 0 {
-			a, err := ac.acceptOne(ctx, requests[0])
+			a, err := ac.acceptOne(ctx, rest[0])
 			if err != nil {
 				return nil, err
 			}
 			more = []Answer{a}
 		}
-		for i, a := range more {
-			if a.Waiting {
-				waiting, at = append(waiting, requests[i]), append(at, len(answers)+i)
-			}
-		}
-		answers, requests = append(answers, more...), requests[len(more):]
+		answers = append(answers, more...)
 	}
-	err := ac.storeWaiting(ctx, waiting, func(i int) *Answer { return &answers[at[i]] })
-	if err == nil && slices.ContainsFunc(answers, func(a Answer) bool { return a.Approval != nil }) {
-		err = ac.runStored(ctx, ac.key) // a stored merge may have waited for this approval
+
+	if err := ac.storeWaiting(ctx, requests, answers); err != nil {
+		return answers, err
 	}
-	return answers, err
+	if slices.ContainsFunc(answers, func(a Answer) bool { return a.Approval != nil }) {
+		return answers, ac.runStored(ctx, ac.key) // a stored merge may have waited for this approval
+	}
+	return answers, nil
 }
 
-// storeWaiting stores requests for their producer, and updates their answers. A validator waits until they are final.
-func (ac *acceptor) storeWaiting(ctx context.Context, waiting []request.Request, answer func(i int) *Answer) error {
+// storeWaiting stores the requests whose answers are Waiting for their producer, and updates these answers. A validator waits until
+// they are final.
+func (ac *acceptor) storeWaiting(ctx context.Context, list []request.Request, answers []Answer) error {
+	var waiting []request.Request
+	var pending []*Answer // of waiting
+	for i := range answers {
+		if answers[i].Waiting {
+			waiting, pending = append(waiting, list[i]), append(pending, &answers[i])
+		}
+	}
 	if len(waiting) == 0 {
 		return nil
 	}
+
 	refused, err := ac.storeForeignRequests(waiting)
 	soon, cancel := context.WithTimeout(ctx, finalityTimeout)
 	defer cancel()
 	for i, why := range refused {
-		if a := answer(i); why != nil {
+		if a := pending[i]; why != nil {
 			*a = Answer{Err: why}
 		} else if err == nil {
 			*a, err = ac.awaitIfValidating(soon, waiting[i], *a)
@@ -196,30 +216,45 @@ func (ac *acceptor) storeWaiting(ctx context.Context, waiting []request.Request,
 	return err
 }
 
-// submitBatch runs the requests at the beginning of a list that can share a block: transactions with a single
+// mayBatch reports whether a request can go to submitBatch. If not, acceptOne says why.
+func (ac *acceptor) mayBatch(q request.Request) bool {
+	return ac.key != nil && q.Kind == request.Transaction && ac.fileCheck.Check(q) == nil
+}
+
+// submitLeading runs the requests at the beginning of a list that can share a block: transactions with a single
 // signature, for one branch of this producer.
-func (ac *acceptor) submitBatch(ctx context.Context, list []request.Request) ([]Answer, error) {
-	if ac.key == nil || list[0].Kind != request.Transaction {
+func (ac *acceptor) submitLeading(ctx context.Context, list []request.Request) ([]Answer, error) {
+	if !ac.mayBatch(list[0]) {
 		return nil, nil
 	}
-	if ac.fileCheck.Check(list[0]) != nil {
-		return nil, nil //nolint:nilerr // acceptOne says why
-	}
-	b, err := ac.batchOf(list[:min(DefaultBlockSize, len(list))])
-	if err != nil || len(b.txs) == 0 {
+	txs, on, err := ac.leadingTransactions(list[:min(DefaultBlockSize, len(list))])
+	if err != nil || len(txs) == 0 {
 		return nil, err
 	}
+
+	n := 1
+	for n < len(txs) && ac.mayBatch(list[n]) {
+		n++
+	}
+	return ac.submitBatch(ctx, batch{on: on, txs: txs[:n]})
+}
+
+// submitBatch runs a batch for the client. It gives no answers if the client cannot read the branch, or if the server does not
+// produce it.
+func (ac *acceptor) submitBatch(ctx context.Context, b batch) ([]Answer, error) {
 	state, err := ac.ledger.DD().Head()
 	if err != nil {
 		return nil, err
 	}
-	if reads, err := ledger.Reads(state, ac.account, b.on); err != nil || !reads && !ac.callsOnly { // acceptOne gives the denial
+	reads, err := ledger.Reads(state, ac.account, b.on)
+	if err != nil {
 		return nil, err
 	}
-	if i := slices.IndexFunc(list[1:len(b.txs)], func(q request.Request) bool { return ac.fileCheck.Check(q) != nil }); i >= 0 {
-		b.txs = b.txs[:1+i]
+	if !reads && !ac.callsOnly { // acceptOne gives the denial
+		return nil, nil
 	}
-	b.brief = ac.brief
+
+	b.brief = ac.asked.Brief
 	answers, err := ac.submit(ctx, ac.key, b)
 	if fault.Is(err, fault.NotProducer) || fault.Is(err, fault.NotDirectoryProducer) { // another producer, or none
 		return nil, nil
@@ -335,6 +370,22 @@ func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (a Answe
 	return Answer{Waiting: true}, ac.mayQueue(st.Branch)
 }
 
+// mayQueue fails if the client does not want a request to be stored for a branch that the server's key does not produce.
+func (ac *acceptor) mayQueue(name string) error {
+	if !ac.asked.NoQueue {
+		return nil
+	}
+	rec, err := ac.ledger.Record(name)
+	if err != nil {
+		return err
+	}
+	if validates, err := ac.validates(rec.ID); err != nil || validates {
+		return err
+	}
+	return fault.New(fault.ProducerNotConnected, "Try again when this server is connected to the producer, or write to the producer's server.",
+		"nothing was written, because this server does not make the blocks of %s and is not connected to their producer", rec.Name)
+}
+
 // isUndecided reports whether a change of the directory can still run after an error: its validators have not agreed yet, or this
 // replica has the producer's key but only a copy of the directory.
 func isUndecided(state dd.State, err error) bool {
@@ -433,39 +484,6 @@ func (r *Repository) storeForeignRequests(list []request.Request) (refused []err
 		}
 		return nil
 	})
-}
-
-// replaceWithPriorAnswer replaces the refusal of a reused idempotency key with the first answer, if both calls are the
-// same. A client that lost the answer may also have lost the signed call, and signs it anew.
-func (ac *acceptor) replaceWithPriorAnswer(q request.Request, a *Answer) error {
-	h, args, err := sqlcontract.Transaction{Data: q.Data, Blind: q.Blind, Arguments: q.Arguments}.Read()
-	if err != nil || !h.Keyed {
-		return err
-	}
-	rec := ac.visible.SignedFor(h.Branch)
-	if rec.Name == "" {
-		return nil
-	}
-	head, err := branch.Head(ac.visible.Store(), rec.ID)
-	if err != nil {
-		return err
-	}
-	tree, err := ac.readTree(head.String())
-	if err != nil {
-		return err
-	}
-	defer tree.Close()
-	id, status, err := tree.Seen(sqlcontract.KeyedOnce(h.Account, h.Salt))
-	if err != nil {
-		return err
-	}
-	f, err := ac.visible.FindOn(head, id, status)
-	if err == nil && (Call{Contract: h.Contract, Action: h.Action, Args: args}).matches(f.Header.Contract, f.Header.Action, f.Args) {
-		a.Summary.Transaction = id
-		a.Result, a.Err = Result{Transaction: id, Block: f.Block.ID, Branch: string(rec.Name), Receipt: f.Receipt, Repeated: true}, nil
-		a.Final, err = validatorset.IsFinal(ac.visible, rec.ID, f.Block.ID)
-	}
-	return err
 }
 
 func verdictOf(a Answer) sync.Verdict {

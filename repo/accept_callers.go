@@ -68,10 +68,9 @@ func (ac *acceptor) acceptRouted(ctx context.Context, list []request.Request, ac
 		case throughView:
 			more, err = accept(ac, ctx, list[:n])
 		case withoutView:
-			more, err = accept(ac.withoutView(), ctx, list[:n])
-			for i := range more {
-				more[i].Changes = nil
-			}
+			caller := ac.withoutView()
+			more, err = accept(caller, ctx, list[:n])
+			caller.hideChanges(more)
 		case turnedAway:
 			denied := fault.New(fault.PermissionDenied, "Ask the owner for the role writer.", "%w", errTurnedAway)
 			more = slices.Repeat([]Answer{{Err: denied}}, n)
@@ -127,6 +126,16 @@ func (ac *acceptor) withoutView() *acceptor {
 	own.Node = ac.WithPromises(nil)
 	own.visible, own.unauthenticated, own.callsOnly = ac.ledger, true, true
 	return &own
+}
+
+// hideChanges removes the changed rows from the answers of an acceptor of withoutView.
+func (ac *acceptor) hideChanges(answers []Answer) {
+	if !ac.callsOnly {
+		return
+	}
+	for i := range answers {
+		answers[i].Changes = nil
+	}
 }
 
 // dropUnreadable removes the changed rows from the answer to a request whose account cannot read the branch.

@@ -214,19 +214,30 @@ func (r *Repository) callBFT(ctx context.Context, t sqlcontract.VerifiedTransact
 	if err != nil {
 		return Result{}, err
 	}
+	out, err := r.finalOutcome(ctx, t, q)
+	switch {
+	case err != nil:
+		return Result{Transaction: t.ID()}, err
+	case out.state == txWaiting:
+		return Result{Transaction: t.ID()}, fault.New(fault.OutcomeUnknown, "aergo status shows which validators do not answer. The call is stored and runs when enough of them answer again.", "the validators of the branch have not agreed on a block with the call in %v", finalityTimeout)
+	case !out.admitted():
+		return Result{Transaction: t.ID()}, out.why
+	}
+	return out.report()
+}
+
+// finalOutcome submits a transaction, whose request is q, to the validators, and waits for their decision.
+func (r *Repository) finalOutcome(ctx context.Context, t sqlcontract.VerifiedTransaction, q request.Request) (outcome, error) {
 	a := Answer{Err: request.MayRun(r.ledger, t)}
 	if a.Err == nil {
-		a, err = r.submitToValidators(ctx, t.BranchID(), q)
+		var err error
+		if a, err = r.submitToValidators(ctx, t.BranchID(), q); err != nil {
+			return outcome{}, err
+		}
 	}
-	if err == nil && fault.Is(a.Err, fault.IdempotencyKeyReused) { // another call used the idempotency key first, perhaps elsewhere
-		ac := &acceptor{Node: Node{Repository: r}, visible: r.ledger.For(t.Header().Account)}
-		err = ac.replaceWithPriorAnswer(q, &a)
+	// Another call may have used the idempotency key first, perhaps elsewhere.
+	if err := r.answerRepeated(r.ledger.For(t.Header().Account), q, &a); err != nil {
+		return outcome{}, errors.Join(err, a.Err)
 	}
-	if err == nil && a.Waiting {
-		err = fault.New(fault.OutcomeUnknown, "aergo status shows which validators do not answer. The call is stored and runs when enough of them answer again.", "the validators of the branch have not agreed on a block with the call in %v", finalityTimeout)
-	}
-	if err = errors.Join(err, a.Err); err != nil {
-		return Result{Transaction: t.ID()}, err
-	}
-	return a.Result, receiptError(a.Receipt)
+	return outcomeOfAnswer(a), nil
 }

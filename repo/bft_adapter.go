@@ -107,7 +107,7 @@ func (s bftAdapter) Run(ctx context.Context, round *validator.BlockContext, call
 			return nil
 		}
 		_, err := d.runSigned(verified[i])
-		if sqlcontract.NotAdmitted(err) {
+		if isNotAdmitted(err) {
 			refused[i], err = err, nil
 		}
 		return err

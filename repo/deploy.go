@@ -50,16 +50,9 @@ func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, cont
 		return Result{}, err
 	}
 	// The transaction names the version that it replaces. So it is signed, if possible, only when the parent of its block is known.
-	sign := func(d *draft) (sqlcontract.VerifiedTransaction, error) { return d.sign(request) }
+	sign := func(d *draft) (sqlcontract.VerifiedTransaction, error) { return d.signDeploy(request, opts) }
 	if bft || commit.IsRemote(key) {
-		q, err := by.complete(request)
-		if err == nil {
-			err = checkReplaced(contract, q.Replaces, opts)
-		}
-		if err != nil {
-			return Result{}, err
-		}
-		t, err := r.ledger.Verifier().Sign(q, key, r.random)
+		t, err := by.signDeploy(request, opts)
 		if err != nil {
 			return Result{}, err
 		}
@@ -68,11 +61,28 @@ func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, cont
 		}
 		sign = signedAlready(t)
 	}
-	return r.enqueueOwn(ctx, by, "", func(d *draft) (outcome, error) { return d.deploy(ctx, sign, opts) })
+
+	var maxChanges uint64 = allRows
+	if slices.ContainsFunc(opts, func(o DeployOptions) bool { return o.Brief }) {
+		maxChanges = maxListedRows
+	}
+	return r.enqueueOwn(ctx, by, "", maxChanges, func(d *draft) (outcome, error) { return d.deploy(ctx, sign) })
+}
+
+// signDeploy signs a deploy, unless it would replace another version than DeployOptions.Replaces names.
+func (s signer) signDeploy(q sqlcontract.Request, opts []DeployOptions) (none sqlcontract.VerifiedTransaction, err error) {
+	p, err := s.prepareCall(q, preparation{})
+	if err != nil {
+		return none, err
+	}
+	if err := checkReplaced(q.Contract, p.request.Replaces, opts); err != nil {
+		return none, err
+	}
+	return p.sign(nil)
 }
 
 // deploy runs a deploy in a block of its own.
-func (d *draft) deploy(ctx context.Context, sign signFunc, opts []DeployOptions) (outcome, error) {
+func (d *draft) deploy(ctx context.Context, sign signFunc) (outcome, error) {
 	if d.Session().Len() > 0 {
 		return outcome{}, sqlcontract.ErrFull
 	}
@@ -80,19 +90,19 @@ func (d *draft) deploy(ctx context.Context, sign signFunc, opts []DeployOptions)
 		return outcome{}, err
 	}
 	t, err := sign(d)
-	if err == nil {
-		err = checkReplaced(t.Header().Contract, t.Header().Replaces, opts)
-	}
 	if err != nil {
-		return outcome{err: err}, nil
+		return notAdmitted(err), nil
 	}
+
 	d.Cut()
 	out, err := d.runTransaction(t, d.r.timeout)
-	out.brief = slices.ContainsFunc(opts, func(o DeployOptions) bool { return o.Brief })
-	if err == nil && out.err == nil && ctx.Err() != nil { // a migration can take long enough to be interrupted
-		return outcome{err: ctx.Err()}, d.Restart(nil)
+	if err != nil {
+		return outcome{}, err
 	}
-	return out, err
+	if out.admitted() && ctx.Err() != nil { // a migration can take long enough to be interrupted
+		return notAdmitted(ctx.Err()), d.Restart(nil)
+	}
+	return out, nil
 }
 
 // tryDeploy runs a deploy as the contract's owner, and rolls it back.

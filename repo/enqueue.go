@@ -1,22 +1,22 @@
 package repo
 
 import (
-	"cmp"
 	"context"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Every transaction takes the same path to the disk, whether it comes from Call, Deploy, Run or Accept. Only the bulk loader
-// (Writer) and a revert build their own blocks.
+// Transactions take one path to the disk, whether they come from Call, Deploy, Run, Accept or CallFor:
 //
-//	enqueue -> commit.Pipeline.Submit -> draft.runTransaction -> group commit
+//	enqueue -> commit.Pipeline.Submit -> draft.runTransaction -> draft.runSigned -> group commit
+//
+// A Writer, a group, a revert, a restating merge and a validator need the branch for themselves, and build their own blocks. They
+// too execute each transaction with draft.runSigned, which applies the rules of write_rules.go.
 
 // enqueue queues transactions for the group commit of the signer's branch, and waits until they are durable. It fills in the
 // block and the function Run of s, for which it calls run.
@@ -36,25 +36,30 @@ func (r *Repository) enqueue(by signer, s commit.Submission, run func(d *draft, 
 	return r.pipeline.Submit(s)
 }
 
-// enqueueOwn is enqueue for one transaction that this process signs, whose signature therefore needs no check. run returns only
-// local errors; those of the transaction are in the outcome. called is its contract if it is a call, or else "".
-func (r *Repository) enqueueOwn(ctx context.Context, by signer, called string, run func(*draft) (outcome, error)) (Result, error) {
+// enqueueOwn is enqueue for one transaction that this process signs, whose signature therefore needs no check. called is its contract
+// if it is a call, or else "". The result lists the changed rows if they are at most maxChanges.
+func (r *Repository) enqueueOwn(ctx context.Context, by signer, called string, maxChanges uint64, run func(*draft) (outcome, error)) (Result, error) {
 	var out outcome
 	s := commit.Submission{Account: by.account, Len: 1, Contract: called, Stored: func(_ int, block objectstore.Hash) { out.setBlock(block) }}
 	_, err := r.enqueue(by, s, func(d *draft, _ int) (err error) {
-		if out = (outcome{err: ctx.Err()}); out.err != nil {
+		if why := ctx.Err(); why != nil {
+			out = notAdmitted(why)
 			return nil
 		}
 		if out, err = run(d); err != nil {
 			return err
 		}
-		return d.addChanges(&out)
+		return d.addChanges(&out, d.account, maxChanges)
 	})
 	if err != nil {
 		return Result{}, err
 	}
-	err = out.deferred.addTo(&out.res)
-	return out.res, cmp.Or(out.err, err)
+
+	err = out.deferred.addTo(&out.result)
+	if out.state == txRefused {
+		return out.report()
+	}
+	return out.result, err
 }
 
 // calledContract returns the contract of a transaction if it is a call, or else "".
@@ -63,37 +68,6 @@ func calledContract(kind sqlcontract.TransactionKind, contract string) string {
 		return ""
 	}
 	return contract
-}
-
-// outcome is what a caller gets for a transaction: its result, or the reason why it was not admitted or has failed.
-type outcome struct {
-	res    Result
-	err    error
-	signer objectstore.Account
-	brief  bool // res.Changes is left out above maxListedRows
-
-	deferred deferredChanges
-}
-
-// deferredChanges gives the changed rows for a restricted signer, and is nil for others. See commit.Builder.DeferDiffs.
-type deferredChanges func() ([]ledger.RowDiff, error)
-
-func (changes deferredChanges) addTo(res *Result) (err error) {
-	if changes != nil {
-		res.Changes, err = changes()
-	}
-	return err
-}
-
-// setBlock completes the outcome when the block is durable.
-func (a *outcome) setBlock(block objectstore.Hash) {
-	if a.res.Repeated && a.res.Block.IsZero() { // the first call with this idempotency key is in the same block
-		a.res.Block = block
-	}
-	if a.err == nil && !a.res.Repeated {
-		a.res.Block = block
-		a.err = receiptError(a.res.Receipt)
-	}
 }
 
 // runTransaction executes a transaction in an ordinary block, within a timeout unless that is zero. It returns only
@@ -109,30 +83,32 @@ func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.D
 			return outcome{}, err
 		}
 	}
-	if sqlcontract.NotAdmitted(err) {
+	if isNotAdmitted(err) {
 		// Nobody pays for the work on such a transaction, and its signer can send it again and again. So let other accounts go next.
 		long := fault.Is(err, fault.OutOfGas) && t.Header().GasLimit >= sqlcontract.DefaultGas
 		if long || fault.Is(err, fault.ExecutionTimeout) || fault.Is(err, evm.CodeMissing) {
 			d.Cut()
 		}
-		return outcome{err: err}, nil
+		return notAdmitted(err), nil
 	}
 	if err != nil {
 		return outcome{}, err
 	}
-	return outcome{signer: t.Header().Account, res: Result{Transaction: t.ID(), Branch: string(d.record.Name), Receipt: receipt, Proposed: t.Header().ProposedTo() != ""}}, nil
+	proposed := t.Header().ProposedTo() != ""
+	return outcomeOfResult(Result{Transaction: t.ID(), Branch: string(d.record.Name), Receipt: receipt, Proposed: proposed}), nil
 }
 
-// addChanges adds the changed rows to the outcome of the last transaction, if it was executed.
-func (d *draft) addChanges(out *outcome) error {
-	if out.err != nil || out.res.Repeated || out.brief && out.res.Receipt.Changed > maxListedRows {
+// addChanges adds the changed rows to the outcome of the last transaction, as its signer may see them. It leaves them out if they are
+// more than maxChanges.
+func (d *draft) addChanges(out *outcome, signer objectstore.Account, maxChanges uint64) error {
+	if !out.ranNow() || out.result.Receipt.Changed > maxChanges {
 		return nil
 	}
-	access, err := d.r.ledger.AccessOf(out.signer)
+	access, err := d.r.ledger.AccessOf(signer)
 	if access != nil {
-		out.deferred, err = d.DeferDiffs(out.signer)
+		out.deferred, err = d.DeferDiffs(signer)
 	} else if err == nil {
-		out.res.Changes, err = d.changes(out.signer)
+		out.result.Changes, err = d.changes(signer)
 	}
 	return err
 }

@@ -12,7 +12,7 @@ import (
 func (r *Repository) Files() *files.Store { return r.files }
 
 // checkFilesStored fails with AG0228 if an argument names a file that nobody here has heard of. That tells which files are here,
-// so Ask, which servers call for their clients, leaves it to Check.
+// so a request, which servers make for their clients, leaves it to replicate.FileCheck.
 func (r *Repository) checkFilesStored(args map[string]any) error {
 	for name, v := range args {
 		text, _ := v.(string)

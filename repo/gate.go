@@ -9,7 +9,8 @@ import (
 )
 
 // Every exported method that writes begins with admitWrite or admit. A method that only reads needs no check of its
-// own if it begins by reading the store, because a closed store refuses with ErrClosed.
+// own if it begins by reading the store, because a closed store refuses with ErrClosed. The rules about the content
+// of a transaction are in write_rules.go.
 
 // checkOpen fails once Close has begun.
 func (r *Repository) checkOpen() error {

@@ -58,7 +58,7 @@ func groupOf(members func(emit func(Call) error) error) (call Call, some bool, e
 }
 
 // announce tells who has made the call the id of a transaction, before that can take effect.
-func (c Call) announce(id objectstore.Hash) error {
+func (c commitOf) announce(id objectstore.Hash) error {
 	if c.owner != nil {
 		c.owner.Commits(id)
 	}
@@ -161,13 +161,17 @@ func (g *group) add(ctx context.Context, member Call) error {
 		g.draft, g.rows = next, 0
 		out, err = g.run(member)
 	}
-	if err := cmp.Or(err, out.err); err != nil {
+	switch {
+	case err != nil:
 		return err
-	} else if err := receiptError(out.res.Receipt); err != nil {
-		return fault.New(out.res.Receipt.Code, "Nothing was committed. This change is signed in several parts, and the constraints must hold after each: see docs/reference/limits.md.", "%w", err)
+	case !out.admitted():
+		return out.why
+	case out.state == txRefused:
+		return fault.New(out.result.Receipt.Code, "Nothing was committed. This change is signed in several parts, and the constraints must hold after each: see docs/reference/limits.md.", "%w", out.why)
 	}
+
 	before := g.result.Receipt
-	g.result, g.rows = out.res, g.rows+out.res.Receipt.Changed
+	g.result, g.rows = out.result, g.rows+out.result.Receipt.Changed
 	_, rows := g.Session().Last()
 	if g.result.Receipt.Gas += before.Gas; member.kind == sqlcontract.KindDeploy {
 		rows = nil
@@ -179,21 +183,26 @@ func (g *group) add(ctx context.Context, member Call) error {
 // run signs and runs a member.
 func (g *group) run(member Call) (outcome, error) {
 	member.Message = g.call.Message
-	q, err := g.complete(member.request())
-	if err == nil && q.Kind == sqlcontract.KindDeploy {
-		err = g.Session().Rebase(&q)
-	}
-	if err == nil && member.checksAnswer {
-		var answer sqlcontract.Answer
-		answer, err = g.Session().AnswerTo(q)
-		q.Preconditions = answerIs(answer.Hash)
-	}
-	if err := cmp.Or(err, g.r.checkFilesStored(q.Args)); err != nil {
-		return outcome{}, err
-	}
-	t, err := g.r.ledger.Verifier().Sign(q, g.key, g.r.random)
+	p, err := g.prepareCall(member.request(), preparation{}) // callGroup announces only the last member
 	if err != nil {
 		return outcome{}, err
 	}
-	return g.runTransaction(t, g.timeoutFor(q.Account))
+	if p.request.Kind == sqlcontract.KindDeploy {
+		if err := g.Session().Rebase(&p.request); err != nil {
+			return outcome{}, err
+		}
+	}
+	if member.checksAnswer {
+		answer, err := g.Session().AnswerTo(p.request)
+		if err != nil {
+			return outcome{}, err
+		}
+		p.request.Preconditions = answerIs(answer.Hash)
+	}
+
+	t, err := p.sign(nil)
+	if err != nil {
+		return outcome{}, err
+	}
+	return g.runTransaction(t, g.timeoutFor(g.account))
 }

@@ -77,6 +77,25 @@ var methods = []method{
 		}
 		return err
 	}},
+	{"SignFor", "AG0501", func(s *story, k crypto.Signer) error {
+		_, err := s.Node(s.key).SignFor(ctx, k, pay("main"))
+		return err
+	}},
+	{"CallFor", "AG0501", func(s *story, k crypto.Signer) error {
+		client, err := s.Ledger().AccountFor(k)
+		if err != nil {
+			return err
+		}
+		signed, err := s.Node(s.key).SignFor(ctx, k, pay("main"))
+		if err != nil {
+			return err
+		}
+		a, err := s.Node(s.key).CallFor(ctx, client, signed, repo.CallOptions{})
+		if err != nil {
+			return err
+		}
+		return a.Err
+	}},
 	{"Ask", "AG0501", func(s *story, k crypto.Signer) error {
 		for _, what := range []repo.RequestBody{pay("main"), repo.Deploy{Branch: "main", Contract: "shop", Source: shop}, repo.Merge{Source: "dev", MergeOptions: repo.MergeOptions{Into: "main"}}, repo.Approve{Source: "dev", Into: "main"}} {
 			if _, err := s.Ask(ctx, k, what, ""); code(err) != "AG0501" {

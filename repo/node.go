@@ -3,8 +3,6 @@ package repo
 import (
 	"cmp"
 	"crypto"
-
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // Node is a repository together with the key with which this machine makes blocks. It has the methods
@@ -18,11 +16,8 @@ import (
 type Node struct {
 	*Repository
 	key         crypto.Signer
-	unpublished bool // also send unpublished heads, to somebody who can read the folder
-
-	noQueue bool     // see WithoutQueue
-	brief   bool     // see Brief
-	own     *ownCall // see SignCall
+	unpublished bool        // also send unpublished heads, to somebody who can read the folder
+	options     CallOptions // for Accept, which has no argument for them
 }
 
 // Node returns the repository as a node with a key, which may be nil. The node refuses calls and deploys of others (AG0439)
@@ -41,31 +36,15 @@ func (r *Repository) Node(key crypto.Signer) Node {
 // WithoutQueue returns a node whose Accept refuses a request for another producer (AG0809) instead of storing it. A validator
 // still accepts the requests for its own branch.
 func (s Node) WithoutQueue() Node {
-	s.noQueue = true
+	s.options.NoQueue = true
 	return s
 }
 
 // Brief returns a node whose Accept may leave out Answer.Changes, Answer.Call and all of Answer.Summary but the id.
 // That saves decoding the rows.
 func (s Node) Brief() Node {
-	s.brief = true
+	s.options.Brief = true
 	return s
-}
-
-// mayQueue fails if the node does not store a request for a branch that its key does not produce.
-func (s Node) mayQueue(name string) error {
-	if !s.noQueue {
-		return nil
-	}
-	rec, err := s.ledger.Record(name)
-	if err != nil {
-		return err
-	}
-	if validates, err := s.validates(rec.ID); err != nil || validates {
-		return err
-	}
-	return fault.New(fault.ProducerNotConnected, "Try again when this server is connected to the producer, or write to the producer's server.",
-		"nothing was written, because this server does not make the blocks of %s and is not connected to their producer", rec.Name)
 }
 
 // Unpublished returns a node that also sends unpublished heads, as OpenFolder does. It serves a local

@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"cmp"
 	"context"
 	"crypto"
 	"errors"
@@ -85,31 +84,45 @@ func (r *Repository) CallAhead(ctx context.Context, key crypto.Signer, what Requ
 	if err != nil {
 		return st, res, err
 	}
+
 	call, _ := what.(Call)
-	call.Args = t.Arguments() // as the types of SQL
-	var a outcome
-	_, err = r.runPending(ctx, st.Branch, func(d *draft) (err error) {
-		a, err = d.runCall(call, t.Header().Account, t.Header().Salt, signedAlready(t))
-		if err == nil {
-			err = d.addChanges(&a)
-		}
-		return cmp.Or(err, a.deferred.addTo(&a.res))
-	})
+	out, err := r.tryAfterPending(ctx, st.Branch, call, t)
 	if err != nil {
 		return st, res, err
 	}
-	if a.setBlock(objectstore.Hash{}); a.err == nil && !a.res.Repeated {
-		a.err = r.pipeline.Update(func(b objectstore.Batch) (err error) {
-			if st, err = request.Keep(r.ledger, b, st.Request); err != nil {
-				return err
-			}
-			return request.KeepAnswer(b, a.res.Receipt)
-		})
-		if a.err == nil {
-			err = r.awaitProducer(ctx, []request.Request{st.Request}, &a)
-		}
+	if out.state != txDone || out.result.Repeated {
+		return st, out.result, out.why
 	}
-	return st, a.res, cmp.Or(err, a.err)
+
+	err = r.pipeline.Update(func(b objectstore.Batch) (err error) {
+		if st, err = request.Keep(r.ledger, b, st.Request); err != nil {
+			return err
+		}
+		return request.KeepAnswer(b, out.result.Receipt)
+	})
+	if err != nil {
+		return st, out.result, err
+	}
+	if err := r.awaitProducer(ctx, []request.Request{st.Request}, &out); err != nil {
+		return st, out.result, err
+	}
+	return st, out.result, out.why
+}
+
+// tryAfterPending returns the outcome that a signed call would have after the transactions that wait for the producer of a branch.
+func (r *Repository) tryAfterPending(ctx context.Context, name string, call Call, t sqlcontract.VerifiedTransaction) (out outcome, err error) {
+	h := t.Header()
+	call.Args = t.Arguments() // as the types of SQL
+	_, err = r.runPending(ctx, name, func(d *draft) (err error) {
+		if out, err = d.runCall(call, h.Account, h.Salt, signedAlready(t)); err != nil {
+			return err
+		}
+		if err := d.addChanges(&out, h.Account, call.maxChanges()); err != nil {
+			return err
+		}
+		return out.deferred.addTo(&out.result)
+	})
+	return out, err
 }
 
 // Waiting returns the transactions that wait here for the producer of a branch (empty: the current
@@ -199,7 +212,7 @@ func (r *Repository) runPending(ctx context.Context, name string, more func(*dra
 		if errors.Is(err, sqlcontract.ErrFull) {
 			err = pendingFullError()
 		}
-		if err != nil && (fault.Is(err, fault.MergeBlockFull) || sqlcontract.NotAdmitted(err)) {
+		if err != nil && (fault.Is(err, fault.MergeBlockFull) || isNotAdmitted(err)) {
 			a.answers[i].Err = err
 			continue
 		}
@@ -294,12 +307,8 @@ func (r *Repository) awaitProducer(ctx context.Context, list []request.Request, 
 		return err
 	}
 	for i, a := range answers {
-		switch {
-		case a.Waiting:
-		case a.Err != nil:
-			*trials[i] = outcome{err: a.Err}
-		default:
-			*trials[i] = outcome{res: a.Result, err: receiptError(a.Receipt)}
+		if out := outcomeOfAnswer(a); out.state != txWaiting {
+			*trials[i] = out
 		}
 	}
 	return nil

@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,11 +96,16 @@ func (d *draft) branchAdvice(source objectstore.Hash, then string) string {
 		"Make the skipped calls again on %[1]s, and %[4]s.\n%[5]s", name, d.Parent().ID.Short(), source.Short(), then, allowAdvice)
 }
 
-// runSigned runs a transaction in an ordinary block. It refuses a call whose recorded basis does not hold any more.
+// runSigned runs a transaction in an ordinary block, if checkWriteRules admits it. It refuses a call whose recorded basis does not hold
+// any more. isNotAdmitted tells its refusals from other errors.
 func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receipt, error) {
-	if err := cmp.Or(d.CheckRulesStored(t.Header().Account), d.checkProposal(t.Header()), d.r.ledger.CheckTransaction(d.record, t)); err != nil {
+	if err := d.CheckRulesStored(t.Header().Account); err != nil {
 		return sqlcontract.Receipt{}, err
 	}
+	if err := d.applyWriteRules(t); err != nil {
+		return sqlcontract.Receipt{}, err
+	}
+
 	if !t.Header().HasBasis() || t.Header().Kind != sqlcontract.KindCall || d.r.allowChanged {
 		return d.Session().Run(t)
 	}

@@ -143,13 +143,15 @@ func (r *Repository) askTransaction(ctx context.Context, s dd.State, as objectst
 	if by.state, err = r.ledger.HeadState(rec.ID); err != nil {
 		return request.Request{}, err
 	}
-	if q, err = by.completeAhead(ctx, q); err != nil {
+
+	p, err := by.prepareRequest(ctx, q, commitOf{})
+	if err != nil {
 		return request.Request{}, err
 	}
-	if q.Basis, err = r.basisOf(ctx, s, by, q); err != nil {
+	if p.request.Basis, err = r.basisOf(ctx, s, by, p.request); err != nil {
 		return request.Request{}, err
 	}
-	t, err := sqlcontract.Unsigned(q, r.random)
+	t, err := sqlcontract.Unsigned(p.request, r.random)
 	if err != nil {
 		return request.Request{}, err
 	}

@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"context"
 	"crypto"
 	"fmt"
 	"io"
@@ -120,23 +119,23 @@ func epochOf(state dd.State, branch objectstore.Hash) (uint64, error) {
 	return registered.Epoch, err
 }
 
-// keysNeeded tells which keys a completed request generates.
-func (s signer) keysNeeded(q sqlcontract.Request) (needs sqlcontract.KeyNeeds, err error) {
+// contractCalledBy returns the contract that a request calls. It is nil if the request is no call, or if the contract is missing, which
+// running the call reports.
+func (s signer) contractCalledBy(q sqlcontract.Request) (*sqlcontract.Contract, error) {
 	if q.Kind != sqlcontract.KindCall {
-		return needs, nil
+		return nil, nil
 	}
 	c, err := s.r.ledger.Engine().ContractAt(s.state, q.Contract)
-	if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // running the call reports it
-		return needs, nil
-	} else if err != nil {
-		return needs, err
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+		return nil, nil
 	}
-	return s.keysNeededIn(c, q)
+	return c, err
 }
 
-// keysNeededIn is keysNeeded for a caller that has the contract, or nil if there is none.
-func (s signer) keysNeededIn(c *sqlcontract.Contract, q sqlcontract.Request) (sqlcontract.KeyNeeds, error) {
-	if c == nil || !q.Reservation.Seed.IsZero() { // the call has its keys already
+// keysNeeded tells which keys a completed call of a contract generates. c may be nil.
+func (s signer) keysNeeded(c *sqlcontract.Contract, q sqlcontract.Request) (sqlcontract.KeyNeeds, error) {
+	hasKeys := !q.Reservation.Seed.IsZero()
+	if c == nil || hasKeys {
 		return sqlcontract.KeyNeeds{}, nil
 	}
 	return s.r.ledger.Engine().KeysNeeded(s.state, c, q)
@@ -170,22 +169,6 @@ func (s signer) reserve(q *sqlcontract.Request, needs sqlcontract.KeyNeeds, d *d
 		q.Reservation, _ = q.Reservation.With(span) // without room, the keys come from the seed
 	}
 	return nil
-}
-
-// reserveAhead is reserve for a call that is signed before its block begins, perhaps for another producer. A trial runs after the
-// calls that wait here.
-func (s signer) reserveAhead(ctx context.Context, q *sqlcontract.Request, needs sqlcontract.KeyNeeds) (err error) {
-	if err := s.r.seedIf(needs.Varies, q); err != nil {
-		return err
-	}
-	if !needs.Trial {
-		return s.reserve(q, needs, nil)
-	}
-	_, err = s.r.runPending(ctx, string(s.record.Name), func(d *draft) error { return s.reserve(q, needs, d) })
-	if fault.Is(err, branch.ShallowCode) || fault.Is(err, fault.MergeBlockFull) { // it cannot be tried here, so its keys come from its seed
-		return nil
-	}
-	return err
 }
 
 // seedIf gives a request a seed, so that its keys are known before its salt. A call that waits needs this if its basis has to name its

@@ -187,7 +187,7 @@ func (w *rewinder) keepForProducer(ctx context.Context) error {
 	answers := slicesx.Map(list, func(request.Request) *outcome { return &outcome{} })
 	err = w.r.awaitProducer(ctx, list, answers...)
 	for _, a := range answers {
-		w.block, err = a.res.Block, cmp.Or(err, a.err)
+		w.block, err = a.result.Block, cmp.Or(err, a.why)
 	}
 	return err
 }

@@ -174,7 +174,7 @@ type batch struct {
 	on    branch.Record
 	txs   []sqlcontract.Transaction
 	own   *sqlcontract.VerifiedTransaction // the only one of txs, if this process has signed it
-	brief bool                             // see Node.Brief
+	brief bool                             // see CallOptions
 }
 
 // header returns the header of a transaction. It is empty if it is invalid, which verifying it reports.
@@ -237,13 +237,18 @@ func (r *Repository) submit(ctx context.Context, producer crypto.Signer, b batch
 			return nil
 		}
 		out, err := d.runTransaction(verified[i], r.timeout)
-		if err == nil && !b.brief {
-			err = d.addChanges(&out)
-		}
 		if err != nil {
 			return err
 		}
-		if a.Result, a.Err, deferred[i] = out.res, out.err, out.deferred; a.Err == nil && r.onPromise != nil {
+		if !b.brief {
+			if err := d.addChanges(&out, verified[i].Header().Account, allRows); err != nil {
+				return err
+			}
+		}
+
+		out.copyTo(a)
+		deferred[i] = out.deferred
+		if out.admitted() && r.onPromise != nil {
 			promised := *a
 			d.Promise(func(block objectstore.Hash, promise []byte) {
 				promised.Block = block

@@ -2,7 +2,6 @@ package repo
 
 import (
 	"cmp"
-	"context"
 	"crypto"
 	"crypto/ed25519"
 	"io"
@@ -162,33 +161,6 @@ func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
 		err = s.addDeployBasis(&q)
 	}
 	return q, err
-}
-
-// completeAhead is complete for a transaction that is signed before its block begins. It also reserves the generated keys.
-func (s signer) completeAhead(ctx context.Context, q sqlcontract.Request) (sqlcontract.Request, error) {
-	q, err := s.complete(q)
-	if err != nil {
-		return q, err
-	}
-	needs, err := s.keysNeeded(q)
-	if err == nil {
-		err = s.reserveAhead(ctx, &q, needs)
-	}
-	if err != nil {
-		return q, err
-	}
-	return q, s.saveCursorsFor(q)
-}
-
-func (s signer) sign(q sqlcontract.Request) (sqlcontract.VerifiedTransaction, error) {
-	q, err := s.complete(q)
-	if err == nil {
-		err = s.r.checkFilesStored(q.Args)
-	}
-	if err != nil {
-		return sqlcontract.VerifiedTransaction{}, err
-	}
-	return s.r.ledger.Verifier().Sign(q, s.key, s.r.random)
 }
 
 // previewSigner returns a signer without a key, which can only compute a preview.

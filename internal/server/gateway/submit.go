@@ -14,7 +14,6 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -50,12 +49,12 @@ func (s *Session) Submit(ctx context.Context, list []request.Request, promised f
 	if promised != nil {
 		node = node.WithPromises(promised)
 	}
-	return s.run(ctx, node, list)
+	return s.run(ctx, list, func(ctx context.Context) ([]repo.Answer, error) { return node.Accept(ctx, s.Account, list) })
 }
 
 // Call signs a call with the key of the client's token, and submits it.
 func (s *Session) Call(ctx context.Context, call repo.Call) (repo.Answer, error) {
-	return s.call(ctx, s.nodeFor(call.Branch), call)
+	return s.call(ctx, call, repo.CallOptions{})
 }
 
 // Commit is Call for protocols that know only success and failure. It succeeds only if a block has applied the call. The result may lack Changes.
@@ -63,12 +62,7 @@ func (s *Session) Call(ctx context.Context, call repo.Call) (repo.Answer, error)
 // If the producer is not connected, the call is not stored (AG0809): a client that gets an error must not find its write applied
 // hours later. If the producer has the call and does not answer in time, the outcome is unknown (AG0808).
 func (s *Session) Commit(ctx context.Context, call repo.Call) (repo.Result, error) {
-	node := s.nodeFor(call.Branch).Brief()
-	if !s.connected() {
-		node = node.WithoutQueue()
-	}
-	a, err := s.call(ctx, node, call)
-	id := a.Summary.Transaction.Short()
+	a, err := s.call(ctx, call, repo.CallOptions{Brief: true, NoQueue: !s.connected()})
 	switch {
 	case err != nil:
 		return repo.Result{}, err
@@ -76,29 +70,41 @@ func (s *Session) Commit(ctx context.Context, call repo.Call) (repo.Result, erro
 		return repo.Result{}, a.Err
 	case a.Waiting:
 		return repo.Result{}, fault.New(fault.OutcomeUnknown, "Do not repeat the write before you have read whether it was applied.",
-			"the producer has not responded in time, so the outcome is unknown: transaction %s is stored, and may still be applied", id)
-	case a.Receipt.Status != sqlcontract.StatusOK:
-		next := "No row changed. The ledger records the attempt: aergo show " + id
-		if s.Admit(Unrestricted, "clone") != nil { // that command needs a clone
-			next = "No row changed. The ledger records the attempt as transaction " + id + "."
-		}
-		return a.Result, &fault.Error{ID: a.Receipt.Code, What: sqlcontract.Explain(a.Receipt), Err: a.Receipt.Cause(), Next: next}
+			"the producer has not responded in time, so the outcome is unknown: transaction %s is stored, and may still be applied", a.Summary.Transaction.Short())
 	}
-	return a.Result, nil
+
+	err = a.ReceiptError()
+	if why := fault.Of(err); why != nil && why.Next == "" {
+		why.Next = s.adviceAfterFailure(a.Summary.Transaction.Short())
+	}
+	return a.Result, err
 }
 
-func (s *Session) call(ctx context.Context, node repo.Node, call repo.Call) (repo.Answer, error) {
+// adviceAfterFailure tells the client where to find a transaction that has failed.
+func (s *Session) adviceAfterFailure(id string) string {
+	if s.Admit(Unrestricted, "clone") != nil { // aergo show needs a clone
+		return "No row changed. The ledger records the attempt as transaction " + id + "."
+	}
+	return "No row changed. The ledger records the attempt: aergo show " + id
+}
+
+func (s *Session) call(ctx context.Context, call repo.Call, o repo.CallOptions) (repo.Answer, error) {
 	if err := s.Client.May(call.Contract, call.Action); err != nil {
 		return repo.Answer{}, err
 	}
+	node := s.nodeFor(call.Branch)
 	if call.IsGroup() {
 		return s.callGroup(ctx, node, call)
 	}
-	node, signed, err := node.SignCall(ctx, s.Client.Signer, call)
+
+	signed, err := node.SignFor(ctx, s.Client.Signer, call)
 	if err != nil {
 		return repo.Answer{}, err
 	}
-	answers, err := s.run(ctx, node, []request.Request{signed})
+	answers, err := s.run(ctx, []request.Request{signed.Request()}, func(ctx context.Context) ([]repo.Answer, error) {
+		a, err := node.CallFor(ctx, s.Account, signed, o)
+		return []repo.Answer{a}, err
+	})
 	if err != nil {
 		return repo.Answer{}, err
 	}
@@ -110,7 +116,11 @@ func (s *Session) nodeFor(name string) repo.Node {
 	return s.Node(preview.Producer(s.Repository, s.Producer, s.Client.Signer, name))
 }
 
-func (s *Session) run(ctx context.Context, node repo.Node, list []request.Request) ([]repo.Answer, error) {
+// A writeFunc hands signed requests to a node. It may be called again, and must then hand over the same bytes.
+type writeFunc func(context.Context) ([]repo.Answer, error)
+
+// run charges the requests of a write to the upload quota, runs the write, and waits for the producer of those that are pending.
+func (s *Session) run(ctx context.Context, list []request.Request, write writeFunc) ([]repo.Answer, error) {
 	if s.Upload != nil {
 		size := 0
 		for _, q := range list {
@@ -123,7 +133,7 @@ func (s *Session) run(ctx context.Context, node repo.Node, list []request.Reques
 		}
 	}
 	defer s.Slot.Yield(ctx)()
-	answers, err := s.accept(context.WithoutCancel(ctx), node, list)
+	answers, err := s.writeWithLease(context.WithoutCancel(ctx), write)
 	if err != nil {
 		return nil, err
 	}
@@ -142,15 +152,18 @@ func (s *Session) run(ctx context.Context, node repo.Node, list []request.Reques
 	return answers, nil
 }
 
-// accept is Node.Accept. On a host it tries again if another host has written meanwhile; no request runs twice.
-func (s *Session) accept(ctx context.Context, node repo.Node, list []request.Request) (answers []repo.Answer, err error) {
-	if answers, err = node.Accept(ctx, s.Account, list); s.Upload == nil || !fault.Is(err, fault.Fenced) {
+// writeWithLease runs a write. On a host it tries again if another host has written meanwhile; no request runs twice.
+func (s *Session) writeWithLease(ctx context.Context, write writeFunc) ([]repo.Answer, error) {
+	answers, err := write(ctx)
+	if s.Upload == nil || !fault.Is(err, fault.Fenced) {
 		return answers, err
 	}
+
 	err = Unfenced(func() (err error) {
-		if err = s.Upload(0); err == nil {
-			answers, err = node.Accept(ctx, s.Account, list)
+		if err := s.Upload(0); err != nil {
+			return err
 		}
+		answers, err = write(ctx)
 		return err
 	})
 	return answers, err

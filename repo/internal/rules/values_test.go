@@ -77,6 +77,11 @@ var stores = map[string]store{
 		check(err)
 		return func() { must(node.Accept(ctx, s.owner, []request.Request{signed})) }
 	},
+	"Node.SignFor": func(s *shop, value any) func() {
+		node := s.Node(s.key)
+		signed := must(node.SignFor(ctx, s.key, put(value)))
+		return func() { check(must(node.CallFor(ctx, s.owner, signed, repo.CallOptions{})).Err) }
+	},
 	"Writer.Add": func(s *shop, value any) func() {
 		writer, call := must(s.NewWriter(s.key, "", 0, nil)), put(value)
 		check(writer.Add(ctx, 1, call))

@@ -14,7 +14,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 )
 
 const transfers = `
@@ -102,8 +101,9 @@ func TestDamagedKeySignsNothing(t *testing.T) {
 	r, key, _ := transferPort(t, 2)
 	damaged := slices.Clone(key.(ed25519.PrivateKey))
 	damaged[0]++
-	node, signed, err := r.Node(key).SignCall(ctx, damaged, succeeds(r.Typed(ctx, "main", "CALL money.transfer(1, 2, 3)")))
-	if err == nil && succeeds(node.Accept(ctx, keys.Account(key), []request.Request{signed}))[0].Err == nil {
+	node := r.Node(key)
+	signed, err := node.SignFor(ctx, damaged, succeeds(r.Typed(ctx, "main", "CALL money.transfer(1, 2, 3)")))
+	if err == nil && succeeds(node.CallFor(ctx, keys.Account(key), signed, repo.CallOptions{})).Err == nil {
 		t.Error("the call was admitted")
 	}
 }

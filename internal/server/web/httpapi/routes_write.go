@@ -349,6 +349,8 @@ func (c *call) answerOf(ctx context.Context, a repo.Answer) Receipt {
 		out.Next = c.MissingRole(a)
 	case a.Receipt.Code == fault.ArgumentMismatch && a.Call != nil:
 		out.Next = c.expectedArguments(a)
+	case a.Receipt.Status == sqlcontract.StatusExcluded:
+		out.Next = fault.Of(a.ReceiptError()).Next
 	case a.Waiting:
 		out.Status = "waiting"
 	case a.Receipt.Status == 0: // of a merge, an approval or a change of the directory
