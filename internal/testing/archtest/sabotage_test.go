@@ -49,8 +49,8 @@ var sabotages = []sabotage{
 	{"a setting is written in place", "internal/base/atomicfile/atomicfile.go", "return write(path, data, mode, robustio.Rename)",
 		"if BROKEN { return os.WriteFile(path, data, mode) }\nSAME", []notice{
 			{"a command is killed", "internal/cli.TestTortureVerbs/trust", `writes \S+ in place`}}},
-	{"a new verb is not tortured", "internal/cli/commands.go", "for _, c := range verbs {\n\t\ta.prepare(",
-		"if BROKEN { verbs = append(verbs, &ucli.Command{Name: \"shred\"}) }\nSAME", []notice{
+	{"a new verb is not tortured", "internal/cli/commands.go", "for _, c := range all {",
+		"if BROKEN { all = append(all, &cmdline.Command{Name: \"shred\"}) }\nSAME", []notice{
 			{"a command is killed", "internal/cli.TestTortureHasEveryVerb", "aergo shred is in no story"}}},
 	{"an erasure counts as done before the bytes are gone", "repo/internal/gc/erase.go", "if err := db.Compact(",
 		"if BROKEN { c.pipeline.Update(marks.PurgePending.Clear) }\nSAME", []notice{

@@ -13,6 +13,15 @@ func TestRareHistories(t *testing.T) {
 		"a picked import removes a row that arrives later":          24855,
 		"one transaction resets a counter and lowers it":            23715,
 		"the source has edited both rows of a reused key":           23279,
+		"a choice to delete a row, and then a drop of a column":     777000211,
+		"a kept row whose key the upstream has used again":          777000245,
+		"a deleted row whose count equals that of another row":      888000525,
+		"an edit of a row that an earlier choice has rejected":      888002744,
+		"an edit of a row that a choice on the source has replaced": 888002434,
+		"a picked edit of a row whose insertion stays behind":       999001832,
+		"a picked edit of a row that a choice has replaced":         555001915,
+		"a drop that was left out, and then a merge by cell":        555003192,
+		"an excluded edit in a source that contains the target":     999003855,
 	}
 	o := &oracle{t: t}
 	for name, seed := range seeds {

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sqlc-dev/oliphant/ast"
-
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
@@ -26,11 +24,7 @@ func (c *session) copy(w wordList) (*pgclient.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	write, err := rowWriter(format)
-	if err != nil {
-		return nil, err
-	}
-
+	write := rowWriter(format)
 	a, err := c.execute(query, nil)
 	if err != nil {
 		return nil, err
@@ -44,15 +38,12 @@ func (c *session) copy(w wordList) (*pgclient.Result, error) {
 }
 
 // rowWriter returns the function that writes a row in the format text or csv.
-func rowWriter(format string) (func(row []any) []byte, error) {
+func rowWriter(format string) func(row []any) []byte {
 	if format == "csv" {
-		return csvRow, nil
+		return csvRow
 	}
-	textFormat, err := pgcopy.FormatOf(&ast.CopyStmt{}, nil)
-	if err != nil {
-		return nil, err
-	}
-	return func(row []any) []byte { return textFormat.Row(slicesx.Map(row, copyField)) }, nil
+	text := pgcopy.Text(nil)
+	return func(row []any) []byte { return text.Row(slicesx.Map(row, copyField)) }
 }
 
 // copyField returns the text of a value, or nil for NULL.
