@@ -12,7 +12,7 @@ import (
 )
 
 // orLocal lets a command about an organisation also work in a ledger that no host produces, where local runs instead.
-func (a *app) orLocal(onHost ucli.ActionFunc, local func(*repo.Repository, string, objectstore.Account) error) ucli.ActionFunc {
+func (a *app) orLocal(onHost ucli.ActionFunc, local func(*app, *repo.Repository, string, objectstore.Account) error) ucli.ActionFunc {
 	return func(c *ucli.Context) error {
 		if _, inLedger, err := a.originAddress(); err != nil {
 			return err
@@ -32,7 +32,7 @@ func (a *app) orLocal(onHost ucli.ActionFunc, local func(*repo.Repository, strin
 		if err != nil {
 			return err
 		}
-		return local(r, c.Args().First(), account)
+		return local(a, r, c.Args().First(), account)
 	}
 }
 

@@ -17,25 +17,23 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type accessCmd struct{ *app }
-
-// command returns aergo access for the ledgers of an organisation.
-func (a accessCmd) command() *cmdline.Command {
+// accessCommand returns aergo access for the ledgers of an organisation.
+func accessCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "access", Usage: "show what a person may do, and who has allowed it", ArgsUsage: "WHO", Category: "trust", Flags: []ucli.Flag{onFlag("HOST/OWNER")},
-		Action:      a.withContractRoles(a.orLocal(a.inHostSession(a.hostedAccess), a.localAccess)),
+		Action:      withContractRoles(a, a.orLocal(a.inHostSession(hostedAccess), localAccess)),
 		RunsLocally: namesHost,
 		Description: `On a host, the list covers the ledgers of the organisation in which you have a role. Elsewhere it
 covers this ledger.`,
 	}
 }
 
-func (a accessCmd) hostedAccess(c *ucli.Context, s hostSession) error {
+func hostedAccess(a *app, c *ucli.Context, s hostSession) error {
 	list, err := s.Access(a.ctx, s.Owner, c.Args().First())
 	if err != nil {
 		return err
 	}
-	return a.printAccess(c.Args().First(), "the ledgers of "+s.Owner+" that you can read", list)
+	return printAccess(a, c.Args().First(), "the ledgers of "+s.Owner+" that you can read", list)
 }
 
 // rightsOnHost says what each role allows.
@@ -45,7 +43,7 @@ var rightsOnHost = map[dd.Role]string{
 }
 
 // printAccess prints the roles of a person with their sources. where names the ledgers that were searched.
-func (e accessCmd) printAccess(who, where string, list []hosting.Access) error {
+func printAccess(e *app, who, where string, list []hosting.Access) error {
 	if len(list) == 0 {
 		e.Say("%s has no role in %s.", human.Clean(who), where)
 	}
@@ -88,7 +86,7 @@ func membership(roles []hosting.Role) (lines [][]string) {
 	return lines
 }
 
-func (a accessCmd) localAccess(r *repo.Repository, who string, account objectstore.Account) error {
+func localAccess(a *app, r *repo.Repository, who string, account objectstore.Account) error {
 	state, err := r.Ledger().DD().Head()
 	if err != nil {
 		return err
@@ -98,11 +96,11 @@ func (a accessCmd) localAccess(r *repo.Repository, who string, account objectsto
 		return err
 	}
 	here.Place = "this ledger"
-	return a.printAccess(who, here.Place, slices.DeleteFunc([]hosting.Access{here}, hosting.Access.IsEmpty))
+	return printAccess(a, who, here.Place, slices.DeleteFunc([]hosting.Access{here}, hosting.Access.IsEmpty))
 }
 
 // withContractRoles adds to the output of aergo access the roles that a person has in the contracts of this replica.
-func (a accessCmd) withContractRoles(action ucli.ActionFunc) ucli.ActionFunc {
+func withContractRoles(a *app, action ucli.ActionFunc) ucli.ActionFunc {
 	return func(c *ucli.Context) error {
 		return a.extended(func() (any, error) {
 			if err := action(c); err != nil || a.repo == nil || c.IsSet("on") {

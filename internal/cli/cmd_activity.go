@@ -11,11 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
-type activityCmd struct{ *app }
-
-func (a activityCmd) command() *cmdline.Command {
+func activityCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "activity", Usage: "list or cancel the queries and sessions of the running server", Category: "care", Action: a.listOrStop,
+		Name: "activity", Usage: "list or cancel the queries and sessions of the running server", Category: "care", Action: a.action(runActivity),
 		Flags: []ucli.Flag{
 			&ucli.Int64Flag{Name: "cancel", Usage: "cancel the query, request or command of session `ID`"},
 			&ucli.Int64Flag{Name: "disconnect", Usage: "end session `ID`, and roll back its open transaction"},
@@ -27,21 +25,21 @@ time in the present state.`,
 	}
 }
 
-func (a activityCmd) listOrStop(c *ucli.Context) error {
+func runActivity(a *app, c *ucli.Context) error {
 	switch {
 	case a.forwarded == nil || a.forwarded.Activity == nil:
 		return fault.New(fault.InvalidArgument, "Run the command in the folder of a running server. To start one: aergo serve", "no server runs in this folder")
 	case c.IsSet("cancel") && c.IsSet("disconnect"):
 		return fault.New(fault.InvalidArgument, "Give one of them.", "--cancel and --disconnect exclude each other")
 	case c.IsSet("cancel"):
-		return a.stop(c.Int64("cancel"), (*activity.Session).Cancel)
+		return stopSession(a, c.Int64("cancel"), (*activity.Session).Cancel)
 	case c.IsSet("disconnect"):
-		return a.stop(c.Int64("disconnect"), (*activity.Session).Disconnect)
+		return stopSession(a, c.Int64("disconnect"), (*activity.Session).Disconnect)
 	}
-	return a.print(a.forwarded.Activity.List()...)
+	return printSessions(a, a.forwarded.Activity.List()...)
 }
 
-func (a activityCmd) stop(id int64, stop func(s, by *activity.Session)) error {
+func stopSession(a *app, id int64, stop func(s, by *activity.Session)) error {
 	s := a.forwarded.Activity.Find(activity.ID(id))
 	if s == nil {
 		return fault.New(fault.NoSuchEntry, "To list the sessions: aergo activity", "there is no session %d; it may have ended", id)
@@ -49,10 +47,10 @@ func (a activityCmd) stop(id int64, stop func(s, by *activity.Session)) error {
 	before := s.Info()
 	stop(s, activity.From(a.ctx))
 	a.Note("This session was told to stop. A write that it has already submitted may still commit.")
-	return a.print(before)
+	return printSessions(a, before)
 }
 
-func (a activityCmd) print(list ...activity.Info) error {
+func printSessions(a *app, list ...activity.Info) error {
 	var rows [][]any
 	own := activity.From(a.ctx).Info().ID
 	for _, s := range list {

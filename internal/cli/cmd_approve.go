@@ -8,15 +8,13 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type approveCmd struct{ *app }
-
-func (a approveCmd) command() *cmdline.Command {
+func approveCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "approve", Usage: "approve a merge into a protected branch", ArgsUsage: "SRC", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "into", Usage: "approve for branch `B`, not the current one"},
 		},
-		Action:      a.inRepo(a.approve),
+		Action:      a.inRepo(runApprove),
 		Requestable: true, Completes: cmdline.Branch, Rights: connects,
 		Description: `Prints the rows that merging SRC would change on the target branch, and signs your approval of that
 effect. A new block on SRC requires a new approval. New blocks on the target require one only if
@@ -27,7 +25,7 @@ that runs on another machine, write your approval to a file: aergo request -o FI
 	}
 }
 
-func (a approveCmd) approve(c *ucli.Context, r *repo.Repository) error {
+func runApprove(a *app, c *ucli.Context, r *repo.Repository) error {
 	source := c.Args().First()
 	what := repo.Approve{Source: source, Into: c.String("into")}
 	e, number, is := a.numbered(source)

@@ -13,13 +13,11 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type archiveCmd struct{ *app }
-
-func (a archiveCmd) command() *cmdline.Command {
+func archiveCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "archive", Usage: "move the history before a block to a bundle, and free its space", ArgsUsage: "REV FILE", Category: "history",
 		Flags:  append([]ucli.Flag{&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be moved, and change nothing"}, noKeyFlag(), flags.DecryptWith()}, flags.Encrypt()...),
-		Action: a.inRepo(a.archive),
+		Action: a.inRepo(runArchive),
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{Decrypts: true, Files: map[string]forward.Access{c.Args().Get(1): forward.Write}}
 		},
@@ -39,7 +37,7 @@ type archiveJSON struct {
 	After        int64    `json:"bytes_after"`
 }
 
-func (a archiveCmd) archive(c *ucli.Context, r *repo.Repository) error {
+func runArchive(a *app, c *ucli.Context, r *repo.Repository) error {
 	to, err := a.bundlePlaceAt(c.Args().Get(1))
 	if err != nil {
 		return err

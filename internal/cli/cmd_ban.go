@@ -11,11 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type banCmd struct{ *app }
-
-func (a banCmd) command() *cmdline.Command {
+func banCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "ban", Usage: "block an account on this server", ArgsUsage: "[WHO]", Category: "trust", Action: a.inRepo(a.ban),
+		Name: "ban", Usage: "block an account on this server", ArgsUsage: "[WHO]", Category: "trust", Action: a.inRepo(runBan),
 		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "end", Usage: "unblock WHO"}},
 		Description: `Bans WHO: a name, key or account. This server responds to a banned account as if the ledger did not
 exist, and never connects to it. Without WHO, the command lists the bans. To remove read access on
@@ -23,7 +21,7 @@ all replicas, use aergo revoke.`,
 	}
 }
 
-func (a banCmd) ban(c *ucli.Context, r *repo.Repository) error {
+func runBan(a *app, c *ucli.Context, r *repo.Repository) error {
 	list, err := gateway.Banned(r.Dir())
 	if err != nil {
 		return err

@@ -14,21 +14,19 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/history"
 )
 
-type bisectCmd struct{ *app }
-
-func (a bisectCmd) command() *cmdline.Command {
+func bisectCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "bisect", Usage: "find the call that changed the result of a query", ArgsUsage: "SQL…", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "good", Usage: "search from revision `REV`, not from the first block at which the query has a result"},
 			&ucli.StringFlag{Name: "bad", Usage: "search up to revision `REV`, not up to the current branch's head"},
 		},
-		Action:      a.bisect,
+		Action:      a.action(runBisect),
 		Description: `A bisect query cannot use history functions such as log().`,
 	}
 }
 
-func (a bisectCmd) bisect(c *ucli.Context) error {
+func runBisect(a *app, c *ucli.Context) error {
 	sql := strings.Join(c.Args().Slice(), " ")
 	if first, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(sql)), " "); first != "select" && first != "with" { // git bisect start
 		return fault.New(fault.InvalidArgument, `aergo bisect "SELECT stock FROM shop.item WHERE sku = 'tea'"`, "bisect needs a query, whose results it compares between blocks")
@@ -51,7 +49,7 @@ func (a bisectCmd) bisect(c *ucli.Context) error {
 	}
 	if t.Same {
 		a.Say("The result is the same at block #%d and at block #%d:", t.Good.Number, t.Bad.Number)
-		if err := a.showAnswer(t.Before); err != nil {
+		if err := showAnswer(a, t.Before); err != nil {
 			return err
 		}
 		a.Next("aergo bisect --good REV --bad REV, with a block where the result was different")
@@ -61,11 +59,11 @@ func (a bisectCmd) bisect(c *ucli.Context) error {
 	a.Say("The result changed with this call:")
 	a.Columns([][]string{{"  " + id, human.Clean(t.Call.Text), a.Who(t.Call.Account), a.Date(time.UnixMilli(t.Block.Time)), fmt.Sprintf("block #%d %s", t.Block.Number, t.Block.ID.Short())}})
 	a.Say("\nbefore")
-	if err := a.showAnswer(t.Before); err != nil {
+	if err := showAnswer(a, t.Before); err != nil {
 		return err
 	}
 	a.Say("\nafter")
-	if err := a.showAnswer(t.After); err != nil {
+	if err := showAnswer(a, t.After); err != nil {
 		return err
 	}
 	a.Say("")
@@ -74,7 +72,7 @@ func (a bisectCmd) bisect(c *ucli.Context) error {
 }
 
 // showAnswer prints the result of a query, or its error.
-func (a bisectCmd) showAnswer(n history.Answer) error {
+func showAnswer(a *app, n history.Answer) error {
 	if n.Refused != nil {
 		a.Say("no result: %s", human.Clean(n.Refused.Error()))
 		return nil

@@ -17,15 +17,13 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type blameCmd struct{ *app }
-
-func (a blameCmd) command() *cmdline.Command {
+func blameCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "blame", Usage: "show who last wrote each row", ArgsUsage: "CONTRACT.TABLE [KEY…]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "read the rows at revision `REV`"},
 		},
-		Action:     a.inRepo(a.blame),
+		Action:     a.inRepo(runBlame),
 		PrintsRows: true, Completes: cmdline.Table,
 		Description: `Lists the most recently changed rows first. KEY selects rows whose key begins with the given values.
 A merged row has the block of its merge, and the author, transaction and message of its last value.
@@ -33,7 +31,7 @@ In SQL, use blame() and history(): docs/reference/history.md`,
 	}
 }
 
-func (a blameCmd) blame(c *ucli.Context, r *repo.Repository) error {
+func runBlame(a *app, c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	contract, table, ok := strings.Cut(name, ".")
 	if !ok {
@@ -60,12 +58,12 @@ func (a blameCmd) blame(c *ucli.Context, r *repo.Repository) error {
 
 	list := []jsonview.Blame{}
 	l := &callLister{
-		a: a.app,
+		a: a,
 		document: func(row []any) error {
 			list = append(list, blameOf(row))
 			return nil
 		},
-		text: a.blameLine,
+		text: func(row []any) []string { return blameLine(a, row) },
 	}
 	if err := l.run(c.String("at"), "SELECT "+columns+" FROM blame("+marks+")", args...); err != nil {
 		return err
@@ -90,7 +88,7 @@ func blameOf(row []any) jsonview.Blame {
 }
 
 // blameLine returns the line for a row of the query: the block that brought the row's latest value, and the author of that value.
-func (a blameCmd) blameLine(row []any) []string {
+func blameLine(a *app, row []any) []string {
 	b := blameOf(row)
 	who := a.Who(objectstore.Account(b.Author.Account))
 	if b.Author.Transaction != b.Transaction {

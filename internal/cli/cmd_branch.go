@@ -20,9 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type branchCmd struct{ *app }
-
-func (a branchCmd) command() *cmdline.Command {
+func branchCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "branch", Usage: "list, create, rename or delete branches", ArgsUsage: "[NAME [START]] | -d NAME…", Category: "history",
 		Flags: []ucli.Flag{
@@ -46,13 +44,13 @@ replicas, and requires the admin role on the branch. Other replicas keep their b
 print the head, from which you can create the branch again. From engine 2 on, a branch name may
 contain capital letters, but two names cannot differ only in case.`,
 		Subcommands: append([]*cmdline.Command{{
-			Name: "policy", Usage: "set the kind of merge that a branch uses by default", ArgsUsage: "NAME automatic|consistent", Action: a.branchPolicy,
-		}}, a.protectCommands()...),
-		Action: a.inRepo(a.branch),
+			Name: "policy", Usage: "set the kind of merge that a branch uses by default", ArgsUsage: "NAME automatic|consistent", Action: a.action(branchPolicy),
+		}}, branchProtectCommands(a)...),
+		Action: a.inRepo(runBranch),
 	}
 }
 
-func (a branchCmd) branch(c *ucli.Context, r *repo.Repository) error {
+func runBranch(a *app, c *ucli.Context, r *repo.Repository) error {
 	args := c.Args().Slice()
 	edits := slices.ContainsFunc([]string{"delete", "force-delete", "move", "register"}, c.IsSet)
 	if c.IsSet("merge") && (len(args) == 0 || edits) {
@@ -68,7 +66,7 @@ func (a branchCmd) branch(c *ucli.Context, r *repo.Repository) error {
 	}
 	switch {
 	case c.IsSet("delete"), c.IsSet("force-delete"):
-		return a.deleteBranches(c, r)
+		return deleteBranches(a, c, r)
 	case c.IsSet("move"):
 		old, name := c.String("move"), c.Args().First()
 		if name == "" {
@@ -77,19 +75,19 @@ func (a branchCmd) branch(c *ucli.Context, r *repo.Repository) error {
 		if len(args) > 1 {
 			return fault.New(fault.InvalidArgument, "aergo branch -m [OLD] NEW", "unexpected argument %q", args[1])
 		}
-		return a.renameBranch(r, old, name)
+		return renameBranch(a, r, old, name)
 	case c.IsSet("register"):
-		return a.registerBranch(r, c.String("register"))
+		return registerBranch(a, r, c.String("register"))
 	case c.Bool("merged"), c.Bool("no-merged"):
-		return a.listMerged(c, r)
+		return listMerged(a, c, r)
 	case len(args) == 0, len(args) == 1 && args[0] == "list": // people type this, and no branch can have this name
 		list, err := r.Ledger().Branches()
 		if err != nil {
 			return err
 		}
-		return a.listBranches(c, list)
+		return listBranches(a, c, list)
 	}
-	return a.newBranch(c, r, args)
+	return newBranch(a, c, r, args)
 }
 
 // checkBranchFlags refuses the flags and arguments of aergo branch that would have no effect.
@@ -113,7 +111,7 @@ func checkBranchFlags(c *ucli.Context, edits bool) error {
 	return nil
 }
 
-func (a branchCmd) newBranch(c *ucli.Context, r *repo.Repository, args []string) error {
+func newBranch(a *app, c *ucli.Context, r *repo.Repository, args []string) error {
 	if len(args) > 1 && args[0] == "new" { // branch new NAME
 		args = args[1:]
 	}
@@ -129,7 +127,7 @@ func (a branchCmd) newBranch(c *ucli.Context, r *repo.Repository, args []string)
 	return a.document(jsonview.BranchOf(b))
 }
 
-func (a branchCmd) registerBranch(r *repo.Repository, name string) error {
+func registerBranch(a *app, r *repo.Repository, name string) error {
 	change, err := change.Registration(r.Ledger(), name)
 	if err != nil {
 		return a.branchError(r, name, err)
@@ -138,11 +136,11 @@ func (a branchCmd) registerBranch(r *repo.Repository, name string) error {
 		return err
 	}
 	a.Done("Branch %s registered in the directory.", name)
-	return a.branchesJSON(r)
+	return branchesJSON(a, r)
 }
 
 // listMerged is branch --merged and --no-merged. A branch with excluded calls is not merged.
-func (a branchCmd) listMerged(c *ucli.Context, r *repo.Repository) error {
+func listMerged(a *app, c *ucli.Context, r *repo.Repository) error {
 	into, err := r.Ledger().Resolve(c.Args().First())
 	if err != nil {
 		return err
@@ -161,10 +159,10 @@ func (a branchCmd) listMerged(c *ucli.Context, r *repo.Repository) error {
 			list = append(list, b)
 		}
 	}
-	return a.listBranches(c, list)
+	return listBranches(a, c, list)
 }
 
-func (a branchCmd) listBranches(c *ucli.Context, list []ledger.Branch) error {
+func listBranches(a *app, c *ucli.Context, list []ledger.Branch) error {
 	if a.JSON {
 		return a.emit(append([]jsonview.Branch{}, slicesx.Map(list, jsonview.BranchOf)...))
 	}
@@ -191,7 +189,7 @@ func (a branchCmd) listBranches(c *ucli.Context, list []ledger.Branch) error {
 			kind = strings.TrimSpace(kind + " merge policy " + b.Policy)
 		}
 		if b.Price != nil {
-			below[len(lines)] = strings.TrimPrefix(below[len(lines)]+"; "+a.priceText(b.Price), "; ")
+			below[len(lines)] = strings.TrimPrefix(below[len(lines)]+"; "+priceText(a, b.Price), "; ")
 		}
 		lines = append(lines, []string{mark + " " + b.Name, b.Head.Short(), "#" + strconv.FormatUint(b.Number, 10), a.Date(b.Time), a.Who(b.Creator), kind})
 	}
@@ -201,14 +199,14 @@ func (a branchCmd) listBranches(c *ucli.Context, list []ledger.Branch) error {
 }
 
 // deleteBranches deletes the branches that -d or -D and the arguments name.
-func (a branchCmd) deleteBranches(c *ucli.Context, r *repo.Repository) error {
+func deleteBranches(a *app, c *ucli.Context, r *repo.Repository) error {
 	force := c.IsSet("force-delete")
 	if c.IsSet("delete") && force {
 		return fault.New(fault.InvalidArgument, "aergo branch -d NAME, or -D NAME", "-d and -D cannot be used together")
 	}
 	waiting := false
 	for _, name := range append([]string{c.String("delete") + c.String("force-delete")}, c.Args().Slice()...) {
-		waits, err := a.deleteBranch(r, name, force, c.Bool("local"))
+		waits, err := deleteBranch(a, r, name, force, c.Bool("local"))
 		if err != nil {
 			return a.branchError(r, name, err)
 		}
@@ -217,13 +215,13 @@ func (a branchCmd) deleteBranches(c *ucli.Context, r *repo.Repository) error {
 	if waiting {
 		return nil
 	}
-	return a.branchesJSON(r)
+	return branchesJSON(a, r)
 }
 
 // deleteBranch deletes a branch in this copy. A registered branch is deleted from the directory
 // too, unless the user limits this to the copy. waits is true if the change still waits for
 // signatures.
-func (a branchCmd) deleteBranch(r *repo.Repository, name string, force, local bool) (waits bool, err error) {
+func deleteBranch(a *app, r *repo.Repository, name string, force, local bool) (waits bool, err error) {
 	was := ""
 	if b, err := r.Ledger().Branch(name); err == nil {
 		was = " Its head was " + b.Head.Short() + "."
@@ -255,7 +253,7 @@ func (a branchCmd) deleteBranch(r *repo.Repository, name string, force, local bo
 }
 
 // renameBranch renames a branch. The name of a registered branch is changed in the directory.
-func (a branchCmd) renameBranch(r *repo.Repository, old, name string) error {
+func renameBranch(a *app, r *repo.Repository, old, name string) error {
 	change, err := change.Renaming(r.Ledger(), old, name)
 	if err != nil {
 		return a.branchError(r, old, err)
@@ -272,10 +270,10 @@ func (a branchCmd) renameBranch(r *repo.Repository, old, name string) error {
 		return a.branchError(r, old, err)
 	}
 	a.Done("Branch %s is now called %s%s.", old, name, whose)
-	return a.branchesJSON(r)
+	return branchesJSON(a, r)
 }
 
-func (a branchCmd) branchPolicy(c *ucli.Context) error {
+func branchPolicy(a *app, c *ucli.Context) error {
 	name, policy := c.Args().Get(0), c.Args().Get(1)
 	if err := branch.CheckPolicy(policy); err != nil {
 		return err
@@ -295,7 +293,7 @@ func (a branchCmd) branchPolicy(c *ucli.Context) error {
 	return a.document(jsonview.BranchOf(b))
 }
 
-func (a branchCmd) branchesJSON(r *repo.Repository) error {
+func branchesJSON(a *app, r *repo.Repository) error {
 	if !a.JSON {
 		return nil
 	}

@@ -17,9 +17,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-func (a branchCmd) priceCommand() *cmdline.Command {
+func branchPriceCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "price", Usage: "charge a fee in coins for each transaction on a branch", ArgsUsage: "NAME COINS", Action: a.inRepo(a.price),
+		Name: "price", Usage: "charge a fee in coins for each transaction on a branch", ArgsUsage: "NAME COINS", Action: a.inRepo(runPrice),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "coin", Usage: "fees are paid in contract `NAME` (default: coin)"},
 			&ucli.BoolFlag{Name: "stake", Usage: "elect the producers by stake, and pay the fees to the accounts that back them"},
@@ -34,7 +34,7 @@ limit. It is charged for the gas used, even if it fails. See docs/how-to/coins-a
 	}
 }
 
-func (a branchCmd) price(c *ucli.Context, r *repo.Repository) error {
+func runPrice(a *app, c *ucli.Context, r *repo.Repository) error {
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func (a branchCmd) price(c *ucli.Context, r *repo.Repository) error {
 	if b.Price == nil {
 		a.Done("Transactions on %s are free.", b.Name)
 	} else {
-		a.Done("On %s, %s.", b.Name, a.priceText(b.Price))
+		a.Done("On %s, %s.", b.Name, priceText(a, b.Price))
 	}
 	return a.document(jsonview.BranchOf(b))
 }
@@ -104,7 +104,7 @@ func nameCoin(r *repo.Repository, b ledger.Branch, given string, change *dd.SetP
 	return nil
 }
 
-func (a branchCmd) priceText(p *dd.Price) string {
+func priceText(a *app, p *dd.Price) string {
 	text := "a million gas costs " + sqlcontract.Coins(p.PerMillion)
 	if p.MinStake > 0 {
 		return fmt.Sprintf("%s, and anybody with a stake of %d coins can stand for election as a validator", text, p.MinStake)

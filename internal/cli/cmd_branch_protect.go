@@ -18,11 +18,11 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// protectCommands are the sub-verbs of aergo branch.
-func (a branchCmd) protectCommands() []*cmdline.Command {
+// branchProtectCommands are the sub-verbs of aergo branch.
+func branchProtectCommands(a *app) []*cmdline.Command {
 	return []*cmdline.Command{
 		{
-			Name: "protect", Usage: "set rules for merges and deploys on a registered branch", ArgsUsage: "[NAME]", Action: a.inRepo(a.protect),
+			Name: "protect", Usage: "set rules for merges and deploys on a registered branch", ArgsUsage: "[NAME]", Action: a.inRepo(protectBranch),
 			Flags: []ucli.Flag{
 				&ucli.StringFlag{Name: "producer", Usage: "let `WHO` make the blocks of the branch"},
 				&ucli.StringFlag{Name: "producers", Usage: "make `A,B,…` the BFT validator set of the branch; give one name to return to a single producer"},
@@ -38,12 +38,12 @@ of this command adds a rule for merges, and existing rules remain. To remove a r
 0 or --require-invariants=false. You need the admin role on the branch.`,
 		},
 		{
-			Name: "unprotect", Usage: "remove the protection of a branch", ArgsUsage: "[NAME]", Action: a.inRepo(a.unprotect),
+			Name: "unprotect", Usage: "remove the protection of a branch", ArgsUsage: "[NAME]", Action: a.inRepo(unprotectBranch),
 			Requestable: true, Completes: cmdline.Branch,
 		},
-		a.priceCommand(),
+		branchPriceCommand(a),
 		{
-			Name: "takeover", Usage: "take over a branch as its standby producer", ArgsUsage: "[NAME]", Action: a.inRepo(a.takeOver),
+			Name: "takeover", Usage: "take over a branch as its standby producer", ArgsUsage: "[NAME]", Action: a.inRepo(takeOver),
 			Requestable: true,
 			Description: `Makes you a branch's producer (its block signer) after the producer's machine is lost. The change is
 recorded in the directory, the ledger's record of rights. If the lost machine also signed the
@@ -56,7 +56,7 @@ The old signer goes to the end of the list of standbys, the accounts that may ta
 machine is the standby, its server key becomes the signer.`,
 		},
 		{
-			Name: "producer", Usage: "appoint the producer of a registered branch", ArgsUsage: "[NAME] WHO", Action: a.inRepo(a.appoint),
+			Name: "producer", Usage: "appoint the producer of a registered branch", ArgsUsage: "[NAME] WHO", Action: a.inRepo(appointProducer),
 			Flags:       []ucli.Flag{&ucli.StringFlag{Name: "at", Usage: "continue after block `REV`"}},
 			Requestable: true,
 			Description: `Makes WHO the branch's producer (its block signer), starting after this replica's head or after REV.
@@ -64,7 +64,7 @@ Blocks that only other replicas have are abandoned. To continue a branch whose n
 lost, name the current producer again. You need the admin role on the branch.`,
 		},
 		{
-			Name: "restore", Usage: "resume a branch from its local head, as after restoring a backup", ArgsUsage: "[NAME]", Action: a.restoreHead,
+			Name: "restore", Usage: "resume a branch from its local head, as after restoring a backup", ArgsUsage: "[NAME]", Action: a.action(restoreHead),
 			Flags:     []ucli.Flag{&ucli.BoolFlag{Name: "all", Usage: "resume all branches, as after moving the folder to another disk"}},
 			Completes: cmdline.Branch,
 			Description: `A ledger restored from a backup refuses to create blocks (AG0557). This command allows new blocks
@@ -74,7 +74,7 @@ has newer blocks. It also resets a branch head that another program has moved (A
 	}
 }
 
-func (a branchCmd) protect(c *ucli.Context, r *repo.Repository) error {
+func protectBranch(a *app, c *ucli.Context, r *repo.Repository) error {
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
 		return err
@@ -140,7 +140,7 @@ func (a branchCmd) protect(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if c.IsSet("standby") && len(p.Council) == 0 {
-		return a.nextStandby(r, b)
+		return nextStandby(a, r, b)
 	}
 	peers, err := r.Ledger().Peers()
 	lost := slices.DeleteFunc(slices.Clone(p.Council), func(who objectstore.Account) bool {
@@ -153,7 +153,7 @@ func (a branchCmd) protect(c *ucli.Context, r *repo.Repository) error {
 	return err
 }
 
-func (a branchCmd) unprotect(c *ucli.Context, r *repo.Repository) error {
+func unprotectBranch(a *app, c *ucli.Context, r *repo.Repository) error {
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
 		return err
@@ -176,11 +176,11 @@ func (a branchCmd) unprotect(c *ucli.Context, r *repo.Repository) error {
 	if err := a.sayHandover(r, b); err != nil {
 		return err
 	}
-	return a.branchDocument(r, b.Name)
+	return branchDocument(a, r, b.Name)
 }
 
 // branchDocument prints the record of a branch with --json.
-func (a branchCmd) branchDocument(r *repo.Repository, name string) error {
+func branchDocument(a *app, r *repo.Repository, name string) error {
 	b, err := a.branchNamed(r, name)
 	if err != nil {
 		return err
@@ -188,7 +188,7 @@ func (a branchCmd) branchDocument(r *repo.Repository, name string) error {
 	return a.document(jsonview.BranchOf(b))
 }
 
-func (a branchCmd) appoint(c *ucli.Context, r *repo.Repository) error {
+func appointProducer(a *app, c *ucli.Context, r *repo.Repository) error {
 	name := ""
 	if c.NArg() == 2 {
 		name = c.Args().First()
@@ -201,10 +201,10 @@ func (a branchCmd) appoint(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	return a.beginEpoch(r, b.Name, who, c.String("at"))
+	return beginEpoch(a, r, b.Name, who, c.String("at"))
 }
 
-func (a branchCmd) beginEpoch(r *repo.Repository, name string, who objectstore.Account, rev string) error {
+func beginEpoch(a *app, r *repo.Repository, name string, who objectstore.Account, rev string) error {
 	change, lost, err := change.Epoch(r.Ledger(), name, who, rev)
 	if err != nil {
 		return err
@@ -216,13 +216,13 @@ func (a branchCmd) beginEpoch(r *repo.Repository, name string, who objectstore.A
 	return a.sayEpoch(r, name, change)
 }
 
-func (a branchCmd) restoreHead(c *ucli.Context) error {
-	r, err := a.openMoved()
+func restoreHead(a *app, c *ucli.Context) error {
+	r, err := openMoved(a)
 	if err != nil {
 		return err
 	}
 	if !c.Bool("all") {
-		did, err := a.restoreBranch(r, cmp.Or(c.Args().First(), r.Ledger().Current()))
+		did, err := restoreBranch(a, r, cmp.Or(c.Args().First(), r.Ledger().Current()))
 		if err != nil {
 			return err
 		}
@@ -237,7 +237,7 @@ func (a branchCmd) restoreHead(c *ucli.Context) error {
 	}
 	all := make([]map[string]any, len(records))
 	for i, rec := range records {
-		if all[i], err = a.restoreBranch(r, string(rec.Name)); err != nil {
+		if all[i], err = restoreBranch(a, r, string(rec.Name)); err != nil {
 			return err
 		}
 	}
@@ -245,7 +245,7 @@ func (a branchCmd) restoreHead(c *ucli.Context) error {
 }
 
 // restoreBranch continues one branch, and returns the result for --json.
-func (a branchCmd) restoreBranch(r *repo.Repository, name string) (map[string]any, error) {
+func restoreBranch(a *app, r *repo.Repository, name string) (map[string]any, error) {
 	from, to, err := r.RestoreHead(name)
 	if err != nil {
 		return nil, a.branchError(r, name, err)

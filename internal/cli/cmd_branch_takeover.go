@@ -14,7 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a branchCmd) takeOver(c *ucli.Context, r *repo.Repository) error {
+func takeOver(a *app, c *ucli.Context, r *repo.Repository) error {
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
 		return err
@@ -32,7 +32,7 @@ func (a branchCmd) takeOver(c *ucli.Context, r *repo.Repository) error {
 
 // nextStandby tells an admin how the stand-bys of a branch can take over the directory too, if the
 // same producer makes both.
-func (a branchCmd) nextStandby(r *repo.Repository, b ledger.Branch) error {
+func nextStandby(a *app, r *repo.Repository, b ledger.Branch) error {
 	state, err := r.Ledger().DD().Head()
 	if err != nil || b.Protection == nil || state.Producer() != b.Protection.Producer || dd.Decide(state, dd.Question{Account: a.account(), Right: dd.RightAdmin, Name: "*"}) != nil {
 		return err

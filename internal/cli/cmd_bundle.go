@@ -19,14 +19,12 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type bundleCmd struct{ *app }
-
-func (a bundleCmd) command() *cmdline.Command {
+func bundleCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "bundle", Usage: "write a ledger to one file, for backup or offline transfer", Category: "trust",
 		Subcommands: []*cmdline.Command{
 			{
-				Name: "create", Usage: "write a file that aergo clone and aergo fetch read", ArgsUsage: "FILE", Action: a.inRepo(a.bundleCreate),
+				Name: "create", Usage: "write a file that aergo clone and aergo fetch read", ArgsUsage: "FILE", Action: a.inRepo(bundleCreate),
 				Flags: append([]ucli.Flag{
 					&ucli.StringFlag{Name: "since", Usage: "leave out block `REV` and all before it"},
 					&ucli.StringSliceFlag{Name: "branch", Aliases: []string{"b"}, Usage: "only branch `B`, or all under eu/*"},
@@ -44,7 +42,7 @@ With --encrypt or --recipient, the bundle is an age file. aergo clone, fetch and
 it with your key, or with the key that --decrypt-with names.`,
 			},
 			{
-				Name: "verify", Usage: "verify a whole ledger in a file, without keeping it", ArgsUsage: "FILE", Action: a.bundleVerify,
+				Name: "verify", Usage: "verify a whole ledger in a file, without keeping it", ArgsUsage: "FILE", Action: a.action(bundleVerify),
 				Flags:       append([]ucli.Flag{&ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}, flags.Unpublished(), flags.DecryptWith()}, gapFlags()...),
 				RunsLocally: cmdline.Always,
 				Description: `Replays every transaction in a bundle (a ledger in one file). A bundle made with --since lacks the
@@ -65,7 +63,7 @@ func (w *countingWriter) Write(p []byte) (int, error) {
 	return w.to.Write(p)
 }
 
-func (a bundleCmd) bundleCreate(c *ucli.Context, r *repo.Repository) error {
+func bundleCreate(a *app, c *ucli.Context, r *repo.Repository) error {
 	key, err := a.bundleKey(c)
 	if err != nil {
 		return err
@@ -132,7 +130,7 @@ type bundleJSON struct {
 	acceptedJSON
 }
 
-func (a bundleCmd) bundleVerify(c *ucli.Context) error {
+func bundleVerify(a *app, c *ucli.Context) error {
 	ledger, err := flags.Ledger(c)
 	if err != nil {
 		return err

@@ -17,9 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-type callCmd struct{ *app }
-
-func (a callCmd) command() *cmdline.Command {
+func callCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "call", Usage: "run an action of a contract", ArgsUsage: "CONTRACT.ACTION [name=value…] | --batch=FILE", Category: "work",
 		Flags: append([]ucli.Flag{
@@ -40,7 +38,7 @@ func (a callCmd) command() *cmdline.Command {
 			&ucli.StringFlag{Name: "refused", Usage: "write refused lines to `FILE`"},
 			&ucli.BoolFlag{Name: "stop-on-error", Usage: "stop a batch at the first refused line"},
 		}, flags.Table()...),
-		Action:   a.call,
+		Action:   a.action(runCall),
 		Everyday: 5, TakesMessage: true, PrintsRows: true, Requestable: true,
 		Completes: cmdline.ActionAndArguments,
 		Rights: func(c *ucli.Context) forward.Rights {
@@ -70,8 +68,8 @@ server, use aergo request call to sign a call that the producer runs later.`,
 	}
 }
 
-func (a callCmd) call(c *ucli.Context) error {
-	if err := a.checkServerFlags(c); err != nil {
+func runCall(a *app, c *ucli.Context) error {
+	if err := checkServerFlags(a, c); err != nil {
 		return err
 	}
 	if c.IsSet("batch") && c.IsSet("csv") {
@@ -81,7 +79,7 @@ func (a callCmd) call(c *ucli.Context) error {
 		if a.request != nil {
 			return fault.New(fault.UnknownFlag, "Request each call separately: aergo request call CONTRACT.ACTION …", "a batch cannot be requested from others")
 		}
-		return a.callBatch(c)
+		return callBatch(a, c)
 	}
 	if c.NArg() == 0 {
 		return fault.New(fault.InvalidArgument, "aergo call CONTRACT.ACTION NAME=VALUE · aergo call CONTRACT", "no action was given; to list the actions of a contract, give only its name")
@@ -98,7 +96,7 @@ func (a callCmd) call(c *ucli.Context) error {
 		return fault.New(fault.InvalidArgument, "aergo call … --branch NAME -c [--scratch]", "-c needs the name of the new branch, and --scratch needs -c")
 	}
 	if c.IsSet("server") {
-		return a.callOnServer(c)
+		return callOnServer(a, c)
 	}
 	r, err := a.open()
 	if err != nil {
@@ -113,15 +111,15 @@ func (a callCmd) call(c *ucli.Context) error {
 		if err != nil {
 			return err
 		}
-		return a.printActions(k)
+		return printActions(a, k)
 	}
 	contract, action, err := a.findAction(r, at, c.Args().First())
 	if err != nil {
 		return err
 	}
-	args, err := a.callArgs(c, r, action)
+	args, err := callArgs(a, c, r, action)
 	if err == nil {
-		err = a.resolveAddresses(r, at, contract, action, args)
+		err = resolveAddresses(a, r, at, contract, action, args)
 	}
 	if err != nil {
 		return err
@@ -154,12 +152,12 @@ func (a callCmd) call(c *ucli.Context) error {
 		}
 	}
 	_, err = a.submitCall(r, key, call)
-	a.sayBranchRemains(c, err)
+	sayBranchRemains(a, c, err)
 	return err
 }
 
 // sayBranchRemains says that the branch of -c exists although the command has failed with err.
-func (a callCmd) sayBranchRemains(c *ucli.Context, err error) {
+func sayBranchRemains(a *app, c *ucli.Context, err error) {
 	if err != nil && c.Bool("create") {
 		a.Note("Branch %s was created, and remains. To call on it again, leave out -c. To delete it with its calls: aergo branch -D %[1]s", c.String("branch"))
 	}
@@ -167,7 +165,7 @@ func (a callCmd) sayBranchRemains(c *ucli.Context, err error) {
 
 // callArgs reads --args or name=value arguments by the types that the action
 // declares. r is nil with --server.
-func (a callCmd) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontract.Action) (map[string]any, error) {
+func callArgs(a *app, c *ucli.Context, r *repo.Repository, action *sqlcontract.Action) (map[string]any, error) {
 	given := c.Args().Tail()
 	for _, w := range c.StringSlice("who") {
 		name, who, ok := strings.Cut(w, "=")
@@ -181,7 +179,7 @@ func (a callCmd) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontra
 		given = append(given, name+"="+string(account))
 	}
 	for _, w := range c.StringSlice("row") {
-		proven, err := a.rowArgument(r, action, w)
+		proven, err := rowArgument(a, r, action, w)
 		if err != nil {
 			return nil, err
 		}
@@ -195,7 +193,7 @@ func (a callCmd) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontra
 		if err := jsonview.Check(raw); err != nil {
 			return nil, fault.New(fault.InvalidArgument, `Write the arguments as a JSON object: --args '{"sku":"tea"}'`, "--args: %w", err)
 		}
-		return a.jsonArguments(r, action, raw, false)
+		return jsonArguments(a, r, action, raw, false)
 	}
 	text := make(map[string]string, len(given))
 	for _, g := range given {
@@ -220,7 +218,7 @@ func (a callCmd) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontra
 	}
 	for _, p := range action.Params {
 		if file, given := text[p.Name]; given && p.Type == sqlcontract.FileType {
-			file, err := a.fileArgument(r, file)
+			file, err := fileArgument(a, r, file)
 			if err != nil {
 				return nil, err
 			}
@@ -235,7 +233,7 @@ func (a callCmd) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontra
 }
 
 // printActions prints a table of the actions that can be called.
-func (a callCmd) printActions(contracts ...*sqlcontract.Contract) error {
+func printActions(a *app, contracts ...*sqlcontract.Contract) error {
 	var rows [][]any
 	for _, c := range contracts {
 		for _, x := range c.Actions {

@@ -74,7 +74,7 @@ type found struct {
 // batch is a running batch. One goroutine reads lines and adds them; the Writer's goroutine
 // reports the results. mu guards the fields below it.
 type batch struct {
-	a       callCmd
+	a       *app
 	r       *repo.Repository
 	branch  string
 	keyed   string // the field that holds the idempotency key, or ""
@@ -93,7 +93,7 @@ type batch struct {
 	failed  error   // error while writing refused lines
 }
 
-func (a callCmd) callBatch(c *ucli.Context) (failed error) {
+func callBatch(a *app, c *ucli.Context) (failed error) {
 	file := c.String("batch")
 	if c.IsSet("csv") {
 		file = c.String("csv")
@@ -108,7 +108,7 @@ func (a callCmd) callBatch(c *ucli.Context) (failed error) {
 	if c.Int("block-size") < 1 {
 		return fault.New(fault.InvalidFlagValue, "", "--block-size must be 1 or more")
 	}
-	in, name, total, err := a.openBatch(file)
+	in, name, total, err := openBatch(a, file)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (a callCmd) callBatch(c *ucli.Context) (failed error) {
 	if err != nil {
 		return err
 	}
-	calls, err := a.readBatch(c, r, in, file, total >= 0)
+	calls, err := readBatch(a, c, r, in, file, total >= 0)
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (a callCmd) callBatch(c *ucli.Context) (failed error) {
 	if err != nil {
 		return err
 	}
-	refused, err := a.refusedPath(c, name)
+	refused, err := refusedPath(a, c, name)
 	if err != nil {
 		return err
 	}
@@ -135,7 +135,7 @@ func (a callCmd) callBatch(c *ucli.Context) (failed error) {
 		if _, err := r.CreateBranch(branch, r.Ledger().Current(), key, false); err != nil {
 			return err
 		}
-		defer func() { a.sayBranchRemains(c, failed) }()
+		defer func() { sayBranchRemains(a, c, failed) }()
 	}
 	branch = cmp.Or(branch, r.Ledger().Current())
 	b := &batch{
@@ -153,7 +153,7 @@ func (a callCmd) callBatch(c *ucli.Context) (failed error) {
 }
 
 // refusedPath returns the file for the lines of a batch that are refused.
-func (a callCmd) refusedPath(c *ucli.Context, batch string) (string, error) {
+func refusedPath(a *app, c *ucli.Context, batch string) (string, error) {
 	path := batch + ".refused"
 	if c.IsSet("refused") {
 		path = c.String("refused")
@@ -211,7 +211,7 @@ var errStopped = errors.New("the batch stopped at the first refused line, as --s
 
 // openBatch opens the file and counts its lines, for the progress; -1 for a
 // pipe.
-func (a callCmd) openBatch(file string) (io.ReadCloser, string, int, error) {
+func openBatch(a *app, file string) (io.ReadCloser, string, int, error) {
 	if file == "-" {
 		return io.NopCloser(a.stdin), "stdin.jsonl", -1, nil
 	}
@@ -314,12 +314,12 @@ func (b *batch) parse(line []byte) (repo.Call, error) {
 	if f.err != nil {
 		return repo.Call{}, f.err
 	}
-	args, err := b.a.jsonArguments(b.r, f.action, l.Args, true)
+	args, err := jsonArguments(b.a, b.r, f.action, l.Args, true)
 	if err != nil {
 		return repo.Call{}, err
 	}
 	contract, name, _ := strings.Cut(l.Call, ".")
-	if err := b.a.resolveAddresses(b.r, b.branch, contract, f.action, args); err != nil {
+	if err := resolveAddresses(b.a, b.r, b.branch, contract, f.action, args); err != nil {
 		return repo.Call{}, err
 	}
 	call := repo.Call{Contract: contract, Action: name, Args: args, Branch: b.branch}
@@ -471,7 +471,7 @@ func (f *refusedFile) close() error {
 }
 
 // readBatch starts to read the calls of --batch or --csv. rereadable is false for a pipe.
-func (a callCmd) readBatch(c *ucli.Context, r *repo.Repository, in io.Reader, name string, rereadable bool) (calls *batchfile.Batch, err error) {
+func readBatch(a *app, c *ucli.Context, r *repo.Repository, in io.Reader, name string, rereadable bool) (calls *batchfile.Batch, err error) {
 	o := batchfile.Options{
 		Name: name, Rereadable: rereadable, Ask: a.untilClear,
 		Call: c.Args().First(), Map: c.StringSlice("map"), Constants: c.Args().Tail(), KeyColumn: c.String("idempotency-key"),

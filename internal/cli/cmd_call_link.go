@@ -15,7 +15,7 @@ import (
 )
 
 // rowArgument proves the row that --row names, and brings its block to the branch of the call. It returns name=0x….
-func (a callCmd) rowArgument(r *repo.Repository, action *sqlcontract.Action, given string) (string, error) {
+func rowArgument(a *app, r *repo.Repository, action *sqlcontract.Action, given string) (string, error) {
 	name, value, _ := strings.Cut(given, "=")
 	i := slices.IndexFunc(action.Params, func(p sqlcontract.Param) bool { return p.Name == name && p.Of != nil })
 	if i < 0 || value == "" {
@@ -25,7 +25,7 @@ func (a callCmd) rowArgument(r *repo.Repository, action *sqlcontract.Action, giv
 	if !a.cmd.Bool("create") {
 		here.Branch = a.cmd.String("branch")
 	}
-	p, err := a.provenRow(here, action.Params[i].Of, value)
+	p, err := provenRow(a, here, action.Params[i].Of, value)
 	if err != nil {
 		return "", err
 	}
@@ -40,7 +40,7 @@ func (a callCmd) rowArgument(r *repo.Repository, action *sqlcontract.Action, giv
 }
 
 // provenRow proves a row by its key, [LINK:]VALUE[,VALUE…], or reads the proof in @FILE.
-func (a callCmd) provenRow(here bridge.Side, of *sqlcontract.RowOf, value string) (p proof.Parts, err error) {
+func provenRow(a *app, here bridge.Side, of *sqlcontract.RowOf, value string) (p proof.Parts, err error) {
 	if file, ok := strings.CutPrefix(value, "@"); ok {
 		return a.splitProof(file, proof.Split)
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // resolveAddresses replaces the names of keys and identities by their accounts, wherever a Solidity function takes an address.
-func (a callCmd) resolveAddresses(r *repo.Repository, rev, contract string, action *sqlcontract.Action, args map[string]any) error {
+func resolveAddresses(a *app, r *repo.Repository, rev, contract string, action *sqlcontract.Action, args map[string]any) error {
 	if !takesAddress(action) {
 		return nil
 	}

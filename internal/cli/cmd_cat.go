@@ -8,16 +8,14 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type catCmd struct{ *app }
-
-func (a catCmd) command() *cmdline.Command {
+func catCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "cat", Usage: "print a file of the ledger", ArgsUsage: "PATH[@REV]", Category: "files", Action: a.inRepo(a.cat),
+		Name: "cat", Usage: "print a file of the ledger", ArgsUsage: "PATH[@REV]", Category: "files", Action: a.inRepo(runCat),
 		Rights: connects,
 	}
 }
 
-func (a catCmd) cat(c *ucli.Context, r *repo.Repository) error {
+func runCat(a *app, c *ucli.Context, r *repo.Repository) error {
 	r, rev, path, err := a.atRevision(r, c.Args().First())
 	if err != nil {
 		return err

@@ -12,11 +12,9 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type checkoutCmd struct{ *app }
-
-func (a checkoutCmd) command() *cmdline.Command {
+func checkoutCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "checkout", Usage: "write a plain database to a SQLite file", ArgsUsage: "NAME [FILE]", Category: "work", Action: a.checkout,
+		Name: "checkout", Usage: "write a plain database to a SQLite file", ArgsUsage: "NAME [FILE]", Category: "work", Action: a.action(runCheckout),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "write it as it was at revision `REV`"},
 			&ucli.BoolFlag{Name: "force", Usage: "discard the uncommitted changes of the working copy"},
@@ -27,9 +25,9 @@ you add --force. To change the branch, use aergo switch.`,
 	}
 }
 
-func (a checkoutCmd) checkout(c *ucli.Context) error {
+func runCheckout(a *app, c *ucli.Context) error {
 	name, given := c.Args().Get(0), c.Args().Get(1)
-	if given == "" && !a.isDatabase(name) {
+	if given == "" && !isDatabase(a, name) {
 		return fault.New(fault.UnknownCommand, "aergo switch BRANCH · aergo switch -c NEW", "switch changes the branch; checkout writes a plain database to a SQLite file")
 	}
 	return a.withWorkingCopies(a.open, func(r *repo.Repository, s *workingcopy.Set) error {
@@ -60,7 +58,7 @@ func (a checkoutCmd) checkout(c *ucli.Context) error {
 }
 
 // isDatabase reports whether a word names a plain database, and no branch.
-func (a checkoutCmd) isDatabase(word string) bool {
+func isDatabase(a *app, word string) bool {
 	r, err := a.open()
 	if err != nil {
 		return false

@@ -14,9 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type cherryPickCmd struct{ *app }
-
-func (a cherryPickCmd) command() *cmdline.Command {
+func cherryPickCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "cherry-pick", Usage: "apply selected transactions of another branch to this one", ArgsUsage: "[REV|A..B]", Category: "history",
 		Flags: []ucli.Flag{
@@ -31,7 +29,7 @@ func (a cherryPickCmd) command() *cmdline.Command {
 			flags.Careful(),
 			flags.AllowChanged(),
 		},
-		Action:       a.cherryPick,
+		Action:       a.action(runCherryPick),
 		TakesMessage: true, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
 		Description: `Replays selected transactions on this branch, in one new block:
 - REV: the successful transactions of that block, or of a branch's head
@@ -45,7 +43,7 @@ that a merge left out.`,
 	}
 }
 
-func (a cherryPickCmd) cherryPick(c *ucli.Context) error {
+func runCherryPick(a *app, c *ucli.Context) error {
 	rev := c.Args().First()
 	o := repo.PickOptions{Into: c.String("into"), Transactions: c.StringSlice("tx"), Contract: c.String("contract"),
 		DryRun: c.Bool("dry-run"), Empty: c.Bool("allow-empty"), Disclose: c.Bool("disclose"), SkipChanged: c.Bool("skip-changed"), Careful: c.Bool("careful")}
@@ -84,10 +82,10 @@ func (a cherryPickCmd) cherryPick(c *ucli.Context) error {
 	if err != nil {
 		return a.showStop(m, a.branchError(r, rev, err))
 	}
-	return a.pickedLines(m, into, o.DryRun)
+	return pickedLines(a, m, into, o.DryRun)
 }
 
-func (a cherryPickCmd) pickedLines(m repo.MergeResult, into string, dry bool) error {
+func pickedLines(a *app, m repo.MergeResult, into string, dry bool) error {
 	if m.Excluded > 0 || len(m.Conflicts) > 0 {
 		a.status = 1
 	}

@@ -7,9 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 )
 
-type cloneCmd struct{ *app }
-
-func (a cloneCmd) command() *cmdline.Command {
+func cloneCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "clone", Usage: "clone a ledger from a server, a folder or a file", ArgsUsage: "SOURCE [DIR]", Category: "start",
 		Flags: append(flags.Fetch(), flags.DecryptWith(), &ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"},

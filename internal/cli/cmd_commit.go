@@ -18,11 +18,9 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type commitCmd struct{ *app }
-
-func (a commitCmd) command() *cmdline.Command {
+func commitCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "commit", Usage: "sign what has changed in the tracked SQLite files", Category: "work", Action: a.changingCopyList(a.commit),
+		Name: "commit", Usage: "sign what has changed in the tracked SQLite files", Category: "work", Action: a.changingCopyList(a.action(runCommit)),
 		Flags:        []ucli.Flag{&ucli.BoolFlag{Name: "watch", Usage: "commit whenever a file changes, until Ctrl-C"}},
 		TakesMessage: true,
 		Description: `Signs the rows and the schema that have changed in each working copy. It reads a consistent
@@ -30,14 +28,14 @@ snapshot, so the application may go on writing.`,
 	}
 }
 
-func (a commitCmd) commit(c *ucli.Context) error {
+func runCommit(a *app, c *ucli.Context) error {
 	if paths, err := a.workingCopyPaths(); len(paths) == 0 {
 		return cmp.Or[error](err, fault.New(fault.UnknownCommand, "aergo call CONTRACT.ACTION NAME=VALUE",
 			"there is nothing to commit: each call is stored in a block at once, and aergo track has not been given a SQLite file"))
 	} else if c.Bool("watch") {
-		return a.watch()
+		return watchAndCommit(a)
 	}
-	signed, err := a.commitAll()
+	signed, err := commitAll(a)
 	if err != nil || signed {
 		return err
 	}
@@ -45,7 +43,7 @@ func (a commitCmd) commit(c *ucli.Context) error {
 	return a.document(unchangedFile)
 }
 
-func (a commitCmd) commitAll() (signed bool, err error) {
+func commitAll(a *app) (signed bool, err error) {
 	if _, err = a.openCurrent(); err == nil {
 		err = a.eachWorkingCopy(func(r *repo.Repository, c *workingcopy.Copy) error { return c.Commit(a.commitCopy(r, &signed)) })
 	}
@@ -58,14 +56,14 @@ const (
 	coarsestClock = 2 * time.Second
 )
 
-// watch commits until the command is interrupted. In between the ledger is closed, for at least as long as the last commit took.
-func (a commitCmd) watch() error {
+// watchAndCommit commits until the command is interrupted. In between the ledger is closed, for at least as long as the last commit took.
+func watchAndCommit(a *app) error {
 	a.Note("Committing each change. To stop: Ctrl-C")
 	for seen := ""; ; {
 		began := time.Now()
-		now, err := a.stamp()
+		now, err := fileStamp(a)
 		if err == nil && now != seen {
-			if _, err = a.commitAll(); err == nil {
+			if _, err = commitAll(a); err == nil {
 				seen = now
 			} else if fault.Is(err, fault.FileInUse) || fault.Is(err, fault.LedgerLocked) || fault.Is(err, fault.LockTimeout) {
 				a.Note("Trying again: %s", human.Clean(fault.Of(err).What))
@@ -81,8 +79,8 @@ func (a commitCmd) watch() error {
 	}
 }
 
-// stamp returns a text that changes when a working copy does, and once more when its time can be trusted.
-func (a commitCmd) stamp() (stamp string, err error) {
+// fileStamp returns a text that changes when a working copy does, and once more when its time can be trusted.
+func fileStamp(a *app) (stamp string, err error) {
 	paths, err := a.workingCopyPaths()
 	for _, path := range paths {
 		stamp += path

@@ -26,9 +26,7 @@ var completionScripts embed.FS
 
 var shells = [...]string{"bash", "zsh", "fish", "powershell"}
 
-type completionCmd struct{ *app }
-
-func (a completionCmd) command() *cmdline.Command {
+func completionCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "completion", Usage: "print the script that completes commands with the Tab key", ArgsUsage: "bash|zsh|fish|powershell", Category: "care",
 		Action: func(c *ucli.Context) error {

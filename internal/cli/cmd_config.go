@@ -14,9 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type configCmd struct{ *app }
-
-func (a configCmd) command() *cmdline.Command {
+func configCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "config", Usage: "show or change the settings of this repository", ArgsUsage: "[NAME [VALUE]]", Category: "care",
 		Description: "Prints the settings as TOML, or the one named NAME, such as serve.listen. With VALUE it changes the\n" +
@@ -24,14 +22,14 @@ func (a configCmd) command() *cmdline.Command {
 			"Two settings are stored with the blocks instead, and are true or false. With merge.careful, every merge,\n" +
 			"pull, rebase and cherry-pick in this replica runs as with --careful, also a merge that others ask for.\n" +
 			"host.merge.careful is the same setting on the host of this ledger, where an admin can change it.",
-		Action:      a.config,
+		Action:      a.action(runConfig),
 		RunsLocally: func(c *ucli.Context) bool { return c.Args().First() != carefulSetting },
 	}
 }
 
-func (a configCmd) config(c *ucli.Context) error {
+func runConfig(a *app, c *ucli.Context) error {
 	if name := c.Args().First(); name == carefulSetting || name == hostCarefulSetting {
-		return a.configCareful(c)
+		return configCareful(a, c)
 	}
 	dir, err := repo.Find(a.repoDir())
 	if err != nil {

@@ -17,7 +17,7 @@ const (
 )
 
 // configCareful is aergo config for these two settings.
-func (a configCmd) configCareful(c *ucli.Context) error {
+func configCareful(a *app, c *ucli.Context) error {
 	name := c.Args().First()
 	var wanted *bool // nil if the user only asks
 	if c.NArg() > 1 {
@@ -28,11 +28,11 @@ func (a configCmd) configCareful(c *ucli.Context) error {
 		wanted = new(value == "true")
 	}
 
-	where, change := "in this replica", a.carefulHere
+	where, change := "in this replica", carefulHere
 	if name == hostCarefulSetting {
-		where, change = "on the host", a.carefulOnHost
+		where, change = "on the host", carefulOnHost
 	}
-	isCareful, err := change(wanted)
+	isCareful, err := change(a, wanted)
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (a configCmd) configCareful(c *ucli.Context) error {
 }
 
 // carefulHere changes the setting of this replica unless wanted is nil, and returns its value.
-func (a configCmd) carefulHere(wanted *bool) (bool, error) {
+func carefulHere(a *app, wanted *bool) (bool, error) {
 	r, err := a.open()
 	if err != nil {
 		return false, err
@@ -65,7 +65,7 @@ func (a configCmd) carefulHere(wanted *bool) (bool, error) {
 
 // carefulOnHost is carefulHere for the host. This replica follows a change, so that its previews show what the host will do, unless a daemon has
 // it open.
-func (a configCmd) carefulOnHost(wanted *bool) (isCareful bool, err error) {
+func carefulOnHost(a *app, wanted *bool) (isCareful bool, err error) {
 	origin, _, err := a.originAddress()
 	if err != nil {
 		return false, err
@@ -85,5 +85,5 @@ func (a configCmd) carefulOnHost(wanted *bool) (isCareful bool, err error) {
 	if err != nil || wanted == nil || forward.IsServed(a.repoDir()) {
 		return isCareful, err
 	}
-	return a.carefulHere(wanted)
+	return carefulHere(a, wanted)
 }

@@ -6,9 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
-type conflictsCmd struct{ *app }
-
-func (a conflictsCmd) command() *cmdline.Command {
+func conflictsCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "conflicts", Usage: "list the open conflicts of a merge, pull, rebase or cherry-pick", Category: "history",
 		Flags: []ucli.Flag{&ucli.StringFlag{Name: "into", Usage: "for the merge into branch `B`, not the current one"}},

@@ -12,34 +12,32 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type contractCmd struct{ *app }
-
-func (a contractCmd) command() *cmdline.Command {
+func contractCommand(a *app) *cmdline.Command {
 	at := &ucli.StringFlag{Name: "at", Usage: "read the contract at revision `REV`"}
 	return &cmdline.Command{
 		Name: "contract", Usage: "list, show, create and format contracts", Category: "work",
 		Subcommands: []*cmdline.Command{
 			{
-				Name: "list", Usage: "list the deployed contracts", Action: a.inRepo(a.contractList),
+				Name: "list", Usage: "list the deployed contracts", Action: a.inRepo(contractList),
 				Flags: []ucli.Flag{at, &ucli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list earlier versions too"}},
 			},
-			a.newCommand(),
-			a.getCommand(),
-			a.fmtCommand(),
+			contractNewCommand(a),
+			contractGetCommand(a),
+			contractFmtCommand(a),
 			{
-				Name: "show", Usage: "print a contract's source", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(a.contractShow),
+				Name: "show", Usage: "print a contract's source", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(contractShow),
 				Completes: cmdline.Contracts,
 			},
-			a.contractDiffCommand(),
+			contractDiffCommand(a),
 			{
-				Name: "abi", Usage: "describe its actions and tables in JSON", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(a.contractABI),
+				Name: "abi", Usage: "describe its actions and tables in JSON", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(contractABI),
 				Completes: cmdline.Contracts,
 			},
 		},
 	}
 }
 
-func (a contractCmd) contractList(c *ucli.Context, r *repo.Repository) error {
+func contractList(a *app, c *ucli.Context, r *repo.Repository) error {
 	contracts, err := r.Ledger().Contracts(c.String("at"))
 	if err != nil {
 		return err
@@ -79,7 +77,7 @@ func versions(r *repo.Repository, rev string, newest []ledger.ContractInfo) ([]l
 	return list, nil
 }
 
-func (a contractCmd) contractShow(c *ucli.Context, r *repo.Repository) error {
+func contractShow(a *app, c *ucli.Context, r *repo.Repository) error {
 	k, err := a.contract(r, c.String("at"), c.Args().First())
 	if err != nil {
 		return err
@@ -105,7 +103,7 @@ func (a contractCmd) contractShow(c *ucli.Context, r *repo.Repository) error {
 	return err
 }
 
-func (a contractCmd) contractABI(c *ucli.Context, r *repo.Repository) error {
+func contractABI(a *app, c *ucli.Context, r *repo.Repository) error {
 	k, err := a.contract(r, c.String("at"), c.Args().First())
 	if err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 )
 
 // shapeCoin puts --supply and --split into the template coin and its tests.
-func (a contractCmd) shapeCoin(c *ucli.Context, source, tests string) (string, string, error) {
+func shapeCoin(a *app, c *ucli.Context, source, tests string) (string, string, error) {
 	supply := int64(templates.CoinSupply)
 	if c.IsSet("supply") {
 		var ok bool

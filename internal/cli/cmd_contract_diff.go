@@ -15,14 +15,14 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-func (a contractCmd) contractDiffCommand() *cmdline.Command {
+func contractDiffCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "diff", Usage: "compare versions of a contract", ArgsUsage: "NAME[@VERSION] [NAME[@VERSION]|FILE.sql]",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "read the contract at revision `REV`"},
 			&ucli.BoolFlag{Name: "exit-code", Usage: "exit with status 1 if there is a difference"},
 		},
-		Action:    a.inRepo(a.contractDiff),
+		Action:    a.inRepo(contractDiff),
 		Completes: cmdline.Contracts,
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{Contracts: c.Args().Slice()}
@@ -39,14 +39,14 @@ type side struct {
 	version int // 0 for a file
 }
 
-func (a contractCmd) contractDiff(c *ucli.Context, r *repo.Repository) error {
+func contractDiff(a *app, c *ucli.Context, r *repo.Repository) error {
 	const form = "contract diff NAME[@VERSION] [NAME[@VERSION]|FILE.sql]"
 	first, second := c.Args().Get(0), c.Args().Get(1)
 	name, _, _ := strings.Cut(first, "@")
 	if isSourceFile(first) {
 		return fault.New(fault.InvalidArgument, form, "the first argument must be a deployed contract such as shop or shop@2, not the file %s", first)
 	}
-	to, err := a.contractSide(r, c.String("at"), first)
+	to, err := contractSide(a, r, c.String("at"), first)
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func (a contractCmd) contractDiff(c *ucli.Context, r *repo.Repository) error {
 		if to.version < 2 {
 			return fault.New(fault.NoSuchObject, "To compare it with a file: aergo contract diff "+name+" FILE.sql", "%s is the first version, so there is no earlier one to compare it with", to.title)
 		}
-		if from, err = a.contractSide(r, c.String("at"), fmt.Sprintf("%s@%d", name, to.version-1)); err != nil {
+		if from, err = contractSide(a, r, c.String("at"), fmt.Sprintf("%s@%d", name, to.version-1)); err != nil {
 			return err
 		}
 	} else {
@@ -63,11 +63,11 @@ func (a contractCmd) contractDiff(c *ucli.Context, r *repo.Repository) error {
 		if other, _, _ := strings.Cut(second, "@"); other != name && !isSourceFile(second) {
 			return fault.New(fault.InvalidArgument, form, "%s and %s are different contracts, and only versions of the same contract can be compared", first, second)
 		}
-		if to, err = a.contractSide(r, c.String("at"), second); err != nil {
+		if to, err = contractSide(a, r, c.String("at"), second); err != nil {
 			return err
 		}
 	}
-	return a.compareSources(name, from, to, c.Bool("exit-code"))
+	return compareSources(a, name, from, to, c.Bool("exit-code"))
 }
 
 // isSourceFile tells whether an argument is a file: it contains a slash or ends in .sql, or is - for standard input.
@@ -76,7 +76,7 @@ func isSourceFile(arg string) bool {
 }
 
 // contractSide reads a version of a contract, or a file as a version of it.
-func (a contractCmd) contractSide(r *repo.Repository, at, arg string) (side, error) {
+func contractSide(a *app, r *repo.Repository, at, arg string) (side, error) {
 	if isSourceFile(arg) {
 		source, _, err := a.readContract(arg, arg)
 		return side{title: arg, source: source}, err
@@ -89,7 +89,7 @@ func (a contractCmd) contractSide(r *repo.Repository, at, arg string) (side, err
 	return side{nameVersion(info), k.Source, info.Version}, err
 }
 
-func (a contractCmd) compareSources(name string, from, to side, exitCode bool) error {
+func compareSources(a *app, name string, from, to side, exitCode bool) error {
 	older, err := sqlcontract.Compile(name, from.source)
 	if err != nil {
 		return err

@@ -18,22 +18,22 @@ type formatJSON struct {
 	Text    string `json:"text,omitempty"` // the formatted source; empty with -w
 }
 
-// fmtCommand returns aergo contract fmt.
-func (a contractCmd) fmtCommand() *cmdline.Command {
+// contractFmtCommand returns aergo contract fmt.
+func contractFmtCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "fmt", Usage: "format contracts and their tests", ArgsUsage: "[FILE.sql…]",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "write", Aliases: []string{"w"}, Usage: "rewrite the files instead of printing them"},
 			&ucli.BoolFlag{Name: "diff", Usage: "print only the lines that would change"},
 		},
-		Action:      a.contractFmt,
+		Action:      a.action(contractFmt),
 		RunsLocally: cmdline.Always,
 		Description: `Formatting changes only white space and keyword case. Without a file, standard input is read. With
 --diff, the exit status is 1 if a file would change.`,
 	}
 }
 
-func (a contractCmd) contractFmt(c *ucli.Context) error {
+func contractFmt(a *app, c *ucli.Context) error {
 	files := c.Args().Slice()
 	if len(files) == 0 {
 		files = []string{"-"}

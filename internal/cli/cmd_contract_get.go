@@ -21,10 +21,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// getCommand returns aergo contract get.
-func (a contractCmd) getCommand() *cmdline.Command {
+// contractGetCommand returns aergo contract get.
+func contractGetCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "get", Usage: "download a contract and its tests, and run the tests", ArgsUsage: "URL[#CODE]", Action: a.contractGet,
+		Name: "get", Usage: "download a contract and its tests, and run the tests", ArgsUsage: "URL[#CODE]", Action: a.action(contractGet),
 		RunsLocally: cmdline.Always,
 		Description: `URL points to a contract, NAME.sql, with NAME_test.sql next to it. Both are saved in the current
 folder. To accept only one exact version, append #CODE to the URL, where CODE is the hash that the
@@ -40,7 +40,7 @@ type gotContractJSON struct {
 	Files    []string `json:"files"`
 }
 
-func (a contractCmd) contractGet(c *ucli.Context) error {
+func contractGet(a *app, c *ucli.Context) error {
 	from, pin, _ := strings.Cut(c.Args().First(), "#")
 	u, err := url.Parse(from)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" {
@@ -71,7 +71,7 @@ func (a contractCmd) contractGet(c *ucli.Context) error {
 	if err != nil {
 		return fmt.Errorf("the contract has no tests that can be run: %w", err)
 	}
-	files, err := a.writeContract(name, []byte(source), []byte(tests))
+	files, err := writeContract(a, name, []byte(source), []byte(tests))
 	if err != nil {
 		return err
 	}

@@ -23,8 +23,8 @@ type newContractJSON struct {
 	Files    []string `json:"files"`
 }
 
-// newCommand returns aergo contract new.
-func (a contractCmd) newCommand() *cmdline.Command {
+// contractNewCommand returns aergo contract new.
+func contractNewCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "new", Usage: "write a contract and its test from a template", ArgsUsage: "NAME",
 		Flags: []ucli.Flag{
@@ -33,7 +33,7 @@ func (a contractCmd) newCommand() *cmdline.Command {
 			&ucli.StringFlag{Name: "split", Usage: "for a coin: distribute the coins as listed in the CSV `FILE`"},
 			&ucli.BoolFlag{Name: "confidential", Usage: "for a coin or market: add read rules, so that customers see only their own rows"},
 		},
-		Action: a.contractNew,
+		Action: a.action(contractNew),
 		Rights: func(c *ucli.Context) forward.Rights {
 			name := c.Args().First()
 			files := map[string]forward.Access{name + ".sql": forward.Create, name + "_test.sql": forward.Create}
@@ -50,7 +50,7 @@ are locked). The deployer gets the remainder.`,
 	}
 }
 
-func (a contractCmd) contractNew(c *ucli.Context) error {
+func contractNew(a *app, c *ucli.Context) error {
 	name := c.Args().First()
 	if !validContractName.MatchString(name) || strings.HasPrefix(name, "aergo_") || strings.HasSuffix(name, "_test") {
 		return fault.New(fault.InvalidArgument, "aergo contract new shop", "%q cannot be the name of a contract: use lower-case letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", name)
@@ -82,7 +82,7 @@ func (a contractCmd) contractNew(c *ucli.Context) error {
 	}
 	if template == "coin" {
 		var err error
-		if source, tests, err = a.shapeCoin(c, source, tests); err != nil {
+		if source, tests, err = shapeCoin(a, c, source, tests); err != nil {
 			return err
 		}
 	} else if c.IsSet("supply") || c.IsSet("split") {
@@ -99,7 +99,7 @@ func (a contractCmd) contractNew(c *ucli.Context) error {
 			source = templates.Latest(source)
 		}
 	}
-	files, err := a.writeContract(name, []byte(source), []byte(tests))
+	files, err := writeContract(a, name, []byte(source), []byte(tests))
 	if err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (a contractCmd) contractNew(c *ucli.Context) error {
 }
 
 // writeContract writes a contract and its tests, or none of them if one of the files exists.
-func (a contractCmd) writeContract(name string, source, tests []byte) ([]string, error) {
+func writeContract(a *app, name string, source, tests []byte) ([]string, error) {
 	files := []string{name + ".sql", name + contracttest.Suffix}
 	for _, f := range files {
 		path, err := a.output(f)

@@ -16,14 +16,12 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type dbCmd struct{ *app }
-
-func (a dbCmd) command() *cmdline.Command {
+func dbCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "db", Usage: "manage the ledgers of a host, and pull-request previews", Category: "work",
 		Subcommands: append([]*cmdline.Command{
 			{
-				Name: "create", Usage: "create a ledger on a multi-ledger host", ArgsUsage: "NAME", Action: a.dbCreate,
+				Name: "create", Usage: "create a ledger on a multi-ledger host", ArgsUsage: "NAME", Action: a.action(dbCreate),
 				Flags:       []ucli.Flag{&ucli.StringFlag{Name: "on", Usage: "the address of the host, followed by your owner name there: `https://HOST:7070/OWNER`"}},
 				RunsLocally: cmdline.Always,
 				Description: `Creates a ledger in the new folder NAME, and pushes it to OWNER/NAME on a shared server. If the
@@ -33,15 +31,15 @@ If you have joined the host, it makes the blocks as after aergo publish, and --o
 If the server runs with --sql, aergo db create also prints an address for psql.`,
 			},
 			{
-				Name: "password", Usage: "give this ledger a new password for psql on its host", Action: a.inRepo(a.dbPassword),
+				Name: "password", Usage: "give this ledger a new password for psql on its host", Action: a.inRepo(dbPassword),
 				Rights: connects,
 			},
 			{
-				Name: "preview", Usage: "make a database for a pull request, with the rows of main", ArgsUsage: "NAME", Action: a.inRepo(a.dbPreview),
+				Name: "preview", Usage: "make a database for a pull request, with the rows of main", ArgsUsage: "NAME", Action: a.inRepo(dbPreview),
 				Description: `Creates or resets preview/NAME, a disposable branch of main, and prints how psql, curl and CI
 connect to it. The server deletes the branch after 7 days.`,
 			},
-		}, a.ledgerCommands()...),
+		}, dbLedgerCommands(a)...),
 	}
 }
 
@@ -57,11 +55,11 @@ type previewJSON struct {
 	Secret string    `json:"secret,omitempty"` // of a new token
 }
 
-func (a dbCmd) dbPreview(c *ucli.Context, r *repo.Repository) error {
+func dbPreview(a *app, c *ucli.Context, r *repo.Repository) error {
 	if a.forwarded == nil || a.forwarded.Follower == nil {
 		return fault.New(fault.InvalidArgument, "aergo serve --sql localhost:5432, in the folder of the ledger", "previews need a server that serves only this ledger, not a host of many ledgers")
 	}
-	t, err := a.previewToken(r)
+	t, err := dbPreviewToken(a, r)
 	if err != nil || t.Name == "" {
 		return err
 	}
@@ -110,8 +108,8 @@ func (a dbCmd) dbPreview(c *ucli.Context, r *repo.Repository) error {
 	return a.document(j)
 }
 
-// previewToken returns the token for previews, and makes it the first time. The token has no name if others must sign first.
-func (a dbCmd) previewToken(r *repo.Repository) (token.Token, error) {
+// dbPreviewToken returns the token for previews, and makes it the first time. The token has no name if others must sign first.
+func dbPreviewToken(a *app, r *repo.Repository) (token.Token, error) {
 	dir := metadir.Path(r.Dir(), "")
 	t, err := token.Make(token.Folder(dir), previewToken)
 	if err != nil || t.Hash != nil {

@@ -29,7 +29,7 @@ type createdJSON struct {
 }
 
 // dbCreate makes a ledger and stores it on a host of many, or makes nothing.
-func (a dbCmd) dbCreate(c *ucli.Context) error {
+func dbCreate(a *app, c *ucli.Context) error {
 	name := c.Args().First()
 	place, err := a.locateOnHost(c.String("on"))
 	if !c.IsSet("on") && err != nil || filepath.Base(name) != name {

@@ -12,39 +12,39 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 )
 
-// ledgerCommands returns the commands of aergo db that manage the ledgers of a host.
-func (a dbCmd) ledgerCommands() []*cmdline.Command {
+// dbLedgerCommands returns the commands of aergo db that manage the ledgers of a host.
+func dbLedgerCommands(a *app) []*cmdline.Command {
 	return []*cmdline.Command{
 		{
-			Name: "list", Usage: "list the ledgers that you can read on a host", ArgsUsage: "[HOST[/OWNER]]", Action: a.list,
+			Name: "list", Usage: "list the ledgers that you can read on a host", ArgsUsage: "[HOST[/OWNER]]", Action: a.action(listHostedLedgers),
 			RunsLocally: cmdline.Always,
 		},
 		{
-			Name: "rename", Usage: "rename a ledger on its host", ArgsUsage: "OWNER/NAME NEW", Action: a.manage(a.rename),
+			Name: "rename", Usage: "rename a ledger on its host", ArgsUsage: "OWNER/NAME NEW", Action: manageHostedLedger(a, renameHostedLedger),
 			RunsLocally: cmdline.Always,
 		},
 		{
-			Name: "archive", Usage: "make a ledger read-only on its host", ArgsUsage: "OWNER/NAME", Action: a.manage(func(_ *ucli.Context, s hostSession) (string, error) {
+			Name: "archive", Usage: "make a ledger read-only on its host", ArgsUsage: "OWNER/NAME", Action: manageHostedLedger(a, func(a *app, _ *ucli.Context, s hostSession) (string, error) {
 				_, err := hosting.OpArchive.Do(a.ctx, s.Client, s.Path())
 				return "is archived: it can be read, but not changed", err
 			}),
 			RunsLocally: cmdline.Always,
 		},
 		{
-			Name: "unarchive", Usage: "let an archived ledger change again", ArgsUsage: "OWNER/NAME", Action: a.manage(func(_ *ucli.Context, s hostSession) (string, error) {
+			Name: "unarchive", Usage: "let an archived ledger change again", ArgsUsage: "OWNER/NAME", Action: manageHostedLedger(a, func(a *app, _ *ucli.Context, s hostSession) (string, error) {
 				_, err := hosting.OpUnarchive.Do(a.ctx, s.Client, s.Path())
 				return "can be changed again", err
 			}),
 			RunsLocally: cmdline.Always,
 		},
 		{
-			Name: "delete", Usage: "delete a ledger from its host", ArgsUsage: "OWNER/NAME", Action: a.manage(a.delete),
+			Name: "delete", Usage: "delete a ledger from its host", ArgsUsage: "OWNER/NAME", Action: manageHostedLedger(a, deleteHostedLedger),
 			RunsLocally: cmdline.Always,
 		},
 	}
 }
 
-func (a dbCmd) list(c *ucli.Context) error {
+func listHostedLedgers(a *app, c *ucli.Context) error {
 	at, err := a.locateOnHost(c.Args().First())
 	if err != nil {
 		return err
@@ -68,15 +68,15 @@ func (a dbCmd) list(c *ucli.Context) error {
 	})
 }
 
-// manage makes an action for the ledger that the first argument names. fn returns the end of a sentence about the ledger.
-func (a dbCmd) manage(fn func(*ucli.Context, hostSession) (string, error)) ucli.ActionFunc {
+// manageHostedLedger makes an action for the ledger that the first argument names. fn returns the end of a sentence about the ledger.
+func manageHostedLedger(a *app, fn func(*app, *ucli.Context, hostSession) (string, error)) ucli.ActionFunc {
 	return func(c *ucli.Context) error {
 		at, err := a.locateOnHost(cmp.Or(c.Args().First(), "/")) // an empty word must not mean the current ledger
 		if err := cmp.Or(err, at.NeedLedger()); err != nil {
 			return err
 		}
 		return a.withHost(at, func(s hostSession) error {
-			result, err := fn(c, s)
+			result, err := fn(a, c, s)
 			if err != nil {
 				return err
 			}
@@ -86,7 +86,7 @@ func (a dbCmd) manage(fn func(*ucli.Context, hostSession) (string, error)) ucli.
 	}
 }
 
-func (a dbCmd) rename(c *ucli.Context, s hostSession) (string, error) {
+func renameHostedLedger(a *app, c *ucli.Context, s hostSession) (string, error) {
 	name := strings.TrimPrefix(c.Args().Get(1), s.Owner+"/")
 	_, err := hosting.OpRename.Do(a.ctx, s.Client, hosting.Named{Place: s.Path(), Name: name})
 	if err == nil {
@@ -96,7 +96,7 @@ func (a dbCmd) rename(c *ucli.Context, s hostSession) (string, error) {
 	return "is now " + s.Owner + "/" + name + ". The old address works until another ledger gets that name", err
 }
 
-func (a dbCmd) delete(_ *ucli.Context, s hostSession) (string, error) {
+func deleteHostedLedger(a *app, _ *ucli.Context, s hostSession) (string, error) {
 	err := a.confirm("Delete "+s.Path()+" with its history and tokens from "+s.Host.URL+"?", "aergo db delete "+s.Address().URL+" --yes")
 	if err == nil {
 		_, err = hosting.OpDelete.Do(a.ctx, s.Client, s.Path())

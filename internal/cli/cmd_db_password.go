@@ -22,7 +22,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-func (a dbCmd) dbPassword(_ *ucli.Context, _ *repo.Repository) error {
+func dbPassword(a *app, _ *ucli.Context, _ *repo.Repository) error {
 	given, err := a.remoteOr("")
 	if err != nil {
 		return err

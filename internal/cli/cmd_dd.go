@@ -12,26 +12,24 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type ddCmd struct{ *app }
-
-func (a ddCmd) command() *cmdline.Command {
+func ddCommand(a *app) *cmdline.Command {
 	output := &ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write to `FILE`"}
 	return &cmdline.Command{
 		Name: "dd", Usage: "manage the directory: identities, rights and registered branches", Category: "trust",
 		Subcommands: append([]*cmdline.Command{
 			{
-				Name: "show", Usage: "show identities, grants, branches and tags", Action: a.inRepo(a.directoryShow),
+				Name: "show", Usage: "show identities, grants, branches and tags", Action: a.inRepo(directoryShow),
 				Flags: []ucli.Flag{&ucli.BoolFlag{Name: "all", Usage: "print all entries of long lists"}},
 				Description: `Summarizes the directory, the ledger's record of identities and rights. Warnings are marked with !.
 In SQL, use dd.identities, dd.grants, dd.branches, dd.tags, dd.peers and dd.log:
 docs/reference/history.md`,
 			},
 			{
-				Name: "log", Usage: "list the changes of the directory, newest first", Flags: []ucli.Flag{&ucli.IntFlag{Name: "limit", Aliases: []string{"n"}, Usage: "show `N` changes"}, flags.All()}, Action: a.directoryLog,
+				Name: "log", Usage: "list the changes of the directory, newest first", Flags: []ucli.Flag{&ucli.IntFlag{Name: "limit", Aliases: []string{"n"}, Usage: "show `N` changes"}, flags.All()}, Action: a.action(directoryLog),
 				Description: `Lists changes to the ledger's identities and rights; --json prints one per line.`,
 			},
 			{
-				Name: "verify", Usage: "verify the directory from its first block", ArgsUsage: "[FILE]", Action: a.directoryVerify,
+				Name: "verify", Usage: "verify the directory from its first block", ArgsUsage: "[FILE]", Action: a.action(directoryVerify),
 				Flags:     []ucli.Flag{&ucli.StringFlag{Name: "ledger", Usage: "the directory must belong to ledger `ID` (default: the ledger of this folder)"}},
 				Completes: cmdline.Files,
 				Description: `Verifies the directory (the ledger's record of rights), or one exported to FILE, trusting only the
@@ -39,16 +37,16 @@ ledger id. The exit status is 6 on failure. The command warns if the directory's
 two conflicting histories.`,
 			},
 			{
-				Name: "export", Usage: "write the whole directory to a file that anybody can verify", Flags: []ucli.Flag{output}, Action: a.inRepo(a.directoryExport),
+				Name: "export", Usage: "write the whole directory to a file that anybody can verify", Flags: []ucli.Flag{output}, Action: a.inRepo(directoryExport),
 				Description: `Exports the ledger's signed history of identities and rights. To verify the file: aergo dd verify
 FILE`,
 			},
-			a.directoryImportCommand(),
-		}, a.rootCommands()...),
+			directoryImportCommand(a),
+		}, ddRootCommands(a)...),
 	}
 }
 
-func (a ddCmd) directoryVerify(c *ucli.Context) error {
+func directoryVerify(a *app, c *ucli.Context) error {
 	ledger, err := a.expectedLedger(c)
 	if err != nil {
 		return err
@@ -78,7 +76,7 @@ func (a ddCmd) directoryVerify(c *ucli.Context) error {
 	a.Done("%s, %s: all signatures, rights and states are valid.", human.Plural(rep.Blocks, "directory block"), human.Plural(rep.Operations, "change"))
 	a.Columns([][]string{{"  ledger", jsonview.ID(rep.Ledger)}, {"  owner", a.WhoFull(rep.Owner)}, {"  last", "block " + rep.Block.Short() + ", " + a.Date(rep.Time)}})
 	if rep.Fork != nil {
-		a.Say("  %s AG0607 %s. The admins have not decided yet which chain is valid.", a.Paint("33", "!"), human.Clean(a.forkText(*rep.Fork)))
+		a.Say("  %s AG0607 %s. The admins have not decided yet which chain is valid.", a.Paint("33", "!"), human.Clean(forkText(a, *rep.Fork)))
 	}
 	if ledger == nil {
 		a.Say("  Ask somebody you trust for the ledger id and compare it, or add --ledger ID.")
@@ -86,7 +84,7 @@ func (a ddCmd) directoryVerify(c *ucli.Context) error {
 	return a.document(jsonview.DirectoryReportOf(rep, ledger != nil))
 }
 
-func (a ddCmd) directoryExport(_ *ucli.Context, r *repo.Repository) error {
+func directoryExport(a *app, _ *ucli.Context, r *repo.Repository) error {
 	data, err := r.Ledger().ExportDirectory(a.account())
 	if err != nil {
 		return err

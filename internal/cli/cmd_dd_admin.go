@@ -12,18 +12,18 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// rootCommands are the sub-verbs of aergo dd for root matters and for anchors.
-func (a ddCmd) rootCommands() []*cmdline.Command {
+// ddRootCommands are the sub-verbs of aergo dd for root matters and for anchors.
+func ddRootCommands(a *app) []*cmdline.Command {
 	return []*cmdline.Command{
 		{
-			Name: "threshold", Usage: "set how many admins must sign a multi-admin operation", ArgsUsage: "N", Action: a.threshold,
+			Name: "threshold", Usage: "set how many admins must sign a multi-admin operation", ArgsUsage: "N", Action: a.action(setThreshold),
 			Requestable: true,
 			Description: `Sets how many admins must sign a multi-admin operation: revoking a key, or changing the admins of
 all branches, another person's keys, this threshold, the engine version, or the signer of the
 ledger's record of rights. At least N admins of all branches must exist.`,
 		},
 		{
-			Name: "engine", Usage: "upgrade the engine of the ledger", ArgsUsage: "N", Action: a.setEngine,
+			Name: "engine", Usage: "upgrade the engine of the ledger", ArgsUsage: "N", Action: a.action(setEngine),
 			Requestable: true,
 			Description: `The engine is the version of the execution rules: SQLite, the contract language and gas. It can
 only increase, by one at a time, and your program must support the new engine. All ids and proofs
@@ -31,7 +31,7 @@ stay valid. The upgrade cannot be undone, and programs without the new engine ca
 ledger, so update every replica first.`,
 		},
 		{
-			Name: "producer", Usage: "appoint the producer of the directory and its standbys, or its validators", ArgsUsage: "[WHO]", Action: a.inRepo(a.directoryProducer),
+			Name: "producer", Usage: "appoint the producer of the directory and its standbys, or its validators", ArgsUsage: "[WHO]", Action: a.inRepo(directoryProducer),
 			Flags:       []ucli.Flag{&ucli.StringSliceFlag{Name: "standby", Usage: "make `WHO` a standby, who may take over; may be repeated (default: no standby)"}, &ucli.StringFlag{Name: "after", Usage: "continue after directory block `BLOCK`, and drop the blocks after it"}},
 			Requestable: true,
 			Description: `Makes WHO the producer (signer) of the directory, the ledger's record of rights. The old producer
@@ -47,14 +47,14 @@ conflicting histories (AG0607), or to drop blocks with a wrong time (AG0508). Wi
 new signer WHO may be the account that already signs the record. BLOCK is a number or an id prefix.`,
 		},
 		{
-			Name: "anchor", Usage: "record a branch's head in the directory, so that its history cannot be rewritten", ArgsUsage: "[BRANCH]", Action: a.inRepo(a.anchorBranch),
+			Name: "anchor", Usage: "record a branch's head in the directory, so that its history cannot be rewritten", ArgsUsage: "[BRANCH]", Action: a.inRepo(anchorBranch),
 			Requestable: true,
 			Description: `Anchoring pins a branch's current head: all later blocks must descend from it, even if a key is
 stolen. The branch's producer (its block signer) or an admin should anchor daily, and before rights
 change.`,
 		},
 		{
-			Name: "resolve", Usage: "choose one of two heads that were published with the same sequence number", ArgsUsage: "BRANCH BLOCK", Action: a.inRepo(a.resolveHeads),
+			Name: "resolve", Usage: "choose one of two heads that were published with the same sequence number", ArgsUsage: "BRANCH BLOCK", Action: a.inRepo(resolveHeads),
 			Requestable: true,
 			Description: `If a branch's producer signs two conflicting histories, the branch accepts no blocks (AG0606). With
 this command, a branch admin chooses the valid history. This choice is made only once.`,
@@ -62,7 +62,7 @@ this command, a branch admin chooses the valid history. This choice is made only
 	}
 }
 
-func (a ddCmd) threshold(c *ucli.Context) error {
+func setThreshold(a *app, c *ucli.Context) error {
 	n, err := strconv.ParseUint(c.Args().First(), 10, 8)
 	if err != nil {
 		return fault.New(fault.InvalidFlagValue, "aergo dd threshold 2", "the threshold must be a number of admins, not %q", c.Args().First())
@@ -74,7 +74,7 @@ func (a ddCmd) threshold(c *ucli.Context) error {
 	return a.changeAndTell(r, dd.SetThreshold{Threshold: n})
 }
 
-func (a ddCmd) setEngine(c *ucli.Context) error {
+func setEngine(a *app, c *ucli.Context) error {
 	n, err := strconv.ParseUint(c.Args().First(), 10, 53)
 	if err != nil {
 		return fault.New(fault.InvalidFlagValue, "aergo help dd engine", "the engine must be a number, not %q", c.Args().First())
@@ -86,7 +86,7 @@ func (a ddCmd) setEngine(c *ucli.Context) error {
 	return a.changeAndTell(r, dd.SetEngine{Engine: n})
 }
 
-func (a ddCmd) anchorBranch(c *ucli.Context, r *repo.Repository) error {
+func anchorBranch(a *app, c *ucli.Context, r *repo.Repository) error {
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func (a ddCmd) anchorBranch(c *ucli.Context, r *repo.Repository) error {
 	return a.changeAndTell(r, change)
 }
 
-func (a ddCmd) resolveHeads(c *ucli.Context, r *repo.Repository) error {
+func resolveHeads(a *app, c *ucli.Context, r *repo.Repository) error {
 	change, err := change.Resolution(r.Ledger(), c.Args().Get(0), c.Args().Get(1))
 	if err != nil {
 		return a.branchError(r, c.Args().First(), err)

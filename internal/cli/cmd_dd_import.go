@@ -16,9 +16,9 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a ddCmd) directoryImportCommand() *cmdline.Command {
+func directoryImportCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "import", Usage: "import the directory of another replica of this ledger", ArgsUsage: "FILE", Action: a.directoryImport,
+		Name: "import", Usage: "import the directory of another replica of this ledger", ArgsUsage: "FILE", Action: a.action(directoryImport),
 		Description: `Verifies FILE, written by aergo dd export or aergo proof, and adopts the directory (the ledger's
 record of rights) in it if that is newer. A short proof brings only its signed head.
 
@@ -29,7 +29,7 @@ stored and the exit status is 6:
 	}
 }
 
-func (a ddCmd) directoryImport(c *ucli.Context) error {
+func directoryImport(a *app, c *ucli.Context) error {
 	data, err := a.readText(c.Args().First(), maxProofFile)
 	if err != nil {
 		return err
@@ -40,7 +40,7 @@ func (a ddCmd) directoryImport(c *ucli.Context) error {
 	}
 	t, err := r.TakeDirectory(a.ctx, []byte(data))
 	if err != nil && t.Fork != nil { // the directory was taken, the head statement was not
-		return fault.New(fault.DirectoryFork, "The ledger's directory (its chain of identities and rights) has two conflicting histories. Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this replica follows one of the chains until the admins choose. The rest of the proof was not imported: %w", a.forkText(*t.Fork), err)
+		return fault.New(fault.DirectoryFork, "The ledger's directory (its chain of identities and rights) has two conflicting histories. Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this replica follows one of the chains until the admins choose. The rest of the proof was not imported: %w", forkText(a, *t.Fork), err)
 	}
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func (a ddCmd) directoryImport(c *ucli.Context) error {
 	j := jsonview.DirectoryImportOf(t)
 	var contested error
 	if f := t.Fork; f != nil {
-		contested = fault.New(fault.DirectoryFork, "The ledger's directory (its chain of identities and rights) has two conflicting histories. Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this replica follows one of the chains until the admins choose", a.forkText(*f))
+		contested = fault.New(fault.DirectoryFork, "The ledger's directory (its chain of identities and rights) has two conflicting histories. Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this replica follows one of the chains until the admins choose", forkText(a, *f))
 	}
 	if e := t.Contested; e != nil {
 		other := e.A.Block
@@ -61,12 +61,12 @@ func (a ddCmd) directoryImport(c *ucli.Context) error {
 			"%s published two heads of one branch with the same sequence number %d: %s and %s. Both are stored as evidence, and the branch accepts no more blocks",
 			a.Who(t.Statement.Producer), t.Statement.Sequence, other.Short(), t.Statement.Block.Short())
 	}
-	a.told(t)
+	ddTold(a, t)
 	return cmp.Or(a.document(j), contested)
 }
 
-// told prints the result of an import.
-func (a ddCmd) told(t repo.Taken) {
+// ddTold prints the result of an import.
+func ddTold(a *app, t repo.Taken) {
 	number := strconv.FormatUint(t.Number, 10)
 	switch {
 	case t.Before == t.Block:
@@ -90,6 +90,6 @@ func (a ddCmd) told(t repo.Taken) {
 }
 
 // forkText says which blocks show that a producer made two chains.
-func (a ddCmd) forkText(f dd.Fork) string {
+func forkText(a *app, f dd.Fork) string {
 	return fmt.Sprintf("the directory's %s made two chains: block #%d %s and block #%d %s", f.Signer(a.Who), f.A.Number, f.A.ID.Short(), f.B.Number, f.B.ID.Short())
 }

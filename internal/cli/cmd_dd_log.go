@@ -12,7 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
-func (a ddCmd) directoryLog(c *ucli.Context) error {
+func directoryLog(a *app, c *ucli.Context) error {
 	limit := c.Int("limit")
 	if limit < 0 || limit == 0 && c.IsSet("limit") {
 		return fault.New(fault.InvalidFlagValue, "aergo dd log -n 5", "-n must be 1 or more")
@@ -34,12 +34,12 @@ func (a ddCmd) directoryLog(c *ucli.Context) error {
 			a.Say("… and more. To see all: aergo dd log --all")
 			return fault.ErrEnough
 		}
-		return a.showOperation(o)
+		return showOperation(a, o)
 	})
 	return fault.Enough(err)
 }
 
-func (a ddCmd) showOperation(o dd.Entry) error {
+func showOperation(a *app, o dd.Entry) error {
 	if a.JSON {
 		return a.emitLine(jsonview.OperationOf(o))
 	}

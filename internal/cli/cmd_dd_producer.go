@@ -14,9 +14,9 @@ import (
 )
 
 // directoryProducer appoints the producer of the directory. A stand-by can appoint himself.
-func (a ddCmd) directoryProducer(c *ucli.Context, r *repo.Repository) error {
+func directoryProducer(a *app, c *ucli.Context, r *repo.Repository) error {
 	if strings.Contains(c.Args().First(), ",") {
-		return a.directoryValidators(c, r)
+		return directoryValidators(a, c, r)
 	}
 	state, err := r.Ledger().DD().Head()
 	if err != nil {
@@ -51,7 +51,7 @@ func (a ddCmd) directoryProducer(c *ucli.Context, r *repo.Repository) error {
 }
 
 // directoryValidators appoints the validators of the directory.
-func (a ddCmd) directoryValidators(c *ucli.Context, r *repo.Repository) error {
+func directoryValidators(a *app, c *ucli.Context, r *repo.Repository) error {
 	if c.IsSet("standby") || c.IsSet("after") {
 		return fault.New(fault.InvalidFlagValue, "Leave the flag out, or name one producer.", "--standby and --after need a single producer, not a validator set")
 	}

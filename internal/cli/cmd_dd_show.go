@@ -18,7 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-func (a ddCmd) directoryShow(c *ucli.Context, r *repo.Repository) error {
+func directoryShow(a *app, c *ucli.Context, r *repo.Repository) error {
 	d, err := r.Ledger().Directory()
 	if err != nil {
 		return err
@@ -55,22 +55,22 @@ func (a ddCmd) directoryShow(c *ucli.Context, r *repo.Repository) error {
 		{"rules", access + "; " + rule(d.Threshold)},
 	})
 	all := c.Bool("all") || len(d.Identities)+len(d.Grants)+len(d.Branches)+len(d.Tags)+len(d.Peers) <= fitting
-	a.section("identities", foremost(d.Identities, all, func(i dd.Identity) []int64 { return []int64{-i.Added} }), len(d.Identities), func(n int) ([]string, string) {
+	ddSection(a, "identities", foremost(d.Identities, all, func(i dd.Identity) []int64 { return []int64{-i.Added} }), len(d.Identities), func(n int) ([]string, string) {
 		i := d.Identities[n]
 		return []string{human.Clean(i.Name), string(i.Account)}, ""
 	})
-	a.section("grants", foremost(d.Grants, all, rankGrant), len(d.Grants), func(n int) ([]string, string) {
+	ddSection(a, "grants", foremost(d.Grants, all, rankGrant), len(d.Grants), func(n int) ([]string, string) {
 		g := d.Grants[n]
 		return []string{a.Who(g.Account), string(g.Role), human.Clean(g.Pattern), "by " + a.Who(g.By), a.Date(time.UnixMilli(g.Since))}, ""
 	})
-	a.section("branches", foremost(d.Branches, all, rankBranch), len(d.Branches), func(n int) ([]string, string) {
-		return a.directoryBranch(d.Branches[n])
+	ddSection(a, "branches", foremost(d.Branches, all, rankBranch), len(d.Branches), func(n int) ([]string, string) {
+		return directoryBranch(a, d.Branches[n])
 	})
-	a.section("tags", foremost(d.Tags, all, func(t ledger.Tag) []int64 { return []int64{-t.Time.UnixMilli()} }), len(d.Tags), func(n int) ([]string, string) {
+	ddSection(a, "tags", foremost(d.Tags, all, func(t ledger.Tag) []int64 { return []int64{-t.Time.UnixMilli()} }), len(d.Tags), func(n int) ([]string, string) {
 		t := d.Tags[n]
 		return []string{human.Clean(t.Name), t.Block.Short(), a.Who(t.Tagger), a.Date(t.Time), human.Clean(t.Message)}, ""
 	})
-	a.section("peers", foremost(d.Peers, all, func(p dd.Peer) []int64 { return []int64{-p.Since} }), len(d.Peers), func(n int) ([]string, string) {
+	ddSection(a, "peers", foremost(d.Peers, all, func(p dd.Peer) []int64 { return []int64{-p.Since} }), len(d.Peers), func(n int) ([]string, string) {
 		return a.peerLine(d.Peers[n]), ""
 	})
 	a.unusual(d.Notices, c.Bool("all"))
@@ -118,9 +118,9 @@ func rankBranch(b ledger.DirectoryBranch) []int64 {
 	return []int64{no(b.Name == "main"), no(b.Protection != nil), no(b.Local != ""), no(b.Statement != nil), -last}
 }
 
-// section prints under a heading the lines with the given indices from a list of n entries, and counts the other entries. Each line can have more
+// ddSection prints under a heading the lines with the given indices from a list of n entries, and counts the other entries. Each line can have more
 // lines below it.
-func (a ddCmd) section(title string, places []int, n int, line func(i int) (cells []string, below string)) {
+func ddSection(a *app, title string, places []int, n int, line func(i int) (cells []string, below string)) {
 	if n == 0 {
 		return
 	}
@@ -136,7 +136,7 @@ func (a ddCmd) section(title string, places []int, n int, line func(i int) (cell
 	}
 }
 
-func (a ddCmd) directoryBranch(b ledger.DirectoryBranch) (cells []string, below string) {
+func directoryBranch(a *app, b ledger.DirectoryBranch) (cells []string, below string) {
 	head := "not in this replica"
 	if b.Local != "" {
 		head = b.Head.Short() + "  #" + strconv.FormatUint(b.Number, 10)

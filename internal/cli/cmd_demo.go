@@ -48,20 +48,18 @@ type demoJSON struct {
 	Output  string `json:"output"`
 }
 
-type demoCmd struct{ *app }
-
-func (a demoCmd) command() *cmdline.Command {
+func demoCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "demo", Usage: "run a short demonstration", Category: "start",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "keep", Usage: "run in the new folder `DIR`, and keep it"},
 		},
-		Action:      a.demo,
+		Action:      a.action(runDemo),
 		RunsLocally: cmdline.Always,
 	}
 }
 
-func (a demoCmd) demo(c *ucli.Context) error {
+func runDemo(a *app, c *ucli.Context) error {
 	dir := a.path(c.String("keep"))
 	if dir == "" || !c.IsSet("keep") {
 		tmp, err := os.MkdirTemp("", "aergo-demo-")
@@ -84,7 +82,7 @@ func (a demoCmd) demo(c *ucli.Context) error {
 	if err := os.WriteFile(filepath.Join(dir, "shop.sql"), contract, 0o644); err != nil {
 		return fmt.Errorf("writing the demo's contract: %w", err)
 	}
-	if err := a.playDemo(dir); err != nil {
+	if err := playDemo(a, dir); err != nil {
 		return err
 	}
 	if c.IsSet("keep") {
@@ -112,7 +110,7 @@ func newFolder(dir string) error {
 
 // playDemo runs the commands of the script in this process. It fails if a command has another exit
 // status than the script expects.
-func (a demoCmd) playDemo(dir string) error {
+func playDemo(a *app, dir string) error {
 	env := func(name string) string {
 		switch name {
 		case "AERGO_KEYS":

@@ -16,9 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type deployCmd struct{ *app }
-
-func (a deployCmd) command() *cmdline.Command {
+func deployCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "deploy", Usage: "deploy a contract, or a new version of one", ArgsUsage: "FILE.sql | Solidity.json [name=value…]", Category: "work",
 		Flags: []ucli.Flag{
@@ -29,7 +27,7 @@ func (a deployCmd) command() *cmdline.Command {
 			&ucli.StringSliceFlag{Name: "use", Usage: "let a Solidity contract call a contract of the ledger through an interface: `CONTRACT=INTERFACE`"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "try the deploy on the stored rows, and change nothing"},
 		},
-		Action:   a.deploy,
+		Action:   a.action(runDeploy),
 		Everyday: 4, TakesMessage: true, Requestable: true, Completes: cmdline.Files,
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{Contracts: c.Args().Slice()}
@@ -47,10 +45,10 @@ the EVM module: docs/how-to/run-solidity.md`,
 	}
 }
 
-func (a deployCmd) deploy(c *ucli.Context) error {
+func runDeploy(a *app, c *ucli.Context) error {
 	file, name := c.Args().First(), c.String("name")
 	if isSolidity(file) {
-		return a.deploySolidity(c, file, cmp.Or(name, evm.Name(solidityName(file))))
+		return deploySolidity(a, c, file, cmp.Or(name, evm.Name(solidityName(file))))
 	}
 	if c.NArg() > 1 || c.IsSet("use") {
 		return fault.New(fault.InvalidArgument, "aergo deploy FILE.sql", "only the JSON of a Solidity contract takes further arguments and --use")
@@ -73,13 +71,13 @@ func (a deployCmd) deploy(c *ucli.Context) error {
 		return err
 	}
 	branch := c.String("branch")
-	return a.putInForce(r, name, branch, source, repo.DeployOptions{Modules: modules}, func() error { return a.outdated(c, r, file, name, source) }, "aergo deploy "+file+" --yes")
+	return a.putInForce(r, name, branch, source, repo.DeployOptions{Modules: modules}, func() error { return deployOutdated(a, c, r, file, name, source) }, "aergo deploy "+file+" --yes")
 }
 
-// outdated refuses a deploy if the file was edited from an older version than the one in force,
+// deployOutdated refuses a deploy if the file was edited from an older version than the one in force,
 // since it would silently undo newer changes. It writes a file with both changes. With --replaces
 // the user allows the deploy.
-func (a deployCmd) outdated(c *ucli.Context, r *repo.Repository, file, name, source string) error {
+func deployOutdated(a *app, c *ucli.Context, r *repo.Repository, file, name, source string) error {
 	j, err := r.Outdated(c.String("branch"), name, source)
 	if err != nil {
 		return err

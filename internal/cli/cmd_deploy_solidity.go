@@ -22,12 +22,12 @@ func isSolidity(file string) bool { return strings.HasSuffix(file, ".json") }
 // solidityName returns the name of the Solidity contract that a file is named after.
 func solidityName(file string) string { return strings.TrimSuffix(filepath.Base(file), ".json") }
 
-func (a deployCmd) deploySolidity(c *ucli.Context, file, name string) error {
+func deploySolidity(a *app, c *ucli.Context, file, name string) error {
 	r, err := a.open()
 	if err != nil {
 		return err
 	}
-	source, err := a.soliditySource(c, r, file, name)
+	source, err := soliditySource(a, c, r, file, name)
 	if err != nil {
 		return err
 	}
@@ -35,11 +35,11 @@ func (a deployCmd) deploySolidity(c *ucli.Context, file, name string) error {
 	for _, use := range c.StringSlice("use") {
 		again = append(again, "--use", human.ShellWord(use))
 	}
-	return a.putInForce(r, name, c.String("branch"), source, repo.DeployOptions{}, func() error { return a.outdated(c, r, name+".sql", name, source) }, "aergo deploy "+strings.Join(again, " ")+" --yes")
+	return a.putInForce(r, name, c.String("branch"), source, repo.DeployOptions{}, func() error { return deployOutdated(a, c, r, name+".sql", name, source) }, "aergo deploy "+strings.Join(again, " ")+" --yes")
 }
 
 // soliditySource writes the source of a contract for the JSON of a Solidity compiler, and for the arguments of aergo deploy.
-func (a deployCmd) soliditySource(c *ucli.Context, r *repo.Repository, file, name string) (string, error) {
+func soliditySource(a *app, c *ucli.Context, r *repo.Repository, file, name string) (string, error) {
 	read := func(file, contract string) (*evm.Artifact, error) {
 		text, err := a.readText(file, maxArtifact)
 		if err != nil {

@@ -11,26 +11,24 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 )
 
-type deviceCmd struct{ *app }
-
-func (a deviceCmd) command() *cmdline.Command {
+func deviceCommand(a *app) *cmdline.Command {
 	on := []ucli.Flag{onFlag("HOST")}
 	return &cmdline.Command{
-		Name: "device", Usage: "manage the computers and browsers that sign for you on a host", ArgsUsage: "[list]", Category: "trust", Flags: on, Action: a.inHostSession(a.devices),
+		Name: "device", Usage: "manage the computers and browsers that sign for you on a host", ArgsUsage: "[list]", Category: "trust", Flags: on, Action: a.inHostSession(listDevices),
 		RunsLocally: cmdline.Always,
 		Description: `Each of your computers and browsers has a key of its own, and all of them sign under your name.`,
 		Subcommands: []*cmdline.Command{
-			{Name: "list", Usage: "list your devices", Flags: on, Action: a.inHostSession(a.devices)},
+			{Name: "list", Usage: "list your devices", Flags: on, Action: a.inHostSession(listDevices)},
 			{
-				Name: "add", Usage: "make a link for another computer or a browser", Action: a.inHostSession(a.addDevice),
+				Name: "add", Usage: "make a link for another computer or a browser", Action: a.inHostSession(addDevice),
 				Flags: append(on, &ucli.BoolFlag{Name: "open", Usage: "open the link in your browser"}),
 			},
-			{Name: "remove", Usage: "end the access of a lost or old device", ArgsUsage: "ID", Flags: on, Action: a.inHostSession(a.removeDevice)},
+			{Name: "remove", Usage: "end the access of a lost or old device", ArgsUsage: "ID", Flags: on, Action: a.inHostSession(removeDevice)},
 		},
 	}
 }
 
-func (a deviceCmd) devices(_ *ucli.Context, s hostSession) error {
+func listDevices(a *app, _ *ucli.Context, s hostSession) error {
 	list, err := s.Devices(a.ctx)
 	if err != nil {
 		return err
@@ -41,7 +39,7 @@ func (a deviceCmd) devices(_ *ucli.Context, s hostSession) error {
 	return a.document(append([]hosting.Device{}, list...))
 }
 
-func (a deviceCmd) addDevice(c *ucli.Context, s hostSession) error {
+func addDevice(a *app, c *ucli.Context, s hostSession) error {
 	_, once, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return err
@@ -59,7 +57,7 @@ func (a deviceCmd) addDevice(c *ucli.Context, s hostSession) error {
 	return a.document(j)
 }
 
-func (a deviceCmd) removeDevice(c *ucli.Context, s hostSession) error {
+func removeDevice(a *app, c *ucli.Context, s hostSession) error {
 	places, err := s.RemoveDevice(a.ctx, c.Args().First())
 	if err != nil {
 		return err

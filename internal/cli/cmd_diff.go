@@ -19,9 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-type diffCmd struct{ *app }
-
-func (a diffCmd) command() *cmdline.Command {
+func diffCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "diff", Usage: "show schemas and rows that differ; without revisions, those of the working copies", ArgsUsage: "[A B [TABLE]] | A...B [TABLE]", Category: "work",
 		Flags: []ucli.Flag{
@@ -29,7 +27,7 @@ func (a diffCmd) command() *cmdline.Command {
 			&ucli.BoolFlag{Name: "stat", Usage: "print only how many rows differ"},
 			&ucli.BoolFlag{Name: "files", Usage: "print only the files that differ"},
 		},
-		Action:     a.diff,
+		Action:     a.action(runDiff),
 		PrintsRows: true, Completes: cmdline.RevisionRanges,
 		Description: `aergo diff A B and A..B compare the schemas and rows of two revisions. A...B prints what B changed
 since the merge base. A single revision is compared with the current branch. TABLE, such as
@@ -38,12 +36,12 @@ of working copies. With --format csv or md, the changes of schemas go to standar
 	}
 }
 
-func (a diffCmd) diff(c *ucli.Context) error {
+func runDiff(a *app, c *ucli.Context) error {
 	r, err := a.open()
 	if err != nil {
 		return err
 	} else if c.NArg() == 0 {
-		return a.diffUncommitted(c)
+		return diffUncommitted(a, c)
 	}
 	from, to, table, sinceBase := c.Args().Get(0), c.Args().Get(1), c.Args().Get(2), false
 	if x, y, ok := strings.Cut(from, ".."); ok {
@@ -99,13 +97,13 @@ func (a diffCmd) diff(c *ucli.Context) error {
 	if a.JSON {
 		return jsonview.WriteDiff(a.Out, x, y, jsonview.SchemaChanges(schema), rows)
 	}
-	if err := a.printSchema(schema); err != nil {
+	if err := printSchema(a, schema); err != nil {
 		return err
 	}
-	if listed, err := a.printDiff(c, rows, len(schema) > 0); !listed || !sinceBase {
+	if listed, err := printDiff(a, c, rows, len(schema) > 0); !listed || !sinceBase {
 		return err
 	}
-	return a.diffCalls(r, x, y)
+	return diffCalls(a, r, x, y)
 }
 
 // selects reports whether the argument TABLE of diff names a table or its contract. An empty argument selects everything.
@@ -115,7 +113,7 @@ func selects(argument, contract, table string) bool {
 }
 
 // printSchema prints changes of schemas. If the output is for a program, they go to standard error.
-func (a diffCmd) printSchema(changes []sqlcontract.SchemaChange) error {
+func printSchema(a *app, changes []sqlcontract.SchemaChange) error {
 	format, err := a.RowFormat()
 	if err != nil {
 		return err
@@ -136,8 +134,8 @@ type uncommittedJSON struct {
 }
 
 // diffUncommitted prints what aergo commit would sign.
-func (a diffCmd) diffUncommitted(c *ucli.Context) error {
-	schema, rows, err := a.uncommitted()
+func diffUncommitted(a *app, c *ucli.Context) error {
+	schema, rows, err := uncommittedChanges(a)
 	if err != nil {
 		return err
 	} else if c.Bool("files") {
@@ -161,12 +159,12 @@ func (a diffCmd) diffUncommitted(c *ucli.Context) error {
 			}
 		}
 	}
-	_, err = a.printDiff(c, sourceOf(rows), len(schema) > 0)
+	_, err = printDiff(a, c, sourceOf(rows), len(schema) > 0)
 	return err
 }
 
 // printDiff prints rows as the flags ask. listed is true if that is a list for people.
-func (a diffCmd) printDiff(c *ucli.Context, rows rowSource, schemaDiffers bool) (listed bool, err error) {
+func printDiff(a *app, c *ucli.Context, rows rowSource, schemaDiffers bool) (listed bool, err error) {
 	if format, err := a.RowFormat(); err != nil {
 		return false, err
 	} else if format != "table" {
@@ -174,7 +172,7 @@ func (a diffCmd) printDiff(c *ucli.Context, rows rowSource, schemaDiffers bool) 
 	}
 	stat, what, list := c.Bool("stat"), "rows", a.merges().DiffLines
 	if c.Bool("files") {
-		what, list = "files", a.diffFiles
+		what, list = "files", func(rows []ledger.RowDiff) { diffFiles(a, rows) }
 	}
 	counts, shown, err := rows.inPages(func(d ledger.RowDiff) bool { return !stat && !d.Internal }, list)
 	switch {
@@ -196,7 +194,7 @@ func (a diffCmd) printDiff(c *ucli.Context, rows rowSource, schemaDiffers bool) 
 
 // diffCalls prints the number of calls between the revisions. If the log lists all of them, it also
 // prints their signers.
-func (a diffCmd) diffCalls(r *repo.Repository, base, head objectstore.Hash) error {
+func diffCalls(a *app, r *repo.Repository, base, head objectstore.Hash) error {
 	calls, authors, all := 0, map[string]bool{}, true
 	err := r.Ledger().Log(a.ctx, head.String(), true, 0, func(e ledger.Entry) error {
 		if e.ID == base {
@@ -221,7 +219,7 @@ func (a diffCmd) diffCalls(r *repo.Repository, base, head objectstore.Hash) erro
 }
 
 // diffFiles prints the files among changed rows.
-func (a diffCmd) diffFiles(rows []ledger.RowDiff) {
+func diffFiles(a *app, rows []ledger.RowDiff) {
 	var lines [][]string
 	size := func(row []any) string {
 		if len(row) > 1 {

@@ -24,16 +24,14 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type eraseCmd struct{ *app }
-
-func (a eraseCmd) command() *cmdline.Command {
+func eraseCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "erase", Usage: "erase call arguments, row values or files in all replicas", ArgsUsage: "TX | CONTRACT.TABLE KEY… | /PATH[@REV]…", Category: "trust",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "reason", Usage: "`WHY`: " + strings.Join(dd.Reasons, ", ")},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "only show what would be erased"},
 		},
-		Action:       a.inRepo(a.erase),
+		Action:       a.inRepo(runErase),
 		TakesMessage: true, Requestable: true,
 		Rights: func(*ucli.Context) forward.Rights { return forward.Rights{ErasesHistory: true} },
 		Description: `Deletes data from every replica but keeps its hashes, so blocks and proofs stay valid. Given a
@@ -65,7 +63,7 @@ type eraseJSON struct {
 	remnants
 }
 
-func (a eraseCmd) erase(c *ucli.Context, r *repo.Repository) error {
+func runErase(a *app, c *ucli.Context, r *repo.Repository) error {
 	const form = "erase --reason WHY TX | CONTRACT.TABLE KEY… | /PATH | CELL"
 	if !c.IsSet("reason") {
 		return fault.New(fault.InvalidArgument, "aergo "+form, "--reason is missing: %s", strings.Join(dd.Reasons, ", "))
@@ -75,14 +73,14 @@ func (a eraseCmd) erase(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if first := c.Args().First(); strings.HasPrefix(first, "/") || strings.Contains(first, "[") {
-		return a.eraseFiles(c, r, reason)
+		return eraseFiles(a, c, r, reason)
 	}
-	e, err := a.erasure(r, reason, c.Args().Slice())
+	e, err := planErasure(a, r, reason, c.Args().Slice())
 	if err != nil {
 		return err
 	}
 	elsewhere := jsonview.Places(r.Ledger(), e.Elsewhere)
-	if err := a.tellErasure(r, e, elsewhere); err != nil {
+	if err := tellErasure(a, r, e, elsewhere); err != nil {
 		return err
 	}
 	if !c.Bool("dry-run") {
@@ -96,25 +94,25 @@ func (a eraseCmd) erase(c *ucli.Context, r *repo.Repository) error {
 		if done, err := a.changes(r, e.Changes); err != nil {
 			return err
 		} else if done { // it waits for others, or was done before
-			_, err := a.tellRemnants(c, r, e.Archives)
+			_, err := tellRemnants(a, c, r, e.Archives)
 			return err
 		}
-		if err := a.eraseShellHistory(e.Identifying); err != nil {
+		if err := eraseShellHistory(a, e.Identifying); err != nil {
 			return fmt.Errorf("the ledger's data is erased, but not the history of aergo sql: %w", err)
 		}
 		a.Done("Erased in this replica. Other replicas erase the data when they fetch the directory.")
 	} else {
 		a.Say("Dry run: nothing was erased.")
 	}
-	left, err := a.tellRemnants(c, r, e.Archives)
+	left, err := tellRemnants(a, c, r, e.Archives)
 	if err != nil {
 		return err
 	}
 	return a.document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying), elsewhere, append([]string{}, e.Branches...), append([]string{}, e.Tags...), jsonview.IDs(e.Spared), e.Unread, left})
 }
 
-// erasure finds the values that the arguments of the command name.
-func (a eraseCmd) erasure(r *repo.Repository, reason dd.Reason, args []string) (change.Erasure, error) {
+// planErasure finds the values that the arguments of the command name.
+func planErasure(a *app, r *repo.Repository, reason dd.Reason, args []string) (change.Erasure, error) {
 	contract, table, row := strings.Cut(args[0], ".")
 	if !row {
 		if len(args) > 1 {
@@ -137,8 +135,8 @@ func (a eraseCmd) erasure(r *repo.Repository, reason dd.Reason, args []string) (
 }
 
 // eraseShellHistory removes the statements with one of the values from the history of aergo sql on this machine.
-func (a eraseCmd) eraseShellHistory(values []string) error {
-	n, err := a.eraseHistory(values)
+func eraseShellHistory(a *app, values []string) error {
+	n, err := eraseHistory(a, values)
 	if n > 0 && err == nil {
 		a.Say("Removed from the history of aergo sql on this machine: %s.", human.Plural(n, "statement"))
 	}
@@ -146,7 +144,7 @@ func (a eraseCmd) eraseShellHistory(values []string) error {
 }
 
 // tellErasure prints what will be erased, what stays, and which checks become impossible.
-func (a eraseCmd) tellErasure(r *repo.Repository, e change.Erasure, elsewhere []jsonview.Found) error {
+func tellErasure(a *app, r *repo.Repository, e change.Erasure, elsewhere []jsonview.Found) error {
 	status, err := r.Status()
 	if err != nil || a.JSON {
 		return err
@@ -199,7 +197,7 @@ type erasedFileJSON struct {
 }
 
 // eraseFiles deletes the bytes of files in all copies.
-func (a eraseCmd) eraseFiles(c *ucli.Context, r *repo.Repository, reason dd.Reason) error {
+func eraseFiles(a *app, c *ucli.Context, r *repo.Repository, reason dd.Reason) error {
 	var names []objectstore.Hash
 	list := []erasedFileJSON{}
 	for _, given := range c.Args().Slice() {
@@ -222,7 +220,7 @@ func (a eraseCmd) eraseFiles(c *ucli.Context, r *repo.Repository, reason dd.Reas
 			return err
 		}
 	}
-	left, err := a.tellRemnants(c, r, nil) // archives have no files
+	left, err := tellRemnants(a, c, r, nil) // archives have no files
 	if err != nil {
 		return err
 	}
@@ -240,7 +238,7 @@ func (a eraseCmd) eraseFiles(c *ucli.Context, r *repo.Repository, reason dd.Reas
 }
 
 // eraseHistory removes the statements with some values from the history of aergo sql, and returns their number.
-func (a eraseCmd) eraseHistory(values []string) (int, error) {
+func eraseHistory(a *app, values []string) (int, error) {
 	if a.forwarded != nil {
 		return a.forwarded.user.EraseHistory(values)
 	}

@@ -23,7 +23,7 @@ type remnants struct {
 }
 
 // tellRemnants finds and prints the copies that may still have erased data.
-func (a eraseCmd) tellRemnants(c *ucli.Context, r *repo.Repository, archives []branch.Archive) (left remnants, err error) {
+func tellRemnants(a *app, c *ucli.Context, r *repo.Repository, archives []branch.Archive) (left remnants, err error) {
 	left.Archives = branch.PlacesOf(archives)
 	for _, place := range left.Archives {
 		a.Say("The archive %s may still have the data.", place)

@@ -18,9 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type eventsCmd struct{ *app }
-
-func (a eventsCmd) command() *cmdline.Command {
+func eventsCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "events", Usage: "show events that contracts emitted", Category: "work",
 		Flags: []ucli.Flag{
@@ -28,18 +26,18 @@ func (a eventsCmd) command() *cmdline.Command {
 			&ucli.StringFlag{Name: "at", Usage: "events up to revision `REV`, for instance another branch"},
 			&ucli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "wait for new events"},
 		},
-		Action:     a.events,
+		Action:     a.action(runEvents),
 		PrintsRows: true, Completes: cmdline.Contracts,
 		Description: `Prints events, oldest first; --json prints one per line. --follow does not lock the ledger. In SQL,
 use events(): docs/reference/history.md`,
 	}
 }
 
-func (a eventsCmd) events(c *ucli.Context) error {
+func runEvents(a *app, c *ucli.Context) error {
 	var last [2]any // the transaction and block of the last event
 	index := 0
 	l := &callLister{
-		a: a.app,
+		a: a,
 		document: func(row []any) error {
 			if index++; last != [2]any(row[3:5]) {
 				last, index = [2]any(row[3:5]), 0
@@ -68,7 +66,7 @@ func (a eventsCmd) events(c *ucli.Context) error {
 		}
 	}
 	for {
-		head, err := a.showEvents(l, c.String("at"), from, shown)
+		head, err := showEvents(a, l, c.String("at"), from, shown)
 		if !c.Bool("follow") {
 			return errors.Join(err, l.close())
 		}
@@ -95,7 +93,7 @@ const followEvery = 500 * time.Millisecond
 
 // showEvents prints the events of a revision that from does not have, and returns the revision's block. It prints nothing if
 // that block equals shown.
-func (a eventsCmd) showEvents(l *callLister, rev string, from, shown objectstore.Hash) (objectstore.Hash, error) {
+func showEvents(a *app, l *callLister, rev string, from, shown objectstore.Hash) (objectstore.Hash, error) {
 	r, err := a.open()
 	if err != nil {
 		return objectstore.Hash{}, err
@@ -108,7 +106,7 @@ func (a eventsCmd) showEvents(l *callLister, rev string, from, shown objectstore
 	if !from.IsZero() {
 		blocks = from.String() + ".."
 	}
-	if err := a.noteMissingEvents(r, head, blocks); err != nil {
+	if err := noteMissingEvents(a, r, head, blocks); err != nil {
 		return head, err
 	}
 	return head, l.run(head.String(), `SELECT contract, event AS name, fields, tx AS "transaction", block, number, time
@@ -116,7 +114,7 @@ func (a eventsCmd) showEvents(l *callLister, rev string, from, shown objectstore
 }
 
 // noteMissingEvents says why the events of a range of blocks may be incomplete.
-func (a eventsCmd) noteMissingEvents(r *repo.Repository, head objectstore.Hash, blocks string) (err error) {
+func noteMissingEvents(a *app, r *repo.Repository, head objectstore.Hash, blocks string) (err error) {
 	rows, err := r.Query(a.ctx, head.String(), "SELECT block FROM log(?1) WHERE transactions > 0", blocks)
 	if err != nil {
 		return err

@@ -40,18 +40,16 @@ func explanations() map[string]explainJSON {
 	return all
 }
 
-type explainCmd struct{ *app }
-
-func (a explainCmd) command() *cmdline.Command {
+func explainCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "explain", Usage: "explain an error code", ArgsUsage: "[CODE]", Category: "care",
-		Action:    a.explain,
+		Action:    a.action(runExplain),
 		Completes: cmdline.ErrorCode, RunsLocally: cmdline.Always,
 		Description: `Without a code, aergo explain lists all error codes.`,
 	}
 }
 
-func (a explainCmd) explain(c *ucli.Context) error {
+func runExplain(a *app, c *ucli.Context) error {
 	codes := explanations()
 	if c.NArg() == 0 {
 		var list []explainJSON

@@ -24,9 +24,7 @@ type exportJSON struct {
 	Tables []export.Written `json:"tables"`
 }
 
-type exportCmd struct{ *app }
-
-func (a exportCmd) command() *cmdline.Command {
+func exportCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "export", Usage: "write tables as CSV, xlsx, JSON Lines, SQLite or SQL", ArgsUsage: "FILE|DIR", Category: "work",
 		Flags: []ucli.Flag{
@@ -34,7 +32,7 @@ func (a exportCmd) command() *cmdline.Command {
 			&ucli.StringFlag{Name: "contract", Usage: "export only the tables of contract `N`"},
 			&ucli.StringSliceFlag{Name: "table", Usage: "export only table `T`; may be repeated"},
 		},
-		Action: a.export,
+		Action: a.action(runExport),
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{Files: map[string]forward.Access{c.Args().First(): forward.Create}}
 		},
@@ -46,7 +44,7 @@ CSV is raw: a spreadsheet may run a text such as =1+1 as a formula. For a spread
 	}
 }
 
-func (a exportCmd) export(c *ucli.Context) (err error) {
+func runExport(a *app, c *ucli.Context) (err error) {
 	name := c.Args().First()
 	path, err := a.output(name)
 	if err != nil {
@@ -72,7 +70,7 @@ func (a exportCmd) export(c *ucli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	list, err := a.exported(r, at, c.String("contract"))
+	list, err := sayExported(a, r, at, c.String("contract"))
 	if err != nil {
 		return err
 	}
@@ -108,7 +106,7 @@ func (a exportCmd) export(c *ucli.Context) (err error) {
 	return a.document(j)
 }
 
-func (a exportCmd) exported(r *repo.Repository, at, only string) (list []*sqlcontract.Contract, err error) {
+func sayExported(a *app, r *repo.Repository, at, only string) (list []*sqlcontract.Contract, err error) {
 	if only != "" {
 		c, err := a.contract(r, at, only)
 		return []*sqlcontract.Contract{c}, err

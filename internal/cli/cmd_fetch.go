@@ -11,13 +11,11 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
-type fetchCmd struct{ *app }
-
-func (a fetchCmd) command() *cmdline.Command {
+func fetchCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "fetch", Usage: "download new blocks from another replica", ArgsUsage: "[SOURCE]", Category: "work",
 		Flags: append(flags.Fetch(), flags.DecryptWith(), &ucli.BoolFlag{Name: "unshallow", Usage: "also fetch the transactions that --depth left out"},
-			&ucli.BoolFlag{Name: "files", Usage: "also fetch the files that --no-files left out"}, pruneFlag()), Action: a.fetch,
+			&ucli.BoolFlag{Name: "files", Usage: "also fetch the files that --no-files left out"}, pruneFlag()), Action: a.action(runFetch),
 		Copies: cmdline.Follow, Rights: connects,
 		Description: `aergo fetch reads from SOURCE: a remote's name (default: origin), a server address, a folder, or a
 bundle (a ledger in one file). It moves branches forward, and follows renames. If a branch was
@@ -30,7 +28,7 @@ skips.`,
 	}
 }
 
-func (a fetchCmd) fetch(c *ucli.Context) error {
+func runFetch(a *app, c *ucli.Context) error {
 	did, err := a.fetched(c, nil)
 	if err != nil {
 		return err

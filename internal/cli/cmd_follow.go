@@ -16,11 +16,9 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-type followCmd struct{ *app }
-
-func (a followCmd) command() *cmdline.Command {
+func followCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "follow", Usage: "replicate continuously with a remote", ArgsUsage: "[NAME|SOURCE]", Category: "work", Action: a.inRepo(a.follow),
+		Name: "follow", Usage: "replicate continuously with a remote", ArgsUsage: "[NAME|SOURCE]", Category: "work", Action: a.inRepo(runFollow),
 		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "end", Usage: "stop following that remote"}},
 		Rights: connects,
 		Description: `Continuously exchanges blocks, changes of rights, requests and results with the remote NAME
@@ -33,14 +31,14 @@ branch, send it once with aergo push.`,
 	}
 }
 
-// follow marks a copy as followed. The process that serves the repository does the syncing: a daemon, or else this command.
-func (a followCmd) follow(c *ucli.Context, r *repo.Repository) error {
+// runFollow marks a copy as followed. The process that serves the repository does the syncing: a daemon, or else this command.
+func runFollow(a *app, c *ucli.Context, r *repo.Repository) error {
 	if !c.Bool("end") && cmp.Or(c.Args().First(), defaultRemote) == defaultRemote && a.hosted() {
 		if err := a.refresh(); fault.Is(err, fault.PermissionDenied) { // the link retries and reports any other error
 			return err
 		}
 	}
-	is, err := a.followed(c.Args().First(), !c.Bool("end"))
+	is, err := sayFollowed(a, c.Args().First(), !c.Bool("end"))
 	if err != nil {
 		return err
 	}
@@ -72,8 +70,8 @@ func (a followCmd) follow(c *ucli.Context, r *repo.Repository) error {
 	return a.serveLedger(dir, a.daemonConfig(set), "This replica follows "+is.Name)
 }
 
-// followed changes whether a copy is followed. given is its name or its address; a new address gets the name of its host.
-func (a followCmd) followed(given string, follow bool) (is daemon.Remote, err error) {
+// sayFollowed changes whether a copy is followed. given is its name or its address; a new address gets the name of its host.
+func sayFollowed(a *app, given string, follow bool) (is daemon.Remote, err error) {
 	list, err := a.readRemotes()
 	if err != nil {
 		return is, err

@@ -11,9 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type gcCmd struct{ *app }
-
-func (a gcCmd) command() *cmdline.Command {
+func gcCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "gc", Usage: "remove unreferenced blocks and old states", Category: "history",
 		Description: "Removes undone blocks and the blocks of deleted branches, 14 days after the first aergo gc that finds\n" +
@@ -28,7 +26,7 @@ func (a gcCmd) command() *cmdline.Command {
 			&ucli.BoolFlag{Name: "now", Usage: "do not wait 14 days"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be removed, and change nothing"},
 		},
-		Action: a.inRepo(func(c *ucli.Context, r *repo.Repository) error {
+		Action: a.inRepo(func(a *app, c *ucli.Context, r *repo.Repository) error {
 			g, err := r.Collect(a.ctx, c.Bool("now"), c.Bool("dry-run"))
 			if err != nil {
 				return err

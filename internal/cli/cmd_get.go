@@ -18,13 +18,11 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type getCmd struct{ *app }
-
-func (a getCmd) command() *cmdline.Command {
+func getCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "get", Usage: "copy a file out of the ledger", ArgsUsage: "PATH[@REV] [FILE]", Category: "files",
 		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "copy a folder recursively"}},
-		Action: a.inRepo(a.get),
+		Action: a.inRepo(runGet),
 		Rights: func(c *ucli.Context) forward.Rights {
 			rights := connects(c)
 			rights.HidesArguments = true
@@ -39,7 +37,7 @@ keeps the file's name. Existing files are never overwritten.`,
 	}
 }
 
-func (a getCmd) get(c *ucli.Context, r *repo.Repository) error {
+func runGet(a *app, c *ucli.Context, r *repo.Repository) error {
 	r, rev, path, err := a.atRevision(r, c.Args().First())
 	if err != nil {
 		return err
@@ -79,9 +77,9 @@ func (a getCmd) get(c *ucli.Context, r *repo.Repository) error {
 	made, left := map[string]bool{}, 0
 	wrote := func(n int) { bar.Add(n >> 10) }
 	if missing == nil {
-		err, list = a.writeFile(r, f, to, wrote), nil
+		err, list = writeFile(a, r, f, to, wrote), nil
 	} else {
-		err = a.makeFolders(to, to, made)
+		err = makeFolders(a, to, to, made)
 	}
 	if err != nil {
 		return err
@@ -90,8 +88,8 @@ func (a getCmd) get(c *ucli.Context, r *repo.Repository) error {
 		below := filepath.FromSlash(strings.TrimPrefix(f.Path, strings.TrimRight(path, "/")+"/"))
 		if !filepath.IsLocal(below) { // somebody may have changed the rules of the contract
 			err = fault.New(fault.FileAccess, "", "%s cannot be written as a file on this machine", f.Path)
-		} else if err = a.makeFolders(filepath.Dir(filepath.Join(to, below)), to, made); err == nil {
-			err = a.writeFile(r, f, filepath.Join(to, below), wrote)
+		} else if err = makeFolders(a, filepath.Dir(filepath.Join(to, below)), to, made); err == nil {
+			err = writeFile(a, r, f, filepath.Join(to, below), wrote)
 		}
 		if fault.Is(err, fault.Erased) || fault.Is(err, fault.FileAccess) && !fault.DiskFull(err) {
 			left++
@@ -115,12 +113,12 @@ func (a getCmd) get(c *ucli.Context, r *repo.Repository) error {
 }
 
 // makeFolders makes a folder and those above it, up to top.
-func (a getCmd) makeFolders(dir, top string, made map[string]bool) error {
+func makeFolders(a *app, dir, top string, made map[string]bool) error {
 	if made[dir] {
 		return nil
 	}
 	if dir != top {
-		if err := a.makeFolders(filepath.Dir(dir), top, made); err != nil {
+		if err := makeFolders(a, filepath.Dir(dir), top, made); err != nil {
 			return err
 		}
 	}
@@ -132,7 +130,7 @@ func (a getCmd) makeFolders(dir, top string, made map[string]bool) error {
 }
 
 // writeFile copies a file of the ledger to a new local file. If verification fails, it removes the new file.
-func (a getCmd) writeFile(r *repo.Repository, f aergofs.File, to string, wrote func(n int)) error {
+func writeFile(a *app, r *repo.Repository, f aergofs.File, to string, wrote func(n int)) error {
 	in, err := a.openFile(r, f)
 	if err != nil {
 		return err

@@ -22,15 +22,13 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type gitCmd struct{ *app }
-
-func (a gitCmd) command() *cmdline.Command {
+func gitCommand(a *app) *cmdline.Command {
 	ledger := &ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}
 	return &cmdline.Command{
 		Name: "git", Usage: "read the ledger with Git, editors and code hosts", Category: "trust",
 		Subcommands: []*cmdline.Command{
 			{
-				Name: "export", Usage: "export the ledger to a bare Git repository, or update an export", ArgsUsage: "DIR", Action: a.gitExport,
+				Name: "export", Usage: "export the ledger to a bare Git repository, or update an export", ArgsUsage: "DIR", Action: a.action(gitExport),
 				Rights: func(c *ucli.Context) forward.Rights {
 					return forward.Rights{TextNamespace: sign.GitNamespace, Trees: map[string]forward.Access{c.Args().First(): forward.Everything}}
 				},
@@ -39,7 +37,7 @@ gets a tag signed by you. Repeat the command to add new blocks. Only registered 
 branches are exported: aergo branch --register B`,
 			},
 			{
-				Name: "push", Usage: "push the ledger to a Git host", ArgsUsage: "REMOTE", Action: a.gitPush, Flags: []ucli.Flag{
+				Name: "push", Usage: "push the ledger to a Git host", ArgsUsage: "REMOTE", Action: a.action(gitPush), Flags: []ucli.Flag{
 					&ucli.BoolFlag{Name: "force", Usage: "delete the branches and tags on the Git host that are not from this ledger"},
 				},
 				Rights: func(*ucli.Context) forward.Rights { return forward.Rights{TextNamespace: sign.GitNamespace} },
@@ -47,7 +45,7 @@ branches are exported: aergo branch --register B`,
 for this ledger only. After aergo erase, old commits remain there until you push with --force.`,
 			},
 			{
-				Name: "verify", Usage: "verify a git clone of a ledger, using only the ledger's id", ArgsUsage: "CLONE", Flags: []ucli.Flag{ledger}, Action: a.gitVerify,
+				Name: "verify", Usage: "verify a git clone of a ledger, using only the ledger's id", ArgsUsage: "CLONE", Flags: []ucli.Flag{ledger}, Action: a.action(gitVerify),
 				RunsLocally: cmdline.Always,
 				Description: `CLONE is a Git clone of an exported ledger. The command verifies its blocks as aergo clone does,
 regenerates their commits, and compares every file, message and author.`,
@@ -58,7 +56,7 @@ regenerates their commits, and compares every file, message and author.`,
 				Description: `A ledger imported from its Git export keeps the same block ids.`,
 			},
 			{
-				Name: "allowed-signers", Usage: "print the keys for git verify-tag", Action: a.inRepo(a.gitSigners),
+				Name: "allowed-signers", Usage: "print the keys for git verify-tag", Action: a.inRepo(gitSigners),
 				Description: `aergo git allowed-signers > signers
 git -c gpg.ssh.allowedSignersFile=signers verify-tag head/main/1204`,
 			},
@@ -66,8 +64,8 @@ git -c gpg.ssh.allowedSignersFile=signers verify-tag head/main/1204`,
 	}
 }
 
-// gate opens the git view of the ledger.
-func (a gitCmd) gate(r *repo.Repository) (g *gitbridge.Projection, done func() error, err error) {
+// gitGate opens the git view of the ledger.
+func gitGate(a *app, r *repo.Repository) (g *gitbridge.Projection, done func() error, err error) {
 	if !a.cmd.Bool("read-only") {
 		return gitbridge.Use(r)
 	}
@@ -79,7 +77,7 @@ func (a gitCmd) gate(r *repo.Repository) (g *gitbridge.Projection, done func() e
 	return g, func() error { return errors.Join(g.Close(), os.RemoveAll(dir)) }, err
 }
 
-func (a gitCmd) gitExport(c *ucli.Context) (err error) {
+func gitExport(a *app, c *ucli.Context) (err error) {
 	r, key, err := a.openSigning()
 	if err != nil {
 		return err
@@ -101,7 +99,7 @@ func (a gitCmd) gitExport(c *ucli.Context) (err error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fault.New(fault.FileAccess, "", "%s cannot be read: %w", c.Args().First(), err)
 	}
-	g, done, err := a.gate(r)
+	g, done, err := gitGate(a, r)
 	if err != nil {
 		return err
 	}
@@ -117,7 +115,7 @@ func (a gitCmd) gitExport(c *ucli.Context) (err error) {
 		}
 		config = []byte("[core]\n\trepositoryformatversion = 0\n\tbare = true\n" + ours)
 	}
-	if err := a.writeMirror(dir, m, config); err != nil {
+	if err := writeMirror(a, dir, m, config); err != nil {
 		return fault.New(fault.FileAccess, "", "%s cannot be written: %w", c.Args().First(), err)
 	}
 	if isNew {
@@ -131,7 +129,7 @@ func (a gitCmd) gitExport(c *ucli.Context) (err error) {
 
 // writeMirror writes the files of a bare repository. config is the config file of a new repository, or nil. The refs are written
 // last, so that they never point to missing objects.
-func (a gitCmd) writeMirror(dir string, m gitbridge.Mirror, config []byte) error {
+func writeMirror(a *app, dir string, m gitbridge.Mirror, config []byte) error {
 	packs := filepath.Join(dir, "objects", "pack")
 	if config != nil {
 		for _, sub := range []string{"objects", filepath.Join("objects", "pack"), "refs"} {
@@ -165,11 +163,11 @@ func (a gitCmd) writeMirror(dir string, m gitbridge.Mirror, config []byte) error
 	if !m.Anew {
 		return nil
 	}
-	return errors.Join(a.removeBut(filepath.Dir(packs), "pack"), a.removeBut(packs, m.Name()+".pack", m.Name()+".idx"))
+	return errors.Join(removeBut(a, filepath.Dir(packs), "pack"), removeBut(a, packs, m.Name()+".pack", m.Name()+".idx"))
 }
 
 // removeBut removes everything in a folder but some names.
-func (a gitCmd) removeBut(dir string, names ...string) error {
+func removeBut(a *app, dir string, names ...string) error {
 	all, err := a.disk.ReadDir(dir)
 	for _, f := range all {
 		if !slices.Contains(names, f.Name()) {
@@ -179,12 +177,12 @@ func (a gitCmd) removeBut(dir string, names ...string) error {
 	return err
 }
 
-func (a gitCmd) gitPush(c *ucli.Context) (err error) {
+func gitPush(a *app, c *ucli.Context) (err error) {
 	r, key, err := a.openSigning()
 	if err != nil {
 		return err
 	}
-	g, done, err := a.gate(r)
+	g, done, err := gitGate(a, r)
 	if err != nil {
 		return err
 	}
@@ -201,7 +199,7 @@ func (a gitCmd) gitPush(c *ucli.Context) (err error) {
 	return nil
 }
 
-func (a gitCmd) gitVerify(c *ucli.Context) error {
+func gitVerify(a *app, c *ucli.Context) error {
 	id, err := flags.Ledger(c)
 	if err != nil {
 		return err
@@ -238,7 +236,7 @@ func (a gitCmd) gitVerify(c *ucli.Context) error {
 	return a.document(jsonview.FetchedOf(r.Ledger().ID(), did))
 }
 
-func (a gitCmd) gitSigners(_ *ucli.Context, r *repo.Repository) error {
+func gitSigners(a *app, _ *ucli.Context, r *repo.Repository) error {
 	text, err := gitbridge.AllowedSigners(r.Ledger())
 	if err == nil {
 		_, err = a.Out.WriteString(text)

@@ -11,16 +11,14 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-type giveCmd struct{ *app }
-
-func (a giveCmd) command() *cmdline.Command {
+func giveCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "give", Usage: "send calls of a private branch to its origin", ArgsUsage: "TX…", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "add the calls to `FILE`"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "run them on the origin's branch `B` (default: the branch from which the private branch started)"},
 		},
-		Action: a.give,
+		Action: a.action(runGive),
 		Rights: func(*ucli.Context) forward.Rights { return forward.Rights{OtherLedgers: true} },
 		Description: `If you forked a ledger with aergo init --origin, this command signs your calls again for the
 original ledger. Each new call reveals only the action, the arguments, and the transaction's id in
@@ -43,7 +41,7 @@ type giftJSON struct {
 	Call        string `json:"call"`
 }
 
-func (a giveCmd) give(c *ucli.Context) error {
+func runGive(a *app, c *ucli.Context) error {
 	const form = "give TX… -o FILE"
 	if !c.IsSet("output") {
 		return fault.New(fault.InvalidArgument, "aergo "+form, "give needs a file for the calls: -o FILE")

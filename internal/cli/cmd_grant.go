@@ -6,9 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
-type grantCmd struct{ *app }
-
-func (a grantCmd) command() *cmdline.Command {
+func grantCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "grant", Usage: "grant an account a role in a contract or on branches", ArgsUsage: "ROLE [--contract=C] --to=WHO", Category: "trust",
 		Flags:        roleFlags("to"),

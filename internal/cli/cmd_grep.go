@@ -19,18 +19,16 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-type grepCmd struct{ *app }
-
-func (a grepCmd) command() *cmdline.Command {
+func grepCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "grep", Usage: "search the whole history for a value", ArgsUsage: "TEXT", Category: "history",
-		Flags: []ucli.Flag{flags.All()}, Action: a.inRepo(a.grep),
+		Flags: []ucli.Flag{flags.All()}, Action: a.inRepo(runGrep),
 		Description: `Searches all blocks and waiting requests in this replica for TEXT, ignoring case. Use it to confirm
 that aergo erase has removed a value. The exit status is 1 if nothing is found.`,
 	}
 }
 
-func (a grepCmd) grep(c *ucli.Context, r *repo.Repository) error {
+func runGrep(a *app, c *ucli.Context, r *repo.Repository) error {
 	text := strings.ToLower(c.Args().First())
 	if text == "" {
 		return fault.New(fault.InvalidArgument, "aergo grep TEXT", "the text to search for is empty")

@@ -9,9 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 )
 
-type helpCmd struct{ *app }
-
-func (a helpCmd) command() *cmdline.Command {
+func helpCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "help", Usage: "show the help of a command", ArgsUsage: "[COMMAND…]", Category: "care",
 		Flags: []ucli.Flag{

@@ -20,14 +20,12 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type identityCmd struct{ *app }
-
-func (a identityCmd) command() *cmdline.Command {
+func identityCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "identity", Usage: "name accounts in the directory, and manage their keys", Category: "trust",
 		Subcommands: []*cmdline.Command{
 			{
-				Name: "add", Usage: "give an account a name in the directory", ArgsUsage: "NAME KEY|FILE|ACCOUNT…", Action: a.inRepo(a.identityAdd),
+				Name: "add", Usage: "give an account a name in the directory", ArgsUsage: "NAME KEY|FILE|ACCOUNT…", Action: a.inRepo(identityAdd),
 				Flags:       []ucli.Flag{&ucli.IntFlag{Name: "threshold", Usage: "make a joint account of all these keys, of which any `M` must sign"}},
 				Requestable: true,
 				Description: `Gives an account a name. Identify the account by a public key line, a .pub file, or the name or
@@ -38,13 +36,13 @@ A joint (multi-signature) account cannot produce blocks. It acts through aergo r
 which collects its signatures.`,
 			},
 			{
-				Name: "add-key", Usage: "add a key to an account", ArgsUsage: "NAME KEY|FILE…", Action: a.identityNewKeys(true),
+				Name: "add-key", Usage: "add a key to an account", ArgsUsage: "NAME KEY|FILE…", Action: identityNewKeys(a, true),
 				Requestable: true,
 				Description: `Any of an account's keys can sign for it, so you can use one per machine. The account itself or an
 admin of all branches can add a key.`,
 			},
 			{
-				Name: "rotate", Usage: "replace all keys of an account by a new key", ArgsUsage: "NAME KEY|FILE…", Action: a.identityNewKeys(false),
+				Name: "rotate", Usage: "replace all keys of an account by a new key", ArgsUsage: "NAME KEY|FILE…", Action: identityNewKeys(a, false),
 				Requestable: true,
 				Description: `Replaces an account's keys, keeping its name and rights. The old keys stay valid only in existing
 blocks, and can never be reused. The account or an admin of all branches can do this.
@@ -53,16 +51,16 @@ The account that signs the ledger's record of rights needs the admins' signature
 keys. So do its standbys, the accounts that may take over from it. A thief therefore cannot replace
 these keys with a stolen key alone.`,
 			},
-			a.identityRevokeCommand(),
-			{Name: "list", Usage: "list the names", Flags: []ucli.Flag{flags.All()}, Action: a.inRepo(a.identityList)},
-			{Name: "show", Usage: "show the keys and roles of an account", ArgsUsage: "NAME|ACCOUNT", Action: a.inRepo(a.identityShow)},
+			identityRevokeCommand(a),
+			{Name: "list", Usage: "list the names", Flags: []ucli.Flag{flags.All()}, Action: a.inRepo(identityList)},
+			{Name: "show", Usage: "show the keys and roles of an account", ArgsUsage: "NAME|ACCOUNT", Action: a.inRepo(identityShow)},
 		},
 	}
 }
 
-func (a identityCmd) identityAdd(c *ucli.Context, r *repo.Repository) error {
+func identityAdd(a *app, c *ucli.Context, r *repo.Repository) error {
 	name, given := c.Args().First(), strings.Join(c.Args().Tail(), " ") // a key's line has spaces
-	descriptor, account, err := a.descriptorOf(c, r, given)
+	descriptor, account, err := descriptorOf(a, c, r, given)
 	if err != nil {
 		return err
 	}
@@ -82,7 +80,7 @@ func (a identityCmd) identityAdd(c *ucli.Context, r *repo.Repository) error {
 
 // descriptorOf returns the descriptor of an account with one key or, with --threshold, with several
 // keys that sign together. An identity of one key can stand for that key.
-func (a identityCmd) descriptorOf(c *ucli.Context, r *repo.Repository, given string) ([]byte, objectstore.Account, error) {
+func descriptorOf(a *app, c *ucli.Context, r *repo.Repository, given string) ([]byte, objectstore.Account, error) {
 	if !c.IsSet("threshold") {
 		line, err := a.keyring.PublicLine(given)
 		if err != nil {
@@ -108,7 +106,7 @@ func (a identityCmd) descriptorOf(c *ucli.Context, r *repo.Repository, given str
 	return keys.Joint(c.Int("threshold"), lines)
 }
 
-func (a identityCmd) identityList(c *ucli.Context, r *repo.Repository) error {
+func identityList(a *app, c *ucli.Context, r *repo.Repository) error {
 	list, err := r.Ledger().Identities()
 	if err != nil {
 		return err
@@ -123,7 +121,7 @@ func (a identityCmd) identityList(c *ucli.Context, r *repo.Repository) error {
 	return a.document(jsonview.IdentitiesOf(list))
 }
 
-func (a identityCmd) identityDocument(r *repo.Repository, i dd.Identity) error {
+func identityDocument(a *app, r *repo.Repository, i dd.Identity) error {
 	threshold, lines, changes, err := r.Ledger().KeysOf(i)
 	if err != nil {
 		return err
@@ -135,13 +133,13 @@ func (a identityCmd) identityDocument(r *repo.Repository, i dd.Identity) error {
 	return a.emit(jsonview.IdentityDetails{Identity: jsonview.IdentityOf(i), Threshold: threshold, Keys: lines, Changes: changes, Grants: slicesx.Map(grants, jsonview.GrantOf)})
 }
 
-func (a identityCmd) identityShow(c *ucli.Context, r *repo.Repository) error {
-	i, err := a.identity(r, c.Args().First())
+func identityShow(a *app, c *ucli.Context, r *repo.Repository) error {
+	i, err := identityNamed(a, r, c.Args().First())
 	if err != nil {
 		return err
 	}
 	if a.JSON {
-		return a.identityDocument(r, i)
+		return identityDocument(a, r, i)
 	}
 	grants, err := grantsOf(r, i.Account)
 	if err != nil {

@@ -19,10 +19,10 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-func (a identityCmd) identityNewKeys(add bool) ucli.ActionFunc {
-	return a.inRepo(func(c *ucli.Context, r *repo.Repository) error {
+func identityNewKeys(a *app, add bool) ucli.ActionFunc {
+	return a.inRepo(func(a *app, c *ucli.Context, r *repo.Repository) error {
 		name, given := c.Args().First(), strings.Join(c.Args().Tail(), " ") // a key's line has spaces
-		i, err := a.identity(r, name)
+		i, err := identityNamed(a, r, name)
 		if err != nil {
 			return err
 		}
@@ -35,7 +35,7 @@ func (a identityCmd) identityNewKeys(add bool) ucli.ActionFunc {
 			return err
 		}
 		if !add { // after adding a key, earlier signatures stay valid
-			if waits, err := a.tellUnsettled(r, i); err != nil {
+			if waits, err := tellUnsettled(a, r, i); err != nil {
 				return err
 			} else if waits {
 				if err := a.confirm("Change the keys?", "Merge these calls first, or add --yes."); err != nil {
@@ -48,7 +48,7 @@ func (a identityCmd) identityNewKeys(add bool) ucli.ActionFunc {
 			return err
 		}
 		if a.JSON {
-			return a.identityDocument(r, i)
+			return identityDocument(a, r, i)
 		}
 		threshold, lines, _, err := r.Ledger().KeysOf(i)
 		if err != nil {
@@ -56,7 +56,7 @@ func (a identityCmd) identityNewKeys(add bool) ucli.ActionFunc {
 		}
 		a.Done("%s now signs with %s. Its account is the same.", human.Clean(i.Name), keysInWords(threshold, len(lines)))
 		if mine && !add {
-			return a.useKey(r, given)
+			return useKey(a, r, given)
 		}
 		return nil
 	})
@@ -64,7 +64,7 @@ func (a identityCmd) identityNewKeys(add bool) ucli.ActionFunc {
 
 // tellUnsettled lists calls and approvals that would become invalid if the keys of an account
 // change. waits is true if there are any.
-func (a identityCmd) tellUnsettled(r *repo.Repository, i dd.Identity) (waits bool, err error) {
+func tellUnsettled(a *app, r *repo.Repository, i dd.Identity) (waits bool, err error) {
 	branches, err := change.Unmerged(r.Ledger(), i.Account)
 	if err != nil {
 		return false, err
@@ -101,7 +101,7 @@ func keysInWords(threshold, n int) string {
 }
 
 // useKey makes a new key the default key of this repository if it replaced the default key.
-func (a identityCmd) useKey(r *repo.Repository, name string) error {
+func useKey(a *app, r *repo.Repository, name string) error {
 	file := recordedKey(r.Dir())
 	old, err := os.ReadFile(file)
 	usual := err == nil && filepath.Base(name) == name && !a.cmd.IsSet("key") && a.env("AERGO_KEY") == ""
@@ -119,8 +119,8 @@ func (a identityCmd) useKey(r *repo.Repository, name string) error {
 	return nil
 }
 
-// identity finds an identity by name or account.
-func (a identityCmd) identity(r *repo.Repository, who string) (dd.Identity, error) {
+// identityNamed finds an identity by name or account.
+func identityNamed(a *app, r *repo.Repository, who string) (dd.Identity, error) {
 	list, err := r.Ledger().Identities()
 	if err != nil {
 		return dd.Identity{}, err

@@ -15,9 +15,9 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a identityCmd) identityRevokeCommand() *cmdline.Command {
+func identityRevokeCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "revoke", Usage: "revoke a stolen key", ArgsUsage: "NAME [KEY|FILE…]", Action: a.inRepo(a.identityRevoke),
+		Name: "revoke", Usage: "revoke a stolen key", ArgsUsage: "NAME [KEY|FILE…]", Action: a.inRepo(identityRevoke),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "replace", Usage: "replace the revoked key by `KEY`"},
 			&ucli.StringSliceFlag{Name: "last", Usage: "the last block of a branch in which the key's signatures stay valid, `BRANCH=BLOCK`; may be repeated"},
@@ -36,9 +36,9 @@ Revoking a key can require several admins' signatures: see aergo help dd thresho
 	}
 }
 
-func (a identityCmd) identityRevoke(c *ucli.Context, r *repo.Repository) error {
+func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
 	name, key := c.Args().First(), strings.Join(c.Args().Tail(), " ")
-	i, err := a.identity(r, name)
+	i, err := identityNamed(a, r, name)
 	if err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (a identityCmd) identityRevoke(c *ucli.Context, r *repo.Repository) error {
 	a.Columns(lines)
 	a.Say("On other branches, none of its signatures stay valid. This cannot be undone.")
 	if change.Keys != nil { // the account continues with other keys
-		if _, err := a.tellUnsettled(r, i); err != nil {
+		if _, err := tellUnsettled(a, r, i); err != nil {
 			return err
 		}
 	}
@@ -99,5 +99,5 @@ func (a identityCmd) identityRevoke(c *ucli.Context, r *repo.Repository) error {
 	if _, lines, _, err := r.Ledger().KeysOf(i); err != nil || !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(w.Instead, l) }) {
 		return err // the revocation still waits for other admins
 	}
-	return a.useKey(r, c.String("replace"))
+	return useKey(a, r, c.String("replace"))
 }

@@ -21,9 +21,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type importCmd struct{ *app }
-
-func (a importCmd) command() *cmdline.Command {
+func importCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "import", Usage: "import CSV, xlsx, JSON, an SQLite database or an SQL dump", ArgsUsage: "FILE", Category: "work",
 		Flags: append([]ucli.Flag{
@@ -40,7 +38,7 @@ func (a importCmd) command() *cmdline.Command {
 			&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "with --draft: write the contract to `FILE.sql`"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "import on branch `B`, not the current one"},
 		}, flags.Table()...),
-		Action:   a.importFile,
+		Action:   a.action(runImport),
 		Everyday: 3, TakesMessage: true, Completes: cmdline.Files,
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{Database: c.Args().First()}
@@ -63,7 +61,7 @@ wider columns are offered as a change of the schema. To edit the generated contr
 	}
 }
 
-func (a importCmd) importFile(c *ucli.Context) error {
+func runImport(a *app, c *ucli.Context) error {
 	name := c.Args().First()
 	o, err := importOptions(c)
 	if err != nil {
@@ -97,9 +95,9 @@ func (a importCmd) importFile(c *ucli.Context) error {
 	}
 	defer func() { _ = file.Close() }()
 	if c.Bool("draft") {
-		return a.importDraft(file, importview.ReportOf(name, file.Draft), c.String("output"))
+		return importDraft(a, file, importview.ReportOf(name, file.Draft), c.String("output"))
 	}
-	return a.importLoad(c, r, file)
+	return importLoad(a, c, r, file)
 }
 
 func importOptions(c *ucli.Context) (o importer.Options, err error) {
@@ -135,9 +133,9 @@ func importMode(c *ucli.Context) (mode importer.Other, err error) {
 }
 
 // importDraft prints the contract, or writes it.
-func (a importCmd) importDraft(file *importer.File, j importview.Report, output string) error {
+func importDraft(a *app, file *importer.File, j importview.Report, output string) error {
 	j.Status, j.Source = "drafted", file.Draft.Source()
-	files, err := a.writeDraft(file, output)
+	files, err := writeDraft(a, file, output)
 	if err != nil {
 		return err
 	}
@@ -159,7 +157,7 @@ func (a importCmd) importDraft(file *importer.File, j importview.Report, output 
 }
 
 // writeDraft writes the contract; it fails if the file exists.
-func (a importCmd) writeDraft(file *importer.File, output string) ([]string, error) {
+func writeDraft(a *app, file *importer.File, output string) ([]string, error) {
 	if output == "" {
 		return []string{}, nil
 	}
@@ -180,12 +178,12 @@ func (a importCmd) writeDraft(file *importer.File, output string) ([]string, err
 }
 
 // importLoad shows what the import will do. After a confirmation it deploys the draft if necessary, and loads the rows.
-func (a importCmd) importLoad(c *ucli.Context, r *repo.Repository, file *importer.File) (err error) {
+func importLoad(a *app, c *ucli.Context, r *repo.Repository, file *importer.File) (err error) {
 	o := importer.LoadOptions{Branch: cmp.Or(c.String("branch"), r.Ledger().Current())}
 	if o.Other, err = importMode(c); err != nil {
 		return err
 	}
-	j, err := a.importPlan(c, r, file, o)
+	j, err := importPlan(a, c, r, file, o)
 	if err != nil {
 		return err
 	}
@@ -227,14 +225,14 @@ func (a importCmd) importLoad(c *ucli.Context, r *repo.Repository, file *importe
 }
 
 // importPlan shows what will be deployed and loaded.
-func (a importCmd) importPlan(c *ucli.Context, r *repo.Repository, file *importer.File, o importer.LoadOptions) (j importview.Report, err error) {
+func importPlan(a *app, c *ucli.Context, r *repo.Repository, file *importer.File, o importer.LoadOptions) (j importview.Report, err error) {
 	active, err := file.Prepare(a.ctx, r, o)
 	if err != nil {
 		return j, err
 	}
 	j = importview.ReportOf(c.Args().First(), file.Draft)
 	j.Status, j.Branch = "planned", o.Branch
-	if j.Files, err = a.writeDraft(file, c.String("output")); err != nil {
+	if j.Files, err = writeDraft(a, file, c.String("output")); err != nil {
 		return j, err
 	}
 	text := "Contract " + j.Contract + " is deployed already and matches the file."

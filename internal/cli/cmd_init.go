@@ -34,9 +34,7 @@ type initJSON struct {
 	Origin *jsonview.Copied `json:"origin,omitempty"`
 }
 
-type initCmd struct{ *app }
-
-func (a initCmd) command() *cmdline.Command {
+func initCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "init", Usage: "create a ledger", ArgsUsage: "[NAME]", Category: "start",
 		Flags: []ucli.Flag{
@@ -47,7 +45,7 @@ func (a initCmd) command() *cmdline.Command {
 			&ucli.StringFlag{Name: "ledger", Usage: "with --origin: check that the origin is ledger `ID`"},
 			&ucli.BoolFlag{Name: "final", Usage: "with --origin: a quorum of validators must have signed the block"},
 		},
-		Action:   a.init,
+		Action:   a.action(runInit),
 		Everyday: 1, Completes: cmdline.Folders, RunsLocally: cmdline.Always,
 		Description: `Creates an empty, private ledger in the new folder NAME, or in the current folder. Your key, created
 if necessary, owns the ledger.
@@ -63,7 +61,7 @@ func (a *app) defaultEngine() uint64 {
 	return compatmode.Of(a.ctx).DefaultEngine(sqlcontract.LatestEngine)
 }
 
-func (a initCmd) init(c *ucli.Context) error {
+func runInit(a *app, c *ucli.Context) error {
 	threshold := c.Uint64("threshold")
 	if threshold == 0 || threshold > dd.MaxThreshold {
 		return fault.New(fault.InvalidFlagValue, "aergo init NAME --threshold 2", "--threshold is %d, but it must be from 1 to %d", threshold, dd.MaxThreshold)
@@ -106,7 +104,7 @@ func (a initCmd) init(c *ucli.Context) error {
 	var r *repo.Repository
 	var taken *repo.Copied
 	if c.IsSet("origin") {
-		r, taken, err = a.initPrivate(c, dir, key, o)
+		r, taken, err = initPrivate(a, c, dir, key, o)
 	} else if c.IsSet("ledger") {
 		return fault.New(fault.InvalidArgument, "aergo init NAME --origin PATH --ledger ID", "--ledger works only with --origin")
 	} else {
@@ -141,7 +139,7 @@ func (a initCmd) init(c *ucli.Context) error {
 		a.Done("Key %s, account %s", name, r.Ledger().Owner())
 	}
 	if taken != nil {
-		a.sayTaken(*taken, filepath.Base(dir), c.IsSet("ledger"))
+		sayTaken(a, *taken, filepath.Base(dir), c.IsSet("ledger"))
 		if given != "." {
 			a.Next("cd %s && aergo status", human.ShellWord(given))
 		}

@@ -13,11 +13,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 )
 
-type inviteCmd struct{ *app }
-
-func (a inviteCmd) command() *cmdline.Command {
+func inviteCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "invite", Usage: "invite a person to a hosted ledger or an organisation", ArgsUsage: "NAME", Category: "trust", Action: a.inHostSession(a.invite),
+		Name: "invite", Usage: "invite a person to a hosted ledger or an organisation", ArgsUsage: "NAME", Category: "trust", Action: a.inHostSession(runInvite),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "role", Value: string(dd.Reader), Usage: "give the role `R`: reader (default), writer, producer or admin"},
 			&ucli.StringFlag{Name: "expires", Value: "7d", Usage: "the link expires after `TIME`, such as 12h or 7d (default)"},
@@ -33,7 +31,7 @@ approves. A producer also merges. An admin also invites and removes people.`,
 	}
 }
 
-func (a inviteCmd) invite(c *ucli.Context, s hostSession) error {
+func runInvite(a *app, c *ucli.Context, s hostSession) error {
 	expires, err1 := flags.Expiry(c, s.Now)
 	who := hosting.Invited{Name: c.Args().First(), Role: dd.Role(c.String("role")), Expires: expires}
 	_, err2 := hosting.RolesFor(who.Role)

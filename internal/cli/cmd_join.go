@@ -15,11 +15,9 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-type joinCmd struct{ *app }
-
-func (a joinCmd) command() *cmdline.Command {
+func joinCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "join", Usage: "accept an invitation to a host", ArgsUsage: "LINK", Category: "start", Action: a.join,
+		Name: "join", Usage: "accept an invitation to a host", ArgsUsage: "LINK", Category: "start", Action: a.action(runJoin),
 		Flags:       []ucli.Flag{&ucli.StringFlag{Name: "name", Usage: "your `NAME`, if you are the first admin of the host"}},
 		RunsLocally: cmdline.Always,
 		Description: `LINK comes from aergo invite, from aergo device add, or from a new host. It is valid once, and also
@@ -35,7 +33,7 @@ type joinedJSON struct {
 	Clone string  `json:"clone,omitempty"`
 }
 
-func (a joinCmd) join(c *ucli.Context) error {
+func runJoin(a *app, c *ucli.Context) error {
 	link, err := hosting.ParseLink(c.Args().First())
 	if err != nil {
 		return err
@@ -65,7 +63,7 @@ func (a joinCmd) join(c *ucli.Context) error {
 		if i.Ledger() != "" {
 			j.Clone = j.Host + "/" + i.Ledger()
 			next = "aergo clone " + human.ShellWord(human.Clean(j.Clone))
-			if i.Role == dd.Caller || a.restricted(s, j.Clone) {
+			if i.Role == dd.Caller || joinRestricted(a, s, j.Clone) {
 				next = "aergo call CONTRACT.ACTION --server " + human.ShellWord(human.Clean(j.Clone))
 				if i.Role == dd.Reader {
 					next = `aergo query "SELECT …" --server ` + human.ShellWord(human.Clean(j.Clone))
@@ -77,8 +75,8 @@ func (a joinCmd) join(c *ucli.Context) error {
 	})
 }
 
-// restricted reports whether read rules keep the user from cloning a ledger. It asks for no files, which needs the same right.
-func (a joinCmd) restricted(s hostSession, ledgerURL string) bool {
+// joinRestricted reports whether read rules keep the user from cloning a ledger. It asks for no files, which needs the same right.
+func joinRestricted(a *app, s hostSession, ledgerURL string) bool {
 	conn := &sync.Client{Address: sync.Address{URL: ledgerURL, Server: s.Host.Server}, Key: s.Key}
 	defer conn.Close()
 	err := conn.Files(a.ctx, nil, func(objectstore.Kind, []byte) error { return nil })

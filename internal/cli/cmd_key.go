@@ -26,9 +26,7 @@ func keyRecord(k keyring.Key, used objectstore.Account) keyJSON {
 	return keyJSON{k.Name, string(k.Account), k.Line, k.Path, k.Account == used, k.Path == ""}
 }
 
-type keyCmd struct{ *app }
-
-func (a keyCmd) command() *cmdline.Command {
+func keyCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "key", Usage: "create and show keys", Category: "start",
 		Subcommands: []*cmdline.Command{
@@ -37,29 +35,29 @@ func (a keyCmd) command() *cmdline.Command {
 				Flags: []ucli.Flag{
 					&ucli.BoolFlag{Name: "passphrase", Usage: "ask for a passphrase and encrypt the key with it"},
 				},
-				Action:      a.keyNew,
+				Action:      a.action(keyNew),
 				RunsLocally: cmdline.Always,
 			},
-			{Name: "list", Usage: "list the keys in the key folder and in ssh-agent", Action: a.keyList},
+			{Name: "list", Usage: "list the keys in the key folder and in ssh-agent", Action: a.action(keyList)},
 			{
 				Name: "show", Usage: "show a key's account", ArgsUsage: "[NAME]",
 				Flags: []ucli.Flag{
 					&ucli.BoolFlag{Name: "public", Usage: "print only the public key"},
 					&ucli.BoolFlag{Name: "account", Usage: "print only the account"},
 				},
-				Action:    a.keyShow,
+				Action:    a.action(keyShow),
 				Completes: cmdline.Keys,
 			},
 		},
 	}
 }
 
-func (a keyCmd) keyNew(c *ucli.Context) error {
+func keyNew(a *app, c *ucli.Context) error {
 	name := c.Args().First()
 	if err := keyring.CheckName(name); err != nil {
 		return err
 	}
-	phrase, err := a.newPassphrase(name)
+	phrase, err := newPassphrase(a, name)
 	if err != nil {
 		return err
 	}
@@ -77,7 +75,7 @@ func (a keyCmd) keyNew(c *ucli.Context) error {
 }
 
 // newPassphrase returns the passphrase for a new key, or nil for a key without one.
-func (a keyCmd) newPassphrase(name string) ([]byte, error) {
+func newPassphrase(a *app, name string) ([]byte, error) {
 	if !a.cmd.Bool("passphrase") && a.cmd.String("passphrase-file") == "" {
 		return nil, nil
 	}
@@ -104,8 +102,8 @@ func (a keyCmd) newPassphrase(name string) ([]byte, error) {
 	return phrase, nil
 }
 
-func (a keyCmd) keyList(c *ucli.Context) error {
-	a.openQuietly()
+func keyList(a *app, c *ucli.Context) error {
+	openQuietly(a)
 	own := a.account()
 	keys := append(a.keyring.List(), a.keyring.Agent()...)
 	list := slicesx.Map(keys, func(k keyring.Key) keyJSON { return keyRecord(k, own) })
@@ -126,14 +124,14 @@ func (a keyCmd) keyList(c *ucli.Context) error {
 }
 
 // openQuietly opens the repository, if there is one, to find the name of its default key.
-func (a keyCmd) openQuietly() {
+func openQuietly(a *app) {
 	_, _ = a.open() // outside of a repository use the default key
 }
 
-func (a keyCmd) keyShow(c *ucli.Context) error {
+func keyShow(a *app, c *ucli.Context) error {
 	name := c.Args().First()
 	if name == "" {
-		a.openQuietly()
+		openQuietly(a)
 		name = a.chosenKey()
 	}
 	k, err := a.keyring.Find(name)

@@ -14,15 +14,13 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/proof"
 )
 
-type licenceCmd struct{ *app }
-
-func (a licenceCmd) command() *cmdline.Command {
+func licenceCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "licence", Usage: "check a licence from a market contract offline", Category: "trust",
 		Subcommands: []*cmdline.Command{
-			{Name: "answer", Usage: "sign a challenge as the holder of a licence", ArgsUsage: "FILE CHALLENGE", Action: a.licenceAnswer},
+			{Name: "answer", Usage: "sign a challenge as the holder of a licence", ArgsUsage: "FILE CHALLENGE", Action: a.action(licenceAnswer)},
 			{
-				Name: "check", Usage: "check a licence file, and its holder's response to a challenge", ArgsUsage: "FILE CHALLENGE ANSWER", Action: a.licenceCheck,
+				Name: "check", Usage: "check a licence file, and its holder's response to a challenge", ArgsUsage: "FILE CHALLENGE ANSWER", Action: a.action(licenceCheck),
 				Flags: []ucli.Flag{
 					&ucli.StringFlag{Name: "ledger", Usage: "the licence must belong to ledger `ID`"},
 					&ucli.StringFlag{Name: "offer", Usage: "the licence must be for offer `ID`"},
@@ -38,7 +36,7 @@ accepted for 30 days, because it cannot show later refunds.`,
 	}
 }
 
-func (a licenceCmd) licenceAnswer(c *ucli.Context) error {
+func licenceAnswer(a *app, c *ucli.Context) error {
 	file, err := a.readText(c.Args().First(), maxProofFile)
 	if err != nil {
 		return err
@@ -55,7 +53,7 @@ func (a licenceCmd) licenceAnswer(c *ucli.Context) error {
 	return a.document(map[string]any{"answer": hex.EncodeToString(answer)})
 }
 
-func (a licenceCmd) licenceCheck(c *ucli.Context) error {
+func licenceCheck(a *app, c *ucli.Context) error {
 	ledger, err := flags.Ledger(c)
 	if err != nil {
 		return err

@@ -25,18 +25,16 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-type linkCmd struct{ *app }
-
-func (a linkCmd) command() *cmdline.Command {
+func linkCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "link", Usage: "accept proven rows from other ledgers", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(a.linkList),
+		Name: "link", Usage: "accept proven rows from other ledgers", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(linkList),
 		Description: `A link is a setting that lets this ledger's contracts take rows of another ledger as arguments, each
 with a cryptographic proof. Declare such an argument as :name ROW OF link.contract.table. No
 intermediary has to be trusted.`,
 		Subcommands: []*cmdline.Command{
-			{Name: "list", Usage: "list the links, and whom they trust", Action: a.inRepo(a.linkList)},
+			{Name: "list", Usage: "list the links, and whom they trust", Action: a.inRepo(linkList)},
 			{
-				Name: "add", Usage: "add a link, or accept changes of the linked ledger", ArgsUsage: "NAME SOURCE", Action: a.inRepo(a.linkAdd),
+				Name: "add", Usage: "add a link, or accept changes of the linked ledger", ArgsUsage: "NAME SOURCE", Action: a.inRepo(linkAdd),
 				Flags: []ucli.Flag{
 					&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "accept rows from branch `B` of the other ledger (default: main)"},
 					&ucli.StringSliceFlag{Name: "contract", Usage: "accept only the tables of contract `NAME`; may be repeated"},
@@ -57,7 +55,7 @@ suspended until you repeat aergo link add.
 column's sum, and notes.delivery=20 a table's number of rows.`,
 			},
 			{
-				Name: "relay", Usage: "advance pending coin transfers between linked ledgers", ArgsUsage: "[PROOF…]", Action: a.inRepo(a.linkRelay),
+				Name: "relay", Usage: "advance pending coin transfers between linked ledgers", ArgsUsage: "[PROOF…]", Action: a.inRepo(linkRelay),
 				Rights: usesLinkedLedger,
 				Description: `Completes pending coin transfers between this ledger and the ledgers that it exchanges coins with,
 or refunds them after their deadline. Any writer of both ledgers may run this command, at any time.
@@ -71,7 +69,7 @@ rows from the other.`,
 	}
 }
 
-func (a linkCmd) linkList(_ *ucli.Context, r *repo.Repository) error {
+func linkList(a *app, _ *ucli.Context, r *repo.Repository) error {
 	here := bridge.Side{Repository: r}
 	links, err := here.Links(a.ctx)
 	if err != nil {
@@ -84,7 +82,7 @@ func (a linkCmd) linkList(_ *ucli.Context, r *repo.Repository) error {
 		}
 		a.Say("%s  ledger %s", l.Name, l.Ledger)
 		signers := slicesx.Map(l.Signers, func(s string) objectstore.Account { return objectstore.Account(human.Clean(s)) })
-		lines := append([][]string{{"  trusts", a.signersText(signers, int(l.Quorum))}}, pinLines(l.Pins, coins)...)
+		lines := append([][]string{{"  trusts", signersText(a, signers, int(l.Quorum))}}, pinLines(l.Pins, coins)...)
 		if l.Frozen != "" {
 			lines = append(lines, []string{"  frozen", human.Clean(l.Frozen)})
 		}
@@ -97,7 +95,7 @@ func (a linkCmd) linkList(_ *ucli.Context, r *repo.Repository) error {
 	return a.document(append([]bridge.Link{}, links...))
 }
 
-func (a linkCmd) signersText(signers []objectstore.Account, needed int) string {
+func signersText(a *app, signers []objectstore.Account, needed int) string {
 	all := strings.Join(slicesx.Map(signers, a.WhoFull), ", ")
 	if needed == 0 {
 		return all + ", who is the only producer, and could prove rows that no call wrote"
@@ -120,7 +118,7 @@ func pinLines(pins []sqlcontract.Pin, coins []string) [][]string {
 	})
 }
 
-func (a linkCmd) linkAdd(c *ucli.Context, r *repo.Repository) error {
+func linkAdd(a *app, c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	if !validContractName.MatchString(name) {
 		return fault.New(fault.InvalidArgument, "aergo link add home SOURCE", "%q cannot be the name of a link: use lower-case letters, digits and _, and begin with a letter", name)
@@ -146,15 +144,15 @@ func (a linkCmd) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	offers, address, err := a.offers(r, name, old, want)
+	offers, address, err := linkOffers(a, r, name, old, want)
 	if err != nil {
 		return err
 	}
 	if !decides && address != "" {
 		a.Done("%s is at %s. Only the owner of this ledger can change whom the link trusts.", name, human.Clean(address))
-		return errors.Join(a.keepAddress(r, name, address), a.document(old))
+		return errors.Join(keepAddress(a, r, name, address), a.document(old))
 	}
-	pins, err := a.pinsOf(offers, old, address == "")
+	pins, err := pinsOf(a, offers, old, address == "")
 	if err != nil {
 		return err
 	}
@@ -162,13 +160,13 @@ func (a linkCmd) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	a.sayTrust(name, offers, pins, old)
+	sayTrust(a, name, offers, pins, old)
 	call := repo.Call{Contract: sqlcontract.LinkContract, Action: "add", Args: args}
 	if a.request != nil {
 		if err := a.ask(r, call); err != nil {
 			return err
 		}
-		return a.keepAddress(r, name, address)
+		return keepAddress(a, r, name, address)
 	}
 	if err := a.confirm("Trust these accounts?", "aergo "+strings.Join(slicesx.Map(a.args[1:], human.ShellWord), " ")+" --yes"); err != nil {
 		return err
@@ -180,11 +178,11 @@ func (a linkCmd) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	if !done {
 		a.Done("Link %s is active  term %d  %s", name, old.Term+1, ranIn(res))
 	}
-	return a.keepAddress(r, name, address)
+	return keepAddress(a, r, name, address)
 }
 
-// offers returns a proof for each contract that a link is to count, and the address of the ledger. A proof file has no address.
-func (a linkCmd) offers(r *repo.Repository, name string, old bridge.Link, want objectstore.Hash) (list []proof.Parts, address string, err error) {
+// linkOffers returns a proof for each contract that a link is to count, and the address of the ledger. A proof file has no address.
+func linkOffers(a *app, r *repo.Repository, name string, old bridge.Link, want objectstore.Hash) (list []proof.Parts, address string, err error) {
 	given, only, on := a.cmd.Args().Get(1), a.cmd.StringSlice("contract"), a.cmd.String("branch")
 	if info, e := a.disk.Stat(a.path(given)); e == nil && !info.IsDir() {
 		p, err := a.splitProof(given, proof.Split)
@@ -233,7 +231,7 @@ func (a linkCmd) offers(r *repo.Repository, name string, old bridge.Link, want o
 }
 
 // pinsOf returns the pins of a new term. Limits stay unless --limit sets them. With keep, there is one offer, and the other contracts of the link stay.
-func (a linkCmd) pinsOf(offers []proof.Parts, old bridge.Link, keep bool) (pins []sqlcontract.Pin, err error) {
+func pinsOf(a *app, offers []proof.Parts, old bridge.Link, keep bool) (pins []sqlcontract.Pin, err error) {
 	for _, p := range offers {
 		list, err := p.InForce.Pins(p.Version)
 		if err != nil {
@@ -279,10 +277,10 @@ func coinsOf(offers []proof.Parts) (names []string) {
 }
 
 // sayTrust says whom a link trusts, and what has changed since its last term.
-func (a linkCmd) sayTrust(name string, offers []proof.Parts, pins []sqlcontract.Pin, old bridge.Link) {
+func sayTrust(a *app, name string, offers []proof.Parts, pins []sqlcontract.Pin, old bridge.Link) {
 	p := offers[0]
 	a.Say("Link %s to branch %s of ledger %s", name, human.Clean(p.Branch), p.Ledger)
-	lines := [][]string{{"  trusts", a.signersText(p.Signers, p.Needed)}}
+	lines := [][]string{{"  trusts", signersText(a, p.Signers, p.Needed)}}
 	for _, o := range offers {
 		if o.InForce.OwnerMay("WRITE") {
 			lines = append(lines, []string{"  trusts", a.WhoFull(o.Owner) + ", who owns " + o.Contract + " and may write its rows with SQL"})
@@ -308,7 +306,7 @@ func (a linkCmd) sayTrust(name string, offers []proof.Parts, pins []sqlcontract.
 	a.Say("  Anything that depends on the link is only as safe as the weaker of the two ledgers.")
 }
 
-func (a linkCmd) keepAddress(r *repo.Repository, name, address string) error {
+func keepAddress(a *app, r *repo.Repository, name, address string) error {
 	if address == "" {
 		return nil
 	}

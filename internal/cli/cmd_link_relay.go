@@ -11,7 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a linkCmd) linkRelay(c *ucli.Context, r *repo.Repository) error {
+func linkRelay(a *app, c *ucli.Context, r *repo.Repository) error {
 	for _, file := range c.Args().Slice() {
 		p, err := a.splitProof(file, proof.SplitHead)
 		if err == nil {
@@ -36,7 +36,7 @@ func (a linkCmd) linkRelay(c *ucli.Context, r *repo.Repository) error {
 	}
 	links, failed := here.Links(a.ctx)
 	for _, l := range links {
-		moved, err := a.relayLink(here, l)
+		moved, err := relayLink(a, here, l)
 		all, failed = append(all, moved...), cmp.Or(failed, err) // the other links still get their turn
 	}
 	if len(all) == 0 && failed == nil {
@@ -46,7 +46,7 @@ func (a linkCmd) linkRelay(c *ucli.Context, r *repo.Repository) error {
 }
 
 // relayLink relays all coins of a link in both directions.
-func (a linkCmd) relayLink(here bridge.Side, l bridge.Link) (all []bridge.Transfer, failed error) {
+func relayLink(a *app, here bridge.Side, l bridge.Link) (all []bridge.Transfer, failed error) {
 	coins, err := here.Coins(l)
 	if len(coins) == 0 || err != nil {
 		return nil, err

@@ -19,9 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type logCmd struct{ *app }
-
-func (a logCmd) command() *cmdline.Command {
+func logCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "log", Usage: "list blocks, or the changes of rows", ArgsUsage: "[REV|A..B|CONTRACT.TABLE [KEY…]]", Category: "work",
 		Flags: []ucli.Flag{
@@ -34,7 +32,7 @@ func (a logCmd) command() *cmdline.Command {
 			&ucli.IntFlag{Name: "limit", Aliases: []string{"n"}, Usage: "show `N` blocks; short form: -5"},
 			&ucli.BoolFlag{Name: "full-id", Usage: "print ids in full"},
 		},
-		Action:   a.log,
+		Action:   a.action(runLog),
 		Everyday: 9, Completes: cmdline.Revisions,
 		Description: `Blocks are listed newest first. A..B prints the blocks of B that are not in A.
 
@@ -44,7 +42,7 @@ both. --json prints one line per entry.`,
 	}
 }
 
-func (a logCmd) log(c *ucli.Context) error {
+func runLog(a *app, c *ucli.Context) error {
 	limit, args := c.Int("limit"), c.Args().Slice()
 	if len(args) == 2 && !strings.Contains(strings.ReplaceAll(args[0], "..", ""), ".") && strings.HasPrefix(args[1], "-") { // log main -5; after a table, -5 is a key
 		args = []string{args[1], args[0]}
@@ -63,8 +61,8 @@ func (a logCmd) log(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	if a.namesTable(r, args) {
-		return a.logRows(c, r, args, limit)
+	if namesTable(a, r, args) {
+		return logRows(a, c, r, args, limit)
 	}
 	if len(args) > 1 {
 		if full := tableNamed(r, "", args[0]); full != "" {
@@ -72,18 +70,18 @@ func (a logCmd) log(c *ucli.Context) error {
 		}
 		return fault.New(fault.InvalidArgument, "aergo log [REV|A..B] [--graph] [-n N] · aergo log CONTRACT.TABLE [KEY…]", "unexpected argument %q", args[1])
 	}
-	return a.logBlocks(c, r, strings.Join(args, ""), limit)
+	return logBlocks(a, c, r, strings.Join(args, ""), limit)
 }
 
 // logBlocks prints the blocks of a revision or range, newest first. limit 0 means all.
-func (a logCmd) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit int) (err error) {
+func logBlocks(a *app, c *ucli.Context, r *repo.Repository, rev string, limit int) (err error) {
 	if c.Bool("all") {
 		if rev != "" {
 			return fault.New(fault.InvalidArgument, "aergo log --all", "--all shows all branches, so it cannot be combined with the revision %s", rev)
 		}
 		rev = "--all"
 	}
-	l := &blockLog{logCmd: a, filter: logFilter{r: r}, limit: limit, stat: c.Bool("stat"), full: c.Bool("full-id"), firstParent: c.Bool("first-parent")}
+	l := &blockLog{app: a, filter: logFilter{r: r}, limit: limit, stat: c.Bool("stat"), full: c.Bool("full-id"), firstParent: c.Bool("first-parent")}
 	if c.Bool("graph") && !a.JSON {
 		l.graph = &render.Graph{}
 	}
@@ -111,7 +109,7 @@ func (a logCmd) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit
 			rev = head.String()
 		}
 		for _, w := range slices.Backward(waiting) {
-			a.Say("%s  %s", a.Paint("33", "waiting"), a.waitingLine(w))
+			a.Say("%s  %s", a.Paint("33", "waiting"), waitingLine(a, w))
 			a.SayMessage("", w.Summary.Message)
 		}
 	}
@@ -150,7 +148,7 @@ func waitingAfter(l *ledger.Ledger, head objectstore.Hash, calls []repo.Answer) 
 
 // blockLog prints the blocks of a log.
 type blockLog struct {
-	logCmd
+	*app
 	filter      logFilter
 	graph       *render.Graph // nil without --graph
 	firstParent bool
@@ -185,10 +183,10 @@ func (l *blockLog) block(e ledger.Entry) error {
 	case l.JSON:
 		err = l.emitLine(jsonview.EntryOf(e))
 	default:
-		l.logEntry(e, node, margin, below, l.full)
+		logEntry(l.app, e, node, margin, below, l.full)
 		l.shallow = l.shallow || e.Shallow
 		if l.stat && len(e.Parents) > 0 && !e.Shallow {
-			err = l.logStat(l.filter.r, e, margin)
+			err = logStat(l.app, l.filter.r, e, margin)
 		}
 	}
 	if l.shown++; err == nil && l.shown == l.limit {
@@ -198,7 +196,7 @@ func (l *blockLog) block(e ledger.Entry) error {
 }
 
 // logStat counts the rows that a block changed.
-func (a logCmd) logStat(r *repo.Repository, e ledger.Entry, margin string) error {
+func logStat(a *app, r *repo.Repository, e ledger.Entry, margin string) error {
 	var rows []ledger.RowDiff
 	err := r.Ledger().Diff(a.ctx, e.Parents[0].String(), e.ID.String(), func(d ledger.RowDiff) error {
 		rows = append(rows, d)
@@ -251,7 +249,7 @@ func (f *logFilter) shows(e ledger.Entry) (bool, error) {
 }
 
 // logEntry prints a block and, below it, the graph's lines and its calls.
-func (a logCmd) logEntry(e ledger.Entry, node, margin string, below []string, full bool) {
+func logEntry(a *app, e ledger.Entry, node, margin string, below []string, full bool) {
 	name := e.ID.Short()
 	if full {
 		name = e.ID.String()

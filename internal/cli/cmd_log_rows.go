@@ -17,7 +17,7 @@ import (
 
 // namesTable tells whether the arguments of log name a table: CONTRACT.TABLE [KEY…]. If a revision
 // has the same name, the argument means the revision.
-func (a logCmd) namesTable(r *repo.Repository, args []string) bool {
+func namesTable(a *app, r *repo.Repository, args []string) bool {
 	if len(args) == 0 || strings.Contains(args[0], "..") {
 		return false
 	}
@@ -36,7 +36,7 @@ func (a logCmd) namesTable(r *repo.Repository, args []string) bool {
 }
 
 // logRows prints the changes of a table's rows, newest first.
-func (a logCmd) logRows(c *ucli.Context, r *repo.Repository, args []string, limit int) error {
+func logRows(a *app, c *ucli.Context, r *repo.Repository, args []string, limit int) error {
 	for _, flag := range []string{"graph", "all", "stat", "first-parent", "since"} {
 		if c.IsSet(flag) {
 			return fault.New(fault.InvalidArgument, "aergo log "+args[0], "--%s applies to blocks, but %s is a table", flag, args[0])
@@ -67,7 +67,7 @@ func (a logCmd) logRows(c *ucli.Context, r *repo.Repository, args []string, limi
 				return err
 			}
 		} else {
-			a.logRow(e, cause.Authors, c.Bool("full-id"))
+			logRow(a, e, cause.Authors, c.Bool("full-id"))
 		}
 		if shown++; shown == limit {
 			return fault.ErrEnough
@@ -90,7 +90,7 @@ func involves(cause jsonview.Cause, account objectstore.Account) bool {
 }
 
 // logRow prints one change of a row. If a merge has brought it, it names the authors of its values and the merging account.
-func (a logCmd) logRow(e history.RowEntry, authors []jsonview.Author, fullID bool) {
+func logRow(a *app, e history.RowEntry, authors []jsonview.Author, fullID bool) {
 	block := e.Block.Short()
 	if fullID {
 		block = e.Block.String()

@@ -20,18 +20,16 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-type loginCmd struct{ *app }
-
-func (a loginCmd) command() *cmdline.Command {
+func loginCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "login", Usage: "log in to a ledger with single sign-on (SSO)", ArgsUsage: "ADDRESS", Category: "start",
 		Flags:       []ucli.Flag{&ucli.StringFlag{Name: "user", Usage: "your SSO user `NAME`, if the server asks for a password"}},
-		Action:      a.login,
+		Action:      a.action(runLogin),
 		RunsLocally: cmdline.Always,
 	}
 }
 
-func (a loginCmd) login(c *ucli.Context) error {
+func runLogin(a *app, c *ucli.Context) error {
 	at, err := sync.ParseAddress(c.Args().First())
 	if err != nil {
 		return err
@@ -43,7 +41,7 @@ func (a loginCmd) login(c *ucli.Context) error {
 	server := &sync.Client{Address: at, Key: key}
 	defer server.Close()
 	var step sso.Step
-	if _, err := a.asksDoor(server, "begin", map[string]bool{"terminal": true}, &step); err != nil {
+	if _, err := asksDoor(a, server, "begin", map[string]bool{"terminal": true}, &step); err != nil {
 		return err
 	}
 	answer := sso.Response{State: step.State}
@@ -51,7 +49,7 @@ func (a loginCmd) login(c *ucli.Context) error {
 		if answer.User = c.String("user"); answer.User == "" {
 			return fault.New(fault.InvalidArgument, "aergo login "+c.Args().First()+" --user NAME", "the server needs the user name and password of your SSO account")
 		}
-		if answer.Password, err = a.password(answer.User); err != nil {
+		if answer.Password, err = loginPassword(a, answer.User); err != nil {
 			return err
 		}
 	} else {
@@ -63,7 +61,7 @@ func (a loginCmd) login(c *ucli.Context) error {
 	}
 	var w sso.Identity
 	for waits := true; waits; {
-		if waits, err = a.asksDoor(server, "end", answer, &w); err != nil {
+		if waits, err = asksDoor(a, server, "end", answer, &w); err != nil {
 			return err
 		}
 	}
@@ -72,8 +70,8 @@ func (a loginCmd) login(c *ucli.Context) error {
 	return a.document(w)
 }
 
-// password reads a password from the terminal, or the first line of the input.
-func (a loginCmd) password(user string) (string, error) {
+// loginPassword reads a password from the terminal, or the first line of the input.
+func loginPassword(a *app, user string) (string, error) {
 	if ask := a.hidden("Password of " + user + ": "); ask != nil {
 		text, err := ask()
 		return string(text), err
@@ -86,7 +84,7 @@ func (a loginCmd) password(user string) (string, error) {
 }
 
 // asksDoor sends a step of a login to the server. waits is true if the user has not logged in yet.
-func (a loginCmd) asksDoor(server *sync.Client, step string, what, into any) (waits bool, err error) {
+func asksDoor(a *app, server *sync.Client, step string, what, into any) (waits bool, err error) {
 	body, err := json.Marshal(what)
 	if err != nil {
 		return false, err

@@ -15,20 +15,18 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type lsCmd struct{ *app }
-
-func (a lsCmd) command() *cmdline.Command {
-	return &cmdline.Command{Name: "ls", Usage: "list files of the ledger", ArgsUsage: "[PATH[@REV]]", Category: "files", Action: a.inRepo(a.ls)}
+func lsCommand(a *app) *cmdline.Command {
+	return &cmdline.Command{Name: "ls", Usage: "list files of the ledger", ArgsUsage: "[PATH[@REV]]", Category: "files", Action: a.inRepo(runLs)}
 }
 
-func (a lsCmd) ls(c *ucli.Context, r *repo.Repository) error {
+func runLs(a *app, c *ucli.Context, r *repo.Repository) error {
 	given := cmp.Or(c.Args().First(), "/")
 	r, rev, folder, err := a.atRevision(r, given)
 	if err != nil {
 		return err
 	}
 	if a.JSON {
-		return a.lsJSON(r, rev, folder)
+		return lsJSON(a, r, rev, folder)
 	}
 	list, folders, err := aergofs.Folder(a.ctx, r, rev, folder)
 	if err != nil {
@@ -53,7 +51,7 @@ func (a lsCmd) ls(c *ucli.Context, r *repo.Repository) error {
 }
 
 // lsJSON prints all files below a folder.
-func (a lsCmd) lsJSON(r *repo.Repository, rev, folder string) error {
+func lsJSON(a *app, r *repo.Repository, rev, folder string) error {
 	list, err := aergofs.Below(a.ctx, r, rev, folder)
 	if err != nil {
 		return err

@@ -11,9 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type mergeCmd struct{ *app }
-
-func (a mergeCmd) command() *cmdline.Command {
+func mergeCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "merge", Usage: "merge another branch into this one", ArgsUsage: "SRC | --abort | --continue", Category: "history",
 		Flags: []ucli.Flag{
@@ -32,7 +30,7 @@ func (a mergeCmd) command() *cmdline.Command {
 			flags.Careful(),
 			flags.AllowChanged(),
 		},
-		Action:   a.merge,
+		Action:   a.action(runMerge),
 		Everyday: 12, TakesMessage: true, Requestable: true, Completes: cmdline.Branch,
 		Copies: cmdline.MustFollowMerge, Rights: connects,
 		Description: `If this branch has no new blocks since the branch SRC started from it, merging SRC is a
@@ -58,9 +56,9 @@ Merging SRC back by cell would undo that call here too, so the command asks for 
 	}
 }
 
-func (a mergeCmd) merge(c *ucli.Context) error {
+func runMerge(a *app, c *ucli.Context) error {
 	if c.Bool("abort") || c.Bool("continue") {
-		return a.endMerge(c)
+		return endMerge(a, c)
 	}
 	for _, flag := range []string{"consistent", "squash"} {
 		if c.Bool(flag) && (c.Bool("automatic") || c.Bool("strict")) {
@@ -88,10 +86,10 @@ func (a mergeCmd) merge(c *ucli.Context) error {
 		Consistent: c.Bool("consistent") || c.Bool("squash"), Automatic: c.Bool("automatic"), Disclose: c.Bool("disclose"), Careful: c.Bool("careful"),
 	}
 	if c.Bool("dry-run") {
-		return a.preview(r, source, o)
+		return previewMerge(a, r, source, o)
 	}
 	if a.request != nil {
-		return a.requestMerge(r, source, o)
+		return requestMerge(a, r, source, o)
 	}
 	return a.mergeFrom(r, source, o)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // endMerge is merge --abort and --continue.
-func (a mergeCmd) endMerge(c *ucli.Context) error {
+func endMerge(a *app, c *ucli.Context) error {
 	for _, flag := range []string{"automatic", "consistent", "disclose", "dry-run", "no-ff", "strict", "ff-only", "squash", "all-or-nothing", "careful", "allow-changed"} {
 		if c.NArg() > 0 || c.Bool(flag) || c.Bool("abort") && c.Bool("continue") {
 			return fault.New(fault.InvalidChoice, "aergo merge --abort", "--abort and --continue can be combined only with --into")
@@ -29,7 +29,7 @@ func (a mergeCmd) endMerge(c *ucli.Context) error {
 		return a.document(map[string]any{"aborted": true})
 	}
 	target := repo.MergeOptions{Into: cmp.Or(into, r.Ledger().Current())}
-	byHost := a.asksHost() && a.decides(target.Into)
+	byHost := asksHost(a) && a.decides(target.Into)
 	if byHost && !produces(r, a.account(), target.Into) {
 		return a.mergeOnHost("", target, nil)
 	}

@@ -5,8 +5,8 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// preview is merge --preview: it shows what the merge would do, and writes nothing.
-func (a mergeCmd) preview(r *repo.Repository, source string, o repo.MergeOptions) error {
+// previewMerge is merge --preview: it shows what the merge would do, and writes nothing.
+func previewMerge(a *app, r *repo.Repository, source string, o repo.MergeOptions) error {
 	o.DryRun, o.Brief = true, !a.JSON
 	p, err := r.Merge(a.ctx, nil, source, o)
 	if err != nil {

@@ -8,11 +8,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/tool/migrate"
 )
 
-type migrateCmd struct{ *app }
-
-func (a migrateCmd) command() *cmdline.Command {
+func migrateCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "migrate", Usage: "convert a ledger of format 0 into a new ledger", ArgsUsage: "OLD NEW", Category: "start", Action: a.migrate,
+		Name: "migrate", Usage: "convert a ledger of format 0 into a new ledger", ArgsUsage: "OLD NEW", Category: "start", Action: a.action(runMigrate),
 		RunsLocally: cmdline.Always,
 		Description: `Reads the ledger that commit 3b70cc67 wrote in the folder OLD, and creates a ledger with the same
 history and rights in NEW. It needs only the key of the ledger's owner, which signs the imported
@@ -20,7 +18,7 @@ blocks. OLD is not changed. See docs/how-to/upgrade.md.`,
 	}
 }
 
-func (a migrateCmd) migrate(c *ucli.Context) error {
+func runMigrate(a *app, c *ucli.Context) error {
 	from, to := a.path(c.Args().Get(0)), c.Args().Get(1)
 	if err := c.Set("key", a.chosenKeyIn(from)); err != nil {
 		return err

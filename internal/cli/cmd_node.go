@@ -26,14 +26,12 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-type nodeCmd struct{ *app }
-
-func (a nodeCmd) command() *cmdline.Command {
+func nodeCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "node", Usage: "replicate ledgers on servers of several owners", Category: "trust",
 		Subcommands: []*cmdline.Command{
 			{
-				Name: "join", Usage: "run this machine as a node that stores ledgers for a hub", ArgsUsage: "URL", Action: a.nodeJoin,
+				Name: "join", Usage: "run this machine as a node that stores ledgers for a hub", ArgsUsage: "URL", Action: a.action(nodeJoin),
 				Flags: []ucli.Flag{
 					&ucli.StringFlag{Name: "store", Usage: "offer `SIZE` of the disk, such as 200GB"},
 					&ucli.StringFlag{Name: "listen", Usage: "listen for connections at `ADDR`, such as :7070 (default)"},
@@ -47,15 +45,15 @@ handlers). Other nodes test this node hourly; after three hours of failures, its
 reassigned.`,
 			},
 			{
-				Name: "leave", Usage: "give the jobs of this machine to other nodes", ArgsUsage: "URL", Action: a.nodeLeave,
+				Name: "leave", Usage: "give the jobs of this machine to other nodes", ArgsUsage: "URL", Action: a.action(nodeLeave),
 				RunsLocally: cmdline.Always,
 			},
 			{
-				Name: "admit", Usage: "allow a node to join this hub", ArgsUsage: "NAME ACCOUNT", Action: a.inRepo(a.nodeAdmit),
+				Name: "admit", Usage: "allow a node to join this hub", ArgsUsage: "NAME ACCOUNT", Action: a.inRepo(nodeAdmit),
 				Flags: []ucli.Flag{&ucli.StringFlag{Name: "owner", Usage: "record `WHO` as the owner of the node; nodes can share an owner (default: NAME)"}},
 			},
 			{
-				Name: "use", Usage: "replicate this ledger on the nodes of a hub", ArgsUsage: "URL", Action: a.inRepo(a.nodeUse),
+				Name: "use", Usage: "replicate this ledger on the nodes of a hub", ArgsUsage: "URL", Action: a.inRepo(nodeUse),
 				Flags: []ucli.Flag{
 					&ucli.IntFlag{Name: "copies", Value: 3, Usage: "keep `N` replicas; 0 removes the ledger from the nodes"},
 					&ucli.StringFlag{Name: "nodes", Usage: "trust only the nodes `A,B,…`, and let them read"},
@@ -72,7 +70,7 @@ nodes fetch from the local server, or else from the remote named origin. Only no
 replace those of earlier runs.`,
 			},
 			{
-				Name: "list", Usage: "list the nodes of a hub with their health", ArgsUsage: "[URL]", Action: a.nodeList,
+				Name: "list", Usage: "list the nodes of a hub with their health", ArgsUsage: "[URL]", Action: a.action(nodeList),
 				Rights: connects,
 			},
 		},
@@ -93,7 +91,7 @@ func parseSize(c *ucli.Context, flag string) (int64, error) {
 }
 
 // nodeJoin serves the current folder as a node until an interrupt.
-func (a nodeCmd) nodeJoin(c *ucli.Context) error {
+func nodeJoin(a *app, c *ucli.Context) error {
 	store, err := parseSize(c, "store")
 	if err != nil {
 		return err
@@ -134,7 +132,7 @@ func (a nodeCmd) nodeJoin(c *ucli.Context) error {
 }
 
 // atHub calls fn with a temporary copy of the hub whose address is the command's argument. role is what the command needs there.
-func (a nodeCmd) atHub(key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Tables) error) error {
+func atHub(a *app, key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Tables) error) error {
 	at, err := sync.ParseAddress(a.cmd.Args().First())
 	if err != nil {
 		return err
@@ -155,7 +153,7 @@ func (a nodeCmd) atHub(key crypto.Signer, role dd.Role, fn func(horde.Hub, horde
 	return errors.Join(err, hub.Close())
 }
 
-func (a nodeCmd) nodeLeave(*ucli.Context) error {
+func nodeLeave(a *app, _ *ucli.Context) error {
 	if _, err := os.Stat(metadir.Path(a.path("."), "lockbox")); err != nil {
 		return fault.New(fault.NotANode, "Run the command in the folder where aergo node join runs.", "this is not the folder of a node (a server that runs ledgers for others)")
 	}
@@ -163,7 +161,7 @@ func (a nodeCmd) nodeLeave(*ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	return a.atHub(key, dd.Writer, func(hub horde.Hub, t horde.Tables) error {
+	return atHub(a, key, dd.Writer, func(hub horde.Hub, t horde.Tables) error {
 		me := t.Member(keys.Account(key))
 		if me.Name == "" {
 			return horde.NotAdmitted(keys.Account(key))
@@ -176,7 +174,7 @@ func (a nodeCmd) nodeLeave(*ucli.Context) error {
 	})
 }
 
-func (a nodeCmd) nodeAdmit(c *ucli.Context, r *repo.Repository) error {
+func nodeAdmit(a *app, c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	if name == "" || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789._-") != "" {
 		return fault.New(fault.InvalidValue, "aergo node admit acme-1 ACCOUNT", "%q cannot be the name of a node: use a-z 0-9 . _ -", name)
@@ -211,13 +209,13 @@ func (a nodeCmd) nodeAdmit(c *ucli.Context, r *repo.Repository) error {
 	return a.document(call.Args)
 }
 
-func (a nodeCmd) nodeList(c *ucli.Context) error {
+func nodeList(a *app, c *ucli.Context) error {
 	if c.NArg() > 0 {
 		key, err := a.reader()
 		if err != nil {
 			return err
 		}
-		return a.atHub(key, dd.Reader, func(_ horde.Hub, t horde.Tables) error { return a.sayNodes(t) })
+		return atHub(a, key, dd.Reader, func(_ horde.Hub, t horde.Tables) error { return sayNodes(a, t) })
 	}
 	r, err := a.open()
 	if err != nil {
@@ -227,10 +225,10 @@ func (a nodeCmd) nodeList(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	return a.sayNodes(t)
+	return sayNodes(a, t)
 }
 
-func (a nodeCmd) sayNodes(t horde.Tables) error {
+func sayNodes(a *app, t horde.Tables) error {
 	list := t.Status()
 	lines := [][]string{{"node", "owner", "copies", "standbys", "hooks", "blocks", "lag", "reserved", "health"}}
 	for _, s := range list {

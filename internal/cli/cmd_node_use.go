@@ -35,7 +35,7 @@ type usedJSON struct {
 }
 
 // nodeUse gives the named nodes their rights in this ledger, takes them from the hub's other nodes, and offers the job.
-func (a nodeCmd) nodeUse(c *ucli.Context, r *repo.Repository) error {
+func nodeUse(a *app, c *ucli.Context, r *repo.Repository) error {
 	key, err := a.key()
 	if err != nil {
 		return err
@@ -44,12 +44,12 @@ func (a nodeCmd) nodeUse(c *ucli.Context, r *repo.Repository) error {
 	if copies < 0 || copies > horde.MostCopies || c.Bool("failover") && copies < 2 {
 		return fault.New(fault.InvalidFlagValue, "--copies 3", "--copies must be from 0 to %d, and at least 2 with --failover", horde.MostCopies)
 	}
-	return a.atHub(key, dd.Writer, func(hub horde.Hub, t horde.Tables) error {
+	return atHub(a, key, dd.Writer, func(hub horde.Hub, t horde.Tables) error {
 		if copies == 0 {
 			if err := hub.Call(a.ctx, "withdraw", map[string]any{"ledger": id.String()}); err != nil {
 				return err
 			}
-			if done, err := a.trustNodes(r, t, nil, false); done || err != nil {
+			if done, err := trustNodes(a, r, t, nil, false); done || err != nil {
 				return err
 			}
 			a.Done("The nodes no longer replicate this ledger, and will delete it in a day.")
@@ -59,17 +59,17 @@ func (a nodeCmd) nodeUse(c *ucli.Context, r *repo.Repository) error {
 		if err != nil {
 			return err
 		}
-		if err := a.isClient(hub); err != nil { // before any node gets a role
+		if err := isClient(a, hub); err != nil { // before any node gets a role
 			return err
 		}
 		if err := hub.MayOffer(a.ctx, r); err != nil {
 			return err
 		}
-		args, handed, err := a.job(c, r, named)
+		args, handed, err := nodeJob(a, c, r, named)
 		if err != nil {
 			return err
 		}
-		if done, err := a.trustNodes(r, t, named, c.Bool("failover")); done || err != nil {
+		if done, err := trustNodes(a, r, t, named, c.Bool("failover")); done || err != nil {
 			return err
 		}
 		if err := hub.Call(a.ctx, "offer", args); err != nil {
@@ -78,12 +78,12 @@ func (a nodeCmd) nodeUse(c *ucli.Context, r *repo.Repository) error {
 		if t, err = horde.Read(a.ctx, hub.Repository); err != nil {
 			return err
 		}
-		return a.sayPlaced(t, id, handed)
+		return sayPlaced(a, t, id, handed)
 	})
 }
 
 // isClient fails unless the user may offer jobs to a hub.
-func (a nodeCmd) isClient(hub horde.Hub) error {
+func isClient(a *app, hub horde.Hub) error {
 	account, err := hub.Ledger().AccountFor(hub.Client.Key)
 	if err != nil {
 		return err
@@ -126,8 +126,8 @@ func accountsOfNodes(list []horde.Member) []objectstore.Account {
 	return slicesx.Map(list, func(m horde.Member) objectstore.Account { return m.Account })
 }
 
-// job returns the arguments of horde.offer.
-func (a nodeCmd) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (args map[string]any, handed []horde.DelegatedHook, err error) {
+// nodeJob returns the arguments of horde.offer.
+func nodeJob(a *app, c *ucli.Context, r *repo.Repository, named []horde.Member) (args map[string]any, handed []horde.DelegatedHook, err error) {
 	address := ""
 	if a.forwarded != nil {
 		address = a.forwarded.CloneAddress
@@ -200,7 +200,7 @@ func handedHooks(r *repo.Repository) (list []horde.DelegatedHook, err error) {
 
 // trustNodes changes the directory, so that of the hub's nodes exactly the named ones read, and perhaps stand by. A node that has
 // taken over, or is a validator, keeps its role. If others must sign first, it returns done.
-func (a nodeCmd) trustNodes(r *repo.Repository, t horde.Tables, named []horde.Member, standby bool) (done bool, err error) {
+func trustNodes(a *app, r *repo.Repository, t horde.Tables, named []horde.Member, standby bool) (done bool, err error) {
 	l, trusted := r.Ledger(), accountsOfNodes(named)
 	state, err := l.DD().Head()
 	if err != nil {
@@ -272,7 +272,7 @@ func (a nodeCmd) trustNodes(r *repo.Repository, t horde.Tables, named []horde.Me
 }
 
 // sayPlaced prints where a ledger goes.
-func (a nodeCmd) sayPlaced(t horde.Tables, id objectstore.Hash, handed []horde.DelegatedHook) error {
+func sayPlaced(a *app, t horde.Tables, id objectstore.Hash, handed []horde.DelegatedHook) error {
 	j := usedJSON{Nodes: []string{}, Hooks: slicesx.Map(handed, func(h horde.DelegatedHook) string { return h.Hook.Name })}
 	var lines [][]string
 	for rank, account := range horde.Place(t.Members, t.Jobs)[id] {

@@ -28,11 +28,9 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type onCmd struct{ *app }
-
-func (a onCmd) command() *cmdline.Command {
+func onCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "on", Usage: "add a hook: run a program or notify a URL on an event", ArgsUsage: "[list] | EVENT URL | EVENT -- PROGRAM…", Category: "work", Action: a.inRepo(a.on),
+		Name: "on", Usage: "add a hook: run a program or notify a URL on an event", ArgsUsage: "[list] | EVENT URL | EVENT -- PROGRAM…", Category: "work", Action: a.inRepo(runOn),
 		Flags: []ucli.Flag{
 			&ucli.StringSliceFlag{Name: "call", Usage: "let the program call the action `CONTRACT.ACTION`; may be repeated"},
 			&ucli.StringSliceFlag{Name: "fetch", Usage: "allow a WebAssembly module to send HTTPS requests to `HOST`; may be repeated"},
@@ -60,11 +58,11 @@ the receiver needs to authenticate it. Delivery requires a 2xx status within 30 
 stop after 24 hours, and resume when you repeat aergo on or restart the server. Blocks are delivered
 strictly in order.`,
 		Subcommands: []*cmdline.Command{
-			{Name: "list", Usage: "list the hooks: what ran, what waits and what failed", Action: a.inRepo(a.listHooks)},
-			{Name: "again", Usage: "retry a failed hook now", ArgsUsage: "NAME", Action: a.inRepo(a.onAgain)},
-			{Name: "skip", Usage: "skip the events for which a hook has failed", ArgsUsage: "NAME", Action: a.inRepo(a.onAgain)},
+			{Name: "list", Usage: "list the hooks: what ran, what waits and what failed", Action: a.inRepo(listHooks)},
+			{Name: "again", Usage: "retry a failed hook now", ArgsUsage: "NAME", Action: a.inRepo(onAgain)},
+			{Name: "skip", Usage: "skip the events for which a hook has failed", ArgsUsage: "NAME", Action: a.inRepo(onAgain)},
 			{
-				Name: "remove", Usage: "remove a hook", ArgsUsage: "NAME", Action: a.inRepo(a.onRemove),
+				Name: "remove", Usage: "remove a hook", ArgsUsage: "NAME", Action: a.inRepo(onRemove),
 				Description: `When you remove a hook (an event handler), the key that signs its calls stays valid, because other
 machines may run the same hook. To revoke the key: aergo token revoke NAME`,
 			},
@@ -72,16 +70,16 @@ machines may run the same hook. To revoke the key: aergo token revoke NAME`,
 	}
 }
 
-func (a onCmd) on(c *ucli.Context, r *repo.Repository) error {
+func runOn(a *app, c *ucli.Context, r *repo.Repository) error {
 	switch {
 	case c.NArg() == 0:
-		return a.listHooks(c, r)
+		return listHooks(a, c, r)
 	case c.NArg() == 1:
 		return fault.New(fault.InvalidArgument, fmt.Sprintf("aergo on %q -- PROGRAM · aergo on %[1]q URL", c.Args().First()), "there is no program and no URL after the event")
 	case a.onNode():
 		return errHookOnNode
 	}
-	h, err := a.newHook(c, r)
+	h, err := newHook(a, c, r)
 	if err != nil {
 		return err
 	}
@@ -92,7 +90,7 @@ func (a onCmd) on(c *ucli.Context, r *repo.Repository) error {
 }
 
 // newHook reads a hook from the command line.
-func (a onCmd) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err error) {
+func newHook(a *app, c *ucli.Context, r *repo.Repository) (h hook.Hook, err error) {
 	account := a.account()
 	if c.IsSet("as") {
 		if account, err = a.accountOf(c.String("as")); err != nil {
@@ -111,7 +109,7 @@ func (a onCmd) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err er
 		return h, err
 	}
 	h.After = jsonview.ID(b.Head)
-	if err := a.checkEvent(r, h); err != nil {
+	if err := checkEvent(a, r, h); err != nil {
 		return h, err
 	}
 	if h.Rows && h.On != hook.Block {
@@ -170,7 +168,7 @@ func (a onCmd) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err er
 var unnamedHook = regexp.MustCompile(`[^a-z0-9._-]+`)
 
 // checkEvent fails if an event can never happen.
-func (a onCmd) checkEvent(r *repo.Repository, h hook.Hook) error {
+func checkEvent(a *app, r *repo.Repository, h hook.Hook) error {
 	if h.On == hook.Block {
 		return nil
 	}
@@ -203,7 +201,7 @@ func (a onCmd) checkEvent(r *repo.Repository, h hook.Hook) error {
 	return fault.New(fault.NoSuchAction, hint, "contract %s has no event %s", contract, event)
 }
 
-func (a onCmd) listHooks(_ *ucli.Context, r *repo.Repository) error {
+func listHooks(a *app, _ *ucli.Context, r *repo.Repository) error {
 	list, err := hook.List(metadir.Path(r.Dir(), ""))
 	if err != nil {
 		return err
@@ -240,7 +238,7 @@ func (a onCmd) listHooks(_ *ucli.Context, r *repo.Repository) error {
 		if j.Failures > 0 {
 			how += fmt.Sprintf(", %d failed", j.Failures)
 		}
-		if text := a.failures(j); text != "" {
+		if text := hookFailures(a, j); text != "" {
 			below[len(lines)] = text
 		}
 		if j.Waiting == daemon.MaxCounted {
@@ -264,8 +262,8 @@ func (a onCmd) listHooks(_ *ucli.Context, r *repo.Repository) error {
 // maxShownEvents is how many failures of a hook are listed. The others are often the same.
 const maxShownEvents = 3
 
-// failures describes the failed deliveries of a hook, or returns "".
-func (a onCmd) failures(j hookJSON) string {
+// hookFailures describes the failed deliveries of a hook, or returns "".
+func hookFailures(a *app, j hookJSON) string {
 	var list []string
 	add := func(where string, t hook.Trial) {
 		list = append(list, where+human.Clean(t.Error))
@@ -300,7 +298,7 @@ func (a onCmd) failures(j hookJSON) string {
 	return strings.Join(list, "\n    ")
 }
 
-func (a onCmd) onAgain(c *ucli.Context, r *repo.Repository) error {
+func onAgain(a *app, c *ucli.Context, r *repo.Repository) error {
 	skip := c.Command.Name == "skip"
 	h, err := hook.RetryFailed(metadir.Path(r.Dir(), ""), c.Args().First(), skip)
 	if err != nil {
@@ -318,7 +316,7 @@ func (a onCmd) onAgain(c *ucli.Context, r *repo.Repository) error {
 	return nil
 }
 
-func (a onCmd) onRemove(c *ucli.Context, r *repo.Repository) error {
+func onRemove(a *app, c *ucli.Context, r *repo.Repository) error {
 	name, dir := c.Args().First(), metadir.Path(r.Dir(), "")
 	h, err := hook.Get(dir, name)
 	if err != nil {

@@ -6,19 +6,17 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
-type orgCmd struct{ *app }
-
-func (a orgCmd) command() *cmdline.Command {
+func orgCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "org", Usage: "create an organisation on a host", Category: "trust",
 		RunsLocally: cmdline.Always,
 		Subcommands: []*cmdline.Command{
-			{Name: "create", Usage: "create an organisation, with you as its admin", ArgsUsage: "NAME", Flags: []ucli.Flag{onFlag("HOST")}, Action: a.inHostSession(a.createOrg)},
+			{Name: "create", Usage: "create an organisation, with you as its admin", ArgsUsage: "NAME", Flags: []ucli.Flag{onFlag("HOST")}, Action: a.inHostSession(createOrg)},
 		},
 	}
 }
 
-func (a orgCmd) createOrg(c *ucli.Context, s hostSession) error {
+func createOrg(a *app, c *ucli.Context, s hostSession) error {
 	name := c.Args().First()
 	if err := s.CreateOrg(a.ctx, name); err != nil {
 		return err

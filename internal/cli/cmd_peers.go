@@ -19,17 +19,15 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type peersCmd struct{ *app }
-
-func (a peersCmd) command() *cmdline.Command {
+func peersCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "peers", Usage: "list and change the servers that replicate the ledger", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(a.peers),
+		Name: "peers", Usage: "list and change the servers that replicate the ledger", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(runPeers),
 		Description: `Lists the peers: servers that the ledger records as its replicas. Being a peer gives no rights.
 Anyone who can read the ledger's record of rights sees the peers' addresses.`,
 		Subcommands: []*cmdline.Command{
-			{Name: "list", Usage: "list the peers", Action: a.inRepo(a.peers)},
+			{Name: "list", Usage: "list the peers", Action: a.inRepo(runPeers)},
 			{
-				Name: "add", Usage: "add or change a peer", ArgsUsage: "NAME [KEY|WHO] ADDRESS…", Action: a.inRepo(a.peersAdd),
+				Name: "add", Usage: "add or change a peer", ArgsUsage: "NAME [KEY|WHO] ADDRESS…", Action: a.inRepo(peersAdd),
 				Flags:       []ucli.Flag{&ucli.BoolFlag{Name: "mirror", Usage: "the peer is a mirror: it only passes on data that others can verify"}},
 				Requestable: true,
 				Description: `Records a peer, a server that keeps a replica of the ledger. Identify the peer by its public key (a
@@ -40,7 +38,7 @@ When you update a peer (a recorded replica server) and omit KEY or --mirror, tha
 unchanged. You must be an admin of all branches, but a peer's account can change its own addresses.`,
 			},
 			{
-				Name: "remove", Usage: "remove a peer", ArgsUsage: "NAME", Action: a.inRepo(a.peersRemove),
+				Name: "remove", Usage: "remove a peer", ArgsUsage: "NAME", Action: a.inRepo(peersRemove),
 				Requestable: true,
 			},
 		},
@@ -59,7 +57,7 @@ func (a *app) peerLine(p dd.Peer) []string {
 	return []string{human.Clean(p.Name), kind, a.Who(p.Account), human.Clean(where), "by " + a.Who(p.By), a.Date(time.UnixMilli(p.Since))}
 }
 
-func (a peersCmd) peers(c *ucli.Context, r *repo.Repository) error {
+func runPeers(a *app, c *ucli.Context, r *repo.Repository) error {
 	list, err := r.Ledger().Peers()
 	if err != nil {
 		return err
@@ -72,7 +70,7 @@ func (a peersCmd) peers(c *ucli.Context, r *repo.Repository) error {
 	return a.document(jsonview.PeersOf(list))
 }
 
-func (a peersCmd) peersAdd(c *ucli.Context, r *repo.Repository) error {
+func peersAdd(a *app, c *ucli.Context, r *repo.Repository) error {
 	name, rest := c.Args().First(), c.Args().Tail()
 	// A public key contains spaces: all arguments before the first address are the key.
 	at := slices.IndexFunc(rest, func(s string) bool { return strings.Contains(s, "://") })
@@ -90,7 +88,7 @@ func (a peersCmd) peersAdd(c *ucli.Context, r *repo.Repository) error {
 	}
 	switch {
 	case given != "":
-		if change.Descriptor, err = a.descriptorFor(r, given); err != nil {
+		if change.Descriptor, err = descriptorFor(a, r, given); err != nil {
 			return err
 		}
 	case !there:
@@ -137,7 +135,7 @@ func peerAddresses(r *repo.Repository, given []string) ([]string, error) {
 
 // descriptorFor is the descriptor of an account that the directory knows, or of
 // a key.
-func (a peersCmd) descriptorFor(r *repo.Repository, given string) ([]byte, error) {
+func descriptorFor(a *app, r *repo.Repository, given string) ([]byte, error) {
 	account, err := a.accountOf(given)
 	if err != nil && !fault.Is(err, fault.NoSuchKey) {
 		return nil, err
@@ -153,7 +151,7 @@ func (a peersCmd) descriptorFor(r *repo.Repository, given string) ([]byte, error
 	return descriptor, err
 }
 
-func (a peersCmd) peersRemove(c *ucli.Context, r *repo.Repository) error {
+func peersRemove(a *app, c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	if done, err := a.change(r, dd.SetPeer{Name: name, Off: true}); done || err != nil {
 		if fault.Is(err, fault.NoSuchEntry) {

@@ -22,9 +22,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type proofCmd struct{ *app }
-
-func (a proofCmd) command() *cmdline.Command {
+func proofCommand(a *app) *cmdline.Command {
 	output := &ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the proof to `FILE`"}
 	full := &ucli.BoolFlag{Name: "full", Usage: "include the whole directory, so that the verifier checks every change of rights"}
 	return &cmdline.Command{
@@ -36,17 +34,17 @@ func (a proofCmd) command() *cmdline.Command {
 					output, full, serverFlag(), &ucli.StringFlag{Name: "at", Usage: "prove the row at revision `REV`"},
 					&ucli.BoolFlag{Name: "link", Usage: "include all that a linked ledger needs, at any size, and the contract's source"},
 				},
-				Action:    a.hereOrOnServer(a.proofRow, a.fetchRow),
+				Action:    hereOrOnServer(a, proofRow, fetchRow),
 				Completes: cmdline.Table,
 			},
 			{
 				Name: "file", Usage: "prove which file the ledger has at a path", ArgsUsage: "PATH[@REV]",
-				Flags: []ucli.Flag{output, full, &ucli.Int64Flag{Name: "part", Usage: "include the 1 MB part of the file that contains byte `N`"}}, Action: a.inRepo(a.proofFile),
+				Flags: []ucli.Flag{output, full, &ucli.Int64Flag{Name: "part", Usage: "include the 1 MB part of the file that contains byte `N`"}}, Action: a.inRepo(proofFile),
 			},
-			{Name: "tx", Usage: "prove a transaction and its result", ArgsUsage: "ID", Flags: []ucli.Flag{output, full, serverFlag()}, Action: a.hereOrOnServer(a.proofTransaction, a.fetchTransaction)},
+			{Name: "tx", Usage: "prove a transaction and its result", ArgsUsage: "ID", Flags: []ucli.Flag{output, full, serverFlag()}, Action: hereOrOnServer(a, proofTransaction, fetchTransaction)},
 			{
 				Name: "consistency", Usage: "prove that the head of a branch extends an earlier block", ArgsUsage: "REV [BRANCH]",
-				Flags: []ucli.Flag{output}, Action: a.inRepo(a.proofConsistency),
+				Flags: []ucli.Flag{output}, Action: a.inRepo(proofConsistency),
 			},
 			{
 				Name: "verify", Usage: "verify a proof", ArgsUsage: "FILE",
@@ -58,14 +56,14 @@ func (a proofCmd) command() *cmdline.Command {
 					&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the proven part of a file to `FILE`"},
 					&ucli.StringFlag{Name: "extends", Usage: "the proof's head must extend `BLOCK`: a whole id, or the block of an earlier proof file"},
 				}, flags.StampTrust()...),
-				Action:    a.proofVerify,
+				Action:    a.action(proofVerify),
 				Completes: cmdline.Files,
 				Description: `A proof shows the directory (the ledger's record of keys and rights) as of its creation, so it
 cannot show later changes of rights. Inside a replica, the command also checks that replica's
 directory. Elsewhere, pass a newer export with --directory.`,
 			},
 			{
-				Name: "promise", Usage: "check a server's signed promises to order transactions", ArgsUsage: "FILE [LATER]", Flags: []ucli.Flag{&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the evidence of a broken promise to `FILE`"}}, Action: a.proofPromise,
+				Name: "promise", Usage: "check a server's signed promises to order transactions", ArgsUsage: "FILE [LATER]", Flags: []ucli.Flag{&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the evidence of a broken promise to `FILE`"}}, Action: a.action(proofPromise),
 				Description: `If a call is sent with until=ordered, the server responds before storing the block, with a signed
 promise of the call's position. aergo proof promise compares that promise with a later promise, to
 check that the first was kept. A server restart between the two cancels the first promise.`,
@@ -74,7 +72,7 @@ check that the first was kept. A server restart between the two cancels the firs
 	}
 }
 
-func (a proofCmd) proofRow(c *ucli.Context, r *repo.Repository) error {
+func proofRow(a *app, c *ucli.Context, r *repo.Repository) error {
 	name, table, ok := strings.Cut(c.Args().First(), ".")
 	if !ok {
 		return fault.New(fault.InvalidArgument, "aergo proof row "+cmp.Or(tableNamed(r, c.String("at"), c.Args().First()), "CONTRACT.TABLE")+" KEY… -o FILE", "%q does not name a table: write CONTRACT.TABLE", c.Args().First())
@@ -83,22 +81,22 @@ func (a proofCmd) proofRow(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	proof, err := a.proveRow(c, r, c.String("at"), name, table, key)
+	proof, err := proveRow(a, c, r, c.String("at"), name, table, key)
 	if err != nil {
 		return err
 	}
-	return a.writeProof(r.Ledger().ID(), proof, "row "+c.Args().First()+" "+strings.Join(c.Args().Tail(), " "))
+	return writeProof(a, r.Ledger().ID(), proof, "row "+c.Args().First()+" "+strings.Join(c.Args().Tail(), " "))
 }
 
-func (a proofCmd) proveRow(c *ucli.Context, r *repo.Repository, rev, contract, table string, key []any) ([]byte, error) {
-	return a.prove(c, r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
+func proveRow(a *app, c *ucli.Context, r *repo.Repository, rev, contract, table string, key []any) ([]byte, error) {
+	return proveOnLedger(a, c, r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
 		return r.ProveRow(a.ctx, by, rev, contract, table, key)
 	})
 }
 
-// prove makes a proof. The producer publishes the head of its branch for it. Anybody else who has the folder needs no key, and proves
+// proveOnLedger makes a proof. The producer publishes the head of its branch for it. Anybody else who has the folder needs no key, and proves
 // what the producer has signed before.
-func (a proofCmd) prove(c *ucli.Context, r *repo.Repository, with func(*repo.Repository, crypto.Signer) ([]byte, error)) ([]byte, error) {
+func proveOnLedger(a *app, c *ucli.Context, r *repo.Repository, with func(*repo.Repository, crypto.Signer) ([]byte, error)) ([]byte, error) {
 	if c.Bool("full") {
 		r = r.FullProofs()
 	} else if c.Bool("link") {
@@ -122,27 +120,27 @@ func (a proofCmd) prove(c *ucli.Context, r *repo.Repository, with func(*repo.Rep
 	return data, err
 }
 
-func (a proofCmd) proofConsistency(c *ucli.Context, r *repo.Repository) error {
-	proof, err := a.prove(c, r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
+func proofConsistency(a *app, c *ucli.Context, r *repo.Repository) error {
+	proof, err := proveOnLedger(a, c, r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
 		return r.ProveConsistency(a.ctx, by, c.Args().Get(1), c.Args().First())
 	})
 	if err != nil {
 		return err
 	}
-	return a.writeProof(r.Ledger().ID(), proof, "the history since "+c.Args().First())
+	return writeProof(a, r.Ledger().ID(), proof, "the history since "+c.Args().First())
 }
 
-func (a proofCmd) proofTransaction(c *ucli.Context, r *repo.Repository) error {
-	proof, err := a.prove(c, r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
+func proofTransaction(a *app, c *ucli.Context, r *repo.Repository) error {
+	proof, err := proveOnLedger(a, c, r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
 		return r.ProveTransaction(a.ctx, by, c.Args().First())
 	})
 	if err != nil {
 		return err
 	}
-	return a.writeProof(r.Ledger().ID(), proof, "transaction "+c.Args().First())
+	return writeProof(a, r.Ledger().ID(), proof, "transaction "+c.Args().First())
 }
 
-func (a proofCmd) writeProof(ledger objectstore.Hash, proof []byte, what string) error {
+func writeProof(a *app, ledger objectstore.Hash, proof []byte, what string) error {
 	out, done, err := a.writeBinary(proof, "aergo proof … -o FILE", "a proof", "the proof")
 	if done || err != nil {
 		return err
@@ -152,7 +150,7 @@ func (a proofCmd) writeProof(ledger objectstore.Hash, proof []byte, what string)
 	return a.document(map[string]any{"file": out, "bytes": len(proof), "ledger": jsonview.ID(ledger)})
 }
 
-func (a proofCmd) proofVerify(c *ucli.Context) error {
+func proofVerify(a *app, c *ucli.Context) error {
 	file := c.Args().First()
 	data, err := a.readText(file, maxProofFile)
 	if err != nil {
@@ -166,7 +164,7 @@ func (a proofCmd) proofVerify(c *ucli.Context) error {
 	if isPart {
 		data = string(part.Row)
 	}
-	p, err := a.judge(c, []byte(data), ledger)
+	p, err := judgeProof(a, c, []byte(data), ledger)
 	if err != nil {
 		return err
 	}
@@ -174,7 +172,7 @@ func (a proofCmd) proofVerify(c *ucli.Context) error {
 		return fault.New(fault.NotFinal, "Ask for a proof from a branch with a validator set. To trust this one producer, leave --final out.",
 			"the proof is valid, but block %s is not final: it was signed by a single producer, who could also sign a different history", p.Block.Short())
 	}
-	if err := a.judgeFile(c, p, part.Part, isPart); err != nil {
+	if err := judgeFile(a, c, p, part.Part, isPart); err != nil {
 		return err
 	}
 	if a.JSON {
@@ -202,7 +200,7 @@ func (a proofCmd) proofVerify(c *ucli.Context) error {
 	if !p.Origin.IsZero() {
 		lines = append(lines, []string{"  origin", "ledger " + jsonview.ID(p.Origin) + ", which did not sign this proof"})
 	}
-	lines = append(lines, []string{"  rights checked at", fmt.Sprintf("directory block #%d %s, %s", p.DirectoryNumber, p.Directory.Short(), a.age(p.DirectoryTime))})
+	lines = append(lines, []string{"  rights checked at", fmt.Sprintf("directory block #%d %s, %s", p.DirectoryNumber, p.Directory.Short(), proofAge(a, p.DirectoryTime))})
 	for _, s := range p.Stamps {
 		lines = append(lines, []string{"  witnessed", human.Clean(s.String())})
 	}
@@ -228,16 +226,16 @@ func (a proofCmd) proofVerify(c *ucli.Context) error {
 	return nil
 }
 
-// judge verifies a proof. It uses the directory in --directory, or that of the current repository
+// judgeProof verifies a proof. It uses the directory in --directory, or that of the current repository
 // if it has the same ledger.
-func (a proofCmd) judge(c *ucli.Context, data []byte, ledger *objectstore.Hash) (proof.Report, error) {
+func judgeProof(a *app, c *ucli.Context, data []byte, ledger *objectstore.Hash) (proof.Report, error) {
 	o := proof.Options{Ledger: ledger, Now: time.Now()}
 	var err error
 	if o.Witnesses, err = flags.Trust(c, a.readText); err != nil {
 		return proof.Report{}, err
 	}
 	if c.IsSet("extends") {
-		if o.Extends, err = a.earlierBlock(c.String("extends"), ledger); err != nil {
+		if o.Extends, err = earlierBlock(a, c.String("extends"), ledger); err != nil {
 			return proof.Report{}, err
 		}
 	}
@@ -256,7 +254,7 @@ func (a proofCmd) judge(c *ucli.Context, data []byte, ledger *objectstore.Hash) 
 }
 
 // earlierBlock reads the value of --extends. It takes no prefix of an id, because a forger could make another block with that prefix.
-func (a proofCmd) earlierBlock(given string, ledger *objectstore.Hash) (objectstore.Hash, error) {
+func earlierBlock(a *app, given string, ledger *objectstore.Hash) (objectstore.Hash, error) {
 	if id, err := objectstore.ParseHash(given); err == nil && !id.IsZero() {
 		return id, nil
 	}
@@ -274,7 +272,7 @@ func (a proofCmd) earlierBlock(given string, ledger *objectstore.Hash) (objectst
 	return earlier.Block, nil
 }
 
-func (a proofCmd) age(t time.Time) string {
+func proofAge(a *app, t time.Time) string {
 	switch d := time.Since(t); {
 	case d < 0:
 		return "ahead of this machine's clock: " + a.Date(t)

@@ -15,7 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-func (a proofCmd) proofFile(c *ucli.Context, r *repo.Repository) error {
+func proofFile(a *app, c *ucli.Context, r *repo.Repository) error {
 	_, rev, path, err := a.atRevision(r, c.Args().First())
 	if err != nil {
 		return err
@@ -35,10 +35,10 @@ func (a proofCmd) proofFile(c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	}
-	data, err := a.proveRow(c, r, rev, contract, table, key)
+	data, err := proveRow(a, c, r, rev, contract, table, key)
 	if err != nil || !c.IsSet("part") {
 		if err == nil {
-			err = a.writeProof(r.Ledger().ID(), data, "file "+path)
+			err = writeProof(a, r.Ledger().ID(), data, "file "+path)
 		}
 		return err
 	}
@@ -53,11 +53,11 @@ func (a proofCmd) proofFile(c *ucli.Context, r *repo.Repository) error {
 	if data, err = (proof.FilePart{Row: data, Part: part}).Encode(); err != nil {
 		return err
 	}
-	return a.writeProof(r.Ledger().ID(), data, "a part of file "+path)
+	return writeProof(a, r.Ledger().ID(), data, "a part of file "+path)
 }
 
 // judgeFile compares a proven row with a file of the user, and with the part of a file that the proof has.
-func (a proofCmd) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart bool) error {
+func judgeFile(a *app, c *ucli.Context, p proof.Report, part files.Part, isPart bool) error {
 	given, output := c.String("file"), c.String("output")
 	if given == "" && !isPart {
 		if output != "" {

@@ -15,7 +15,7 @@ import (
 )
 
 // proofPromise shows what a server promised and, in a copy of the ledger, whether it kept its word.
-func (a proofCmd) proofPromise(c *ucli.Context) error {
+func proofPromise(a *app, c *ucli.Context) error {
 	text := ""
 	for _, file := range c.Args().Slice() {
 		more, err := a.readText(file, maxProofFile)

@@ -10,10 +10,10 @@ import (
 )
 
 // A fetchFunc gets the proof that a command line asks for from a server.
-type fetchFunc func(c *ucli.Context, client *apiclient.Client, options url.Values) (apiclient.Proof, error)
+type fetchFunc func(a *app, c *ucli.Context, client *apiclient.Client, options url.Values) (apiclient.Proof, error)
 
 // hereOrOnServer returns an action that runs here, or with --server fetches the proof.
-func (a proofCmd) hereOrOnServer(here func(*ucli.Context, *repo.Repository) error, fetch fetchFunc) ucli.ActionFunc {
+func hereOrOnServer(a *app, here func(*app, *ucli.Context, *repo.Repository) error, fetch fetchFunc) ucli.ActionFunc {
 	return func(c *ucli.Context) error {
 		if !c.IsSet("server") {
 			return a.inRepo(here)(c)
@@ -29,18 +29,18 @@ func (a proofCmd) hereOrOnServer(here func(*ucli.Context, *repo.Repository) erro
 				options.Set(flag, "true")
 			}
 		}
-		p, err := fetch(c, client, options)
+		p, err := fetch(a, c, client, options)
 		if err != nil {
 			return err
 		}
-		return a.writeProof(p.Ledger, p.Data, p.Subject())
+		return writeProof(a, p.Ledger, p.Data, p.Subject())
 	}
 }
 
-func (a proofCmd) fetchRow(c *ucli.Context, client *apiclient.Client, options url.Values) (apiclient.Proof, error) {
+func fetchRow(a *app, c *ucli.Context, client *apiclient.Client, options url.Values) (apiclient.Proof, error) {
 	return client.ProveRow(a.ctx, c.String("at"), c.Args().First(), c.Args().Tail(), options)
 }
 
-func (a proofCmd) fetchTransaction(c *ucli.Context, client *apiclient.Client, options url.Values) (apiclient.Proof, error) {
+func fetchTransaction(a *app, c *ucli.Context, client *apiclient.Client, options url.Values) (apiclient.Proof, error) {
 	return client.ProveTransaction(a.ctx, c.Args().First(), options)
 }

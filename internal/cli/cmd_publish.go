@@ -13,11 +13,9 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type publishCmd struct{ *app }
-
-func (a publishCmd) command() *cmdline.Command {
+func publishCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "publish", Usage: "store this ledger on a host, which then makes its blocks", ArgsUsage: "HOST/OWNER/NAME | --revoke", Category: "start", Action: a.inRepo(a.publish),
+		Name: "publish", Usage: "store this ledger on a host, which then makes its blocks", ArgsUsage: "HOST/OWNER/NAME | --revoke", Category: "start", Action: a.inRepo(runPublish),
 		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "revoke", Usage: "make the blocks with your own key again"}},
 		Description: `The host stores the ledger and makes its blocks, so that merges and invitations take effect without
 your machine. It cannot sign a call or grant a role. It becomes the remote origin. If you have
@@ -25,14 +23,14 @@ joined only one host, OWNER/NAME is enough.`,
 	}
 }
 
-func (a publishCmd) publish(c *ucli.Context, r *repo.Repository) error {
+func runPublish(a *app, c *ucli.Context, r *repo.Repository) error {
 	switch {
 	case a.forwarded != nil:
 		return fault.New(fault.LedgerLocked, "Stop it, and run the command again.", "aergo serve has this ledger open, and its producer cannot change meanwhile")
 	case c.Bool("revoke") && c.NArg() > 0:
 		return fault.New(fault.InvalidArgument, "aergo publish --revoke", "--revoke takes no address")
 	case c.Bool("revoke"):
-		return a.takeBack(r)
+		return takeBack(a, r)
 	}
 	at, err := a.locateOnHost(c.Args().First())
 	if err == nil {
@@ -47,7 +45,7 @@ func (a publishCmd) publish(c *ucli.Context, r *repo.Repository) error {
 }
 
 // takeBack makes the user the producer in place of the host. It also works if the host is gone.
-func (a publishCmd) takeBack(r *repo.Repository) error {
+func takeBack(a *app, r *repo.Repository) error {
 	if hosted, err := r.Ledger().Hosted(); !hosted {
 		return cmp.Or[error](err, fault.New(fault.NoChange, "", "no host makes the blocks of this ledger"))
 	}

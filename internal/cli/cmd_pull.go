@@ -13,12 +13,10 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type pullCmd struct{ *app }
-
-func (a pullCmd) command() *cmdline.Command {
+func pullCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "pull", Usage: "fetch new blocks, and merge them into your own branch", ArgsUsage: "[SOURCE [BRANCH]]", Category: "work",
-		Flags: append(flags.Fetch(), flags.DecryptWith(), pruneFlag(), flags.Careful(), flags.AllowChanged(), &ucli.BoolFlag{Name: "ff-only", Usage: "fail unless the merge is a fast-forward"}), Action: a.pull,
+		Flags: append(flags.Fetch(), flags.DecryptWith(), pruneFlag(), flags.Careful(), flags.AllowChanged(), &ucli.BoolFlag{Name: "ff-only", Usage: "fail unless the merge is a fast-forward"}), Action: a.action(runPull),
 		Everyday: 13, TakesMessage: true, Copies: cmdline.MustFollow, Rights: connects,
 		Description: `Runs aergo fetch. If you created the current branch, aergo pull also merges in BRANCH, by default
 the branch that yours started from. On engine 2, the calls of BRANCH come first and yours are
@@ -29,7 +27,7 @@ merges your local blocks into it, unless they were already published.`,
 	}
 }
 
-func (a pullCmd) pull(c *ucli.Context) error {
+func runPull(a *app, c *ucli.Context) error {
 	if r, err := a.open(); err != nil {
 		return err
 	} else if len(r.Ledger().Origins()) > 0 {
@@ -39,13 +37,13 @@ func (a pullCmd) pull(c *ucli.Context) error {
 		if err := flags.RefuseFetch(c, "a private branch is always copied from the head of its origin"); err != nil {
 			return err
 		}
-		a.noMerge()
-		return a.pullOrigin(c)
+		noMerge(a)
+		return pullOrigin(a, c)
 	}
 	var joined *repo.MergeResult
 	did, err := a.fetched(c, func(from repo.Source, o repo.FetchOptions, did *repo.Fetched) (err error) {
 		if !c.Bool("ff-only") {
-			joined, err = a.reconcile(from, o, did)
+			joined, err = reconcilePull(a, from, o, did)
 		}
 		return err
 	})
@@ -77,7 +75,7 @@ func (a pullCmd) pull(c *ucli.Context) error {
 	case name == "" && up.ID != here.ID && here.Creator == a.account():
 		return a.mergeFrom(flags.View(c, a.repo), string(up.Name), o)
 	}
-	a.noMerge()
+	noMerge(a)
 	if did.Blocks+did.Shallow == 0 {
 		a.sayNoBlocks(did)
 	}
@@ -85,15 +83,15 @@ func (a pullCmd) pull(c *ucli.Context) error {
 }
 
 // noMerge tells a user who has given a message that nothing will carry it.
-func (a pullCmd) noMerge() {
+func noMerge(a *app) {
 	if a.message != "" {
 		a.Note("This pull makes no merge, so the message is not recorded.")
 	}
 }
 
-// reconcile joins the current branch with its other head, if the fetch has found that the two have diverged and the user makes its blocks.
+// reconcilePull joins the current branch with its other head, if the fetch has found that the two have diverged and the user makes its blocks.
 // Otherwise it returns nil.
-func (a pullCmd) reconcile(from repo.Source, o repo.FetchOptions, did *repo.Fetched) (*repo.MergeResult, error) {
+func reconcilePull(a *app, from repo.Source, o repo.FetchOptions, did *repo.Fetched) (*repo.MergeResult, error) {
 	i := slices.IndexFunc(did.Branches, func(b repo.FetchedBranch) bool {
 		return b.Name == a.repo.Ledger().Current() && fault.Is(b.Refused, fault.Diverged)
 	})

@@ -18,9 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type pushCmd struct{ *app }
-
-func (a pushCmd) command() *cmdline.Command {
+func pushCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "push", Usage: "send your calls and new blocks, and fetch the results", ArgsUsage: "[SOURCE [BRANCH…]]", Category: "work",
 		Flags: []ucli.Flag{
@@ -28,7 +26,7 @@ func (a pushCmd) command() *cmdline.Command {
 			&ucli.StringSliceFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete branch `B` on the server"},
 			&ucli.BoolFlag{Name: "force", Aliases: []string{"f"}, Usage: "replace another branch of yours that has the name on the server"},
 		},
-		Action:   a.inRepo(a.push),
+		Action:   a.inRepo(runPush),
 		Everyday: 14, Copies: cmdline.Follow, Rights: connects,
 		Description: `When another machine creates a branch's blocks, aergo call and aergo deploy queue your change as a
 request. aergo push sends the fully signed requests to the server SOURCE in order, then fetches. If
@@ -43,17 +41,17 @@ If you renamed a branch, aergo push renames it on the server. :BRANCH is short f
 	}
 }
 
-func (a pushCmd) push(c *ucli.Context, r *repo.Repository) error {
+func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	key, err := a.key()
 	if err != nil {
 		return err
 	}
-	source, names, err := a.pushArguments(c, r)
+	source, names, err := pushArguments(a, c, r)
 	if err != nil {
 		return err
 	}
 	if c.Bool("dry-run") {
-		return a.pushDry(r, key, source, names)
+		return pushDry(a, r, key, source, names)
 	}
 	given, err := a.remoteOr(source)
 	if err != nil {
@@ -96,11 +94,11 @@ func (a pushCmd) push(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	stuck := a.sayStuck(keptIn(r))
-	refused := a.pushAnswers(did.Answers, false, jsonview.Push{
+	refused := pushAnswers(a, did.Answers, false, jsonview.Push{
 		Branches: jsonview.PushedBranches(did.Sent), Directory: did.Rights, Files: did.SentFiles, Unsent: did.Unsent,
 		Fetched: jsonview.FetchedOf(r.Ledger().ID(), did.Fetched).Branches,
 	})
-	a.sayUnsent(source, did.Unsent)
+	sayUnsent(a, source, did.Unsent)
 	if err := errors.Join(err, notPushed(did.Sent, "was not")); err != nil {
 		return err
 	}
@@ -109,16 +107,16 @@ func (a pushCmd) push(c *ucli.Context, r *repo.Repository) error {
 		refused = cmp.Or(refused, e.CatchUp())
 	}
 	if len(did.Answers)+len(did.Sent) > 0 {
-		return errors.Join(a.rememberOrigin(address), cmp.Or(refused, stuck))
+		return errors.Join(rememberOrigin(a, address), cmp.Or(refused, stuck))
 	}
 	if !did.Rights && did.SentFiles+did.Rejections == 0 && stuck == nil && fetched.Err() == nil {
-		a.nothingToPush(r, did.Unsent)
+		nothingToPush(a, r, did.Unsent)
 	}
-	return cmp.Or(a.unsent(r, cmp.Or(source, defaultRemote), did.Fetched), stuck)
+	return cmp.Or(pushUnsent(a, r, cmp.Or(source, defaultRemote), did.Fetched), stuck)
 }
 
 // pushArguments returns the source of the command line, and its branches in the form of Repository.Push.
-func (a pushCmd) pushArguments(c *ucli.Context, r *repo.Repository) (source string, names []string, err error) {
+func pushArguments(a *app, c *ucli.Context, r *repo.Repository) (source string, names []string, err error) {
 	source, names = c.Args().First(), c.Args().Tail()
 	mark := ""
 	switch deleted := c.StringSlice("delete"); {
@@ -142,7 +140,7 @@ func (a pushCmd) pushArguments(c *ucli.Context, r *repo.Repository) (source stri
 }
 
 // pushAnswers prints the answers to the requests of a push. With --json, their record also has the rest of the push.
-func (a pushCmd) pushAnswers(answers []repo.Answer, dry bool, rest jsonview.Push) error {
+func pushAnswers(a *app, answers []repo.Answer, dry bool, rest jsonview.Push) error {
 	if len(answers) == 0 && !a.JSON {
 		return nil
 	}
@@ -170,14 +168,14 @@ func storedAs(b repo.SentBranch) string {
 }
 
 // sayUnsent says how to send the branches on which the server stays behind.
-func (a pushCmd) sayUnsent(source string, names []string) {
+func sayUnsent(a *app, source string, names []string) {
 	for _, name := range names {
 		a.Say("  Branch %s has newer blocks here, which another key made. To send them: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(source, defaultRemote)))
 	}
 }
 
 // rememberOrigin makes the server to which a push went the origin of a repository that has none.
-func (a pushCmd) rememberOrigin(address string) error {
+func rememberOrigin(a *app, address string) error {
 	list, err := a.readRemotes()
 	if err != nil || slices.ContainsFunc(list, func(r daemon.Remote) bool { return r.Name == defaultRemote || r.Address == address }) {
 		return err
@@ -190,7 +188,7 @@ func (a pushCmd) rememberOrigin(address string) error {
 }
 
 // nothingToPush says so, unless there are unsent branches, and prints which requests are not ready.
-func (a pushCmd) nothingToPush(r *repo.Repository, unsent []string) {
+func nothingToPush(a *app, r *repo.Repository, unsent []string) {
 	if len(unsent) == 0 {
 		a.Done("Nothing to push.")
 	}
@@ -199,8 +197,8 @@ func (a pushCmd) nothingToPush(r *repo.Repository, unsent []string) {
 	}
 }
 
-// unsent says how to send the current branch to a server that lacks it.
-func (a pushCmd) unsent(r *repo.Repository, to string, has repo.Fetched) error {
+// pushUnsent says how to send the current branch to a server that lacks it.
+func pushUnsent(a *app, r *repo.Repository, to string, has repo.Fetched) error {
 	list, err := r.Ledger().Branches()
 	for _, b := range list {
 		there := slices.ContainsFunc(has.Branches, func(f repo.FetchedBranch) bool { return f.Name == b.Name })

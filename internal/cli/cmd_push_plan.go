@@ -16,12 +16,12 @@ import (
 )
 
 // pushDry prints what push would send. Without a server to ask, it can still show the waiting requests.
-func (a pushCmd) pushDry(r *repo.Repository, key crypto.Signer, source string, names []string) error {
+func pushDry(a *app, r *repo.Repository, key crypto.Signer, source string, names []string) error {
 	kept, err := request.Kept(r.Ledger())
 	if err != nil {
 		return err
 	}
-	plan, unreached := a.planPush(r, key, source, names)
+	plan, unreached := planPush(a, r, key, source, names)
 	if unreached != nil {
 		plan = repo.PushPlan{Requests: slices.DeleteFunc(slices.Clone(kept), func(st request.Status) bool { return !st.Ready })}
 		if len(plan.Requests) == 0 || !fault.Is(unreached, fault.Unreachable) && !fault.Is(unreached, fault.NoRemote) {
@@ -29,7 +29,7 @@ func (a pushCmd) pushDry(r *repo.Repository, key crypto.Signer, source string, n
 		}
 		a.Say("  Only the requests are listed. Blocks, files and changes of the directory were not compared: %s", human.CleanLines(unreached.Error()))
 	}
-	answers, err := a.expectedAnswers(r, plan.Requests)
+	answers, err := expectedAnswers(a, r, plan.Requests)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (a pushCmd) pushDry(r *repo.Repository, key crypto.Signer, source string, n
 		a.Say("  %s would be sent.", human.Plural(plan.Files, "file"))
 	}
 	failed := cmp.Or(notPushed(plan.Branches, "would not be"), a.sayStuck(kept))
-	err = a.pushAnswers(answers, true, jsonview.Push{
+	err = pushAnswers(a, answers, true, jsonview.Push{
 		Branches: jsonview.PushedBranches(plan.Branches), Directory: len(plan.Directory) > 0, Changes: slicesx.Map(plan.Directory, jsonview.OperationOf),
 		Files: plan.Files, Unsent: plan.Unsent, Unreached: jsonview.Problem(unreached),
 	})
@@ -59,13 +59,13 @@ func (a pushCmd) pushDry(r *repo.Repository, key crypto.Signer, source string, n
 	case len(plan.Directory)+len(plan.Branches)+plan.Files > 0:
 		a.Done("Dry run: nothing was sent.")
 	default:
-		a.nothingToPush(r, plan.Unsent)
+		nothingToPush(a, r, plan.Unsent)
 	}
-	a.sayUnsent(source, plan.Unsent)
+	sayUnsent(a, source, plan.Unsent)
 	return errors.Join(failed, err)
 }
 
-func (a pushCmd) planPush(r *repo.Repository, key crypto.Signer, source string, names []string) (repo.PushPlan, error) {
+func planPush(a *app, r *repo.Repository, key crypto.Signer, source string, names []string) (repo.PushPlan, error) {
 	given, err := a.remoteOr(source)
 	if err != nil {
 		return repo.PushPlan{}, err
@@ -80,7 +80,7 @@ func (a pushCmd) planPush(r *repo.Repository, key crypto.Signer, source string, 
 }
 
 // expectedAnswers returns the results that requests have on the newest blocks of this copy.
-func (a pushCmd) expectedAnswers(r *repo.Repository, list []request.Status) (answers []repo.Answer, err error) {
+func expectedAnswers(a *app, r *repo.Repository, list []request.Status) (answers []repo.Answer, err error) {
 	waiting := map[string]map[string]repo.Answer{} // by branch and transaction
 	for _, st := range list {
 		answer := repo.Answer{Summary: ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(a.Who)}, Operation: st.Change, Chosen: st.Chosen}

@@ -17,16 +17,14 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type putCmd struct{ *app }
-
-func (a putCmd) command() *cmdline.Command {
+func putCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "put", Usage: "store files in the ledger", ArgsUsage: "FILE… PATH", Category: "files",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "store folders recursively"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "write to branch `B`, not the current one"},
 		},
-		Action:       a.putFiles,
+		Action:       a.action(runPut),
 		TakesMessage: true,
 		Rights: func(c *ucli.Context) forward.Rights {
 			rights := forward.Rights{HidesArguments: true, Trees: map[string]forward.Access{}}
@@ -43,12 +41,12 @@ aergo put stores only content that the ledger lacks. To resume, repeat the comma
 	}
 }
 
-func (a putCmd) putFiles(c *ucli.Context) error {
+func runPut(a *app, c *ucli.Context) error {
 	from, to := c.Args().Slice()[:c.NArg()-1], onePath(c.Args().Get(c.NArg()-1))
 	if !strings.HasPrefix(to, "/") {
 		return fault.New(fault.InvalidArgument, "aergo put "+human.ShellWord(from[0])+" /"+path.Base(filepath.ToSlash(from[0])), "%q is not a path in the ledger, because it does not begin with /", to)
 	}
-	list, total, err := a.sources(from, to)
+	list, total, err := putSources(a, from, to)
 	if err != nil {
 		return err
 	}
@@ -85,8 +83,8 @@ func (a putCmd) putFiles(c *ucli.Context) error {
 	return a.writeFiles(r, key, branch, "put", changed, len(stored)-len(changed), func(f aergofs.File) (*repo.Call, error) { return aergofs.Put(r, branch, f, was[f.Path]) })
 }
 
-// sources finds the files that the command line names, and their size together.
-func (a putCmd) sources(from []string, to string) (list []local, total int64, err error) {
+// putSources finds the files that the command line names, and their size together.
+func putSources(a *app, from []string, to string) (list []local, total int64, err error) {
 	folder := strings.HasSuffix(to, "/") || len(from) > 1
 	to = strings.TrimRight(to, "/")
 	var walk func(file, to string, given bool) error

@@ -12,16 +12,14 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 )
 
-type queryCmd struct{ *app }
-
-func (a queryCmd) command() *cmdline.Command {
+func queryCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "query", Usage: "query tables with SQL", ArgsUsage: "[SQL…]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "read at revision `REV`: eu, v1, 51d7a0e, main~3, #12, @2026-11-01T12:00"},
 			serverFlag(),
 		},
-		Action:   a.query,
+		Action:   a.action(runQuery),
 		Everyday: 6, PrintsRows: true,
 		Description: `In a query, table item of contract shop is written shop.item, and a query can span contracts.
 Without an argument, the SQL is read from standard input.
@@ -32,7 +30,7 @@ With --server ADDRESS you need no clone, and you trust that server for the resul
 	}
 }
 
-func (a queryCmd) query(c *ucli.Context) (err error) {
+func runQuery(a *app, c *ucli.Context) (err error) {
 	if _, err := a.RowFormat(); err != nil { // check the statement before opening the ledger
 		return err
 	}
@@ -46,7 +44,7 @@ func (a queryCmd) query(c *ucli.Context) (err error) {
 		return fault.New(fault.InvalidArgument, `aergo query "SELECT * FROM shop.item"`, "query needs an SQL statement")
 	}
 	if c.IsSet("server") {
-		return a.queryOnServer(c, sql)
+		return queryOnServer(a, c, sql)
 	}
 	r, err := a.open()
 	if err != nil {

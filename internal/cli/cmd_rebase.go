@@ -13,9 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type rebaseCmd struct{ *app }
-
-func (a rebaseCmd) command() *cmdline.Command {
+func rebaseCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "rebase", Usage: "replay a branch on top of another branch", ArgsUsage: "UPSTREAM", Category: "history",
 		Flags: []ucli.Flag{
@@ -24,7 +22,7 @@ func (a rebaseCmd) command() *cmdline.Command {
 			flags.Careful(),
 			flags.AllowChanged(),
 		},
-		Action:       a.rebase,
+		Action:       a.action(runRebase),
 		TakesMessage: true, Completes: cmdline.Branch, Copies: cmdline.MustFollow,
 		Description: `Moves a branch to the head of the branch UPSTREAM, and replays the calls that UPSTREAM lacks. If
 some of the branch's calls fail there, or failed when it was merged, a rebase drops them after
@@ -36,7 +34,7 @@ one merge block on top of UPSTREAM, so you can push it as usual. Engine 1 refuse
 	}
 }
 
-func (a rebaseCmd) rebase(c *ucli.Context) error {
+func runRebase(a *app, c *ucli.Context) error {
 	r, key, err := a.openSigning()
 	if err != nil {
 		return err
@@ -56,7 +54,7 @@ func (a rebaseCmd) rebase(c *ucli.Context) error {
 		}
 	}
 	if !c.Bool("dry-run") && (res.From != res.To || stops) {
-		if err := a.confirmRebase(res, upstream); err != nil {
+		if err := confirmRebase(a, res, upstream); err != nil {
 			return err
 		}
 		o.DryRun = false
@@ -105,7 +103,7 @@ func (a rebaseCmd) rebase(c *ucli.Context) error {
 }
 
 // confirmRebase asks before a rebase undoes calls of the branch, or overwrites values of the upstream.
-func (a rebaseCmd) confirmRebase(tried repo.RebaseResult, upstream string) error {
+func confirmRebase(a *app, tried repo.RebaseResult, upstream string) error {
 	switch {
 	case len(tried.Conflicts) > 0:
 		return nil

@@ -17,18 +17,16 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type reflogCmd struct{ *app }
-
-func (a reflogCmd) command() *cmdline.Command {
+func reflogCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "reflog", Usage: "list the earlier heads of branches, also of deleted ones", ArgsUsage: "[BRANCH]", Category: "history",
-		Flags: []ucli.Flag{flags.All()}, Action: a.inRepo(a.reflog),
+		Flags: []ucli.Flag{flags.All()}, Action: a.inRepo(runReflog),
 		Description: `Lists the last 100 moves of each branch's head in this replica, newest first. To recover an earlier
 head, run aergo branch NAME BLOCK. This works until aergo gc removes blocks that no branch has.`,
 	}
 }
 
-func (a reflogCmd) reflog(c *ucli.Context, r *repo.Repository) error {
+func runReflog(a *app, c *ucli.Context, r *repo.Repository) error {
 	moves, err := r.Ledger().Reflog()
 	if err != nil {
 		return err

@@ -13,21 +13,19 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type remoteCmd struct{ *app }
-
-func (a remoteCmd) command() *cmdline.Command {
+func remoteCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "remote", Usage: "manage remotes: the named replicas to fetch from and push to", ArgsUsage: "[list]", Category: "work", Action: a.inRepo(a.remotes),
+		Name: "remote", Usage: "manage remotes: the named replicas to fetch from and push to", ArgsUsage: "[list]", Category: "work", Action: a.inRepo(listRemotes),
 		Description: `A remote is a named replica elsewhere. The one that you cloned is named origin.`,
 		Subcommands: []*cmdline.Command{
-			{Name: "list", Usage: "list the remotes", Action: a.inRepo(a.remotes)},
-			{Name: "add", Usage: "add or change a remote", ArgsUsage: "NAME SOURCE", Action: a.inRepo(a.remoteSet)},
-			{Name: "remove", Usage: "remove a remote", ArgsUsage: "NAME", Action: a.inRepo(a.remoteRemove)},
+			{Name: "list", Usage: "list the remotes", Action: a.inRepo(listRemotes)},
+			{Name: "add", Usage: "add or change a remote", ArgsUsage: "NAME SOURCE", Action: a.inRepo(remoteSet)},
+			{Name: "remove", Usage: "remove a remote", ArgsUsage: "NAME", Action: a.inRepo(remoteRemove)},
 		},
 	}
 }
 
-func (a remoteCmd) remotes(c *ucli.Context, _ *repo.Repository) error {
+func listRemotes(a *app, c *ucli.Context, _ *repo.Repository) error {
 	list, err := a.readRemotes()
 	if err != nil {
 		return err
@@ -43,7 +41,7 @@ func (a remoteCmd) remotes(c *ucli.Context, _ *repo.Repository) error {
 	return a.document(append([]daemon.Remote{}, list...))
 }
 
-func (a remoteCmd) remoteSet(c *ucli.Context, _ *repo.Repository) error {
+func remoteSet(a *app, c *ucli.Context, _ *repo.Repository) error {
 	name := c.Args().First()
 	if err := keyring.CheckName(name); err != nil {
 		return fault.New(fault.InvalidArgument, "aergo remote add backup SOURCE", "%q cannot be the name of a remote", name)
@@ -68,7 +66,7 @@ func (a remoteCmd) remoteSet(c *ucli.Context, _ *repo.Repository) error {
 	return a.document(now)
 }
 
-func (a remoteCmd) remoteRemove(c *ucli.Context, _ *repo.Repository) error {
+func remoteRemove(a *app, c *ucli.Context, _ *repo.Repository) error {
 	list, err := a.readRemotes()
 	if err != nil {
 		return err

@@ -15,13 +15,11 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type removeCmd struct{ *app }
-
-// command returns aergo remove for the ledgers of an organisation.
-func (a removeCmd) command() *cmdline.Command {
+// removeCommand returns aergo remove for the ledgers of an organisation.
+func removeCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "remove", Usage: "end all access of a person", ArgsUsage: "WHO", Category: "trust", Flags: []ucli.Flag{onFlag("HOST/OWNER")},
-		Action:      a.orLocal(a.inHostSession(a.remove), a.localRemove),
+		Action:      a.orLocal(a.inHostSession(runRemove), localRemove),
 		RunsLocally: namesHost,
 		Description: `On a host, this ends the roles, teams and invitations of a person in all ledgers of the
 organisation, and revokes the tokens whose secrets they were shown. Elsewhere it revokes their roles
@@ -29,7 +27,7 @@ in this ledger. They keep what they have cloned.`,
 	}
 }
 
-func (a removeCmd) remove(c *ucli.Context, s hostSession) error {
+func runRemove(a *app, c *ucli.Context, s hostSession) error {
 	who := c.Args().First()
 	if c.IsSet("on") && s.Name != "" {
 		return fault.New(fault.InvalidArgument, "Name the organisation: --on "+s.Host.URL+"/"+s.Owner+". For one ledger, run in its clone: aergo revoke ROLE --from WHO", "remove ends the access to all ledgers of an organisation")
@@ -47,7 +45,7 @@ func (a removeCmd) remove(c *ucli.Context, s hostSession) error {
 	return cmp.Or(a.document(done), err)
 }
 
-func (a removeCmd) localRemove(r *repo.Repository, who string, account objectstore.Account) error {
+func localRemove(a *app, r *repo.Repository, who string, account objectstore.Account) error {
 	grants, err := grantsOf(r, account)
 	switch {
 	case err != nil:

@@ -14,13 +14,11 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-type requestCmd struct{ *app }
-
-func (a requestCmd) command() *cmdline.Command {
+func requestCommand(a *app) *cmdline.Command {
 	as := &ucli.StringFlag{Name: "as", Usage: "sign for the joint account `WHO`, of which you hold one key"}
 	output := &ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the request to `FILE`, for another machine, instead of storing it here"}
 	return &cmdline.Command{
-		Name: "request", Usage: "open and review merge requests, or prepare a command for others", ArgsUsage: "[COMMAND…]", Category: "work", Action: a.requestList,
+		Name: "request", Usage: "open and review merge requests, or prepare a command for others", ArgsUsage: "[COMMAND…]", Category: "work", Action: a.action(requestList),
 		Flags:  []ucli.Flag{as, &ucli.BoolFlag{Name: "unsigned", Usage: "do not sign the request; only others will sign it"}, output},
 		Rights: connects, TakesCommand: true,
 		Description: `A merge request asks for the review of a branch, and has a number. Besides the commands above:
@@ -38,24 +36,24 @@ To request a consistent (three-way) merge that has conflicts, run aergo request 
 --consistent, then aergo resolve, then aergo request merge --continue.`,
 		Subcommands: append(reviewCommands(a.reviews), []*cmdline.Command{
 			{
-				Name: "show", Usage: "show what a request or merge request will do, and who has signed it", ArgsUsage: "NUMBER|ID|FILE", Action: a.inRepo(a.requestShow),
+				Name: "show", Usage: "show what a request or merge request will do, and who has signed it", ArgsUsage: "NUMBER|ID|FILE", Action: a.inRepo(requestShow),
 				Rights: connects,
 				Description: `For an open merge request, prints what its merge would do. For a merged one, prints the transactions
 that did not arrive, and the values that the merge overwrote. --json prints all of them, and a
 request's long arguments and sources in full.`,
 			},
 			{
-				Name: "sign", Usage: "sign a request", ArgsUsage: "ID|FILE", Action: a.inRepo(a.requestSign),
+				Name: "sign", Usage: "sign a request", ArgsUsage: "ID|FILE", Action: a.inRepo(requestSign),
 				Flags: []ucli.Flag{as, output},
 				Description: `Adds your signature to a request, a command that waits to be run. Give the ID of a request stored
 here, or a FILE from another machine. Your signature is valid only for this request in this ledger.`,
 			},
 			{
-				Name: "drop", Usage: "delete a request from this replica", ArgsUsage: "ID", Action: a.inRepo(a.requestDrop),
+				Name: "drop", Usage: "delete a request from this replica", ArgsUsage: "ID", Action: a.inRepo(requestDrop),
 				Description: `Copies of a dropped request on other machines stay valid until they expire.`,
 			},
 			{
-				Name: "reject", Usage: "refuse a merge request or a waiting request", ArgsUsage: "NUMBER|ID", Action: a.inRepo(a.requestReject),
+				Name: "reject", Usage: "refuse a merge request or a waiting request", ArgsUsage: "NUMBER|ID", Action: a.inRepo(requestReject),
 				TakesMessage: true, Rights: connects,
 				Description: `A producer or admin of the branch can reject a request, and so can its author. -m gives the reason.
 A rejection is signed, reaches the author, and stays: the request never runs. If the server only
@@ -65,7 +63,7 @@ relays requests, send the rejection with aergo push.`,
 	}
 }
 
-func (a requestCmd) requestList(c *ucli.Context) error {
+func requestList(a *app, c *ucli.Context) error {
 	const form = "request [--as WHO] [-o FILE] COMMAND…"
 	if c.NArg() > 0 {
 		return fault.New(fault.UnknownCommand, "aergo "+form+" · aergo request show FILE", "there is no command %q", c.Args().First())
@@ -88,7 +86,7 @@ func (a requestCmd) requestList(c *ucli.Context) error {
 				return err
 			}
 		}
-		return a.printRequests(list)
+		return printRequests(a, list)
 	}
 	_ = a.sayStuck(list) // the file is written for the others
 	if list = slices.DeleteFunc(list, func(st request.Status) bool { return !st.Ready }); len(list) == 0 {
@@ -97,7 +95,7 @@ func (a requestCmd) requestList(c *ucli.Context) error {
 	return a.leave(r, c.String("output"), list...)
 }
 
-func (a requestCmd) requestShow(c *ucli.Context, r *repo.Repository) error {
+func requestShow(a *app, c *ucli.Context, r *repo.Repository) error {
 	if e, number, is := a.numbered(c.Args().First()); is {
 		return e.Show(number)
 	}
@@ -109,7 +107,7 @@ func (a requestCmd) requestShow(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if err := a.printRequests(all); err != nil || a.JSON {
+	if err := printRequests(a, all); err != nil || a.JSON {
 		return err
 	}
 	for _, p := range all { // show the contract's source before the user signs it
@@ -120,7 +118,7 @@ func (a requestCmd) requestShow(c *ucli.Context, r *repo.Repository) error {
 	return nil
 }
 
-func (a requestCmd) printRequests(list []request.Status) error {
+func printRequests(a *app, list []request.Status) error {
 	if a.JSON {
 		return a.emitRequests(list)
 	}
@@ -147,7 +145,7 @@ func (a requestCmd) printRequests(list []request.Status) error {
 	return nil
 }
 
-func (a requestCmd) requestSign(c *ucli.Context, r *repo.Repository) error {
+func requestSign(a *app, c *ucli.Context, r *repo.Repository) error {
 	list, err := a.requests(r, c.Args().First())
 	if err != nil {
 		return err
@@ -171,7 +169,7 @@ func (a requestCmd) requestSign(c *ucli.Context, r *repo.Repository) error {
 	return a.leave(r, c.String("output"), signed...)
 }
 
-func (a requestCmd) requestDrop(c *ucli.Context, r *repo.Repository) error {
+func requestDrop(a *app, c *ucli.Context, r *repo.Repository) error {
 	p, err := a.keptRequest(r, c.Args().First())
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-func (a requestCmd) requestReject(c *ucli.Context, r *repo.Repository) error {
+func requestReject(a *app, c *ucli.Context, r *repo.Repository) error {
 	if e, number, is := a.numbered(c.Args().First()); is {
 		return e.Close(number, mergerequest.Refused)
 	}

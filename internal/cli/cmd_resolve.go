@@ -13,9 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-type resolveCmd struct{ *app }
-
-func (a resolveCmd) command() *cmdline.Command {
+func resolveCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "resolve", Usage: "resolve the conflicts of a merge, pull, rebase or cherry-pick", ArgsUsage: "[PATH…]", Category: "history",
 		Flags: []ucli.Flag{
@@ -29,7 +27,7 @@ func (a resolveCmd) command() *cmdline.Command {
 			&ucli.StringSliceFlag{Name: "undo", Usage: "reopen the conflicts of `PATH`, or of a transaction"},
 			&ucli.StringFlag{Name: "into", Usage: "for the merge into branch `B`, not the current one"},
 		},
-		Action:       a.inRepo(a.resolve),
+		Action:       a.inRepo(runResolve),
 		TakesMessage: true, Copies: cmdline.MustFollow,
 		Description: `PATH selects the merge conflicts to resolve: shop.item[tea].price is a cell, shop.item.price a
 column, shop.item a table, and shop a whole contract. The most specific PATH applies. Quote a key
@@ -50,9 +48,9 @@ one side's value discards the other's change, so aergo resolve asks for confirma
 	}
 }
 
-func (a resolveCmd) resolve(c *ucli.Context, r *repo.Repository) error {
+func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 	if c.IsSet("undo") {
-		return a.unsettle(c, r)
+		return undoResolve(a, c, r)
 	}
 	key, err := a.key()
 	if err != nil {
@@ -74,7 +72,7 @@ func (a resolveCmd) resolve(c *ucli.Context, r *repo.Repository) error {
 		side = merge.Theirs
 	}
 	if c.IsSet("where") {
-		if choices, err = a.choicesWhere(c, r, side); err != nil {
+		if choices, err = choicesWhere(a, c, r, side); err != nil {
 			return err
 		}
 	} else if side != 0 {
@@ -135,7 +133,7 @@ func (a resolveCmd) resolve(c *ucli.Context, r *repo.Repository) error {
 		if c.IsSet("where") {
 			command += " --where " + human.ShellWord(c.String("where"))
 		}
-		if err := a.confirmSums(open, choices, command+" --yes"); err != nil {
+		if err := confirmSums(a, open, choices, command+" --yes"); err != nil {
 			return err
 		}
 	}
@@ -147,7 +145,7 @@ func (a resolveCmd) resolve(c *ucli.Context, r *repo.Repository) error {
 }
 
 // choicesWhere returns the choices of resolve --where.
-func (a resolveCmd) choicesWhere(c *ucli.Context, r *repo.Repository, side merge.Side) ([]request.Choice, error) {
+func choicesWhere(a *app, c *ucli.Context, r *repo.Repository, side merge.Side) ([]request.Choice, error) {
 	if side == 0 || c.NArg() > 0 {
 		return nil, fault.New(fault.InvalidChoice, `aergo resolve --theirs --where "theirs > ours"`, "--where needs --ours or --theirs, and no PATH")
 	}

@@ -10,7 +10,7 @@ import (
 
 // confirmSums asks for a confirmation if choices take one side of a column with MERGE RULE DELTA,
 // and records the answer in the choices.
-func (a resolveCmd) confirmSums(m repo.MergeResult, choices []request.Choice, command string) error {
+func confirmSums(a *app, m repo.MergeResult, choices []request.Choice, command string) error {
 	lost, err := m.GivenUp(choices...)
 	if err != nil || len(lost) == 0 {
 		return err

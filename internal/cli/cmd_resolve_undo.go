@@ -11,8 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// unsettle is resolve --undo: it removes choices.
-func (a resolveCmd) unsettle(c *ucli.Context, r *repo.Repository) error {
+// undoResolve is resolve --undo: it removes choices.
+func undoResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 	if c.NArg() > 0 || c.Bool("ours") || c.Bool("theirs") || c.IsSet("set") || c.IsSet("set-null") || c.IsSet("leave-out") || c.IsSet("accept") {
 		return fault.New(fault.InvalidChoice, "aergo resolve --undo shop.item[tea].price", "--undo cannot be combined with new choices")
 	}

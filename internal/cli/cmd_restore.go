@@ -15,13 +15,11 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type restoreCmd struct{ *app }
-
-func (a restoreCmd) command() *cmdline.Command {
+func restoreCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "restore", Usage: "bring rows back to a time or block, with a new block", ArgsUsage: "REV [CONTRACT[.TABLE]…]", Category: "history",
 		Flags:        withRestoreFlags(&ucli.BoolFlag{Name: "deleted", Usage: "only bring back deleted rows, and keep all present ones"}),
-		Action:       a.restore,
+		Action:       a.action(runRestore),
 		TakesMessage: true, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
 		Description: `Gives the rows of a branch the values that they had at REV, which is a block, a tag or a time. It
 shows the changes, asks, and signs a new block. Name contracts or tables to leave all others alone.
@@ -34,7 +32,7 @@ You need the same rights as for aergo revert. Constraints, APPEND ONLY and OWNER
 	}
 }
 
-func (a restoreCmd) restore(c *ucli.Context) error {
+func runRestore(a *app, c *ucli.Context) error {
 	rev := c.Args().First()
 	if rev == "" {
 		return fault.New(fault.InvalidArgument, "aergo restore main~1 --dry-run", "restore needs a time or a block")
@@ -51,7 +49,7 @@ func (a restoreCmd) restore(c *ucli.Context) error {
 	} else if err != nil {
 		return err
 	}
-	a.preview(res, o.Into)
+	previewRestore(a, res, o.Into)
 	if o.DryRun && !dry && changesText(res) && len(res.Conflicts) == 0 {
 		if err := a.confirm("Restore them?", confirmedRestore(res, o)); err != nil {
 			return err
@@ -61,7 +59,7 @@ func (a restoreCmd) restore(c *ucli.Context) error {
 			return err
 		}
 	}
-	return a.restored(res, o)
+	return sayRestored(a, res, o)
 }
 
 func changesText(res repo.RestoreResult) bool { return len(res.Counts)+len(res.Created) > 0 }
@@ -75,7 +73,7 @@ func confirmedRestore(res repo.RestoreResult, o repo.RestoreOptions) string {
 	return strings.Join(slicesx.Map(append(words, "--into", o.Into, "--yes"), human.ShellWord), " ")
 }
 
-func (a restoreCmd) preview(res repo.RestoreResult, into string) {
+func previewRestore(a *app, res repo.RestoreResult, into string) {
 	a.Say("Back to block #%d %s of %s, %s: %s.", res.To.Number, res.To.ID.Short(), into, a.Date(time.UnixMilli(res.To.Time)), human.CountSummary(res.Counts))
 	for _, table := range res.Created {
 		a.Say("+ table %s, with its indexes and triggers", human.Clean(table))
@@ -86,7 +84,7 @@ func (a restoreCmd) preview(res repo.RestoreResult, into string) {
 	}
 }
 
-func (a restoreCmd) restored(res repo.RestoreResult, o repo.RestoreOptions) error {
+func sayRestored(a *app, res repo.RestoreResult, o repo.RestoreOptions) error {
 	if len(res.Conflicts) > 0 {
 		a.status = 1
 	}

@@ -13,9 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type revertCmd struct{ *app }
-
-func (a revertCmd) command() *cmdline.Command {
+func revertCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "revert", Usage: "undo the changes of blocks or a transaction with a new block", ArgsUsage: "[REV] | A..B", Category: "history",
 		Flags: withRestoreFlags(&ucli.StringFlag{Name: "tx", Usage: "revert only transaction `ID`"}),
@@ -32,7 +30,7 @@ func (a revertCmd) command() *cmdline.Command {
 			if err != nil {
 				return a.branchError(r, rev, err)
 			}
-			return a.reverted(res, rev, cmp.Or(c.String("into"), r.Ledger().Current()), c.Bool("dry-run"))
+			return sayReverted(a, res, rev, cmp.Or(c.String("into"), r.Ledger().Current()), c.Bool("dry-run"))
 		},
 		TakesMessage: true, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
 		Description: `Creates a block that undoes the row changes of an earlier block. A..B reverts the blocks of B that
@@ -50,7 +48,7 @@ role named in that column's RESOLVE ROLE clause.`,
 	}
 }
 
-func (a revertCmd) reverted(res repo.RevertResult, rev, into string, dry bool) error {
+func sayReverted(a *app, res repo.RevertResult, rev, into string, dry bool) error {
 	if len(res.Conflicts) > 0 {
 		a.status = 1
 	}

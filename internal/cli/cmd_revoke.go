@@ -6,9 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
-type revokeCmd struct{ *app }
-
-func (a revokeCmd) command() *cmdline.Command {
+func revokeCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "revoke", Usage: "revoke a role from an account", ArgsUsage: "ROLE [--contract=C] --from=WHO", Category: "trust",
 		Flags:        roleFlags("from"),

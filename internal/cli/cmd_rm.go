@@ -12,22 +12,20 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type rmCmd struct{ *app }
-
-func (a rmCmd) command() *cmdline.Command {
+func rmCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "rm", Usage: "remove files from a branch; earlier blocks keep them", ArgsUsage: "PATH…", Category: "files",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "remove folders recursively"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "remove from branch `B`, not the current one"},
 		},
-		Action:       a.rm,
+		Action:       a.action(runRm),
 		TakesMessage: true,
 		Description:  `A removed file remains in earlier blocks. To delete its contents everywhere, use aergo erase.`,
 	}
 }
 
-func (a rmCmd) rm(c *ucli.Context) error {
+func runRm(a *app, c *ucli.Context) error {
 	r, key, err := a.openSigning()
 	if err != nil {
 		return err

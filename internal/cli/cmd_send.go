@@ -17,11 +17,9 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type sendCmd struct{ *app }
-
-func (a sendCmd) command() *cmdline.Command {
+func sendCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "send", Usage: "send coins to an account of a linked ledger", ArgsUsage: "AMOUNT COIN", Category: "work", Action: a.inRepo(a.send),
+		Name: "send", Usage: "send coins to an account of a linked ledger", ArgsUsage: "AMOUNT COIN", Category: "work", Action: a.inRepo(runSend),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "to", Usage: "send to `LINK:WHO`: an account, or the name of one of your keys"},
 			&ucli.DurationFlag{Name: "within", Value: time.Hour, Usage: "refund the coins unless they arrive within `TIME`"},
@@ -34,7 +32,7 @@ template under the same name.`,
 	}
 }
 
-func (a sendCmd) send(c *ucli.Context, r *repo.Repository) error {
+func runSend(a *app, c *ucli.Context, r *repo.Repository) error {
 	coin := c.Args().Get(1)
 	amount, err := parseCoins(c.Args().First())
 	if err != nil {
@@ -53,14 +51,14 @@ func (a sendCmd) send(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	defer done()
-	l, err := a.coinLink(here, name, coin)
+	l, err := coinLink(a, here, name, coin)
 	if err != nil {
 		return err
 	}
 	there, leave, away := a.there(r, l)
 	if away == nil {
 		defer leave()
-		if err := a.mayArrive(here, there, l, coin); err != nil {
+		if err := mayArrive(a, here, there, l, coin); err != nil {
 			return err
 		}
 	} else if !fault.Is(away, fault.Unreachable) && !fault.Is(away, fault.NoRemote) && !fault.Is(away, fault.PermissionDenied) {
@@ -105,7 +103,7 @@ func (a sendCmd) send(c *ucli.Context, r *repo.Repository) error {
 }
 
 // coinLink returns a link over which a coin can be sent, and can come back.
-func (a sendCmd) coinLink(here bridge.Side, name, coin string) (l bridge.Link, err error) {
+func coinLink(a *app, here bridge.Side, name, coin string) (l bridge.Link, err error) {
 	if _, err := a.contract(here.Repository, "", coin); err != nil {
 		return l, err
 	}
@@ -129,7 +127,7 @@ func (a sendCmd) coinLink(here bridge.Side, name, coin string) (l bridge.Link, e
 }
 
 // mayArrive fails if the other ledger would refuse the coins, or if this one would refuse to give them back.
-func (a sendCmd) mayArrive(here, there bridge.Side, l bridge.Link, coin string) error {
+func mayArrive(a *app, here, there bridge.Side, l bridge.Link, coin string) error {
 	back, linked, err1 := there.LinkTo(a.ctx, here.Ledger().ID())
 	b, err2 := here.Ledger().Branch("")
 	_, ours, err3 := here.Ledger().Contract("", coin)

@@ -13,9 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type serveCmd struct{ *app }
-
-func (a serveCmd) command() *cmdline.Command {
+func serveCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "serve", Usage: "serve this ledger to replicas, browsers, HTTP and SQL clients", Category: "trust",
 		Flags: []ucli.Flag{
@@ -35,7 +33,7 @@ func (a serveCmd) command() *cmdline.Command {
 			&ucli.StringFlag{Name: "root", Usage: "serve all ledgers in `DIR`, each at OWNER/NAME, and accept new ones by push"},
 			&ucli.BoolFlag{Name: "systemd", Usage: "print a systemd unit that runs this command, and exit"},
 		},
-		Action:   a.serve,
+		Action:   a.action(runServe),
 		Everyday: 15, RunsLocally: cmdline.Always,
 		Description: `Serves the ledger until interrupted, and prints a clone command. The address includes the ledger id
 and the server key, so clients can detect an impostor. Clients read only what their roles allow; to
@@ -50,9 +48,9 @@ aergo config saves flags for later runs. --json writes the log as JSON.`,
 	}
 }
 
-func (a serveCmd) serve(c *ucli.Context) error {
+func runServe(a *app, c *ucli.Context) error {
 	if c.IsSet("root") {
-		return a.serveMany(a.path(c.String("root")))
+		return serveMany(a, a.path(c.String("root")))
 	}
 	dir, err := repo.Find(a.repoDir())
 	if err != nil {
@@ -64,13 +62,13 @@ func (a serveCmd) serve(c *ucli.Context) error {
 	}
 	config := a.daemonConfig(set)
 	if c.Bool("systemd") {
-		return a.printSystemdUnit("--repo", dir, config.Settings)
+		return printSystemdUnit(a, "--repo", dir, config.Settings)
 	}
 	if c.Bool("revoke") {
-		return a.dismissMachine(dir)
+		return dismissMachine(a, dir)
 	}
 	if c.Bool("appoint") {
-		if done, err := a.appointMachine(dir); done || err != nil {
+		if done, err := appointMachine(a, dir); done || err != nil {
 			return err
 		}
 	}
@@ -86,7 +84,7 @@ func nearestExisting(path string) string {
 }
 
 // serveMany serves all ledgers in a folder.
-func (a serveCmd) serveMany(root string) error {
+func serveMany(a *app, root string) error {
 	root, err := filepath.Abs(root)
 	if err != nil {
 		return err
@@ -100,7 +98,7 @@ func (a serveCmd) serveMany(root string) error {
 	}
 	config, store := a.daemonConfig(set.Server), set.Tenants.Store.Address
 	if a.cmd.Bool("systemd") {
-		return a.printSystemdUnit("--root", root, config.Settings)
+		return printSystemdUnit(a, "--root", root, config.Settings)
 	}
 	config.Announce = func(s daemon.Started) error {
 		if store != "" {

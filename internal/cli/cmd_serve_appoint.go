@@ -13,7 +13,7 @@ import (
 
 // appointMachine appoints the key of a repository's folder to make the blocks that the user's key
 // makes now. done is true if others must sign first.
-func (a serveCmd) appointMachine(dir string) (done bool, err error) {
+func appointMachine(a *app, dir string) (done bool, err error) {
 	machine, err := repo.MachineKey(dir)
 	if err != nil {
 		return false, err
@@ -33,7 +33,7 @@ func (a serveCmd) appointMachine(dir string) (done bool, err error) {
 	if len(list) == 0 {
 		return false, nil
 	}
-	a.plan(list)
+	servingPlan(a, list)
 	a.Say("  Your own key still signs your calls, and does not need to be on this machine.")
 	if err := a.confirm("Make this machine the producer?", "aergo serve --appoint --yes"); err != nil {
 		return false, err
@@ -42,7 +42,7 @@ func (a serveCmd) appointMachine(dir string) (done bool, err error) {
 }
 
 // dismissMachine appoints the user's key to make the blocks again.
-func (a serveCmd) dismissMachine(dir string) error {
+func dismissMachine(a *app, dir string) error {
 	machine, err := repo.MachineKey(dir)
 	if err != nil {
 		return err
@@ -58,7 +58,7 @@ func (a serveCmd) dismissMachine(dir string) error {
 	if len(list) == 0 {
 		return fault.New(fault.NoChange, "", "this machine is not the producer of any branch or of the directory (the ledger's record of rights), so there is no appointment to end")
 	}
-	a.plan(list)
+	servingPlan(a, list)
 	if err := a.confirm("Make these blocks with your key again?", "aergo serve --revoke --yes"); err != nil {
 		return err
 	}
@@ -69,8 +69,8 @@ func (a serveCmd) dismissMachine(dir string) error {
 	return err
 }
 
-// plan prints for which branches the changes appoint another producer.
-func (a serveCmd) plan(list []dd.Change) {
+// servingPlan prints for which branches the changes appoint another producer.
+func servingPlan(a *app, list []dd.Change) {
 	var names []string
 	for _, c := range list {
 		switch c := c.(type) {

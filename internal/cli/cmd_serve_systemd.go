@@ -9,7 +9,7 @@ import (
 )
 
 // printSystemdUnit prints a systemd unit for aergo serve as it was called.
-func (a serveCmd) printSystemdUnit(flag, dir string, s daemon.Settings) error {
+func printSystemdUnit(a *app, flag, dir string, s daemon.Settings) error {
 	program, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("looking for this program: %w", err)

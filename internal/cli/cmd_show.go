@@ -18,30 +18,28 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type showCmd struct{ *app }
-
-func (a showCmd) command() *cmdline.Command {
+func showCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "show", Usage: "show a block or a transaction", ArgsUsage: "[REV|TRANSACTION]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "trace", Usage: "execute the transaction again even if it takes long"},
 			&ucli.BoolFlag{Name: "no-trace", Usage: "do not execute the transaction again"},
 		},
-		Action:    a.inRepo(a.show),
+		Action:    a.inRepo(runShow),
 		Completes: cmdline.Revisions,
 		Description: `For a transaction, prints the call, result, changed rows, events, and each statement's effect and
 cost. The statement details require a replay, which is skipped if slow, unless you add --trace.`,
 	}
 }
 
-func (a showCmd) show(c *ucli.Context, r *repo.Repository) error {
+func runShow(a *app, c *ucli.Context, r *repo.Repository) error {
 	if c.Bool("trace") && c.Bool("no-trace") {
 		return fault.New(fault.UnknownFlag, "", "--trace and --no-trace cannot be used together")
 	}
 	name := c.Args().First()
 	block, err := r.Ledger().Block(name)
 	if err == nil {
-		return a.showBlock(block)
+		return showBlock(a, block)
 	}
 	if fault.ExitStatus(err) != 3 {
 		return err
@@ -49,7 +47,7 @@ func (a showCmd) show(c *ucli.Context, r *repo.Repository) error {
 	tx, txErr := r.Ledger().Transaction(name)
 	switch {
 	case txErr == nil:
-		return a.showTransaction(c, r, tx)
+		return showTransaction(a, c, r, tx)
 	case fault.ExitStatus(txErr) == 3 && suggest.ForeignCommand("aergo show", name) != nil: // show tables
 		return suggest.ForeignCommand("aergo show", name)
 	case fault.ExitStatus(txErr) == 3:
@@ -62,7 +60,7 @@ func (a showCmd) show(c *ucli.Context, r *repo.Repository) error {
 	return txErr
 }
 
-func (a showCmd) showBlock(b ledger.BlockInfo) error {
+func showBlock(a *app, b ledger.BlockInfo) error {
 	var m repo.MergeResult
 	unknown := "" // why the overwritten values are not listed
 	if b.Merge != nil {

@@ -22,9 +22,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// replay executes a transaction again if the user wants it or if it is fast. Otherwise trace is
+// showReplay executes a transaction again if the user wants it or if it is fast. Otherwise trace is
 // nil, and left is a message with the reason.
-func (a showCmd) replay(c *ucli.Context, r *repo.Repository, t ledger.TransactionInfo) (trace *sqlcontract.Report, left string, err error) {
+func showReplay(a *app, c *ucli.Context, r *repo.Repository, t ledger.TransactionInfo) (trace *sqlcontract.Report, left string, err error) {
 	if c.Bool("no-trace") {
 		return nil, "", nil
 	}
@@ -40,8 +40,8 @@ func (a showCmd) replay(c *ucli.Context, r *repo.Repository, t ledger.Transactio
 	return trace, "", err
 }
 
-func (a showCmd) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.TransactionInfo) error {
-	trace, left, err := a.replay(c, r, t)
+func showTransaction(a *app, c *ucli.Context, r *repo.Repository, t ledger.TransactionInfo) error {
+	trace, left, err := showReplay(a, c, r, t)
 	if err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func (a showCmd) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.T
 		}
 	}
 	if trace != nil {
-		a.gasTable(trace)
+		gasTable(a, trace)
 	}
 	if left != "" {
 		a.Next("%s", left)
@@ -125,7 +125,7 @@ func (a showCmd) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.T
 }
 
 // gasTable shows what each statement did and cost.
-func (a showCmd) gasTable(t *sqlcontract.Report) {
+func gasTable(a *app, t *sqlcontract.Report) {
 	if len(t.Lines) == 0 {
 		return
 	}

@@ -21,9 +21,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-type sqlCmd struct{ *app }
-
-func (a sqlCmd) command() *cmdline.Command {
+func sqlCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "sql", Usage: "open an SQL shell, or run statements", ArgsUsage: "[SQL…]", Category: "work",
 		Flags: []ucli.Flag{
@@ -31,7 +29,7 @@ func (a sqlCmd) command() *cmdline.Command {
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "use branch `B` for queries and calls, not the current one"},
 			&ucli.BoolFlag{Name: "keep-going", Usage: "continue after an error; the exit status is that of the first error"},
 		},
-		Action:   a.sql,
+		Action:   a.action(runSql),
 		Everyday: 7, TakesMessage: true, PrintsRows: true, Requestable: true,
 		Copies: cmdline.Follow, OutlivesInterrupt: true,
 		ExtraArgument: func(*ucli.Context) error {
@@ -54,11 +52,11 @@ Without a terminal, aergo sql reads standard input and stops at the first error.
 // sqlRun is one run of aergo sql. It signs and prints what the statements of the shell write.
 type sqlRun struct {
 	*shell.Shell
-	a sqlCmd
+	a *app
 }
 
-func (a sqlCmd) sql(c *ucli.Context) error {
-	s := sqlRun{&shell.Shell{Printer: &a.Printer, Failed: a.keepGoing}, a}
+func runSql(a *app, c *ucli.Context) error {
+	s := sqlRun{&shell.Shell{Printer: &a.Printer, Failed: func(err error) bool { return keepGoing(a, err) }}, a}
 	s.Execute = s.runStatement
 	defer s.Session.Close()
 	s.Open = func(ctx context.Context) (*repo.Repository, error) {
@@ -77,18 +75,18 @@ func (a sqlCmd) sql(c *ucli.Context) error {
 	if !a.inTerminal {
 		return s.RunScript(a.ctx, a.stdin)
 	}
-	ctx, signals, done := a.takeSignals()
+	ctx, signals, done := takeSignals(a)
 	defer done()
 	s.Failed = func(err error) bool {
 		_ = a.Out.Flush()
 		a.fail(err)
 		return true
 	}
-	return s.RunTerminal(ctx, shell.Terminal{In: a.stdin, Editor: a.lineEditor(), Signals: signals, Release: a.close})
+	return s.RunTerminal(ctx, shell.Terminal{In: a.stdin, Editor: lineEditor(a), Signals: signals, Release: a.close})
 }
 
 // LineEditor returns an editor for the user's terminal, or nil if that does not support editing.
-func (a sqlCmd) lineEditor() shell.LineEditor {
+func lineEditor(a *app) shell.LineEditor {
 	if a.forwarded != nil {
 		return a.forwarded.user.LineEditor()
 	}
@@ -96,7 +94,7 @@ func (a sqlCmd) lineEditor() shell.LineEditor {
 }
 
 // keepGoing prints an error of a script and returns true, if --keep-going is set.
-func (a sqlCmd) keepGoing(err error) bool {
+func keepGoing(a *app, err error) bool {
 	if !a.cmd.Bool("keep-going") || errors.Is(err, context.Canceled) {
 		return false
 	}

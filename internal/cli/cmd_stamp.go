@@ -25,9 +25,7 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-type stampCmd struct{ *app }
-
-func (a stampCmd) command() *cmdline.Command {
+func stampCommand(a *app) *cmdline.Command {
 	branch := &ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "use branch `B`, not the current one"}
 	where := []ucli.Flag{
 		&ucli.StringFlag{Name: "tsa", Usage: "ask the RFC 3161 time-stamp authority at `URL`"},
@@ -39,7 +37,7 @@ func (a stampCmd) command() *cmdline.Command {
 		Name: "stamp", Usage: "let an outside witness confirm that the history exists", Category: "trust",
 		Subcommands: []*cmdline.Command{
 			{
-				Name: "now", Usage: "stamp the head of a branch", Flags: where, Action: a.now,
+				Name: "now", Usage: "stamp the head of a branch", Flags: where, Action: a.action(stampNow),
 				Rights: func(c *ucli.Context) forward.Rights {
 					isFolder := c.String("witness") != "" && !strings.Contains(c.String("witness"), "://")
 					return forward.Rights{LogsIn: isFolder, OtherLedgers: isFolder}
@@ -49,23 +47,23 @@ address that aergo stamp accept prints there. It sees only ids and a block numbe
 verified, and stored in the contract stamps on the branch.`,
 			},
 			{
-				Name: "schedule", Usage: "add a hook that stamps new heads", ArgsUsage: "CRON", Action: a.inRepo(a.schedule),
+				Name: "schedule", Usage: "add a hook that stamps new heads", ArgsUsage: "CRON", Action: a.inRepo(scheduleStamps),
 				Flags: append(where, &ucli.StringFlag{Name: "name", Value: "stamp", Usage: "name the hook `N`"}),
 				Description: `CRON is a schedule such as "0 * * * *". A running server then stamps the head if more than stamps has
 happened. aergo on lists and removes the hook, and aergo status shows failures.`,
 			},
-			{Name: "list", Usage: "list and verify the stamps", Flags: flags.StampTrust(), Action: a.inRepo(a.list)},
+			{Name: "list", Usage: "list and verify the stamps", Flags: flags.StampTrust(), Action: a.inRepo(listStamps)},
 			{
-				Name: "keep", Usage: "save the newest stamp, to verify later copies of the ledger against it", Action: a.inRepo(a.keep),
+				Name: "keep", Usage: "save the newest stamp, to verify later copies of the ledger against it", Action: a.inRepo(keepStamp),
 				Flags: append(flags.StampTrust(), branch, &ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the stamp to `FILE`"}),
 			},
-			{Name: "accept", Usage: "become a witness of another ledger, and make a token for it", ArgsUsage: "LEDGER NAME", Action: a.inRepo(a.accept)},
+			{Name: "accept", Usage: "become a witness of another ledger, and make a token for it", ArgsUsage: "LEDGER NAME", Action: a.inRepo(acceptStamps)},
 		},
 	}
 }
 
-// remote reads the flags that name a witness.
-func (a stampCmd) remote(c *ucli.Context) (at witness.Remote, err error) {
+// stampRemote reads the flags that name a witness.
+func stampRemote(a *app, c *ucli.Context) (at witness.Remote, err error) {
 	if tsa := c.String("tsa") != ""; tsa == (c.String("witness") != "") || tsa != c.IsSet("tsa-roots") {
 		return at, fault.New(fault.InvalidArgument, "aergo help stamp "+c.Command.Name, "name one witness: either --tsa URL with --tsa-roots FILE, or --witness ADDRESS")
 	}
@@ -74,8 +72,8 @@ func (a stampCmd) remote(c *ucli.Context) (at witness.Remote, err error) {
 	return at, err
 }
 
-func (a stampCmd) now(c *ucli.Context) error {
-	at, err := a.remote(c)
+func stampNow(a *app, c *ucli.Context) error {
+	at, err := stampRemote(a, c)
 	if err != nil {
 		return err
 	}
@@ -84,16 +82,16 @@ func (a stampCmd) now(c *ucli.Context) error {
 		return err
 	}
 	if at.Roots == "" && !strings.Contains(at.URL, "://") {
-		return a.stampInFolder(c, r, at.URL)
+		return stampInFolder(a, c, r, at.URL)
 	}
 	w, err := at.Open(nil)
 	if err != nil {
 		return err
 	}
-	return a.stamp(c, r, w)
+	return makeStamp(a, c, r, w)
 }
 
-func (a stampCmd) stampInFolder(c *ucli.Context, r *repo.Repository, given string) error {
+func stampInFolder(a *app, c *ucli.Context, r *repo.Repository, given string) error {
 	key, err1 := a.key()
 	dir, err2 := repo.Find(a.absolutePath(given))
 	switch err := cmp.Or(err1, err2); {
@@ -108,15 +106,15 @@ func (a stampCmd) stampInFolder(c *ucli.Context, r *repo.Repository, given strin
 	if err != nil {
 		return err
 	}
-	return cmp.Or(a.stamp(c, r, witness.Local(other, key)), other.Close())
+	return cmp.Or(makeStamp(a, c, r, witness.Local(other, key)), other.Close())
 }
 
-func (a stampCmd) stamp(c *ucli.Context, r *repo.Repository, w witness.Witness) error {
+func makeStamp(a *app, c *ucli.Context, r *repo.Repository, w witness.Witness) error {
 	key, err := a.key()
 	if err != nil {
 		return err
 	}
-	on, err := a.prepareBranch(c, r)
+	on, err := prepareBranch(a, c, r)
 	if err != nil {
 		return err
 	}
@@ -130,7 +128,7 @@ func (a stampCmd) stamp(c *ucli.Context, r *repo.Repository, w witness.Witness) 
 		if err != nil {
 			return err
 		}
-		if stored, err = a.runQuietly(r, call); err != nil {
+		if stored, err = runQuietly(a, r, call); err != nil {
 			return err
 		}
 	}
@@ -148,16 +146,16 @@ func (a stampCmd) stamp(c *ucli.Context, r *repo.Repository, w witness.Witness) 
 }
 
 // prepareBranch gives the branch of the command its contract for stamps, and returns its name.
-func (a stampCmd) prepareBranch(c *ucli.Context, r *repo.Repository) (string, error) {
+func prepareBranch(a *app, c *ucli.Context, r *repo.Repository) (string, error) {
 	b, err := witness.Branch(r.Ledger(), c.String("branch"))
 	if err != nil {
 		return "", err
 	}
-	return b.Name, a.deploy(r, witness.Stamps(b.Name))
+	return b.Name, deployForStamps(a, r, witness.Stamps(b.Name))
 }
 
-// deploy returns when the ledger has a contract. A deploy that only waits here may still lose to that of a colleague.
-func (a stampCmd) deploy(r *repo.Repository, d repo.Deploy) error {
+// deployForStamps returns when the ledger has a contract. A deploy that only waits here may still lose to that of a colleague.
+func deployForStamps(a *app, r *repo.Repository, d repo.Deploy) error {
 	deployed, err := witness.Deployed(r.Ledger(), d)
 	if deployed || err != nil {
 		return err
@@ -168,7 +166,7 @@ func (a stampCmd) deploy(r *repo.Repository, d repo.Deploy) error {
 		return st.Ready && st.Branch == d.Branch && builtin.Same(st.Source(), d.Source)
 	}
 	if err == nil && !slices.ContainsFunc(waiting, deploysIt) {
-		res, err = a.runQuietly(r, d)
+		res, err = runQuietly(a, r, d)
 	}
 	if err == nil && res.Block.IsZero() {
 		err = fault.New(fault.NotProducer, "aergo push, and then run this command again.", "the contract %s must be in a block first, and its deploy waits here for the producer of %s", d.Contract, d.Branch)
@@ -176,8 +174,8 @@ func (a stampCmd) deploy(r *repo.Repository, d repo.Deploy) error {
 	return err
 }
 
-func (a stampCmd) schedule(c *ucli.Context, r *repo.Repository) error {
-	at, err1 := a.remote(c)
+func scheduleStamps(a *app, c *ucli.Context, r *repo.Repository) error {
+	at, err1 := stampRemote(a, c)
 	w, err2 := at.Open(nil)
 	stored, err3 := json.Marshal(at)
 	if err := cmp.Or(err1, err2, err3); err != nil {
@@ -186,7 +184,7 @@ func (a stampCmd) schedule(c *ucli.Context, r *repo.Repository) error {
 	if _, err := hook.ParseSchedule(c.Args().First()); err != nil {
 		return fault.New(fault.InvalidArgument, `For each full hour, write "0 * * * *".`, "%w", err)
 	}
-	on, err := a.prepareBranch(c, r)
+	on, err := prepareBranch(a, c, r)
 	if err != nil {
 		return err
 	}
@@ -194,7 +192,7 @@ func (a stampCmd) schedule(c *ucli.Context, r *repo.Repository) error {
 	return a.addHook(r, h, []string{witness.StoreAction})
 }
 
-func (a stampCmd) keep(c *ucli.Context, r *repo.Repository) error {
+func keepStamp(a *app, c *ucli.Context, r *repo.Repository) error {
 	trust, err1 := flags.Trust(c, a.readText)
 	key, err2 := a.reader()
 	if err := cmp.Or(err1, err2); err != nil {
@@ -213,7 +211,7 @@ func (a stampCmd) keep(c *ucli.Context, r *repo.Repository) error {
 	return a.document(kept)
 }
 
-func (a stampCmd) accept(c *ucli.Context, r *repo.Repository) error {
+func acceptStamps(a *app, c *ucli.Context, r *repo.Repository) error {
 	l, name := r.Ledger(), c.Args().Get(1)
 	of, err := objectstore.ParseHash(c.Args().First())
 	if err != nil {
@@ -226,19 +224,19 @@ func (a stampCmd) accept(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	me, err1 := l.AccountFor(key)
-	address, err2 := a.cloneAddress()
+	address, err2 := cloneAddress(a)
 	at, err3 := url.Parse(cmp.Or(address, "https://HOST/PATH#"+l.ID().String()))
 	if err := cmp.Or(err1, err2, err3, witness.MayWitness(l, me)); err != nil {
 		return err
 	}
-	if err := a.deploy(r, witness.Records()); err != nil {
+	if err := deployForStamps(a, r, witness.Records()); err != nil {
 		return err
 	}
-	reporter, secret, err := a.addToken(name, stamp.WitnessBranch, witness.RecordAction)
+	reporter, secret, err := addToken(a, name, stamp.WitnessBranch, witness.RecordAction)
 	if err != nil || secret == "" {
 		return err
 	}
-	admitted, err := a.runQuietly(r, witness.Admit(of, reporter))
+	admitted, err := runQuietly(a, r, witness.Admit(of, reporter))
 	if err != nil {
 		return err
 	}
@@ -254,7 +252,7 @@ func (a stampCmd) accept(c *ucli.Context, r *repo.Repository) error {
 }
 
 // runQuietly runs a call or a deploy, or lets it wait for its producer.
-func (a stampCmd) runQuietly(r *repo.Repository, what repo.RequestBody) (res repo.Result, err error) {
+func runQuietly(a *app, r *repo.Repository, what repo.RequestBody) (res repo.Result, err error) {
 	key, err := a.key()
 	if err != nil {
 		return res, err
@@ -272,8 +270,8 @@ func (a stampCmd) runQuietly(r *repo.Repository, what repo.RequestBody) (res rep
 }
 
 // addToken makes a token for one action, or gives such a token a new secret.
-func (a stampCmd) addToken(name, branch, action string) (account objectstore.Account, secret string, err error) {
-	err = a.withTokens(func(_ *ucli.Context, r *repo.Repository, store token.Store) error {
+func addToken(a *app, name, branch, action string) (account objectstore.Account, secret string, err error) {
+	err = a.withTokens(func(a *app, _ *ucli.Context, r *repo.Repository, store token.Store) error {
 		t, err := token.Make(store, name)
 		if err != nil {
 			return err
@@ -297,7 +295,7 @@ func (a stampCmd) addToken(name, branch, action string) (account objectstore.Acc
 }
 
 // cloneAddress returns the address from which others clone this ledger, or "" if that is unknown.
-func (a stampCmd) cloneAddress() (string, error) {
+func cloneAddress(a *app) (string, error) {
 	switch {
 	case a.direct():
 		return a.hostedOrigin()

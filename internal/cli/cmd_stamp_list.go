@@ -24,7 +24,7 @@ type stampJSON struct {
 	Proof   []byte `json:"proof,omitempty"`
 }
 
-func (a stampCmd) list(c *ucli.Context, r *repo.Repository) error {
+func listStamps(a *app, c *ucli.Context, r *repo.Repository) error {
 	trust, err1 := flags.Trust(c, a.readText)
 	list, ignored, err2 := stampbook.List(r.Ledger())
 	if err := cmp.Or(err1, err2); err != nil {

@@ -20,17 +20,15 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-type statusCmd struct{ *app }
-
-func (a statusCmd) command() *cmdline.Command {
+func statusCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "status", Usage: "show the current branch and what to do next", Category: "work",
-		Action:   a.inRepo(a.statusOf),
+		Action:   a.inRepo(statusOf),
 		Everyday: 8,
 	}
 }
 
-func (a statusCmd) statusOf(c *ucli.Context, r *repo.Repository) error {
+func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 	if a.forwarded != nil { // otherwise opening the repository has just read the store
 		r.Ledger().Store().Probe(a.ctx)
 	}
@@ -39,13 +37,13 @@ func (a statusCmd) statusOf(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	account := a.account()
-	copies, err := a.workingCopyStatuses()
+	copies, err := workingCopyStatuses(a)
 	if err != nil {
 		return err
 	}
 	plain := func(name string) bool { return isPlainDatabase(r, name) }
 	next := nextSteps(s, account != "", account == "" || produces(r, account, "main"), plain)
-	links, transfers, err := a.linkStatus(r, s, account)
+	links, transfers, err := linkStatus(a, r, s, account)
 	if err != nil {
 		return err
 	}
@@ -53,7 +51,7 @@ func (a statusCmd) statusOf(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	absent, err := a.absent(r, s.Branch.Name)
+	absent, err := statusAbsent(a, r, s.Branch.Name)
 	if err != nil {
 		return err
 	}
@@ -61,7 +59,7 @@ func (a statusCmd) statusOf(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	problems, storeProblems := a.problems(r), health.Of(r.Ledger().Store().Failed())
+	problems, storeProblems := statusProblems(a, r), health.Of(r.Ledger().Store().Failed())
 	if a.JSON {
 		j := jsonview.StatusOf(s)
 		j.Key, j.Account, j.Next = a.chosenKey(), string(account), next
@@ -98,14 +96,14 @@ func (a statusCmd) statusOf(c *ucli.Context, r *repo.Repository) error {
 	for _, c := range copies {
 		lines = append(lines, []string{"  file", c.String()})
 	}
-	ahead, err := a.aheadText(r)
+	ahead, err := aheadText(a, r)
 	if err != nil {
 		return err
 	}
 	if ahead != "" {
 		lines = append(lines, []string{"  ahead", ahead})
 	}
-	lines = append(lines, a.absenceLines(absent)...)
+	lines = append(lines, absenceLines(a, absent)...)
 	own, err := request.For(r.Ledger(), account)
 	if err != nil {
 		return err
@@ -113,8 +111,8 @@ func (a statusCmd) statusOf(c *ucli.Context, r *repo.Repository) error {
 	if len(own) > 0 {
 		lines = append(lines, []string{"  requests", human.Plural(len(own), "request") + " waiting for you to run: aergo submit"})
 	}
-	lines = append(lines, a.linkLines(links, transfers)...)
-	behind, err := a.behindText(r, s.Branch)
+	lines = append(lines, linkLines(a, links, transfers)...)
+	behind, err := behindText(a, r, s.Branch)
 	if err != nil {
 		return err
 	}
@@ -131,7 +129,7 @@ func (a statusCmd) statusOf(c *ucli.Context, r *repo.Repository) error {
 	if s.Elsewhere != nil {
 		lines = append(lines, []string{"  store", storeText(s.Elsewhere, storeProblems)})
 	}
-	lines = append(lines, a.problemLines(problems)...)
+	lines = append(lines, problemLines(a, problems)...)
 	if s.Shallow != nil {
 		lines = append(lines, []string{"  shallow", shallowText(s.Shallow, archives)})
 	}
@@ -149,8 +147,8 @@ func (a statusCmd) statusOf(c *ucli.Context, r *repo.Repository) error {
 		lines = append(lines, []string{"  merging", "block " + s.Merging.Short() + way + ", with open conflicts; calls are possible meanwhile"})
 	}
 	if s.Together != nil {
-		lines = append(lines, []string{"  final", a.togetherText(s)}, []string{"  sitting", a.seatsText(s.Together)})
-		lines = append(lines, a.conductLines(s.Together)...)
+		lines = append(lines, []string{"  final", togetherText(a, s)}, []string{"  sitting", seatsText(a, s.Together)})
+		lines = append(lines, conductLines(a, s.Together)...)
 	}
 	if s.Branch.Protection != nil {
 		text := a.protection(s.Branch)
@@ -177,7 +175,7 @@ func (a statusCmd) statusOf(c *ucli.Context, r *repo.Repository) error {
 }
 
 // seatsText names the validators of the next block. Elections and faults make them differ from those that the directory lists.
-func (a statusCmd) seatsText(t *repo.ValidatorStatus) string {
+func seatsText(a *app, t *repo.ValidatorStatus) string {
 	text := a.merges().Approvers(t.Members)
 	if len(t.Waiting) > 0 {
 		text += " · waiting: " + a.WhoAll(t.Waiting)
@@ -186,7 +184,7 @@ func (a statusCmd) seatsText(t *repo.ValidatorStatus) string {
 }
 
 // togetherText says how the producers of the current branch agree.
-func (a statusCmd) togetherText(s repo.Status) string {
+func togetherText(a *app, s repo.Status) string {
 	t := s.Together
 	text := fmt.Sprintf("%d validators produce the blocks after this one", len(t.Members))
 	if len(t.Signed) > 0 {
@@ -199,7 +197,7 @@ func (a statusCmd) togetherText(s repo.Status) string {
 }
 
 // conductLines describes problems with the producers of the current branch, and their remedies.
-func (a statusCmd) conductLines(t *repo.ValidatorStatus) (lines [][]string) {
+func conductLines(a *app, t *repo.ValidatorStatus) (lines [][]string) {
 	for _, equivocator := range t.Liars {
 		text := a.Who(equivocator) + " signed conflicting votes (equivocation) and is no longer a validator. Remove it from the list: aergo branch protect"
 		if slices.Contains(t.Members, equivocator) {

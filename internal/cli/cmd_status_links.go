@@ -26,7 +26,7 @@ type statusJSON struct {
 const mostSent, mostSettled = 10, 3
 
 // linkStatus returns the links of the current branch, and the newest transfers of an account over them.
-func (a statusCmd) linkStatus(r *repo.Repository, s repo.Status, account objectstore.Account) (links []bridge.Link, all []bridge.Transfer, err error) {
+func linkStatus(a *app, r *repo.Repository, s repo.Status, account objectstore.Account) (links []bridge.Link, all []bridge.Transfer, err error) {
 	if s.Shallow != nil && (s.Shallow.NoState || s.Shallow.Contract != "") {
 		return nil, nil, nil
 	}
@@ -54,7 +54,7 @@ func (a statusCmd) linkStatus(r *repo.Repository, s repo.Status, account objects
 }
 
 // linkLines returns the lines of status about links.
-func (a statusCmd) linkLines(links []bridge.Link, transfers []bridge.Transfer) (lines [][]string) {
+func linkLines(a *app, links []bridge.Link, transfers []bridge.Transfer) (lines [][]string) {
 	for _, l := range links {
 		text := fmt.Sprintf("%s  ledger %.7s", l.Name, l.Ledger)
 		if l.Frozen != "" {

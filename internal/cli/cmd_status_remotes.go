@@ -13,7 +13,7 @@ import (
 )
 
 // behindText says how many blocks the upstream of b has gained since the last merge into b; "" if none.
-func (a statusCmd) behindText(r *repo.Repository, b ledger.Branch) (string, error) {
+func behindText(a *app, r *repo.Repository, b ledger.Branch) (string, error) {
 	l := r.Ledger()
 	up, err := l.Upstream(b)
 	if err != nil || up.ID == b.ID {
@@ -40,8 +40,8 @@ type absence struct {
 	Gone     []jsonview.Copy     `json:"gone,omitempty"`
 }
 
-// absent returns what the daemon knows about missing machines. It asks none of them.
-func (a statusCmd) absent(r *repo.Repository, branch string) (absence, error) {
+// statusAbsent returns what the daemon knows about missing machines. It asks none of them.
+func statusAbsent(a *app, r *repo.Repository, branch string) (absence, error) {
 	if !a.sends() {
 		return absence{}, nil
 	}
@@ -53,7 +53,7 @@ func (a statusCmd) absent(r *repo.Repository, branch string) (absence, error) {
 	return absence{producer, slices.DeleteFunc(all, func(c jsonview.Copy) bool { return !c.Gone })}, err
 }
 
-func (a statusCmd) absenceLines(m absence) (lines [][]string) {
+func absenceLines(a *app, m absence) (lines [][]string) {
 	mark := a.Paint("33", "!") + " "
 	if m.Producer != "" {
 		lines = append(lines, []string{"  producer", mark + a.Who(m.Producer) + " is gone, or not connected to this server. Calls wait until they reach it"})

@@ -21,14 +21,12 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type storeCmd struct{ *app }
-
-func (a storeCmd) command() *cmdline.Command {
+func storeCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "store", Usage: "keep a ledger in a store: an S3 bucket or a shared folder", Category: "trust",
 		Subcommands: []*cmdline.Command{
 			{
-				Name: "check", Usage: "test whether a store handles concurrent writes safely", ArgsUsage: "ADDRESS", Action: a.storeCheck,
+				Name: "check", Usage: "test whether a store handles concurrent writes safely", ArgsUsage: "ADDRESS", Action: a.action(storeCheck),
 				RunsLocally: cmdline.Always,
 				Description: `Tests whether a store (an S3 bucket or shared folder) is safe for ledgers: 20 writers race to create
 one object, and exactly one must succeed. Reads, ranges, lists and deletion are tested, too.
@@ -38,7 +36,7 @@ standard AWS files and variables, such as AWS_PROFILE and AWS_ENDPOINT_URL. Cred
 stored in the ledger.`,
 			},
 			{
-				Name: "attach", Usage: "keep this ledger in a store from now on", ArgsUsage: "ADDRESS", Action: a.storeAttach,
+				Name: "attach", Usage: "keep this ledger in a store from now on", ArgsUsage: "ADDRESS", Action: a.action(storeAttach),
 				Flags:       append([]ucli.Flag{&ucli.BoolFlag{Name: "behind", Usage: "acknowledge a write once it is on the local disk, and send it to the store afterwards"}}, flags.Encrypt()...),
 				RunsLocally: cmdline.Always,
 				Description: `After you attach a store (an S3 bucket or shared folder), a write is acknowledged only when the
@@ -51,35 +49,35 @@ To move the ledger to another machine, run aergo clone there with the address of
 With --encrypt, the provider of the store sees only the sizes and times of writes. Your key and this
 machine's key can decrypt the store; aergo store recipients changes that list.`,
 			},
-			a.recipientsCommand(),
+			storeRecipientsCommand(a),
 			{
-				Name: "standby", Usage: "allow another machine to take over if this one fails", ArgsUsage: "KEY", Action: a.inRepo(a.storeStandby),
+				Name: "standby", Usage: "allow another machine to take over if this one fails", ArgsUsage: "KEY", Action: a.inRepo(storeStandby),
 				Description: `Lets another machine take over the ledger with its own key if this machine is lost. Run the command
 on the machine that writes the ledger. KEY is the other machine's public key, which aergo clone
 ADDRESS prints there.`,
 			},
 			{
-				Name: "take", Usage: "take over the write lease: make this machine the ledger's writer", Action: a.storeTake, Flags: []ucli.Flag{flags.DecryptWith()},
+				Name: "take", Usage: "take over the write lease: make this machine the ledger's writer", Action: a.action(storeTake), Flags: []ucli.Flag{flags.DecryptWith()},
 				RunsLocally: cmdline.Always,
 				Description: `Makes this machine the only writer of the ledger's store (its bucket), for a failover or a move. The
 previous writer's next write is refused, even if it is still running. No write that reached the
 store is lost.`,
 			},
 			{
-				Name: "cache", Usage: "limit how much of the ledger is on this disk", ArgsUsage: "SIZE", Action: a.storeCache,
+				Name: "cache", Usage: "limit how much of the ledger is on this disk", ArgsUsage: "SIZE", Action: a.action(storeCache),
 				RunsLocally: cmdline.Always,
 				Description: `Limits the ledger's local disk use to SIZE, in MB, GB or TB; "all" downloads everything. Older
 blocks and row snapshots are evicted from the disk, and read from the store (the ledger's bucket) on
 demand. Eviction also happens when the disk is nearly full. Current rows always stay local.`,
 			},
 			{
-				Name: "detach", Usage: "stop writing this ledger to its store", Action: a.storeDetach,
+				Name: "detach", Usage: "stop writing this ledger to its store", Action: a.action(storeDetach),
 				RunsLocally: cmdline.Always,
 				Description: `Downloads any data that is only in the store (the ledger's bucket), then stops writing there. The
 ledger stays in the store, and other machines can continue it.`,
 			},
 			{
-				Name: "mend", Usage: "replace the contents of the store with this replica", Action: a.inRepo(a.storeMend),
+				Name: "mend", Usage: "replace the contents of the store with this replica", Action: a.inRepo(storeMend),
 				Description: `Repairs a damaged object (error AG0912) in the store, the S3 bucket or shared folder that holds the
 ledger. Run it on the machine that writes the store. If that machine is lost, first run aergo store
 take on another replica.`,
@@ -88,7 +86,7 @@ take on another replica.`,
 	}
 }
 
-func (a storeCmd) storeCheck(c *ucli.Context) error {
+func storeCheck(a *app, c *ucli.Context) error {
 	address, err := a.storeAddress(c.Args().First())
 	if err != nil {
 		return err
@@ -100,7 +98,7 @@ func (a storeCmd) storeCheck(c *ucli.Context) error {
 	return a.document(map[string]any{"address": address, "good": true})
 }
 
-func (a storeCmd) storeAttach(c *ucli.Context) error {
+func storeAttach(a *app, c *ucli.Context) error {
 	dir := a.repoDir()
 	if forward.IsServed(dir) {
 		return servedAlready()
@@ -127,7 +125,7 @@ func servedAlready() error {
 	return fault.New(fault.LedgerLocked, "Stop aergo serve, run this command, and start aergo serve again.", "aergo serve has the ledger open, and this command needs exclusive access")
 }
 
-func (a storeCmd) storeTake(c *ucli.Context) error {
+func storeTake(a *app, c *ucli.Context) error {
 	dir := a.repoDir()
 	if forward.IsServed(dir) {
 		return servedAlready()
@@ -171,7 +169,7 @@ func (a storeCmd) storeTake(c *ucli.Context) error {
 			return err
 		}
 	}
-	if err := a.addRecipients(r); err != nil {
+	if err := addRecipients(a, r); err != nil {
 		return err
 	}
 	lacks, err := r.Ledger().WantedFiles()
@@ -184,7 +182,7 @@ func (a storeCmd) storeTake(c *ucli.Context) error {
 	return a.document(map[string]any{"address": at.Address, "account": as})
 }
 
-func (a storeCmd) storeCache(c *ucli.Context) error {
+func storeCache(a *app, c *ucli.Context) error {
 	dir := a.repoDir()
 	bytes, ok := cacheSize(c.Args().First())
 	if !ok {
@@ -221,7 +219,7 @@ func cacheSize(text string) (bytes int64, ok bool) {
 	return 0, text == "all"
 }
 
-func (a storeCmd) storeDetach(c *ucli.Context) error {
+func storeDetach(a *app, c *ucli.Context) error {
 	dir := a.repoDir()
 	if forward.IsServed(dir) {
 		return servedAlready()
@@ -237,7 +235,7 @@ func (a storeCmd) storeDetach(c *ucli.Context) error {
 	return a.document(map[string]any{"detached": true})
 }
 
-func (a storeCmd) storeStandby(c *ucli.Context, r *repo.Repository) error {
+func storeStandby(a *app, c *ucli.Context, r *repo.Repository) error {
 	descriptor, machine, err := keys.Descriptor(c.Args().First())
 	if err != nil {
 		return err
@@ -275,7 +273,7 @@ func (a storeCmd) storeStandby(c *ucli.Context, r *repo.Repository) error {
 	}
 	names := []string{}
 	for _, b := range branches {
-		done, err := a.addStandby(r, b, machine)
+		done, err := addStandby(a, r, b, machine)
 		if err != nil {
 			return err
 		}
@@ -283,7 +281,7 @@ func (a storeCmd) storeStandby(c *ucli.Context, r *repo.Repository) error {
 			names = append(names, b.Name)
 		}
 	}
-	if err := a.addRecipients(r, c.Args().First()); err != nil {
+	if err := addRecipients(a, r, c.Args().First()); err != nil {
 		return err
 	}
 	a.Done("%s can take over the directory and %s.", a.Who(machine), strings.Join(names, ", "))
@@ -292,7 +290,7 @@ func (a storeCmd) storeStandby(c *ucli.Context, r *repo.Repository) error {
 }
 
 // addRecipients lets this machine and some keys decrypt the store, if that is encrypted.
-func (a storeCmd) addRecipients(r *repo.Repository, lines ...string) error {
+func addRecipients(a *app, r *repo.Repository, lines ...string) error {
 	at, err := r.Node(nil).BucketStatus()
 	if err != nil || at == nil || !at.Encrypted {
 		return err
@@ -300,7 +298,7 @@ func (a storeCmd) addRecipients(r *repo.Repository, lines ...string) error {
 	return r.Node(nil).ChangeRecipients(a.ctx, lines, nil)
 }
 
-func (a storeCmd) storeMend(c *ucli.Context, r *repo.Repository) error {
+func storeMend(a *app, c *ucli.Context, r *repo.Repository) error {
 	at, err := r.Node(nil).BucketStatus()
 	if err != nil {
 		return err
@@ -317,7 +315,7 @@ func (a storeCmd) storeMend(c *ucli.Context, r *repo.Repository) error {
 
 // addStandby makes a machine a stand-by of a branch, if the same producer makes the directory. A branch with several
 // producers needs none.
-func (a storeCmd) addStandby(r *repo.Repository, b ledger.Branch, machine objectstore.Account) (done bool, err error) {
+func addStandby(a *app, r *repo.Repository, b ledger.Branch, machine objectstore.Account) (done bool, err error) {
 	state, err := r.Ledger().DD().Head()
 	if err != nil || b.Scratch {
 		return false, err

@@ -15,10 +15,10 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// recipientsCommand returns aergo store recipients.
-func (a storeCmd) recipientsCommand() *cmdline.Command {
+// storeRecipientsCommand returns aergo store recipients.
+func storeRecipientsCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "recipients", Usage: "list or change the keys that can decrypt the store", Action: a.inRepo(a.storeRecipients),
+		Name: "recipients", Usage: "list or change the keys that can decrypt the store", Action: a.inRepo(storeRecipients),
 		Flags: []ucli.Flag{
 			&ucli.StringSliceFlag{Name: "add", Usage: "add the recipient `KEY`; may be repeated"},
 			&ucli.StringSliceFlag{Name: "remove", Usage: "remove the recipient `KEY`; may be repeated"},
@@ -30,7 +30,7 @@ of SSH or age. After a removal, new data gets a new key; earlier data keeps its 
 	}
 }
 
-func (a storeCmd) storeRecipients(c *ucli.Context, r *repo.Repository) error {
+func storeRecipients(a *app, c *ucli.Context, r *repo.Repository) error {
 	add, err := keyring.Recipients(a.keyring, c.StringSlice("add"))
 	if err != nil {
 		return err
@@ -40,7 +40,7 @@ func (a storeCmd) storeRecipients(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if len(remove) > 0 {
-		if err := a.confirmRemoval(r, add, remove); err != nil {
+		if err := confirmRemoval(a, r, add, remove); err != nil {
 			return err
 		}
 	}
@@ -68,7 +68,7 @@ func (a storeCmd) storeRecipients(c *ucli.Context, r *repo.Repository) error {
 }
 
 // confirmRemoval asks before a change that leaves this machine as the only recipient.
-func (a storeCmd) confirmRemoval(r *repo.Repository, add, remove []string) error {
+func confirmRemoval(a *app, r *repo.Repository, add, remove []string) error {
 	before, err := r.Node(nil).Recipients(a.ctx)
 	if fault.Is(err, fault.CannotDecrypt) { // this machine does not write the store, and the change is refused for that
 		return nil

@@ -15,16 +15,14 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-type submitCmd struct{ *app }
-
-func (a submitCmd) command() *cmdline.Command {
+func submitCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "submit", Usage: "run requests that others have signed", ArgsUsage: "[FILE|ID]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.DurationFlag{Name: "patience", Value: 10 * time.Second, Usage: "refuse a call or deploy that takes longer than `TIME`; 0s: no limit but gas"},
 			flags.AllowChanged(),
 		},
-		Action:    a.inRepo(a.submit),
+		Action:    a.inRepo(runSubmit),
 		Completes: cmdline.Files, Copies: cmdline.Follow,
 		Description: `Runs the signed requests in FILE (- for standard input), or the stored request ID. Calls and merges
 must be run by the branch's producer (its block signer). Changes to the directory (the ledger's
@@ -41,14 +39,14 @@ status is 7 unless all requests ran successfully. On a terminal, submit asks bef
 	}
 }
 
-func (a submitCmd) submit(c *ucli.Context, r *repo.Repository) (err error) {
+func runSubmit(a *app, c *ucli.Context, r *repo.Repository) (err error) {
 	var list []request.Request
 	if c.NArg() == 0 {
 		own, err := request.For(r.Ledger(), a.account())
 		if err != nil {
 			return err
 		}
-		others, err := a.sayDraftRequests(r)
+		others, err := sayDraftRequests(a, r)
 		if err != nil {
 			return err
 		}
@@ -64,7 +62,7 @@ func (a submitCmd) submit(c *ucli.Context, r *repo.Repository) (err error) {
 	} else if list, err = a.requests(r, c.Args().First()); err != nil {
 		return err
 	}
-	if list, err = a.confirmMerges(r, list); err != nil || len(list) == 0 {
+	if list, err = confirmMerges(a, r, list); err != nil || len(list) == 0 {
 		return err
 	}
 	key, err := a.key()
@@ -91,7 +89,7 @@ func (a submitCmd) submit(c *ucli.Context, r *repo.Repository) (err error) {
 }
 
 // confirmMerges shows each merge on a terminal, and returns the requests without the merges that the user declines.
-func (a submitCmd) confirmMerges(r *repo.Repository, list []request.Request) (confirmed []request.Request, err error) {
+func confirmMerges(a *app, r *repo.Repository, list []request.Request) (confirmed []request.Request, err error) {
 	if !a.inTerminal || a.JSON || a.cmd.Bool("yes") {
 		return list, nil
 	}
@@ -113,7 +111,7 @@ func (a submitCmd) confirmMerges(r *repo.Repository, list []request.Request) (co
 }
 
 // sayDraftRequests lists and counts the requests on the user's unregistered branches that run only when they are named, see request.For.
-func (a submitCmd) sayDraftRequests(r *repo.Repository) (n int, err error) {
+func sayDraftRequests(a *app, r *repo.Repository) (n int, err error) {
 	kept, err := request.Kept(r.Ledger())
 	if err != nil {
 		return 0, err

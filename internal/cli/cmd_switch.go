@@ -13,9 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
-type switchCmd struct{ *app }
-
-func (a switchCmd) command() *cmdline.Command {
+func switchCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "switch", Usage: "change the current branch", ArgsUsage: "NAME [START]", Category: "history",
 		Flags: []ucli.Flag{
@@ -23,13 +21,13 @@ func (a switchCmd) command() *cmdline.Command {
 			&ucli.BoolFlag{Name: "scratch", Usage: "with -c: make a scratch branch, whose calls can never be merged or published"},
 			mergePolicyFlag(),
 		},
-		Action:   a.switchTo,
+		Action:   a.action(runSwitch),
 		Everyday: 11, Completes: cmdline.Branch, Copies: cmdline.Follow,
 		Description: `To return to the previous branch, run "aergo switch -".`,
 	}
 }
 
-func (a switchCmd) switchTo(c *ucli.Context) error {
+func runSwitch(a *app, c *ucli.Context) error {
 	if c.NArg() > 1 && !c.Bool("create") {
 		return fault.New(fault.InvalidArgument, "aergo switch -c NAME START", "START works only with -c")
 	}
@@ -56,7 +54,7 @@ func (a switchCmd) switchTo(c *ucli.Context) error {
 	if c.Bool("create") {
 		start = c.Args().Get(1)
 	}
-	if err := a.guardWorkingCopies(start); err != nil {
+	if err := guardWorkingCopies(a, start); err != nil {
 		return err
 	}
 	if c.Bool("create") {

@@ -23,16 +23,14 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-type syncCmd struct{ *app }
-
-func (a syncCmd) command() *cmdline.Command {
+func syncCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "sync", Usage: "compare this replica with its remotes and followers", ArgsUsage: "[status]", Category: "work", Action: a.inRepo(a.copies),
+		Name: "sync", Usage: "compare this replica with its remotes and followers", ArgsUsage: "[status]", Category: "work", Action: a.inRepo(runSync),
 		Rights: connects,
 		Description: `Shows which branches are ahead of or behind each remote, and what prevents replication. Replicas
 that continuously follow this one are listed only while aergo serve runs.`,
 		Subcommands: []*cmdline.Command{{
-			Name: "status", Usage: "compare this replica with its remotes and followers", Action: a.inRepo(a.copies),
+			Name: "status", Usage: "compare this replica with its remotes and followers", Action: a.inRepo(runSync),
 			Rights: connects,
 		}},
 	}
@@ -41,8 +39,8 @@ that continuously follow this one are listed only while aergo serve runs.`,
 // A copy that is not followed may take pingWait to show that it runs, and then askWait to report its heads.
 const pingWait, askWait = 2 * time.Second, 10 * time.Second
 
-// replicas returns the state of all other copies. It asks them at the same time.
-func (a syncCmd) replicas(r *repo.Repository) ([]jsonview.Copy, error) {
+// replicaStates returns the state of all other copies. It asks them at the same time.
+func replicaStates(a *app, r *repo.Repository) ([]jsonview.Copy, error) {
 	var server daemon.Target
 	if a.forwarded != nil {
 		server = a.forwarded.Target
@@ -75,9 +73,9 @@ func (a syncCmd) replicas(r *repo.Repository) ([]jsonview.Copy, error) {
 	return all, a.ctx.Err()
 }
 
-// copies shows the sync state of each other copy, and any problems.
-func (a syncCmd) copies(_ *ucli.Context, r *repo.Repository) error {
-	all, err := a.replicas(r)
+// runSync shows the sync state of each other copy, and any problems.
+func runSync(a *app, _ *ucli.Context, r *repo.Repository) error {
+	all, err := replicaStates(a, r)
 	if err != nil {
 		return err
 	}
@@ -85,7 +83,7 @@ func (a syncCmd) copies(_ *ucli.Context, r *repo.Repository) error {
 		return a.emit(all)
 	}
 	for _, c := range all {
-		a.sayCopy(c)
+		sayCopy(a, c)
 	}
 	if len(all) == 0 && a.forwarded != nil && a.forwarded.Replication != nil {
 		a.Say("This replica has no connected followers, and follows no remote.")
@@ -135,7 +133,7 @@ func askOnce(ctx context.Context, r daemon.Remote, key crypto.Signer) (s sync.Li
 	return s
 }
 
-func (a syncCmd) sayCopy(c jsonview.Copy) {
+func sayCopy(a *app, c jsonview.Copy) {
 	state := "reachable, not followed: aergo follow " + c.Name
 	switch {
 	case c.Gone:

@@ -11,25 +11,23 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type tagCmd struct{ *app }
-
-func (a tagCmd) command() *cmdline.Command {
+func tagCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "tag", Usage: "list tags, tag a block, or withdraw a tag", ArgsUsage: "[NAME [REV]] | -d NAME", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "add the message `TEXT`"},
 			&ucli.StringFlag{Name: "delete", Aliases: []string{"d"}, Usage: "withdraw the tag `NAME`, for everybody"},
 		},
-		Action:      a.inRepo(a.tag),
+		Action:      a.inRepo(runTag),
 		Requestable: true, Completes: cmdline.Revisions,
 		Description: `A tag is a signed name for a block, visible to everyone. It cannot be moved. From engine 2 on, -d
 withdraws a tag in all replicas, and its name can then be used again.`,
 	}
 }
 
-func (a tagCmd) tag(c *ucli.Context, r *repo.Repository) error {
+func runTag(a *app, c *ucli.Context, r *repo.Repository) error {
 	if c.IsSet("delete") {
-		return a.deleteTag(c, r)
+		return deleteTag(a, c, r)
 	}
 	if c.NArg() > 0 {
 		name := c.Args().First()
@@ -67,7 +65,7 @@ func (a tagCmd) tag(c *ucli.Context, r *repo.Repository) error {
 	return a.document(list)
 }
 
-func (a tagCmd) deleteTag(c *ucli.Context, r *repo.Repository) error {
+func deleteTag(a *app, c *ucli.Context, r *repo.Repository) error {
 	if c.NArg() > 0 || c.IsSet("message") {
 		return fault.New(fault.InvalidArgument, "aergo tag -d NAME", "-d takes one name, and no message")
 	}

@@ -15,37 +15,35 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 )
 
-type teamCmd struct{ *app }
-
-func (a teamCmd) command() *cmdline.Command {
+func teamCommand(a *app) *cmdline.Command {
 	org, ledger := []ucli.Flag{onFlag("HOST/OWNER")}, []ucli.Flag{onFlag("HOST/OWNER/NAME")}
 	return &cmdline.Command{
-		Name: "team", Usage: "manage the teams of an organisation", ArgsUsage: "[list]", Category: "trust", Flags: org, Action: a.inOrg(a.roster),
+		Name: "team", Usage: "manage the teams of an organisation", ArgsUsage: "[list]", Category: "trust", Flags: org, Action: inOrg(a, listTeams),
 		RunsLocally: cmdline.Always,
 		Description: `A team gives several people the same role in several ledgers. Each command signs the change in every
 ledger that it concerns, so you must be an admin of these and of the organisation.`,
 		Subcommands: []*cmdline.Command{
-			{Name: "list", Usage: "list the people and teams", Flags: org, Action: a.inOrg(a.roster)},
-			{Name: "add", Usage: "add people to a team, which is created if it is new", ArgsUsage: "TEAM PERSON…", Flags: org, Action: a.inOrg(a.setMembers)},
-			{Name: "remove", Usage: "take people out of a team", ArgsUsage: "TEAM PERSON…", Flags: org, Action: a.inOrg(a.setMembers)},
-			{Name: "grant", Usage: "give a team a role in this ledger", ArgsUsage: "TEAM ROLE", Flags: ledger, Action: a.inOrg(a.setRole)},
-			{Name: "revoke", Usage: "end the role of a team in this ledger", ArgsUsage: "TEAM", Flags: ledger, Action: a.inOrg(a.setRole)},
+			{Name: "list", Usage: "list the people and teams", Flags: org, Action: inOrg(a, listTeams)},
+			{Name: "add", Usage: "add people to a team, which is created if it is new", ArgsUsage: "TEAM PERSON…", Flags: org, Action: inOrg(a, setMembers)},
+			{Name: "remove", Usage: "take people out of a team", ArgsUsage: "TEAM PERSON…", Flags: org, Action: inOrg(a, setMembers)},
+			{Name: "grant", Usage: "give a team a role in this ledger", ArgsUsage: "TEAM ROLE", Flags: ledger, Action: inOrg(a, setRole)},
+			{Name: "revoke", Usage: "end the role of a team in this ledger", ArgsUsage: "TEAM", Flags: ledger, Action: inOrg(a, setRole)},
 		},
 	}
 }
 
 // inOrg makes an action that first reads the directory of the organisation.
-func (a teamCmd) inOrg(fn func(*ucli.Context, hostSession, *hosting.Directory) error) ucli.ActionFunc {
-	return a.inHostSession(func(c *ucli.Context, s hostSession) error {
+func inOrg(a *app, fn func(*app, *ucli.Context, hostSession, *hosting.Directory) error) ucli.ActionFunc {
+	return a.inHostSession(func(a *app, c *ucli.Context, s hostSession) error {
 		org, err := s.Org(a.ctx, s.Owner)
 		if err != nil {
 			return err
 		}
-		return fn(c, s, org)
+		return fn(a, c, s, org)
 	})
 }
 
-func (a teamCmd) roster(_ *ucli.Context, s hostSession, org *hosting.Directory) error {
+func listTeams(a *app, _ *ucli.Context, s hostSession, org *hosting.Directory) error {
 	r, err := s.Roster(a.ctx, org)
 	if err != nil {
 		return err
@@ -64,16 +62,16 @@ func (a teamCmd) roster(_ *ucli.Context, s hostSession, org *hosting.Directory) 
 	return a.document(r)
 }
 
-func (a teamCmd) setMembers(c *ucli.Context, s hostSession, org *hosting.Directory) error {
+func setMembers(a *app, c *ucli.Context, s hostSession, org *hosting.Directory) error {
 	team, in := c.Args().First(), c.Command.Name == "add"
 	changes, err := s.SetMembers(a.ctx, org, team, c.Args().Tail(), in)
 	if err == nil {
 		a.Done("Team %s %s %s.", team, map[bool]string{true: "has", false: "does not have"}[in], strings.Join(c.Args().Tail(), ", "))
 	}
-	return a.roleChanges(changes, err)
+	return roleChanges(a, changes, err)
 }
 
-func (a teamCmd) setRole(c *ucli.Context, s hostSession, org *hosting.Directory) error {
+func setRole(a *app, c *ucli.Context, s hostSession, org *hosting.Directory) error {
 	if err := s.NeedLedger(); err != nil {
 		return err
 	}
@@ -88,11 +86,11 @@ func (a teamCmd) setRole(c *ucli.Context, s hostSession, org *hosting.Directory)
 	} else if err == nil {
 		a.Done("Team %s is %s.", team, hosting.Position(role, d.Place))
 	}
-	return a.roleChanges(changes, err)
+	return roleChanges(a, changes, err)
 }
 
 // roleChanges prints what a command has changed, also if it has failed in other ledgers.
-func (a teamCmd) roleChanges(changes []hosting.RoleChange, failed error) error {
+func roleChanges(a *app, changes []hosting.RoleChange, failed error) error {
 	for _, c := range changes {
 		a.Say("  %s is %s %s.", c.Name, map[bool]string{true: "now", false: "no longer"}[c.Granted], human.Clean(hosting.Position(c.Role, c.Place)))
 	}

@@ -17,9 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
 )
 
-type testCmd struct{ *app }
-
-func (a testCmd) command() *cmdline.Command {
+func testCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "test", Usage: "run the tests of contracts", ArgsUsage: "[FILE|DIR…]", Category: "work",
 		Flags: []ucli.Flag{
@@ -29,20 +27,20 @@ func (a testCmd) command() *cmdline.Command {
 			&ucli.StringFlag{Name: "junit", Usage: "write a JUnit report to `FILE`"},
 			&ucli.BoolFlag{Name: "watch", Usage: "run the tests again whenever a .sql file changes"},
 		},
-		Action:    a.test,
+		Action:    a.action(runTest),
 		Completes: cmdline.Files, RunsLocally: cmdline.Always,
 		Description: `By default, runs all *_test.sql files in the current folder. shop_test.sql tests shop.sql in the
 same folder. Each file gets a new in-memory ledger.`,
 	}
 }
 
-func (a testCmd) test(c *ucli.Context) error {
+func runTest(a *app, c *ucli.Context) error {
 	if !c.Bool("watch") {
-		return a.testOnce(c)
+		return testOnce(a, c)
 	}
 	for {
-		seen := a.sqlFiles(c.Args().Slice())
-		if err := a.testOnce(c); err != nil && a.ctx.Err() == nil {
+		seen := sqlFiles(a, c.Args().Slice())
+		if err := testOnce(a, c); err != nil && a.ctx.Err() == nil {
 			a.fail(err)
 		}
 		a.Say("\nWaiting for a change. Ctrl-C ends the command.")
@@ -54,7 +52,7 @@ func (a testCmd) test(c *ucli.Context) error {
 			if !notify.Sleep(a.ctx, watchPoll) {
 				return nil
 			}
-			now := a.sqlFiles(c.Args().Slice())
+			now := sqlFiles(a, c.Args().Slice())
 			if now != seen && now == last {
 				break
 			}
@@ -64,7 +62,7 @@ func (a testCmd) test(c *ucli.Context) error {
 }
 
 // sqlFiles returns a fingerprint of the .sql files in the folders of the arguments. It changes when any of the files changes.
-func (a testCmd) sqlFiles(args []string) string {
+func sqlFiles(a *app, args []string) string {
 	if len(args) == 0 {
 		args = []string{"."}
 	}
@@ -85,7 +83,7 @@ func (a testCmd) sqlFiles(args []string) string {
 }
 
 // testOnce runs the tests and reports them.
-func (a testCmd) testOnce(c *ucli.Context) error {
+func testOnce(a *app, c *ucli.Context) error {
 	var o contracttest.Options
 	if re := c.String("run"); re != "" {
 		var err error
@@ -105,7 +103,7 @@ func (a testCmd) testOnce(c *ucli.Context) error {
 		return fault.New(fault.NoMatchingTest, "aergo test -v lists them.", "no test has a name that matches %s", c.String("run"))
 	}
 	if file := c.String("junit"); file != "" {
-		if err := a.writeJUnit(file, reports); err != nil {
+		if err := writeJUnit(a, file, reports); err != nil {
 			return err
 		}
 	}
@@ -115,7 +113,7 @@ func (a testCmd) testOnce(c *ucli.Context) error {
 	return a.testVerdict(reports)
 }
 
-func (a testCmd) writeJUnit(file string, reports []contracttest.File) error {
+func writeJUnit(a *app, file string, reports []contracttest.File) error {
 	path, err := a.output(file)
 	if err != nil {
 		return err

@@ -29,17 +29,15 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-type tokenCmd struct{ *app }
-
-func (a tokenCmd) command() *cmdline.Command {
+func tokenCommand(a *app) *cmdline.Command {
 	expires := &ucli.StringFlag{Name: "expires", Usage: "the token expires after `TIME`, such as 90d, or on a day, or never"}
 	semantics := &ucli.StringFlag{Name: "semantics", Usage: "at the PostgreSQL port, statements mean what they do in `SYSTEM`: postgresql (the default) or sqlite"}
 	return &cmdline.Command{
-		Name: "token", Usage: "manage access tokens for HTTP and PostgreSQL clients", ArgsUsage: "[list]", Category: "trust", Action: a.withTokens(a.listTokens),
+		Name: "token", Usage: "manage access tokens for HTTP and PostgreSQL clients", ArgsUsage: "[list]", Category: "trust", Action: a.withTokens(listTokens),
 		Subcommands: []*cmdline.Command{
-			{Name: "list", Usage: "list the tokens", Action: a.withTokens(a.listTokens)},
+			{Name: "list", Usage: "list the tokens", Action: a.withTokens(listTokens)},
 			{
-				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: a.withTokens(a.tokenNew),
+				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: a.withTokens(tokenNew),
 				Flags: []ucli.Flag{
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated. CONTRACT.* allows INSERT, UPDATE and DELETE instead"},
 					&ucli.BoolFlag{Name: "no-read", Usage: "with --call: the token reads nothing but the results of its own calls"},
@@ -59,7 +57,7 @@ With --schema, an application can use the printed DATABASE_URL and run its own m
 current branch and in previews. The token becomes the owner of that contract. It needs engine 2.`,
 			},
 			{
-				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: a.withTokens(a.tokenEdit),
+				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: a.withTokens(tokenEdit),
 				Flags: []ucli.Flag{
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`, and no others; may be repeated"},
 					&ucli.BoolFlag{Name: "new-secret", Usage: "give the token a new secret; the old one stops working immediately"},
@@ -73,7 +71,7 @@ current branch and in previews. The token becomes the owner of that contract. It
 Such a token changes tables only on its own branches. Open connections keep their semantics.`,
 			},
 			{
-				Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Action: a.withTokens(a.tokenRevoke),
+				Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Action: a.withTokens(tokenRevoke),
 				Description: `When you revoke an API token, the server deletes the key that signed for it, and removes its roles.
 The token's past calls remain in the ledger. The key of a token with a schema stays, without a
 secret, because it owns that contract.`,
@@ -83,7 +81,7 @@ secret, because it owns that contract.`,
 }
 
 // expiryText says when a token expires, or returns "".
-func (a tokenCmd) expiryText(t token.Token) string {
+func expiryText(a *app, t token.Token) string {
 	switch {
 	case t.Expires.IsZero():
 		return ""
@@ -111,7 +109,7 @@ func tokenOf(t token.Token) tokenJSON {
 	return tokenJSON{Name: t.Name, Account: t.Account(), Calls: append([]string{}, t.Calls...), NoRead: t.NoRead, Shared: t.Shared != nil, Expires: t.Expires, Schema: t.Schema, Semantics: t.Semantics}
 }
 
-func (a tokenCmd) listTokens(c *ucli.Context, r *repo.Repository, store token.Store) error {
+func listTokens(a *app, c *ucli.Context, r *repo.Repository, store token.Store) error {
 	list, err := store.Load()
 	if err != nil {
 		return err
@@ -132,13 +130,13 @@ func (a tokenCmd) listTokens(c *ucli.Context, r *repo.Repository, store token.St
 		if t.Hash == nil && !slices.ContainsFunc(hooks, func(h hook.Hook) bool { return h.Signs && h.Name == t.Name }) {
 			state = stoppedText(t, len(grants) > 0)
 		}
-		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing") + sqlText(t), a.expiryText(t), state})
+		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing") + sqlText(t), expiryText(a, t), state})
 	}
 	a.Columns(lines)
 	return a.document(records)
 }
 
-func (a tokenCmd) tokenNew(c *ucli.Context, r *repo.Repository, store token.Store) error {
+func tokenNew(a *app, c *ucli.Context, r *repo.Repository, store token.Store) error {
 	name := c.Args().First()
 	actions, err := a.tokenActions(r, "", c.StringSlice("call"))
 	if err != nil {
@@ -174,7 +172,7 @@ func (a tokenCmd) tokenNew(c *ucli.Context, r *repo.Repository, store token.Stor
 		err = checkNoRead(r, t)
 	}
 	if err == nil {
-		err = a.issueToken(r, store, t, actions, true)
+		err = issueToken(a, r, store, t, actions, true)
 	}
 	if i, known, failed := r.Ledger().Identity(name); err != nil && failed == nil && (!known || i.Account != t.Account()) {
 		err = errors.Join(err, token.Remove(store, name))
@@ -200,7 +198,7 @@ func readsNothing(r *repo.Repository, t token.Token) bool {
 	return ledger.IsDenial(r.Ledger().CheckRead(t.Account(), objectstore.Hash{}))
 }
 
-func (a tokenCmd) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Store) error {
+func tokenEdit(a *app, c *ucli.Context, r *repo.Repository, store token.Store) error {
 	name := c.Args().First()
 	t, err := token.Get(store, name)
 	if err != nil {
@@ -223,27 +221,27 @@ func (a tokenCmd) tokenEdit(c *ucli.Context, r *repo.Repository, store token.Sto
 		return err
 	}
 	if c.Bool("validators") {
-		if done, err := a.shareToken(r, store, t); done || err != nil {
+		if done, err := shareToken(a, r, store, t); done || err != nil {
 			return err
 		}
 	}
-	return a.issueToken(r, store, t, actions, c.Bool("new-secret"))
+	return issueToken(a, r, store, t, actions, c.Bool("new-secret"))
 }
 
 // issueToken gives a token its rights and, if asked, a new secret.
-func (a tokenCmd) issueToken(r *repo.Repository, store token.Store, t token.Token, actions []tokenAction, renew bool) error {
+func issueToken(a *app, r *repo.Repository, store token.Store, t token.Token, actions []tokenAction, renew bool) error {
 	writesRows := func(x tokenAction) bool { return x.contract != "" && x.Name == "*" }
 	if t.NoRead && (len(actions) == 0 || t.Schema != "" || slices.ContainsFunc(actions, writesRows)) {
 		return fault.New(fault.InvalidArgument, "Name each action with --call CONTRACT.ACTION.", "a token with --no-read needs actions to call, and cannot write tables with SQL")
 	}
-	curl, err := a.curl(r)
+	curl, err := curlExample(a, r)
 	if err != nil {
 		return err
 	}
 	if done, err := a.admitToken(r, t, r.Ledger().Current(), len(actions) > 0 || t.Schema != ""); done || err != nil {
 		return err
 	}
-	database, err := a.configureSQL(r, store, t)
+	database, err := configureSQL(a, r, store, t)
 	if err != nil {
 		return err
 	}
@@ -296,11 +294,11 @@ func (a tokenCmd) issueToken(r *repo.Repository, store token.Store, t token.Toke
 	if i := slices.IndexFunc(actions, writesRows); i >= 0 {
 		a.Say("  %s allows INSERT, UPDATE and DELETE. Each action needs its own --call.", actions[i])
 	}
-	a.saySQL(t)
+	saySQL(a, t)
 	if text := sharedText(store, t); text != "" {
 		a.Say("  It %s.", text)
 	}
-	if text := a.expiryText(t); text != "" {
+	if text := expiryText(a, t); text != "" {
 		a.Say("  It %s.", text)
 	}
 	if renew {
@@ -338,8 +336,8 @@ func exampleCall(contract string, action *sqlcontract.Action) string {
 	return fmt.Sprintf(`{"contract": %q, "action": %q, "args": {%s}}`, contract, action.Name, strings.Join(args, ", "))
 }
 
-// curl returns the end of a command line for the API; see serving.curl.
-func (a tokenCmd) curl(r *repo.Repository) (string, error) {
+// curlExample returns the end of a command line for the API; see serving.curl.
+func curlExample(a *app, r *repo.Repository) (string, error) {
 	if a.daemonTarget() != nil {
 		return a.daemonTarget().Curl, nil
 	}

@@ -12,16 +12,16 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func (a tokenCmd) tokenRevoke(c *ucli.Context, r *repo.Repository, store token.Store) error {
+func tokenRevoke(a *app, c *ucli.Context, r *repo.Repository, store token.Store) error {
 	t, err := token.Revoke(store, c.Args().First())
 	if err != nil {
 		return err
 	}
-	return unfinishedRevocation(t, a.revoking(r, t.Account(), func() error { return a.removeToken(r, store, t) }))
+	return unfinishedRevocation(t, a.revoking(r, t.Account(), func() error { return removeToken(a, r, store, t) }))
 }
 
 // removeToken revokes the roles of a stopped token, and then deletes its key unless that owns a schema.
-func (a tokenCmd) removeToken(r *repo.Repository, store token.Store, t token.Token) error {
+func removeToken(a *app, r *repo.Repository, store token.Store, t token.Token) error {
 	if done, err := a.publishTokens(r, store); done || err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // configureSQL stores the schema of a token, and the value of --semantics. For a token with a schema it returns the database.
-func (a tokenCmd) configureSQL(r *repo.Repository, store token.Store, t token.Token) (d sqlDatabase, err error) {
+func configureSQL(a *app, r *repo.Repository, store token.Store, t token.Token) (d sqlDatabase, err error) {
 	if a.cmd.IsSet("schema") || a.cmd.IsSet("semantics") {
 		_, err = token.SetSQL(store, t.Name, t.Schema, cmp.Or(a.cmd.String("semantics"), t.Semantics))
 	}
@@ -24,9 +24,9 @@ func (a tokenCmd) configureSQL(r *repo.Repository, store token.Store, t token.To
 	case err != nil || t.Schema == "":
 		return d, err
 	case a.daemonTarget() == nil && a.hosted():
-		return a.hostedDatabase(current)
+		return hostedDatabase(a, current)
 	default:
-		return a.localDatabase(r.Dir(), current)
+		return localDatabase(a, r.Dir(), current)
 	}
 }
 
@@ -47,7 +47,7 @@ func (d sqlDatabase) url(t token.Token, secret string) string {
 	return (&url.URL{Scheme: "postgresql", User: url.UserPassword(t.Name, secret), Host: d.address, Path: "/" + d.name}).String()
 }
 
-func (a tokenCmd) localDatabase(dir, on string) (d sqlDatabase, err error) {
+func localDatabase(a *app, dir, on string) (d sqlDatabase, err error) {
 	if a.daemonTarget() != nil && a.daemonTarget().SQLAddress != "" {
 		return sqlDatabase{address: a.daemonTarget().SQLAddress, name: on}, nil
 	}
@@ -63,7 +63,7 @@ func (a tokenCmd) localDatabase(dir, on string) (d sqlDatabase, err error) {
 	return sqlDatabase{daemon.SQLAddress(at), on, "aergo serve --sql " + listen}, nil
 }
 
-func (a tokenCmd) hostedDatabase(on string) (d sqlDatabase, err error) {
+func hostedDatabase(a *app, on string) (d sqlDatabase, err error) {
 	at, err := a.locateOnHost("")
 	if err != nil {
 		return d, err
@@ -98,7 +98,7 @@ func sqlText(t token.Token) (text string) {
 }
 
 // saySQL says what is special about a token at the PostgreSQL port.
-func (a tokenCmd) saySQL(t token.Token) {
+func saySQL(a *app, t token.Token) {
 	if t.Semantics == token.SQLite {
 		a.Say("  At the PostgreSQL port its statements have SQLite's semantics.")
 	} else if t.Schema != "" {

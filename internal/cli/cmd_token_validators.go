@@ -11,7 +11,7 @@ import (
 )
 
 // shareToken gives a token's account the keys of the present validators. If others must sign first, it returns done.
-func (a tokenCmd) shareToken(r *repo.Repository, store token.Store, t token.Token) (done bool, err error) {
+func shareToken(a *app, r *repo.Repository, store token.Store, t token.Token) (done bool, err error) {
 	editor, ok := store.(*sharedtoken.Editor)
 	if !ok {
 		return false, fault.New(fault.InvalidArgument, "Leave out --validators.", "the tokens of this ledger are kept by its host")

@@ -14,11 +14,9 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type trackCmd struct{ *app }
-
-func (a trackCmd) command() *cmdline.Command {
+func trackCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "track", Usage: "keep the SQLite file of an application in the ledger", ArgsUsage: "FILE | --stop NAME", Category: "start", Action: a.changingCopyList(a.track),
+		Name: "track", Usage: "keep the SQLite file of an application in the ledger", ArgsUsage: "FILE | --stop NAME", Category: "start", Action: a.changingCopyList(a.action(runTrack)),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "as", Usage: "call the plain database `NAME` (default: the name of the file)"},
 			&ucli.BoolFlag{Name: "force", Usage: "if the database exists, make it equal to the file"},
@@ -30,12 +28,12 @@ goes on using the file as before. See docs/how-to/track-a-sqlite-file.md.`,
 	}
 }
 
-func (a trackCmd) track(c *ucli.Context) error {
+func runTrack(a *app, c *ucli.Context) error {
 	given := c.Args().First()
 	if c.Bool("stop") && (c.IsSet("as") || c.IsSet("force")) {
 		return fault.New(fault.InvalidArgument, "aergo track --stop NAME", "--stop takes no other flag")
 	} else if c.Bool("stop") {
-		return a.withWorkingCopies(a.open, func(_ *repo.Repository, s *workingcopy.Set) error { return a.stop(s, given) })
+		return a.withWorkingCopies(a.open, func(_ *repo.Repository, s *workingcopy.Set) error { return stopTracking(a, s, given) })
 	}
 	name := cmp.Or(c.String("as"), strings.TrimSuffix(filepath.Base(given), filepath.Ext(given)))
 	return a.withWorkingCopies(a.openCurrent, func(r *repo.Repository, s *workingcopy.Set) error {
@@ -59,7 +57,7 @@ func (a trackCmd) track(c *ucli.Context) error {
 	})
 }
 
-func (a trackCmd) stop(s *workingcopy.Set, name string) error {
+func stopTracking(a *app, s *workingcopy.Set, name string) error {
 	c := cmp.Or(s.Named(name), s.At(a.workingCopyPath(name)))
 	if c == nil {
 		return fault.New(fault.NoSuchEntry, "To list them: aergo status", "there is no working copy of a database %s", human.Clean(name))

@@ -10,9 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type undoCmd struct{ *app }
-
-func (a undoCmd) command() *cmdline.Command {
+func undoCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "undo", Usage: "remove your newest blocks from a branch", ArgsUsage: "[N|REV]", Category: "history",
 		Flags: []ucli.Flag{&ucli.StringFlag{Name: "into", Usage: "on branch `B`, not the current one"}},
@@ -27,14 +25,14 @@ func (a undoCmd) command() *cmdline.Command {
 			if err != nil {
 				return err
 			}
-			if done, err := a.undoWaiting(r, c.String("into"), n); done || err != nil {
+			if done, err := undoWaiting(a, r, c.String("into"), n); done || err != nil {
 				return err
 			}
 			res, err := r.Undo(a.ctx, key, c.String("into"), n, rev)
 			if err != nil {
 				return err
 			}
-			a.undone(res)
+			sayUndone(a, res)
 			a.Done("The head of %s is now block %s; before it was %s. To bring the blocks back: aergo branch NAME %s", res.Branch, res.To.Short(), res.From.Short(), res.From.Short())
 			return a.document(jsonview.UndoOf(res))
 		},
@@ -48,8 +46,8 @@ result. For any other block, use aergo revert.`,
 	}
 }
 
-// undone lists removed blocks with their transactions.
-func (a undoCmd) undone(res repo.UndoResult) {
+// sayUndone lists removed blocks with their transactions.
+func sayUndone(a *app, res repo.UndoResult) {
 	for _, e := range res.Undone {
 		a.Say("  block %s", e.ID.Short())
 		for _, c := range e.Calls {

@@ -19,9 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type verifyCmd struct{ *app }
-
-func (a verifyCmd) command() *cmdline.Command {
+func verifyCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "verify", Usage: "verify the whole ledger", Category: "trust",
 		Flags: append([]ucli.Flag{
@@ -33,7 +31,7 @@ func (a verifyCmd) command() *cmdline.Command {
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "report on branch `B`, not the current one"},
 			&ucli.StringFlag{Name: "check", Usage: "recompute the report in `FILE`, and compare"},
 		}, append(gapFlags(), verifyStampFlags()...)...),
-		Action:   a.verify,
+		Action:   a.action(runVerify),
 		Everyday: 16,
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{TextNamespace: sign.FileNamespace, LogsIn: c.String("witness") != ""}
@@ -61,7 +59,7 @@ type verifyJSON struct {
 	Checked *checkedJSON `json:"checked,omitempty"`
 }
 
-func (a verifyCmd) verify(c *ucli.Context) error {
+func runVerify(a *app, c *ucli.Context) error {
 	if !c.Bool("full") && (c.Bool("accept-erased") || c.Bool("accept-archived")) {
 		return fault.New(fault.InvalidArgument, "Add --full.", "only a full verification has gaps to accept")
 	}
@@ -71,7 +69,7 @@ func (a verifyCmd) verify(c *ucli.Context) error {
 	}
 	r, err := a.openWith(repo.Options{Moved: true, ReadOnly: true})
 	if err != nil {
-		a.unopened(c.String("report"), err)
+		verifyUnopened(a, c.String("report"), err)
 		return err
 	}
 	expected, err := a.expectedLedger(c)
@@ -83,14 +81,14 @@ func (a verifyCmd) verify(c *ucli.Context) error {
 	}
 	var out *signedReport
 	if file := c.String("report"); file != "" { // open the report before the long verification, because this can fail or ask for a passphrase
-		if out, err = a.newReport(file); err != nil {
+		if out, err = newReport(a, file); err != nil {
 			return err
 		}
 		if err := out.choose(r.Ledger(), selection); err != nil {
 			return err
 		}
 	}
-	given, err := a.openChecked(c)
+	given, err := openChecked(a, c)
 	if err != nil {
 		return err
 	}
@@ -99,7 +97,7 @@ func (a verifyCmd) verify(c *ucli.Context) error {
 	bar.End()
 	var stamps witness.Check
 	if failed == nil || fault.Is(failed, audit.IncompleteCode) {
-		if stamps, err = a.checkStamps(c, r); fault.Is(err, fault.HistoryRewritten) {
+		if stamps, err = checkStamps(a, c, r); fault.Is(err, fault.HistoryRewritten) {
 			failed, err = err, nil
 		} else if err != nil { // it is no verdict on the ledger
 			return err
@@ -116,13 +114,13 @@ func (a verifyCmd) verify(c *ucli.Context) error {
 		}))
 	}
 	if failed != nil && !fault.Is(failed, audit.IncompleteCode) {
-		a.reported(out, err)
+		verifyReported(a, out, err)
 		return failed
 	}
 	if err != nil {
 		return err
 	}
-	checked, err := a.check(r.Ledger(), c.String("check"), given)
+	checked, err := checkReport(a, r.Ledger(), c.String("check"), given)
 	if err != nil {
 		return err
 	}
@@ -154,7 +152,7 @@ func (a verifyCmd) verify(c *ucli.Context) error {
 		a.Next("before other queries: aergo verify")
 	}
 	a.unusual(report.Notices, true)
-	a.sayChecked(checked)
+	sayChecked(a, checked)
 	if out != nil {
 		a.Done("Report in %s, signature in %s.sig.", out.name, out.name)
 	}

@@ -22,7 +22,7 @@ type checkedJSON struct {
 }
 
 // openChecked reads the report of --check with its signature. It returns nil without that flag.
-func (a verifyCmd) openChecked(c *ucli.Context) (*auditreport.Signed, error) {
+func openChecked(a *app, c *ucli.Context) (*auditreport.Signed, error) {
 	if !c.IsSet("check") {
 		return nil, nil
 	}
@@ -35,8 +35,8 @@ func (a verifyCmd) openChecked(c *ucli.Context) (*auditreport.Signed, error) {
 	return &signed, err
 }
 
-// check recomputes a report, if there is one.
-func (a verifyCmd) check(l *ledger.Ledger, name string, signed *auditreport.Signed) (*checkedJSON, error) {
+// checkReport recomputes a report, if there is one.
+func checkReport(a *app, l *ledger.Ledger, name string, signed *auditreport.Signed) (*checkedJSON, error) {
 	if signed == nil {
 		return nil, nil
 	}
@@ -47,7 +47,7 @@ func (a verifyCmd) check(l *ledger.Ledger, name string, signed *auditreport.Sign
 	return &checkedJSON{name, r.Scope, r.Signer, sign.Fingerprint(signed.Key), r.Gaps}, nil
 }
 
-func (a verifyCmd) sayChecked(r *checkedJSON) {
+func sayChecked(a *app, r *checkedJSON) {
 	if r == nil {
 		return
 	}

@@ -27,7 +27,7 @@ type signedReport struct {
 }
 
 // newReport checks that a report can be written, and opens the key that signs it.
-func (a verifyCmd) newReport(name string) (*signedReport, error) {
+func newReport(a *app, name string) (*signedReport, error) {
 	path, err := a.output(name)
 	if err != nil {
 		return nil, err
@@ -92,8 +92,8 @@ func (s *signedReport) write(content []byte, err error) error {
 	return nil
 }
 
-// reported says where the report about a failed verification is, or why there is none.
-func (a verifyCmd) reported(out *signedReport, err error) {
+// verifyReported says where the report about a failed verification is, or why there is none.
+func verifyReported(a *app, out *signedReport, err error) {
 	switch {
 	case err != nil:
 		a.Note("There is no report: %s", human.Clean(err.Error()))
@@ -102,17 +102,17 @@ func (a verifyCmd) reported(out *signedReport, err error) {
 	}
 }
 
-// unopened writes a report about a ledger that is too damaged to be opened.
-func (a verifyCmd) unopened(file string, failed error) {
+// verifyUnopened writes a report about a ledger that is too damaged to be opened.
+func verifyUnopened(a *app, file string, failed error) {
 	if file == "" || fault.ExitStatus(failed) != 6 {
 		return
 	}
-	out, err := a.newReport(file)
+	out, err := newReport(a, file)
 	if err == nil && out.format != nil {
 		err = out.write(out.content(a.ctx, nil, auditreport.Verification{Failed: failed, Program: programText()}))
 	} else if err == nil {
 		err = out.write([]byte("Verification of the ledger in folder "+human.Clean(a.repoDir())+"\n\n"+auditreport.Verdict(failed, false)+
 			"\nNOT PROVEN\n  - Anything. The ledger could not be opened, and nothing was verified.\n"), nil)
 	}
-	a.reported(out, err)
+	verifyReported(a, out, err)
 }

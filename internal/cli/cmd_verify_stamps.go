@@ -25,13 +25,13 @@ func verifyStampFlags() []ucli.Flag {
 }
 
 // checkStamps verifies the stamps of a ledger, and its history against those that the command line names.
-func (a verifyCmd) checkStamps(c *ucli.Context, r *repo.Repository) (check witness.Check, err error) {
+func checkStamps(a *app, c *ucli.Context, r *repo.Repository) (check witness.Check, err error) {
 	check.Ledger = r.Ledger()
 	if check.Trust, err = flags.Trust(c, a.readText); err != nil {
 		return check, err
 	}
 	if c.IsSet("witness") {
-		if err := a.checkRecords(&check, c.String("witness")); err != nil {
+		if err := checkRecords(a, &check, c.String("witness")); err != nil {
 			return check, err
 		}
 	}
@@ -49,7 +49,7 @@ func (a verifyCmd) checkStamps(c *ucli.Context, r *repo.Repository) (check witne
 }
 
 // checkRecords reads a witness in a temporary clone, which verifies its signatures.
-func (a verifyCmd) checkRecords(check *witness.Check, given string) error {
+func checkRecords(a *app, check *witness.Check, given string) error {
 	key, err := a.reader()
 	if err != nil {
 		return err

@@ -23,9 +23,7 @@ type versionJSON struct {
 	Engine   uint64 `json:"engine"`
 }
 
-type versionCmd struct{ *app }
-
-func (a versionCmd) command() *cmdline.Command {
+func versionCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "version", Usage: "print the version", Category: "care",
 		Action: func(c *ucli.Context) error {

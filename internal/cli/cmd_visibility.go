@@ -12,12 +12,10 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-type visibilityCmd struct{ *app }
-
-func (a visibilityCmd) command() *cmdline.Command {
+func visibilityCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "visibility", Usage: "show or set who can read the ledger", ArgsUsage: "[public|private]", Category: "trust",
-		Action:       a.inRepo(a.visibility),
+		Action:       a.inRepo(runVisibility),
 		TakesMessage: true, Requestable: true,
 		Description: `Only accounts with a role can read a private ledger (the default). Anyone can read a public ledger
 and its history, but writing still requires a role. Making a ledger private does not delete
@@ -25,7 +23,7 @@ existing replicas.`,
 	}
 }
 
-func (a visibilityCmd) visibility(c *ucli.Context, r *repo.Repository) error {
+func runVisibility(a *app, c *ucli.Context, r *repo.Repository) error {
 	d, err := r.Ledger().DirectoryHead()
 	if err != nil {
 		return err

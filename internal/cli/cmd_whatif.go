@@ -18,9 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-type whatifCmd struct{ *app }
-
-func (a whatifCmd) command() *cmdline.Command {
+func whatifCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "whatif", Usage: "replay past calls with another contract, or without one call", Category: "history",
 		Flags: []ucli.Flag{
@@ -28,7 +26,7 @@ func (a whatifCmd) command() *cmdline.Command {
 			&ucli.StringFlag{Name: "without", Usage: "leave out transaction `TX`"},
 			&ucli.StringFlag{Name: "since", Usage: "begin after revision `REV`, or at a time: yesterday, 2026-11-01"},
 		},
-		Action: a.whatIf,
+		Action: a.action(runWhatIf),
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{Contracts: forward.PathsIn(c.String("contract"))}
 		},
@@ -42,7 +40,7 @@ have reacted to different results.`,
 	}
 }
 
-func (a whatifCmd) whatIf(c *ucli.Context) error {
+func runWhatIf(a *app, c *ucli.Context) error {
 	format, err := a.RowFormat()
 	if err != nil {
 		return err

@@ -19,6 +19,11 @@ func (a *app) runnable(path []*cmdline.Command) []*ucli.Command {
 	}}
 }
 
+// action makes the action of a command from its function.
+func (a *app) action(run func(*app, *ucli.Context) error) ucli.ActionFunc {
+	return func(c *ucli.Context) error { return run(a, c) }
+}
+
 // dispatch runs the command of the command line, in this process or in the daemon that has the repository open.
 func (a *app) dispatch(c *ucli.Context) error {
 	command, name := a.invocation.Command(), a.invocation.FullName()

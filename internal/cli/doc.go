@@ -2,7 +2,7 @@
 // a ledger.
 //
 // A command is declared in cmd_NAME.go, as a [cmdline.Command] with its flags, help, properties and action. A large one has further
-// files cmd_NAME_PART.go. Its type, such as tagCmd, embeds app, the context that all commands share. The other files have what several
+// files cmd_NAME_PART.go. Its functions take an *app, the context that all commands share. The other files have what several
 // commands use, by subject. commands.go lists the commands, dispatch.go runs one, and explain.txt has the text of each error code.
 //
 // [Run] gets its arguments, streams and environment from its caller, so a test or the demo can run a command inside the process:

@@ -102,7 +102,7 @@ func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb str
 
 // fileArgument stores a local file that is passed to an action, and returns the argument's value. text may already be such a
 // value.
-func (a callCmd) fileArgument(r *repo.Repository, text string) (string, error) {
+func fileArgument(a *app, r *repo.Repository, text string) (string, error) {
 	if _, ok := sqlcontract.ParseFile(text); ok || text == "" {
 		return text, nil
 	}
@@ -152,7 +152,7 @@ func (a *app) inSight(file string) error {
 }
 
 // jsonArguments reads the arguments of a call, and stores the files whose paths they have.
-func (a callCmd) jsonArguments(r *repo.Repository, action *sqlcontract.Action, raw json.RawMessage, batch bool) (map[string]any, error) {
+func jsonArguments(a *app, r *repo.Repository, action *sqlcontract.Action, raw json.RawMessage, batch bool) (map[string]any, error) {
 	var given map[string]json.RawMessage
 	for _, p := range action.Params {
 		if p.Type != sqlcontract.FileType || given == nil && json.Unmarshal(raw, &given) != nil {
@@ -167,7 +167,7 @@ func (a callCmd) jsonArguments(r *repo.Repository, action *sqlcontract.Action, r
 				return nil, err
 			}
 		}
-		file, err := a.fileArgument(r, text)
+		file, err := fileArgument(a, r, text)
 		if err == nil {
 			given[p.Name], err = json.Marshal(file)
 		}

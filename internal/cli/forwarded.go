@@ -70,7 +70,7 @@ func (a *app) trackKey(key crypto.Signer) {
 
 // takeSignals passes the interrupts of the user to the command, which may continue after them. The
 // context ends only when the command has gone.
-func (a sqlCmd) takeSignals() (ctx context.Context, signals <-chan os.Signal, done func()) {
+func takeSignals(a *app) (ctx context.Context, signals <-chan os.Signal, done func()) {
 	if a.forwarded != nil {
 		close(a.forwarded.taken)
 		return a.ctx, a.forwarded.signals, func() {}

@@ -85,7 +85,7 @@ func onFlag(what string) ucli.Flag {
 }
 
 // inHostSession makes an action that runs in a session with the place of --on.
-func (a *app) inHostSession(fn func(*ucli.Context, hostSession) error) ucli.ActionFunc {
+func (a *app) inHostSession(fn func(*app, *ucli.Context, hostSession) error) ucli.ActionFunc {
 	return func(c *ucli.Context) error {
 		at, err := a.locateOnHost(c.String("on"))
 		if err != nil {
@@ -93,7 +93,7 @@ func (a *app) inHostSession(fn func(*ucli.Context, hostSession) error) ucli.Acti
 		}
 		return a.withHost(at, func(s hostSession) error {
 			s.Owner = cmp.Or(s.Owner, s.Known.Home)
-			return fn(c, s)
+			return fn(a, c, s)
 		})
 	}
 }

@@ -50,13 +50,13 @@ func (a *app) repoDir() string {
 }
 
 // inRepo makes an action that first opens the repository.
-func (a *app) inRepo(action func(*ucli.Context, *repo.Repository) error) ucli.ActionFunc {
+func (a *app) inRepo(action func(*app, *ucli.Context, *repo.Repository) error) ucli.ActionFunc {
 	return func(c *ucli.Context) error {
 		r, err := a.open()
 		if err != nil {
 			return err
 		}
-		return action(c, r)
+		return action(a, c, r)
 	}
 }
 
@@ -64,7 +64,7 @@ func (a *app) inRepo(action func(*ucli.Context, *repo.Repository) error) ucli.Ac
 func (a *app) open() (*repo.Repository, error) { return a.openWith(repo.Options{}) }
 
 // openMoved opens the repository even if another program has moved a head (AG0556).
-func (a branchCmd) openMoved() (*repo.Repository, error) {
+func openMoved(a *app) (*repo.Repository, error) {
 	return a.openWith(repo.Options{Moved: true})
 }
 

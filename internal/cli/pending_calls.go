@@ -121,7 +121,7 @@ func (a *app) onTheWay(r *repo.Repository, waiting []repo.Answer) (string, error
 }
 
 // aheadText describes the calls on the current branch that wait for the producer, or returns "".
-func (a statusCmd) aheadText(r *repo.Repository) (string, error) {
+func aheadText(a *app, r *repo.Repository) (string, error) {
 	waiting, err := a.waiting(r, "")
 	if len(waiting) == 0 || err != nil {
 		return "", err
@@ -148,7 +148,7 @@ func (a statusCmd) aheadText(r *repo.Repository) (string, error) {
 
 // waitingLine describes a transaction that waits for the producer, with the error if it would fail
 // now.
-func (a logCmd) waitingLine(w repo.Answer) string {
+func waitingLine(a *app, w repo.Answer) string {
 	line := a.callLine(w.Summary, "")
 	if w.Err != nil {
 		line += "  " + a.Paint("31", human.Clean(w.Err.Error()))
@@ -158,7 +158,7 @@ func (a logCmd) waitingLine(w repo.Answer) string {
 
 // undoWaiting deletes the last n calls that wait for the producer of a branch. done is false if
 // fewer calls wait.
-func (a undoCmd) undoWaiting(r *repo.Repository, branch string, n int) (done bool, err error) {
+func undoWaiting(a *app, r *repo.Repository, branch string, n int) (done bool, err error) {
 	if n == 0 {
 		return false, nil
 	}

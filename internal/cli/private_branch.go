@@ -19,7 +19,7 @@ import (
 )
 
 // initPrivate makes a private branch of the ledger that --origin names.
-func (a initCmd) initPrivate(c *ucli.Context, dir string, key crypto.Signer, o repo.Options) (r *repo.Repository, taken *repo.Copied, err error) {
+func initPrivate(a *app, c *ucli.Context, dir string, key crypto.Signer, o repo.Options) (r *repo.Repository, taken *repo.Copied, err error) {
 	from := parseFrom(a.path(c.String("origin")))
 	from.Final = c.Bool("final")
 	if h, err := flags.Ledger(c); err != nil {
@@ -57,7 +57,7 @@ func (a *app) fromOrigin(from repo.From, key crypto.Signer, do func(repo.From) e
 }
 
 // pullOrigin rebases a private branch onto the newest block of its origin.
-func (a pullCmd) pullOrigin(c *ucli.Context) error {
+func pullOrigin(a *app, c *ucli.Context) error {
 	if a.forwarded != nil {
 		return fault.New(fault.LedgerLocked, "A private branch is a separate ledger forked from another one. Stop aergo serve, and run this command again.", "a private branch cannot be created again while aergo serve has it open")
 	}
@@ -97,7 +97,7 @@ func (a pullCmd) pullOrigin(c *ucli.Context) error {
 }
 
 // sayTaken prints from which origin a private branch was made, and what was verified.
-func (a initCmd) sayTaken(t repo.Copied, name string, known bool) {
+func sayTaken(a *app, t repo.Copied, name string, known bool) {
 	v := t.Verification
 	executed := human.Plural(v.Transactions, "transaction")
 	if t.Executed {

@@ -15,8 +15,8 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// problems returns the background work of a repository that fails. Without a daemon, that is what earlier processes have recorded.
-func (a statusCmd) problems(r *repo.Repository) []health.Problem {
+// statusProblems returns the background work of a repository that fails. Without a daemon, that is what earlier processes have recorded.
+func statusProblems(a *app, r *repo.Repository) []health.Problem {
 	dir := metadir.Path(r.Dir(), "")
 	err := errors.Join(r.Node(nil).Failed(), r.Node(nil).CannotSign(a.account()), hook.Failing(dir))
 	if _, e := os.Stat(metadir.Path(r.Dir(), "login.toml")); e == nil {
@@ -40,7 +40,7 @@ func (a statusCmd) problems(r *repo.Repository) []health.Problem {
 }
 
 // problemLines describes problems for aergo status.
-func (a statusCmd) problemLines(list []health.Problem) (lines [][]string) {
+func problemLines(a *app, list []health.Problem) (lines [][]string) {
 	for _, p := range list {
 		text := a.Paint("33", "!") + " " + p.Task
 		if !p.Since.IsZero() {

@@ -14,7 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 )
 
-// reviewCommands returns the commands of aergo request that only merge requests have. open returns the Env of the current ledger.
+// reviewCommands returns the commands of aergo request that only merge requests have.
 func reviewCommands(open func() (reviewer, error)) []*cmdline.Command {
 	action := func(fn func(reviewer, *ucli.Context) error) ucli.ActionFunc {
 		return func(c *ucli.Context) error {

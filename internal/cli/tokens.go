@@ -17,8 +17,8 @@ import (
 )
 
 // withTokens makes an action on the tokens of the ledger. They are on its host, unless a server of this folder runs the command.
-func (a *app) withTokens(action func(*ucli.Context, *repo.Repository, token.Store) error) ucli.ActionFunc {
-	return a.inRepo(func(c *ucli.Context, r *repo.Repository) error {
+func (a *app) withTokens(action func(*app, *ucli.Context, *repo.Repository, token.Store) error) ucli.ActionFunc {
+	return a.inRepo(func(a *app, c *ucli.Context, r *repo.Repository) error {
 		if _, err := flags.Expiry(c, time.Now()); c.IsSet("expires") && err != nil {
 			return err
 		}
@@ -26,7 +26,7 @@ func (a *app) withTokens(action func(*ucli.Context, *repo.Repository, token.Stor
 			return fault.New(fault.InvalidArgument, "", "--semantics is %s or %s, not %q", token.PostgreSQL, token.SQLite, s)
 		}
 		if !a.direct() {
-			return action(c, r, a.serverTokens(r))
+			return action(a, c, r, a.serverTokens(r))
 		}
 		at, err := a.locateOnHost("")
 		if err != nil {
@@ -35,7 +35,7 @@ func (a *app) withTokens(action func(*ucli.Context, *repo.Repository, token.Stor
 		if err := a.refresh(); err != nil {
 			return err
 		}
-		return a.withHost(at, func(s hostSession) error { return action(c, r, s.Tokens(a.ctx, at.Path())) })
+		return a.withHost(at, func(s hostSession) error { return action(a, c, r, s.Tokens(a.ctx, at.Path())) })
 	})
 }
 

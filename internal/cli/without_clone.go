@@ -44,7 +44,7 @@ func (a *app) connectToRead(c *ucli.Context) (*apiclient.Client, error) {
 	return a.connectToServer(c, a.reader)
 }
 
-func (a queryCmd) queryOnServer(c *ucli.Context, sql string) error {
+func queryOnServer(a *app, c *ucli.Context, sql string) error {
 	client, err := a.connectToRead(c)
 	if err != nil {
 		return err
@@ -58,7 +58,7 @@ func (a queryCmd) queryOnServer(c *ucli.Context, sql string) error {
 }
 
 // checkServerFlags refuses the flags of call that need a clone, if --server is given.
-func (a callCmd) checkServerFlags(c *ucli.Context) error {
+func checkServerFlags(a *app, c *ucli.Context) error {
 	if !c.IsSet("server") {
 		return nil
 	}
@@ -74,7 +74,7 @@ func (a callCmd) checkServerFlags(c *ucli.Context) error {
 	return err
 }
 
-func (a callCmd) callOnServer(c *ucli.Context) error {
+func callOnServer(a *app, c *ucli.Context) error {
 	client, err := a.connectToServer(c, a.key)
 	if err != nil {
 		return err
@@ -87,14 +87,14 @@ func (a callCmd) callOnServer(c *ucli.Context) error {
 		return err
 	}
 	if !hasAction && c.NArg() == 1 {
-		return a.printActions(contract.Contract)
+		return printActions(a, contract.Contract)
 	}
 	action, err := actionOf(contract.Contract, actionName)
 	if err != nil {
 		return err
 	}
 	call := repo.Call{Action: action.Name, GasLimit: c.Uint64("gas"), IdempotencyKey: c.String("idempotency-key"), Message: a.message}
-	if call.Args, err = a.callArgs(c, nil, action); err != nil {
+	if call.Args, err = callArgs(a, c, nil, action); err != nil {
 		return err
 	}
 	if err := resolveInputs(action, call.Args, refuseName); err != nil {
@@ -113,10 +113,10 @@ func (a callCmd) callOnServer(c *ucli.Context) error {
 		return err
 	}
 	receipt.Call = c.Args().First()
-	return a.printReceipt(receipt)
+	return printReceipt(a, receipt)
 }
 
-func (a callCmd) printReceipt(r apiclient.Receipt) error {
+func printReceipt(a *app, r apiclient.Receipt) error {
 	if err := cmp.Or(a.document(r), r.Err()); err != nil || a.JSON {
 		return err
 	}

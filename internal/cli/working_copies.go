@@ -86,7 +86,7 @@ func (a *app) eachWorkingCopy(fn func(*repo.Repository, *workingcopy.Copy) error
 }
 
 // guardWorkingCopies fails if a working copy cannot follow a switch to a revision.
-func (a switchCmd) guardWorkingCopies(revision string) error {
+func guardWorkingCopies(a *app, revision string) error {
 	return a.eachWorkingCopy(func(r *repo.Repository, c *workingcopy.Copy) error {
 		if _, err := r.Ledger().Resolve(revision); err != nil || revision == "" {
 			return nil //nolint:nilerr // the command says what is wrong

@@ -28,7 +28,7 @@ type workingCopyStatus struct {
 }
 
 // workingCopyStatuses compares the working copies with their bases.
-func (a statusCmd) workingCopyStatuses() (list []workingCopyStatus, err error) {
+func workingCopyStatuses(a *app) (list []workingCopyStatus, err error) {
 	return list, a.eachWorkingCopy(func(_ *repo.Repository, c *workingcopy.Copy) (err error) {
 		s := workingCopyStatus{Database: c.Name, File: c.Path, Rows: map[string]int{}}
 		internal := map[string]int{}
@@ -80,8 +80,8 @@ func (s workingCopyStatus) String() string {
 	return human.Clean(s.File + " as " + s.Database + ", " + text)
 }
 
-// uncommitted returns what has changed in the working copies. It fails if there is none.
-func (a diffCmd) uncommitted() (schema []plaindb.SchemaChange, rows []ledger.RowDiff, err error) {
+// uncommittedChanges returns what has changed in the working copies. It fails if there is none.
+func uncommittedChanges(a *app) (schema []plaindb.SchemaChange, rows []ledger.RowDiff, err error) {
 	if paths, err := a.workingCopyPaths(); len(paths) == 0 {
 		return nil, nil, cmp.Or[error](err, fault.New(fault.InvalidArgument, "aergo diff A B [TABLE] · aergo diff A...B [TABLE]", "diff needs revisions, because this ledger has no working copy"))
 	}
