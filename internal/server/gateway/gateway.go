@@ -65,7 +65,7 @@ func (l Ledger) Prove(with func(by crypto.Signer) ([]byte, error)) ([]byte, erro
 type Gateway struct {
 	Options
 	slots     *fairshare.Limiter
-	strangers *fairshare.Limiter // see strangersTurn
+	strangers *fairshare.Limiter // see StrangersTurn
 }
 
 // New returns a Gateway.

@@ -30,7 +30,7 @@ func (g *Gateway) Read(ctx context.Context, s *Session, address string, call rep
 	case call.GasLimit > sqlcontract.DefaultGas:
 		err = fault.New(fault.StrangerRefused, "Give the call a lower gas limit.", "without a role, you can read with at most %d gas", sqlcontract.DefaultGas)
 	default:
-		done, err = g.strangersTurn(ctx, s.Dir(), address)
+		done, err = g.StrangersTurn(ctx, s.Dir(), address)
 	}
 	if err != nil {
 		return none, err
@@ -88,8 +88,8 @@ func (s *Session) hasRole() (bool, error) {
 	return state.IsCaller(s.Account)
 }
 
-// strangersTurn waits until a stranger may read the ledger in dir. Each network address has one place in the queue.
-func (g *Gateway) strangersTurn(ctx context.Context, dir, address string) (done func(), err error) {
+// StrangersTurn waits until a stranger may read the ledger in dir. Each network address has one place in the queue.
+func (g *Gateway) StrangersTurn(ctx context.Context, dir, address string) (done func(), err error) {
 	leaveQueue, err := g.strangers.Acquire(ctx, "address "+address)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package gateway
+package gateway_test
 
 import (
 	"context"
@@ -7,18 +7,20 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
 )
 
 // Each read takes a second. One address floods a ledger, and another one still gets the next place in the queue.
 func TestStrangersTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g, start := New(Options{}), time.Now()
+		g, start := gateway.New(gateway.Options{}), time.Now()
 		impatient, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
 		events := make(chan string, 10)
 		read := func(ctx context.Context, ledger, address string) {
 			go func() {
-				done, err := g.strangersTurn(ctx, ledger, address)
+				done, err := g.StrangersTurn(ctx, ledger, address)
 				if errors.Is(err, context.DeadlineExceeded) {
 					events <- address + " gives up"
 					return
