@@ -27,13 +27,13 @@ func withBuiltIns(t *testing.T, edit func(string) string) shell {
 	t.Parallel()
 	s := newShell(t)
 	s.ok("init notary")
-	s.deployBuiltIn("notary", "main", "witness/witness", edit)
+	s.deployBuiltIn("notary", "main", "peers/witness/witness", edit)
 
 	s.ok("init shop")
 	s.ok("-C shop branch merge-requests")
-	s.deployBuiltIn("shop", "merge-requests", "mergerequest/merge_request", edit)
+	s.deployBuiltIn("shop", "merge-requests", "host/mergerequest/merge_request", edit)
 	s.ok("-C shop branch --register merge-requests")
-	s.deployBuiltIn("shop", "main", "witness/stamps", edit)
+	s.deployBuiltIn("shop", "main", "peers/witness/stamps", edit)
 
 	s.ok("-C shop switch -c draft")
 	s.ok("-C shop sql CREATE~TABLE~notes.note~(id~INTEGER~PRIMARY~KEY)")

@@ -239,9 +239,13 @@ func (c *Cursors) newStart(w Writer, s sqlcontract.Sequence, floor int64) (int64
 	if err != nil {
 		return 0, err
 	}
-	count := (unreserved - first) / step
-	count -= count / 8 // the highest starts stay free, so that main can move past any range
-	return first + int64(n%uint64(count))*step + 1, nil
+	count := uint64((unreserved - first) / step)
+	index := n % count
+	// In a narrow sequence the highest starts stay free, so that main can move past any range.
+	if usable := count - count/8; step < maxStep && index >= usable {
+		index = n / count % usable
+	}
+	return first + int64(index)*step + 1, nil
 }
 
 func exhausted(s sqlcontract.Sequence) error {
