@@ -112,7 +112,7 @@ func (j *judge) mergeRow(e *step, r rowStates) (Row, error) {
 	case err != nil, reused && r.b == nil: // both sides have deleted the row that had this key
 		return row, err
 	case reused:
-		j.needsReplay = true // a merge by cell takes the two rows for one
+		j.reusesKey = true
 		return inConflict(row, KindKey), nil
 	case r.b == nil:
 		return j.mergeDeletion(e, r)
@@ -160,10 +160,10 @@ func (j *judge) mergeDeletion(e *step, r rowStates) (Row, error) {
 	return row, nil
 }
 
-// noteReplacedRow rules out a merge by cell if the source has given the key of a deleted row to another one. It would take the two for one.
+// noteReplacedRow notes whether the source has given the key of a deleted row to another one.
 func (j *judge) noteReplacedRow(row Row) error {
 	later, err := j.target.rowOnSource(row)
-	j.needsReplay = j.needsReplay || later != nil
+	j.reusesKey = j.reusesKey || later != nil
 	return ignoreUnreadable(err)
 }
 

@@ -22,6 +22,7 @@ type judge struct {
 
 	// What decides whether a merge by cell can take the place of the replay:
 	needsReplay bool // it would skip a check, a refusal, or a computation on the target's rows
+	reusesKey   bool // it would take two rows with one key for the same row
 	backfills   bool // a migration reaches rows of the target
 	hasSigned   bool // equal values of signed row changes may have been computed
 	hasTracked  bool
@@ -47,7 +48,7 @@ type judge struct {
 
 func newJudge(past *Past, guard *Guard, terms Terms) judge {
 	return judge{
-		Past: past, guard: guard, terms: terms, missed: newMissedWork(), target: ownWork{past: past, guard: guard, source: terms.Source},
+		Past: past, guard: guard, terms: terms, missed: newMissedWork(), target: ownWork{past: past, guard: guard, source: terms.Source, isPick: terms.isPick()},
 		steps: map[objectstore.Hash]*step{}, troubledRows: map[string]bool{}, generated: map[generatedAction]string{}, texts: map[string]*statement.Text{},
 		pairs: map[[2]*sqlcontract.Table]*tablePair{}, carriers: map[carrierName]*carrier{}, copied: map[storedColumn]map[string]Row{},
 	}
@@ -397,7 +398,9 @@ func (j *judge) sortFindings() (minded, listed []Finding) {
 }
 
 // suitsMergeByCell tells whether a merge by cell would give all that a replay gives, apart from the cells in conflict.
-func (j *judge) suitsMergeByCell() bool { return !j.needsReplay && !j.hasSigned && !j.hasTracked }
+func (j *judge) suitsMergeByCell() bool {
+	return !j.needsReplay && !j.reusesKey && !j.hasSigned && !j.hasTracked
+}
 
 // textOf returns the statements of an adHoc step.
 func (j *judge) textOf(e *step) *statement.Text {

@@ -19,6 +19,7 @@ type ownWork struct {
 	past   *Past
 	guard  *Guard
 	source objectstore.Hash
+	isPick bool
 
 	statements map[string]bool                            // the texts of its ad-hoc statements; nil until they are read
 	copies     map[storedColumn][]storedColumn            // the columns into which it has copied a column

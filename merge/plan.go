@@ -145,7 +145,7 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 	isPick := p.terms.Source.IsZero()
 	canRestate := hasLosses || departure.Kind == Unfit && !j.hasTracked
 	keepsReleasedWay := !p.terms.Careful && !j.hasRestated
-	needsReplay := hasLosses || j.backfills || j.needsReplay && !keepsReleasedWay
+	needsReplay := hasLosses || j.backfills || (j.needsReplay || j.reusesKey) && !keepsReleasedWay
 	restating := []Way{Restate}
 	if !p.terms.Contained.IsZero() { // the target has no row that the source has not seen
 		restating = []Way{ByCell, Restate}
@@ -166,7 +166,7 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 		return nil, nil
 	case isPick && !canRestate:
 		return nil, nil
-	case isPick, departure.Kind == Unfit && needsReplay && !j.hasTracked:
+	case isPick, j.reusesKey && hasLosses && !j.hasTracked, departure.Kind == Unfit && needsReplay && !j.hasTracked:
 		return restating, nil
 	case canRestate:
 		return []Way{ByCell, Restate}, nil

@@ -31,9 +31,9 @@ func (rows settledRows) byRestating() bool {
 	return false
 }
 
-// settledOnSource reads the choices of the merges that the source has and the target lacks.
+// settledOnSource reads the choices of the merges that the source has and the target lacks. A cherry-pick leaves them behind.
 func (w *ownWork) settledOnSource() (settledRows, error) {
-	if w.settled != nil {
+	if w.settled != nil || w.isPick {
 		return w.settled, nil
 	}
 	byCell, err := w.past.Settled(w.source)

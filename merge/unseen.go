@@ -21,6 +21,8 @@ type rowWrite struct {
 	isOtherCopy bool // the source has run the same statement, but that has copied other values there
 }
 
+func (write rowWrite) inserts() bool { return len(write.Old) == 0 }
+
 type rowWriter struct {
 	id     objectstore.Hash
 	header sqlcontract.Header
@@ -135,7 +137,7 @@ func (j *judge) meansOtherRow(e *step, key []byte) (bool, error) {
 	if replaced, err := j.target.hasReplaced(e.Block, key); err != nil || replaced {
 		return replaced, err
 	}
-	insert, err := j.target.lastWrite(e.Block, key, func(write rowWrite) bool { return len(write.Old) == 0 })
+	insert, err := j.target.lastWrite(e.Block, key, rowWrite.inserts)
 	if insert == nil {
 		return false, err
 	}
@@ -231,10 +233,17 @@ func (w *ownWork) replacesRow(h sqlcontract.Header, key []byte) (bool, error) {
 		if write == nil || write.id != original.Transaction {
 			continue
 		}
-		if len(write.Old) == 0 {
+		if write.inserts() {
 			return true, nil
 		}
-		return w.isReused(place, key)
+		if reused, err := w.isReused(place, key); err != nil || reused {
+			return reused, err
+		}
+		insert, err := w.lastWrite(place, key, rowWrite.inserts)
+		if insert == nil {
+			return false, err
+		}
+		return w.hasRejected(*insert, key)
 	}
 	return false, nil
 }

@@ -238,7 +238,7 @@ func (d *driver) readHeadings(branch string, ids identities) (sheet, error) {
 		return sheet{}, err
 	}
 
-	s := sheet{hasLoad: contract.Action("load_t") != nil, hasTake: contract.Action("take") != nil}
+	s := sheet{hasLoad: contract.Action("load_t") != nil || contract.Action("remove_t") != nil, hasTake: contract.Action("take") != nil}
 	for _, table := range contract.Tables {
 		if table.Name == "t_new" {
 			return s, failf(brokenTable, "a rebuild has left the table t_new")

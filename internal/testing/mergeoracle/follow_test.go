@@ -4,7 +4,7 @@ import "slices"
 
 // follow changes the model so that it describes the sheet, all of whose differences have an excuse.
 func (e *exchange) follow(k knowledge, s sheet) {
-	if s.hasTwinColumns() || mixesRows(k, s) || e.decisions.unbounded {
+	if s.hasTwinColumns() || mixesRows(k, s) || e.decisions.joinsRows || e.decisions.unbounded {
 		e.beyondModel = true
 		return
 	}

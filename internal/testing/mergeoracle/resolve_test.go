@@ -20,6 +20,8 @@ type decisions struct {
 	places   []place
 	// unbounded tells that a choice was about a transaction which belongs to no unit, such as the patch of an earlier merge.
 	unbounded bool
+	// joinsRows tells that two rows with one key were merged cell by cell. They then have no identity.
+	joinsRows bool
 }
 
 // A place is a cell or a row about which a person has chosen.
@@ -80,6 +82,7 @@ func (e *exchange) choose(c repo.Conflict) request.Choice {
 		return e.chooseAboutUnit(c, side)
 	}
 
+	e.decisions.joinsRows = e.decisions.joinsRows || c.Column == "tag"
 	choice := choiceAbout(c, side)
 	chosen := e.placeOf(c, side)
 	path := fmt.Sprintf("d.%s[%d]", c.Table, chosen.key)
