@@ -155,7 +155,20 @@ func (j *judge) judgeDrop(s *sqlcontract.Session, e *step, d drop, migration *st
 		return nil
 	}
 
-	if err := j.target.eachUnseenRow(e.Block, d.contract, d.table.StoredAs(), func(row Row) error { return check(row, false) }); err != nil {
+	var gone []Row // deleted by the target
+	err := j.target.eachUnseenRow(e.Block, d.contract, d.table.StoredAs(), func(row Row) error {
+		if row.Ours != nil {
+			return check(row, false)
+		}
+		if d.column == nil && !deleted[string(row.Key)] {
+			gone = append(gone, row)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if err := j.judgeRevived(s, e, d, gone); err != nil {
 		return err
 	}
 	copies := j.copiesIn(d.contract, d.table)
@@ -168,6 +181,42 @@ func (j *judge) judgeDrop(s *sqlcontract.Session, e *step, d drop, migration *st
 	if len(counted) > 0 {
 		text := fmt.Sprintf("would drop %s, but its author never saw the values that %s has in %s", d, j.terms.Target, aergosql.Plural(len(counted), "row"))
 		j.add(e, Finding{Kind: Dropped, Text: text, Rows: lost})
+	}
+	return nil
+}
+
+// judgeRevived finds deleted rows of a dropped table in the table that takes its place. A rebuild brings them back if it was signed as rows.
+func (j *judge) judgeRevived(s *sqlcontract.Session, e *step, d drop, gone []Row) error {
+	if len(gone) == 0 {
+		return nil
+	}
+	after, err := contractIn(s, d.contract)
+	if err != nil {
+		return err
+	}
+	pair := tablePair{contract: d.contract, there: d.table, here: namesakeOf(after, d.table)}
+	if pair.here == nil {
+		return nil
+	}
+
+	var revived []Row
+	for _, row := range gone {
+		key, err := pair.keyHere(row.Key)
+		if err != nil {
+			return err
+		}
+		exists, err := s.HasRow(key)
+		if err != nil {
+			return err
+		}
+		if exists {
+			row.Theirs = row.Base
+			revived = append(revived, inConflict(row, KindRow))
+		}
+	}
+	if len(revived) > 0 {
+		text := fmt.Sprintf("would replace %s by one with %s that %s has deleted", d, aergosql.Plural(len(revived), "row"), j.terms.Target)
+		j.add(e, Finding{Kind: Dropped, Text: text, Rows: revived})
 	}
 	return nil
 }

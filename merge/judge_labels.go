@@ -163,7 +163,9 @@ func (j *judge) eachUnseenKey(check *labelCheck, block objectstore.Hash, fn func
 			continue
 		}
 		err := j.target.eachUnseenRow(block, check.merged.Name, t.StoredAs(), func(row Row) error {
-			fn(row.Key)
+			if row.Ours != nil {
+				fn(row.Key)
+			}
 			return nil
 		})
 		if err != nil {

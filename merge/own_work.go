@@ -220,8 +220,8 @@ func (w *ownWork) tableOnSource(row Row) (*sqlcontract.Table, error) {
 	return w.past.tableIn(source.State, row.Contract, row.Table.StoredAs())
 }
 
-// eachUnseenRow calls fn for each row of a table that the target has inserted or changed since the author of a block has seen it. In the
-// row, Base is that earlier version in the columns of the head, and Ours the present one.
+// eachUnseenRow calls fn for each row of a table that the target has inserted, changed or deleted since the author of a block has seen it.
+// In the row, Base is that earlier version in the columns of the head, and Ours the present one.
 func (w *ownWork) eachUnseenRow(block objectstore.Hash, contract, table string, fn func(Row) error) error {
 	here, err := w.tableAtHead(contract, table)
 	if here == nil {
@@ -243,7 +243,7 @@ func (w *ownWork) eachUnseenRow(block objectstore.Hash, contract, table string, 
 	return prolly.Diff(seen, head, prefix, wire.KeyPrefixEnd(prefix), func(key, old, new []byte) error {
 		row := Row{Key: bytes.Clone(key), Contract: contract, Table: here}
 		var err error
-		if row.Ours, err = decodeCells(here, new); row.Ours == nil {
+		if row.Ours, err = decodeCells(here, new); err != nil {
 			return ignoreUnreadable(err)
 		}
 		if before != nil {

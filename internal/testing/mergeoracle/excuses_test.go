@@ -194,6 +194,9 @@ func (e *exchange) isListed(d difference, k knowledge, s sheet) bool {
 	if !rowIsThere && d.missing != nil && e.matchedNothing(d.missing.writer) {
 		return true
 	}
+	if rowIsThere && e.countsEarlyDeletion(d.row) {
+		return true
+	}
 	if !e.listsOverwriteAt(d.row.key) {
 		return d.column != nil && e.listsAssignment(slot{d.row, d.column, holds}, k, l)
 	}
@@ -208,6 +211,12 @@ func (e *exchange) isListed(d difference, k knowledge, s sheet) bool {
 		shown := l.cells[d.column]
 		return d.column.kind == counterColumn || value == shown || e.isReplaced(value, shown)
 	})
+}
+
+// countsEarlyDeletion reports whether the result counts a loss, and the target has picked a DELETE of a row before that row has arrived.
+func (e *exchange) countsEarlyDeletion(r *row) bool {
+	deletesRow := func(u *unit) bool { return u.isSQL() && u.deletes(r) }
+	return e.result.Losses > 0 && !e.target.sheet.hasRow(r) && slices.ContainsFunc(e.target.known.inEffect(), deletesRow)
 }
 
 // listsAssignment reports whether the result counts a loss, and marks a statement that assigns the cell. It lists no value if the statement

@@ -13,6 +13,7 @@ func TestRareHistories(t *testing.T) {
 		"a picked import removes a row that arrives later":               24855,
 		"one transaction resets a counter and lowers it":                 23715,
 		"the source has edited both rows of a reused key":                23279,
+		"a rebuild that was signed as rows, and then a deletion":         999004115,
 		"opposite choices of a row, and then an edit of one":             111004948,
 		"a reused key beside a choice of an earlier merge by cell":       333000736,
 		"a picked edit of a row that only the source has chosen to keep": 333003910,
