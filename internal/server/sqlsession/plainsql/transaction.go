@@ -3,6 +3,7 @@ package plainsql
 import (
 	"cmp"
 	"errors"
+	"runtime"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -114,12 +115,20 @@ func (c *Conn) beginWrite(t Target) error {
 // upgrade takes SQLite's write lock in a transaction that has read. SQLite does not wait for the lock then. No other connection is
 // writing, but a reader that has met a half-written WAL header holds the lock while it reads the header again.
 func upgrade(conn *sqlite.Conn) error {
-	for pause := time.Millisecond; ; pause *= 2 {
+	// The reader needs microseconds, and all other connections wait for the caller's mutex meanwhile. So the first tries only yield.
+	const yields = 10_000
+	pause := time.Millisecond
+	for try := 0; ; try++ {
 		err := conn.Exec("PRAGMA main.incremental_vacuum(1)") // it takes the lock, and changes no row
 		if e, is := errors.AsType[*sqlite.Error](err); !is || e.Code != sqlite.CodeBusy || pause > time.Second {
 			return err
 		}
+		if try < yields {
+			runtime.Gosched()
+			continue
+		}
 		time.Sleep(pause)
+		pause *= 2
 	}
 }
 
