@@ -2,9 +2,13 @@ package main
 
 import (
 	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"runtime"
 	"time"
 
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -17,7 +21,46 @@ func plans(b *bench) {
 		l.planWithBackfill()
 		l.planWithRestating()
 		check(l.Close())
+		l.besideRelease(b)
 	}
+}
+
+// besideRelease compares the command's merge without findings with that of release 1.1, which has no plan. AERGO_1_1 names its program.
+// Both programs work in the closed book, and take turns.
+func (l *book) besideRelease(b *bench) {
+	const what, runs = "aergo merge of the same SQL, without findings", 7
+	released := os.Getenv("AERGO_1_1")
+	if released == "" {
+		figure(what, "", "release 1.1: not here")
+		return
+	}
+
+	keyFile := filepath.Join(b.fresh(), "owner.key")
+	check(keys.Save(keyFile, l.key, "", nil))
+	env := append(os.Environ(), "AERGO_KEY="+keyFile, "HOME="+b.fresh())
+	ours := shell{bin: build(b), dir: l.Dir(), env: env}
+	theirs := shell{bin: released, dir: l.Dir(), env: env}
+
+	var with, without []time.Duration
+	for i := range runs {
+		with = append(with, mergeTime(ours, fmt.Sprint("ours", i)))
+		without = append(without, mergeTime(theirs, fmt.Sprint("theirs", i)))
+	}
+	ratio := fmt.Sprintf("%.2f times the CPU time of release 1.1", median(with).Seconds()/median(without).Seconds())
+	figure(what, median(with).Round(time.Millisecond), ratio)
+}
+
+// mergeTime returns the CPU time of a command that merges the branch prices into a new branch.
+func mergeTime(s shell, into string) time.Duration {
+	s.run("branch", into, "main")
+	s.run("sql", "--branch", into, "INSERT INTO shop.item (id, price) VALUES (-1, 0)")
+
+	cmd := exec.Command(s.bin, "merge", "prices", "--into", into)
+	cmd.Dir, cmd.Env, cmd.Stderr = s.dir, s.env, os.Stderr
+	check(cmd.Run())
+
+	s.run("branch", "-D", into)
+	return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 }
 
 // A mergeCost is the CPU time and the allocated memory of one merge.
@@ -30,13 +73,13 @@ func (c mergeCost) perRow(rows int) string {
 	return fmt.Sprintf("%.1f us of CPU and %d bytes allocated per row", float64(c.cpu.Microseconds())/float64(rows), c.bytes/uint64(rows))
 }
 
-// cheapestMerge merges source into several new branches of target, and returns the costs of the fastest merge.
-func (l *book) cheapestMerge(r *repo.Repository, source, target string, o repo.MergeOptions, isRight func(repo.MergeResult) bool) mergeCost {
+// cheapestMerge merges source carefully into several new branches of target, and returns the costs of the fastest merge.
+func (l *book) cheapestMerge(source, target string, isRight func(repo.MergeResult) bool) mergeCost {
 	const runs = 3
 	var lowest mergeCost
 	for i := range runs {
 		l.price++
-		o.Into, o.Brief = fmt.Sprint("into", l.price), true
+		o := repo.MergeOptions{Into: fmt.Sprint("into", l.price), Careful: true, Brief: true}
 		must(l.CreateBranch(o.Into, target, l.key, false))
 		l.sql(o.Into, "INSERT INTO item (id, price) VALUES (-1, 0);") // this also fills the branch's working tree
 
@@ -44,7 +87,7 @@ func (l *book) cheapestMerge(r *repo.Repository, source, target string, o repo.M
 		runtime.GC()
 		runtime.ReadMemStats(&before)
 		start := processTime()
-		m := must(r.Merge(l.ctx, l.key, source, o))
+		m := must(l.Merge(l.ctx, l.key, source, o))
 		cpu := processTime() - start
 		runtime.ReadMemStats(&after)
 		if m.Block.IsZero() || m.Excluded > 0 || !isRight(m) {
@@ -77,22 +120,18 @@ func (l *book) sqlOnAllRows(branch, assignment string) {
 
 func replayed(m repo.MergeResult) bool { return m.Kind == "automatic" && !m.Verdicts[0].Restated }
 
-// planWithoutFindings compares a merge with one that neither the plan nor the guard of calls watches.
+// planWithoutFindings merges statements on rows that the target has not changed.
 func (l *book) planWithoutFindings() {
 	l.sqlOnAllRows("prices", "price = 7000")
-	unchecked := l.cheapestMerge(l.AllowChanged(), "prices", "main", repo.MergeOptions{}, replayed)
-	planned := l.cheapestMerge(l.Repository, "prices", "main", repo.MergeOptions{Careful: true}, replayed)
-	ratio := fmt.Sprintf("%.2f times the CPU time of --allow-changed", planned.cpu.Seconds()/unchecked.cpu.Seconds())
-	figure(fmt.Sprintf("careful merge of SQL on %d rows", l.rows), planned.perRow(l.rows), ratio)
+	planned := l.cheapestMerge("prices", "main", replayed)
+	figure(fmt.Sprintf("careful merge of SQL on %d rows", l.rows), planned.perRow(l.rows), "")
 }
 
 // planWithBackfill merges statements that compute from rows which the target has changed, all of them.
 func (l *book) planWithBackfill() {
 	l.sqlOnAllRows("notes", "note = CAST(price AS TEXT)")
-	unchecked := l.cheapestMerge(l.AllowChanged(), "notes", "prices", repo.MergeOptions{}, replayed)
-	planned := l.cheapestMerge(l.Repository, "notes", "prices", repo.MergeOptions{Careful: true}, replayed)
-	ratio := fmt.Sprintf("%.2f times the CPU time of --allow-changed", planned.cpu.Seconds()/unchecked.cpu.Seconds())
-	figure("the same, if the target has changed all of them", planned.perRow(l.rows), ratio)
+	planned := l.cheapestMerge("notes", "prices", replayed)
+	figure("the same, if the target has changed all of them", planned.perRow(l.rows), "")
 }
 
 // planWithRestating merges statements that would write back the old price of every row, beside a call that rules out a merge by cell.
@@ -100,6 +139,6 @@ func (l *book) planWithRestating() {
 	l.sqlOnAllRows("orm", "note = 'new', price = id % 1000")
 	l.call("orm", "fill", map[string]any{"from": int64(l.rows), "n": int64(1)})
 	restated := func(m repo.MergeResult) bool { return m.Verdicts[0].Restated }
-	planned := l.cheapestMerge(l.Repository, "orm", "prices", repo.MergeOptions{Careful: true}, restated)
+	planned := l.cheapestMerge("orm", "prices", restated)
 	figure("the same, if all of them must be restated", planned.perRow(l.rows), "")
 }
