@@ -24,7 +24,7 @@
 //
 //	plan.go       decides: replay, merge by cell, restate, or stop
 //	unit.go       groups edits into SQL transactions and imports
-//	judge*.go     finds what a replay would split, drop or repeat
+//	judge*.go     finds what a replay would split, drop, undo or repeat
 //	effect*.go    compares the rows of one edit on both sides
 //	restate*.go   turns edits with findings into new transactions, or into conflicts
 //

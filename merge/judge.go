@@ -135,9 +135,9 @@ func (p *Planner) observeKnown(s *sqlcontract.Session, tx objectstore.Hash) erro
 	if e == nil {
 		return nil
 	}
-	rows, err := j.deletedTooEarly(s, e)
+	rows, err := j.undoneRows(s, e)
 	if len(rows) > 0 {
-		j.add(e, Finding{Kind: Omitted, Text: "was picked before the rows that it deletes", Rows: rows, listed: !e.isGenerated()})
+		j.add(e, Finding{Kind: Omitted, Text: "was picked before earlier edits, which would undo it", Rows: rows, listed: !e.isGenerated()})
 	}
 	return err
 }
@@ -213,7 +213,7 @@ func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontra
 		j.addRepeated(e)
 		return nil
 	case conflicting: // the plan has a finding about all of them, see compareWithSource
-		return nil
+		return j.noteReusedKeys(s, e)
 	}
 
 	if arrived, err := j.hasArrived(s, e); err != nil || arrived {
@@ -231,6 +231,15 @@ func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontra
 	}
 	j.add(e, f)
 	return j.miss(s, e, receipt)
+}
+
+// noteReusedKeys sets reusesKey if restated row changes do not fit because a key means another row here.
+func (j *judge) noteReusedKeys(s *sqlcontract.Session, e *step) error {
+	if j.reusesKey || !e.isGenerated() {
+		return nil
+	}
+	_, err := j.mergeRows(s, e, nil)
+	return err
 }
 
 // hasArrived tells whether the target has all that an excluded step would bring.

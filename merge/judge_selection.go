@@ -79,42 +79,12 @@ func (j *judge) missingPartBeside(e *step) (*step, error) {
 	return nil, nil
 }
 
-// deletedTooEarly returns the rows that a step has deleted on the source, and that only this merge brings. The target has picked the step
-// without them, so it does not run again.
-func (j *judge) deletedTooEarly(s *sqlcontract.Session, e *step) ([]Row, error) {
-	if !e.editsRows() || e.args == nil {
-		return nil, nil
-	}
-	if has, err := j.hasRun(e.id); err != nil || !has {
-		return nil, err
-	}
-	_, head, err := j.target.states(e.Block)
-	if err != nil {
-		return nil, err
-	}
-
-	var rows []Row
-	err = j.eachRow(s, e, &effect{}, false, func(r rowStates) error {
-		if r.b != nil || !sameRow(r.a, r.c) {
-			return nil
-		}
-		row := r.row()
-		atHead, err := j.target.rowIn(head, row)
-		if err == nil && atHead == nil {
-			row.Merged = nil
-			rows = append(rows, row)
-		}
-		return ignoreUnreadable(err)
-	})
-	return rows, err
-}
-
 // hasRun tells whether the target has the effect of a transaction.
-func (j *judge) hasRun(tx objectstore.Hash) (bool, error) {
-	if counts, err := j.Counts(tx); err != nil || counts {
+func (p *Past) hasRun(tx objectstore.Hash) (bool, error) {
+	if counts, err := p.Counts(tx); err != nil || counts {
 		return counts, err
 	}
-	return j.HasRestated(tx)
+	return p.HasRestated(tx)
 }
 
 // neighbour returns the edit before or after a step on the source, unless it is a step itself.

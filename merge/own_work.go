@@ -25,7 +25,7 @@ type ownWork struct {
 	copies     map[storedColumn][]storedColumn            // the columns into which it has copied a column
 	bases      map[objectstore.Hash][2]*prolly.Map        // the last result of states
 	writes     map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
-	chosen     *bool                                      // the result of hasChosen; nil until it is known
+	declined   *bool                                      // the result of hasDeclined; nil until it is known
 	settled    settledRows                                // nil until it is read
 }
 

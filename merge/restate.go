@@ -121,11 +121,13 @@ type restater struct {
 	script  Script
 	accepts map[*unit]bool  // by the units that have a choice: false leaves the unit out
 	brought map[string]bool // the state keys of the rows that steps have changed
-	departs bool            // choices make the result differ from the source
+	// undeleted has the state keys of the rows whose deletion the target has left out before. No choice on the source deletes them.
+	undeleted map[string]bool
+	departs   bool // choices make the result differ from the source
 }
 
 func newRestater(j *judge, s *sqlcontract.Session, in Restating) *restater {
-	r := &restater{judge: j, resolver: newResolver(in.Choices), s: s, in: in, accepts: map[*unit]bool{}, brought: map[string]bool{}}
+	r := &restater{judge: j, resolver: newResolver(in.Choices), s: s, in: in, accepts: map[*unit]bool{}, brought: map[string]bool{}, undeleted: map[string]bool{}}
 	for _, c := range in.Units {
 		if e := j.steps[c.Transaction]; e != nil {
 			r.accepts[e.unit], r.departs = c.Accept, true
@@ -159,7 +161,7 @@ func (r *restater) bring(e *step) error {
 		return nil
 	}
 	if status != 0 && !(isPick && status == sqlcontract.StatusExcluded) {
-		return r.deleteAgain(e)
+		return r.bringKnown(e)
 	}
 
 	if accepted, isChosen := r.accepts[e.unit]; isChosen && !accepted {
@@ -172,7 +174,7 @@ func (r *restater) bring(e *step) error {
 		}
 		if repeats {
 			r.addRestated(e, restatedText, nil, nil)
-			return nil
+			return r.rejoinRows(e)
 		}
 	}
 
@@ -190,18 +192,43 @@ func (r *restater) bring(e *step) error {
 	return r.keep(e, outcome)
 }
 
-// deleteAgain removes the rows of judge.deletedTooEarly.
-func (r *restater) deleteAgain(e *step) error {
+// bringKnown decides about a step on which the target has a verdict already. It repeats the changes of judge.undoneRows.
+func (r *restater) bringKnown(e *step) error {
+	if err := r.noteKeptRows(e); err != nil {
+		return err
+	}
 	if !r.terms.Careful && !e.isGenerated() {
 		return nil
 	}
-	rows, err := r.deletedTooEarly(r.s, e)
-	if err != nil || len(rows) == 0 {
+	rows, err := r.undoneRows(r.s, e)
+	if err != nil {
 		return err
 	}
-	deleted, err := r.restore(e.contract(), &effect{rows: rows}, settledBy{e.id})
-	if err == nil && !deleted {
-		r.add(e, Finding{Kind: Omitted, Text: "was picked before the rows that it deletes, and cannot delete them now", Rows: rows})
+	rows = slices.DeleteFunc(rows, func(row Row) bool { return row.Merged != nil && r.choices[string(row.Key)] != nil })
+	if len(rows) == 0 {
+		return nil
+	}
+
+	repeated, err := r.restore(e.contract(), &effect{rows: rows}, settledBy{e.id})
+	if err == nil && !repeated {
+		r.add(e, Finding{Kind: Omitted, Text: "was picked before earlier edits, and cannot be repeated after them", Rows: rows})
+	}
+	return err
+}
+
+// noteKeptRows notes the rows that a step deletes, if the target has left that step out.
+func (r *restater) noteKeptRows(e *step) error {
+	if !e.editsRows() {
+		return nil
+	}
+	if has, err := r.hasRun(e.id); err != nil || has {
+		return err
+	}
+	changes, err := r.changesOnSource(e)
+	for _, c := range changes {
+		if len(c.New) == 0 {
+			r.undeleted[string(c.Key)] = true
+		}
 	}
 	return err
 }

@@ -77,6 +77,35 @@ func (r *restater) resolve(e *step, rows []Row) settlement {
 	return result
 }
 
+// rejoinRows ends the conflicts between two rows with one key, if a step records that the source has chosen the target's row. Later steps mean
+// that row.
+func (r *restater) rejoinRows(e *step) error {
+	changes, err := r.changesOnSource(e)
+	if err != nil {
+		return err
+	}
+	for _, change := range changes {
+		key := string(change.Key)
+		if !r.kept[key] || r.choices[key] != nil {
+			continue
+		}
+		replaces, err := r.target.replacesRow(e.header, change.Key)
+		if err != nil {
+			return err
+		}
+		if !replaces {
+			continue
+		}
+
+		for _, c := range r.open[key] {
+			c.void = true
+		}
+		delete(r.open, key)
+		delete(r.kept, key)
+	}
+	return nil
+}
+
 func columnOf(row Row, c Conflict) string {
 	if c.Column == WholeRow {
 		return ""

@@ -316,7 +316,7 @@ func (r *restater) restoreRows(settled settledRows) (restored bool, err error) {
 		} else {
 			r.keepNewChoices(&row)
 		}
-		if sameRow(row.Merged, row.Ours) {
+		if sameRow(row.Merged, row.Ours) || row.Merged == nil && r.undeleted[key] {
 			continue
 		}
 		if r.missed.rows[key] || len(r.script.Steps) == 0 { // the source's value contains a change that has not arrived

@@ -29,6 +29,20 @@ type rowWriter struct {
 	text   *statement.Text // nil until it is needed
 }
 
+// restores tells whether a merge has made the transaction, so that it only repeats the changes of others.
+func (by *rowWriter) restores() bool {
+	_, restates := by.header.Restates()
+	return restates || by.header.Kind == sqlcontract.KindPatch
+}
+
+// originalID returns the id of the transaction that this one restates, or else its own.
+func (by *rowWriter) originalID() objectstore.Hash {
+	if original, ok := by.header.Restates(); ok {
+		return original.Transaction
+	}
+	return by.id
+}
+
 // unseenWrites returns the changes of a row on the target that the author of a block has not seen, newest first.
 func (w *ownWork) unseenWrites(block objectstore.Hash, key []byte) ([]rowWrite, error) {
 	var writes []rowWrite
@@ -56,10 +70,7 @@ func (w *ownWork) unseenWrites(block objectstore.Hash, key []byte) ([]rowWrite, 
 
 // hasRunAt tells whether a block has the transaction of a write already, as after a cherry-pick, and whether its author knows the write from that.
 func (w *ownWork) hasRunAt(block objectstore.Hash, write rowWrite) (hasRun, isAlike bool, err error) {
-	id := write.id
-	if original, ok := write.header.Restates(); ok {
-		id = original.Transaction
-	}
+	id := write.originalID()
 	ran, _, err := w.past.executionAt(id, block)
 	if err != nil || ran.IsZero() {
 		return false, false, err
@@ -115,10 +126,8 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 	}
 	var inserted []byte
 	for _, write := range writes {
-		_, restates := write.header.Restates()
-		restores := restates || write.header.Kind == sqlcontract.KindPatch
 		switch {
-		case len(write.Old) == 0 && !restores:
+		case write.inserts() && !write.restores():
 			inserted = write.New
 		case len(write.New) == 0 && inserted != nil && !bytes.Equal(write.Old, inserted):
 			return true, nil
@@ -127,11 +136,11 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 	return false, nil
 }
 
-// meansOtherRow tells whether the row that the author of a step knew under a key is not the one here: a cherry-pick leaves its insertion
-// behind, or somebody has chosen the target's row in an earlier merge.
+// meansOtherRow tells whether the row that the author of a step knew under a key is not the one here: its insertion stays behind, or
+// somebody has chosen the target's row in an earlier merge.
 func (j *judge) meansOtherRow(e *step, key []byte) (bool, error) {
-	hasChosen, err := j.target.hasChosen()
-	if err != nil || !hasChosen && !j.terms.isPick() {
+	hasDeclined, err := j.target.hasDeclined()
+	if err != nil || !hasDeclined && !j.terms.isPick() {
 		return false, err
 	}
 	if replaced, err := j.target.hasReplaced(e.Block, key); err != nil || replaced {
@@ -141,27 +150,53 @@ func (j *judge) meansOtherRow(e *step, key []byte) (bool, error) {
 	if insert == nil {
 		return false, err
 	}
-	_, restates := insert.header.Restates()
-	isLeftBehind := j.terms.isPick() && j.steps[insert.id] == nil && insert.header.Kind == sqlcontract.KindCall && !restates
-	if isLeftBehind {
-		if has, err := j.hasRun(insert.id); err != nil || !has {
-			return !has, err
-		}
+	if isOther, err := j.staysBehind(e, *insert); err != nil || isOther {
+		return isOther, err
 	}
 	return j.target.hasRejected(*insert, key)
 }
 
-// hasRejected tells whether somebody has chosen the target's row instead of the one that a transaction inserts.
-func (w *ownWork) hasRejected(insert rowWrite, key []byte) (bool, error) {
-	verdicts, err := w.past.restatements(insert.id, objectstore.Hash{})
-	if err != nil || !slices.ContainsFunc(verdicts, func(r restatement) bool { return r.text == restatedWithChoicesText }) {
+// staysBehind tells whether the target lacks the insertion of a step's row and does not get it now, so that its row has another origin.
+func (j *judge) staysBehind(e *step, insert rowWrite) (bool, error) {
+	if j.steps[insert.id] != nil || insert.header.Kind == sqlcontract.KindDeploy {
+		return false, nil
+	}
+	if has, err := j.hasRun(insert.id); err != nil || has {
 		return false, err
 	}
-	arrived, err := w.lastWrite(w.past.Target, key, func(write rowWrite) bool {
-		original, restates := write.header.Restates()
-		return restates && original.Transaction == insert.id
-	})
-	return arrived == nil, err
+	if j.terms.isPick() && !insert.restores() {
+		return true, nil
+	}
+
+	own, err := j.target.lastWrite(j.Target, insert.Key, rowWrite.inserts)
+	if own == nil {
+		return false, err
+	}
+	isCopy := own.restores() || own.header.Kind == sqlcontract.KindDeploy || own.statements().Sweeps()
+	if isCopy || own.id == insert.originalID() || bytes.Equal(own.New, insert.New) {
+		return false, nil
+	}
+	if !insert.restores() {
+		return true, nil
+	}
+	unseen, err := j.target.unseenWrites(e.Block, insert.Key) // a choice may have brought back the very row that the target has
+	return slices.ContainsFunc(unseen, func(write rowWrite) bool { return write.id == own.id }), err
+}
+
+// hasRejected tells whether somebody has chosen the target's row instead of the one that a transaction, or its original, inserts.
+func (w *ownWork) hasRejected(insert rowWrite, key []byte) (bool, error) {
+	for _, id := range slices.Compact([]objectstore.Hash{insert.id, insert.originalID()}) {
+		verdicts, err := w.past.restatements(id, objectstore.Hash{})
+		if err != nil {
+			return false, err
+		}
+		if !slices.ContainsFunc(verdicts, func(r restatement) bool { return r.text == restatedWithChoicesText }) {
+			continue
+		}
+		arrived, err := w.lastWrite(w.past.Target, key, func(write rowWrite) bool { return write.id != id && write.originalID() == id })
+		return arrived == nil, err
+	}
+	return false, nil
 }
 
 // lastWrite returns the newest of some changes of a row in the first-parent history of a block, or nil.
@@ -178,21 +213,23 @@ func (w *ownWork) lastWrite(block objectstore.Hash, key []byte, selects func(row
 	return found, lacking(err)
 }
 
-// hasChosen tells whether the target has restated an edit with choices, in a merge that the source has not seen.
-func (w *ownWork) hasChosen() (bool, error) {
-	if w.chosen != nil {
-		return *w.chosen, nil
+// hasDeclined tells whether the target has excluded a transaction, or restated one with choices, in a merge that the source has not seen.
+func (w *ownWork) hasDeclined() (bool, error) {
+	if w.declined != nil {
+		return *w.declined, nil
 	}
-	hasChosen := false
+	isDeclined := func(r sqlcontract.Receipt) bool {
+		return isOmission(r) || Restated(r) && r.Said.Text == restatedWithChoicesText
+	}
+
+	declined := false
 	err := w.past.eachMerge(w.past.Target, w.source, func(b branch.Block, record branch.MergeRecord) error {
-		texts, err := w.past.restatedIn(b, record)
-		for _, text := range texts {
-			hasChosen = hasChosen || text == restatedWithChoicesText
-		}
+		texts, err := w.past.exclusionsIn(b, record, isDeclined)
+		declined = declined || len(texts) > 0
 		return err
 	})
-	w.chosen = &hasChosen
-	return hasChosen, err
+	w.declined = &declined
+	return declined, err
 }
 
 // hasReplaced tells whether a choice on the target has put another row in the place of one that the author of a block knew.

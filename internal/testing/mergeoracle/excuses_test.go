@@ -66,7 +66,7 @@ func (e *exchange) hasVerdict(u *unit, matches func(ledger.Verdict) bool) bool {
 }
 
 func (e *exchange) isExcused(d difference, k knowledge, s sheet) bool {
-	if e.isBlurred(d.slot) || e.isChosen(d.slot) || e.revisesChoice(d, k) || e.followsLeftOut(d, k) {
+	if e.isBlurred(d.slot) || e.isChosen(d.slot) || e.revisesChoice(d, k) || e.followsLeftOut(d, k) || e.keepsOwnSum(d) {
 		return true
 	}
 	if isConverted(d, k, s) || e.isDroppedKnowingly(d, k, s) || isCopyOfDropped(d, k) || e.isDeletedAsSeen(d, k) {
@@ -158,6 +158,16 @@ func (e *exchange) followsLeftOut(d difference, k knowledge) bool {
 	return slices.ContainsFunc(e.decisions.leftOut, func(u *unit) bool { return u.covers(d.slot) })
 }
 
+// keepsOwnSum reports whether a counter stays as the target has it, because the target has left out the deletion for which the source gave it up.
+func (e *exchange) keepsOwnSum(d difference) bool {
+	if d.kind != wrongSum {
+		return false
+	}
+	before, found := e.target.sheet.lineOf(d.row)
+	isLeftOutDeletion := func(u *unit) bool { return !e.target.known.units[u] && u.deletes(d.row) }
+	return found && before.cells[d.column] == d.value && slices.ContainsFunc(e.target.known.list(), isLeftOutDeletion)
+}
+
 // isVerdictOfCall reports whether the difference comes from a call of take that has found no row, or another row under its key.
 // Calls keep their verdicts even in a careful merge.
 func (e *exchange) isVerdictOfCall(d difference, k knowledge, s sheet) bool {
@@ -201,10 +211,10 @@ func (e *exchange) isListed(d difference, k knowledge, s sheet) bool {
 		return d.column != nil && e.listsAssignment(slot{d.row, d.column, holds}, k, l)
 	}
 	return slices.ContainsFunc(k.inEffect(), func(u *unit) bool {
-		if !rowIsThere {
-			return u.isSQL() && u.deletes(d.row)
-		}
 		value, assigns := u.assigns[slot{d.row, d.column, holds}]
+		if !rowIsThere { // after the listed overwrite, the row is as the author of its deletion knew it
+			return u.isSQL() && (u.deletes(d.row) || assigns)
+		}
 		if !u.isSQL() || !assigns {
 			return false
 		}

@@ -44,6 +44,10 @@ func (p place) contains(s slot) bool {
 func (e *exchange) resolve() (finished bool, err error) {
 	for range maxChoices {
 		offered := slices.DeleteFunc(slices.Clone(e.result.Conflicts), func(c repo.Conflict) bool { return !isOffered(c) })
+		if len(offered) == 0 && slices.ContainsFunc(e.result.Conflicts, repo.Conflict.Resolvable) { // they are about the cells of calls
+			e.counts[needlessStops]++
+			return false, e.abort()
+		}
 		if len(offered) == 0 {
 			return false, failf(deadEnd, "no choice about the edits resolves: %s", describeAll(e.result.Conflicts))
 		}

@@ -1,0 +1,96 @@
+package merge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A cherry-pick can take an edit ahead of earlier ones. That edit does not run again when they arrive, so they would undo it. This file finds
+// the rows concerned.
+
+// undoneRows returns the rows in which earlier steps have undone a step that the target has picked. Merged has the step's result.
+func (j *judge) undoneRows(s *sqlcontract.Session, e *step) ([]Row, error) {
+	if !e.editsRows() || e.args == nil {
+		return nil, nil
+	}
+	if has, err := j.hasRun(e.id); err != nil || !has {
+		return nil, err
+	}
+	_, head, err := j.target.states(e.Block)
+	if err != nil {
+		return nil, err
+	}
+
+	var rows []Row
+	err = j.eachRow(s, e, &effect{}, false, func(r rowStates) error {
+		if r.a == nil || r.c == nil {
+			return nil
+		}
+		row := r.row()
+		atHead, err := j.target.rowIn(head, row)
+		if err != nil {
+			return ignoreUnreadable(err)
+		}
+		if row.Merged = j.redone(e, r, atHead); !sameRow(row.Merged, r.c) {
+			rows = append(rows, row)
+		}
+		return nil
+	})
+	return rows, err
+}
+
+// redone returns the present row with the changes of a step that earlier steps have undone. atHead is the row before the merge.
+func (j *judge) redone(e *step, r rowStates, atHead []any) []any {
+	if r.b == nil && atHead == nil && sameRow(r.a, r.c) {
+		return nil
+	}
+	cells := slices.Clone(r.c)
+	if r.b == nil {
+		return cells
+	}
+	for i := range cells {
+		hadResult := atHead == nil || equalCell(atHead[i], r.b[i])
+		if hadResult && equalCell(r.a[i], r.c[i]) && !j.mayHaveComputed(e, r.pair, i) {
+			cells[i] = r.b[i]
+		}
+	}
+	return cells
+}
+
+// HasOvertaken tells whether the target has an edit among the candidates that changes a row of an earlier one, which is among the picks.
+// Only a merge keeps the order of the two.
+func (p *Past) HasOvertaken(candidates []Candidate, picks []Pick) (bool, error) {
+	if len(picks) == len(candidates) {
+		return false, nil
+	}
+	isPicked := make(map[objectstore.Hash]bool, len(picks))
+	for _, pick := range picks {
+		isPicked[pick.Transaction.ID()] = true
+	}
+
+	rows, arriving := sourceRows{Past: p}, map[string]bool{}
+	for _, c := range candidates {
+		changes, err := rows.of(c.Block, c.Position)
+		if err != nil {
+			return false, err
+		}
+		changes = onlyData(changes)
+		if isPicked[c.Transaction.ID()] {
+			for _, change := range changes {
+				arriving[string(change.Key)] = true
+			}
+			continue
+		}
+
+		overlaps := slices.ContainsFunc(changes, func(change sqlcontract.RowChange) bool { return arriving[string(change.Key)] })
+		if !c.edits || !overlaps {
+			continue
+		}
+		if has, err := p.hasRun(c.Transaction.ID()); err != nil || has {
+			return has, err
+		}
+	}
+	return false, nil
+}
