@@ -80,6 +80,10 @@ func (r *restater) resolve(e *step, rows []Row) settlement {
 // rejoinRows ends the conflicts between two rows with one key, if a step records that the source has chosen the target's row. Later steps mean
 // that row.
 func (r *restater) rejoinRows(e *step) error {
+	original, restates := e.header.Restates()
+	if !restates || len(r.kept) == 0 {
+		return nil
+	}
 	changes, err := r.changesOnSource(e)
 	if err != nil {
 		return err
@@ -89,11 +93,11 @@ func (r *restater) rejoinRows(e *step) error {
 		if !r.kept[key] || r.choices[key] != nil {
 			continue
 		}
-		replaces, err := r.target.replacesRow(e.header, change.Key)
+		own, err := r.target.lastWrite(r.Target, change.Key, rowWrite.inserts)
 		if err != nil {
 			return err
 		}
-		if !replaces {
+		if own == nil || own.id != original.Transaction {
 			continue
 		}
 

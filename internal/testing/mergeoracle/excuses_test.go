@@ -46,6 +46,9 @@ func (e *exchange) optionalUnits() []*unit {
 	var optional []*unit
 	for _, u := range all {
 		if slices.Contains(e.decisions.leftOut, u) {
+			if e.target.known.units[u] && e.brought.units[u] { // both sides have it, so the choice may have been about a copy
+				optional = append(optional, u)
+			}
 			continue
 		}
 

@@ -34,6 +34,7 @@ func TestRareHistories(t *testing.T) {
 		"an edit of a restated row that a pick has rejected":                 9104397,
 		"a deletion of a row that the source has picked in place of its own": 9200249,
 		"an edit of a row that a rebase of the source has replaced":          9200752,
+		"a restated edit of a row whose key the target has used again":       9303110,
 	}
 	o := &oracle{t: t}
 	for name, seed := range seeds {
