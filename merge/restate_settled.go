@@ -2,6 +2,7 @@ package merge
 
 import (
 	"bytes"
+	"errors"
 	"maps"
 	"slices"
 
@@ -51,14 +52,33 @@ func (w *ownWork) settledOnSource() (settledRows, error) {
 	if err != nil {
 		return nil, err
 	}
-	for key := range leftOut { // the target keeps what the source has left out
-		delete(settled, key)
+	if err := w.keepLeftOut(settled, leftOut); err != nil {
+		return nil, err
 	}
 	for key := range byCell {
 		settled[key] = settledBy{}
 	}
 	w.settled = settled
 	return settled, w.followRebuilds(settled)
+}
+
+// keepLeftOut removes the rows of the edits that the source has left out, because the target keeps these. A row stays settled if the choice
+// was about its very insertion.
+func (w *ownWork) keepLeftOut(settled, leftOut settledRows) error {
+	for key := range leftOut {
+		choice, isSettled := settled[key]
+		if !isSettled {
+			continue
+		}
+		last, err := w.lastWrite(w.past.Target, []byte(key), func(write rowWrite) bool { return write.inserts() || write.id == leftOut[key].transaction })
+		if err != nil {
+			return err
+		}
+		if last == nil || last.id != choice.transaction {
+			delete(settled, key)
+		}
+	}
+	return nil
 }
 
 // addRowsOfRestatements adds the rows that the source has changed in place of some edits. A statement can have reached more rows
@@ -296,9 +316,29 @@ func (r *restater) restoreSource(rows []Difference) (restored bool, err error) {
 	}
 	differing := settledRows{}
 	for _, row := range rows {
-		differing[string(row.Key)] = settledBy{}
+		declined, err := r.hasDeclinedWrite(row.Key)
+		if err != nil {
+			return false, err
+		}
+		if !declined {
+			differing[string(row.Key)] = settledBy{}
+		}
 	}
 	return r.restoreRows(differing)
+}
+
+// hasDeclinedWrite tells whether the source has changed a row by a transaction that an earlier merge has kept out of the target.
+func (r *restater) hasDeclinedWrite(key []byte) (bool, error) {
+	var failure error
+	write, err := r.target.lastWrite(r.terms.Source, key, func(write rowWrite) bool {
+		if r.steps[write.id] != nil || write.header.Kind != sqlcontract.KindCall || failure != nil {
+			return false
+		}
+		var has bool
+		has, failure = r.hasRun(write.id)
+		return !has
+	})
+	return write != nil, errors.Join(failure, err)
 }
 
 func (r *restater) restoreRows(settled settledRows) (restored bool, err error) {

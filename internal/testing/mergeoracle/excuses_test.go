@@ -75,7 +75,7 @@ func (e *exchange) isExcused(d difference, k knowledge, s sheet) bool {
 	if isConverted(d, k, s) || e.isDroppedKnowingly(d, k, s) || isCopyOfDropped(d, k) || e.isDeletedAsSeen(d, k) {
 		return true
 	}
-	return e.isListed(d, k, s) || e.isVerdictOfCall(d, k, s)
+	return outlivesDiscardedEdit(d, k) || e.isListed(d, k, s) || e.isVerdictOfCall(d, k, s)
 }
 
 // isConverted reports whether a token has left with its column, and a backfill has carried it into another one.
@@ -87,6 +87,18 @@ func isConverted(d difference, k knowledge, s sheet) bool {
 	return found && slices.ContainsFunc(k.inEffect(), func(u *unit) bool {
 		return u.fillsFrom == d.column && l.cells[u.fills] == copyPrefix+d.value
 	})
+}
+
+// outlivesDiscardedEdit reports whether a token is there because a choice has discarded the edit that replaced it, together with its row.
+// Another branch has then brought the row back.
+func outlivesDiscardedEdit(d difference, k knowledge) bool {
+	if d.kind != undoneRemoval || d.row == nil || d.column == nil {
+		return false
+	}
+	replacers := slices.DeleteFunc(k.inEffect(), func(u *unit) bool {
+		return u.deletes(d.row) || !slices.ContainsFunc(u.removes, func(f *fact) bool { return f.claim == d.claim })
+	})
+	return len(replacers) > 0 && !slices.ContainsFunc(replacers, func(u *unit) bool { return !k.hasRulingOn(u) })
 }
 
 // isDroppedKnowingly reports whether a token is missing because somebody who had seen it has dropped its column. The drop has not removed the

@@ -35,6 +35,8 @@ func TestRareHistories(t *testing.T) {
 		"a deletion of a row that the source has picked in place of its own": 9200249,
 		"an edit of a row that a rebase of the source has replaced":          9200752,
 		"a restated edit of a row whose key the target has used again":       9303110,
+		"an import that was left out, in a source that contains the target":  9400407,
+		"a choice between two rows, after a deletion that was left out":      9404651,
 	}
 	o := &oracle{t: t}
 	for name, seed := range seeds {
