@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/proof"
@@ -160,19 +161,16 @@ func proofVerify(a *app, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	part, isPart := proof.ReadFilePart([]byte(data))
-	if isPart {
-		data = string(part.Row)
-	}
-	p, err := judgeProof(a, c, []byte(data), ledger)
+	checked, err := gateway.CheckProof([]byte(data), func(data []byte) (proof.Report, error) { return judgeProof(a, c, data, ledger) })
 	if err != nil {
 		return err
 	}
+	p := checked.Report
 	if c.Bool("final") && len(p.Quorum) == 0 {
 		return fault.New(fault.NotFinal, "Ask for a proof from a branch with a validator set. To trust this one producer, leave --final out.",
 			"the proof is valid, but block %s is not final: it was signed by a single producer, who could also sign a different history", p.Block.Short())
 	}
-	if err := judgeFile(a, c, p, part.Part, isPart); err != nil {
+	if err := judgeFile(a, c, checked); err != nil {
 		return err
 	}
 	if a.JSON {

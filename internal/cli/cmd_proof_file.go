@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/repo"
@@ -56,29 +57,20 @@ func proofFile(a *app, c *ucli.Context, r *repo.Repository) error {
 	return writeProof(a, r.Ledger().ID(), data, "a part of file "+path)
 }
 
-// judgeFile compares a proven row with a file of the user, and with the part of a file that the proof has.
-func judgeFile(a *app, c *ucli.Context, p proof.Report, part files.Part, isPart bool) error {
-	given, output := c.String("file"), c.String("output")
-	if given == "" && !isPart {
-		if output != "" {
-			return fault.New(fault.InvalidArgument, "aergo proof file PATH --part N -o FILE", "the proof has no part of a file that --output could write")
-		}
+// judgeFile compares a proven row with a file of the user, and reports or writes the part of a file that the proof has.
+func judgeFile(a *app, c *ucli.Context, p gateway.CheckedProof) error {
+	given, output, part := c.String("file"), c.String("output"), p.Part
+	if output != "" && part == nil {
+		return fault.New(fault.InvalidArgument, "aergo proof file PATH --part N -o FILE", "the proof has no part of a file that --output could write")
+	}
+	if given == "" && part == nil {
 		return nil
 	}
 	names, err := p.Files()
 	if err != nil {
 		return err
 	}
-	if isPart {
-		err := part.Verify(names[0])
-		for _, name := range names[1:] {
-			if err != nil {
-				err = part.Verify(name)
-			}
-		}
-		if err != nil {
-			return fault.New(fault.InvalidProof, "Ask for a new proof. This one proves nothing.", "the proof is not valid: %w", err)
-		}
+	if part != nil {
 		a.Done("Proven: bytes %d to %d of the %d bytes of the file.", part.Offset, part.Offset+uint64(len(part.Data)), part.Size)
 	}
 	if output != "" {

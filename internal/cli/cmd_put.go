@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/portable"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -42,7 +43,7 @@ aergo put stores only content that the ledger lacks. To resume, repeat the comma
 }
 
 func runPut(a *app, c *ucli.Context) error {
-	from, to := c.Args().Slice()[:c.NArg()-1], onePath(c.Args().Get(c.NArg()-1))
+	from, to := c.Args().Slice()[:c.NArg()-1], portable.Path(c.Args().Get(c.NArg()-1))
 	if !strings.HasPrefix(to, "/") {
 		return fault.New(fault.InvalidArgument, "aergo put "+human.ShellWord(from[0])+" /"+path.Base(filepath.ToSlash(from[0])), "%q is not a path in the ledger, because it does not begin with /", to)
 	}
@@ -95,7 +96,7 @@ func putSources(a *app, from []string, to string) (list []local, total int64, er
 		}
 		switch {
 		case info.Mode().IsRegular():
-			list, total = append(list, local{file, onePath(to)}), total+info.Size()
+			list, total = append(list, local{file, portable.Path(to)}), total+info.Size()
 			return nil
 		case !info.IsDir():
 			a.Note("%s is left out, because it is not a regular file.", file)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/portable"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
@@ -37,7 +38,7 @@ func runRm(a *app, c *ucli.Context) error {
 	var list []aergofs.File
 	listed := map[string]bool{}
 	for _, path := range c.Args().Slice() {
-		if path = onePath(path); !strings.HasPrefix(path, "/") {
+		if path = portable.Path(path); !strings.HasPrefix(path, "/") {
 			return fault.New(fault.InvalidArgument, "aergo ls /", "%q is not a path in the ledger, because it does not begin with /", path)
 		}
 		f, err := aergofs.Find(a.ctx, r, branch, path)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/portable"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
@@ -99,8 +100,7 @@ func (a *app) readContract(name, file string) (string, sqlcontract.Modules, erro
 	if strings.HasPrefix(source, "\xff\xfe") || strings.HasPrefix(source, "\xfe\xff") {
 		return "", nil, fault.New(fault.ContractSyntax, "Save it as UTF-8. Redirection with > writes UTF-16 in Windows PowerShell, but not in cmd or PowerShell 7.", "%s is UTF-16, but a contract must be UTF-8", file)
 	}
-	// Git for Windows checks files out with CRLF. The contract must be the same on every machine.
-	return sqlcontract.PinModules(name, strings.ReplaceAll(source, "\r\n", "\n"), func(path string) ([]byte, error) {
+	return sqlcontract.PinModules(name, portable.Source(source), func(path string) ([]byte, error) {
 		code, err := a.readText(filepath.Join(filepath.Dir(file), filepath.FromSlash(path)), sqlcontract.MaxModules)
 		return []byte(code), err
 	})

@@ -11,11 +11,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"golang.org/x/text/unicode/norm"
-
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/portable"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
@@ -35,14 +34,6 @@ type writtenJSON struct {
 	Same    int        `json:"same"`    // files that had this version already
 	Refused int        `json:"refused"` // files whose call was refused
 	Block   string     `json:"block"`   // the last one; "" if another machine makes the blocks
-}
-
-// onePath writes a path as the ledger has it. macOS writes é as e and an accent, and others as one letter.
-func onePath(path string) string {
-	if !strings.HasPrefix(path, "/") {
-		return path // the key in a cell is not ours to change
-	}
-	return norm.NFC.String(path)
 }
 
 // writeFiles runs a call for each file, and tells what came of them.
@@ -183,7 +174,7 @@ func jsonArguments(a *app, r *repo.Repository, action *sqlcontract.Action, raw j
 
 // atRevision splits PATH@REV. A path that contains an @ is not split if the current branch has such a file.
 func (a *app) atRevision(r *repo.Repository, given string) (at *repo.Repository, rev, path string, err error) {
-	given = onePath(given)
+	given = portable.Path(given)
 	path = given
 	if i := strings.LastIndexByte(given, '@'); i > 0 {
 		if _, err := aergofs.Find(a.ctx, r, "", given); fault.Is(err, fault.NoSuchPath) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/portable"
 	"github.com/aergo-git/aergo-git/internal/cli/batchfile"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
@@ -83,7 +84,7 @@ func (l *listing) namesModule(path string) bool {
 		return false
 	}
 	source, err := io.ReadAll(io.LimitReader(in, maxPiped))
-	return err == nil && slices.ContainsFunc(modulesOf(strings.ReplaceAll(string(source), "\r\n", "\n")), func(module string) bool {
+	return err == nil && slices.ContainsFunc(modulesOf(portable.Source(string(source))), func(module string) bool {
 		return path == filepath.Join(filepath.Dir(l.path), filepath.FromSlash(module))
 	})
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/portable"
 	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
@@ -27,8 +28,8 @@ func previewRoutes(api huma.API) {
 		if err != nil {
 			return out, err
 		}
-		on, source := string(rec.Name), string(in.RawBody)
-		if k, info, err := c.Repository.Ledger().Contract(on, in.Contract); err == nil && k.Source == source {
+		on, source := string(rec.Name), portable.Source(string(in.RawBody))
+		if k, info, err := c.Repository.Ledger().Contract(on, in.Contract); err == nil && portable.Source(k.Source) == source {
 			return jsonview.Result{Contract: in.Contract, Version: info.Version, Status: "unchanged", Changes: []jsonview.Row{}}, nil
 		}
 		res, err := c.Node(nil).Deploy(ctx, preview.Producer(c.Repository, c.Producer, c.client.Signer, on), on, in.Contract, source) // a node has a time limit

@@ -26,6 +26,7 @@ func TestPreviews(t *testing.T) {
 		{"erin", "POST /previews/pr-1", 403, "AG0501"},
 		{"ci", "POST /previews/pr-1", 200, "preview/pr-1"},
 		{"ci", "POST /previews/pr-1/shop " + shop, 200, "unchanged"},
+		{"ci", "POST /previews/pr-1/shop " + strings.ReplaceAll(shop, "\n", "\r\n"), 200, "unchanged"},
 		{"ci", "POST /previews/pr-1/shop " + shop + "CREATE TABLE sale (id INTEGER PRIMARY KEY);", 200, "ok"},
 		{"ci", "POST /previews/pr-1/shop " + strings.Replace(shop, "stock >= 0", "stock > 1000000", 1) + "CREATE TABLE sale (id INTEGER PRIMARY KEY);", 422, "AG0442"},
 		{"ci", `POST /calls {"contract":"shop","action":"sell","args":{"sku":"tea","n":1},"branch":"preview/pr-1"}`, 200, "ok"},

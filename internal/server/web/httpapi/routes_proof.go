@@ -7,9 +7,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -62,8 +62,8 @@ func proofRoutes(api huma.API) {
 	addRoute(api, "POST", "/proofs/check", "check-proof", "Check a proof", func(_ context.Context, c *call, in *struct {
 		RawBody []byte `contentType:"application/octet-stream" doc:"contents of the proof file"`
 	}) (jsonview.Proof, error) {
-		p, err := proof.JudgeHere(c.view.Ledger(), in.RawBody)
-		return jsonview.ProofOf(p, true), err
+		p, err := gateway.CheckProofHere(c.view.Ledger(), in.RawBody)
+		return jsonview.ProofOf(p.Report, true), err
 	})
 }
 

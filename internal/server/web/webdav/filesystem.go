@@ -14,12 +14,12 @@ import (
 	"time"
 
 	"golang.org/x/net/webdav"
-	"golang.org/x/text/unicode/norm"
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/portable"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -68,8 +68,8 @@ func (i info) ContentType(context.Context) (string, error) {
 	return cmp.Or(mime.TypeByExtension(path.Ext(i.Path)), "application/octet-stream"), nil
 }
 
-// clean gives the path as the ledger has it. macOS writes é as e and an accent, and others as one letter.
-func clean(name string) string { return norm.NFC.String(path.Clean("/" + name)) }
+// clean gives the path as the ledger has it.
+func clean(name string) string { return portable.Path(path.Clean("/" + name)) }
 
 // Stat implements webdav.FileSystem.
 func (t *tree) Stat(ctx context.Context, name string) (os.FileInfo, error) {

@@ -6,8 +6,8 @@ import (
 	"net/http"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -58,10 +58,10 @@ func (v *visit) check() (*jsonview.Proof, error) {
 	if err != nil {
 		return nil, fault.New(fault.InvalidArgument, "Send it again. A proof file has at most 4 MB.", "the proof file did not arrive: %w", err)
 	}
-	p, err := proof.JudgeHere(v.Ledger, data)
+	p, err := gateway.CheckProofHere(v.Ledger, data)
 	if err != nil {
 		return nil, err
 	}
-	is := jsonview.ProofOf(p, true)
+	is := jsonview.ProofOf(p.Report, true)
 	return &is, nil
 }

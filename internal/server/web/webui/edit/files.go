@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/portable"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
 )
@@ -55,6 +56,7 @@ type textInput struct {
 }
 
 func saveFile(ctx context.Context, s *gateway.Session, in textInput) (signing.Change, error) {
+	in.Path = portable.Path(in.Path)
 	old, err := in.find(ctx, s, in.Path)
 	if err != nil {
 		return signing.Change{}, err

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/portable"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
@@ -39,6 +40,7 @@ func uploadFiles(ctx context.Context, s *gateway.Session, in uploadInput) (signi
 	summary := signing.Summary{Title: "Upload " + human.Plural(len(in.Files), "file"), Fields: []signing.Field{{"Branch", in.Branch}}}
 	var uploaded, replaced []aergofs.File
 	for _, f := range in.Files {
+		f.Path = portable.Path(f.Path)
 		value, ok := sqlcontract.ParseFile(f.File)
 		switch {
 		case !ok:

@@ -44,3 +44,17 @@ func TestANewerVersionIsNotReplaced(t *testing.T) {
 	o.does("bob", "upload-files", input{"branch": "main", "seen": seen, "files": []input{o.sends("bob", "/a", "his")}}, "has changed since")
 	o.does("bob", "save-file", input{"branch": "main", "seen": seen, "path": "/b", "text": "his"}, "Done")
 }
+
+// The command and WebDAV look for é as one letter, so a page must not store it as e and an accent.
+func TestAPathHasOneSpelling(t *testing.T) {
+	o := newOffice(t)
+	const composed, decomposed = "/caf\u00e9", "/cafe\u0301"
+	both := []input{o.sends("bob", composed, "one"), o.sends("bob", decomposed, "two")}
+	o.does("bob", "upload-files", input{"branch": "main", "files": both}, "two files")
+
+	o.does("bob", "upload-files", input{"branch": "main", "files": both[1:]}, "Done")
+	o.does("bob", "delete-file", input{"branch": "main", "path": composed}, "Done")
+
+	o.does("bob", "save-file", input{"branch": "main", "path": decomposed, "text": "three"}, "Done")
+	o.does("bob", "delete-file", input{"branch": "main", "path": composed}, "Done")
+}

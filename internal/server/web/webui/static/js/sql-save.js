@@ -26,7 +26,7 @@ saveForm.querySelector("button")?.addEventListener("click", () => {
 });
 
 saveForm.addEventListener("formdata", ({ formData }) => {
-  const name = nameInput.value.trim();
+  const name = nameInput.value.trim().normalize(); // the next page must ask for the name that the server stores
   const query = currentQuery();
   formData.set("path", `/queries/${name}.sql`);
   formData.set("text", chartComment(query) + query);
