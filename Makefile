@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer container needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: frontend frontend-bundles frontend-check build quick test race served processes limits spreadsheet judges applications regression evm languages starlark modules engines released released-stories released-replication freeze other-sqlite kills drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
+.PHONY: frontend frontend-bundles frontend-check build quick test race race-short served processes limits spreadsheet judges applications regression evm languages starlark modules engines released released-stories released-replication freeze other-sqlite kills drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -23,8 +23,8 @@ frontend-check: frontend-bundles ## compares those libraries with their sources,
 	diff -rq .frontend/dist $(WEBUI)/static/lib
 	cd .frontend && npx eslint js lib *.js && npx tsc
 
-quick: ## the fast tests of all packages; starts no other program
-	go test -short ./...
+quick: ## the fast tests of all packages; starts no other program, and leaves vet to make ci
+	go test -vet=off -short ./...
 
 test: ## all tests
 	go test -timeout 30m ./...
@@ -33,12 +33,17 @@ test: ## all tests
 # it, so of repo it gets a few short ones. TestModules is left out, because the detector needs more memory than its sandbox allows.
 # Compiling repo takes longer than these tests, and is faster without inlining.
 RACE = CGO_ENABLED=1 go test -vet=off -race -gcflags='./repo/...=-l -dwarf=false'
-race: ## the tests of what runs at once, with the race detector
+race-short: ## the part of make race that make ci runs
+	$(RACE) -run 'TestSockets|TestFindEachOther' ./internal/server/peers/gossip
+	$(RACE) -short ./internal/server/hook
+	$(RACE) -short -run 'TestDB/OneWriterWins|TestMachinesComeAndGo|TestFollowersReadOn' ./objectstore
+	$(RACE) -short -run 'Batch|ReadersWhileEditing' ./internal/base/sign ./internal/base/prolly
+	$(RACE) -run LongCall ./repo/internal/commit/paralleltest
+
+race: race-short ## the tests of what runs at once, with the race detector
 	$(RACE) -skip TestModules ./internal/server/peers/gossip ./internal/server/hook
 	$(RACE) -short ./objectstore
-	$(RACE) -short -run 'Batch|ReadersWhileEditing' ./internal/base/sign ./internal/base/prolly
 	$(RACE) -short -run 'TheSameStock|TestSubmit|TestObserve|ManyAtOnce|CallersShare|WatchWaits' ./repo
-	$(RACE) -run LongCall ./repo/internal/commit/paralleltest
 
 served: ## all stories of the command once more, with a daemon in each repository
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestScriptsServed' ./internal/cli
@@ -170,7 +175,7 @@ fuzz: ## every decoder, FUZZTIME each
 
 SOAK ?= 2m
 soak torture weeks merges expressions kills services directory-worlds: export AERGO_SEEDS ?= fresh
-soak: ## all tests with fresh seeds; then random histories and contracts, for SOAK each
+soak: race ## the race detector, and all tests with fresh seeds; then random histories and contracts, for SOAK each
 	go test -count=1 -timeout 1h ./...
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TakenBackLater|TakeOversS' ./repo
 	AERGO_SOAK=$(SOAK) AERGO_WORLDS=100000 go test -count=1 -timeout 6h -run 'Worlds|Stories|Planted' ./internal/bft/simplex
