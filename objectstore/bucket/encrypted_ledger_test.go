@@ -1,4 +1,4 @@
-package encrypted_test
+package bucket_test
 
 import (
 	"bytes"
@@ -32,7 +32,7 @@ func check(err error) {
 	}
 }
 
-func must[T any](value T, err error) T {
+func valueOf[T any](value T, err error) T {
 	check(err)
 	return value
 }
@@ -45,27 +45,27 @@ func random(size int) []byte {
 
 // TestTheProviderFindsNoPlantedValue searches an S3 server. The same search finds every value in a bucket that is not encrypted.
 func TestTheProviderFindsNoPlantedValue(t *testing.T) {
-	server, ctx, key := storetest.Engine(t), t.Context(), must(keys.New(nil))
+	server, ctx, key := storetest.Engine(t), t.Context(), valueOf(keys.New(nil))
 	planted := map[string][]byte{"an old row": random(600 << 10), "a new row": random(64), "an argument": random(64), "a file": random(300 << 10)}
 	keep := func(r *repo.Repository, id int, row string) {
-		must(r.Call(ctx, key, repo.Call{Contract: "vault", Action: "keep", Args: map[string]any{"id": id, "value": planted[row], "unused": planted["an argument"]}}))
+		valueOf(r.Call(ctx, key, repo.Call{Contract: "vault", Action: "keep", Args: map[string]any{"id": id, "value": planted[row], "unused": planted["an argument"]}}))
 	}
 	for name, recipients := range map[string][]string{"plain": nil, "encrypted": {keys.PublicLine(key, "")}} {
 		at := repo.BucketConfig{Address: server + "/" + name}
-		r := must(repo.Init(t.TempDir(), key, repo.Options{}))
+		r := valueOf(repo.Init(t.TempDir(), key, repo.Options{}))
 		id := r.Ledger().ID()
 		planted["the ledger id"] = id[:]
-		must(r.Deploy(ctx, key, "", "vault", vault))
+		valueOf(r.Deploy(ctx, key, "", "vault", vault))
 		keep(r, 1, "an old row")
 		check(r.Close())
-		r = must(repo.Attach(r.Dir(), at, key, repo.Options{Bucket: bucket.Open, Recipients: recipients}))
+		r = valueOf(repo.Attach(r.Dir(), at, key, repo.Options{Bucket: bucket.Open, Recipients: recipients}))
 		keep(r, 2, "a new row")
 		files := r.Files().NewWriter()
-		file := must(files.Write(bytes.NewReader(planted["a file"])))
+		file := valueOf(files.Write(bytes.NewReader(planted["a file"])))
 		check(files.Flush())
 		check(r.Close())
 
-		seen := everythingIn(t, must(bucket.Open(at.Address)))
+		seen := everythingIn(t, valueOf(bucket.Open(at.Address)))
 		for what, value := range planted {
 			if found := bytes.Contains(seen, value[8:24]); found != (recipients == nil) {
 				t.Errorf("%s bucket: found %s: %v", name, what, found)
@@ -73,11 +73,11 @@ func TestTheProviderFindsNoPlantedValue(t *testing.T) {
 		}
 
 		at.Cache = 1 // so that the replica reads by ranges
-		r = must(repo.Restore(t.TempDir(), at, id, repo.Options{Bucket: bucket.Open, Identities: []age.Identity{must(agefile.IdentityOf(key))}}))
-		if status := must(r.Node(nil).BucketStatus()); status.Cold == 0 || status.Encrypted != (recipients != nil) {
+		r = valueOf(repo.Restore(t.TempDir(), at, id, repo.Options{Bucket: bucket.Open, Identities: []age.Identity{valueOf(agefile.IdentityOf(key))}}))
+		if status := valueOf(r.Node(nil).BucketStatus()); status.Cold == 0 || status.Encrypted != (recipients != nil) {
 			t.Errorf("%s bucket: %+v", name, status)
 		}
-		rows := must(r.Query(ctx, "", "SELECT value FROM vault.secret ORDER BY id"))
+		rows := valueOf(r.Query(ctx, "", "SELECT value FROM vault.secret ORDER BY id"))
 		for _, row := range []string{"an old row", "a new row"} {
 			var value []byte
 			if !rows.Next() || rows.Scan(&value) != nil || !bytes.Equal(value, planted[row]) {
@@ -85,7 +85,7 @@ func TestTheProviderFindsNoPlantedValue(t *testing.T) {
 			}
 		}
 		rows.Close()
-		if !bytes.Equal(must(io.ReadAll(io.NewSectionReader(must(r.Files().Open(file.Name)), 0, file.Size))), planted["a file"]) {
+		if !bytes.Equal(valueOf(io.ReadAll(io.NewSectionReader(valueOf(r.Files().Open(file.Name)), 0, file.Size))), planted["a file"]) {
 			t.Errorf("%s bucket: the replica lacks the file", name)
 		}
 		check(r.Close())
@@ -94,16 +94,16 @@ func TestTheProviderFindsNoPlantedValue(t *testing.T) {
 
 // everythingIn returns the names and contents of all objects, and whatever in them can be decompressed.
 func everythingIn(t *testing.T, b objectstore.Bucket) (seen []byte) {
-	names := must(b.List(t.Context(), "", ""))
+	names := valueOf(b.List(t.Context(), "", ""))
 	for _, folder := range []string{"base/", "blob/", "file/", "log/"} {
 		if !slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, folder) }) {
 			t.Errorf("nothing is in %s", folder)
 		}
 	}
-	decoder := must(zstd.NewReader(nil))
+	decoder := valueOf(zstd.NewReader(nil))
 	defer decoder.Close()
 	for _, name := range names {
-		object := must(b.Get(t.Context(), name))
+		object := valueOf(b.Get(t.Context(), name))
 		seen = slices.Concat(seen, []byte(name), object)
 		if frame := bytes.Index(object, []byte("\x28\xb5\x2f\xfd")); frame >= 0 {
 			plain, _ := decoder.DecodeAll(object[frame:], nil) // as far as it goes
