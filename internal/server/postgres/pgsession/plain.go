@@ -75,14 +75,67 @@ func (s *session) namesPlain(st pgclient.Statement) bool {
 		}
 		return false
 	}
-	creates := words.Has(0, "CREATE")
-	for i := 1; i < len(words.Tokens); i++ {
-		switch name, on := aergosql.NameOf(words.Val(i)), creates && words.Has(i-1, "ON"); {
-		case !on && !beforeTable[words.Upper(i-1)]:
-		case words.Op(i+1, "."):
+
+	creates, target := words.Has(0, "CREATE"), targetOfDefinition(words)
+	for _, i := range objectPositions(words) {
+		name := aergosql.NameOf(words.Val(i))
+		if words.Op(i+1, ".") {
 			return s.isPlain(name)
-		case on == creates && s.inPlain("", name):
+		}
+		decides := !creates || i == target
+		if decides && s.inPlain("", name) {
 			return true
+		}
+	}
+	return false
+}
+
+// objectPositions returns the positions at which the name of a table or of another object of a schema begins.
+func objectPositions(words *aergosql.Source) (positions []int) {
+	target := targetOfDefinition(words)
+	for i := 1; i < len(words.Tokens); i++ {
+		followsKeyword := beforeTable[words.Upper(i-1)] && !isOperatorFrom(words, i-1)
+		if followsKeyword || i == target {
+			positions = append(positions, i)
+		}
+	}
+	return positions
+}
+
+// targetOfDefinition returns the position of the table in a CREATE INDEX or CREATE TRIGGER, or else -1. After any other ON, a name before a dot is an alias.
+func targetOfDefinition(words *aergosql.Source) int {
+	kind := 1
+	for slices.Contains([]string{"UNIQUE", "TEMP", "TEMPORARY"}, words.Upper(kind)) {
+		kind++
+	}
+	hasTarget := words.Has(0, "CREATE") && (words.Has(kind, "INDEX") || words.Has(kind, "TRIGGER"))
+	for i := kind; hasTarget && i < len(words.Tokens); i++ {
+		if words.Has(i, "ON") {
+			return i + 1
+		}
+	}
+	return -1
+}
+
+// fromInArguments has the functions that have the word FROM between their arguments.
+var fromInArguments = slicesx.Set(strings.Fields("EXTRACT SUBSTRING TRIM OVERLAY"))
+
+// isOperatorFrom reports whether word i is a FROM before a value, as in IS DISTINCT FROM p.x and EXTRACT(year FROM p.day).
+func isOperatorFrom(words *aergosql.Source, i int) bool {
+	if !words.Has(i, "FROM") {
+		return false
+	}
+	if words.Has(i-2, "IS", "DISTINCT") || words.Has(i-2, "NOT", "DISTINCT") {
+		return true
+	}
+	for depth := 0; i > 0; i-- {
+		switch {
+		case words.Op(i, ")"):
+			depth++
+		case words.Op(i, "(") && depth == 0:
+			return fromInArguments[words.Upper(i-1)]
+		case words.Op(i, "("):
+			depth--
 		}
 	}
 	return false
