@@ -3,6 +3,7 @@ package pgschema
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -38,6 +39,7 @@ func (s *Schema) SeenBy(a *sqlcontract.Access) *Schema {
 			parentMasked := slices.ContainsFunc(k.ParentColumns, func(name string) bool { return slices.Contains(masked[k.Parent], name) })
 			t.Constraints[i].NotValid = hidden[k.Parent] || parentMasked || k.Kind == 'c' && masked[t.Name] != nil
 		}
+		t.dropDerivations(masked[t.Name])
 		return &t
 	})
 	seen.Sequences = slicesx.Map(s.Sequences, func(declared *Sequence) *Sequence {
@@ -46,6 +48,26 @@ func (s *Schema) SeenBy(a *sqlcontract.Access) *Schema {
 		return &q
 	})
 	return &seen
+}
+
+// dropDerivations changes what a copy of a table computes from columns that may read as NULL. A generated column becomes an ordinary one, because
+// its expression would give other values than the reader sees. An index with an expression or a condition is no longer unique.
+func (t *Table) dropDerivations(masked []string) {
+	isMasked := func(column string) bool { return slices.Contains(masked, column) }
+	t.Defaults, t.Indexes = maps.Clone(t.Defaults), slices.Clone(t.Indexes)
+
+	for i, c := range t.Columns {
+		if c.Generated && (isMasked(c.Name) || slices.ContainsFunc(t.generators[c.Name], isMasked)) {
+			t.Columns[i].Generated = false
+			delete(t.Defaults, c.Name)
+		}
+	}
+	for i, x := range t.Indexes {
+		computes := x.Where != "" || slices.ContainsFunc(x.Keys, func(k IndexKey) bool { return k.Column == "" })
+		if computes && slices.ContainsFunc(x.columns, isMasked) {
+			t.Indexes[i].Unique = false
+		}
+	}
 }
 
 // Nullable returns the relation for the statements of a restricted reader, in which any column outside the key may read as NULL.
