@@ -57,12 +57,13 @@ type Table struct {
 	Plan    *Plan // set by Prepare
 	Exists  bool  // the deployed contract has the table; set by Prepare
 
-	sheet    *tablefile.Table // nil for a table of a database
-	format   tablefile.Format // to remember for the next file
-	appends  bool             // the rowids of a database are not kept
-	storedAs string           // its name in the state, if it is deployed
-	line     string           // what the file calls a row: line or row
-	rowid    string           // the column of a database that has the number of a row
+	sheet     *tablefile.Table // nil for a table of a database
+	format    tablefile.Format // to remember for the next file
+	appends   bool             // the rowids of a database are not kept
+	hiddenKey string           // the key of a deployed table that was declared without one, if the file lacks it
+	storedAs  string           // its name in the state, if it is deployed
+	line      string           // what the file calls a row: line or row
+	rowid     string           // the column of a database that has the number of a row
 
 	// While the rows are read:
 	keys      keySet

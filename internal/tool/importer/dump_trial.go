@@ -122,7 +122,7 @@ func trialError(ctx context.Context, err error) error {
 		return ctx.Err()
 	}
 	switch sqlite.ErrorCode(err).Primary() {
-	case sqlite.CodeFull, sqlite.CodeIOErr, sqlite.CodeNoMem:
+	case sqlite.CodeFull, sqlite.CodeIOErr, sqlite.CodeNoMem, sqlite.CodeCantOpen, sqlite.CodeReadOnly:
 		return err
 	}
 	return errBroken

@@ -132,6 +132,11 @@ func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sq
 	if c == nil {
 		return nil
 	}
+	if _, isDump := f.source.(*dumpSource); isDump {
+		if err := f.Draft.takeStoredNames(c); err != nil {
+			return err
+		}
+	}
 	for _, t := range f.Draft.Tables {
 		table := cmp.Or(tableNamed(c, t.Name), tableNamed(c, t.From))
 		switch t.Exists = table != nil; {
@@ -199,6 +204,12 @@ func (t *Table) fit(d *Draft, c *sqlcontract.Contract, table *sqlcontract.Table)
 		t.numberRows("")
 	}
 	want, units := storedNames(table), aergosql.UnitsOf(c.Source)
+	if t.hiddenKey != "" { // the column that counts the rows comes first
+		t.numberRows("")
+		t.Columns[0].Name = t.hiddenKey
+		want = slices.DeleteFunc(want, func(name string) bool { return name == t.hiddenKey })
+		want = slices.Insert(want, 0, t.hiddenKey)
+	}
 	columns := make([]Column, len(want))
 	for _, col := range t.Columns {
 		kept, what := columnNamed(table, col.Name), t.Name+"."+col.Name

@@ -135,5 +135,5 @@ func (t *Table) numberRows(why string) {
 
 // Counted tells whether the key counts the rows, and says nothing about which stored row is meant.
 func (t *Table) Counted() bool {
-	return t.Columns[0].field == numberOfRow && (t.rowid == "" || t.appends)
+	return t.Columns[0].field == numberOfRow && (t.rowid == "" || t.appends || t.hiddenKey != "")
 }

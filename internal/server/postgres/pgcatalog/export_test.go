@@ -7,7 +7,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/tool/export"
+	"github.com/aergo-git/aergo-git/internal/tool/importer"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -155,4 +159,75 @@ CREATE INDEX by_member ON t USING gin (a);`), "")
 	same(t, "notes", lastPart(notes), "the type mood of public.t.m, the type integer[] of public.t.a, the type smallint of public.t.s, "+
 		"check public.t.t_s_check, index public.by_member.")
 	same(t, "rows", connect(t, loaded(t, server, script))("TABLE t"), "1|odd|no array|99999")
+}
+
+// The reader sees neither amount nor twice. PostgreSQL would compute twice as 0, and refuse the second row for the index.
+const derivedContract = `DIALECT 2;
+CREATE TABLE pay (
+  id INTEGER PRIMARY KEY, unit INTEGER, amount INTEGER NOT NULL,
+  twice INTEGER NOT NULL GENERATED ALWAYS AS (2 * coalesce(amount, 0)), later INTEGER GENERATED ALWAYS AS (unit + 1)
+);
+CREATE UNIQUE INDEX by_amount ON pay (coalesce(amount, 0));
+READ RULE ON pay (unit) FOR PUBLIC WHERE unit = 1;
+CREATE ACTION setup() CONSTRUCTOR AS BEGIN INSERT INTO pay (id, unit, amount) VALUES (1, 1, 100), (2, 1, 200), (3, 2, 900); END;`
+
+func TestExportShowsOnlyWhatTheReaderSees(t *testing.T) {
+	server, l := postgres(t), serve(t)
+	ann := keys.Account(ledgertest.Key("ann"))
+	ok(t, l.Change(t.Context(), l.key, dd.Grant{Role: dd.Reader, Pattern: "*", Account: ann}))
+	for name, source := range map[string]string{"hr": read(t, "testdata/ruled.sql"), "derived": derivedContract} {
+		_, err := l.Deploy(t.Context(), l.key, "", name, source)
+		ok(t, err)
+	}
+
+	script, _ := exported(t, served{Repository: l.As(ann)}, export.Job{}, "hr", "derived")
+	restored := loaded(t, server, script)
+	asAnn := strings.Replace(l.url, "app:", "ann:", 1)
+	same(t, "rows", contents(t, restored), contents(t, asAnn))
+	ask := connect(t, restored)
+	same(t, "derived cells", ask("TABLE derived.pay"), "1|1|||2\n2|1|||2")
+	same(t, "next keys", ask("SELECT nextval('hr.unit_id_seq'), nextval('hr.pay_id_seq'), nextval('hr.pay_badge_seq')"), "1|2|1")
+}
+
+// imported loads a script into a contract.
+func imported(t *testing.T, l served, script, contract string) importer.Loaded {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), contract+".sql")
+	ok(t, os.WriteFile(path, []byte(script), 0o600))
+	f, err := importer.Open(t.Context(), path, importer.Options{Contract: contract})
+	ok(t, err)
+	defer func() { ok(t, f.Close()) }()
+
+	result, err := f.Load(t.Context(), l.Repository, importer.LoadOptions{Key: l.key})
+	ok(t, err)
+	return result
+}
+
+func TestTheExportOfATableWithoutAKeyIsImported(t *testing.T) {
+	const table = `CREATE TABLE "Gäste" ("First Name" text, "größe" int);`
+	const rows = `INSERT INTO "Gäste" VALUES ('gone', 0), ('a', 1), ('a', 1), (NULL, NULL); DELETE FROM "Gäste" WHERE "größe" = 0`
+	l, empty := serve(t), serve(t)
+	same(t, "setup", connect(t, l.url)(table+rows), "")
+	same(t, "setup", connect(t, empty.url)(table), "")
+	script, _ := exported(t, l, export.Job{}, "public")
+
+	for _, x := range []struct {
+		name           string
+		into           served
+		contract       string
+		rows, repeated int64
+	}{
+		{"a new contract", l, "copy", 3, 0},
+		{"that contract again", l, "copy", 0, 3},
+		{"the same table", l, "public", 0, 3},
+		{"an empty table", empty, "public", 3, 0},
+	} {
+		t.Run(x.name, func(t *testing.T) {
+			if got := imported(t, x.into, script, x.contract); got.Rows != x.rows || got.Repeated != x.repeated {
+				t.Errorf("%+v", got)
+			}
+		})
+	}
+	const addAndRead = `INSERT INTO "Gäste" VALUES ('b', 2); SELECT * FROM "Gäste" ORDER BY 1`
+	same(t, "rows", connect(t, empty.url)(addAndRead), "a|1\na|1\nb|2\n|")
 }
