@@ -109,6 +109,8 @@ func (r Request) sender() (by objectstore.Account, on objectstore.Hash, expires 
 			on = objectstore.Hash(h.Branch)
 		}
 		return h.Account, on, h.Expiry, err
+	case Unit: // the members have one account and one branch, and the unit cannot run after any of them has expired
+		return New(Transaction, r.lastMember().Data).sender()
 	case Approval:
 		var a dd.Approval
 		err := wire.UnmarshalLimit(r.Data, &a, dd.MaxApproval)

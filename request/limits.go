@@ -20,6 +20,14 @@ const (
 	MaxMerge  = 16 << 10
 	maxMerges = 64
 
+	// maxUnit is the largest size of the members of a unit together. No signed transaction has fewer than 256 bytes.
+	maxUnit    = sqlcontract.MaxTransactionSize
+	maxMembers = maxUnit / 256
+
+	// maxVerifiedUnits is for how many units Look remembers that they are valid, and verifyBatch how many members it verifies at once.
+	maxVerifiedUnits = 256
+	verifyBatch      = 256
+
 	// maxSignatures is enough for the admins of a ledger, even if some have several keys.
 	maxSignatures = 128
 

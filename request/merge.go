@@ -40,6 +40,8 @@ type Merging struct {
 	Message string `cbor:"14,keyasint,omitempty"`
 	// Choices settle the conflicts of a merge by cell. They are the arguments of the patch, so they can be erased.
 	Choices []merge.Choice `cbor:"-"`
+	// Terms are those of the request around the signed data, if Look has read it.
+	Terms Terms `cbor:"-"`
 }
 
 // Patch returns the patch of a merge by cell, for Engine.Complete. It has the choices. If m has an account, the patch also asks
@@ -185,6 +187,7 @@ func (s *Status) readMerge(l *ledger.Ledger, state dd.State) (err error) {
 	if err != nil {
 		return err
 	}
+	s.merging.Terms = s.Request.terms()
 	m := s.merging
 	if err := cmp.Or(isOf(l, m.Ledger), m.CheckEngine(state)); err != nil {
 		return err
@@ -206,6 +209,7 @@ func (s *Status) readMerge(l *ledger.Ledger, state dd.State) (err error) {
 		text string
 	}{
 		{m.ByCell, "by cell"}, {m.Strict, "strictly"}, {len(s.Chosen) == 1, "with 1 choice"}, {len(s.Chosen) > 1, fmt.Sprintf("with %d choices", len(s.Chosen))},
+		{m.Terms.Careful, "carefully"}, {m.Terms.AllOrNothing, "all or nothing"}, {m.Terms.FastForward, "only if the branch has not moved on"},
 		{m.Disclose, "and show it to accounts that cannot read it now"},
 	} {
 		if how.is {

@@ -38,7 +38,7 @@ func ParseRefusal(data []byte) (*Refusal, error) {
 // Bytes returns the form that ParseRefusal reads.
 func (f *Refusal) Bytes() ([]byte, error) { return wire.Marshal(f) }
 
-// SignedID returns the hash that the producer signs.
+// SignedID returns the hash that the producer signs. request is the result of Request.RefusalID.
 func (f *Refusal) SignedID(request objectstore.Hash) (id objectstore.Hash, err error) {
 	data, err := wire.Marshal([]string{request.String(), f.Code, f.Text, f.Next})
 	return sha256.Sum256(data), err
@@ -53,7 +53,7 @@ func (f *Refusal) Verify(state dd.State, r Request) error {
 	if err != nil {
 		return err
 	}
-	id, err := f.SignedID(r.ID())
+	id, err := f.SignedID(r.RefusalID())
 	if err != nil {
 		return err
 	}

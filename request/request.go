@@ -1,5 +1,5 @@
-// Package request defines requests to a ledger, with their signatures so far: a call, a deploy, a merge or its
-// approval, or a change of the directory. All have one form, a line of text. Look tells who still has to sign a
+// Package request defines requests to a ledger, with their signatures so far: a call, a deploy, a unit of them, a merge
+// or its approval, or a change of the directory. All have one form, a line of text. Look tells who still has to sign a
 // request, whether it is complete, and why it could not run. Package repo makes, signs, stores and runs requests.
 package request
 
@@ -36,23 +36,38 @@ const (
 	Approval    Kind = 2 // a dd.Approval
 	Change      Kind = 3 // an operation of the directory
 	Merge       Kind = 4 // a Merging; for a merge by cell, the header of its patch
+	Unit        Kind = 5 // signed transactions, of which all run or none; see OfUnit
 )
 
 // Request is an operation on a ledger with its signatures so far. Trust nothing in a request from
 // another machine until Look has checked it.
 type Request struct {
-	Version    uint64         `cbor:"1,keyasint"` // 1
+	Version    uint64         `cbor:"1,keyasint"` // 1, or 2 for a unit and for a merge with terms
 	Kind       Kind           `cbor:"2,keyasint"`
-	Data       []byte         `cbor:"3,keyasint"` // the signed bytes
+	Data       []byte         `cbor:"3,keyasint"` // the signed bytes, or the members of a unit
 	Blind      []byte         `cbor:"4,keyasint,omitempty"`
 	Arguments  []byte         `cbor:"5,keyasint,omitempty"` // with Blind: of a transaction or a patch
 	Signatures []dd.Signature `cbor:"6,keyasint"`           // by account and key
 	Refused    *Refusal       `cbor:"7,keyasint,omitempty"` // set if the producer did not admit the request
+	Terms      *Terms         `cbor:"8,keyasint,omitempty"` // of a merge, see With
+}
+
+// latestVersion is the highest version of a request that this program reads.
+const latestVersion = 2
+
+// leastVersion returns the version that a request must have: the lowest one that has all its fields.
+func (r Request) leastVersion() uint64 {
+	if r.Kind == Unit || r.Terms != nil {
+		return 2
+	}
+	return 1
 }
 
 // New returns a request without signatures.
 func New(kind Kind, data []byte) Request {
-	return Request{Version: 1, Kind: kind, Data: data, Signatures: []dd.Signature{}}
+	r := Request{Kind: kind, Data: data, Signatures: []dd.Signature{}}
+	r.Version = r.leastVersion()
+	return r
 }
 
 // Of returns the request for a transaction, with its signatures. If the transaction is a patch that asks for a merge, the
@@ -119,11 +134,13 @@ func (r Request) sealed(account objectstore.Account, data []byte) (Request, erro
 	return r, nil
 }
 
-// ID returns the id of the signed data.
+// ID returns the id of the signed data. A unit has the id of its last member.
 func (r Request) ID() objectstore.Hash {
 	switch r.Kind {
 	case Transaction:
 		return r.transaction().ID()
+	case Unit:
+		return r.lastMember().ID()
 	case Approval:
 		return objectstore.Sum(objectstore.KindApproval, r.Data)
 	case Merge:
@@ -157,14 +174,18 @@ func (r Request) Bytes() ([]byte, error) { return wire.Marshal(r) }
 // Parse reads the bytes of one request and checks their form.
 func Parse(data []byte) (Request, error) {
 	var r Request
-	if err := wire.UnmarshalVersion1(data, &r, maxSize); err != nil {
+	if err := wire.UnmarshalVersion(data, &r, maxSize, latestVersion); err != nil {
 		return r, err
 	}
 	switch {
-	case r.Version != 1:
-		return r, fmt.Errorf("version %d is not known", r.Version)
-	case r.Kind < Transaction || r.Kind > Merge:
+	case r.Kind < Transaction || r.Kind > Unit:
 		return r, fmt.Errorf("kind %d is not known", r.Kind)
+	case r.Version != r.leastVersion():
+		return r, fmt.Errorf("it has version %d instead of %d", r.Version, r.leastVersion())
+	case r.Terms != nil && (r.Kind != Merge || *r.Terms == Terms{}):
+		return r, errors.New("only a merge has terms, and they cannot be empty")
+	case r.Kind == Unit && len(r.Signatures) > 0:
+		return r, errors.New("the signatures of a unit belong to its members")
 	case r.Kind != Merge && r.hasPatch(): // it would have the id of the merge, and its refusal would count for the merge
 		return r, errors.New("a patch that asks for a merge must have the kind merge")
 	case r.Kind != Transaction && len(r.Blind)+len(r.Arguments) > 0 && !r.hasPatch():
@@ -173,6 +194,10 @@ func Parse(data []byte) (Request, error) {
 		return r, fmt.Errorf("%d signatures, at most %d are allowed", len(r.Signatures), maxSignatures)
 	}
 	if err := r.Refused.check(); err != nil {
+		return r, err
+	}
+	if r.Kind == Unit {
+		_, err := decodeMembers(r.Data)
 		return r, err
 	}
 	return r, dd.CheckSignatures(r.Signatures)
@@ -223,16 +248,17 @@ func Decode(file []byte) ([]Request, error) {
 }
 
 // same tells whether two requests with equal ids are equal, except for their signatures. The id
-// covers only the hash of the arguments, so a copy can have wrong arguments. Such a copy must not
-// spoil the other ones.
+// covers only the hash of the arguments, so a copy can have wrong arguments, or as a unit other members.
+// Such a copy must not spoil the other ones.
 func (r Request) same(other Request) bool {
-	return r.Kind == other.Kind && bytes.Equal(r.Blind, other.Blind) && bytes.Equal(r.Arguments, other.Arguments)
+	return r.Kind == other.Kind && bytes.Equal(r.Data, other.Data) && bytes.Equal(r.Blind, other.Blind) && bytes.Equal(r.Arguments, other.Arguments)
 }
 
-// And returns the request with the signatures of another copy added. If one key has two different
-// signatures, both stay until Look verifies them. Otherwise a forged signature could displace the
+// And returns the request with the signatures and the terms of another copy added. If one key has two
+// different signatures, both stay until Look verifies them. Otherwise a forged signature could displace the
 // valid one.
 func (r Request) And(other Request) Request {
+	r = r.With(other.terms())
 	r.Signatures = slices.Clone(r.Signatures)
 	for _, s := range other.Signatures {
 		if !slices.ContainsFunc(r.Signatures, func(mine dd.Signature) bool {
@@ -253,6 +279,9 @@ func Sign(l *ledger.Ledger, key crypto.Signer, r Request, account objectstore.Ac
 	}
 	if st.Problem != nil {
 		return st, st.Problem
+	}
+	if r.Kind == Unit {
+		return st, fault.New(fault.SignatureNotNeeded, "To run it: aergo submit", "request %s is a unit, whose transactions are signed already", st.ID.Short())
 	}
 	s, err := l.DD().Head()
 	if err != nil {

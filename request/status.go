@@ -21,14 +21,14 @@ import (
 type Status struct {
 	Request Request // with the valid signatures only
 	ID      objectstore.Hash
-	Kind    string              // call, deploy, patch, approval, or the name of the change in the log of the directory
+	Kind    string              // call, deploy, patch, unit, approval, or the name of the change in the log of the directory
 	Account objectstore.Account // the requesting account
 	Created time.Time
 	Expires time.Time // no block may include the request after this time
 	Message string    // the author's explanation, or ""
 
 	Change dd.Entry        // the change of the directory, or an empty entry for other requests
-	Branch string          // the branch of a transaction, merge or approval; "" if this copy does not have it
+	Branch string          // the branch of a transaction, unit, merge or approval; "" if this copy does not have it
 	Chosen []ledger.Chosen // for the conflicts of a merge by cell
 
 	Root    bool                  // it needs the consent of several admins
@@ -110,6 +110,8 @@ func Look(l *ledger.Ledger, r Request) (Status, error) {
 	switch r.Kind {
 	case Transaction:
 		err = st.readTransaction(l)
+	case Unit:
+		err = st.readUnit(l, s)
 	case Approval:
 		err = st.readApproval(l, s)
 	case Change:
@@ -123,9 +125,12 @@ func Look(l *ledger.Ledger, r Request) (Status, error) {
 		}
 		return st, nil
 	}
-	if r.Kind == Change {
+	switch r.Kind {
+	case Change:
 		err = st.lookAtChange(l, s)
-	} else {
+	case Unit:
+		err = st.lookAtUnit(l, s)
+	default:
 		err = st.look(l, s)
 	}
 	if err != nil {
@@ -330,10 +335,10 @@ func (s Status) Purpose() string {
 	return string(sign.PurposeTransaction)
 }
 
-// mayRun checks a transaction or merge. keys are the present keys of its account.
+// mayRun checks a transaction, a unit or a merge. keys are the present keys of its account.
 func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem, err error) {
 	on := s.merging.Branch
-	if s.Request.Kind == Transaction && len(s.header.Branch) == len(on) {
+	if s.Request.Kind != Merge && len(s.header.Branch) == len(on) {
 		copy(on[:], s.header.Branch)
 	}
 	ran, err := l.Ran(s.ID, on)
@@ -358,7 +363,7 @@ func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem,
 	if problem != nil {
 		return problem, nil
 	}
-	if s.Request.Kind == Transaction || s.merging.ByCell {
+	if s.Request.Kind != Merge || s.merging.ByCell {
 		if by, err := state.By(s.Account); err != nil {
 			return nil, err
 		} else if by != s.header.By {

@@ -17,13 +17,18 @@ import (
 // These prefixes, with the id of a request, name refs. refRequest has a stored request, and refRefused a request
 // that its producer has refused. refSender has the sender of a refused request, to save parsing it. refAhead has the
 // answer that this copy gave to a stored call. refSent exists if a server also stores the request for its producer.
+// refStep has the same value for the transactions of one KeepTogether.
 const (
 	refRequest = "request/"
 	refRefused = "refused/"
 	refSender  = "sender/"
 	refAhead   = "ahead/"
 	refSent    = "sent/"
+	refStep    = "step/"
 )
+
+// notePlaces has the prefixes of all refs that belong to a request, except refRequest.
+var notePlaces = []string{refRefused, refSender, refAhead, refSent, refStep, refRejected}
 
 // Kept lists the stored requests, the oldest first. A reader whom read rules restrict gets only their own, and the changes of
 // the directory.
@@ -112,6 +117,9 @@ func Keep(l *ledger.Ledger, b objectstore.Batch, r Request) (Status, error) {
 
 // keep stores a request. If the request is new here, it calls mayAdd first.
 func keep(l *ledger.Ledger, b objectstore.Batch, r Request, mayAdd func() error) (Status, error) {
+	if err := CheckSameUnit(l, r); err != nil {
+		return Status{}, err
+	}
 	if why, err := refusalOf(l, r.ID()); why != nil || err != nil {
 		return Status{}, errors.Join(err, why)
 	}
@@ -135,7 +143,7 @@ func keep(l *ledger.Ledger, b objectstore.Batch, r Request, mayAdd func() error)
 	if st.Problem != nil && !st.LacksSource() {
 		return st, st.Problem
 	}
-	if len(st.Request.Signatures) == 0 {
+	if len(st.Request.Signatures) == 0 && r.Kind != Unit {
 		return st, fault.New(fault.RequestNotStorable, "Write it to a file with -o FILE, and send the file to the signers.", "request %s cannot be stored, because nobody has signed it", st.ID.Short())
 	}
 	data, err := st.Request.Bytes()
@@ -175,7 +183,7 @@ func For(l *ledger.Ledger, account objectstore.Account) (list []Status, err erro
 			return err
 		}
 		by, on, _, _ := r.sender() // Look reports a damaged request
-		own := by == account && r.Kind == Transaction
+		own := by == account && (r.Kind == Transaction || r.Kind == Unit)
 		if !produces && !(own && created[on]) {
 			return nil
 		}
@@ -243,18 +251,23 @@ func KeepAgain(l *ledger.Ledger, b objectstore.Batch, list []Request) error {
 
 func put(b objectstore.Batch, list []Request) error {
 	for _, r := range list {
-		data, err := r.Bytes()
-		if err == nil && len(data) > objectstore.MaxRefValue {
-			err = fault.New(fault.RequestNotStorable, "Make the call with shorter arguments.", "request %s is too large to be stored", r.ID().Short())
-		}
-		if err == nil {
-			err = b.SetRef(refRequest+r.ID().String(), nil, data)
-		}
-		if err != nil {
+		if err := putOver(b, r, nil); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// putOver stores a request in place of the bytes old, which are nil if no request with its id is stored.
+func putOver(b objectstore.Batch, r Request, old []byte) error {
+	data, err := r.Bytes()
+	if err != nil {
+		return err
+	}
+	if len(data) > objectstore.MaxRefValue {
+		return fault.New(fault.RequestNotStorable, "Make the call with shorter arguments.", "request %s is too large to be stored", r.ID().Short())
+	}
+	return b.SetRef(refRequest+r.ID().String(), old, data)
 }
 
 // room fails if the repository cannot store this many more requests.
@@ -286,7 +299,15 @@ func Sent(l *ledger.Ledger, id objectstore.Hash) (bool, error) {
 
 // Drop deletes stored requests, if they exist.
 func Drop(l *ledger.Ledger, b objectstore.Batch, ids ...objectstore.Hash) error {
-	for _, place := range []string{refRequest, refRefused, refSender, refAhead, refSent, refRejected} {
+	if err := dropIn(l, b, []string{refRequest}, ids); err != nil {
+		return err
+	}
+	return dropIn(l, b, notePlaces, ids)
+}
+
+// dropIn deletes the refs of requests under some prefixes.
+func dropIn(l *ledger.Ledger, b objectstore.Batch, places []string, ids []objectstore.Hash) error {
+	for _, place := range places {
 		some := errors.New("there are some")
 		err := l.Store().Refs(place, func(string, []byte) error { return some })
 		if err == nil {

@@ -13,13 +13,27 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Waiting returns the stored transactions for a branch that can run, the oldest first. It does
-// not verify their signatures, so that the caller can verify many transactions together.
+// Waiting returns the stored transactions for a branch that can run, the oldest first. The members of a unit
+// follow each other, at the place of the oldest one. Waiting does not verify signatures, so that the caller can verify many
+// transactions together.
 func Waiting(l *ledger.Ledger, branch objectstore.Hash) (list []sqlcontract.Transaction, err error) {
+	steps, err := waitingRequests(l, branch)
+	return transactionsOf(steps), err
+}
+
+// waitingRequests is Backlog.Requests for a reader of the ledger.
+func waitingRequests(l *ledger.Ledger, branch objectstore.Hash) ([]Step, error) {
 	if err := l.CheckUnrestricted("read the calls that wait"); err != nil {
 		return nil, err
 	}
-	return new(Backlog).Waiting(l, branch, objectstore.Hash{})
+	return new(Backlog).Requests(l, branch, objectstore.Hash{})
+}
+
+func transactionsOf(steps []Step) (list []sqlcontract.Transaction) {
+	for _, s := range steps {
+		list = append(list, s.Transactions...)
+	}
+	return list
 }
 
 // A Backlog lists the waiting transactions of one branch repeatedly. It checks a request again only if its bytes, the directory or
@@ -31,7 +45,7 @@ type Backlog struct {
 }
 
 type waiting struct {
-	sqlcontract.Transaction
+	Step
 	created int64
 	salt    objectstore.Hash
 	stored  []byte // nil if the request has to be checked each time
@@ -48,6 +62,12 @@ func (b *Backlog) Advance(from, to objectstore.Hash) {
 
 // Waiting is like the function Waiting. head is the present head of the branch.
 func (b *Backlog) Waiting(l *ledger.Ledger, branch, head objectstore.Hash) (list []sqlcontract.Transaction, err error) {
+	steps, err := b.Requests(l, branch, head)
+	return transactionsOf(steps), err
+}
+
+// Requests is Waiting with a step for each request: a single transaction or a unit. The caller must not change their transactions.
+func (b *Backlog) Requests(l *ledger.Ledger, branch, head objectstore.Hash) (list []Step, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	state, err := l.DD().Head()
@@ -71,20 +91,31 @@ func (b *Backlog) Waiting(l *ledger.Ledger, branch, head objectstore.Hash) (list
 		return err
 	})
 	slices.SortStableFunc(found, func(a, b *waiting) int {
-		return cmp.Or(cmp.Compare(a.created, b.created), bytes.Compare(a.salt[:], b.salt[:]))
+		return compareAge(a.created, b.created, a.salt, b.salt)
 	})
 	list = slices.Grow(list, len(found))
 	for _, w := range found {
-		list = append(list, w.Transaction)
+		list = append(list, w.Step)
 	}
 	return list, err
 }
 
-// readWaiting returns nil unless a stored request is a transaction that can run on a branch.
+// compareAge orders two transactions by their creation, the older one first. Within a millisecond, salts increase.
+func compareAge(createdA, createdB int64, saltA, saltB objectstore.Hash) int {
+	return cmp.Or(cmp.Compare(createdA, createdB), bytes.Compare(saltA[:], saltB[:]))
+}
+
+// readWaiting returns nil unless a stored request is a transaction or a unit that can run on a branch.
 func readWaiting(l *ledger.Ledger, state dd.State, branch objectstore.Hash, data []byte) (*waiting, error) {
 	r, err := Parse(data)
-	if err != nil || r.Kind != Transaction {
+	if err != nil {
 		return nil, err
+	}
+	if r.Kind == Unit {
+		return readWaitingUnit(l, state, branch, r, data)
+	}
+	if r.Kind != Transaction {
+		return nil, nil
 	}
 	t, quick, err := r.Quick(state)
 	if fault.Is(err, fault.KeyRotated) { // the account has changed its keys; this must not block other calls
@@ -102,10 +133,36 @@ func readWaiting(l *ledger.Ledger, state dd.State, branch objectstore.Hash, data
 		if err != nil || !st.Ready {
 			return nil, err
 		}
-		return &waiting{st.Transaction(), h.Created, h.Salt, nil}, nil
+		return &waiting{stepOf(st.Transaction()), h.Created, h.Salt, nil}, nil
 	}
 	if ran, err := l.Ran(t.ID(), branch); err != nil || ran {
 		return nil, err
 	}
-	return &waiting{t, h.Created, h.Salt, data}, nil
+	return &waiting{stepOf(t), h.Created, h.Salt, data}, nil
+}
+
+func stepOf(t sqlcontract.Transaction) Step {
+	return Step{ID: t.ID(), Transactions: []sqlcontract.Transaction{t}}
+}
+
+// readWaitingUnit is readWaiting for a unit, whose stored form is data.
+func readWaitingUnit(l *ledger.Ledger, state dd.State, branch objectstore.Hash, r Request, data []byte) (*waiting, error) {
+	account, on, _, err := r.sender()
+	if err != nil || on != branch {
+		return nil, err
+	}
+	step := Step{ID: r.ID(), Transactions: r.Members(), IsUnit: true}
+	if ran, err := l.Ran(step.ID, branch); err != nil || ran {
+		return nil, err
+	}
+
+	unit, err := summarize(step.Transactions)
+	if err != nil {
+		return nil, err
+	}
+	by, err := state.By(account)
+	if err != nil || by != unit.oldest.By { // the account has changed its keys; this must not block other calls
+		return nil, err
+	}
+	return &waiting{step, unit.oldest.Created, unit.oldest.Salt, data}, nil
 }

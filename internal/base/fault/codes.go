@@ -259,6 +259,7 @@ const (
 	UncommittedChanges     = "AG0759"
 	FileInUse              = "AG0760"
 	WorkingCopyBehind      = "AG0761"
+	UnitTooLarge           = "AG0762"
 )
 
 // Network.

@@ -93,6 +93,7 @@ var statuses = map[error]Status{
 	Code(RowChangesForbidden):           {SQLState: "0A000"},
 	Code(UnsupportedDatabase):           {SQLState: "0A000"},
 	Code(InvalidRequest):                {HTTP: http.StatusBadRequest},
+	Code(UnitTooLarge):                  {HTTP: http.StatusRequestEntityTooLarge, SQLState: "54000"},
 	Code(QuerySpaceExceeded):            {HTTP: http.StatusUnprocessableEntity, SQLState: "53400"},
 	Code(QuerySpaceInUse):               {HTTP: http.StatusServiceUnavailable, SQLState: "53000"},
 	Code(ContractOwnerChanged):          {Exit: 7},
