@@ -50,10 +50,6 @@ func Start(ctx context.Context, r *repo.Repository, key crypto.Signer, branch st
 	if !fault.Is(err, fault.NotProducer) {
 		return err
 	}
-	if r.IsAhead() {
-		_, _, err := r.CallAhead(ctx, key, repo.Deploy{Branch: branch, Contract: ledger.FilesContract, Source: source})
-		return err
-	}
 	return fault.New(fault.NotProducer, "Ask the producer of the branch to store the first file there.", "the branch has no files yet, and only its producer can store the first file: %w", err)
 }
 

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -36,6 +37,7 @@ type Ledger struct {
 	mains     *memo.Map[objectstore.Hash, branch.ID] // cache of rulingBranch, by directory block
 	ruling    *atomic.Pointer[ruling]                // cache of AccessOf
 	names     *sync.Map                              // cache of named: the last known name of each branch, by id
+	real      *Ledger                                // the ledger without provisional blocks, see Provisional; otherwise nil
 	asks      *objectstore.Account                   // the reader, see For; nil means the owner of the folder, who may read everything
 }
 
@@ -54,6 +56,17 @@ func (r *Ledger) Over(db *objectstore.DB) *Ledger {
 	view.db, view.history, view.recent = db, branch.NewHistory(db, db.Index), &recent{}
 	return &view
 }
+
+// Provisional returns a view whose store keeps all writes in memory, for blocks that no producer has made yet. A branch's name with ~ or ^ still
+// counts from its head in r.
+func (r *Ledger) Provisional() *Ledger {
+	view := r.Over(r.db.Over())
+	view.real = r
+	return view
+}
+
+// Real returns the ledger of which r is a Provisional view, or else r.
+func (r *Ledger) Real() *Ledger { return cmp.Or(r.real, r) }
 
 // Load finds the ledger in the store.
 func (r *Ledger) Load() error {

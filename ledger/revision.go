@@ -30,11 +30,25 @@ func (r *Ledger) Resolve(rev string) (objectstore.Hash, error) {
 	if i := strings.IndexAny(rev, "~^"); i >= 0 {
 		base, steps = rev[:i], rev[i:]
 	}
+	if r.real != nil && steps != "" && !CountsFromHead(rev) {
+		if _, err := r.Record(base); err == nil {
+			return r.real.Resolve(rev)
+		}
+	}
+
 	id, err := r.resolveBase(base)
 	for err == nil && steps != "" {
 		id, steps, err = r.step(rev, id, steps)
 	}
 	return id, err
+}
+
+// CountsFromHead reports whether a revision is HEAD or one of its ancestors, without the name of a branch.
+func CountsFromHead(rev string) bool {
+	if i := strings.IndexAny(rev, "~^"); i >= 0 {
+		rev = rev[:i]
+	}
+	return rev == "" || rev == "HEAD"
 }
 
 func (r *Ledger) resolveBase(base string) (objectstore.Hash, error) {

@@ -24,7 +24,7 @@ type Candidate struct {
 	by       objectstore.Account // sqlcontract.Header.By
 	contract string
 	ofMerge  bool // it is the patch of a merge
-	edits    bool // see mayBeEdit
+	edits    bool // see MayBeEdit
 	keyed    bool // its salt was made from an idempotency key
 	stale    bool // it reverts something that is not in the target's state
 
@@ -197,7 +197,7 @@ func readBlock(history *branch.History, b branch.Block) ([]Candidate, error) {
 		if err != nil {
 			return nil, err
 		}
-		entries[i] = Candidate{Transaction: t, status: r.Status, kind: h.Kind, account: h.Account, by: h.By, once: h.Once(), contract: h.Contract, ofMerge: h.OfMerge(), keyed: h.Keyed, edits: mayBeEdit(h)}
+		entries[i] = Candidate{Transaction: t, status: r.Status, kind: h.Kind, account: h.Account, by: h.By, once: h.Once(), contract: h.Contract, ofMerge: h.OfMerge(), keyed: h.Keyed, edits: MayBeEdit(h)}
 	}
 	return entries, nil
 }

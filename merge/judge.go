@@ -104,7 +104,7 @@ func (j *judge) prepare(picks []Pick, positions []int) ([]*step, error) {
 // refersToReusedKey tells whether a transaction of a block knew another row under a key than the target has. Only a careful merge asks
 // that of the call of an action.
 func (j *judge) refersToReusedKey(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error) {
-	if block.IsZero() || !j.terms.Careful && !mayBeEdit(h) {
+	if block.IsZero() || !j.terms.Careful && !MayBeEdit(h) {
 		return false, nil
 	}
 	return j.target.isReused(block, key)

@@ -49,6 +49,11 @@ type ScriptStep struct {
 // IsExcluded tells whether the transaction does not run at all.
 func (s ScriptStep) IsExcluded() bool { return s.exclusion != "" }
 
+// IsSettled tells whether the transaction is restated, or left out by choice.
+func (s ScriptStep) IsSettled() bool {
+	return slices.Contains([]string{restatedText, restatedWithChoicesText, leftOutText}, s.exclusion)
+}
+
 // Restate plans the merge in s, a session for a picked block that the caller rolls back afterwards.
 func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restating) (Script, error) {
 	s.LiftLimits()

@@ -189,7 +189,20 @@ func (w *ownWork) isSettled(row Row, c Conflict) (bool, error) {
 	if c.Column == WholeRow || seen == nil || present == nil {
 		return sameRow(seen, present), nil
 	}
-	return equalCell(seen[c.Column], present[c.Column]), nil
+	mayBeCopy, err := w.mayHaveCopiedEdit(row, c.Column)
+	return !mayBeCopy && equalCell(seen[c.Column], present[c.Column]), err
+}
+
+// mayHaveCopiedEdit tells whether a cell is in a column that the target's head lacks, and the target has changed the row since the source
+// saw it. The source may then fill the cell from a value that it has not seen.
+func (w *ownWork) mayHaveCopiedEdit(row Row, cell int) (bool, error) {
+	atHead, err := w.tableAtHead(row.Contract, row.Table.StoredAs())
+	if atHead == nil || cellOf(atHead, row.Table.Columns[row.Table.Values[cell]]) >= 0 {
+		return false, err
+	}
+	row.Table = atHead
+	seen, present, err := w.seenAndPresent(row)
+	return !sameRow(seen, present), ignoreUnreadable(err)
 }
 
 // revokesDeletion tells whether a conflict is about the deletion of a row that a choice on the source has brought back.
@@ -445,7 +458,11 @@ func (r *restater) settledRow(key []byte) (Row, error) {
 	case row.Ours != nil && row.Theirs != nil && (seen == nil) == (present == nil):
 		for i, at := range row.Table.Values {
 			isOnSource := cellOf(there, row.Table.Columns[at]) >= 0
-			if isOnSource && (seen == nil || equalCell(seen[i], present[i])) {
+			mayBeCopy, err := r.target.mayHaveCopiedEdit(row, i)
+			if err != nil {
+				return row, err
+			}
+			if isOnSource && (seen == nil || equalCell(seen[i], present[i]) && !mayBeCopy) {
 				row.Merged[i] = row.Theirs[i]
 			}
 		}

@@ -101,8 +101,8 @@ func (u *unit) migrates() bool {
 
 func (u *unit) picks() []Pick { return slicesx.Map(u.steps, func(e *step) Pick { return e.Pick }) }
 
-// mayBeEdit tells from a header alone whether a transaction may be an edit.
-func mayBeEdit(h sqlcontract.Header) bool {
+// MayBeEdit tells from a header alone whether a transaction may be an edit.
+func MayBeEdit(h sqlcontract.Header) bool {
 	if h.Kind != sqlcontract.KindCall {
 		return h.Kind == sqlcontract.KindDeploy
 	}
@@ -153,7 +153,7 @@ func (j *judge) stepsOf(picks []Pick, positions []int) ([]*step, error) {
 
 func (j *judge) classify(e *step) error {
 	h := e.header
-	if e.args == nil || !mayBeEdit(h) {
+	if e.args == nil || !MayBeEdit(h) {
 		return nil
 	}
 	if sqlcontract.IsTyped(h.Action) && !h.HasRowChanges() {

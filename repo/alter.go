@@ -11,6 +11,7 @@ import (
 // Alter runs CREATE, ALTER and DROP statements on one contract as one deploy, so that all of them take effect or none. The result is
 // empty if they change nothing. From engine 2 on it is brief, see [DeployOptions].
 func (r *Repository) Alter(ctx context.Context, key crypto.Signer, branch string, statements ...string) (Result, error) {
+	r = r.live()
 	if err := r.admitWrite(ctx, &branch); err != nil {
 		return Result{}, err
 	}
@@ -20,11 +21,15 @@ func (r *Repository) Alter(ctx context.Context, key crypto.Signer, branch string
 		return Result{}, err
 	}
 	for overtaken := int64(-1); ; {
-		d, err := r.ledger.Alter(branch, sqlcontract.Draft{}, statements...)
+		present, err := r.Present(ctx, branch)
+		if err != nil {
+			return Result{}, err
+		}
+		d, err := present.ledger.Alter(branch, sqlcontract.Draft{}, statements...)
 		if err != nil || d.Contract == "" {
 			return Result{}, err
 		}
-		if c, _, err := r.ledger.Contract(branch, d.Contract); err == nil && c.Source == d.Source {
+		if c, _, err := present.ledger.Contract(branch, d.Contract); err == nil && c.Source == d.Source {
 			return Result{}, nil // IF NOT EXISTS
 		}
 		res, err := r.Deploy(ctx, key, branch, d.Contract, d.Source, DeployOptions{Replaces: &d.Replaces, Brief: engine > 1})

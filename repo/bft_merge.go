@@ -3,7 +3,6 @@ package repo
 import (
 	"cmp"
 	"context"
-	"crypto"
 	"errors"
 	"slices"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/validator"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -23,104 +21,6 @@ import (
 
 // A merge into a branch with a validator set is a signed request that goes to all of them. The leader of a round
 // makes the block, the other validators compute it again and vote, and the answer is read from the final block.
-
-// mergeBFT is Merge on a branch with a validator set.
-func (r *Repository) mergeBFT(ctx context.Context, key crypto.Signer, by signer, source string, o MergeOptions) (MergeResult, error) {
-	o, policy, err := r.applyMergePolicy(o, source, by.record)
-	if err != nil {
-		return MergeResult{}, err
-	}
-	o.Automatic = !o.Consistent && !o.Strict
-	state, err := r.ledger.DD().Head()
-	if err != nil {
-		return MergeResult{}, err
-	}
-	if o.DryRun {
-		if by, err = r.requestSigner(state, by.account, o.Into); err != nil {
-			return MergeResult{}, err
-		}
-		return r.merge(ctx, by, source, o)
-	}
-	if err = mayMergeBFT(state, by.account, by.record); err == nil {
-		err = r.checkNoOpenMerge(by.record)
-	}
-	if err != nil {
-		return MergeResult{}, err
-	}
-	res, err := r.requestMergeBFT(ctx, key, by, Merge{Source: source, MergeOptions: o})
-	switch {
-	case fault.Is(err, fault.RequestDone):
-		return r.upToDateResult(source, by.record)
-	case fault.Is(err, fault.OpenConflicts): // Ask has opened the merge
-		if res, err = r.Conflicts(ctx, key, o.Into); err == nil && res.planned {
-			err = conflictsError(res)
-		}
-	}
-	res.Policy = policy
-	return res, err
-}
-
-// requestMergeBFT signs the request for a merge, and waits for the validators' answer.
-func (r *Repository) requestMergeBFT(ctx context.Context, key crypto.Signer, by signer, m Merge) (MergeResult, error) {
-	var planned MergeResult
-	m.shown = &planned
-	st, err := r.Ask(ctx, key, m, by.account)
-	if f := fault.Of(err); f != nil && f.ID == fault.ExcludedCallsLost { // no confirmation helps here
-		err = fault.New(fault.WrongMergeKind, f.Next, "a validator set never undoes calls by a merge: %s", f)
-	}
-	if err == nil {
-		err = st.Whole(r.ledger)
-	}
-	if err == nil {
-		err = r.checkApprovals(by, st)
-	}
-	if err != nil {
-		return MergeResult{}, err
-	}
-
-	res, err := r.submitMerge(ctx, st)
-	if fault.Is(err, fault.OutcomeUnknown) { // the request still waits
-		return res, err
-	}
-	if err == nil && planned.restates { // the verdicts of the block are about the side branch
-		planned.Block, planned.Blocks, planned.Approved = res.Block, res.Blocks, res.Approved
-		res = planned
-	}
-	return res, errors.Join(err, r.dropSideBranchOf(st))
-}
-
-// settleBFT is Settle on a branch with a validator set. The merge stays open if they refuse it.
-func (r *Repository) settleBFT(ctx context.Context, key crypto.Signer, by signer, choices []request.Choice) (MergeResult, error) {
-	into := string(by.record.Name)
-	res, err := r.continueMerge(ctx, key, into, choices, len(choices) > 0)
-	if err != nil || len(res.Conflicts) > 0 || len(choices) > 0 && res.Kind == upToDate {
-		return res, err
-	}
-	if res.Kind != upToDate {
-		res, err = r.requestMergeBFT(ctx, key, by, Merge{MergeOptions: MergeOptions{Into: into}})
-	}
-	if err != nil && !fault.Is(err, fault.OutcomeUnknown) {
-		return res, err
-	}
-	return res, errors.Join(err, r.pipeline.Update(func(b objectstore.Batch) error { return r.ledger.CloseMerge(b, by.record.ID) }))
-}
-
-// mayMergeBFT checks that the requesting account has the right to merge, because no producer decides about the merge.
-func mayMergeBFT(state dd.State, account objectstore.Account, rec branch.Record) error {
-	err := dd.Decide(state, ledger.Question(dd.RightMerge, account, rec))
-	if ledger.IsDenial(err) {
-		err = fault.New(fault.PermissionDenied, "Ask an account with the role producer or admin there to merge.", "%s may write on %s, but may not merge there", nameOf(state, account), rec.Name)
-	}
-	return err
-}
-
-func (r *Repository) upToDateResult(source string, rec branch.Record) (res MergeResult, err error) {
-	res.Kind = upToDate
-	if res.Source, err = r.ledger.Resolve(source); err == nil {
-		res.Target, err = branch.Head(r.ledger.Store(), rec.ID)
-	}
-	return res, err
-}
 
 // checkApprovals returns AG0551 if a merge lacks approvals here.
 func (r *Repository) checkApprovals(by signer, st request.Status) error {
@@ -273,7 +173,7 @@ func (r *Repository) proposeMerge(ctx context.Context, by signer, st request.Sta
 		return objectstore.Hash{}, err
 	}
 	m := st.Merging()
-	if err := mayMergeBFT(state, st.Account, by.record); err != nil {
+	if err := mayRequestMerge(state, st.Account, by.record); err != nil {
 		return objectstore.Hash{}, err
 	}
 	by.choosers, by.mergeRequest = []objectstore.Account{st.Account}, &st
@@ -325,60 +225,6 @@ func (r *Repository) checkNoOverwrite(state dd.State, b branch.Block, rec branch
 		return cmp.Or(err, errors.New("it undoes calls of the branch"))
 	}
 	return nil
-}
-
-// cherryPickBFT is CherryPick on a branch with a validator set.
-func (r *Repository) cherryPickBFT(ctx context.Context, key crypto.Signer, by signer, rev string, o PickOptions) (MergeResult, error) {
-	state, err := r.ledger.DD().Head()
-	if err != nil {
-		return MergeResult{}, err
-	}
-	ask, err := r.requestSigner(state, by.account, o.Into)
-	if err != nil {
-		return MergeResult{}, err
-	}
-	dry := o
-	dry.DryRun = true
-	res, err := r.cherryPick(ctx, ask, rev, dry)
-	if err != nil || o.DryRun {
-		return res, err
-	}
-	if res.restates {
-		return res, fault.New(fault.ReplayDiffers, "Cherry-pick on a new branch (aergo switch -c NAME), and merge that branch.",
-			"nothing was picked: the validators of %s can only replay transactions, and that would lose work:\n  %s", by.record.Name, firstLines(res.reasons))
-	}
-	m := request.Merging{Version: 1, Ledger: r.ledger.ID(), Branch: by.record.ID, Target: res.Target, Account: by.account, Created: r.ledger.Now().UnixMilli(), Disclose: len(res.Shown)+len(res.Uncovered) > 0, Message: r.message}
-	var chosen []chosenTx
-	for _, v := range res.Verdicts {
-		m.Picks, chosen = append(m.Picks, v.Transaction), append(chosen, chosenTx{block: v.From})
-	}
-	if _, err = r.disclosedByPicks(chosen, by.record, o.Disclose); err == nil {
-		err = cmp.Or(checkUncovered(res.Uncovered, o.Disclose), mayMergeBFT(state, by.account, by.record))
-	}
-	switch {
-	case err != nil:
-		return res, err
-	case res.Left > 0 || len(m.Picks) > request.MaxMerge/2/objectstore.HashSize:
-		return res, pickTooLargeError(by.record)
-	case res.Included == 0 && !o.Empty:
-		return res, nil
-	case res.Included == 0:
-		return res, fault.New(fault.InvalidChoice, "Leave --allow-empty out.", "--allow-empty is not possible, because a validator set makes the blocks of %s", by.record.Name)
-	}
-	data, err := wire.Marshal(m)
-	if err != nil {
-		return res, err
-	}
-	st, err := request.Sign(r.ledger, key, request.New(request.Merge, data), by.account)
-	if err == nil {
-		err = st.Whole(r.ledger)
-	}
-	if err != nil {
-		return res, err
-	}
-	done, err := r.submitMerge(ctx, st)
-	done.Skipped = res.Skipped
-	return done, err
 }
 
 func pickTooLargeError(rec branch.Record) error {

@@ -29,35 +29,60 @@ type DeployOptions struct {
 
 // Deploy deploys a contract, or a new version of it. Use Plan to see the effect first.
 func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, contract, source string, opts ...DeployOptions) (Result, error) {
+	r = r.live()
 	dryRun := slices.ContainsFunc(opts, func(o DeployOptions) bool { return o.DryRun })
 	if err := r.admitWriteUnless(ctx, dryRun, &branch); err != nil {
 		return Result{}, err
 	}
 
-	request, err := r.deployRequest(branch, contract, source, opts...)
+	present, err := r.Present(ctx, branch)
+	if err != nil {
+		return Result{}, err
+	}
+	q, err := present.deployRequest(branch, contract, source, opts...)
 	if err != nil {
 		return Result{}, err
 	}
 	if dryRun {
-		return Result{}, r.tryDeploy(branch, request)
+		return Result{}, present.tryDeploy(branch, q)
 	}
 	by, err := r.unrestrictedSigner(key, branch, "deploy")
 	if err != nil {
 		return Result{}, err
 	}
-	bft, err := r.validates(by.record.ID)
+	if r.collecting != nil {
+		member := Call{Contract: contract, Args: q.Args, GasLimit: q.GasLimit, commitOf: commitOf{kind: q.Kind, deployOptions: opts}}
+		return Result{}, r.collecting.add(member, nil)
+	}
+
+	return deliver(ctx, delivery[Result]{
+		by: by, pace: atOnce,
+		produce: func() (Result, error) { return by.produceDeploy(ctx, q, opts) },
+		request: func(to courier) (Result, error) { return by.requestDeploy(ctx, to, q, opts) },
+	})
+}
+
+// requestDeploy signs a deploy for another producer.
+func (s signer) requestDeploy(ctx context.Context, to courier, q sqlcontract.Request, opts []DeployOptions) (Result, error) {
+	if to.queues() {
+		_, res, err := s.r.queueTransaction(ctx, to, compiledDeploy{string(s.record.Name), q, opts})
+		return res, err
+	}
+	t, err := s.signDeploy(q, opts)
 	if err != nil {
 		return Result{}, err
 	}
+	return to.sendTransaction(ctx, t)
+}
+
+// produceDeploy runs a deploy in a block that this replica makes.
+func (s signer) produceDeploy(ctx context.Context, q sqlcontract.Request, opts []DeployOptions) (Result, error) {
 	// The transaction names the version that it replaces. So it is signed, if possible, only when the parent of its block is known.
-	sign := func(d *draft) (sqlcontract.VerifiedTransaction, error) { return d.signDeploy(request, opts) }
-	if bft || commit.IsRemote(key) {
-		t, err := by.signDeploy(request, opts)
+	sign := func(d *draft) (sqlcontract.VerifiedTransaction, error) { return d.signDeploy(q, opts) }
+	if commit.IsRemote(s.key) {
+		t, err := s.signDeploy(q, opts)
 		if err != nil {
 			return Result{}, err
-		}
-		if bft {
-			return r.callBFT(ctx, t)
 		}
 		sign = signedAlready(t)
 	}
@@ -66,7 +91,7 @@ func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, cont
 	if slices.ContainsFunc(opts, func(o DeployOptions) bool { return o.Brief }) {
 		maxChanges = maxListedRows
 	}
-	return r.enqueueOwn(ctx, by, "", maxChanges, func(d *draft) (outcome, error) { return d.deploy(ctx, sign) })
+	return s.r.enqueueOwn(ctx, s, "", maxChanges, func(d *draft) (outcome, error) { return d.deploy(ctx, sign) })
 }
 
 // signDeploy signs a deploy, unless it would replace another version than DeployOptions.Replaces names.
@@ -164,7 +189,11 @@ func (r *Repository) deployRequest(branch, contract, source string, opts ...Depl
 
 // Plan compares the source of a contract with the deployed version on a branch. It needs no
 // permission and writes nothing.
-func (r *Repository) Plan(_ context.Context, branch, contract, source string) (sqlcontract.Plan, error) {
+func (r *Repository) Plan(ctx context.Context, branch, contract, source string) (sqlcontract.Plan, error) {
+	r, err := r.presentFor(ctx, branch)
+	if err != nil {
+		return sqlcontract.Plan{}, err
+	}
 	if err := r.ledger.CheckUnrestricted("plan a deploy"); err != nil {
 		return sqlcontract.Plan{}, err
 	}

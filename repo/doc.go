@@ -21,7 +21,7 @@
 //   - [Repository.Watch] delivers each new block with its rows and events.
 //   - [Repository.Merge] merges a branch that [Repository.CreateBranch] has made.
 //   - [Repository.Revert] undoes a block with a new one, and [Repository.RestoreRows] brings back the rows of an earlier time.
-//   - [Clone] makes a replica. [Repository.Fetch] and [Repository.Push] keep it current.
+//   - [Clone] makes a replica. [Repository.Fetch] and [Repository.Push] keep it current, and [Repository.Ahead] writes in it.
 //   - [Repository.Verify] checks the whole ledger, and [Repository.ProveRow] proves one row to somebody who does not have it.
 //
 // [Repository.Ledger] reads history, diffs and rights. Package server serves a repository to other machines, browsers and SQL

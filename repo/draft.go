@@ -68,8 +68,12 @@ func (r *Repository) beginSpec(by signer, spec commit.Spec) (*draft, error) {
 
 // spec describes a block of the signer to the pipeline, except for its time and parents.
 func (s signer) spec(kind commit.Kind) commit.Spec {
+	var provisional *ledger.Ledger
+	if s.r.isProvisional() {
+		provisional = s.r.ledger
+	}
 	return commit.Spec{
-		Branch: s.record, Kind: kind, Round: s.round,
+		Branch: s.record, Kind: kind, Round: s.round, Provisional: provisional,
 		Producer: commit.Producer{Key: s.sealer.key, Account: s.sealer.account, Keys: s.sealer.keys},
 		Preview:  s.preview, PreviewAs: s.account,
 		Observer: s.r.observed(), Slow: s.r.slow,

@@ -11,7 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Transactions take one path to the disk, whether they come from Call, Deploy, Run, Accept or CallFor:
+// In a block of this replica, transactions take one path to the disk, whether they come from Call, Deploy, Run, Accept or CallFor:
 //
 //	enqueue -> commit.Pipeline.Submit -> draft.runTransaction -> draft.runSigned -> group commit
 //

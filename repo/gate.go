@@ -48,6 +48,9 @@ func (r *Repository) admitWrite(ctx context.Context, branches ...*string) error 
 	if err := r.admit(ctx, branches...); err != nil {
 		return err
 	}
+	if r.isProvisional() {
+		return fault.New(fault.ReadOnlyQuery, "Use the repository on which you have called Present.", "nothing was written, because this operation needs real blocks")
+	}
 	return r.checkNotReadOnlyView()
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -29,20 +30,23 @@ type commitOf struct {
 	ends    *atomic.Bool                // the transaction's flag that it has ended
 	signed  func(id objectstore.Hash) error
 
-	members      func(emit func(Call) error) error // of a group
-	size         int                               // of its row changes, roughly
-	unchanged    func(state objectstore.Hash) error
-	checksAnswer bool // a member gets the precondition that a replay gives the same results
+	members       func(emit func(Call) error) error // of a group
+	size          int                               // of its row changes, roughly
+	unchanged     func(state objectstore.Hash) error
+	tried         func(outcome)   // gets the outcome of a member; it may be nil
+	drawsKeys     bool            // a member reserves the keys that it generates
+	deployOptions []DeployOptions // of a member that is a deploy
+	checksAnswer  bool            // a member gets the precondition that a replay gives the same results
 }
 
-// IsGroup reports whether the call stands for several transactions. Only Repository.Call can run it, where the blocks of its branch are made.
+// IsGroup reports whether the call stands for several transactions. Only Repository.Call can run it.
 func (c Call) IsGroup() bool { return c.members != nil }
 
 // Size returns roughly how many bytes a group adds to the ledger.
 func (c Call) Size() int { return c.size }
 
-var errGroup = fault.New(fault.NotInTransaction, "Run it on a branch of your own, and merge that: aergo switch -c NAME. Or commit in smaller steps.",
-	"this change needs several signed transactions, which only the single producer of a branch can commit together")
+var errGroup = fault.New(fault.NotInTransaction, "Leave out aergo request, or commit in smaller steps.",
+	"this change needs several signed transactions, so it cannot be a request that collects its signatures")
 
 // groupOf returns the only call that members gives, or else their group. some is false if there is none.
 func groupOf(members func(emit func(Call) error) error) (call Call, some bool, err error) {
@@ -109,9 +113,6 @@ func (s signer) awaitTurnOf(ctx context.Context, b batch) (release func(), err e
 
 // callGroup runs a group. Its result is that of the last transaction, with the changed rows and the gas of all.
 func (s signer) callGroup(ctx context.Context, c Call) (res Result, err error) {
-	if bft, err := s.r.validates(s.record.ID); bft || err != nil {
-		return res, cmp.Or[error](err, errGroup)
-	}
 	release, err := s.lockBranch(ctx, c.owner)
 	if err != nil {
 		return res, err
@@ -137,12 +138,49 @@ func (s signer) callGroup(ctx context.Context, c Call) (res Result, err error) {
 	return g.result, err
 }
 
+// requestGroup signs and tries a group, and hands it to a courier as one unit.
+func (s signer) requestGroup(ctx context.Context, to courier, c Call) (Result, error) {
+	g := &group{call: c, isTrial: true, queues: to.queues()}
+	err := to.try(ctx, s, func(d *draft) error {
+		g.draft, g.signed, g.result = d, nil, Result{}
+		d.Session().LiftLimits()
+		if err := c.unchanged(d.state); err != nil {
+			return err
+		}
+		return c.members(func(member Call) error { return g.add(ctx, member) })
+	})
+	if err != nil {
+		return Result{}, err
+	}
+
+	q, err := request.OfUnit(g.signed)
+	if err != nil {
+		return Result{}, err
+	}
+	if err := c.announce(g.result.Transaction); err != nil {
+		return Result{}, err
+	}
+	p := &parcel{Request: q, outcome: outcomeOfResult(g.result)}
+	if err := to.send(ctx, p); err != nil {
+		return Result{}, err
+	}
+	if p.state == txRefused {
+		return Result{}, p.why
+	}
+	g.result.Block, g.result.Final = p.result.Block, p.result.Final
+	return g.result, nil
+}
+
 // group is a running group.
 type group struct {
 	*draft
 	call   Call
 	rows   uint64 // that the present block has changed
 	result Result
+
+	// A group for another producer is only tried here, in one session.
+	isTrial, queues bool
+	signed          []sqlcontract.Transaction
 }
 
 // blockRows is the number of changed rows from which a block of a group takes no more transactions.
@@ -150,10 +188,10 @@ const blockRows = 20_000
 
 func (g *group) add(ctx context.Context, member Call) error {
 	out, err := outcome{}, sqlcontract.ErrFull
-	if g.rows < blockRows {
+	if g.rows < blockRows || g.isTrial {
 		out, err = g.run(member)
 	}
-	if errors.Is(err, sqlcontract.ErrFull) {
+	if errors.Is(err, sqlcontract.ErrFull) && !g.isTrial {
 		next, failed := g.finishPart(ctx, nil)
 		if failed != nil {
 			return failed
@@ -161,10 +199,13 @@ func (g *group) add(ctx context.Context, member Call) error {
 		g.draft, g.rows = next, 0
 		out, err = g.run(member)
 	}
+	if err == nil && member.tried != nil {
+		member.tried(out)
+	}
 	switch {
 	case err != nil:
 		return err
-	case !out.admitted():
+	case !out.admitted(), out.state == txRefused && member.tried != nil:
 		return out.why
 	case out.state == txRefused:
 		return fault.New(out.result.Receipt.Code, "Nothing was committed. This change is signed in several parts, and the constraints must hold after each: see docs/reference/limits.md.", "%w", out.why)
@@ -182,27 +223,58 @@ func (g *group) add(ctx context.Context, member Call) error {
 
 // run signs and runs a member.
 func (g *group) run(member Call) (outcome, error) {
-	member.Message = g.call.Message
-	p, err := g.prepareCall(member.request(), preparation{}) // callGroup announces only the last member
+	p, err := g.prepareMember(member)
 	if err != nil {
 		return outcome{}, err
 	}
+	if err := g.fitToSession(&p, member); err != nil {
+		return outcome{}, err
+	}
+
+	t, err := p.sign(g.draft)
+	if err != nil {
+		return outcome{}, err
+	}
+	if g.isTrial {
+		g.signed = append(g.signed, t.Raw())
+	}
+	return g.runTransaction(t, g.timeoutFor(g.account))
+}
+
+// prepareMember prepares a member for its signature. Only the last one is announced, when all have succeeded.
+func (g *group) prepareMember(member Call) (preparedCall, error) {
+	member.Message = cmp.Or(g.call.Message, member.Message)
+	var how preparation
+	if member.drawsKeys {
+		contract, _, _, err := g.Session().Contract(member.Contract)
+		if err != nil {
+			return preparedCall{}, err
+		}
+		how.keysOf = contract
+	}
+	return g.prepareCall(member.request(), how)
+}
+
+// fitToSession completes a member with what only the earlier members decide.
+func (g *group) fitToSession(p *preparedCall, member Call) error {
 	if p.request.Kind == sqlcontract.KindDeploy {
 		if err := g.Session().Rebase(&p.request); err != nil {
-			return outcome{}, err
+			return err
 		}
+		return checkReplaced(member.Contract, p.request.Replaces, member.deployOptions)
 	}
+
 	if member.checksAnswer {
 		answer, err := g.Session().AnswerTo(p.request)
 		if err != nil {
-			return outcome{}, err
+			return err
 		}
 		p.request.Preconditions = answerIs(answer.Hash)
 	}
-
-	t, err := p.sign(nil)
-	if err != nil {
-		return outcome{}, err
+	if !g.queues {
+		return nil
 	}
-	return g.runTransaction(t, g.timeoutFor(g.account))
+	basis, err := g.Guard().BasisFor(g.Session(), p.request)
+	p.request.Basis = &basis
+	return err
 }

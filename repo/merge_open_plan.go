@@ -16,7 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// A merge, pull, rebase or cherry-pick whose plan has conflicts stays open, like a merge by cell. Only the command and the choices are
+// A merge, pull, rebase, cherry-pick or push whose plan has conflicts stays open, like a merge by cell. Only the command and the choices are
 // stored. The plan is made again each time, so a correction on the target takes effect, and the merge cannot be half finished.
 
 type operation uint8
@@ -26,6 +26,7 @@ const (
 	opUpdate
 	opRebase
 	opPick
+	opPush
 )
 
 // openPlan is stored beside a ledger.OpenMerge.
@@ -158,6 +159,8 @@ func (r *Repository) runPlan(ctx context.Context, by signer, p resumedPlan, dryR
 	switch p.Operation {
 	case opUpdate:
 		return r.merge(ctx, by, p.Upstream, o)
+	case opPush:
+		return r.planPush(ctx, by, o)
 	case opRebase:
 		res, err := r.rebase(ctx, by, p.Upstream, o)
 		return res.MergeResult, err
@@ -173,7 +176,7 @@ func (r *Repository) runPlan(ctx context.Context, by signer, p resumedPlan, dryR
 
 // continuePlan is continueMerge for an open plan. It makes the blocks if write is set and no conflict remains.
 func (r *Repository) continuePlan(ctx context.Context, by signer, p resumedPlan, more []request.Choice, write bool) (MergeResult, error) {
-	bft, err := r.validates(by.record.ID)
+	byRequest, err := r.needsOwnRequest(by, p.open.Source)
 	if err != nil {
 		return MergeResult{}, err
 	}
@@ -189,9 +192,9 @@ func (r *Repository) continuePlan(ctx context.Context, by signer, p resumedPlan,
 		p.cells, p.Units = chosen.cells, chosen.units
 	}
 
-	makes := write && !by.preview && !bft
+	makes := write && !by.preview
 	res, err := r.runPlan(ctx, by, p, !makes)
-	res.ByRequest = by.preview && !bft
+	res.ByRequest = byRequest
 	switch {
 	case fault.Is(err, fault.ApprovalsMissing) && len(more) > 0:
 		err = fault.New(fault.ApprovalsMissing, "Your choices are saved. To have them approved: aergo request merge --continue", "%s", fault.Of(err).What)

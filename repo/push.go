@@ -58,7 +58,7 @@ func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, bra
 	defer finish(&err)
 
 	blocks, err := r.replica().PushBlocks(ctx, key, to, branches, o)
-	return r.finishPush(ctx, to, o, blocks, err)
+	return r.finishPush(ctx, to, o, blocks, err, nil)
 }
 
 // PushRequests stores requests, and is a Push that sends no other requests. If there are requests, and none of them is a merge, it sends blocks
@@ -86,17 +86,22 @@ func (r *Repository) PushRequests(ctx context.Context, key crypto.Signer, to Tar
 			err = errors.Join(err, r.Drop(st.ID))
 		}
 	}
-	return r.finishPush(ctx, to, o, blocks, err)
+	return r.finishPush(ctx, to, o, blocks, err, nil)
 }
 
-// finishPush sends the requests of a push, unless its first half has failed with err.
-func (r *Repository) finishPush(ctx context.Context, to Target, o FetchOptions, blocks replicate.PushResult, err error) (Pushed, error) {
+// finishPush sends the requests of a push, unless its first half has failed with err. stays tells which of them stay stored if the producer
+// does not admit them. It may be nil.
+func (r *Repository) finishPush(ctx context.Context, to Target, o FetchOptions, blocks replicate.PushResult, err error, stays func(request.Request) bool) (Pushed, error) {
 	did := Pushed{Fetched: blocks.Fetched, Sent: blocks.Sent, Unsent: blocks.Unsent, SentFiles: blocks.SentFiles, Rights: blocks.Directory, Rejections: blocks.Rejections}
 	if err != nil {
 		return did, err
 	}
+	staying := map[objectstore.Hash]bool{}
+	for _, st := range blocks.Ready {
+		staying[st.ID] = stays != nil && stays(st.Request)
+	}
 	err = r.deliver(ctx, to, blocks.Ready, o, &did, func(b objectstore.Batch, a Answer) error {
-		if MeaningChanged(a.Err) { // it stays until its sender has decided what to do with it
+		if MeaningChanged(a.Err) || staying[a.Summary.Transaction] { // it stays until its sender has decided what to do with it
 			return nil
 		}
 		return request.Drop(r.ledger, b, a.Summary.Transaction)

@@ -45,6 +45,7 @@ type Change struct{ dd.Change }
 // Without a key (nil), the request has no signature yet. Ask does not run or store the request. It
 // fails if the request could not run with all signatures.
 func (r *Repository) Ask(ctx context.Context, key crypto.Signer, what RequestBody, as objectstore.Account) (request.Status, error) {
+	r = r.live()
 	if err := r.admit(ctx); err != nil {
 		return request.Status{}, err
 	}
@@ -77,6 +78,7 @@ func (r *Repository) Ask(ctx context.Context, key crypto.Signer, what RequestBod
 // Keep stores a request while it waits for signatures, and joins it with stored copies.
 // request.Kept lists the stored requests.
 func (r *Repository) Keep(q request.Request) (st request.Status, err error) {
+	r = r.live()
 	if err := r.admitWrite(context.Background()); err != nil {
 		return st, err
 	}
@@ -90,6 +92,7 @@ func (r *Repository) Keep(q request.Request) (st request.Status, err error) {
 
 // Drop deletes a stored request. Copies elsewhere stay valid.
 func (r *Repository) Drop(id objectstore.Hash) error {
+	r = r.live()
 	if err := r.admitWrite(context.Background()); err != nil {
 		return err
 	}
@@ -118,11 +121,34 @@ func (d Deploy) ask(ctx context.Context, r *Repository, s dd.State, as objectsto
 	if err := r.admit(ctx, &d.Branch); err != nil {
 		return request.Request{}, err
 	}
-	q, err := r.deployRequest(d.Branch, d.Contract, d.Source, d.With)
+	present, err := r.Present(ctx, d.Branch)
+	if err != nil {
+		return request.Request{}, err
+	}
+	q, err := present.deployRequest(d.Branch, d.Contract, d.Source, d.With)
 	if err != nil {
 		return request.Request{}, err
 	}
 	return r.askTransaction(ctx, s, as, d.Branch, q)
+}
+
+// compiledDeploy is a Deploy whose source has been checked.
+type compiledDeploy struct {
+	branch  string
+	request sqlcontract.Request
+	options []DeployOptions
+}
+
+func (d compiledDeploy) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
+	q, err := r.askTransaction(ctx, s, as, d.branch, d.request)
+	if err != nil {
+		return q, err
+	}
+	h, err := sqlcontract.DecodeHeader(q.Data)
+	if err != nil {
+		return q, err
+	}
+	return q, checkReplaced(h.Contract, h.Replaces, d.options)
 }
 
 func (r *Repository) askTransaction(ctx context.Context, s dd.State, as objectstore.Account, on string, q sqlcontract.Request) (request.Request, error) {
@@ -140,7 +166,7 @@ func (r *Repository) askTransaction(ctx context.Context, s dd.State, as objectst
 	if by.stranger, err = s.IsStranger(as, rec.ID); err != nil {
 		return request.Request{}, err
 	}
-	if by.state, err = r.ledger.HeadState(rec.ID); err != nil {
+	if by.state, err = r.presentState(ctx, rec); err != nil {
 		return request.Request{}, err
 	}
 

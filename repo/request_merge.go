@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -33,7 +34,7 @@ type Merge struct {
 	MergeOptions
 	Choices []request.Choice
 
-	shown *MergeResult // receives the plan, unless it is nil
+	shown *MergeResult // receives the plan if this package delivers the request itself; otherwise nil
 }
 
 func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
@@ -53,9 +54,16 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	if err != nil {
 		return request.Request{}, err
 	}
-	if m.FFOnly || m.AllOrNothing || m.Update {
+	if m.Update || m.shown == nil && (m.FFOnly || m.AllOrNothing) { // a file does not carry the terms to every producer
 		return request.Request{}, fault.New(fault.InvalidChoice, "Preview the merge, and ask for it without the option. A branch that needs approvals takes only the reviewed effect.",
 			"a request for a merge cannot demand a fast-forward, an update, or all or nothing")
+	}
+	terms := request.Terms{FastForward: m.FFOnly}
+	if m.FFOnly {
+		if err := r.checkContains(m.Source, by.record); err != nil {
+			return request.Request{}, err
+		}
+		m.FFOnly = false
 	}
 	res, o, err := m.preview(ctx, r, by)
 	if err == nil && res.Kind == upToDate {
@@ -84,13 +92,37 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 
 	if m.shown != nil {
 		*m.shown = res
+		terms.Careful, terms.AllOrNothing = o.Careful, o.AllOrNothing
 	}
 	if res.restates {
 		if res, o, err = r.restateForRequest(ctx, m.key, by, res, o); err != nil {
 			return request.Request{}, err
 		}
 	}
-	return r.askPreviewed(ctx, s, by, res, o)
+	q, err := r.askPreviewed(ctx, s, by, res, o)
+	return q.With(terms), err
+}
+
+// checkContains fails unless a source has the head of a branch, so that its merge gives the rows of the source.
+func (r *Repository) checkContains(source string, rec branch.Record) error {
+	from, err := r.ledger.Resolve(source)
+	if err != nil {
+		return err
+	}
+	head, err := branch.Head(r.ledger.Store(), rec.ID)
+	if err != nil {
+		return err
+	}
+	isMerged, err := r.ledger.History().IsAncestor(from, head)
+	if err != nil || isMerged {
+		return err
+	}
+	contains, err := r.ledger.History().IsAncestor(head, from)
+	if err != nil || contains {
+		return err
+	}
+	return fault.New(fault.NotFastForward, fmt.Sprintf("Run aergo rebase %s on the source first, or merge without --ff-only.", rec.Name),
+		"%s cannot fast-forward to block %s, which lacks its head", rec.Name, from.Short())
 }
 
 // checkRestates fails if the request cannot restate the edits of its source.
@@ -246,9 +278,16 @@ func (m Merge) openForRequest(r *Repository, by signer, res MergeResult, o Merge
 	} else if m.Source != "" {
 		var plan *openPlan
 		if res.planned {
-			plan = &openPlan{Operation: opMerge, Careful: o.Careful, Disclose: o.Disclose}
+			plan = &openPlan{Operation: opMerge, Careful: o.Careful, Disclose: o.Disclose, AllOrNothing: o.AllOrNothing}
 		}
 		if err := r.checkNoOpenMerge(by.record); err != nil {
+			return err
+		}
+		var asked askedMerge
+		if m.shown != nil {
+			asked.Source = res.Source
+		}
+		if err := r.noteAskedMerge(by.record.ID, asked); err != nil {
 			return err
 		}
 		if err := r.saveMerge(by.record.ID, ledger.OpenMerge{Source: res.Source, Account: by.choosers[0]}, nil, plan); err != nil {

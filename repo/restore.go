@@ -47,11 +47,16 @@ type RestoreResult struct {
 // A single producer commits all or nothing. Validators, and the producer of a clone, decide about each transaction by itself. There are several
 // for many rows, for a dropped table, and for several databases. After a failure, the same call restores the rest.
 func (r *Repository) RestoreRows(ctx context.Context, key crypto.Signer, rev string, o RestoreOptions) (res RestoreResult, err error) {
+	r = r.live()
 	if err := r.admitWriteUnless(ctx, o.DryRun, &o.Into); err != nil {
 		return res, err
 	}
 
-	if res.To, err = r.blockOn(cmp.Or(o.Into, r.ledger.Current()), rev); err != nil {
+	present, err := r.Present(ctx, o.Into)
+	if err != nil {
+		return res, err
+	}
+	if res.To, err = present.blockOn(o.Into, rev); err != nil {
 		return res, err
 	}
 	r = r.WithMessage(cmp.Or(r.message, fmt.Sprintf("Restore rows of block #%d %s", res.To.Number, res.To.ID.Short())))
@@ -90,8 +95,6 @@ func (d *draft) planRestore(ctx context.Context, to branch.Block, o RestoreOptio
 		return nil, err
 	} else if !on {
 		return nil, fault.New(fault.NothingToPick, "To list its blocks: aergo log "+string(d.record.Name), "block %s is not in the first-parent history of %s", to.ID.Short(), d.record.Name)
-	} else if d.Session().Len() > 0 {
-		return nil, fault.New(fault.StateConflict, "Send them first: aergo push", "calls wait in this replica for the producer of %s, and a restore would miss their rows", d.record.Name)
 	}
 	plan, err := rewind.Restore(ctx, l, d.Parent(), to, rewind.Scope{Names: o.Only, Deleted: o.Deleted}, briefRows)
 	if err == nil && !o.Effect.IsZero() && o.Effect != plan.Digest() {

@@ -6,12 +6,10 @@ import (
 	"errors"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/repo/internal/rewind"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -42,29 +40,31 @@ func (w *rewinder) writes() bool {
 	return !w.dryRun && !w.plan.IsEmpty() && len(w.plan.Conflicts) == 0
 }
 
-// bftAttempts is how often a plan is made for validators. It fails if other calls change its rows first.
-const bftAttempts = 3
+// requestAttempts is how often a plan is made for another producer. It fails if other calls change its rows first.
+const requestAttempts = 3
 
 func (w *rewinder) run(ctx context.Context) error {
 	if err := w.r.checkNoOpenMerge(w.record); err != nil && !(w.dryRun && fault.Is(err, fault.OpenConflicts)) {
 		return err
 	}
-	bft, err1 := w.r.validates(w.record.ID)
-	waits, err2 := w.r.needsOtherProducer(w.signer)
-	if err := cmp.Or(err1, err2); err != nil {
-		return err
-	}
-	attempt := w.produce
-	if bft {
-		attempt, w.whole = w.sendToValidators, !w.resumable
-	} else if waits {
-		attempt, w.whole = w.keepForProducer, true
-	}
+	_, err := deliver(ctx, delivery[struct{}]{
+		by: w.signer, pace: afterPush,
+		produce: func() (struct{}, error) { return struct{}{}, w.repeat(1, func() error { return w.produce(ctx) }) },
+		request: func(to courier) (struct{}, error) {
+			w.whole = to.queues() || !w.resumable
+			return struct{}{}, w.repeat(requestAttempts, func() error { return w.request(ctx, to) })
+		},
+	})
+	return err
+}
+
+// repeat makes an attempt, and then others if another plan may succeed. attempts limits those after other calls have changed the rows.
+func (w *rewinder) repeat(attempts int, attempt func() error) error {
 	for n := 1; ; n++ {
-		switch err := attempt(ctx); {
+		switch err := attempt(); {
 		case !w.failed:
 			return err
-		case bft && n < bftAttempts && (fault.Is(err, fault.PatchNotApplicable) || fault.Is(err, fault.SerializationFailure)):
+		case n < attempts && (fault.Is(err, fault.PatchNotApplicable) || fault.Is(err, fault.SerializationFailure)):
 		case w.inParts() && w.plan.FitsBlock(): // the constraints may hold only after all rows
 			w.whole = true
 		case w.inParts():
@@ -169,36 +169,9 @@ func (w *rewinder) produce(ctx context.Context) error {
 	return err
 }
 
-// keepForProducer stores the transactions until Push sends them.
-func (w *rewinder) keepForProducer(ctx context.Context) error {
-	_, err := w.r.runPending(ctx, string(w.record.Name), func(d *draft) error { return w.prepare(ctx, d) })
-	if err != nil || !w.writes() {
-		return err
-	}
-	list := make([]request.Request, len(w.signed))
-	for i, t := range w.signed {
-		if list[i], err = request.Of(t.Raw()); err == nil {
-			_, err = w.r.Keep(list[i])
-		}
-		if err != nil {
-			return err
-		}
-	}
-	answers := slicesx.Map(list, func(request.Request) *outcome { return &outcome{} })
-	err = w.r.awaitProducer(ctx, list, answers...)
-	for _, a := range answers {
-		w.block, err = a.result.Block, cmp.Or(err, a.why)
-	}
-	return err
-}
-
-// sendToValidators submits the transactions like calls, each when the one before is final.
-func (w *rewinder) sendToValidators(ctx context.Context) error {
-	preview, err := w.r.previewSigner(string(w.record.Name))
-	if err != nil {
-		return err
-	}
-	d, err := w.r.begin(preview, w.r.ledger.Now(), commit.Ordinary)
+// request plans on the present rows, and hands the transactions to a courier, each when the one before has not failed.
+func (w *rewinder) request(ctx context.Context, to courier) error {
+	d, err := w.beginTrial(ctx, to)
 	if err != nil {
 		return err
 	}
@@ -206,8 +179,9 @@ func (w *rewinder) sendToValidators(ctx context.Context) error {
 	if d.Abort(); err != nil || !w.writes() {
 		return err
 	}
+
 	send := func(t sqlcontract.VerifiedTransaction) error {
-		res, err := w.r.callBFT(ctx, t)
+		res, err := to.sendTransaction(ctx, t)
 		if w.failed = res.Receipt.Status == sqlcontract.StatusFailed || fault.Is(err, fault.SerializationFailure); err == nil {
 			w.block, w.transaction = res.Block, t.ID()
 		}
@@ -230,4 +204,19 @@ func (w *rewinder) sendToValidators(ctx context.Context) error {
 		return fault.New(fault.OutcomeUnknown, "To restore the other rows, run the restore again.", "only a part of the rows is restored, up to block %s: %v", w.block.Short(), err)
 	}
 	return err
+}
+
+// beginTrial starts a draft that is never stored, after the transactions that a courier's requests follow.
+func (w *rewinder) beginTrial(ctx context.Context, to courier) (_ *draft, err error) {
+	r, name := w.r, string(w.record.Name)
+	if to.queues() {
+		if r, err = r.Present(ctx, name); err != nil {
+			return nil, err
+		}
+	}
+	preview, err := r.previewSigner(name)
+	if err != nil {
+		return nil, err
+	}
+	return r.begin(preview, r.ledger.Now(), commit.Ordinary)
 }

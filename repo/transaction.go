@@ -145,8 +145,11 @@ func (t *Transaction) enter(r *Repository) error {
 	}
 	if t.on == nil || t.on.branch != t.Branch {
 		rec, err := r.ledger.Record(t.Branch) // a write reports that it is no branch
-		t.on = &openedOn{signer: signer{r: r, identity: identity{account: t.who}, record: rec}, branch: t.Branch, isBranch: err == nil, proposed: map[string]objectstore.Account{}}
+		t.on = &openedOn{signer: signer{r: r.live(), identity: identity{account: t.who}, record: rec}, branch: t.Branch, isBranch: err == nil, proposed: map[string]objectstore.Account{}}
 		t.on.reserve = t.on.reserveOne(sqlcontract.Request{Account: t.who, Created: t.created})
+	}
+	if err := t.checkSeenBlock(r); err != nil {
+		return err
 	}
 	if len(t.used) > 0 { // a savepoint may be older than the last lock
 		t.Block = t.stateAt
@@ -159,6 +162,18 @@ func (t *Transaction) enter(r *Repository) error {
 	}
 	t.owner.Busy()
 	return nil
+}
+
+// checkSeenBlock fails if the transaction has seen a provisional block that is gone, because its branch has moved.
+func (t *Transaction) checkSeenBlock(r *Repository) error {
+	if !r.includePending {
+		return nil
+	}
+	_, err := r.ledger.History().Read(t.Block)
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return changedError(t.Branch)
+	}
+	return err
 }
 
 // Lock waits until the transaction may write some contracts, as BEGIN IMMEDIATE and FOR UPDATE do. It returns the owner of its locks.

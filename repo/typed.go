@@ -17,6 +17,10 @@ import (
 //	call.IdempotencyKey = "price list of May, tea"
 //	res, err := r.Call(ctx, key, call)
 func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any) (Call, error) {
+	r, err := r.presentFor(ctx, branch)
+	if err != nil {
+		return Call{}, err
+	}
 	if c, err := sqlcontract.ParseCall(sql); c != nil || err != nil {
 		if err != nil {
 			return Call{}, err
@@ -41,6 +45,10 @@ func (r *Repository) Exec(ctx context.Context, key crypto.Signer, branch, sql st
 		return Result{}, err
 	}
 
+	r, err := r.Present(ctx, branch)
+	if err != nil {
+		return Result{}, err
+	}
 	if sqlcontract.Reshapes(sql) {
 		if len(args) > 0 {
 			return Result{}, fault.New(fault.ArgumentMismatch, "", "CREATE, ALTER and DROP take no arguments, but got %d", len(args))

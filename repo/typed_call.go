@@ -19,6 +19,10 @@ type queryFunc func(sql string, args ...any) (*sqlcontract.Rows, error)
 
 // ParsedCall is Typed for a CALL statement that is parsed already.
 func (r *Repository) ParsedCall(ctx context.Context, branch string, c *sqlcontract.CallStatement, args ...any) (Call, error) {
+	r, err := r.presentFor(ctx, branch)
+	if err != nil {
+		return Call{}, err
+	}
 	return r.callOfStatement(c, branch, args, func(sql string, args ...any) (*sqlcontract.Rows, error) { return r.Query(ctx, branch, sql, args...) })
 }
 

@@ -57,6 +57,9 @@ func (a *app) createBranch(r *repo.Repository, c *ucli.Context, args []string) (
 	if err != nil {
 		return ledger.Branch{}, err
 	}
+	if err := a.deliverFirst(r, start); err != nil {
+		return ledger.Branch{}, err
+	}
 	b, err := r.CreateBranch(args[0], start, key, c.Bool("scratch"))
 	if err != nil || !c.IsSet("merge") {
 		return b, err

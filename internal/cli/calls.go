@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"crypto"
+	"errors"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -13,7 +14,6 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -66,17 +66,9 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 // has no block. With --json, runCall prints the result. done means that the call lacks signatures, and that the missing signers
 // were printed.
 func (a *app) runCall(r *repo.Repository, key crypto.Signer, call repo.Call) (res repo.Result, done bool, err error) {
-	res, err = r.Call(a.ctx, key, call)
-	if a.waits(err) {
-		var st request.Status
-		if a.cmd.Bool("final") {
-			st, res, err = a.callFinal(r, key, call)
-		} else {
-			st, res, err = a.callAhead(r, key, call)
-		}
-		if err == nil && !st.Ready {
-			return res, true, a.leave(r, "", st)
-		}
+	res, err = a.sending(r).Call(a.ctx, key, call)
+	if missing, ok := errors.AsType[*repo.SignaturesMissing](err); ok {
+		return res, true, a.leave(a.repo, "", missing.Request)
 	}
 	if a.JSON && !res.Transaction.IsZero() {
 		j := jsonview.ResultOf(res)
@@ -89,20 +81,6 @@ func (a *app) runCall(r *repo.Repository, key crypto.Signer, call repo.Call) (re
 		}
 	}
 	return res, false, err
-}
-
-// callFinal brings a call to the server, and waits there for its answer.
-func (a *app) callFinal(r *repo.Repository, key crypto.Signer, call repo.Call) (st request.Status, res repo.Result, err error) {
-	server, err := a.remoteOr("")
-	if err != nil {
-		return st, res, err
-	}
-	to, _, err := a.target(server, key)
-	if err != nil {
-		return st, res, err
-	}
-	defer to.Close()
-	return r.CallFinal(a.ctx, key, call, to)
 }
 
 // ranIn names the block that contains a call, if any.

@@ -23,7 +23,7 @@ func blameCommand(a *app) *cmdline.Command {
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "read the rows at revision `REV`"},
 		},
-		Action:     a.inRepo(runBlame),
+		Action: a.inRepo(runBlame), ShowsWaiting: true,
 		PrintsRows: true, Completes: cmdline.Table,
 		Description: `Lists the most recently changed rows first. KEY selects rows whose key begins with the given values.
 A merged row has the block of its merge, and the author, transaction and message of its last value.

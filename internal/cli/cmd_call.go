@@ -147,6 +147,9 @@ func runCall(a *app, c *ucli.Context) error {
 		return err
 	}
 	if c.Bool("create") {
+		if err := a.deliverFirst(r, ""); err != nil {
+			return err
+		}
 		if _, err := r.CreateBranch(branch, r.Ledger().Current(), key, c.Bool("scratch")); err != nil {
 			return err
 		}

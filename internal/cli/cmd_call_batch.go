@@ -132,6 +132,9 @@ func callBatch(a *app, c *ucli.Context) (failed error) {
 	}
 	branch := c.String("branch")
 	if c.Bool("create") {
+		if err := a.deliverFirst(r, ""); err != nil {
+			return err
+		}
 		if _, err := r.CreateBranch(branch, r.Ledger().Current(), key, false); err != nil {
 			return err
 		}
@@ -170,7 +173,7 @@ func refusedPath(a *app, c *ucli.Context, batch string) (string, error) {
 
 // run executes the lines that next returns, in blocks of size calls, and prints the sum.
 func (b *batch) run(key crypto.Signer, next batchfile.NextLine, size int) (err error) {
-	a, r := b.a, b.r
+	a, r := b.a, b.a.sending(b.r)
 	r.Observe(b.seen.observe)
 	var readErr error
 	if b.stop {
@@ -181,10 +184,6 @@ func (b *batch) run(key crypto.Signer, next batchfile.NextLine, size int) (err e
 			return nil
 		})
 	} else {
-		if a.queues() {
-			r = r.Ahead()
-			r.Observe(b.seen.observe)
-		}
 		w, e := r.NewWriter(key, b.branch, size, b.report)
 		if e != nil {
 			return e

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -31,6 +32,7 @@ func cherryPickCommand(a *app) *cmdline.Command {
 		},
 		Action:       a.action(runCherryPick),
 		TakesMessage: true, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
+		Rights: connects,
 		Description: `Replays selected transactions on this branch, in one new block:
 - REV: the successful transactions of that block, or of a branch's head
 - A..B: the transactions of B that are not in A; ..B compares with this branch
@@ -67,6 +69,12 @@ func runCherryPick(a *app, c *ucli.Context) error {
 		return err
 	}
 	into := cmp.Or(o.Into, r.Ledger().Current())
+	if !o.DryRun {
+		if err := a.deliverFirst(r, into, cmp.Or(lastOfRange(rev), into)); err != nil {
+			return err
+		}
+	}
+	r = a.sending(r)
 	if !o.DryRun && a.asksAboutLosses() {
 		dry := o
 		dry.DryRun = true
@@ -83,6 +91,14 @@ func runCherryPick(a *app, c *ucli.Context) error {
 		return a.showStop(m, a.branchError(r, rev, err))
 	}
 	return pickedLines(a, m, into, o.DryRun)
+}
+
+// lastOfRange returns B for A..B, and otherwise the revision.
+func lastOfRange(rev string) string {
+	if _, last, isRange := strings.Cut(rev, ".."); isRange {
+		return last
+	}
+	return rev
 }
 
 func pickedLines(a *app, m repo.MergeResult, into string, dry bool) error {

@@ -18,19 +18,19 @@ func contractCommand(a *app) *cmdline.Command {
 		Name: "contract", Usage: "list, show, create and format contracts", Category: "work",
 		Subcommands: []*cmdline.Command{
 			{
-				Name: "list", Usage: "list the deployed contracts", Action: a.inRepo(contractList),
+				Name: "list", Usage: "list the deployed contracts", Action: a.inRepo(contractList), ShowsWaiting: true,
 				Flags: []ucli.Flag{at, &ucli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list earlier versions too"}},
 			},
 			contractNewCommand(a),
 			contractGetCommand(a),
 			contractFmtCommand(a),
 			{
-				Name: "show", Usage: "print a contract's source", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(contractShow),
+				Name: "show", Usage: "print a contract's source", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(contractShow), ShowsWaiting: true,
 				Completes: cmdline.Contracts,
 			},
 			contractDiffCommand(a),
 			{
-				Name: "abi", Usage: "describe its actions and tables in JSON", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(contractABI),
+				Name: "abi", Usage: "describe its actions and tables in JSON", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(contractABI), ShowsWaiting: true,
 				Completes: cmdline.Contracts,
 			},
 		},

@@ -22,7 +22,7 @@ func contractDiffCommand(a *app) *cmdline.Command {
 			&ucli.StringFlag{Name: "at", Usage: "read the contract at revision `REV`"},
 			&ucli.BoolFlag{Name: "exit-code", Usage: "exit with status 1 if there is a difference"},
 		},
-		Action:    a.inRepo(contractDiff),
+		Action: a.inRepo(contractDiff), ShowsWaiting: true,
 		Completes: cmdline.Contracts,
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{Contracts: c.Args().Slice()}

@@ -78,6 +78,10 @@ func runDeploy(a *app, c *ucli.Context) error {
 // since it would silently undo newer changes. It writes a file with both changes. With --replaces
 // the user allows the deploy.
 func deployOutdated(a *app, c *ucli.Context, r *repo.Repository, file, name, source string) error {
+	r, err := a.present(r, c.String("branch"))
+	if err != nil {
+		return err
+	}
 	j, err := r.Outdated(c.String("branch"), name, source)
 	if err != nil {
 		return err

@@ -32,7 +32,8 @@ func diffCommand(a *app) *cmdline.Command {
 		Description: `aergo diff A B and A..B compare the schemas and rows of two revisions. A...B prints what B changed
 since the merge base. A single revision is compared with the current branch. TABLE, such as
 shop.item, limits the comparison to one table. Without arguments, it prints the uncommitted changes
-of working copies. With --format csv or md, the changes of schemas go to standard error.`,
+of working copies. If there is no working copy, it prints the changes that wait for aergo push. With
+--format csv or md, the changes of schemas go to standard error.`,
 	}
 }
 
@@ -40,10 +41,21 @@ func runDiff(a *app, c *ucli.Context) error {
 	r, err := a.open()
 	if err != nil {
 		return err
-	} else if c.NArg() == 0 {
-		return diffUncommitted(a, c)
 	}
 	from, to, table, sinceBase := c.Args().Get(0), c.Args().Get(1), c.Args().Get(2), false
+	if c.NArg() == 0 {
+		copies, err := a.workingCopyPaths()
+		if err != nil {
+			return err
+		}
+		if len(copies) > 0 || !a.hasWaiting("") {
+			return diffUncommitted(a, c)
+		}
+		from = r.Ledger().Current() + "~0"
+	}
+	if r, err = a.openPresent(); err != nil {
+		return err
+	}
 	if x, y, ok := strings.Cut(from, ".."); ok {
 		if table != "" {
 			return fault.New(fault.InvalidArgument, "aergo diff A..B [TABLE]", "unexpected argument %q", table)

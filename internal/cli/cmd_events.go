@@ -26,7 +26,7 @@ func eventsCommand(a *app) *cmdline.Command {
 			&ucli.StringFlag{Name: "at", Usage: "events up to revision `REV`, for instance another branch"},
 			&ucli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "wait for new events"},
 		},
-		Action:     a.action(runEvents),
+		Action: a.action(runEvents), ShowsWaiting: true,
 		PrintsRows: true, Completes: cmdline.Contracts,
 		Description: `Prints events, oldest first; --json prints one per line. --follow does not lock the ledger. In SQL,
 use events(): docs/reference/history.md`,

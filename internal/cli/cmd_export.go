@@ -32,7 +32,7 @@ func exportCommand(a *app) *cmdline.Command {
 			&ucli.StringFlag{Name: "contract", Usage: "export only the tables of contract `N`"},
 			&ucli.StringSliceFlag{Name: "table", Usage: "export only table `T`; may be repeated"},
 		},
-		Action: a.action(runExport),
+		Action: a.action(runExport), ShowsWaiting: true,
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{Files: map[string]forward.Access{c.Args().First(): forward.Create}}
 		},

@@ -22,7 +22,7 @@ import (
 func grepCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "grep", Usage: "search the whole history for a value", ArgsUsage: "TEXT", Category: "history",
-		Flags: []ucli.Flag{flags.All()}, Action: a.inRepo(runGrep),
+		Flags: []ucli.Flag{flags.All()}, Action: a.inRepo(runGrep), ShowsWaiting: true,
 		Description: `Searches all blocks and waiting requests in this replica for TEXT, ignoring case. Use it to confirm
 that aergo erase has removed a value. The exit status is 1 if nothing is found.`,
 	}

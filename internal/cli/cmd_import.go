@@ -33,6 +33,7 @@ func importCommand(a *app) *cmdline.Command {
 			&ucli.BoolFlag{Name: "update", Usage: "if a stored row has the same key and other values, replace its values"},
 			&ucli.BoolFlag{Name: "append", Usage: "in a table without a key, add every row, even if an equal one is stored"},
 			&ucli.BoolFlag{Name: "replace", Usage: "make the table equal to the file: update rows, and delete those that the file lacks"},
+			&ucli.BoolFlag{Name: "in-parts", Usage: "give another producer the rows in parts, if they are too many for one unit"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be stored, and write nothing"},
 			&ucli.BoolFlag{Name: "draft", Usage: "print the contract, and deploy nothing"},
 			&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "with --draft: write the contract to `FILE.sql`"},
@@ -72,7 +73,10 @@ func runImport(a *app, c *ucli.Context) error {
 		return err
 	}
 	defer done()
-	r, err := a.open()
+	r, err := a.openCurrent()
+	if err == nil {
+		r, err = a.present(r, c.String("branch"))
+	}
 	if err == nil {
 		err = o.Target(a.ctx, r, c.String("branch"), path)
 	}
@@ -179,7 +183,7 @@ func writeDraft(a *app, file *importer.File, output string) ([]string, error) {
 
 // importLoad shows what the import will do. After a confirmation it deploys the draft if necessary, and loads the rows.
 func importLoad(a *app, c *ucli.Context, r *repo.Repository, file *importer.File) (err error) {
-	o := importer.LoadOptions{Branch: cmp.Or(c.String("branch"), r.Ledger().Current())}
+	o := importer.LoadOptions{Branch: cmp.Or(c.String("branch"), r.Ledger().Current()), InParts: c.Bool("in-parts")}
 	if o.Other, err = importMode(c); err != nil {
 		return err
 	}
@@ -202,13 +206,16 @@ func importLoad(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 	total := int(file.Rows())
 	bar := a.Progress("rows", total)
 	o.Progress = func(rows int64) { bar.Set(int(rows), total) }
-	j.Loaded, err = file.Load(a.ctx, r, o)
+	j.Loaded, err = file.Load(a.ctx, a.sending(r), o)
+	if fault.Is(err, fault.UnitTooLarge) {
+		err = fault.New(fault.UnitTooLarge, "To load the rows in parts, which others see as they arrive, add --in-parts.", "nothing was imported: %s", fault.Of(err).What)
+	}
 	if bar.End(); j.Rows > 0 && err != nil && o.Other == importer.Append {
 		a.Note("%s of %d are loaded. With --append, the same command would store them again.", human.Plural(int(j.Rows), "row"), total)
 	} else if j.Rows > 0 && errors.Is(err, context.Canceled) {
 		a.Note("%s of %d are loaded. Run the same command again to load the rest.", human.Plural(int(j.Rows), "row"), total)
 	}
-	head, unknown := r.Ledger().Resolve(o.Branch)
+	head, unknown := a.repo.Ledger().Resolve(o.Branch)
 	if err = cmp.Or(err, unknown); err != nil {
 		return err
 	}
@@ -218,7 +225,9 @@ func importLoad(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 	if j.Forgotten != nil {
 		a.Note("The flags are not remembered for the next file: %s", human.CleanLines(j.Forgotten.Error()))
 	}
-	if a.Done("%s.", j.Result(a.onBranch(o.Branch))); j.Status == "imported" {
+	if a.Done("%s.", j.Result(a.onBranch(o.Branch))); j.Waits {
+		a.nextPush()
+	} else if j.Status == "imported" {
 		a.Next("aergo query %s · aergo contract show %s", human.ShellWord("SELECT * FROM "+aergosql.Name(j.Contract)+"."+aergosql.Name(j.Tables[0].Table)+" LIMIT 10"), j.Contract)
 	}
 	return a.document(j)

@@ -6,6 +6,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -30,8 +31,8 @@ func endMerge(a *app, c *ucli.Context) error {
 	}
 	target := repo.MergeOptions{Into: cmp.Or(into, r.Ledger().Current())}
 	byHost := asksHost(a) && a.decides(target.Into)
-	if byHost && !produces(r, a.account(), target.Into) {
-		return a.mergeOnHost("", target, nil)
+	if done, err := saySettledMerge(a, r, target.Into); done || err != nil {
+		return err
 	}
 	if a.request != nil && !byHost { // the request closes the open merge, as a merge block does
 		if err := a.ask(r, repo.Merge{MergeOptions: target}); err != nil {
@@ -43,12 +44,37 @@ func endMerge(a *app, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	m, err := r.Settle(a.ctx, key, into)
+	m, err := a.sending(r).Settle(a.ctx, key, into)
 	if fault.Is(err, fault.NotProducer) && a.hosted() {
-		return a.mergeOnHost("", target, err)
+		return openRequestAdvice("", target.Into, err)
 	}
 	if err != nil {
 		return a.askProducer(err, "merge --continue")
 	}
-	return a.settled(r, m, into)
+	return a.settledAndClosed(r, m, target.Into)
+}
+
+// saySettledMerge says so if the last resolve has completed the merge into a branch by a request, which leaves nothing to continue.
+func saySettledMerge(a *app, r *repo.Repository, into string) (done bool, err error) {
+	block, err := r.SettledMerge(into)
+	if err != nil || block.IsZero() {
+		return false, err
+	}
+	made, err := r.Ledger().Block(block.String())
+	if err != nil {
+		return false, err
+	}
+	if made.Merge == nil {
+		return false, nil
+	}
+	a.Done("Merge block %s on %s was made when you resolved the last conflict.", block.Short(), into)
+	return true, a.document(jsonview.MergeOf(repo.MergeResult{Merged: *made.Merge}))
+}
+
+// settledAndClosed is settled, and closes the merge requests of a completed merge.
+func (a *app) settledAndClosed(r *repo.Repository, m repo.MergeResult, into string) error {
+	if err := a.settled(r, m, into); err != nil || m.Block.IsZero() {
+		return err
+	}
+	return a.closeMergedRequests(cmp.Or(into, r.Ledger().Current()))
 }

@@ -18,13 +18,27 @@ func requestMerge(a *app, r *repo.Repository, source string, o repo.MergeOptions
 		return a.mergedOnRequest(e, m, into, err)
 	}
 	if asksHost(a) && a.decides(o.Into) {
-		return a.mergeOnHost(source, o, nil)
+		return a.requestOwnMerge(r, source, o)
 	}
 	if _, err := r.Ledger().Branch(source); err == nil && asksHost(a) && reflect.DeepEqual(o, repo.MergeOptions{Into: o.Into, NoFF: o.NoFF, Brief: o.Brief}) {
 		title, description, _ := strings.Cut(a.message, "\n")
 		return e.Open(source, o.Into, title, strings.TrimSpace(description))
 	}
 	return a.branchError(r, source, a.ask(r, repo.Merge{Source: source, MergeOptions: o}))
+}
+
+// requestOwnMerge lets the host make a merge that the user decides.
+func (a *app) requestOwnMerge(r *repo.Repository, source string, o repo.MergeOptions) error {
+	if !produces(r, a.account(), o.Into) {
+		return a.mergeFrom(r, source, o)
+	}
+	e, err := a.reviews()
+	if err != nil {
+		return err
+	}
+	o.NoFF = true // the merge block records who has asked for it
+	m, err := e.Merge(repo.Merge{Source: source, MergeOptions: o})
+	return a.mergedOnRequest(e, m, o.Into, a.branchError(r, source, err))
 }
 
 // asksHost reports whether a command after aergo request is for the host, and not for a file or other signers.

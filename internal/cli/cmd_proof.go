@@ -78,6 +78,9 @@ func proofRow(a *app, c *ucli.Context, r *repo.Repository) error {
 	if !ok {
 		return fault.New(fault.InvalidArgument, "aergo proof row "+cmp.Or(tableNamed(r, c.String("at"), c.Args().First()), "CONTRACT.TABLE")+" KEY… -o FILE", "%q does not name a table: write CONTRACT.TABLE", c.Args().First())
 	}
+	if err := a.deliverFirst(r, c.String("at")); err != nil {
+		return err
+	}
 	key, err := a.keyBegin(r, c.String("at"), name, table, c.Args().Tail(), true)
 	if err != nil {
 		return err

@@ -21,6 +21,9 @@ func proofFile(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	if err := a.deliverFirst(r, rev); err != nil {
+		return err
+	}
 	f, err := aergofs.Find(a.ctx, r, rev, path)
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -25,12 +26,18 @@ func pushCommand(a *app) *cmdline.Command {
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, with the results on the newest blocks of this replica"},
 			&ucli.StringSliceFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete branch `B` on the server"},
 			&ucli.BoolFlag{Name: "force", Aliases: []string{"f"}, Usage: "replace another branch of yours that has the name on the server"},
+			flags.Careful(),
 		},
 		Action:   a.inRepo(runPush),
 		Everyday: 14, Copies: cmdline.Follow, Rights: connects,
 		Description: `When another machine creates a branch's blocks, aergo call and aergo deploy queue your change as a
 request. aergo push sends the fully signed requests to the server SOURCE in order, then fetches. If
 no remote is named origin, SOURCE gets that name.
+
+Your waiting changes are checked like a merge into the newest head. The push lists the values that it
+overwrites. If it would bring half of a transaction or import, or a change that depends on a refused
+one, it stops with conflicts for aergo resolve. --careful also stops before an overwrite. A refused
+edit stays in this clone.
 
 A pushed request (a signed change that waits to be run) never runs twice. If the server cannot
 create the branch's blocks, it keeps the request for the machine that can. The request is then
@@ -62,7 +69,8 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	defer to.Close()
-	did, err := r.Push(a.ctx, key, to, names, repo.FetchOptions{Remote: remoteID(address)})
+	o := repo.PushOptions{FetchOptions: repo.FetchOptions{Remote: remoteID(address)}, Branches: names, Careful: c.Bool("careful"), Confirm: a.confirmPush}
+	did, plans, err := r.PushWork(a.ctx, key, to, o)
 	if len(did.Sent)+len(did.Answers) == 0 {
 		err = a.unlisted(r, key, given, err)
 	}
@@ -93,10 +101,14 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil && len(did.Answers)+len(did.Sent) == 0 {
 		return err
 	}
-	stuck := a.sayStuck(keptIn(r))
+	records, unreadable := a.planRecords(plans)
+	if unreadable != nil {
+		return errors.Join(err, unreadable)
+	}
+	stuck := cmp.Or(a.sayPlans(plans, false), a.sayStuck(keptIn(r)))
 	refused := pushAnswers(a, did.Answers, false, jsonview.Push{
 		Branches: jsonview.PushedBranches(did.Sent), Directory: did.Rights, Files: did.SentFiles, Unsent: did.Unsent,
-		Fetched: jsonview.FetchedOf(r.Ledger().ID(), did.Fetched).Branches,
+		Fetched: jsonview.FetchedOf(r.Ledger().ID(), did.Fetched).Branches, Plans: records,
 	})
 	sayUnsent(a, source, did.Unsent)
 	if err := errors.Join(err, notPushed(did.Sent, "was not")); err != nil {

@@ -49,10 +49,18 @@ func pushDry(a *app, r *repo.Repository, key crypto.Signer, source string, names
 	if plan.Files > 0 {
 		a.Say("  %s would be sent.", human.Plural(plan.Files, "file"))
 	}
-	failed := cmp.Or(notPushed(plan.Branches, "would not be"), a.sayStuck(kept))
+	plans, err := r.PlanWork(a.ctx, key, a.cmd.Bool("careful"))
+	if err != nil {
+		return err
+	}
+	records, err := a.planRecords(plans)
+	if err != nil {
+		return err
+	}
+	failed := cmp.Or(a.sayPlans(plans, true), notPushed(plan.Branches, "would not be"), a.sayStuck(kept))
 	err = pushAnswers(a, answers, true, jsonview.Push{
 		Branches: jsonview.PushedBranches(plan.Branches), Directory: len(plan.Directory) > 0, Changes: slicesx.Map(plan.Directory, jsonview.OperationOf),
-		Files: plan.Files, Unsent: plan.Unsent, Unreached: jsonview.Problem(unreached),
+		Files: plan.Files, Unsent: plan.Unsent, Unreached: jsonview.Problem(unreached), Plans: records,
 	})
 	switch {
 	case len(answers) > 0 || failed != nil:
@@ -84,7 +92,7 @@ func expectedAnswers(a *app, r *repo.Repository, list []request.Status) (answers
 	waiting := map[string]map[string]repo.Answer{} // by branch and transaction
 	for _, st := range list {
 		answer := repo.Answer{Summary: ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(a.Who)}, Operation: st.Change, Chosen: st.Chosen}
-		if st.Request.Kind == request.Transaction && st.Ready {
+		if isWork := st.Request.Kind == request.Transaction || st.Request.Kind == request.Unit; isWork && st.Ready {
 			if waiting[st.Branch] == nil {
 				all, err := r.Waiting(a.ctx, st.Branch)
 				if err != nil {

@@ -55,9 +55,7 @@ func runPut(a *app, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	if a.pushes() {
-		r = r.Ahead()
-	}
+	r = a.sending(r)
 	branch := c.String("branch")
 	if err := aergofs.Start(a.ctx, r, key, branch); err != nil {
 		return err

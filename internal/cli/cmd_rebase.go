@@ -41,6 +41,11 @@ func runRebase(a *app, c *ucli.Context) error {
 	}
 	r = flags.View(c, r)
 	upstream := c.Args().First()
+	if !c.Bool("dry-run") {
+		if err := a.deliverFirst(r, upstream); err != nil {
+			return err
+		}
+	}
 	o := repo.RebaseOptions{Into: c.String("into"), DryRun: true, Careful: c.Bool("careful")}
 	res, err := r.RebaseWith(a.ctx, key, upstream, o)
 	if err != nil {

@@ -29,6 +29,7 @@ func resolveCommand(a *app) *cmdline.Command {
 		},
 		Action:       a.inRepo(runResolve),
 		TakesMessage: true, Copies: cmdline.MustFollow,
+		Rights: connects,
 		Description: `PATH selects the merge conflicts to resolve: shop.item[tea].price is a cell, shop.item.price a
 column, shop.item a table, and shop a whole contract. The most specific PATH applies. Quote a key
 value that contains a comma, ], = or a quote: '["a,b",1]'. aergo conflicts --json prints each PATH.
@@ -137,11 +138,11 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	}
-	m, err := r.Settle(a.ctx, key, into, choices...)
+	m, err := a.sending(r).Settle(a.ctx, key, into, choices...)
 	if err != nil {
 		return err
 	}
-	return a.settled(r, m, into)
+	return a.settledAndClosed(r, m, into)
 }
 
 // choicesWhere returns the choices of resolve --where.

@@ -31,9 +31,7 @@ func runRm(a *app, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	if a.pushes() {
-		r = r.Ahead()
-	}
+	r = a.sending(r)
 	branch := c.String("branch")
 	var list []aergofs.File
 	listed := map[string]bool{}

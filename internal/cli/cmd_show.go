@@ -25,7 +25,7 @@ func showCommand(a *app) *cmdline.Command {
 			&ucli.BoolFlag{Name: "trace", Usage: "execute the transaction again even if it takes long"},
 			&ucli.BoolFlag{Name: "no-trace", Usage: "do not execute the transaction again"},
 		},
-		Action:    a.inRepo(runShow),
+		Action: a.inRepo(runShow), ShowsWaiting: true,
 		Completes: cmdline.Revisions,
 		Description: `For a transaction, prints the call, result, changed rows, events, and each statement's effect and
 cost. The statement details require a replay, which is skipped if slow, unless you add --trace.`,

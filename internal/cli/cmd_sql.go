@@ -119,8 +119,10 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 		submitted, err = s.a.submitOrAsk(r, call)
 		return submitted, err
 	}
-	if !s.Session.InTransaction() && (st.Kind == sqlsession.Query || st.Kind == sqlsession.Call) {
-		t.Repository = s.a.ahead(r, s.Revision())
+	if st.Kind == sqlsession.Query || st.Kind == sqlsession.Call {
+		t.Repository = s.a.ahead(r, t.Revision)
+	} else if s.a.hasWaiting(t.Revision) {
+		t.Repository = r.Ahead()
 	}
 	res, err := s.Session.Run(ctx, t, st)
 	switch {
@@ -187,6 +189,10 @@ func (s sqlRun) noteMatched(res sqlsession.Result, changes []ledger.RowDiff) {
 
 // alter applies CREATE, ALTER and DROP statements to the contract and deploys the result.
 func (s sqlRun) alter(r *repo.Repository, statements []string) error {
+	r, err := s.a.present(r, s.Branch)
+	if err != nil {
+		return err
+	}
 	d, err := r.Ledger().Alter(s.Branch, sqlcontract.Draft{}, statements...)
 	if err != nil {
 		return err

@@ -257,14 +257,12 @@ func runQuietly(a *app, r *repo.Repository, what repo.RequestBody) (res repo.Res
 	if err != nil {
 		return res, err
 	}
+	r = a.sending(r)
 	switch what := what.(type) {
 	case repo.Call:
 		res, err = r.Call(a.ctx, key, what)
 	case repo.Deploy:
 		res, err = r.Deploy(a.ctx, key, what.Branch, what.Contract, what.Source)
-	}
-	if a.waits(err) {
-		_, res, err = a.callAhead(r, key, what)
 	}
 	return res, err
 }

@@ -31,6 +31,9 @@ func runTag(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	if c.NArg() > 0 {
 		name := c.Args().First()
+		if err := a.deliverFirst(r, c.Args().Get(1)); err != nil {
+			return err
+		}
 		change, err := change.Tag(r.Ledger(), name, c.Args().Get(1), c.String("message"))
 		if err != nil {
 			return err

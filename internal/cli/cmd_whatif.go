@@ -26,7 +26,7 @@ func whatifCommand(a *app) *cmdline.Command {
 			&ucli.StringFlag{Name: "without", Usage: "leave out transaction `TX`"},
 			&ucli.StringFlag{Name: "since", Usage: "begin after revision `REV`, or at a time: yesterday, 2026-11-01"},
 		},
-		Action: a.action(runWhatIf),
+		Action: a.action(runWhatIf), ShowsWaiting: true,
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{Contracts: forward.PathsIn(c.String("contract"))}
 		},

@@ -60,6 +60,10 @@ func actionOf(contract *sqlcontract.Contract, action string) (*sqlcontract.Actio
 
 // contract finds a contract at a revision. If there is none, the error suggests a similar name.
 func (a *app) contract(r *repo.Repository, rev, name string) (*sqlcontract.Contract, error) {
+	r, err := a.present(r, rev)
+	if err != nil {
+		return nil, err
+	}
 	contract, _, err := r.Ledger().Contract(rev, name)
 	if err == nil {
 		return contract, nil

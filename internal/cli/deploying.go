@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -9,7 +10,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -17,6 +17,10 @@ import (
 // command line that confirms the deploy; "" means that no confirmation is needed.
 func (a *app) putInForce(r *repo.Repository, name, branch, source string, with repo.DeployOptions, outdated func() error, command string) error {
 	with.Origin, with.Brief = a.cmd.String("origin"), !a.JSON
+	r, err := a.present(r, branch)
+	if err != nil {
+		return err
+	}
 	plan, err := r.Plan(a.ctx, branch, name, source)
 	if err != nil {
 		return err
@@ -57,17 +61,12 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, with r
 	if err != nil {
 		return err
 	}
-	res, err := r.Deploy(a.ctx, key, branch, name, source, with)
-	if a.waits(err) {
-		var st request.Status
-		st, res, err = a.callAhead(r, key, repo.Deploy{Branch: branch, Contract: name, Source: source, With: with})
-		switch {
-		case !res.Block.IsZero(): // a connected producer has answered
-		case err != nil:
-			return a.explained(err, report.Refusal, keys.Account(key))
-		default:
-			return a.leave(r, "", st)
-		}
+	res, err := a.sending(r).Deploy(a.ctx, key, branch, name, source, with)
+	if missing, ok := errors.AsType[*repo.SignaturesMissing](err); ok {
+		return a.leave(a.repo, "", missing.Request)
+	}
+	if err == nil && res.Block.IsZero() {
+		return a.sayStored(res.Transaction)
 	}
 	if err != nil && res.Transaction.IsZero() {
 		return err
@@ -75,7 +74,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, with r
 	if err != nil {
 		err = a.explained(err, report.Refusal, keys.Account(key))
 	}
-	_, info, infoErr := r.Ledger().Contract(res.Branch, name)
+	_, info, infoErr := a.repo.Ledger().Contract(res.Branch, name)
 	if a.JSON {
 		j := jsonview.ResultOf(res)
 		j.Contract, j.Version, j.Plan, j.Class = name, info.Version, planLines(plan), plan.Summary()

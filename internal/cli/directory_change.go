@@ -40,21 +40,20 @@ func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Acc
 	case !st.Ready:
 		return true, a.leave(r, "", st)
 	}
-	answers, err := r.Run(a.ctx, key, st.Request)
-	if err == nil {
-		err = answers[0].Err
-		a.unpushed = err == nil
+	set, _ := change.(dd.SetProducer)
+	takesOver := !set.After.IsZero() // only the new producer can run that
+	if takesOver {
+		a.unpushed = true
+	} else if a.pushes() {
+		r = r.Via(a.watchedOrigin(a.allowedOrigin()))
 	}
-	if set, ok := change.(dd.SetProducer); ok && !set.After.IsZero() && fault.Is(err, fault.NotDirectoryProducer) {
-		return false, fault.New(fault.NotDirectoryProducer, "Ask the new producer: put aergo request -o FILE in front of the command and send FILE. The new producer runs: aergo submit FILE", "%w", err)
-	}
-	if fault.Is(err, fault.NotDirectoryProducer) && a.direct() {
-		if answers, err := a.deliver(nil, st); err != nil || !answers[0].Waiting {
-			return false, err
-		}
-	}
-	if fault.Is(err, fault.NotDirectoryProducer) && a.pushes() {
+	answers, err := r.Deliver(a.ctx, key, nil, st.Request)
+	if err == nil && answers[0].Waiting {
+		a.unpushed = false
 		return true, a.leave(r, "", st)
+	}
+	if takesOver && fault.Is(err, fault.NotDirectoryProducer) {
+		return false, fault.New(fault.NotDirectoryProducer, "Ask the new producer: put aergo request -o FILE in front of the command and send FILE. The new producer runs: aergo submit FILE", "%w", err)
 	}
 	if fault.Is(err, fault.NotDirectoryProducer) {
 		if state, failed := r.Ledger().DD().Head(); failed != nil || state.HasValidators() {

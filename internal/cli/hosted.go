@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"crypto"
-	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -83,9 +82,12 @@ func (a *app) hasServer() bool {
 
 // withOrigin runs fn with a connection to the origin.
 func (a *app) withOrigin(fn func(crypto.Signer, repo.Target, repo.FetchOptions) error) error {
-	given, err1 := a.remoteOr("")
-	key, err2 := a.reader()
-	if err := cmp.Or(err1, err2); err != nil {
+	given, err := a.remoteOr("")
+	if err != nil {
+		return err
+	}
+	key, err := a.reader()
+	if err != nil {
 		return err
 	}
 	to, address, err := a.target(given, key)
@@ -97,84 +99,64 @@ func (a *app) withOrigin(fn func(crypto.Signer, repo.Target, repo.FetchOptions) 
 	return fn(key, to, repo.FetchOptions{Remote: remoteID(address)})
 }
 
-// refresh fetches from the origin, if that is a server. It fails if a registered branch cannot move: an unregistered one is not the host's.
-func (a *app) refresh() error {
-	if !a.hasServer() {
-		return nil
+// origin describes the origin to the library. It has no connection unless the origin is a server.
+func (a *app) origin() repo.Origin {
+	o := repo.Origin{Always: a.cmd.Bool("final"), Admit: a.deniedByHost, Fetched: a.sayRejected}
+	if a.hasServer() {
+		o.Use = func(fn func(repo.Target, repo.FetchOptions) error) error {
+			return a.withOrigin(func(_ crypto.Signer, to repo.Target, options repo.FetchOptions) error { return fn(to, options) })
+		}
 	}
-	return a.withOrigin(func(_ crypto.Signer, to repo.Target, o repo.FetchOptions) error {
-		did, err := a.repo.Fetch(a.ctx, to, o)
-		a.sayRejected(did)
-		return cmp.Or(err, a.registeredError(did))
-	})
+	return o
 }
 
-func (a *app) registeredError(did repo.Fetched) error {
-	did.Branches = slices.DeleteFunc(slices.Clone(did.Branches), func(f repo.FetchedBranch) bool {
-		b, err := a.repo.Ledger().Branch(f.Name)
-		return f.New || err == nil && !b.Registered
-	})
-	return did.Err()
+// sending returns the view through which the command's changes reach their producer. That is r if nothing leads to another one.
+func (a *app) sending(r *repo.Repository) *repo.Repository {
+	if !a.queues() {
+		return r
+	}
+	return r.Via(a.allowedOrigin())
 }
+
+// allowedOrigin is origin, but without a connection if the command may not use one.
+func (a *app) allowedOrigin() repo.Origin {
+	o := a.origin()
+	if !a.mayLogIn() && !o.Always {
+		o.Use = nil
+	}
+	return o
+}
+
+// mayLogIn reports whether the command may connect to a server as the user. A daemon may do that only for a command with this right.
+func (a *app) mayLogIn() bool {
+	rights := a.invocation.Command().Rights
+	return a.forwarded == nil || rights != nil && rights(a.cmd).LogsIn
+}
+
+// refresh fetches from the origin, if that is a server. It fails if a registered branch cannot move: an unregistered one is not the host's.
+func (a *app) refresh() error { return a.repo.Via(a.origin()).Refresh(a.ctx) }
 
 // deliver lets the producer run signed requests: this replica, or the origin, which first gets the branches. It fails if one is refused.
-func (a *app) deliver(branches []string, list ...request.Status) (answers []repo.Answer, err error) {
-	state, err1 := a.repo.Ledger().DD().Head()
-	key, err2 := a.key()
-	if err := cmp.Or(err1, err2); err != nil {
+func (a *app) deliver(branches []string, list ...request.Status) ([]repo.Answer, error) {
+	key, err := a.key()
+	if err != nil {
 		return nil, err
 	}
 	requests := slicesx.Map(list, func(st request.Status) request.Request { return st.Request })
-	if producer, err := requests[0].Producer(state); err != nil {
-		return nil, err
-	} else if producer == a.account() || !a.hasServer() {
-		answers, err = a.repo.Run(a.ctx, key, requests...)
-		a.unpushed = true
-		return answers, cmp.Or(err, repo.Pushed{Answers: answers}.Err())
-	}
-	err = a.withOrigin(func(key crypto.Signer, to repo.Target, o repo.FetchOptions) error {
-		did, err := a.repo.PushRequests(a.ctx, key, to, branches, o, requests...)
-		answers = did.Answers
-		return cmp.Or(err, a.registeredError(did.Fetched), repo.Pushed{Sent: did.Sent, Answers: answers}.Err())
-	})
-	if fault.Is(err, fault.Unreachable) {
-		return answers, fault.New(fault.Unreachable, "The request remains in this replica. To send it later: aergo push", "%w", err)
-	}
-	for _, st := range list {
-		if err != nil { // a later push must not run what has failed now
-			err = cmp.Or(a.repo.Drop(st.ID), err)
-		}
-	}
-	return answers, err
+	return a.repo.Via(a.watchedOrigin(a.origin())).Deliver(a.ctx, key, branches, requests...)
 }
 
-// callAhead signs a call or deploy for another producer. A host gets it at once. It waits here if the host is unreachable, or behind earlier calls.
-func (a *app) callAhead(r *repo.Repository, key crypto.Signer, what repo.RequestBody) (st request.Status, res repo.Result, err error) {
-	if err := a.deniedByHost(); err != nil {
-		return st, res, err
-	}
-	atOnce := a.direct()
-	if atOnce {
-		if err := a.refresh(); fault.Is(err, fault.Unreachable) {
-			a.Note("The host is unreachable, so this waits in your clone.")
-			atOnce = false
-		} else if err != nil {
-			return st, res, err
+// watchedOrigin notes that the command's change needs a push, unless it goes through an origin.
+func (a *app) watchedOrigin(o repo.Origin) repo.Origin {
+	before, use := a.unpushed, o.Use
+	a.unpushed = true
+	if use != nil {
+		o.Use = func(fn func(repo.Target, repo.FetchOptions) error) error {
+			a.unpushed = before
+			return use(fn)
 		}
 	}
-	atOnce = atOnce && !slices.ContainsFunc(keptIn(r), func(st request.Status) bool {
-		return st.Ready && st.Request.Kind == request.Transaction && st.Account == a.account()
-	})
-	if st, res, err = r.CallAhead(a.ctx, key, what); err != nil || !atOnce || !st.Ready {
-		return st, res, err
-	}
-	answers, err := a.deliver(nil, st)
-	if len(answers) == 0 {
-		res = repo.Result{}
-	} else if !answers[0].Waiting {
-		res = answers[0].Result
-	}
-	return st, res, err
+	return o
 }
 
 // refreshIfHosted fetches before a command that takes effect on a host at once, because the host may know people that this replica does not.

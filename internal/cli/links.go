@@ -145,10 +145,7 @@ func (a *app) bringHead(here bridge.Side, p proof.Parts) error {
 	if err != nil {
 		return err
 	}
-	res, err := here.Call(a.ctx, key, calls[0])
-	if a.waits(err) {
-		_, res, err = here.CallAhead(a.ctx, key, calls[0])
-	}
+	res, err := a.sending(here.Repository).Call(a.ctx, key, calls[0])
 	if err != nil {
 		return a.callFailed("aergo_link.head", res, err)
 	}

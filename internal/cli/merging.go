@@ -41,6 +41,10 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	if err != nil {
 		return err
 	}
+	if err := a.deliverFirst(r, source, into); err != nil {
+		return err
+	}
+	r = a.sending(r)
 	o.Keep, o.Brief = true, !a.JSON
 	if a.asksAboutLosses() {
 		if err := a.confirmLosses(a.tryMerge(r, key, source, o), into); err != nil {
@@ -49,7 +53,7 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	}
 	m, err := r.Merge(a.ctx, key, source, o)
 	if fault.Is(err, fault.NotProducer) && a.hosted() {
-		return a.mergeOnHost(source, o, err)
+		return openRequestAdvice(source, into, err)
 	}
 	if fault.Is(err, fault.ExcludedCallsLost) {
 		a.merges().TakenBack(m, into)
@@ -67,16 +71,16 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 		}
 		return a.showStop(m, a.branchError(r, source, a.askProducer(err, command)))
 	}
-	return a.merged(m, source, into)
+	if err := a.merged(m, source, into); err != nil {
+		return err
+	}
+	return a.closeMergedRequests(into)
 }
 
 // tryMerge returns the dry run of a merge. The result is empty if that fails, because the merge itself then reports the error.
 func (a *app) tryMerge(r *repo.Repository, key crypto.Signer, source string, o repo.MergeOptions) repo.MergeResult {
 	o.DryRun = true
 	tried, err := r.Merge(a.ctx, key, source, o)
-	if fault.Is(err, fault.NotProducer) { // a host may make the merge
-		tried, err = r.Merge(a.ctx, nil, source, o)
-	}
 	if err != nil {
 		return repo.MergeResult{}
 	}
@@ -175,6 +179,11 @@ func (a *app) merges() mergeview.View {
 
 // settled prints the state of a merge after new choices.
 func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error {
+	if m.Waits {
+		a.Done("All conflicts are resolved. Your changes wait in this replica as you have chosen them.")
+		a.nextPush()
+		return a.document(jsonview.MergeOf(m))
+	}
 	done := m.Kind == "up to date" || m.Kind == "picked" && m.Included == 0 && len(m.Conflicts) == 0
 	if m.Block.IsZero() && !done {
 		return a.openState(m, a.merges().ConflictLines)

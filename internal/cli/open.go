@@ -75,6 +75,17 @@ func (a *app) openWith(o repo.Options) (*repo.Repository, error) {
 	if a.repo != nil {
 		return a.repo, nil
 	}
+	if _, err := a.openReal(o); err != nil {
+		return nil, err
+	}
+	if a.invocation.Command().ShowsWaiting {
+		return a.openPresent()
+	}
+	return a.repo, nil
+}
+
+// openReal opens the repository, or takes that of the daemon.
+func (a *app) openReal(o repo.Options) (*repo.Repository, error) {
 	dir := a.repoDir()
 	o.Untouched, o.Bucket, o.Now = a.cmd.Bool("read-only"), bucket.Open, ledgerClock
 	o.Slow = func(why string) { a.Note("%s", why) }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -64,58 +66,47 @@ func (a *app) nextPush() {
 	a.Next("%s", cmp.Or(a.sendBy(), "aergo push"))
 }
 
-// waiting returns the calls on a branch (empty: the current one) that wait here for another machine to run them. The
-// calls that this user runs with aergo submit are not among them.
+// waiting returns the calls on a branch (empty: the current one) that wait here for another machine to run them, with the results that
+// they would have now.
 func (a *app) waiting(r *repo.Repository, branch string) ([]repo.Answer, error) {
+	if list, err := a.waitingTransactions(branch); len(list) == 0 || err != nil {
+		return nil, err
+	}
+	return r.Waiting(a.ctx, branch)
+}
+
+// waitingTransactions is waiting without the results. The calls that this user runs with aergo submit are not among them.
+func (a *app) waitingTransactions(branch string) ([]sqlcontract.Transaction, error) {
 	if !a.queues() {
 		return nil, nil
 	}
-	list, err := r.Waiting(a.ctx, branch)
-	if len(list) == 0 || err != nil {
-		return nil, err
-	}
-	rec, err := r.Ledger().Record(branch)
+	l := a.realLedger()
+	rec, err := l.Record(branch)
 	if err != nil {
 		return nil, err
 	}
-	state, err := r.Ledger().DD().Head()
-	if err != nil || r.Ledger().MayProduce(state, a.account(), rec) == nil {
+	list, err := request.Waiting(l, rec.ID)
+	if len(list) == 0 || err != nil {
 		return nil, err
 	}
-	own, err := request.For(r.Ledger(), a.account())
+	state, err := l.DD().Head()
+	if err != nil || l.MayProduce(state, a.account(), rec) == nil {
+		return nil, err
+	}
+	own, err := request.For(l, a.account())
 	if err != nil || slices.ContainsFunc(own, func(st request.Status) bool { return st.Branch == string(rec.Name) }) {
 		return nil, err
 	}
 	return list, nil
 }
 
-// ahead returns a view of the repository that includes the calls that still wait for the producer of a branch.
-func (a *app) ahead(r *repo.Repository, rev string) *repo.Repository {
-	waiting, err := a.waiting(r, rev)
-	if err != nil || len(waiting) == 0 || fault.Is(waiting[0].Err, branch.ShallowCode) { // an error means that rev is not a branch
-		return r
-	}
-	waiting = slices.DeleteFunc(slices.Clone(waiting), func(w repo.Answer) bool { return w.Err != nil }) // these are not admitted
-	if !a.toldAhead && len(waiting) > 0 {
-		how, err := a.onTheWay(r, waiting)
-		if err != nil {
-			return r // the query finds the same error
-		}
-		a.Note("The result includes %s not yet in a block. %s", human.Plural(len(waiting), "call"), cmp.Or(how, "To send them to the producer: "+a.sendBy()))
-	}
-	a.toldAhead = true
-	return r.Ahead()
-}
-
-// onTheWay says how the calls that wait here reach their producer, or returns "" if the user has to push them.
-func (a *app) onTheWay(r *repo.Repository, waiting []repo.Answer) (string, error) {
+// onTheWay says how the calls that wait here, up to the last one, reach their producer, or returns "" if the user has to push them.
+func (a *app) onTheWay(last objectstore.Hash) (string, error) {
 	if a.sends() {
 		return "The server sends such calls to the producer.", nil
 	}
-	for _, w := range waiting {
-		if sent, err := request.Sent(r.Ledger(), w.Summary.Transaction); !sent || err != nil {
-			return "", err
-		}
+	if sent, err := request.Sent(a.realLedger(), last); !sent || err != nil { // a push sends them in order
+		return "", err
 	}
 	return "The server holds them until the producer runs them.", nil
 }
@@ -132,7 +123,7 @@ func aheadText(a *app, r *repo.Repository) (string, error) {
 			fail++
 		}
 	}
-	how, err := a.onTheWay(r, waiting)
+	how, err := a.onTheWay(waiting[len(waiting)-1].Summary.Transaction)
 	if err != nil {
 		return "", err
 	}
@@ -156,16 +147,23 @@ func waitingLine(a *app, w repo.Answer) string {
 	return line
 }
 
-// undoWaiting deletes the last n calls that wait for the producer of a branch. done is false if
-// fewer calls wait.
+// undoWaiting deletes the last n calls that wait for the producer of a branch. A unit counts as one. done is false if fewer wait.
 func undoWaiting(a *app, r *repo.Repository, branch string, n int) (done bool, err error) {
 	if n == 0 {
 		return false, nil
 	}
 	waiting, err := a.waiting(r, branch)
-	if len(waiting) < n || err != nil {
+	if err != nil {
 		return false, err
 	}
+	waiting = slices.DeleteFunc(waiting, func(w repo.Answer) bool { // a unit has the id of its last transaction
+		_, err := request.Stored(r.Ledger(), w.Summary.Transaction)
+		return errors.Is(err, objectstore.ErrNotFound)
+	})
+	if len(waiting) < n {
+		return false, nil
+	}
+
 	for _, w := range waiting[len(waiting)-n:] {
 		if err := a.dropRequest(r, w.Summary.Transaction); err != nil {
 			return false, err

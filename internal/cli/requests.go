@@ -141,6 +141,19 @@ func (a *app) leave(r *repo.Repository, out string, list ...request.Status) (err
 	return nil
 }
 
+// sayStored prints a stored request, and who must act next.
+func (a *app) sayStored(id objectstore.Hash) error {
+	q, err := request.Stored(a.repo.Ledger(), id)
+	if err != nil {
+		return err
+	}
+	st, err := request.Look(a.repo.Ledger(), q)
+	if err != nil {
+		return err
+	}
+	return a.leave(a.repo, "", st)
+}
+
 // appendFile adds a line to a file, and creates the file if it does not exist.
 func (a *app) appendFile(path, line string) error {
 	f, err := a.disk.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)

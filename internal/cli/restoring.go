@@ -12,10 +12,10 @@ import (
 
 func (a *app) openForRestoring() (*repo.Repository, crypto.Signer, error) {
 	r, key, err := a.openSigning()
-	if err == nil && a.pushes() {
-		r = r.Ahead()
+	if err != nil {
+		return nil, nil, err
 	}
-	return r, key, err
+	return a.sending(r), key, nil
 }
 
 // withRestoreFlags returns the flags of a command that has one of its own.

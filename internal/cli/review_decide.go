@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -10,7 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 )
 
 // reviewed returns a request with its review. It fails if its author has pushed since this replica last fetched it: the user has seen other rows.
@@ -94,127 +92,11 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 	return m, q.Into, err
 }
 
-// Merge lets the producer make a merge that the user decides, and returns the result. As in a merge of their own, the user accepts its proposals.
-//
-// The producer refuses a request that would lose an edit, if the branch has moved meanwhile or if it makes only careful merges. Then Merge plans
-// once more, carefully, so that the user gets the merge or its conflicts.
+// Merge lets the producer make a merge that the user decides, and returns the result.
 func (e reviewer) Merge(what repo.Merge) (repo.MergeResult, error) {
-	m, err := e.mergeOnce(what)
-	if refused, ok := errors.AsType[refusedMerge](err); ok {
-		e.Note("The producer of %s has refused the merge as it was planned. It is planned again, as with --careful.", what.Into)
-		if err := e.app.refresh(); err != nil {
-			return m, errors.Join(refused, err)
-		}
-		what.Careful = true
-		return e.mergeOnce(what)
-	}
-	return m, err
-}
-
-// refusedMerge is the error of a producer whose own plan has found a loss or a conflict.
-type refusedMerge struct{ error }
-
-func (r refusedMerge) Unwrap() error { return r.error }
-
-// mergeOnce plans a merge, and gives its request to the producer.
-func (e reviewer) mergeOnce(what repo.Merge) (m repo.MergeResult, err error) {
-	st, err := e.sign(e.Repo, what)
-	if err != nil {
-		return m, err
-	}
-	if st, err = e.Repo.Keep(st.Request); err != nil { // the preview needs its kind and choices
-		return m, err
-	}
-	preview, err := e.Repo.Merge(e.Ctx, nil, st.Merging().Source.String(), repo.MergeOptions{Into: st.Branch, DryRun: true, AsRequested: true})
-	if err != nil {
-		return m, errors.Join(err, e.Repo.Drop(st.ID))
-	}
-	plan, isRestated, err := e.restatingPlan(what, st)
-	if err != nil {
-		return m, errors.Join(err, e.Repo.Drop(st.ID))
-	}
-
-	err = e.deliverMerge(st, preview)
-	if fault.Is(err, fault.ReplayDiffers) || fault.Is(err, fault.MergeRequestOutdated) {
-		return m, refusedMerge{err}
-	}
-	if err == nil && what.Source == "" { // the request closes the open merge, as a merge block does
-		err = e.Repo.AbortMerge(what.Into)
-	}
-	if err != nil {
-		return m, err
-	}
-
-	m, err = e.landed(preview, st)
-	if err != nil || !isRestated {
-		return m, err
-	}
-	plan.Block, plan.Approved, plan.Missing, plan.Proposals = m.Block, m.Approved, 0, nil
-	return plan, nil
-}
-
-// restatingPlan returns the verdicts about the source of a merge, if its request is for restated edits. The merge block will have only those
-// about the branch with these edits.
-func (e reviewer) restatingPlan(what repo.Merge, st request.Status) (plan repo.MergeResult, isRestated bool, err error) {
-	if what.Source != "" {
-		source, err := e.Ledger.Resolve(what.Source)
-		if err != nil || source == st.Merging().Source {
-			return plan, false, err
-		}
-		o := what.MergeOptions
-		o.DryRun = true
-		plan, err = e.Repo.Merge(e.Ctx, nil, what.Source, o)
-		return plan, true, err
-	}
-
 	key, err := e.app.key()
 	if err != nil {
-		return plan, false, err
+		return repo.MergeResult{}, err
 	}
-	plan, err = e.Repo.Conflicts(e.Ctx, key, what.Into)
-	return plan, plan.Source != st.Merging().Source, err
-}
-
-// deliverMerge gives a stored request to the producer, together with the user's approval of its proposals.
-func (e reviewer) deliverMerge(st request.Status, preview repo.MergeResult) error {
-	list := []request.Status{st}
-	if len(preview.Proposals) > 0 {
-		approval, err := e.sign(e.Repo, approvalOf(preview, st.Branch))
-		if err != nil {
-			return errors.Join(err, e.Repo.Drop(st.ID))
-		}
-		list = []request.Status{approval, st}
-	}
-	_, err := e.app.deliver(nil, list...)
-	return err
-}
-
-// landed replaces a preview by what the producer has done.
-func (e reviewer) landed(preview repo.MergeResult, st request.Status) (m repo.MergeResult, err error) {
-	head, err := e.Ledger.Branch(st.Branch)
-	if err != nil {
-		return m, err
-	}
-	for id := head.Head; id != preview.Target; {
-		if id == preview.Source {
-			m.Kind, m.Block, m.Source, m.Target = "fast-forward", id, id, preview.Target
-			return m, nil
-		}
-		block, err := e.Ledger.Block(id.String())
-		if err != nil {
-			return m, err
-		}
-		if block.Merge != nil && block.Merge.Source == preview.Source {
-			if m.Merged = *block.Merge; m.Target == preview.Target {
-				m.Overwritten, m.Rows, m.Changes, m.Counts = preview.Overwritten, preview.Rows, preview.Changes, preview.Counts
-			}
-			return m, nil
-		}
-		if len(block.Parents) == 0 {
-			break
-		}
-		id = block.Parents[0]
-	}
-	return m, fault.New(fault.ApprovalsMissing, "To see what it needs: aergo merge "+preview.Source.Short()+" --into "+st.Branch+" --preview. To cancel it: aergo request reject "+st.ID.Short(),
-		"the merge is not made yet: it waits on the server for approvals, or for the producer of %s", st.Branch)
+	return e.Repo.Via(e.app.watchedOrigin(e.app.origin())).RequestMerge(e.Ctx, key, what)
 }

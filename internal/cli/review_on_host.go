@@ -5,7 +5,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -35,30 +34,21 @@ func (a *app) decides(into string) bool {
 	return cmp.Or(err1, err2) == nil && b.Registered && request.MayDecide(state, b.ID, a.account()) == nil
 }
 
-// mergeOnHost lets the host make a merge that this replica cannot make, which is what denied says. An empty source continues the open merge.
-func (a *app) mergeOnHost(source string, o repo.MergeOptions, denied error) error {
-	if !a.decides(o.Into) {
-		return fault.New(fault.NotProducer, "Open a merge request: aergo request open "+cmp.Or(human.ShellWord(source), "BRANCH")+" --into "+o.Into+" --title TEXT", "%w", denied)
+// openRequestAdvice is the error of a merge on a host for somebody who may not decide it.
+func openRequestAdvice(source, into string, denied error) error {
+	return fault.New(fault.NotProducer, "Open a merge request: aergo request open "+cmp.Or(human.ShellWord(source), "BRANCH")+" --into "+into+" --title TEXT", "%w", denied)
+}
+
+// closeMergedRequests closes the merge requests that a merge by another producer has brought into a branch.
+func (a *app) closeMergedRequests(into string) error {
+	if !a.hosted() || produces(a.repo, a.account(), into) {
+		return nil
 	}
 	e, err := a.reviews()
-	if source != "" { // before the fetch, which may bring blocks that the user has not seen
-		block, unknown := e.Ledger.Resolve(source)
-		if unknown != nil {
-			return a.branchError(e.Repo, source, unknown)
-		}
-		source, o.NoFF = block.String(), true // the merge block records who has asked for it
-	}
 	if err != nil {
 		return err
 	}
-	if err := a.refresh(); err != nil {
-		return err
-	}
-	m, err := e.Merge(repo.Merge{Source: source, MergeOptions: o})
-	if fault.Is(err, fault.RequestDone) {
-		return a.merged(repo.MergeResult{Merged: ledger.Merged{Kind: "up to date"}}, a.cmd.Args().First(), o.Into)
-	}
-	return a.mergedOnRequest(e, m, o.Into, err)
+	return e.CatchUp()
 }
 
 // mergedOnRequest prints the result of a merge that its producer has made for the user, and closes its merge requests.

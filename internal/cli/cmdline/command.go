@@ -23,6 +23,7 @@ type Command struct {
 	TakesMessage bool       // it signs a transaction, a merge or a change of rights, and so has --message
 	PrintsRows   bool       // --format applies to it
 	Requestable  bool       // it can follow aergo request
+	ShowsWaiting bool       // it only reads, and includes the work that waits for a push
 	Completes    Completion // what the Tab key offers for its arguments
 	Copies       CopyRule   // what it does to the working copies
 

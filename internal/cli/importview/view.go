@@ -144,7 +144,11 @@ func (r Report) Result(onBranch string) string {
 		}
 		return text
 	}
-	return fmt.Sprintf("%s imported into %s, %s in %s%s", human.Plural(int(r.Rows), "row"), r.Contract, human.Plural(r.Calls, "call"), human.Plural(r.Blocks, "block"), onBranch) +
+	place := human.Plural(r.Blocks, "block")
+	if r.Waits {
+		place = "this replica"
+	}
+	return fmt.Sprintf("%s imported into %s, %s in %s%s", human.Plural(int(r.Rows), "row"), r.Contract, human.Plural(r.Calls, "call"), place, onBranch) +
 		counted(r.Repeated, "existed already") + counted(r.Updated, "had other values and were updated") + counted(r.Skipped, "had other values and were kept") +
 		counted(r.Deleted, "deleted") + counted(r.Ignored, "NOT stored, because the contract's load action ignored them")
 }

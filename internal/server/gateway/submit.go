@@ -212,7 +212,7 @@ func (l Ledger) ProducesMain(key crypto.Signer) bool {
 	return err == nil && r.MayProduce(state, account, rec) == nil
 }
 
-// callGroup commits several transactions together. They cannot travel as a request, so this server must make their blocks.
+// callGroup commits several transactions together.
 func (s *Session) callGroup(ctx context.Context, node repo.Node, call repo.Call) (a repo.Answer, err error) {
 	if err := s.Admit(Unrestricted, "commit a transaction of this size"); err != nil {
 		return a, err
@@ -223,6 +223,19 @@ func (s *Session) callGroup(ctx context.Context, node repo.Node, call repo.Call)
 		}
 	}
 	defer s.Slot.Yield(ctx)()
-	a.Result, err = node.Sealing(call.Branch).Call(context.WithoutCancel(ctx), s.Client.Signer, call)
+	a.Result, err = s.Delivering(node, call.Branch).Call(context.WithoutCancel(ctx), s.Client.Signer, call)
+	if a.Waiting = err == nil && a.Block.IsZero(); a.Waiting {
+		a.Summary.Transaction = a.Transaction
+	}
 	return a, err
+}
+
+// Delivering returns the view through which a node's client writes on a branch. If this server is connected to another producer, the
+// view's changes go there, and wait for its answer.
+func (l Ledger) Delivering(node repo.Node, branch string) *repo.Repository {
+	r := node.Sealing(branch)
+	if !l.connected() {
+		return r
+	}
+	return r.Via(repo.Origin{Await: l.Await})
 }

@@ -94,13 +94,17 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 	if !st.Kind.HasData() && len(args) > 0 {
 		return Result{}, fault.New(fault.ArgumentMismatch, "", "only a query, INSERT, UPDATE, DELETE or CALL takes arguments, but this statement got %d", len(args))
 	}
+	var err error
+	if t.Repository, err = t.Repository.Present(ctx, t.Revision); err != nil {
+		return Result{}, err
+	}
 	if st.Kind > Schema {
 		return s.control(ctx, t, st)
 	}
 	if t.Caller != nil {
 		return s.runAsCaller(ctx, t, st, args)
 	}
-	args, err := s.convertTimes(t.Repository, s.Revision(t), st, args)
+	args, err = s.convertTimes(t.Repository, s.Revision(t), st, args)
 	if err = cmp.Or(err, s.admit(ctx, t, st)); err != nil {
 		return Result{}, err
 	}

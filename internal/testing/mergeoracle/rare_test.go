@@ -37,6 +37,7 @@ func TestRareHistories(t *testing.T) {
 		"a restated edit of a row whose key the target has used again":       9303110,
 		"an import that was left out, in a source that contains the target":  9400407,
 		"a choice between two rows, after a deletion that was left out":      9404651,
+		"an edit of a moved column, in a row with an earlier choice":         9504986,
 	}
 	o := &oracle{t: t}
 	for name, seed := range seeds {

@@ -3,62 +3,90 @@ package importer
 import (
 	"bytes"
 	"cmp"
+	"context"
+	"fmt"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // countStored reads from the new blocks how many rows the calls have inserted and updated. That can be fewer than were sent,
 // because the owner of a contract may have changed its load actions. It runs beside the Writer, while the blocks are in memory.
-func (s *sender) countStored() error {
+func (s *sender) countStored(ctx context.Context) error {
 	s.mu.Lock()
 	rest := s.applied
 	s.applied = nil
 	s.mu.Unlock()
 	for len(rest) > 0 {
-		n := 1
-		for n < len(rest) && rest[n].block == rest[0].block {
-			n++
-		}
-		if err := s.countBlock(s.repo, rest[:n]); err != nil {
+		l, block, err := s.blockOf(ctx, rest[0])
+		if err != nil {
 			return err
 		}
-		rest = rest[n:]
+		if rest, err = s.countBlock(l, block, rest); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-// countBlock counts the rows of the calls of one block. The calls are in the order of the block.
-func (s *sender) countBlock(r *repo.Repository, calls []appliedCall) error {
-	block, err := r.Ledger().History().Read(calls[0].block)
-	if err != nil {
-		return err
+// blockOf returns the block of a call, and a ledger that has it. The block is provisional if the call waits for a push.
+func (s *sender) blockOf(ctx context.Context, c appliedCall) (*ledger.Ledger, branch.Block, error) {
+	if l := s.repo.Ledger(); !c.block.IsZero() {
+		block, err := l.History().Read(c.block)
+		return l, block, err
 	}
-	bodies, _, err := r.Ledger().Bodies(block)
+	present, err := s.repo.Present(ctx, s.Branch)
 	if err != nil {
-		return err
+		return nil, branch.Block{}, err
 	}
-	changes, err := r.Ledger().Changes(block)
+	l := present.Ledger()
+	head, err := l.Resolve(s.Branch)
 	if err != nil {
-		return err
+		return nil, branch.Block{}, err
 	}
+	found, err := l.FindOn(head, c.transaction, sqlcontract.StatusOK)
+	if err != nil {
+		return nil, branch.Block{}, err
+	}
+
+	isReal, err := s.repo.Ledger().Store().Has(found.Block.ID)
+	s.count(func(loaded *Loaded) { loaded.Waits = loaded.Waits || !isReal })
+	return l, found.Block, err
+}
+
+// countBlock counts the rows of the first calls, which a block has in their order, and returns the other calls.
+func (s *sender) countBlock(l *ledger.Ledger, block branch.Block, calls []appliedCall) ([]appliedCall, error) {
+	bodies, _, err := l.Bodies(block)
+	if err != nil {
+		return nil, err
+	}
+	changes, err := l.Changes(block)
+	if err != nil {
+		return nil, err
+	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if block.ID != s.counted {
 		s.counted = block.ID
 		s.loaded.Blocks++
 	}
+	rest := calls
 	for i, body := range bodies {
-		if len(calls) == 0 || body.Id != calls[0].transaction {
+		if len(rest) == 0 || body.Id != rest[0].transaction {
 			continue
 		}
-		if err := s.countCall(calls[0].call, changes[i]); err != nil {
-			return err
+		if err := s.countCall(rest[0].call, changes[i]); err != nil {
+			return nil, err
 		}
-		calls = calls[1:]
+		rest = rest[1:]
 	}
-	return nil
+	if len(rest) == len(calls) {
+		return nil, fmt.Errorf("block %s lacks call %s of the import", block.ID.Short(), calls[0].transaction.Short())
+	}
+	return rest, nil
 }
 
 func (s *sender) countCall(c call, changes []sqlcontract.RowChange) error {

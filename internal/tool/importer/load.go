@@ -7,6 +7,7 @@ import (
 	"crypto"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"iter"
 	"maps"
@@ -31,6 +32,8 @@ type LoadOptions struct {
 	Progress func(rows int64)
 	// Charge gets the size of each call before it is sent. Its error ends the load. It may be nil.
 	Charge func(bytes int) error
+	// InParts gives another producer the calls one by one, and not as one unit.
+	InParts bool
 }
 
 // Other says how the rows of the file meet those that the table has.
@@ -56,18 +59,45 @@ type Loaded struct {
 	Blocks   int   `json:"blocks"`
 	Deployed int   `json:"-"` // number of deployed versions of the contract
 
+	Waits bool `json:"waiting,omitempty"` // the import waits for a push
+
 	Forgotten error `json:"-"` // why the flags could not be remembered
 }
 
 // Load deploys the draft, or changes the deployed contract if necessary (see Prepare), and loads the rows
-// that the table does not have yet. After an error, rows loaded before it stay; another Load
-// continues from there.
+// that the table does not have yet. Another producer gets all of that as one unit. Otherwise, rows that were loaded before an error stay,
+// and another Load continues from there.
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
 	s := &sender{LoadOptions: o, file: f, repo: r}
-	inForce, err := f.Prepare(ctx, r, o)
-	if err != nil {
+	if o.InParts {
+		err := s.load(ctx, r)
 		return s.loaded, err
 	}
+
+	_, err := r.Together(ctx, o.Key, o.Branch, func(r *repo.Repository) error { return s.load(ctx, r) })
+	if err != nil {
+		if s.refusal != nil && !errors.Is(err, s.refusal) { // it names the lines
+			err = s.refusal
+		}
+		return s.loaded, err
+	}
+	err = s.countStored(ctx)
+	return s.loaded, err
+}
+
+// load makes the deploys and calls of an import through a view of the repository.
+func (s *sender) load(ctx context.Context, r *repo.Repository) error {
+	f, o := s.file, s.LoadOptions
+	present, err := r.Present(ctx, o.Branch)
+	if err != nil {
+		return err
+	}
+	inForce, err := f.Prepare(ctx, present, o)
+	if err != nil {
+		return err
+	}
+	s.view = r
+
 	deploy := func(source string, options ...repo.DeployOptions) error {
 		_, err := r.Deploy(ctx, o.Key, o.Branch, f.Draft.Contract, source, options...)
 		if err == nil {
@@ -81,31 +111,31 @@ func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loa
 	}
 	if inForce == "" {
 		if err := deploy(loading); err != nil {
-			return s.loaded, err
+			return err
 		}
 		inForce = loading
 	}
 	if c := f.Change; c != nil {
 		if err := deploy(c.Source, repo.DeployOptions{Replaces: &c.replaces}); err != nil && c.why != "" {
-			return s.loaded, c.failed(err)
+			return c.failed(err)
 		} else if err != nil {
 			s.loaded.Forgotten = err
 		}
 	}
 	if err := s.write(ctx, slices.All(f.Draft.Tables), s.table); err != nil {
-		return s.loaded, err
+		return err
 	}
 	if o.Other == Replace { // last, so that an import that fails has deleted nothing
 		if err := s.write(ctx, slices.Backward(f.Draft.Tables), s.remove); err != nil {
-			return s.loaded, err
+			return err
 		}
 	}
 	if inForce == loading && loading != whole { // also after an import that was interrupted
 		if err := deploy(whole); err != nil {
-			return s.loaded, fmt.Errorf("all rows are loaded, but the complete contract cannot be deployed: %w", err)
+			return fmt.Errorf("all rows are loaded, but the complete contract cannot be deployed: %w", err)
 		}
 	}
-	return s.loaded, nil
+	return nil
 }
 
 // sender sends rows as calls.
@@ -113,6 +143,7 @@ type sender struct {
 	LoadOptions
 	file   *File
 	repo   *repo.Repository
+	view   *repo.Repository // through which it writes
 	writer *repo.Writer
 	priced bool                    // see chargesForLimit
 	stop   context.CancelCauseFunc // ends the import after a refused call
@@ -120,6 +151,7 @@ type sender struct {
 	mu      sync.Mutex // guards what follows, because the Writer reports from its own goroutine
 	calls   []call     // all calls, by their number
 	loaded  Loaded
+	refusal error            // of the first call that was refused
 	applied []appliedCall    // the durable calls that are not counted yet, in order
 	counted objectstore.Hash // the block that was counted last
 	sent    int64            // the rows of all durable calls
@@ -145,7 +177,7 @@ func (s *sender) write(ctx context.Context, tables iter.Seq2[int, *Table], send 
 	if s.priced, err = chargesForLimit(s.repo, s.Branch); err != nil {
 		return err
 	}
-	if s.writer, err = s.repo.NewWriter(s.Key, s.Branch, callsInBlock, s.report); err != nil {
+	if s.writer, err = s.view.NewWriter(s.Key, s.Branch, callsInBlock, s.report); err != nil {
 		return err
 	}
 	s.writer.OmitFailed = true
@@ -155,7 +187,7 @@ func (s *sender) write(ctx context.Context, tables iter.Seq2[int, *Table], send 
 		}
 	}
 	closed := s.writer.Close(context.WithoutCancel(ctx)) // stores the submitted calls, even after an interruption
-	counted := s.countStored()
+	counted := s.countStored(context.WithoutCancel(ctx))
 	return cmp.Or(context.Cause(ctx), closed, err, counted)
 }
 
@@ -256,7 +288,7 @@ func (s *sender) remove(ctx context.Context, t *Table) error {
 }
 
 func (s *sender) send(ctx context.Context, c call, verb string, args map[string]any) error {
-	if err := s.countStored(); err != nil {
+	if err := s.countStored(ctx); err != nil {
 		return err
 	}
 	s.mu.Lock()
@@ -280,16 +312,25 @@ func (s *sender) send(ctx context.Context, c call, verb string, args map[string]
 func (s *sender) report(n int, res repo.Result, err error) {
 	s.count(func(*Loaded) {
 		c := s.calls[n]
-		if err != nil && c.rows == 0 {
-			s.stop(fmt.Errorf("the file is loaded, but a row of %s that it lacks cannot be deleted: %w", c.table.Name, err))
-			return
-		} else if err != nil {
-			s.stop(fmt.Errorf("%ss %d to %d of %s were not written; correct the file or the contract and import again: %w", c.table.line, c.first, c.last, short(c.table.From), err))
+		if err != nil {
+			s.refusal = cmp.Or(s.refusal, c.refusalError(err))
+			s.stop(s.refusal)
 			return
 		}
 		s.applied = append(s.applied, appliedCall{c, res.Block, res.Transaction})
 		s.sent += c.rows
 	})
+}
+
+// refusalError says which rows a refused call had.
+func (c call) refusalError(why error) error {
+	switch {
+	case fault.Of(why) != nil && fault.ClassOf(fault.Of(why).ID) == fault.ClassDenied:
+		return why
+	case c.rows == 0:
+		return fmt.Errorf("the file is loaded, but a row of %s that it lacks cannot be deleted: %w", c.table.Name, why)
+	}
+	return fmt.Errorf("%ss %d to %d of %s were not written; correct the file or the contract and import again: %w", c.table.line, c.first, c.last, short(c.table.From), why)
 }
 
 // count updates the result, and reports the progress.

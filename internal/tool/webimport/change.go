@@ -45,6 +45,9 @@ func (s *server) plan(ctx context.Context, session *gateway.Session, in choices)
 		if err != nil {
 			return signing.Result{}, stopped(ctx, loaded, err)
 		}
+		if loaded.Waits {
+			warning = strings.TrimSpace(warning + " The producer of the branch has not answered yet, and can still refuse the import.")
+		}
 		if loaded.Forgotten != nil {
 			warning = strings.TrimSpace(warning + " Your answers could not be remembered for the next file.")
 		}

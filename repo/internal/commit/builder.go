@@ -49,6 +49,8 @@ type Spec struct {
 	// Preview is set for a block that is never stored. It does not lock its branch, and PreviewAs needs no permission in it.
 	Preview   bool
 	PreviewAs objectstore.Account
+	// Provisional is a view with provisional blocks, on which a preview builds. It may be nil.
+	Provisional *ledger.Ledger
 
 	// Authorize decides whether the block may follow parent. It is called while the branch is locked, but not for a preview.
 	Authorize func(directory dd.State, parent branch.Block) error
@@ -60,6 +62,7 @@ type Spec struct {
 type Builder struct {
 	p      *Pipeline
 	spec   Spec
+	ledger *ledger.Ledger
 	lane   *lane
 	unlock func()
 	ended  bool
@@ -83,13 +86,17 @@ type Builder struct {
 	promises  []pendingPromise
 	sealed    branch.Block
 	keepHead  bool
+	unpin     func() // of the state of a provisional block
 	cut       bool
 	strangers time.Duration // that the calls of strangers have taken
 }
 
 // Begin locks a branch and starts a block. Defer Abort.
 func (p *Pipeline) Begin(spec Spec) (_ *Builder, err error) {
-	b := &Builder{p: p, spec: spec, keepHead: spec.Round != nil, keyed: map[objectstore.Hash]KeyedCall{}}
+	b := &Builder{p: p, spec: spec, ledger: cmp.Or(spec.Provisional, p.ledger), keepHead: spec.Round != nil, keyed: map[objectstore.Hash]KeyedCall{}}
+	if spec.Provisional != nil && !spec.Preview {
+		return nil, errors.New("a block cannot be stored on provisional ones")
+	}
 	if spec.Preview {
 		b.lane = p.lane(previewLane)
 	} else {
@@ -109,7 +116,7 @@ func (p *Pipeline) Begin(spec Spec) (_ *Builder, err error) {
 
 // start finds and checks the parent, and opens the session.
 func (b *Builder) start() error {
-	l, spec := b.p.ledger, &b.spec
+	l, spec := b.ledger, &b.spec
 	directory, err := l.DD().Head()
 	if err != nil {
 		return err
@@ -147,7 +154,7 @@ func (b *Builder) start() error {
 			return err
 		}
 	}
-	if b.tree, err = b.p.borrowTree(b.lane, b.head, spec.Slow); err != nil {
+	if err := b.borrowTree(); err != nil {
 		return err
 	}
 	if err := b.applyDirectory(directory); err != nil {
@@ -196,7 +203,7 @@ func (b *Builder) applyDirectory(directory dd.State) (err error) {
 		if spec.Kind != Ordinary {
 			return ledger.Admits(directory, spec.Branch, true)(account, keys)
 		}
-		return b.p.ledger.MayRun(directory, account, keys, spec.Branch)
+		return b.ledger.MayRun(directory, account, keys, spec.Branch)
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func (b *Builder) WaitForParent() error {
 // Guard returns the guard that keeps calls whose meaning has changed out of the block.
 func (b *Builder) Guard() *merge.Guard {
 	if b.guard == nil {
-		b.guard = NewGuard(b.p.ledger, b.parent.ID, b.parentStored)
+		b.guard = NewGuard(b.ledger, b.parent.ID, b.parentStored)
 	}
 	return b.guard
 }

@@ -66,7 +66,7 @@ func (b *Builder) noteRuleChanges() error {
 
 // hasRulesAfter reports whether the ledger has read rules, or gets its first one from transaction i of the block.
 func (b *Builder) hasRulesAfter(i int) (bool, error) {
-	if ruled, err := b.p.ledger.HasReadRules(); ruled || err != nil {
+	if ruled, err := b.ledger.HasReadRules(); ruled || err != nil {
 		return ruled, err
 	}
 	h, err := sqlcontract.DecodeHeader(b.session.Transaction(i).Data)
@@ -90,7 +90,7 @@ func (b *Builder) cutIfRulesPending() error {
 	if b.spec.Round == nil || b.parent.ID == b.head || !b.decidesRules() {
 		return nil
 	}
-	l := b.p.ledger
+	l := b.ledger
 	head, err := l.History().Read(b.head)
 	if err != nil {
 		return err
@@ -120,7 +120,7 @@ func (b *Builder) DeferDiffs(account objectstore.Account) (func() ([]ledger.RowD
 		}
 	}
 	layouts, err := ledger.LayoutsOf(contracts, nil)
-	return func() ([]ledger.RowDiff, error) { return b.p.ledger.For(account).RowDiffs(layouts, 0, changes) }, err
+	return func() ([]ledger.RowDiff, error) { return b.ledger.For(account).RowDiffs(layouts, 0, changes) }, err
 }
 
 // fixedContracts has one version of each contract, and outlives the session.

@@ -27,12 +27,12 @@ type group struct {
 }
 
 func (b *Builder) newGroup() *group {
-	return &group{batch: b.p.ledger.Store().NewBatch(), head: b.head, keepHead: b.keepHead}
+	return &group{batch: b.ledger.Store().NewBatch(), head: b.head, keepHead: b.keepHead}
 }
 
 // seal signs the block, and adds it to a group with its lists and index entries. After an error the group cannot be stored.
 func (b *Builder) seal(g *group, record *branch.MergeRecord) error {
-	l := b.p.ledger
+	l := b.ledger
 	sealed, err := b.session.Seal()
 	if err != nil {
 		return err
@@ -55,7 +55,7 @@ func (b *Builder) seal(g *group, record *branch.MergeRecord) error {
 	if err := b.writeLists(g, sealed); err != nil {
 		return fmt.Errorf("storing block %s: %w", block.ID.Short(), err)
 	}
-	if err := l.States().Hold(b.parent, block, sealed); err != nil {
+	if err := b.holdState(block, sealed); err != nil {
 		return fmt.Errorf("keeping the state of block %s: %w", block.ID.Short(), err)
 	}
 	if err := branch.SpillRows(l.Store(), g.batch, func(batch objectstore.Batch) error { return ledger.PutExecuted(batch, block, b.session) }); err != nil {
@@ -70,10 +70,23 @@ func (b *Builder) seal(g *group, record *branch.MergeRecord) error {
 	return nil
 }
 
+// holdState keeps the state of a new block in memory.
+func (b *Builder) holdState(block branch.Block, sealed *sqlcontract.Sealed) (err error) {
+	states := b.ledger.States()
+	if b.spec.Provisional == nil {
+		return states.Hold(b.parent, block, sealed)
+	}
+	if err := states.Ready(b.parent); err != nil {
+		return err
+	}
+	b.unpin, err = states.HoldProvisional(sealed)
+	return err
+}
+
 // writeLists adds the lists of a block to a group. A block that enters an erased row again has the same change list as the block that
 // first did, and the stored list lacks the values. So it is replaced, and the collector erases what no head has.
 func (b *Builder) writeLists(g *group, sealed *sqlcontract.Sealed) error {
-	erased, err := b.p.ledger.Store().BesideReplaced(sealed.Changes)
+	erased, err := b.ledger.Store().BesideReplaced(sealed.Changes)
 	if err != nil {
 		return err
 	}
@@ -114,7 +127,7 @@ func (b *Builder) store(g *group) (err error) {
 		return fmt.Errorf("storing block %s: %w", g.last.ID.Short(), err)
 	}
 	b.lane.lastBuilt = g.last.ID
-	b.p.ledger.History().Made(g.last)
+	b.ledger.History().Made(g.last)
 	b.p.config.Stored(g.last, g.changesErased)
 	if b.spec.Round == nil { // a proposal is visible only when it is final
 		b.p.showHead(b.lane, g.last.ID)
@@ -124,7 +137,7 @@ func (b *Builder) store(g *group) (err error) {
 
 // header returns the header of the block without its state and lists, and adds the merge record to the batch.
 func (b *Builder) header(batch objectstore.Batch, record *branch.MergeRecord) (branch.Header, error) {
-	l := b.p.ledger
+	l := b.ledger
 	h := branch.Header{
 		Version: 1, Ledger: l.ID(), Branch: b.spec.Branch.ID, Parents: []objectstore.Hash{b.parent.ID},
 		Time: b.block.Time, Engine: b.block.Engine, Directory: b.directory, Producer: b.spec.Producer.Account,
@@ -159,7 +172,7 @@ func (b *Builder) header(batch objectstore.Batch, record *branch.MergeRecord) (b
 // writeLocalChanges deletes the stored requests for the block's transactions, and runs the writes of AlsoWrite.
 func (b *Builder) writeLocalChanges(batch objectstore.Batch) error {
 	if b.spec.Kind == Ordinary {
-		if err := request.Drop(b.p.ledger, batch, b.session.IDs()...); err != nil {
+		if err := request.Drop(b.ledger, batch, b.session.IDs()...); err != nil {
 			return err
 		}
 	}

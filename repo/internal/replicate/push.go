@@ -61,7 +61,7 @@ func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, 
 	} else if err != nil {
 		return did, err
 	}
-	ready, err := r.readyToPush(key) // includes the calls of blocks that the fetch has just dropped
+	ready, err := r.ReadyToPush(key) // includes the calls of blocks that the fetch has just dropped
 	if err != nil {
 		return did, err
 	}
@@ -103,8 +103,8 @@ func (r *Replica) learnNames(ctx context.Context, to Target, sent []SentBranch, 
 	return err
 }
 
-// readyToPush is forwardable for all stored requests.
-func (r *Replica) readyToPush(key crypto.Signer) ([]request.Status, error) {
+// ReadyToPush is forwardable for all stored requests.
+func (r *Replica) ReadyToPush(key crypto.Signer) ([]request.Status, error) {
 	kept, err := request.Kept(r.ledger)
 	if err != nil {
 		return nil, err

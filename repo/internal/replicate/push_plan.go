@@ -37,7 +37,7 @@ func (r *Replica) PlanPush(ctx context.Context, key crypto.Signer, to Target, br
 		return plan, err
 	}
 	if !plan.New {
-		if plan.Requests, err = r.readyToPush(key); err != nil {
+		if plan.Requests, err = r.ReadyToPush(key); err != nil {
 			return plan, err
 		}
 	}

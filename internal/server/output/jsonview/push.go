@@ -14,6 +14,13 @@ type Push struct {
 	Unsent    []string        `json:"unsent,omitempty"`    // branches that have newer blocks here, and are sent only if they are named
 	Fetched   []FetchedBranch `json:"fetched,omitempty"`   // the branches of the server
 	Unreached *Error          `json:"unreached,omitempty"` // why a dry run lists only requests
+	Plans     []PushedWork    `json:"plans,omitempty"`
+}
+
+// PushedWork is what the waiting changes of a branch overwrite or lose, or their conflicts.
+type PushedWork struct {
+	Branch string `json:"branch"`
+	Merge  Merge  `json:"merge"`
 }
 
 // PushedBranch is a branch of a push.

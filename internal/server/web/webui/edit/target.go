@@ -28,5 +28,5 @@ func (t Target) Write(key crypto.Signer, write func(*repo.Repository) error) (wa
 // repository returns the view in which the producer of the branch signs the blocks for key.
 func (t Target) repository(key crypto.Signer) *repo.Repository {
 	s := t.session
-	return s.Node(preview.Producer(s.Repository, s.Producer, key, t.branch)).Sealing(t.branch)
+	return s.Delivering(s.Node(preview.Producer(s.Repository, s.Producer, key, t.branch)), t.branch)
 }

@@ -1,0 +1,163 @@
+package cli
+
+import (
+	"cmp"
+	"crypto"
+	"errors"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A clone has one present: its real blocks, and then the work that waits for a push. A command either works on that, or sends the work
+// first, because it needs real blocks.
+
+// realLedger returns the open ledger without provisional blocks.
+func (a *app) realLedger() *ledger.Ledger { return a.repo.Ledger().Real() }
+
+// waitingAt returns the waiting transactions that a revision includes.
+func (a *app) waitingAt(rev string) []sqlcontract.Transaction {
+	if ledger.CountsFromHead(rev) {
+		rev = ""
+	}
+	list, _ := a.waitingTransactions(rev) // an error means that rev is no branch, or the command meets it again
+	return list
+}
+
+func (a *app) hasWaiting(rev string) bool { return len(a.waitingAt(rev)) > 0 }
+
+// present returns a view of the repository with the waiting work that some revisions include. That is r if there is none, or if this
+// replica lacks the rows to run it.
+func (a *app) present(r *repo.Repository, revisions ...string) (*repo.Repository, error) {
+	revisions = slices.DeleteFunc(slices.Clone(revisions), func(rev string) bool { return !a.hasWaiting(rev) })
+	if len(revisions) == 0 {
+		return r, nil
+	}
+	present, err := r.Via(repo.Origin{}).Present(a.ctx, revisions...)
+	if fault.Is(err, branch.ShallowCode) {
+		return r, nil
+	}
+	return present, err
+}
+
+// shownPresent is present for a command that prints what it reads. It says once that waiting work is included.
+func (a *app) shownPresent(r *repo.Repository, revisions ...string) (*repo.Repository, error) {
+	present, err := a.present(r, revisions...)
+	if err != nil || present == r || a.toldAhead {
+		return present, err
+	}
+	for _, rev := range revisions {
+		waiting := a.waitingAt(rev)
+		if len(waiting) == 0 {
+			continue
+		}
+		how, err := a.onTheWay(waiting[len(waiting)-1].ID())
+		if err != nil {
+			return nil, err
+		}
+		a.Note("The result includes %s not yet in a block. %s", human.Plural(len(waiting), "call"), cmp.Or(how, "To send them to the producer: "+a.sendBy()))
+		a.toldAhead = true
+		break
+	}
+	return present, nil
+}
+
+// ahead is shownPresent for a query, which meets an error of the waiting work again.
+func (a *app) ahead(r *repo.Repository, rev string) *repo.Repository {
+	present, err := a.shownPresent(r, rev)
+	if err != nil {
+		return r.Ahead()
+	}
+	return present
+}
+
+// openPresent replaces the open repository by its present. A command that declares ShowsWaiting gets that from open.
+func (a *app) openPresent() (*repo.Repository, error) {
+	present, err := a.shownPresent(a.repo, namedRevisions(a.cmd)...)
+	if err != nil {
+		return nil, err
+	}
+	a.repo = present
+	return present, nil
+}
+
+// namedRevisions returns the words of a command line that may be revisions, and "" unless a flag replaces the current branch.
+func namedRevisions(c *ucli.Context) []string {
+	revisions := []string{cmp.Or(c.String("at"), c.String("branch"))}
+	for _, word := range c.Args().Slice() {
+		for rev := range strings.SplitSeq(word, "..") {
+			revisions = append(revisions, strings.TrimPrefix(rev, "."))
+		}
+	}
+	return revisions
+}
+
+// deliverFirst pushes the user's waiting work if one of some revisions includes it, for a command that needs real blocks. It fails if that work
+// does not get its block.
+func (a *app) deliverFirst(r *repo.Repository, revisions ...string) error {
+	for _, rev := range revisions {
+		if !a.hasOwnWaiting(rev) {
+			continue
+		}
+		countsBack := strings.ContainsAny(rev, "~^") // a push puts several commands into one block
+		if countsBack || !a.hasServer() || !a.mayLogIn() {
+			return a.needsBlockError(rev, nil)
+		}
+		if err := a.pushWaiting(r); err != nil {
+			return a.needsBlockError(rev, err)
+		}
+		if a.hasOwnWaiting(rev) {
+			return a.needsBlockError(rev, errors.New("the server keeps them for their producer"))
+		}
+	}
+	return nil
+}
+
+// hasOwnWaiting reports whether a revision includes waiting transactions of the user.
+func (a *app) hasOwnWaiting(rev string) bool {
+	return slices.ContainsFunc(a.waitingAt(rev), func(t sqlcontract.Transaction) bool {
+		h, err := sqlcontract.DecodeHeader(t.Data)
+		return err == nil && h.Account == a.account()
+	})
+}
+
+// pushWaiting pushes to the origin. It prints only what that overwrites, and fails if anything is refused.
+func (a *app) pushWaiting(r *repo.Repository) error {
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	return a.withOrigin(func(_ crypto.Signer, to repo.Target, o repo.FetchOptions) error {
+		did, plans, err := r.PushWork(a.ctx, key, to, repo.PushOptions{FetchOptions: o, Careful: a.cmd.Bool("careful"), Confirm: a.confirmPush})
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(a.sayPlans(plans, false), repo.Pushed{Answers: did.Answers}.Err()); err != nil {
+			return err
+		}
+		a.Note("This needs a real block, so %s pushed first.", human.Plural(len(did.Answers), "waiting change")+" "+human.Were(len(did.Answers)))
+		return nil
+	})
+}
+
+// needsBlockError says that a command has stopped, because the work that a revision includes is in no block. cause may be nil.
+func (a *app) needsBlockError(rev string, cause error) error {
+	name := rev
+	if ledger.CountsFromHead(rev) {
+		name = a.realLedger().Current()
+	}
+	next := "Send them, and repeat the command: " + cmp.Or(a.sendBy(), "aergo push") + ". To go on without them, name the last real block: " + name + "~0"
+	text := "this command needs a real block, but your last changes of " + name + " are not in one yet"
+	if cause == nil {
+		return fault.New(fault.StateConflict, next, "%s", text)
+	}
+	return fault.New(fault.StateConflict, next, "%s: %s", text, cause)
+}

@@ -1,0 +1,58 @@
+package cli
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// confirmPush asks on a terminal before a push overwrites or omits edits.
+func (a *app) confirmPush(plan repo.PlannedWork) error {
+	if !a.asksAboutLosses() {
+		return nil
+	}
+	return a.confirmLosses(plan.MergeResult, plan.Branch)
+}
+
+// sayPlans prints what the waiting work overwrites, and its conflicts. It returns the reasons why work stays here.
+func (a *app) sayPlans(plans []repo.PlannedWork, dry bool) error {
+	var held []error
+	for _, p := range plans {
+		if held = append(held, p.Err); p.Err != nil {
+			a.merges().ConflictLines(p.Conflicts)
+			continue
+		}
+		if slices.ContainsFunc(p.Verdicts, func(v ledger.Verdict) bool { return v.Restated }) {
+			a.Say("  %s has changed since you made your edits. They are merged with its rows, and sent as one unit.", human.Clean(p.Branch))
+		}
+
+		does := "This push overwrites"
+		if dry {
+			does = "This push would overwrite"
+		}
+		if err := a.merges().Overwritten(p.MergeResult, does, p.Branch, "aergo push --dry-run --json"); err != nil {
+			return err
+		}
+		a.merges().Losses(p.MergeResult, false)
+	}
+	return errors.Join(held...)
+}
+
+// planRecords returns the records of the plans that have something to say.
+func (a *app) planRecords(plans []repo.PlannedWork) (records []jsonview.PushedWork, err error) {
+	for _, p := range plans {
+		if p.Losses+len(p.Overwritten)+len(p.Conflicts) == 0 {
+			continue
+		}
+		record := jsonview.PushedWork{Branch: p.Branch, Merge: jsonview.MergeOf(p.MergeResult)}
+		if record.Merge.Overwritten, err = a.merges().OverwrittenRecords(p.MergeResult); err != nil {
+			return nil, err
+		}
+		records = append(records, record)
+	}
+	return records, nil
+}

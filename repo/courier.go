@@ -1,0 +1,282 @@
+package repo
+
+import (
+	"context"
+	"crypto"
+	"errors"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A courier carries the requests of one change to the destination that deliver has chosen.
+type courier struct {
+	r   *Repository
+	key crypto.Signer
+	to  destination
+}
+
+// A parcel is a signed transaction, or a unit of several, with what has become of it.
+type parcel struct {
+	request.Request
+	// outcome is that of a local trial until the producer has answered.
+	outcome
+	// verified is the only transaction, if this process has just signed it. Validators then need not read it again.
+	verified *sqlcontract.VerifiedTransaction
+}
+
+// parcelOf returns the parcel of one transaction.
+func parcelOf(t sqlcontract.VerifiedTransaction, trial outcome) (*parcel, error) {
+	q, err := request.OfCall(t)
+	return &parcel{Request: q, outcome: trial, verified: &t}, err
+}
+
+// queues reports whether the requests follow those that wait in this replica. They then record what they rely on, see sqlcontract.Basis.
+func (c courier) queues() bool { return c.to == toOrigin || c.to == toWaiting }
+
+// prepare fetches before a change is planned for the origin. If that is unreachable, or earlier changes wait, the change waits too.
+func (c *courier) prepare(ctx context.Context, p pace) error {
+	r := c.r
+	if admit := r.origin.Admit; admit != nil && p == atOnce && c.queues() {
+		if err := admit(); err != nil {
+			return err
+		}
+	}
+	if c.to != toOrigin || r.origin.Always && p != withAnswer {
+		return nil
+	}
+
+	err := r.Refresh(ctx)
+	if p == withAnswer {
+		return err
+	}
+	if fault.Is(err, fault.Unreachable) {
+		c.to = toWaiting
+		if r.slow != nil {
+			r.slow("The host is unreachable, so this waits in your clone.")
+		}
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	isBehind, err := r.hasOwnWaiting(c.key)
+	if isBehind {
+		c.to = toWaiting
+	}
+	return err
+}
+
+// hasOwnWaiting reports whether transactions of a key wait here for a push.
+func (r *Repository) hasOwnWaiting(key crypto.Signer) (bool, error) {
+	account, err := r.ledger.AccountFor(key)
+	if err != nil {
+		return false, err
+	}
+	kept, err := request.Kept(r.ledger)
+	if err != nil {
+		return false, err
+	}
+	for _, st := range kept {
+		if !isWork(st.Request) || !st.Ready || st.Account != account {
+			continue
+		}
+		if isSent, err := request.Sent(r.ledger, st.ID); err != nil || !isSent {
+			return true, err
+		}
+	}
+	return false, nil
+}
+
+// try runs fn in a draft that is never stored, on the rows that the requests will find. The draft signs for by.
+func (c courier) try(ctx context.Context, by signer, fn func(*draft) error) (err error) {
+	name := string(by.record.Name)
+	if by.state, err = c.r.presentState(ctx, by.record); err != nil {
+		return err
+	}
+	asSigner := func(d *draft) error { return fn(&draft{signer: by, Builder: d.Builder}) }
+	if c.queues() {
+		_, err := c.r.runPending(ctx, name, asSigner)
+		return err
+	}
+
+	preview, err := c.r.previewSigner(name)
+	if err != nil {
+		return err
+	}
+	d, err := c.r.begin(preview, c.r.ledger.Now(), commit.Ordinary)
+	if err != nil {
+		return err
+	}
+	defer d.Abort()
+	return asSigner(d)
+}
+
+// send hands over the parcels of one step, and replaces their outcomes by the producer's as far as it answers.
+func (c courier) send(ctx context.Context, parcels ...*parcel) error {
+	if len(parcels) == 0 {
+		return nil
+	}
+	if c.to == toValidators {
+		return c.r.sendToValidators(ctx, parcels)
+	}
+
+	list := slicesx.Map(parcels, func(p *parcel) request.Request { return p.Request })
+	if err := c.r.keepParcels(parcels, list); err != nil {
+		return err
+	}
+	answers := slices.Repeat([]Answer{{Waiting: true}}, len(list))
+	var err error
+	switch {
+	case c.to == toOrigin && c.r.origin.Always:
+		err = c.pushAll(ctx, list, answers)
+	case c.to == toOrigin:
+		err = c.pushOnly(ctx, list, answers)
+	case c.r.await != nil:
+		err = c.r.await(ctx, list, answers)
+	}
+
+	for i, a := range answers {
+		if out := outcomeOfAnswer(a); out.state != txWaiting {
+			parcels[i].outcome = out
+		}
+	}
+	return err
+}
+
+// sendTransaction is send for one transaction that was not tried here.
+func (c courier) sendTransaction(ctx context.Context, t sqlcontract.VerifiedTransaction) (Result, error) {
+	p, err := parcelOf(t, outcome{})
+	if err != nil {
+		return Result{}, err
+	}
+	if err := c.send(ctx, p); err != nil {
+		return Result{Transaction: t.ID()}, err
+	}
+	if !p.admitted() {
+		return Result{Transaction: t.ID()}, p.why
+	}
+	return p.report()
+}
+
+// sendToValidators submits parcels to the validator that runs here, and waits for the decisions. It fails if one is still open.
+func (r *Repository) sendToValidators(ctx context.Context, parcels []*parcel) (err error) {
+	outcomes := make([]outcome, 1)
+	if first := parcels[0]; len(parcels) == 1 && first.verified != nil {
+		outcomes[0], err = r.finalOutcome(ctx, *first.verified, first.Request)
+	} else {
+		outcomes, err = r.finalOutcomes(ctx, slicesx.Map(parcels, func(p *parcel) request.Request { return p.Request }))
+	}
+	if err != nil {
+		return err
+	}
+
+	for i, out := range outcomes {
+		if parcels[i].outcome = out; out.state == txWaiting {
+			err = fault.New(fault.OutcomeUnknown, "aergo status shows which validators do not answer. The call is stored and runs when enough of them answer again.",
+				"the validators of the branch have not agreed on a block with the call in %v", finalityTimeout)
+		}
+	}
+	return err
+}
+
+// keepParcels stores the requests of one step for their producer.
+func (r *Repository) keepParcels(parcels []*parcel, list []request.Request) error {
+	return r.pipeline.Update(func(b objectstore.Batch) error {
+		if err := r.cursors.Save(b); err != nil {
+			return err
+		}
+		if len(list) > 1 {
+			return request.KeepTogether(r.ledger, b, list)
+		}
+		if _, err := request.Keep(r.ledger, b, list[0]); err != nil {
+			return err
+		}
+		if !parcels[0].admitted() {
+			return nil
+		}
+		return request.KeepAnswer(b, parcels[0].result.Receipt)
+	})
+}
+
+// pushOnly sends stored requests to the origin without any others, and fills in their answers.
+func (c courier) pushOnly(ctx context.Context, list []request.Request, answers []Answer) error {
+	got, err := c.forward(ctx, nil, list...)
+	copy(answers, got)
+	if len(got) == len(list) && (Pushed{Answers: got}).Err() != nil { // the answers have the refusals
+		return nil
+	}
+	return err
+}
+
+// pushAll pushes all that waits here, and fills in the answers to some of the requests. It fails if one of them still waits.
+func (c courier) pushAll(ctx context.Context, list []request.Request, answers []Answer) error {
+	return c.r.origin.Use(func(to Target, o FetchOptions) (err error) {
+		did, cut := c.r.Push(ctx, c.key, to, nil, o)
+		for i, q := range list {
+			if answers[i], err = c.r.finalAnswer(q, did, cut); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// forward hands over complete requests, after the blocks of some branches. It fails if one is refused.
+func (c courier) forward(ctx context.Context, branches []string, list ...request.Request) ([]Answer, error) {
+	switch c.to {
+	case toOrigin:
+		return c.forwardToOrigin(ctx, branches, list)
+	case toWaiting:
+		return c.keepAll(list)
+	}
+	answers, err := c.r.Run(ctx, c.key, list...)
+	if err != nil {
+		return answers, err
+	}
+	return answers, Pushed{Answers: answers}.Err()
+}
+
+func (c courier) keepAll(list []request.Request) ([]Answer, error) {
+	var answers []Answer
+	for _, q := range list {
+		if _, err := c.r.Keep(q); err != nil {
+			return answers, err
+		}
+		answers = append(answers, Answer{Waiting: true})
+	}
+	return answers, nil
+}
+
+func (c courier) forwardToOrigin(ctx context.Context, branches []string, list []request.Request) (answers []Answer, err error) {
+	r := c.r
+	err = r.origin.Use(func(to Target, o FetchOptions) error {
+		did, err := r.PushRequests(ctx, c.key, to, branches, o, list...)
+		if answers = did.Answers; err != nil {
+			return err
+		}
+		if err := r.registeredError(did.Fetched); err != nil {
+			return err
+		}
+		return Pushed{Sent: did.Sent, Answers: answers}.Err()
+	})
+	if fault.Is(err, fault.Unreachable) {
+		return answers, staysHereError(err)
+	}
+	if err == nil {
+		return answers, nil
+	}
+
+	for _, q := range list { // a later push must not run what has failed now
+		if failure := r.Drop(q.ID()); failure != nil {
+			return answers, errors.Join(failure, err)
+		}
+	}
+	return answers, err
+}

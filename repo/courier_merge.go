@@ -1,0 +1,101 @@
+package repo
+
+import (
+	"context"
+	"errors"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// producerNoun names who makes the blocks, in an error.
+func (c courier) producerNoun() string {
+	if c.to == toValidators {
+		return "a validator set"
+	}
+	return "another producer"
+}
+
+// takesPicks reports whether the producer makes a cherry-pick on request.
+func (c courier) takesPicks() bool { return c.to == toValidators }
+
+// merge hands over the request for a merge, and returns what the producer has done.
+func (c courier) merge(ctx context.Context, by signer, st request.Status) (MergeResult, error) {
+	r := c.r
+	if c.to == toValidators {
+		if err := r.checkApprovals(by, st); err != nil {
+			return MergeResult{}, err
+		}
+		return r.submitMerge(ctx, st)
+	}
+
+	st, err := r.Keep(st.Request) // the preview needs its kind and choices
+	if err != nil {
+		return MergeResult{}, err
+	}
+	preview, list, err := c.withApproval(ctx, st)
+	if err != nil {
+		return MergeResult{}, errors.Join(err, r.Drop(st.ID))
+	}
+
+	_, err = c.forward(ctx, nil, list...)
+	if fault.Is(err, fault.ReplayDiffers) || fault.Is(err, fault.MergeRequestOutdated) {
+		return MergeResult{}, refusedPlan{err}
+	}
+	if err != nil {
+		return MergeResult{}, err
+	}
+	return r.landedMerge(preview, st)
+}
+
+// withApproval previews a stored merge. It returns its request, after the key's approval if the merge has proposals.
+func (c courier) withApproval(ctx context.Context, st request.Status) (MergeResult, []request.Request, error) {
+	source := st.Merging().Source.String()
+	preview, err := c.r.Merge(ctx, nil, source, MergeOptions{Into: st.Branch, DryRun: true, AsRequested: true})
+	if err != nil || len(preview.Proposals) == 0 {
+		return preview, []request.Request{st.Request}, err
+	}
+
+	review := branch.Review{Target: preview.Target, Request: preview.Request, Effect: preview.Effect}
+	approval, err := c.r.Ask(ctx, c.key, ApprovePreview{Approve{Source: source, Into: st.Branch}, review}, "")
+	return preview, []request.Request{approval.Request, st.Request}, err
+}
+
+// errMergeWaits is the cause of the error for a merge that the origin has stored.
+var errMergeWaits = errors.New("the merge is not made yet")
+
+// landedMerge replaces the preview of a requested merge by what the producer has done.
+func (r *Repository) landedMerge(preview MergeResult, st request.Status) (m MergeResult, err error) {
+	head, err := branch.Head(r.ledger.Store(), st.Merging().Branch)
+	if err != nil {
+		return m, err
+	}
+	for id := head; id != preview.Target; {
+		if id == preview.Source {
+			m.Kind, m.Block, m.Source, m.Target = "fast-forward", id, id, preview.Target
+			return m, nil
+		}
+		block, err := r.ledger.Block(id.String())
+		if err != nil {
+			return m, err
+		}
+		if block.Merge != nil && block.Merge.Source == preview.Source {
+			return withPreview(MergeResult{Merged: *block.Merge}, preview), nil
+		}
+		if len(block.Parents) == 0 {
+			break
+		}
+		id = block.Parents[0]
+	}
+	return m, fault.New(fault.ApprovalsMissing, "To see what it needs: aergo merge "+preview.Source.Short()+" --into "+st.Branch+" --preview. To cancel it: aergo request reject "+st.ID.Short(),
+		"%w: it waits on the server for approvals, or for the producer of %s", errMergeWaits, st.Branch)
+}
+
+// withPreview adds to a merge what its block does not record, if it was made on the head of its preview.
+func withPreview(m, preview MergeResult) MergeResult {
+	if m.Target == preview.Target {
+		m.Overwritten, m.Rows, m.Changes, m.Counts, m.Losses = preview.Overwritten, preview.Rows, preview.Changes, preview.Counts, preview.Losses
+	}
+	return m
+}

@@ -1,0 +1,308 @@
+package repo
+
+import (
+	"context"
+	"crypto/ed25519"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// The work that waits for another producer is stored as requests. To show it, this file runs the requests in provisional blocks on the head of
+// their branch, one block for each command. These blocks exist only in memory, and no valid key signs them.
+
+// Present returns the ledger as it will be after the transactions that wait here for the producers of some revisions. Its Ledger shows them
+// in provisional blocks, so HEAD and the name of a branch include them, and main~0 names the last real block. An empty revision means the
+// current branch. Only a view of Ahead has such a present; otherwise, and if nothing waits, Present returns r.
+//
+// The result does not follow later changes. It takes the changes that can wait, such as calls, deploys and reverts, and refuses other writes.
+func (r *Repository) Present(ctx context.Context, revisions ...string) (*Repository, error) {
+	if r = r.live(); !r.includePending {
+		return r, nil
+	}
+	work, err := r.waitingWork(revisions)
+	if err != nil || len(work) == 0 {
+		return r, err
+	}
+	l, err := r.presents.ledgerWith(ctx, r, work)
+	if err != nil {
+		return nil, err
+	}
+	return r.over(l), nil
+}
+
+// presentFor is Present for a method that reads. A view of Present stays as it is.
+func (r *Repository) presentFor(ctx context.Context, rev string) (*Repository, error) {
+	if r.isProvisional() {
+		return r, nil
+	}
+	return r.Present(ctx, rev)
+}
+
+// over returns a view that reads a ledger with provisional blocks.
+func (r *Repository) over(l *ledger.Ledger) *Repository {
+	v := r.view()
+	v.observer.Store(r.observer.Load())
+	v.ledger = l
+	return v
+}
+
+// isProvisional reports whether r is a view that Present has made.
+func (r *Repository) isProvisional() bool { return r.ledger.Real() != r.ledger }
+
+// live returns the view from which Present has made r, or else r. It has the settings of r.
+func (r *Repository) live() *Repository {
+	if !r.isProvisional() {
+		return r
+	}
+	v := r.view()
+	v.observer.Store(r.observer.Load())
+	v.ledger = r.ledger.Real()
+	return v
+}
+
+// presentState returns the state that a new transaction on a branch will find.
+func (r *Repository) presentState(ctx context.Context, rec branch.Record) (objectstore.Hash, error) {
+	present, err := r.Present(ctx, string(rec.Name))
+	if fault.Is(err, branch.ShallowCode) { // without the rows, nothing can run here
+		present, err = r.live(), nil
+	}
+	if err != nil {
+		return objectstore.Hash{}, err
+	}
+	return present.ledger.HeadState(rec.ID)
+}
+
+// branchWork is the work that waits for the producer of a branch.
+type branchWork struct {
+	record branch.Record
+	head   objectstore.Hash
+	steps  []request.Step
+}
+
+// waitingWork returns the work of the branches whose present some revisions mean.
+func (r *Repository) waitingWork(revisions []string) ([]branchWork, error) {
+	var work []branchWork
+	for _, rev := range revisions {
+		rec, isBranch := r.branchMeantBy(rev)
+		if !isBranch || slices.ContainsFunc(work, func(w branchWork) bool { return w.record.ID == rec.ID }) {
+			continue
+		}
+		steps, err := request.WaitingSteps(r.ledger, rec.ID)
+		if err != nil {
+			return nil, err
+		}
+		if len(steps) == 0 {
+			continue
+		}
+		head, err := branch.Head(r.ledger.Store(), rec.ID)
+		if err != nil {
+			return nil, err
+		}
+		work = append(work, branchWork{rec, head, steps})
+	}
+	return work, nil
+}
+
+// branchMeantBy returns the branch whose provisional blocks a revision can mean.
+func (r *Repository) branchMeantBy(rev string) (branch.Record, bool) {
+	if ledger.CountsFromHead(rev) {
+		rev = ""
+	}
+	rec, err := r.ledger.Record(rev) // whoever resolves the revision reports an error
+	return rec, err == nil
+}
+
+// presentCache keeps the last ledger with provisional blocks.
+type presentCache struct {
+	mu     sync.Mutex
+	of     string // see fingerprint
+	ledger *ledger.Ledger
+	blocks provisionalBlocks
+}
+
+// ledgerWith returns the ledger of r with the provisional blocks of some work.
+func (c *presentCache) ledgerWith(ctx context.Context, r *Repository, work []branchWork) (*ledger.Ledger, error) {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	of := fingerprint(state.Block().ID, work)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.of == of && c.blocks.areWhole() {
+		return c.ledger, nil
+	}
+
+	blocks := r.newProvisionalBlocks()
+	for _, w := range work {
+		if err := blocks.extend(ctx, w); err != nil {
+			blocks.release()
+			return nil, err
+		}
+	}
+	c.blocks.release()
+	c.of, c.ledger, c.blocks = of, blocks.r.ledger, blocks
+	return c.ledger, nil
+}
+
+// fingerprint identifies all that decides the provisional blocks of some work.
+func fingerprint(directory objectstore.Hash, work []branchWork) string {
+	var text strings.Builder
+	text.Write(directory[:])
+	for _, w := range work {
+		text.Write(w.record.ID[:])
+		text.Write(w.head[:])
+		for _, step := range w.steps {
+			for _, t := range step.Transactions {
+				id := t.ID()
+				text.Write(id[:])
+			}
+		}
+	}
+	return text.String()
+}
+
+// provisionalBlocks are blocks in the memory of one view.
+type provisionalBlocks struct {
+	r     *Repository // the view
+	heads []branch.Block
+	unpin []func()
+}
+
+func (r *Repository) newProvisionalBlocks() provisionalBlocks {
+	return provisionalBlocks{r: r.over(r.ledger.Provisional())}
+}
+
+// areWhole reports whether the states of the blocks are still in memory. An erasure drops them.
+func (p *provisionalBlocks) areWhole() bool {
+	return !slices.ContainsFunc(p.heads, func(b branch.Block) bool { return p.r.ledger.States().Ready(b) != nil })
+}
+
+// release lets the states of the blocks leave the memory.
+func (p *provisionalBlocks) release() {
+	for _, unpin := range p.unpin {
+		unpin()
+	}
+}
+
+// separateSteps is the number of the newest steps that get provisional blocks of their own. Older ones share theirs, which is faster.
+const separateSteps = 100
+
+// extend makes the blocks of some work, and moves the head of its branch in the view.
+func (p *provisionalBlocks) extend(ctx context.Context, w branchWork) error {
+	last, err := p.run(ctx, w.record, w.head, w.steps)
+	if err != nil || last.ID == w.head {
+		return err
+	}
+	p.heads = append(p.heads, last)
+	return p.r.ledger.Store().Update(func(b objectstore.Batch) error { return branch.Advance(b, w.record.ID, w.head, last.ID) })
+}
+
+// run makes the blocks of steps on a parent, and returns the last one. A step that does not succeed there leaves no trace.
+func (p *provisionalBlocks) run(ctx context.Context, rec branch.Record, parent objectstore.Hash, steps []request.Step) (branch.Block, error) {
+	last, err := p.r.ledger.History().Read(parent)
+	if err != nil {
+		return last, err
+	}
+	for _, step := range joinOlderSteps(steps) {
+		if err := ctx.Err(); err != nil {
+			return last, err
+		}
+		if last, err = p.runStep(rec, last, step); err != nil {
+			return last, err
+		}
+	}
+	return last, nil
+}
+
+// joinOlderSteps joins the steps before the last separateSteps, except for units.
+func joinOlderSteps(steps []request.Step) []request.Step {
+	var joined []request.Step
+	for i, step := range steps {
+		n := len(joined)
+		isOld := i < len(steps)-separateSteps
+		if n == 0 || !isOld || step.IsUnit || joined[n-1].IsUnit {
+			step.Transactions = slices.Clip(step.Transactions)
+			joined = append(joined, step)
+			continue
+		}
+		joined[n-1].Transactions = append(joined[n-1].Transactions, step.Transactions...)
+	}
+	return joined
+}
+
+// runStep makes the blocks of one step, and returns the last one, or the parent if the step has no effect.
+func (p *provisionalBlocks) runStep(rec branch.Record, parent branch.Block, step request.Step) (branch.Block, error) {
+	verified, invalid := p.r.ledger.Verifier().VerifyAll(step.Transactions)
+	now := p.r.ledger.Now().UnixMilli()
+	var valid []sqlcontract.VerifiedTransaction
+	for i, t := range verified {
+		if invalid[i] == nil && t.Header().Expiry >= now {
+			valid = append(valid, t)
+		}
+	}
+	if step.IsUnit && len(valid) < len(verified) {
+		return parent, nil
+	}
+
+	last := parent
+	for len(valid) > 0 {
+		next, ran, refused, err := p.runBlock(rec, last, valid)
+		if err != nil || refused && step.IsUnit {
+			return parent, err
+		}
+		last, valid = next, valid[ran:]
+	}
+	return last, nil
+}
+
+// runBlock runs as many transactions as fit one block. refused tells that one of them has not succeeded.
+func (p *provisionalBlocks) runBlock(rec branch.Record, parent branch.Block, list []sqlcontract.VerifiedTransaction) (last branch.Block, ran int, refused bool, err error) {
+	at := time.UnixMilli(list[len(list)-1].Header().Created) // so the block has the same id each time
+	d, err := p.r.beginOnto(p.r.provisionalSigner(rec), at, commit.Ordinary, parent.ID)
+	if err != nil {
+		return parent, 0, false, err
+	}
+	defer d.Abort()
+	d.Session().Observe(nil)
+	d.Session().OmitFailed()
+
+	ran, err = d.RunAll(0, len(list), func(i int) error {
+		receipt, err := d.runSigned(list[i])
+		if isNotAdmitted(err) {
+			refused = true
+			return nil
+		}
+		refused = refused || err == nil && receipt.Status != sqlcontract.StatusOK
+		return err
+	})
+	if err != nil || d.Session().Len() == 0 {
+		return parent, ran, refused, err
+	}
+
+	last, unpin, err := d.FinishProvisional()
+	if err != nil {
+		return parent, ran, refused, err
+	}
+	p.unpin = append(p.unpin, unpin)
+	return last, ran, refused, nil
+}
+
+// provisionalSigner returns the signer of provisional blocks. Its key is no secret, and has no right anywhere.
+func (r *Repository) provisionalSigner(rec branch.Record) signer {
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	nobody := identity{key: key, account: keys.Account(key)}
+	return signer{r: r, identity: nobody, sealer: nobody, record: rec, preview: true}
+}
