@@ -367,6 +367,9 @@ func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (a Answe
 			return a, err
 		}
 	}
+	if err := request.CheckStranded(ac.ledger, state, q); err != nil {
+		return a, err
+	}
 	return Answer{Waiting: true}, ac.mayQueue(st.Branch)
 }
 

@@ -122,7 +122,7 @@ func (p linkRequests) Forward(ctx context.Context, ready []request.Status) (Fetc
 		}
 		why, err := request.ParseRefusal(a.refusal)
 		if err == nil {
-			err = why.Verify(state, q)
+			err = why.VerifyIn(p.ledger, state, q)
 		}
 		if err != nil {
 			retry[id] = a.Err // the producer has not signed this refusal, so try again later

@@ -13,31 +13,40 @@ import (
 )
 
 // Reject refuses a waiting request for good, with the message of the repository as the reason. Push takes the rejection to the server at which the
-// request waits, and from there it reaches the author. key must belong to the request's producer, or see request.MayReject.
+// request waits, and from there it reaches the author. key must belong to the request's producer, or see request.MayRejectIn.
 func (r *Repository) Reject(key crypto.Signer, q request.Request) error {
 	if err := r.admitWrite(context.Background()); err != nil {
 		return err
 	}
 
-	state, err := r.ledger.DD().Head()
+	why, err := r.signRejection(key, q, r.message)
 	if err != nil {
 		return err
+	}
+	q.Refused = why
+	return r.refuse(q)
+}
+
+func (r *Repository) signRejection(key crypto.Signer, q request.Request, reason string) (*request.Refusal, error) {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return nil, err
 	}
 	by, err := identityOf(state, key)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if q.Refused, err = request.Rejection(r.ledger, state, q, by.account, r.message); err != nil {
-		return err
-	}
-	id, err := q.Refused.SignedID(q.ID())
-	if err == nil {
-		q.Refused.Seal, err = by.seal(sign.PurposeRefusal, r.ledger.ID(), id)
-	}
+	why, err := request.Rejection(r.ledger, state, q, by.account, reason)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return r.refuse(q)
+
+	id, err := why.SignedID(q.ID())
+	if err != nil {
+		return nil, err
+	}
+	why.Seal, err = by.seal(sign.PurposeRefusal, r.ledger.ID(), id)
+	return why, err
 }
 
 // refuse stores the verified refusal of a request. A rejection is stored even if the request has not arrived yet.
@@ -60,7 +69,7 @@ func (ac *acceptor) storeRefusal(q request.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := q.Refused.Verify(state, q); err != nil {
+	if err := q.Refused.VerifyIn(ac.ledger, state, q); err != nil {
 		return fault.New(fault.PermissionDenied, "Only its producer can refuse a request.", "%w", err)
 	}
 	if err := ac.refuse(q); err != nil {
@@ -99,6 +108,9 @@ func (r *Repository) signRefusal(key crypto.Signer, q request.Request, why error
 	producer, err := q.Producer(state)
 	if err != nil {
 		return nil, nil //nolint:nilerr // the request cannot be read
+	}
+	if producer == "" {
+		return r.rejectionOfContribution(key, q, why)
 	}
 	by, err := identityOf(state, key)
 	if err == nil {

@@ -30,7 +30,7 @@ func Rejection(l *ledger.Ledger, state dd.State, r Request, by objectstore.Accou
 		return f, err
 	}
 	f.By = by
-	return f, MayReject(state, r, by)
+	return f, MayRejectIn(l, state, r, by)
 }
 
 // MayReject fails unless an account that is not the producer may reject a request. Its author may, and so may those who merge into its

@@ -157,7 +157,7 @@ func keep(l *ledger.Ledger, b objectstore.Batch, r Request, mayAdd func() error)
 }
 
 // For returns the stored requests that have all signatures and that an account can run, because it produces their branch, or the
-// directory. An unregistered branch is a draft of its creator: For gives him only his own calls there, which a take-over has dropped.
+// directory. On an unregistered branch, the creator gets their own calls, and the contributions that a fetch has brought (see Received).
 func For(l *ledger.Ledger, account objectstore.Account) (list []Status, err error) {
 	state, err := l.DD().Head()
 	if err != nil {
@@ -177,14 +177,18 @@ func For(l *ledger.Ledger, account objectstore.Account) (list []Status, err erro
 			return nil, err
 		}
 	}
-	err = Each(l, func(_ objectstore.Hash, data []byte) error {
+	err = Each(l, func(id objectstore.Hash, data []byte) error {
 		r, err := Parse(data)
 		if err != nil {
 			return err
 		}
+		isReceived, err := Received(l, id)
+		if err != nil {
+			return err
+		}
 		by, on, _, _ := r.sender() // Look reports a damaged request
-		own := by == account && (r.Kind == Transaction || r.Kind == Unit)
-		if !produces && !(own && created[on]) {
+		runsOnDraft := r.Kind.hasTransactions() && (by == account || isReceived)
+		if !produces && !(runsOnDraft && created[on]) {
 			return nil
 		}
 		st, err := Look(l, r)
@@ -201,7 +205,7 @@ func For(l *ledger.Ledger, account objectstore.Account) (list []Status, err erro
 			if err != nil {
 				return err
 			}
-			if producer = known.Producer; !registered && own {
+			if producer = known.Producer; !registered && runsOnDraft {
 				producer = rec.Creator
 			}
 		}

@@ -22,6 +22,9 @@ func pullCommand(a *app) *cmdline.Command {
 the branch that yours started from. On engine 2, the calls of BRANCH come first and yours are
 replayed after them, as a later merge of your branch will order them.
 
+Before that, aergo pull runs the changes that colleagues have sent to your unregistered branches,
+with their rights, and lists them. Your next aergo push gives them the results.
+
 If you added blocks to one branch on two machines, aergo pull takes the other machine's head and
 merges your local blocks into it, unless they were already published.`,
 	}
@@ -41,15 +44,35 @@ func runPull(a *app, c *ucli.Context) error {
 		return pullOrigin(a, c)
 	}
 	var joined *repo.MergeResult
+	var contributed []repo.Answer
 	did, err := a.fetched(c, func(from repo.Source, o repo.FetchOptions, did *repo.Fetched) (err error) {
 		if !c.Bool("ff-only") {
 			joined, err = reconcilePull(a, from, o, did)
 		}
+		if err != nil {
+			return err
+		}
+		contributed, err = a.runContributions(*did)
 		return err
 	})
+	records := a.sayContributed(contributed)
 	if err != nil {
 		return err
 	}
+
+	if len(records) == 0 {
+		return mergePulled(a, c, did, joined)
+	}
+	return a.extended(func() (any, error) { return pulled{records}, mergePulled(a, c, did, joined) })
+}
+
+// pulled has the fields that the record of a pull gets if it has run changes of colleagues.
+type pulled struct {
+	Contributions []jsonview.Answer `json:"contributions"`
+}
+
+// mergePulled is the second half of a pull. joined is the result of reconcilePull.
+func mergePulled(a *app, c *ucli.Context, did repo.Fetched, joined *repo.MergeResult) error {
 	l := a.repo.Ledger()
 	if joined != nil {
 		return a.merged(*joined, "the blocks of this replica", l.Current())

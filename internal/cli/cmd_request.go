@@ -48,6 +48,7 @@ request's long arguments and sources in full.`,
 				Description: `Adds your signature to a request, a command that waits to be run. Give the ID of a request stored
 here, or a FILE from another machine. Your signature is valid only for this request in this ledger.`,
 			},
+			requestRedoCommand(a),
 			{
 				Name: "drop", Usage: "delete a request from this replica", ArgsUsage: "ID", Action: a.inRepo(requestDrop),
 				Description: `Copies of a dropped request on other machines stay valid until they expire.`,
@@ -55,9 +56,10 @@ here, or a FILE from another machine. Your signature is valid only for this requ
 			{
 				Name: "reject", Usage: "refuse a merge request or a waiting request", ArgsUsage: "NUMBER|ID", Action: a.inRepo(requestReject),
 				TakesMessage: true, Rights: connects,
-				Description: `A producer or admin of the branch can reject a request, and so can its author. -m gives the reason.
-A rejection is signed, reaches the author, and stays: the request never runs. If the server only
-relays requests, send the rejection with aergo push.`,
+				Description: `A producer or admin of the branch can reject a request, and so can its author. A change to an
+unregistered branch can be rejected by the branch's creator, and by those who merge into main.
+-m gives the reason. A rejection is signed, reaches the author, and stays: the request never runs.
+If the server only relays requests, send the rejection with aergo push.`,
 			},
 		}...),
 	}

@@ -70,6 +70,9 @@ func runSubmit(a *app, c *ucli.Context, r *repo.Repository) (err error) {
 		return err
 	}
 	answers, err := flags.View(c, r).Run(a.ctx, key, list...)
+	if err == nil {
+		err = r.ReturnRefusals(key, list, answers)
+	}
 	if a.waits(err) { // as call does
 		all, err := a.looked(r, list)
 		if err != nil {
@@ -123,6 +126,11 @@ func sayDraftRequests(a *app, r *repo.Repository) (n int, err error) {
 	account := a.account()
 	for _, st := range kept {
 		if !st.Ready || st.Request.Kind == request.Change || st.Request.Kind == request.Transaction && st.Account == account {
+			continue
+		}
+		if received, err := request.Received(r.Ledger(), st.ID); err != nil {
+			return 0, err
+		} else if received {
 			continue
 		}
 		rec, err := r.Ledger().Record(st.Branch)

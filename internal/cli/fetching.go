@@ -95,6 +95,9 @@ func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions,
 	if err == nil && did.Blocks > 0 && !a.JSON && !a.sends() {
 		err = a.sayRan(r)
 	}
+	if err == nil {
+		a.sayStranded(keptIn(r))
+	}
 	return did, err
 }
 
@@ -191,10 +194,12 @@ func (a *app) sayFetched(did repo.Fetched) {
 		}
 	}
 	a.sayRejected(did)
-	if did.Requests > 0 && a.hosted() {
-		a.Say("  %s waiting on the host: aergo request", human.Plural(did.Requests, "request"))
-	} else if did.Requests > 0 {
-		a.Say("  %s waiting for you to run: aergo submit", human.Plural(did.Requests, "request"))
+	a.sayContributions(did)
+	others := did.Requests - len(did.Contributions)
+	if others > 0 && a.hosted() {
+		a.Say("  %s waiting on the host: aergo request", human.Plural(others, "request"))
+	} else if others > 0 {
+		a.Say("  %s waiting for you to run: aergo submit", human.Plural(others, "request"))
 	}
 	for _, b := range did.Branches {
 		if b.Refused == nil || a.JSON {

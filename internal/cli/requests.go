@@ -174,16 +174,22 @@ func (a *app) emitRequests(list []request.Status) error {
 
 // sayStuck names the user's requests that are not sent because they cannot run, such as those that have expired. It
 // returns an error if there are any.
-func (a *app) sayStuck(kept []request.Status) (err error) {
+func (a *app) sayStuck(kept []request.Status) error {
+	a.sayStranded(kept)
 	n := 0
 	for _, st := range kept {
-		if st.Problem != nil && !st.Ran() && !fault.Is(st.Problem, fault.Rejected) && st.Account == a.account() {
+		if !a.isStuck(st) {
+			continue
+		}
+		n++
+		if !a.isContribution(st) {
 			a.Note("  ✗ %s  not sent: %s. To delete it: aergo request drop %s", human.Clean(st.Text(a.Who)), human.Clean(st.Problem.Error()), st.ID.Short())
-			n++
-			err = fault.New(fault.BatchPartlyRefused, "The lines above give the reason for each, and the remedy.", "%s cannot run, and %s not sent", human.Plural(n, "request"), human.Were(n))
 		}
 	}
-	return err
+	if n == 0 {
+		return nil
+	}
+	return fault.New(fault.BatchPartlyRefused, "The lines above give the reason for each, and the remedy.", "%s cannot run, and %s not sent", human.Plural(n, "request"), human.Were(n))
 }
 
 // signatures describes who has signed a request and who still must.
@@ -263,7 +269,11 @@ func (a *app) dropRequest(r *repo.Repository, id objectstore.Hash) error {
 	if err != nil {
 		return err
 	}
-	if sent {
+	_, refused, err := request.Has(r.Ledger(), id)
+	if err != nil {
+		return err
+	}
+	if sent && !refused {
 		a.Note("A server has %s already, so its producer can still run it.", id.Short())
 	}
 	return r.Drop(id)

@@ -102,7 +102,7 @@ func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
 		}
 	}
 	if s.Waiting {
-		j.Verdict, where = "waiting", "waiting on the server for the producer"
+		j.Verdict, where = "waiting", a.waitingText(s.Summary.Transaction)
 	}
 	what := "a request whose signature is not valid"
 	if j.Account != "" {

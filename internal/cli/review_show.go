@@ -98,6 +98,10 @@ func (e reviewer) review(r mergerequest.Report) error {
 			e.Say("  %s %s", e.Paint("31", "✗"), human.Clean(f))
 		}
 	}
+	if r.Waiting != nil {
+		e.Say("%s It cannot be merged yet: %s", e.Paint("31", "✗"), human.CleanLines(r.Waiting.What))
+		e.Say("  %s", human.CleanLines(r.Waiting.Next))
+	}
 	e.Next("aergo request comment|approve|merge|reject %d", r.Number)
 	return nil
 }

@@ -113,7 +113,10 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 		e = r.receiveBranches(ctx, did, next, from, o)
 	}
 	if e == nil && o.admitBranch == nil { // in a push, requests are sent separately from blocks
-		e = errors.Join(r.followNames(did, o), r.storeRequestsOf(from, did), r.ledger.History().HearOf(r.ledger.Store(), from.Archives))
+		if err := r.refuseStranded(from, did, o); err != nil {
+			return err
+		}
+		e = errors.Join(r.followNames(did, o), r.storeRequestsOf(from, did, o), r.ledger.History().HearOf(r.ledger.Store(), from.Archives))
 	}
 	if e != nil {
 		return e
@@ -125,7 +128,7 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 }
 
 // storeRequestsOf stores the requests that waited in the other replica for this producer.
-func (r *Replica) storeRequestsOf(from *sync.Reader, did *Fetched) error {
+func (r *Replica) storeRequestsOf(from *sync.Reader, did *Fetched, o FetchOptions) error {
 	var list []request.Request
 	for _, data := range from.Requests {
 		switch q, err := request.Parse(data); {
@@ -138,13 +141,10 @@ func (r *Replica) storeRequestsOf(from *sync.Reader, did *Fetched) error {
 			}
 		}
 	}
-	refused, err := r.hooks.StoreRequests(list)
-	for _, why := range refused {
-		if why == nil {
-			did.Requests++
-		}
+	if err := r.storeOffered(list, did, o); err != nil || !from.Live {
+		return err
 	}
-	return err
+	return r.dropOutdatedCopies(did.Contributions)
 }
 
 // BlamePeer returns AG0805 if the source sent invalid data. It does not change errors that are not the

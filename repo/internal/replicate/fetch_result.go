@@ -52,6 +52,10 @@ type Fetched struct {
 	// Requests is the number of requests that waited in the other replica for this producer. They are stored
 	// here now, and Run runs them.
 	Requests int
+	// Contributions has the ids of those Requests that are changes to an unregistered branch of another account than their signer's.
+	Contributions []objectstore.Hash
+	// Awaited has the branches for which contributions wait in the other replica, but which were deleted here. Each has its name there.
+	Awaited []branch.Record
 
 	Files, NoFiles int // files whose bytes came, and files whose bytes are not here
 

@@ -10,7 +10,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -78,7 +77,7 @@ func (f *fileAccess) mayRead(file objectstore.Hash) (bool, error) {
 	}
 	if f.calls == nil && f.account != "" { // a producer needs the files of the calls that wait for it
 		f.calls = map[objectstore.Hash]bool{}
-		list, err := request.For(f.ledger, f.account)
+		list, err := f.runnableOrOverseen(f.account)
 		if err != nil {
 			return false, err
 		}

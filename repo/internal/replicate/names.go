@@ -236,6 +236,9 @@ func (in *receiver) deletePushed(id branch.ID, h sync.Head) error {
 	if head != h.Block {
 		return fault.New(fault.BranchChanged, "Fetch, and look at its new blocks first.", "branch %s has moved there meanwhile", rec.Name)
 	}
+	if err := in.refuseForDeleted(id); err != nil {
+		return err
+	}
 	return in.db.Update(func(b objectstore.Batch) error { return in.ledger.RemoveBranch(b, rec) })
 }
 

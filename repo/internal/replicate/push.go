@@ -115,12 +115,19 @@ func (r *Replica) ReadyToPush(key crypto.Signer) ([]request.Status, error) {
 // forwardable returns the stored requests that have all signatures and that another producer must run.
 func (r *Replica) forwardable(key crypto.Signer, kept []request.Status) (ready []request.Status, err error) {
 	own, err := r.locallyRunnable(key)
+	if err != nil {
+		return nil, err
+	}
 	for _, st := range kept {
-		if !own[st.ID] && (st.Ready || st.Ran()) { // a request that has run is pushed to get its answer
+		isCopy, err := request.Received(r.ledger, st.ID)
+		if err != nil {
+			return nil, err
+		}
+		if !own[st.ID] && !isCopy && (st.Ready || st.Ran()) { // a request that has run is pushed to get its answer
 			ready = append(ready, st)
 		}
 	}
-	return ready, err
+	return ready, nil
 }
 
 // pushToEmptyHost sends the owner's whole ledger to a host that denied the fetch. The host accepts it if the

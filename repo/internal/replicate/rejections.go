@@ -26,7 +26,7 @@ func (s Server) addRejections(state dd.State, account objectstore.Account, what 
 	for id := range rejected {
 		q, err := request.Stored(s.ledger, id)
 		if err == nil {
-			err = request.MayReject(state, q, account)
+			err = request.MayRejectIn(s.ledger, state, q, account)
 		}
 		if ledger.IsDenial(err) {
 			continue
@@ -44,7 +44,7 @@ func (s Server) addRejections(state dd.State, account objectstore.Account, what 
 func (r *Replica) takeRejection(q request.Request, did *Fetched) error {
 	state, err1 := r.ledger.DD().Head()
 	kept, refused, err2 := request.Has(r.ledger, q.ID())
-	if err := cmp.Or(err1, err2); err != nil || !kept || q.Refused.Verify(state, q) != nil {
+	if err := cmp.Or(err1, err2); err != nil || !kept || q.Refused.VerifyIn(r.ledger, state, q) != nil {
 		return err
 	}
 	if did.rejectedThere = append(did.rejectedThere, q.ID()); refused {

@@ -132,6 +132,9 @@ func (s Server) addRequests(state dd.State, account objectstore.Account, what *s
 	if account == "" {
 		return nil
 	}
+	if err := s.refuseStrandedOf(state, account); err != nil {
+		return err
+	}
 	reads := map[branch.ID]bool{}
 	for _, h := range what.Heads {
 		reads[objectstore.Sum(objectstore.KindBranch, h.Descriptor)] = true
@@ -163,16 +166,54 @@ func (s Server) addRequests(state dd.State, account objectstore.Account, what *s
 	return nil
 }
 
-// waitingFor returns the stored requests that an account can run. A host decides nothing, so there they include those that it can reject.
+// waitingFor returns the result of runnableOrOverseen. A host decides nothing, so it adds the requests that the account can reject.
 func (s Server) waitingFor(state dd.State, account objectstore.Account) ([]request.Status, error) {
-	list, err1 := request.For(s.ledger, account)
-	hosted, err2 := state.Hosted()
-	if err := cmp.Or(err1, err2); err != nil || !hosted {
+	list, err := s.runnableOrOverseen(account)
+	if err != nil {
+		return nil, err
+	}
+	if hosted, err := state.Hosted(); err != nil || !hosted {
 		return list, err
 	}
-	more, err := request.Deciding(s.ledger, state, account)
-	runs := slicesx.Set(slicesx.Map(list, func(st request.Status) objectstore.Hash { return st.ID }))
-	return append(list, slices.DeleteFunc(more, func(st request.Status) bool { return runs[st.ID] })...), err
+
+	deciding, err := request.Deciding(s.ledger, state, account)
+	if err != nil {
+		return nil, err
+	}
+	var more []request.Status
+	for _, st := range deciding {
+		_, isContribution, err := request.DraftOf(s.ledger, state, st.Request)
+		if err != nil {
+			return nil, err
+		}
+		if !isContribution { // list has those that can still run
+			more = append(more, st)
+		}
+	}
+	return appendNew(list, more), nil
+}
+
+// runnableOrOverseen returns the stored requests that an account can run, and the contributions that it oversees.
+func (r *Replica) runnableOrOverseen(account objectstore.Account) ([]request.Status, error) {
+	list, err := request.For(r.ledger, account)
+	if err != nil {
+		return nil, err
+	}
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	overseen, err := r.contributionsFor(state, account)
+	if err != nil {
+		return nil, err
+	}
+	return appendNew(list, overseen), nil
+}
+
+// appendNew appends the requests that a list does not have yet.
+func appendNew(list, more []request.Status) []request.Status {
+	has := slicesx.Set(slicesx.Map(list, func(st request.Status) objectstore.Hash { return st.ID }))
+	return append(list, slices.DeleteFunc(more, func(st request.Status) bool { return has[st.ID] })...)
 }
 
 // headFor returns the head that a reader of a branch gets. Of another account's unregistered branch that is only what was pushed or

@@ -199,9 +199,13 @@ func (b *Book) Find(ctx context.Context, source, into string) (int64, error) {
 }
 
 // EnforceRefusals makes an open repository refuse the merge of a block whose newest request was refused, unless another one is open. That
-// includes the earlier blocks of the request, because their approvals are still valid signatures.
+// includes the earlier blocks of the request, because their approvals are still valid signatures. It also refuses the merge of a branch
+// for which changes of colleagues wait.
 func EnforceRefusals(r *repo.Repository) {
 	r.Node(nil).OnMerge(func(ctx context.Context, source objectstore.Hash, into string) error {
+		if err := checkNothingWaits(r.Ledger(), source, into); err != nil {
+			return err
+		}
 		b, err := Open(r)
 		if errors.Is(err, ErrNoBook) {
 			return nil

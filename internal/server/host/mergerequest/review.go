@@ -19,6 +19,7 @@ import (
 type Review struct {
 	Preview repo.MergeResult
 	Problem error  // why there is no preview, or nil
+	Waiting error  // why the merge must wait for changes that colleagues have sent to its source, or nil
 	Message string // for the merge; empty on engine 1, where its request cannot have one
 
 	Approved []objectstore.Account
@@ -37,6 +38,12 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 		return v, err
 	}
 	v.Problem = err
+	if v.Problem == nil {
+		v.Waiting = checkNothingWaits(b.l, hashOf(q.Source), q.Into)
+	}
+	if v.Waiting != nil && !fault.Is(v.Waiting, fault.StateConflict) {
+		return v, v.Waiting
+	}
 	for _, e := range slices.Backward(q.Entries) {
 		switch {
 		case e.Kind != Approved || slices.Contains(v.Approved, e.Author) || slices.Contains(v.Void, e.Author):
@@ -97,7 +104,7 @@ func (b *Book) accepts(v Review, p repo.Proposal, account objectstore.Account) (
 
 // MayMerge fails unless an account can merge a request now. It must approve the proposals while it does.
 func (b *Book) MayMerge(q Request, v Review, by objectstore.Account) error {
-	if err := cmp.Or(b.May(q, Merged, by), v.Problem); err != nil {
+	if err := cmp.Or(b.May(q, Merged, by), v.Problem, v.Waiting); err != nil {
 		return err
 	}
 	rebase := fmt.Sprintf("Ask %s to run on %s: aergo rebase %s --careful, and to push it. Then have it approved.", b.l.Called(q.Author), q.From, q.Into)
