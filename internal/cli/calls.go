@@ -54,7 +54,7 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 		a.Note("Warning: %s", warning)
 	}
 	if res.Block.IsZero() {
-		defer a.nextPush()
+		defer a.nextFor(res.Transaction)
 	}
 	if len(res.Receipt.Columns) > 0 && !a.JSON {
 		return res, a.PrintRows(res.Receipt.Columns, res.Receipt.Rows)

@@ -147,3 +147,21 @@ func (a *app) sayStranded(kept []request.Status) {
 		a.Note("      To delete it: aergo request drop %s", st.ID.Short())
 	}
 }
+
+// mayProposeElsewhere reports whether the command works on a colleague's unregistered branch, where only the creator can make proposals.
+func (a *app) mayProposeElsewhere() bool {
+	if a.repo == nil {
+		return false
+	}
+	l := a.repo.Ledger()
+	b, err := l.Branch(a.cmd.String("branch"))
+	if err != nil || b.Registered || b.Creator == a.account() { // after an error the hint is left out
+		return false
+	}
+	state, err := l.DD().Head()
+	if err != nil {
+		return false
+	}
+	engine, err := state.Engine()
+	return err == nil && engine >= 2
+}

@@ -66,6 +66,15 @@ func (a *app) nextPush() {
 	a.Next("%s", cmp.Or(a.sendBy(), "aergo push"))
 }
 
+// nextFor is nextPush for a stored request, which a server may have already.
+func (a *app) nextFor(id objectstore.Hash) {
+	if sent, err := request.Sent(a.realLedger(), id); err != nil || !sent { // after an error the general advice is still true
+		a.nextPush()
+		return
+	}
+	a.Say("  It is %s.", a.waitingText(id))
+}
+
 // waiting returns the calls on a branch (empty: the current one) that wait here for another machine to run them, with the results that
 // they would have now.
 func (a *app) waiting(r *repo.Repository, branch string) ([]repo.Answer, error) {
@@ -158,7 +167,8 @@ func undoWaiting(a *app, r *repo.Repository, branch string, n int) (done bool, e
 	}
 	waiting = slices.DeleteFunc(waiting, func(w repo.Answer) bool { // a unit has the id of its last transaction
 		_, err := request.Stored(r.Ledger(), w.Summary.Transaction)
-		return errors.Is(err, objectstore.ErrNotFound)
+		isCopy, _ := request.Received(r.Ledger(), w.Summary.Transaction) // dropRequest meets the same error
+		return isCopy || errors.Is(err, objectstore.ErrNotFound)
 	})
 	if len(waiting) < n {
 		return false, nil

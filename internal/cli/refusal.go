@@ -61,6 +61,9 @@ func (a *app) why(f sqlcontract.Refusal, caller objectstore.Account) string {
 			}
 			lines = append(lines, "the owner can grant the role: aergo grant "+f.Grantable+" --contract "+f.Contract+" --to "+human.ShellWord(who))
 		}
+		if a.mayProposeElsewhere() {
+			lines = append(lines, "only the creator of this branch can propose such a change on it; to propose it on a branch of your own: aergo switch -c NAME")
+		}
 	}
 	if f.Code == fault.OutOfGas {
 		lines = append(lines, a.gasAdvice())

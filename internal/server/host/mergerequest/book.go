@@ -213,13 +213,19 @@ func EnforceRefusals(r *repo.Repository) {
 			return err
 		}
 		list, err := b.List(ctx)
+		if err != nil {
+			return err
+		}
 		list = slices.DeleteFunc(list, func(q Request) bool {
 			return q.Into != into || q.State == string(Withdrawn) || !slices.ContainsFunc(q.Entries, func(e Entry) bool { return e.Source == source.String() })
 		})
-		if err == nil && len(list) > 0 && list[0].State == string(Refused) && !slices.ContainsFunc(list, Request.IsOpen) {
+		if len(list) > 0 && list[0].State == string(Refused) && !slices.ContainsFunc(list, Request.IsOpen) {
 			return list[0].closedError()
 		}
-		return err
+		if i := slices.IndexFunc(list, func(q Request) bool { return q.IsOpen() && q.Source == source.String() }); i >= 0 {
+			return b.checkHasArrived(list[i])
+		}
+		return nil
 	})
 }
 

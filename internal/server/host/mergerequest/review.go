@@ -39,7 +39,7 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 	}
 	v.Problem = err
 	if v.Problem == nil {
-		v.Waiting = checkNothingWaits(b.l, hashOf(q.Source), q.Into)
+		v.Waiting = b.checkComplete(q)
 	}
 	if v.Waiting != nil && !fault.Is(v.Waiting, fault.StateConflict) {
 		return v, v.Waiting
