@@ -12,7 +12,6 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // checkNothingWaits fails if a merge into a registered branch would leave behind changes that colleagues have sent to the branch of its source.
@@ -119,7 +118,8 @@ func colleagueIn(l *ledger.Ledger, id objectstore.Hash, draft branch.Record) (ob
 	}
 	for i, t := range bodies {
 		isContribution := t.Header.Account != draft.Creator && bytes.Equal(t.Header.Branch, draft.ID[:])
-		if isContribution && receipts[i].Status == sqlcontract.StatusOK {
+		hasFailed := receipts[i].Code != ""
+		if isContribution && !hasFailed {
 			return t.Header.Account, nil
 		}
 	}
