@@ -141,6 +141,9 @@ func (ac *acceptor) acceptOrRepeat(ctx context.Context, list []request.Request) 
 // answerAllRepeated applies answerRepeated to each answer. It returns only local errors.
 func (ac *acceptor) answerAllRepeated(list []request.Request, answers []Answer) error {
 	for i := range answers {
+		if list[i].Kind == request.Unit { // the earlier call says nothing about the other members
+			continue
+		}
 		err := ac.answerRepeated(ac.visible, list[i], &answers[i])
 		if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
 			answers[i].Err = err
@@ -204,13 +207,13 @@ func (ac *acceptor) storeWaiting(ctx context.Context, list []request.Request, an
 	}
 
 	refused, err := ac.storeForeignRequests(waiting)
-	soon, cancel := context.WithTimeout(ctx, finalityTimeout)
-	defer cancel()
+	wait := ac.newFinalityWait(ctx)
+	defer wait.close()
 	for i, why := range refused {
 		if a := pending[i]; why != nil {
 			*a = Answer{Err: why}
 		} else if err == nil {
-			*a, err = ac.awaitIfValidating(soon, waiting[i], *a)
+			*a, err = wait.answerIfValidating(waiting[i], *a)
 		}
 	}
 	return err
@@ -359,6 +362,12 @@ func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (a Answe
 		answers, err := ac.Run(ctx, ac.key, q)
 		if q.Kind == request.Change && isUndecided(state, cmp.Or(err, Pushed{Answers: answers}.Err())) {
 			return Answer{Waiting: true}, nil
+		}
+		if err == nil && q.Kind == request.Unit && answers[0].Err != nil { // the same unit may have run at the same time
+			if a, ok, err := priorAnswer(ac.visible, q, nil); ok || err != nil {
+				a.Repeated = true
+				return a, err
+			}
 		}
 		if err == nil && !(q.Kind == request.Merge && fault.Is(answers[0].Err, fault.ProposalNotAccepted)) { // it waits for that approval
 			return answers[0], nil

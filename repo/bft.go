@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/bft/directory"
 	"github.com/aergo-git/aergo-git/internal/bft/validator"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
@@ -140,52 +141,10 @@ func (r *Repository) checkHandover(state dd.State, rec branch.Record, parent bra
 	return err
 }
 
-// awaitIfValidating waits for the final answer to a stored request if this repository has a validator on its branch. Otherwise it
-// returns a.
-func (r *Repository) awaitIfValidating(ctx context.Context, q request.Request, a Answer) (Answer, error) {
-	if q.Kind == request.Merge {
-		return r.awaitMergeIfValidating(ctx, q, a)
-	}
-	if q.Kind != request.Transaction {
-		return a, nil
-	}
-	h, err := sqlcontract.DecodeHeader(q.Data)
-	if err != nil || len(h.Branch) != objectstore.HashSize {
-		return a, nil //nolint:nilerr // the error is reported when the request runs
-	}
-	if bft, err := r.validates(branch.ID(h.Branch)); err != nil || !bft {
-		return a, err
-	}
-	return r.awaitFinal(ctx, q)
-}
-
-// awaitFinal waits until a final block has a stored request, and returns its answer. If ctx ends first, the request stays stored.
-func (r *Repository) awaitFinal(ctx context.Context, q request.Request) (a Answer, err error) {
-	h, err := sqlcontract.DecodeHeader(q.Data)
-	if err != nil {
-		return a, err
-	}
-	effects := changeReader{l: r.ledger}
-	defer effects.close()
-	done, err := r.validators.Await(ctx, q.ID(), func(refusal error) (done bool, err error) {
-		if done, err = r.ledger.Ran(q.ID(), branch.ID(h.Branch)); done && err == nil {
-			a, done, err = priorAnswer(r.ledger, q, effects.read)
-		}
-		if err == nil && !done && refusal != nil {
-			a, done = Answer{Err: refusal}, true
-		}
-		return done, err
-	})
-	if err == nil && !done {
-		a = Answer{Waiting: true}
-	}
-	return a, err
-}
-
-// submitToValidators stores a call for a branch with a validator set, and waits for its answer like awaitFinal.
+// submitToValidators stores a call for a branch with a validator set, and waits for its answer.
 func (r *Repository) submitToValidators(ctx context.Context, on branch.ID, q request.Request) (a Answer, err error) {
-	soon, cancel := context.WithTimeout(ctx, finalityTimeout)
-	defer cancel()
+	wait := r.newFinalityWait(ctx)
+	defer wait.close()
 	found, stored, err := r.validators.Submit(ctx, on, q)
 	if err == nil && !stored {
 		err = r.storeNewRequest(q)
@@ -194,13 +153,11 @@ func (r *Repository) submitToValidators(ctx context.Context, on branch.ID, q req
 		return a, err
 	}
 	if found == nil {
-		return r.awaitFinal(soon, q)
+		return wait.answer(q)
 	}
-	effects := changeReader{l: r.ledger}
-	defer effects.close()
 	a.Result = Result{Transaction: found.Id, Block: found.Block.ID, Branch: string(r.ledger.SignedFor(on[:]).Name), Receipt: found.Receipt}
 	a.Final = true
-	a.Changes, err = effects.read(*found)
+	a.Changes, err = wait.effects.read(*found)
 	return a, err
 }
 
@@ -240,4 +197,69 @@ func (r *Repository) finalOutcome(ctx context.Context, t sqlcontract.VerifiedTra
 		return outcome{}, errors.Join(err, a.Err)
 	}
 	return outcomeOfAnswer(a), nil
+}
+
+// finalOutcomes submits transactions and units of one branch to the local validator, and waits until each is final or refused. After
+// finalityTimeout without progress, the remaining ones have the state txWaiting and stay stored. A request may be stored already, or
+// have run. Outcome i belongs to request i.
+func (r *Repository) finalOutcomes(ctx context.Context, list []request.Request) ([]outcome, error) {
+	answers, err := r.storeForValidators(list)
+	if err != nil {
+		return nil, err
+	}
+
+	wait := r.newFinalityWait(ctx)
+	defer wait.close()
+	outcomes := make([]outcome, len(list))
+	for i, q := range list {
+		a := answers[i]
+		if a.Waiting {
+			if a, err = wait.answer(q); err != nil {
+				return nil, err
+			}
+		}
+		if q.Kind == request.Transaction { // another call may have used the idempotency key first
+			if err := r.answerRepeated(r.ledger.For(q.Account()), q, &a); err != nil {
+				return nil, errors.Join(err, a.Err)
+			}
+		}
+		outcomes[i] = outcomeOfAnswer(a)
+	}
+	return outcomes, nil
+}
+
+// storeForValidators stores the requests that can run, in one batch. Their answers are Waiting, like those of requests that ran before.
+func (r *Repository) storeForValidators(list []request.Request) ([]Answer, error) {
+	answers := make([]Answer, len(list))
+	var ready []request.Request
+	for i, q := range list {
+		st, err := request.Look(r.ledger, q)
+		if err != nil {
+			return nil, err
+		}
+		rejection := request.CheckRejected(r.ledger, st.ID)
+		switch {
+		case rejection != nil && !fault.Is(rejection, fault.Rejected):
+			return nil, rejection
+		case rejection != nil:
+			answers[i].Err = rejection
+		case st.Ready:
+			answers[i].Waiting, ready = true, append(ready, q)
+		case st.Ran():
+			answers[i].Waiting = true
+		default:
+			answers[i].Err = st.Whole(r.ledger)
+		}
+	}
+
+	r.validators.ForgetRefusals(ready...)
+	return answers, r.pipeline.Update(func(b objectstore.Batch) error {
+		ids := slicesx.Map(ready, request.Request.ID)
+		for _, q := range ready {
+			if err := request.CheckSameUnit(r.ledger, q); err != nil {
+				return err
+			}
+		}
+		return request.Replace(r.ledger, b, ids, ready)
+	})
 }

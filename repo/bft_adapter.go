@@ -84,7 +84,8 @@ func (s bftAdapter) Merge(ctx context.Context, round validator.BlockContext, st 
 	return s.r.proposeMerge(ctx, by, st)
 }
 
-func (s bftAdapter) Run(ctx context.Context, round *validator.BlockContext, calls []sqlcontract.Transaction) (ran validator.RunResult, err error) {
+// begin starts the block of a round, or with a nil round a preview on the head.
+func (s bftAdapter) begin(round *validator.BlockContext) (_ *draft, err error) {
 	var by signer
 	if round == nil {
 		by, err = s.r.previewSigner(string(s.rec.Name))
@@ -92,11 +93,15 @@ func (s bftAdapter) Run(ctx context.Context, round *validator.BlockContext, call
 		by, err = s.proposer(*round)
 	}
 	if err != nil {
-		return ran, err
+		return nil, err
 	}
+	return s.r.begin(by, s.r.ledger.Now(), commit.Ordinary)
+}
+
+func (s bftAdapter) Run(ctx context.Context, round *validator.BlockContext, calls []sqlcontract.Transaction) (ran validator.RunResult, err error) {
 	verified, invalid := s.r.ledger.Verifier().VerifyAll(calls)
 	refused := make([]error, len(calls))
-	d, err := s.r.begin(by, s.r.ledger.Now(), commit.Ordinary)
+	d, err := s.begin(round)
 	if err != nil {
 		return ran, err
 	}

@@ -84,7 +84,7 @@ func (r *Repository) hasOwnWaiting(key crypto.Signer) (bool, error) {
 		return false, err
 	}
 	for _, st := range kept {
-		if !isWork(st.Request) || !st.Ready || st.Account != account {
+		if !st.Request.HasTransactions() || !st.Ready || st.Account != account {
 			continue
 		}
 		if isSent, err := request.Sent(r.ledger, st.ID); err != nil || !isSent {

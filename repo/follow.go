@@ -152,7 +152,7 @@ func (p linkRequests) ReportCompleted() error {
 		if err != nil {
 			return err
 		}
-		if q.Kind == request.Transaction { // there may be thousands
+		if q.HasTransactions() { // there may be thousands
 			if on, err := p.ledger.Appearances(id); err != nil || len(on) == 0 {
 				return err
 			}

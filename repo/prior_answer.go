@@ -46,7 +46,7 @@ func priorAnswer(l *ledger.Ledger, q request.Request, changes func(ledger.Found)
 	if a.Final, err = validatorset.IsFinal(l, rec.ID, found.Block.ID); err != nil {
 		return a, false, err
 	}
-	if h := found.Header; h.Kind == sqlcontract.KindCall {
+	if h := found.Header; h.Kind == sqlcontract.KindCall && q.Kind != request.Unit {
 		a.Call = &Call{Contract: h.Contract, Action: h.Action, Args: found.Args}
 	}
 	if changes == nil {

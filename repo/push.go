@@ -48,7 +48,7 @@ type Pushed struct {
 // branch that its creator has renamed here gets the new name there.
 //
 // Push deletes a request here when a block with the request has arrived, or when the other replica did
-// not admit it. Other requests stay and can be pushed again, because no request runs twice. If the
+// not admit it, unless that replica is too old for it. Other requests stay and can be pushed again, because no request runs twice. If the
 // connection breaks, Push returns the error and the results so far. Pushed.Err returns the errors of single branches and requests.
 func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions) (_ Pushed, err error) {
 	if err := r.admitWrite(ctx); err != nil {
@@ -212,12 +212,14 @@ func (r *Repository) checkVerdict(st request.Status, v sync.Verdict, e *changeRe
 	switch {
 	case v.Word == sync.Waiting:
 		a.Waiting = true
+	case v.Word == sync.NotAdmitted && st.Request.Version > 1 && fault.Is(v.Err, fault.NewerFormat): // it can run after an upgrade
+		a.Err = serverTooOld(st)
 	case v.Word == sync.NotAdmitted:
 		a.Err, done = v.Err, true
-	case st.Request.Kind == request.Transaction && onlyHeader: // a shallow replica has to trust the server's verdict
+	case st.Request.HasTransactions() && onlyHeader: // a shallow replica has to trust the server's verdict
 		a.Result = Result{Transaction: st.ID, Block: v.Block, Branch: st.Branch, Receipt: sqlcontract.Receipt{Status: sqlcontract.StatusOK}}
 		a.Err, done = v.Err, true
-	case st.Request.Kind == request.Transaction || st.Request.Kind == request.Change:
+	case st.Request.HasTransactions() || st.Request.Kind == request.Change:
 		a.Err = fault.New(fault.BlockWithheld, "Fetch again: aergo fetch. The request is stored until the block arrives.", "the server says that block %s has the request, but this replica did not get that block", v.Block.Short())
 	default: // a merge or an approval, whose verdict names no block
 		done = true
@@ -234,6 +236,16 @@ func (r *Repository) checkVerdict(st request.Status, v sync.Verdict, e *changeRe
 		}
 	}
 	return a, done, nil
+}
+
+// serverTooOld returns the error of a request of version 2 that a server could not read.
+func serverTooOld(st request.Status) error {
+	what, instead := "commit several transactions together", "make the change on a branch of your own, and merge that"
+	if st.Request.Kind == request.Merge {
+		what, instead = "merge with --careful, --all-or-nothing or --ff-only on request", "merge without the option"
+	}
+	next := fmt.Sprintf("Upgrade the server, and run: aergo push\nOr drop the request with aergo request drop %s, %s.", st.ID.Short(), instead)
+	return fault.New(fault.NewerFormat, next, "nothing was written, because the server is too old to %s", what)
 }
 
 // Err returns the reasons of all branches and requests that were rejected, in either direction, or nil. A push is complete only if

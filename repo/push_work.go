@@ -110,7 +110,7 @@ func (r *Repository) planBranches(ctx context.Context, key crypto.Signer, list [
 	var plans []PlannedWork
 	for _, st := range list {
 		isPlanned := slices.ContainsFunc(plans, func(p PlannedWork) bool { return p.Branch == st.Branch })
-		if isPlanned || !st.Ready || st.Account != account || !isWork(st.Request) {
+		if isPlanned || !st.Ready || st.Account != account || !st.Request.HasTransactions() {
 			continue
 		}
 		if err := ctx.Err(); err != nil {
@@ -128,9 +128,6 @@ func (r *Repository) planBranches(ctx context.Context, key crypto.Signer, list [
 	}
 	return plans, nil
 }
-
-// isWork reports whether a request has transactions that run as they are.
-func isWork(q request.Request) bool { return q.Kind == request.Transaction || q.Kind == request.Unit }
 
 // planWork is planPush, but the result has the reason if the work cannot be sent. It returns only local errors.
 func (r *Repository) planWork(ctx context.Context, by signer, o MergeOptions) (PlannedWork, error) {

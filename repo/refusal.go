@@ -41,7 +41,7 @@ func (r *Repository) signRejection(key crypto.Signer, q request.Request, reason 
 		return nil, err
 	}
 
-	id, err := why.SignedID(q.ID())
+	id, err := why.SignedID(q.RefusalID())
 	if err != nil {
 		return nil, err
 	}
@@ -51,6 +51,10 @@ func (r *Repository) signRejection(key crypto.Signer, q request.Request, reason 
 
 // refuse stores the verified refusal of a request. A rejection is stored even if the request has not arrived yet.
 func (r *Repository) refuse(q request.Request) error {
+	if err := request.CheckSameUnit(r.ledger, q); err != nil { // the refusal would be about other transactions
+		return err
+	}
+
 	why := q.Refused
 	if kept, _, err := request.Has(r.ledger, q.ID()); err != nil {
 		return err
@@ -119,7 +123,7 @@ func (r *Repository) signRefusal(key crypto.Signer, q request.Request, why error
 	if err != nil || by.account != producer {
 		return nil, err
 	}
-	id, err := f.SignedID(q.ID())
+	id, err := f.SignedID(q.RefusalID())
 	if err != nil {
 		return nil, err
 	}

@@ -359,7 +359,11 @@ func (r *Repository) runMerge(ctx context.Context, producer crypto.Signer, st re
 
 // optionsOf returns the options of a requested merge.
 func optionsOf(m request.Merging) MergeOptions {
-	return MergeOptions{Consistent: m.ByCell, Automatic: !m.ByCell, Strict: m.Strict, NoFF: m.NoFF, Disclose: m.Disclose, requested: true, choicesAt: m.Target, choices: m.Choices}
+	return MergeOptions{
+		Consistent: m.ByCell, Automatic: !m.ByCell, Strict: m.Strict, NoFF: m.NoFF, Disclose: m.Disclose,
+		Careful: m.Terms.Careful, AllOrNothing: m.Terms.AllOrNothing, FFOnly: m.Terms.FastForward,
+		requested: true, choicesAt: m.Target, choices: m.Choices,
+	}
 }
 
 // checkChoicesCurrent returns AG0734 if the choices of a request are not exactly those that its merge needs now.

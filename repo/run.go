@@ -19,7 +19,7 @@ import (
 
 // Answer is the result of one request.
 type Answer struct {
-	Result                          // if the request was a transaction
+	Result                          // if the request was a transaction; for a unit, that of its last member
 	Summary   ledger.CallSummary    // the request in one line; empty if the signature of a transaction is invalid
 	Call      *Call                 // if the request was a call
 	Operation dd.Entry              // if the request was a change of the directory: the change and its block
@@ -34,8 +34,9 @@ type Answer struct {
 }
 
 // Run runs requests in order. Neighbouring transactions for one branch share blocks. A change of
-// the directory gets a directory block, and a merge its own blocks. An approval is stored for the
-// merge. If a request lacks signatures, Run stores it together with the signatures of earlier
+// the directory gets a directory block, and a merge its own blocks. So does a unit, which is not
+// admitted if any of its members fails. An approval is stored for the merge.
+// If a request lacks signatures, Run stores it together with the signatures of earlier
 // copies (AG0505). Answer i belongs to request i. Run stops at a local error, and at a
 // block that key may not make (AG0502, AG0503). Then it returns the error and the answers so far.
 func (r *Repository) Run(ctx context.Context, key crypto.Signer, list ...request.Request) ([]Answer, error) {
@@ -119,6 +120,8 @@ func (r *Repository) runOne(ctx context.Context, key crypto.Signer, q request.Re
 	switch q.Kind {
 	case request.Transaction:
 		return r.runSignedTransaction(ctx, key, st)
+	case request.Unit:
+		return r.runUnit(ctx, key, st)
 	case request.Merge:
 		a.Chosen = st.Chosen
 		err = r.runMerge(ctx, key, st, &a)

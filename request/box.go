@@ -100,6 +100,15 @@ func (r Request) Account() objectstore.Account {
 	return by
 }
 
+// BranchID returns the id of the branch for which the request is. It is zero if the request names none, or cannot be read.
+func (r Request) BranchID() objectstore.Hash {
+	_, on, _, err := r.sender()
+	if err != nil {
+		return objectstore.Hash{}
+	}
+	return on
+}
+
 // sender returns the requesting account, the id of the branch if the request has one, and the expiry time in ms since 1970.
 func (r Request) sender() (by objectstore.Account, on objectstore.Hash, expires int64, err error) {
 	switch r.Kind {

@@ -20,7 +20,7 @@ type Contribution struct {
 
 // DraftOf returns the branch of a contribution. ok is false for other requests, and if this replica has never had the branch.
 func DraftOf(l *ledger.Ledger, state dd.State, r Request) (draft branch.Record, ok bool, err error) {
-	if !r.Kind.hasTransactions() {
+	if !r.HasTransactions() {
 		return draft, false, nil
 	}
 	author, on, _, unreadable := r.sender()
@@ -40,9 +40,6 @@ func DraftOf(l *ledger.Ledger, state dd.State, r Request) (draft branch.Record, 
 	}
 	return draft, draft.Creator != author, nil
 }
-
-// hasTransactions reports whether requests of a kind add transactions of their account to one branch.
-func (k Kind) hasTransactions() bool { return k != Change && k != Merge && k != Approval }
 
 // isDraft reports whether a branch has never been registered.
 func isDraft(state dd.State, id branch.ID) (bool, error) {

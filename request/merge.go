@@ -220,6 +220,9 @@ func (s *Status) readMerge(l *ledger.Ledger, state dd.State) (err error) {
 		{Name: "branch", Value: m.Branch.String()}, {Name: "source", Value: m.Source.String()}, {Name: "consistent", Value: m.ByCell},
 		{Name: "strict", Value: m.Strict}, {Name: "no_ff", Value: m.NoFF}, {Name: "disclose", Value: m.Disclose},
 	}
+	if t := m.Terms; t != (Terms{}) {
+		s.fields = append(s.fields, dd.Field{Name: "careful", Value: t.Careful}, dd.Field{Name: "all_or_nothing", Value: t.AllOrNothing}, dd.Field{Name: "ff_only", Value: t.FastForward})
+	}
 	return nil
 }
 

@@ -137,6 +137,13 @@ func FuzzDecode(f *testing.F) {
 	f.Add(line(f, request.Approval, "data")[:20])
 	f.Add(merging(f, request.Merging{Version: 1, Account: account, ByCell: true, Disclose: true}))
 	f.Add(merging(f, request.Merging{Version: 1, Account: account, Strict: true, NoFF: true}))
+	for _, r := range []request.Request{unit(f, "a", "b", "c"), request.New(request.Merge, []byte("data")).With(request.Terms{Careful: true})} {
+		text, err := r.Encode()
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(text)
+	}
 	f.Fuzz(func(t *testing.T, file string) {
 		for text := range strings.Lines(file) {
 			text = strings.TrimRight(text, "\r\n")
@@ -146,6 +153,9 @@ func FuzzDecode(f *testing.F) {
 			}
 			if again, err := list[0].Encode(); err != nil || again != text+"\n" {
 				t.Errorf("%q came back as %q, %v", text, again, err)
+			}
+			if list[0].Kind == request.Unit && len(list[0].Members()) < 2 {
+				t.Errorf("the unit %q has no members", text)
 			}
 			if list[0].Kind != request.Merge {
 				continue

@@ -187,7 +187,7 @@ func For(l *ledger.Ledger, account objectstore.Account) (list []Status, err erro
 			return err
 		}
 		by, on, _, _ := r.sender() // Look reports a damaged request
-		runsOnDraft := r.Kind.hasTransactions() && (by == account || isReceived)
+		runsOnDraft := r.HasTransactions() && (by == account || isReceived)
 		if !produces && !(runsOnDraft && created[on]) {
 			return nil
 		}

@@ -60,6 +60,9 @@ func (r Request) Members() []sqlcontract.Transaction {
 	return members
 }
 
+// HasTransactions tells whether the request is a transaction or a unit, which run in ordinary blocks.
+func (r Request) HasTransactions() bool { return r.Kind == Transaction || r.Kind == Unit }
+
 // lastMember returns the transaction that gives a unit its id. It is empty if the unit is damaged.
 func (r Request) lastMember() sqlcontract.Transaction {
 	members := r.Members()

@@ -92,7 +92,7 @@ func expectedAnswers(a *app, r *repo.Repository, list []request.Status) (answers
 	waiting := map[string]map[string]repo.Answer{} // by branch and transaction
 	for _, st := range list {
 		answer := repo.Answer{Summary: ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(a.Who)}, Operation: st.Change, Chosen: st.Chosen}
-		if isWork := st.Request.Kind == request.Transaction || st.Request.Kind == request.Unit; isWork && st.Ready {
+		if st.Request.HasTransactions() && st.Ready {
 			if waiting[st.Branch] == nil {
 				all, err := r.Waiting(a.ctx, st.Branch)
 				if err != nil {

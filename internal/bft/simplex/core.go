@@ -96,6 +96,9 @@ func New(set Set, self int, nonce, interval uint64, s State, sign func(Ballot) [
 // Round gives the current round.
 func (c *Core) Round() uint64 { return c.round }
 
+// Unfinished gives the number of rounds between the newest final one and the current one.
+func (c *Core) Unfinished() uint64 { return c.round - min(c.round, c.state.Final.Round+1) }
+
 // Absent tells whether a node took no part in the last round that it led, and has neither voted nor restarted since.
 func (c *Core) Absent(place int) bool { return c.absent[place] }
 

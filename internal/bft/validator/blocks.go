@@ -133,15 +133,25 @@ func (n *node) propose(ctx context.Context, set quorum.Set, p simplex.Proposal) 
 		return id, nil, err
 	}
 	merges = slices.DeleteFunc(merges, func(st request.Status) bool { return !n.quorumHasSource(set, st.Merging().Source) })
-	if len(calls)+len(merges) == 0 {
+	skipped := min(skippedRounds(p), 8) // perhaps the blocks were too large for a round
+	othersWait := len(calls)+len(merges) > 0
+	unit, hasUnit, err := n.nextUnit(onto, skipped, othersWait)
+	if err != nil {
+		return id, nil, err
+	}
+	if !othersWait && !hasUnit {
 		return onto, nil, nil
 	}
-	skipped := min(skippedRounds(p), 8) // perhaps the blocks were too large for a round
 	conduct, err := next.Conduct(parent.Header, p.Round, skippedRounds(p), n.pendingEvidence(next))
 	if err != nil {
 		return id, nil, err
 	}
 	bc := BlockContext{Epoch: set.Epoch, Round: p.Round, Parent: onto, Conduct: conduct, Seats: &audit.Seats{Leader: n.account, Named: next.Appointed(), Liars: next.Equivocators}}
+	if hasUnit {
+		if id, body, err = n.proposeUnit(ctx, bc, unit, skipped); err != nil || !id.IsZero() {
+			return id, body, err
+		}
+	}
 	if len(calls) == 0 || skipped == 0 && parent.MergeRecord.IsZero() { // merges and calls alternate
 		if id, err = n.proposeMerge(ctx, bc, merges, skipped); err != nil {
 			return id, nil, err
@@ -261,6 +271,7 @@ func (n *node) dropCommitted(after, last objectstore.Hash) error {
 			return err
 		}
 		n.calls.remove(ids...)
+		n.units.removeIf(func(u pooledUnit) bool { return slices.Contains(ids, u.id) })
 		if err := n.dropCommittedMerge(b, block); err != nil {
 			return err
 		}

@@ -52,7 +52,7 @@ const (
 	sourceUsable               // the source is checked, and the other members were told
 )
 
-// add returns false if a merge is known, or there is no room for it.
+// add returns false if a merge is known, or there is no room for it. A known merge gets the terms of the new copy, too.
 func (h *mergePool) add(from objectstore.Account, q request.Request, picks bool) bool {
 	h.Lock()
 	defer h.Unlock()
@@ -62,7 +62,12 @@ func (h *mergePool) add(from objectstore.Account, q request.Request, picks bool)
 			count++
 		}
 	}
-	if _, known := h.by[q.ID()]; known || count >= maxPoolMerges {
+	was, known := h.by[q.ID()]
+	if known && q.Terms != nil {
+		was.Request = was.With(*q.Terms)
+		h.by[q.ID()] = was
+	}
+	if known || count >= maxPoolMerges {
 		return false
 	}
 	if h.by == nil {

@@ -60,10 +60,13 @@ func (n *node) handleMessage(ctx context.Context, h inbound) error {
 		}
 		var wrong error // an invalid request must not hide the following ones
 		for _, data := range h.Requests[:min(len(h.Requests), maxForwarded)] {
-			if request.KindOf(data) != request.Transaction {
-				err = n.handleMergeRequest(h.from, data)
-			} else {
+			switch request.KindOf(data) {
+			case request.Transaction:
 				err = n.calls.add(h.from, n.rec.ID, state, data, n.registry.refused, n.ledger.Verifier().Verify)
+			case request.Unit:
+				err = n.keepForwardedUnit(h.from, data)
+			default:
+				err = n.handleMergeRequest(h.from, data)
 			}
 			wrong = cmp.Or(wrong, err)
 		}

@@ -50,6 +50,12 @@ type node struct {
 	blockCalls memo.Map[objectstore.Hash, []objectstore.Hash] // see callsIn
 	inFlight   inFlight
 
+	units       unitPool
+	unitsSentAt map[objectstore.Hash]time.Time // when each stored unit was last forwarded
+	trying      atomic.Bool                    // the trial of a unit is running
+	unitWasLast atomic.Bool                    // this node's last proposal was for a unit
+	unitRound   atomic.Uint64                  // see Registry.UnitRound
+
 	// Of the current epoch:
 	set                 quorum.Set
 	core                *simplex.Core // nil: the account is not a member, or cannot vote
@@ -65,7 +71,7 @@ type node struct {
 	requestedAt         time.Time                     // when the node last asked for that block, or got its certificate
 	ahead               map[objectstore.Account]claim // heads announced by members in a later epoch
 	oldest              map[objectstore.Account]claim // see keepOldest
-	localCalls          []sqlcontract.Transaction     // transactions for the branch that are stored here
+	localCalls          []sqlcontract.Transaction     // see ownRequests.calls
 	calls               callPool                      // stored at other validators
 	merges              mergePool                     // stored at other validators
 	readyMerges         int                           // number of merges that are ready
@@ -275,14 +281,19 @@ func (n *node) refresh(ctx context.Context) error {
 		n.requestedAt = time.Now()
 		n.requestBlock(n.set.Members, objectstore.Hash(n.pendingFinal.Block))
 	}
-	if n.localCalls, err = n.backlog.Waiting(l, n.rec.ID, id); err != nil {
+	own, err := n.ownRequests(id)
+	if err != nil {
 		return err
 	}
+	if err := n.refreshUnits(ctx, own.units); err != nil {
+		return err
+	}
+	n.localCalls = own.calls
 	var list [][]byte
-	waits := map[objectstore.Hash]bool{}
+	waits := own.waits
 	for _, t := range n.localCalls {
 		id := t.ID()
-		if waits[id] = true; n.forwarded[id] || len(list) == maxForwarded {
+		if n.forwarded[id] || len(list) == maxForwarded {
 			continue
 		}
 		q, err := request.Of(t)
@@ -444,6 +455,7 @@ func (n *node) step(ctx context.Context, in simplex.Input) {
 			return
 		}
 	}
+	n.noteUnitRound()
 	n.recordPresence(len(out.Send) > 0)
 	for _, m := range out.Send {
 		n.sendToSet(m.To, envelope{Message: &m})
@@ -464,6 +476,9 @@ func (n *node) step(ctx context.Context, in simplex.Input) {
 		n.startTask(ctx, by.Epoch, func() (in simplex.Input, err error) {
 			built := *p
 			id, body, err := n.propose(ctx, by, *p)
+			if errors.Is(err, ErrUnitLate) { // the round is skipped, which makes the next ones longer
+				return in, nil
+			}
 			built.Block, built.Body, in.Built = simplex.ID(id), body, &built
 			return in, err
 		})

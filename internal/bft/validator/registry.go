@@ -55,7 +55,7 @@ func (r *Registry) Join(l *ledger.Ledger, rec branch.Record, by Config, repo Rep
 		inboxReady: make(chan struct{}, 1), submissions: make(chan submission), stopped: make(chan struct{}), results: make(chan taskResult, 2),
 		ahead: map[objectstore.Account]claim{}, oldest: map[objectstore.Account]claim{}, forwarded: map[objectstore.Hash]bool{},
 		members: map[objectstore.Account]*member{}, blockRequests: map[blockRequest]bool{},
-		callers: map[objectstore.Hash]chan<- *ledger.Found{},
+		callers: map[objectstore.Hash]chan<- *ledger.Found{}, unitsSentAt: map[objectstore.Hash]time.Time{},
 	}
 	n.blockCalls.Limit = recentBlocks
 	if r.nodes == nil {
@@ -172,6 +172,16 @@ func (r *Registry) Checking(id branch.ID, source objectstore.Hash) bool {
 		}
 	}
 	return false
+}
+
+// UnitRound returns the last round in which the node of a branch had a unit to propose. A large unit needs several rounds, so each of
+// them is progress.
+func (r *Registry) UnitRound(id branch.ID) uint64 {
+	n := r.lookup(id)
+	if n == nil {
+		return 0
+	}
+	return n.unitRound.Load()
 }
 
 // Presence is what a node knows of the members that do not vote.

@@ -11,6 +11,7 @@ package validator
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
@@ -34,6 +35,9 @@ type Repository interface {
 
 	// Run runs calls for up to a quarter of a round, and stores their block. With a nil block context it only tries them on the head.
 	Run(ctx context.Context, bc *BlockContext, calls []sqlcontract.Transaction) (RunResult, error)
+	// RunUnit runs all members of a unit or none, and stores their block. With a nil block context it only tries them on the head. It
+	// fails with ErrUnitLate if they take longer than limit.
+	RunUnit(ctx context.Context, bc *BlockContext, members []sqlcontract.Transaction, limit time.Duration) (UnitResult, error)
 	// Merge stores the next block of a requested merge or cherry-pick. It fails with AG0705 if the merge changes nothing.
 	Merge(ctx context.Context, bc BlockContext, st request.Status) (objectstore.Hash, error)
 	// Prepare executes in advance what a merge needs and what never ran here, so that the merge can be checked in one round.
@@ -66,6 +70,13 @@ type RunResult struct {
 	OnHead  bool             // the calls ran after the head, which is final
 	Invalid []error          // why the form or a signature of the call is wrong
 	Refused []error          // why the call is not admitted after its parent block; nil also if no time was left for it
+}
+
+// UnitResult is the result of Repository.RunUnit.
+type UnitResult struct {
+	Block   objectstore.Hash // zero if no block was made
+	OnHead  bool             // the result holds after the head, which is final
+	Refused error            // why the unit is not admitted
 }
 
 // Purpose says why a node imports blocks.

@@ -25,7 +25,7 @@ func (n *node) setInFlight(checking bool, ids []objectstore.Hash) {
 
 // hasWork tells whether a request needs a round. If all calls are in flight, it makes the node wake when they count again.
 func (n *node) hasWork() bool {
-	if len(n.localCalls)+n.calls.len()+n.readyMerges == 0 || n.set.HandoverDue(n.ledger.Now().UnixMilli()) {
+	if len(n.localCalls)+n.calls.len()+n.units.len()+n.readyMerges == 0 || n.set.HandoverDue(n.ledger.Now().UnixMilli()) {
 		return false
 	}
 	f := n.inFlight
@@ -33,7 +33,8 @@ func (n *node) hasWork() bool {
 		return true
 	}
 	isNew := func(t sqlcontract.Transaction) bool { return !f.ids[t.ID()] }
-	if !f.checking && (n.calls.hasOtherThan(f.ids) || slices.ContainsFunc(n.localCalls, isNew)) {
+	isNewUnit := func(u pooledUnit) bool { return !f.ids[u.id] }
+	if !f.checking && (n.calls.hasOtherThan(f.ids) || n.units.has(isNewUnit) || slices.ContainsFunc(n.localCalls, isNew)) {
 		return true
 	}
 	n.wakeBy(f.until)
@@ -52,19 +53,24 @@ func (n *node) callsIn(id objectstore.Hash) ([]objectstore.Hash, error) {
 	})
 }
 
-// callsAfter returns the calls for a block on parent, and all calls that are stored here.
+// callsAfter returns the calls for a block on parent, and the calls of ownRequests.
 func (n *node) callsAfter(parent objectstore.Hash) (calls, own []sqlcontract.Transaction, err error) {
 	head, err := branch.Head(n.ledger.Store(), n.rec.ID)
 	if err != nil {
 		return nil, nil, err
 	}
-	if own, err = n.backlog.Waiting(n.ledger, n.rec.ID, head); err != nil {
+	stored, err := n.ownRequests(head)
+	if err != nil {
 		return nil, nil, err
 	}
 	state, err := n.ledger.DD().Head()
 	if err != nil {
 		return nil, nil, err
 	}
+	for _, unit := range stored.units { // its last member must not run or be refused alone
+		n.calls.remove(unit.ID)
+	}
+	own = stored.calls
 	if calls, err = n.calls.mergeWith(own, state, n.rec.ID); err != nil || parent == head { // a call that has run already is refused there, and so forgotten
 		return calls, own, err
 	}

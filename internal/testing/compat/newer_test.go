@@ -268,7 +268,7 @@ func TestNewerRequests(t *testing.T) {
 	later := today
 	later.Data = withVersion(3, today.Data)
 	n.by(t, newPasskey())
-	list := [][]byte{version2(must(today.Bytes())), must(later.Bytes()), must(must(request.Of(n.tx)).Bytes())}
+	list := [][]byte{withVersion(3, must(today.Bytes())), must(later.Bytes()), must(must(request.Of(n.tx)).Bytes())}
 	for _, data := range list {
 		s.write("new.request", line("aergo-request-v1 ", data))
 		// The status is 7 if the request can be read, and its transaction is refused.

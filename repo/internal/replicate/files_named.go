@@ -44,12 +44,18 @@ func stateFiles(l *ledger.Ledger, wants func(branch.Block) bool, fn func(name ob
 
 // filesOf returns the files that a request names.
 func filesOf(q request.Request) []sqlcontract.File {
-	if q.Kind != request.Transaction {
-		return nil
+	txs := q.Members()
+	if q.Kind == request.Transaction {
+		txs = []sqlcontract.Transaction{{Data: q.Data, Blind: q.Blind, Arguments: q.Arguments}}
 	}
-	list, err := sqlcontract.Transaction{Data: q.Data, Blind: q.Blind, Arguments: q.Arguments}.Files()
-	if err != nil { // the error is reported when the request runs
-		return nil
+
+	var list []sqlcontract.File
+	for _, t := range txs {
+		named, err := t.Files()
+		if err != nil { // the error is reported when the request runs
+			return nil
+		}
+		list = append(list, named...)
 	}
 	return list
 }
