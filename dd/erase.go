@@ -50,6 +50,9 @@ type Erase struct {
 	Transactions []object.Hash `cbor:"2,keyasint,omitempty"` // ascending
 	Values       []object.Hash `cbor:"3,keyasint,omitempty"` // ascending; see sqlcontract.ValueID
 	Files        []object.Hash `cbor:"4,keyasint,omitempty"` // ascending
+	// Intended has the transactions that the author erases although later values of their rows stay. It is signed beside the
+	// change, see Operation.Intended.
+	Intended []object.Hash `cbor:"-"`
 }
 
 func keyErased(id object.Hash) []any { return []any{"erased", id[:]} }

@@ -165,7 +165,7 @@ func (s State) operation(c Change, message string, account object.Account, creat
 	if err != nil {
 		return nil, err
 	}
-	extensions, err := wire.Extensions(nil).WithMessage(message)
+	extensions, err := extensionsOf(c, message)
 	if err != nil {
 		return nil, err
 	}

@@ -98,6 +98,14 @@ func (c ProtectBranch) records(s State, op Operation) ([]record, error) {
 // Together reports whether several producers make the blocks of a branch.
 func (b Branch) Together() bool { return b.Protection != nil && len(b.Protection.Council) > 0 }
 
+// MadeBy reports whether one of the accounts is the producer of a branch, or one of its validators.
+func (b Branch) MadeBy(accounts ...object.Account) bool {
+	if !b.Together() {
+		return slices.Contains(accounts, b.Producer)
+	}
+	return slices.ContainsFunc(b.Protection.Council, func(a object.Account) bool { return slices.Contains(accounts, a) })
+}
+
 func (c ProtectBranch) off(b Branch) ([]record, error) {
 	if !c.From.IsZero() || c.Number > 0 || c.Producer != "" || len(c.Standbys) > 0 || c.Invariants || c.Approvals > 0 || c.Policy != "" || len(c.Council) > 0 || c.Crash {
 		return nil, fault.New(fault.InvalidValue, "", "to end a protection, give only the branch")

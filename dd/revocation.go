@@ -29,6 +29,9 @@ type RevokeKey struct {
 	// Keys is the new canonical descriptor of the account, without Key, by the rules of
 	// SetKeys. If it is empty, the account's keys do not change.
 	Keys []byte `cbor:"5,keyasint,omitempty"`
+	// Intended has the branches whose last block the author has chosen, although later
+	// blocks may become invalid. It is signed beside the change, see Operation.Intended.
+	Intended []object.Hash `cbor:"-"`
 }
 
 // Last is the last block of a branch up to which a revoked key counts.

@@ -198,7 +198,8 @@ func Failed(where string, err error) error {
 	if f := fault.Of(err); f.Class() == fault.ClassVerification && f.Next != "" {
 		next = f.Next
 	} else if f != nil && f.ID == fault.KeyRevoked {
-		next = "Merge the branch up to the last valid block, then delete it: aergo branch -D NAME"
+		next = "An admin can let a registered branch continue from its last valid block: aergo branch producer NAME WHO\n" +
+			"Or merge the branch up to the last valid block, then delete it: aergo branch -D NAME"
 	}
 	return fault.New(fault.VerificationFailed, next, "verification failed at %s: %w", where, err)
 }

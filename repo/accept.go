@@ -186,10 +186,17 @@ func (ac *acceptor) acceptAll(ctx context.Context, requests []request.Request) (
 	if err := ac.storeWaiting(ctx, requests, answers); err != nil {
 		return answers, err
 	}
-	if slices.ContainsFunc(answers, func(a Answer) bool { return a.Approval != nil }) {
-		return answers, ac.runStored(ctx, ac.key) // a stored merge may have waited for this approval
+	if slices.ContainsFunc(answers, freesStored) {
+		return answers, ac.runStored(ctx, ac.key)
 	}
 	return answers, nil
+}
+
+// freesStored reports whether stored requests may run after an answer: a merge that has waited for this approval, or the calls of
+// the blocks that this epoch has dropped.
+func freesStored(a Answer) bool {
+	_, begins := a.Operation.Change.(dd.BeginEpoch)
+	return a.Approval != nil || begins && a.Err == nil && !a.Repeated
 }
 
 // storeWaiting stores the requests whose answers are Waiting for their producer, and updates these answers. A validator waits until

@@ -94,7 +94,12 @@ func (r *Repository) submitStoredChange(ctx context.Context, p dd.Proposal) erro
 	if within, err := r.withinChangeLimit(head, what.Account); !within {
 		return err
 	}
-	switch err := r.ddValidators.Submit(ctx, head, []dd.SignedOperation{op}); {
+
+	err = r.admitCurrent(head, r.ledger.Now().UnixMilli(), op)
+	if err == nil {
+		err = r.ddValidators.Submit(ctx, head, []dd.SignedOperation{op})
+	}
+	switch {
 	case err == nil, fault.Is(err, fault.RequestDone):
 		return r.Drop(p.ID())
 	case fault.Is(err, fault.OutcomeUnknown), fault.Is(err, fault.NotDirectoryProducer), fault.IsLocalFailure(err), request.RefusalOf(err) == nil:
@@ -117,7 +122,7 @@ func (r *Repository) submitOperations(ctx context.Context, head dd.State, ops ..
 	return r.ddValidators.Submit(ctx, head, ops)
 }
 
-// commitByValidators is commitOperation for a change that the validators must agree on.
+// commitByValidators is makeDirectoryBlock for a change that the validators must agree on.
 func (r *Repository) commitByValidators(ctx context.Context, head dd.State, op dd.SignedOperation, also func(objectstore.Batch) error) (dd.Entry, error) {
 	if err := r.submitOperations(ctx, head, op); err != nil {
 		return dd.Entry{}, err

@@ -104,6 +104,9 @@ func (s signer) authorize(state dd.State, parent branch.Block, kind commit.Kind)
 	if err := audit.CheckParent(r.ledger, state, rec.ID, parent); err != nil {
 		return err
 	}
+	if err := r.checkHistory(state, rec, parent.ID); err != nil {
+		return err
+	}
 	if err := r.ledger.MayContinue(state, rec, parent); err != nil || s.round != nil {
 		return err
 	}

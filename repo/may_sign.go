@@ -71,7 +71,8 @@ func mayMakeBlocks(engine uint64) error {
 }
 
 // CannotSign returns an error if one of the accounts, or this machine, is a producer but would be refused a block here: because
-// the folder was restored from a backup (AG0557), or because the program has another SQLite (AG0940). It changes nothing.
+// the folder was restored from a backup (AG0557), because the program has another SQLite (AG0940), or because the directory
+// rejects the history of a registered branch (AG0509, AG0552). It changes nothing.
 func (s Node) CannotSign(accounts ...objectstore.Account) error {
 	if err := s.checkOpen(); err != nil {
 		return err
@@ -81,6 +82,9 @@ func (s Node) CannotSign(accounts ...objectstore.Account) error {
 		accounts = append(slices.Clone(accounts), keys.Account(s.sealer))
 	}
 	if err := s.signingObstacle(accounts); err != nil {
+		return health.Failure("signing blocks", err)
+	}
+	if err := s.checkProducedHistories(accounts); err != nil {
 		return health.Failure("signing blocks", err)
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -36,6 +37,7 @@ func branchCommand(a *app) *cmdline.Command {
 			&ucli.StringFlag{Name: "register", Usage: "register branch `B` in the directory, so that everybody sees it under this name"},
 		},
 		Everyday: 10, Requestable: true, Completes: cmdline.Revisions, ValuesAreNames: true,
+		Rights: func(c *ucli.Context) forward.Rights { return forward.Rights{LogsIn: c.IsSet("delete")} },
 		Description: `Creating a branch copies no data. A branch that is registered (listed in the ledger's record of
 rights) has the same name in all replicas. Renaming (-m) or deleting (-d) such a branch affects all
 replicas, and requires the admin role on the branch. Other replicas keep their blocks.
@@ -222,6 +224,12 @@ func deleteBranches(a *app, c *ucli.Context, r *repo.Repository) error {
 // too, unless the user limits this to the copy. waits is true if the change still waits for
 // signatures.
 func deleteBranch(a *app, r *repo.Repository, name string, force, local bool) (waits bool, err error) {
+	if !force && !local {
+		if err := fetchIfRegistered(a, r, name); err != nil {
+			return false, err
+		}
+	}
+
 	was := ""
 	if b, err := r.Ledger().Branch(name); err == nil {
 		was = " Its head was " + b.Head.Short() + "."
@@ -250,6 +258,20 @@ func deleteBranch(a *app, r *repo.Repository, name string, force, local bool) (w
 	}
 	a.Done("Branch %s deleted for everybody. Other replicas keep the blocks that they have.%s", name, was)
 	return false, nil
+}
+
+// fetchIfRegistered fetches before a branch is deleted for everybody, because others may have added work that is not merged.
+func fetchIfRegistered(a *app, r *repo.Repository, name string) error {
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	_, registered, err := state.BranchNamed(name)
+	if err != nil || !registered {
+		return err
+	}
+	_, err = a.fetchFirst(r)
+	return err
 }
 
 // renameBranch renames a branch. The name of a registered branch is changed in the directory.

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // branchProtectCommands are the sub-verbs of aergo branch.
@@ -32,7 +33,7 @@ func branchProtectCommands(a *app) []*cmdline.Command {
 				&ucli.StringFlag{Name: "merge", Usage: "allow only this kind of merge, `automatic|consistent`"},
 				&ucli.IntFlag{Name: "approvals", Usage: "require each merge to be approved by `N` accounts, not counting its producer"},
 			},
-			Requestable: true, Completes: cmdline.Branch,
+			Requestable: true, Rights: fetches, Completes: cmdline.Branch,
 			Description: `A protected branch accepts other branches' changes only by merge, never by fast-forward. Each flag
 of this command adds a rule for merges, and existing rules remain. To remove a rule, use --approvals
 0 or --require-invariants=false. You need the admin role on the branch.`,
@@ -44,7 +45,7 @@ of this command adds a rule for merges, and existing rules remain. To remove a r
 		branchPriceCommand(a),
 		{
 			Name: "takeover", Usage: "take over a branch as its standby producer", ArgsUsage: "[NAME]", Action: a.inRepo(takeOver),
-			Requestable: true,
+			Requestable: true, Rights: fetches,
 			Description: `Makes you a branch's producer (its block signer) after the producer's machine is lost. The change is
 recorded in the directory, the ledger's record of rights. If the lost machine also signed the
 directory and you are its standby (named successor), you become the directory's producer too.
@@ -58,10 +59,13 @@ machine is the standby, its server key becomes the signer.`,
 		{
 			Name: "producer", Usage: "appoint the producer of a registered branch", ArgsUsage: "[NAME] WHO", Action: a.inRepo(appointProducer),
 			Flags:       []ucli.Flag{&ucli.StringFlag{Name: "at", Usage: "continue after block `REV`"}},
-			Requestable: true,
+			Requestable: true, Rights: fetches,
 			Description: `Makes WHO the branch's producer (its block signer), starting after this replica's head or after REV.
 Blocks that only other replicas have are abandoned. To continue a branch whose newest blocks were
-lost, name the current producer again. You need the admin role on the branch.`,
+lost, name the current producer again. You need the admin role on the branch.
+
+This also repairs a branch that has a revoked signature (AG0509). The branch goes back to its last
+valid block, and the later calls of other accounts run again.`,
 		},
 		{
 			Name: "restore", Usage: "resume a branch from its local head, as after restoring a backup", ArgsUsage: "[NAME]", Action: a.action(restoreHead),
@@ -75,6 +79,10 @@ has newer blocks. It also resets a branch head that another program has moved (A
 }
 
 func protectBranch(a *app, c *ucli.Context, r *repo.Repository) error {
+	if err := fetchBeforeProtection(a, c, r); err != nil {
+		return err
+	}
+
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
 		return err
@@ -153,6 +161,16 @@ func protectBranch(a *app, c *ucli.Context, r *repo.Repository) error {
 	return err
 }
 
+// fetchBeforeProtection fetches the head at which the protection begins. New producers may replace an origin that is lost.
+func fetchBeforeProtection(a *app, c *ucli.Context, r *repo.Repository) (err error) {
+	if c.IsSet("producer") || c.IsSet("producers") {
+		_, err = a.tryFetchFirst()
+	} else {
+		_, err = a.fetchFirst(r)
+	}
+	return err
+}
+
 func unprotectBranch(a *app, c *ucli.Context, r *repo.Repository) error {
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
@@ -189,6 +207,10 @@ func branchDocument(a *app, r *repo.Repository, name string) error {
 }
 
 func appointProducer(a *app, c *ucli.Context, r *repo.Repository) error {
+	if _, err := a.tryFetchFirst(); err != nil {
+		return err
+	}
+
 	name := ""
 	if c.NArg() == 2 {
 		name = c.Args().First()
@@ -205,6 +227,10 @@ func appointProducer(a *app, c *ucli.Context, r *repo.Repository) error {
 }
 
 func beginEpoch(a *app, r *repo.Repository, name string, who objectstore.Account, rev string) error {
+	before, err := a.branchNamed(r, name)
+	if err != nil {
+		return err
+	}
 	change, lost, err := change.Epoch(r.Ledger(), name, who, rev)
 	if err != nil {
 		return err
@@ -213,7 +239,32 @@ func beginEpoch(a *app, r *repo.Repository, name string, who objectstore.Account
 	if done, err := a.change(r, change); done || err != nil {
 		return err
 	}
-	return a.sayEpoch(r, name, change)
+	if err := a.sayEpoch(r, name, change); err != nil {
+		return err
+	}
+	return nextSubmitDropped(a, r, name, before.Head, who)
+}
+
+// nextSubmitDropped says how to run the calls of the blocks that a new epoch has dropped here, unless a server has done that.
+func nextSubmitDropped(a *app, r *repo.Repository, name string, oldHead objectstore.Hash, producer objectstore.Account) error {
+	b, err := a.branchNamed(r, name)
+	if err != nil {
+		return err
+	}
+	kept, err := ledger.Before(r.Ledger().History(), oldHead, b.Head)
+	if err != nil || kept {
+		return err
+	}
+
+	a.Say("  The blocks from the first invalid one on are dropped. To read them: aergo log %s", oldHead.Short())
+	waiting, err := request.For(r.Ledger(), producer)
+	if err != nil {
+		return err
+	}
+	if len(waiting) > 0 && !a.hosted() {
+		a.Next("to run the calls of other accounts again: aergo submit")
+	}
+	return nil
 }
 
 func restoreHead(a *app, c *ucli.Context) error {

@@ -15,6 +15,10 @@ import (
 )
 
 func takeOver(a *app, c *ucli.Context, r *repo.Repository) error {
+	if _, err := a.tryFetchFirst(); err != nil {
+		return err
+	}
+
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
 		return err

@@ -33,7 +33,7 @@ ledger, so update every replica first.`,
 		{
 			Name: "producer", Usage: "appoint the producer of the directory and its standbys, or its validators", ArgsUsage: "[WHO]", Action: a.inRepo(directoryProducer),
 			Flags:       []ucli.Flag{&ucli.StringSliceFlag{Name: "standby", Usage: "make `WHO` a standby, who may take over; may be repeated (default: no standby)"}, &ucli.StringFlag{Name: "after", Usage: "continue after directory block `BLOCK`, and drop the blocks after it"}},
-			Requestable: true,
+			Requestable: true, Rights: fetches,
 			Description: `Makes WHO the producer (signer) of the directory, the ledger's record of rights. The old producer
 need not cooperate. Without WHO, the producer stays. --standby names an account that may take over
 later. That account runs this command to take over only the directory, or aergo branch takeover to
@@ -48,7 +48,7 @@ new signer WHO may be the account that already signs the record. BLOCK is a numb
 		},
 		{
 			Name: "anchor", Usage: "record a branch's head in the directory, so that its history cannot be rewritten", ArgsUsage: "[BRANCH]", Action: a.inRepo(anchorBranch),
-			Requestable: true,
+			Requestable: true, Rights: fetches,
 			Description: `Anchoring pins a branch's current head: all later blocks must descend from it, even if a key is
 stolen. The branch's producer (its block signer) or an admin should anchor daily, and before rights
 change.`,
@@ -87,6 +87,10 @@ func setEngine(a *app, c *ucli.Context) error {
 }
 
 func anchorBranch(a *app, c *ucli.Context, r *repo.Repository) error {
+	if _, err := a.fetchFirst(r); err != nil {
+		return err
+	}
+
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
 		return err

@@ -18,6 +18,10 @@ func directoryProducer(a *app, c *ucli.Context, r *repo.Repository) error {
 	if strings.Contains(c.Args().First(), ",") {
 		return directoryValidators(a, c, r)
 	}
+	if _, err := a.tryFetchFirst(); err != nil {
+		return err
+	}
+
 	state, err := r.Ledger().DD().Head()
 	if err != nil {
 		return err

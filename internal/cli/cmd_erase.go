@@ -33,7 +33,7 @@ func eraseCommand(a *app) *cmdline.Command {
 		},
 		Action:       a.inRepo(runErase),
 		TakesMessage: true, Requestable: true,
-		Rights: func(*ucli.Context) forward.Rights { return forward.Rights{ErasesHistory: true} },
+		Rights: func(*ucli.Context) forward.Rights { return forward.Rights{ErasesHistory: true, LogsIn: true} },
 		Description: `Deletes data from every replica but keeps its hashes, so blocks and proofs stay valid. Given a
 transaction, the command erases its arguments, result and written values. Only an admin of all
 branches can erase; others can prepare the erasure for an admin to sign: aergo request --as ADMIN
@@ -45,8 +45,10 @@ value which identifies it. If the key was reused, all rows that had it on the cu
 erased. An unrelated row that another branch has inserted under the key stays.
 
 Primary keys and messages always remain. A row's current values remain until a call changes or
-deletes the row; aergo status lists such rows. aergo erase lists what remains, and aergo grep
-searches for it.`,
+deletes the row; aergo status lists such rows. aergo erase lists what remains, with the branches
+here and on the origin that still have it, and aergo grep searches for it.
+
+The command fetches first, and the producer refuses it if the row has changed since.`,
 	}
 }
 
@@ -60,6 +62,7 @@ type eraseJSON struct {
 	Tags         []string         `json:"tags"`                    // whose state has an erased value
 	Spared       []string         `json:"spared,omitempty"`        // transactions by which other branches gave the key to an unrelated row
 	Unread       int              `json:"unread_blocks,omitempty"` // archived blocks whose calls and values are not erased
+	holders
 	remnants
 }
 
@@ -72,6 +75,10 @@ func runErase(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	fetched, err := fetchBeforeErasure(a, c, r)
+	if err != nil {
+		return err
+	}
 	if first := c.Args().First(); strings.HasPrefix(first, "/") || strings.Contains(first, "[") {
 		return eraseFiles(a, c, r, reason)
 	}
@@ -80,7 +87,11 @@ func runErase(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	elsewhere := jsonview.Places(r.Ledger(), e.Elsewhere)
-	if err := tellErasure(a, r, e, elsewhere); err != nil {
+	held, err := holdersOf(a, r, e, fetched)
+	if err != nil {
+		return err
+	}
+	if err := tellErasure(a, r, e, held, elsewhere); err != nil {
 		return err
 	}
 	if !c.Bool("dry-run") {
@@ -108,7 +119,14 @@ func runErase(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	return a.document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying), elsewhere, append([]string{}, e.Branches...), append([]string{}, e.Tags...), jsonview.IDs(e.Spared), e.Unread, left})
+	return a.document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying), elsewhere, append([]string{}, e.Branches...), append([]string{}, e.Tags...), jsonview.IDs(e.Spared), e.Unread, held, left})
+}
+
+func fetchBeforeErasure(a *app, c *ucli.Context, r *repo.Repository) (fetched bool, err error) {
+	if c.Bool("dry-run") {
+		return a.tryFetchFirst()
+	}
+	return a.fetchFirst(r)
 }
 
 // planErasure finds the values that the arguments of the command name.
@@ -144,7 +162,7 @@ func eraseShellHistory(a *app, values []string) error {
 }
 
 // tellErasure prints what will be erased, what stays, and which checks become impossible.
-func tellErasure(a *app, r *repo.Repository, e change.Erasure, elsewhere []jsonview.Found) error {
+func tellErasure(a *app, r *repo.Repository, e change.Erasure, held holders, elsewhere []jsonview.Found) error {
 	status, err := r.Status()
 	if err != nil || a.JSON {
 		return err
@@ -166,6 +184,7 @@ func tellErasure(a *app, r *repo.Repository, e change.Erasure, elsewhere []jsonv
 	for _, text := range heldTexts(e.Staying) {
 		a.Say("%s is not erased until a call changes or deletes the row on each branch.", text)
 	}
+	a.sayHolders(r, held)
 	if len(elsewhere) > 0 {
 		a.Say("A value that identifies the row stays in %s. Erase other rows by their own keys; keys, statements, sources and messages cannot be erased:", human.Plural(len(elsewhere), "other place"))
 		shown, left := render.Truncate(&a.Printer, false, elsewhere, func(jsonview.Found) bool { return false })

@@ -21,6 +21,12 @@ import (
 
 func identityNewKeys(a *app, add bool) ucli.ActionFunc {
 	return a.inRepo(func(a *app, c *ucli.Context, r *repo.Repository) error {
+		if !add { // the calls that the new keys would exclude may be on the origin
+			if _, err := a.fetchFirst(r); err != nil {
+				return err
+			}
+		}
+
 		name, given := c.Args().First(), strings.Join(c.Args().Tail(), " ") // a key's line has spaces
 		i, err := identityNamed(a, r, name)
 		if err != nil {

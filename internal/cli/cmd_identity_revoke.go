@@ -7,10 +7,12 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -23,10 +25,14 @@ func identityRevokeCommand(a *app) *cmdline.Command {
 			&ucli.StringSliceFlag{Name: "last", Usage: "the last block of a branch in which the key's signatures stay valid, `BRANCH=BLOCK`; may be repeated"},
 			&ucli.StringFlag{Name: "reason", Usage: "give the reason, `TEXT`, which everybody can read"},
 		},
-		Requestable: true,
+		Requestable: true, Rights: fetches,
 		Description: `Permanently invalidates new signatures by a key. Earlier signatures stay valid up to each branch's
 head in this replica, or up to the block given by --last. On branches that this replica lacks, all
-the key's signatures become invalid.
+the key's signatures become invalid. The command fetches first, and the producer refuses it if the
+key has signed since.
+
+If --last leaves out signatures of the key, the branch takes no more blocks until an admin runs
+aergo branch producer.
 
 KEY is a public key line, a .pub file, the name of one of your keys, or the 8 digits that
 aergo identity show prints. To revoke an account's only key, add --replace with a new key. Without
@@ -37,6 +43,10 @@ Revoking a key can require several admins' signatures: see aergo help dd thresho
 }
 
 func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
+	if _, err := a.fetchFirst(r); err != nil {
+		return err
+	}
+
 	name, key := c.Args().First(), strings.Join(c.Args().Tail(), " ")
 	i, err := identityNamed(a, r, name)
 	if err != nil {
@@ -93,11 +103,51 @@ func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	signing, err := a.keyring.Find(a.chosenKey())
 	mine := err == nil && keys.Same(signing.Line, change.Key)
-	if err := a.revoking(r, i.Account, func() error { return a.changeAndTell(r, change) }); err != nil || a.JSON || !mine || w.Instead == "" {
+	revoke := func() error {
+		if err := a.changeAndTell(r, change); err != nil {
+			return err
+		}
+		return sayRejectedHistories(a, r, change.Intended)
+	}
+	if err := a.revoking(r, i.Account, revoke); err != nil || a.JSON || !mine || w.Instead == "" {
 		return err
 	}
 	if _, lines, _, err := r.Ledger().KeysOf(i); err != nil || !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(w.Instead, l) }) {
 		return err // the revocation still waits for other admins
 	}
 	return useKey(a, r, c.String("replace"))
+}
+
+// sayRejectedHistories says how to go on with those of the branches that have an invalid block now.
+func sayRejectedHistories(a *app, r *repo.Repository, ids []branch.ID) error {
+	l := r.Ledger()
+	state, err := l.DD().Head()
+	if err != nil {
+		return err
+	}
+
+	for _, id := range ids {
+		rec, err := l.BranchByID(id)
+		if err != nil {
+			return err
+		}
+		head, err := branch.Head(l.Store(), id)
+		if err != nil {
+			return err
+		}
+		rejected, err := audit.FirstRejected(l, state, rec, head)
+		if err != nil {
+			return err
+		}
+		if rejected == nil {
+			continue
+		}
+
+		known, _, err := state.Branch(id)
+		if err != nil {
+			return err
+		}
+		a.Note("Branch %s takes no more blocks, because its block #%d is invalid now. %s", rec.Name, rejected.Block.Number, human.Clean(audit.RepairAdvice(l, known)))
+	}
+	return nil
 }

@@ -80,7 +80,7 @@ func (a *app) sayEpoch(r *repo.Repository, name string, epoch dd.BeginEpoch) err
 		return cmp.Or(a.sayHandover(r, b), a.document(jsonview.BranchOf(b)))
 	}
 	a.Done("The producer of %s is now %s, after block #%d %s.", name, a.Who(epoch.Producer), b.Number, b.Head.Short())
-	if b.Head != epoch.Block {
+	if b.Head != epoch.Block && a.cmd.IsSet("at") {
 		a.Say("  Block #%d %s is the anchor, but --at removes no block: this replica keeps the later ones. To undo their changes: aergo revert BLOCK", epoch.Number, epoch.Block.Short())
 	}
 	return a.document(jsonview.BranchOf(b))

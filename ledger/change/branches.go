@@ -149,18 +149,32 @@ func registered(r *ledger.Ledger, name string) (rec branch.Record, known dd.Bran
 // ancestors. lost names a published block that is not on the new line and is given up. The revision
 // must be on the local line of the branch. It must not be older than a block on which others rely
 // (AG0703).
+//
+// If the directory rejects a block of the branch, that block and all later ones bind nobody. An empty revision then means the last
+// block before a revoked signature.
 func Epoch(r *ledger.Ledger, name string, producer objectstore.Account, rev string) (change dd.BeginEpoch, lost string, err error) {
 	rec, known, s, err := registered(r, name)
 	if err != nil {
 		return change, "", err
 	}
 	head, err := branch.Head(r.Store(), rec.ID)
-	at := head
-	if err == nil && rev != "" {
-		at, err = r.Resolve(rev)
-	}
 	if err != nil {
 		return change, "", err
+	}
+	rejected, err := audit.FirstRejected(r, s, rec, head)
+	if err != nil {
+		return change, "", err
+	}
+	revoked := rejected != nil && fault.Is(rejected.Cause, fault.KeyRevoked) // a protection begins again with the epoch
+	if revoked {
+		head = rejected.Block.Parents[0]
+	}
+
+	at := head
+	if rev != "" {
+		if at, err = r.Resolve(rev); err != nil {
+			return change, "", err
+		}
 	}
 	b, err := r.History().Read(at)
 	if err != nil {
@@ -170,8 +184,14 @@ func Epoch(r *ledger.Ledger, name string, producer objectstore.Account, rev stri
 		return change, "", err
 	}
 	refuse := func(why string) error {
-		return fault.New(fault.StateConflict, fmt.Sprintf("Continue from the head of the branch: aergo branch producer %s WHO --at %s. To undo the changes of a block: aergo revert.", rec.Name, rec.Name),
-			"branch %s cannot continue from block #%d %s: %s", rec.Name, b.Number, at.Short(), why)
+		next := fmt.Sprintf("Continue from the head of the branch: aergo branch producer %s WHO --at %s. To undo the changes of a block: aergo revert.", rec.Name, rec.Name)
+		if revoked {
+			next = fmt.Sprintf("Continue from the last valid block: aergo branch producer %s WHO --at %s", rec.Name, head.Short())
+		}
+		return fault.New(fault.StateConflict, next, "branch %s cannot continue from block #%d %s: %s", rec.Name, b.Number, at.Short(), why)
+	}
+	if revoked && b.Number >= rejected.Block.Number {
+		return change, "", refuse(fmt.Sprintf("block #%d has a revoked signature", rejected.Block.Number))
 	}
 	if on, err := ledger.OnLine(r.History(), at, head); err != nil {
 		return change, "", err
@@ -201,11 +221,13 @@ func Epoch(r *ledger.Ledger, name string, producer objectstore.Account, rev stri
 		} else if here {
 			return change, "", refuse(fmt.Sprintf("the later block %s %s", p.Block.Short(), p.Why))
 		}
-		if rev == "" && known.Anchor != nil && p.Block == known.Anchor.Block {
+		if rev == "" && !revoked && known.Anchor != nil && p.Block == known.Anchor.Block {
 			return change, "", fault.New(fault.BranchBehind, fmt.Sprintf("Fetch from a newer replica. If there is none, an admin chooses the block from which the branch continues: aergo branch producer %s WHO --at REV", rec.Name),
 				"block #%d %s of branch %s %s, but the branch does not have this block here", p.Number, p.Block.Short(), rec.Name, p.Why)
 		}
-		lost = fmt.Sprintf("Block #%d %s, which %s", p.Number, p.Block.Short(), p.Why)
+		if !revoked {
+			lost = fmt.Sprintf("Block #%d %s, which %s", p.Number, p.Block.Short(), p.Why)
+		}
 	}
 	// The protection starts again at this block, because later local blocks may be outdated.
 	if p := known.Protection; p != nil && at != head {

@@ -45,6 +45,8 @@ type Erasure struct {
 	Archives []branch.Archive
 	// Unread is the number of archived blocks that have changed the rows. Changes lacks their calls, and the values that only they have.
 	Unread int
+
+	rows []ledger.HeldRow // all erased values
 }
 
 // EraseTransaction returns the changes that erase the arguments and the answer of a transaction,
@@ -73,7 +75,32 @@ func EraseTransaction(r *ledger.Ledger, reason dd.Reason, id objectstore.Hash) (
 			return Erasure{}, err
 		}
 	}
-	return e.result(reason)
+
+	out, err := e.result(reason)
+	if err != nil {
+		return out, err
+	}
+	return out, out.markIntended(r, id)
+}
+
+// markIntended notes that a transaction is meant, if the producer would take its erasure for the outdated erasure of a row.
+func (e Erasure) markIntended(r *ledger.Ledger, transaction objectstore.Hash) error {
+	state, err := r.DD().Head()
+	if err != nil {
+		return err
+	}
+	for i, part := range e.Changes {
+		c := part.(dd.Erase)
+		missed, err := MissedWrites(r, state, c)
+		if err != nil {
+			return err
+		}
+		if len(missed) > 0 {
+			c.Intended = []objectstore.Hash{transaction}
+			e.Changes[i] = c
+		}
+	}
+	return nil
 }
 
 // EraseRow returns the changes that erase all values that a row has had, also under earlier or later keys and tables. They also erase
@@ -181,15 +208,15 @@ func (e *eraser) result(reason dd.Reason) (Erasure, error) {
 	for part := range slices.Chunk(values, dd.MaxErased) {
 		out.Changes = append(out.Changes, dd.Erase{Reason: reason, Values: part})
 	}
-	rows := slices.Collect(maps.Values(e.values))
+	out.rows = slices.Collect(maps.Values(e.values))
 	var err error
-	if out.Staying, err = e.r.Held(rows); err != nil {
+	if out.Staying, err = e.r.Held(out.rows); err != nil {
 		return out, err
 	}
 	var errs [4]error
 	out.Unexecuted, errs[0] = e.unexecuted()
 	out.Branches, errs[1] = e.unmerged()
-	out.Tags, errs[2] = e.tagged()
+	out.Tags, errs[2] = e.tagged(out.rows)
 	out.Archives, errs[3] = e.archives(unread)
 	return out, errors.Join(errs[:]...)
 }
@@ -209,7 +236,7 @@ func (e *eraser) patches() error {
 			}
 			seen[at] = true
 			if err := e.changes(at, func(w write) {
-				if (w.tx.Header.Kind == sqlcontract.KindPatch || w.tx.Args[sqlcontract.RowsArg] != nil) && len(w.tx.Args) > 0 && (e.erases(w.Key, w.Old) || e.erases(w.Key, w.New)) {
+				if w.repeatsValues() && (e.erases(w.Key, w.Old) || e.erases(w.Key, w.New)) {
 					e.transactions[w.tx.Id] = true
 				}
 			}); err != nil {

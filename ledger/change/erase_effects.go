@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -45,13 +46,13 @@ func (e *eraser) unmerged() (names []string, err error) {
 }
 
 // tagged returns the tags whose state has an erased value.
-func (e *eraser) tagged() (names []string, err error) {
+func (e *eraser) tagged(rows []ledger.HeldRow) (names []string, err error) {
 	tags, err := e.r.Tags()
 	if err != nil {
 		return nil, err
 	}
 	for _, t := range tags {
-		has, err := e.stateHas(t.Block)
+		has, err := stateHas(e.r, t.Block, rows)
 		if err != nil && !errors.Is(err, objectstore.ErrNotFound) && !fault.Is(err, branch.ShallowCode) { // or this replica lacks that state
 			return nil, err
 		}
@@ -62,13 +63,22 @@ func (e *eraser) tagged() (names []string, err error) {
 	return names, nil
 }
 
-func (e *eraser) stateHas(block objectstore.Hash) (bool, error) {
-	b, err := e.r.History().Read(block)
+// HeldAt reports whether the state of a block has an erased value. It is false for rows that a shallow replica lacks.
+func (e Erasure) HeldAt(r *ledger.Ledger, block objectstore.Hash) (bool, error) {
+	held, err := stateHas(r, block, e.rows)
+	if fault.Is(err, branch.ShallowCode) {
+		return false, nil
+	}
+	return held, err
+}
+
+func stateHas(r *ledger.Ledger, block objectstore.Hash, rows []ledger.HeldRow) (bool, error) {
+	b, err := r.History().Read(block)
 	if err != nil {
 		return false, err
 	}
-	state := prolly.Load(e.r.Nodes(), b.State)
-	for _, row := range e.values {
+	state := prolly.Load(r.Nodes(), b.State)
+	for _, row := range rows {
 		if hash, ok, err := state.Hash(row.Key); err != nil || ok && hash == row.Value {
 			return err == nil, err
 		}

@@ -25,6 +25,12 @@ type write struct {
 	all   []sqlcontract.RowChange
 }
 
+// repeatsValues reports whether the arguments of the transaction have the old and the new value of the row.
+func (w write) repeatsValues() bool {
+	signsRows := w.tx.Header.Kind == sqlcontract.KindPatch || w.tx.Args[sqlcontract.RowsArg] != nil
+	return signsRows && len(w.tx.Args) > 0
+}
+
 // writesOf returns all changes of a state key, on all branches.
 func (e *eraser) writesOf(key []byte) ([]write, error) {
 	if list, ok := e.writes[string(key)]; ok {

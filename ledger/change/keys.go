@@ -134,6 +134,7 @@ func Revocation(r *ledger.Ledger, i dd.Identity, w Revoking) (dd.RevokeKey, []Ke
 			if block, err = r.Resolve(rev); err != nil {
 				return fail(err)
 			}
+			c.Intended = append(c.Intended, b.ID)
 		}
 		k, err := keptOf(r, b, block, i.Account)
 		if err != nil {

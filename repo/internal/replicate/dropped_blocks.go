@@ -30,7 +30,7 @@ type Left struct {
 	Unread int
 }
 
-// DropSuperseded moves each branch back to its newest block that is still valid (ledger.Remains). This is
+// DropSuperseded moves each branch back to its newest block that is still valid (newestValid). This is
 // needed when the directory names a new producer that has not made a block yet.
 func (r *Replica) DropSuperseded(ctx context.Context) (list []FetchedBranch, err error) {
 	state, err := r.ledger.DD().Head()
@@ -46,7 +46,7 @@ func (r *Replica) DropSuperseded(ctx context.Context) (list []FetchedBranch, err
 		if err != nil {
 			return nil, err
 		}
-		b, err := r.ledger.Remains(state, rec)
+		b, err := newestValid(r.ledger, state, rec)
 		if err != nil {
 			return nil, err
 		}

@@ -25,7 +25,7 @@ func (in *receiver) moveBack(state dd.State, rec branch.Record) ([]branch.Block,
 		if err != nil {
 			return nil, err
 		}
-		valid, err := in.ledger.Remains(state, rec)
+		valid, err := newestValid(in.ledger, state, rec)
 		if err != nil || valid.ID == head {
 			return left, err
 		}

@@ -93,7 +93,16 @@ func (s Server) sharedHeads(state dd.State, account objectstore.Account) ([]sync
 		if reads, err := ledger.Reads(state, account, rec); err != nil || !reads {
 			return sync.Head{}, err
 		}
-		return s.headFor(state, account, rec)
+		h, err := s.headFor(state, account, rec)
+		if err != nil || s.audience == ForBackup {
+			return h, err
+		}
+
+		revoked, err := s.isRevokedDraft(state, rec, h.Block)
+		if err != nil || revoked {
+			return sync.Head{}, err
+		}
+		return h, nil
 	})
 }
 

@@ -1,0 +1,100 @@
+package cli
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// A change of the directory cannot be undone. So a command that plans one from heads or rows fetches from the origin first.
+
+// fetches declares the rights that fetchFirst and tryFetchFirst need in a daemon.
+func fetches(*ucli.Context) forward.Rights { return forward.Rights{LogsIn: true} }
+
+// fetchFirst fetches, and fails if it cannot. A replica that makes all blocks goes on, because its origin only has a copy.
+func (a *app) fetchFirst(r *repo.Repository) (fetched bool, err error) {
+	failed := a.refresh()
+	if failed == nil || a.isOwnFailure(failed) {
+		return failed == nil, failed
+	}
+
+	current, err := a.makesAllBlocks(r)
+	if err != nil {
+		return false, err
+	}
+	if current {
+		a.noteNotFetched(failed)
+		return false, nil
+	}
+
+	cause := fault.Of(failed)
+	next := cause.Next
+	if cause.ID == fault.Unreachable {
+		next = "Try again when the origin is reachable. If it is gone for good: aergo remote remove origin"
+	}
+	return false, fault.New(cause.ID, next, "nothing was changed, because this command needs the newest blocks of the origin: %w", failed)
+}
+
+// tryFetchFirst fetches for a command that must also work when the origin is lost or broken.
+func (a *app) tryFetchFirst() (fetched bool, err error) {
+	if a.cmd.Bool("read-only") {
+		return false, nil
+	}
+	failed := a.refresh()
+	if failed == nil || a.isOwnFailure(failed) {
+		return failed == nil, failed
+	}
+	a.noteNotFetched(failed)
+	return false, nil
+}
+
+// isOwnFailure reports whether a fetch has failed because of this machine or its user.
+func (a *app) isOwnFailure(err error) bool {
+	return fault.Of(err) == nil || fault.IsLocalFailure(err) || a.ctx.Err() != nil
+}
+
+func (a *app) noteNotFetched(cause error) {
+	a.Note("The command uses the blocks of this replica, because the newest ones cannot be fetched: %s", human.CleanLines(cause.Error()))
+}
+
+// makesAllBlocks reports whether the user or the server key of this folder produces every registered branch. A validator is current
+// only while its daemon runs.
+func (a *app) makesAllBlocks(r *repo.Repository) (bool, error) {
+	own := []objectstore.Account{a.account()}
+	_, err := os.Stat(metadir.Path(r.Dir(), "machine"))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, err
+	}
+	if err == nil {
+		machine, err := repo.MachineKey(r.Dir())
+		if err != nil {
+			return false, err
+		}
+		own = append(own, keys.Account(machine))
+	}
+
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return false, err
+	}
+	registered, err := state.Branches()
+	if err != nil {
+		return false, err
+	}
+	for _, b := range registered {
+		if !b.MadeBy(own...) || b.Together() && a.forwarded == nil {
+			return false, nil
+		}
+	}
+	return true, nil
+}

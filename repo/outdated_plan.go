@@ -1,0 +1,163 @@
+package repo
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/ledger/change"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
+)
+
+// repeatAdvice is the advice for an outdated plan.
+const repeatAdvice = "Nothing was changed. Run aergo fetch, and then the command that made this change again."
+
+// An admission decides whether this replica makes a directory block with an operation. It is no rule for the blocks of others.
+type admission func(head dd.State, now int64, op dd.SignedOperation) error
+
+func admitAny(dd.State, int64, dd.SignedOperation) error { return nil }
+
+// admitCurrent refuses a revocation, a protection or an erasure whose author has not seen blocks that it affects (AG0605).
+func (r *Repository) admitCurrent(head dd.State, now int64, op dd.SignedOperation) error {
+	what, planned, err := dd.DecodeOperation(op.Data)
+	if err != nil {
+		return err
+	}
+	switch planned.(type) {
+	case dd.RevokeKey, dd.ProtectBranch, dd.Erase:
+	default:
+		return nil
+	}
+
+	after, err := head.With(op, now) // first, so that only an author with the right learns about the blocks
+	if err != nil {
+		return err
+	}
+	intended := what.Intended()
+	branches, err := r.branchesAtStake(head, len(intended) == 0)
+	if err != nil {
+		return err
+	}
+
+	if erase, ok := planned.(dd.Erase); ok {
+		return r.checkErasesAll(head, erase, branches, intended)
+	}
+	for _, b := range branches {
+		if slices.Contains(intended, b.ID) {
+			continue
+		}
+		if err := r.checkStaysValid(head, after, b, planned); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// branchAtStake is a branch that the author of a change could have fetched.
+type branchAtStake struct {
+	branch.Record
+	head objectstore.Hash
+}
+
+// branchesAtStake returns the registered branches and, with drafts, the unregistered ones that came from other replicas. Those that
+// were made here may be hidden from everybody else. Any writer can push a draft, so drafts must not be able to delay the revocation
+// of a stolen key for ever.
+func (r *Repository) branchesAtStake(state dd.State, drafts bool) ([]branchAtStake, error) {
+	records, err := branch.Branches(r.ledger.Store())
+	if err != nil {
+		return nil, err
+	}
+
+	var list []branchAtStake
+	for _, rec := range records {
+		_, registered, err := state.Branch(rec.ID)
+		if err != nil {
+			return nil, err
+		}
+		_, deleted, err := state.Deleted(rec.ID)
+		if err != nil {
+			return nil, err
+		}
+		received, err := marks.MayBeStale(r.ledger.Store(), rec.ID)
+		if err != nil {
+			return nil, err
+		}
+		if atStake := registered || drafts && received && !deleted; !atStake {
+			continue
+		}
+
+		head, err := branch.Head(r.ledger.Store(), rec.ID)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, branchAtStake{rec, head})
+	}
+	return list, nil
+}
+
+// checkStaysValid fails if a change of the directory makes a block of a branch invalid.
+func (r *Repository) checkStaysValid(before, after dd.State, b branchAtStake, planned dd.Change) error {
+	rejected, err := audit.FirstRejected(r.ledger, after, b.Record, b.head)
+	if err != nil || rejected == nil {
+		return err
+	}
+	already, err := audit.FirstRejected(r.ledger, before, b.Record, b.head)
+	if err != nil || already != nil && already.Block.Number <= rejected.Block.Number {
+		return err
+	}
+
+	block := fmt.Sprintf("block #%d %s of branch %s", rejected.Block.Number, rejected.Block.ID.Short(), b.Name)
+	revocation, revokes := planned.(dd.RevokeKey)
+	if !revokes {
+		return fault.New(fault.StaleBranch, repeatAdvice, "the protection was planned on an outdated replica, and would make %s invalid", block)
+	}
+	next, err := r.revocationAdvice(revocation, b.Record)
+	if err != nil {
+		return err
+	}
+	return fault.New(fault.StaleBranch, next, "the revocation was planned on other blocks than the producer has, and would make %s invalid", block)
+}
+
+func (r *Repository) revocationAdvice(c dd.RevokeKey, rec branch.Record) (string, error) {
+	if i := slices.IndexFunc(c.Last, func(last dd.Last) bool { return last.Branch == rec.ID }); i >= 0 {
+		here, err := r.ledger.History().Whole(c.Last[i].Block)
+		if err != nil {
+			return "", err
+		}
+		if !here {
+			return fmt.Sprintf("Nothing was changed. The producer lacks your newest blocks of %s. Push that branch, and revoke again.", rec.Name), nil
+		}
+	}
+	return fmt.Sprintf("%s\nIf the account keeps writing, take its roles first: aergo remove %s\nTo give up its later blocks on purpose, add --last %s=BLOCK, with a program newer than release 1.1.",
+		repeatAdvice, r.ledger.Called(c.Account), rec.Name), nil
+}
+
+// checkErasesAll fails if an erased row has a later value on one of the branches, unless the author has meant single transactions.
+func (r *Repository) checkErasesAll(state dd.State, c dd.Erase, branches []branchAtStake, intended []objectstore.Hash) error {
+	if len(intended) > 0 {
+		return nil
+	}
+	missed, err := change.MissedWrites(r.ledger, state, c)
+	if err != nil {
+		return err
+	}
+
+	for _, block := range missed {
+		for _, b := range branches {
+			has, err := ledger.Before(r.ledger.History(), block, b.head)
+			if err != nil {
+				return err
+			}
+			if has {
+				return fault.New(fault.StaleBranch, repeatAdvice+"\nTo erase only the transaction that inserted the row, use a program newer than release 1.1.",
+					"the erasure was planned on an outdated replica: block %s of branch %s has changed the row, and would keep its values", block.Short(), b.Name)
+			}
+		}
+	}
+	return nil
+}
