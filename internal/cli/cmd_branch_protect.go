@@ -207,6 +207,10 @@ func branchDocument(a *app, r *repo.Repository, name string) error {
 }
 
 func appointProducer(a *app, c *ucli.Context, r *repo.Repository) error {
+	at, err := pinRevision(r, c.String("at"))
+	if err != nil {
+		return err
+	}
 	if _, err := a.tryFetchFirst(); err != nil {
 		return err
 	}
@@ -223,7 +227,7 @@ func appointProducer(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	return beginEpoch(a, r, b.Name, who, c.String("at"))
+	return beginEpoch(a, r, b.Name, who, at)
 }
 
 func beginEpoch(a *app, r *repo.Repository, name string, who objectstore.Account, rev string) error {

@@ -75,12 +75,13 @@ func runErase(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	if first := c.Args().First(); strings.HasPrefix(first, "/") || strings.Contains(first, "[") {
+		return eraseFiles(a, c, r, reason)
+	}
+
 	fetched, err := fetchBeforeErasure(a, c, r)
 	if err != nil {
 		return err
-	}
-	if first := c.Args().First(); strings.HasPrefix(first, "/") || strings.Contains(first, "[") {
-		return eraseFiles(a, c, r, reason)
 	}
 	e, err := planErasure(a, r, reason, c.Args().Slice())
 	if err != nil {
@@ -217,19 +218,17 @@ type erasedFileJSON struct {
 
 // eraseFiles deletes the bytes of files in all copies.
 func eraseFiles(a *app, c *ucli.Context, r *repo.Repository, reason dd.Reason) error {
+	found, err := findCurrentFiles(a, c, r)
+	if err != nil {
+		return err
+	}
+
 	var names []objectstore.Hash
 	list := []erasedFileJSON{}
-	for _, given := range c.Args().Slice() {
-		_, rev, path, err := a.atRevision(r, given)
-		if err != nil {
-			return err
-		}
-		f, err := aergofs.Find(a.ctx, r, rev, path)
-		if err != nil {
-			return err
-		}
-		if !slices.Contains(names, f.Name) {
-			names, list = append(names, f.Name), append(list, erasedFileJSON{Path: f.Path, Hash: f.Name.String(), Size: f.Size})
+	for i, given := range c.Args().Slice() {
+		f := found[i]
+		if !slices.Contains(names, f.name) {
+			names, list = append(names, f.name), append(list, erasedFileJSON{Path: f.path, Hash: f.name.String(), Size: f.size})
 		}
 		a.Say("%s: its contents are erased, also at every other path with the same contents. The row, its hash and all proofs remain.", human.Clean(given))
 	}
@@ -254,6 +253,54 @@ func eraseFiles(a *app, c *ucli.Context, r *repo.Repository, reason dd.Reason) e
 		a.Done("Erased in this replica. Other replicas erase the data when they fetch the directory.")
 	}
 	return nil
+}
+
+// fileVersion is the content of a file, which an argument names.
+type fileVersion struct {
+	path string
+	name objectstore.Hash
+	size int64
+}
+
+// findCurrentFiles returns the file of each argument. It fails if a fetch changes their meaning, because the user may then mean
+// either version.
+func findCurrentFiles(a *app, c *ucli.Context, r *repo.Repository) ([]fileVersion, error) {
+	seen, err := findFiles(a, c, r)
+	if err != nil && fault.Of(err).Class() != fault.ClassNotFound { // the fetch may bring a missing file
+		return nil, err
+	}
+	if _, err := fetchBeforeErasure(a, c, r); err != nil {
+		return nil, err
+	}
+	current, err := findFiles(a, c, r)
+	if err != nil {
+		return nil, err
+	}
+
+	for i, f := range seen {
+		if f.name != current[i].name {
+			return nil, fault.New(fault.StaleBranch, "To erase the newest version, run the command again. To erase an earlier one: aergo erase PATH@REV",
+				"nothing was erased, because the origin has another version of %s", f.path)
+		}
+	}
+	return current, nil
+}
+
+// findFiles returns the file of each argument, up to the first error.
+func findFiles(a *app, c *ucli.Context, r *repo.Repository) ([]fileVersion, error) {
+	var found []fileVersion
+	for _, given := range c.Args().Slice() {
+		_, rev, path, err := a.atRevision(r, given)
+		if err != nil {
+			return found, err
+		}
+		f, err := aergofs.Find(a.ctx, r, rev, path)
+		if err != nil {
+			return found, err
+		}
+		found = append(found, fileVersion{f.Path, f.Name, f.Size})
+	}
+	return found, nil
 }
 
 // eraseHistory removes the statements with some values from the history of aergo sql, and returns their number.

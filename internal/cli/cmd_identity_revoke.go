@@ -43,6 +43,10 @@ Revoking a key can require several admins' signatures: see aergo help dd thresho
 }
 
 func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
+	last, err := lastBlocks(c, r)
+	if err != nil {
+		return err
+	}
 	if _, err := a.fetchFirst(r); err != nil {
 		return err
 	}
@@ -56,14 +60,6 @@ func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
 		if key, err = a.keyring.PublicLine(key); err != nil {
 			return err
 		}
-	}
-	last := map[string]string{}
-	for _, text := range c.StringSlice("last") {
-		branch, block, ok := strings.Cut(text, "=")
-		if !ok || branch == "" || block == "" {
-			return fault.New(fault.InvalidFlagValue, "aergo identity revoke bob 3de3f1fa --last main=51d7af0", "--last takes BRANCH=BLOCK, not %q", text)
-		}
-		last[branch] = block
 	}
 	w := change.Revoking{Key: key, Last: last, Reason: c.String("reason")}
 	if c.IsSet("replace") {
@@ -116,6 +112,23 @@ func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err // the revocation still waits for other admins
 	}
 	return useKey(a, r, c.String("replace"))
+}
+
+// lastBlocks returns the revisions of --last by branch.
+func lastBlocks(c *ucli.Context, r *repo.Repository) (map[string]string, error) {
+	last := map[string]string{}
+	for _, text := range c.StringSlice("last") {
+		name, rev, ok := strings.Cut(text, "=")
+		if !ok || name == "" || rev == "" {
+			return nil, fault.New(fault.InvalidFlagValue, "aergo identity revoke bob 3de3f1fa --last main=51d7af0", "--last takes BRANCH=BLOCK, not %q", text)
+		}
+		block, err := pinRevision(r, rev)
+		if err != nil {
+			return nil, err
+		}
+		last[name] = block
+	}
+	return last, nil
 }
 
 // sayRejectedHistories says how to go on with those of the branches that have an invalid block now.

@@ -58,6 +58,19 @@ func (a *app) tryFetchFirst() (fetched bool, err error) {
 	return false, nil
 }
 
+// pinRevision returns the block that a revision names before a fetch, so that main~1 stays the block that the user has seen. A
+// revision that names nothing yet is returned unchanged, because the fetch may bring its block.
+func pinRevision(r *repo.Repository, rev string) (string, error) {
+	if rev == "" {
+		return "", nil
+	}
+	block, err := r.Ledger().Resolve(rev)
+	if fault.Of(err).Class() == fault.ClassNotFound {
+		return rev, nil
+	}
+	return block.String(), err
+}
+
 // isOwnFailure reports whether a fetch has failed because of this machine or its user.
 func (a *app) isOwnFailure(err error) bool {
 	return fault.Of(err) == nil || fault.IsLocalFailure(err) || a.ctx.Err() != nil

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -32,10 +34,15 @@ func (h *Host) watchHealth() {
 func (h *Host) failed() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	var signers []objectstore.Account
+	if h.Key != nil {
+		signers = append(signers, keys.Account(h.Key))
+	}
+
 	errs := []error{h.scanErr}
 	for place, is := range h.open {
 		if is.loaded.Load() && is.closed == nil {
-			errs = append(errs, health.In(place, errors.Join(is.r.Node(nil).Failed(), is.r.Node(nil).CannotSign())))
+			errs = append(errs, health.In(place, errors.Join(is.r.Node(nil).Failed(), is.r.Node(nil).CannotSign(signers...))))
 		}
 	}
 	return errors.Join(errs...)

@@ -115,7 +115,9 @@ func (h *Host) UseProducerKey() error {
 		won, err = h.Records.Claim(producerRecord, []byte(keys.Account(key)))
 	}
 	if won {
+		h.mu.Lock() // the health check runs already
 		h.Key = key
+		h.mu.Unlock()
 	} else if err == nil {
 		h.log.Warn("this host makes no blocks, because it lacks the producer key. Copy the file from another host or from a backup", "file", path)
 	}
