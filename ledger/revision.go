@@ -16,6 +16,8 @@ import (
 // Resolve gives the block that a revision means:
 //
 //	main, v1, 51d7a0e    a branch, a tag, the beginning of a block id
+//	origin/main          the head that a remote had at the last fetch or push, unless a
+//	                     branch or tag has this name
 //	HEAD                 the current branch's head; an empty revision means it too
 //	#1234                block number 1234 of the current branch; main#1234
 //	@2026-11-01T12:00    the state at the end of that minute, second or day, in this
@@ -150,6 +152,9 @@ func (r *Ledger) resolveName(name string) (objectstore.Hash, error) {
 		}
 	} else if unreadable(err) { // the name may be a tag, so it must not be taken for the start of a block's id
 		return objectstore.Hash{}, err
+	}
+	if head, isRemote, err := r.remoteHead(name); isRemote || err != nil {
+		return head, err
 	}
 	name, err := r.currentID(name)
 	if err != nil {

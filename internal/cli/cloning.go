@@ -39,19 +39,23 @@ func (a *app) clone(c *ucli.Context) error {
 	if c.IsSet("at") && (c.String("at") == "" || o.Depth != 0 || o.Headers) {
 		return fault.New(fault.InvalidArgument, "aergo clone SOURCE DIR --at REV", "--at needs a revision, and a clone that is not shallow")
 	}
-	key, err := a.reader()
-	if err != nil {
-		return err
-	}
 	id, err := flags.Ledger(c)
 	if err != nil {
 		return err
 	}
-	source, given, remember := c.Args().First(), c.Args().Get(1), func() error { return nil }
+	source, err := a.cloneSource(c.Args().First())
+	if err != nil {
+		return err
+	}
+	key, err := a.reader()
+	if err != nil {
+		return err
+	}
+	given, remember := c.Args().Get(1), func() error { return nil }
 	if a.isName(source) {
 		var at sync.Address
 		if at, remember, err = a.named(source, id); err != nil {
-			return err
+			return a.withJoinedHost(source, err)
 		}
 		source, given = at.String(), cmp.Or(given, path.Base(source))
 	}

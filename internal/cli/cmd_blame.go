@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"encoding/json"
 	"strconv"
 	"strings"
@@ -9,7 +8,6 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -19,7 +17,7 @@ import (
 
 func blameCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "blame", Usage: "show who last wrote each row", ArgsUsage: "CONTRACT.TABLE [KEY…]", Category: "work",
+		Name: "blame", Usage: "show who last wrote each row", ArgsUsage: "TABLE [KEY…]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "read the rows at revision `REV`"},
 		},
@@ -27,16 +25,17 @@ func blameCommand(a *app) *cmdline.Command {
 		PrintsRows: true, Completes: cmdline.Table,
 		Description: `Lists the most recently changed rows first. KEY selects rows whose key begins with the given values.
 A merged row has the block of its merge, and the author, transaction and message of its last value.
+TABLE is CONTRACT.TABLE, or only the table's name if no other contract has it.
 In SQL, use blame() and history(): docs/reference/history.md`,
 	}
 }
 
 func runBlame(a *app, c *ucli.Context, r *repo.Repository) error {
-	name := c.Args().First()
-	contract, table, ok := strings.Cut(name, ".")
-	if !ok {
-		return fault.New(fault.InvalidArgument, "aergo blame "+cmp.Or(tableNamed(r, c.String("at"), name), "CONTRACT.TABLE [KEY…]"), "%q does not name a table: write CONTRACT.TABLE", name)
+	name, err := qualifiedTable(r, c.Args().First(), c.String("at"))
+	if err != nil {
+		return err
 	}
+	contract, table, _ := strings.Cut(name, ".")
 	key, err := a.keyBegin(r, c.String("at"), contract, table, c.Args().Tail(), false)
 	if err != nil {
 		return err

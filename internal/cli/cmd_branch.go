@@ -31,7 +31,7 @@ func branchCommand(a *app) *cmdline.Command {
 			&ucli.StringFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete branch `B`"},
 			&ucli.StringFlag{Name: "force-delete", Aliases: []string{"D"}, Usage: "delete branch `B` even if its blocks are on no other branch"},
 			&ucli.BoolFlag{Name: "local", Usage: "with -d or -D: delete it in this replica only, and keep it registered"},
-			flags.All(),
+			&ucli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list all branches; without this, a long list is shortened on a terminal"},
 			&ucli.BoolFlag{Name: "merged", Usage: "list only the branches whose work is all in the current one, or in the revision NAME"},
 			&ucli.BoolFlag{Name: "no-merged", Usage: "list only the others"},
 			&ucli.StringFlag{Name: "register", Usage: "register branch `B` in the directory, so that everybody sees it under this name"},

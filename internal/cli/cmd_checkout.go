@@ -14,22 +14,69 @@ import (
 
 func checkoutCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "checkout", Usage: "write a plain database to a SQLite file", ArgsUsage: "NAME [FILE]", Category: "work", Action: a.action(runCheckout),
+		Name: "checkout", Usage: "write a plain database to a SQLite file, or change the branch", ArgsUsage: "NAME [FILE] | BRANCH | --branch=NEW [START]", Category: "work", Action: a.action(runCheckout),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "write it as it was at revision `REV`"},
 			&ucli.BoolFlag{Name: "force", Usage: "discard the uncommitted changes of the working copy"},
+			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "create the branch `NEW`, and make it the current one"},
 		},
 		Description: `Writes the plain database NAME to FILE, which becomes its working copy if it has none. Without FILE,
 it updates the working copy. It overwrites no file that is in use, and no uncommitted changes unless
-you add --force. To change the branch, use aergo switch.`,
+you add --force.
+
+If no plain database has the name, aergo checkout BRANCH is aergo switch BRANCH. aergo checkout -b
+NEW is aergo switch -c NEW.`,
 	}
 }
 
 func runCheckout(a *app, c *ucli.Context) error {
-	name, given := c.Args().Get(0), c.Args().Get(1)
-	if given == "" && !isDatabase(a, name) {
-		return fault.New(fault.UnknownCommand, "aergo switch BRANCH · aergo switch -c NEW", "switch changes the branch; checkout writes a plain database to a SQLite file")
+	args := c.Args().Slice()
+	switch {
+	case c.IsSet("branch") && len(args) > 1:
+		return fault.New(fault.InvalidArgument, "aergo checkout -b NEW [START]", "unexpected argument %q", args[1])
+	case c.IsSet("branch"):
+		return checkoutBranch(a, c, append([]string{c.String("branch")}, args...), true)
+	case len(args) == 0:
+		return fault.New(fault.InvalidArgument, "aergo checkout NAME [FILE] · aergo checkout BRANCH", "an argument is missing after aergo checkout")
+	case c.Args().Get(1) != "":
+		return checkoutDatabase(a, c)
 	}
+
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	name := args[0]
+	_, err = r.Ledger().Record(name)
+	if fault.IsLocalFailure(err) {
+		return err
+	}
+	isBranch := err == nil || name == "-"
+
+	switch {
+	case isPlainDatabase(r, name):
+		if isBranch {
+			a.Note("%s is a plain database, and also a branch. To change the branch: aergo switch %[1]s", name)
+		}
+		return checkoutDatabase(a, c)
+	case isBranch:
+		return checkoutBranch(a, c, args[:1], false)
+	}
+	return fault.New(fault.InvalidArgument, "aergo branch · aergo checkout -b NEW BLOCK", "there is no branch or plain database %q; to go to a tag or block, begin a branch there", name)
+}
+
+// checkoutBranch does what aergo switch does. The working copies follow only here, because a checkout of a database may leave one behind on purpose.
+func checkoutBranch(a *app, c *ucli.Context, args []string, create bool) error {
+	if c.IsSet("at") || c.Bool("force") {
+		return fault.New(fault.InvalidArgument, "aergo checkout BRANCH · aergo checkout -b NEW [START]", "--at and --force apply to a plain database, not to a branch")
+	}
+	command := switchCommand(a)
+	command.Action = func(c *ucli.Context) error { return switchBranch(a, c, args, create) }
+	return a.runWithCopies(command, c)
+}
+
+func checkoutDatabase(a *app, c *ucli.Context) error {
+	name, given := c.Args().Get(0), c.Args().Get(1)
 	return a.withWorkingCopies(a.open, func(r *repo.Repository, s *workingcopy.Set) error {
 		path, own := a.workingCopyPath(given), s.Named(name)
 		if given == "" && own == nil {
@@ -55,14 +102,4 @@ func runCheckout(a *app, c *ucli.Context) error {
 		}
 		return a.document(copyJSON{name, path, tracked})
 	})
-}
-
-// isDatabase reports whether a word names a plain database, and no branch.
-func isDatabase(a *app, word string) bool {
-	r, err := a.open()
-	if err != nil {
-		return false
-	}
-	_, noBranch := r.Ledger().Record(word)
-	return noBranch != nil && isPlainDatabase(r, word)
 }

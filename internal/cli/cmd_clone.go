@@ -21,6 +21,9 @@ SOURCE is a server address, a ledger's folder, or a bundle file. It can also be 
 is looked up in https://DOMAIN/.well-known/aergo.json; the ledger id is remembered, and a different
 id is refused later.
 
+SOURCE can be the link of an invitation to a ledger, which is then accepted as by aergo join. If you
+have joined only one host, OWNER/NAME is enough.
+
 You need not trust the source: aergo clone verifies every signature, permission and state. The first
 50,000 transactions are also replayed. --verify full replays all, and --verify state none.
 

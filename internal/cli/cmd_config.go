@@ -31,6 +31,9 @@ func runConfig(a *app, c *ucli.Context) error {
 	if name := c.Args().First(); name == carefulSetting || name == hostCarefulSetting {
 		return configCareful(a, c)
 	}
+	if err := suggest.ForeignSetting(c.Args().First()); err != nil {
+		return err
+	}
 	dir, err := repo.Find(a.repoDir())
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package cli
 import (
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
@@ -20,6 +21,9 @@ func conflictsCommand(a *app) *cmdline.Command {
 				return err
 			}
 			return a.openState(m, a.merges().AllConflictLines)
+		},
+		ExtraArgument: func(c *ucli.Context) error {
+			return fault.New(fault.InvalidArgument, "aergo conflicts · aergo resolve", "unexpected argument %q: conflicts lists all conflicts, and resolve decides them", c.Args().First())
 		},
 		Description: `A conflict is a cell or row that both sides of a merge changed, a constraint that the merged rows
 violate, or a SQL transaction or import that cannot arrive whole. The exit status is 1 while

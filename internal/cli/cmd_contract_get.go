@@ -44,7 +44,11 @@ func contractGet(a *app, c *ucli.Context) error {
 	from, pin, _ := strings.Cut(c.Args().First(), "#")
 	u, err := url.Parse(from)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" {
-		return fault.New(fault.InvalidArgument, "aergo contract get https://example.org/contracts/bank.sql", "%q is not the URL of a contract", from)
+		next := "aergo contract get https://example.org/contracts/bank.sql"
+		if validContractName.MatchString(from) {
+			next = "To print a deployed contract: aergo contract show " + from + "\nTo download one: " + next
+		}
+		return fault.New(fault.InvalidArgument, next, "%q is not the URL of a contract", from)
 	}
 	name, ok := strings.CutSuffix(path.Base(u.Path), ".sql")
 	if !ok || !validContractName.MatchString(name) {

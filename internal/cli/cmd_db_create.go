@@ -65,7 +65,7 @@ func dbCreate(a *app, c *ucli.Context) error {
 	} else if err == nil {
 		to := &sync.Client{Address: at, Key: key}
 		var did repo.Pushed
-		did, err = a.repo.Push(a.ctx, key, to, nil, repo.FetchOptions{})
+		did, err = a.repo.Push(a.ctx, key, to, nil, repo.FetchOptions{Remote: remoteID(at.String())})
 		to.Close()
 		if err = errors.Join(err, did.Err()); err != nil {
 			err = a.unlisted(a.repo, key, at.String(), err)

@@ -34,23 +34,39 @@ type joinedJSON struct {
 }
 
 func runJoin(a *app, c *ucli.Context) error {
-	link, err := hosting.ParseLink(c.Args().First())
+	joined, next, err := a.join(c.Args().First(), c.String("name"), func(hosting.Invitation) error { return nil })
 	if err != nil {
 		return err
+	}
+	a.Next("%s", next)
+	return a.document(joined)
+}
+
+// join accepts the invitation of a link, unless check fails. adminName is the user's name if they become the first admin of the host.
+// next is the command with which to go on.
+func (a *app) join(text, adminName string, check func(hosting.Invitation) error) (j joinedJSON, next string, err error) {
+	link, err := hosting.ParseLink(text)
+	if err != nil {
+		return j, "", err
 	}
 	key, err := a.keyOrNew()
 	if err != nil {
-		return err
+		return j, "", err
 	}
-	return a.withHostAs(key, hostPlace{Host: link.Host}, func(s hostSession) error {
+	err = a.withHostAs(key, hostPlace{Host: link.Host}, func(s hostSession) error {
 		i, err := s.Invitation(a.ctx, link.Owner, link.Key)
-		if err == nil {
-			i, err = s.Join(a.ctx, i, link.Key, c.String("name"))
-		}
 		if err != nil {
 			return err
 		}
-		j, name, next := joinedJSON{Host: s.Host.URL, Owner: i.Owner, Name: i.Name, Role: i.Role}, human.Clean(i.Name), "aergo db list"
+		if err := check(i); err != nil {
+			return err
+		}
+		if i, err = s.Join(a.ctx, i, link.Key, adminName); err != nil {
+			return err
+		}
+
+		name := human.Clean(i.Name)
+		j, next = joinedJSON{Host: s.Host.URL, Owner: i.Owner, Name: i.Name, Role: i.Role}, "aergo db list"
 		switch {
 		case len(i.Steps) == 0:
 			a.Done("You are %s, the first admin of %s.", name, j.Host)
@@ -70,9 +86,9 @@ func runJoin(a *app, c *ucli.Context) error {
 				}
 			}
 		}
-		a.Next("%s", next)
-		return a.document(j)
+		return nil
 	})
+	return j, next, err
 }
 
 // joinRestricted reports whether read rules keep the user from cloning a ledger. It asks for no files, which needs the same right.

@@ -21,10 +21,11 @@ import (
 
 func logCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "log", Usage: "list blocks, or the changes of rows", ArgsUsage: "[REV|A..B|CONTRACT.TABLE [KEY…]]", Category: "work",
+		Name: "log", Usage: "list blocks, or the changes of rows", ArgsUsage: "[REV|A..B|TABLE [KEY…]]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "graph", Usage: "draw how the branches are connected"},
 			&ucli.BoolFlag{Name: "all", Usage: "show the blocks of all branches"},
+			&ucli.BoolFlag{Name: "oneline", Usage: "print one line for each block, without its list of calls"},
 			&ucli.BoolFlag{Name: "stat", Usage: "print how many rows each block changed"},
 			&ucli.StringFlag{Name: "author", Usage: "show only blocks with a call that `WHO` signed"},
 			&ucli.StringFlag{Name: "since", Usage: "leave out blocks of revision `REV`, or blocks before a time: yesterday, 2026-11-01"},
@@ -38,12 +39,22 @@ func logCommand(a *app) *cmdline.Command {
 
 Given a table, or a row's key, aergo log prints each row change: time, author, call, and old and new
 values. For a merged change it names who wrote the values and who merged them, and --author matches
-both. --json prints one line per entry.`,
+both. TABLE is CONTRACT.TABLE, or only the table's name if no other contract has it. --json prints
+one line per entry.`,
 	}
 }
 
 func runLog(a *app, c *ucli.Context) error {
-	limit, args := c.Int("limit"), c.Args().Slice()
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	args, err := withQualifiedTable(r, c.Args().Slice())
+	if err != nil {
+		return err
+	}
+
+	limit := c.Int("limit")
 	if len(args) == 2 && !strings.Contains(strings.ReplaceAll(args[0], "..", ""), ".") && strings.HasPrefix(args[1], "-") { // log main -5; after a table, -5 is a key
 		args = []string{args[1], args[0]}
 	}
@@ -56,10 +67,6 @@ func runLog(a *app, c *ucli.Context) error {
 	}
 	if limit < 0 || limit == 0 && (c.IsSet("limit") || len(args) < c.NArg()) {
 		return fault.New(fault.InvalidFlagValue, "aergo log -n 5", "-n must be 1 or more")
-	}
-	r, err := a.open()
-	if err != nil {
-		return err
 	}
 	if namesTable(a, r, args) {
 		return logRows(a, c, r, args, limit)
@@ -81,7 +88,7 @@ func logBlocks(a *app, c *ucli.Context, r *repo.Repository, rev string, limit in
 		}
 		rev = "--all"
 	}
-	l := &blockLog{app: a, filter: logFilter{r: r}, limit: limit, stat: c.Bool("stat"), full: c.Bool("full-id"), firstParent: c.Bool("first-parent")}
+	l := &blockLog{app: a, filter: logFilter{r: r}, limit: limit, stat: c.Bool("stat"), oneline: c.Bool("oneline"), full: c.Bool("full-id"), firstParent: c.Bool("first-parent")}
 	if c.Bool("graph") && !a.JSON {
 		l.graph = &render.Graph{}
 	}
@@ -110,7 +117,9 @@ func logBlocks(a *app, c *ucli.Context, r *repo.Repository, rev string, limit in
 		}
 		for _, w := range slices.Backward(waiting) {
 			a.Say("%s  %s", a.Paint("33", "waiting"), waitingLine(a, w))
-			a.SayMessage("", w.Summary.Message)
+			if !l.oneline {
+				a.SayMessage("", w.Summary.Message)
+			}
 		}
 	}
 	err = fault.Enough(r.Ledger().Log(a.ctx, rev, l.firstParent, 0, l.block))
@@ -153,6 +162,7 @@ type blockLog struct {
 	graph       *render.Graph // nil without --graph
 	firstParent bool
 	stat, full  bool
+	oneline     bool
 	limit       int
 
 	shown   int
@@ -183,7 +193,7 @@ func (l *blockLog) block(e ledger.Entry) error {
 	case l.JSON:
 		err = l.emitLine(jsonview.EntryOf(e))
 	default:
-		logEntry(l.app, e, node, margin, below, l.full)
+		l.entry(e, node, margin, below)
 		l.shallow = l.shallow || e.Shallow
 		if l.stat && len(e.Parents) > 0 && !e.Shallow {
 			err = logStat(l.app, l.filter.r, e, margin)
@@ -248,45 +258,64 @@ func (f *logFilter) shows(e ledger.Entry) (bool, error) {
 	return slices.ContainsFunc(calls, func(c ledger.CallSummary) bool { return c.Account == f.author }), nil
 }
 
-// logEntry prints a block and, below it, the graph's lines and its calls.
-func logEntry(a *app, e ledger.Entry, node, margin string, below []string, full bool) {
+// entry prints a block and, below it, the graph's lines and its calls.
+func (l *blockLog) entry(e ledger.Entry, node, margin string, below []string) {
+	line := node + l.headline(e)
+	message := e.Message
+	if message == "" && hasSoleCall(e) {
+		message = e.Calls[0].Message
+	}
+	if l.oneline && message != "" {
+		line += "  " + human.Subject(message)
+	}
+	l.Say("%s", line)
+	for _, line := range below {
+		l.Say("%s", line)
+	}
+	if l.oneline {
+		return
+	}
+
+	l.SayMessage(margin, e.Message)
+	for _, c := range e.Calls {
+		if !hasSoleCall(e) {
+			l.Say("%s  %s", margin, l.callLine(c, e.Producer))
+		}
+		if c.Message != e.Message { // also for the sole call of a cherry-pick
+			l.SayMessage(margin+"  ", c.Message)
+		}
+	}
+	if more := e.Transactions - len(e.Calls); more > 0 && !e.Shallow {
+		l.Say("%s  … %d more: aergo show %s", margin, more, e.ID.Short())
+	}
+}
+
+// headline returns the first line of a block.
+func (l *blockLog) headline(e ledger.Entry) string {
 	name := e.ID.Short()
-	if full {
+	if l.full {
 		name = e.ID.String()
 	}
 	refs := ""
 	if len(e.Refs) > 0 {
 		refs = "  (" + human.Clean(strings.Join(e.Refs, ", ")) + ")"
 	}
-	head := node + a.Paint("33", name) + "  #" + strconv.FormatUint(e.Number, 10) + "  " + a.Date(e.Time) + "  " + a.Who(e.Producer) + a.Paint("36", refs)
+	head := l.Paint("33", name) + "  #" + strconv.FormatUint(e.Number, 10) + "  " + l.Date(e.Time) + "  " + l.Who(e.Producer) + l.Paint("36", refs) + "  "
+
 	switch {
 	case len(e.Parents) == 0:
-		a.Say("%s  start of the ledger", head)
+		return head + "start of the ledger"
 	case len(e.Parents) == 2:
-		a.Say("%s  merge of %s", head, e.Parents[1].Short())
+		return head + "merge of " + e.Parents[1].Short()
 	case e.Shallow:
-		a.Say("%s  %s, not in this replica", head, human.Plural(e.Transactions, "transaction"))
-	case e.Transactions == 1 && len(e.Calls) == 1:
-		a.Say("%s  %s", head, a.callLine(e.Calls[0], e.Producer))
-		a.SayMessage(margin, e.Message)
-		if e.Calls[0].Message != e.Message { // the block is a cherry-pick
-			a.SayMessage(margin+"  ", e.Calls[0].Message)
-		}
-		return
-	default:
-		a.Say("%s  %s", head, human.Plural(e.Transactions, "transaction"))
+		return head + human.Plural(e.Transactions, "transaction") + ", not in this replica"
+	case hasSoleCall(e):
+		return head + l.callLine(e.Calls[0], e.Producer)
 	}
-	for _, l := range below {
-		a.Say("%s", l)
-	}
-	a.SayMessage(margin, e.Message)
-	for _, c := range e.Calls {
-		a.Say("%s  %s", margin, a.callLine(c, e.Producer))
-		if c.Message != e.Message {
-			a.SayMessage(margin+"  ", c.Message)
-		}
-	}
-	if more := e.Transactions - len(e.Calls); more > 0 && !e.Shallow {
-		a.Say("%s  … %d more: aergo show %s", margin, more, e.ID.Short())
-	}
+	return head + human.Plural(e.Transactions, "transaction")
+}
+
+// hasSoleCall reports whether a block has one call, which its first line shows.
+func hasSoleCall(e ledger.Entry) bool {
+	return len(e.Parents) == 1 && !e.Shallow && e.Transactions == 1 && len(e.Calls) == 1
 }

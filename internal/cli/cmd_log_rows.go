@@ -15,6 +15,23 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
+// withQualifiedTable adds the contract to a table that the arguments of log name without it. A revision of that name comes first.
+func withQualifiedTable(r *repo.Repository, args []string) ([]string, error) {
+	i := slices.IndexFunc(args, func(arg string) bool { return !strings.HasPrefix(arg, "-") }) // log -5 item
+	if i < 0 || strings.Contains(args[i], ".") {
+		return args, nil
+	}
+	if _, err := r.Ledger().Resolve(args[i]); !fault.Is(err, fault.NoSuchObject) {
+		return args, nil // the log reports any other error
+	}
+
+	table, err := onlyTableNamed(r, args[i], "")
+	if err != nil || table == "" {
+		return args, err
+	}
+	return slices.Replace(slices.Clone(args), i, i+1, table), nil
+}
+
 // namesTable tells whether the arguments of log name a table: CONTRACT.TABLE [KEY…]. If a revision
 // has the same name, the argument means the revision.
 func namesTable(a *app, r *repo.Repository, args []string) bool {
@@ -37,7 +54,7 @@ func namesTable(a *app, r *repo.Repository, args []string) bool {
 
 // logRows prints the changes of a table's rows, newest first.
 func logRows(a *app, c *ucli.Context, r *repo.Repository, args []string, limit int) error {
-	for _, flag := range []string{"graph", "all", "stat", "first-parent", "since"} {
+	for _, flag := range []string{"graph", "oneline", "all", "stat", "first-parent", "since"} {
 		if c.IsSet(flag) {
 			return fault.New(fault.InvalidArgument, "aergo log "+args[0], "--%s applies to blocks, but %s is a table", flag, args[0])
 		}

@@ -31,6 +31,10 @@ func loginCommand(a *app) *cmdline.Command {
 
 func runLogin(a *app, c *ucli.Context) error {
 	at, err := sync.ParseAddress(c.Args().First())
+	if f := fault.Of(err); f != nil {
+		return fault.New(f.ID, "A host needs no login. Accept an invitation with aergo join LINK, or make a link on a computer that has joined: aergo device add\n"+
+			"For single sign-on, give the address of a ledger. "+f.Next, "%w", err)
+	}
 	if err != nil {
 		return err
 	}

@@ -45,6 +45,7 @@ func runLs(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	if len(lines) == 0 {
 		a.Say("There are no files. To store one: aergo put FILE /PATH")
+		a.Say(`To list the tables: aergo sql "SHOW TABLES"`)
 	}
 	a.Columns(lines)
 	return nil

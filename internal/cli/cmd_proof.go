@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"crypto"
 	"fmt"
 	"strconv"
@@ -74,10 +73,11 @@ check that the first was kept. A server restart between the two cancels the firs
 }
 
 func proofRow(a *app, c *ucli.Context, r *repo.Repository) error {
-	name, table, ok := strings.Cut(c.Args().First(), ".")
-	if !ok {
-		return fault.New(fault.InvalidArgument, "aergo proof row "+cmp.Or(tableNamed(r, c.String("at"), c.Args().First()), "CONTRACT.TABLE")+" KEY… -o FILE", "%q does not name a table: write CONTRACT.TABLE", c.Args().First())
+	full, err := qualifiedTable(r, c.Args().First(), c.String("at"))
+	if err != nil {
+		return err
 	}
+	name, table, _ := strings.Cut(full, ".")
 	if err := a.deliverFirst(r, c.String("at")); err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func proofRow(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	return writeProof(a, r.Ledger().ID(), proof, "row "+c.Args().First()+" "+strings.Join(c.Args().Tail(), " "))
+	return writeProof(a, r.Ledger().ID(), proof, "row "+full+" "+strings.Join(c.Args().Tail(), " "))
 }
 
 func proveRow(a *app, c *ucli.Context, r *repo.Repository, rev, contract, table string, key []any) ([]byte, error) {

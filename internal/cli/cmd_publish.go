@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -19,7 +20,7 @@ func publishCommand(a *app) *cmdline.Command {
 		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "revoke", Usage: "make the blocks with your own key again"}},
 		Description: `The host stores the ledger and makes its blocks, so that merges and invitations take effect without
 your machine. It cannot sign a call or grant a role. It becomes the remote origin. If you have
-joined only one host, OWNER/NAME is enough.`,
+joined only one host, OWNER/NAME is enough. The name of a remote stands for its address.`,
 	}
 }
 
@@ -32,7 +33,16 @@ func runPublish(a *app, c *ucli.Context, r *repo.Repository) error {
 	case c.Bool("revoke"):
 		return takeBack(a, r)
 	}
-	at, err := a.locateOnHost(c.Args().First())
+	place := c.Args().First()
+	remote, err := a.remoteNamed(place)
+	if err != nil {
+		return err
+	}
+	if strings.Contains(remote.Address, "://") {
+		place = remote.Address
+	}
+
+	at, err := a.locateOnHost(place)
 	if err == nil {
 		at, err = a.publishAt(r, at)
 	}

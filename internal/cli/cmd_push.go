@@ -27,6 +27,8 @@ func pushCommand(a *app) *cmdline.Command {
 			&ucli.StringSliceFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete branch `B` on the server"},
 			&ucli.BoolFlag{Name: "force", Aliases: []string{"f"}, Usage: "replace another branch of yours that has the name on the server"},
 			flags.Careful(),
+			&ucli.BoolFlag{Name: "set-upstream", Aliases: []string{"u"}, Usage: "without BRANCH: send the current branch, also if the server lacks it"},
+			&ucli.BoolFlag{Name: "tags", Usage: "as in Git; every push sends the tags, but a tagged block goes only with its branch"},
 		},
 		Action:   a.inRepo(runPush),
 		Everyday: 14, Copies: cmdline.Follow, Rights: connects,
@@ -43,6 +45,7 @@ A pushed request (a signed change that waits to be run) never runs twice. If the
 create the branch's blocks, it keeps the request for the machine that can. The request is then
 reported as "waiting", and the next push checks again.
 
+A new branch is sent only if you name it, or add -u. Later pushes then send its new blocks.
 If you renamed a branch, aergo push renames it on the server. :BRANCH is short for --delete, and
 +BRANCH for --force. The push fails if any branch or request is rejected.`,
 	}
@@ -121,15 +124,28 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	if len(did.Answers)+len(did.Sent) > 0 {
 		return errors.Join(rememberOrigin(a, address), cmp.Or(refused, stuck))
 	}
-	if !did.Rights && did.SentFiles+did.Rejections == 0 && stuck == nil && fetched.Err() == nil {
-		nothingToPush(a, r, did.Unsent)
+	onlyHere, err := currentIfMissing(r, did.Fetched)
+	if err != nil {
+		return err
 	}
-	return cmp.Or(pushUnsent(a, r, cmp.Or(source, defaultRemote), did.Fetched), stuck)
+	if !did.Rights && did.SentFiles+did.Rejections == 0 && stuck == nil && fetched.Err() == nil {
+		nothingToPush(a, r, slices.Concat(did.Unsent, onlyHere))
+	}
+	sayOnlyHere(a, source, onlyHere)
+	return stuck
 }
 
 // pushArguments returns the source of the command line, and its branches in the form of Repository.Push.
 func pushArguments(a *app, c *ucli.Context, r *repo.Repository) (source string, names []string, err error) {
 	source, names = c.Args().First(), c.Args().Tail()
+	if c.Bool("set-upstream") {
+		if names, err = upstreamBranches(a, c, r); err != nil {
+			return "", nil, err
+		}
+	}
+	if i := slices.Index(names, "HEAD"); i >= 0 {
+		names[i] = r.Ledger().Current()
+	}
 	mark := ""
 	switch deleted := c.StringSlice("delete"); {
 	case len(deleted) > 0 && c.Bool("force"):
@@ -149,6 +165,25 @@ func pushArguments(a *app, c *ucli.Context, r *repo.Repository) (source string, 
 		mark = "+"
 	}
 	return source, slicesx.Map(names, func(name string) string { return mark + name }), nil
+}
+
+// upstreamBranches returns the branches of push -u: the named ones, or else the current one.
+func upstreamBranches(a *app, c *ucli.Context, r *repo.Repository) ([]string, error) {
+	if c.IsSet("delete") {
+		return nil, fault.New(fault.InvalidArgument, "aergo push origin --delete BRANCH", "--delete cannot be used with -u")
+	}
+	remote, err := a.remoteNamed(c.Args().First())
+	if err != nil {
+		return nil, err
+	}
+	if remote.Name != "" && remote.Name != defaultRemote {
+		a.Note("A branch has no remote of its own, so name this one in later pushes, too: aergo push %s", remote.Name)
+	}
+
+	if c.NArg() > 1 {
+		return c.Args().Tail(), nil
+	}
+	return []string{r.Ledger().Current()}, nil
 }
 
 // pushAnswers prints the answers to the requests of a push. With --json, their record also has the rest of the push.
@@ -209,14 +244,22 @@ func nothingToPush(a *app, r *repo.Repository, unsent []string) {
 	}
 }
 
-// pushUnsent says how to send the current branch to a server that lacks it.
-func pushUnsent(a *app, r *repo.Repository, to string, has repo.Fetched) error {
-	list, err := r.Ledger().Branches()
-	for _, b := range list {
-		there := slices.ContainsFunc(has.Branches, func(f repo.FetchedBranch) bool { return f.Name == b.Name })
-		if b.Current && !b.Scratch && !there {
-			a.Say("  Branch %s is only in this replica. To send it: aergo push %s %s", b.Name, human.ShellWord(to), b.Name)
-		}
+// currentIfMissing returns the name of the current branch if the server lacks it and could get it. Otherwise the list is empty.
+func currentIfMissing(r *repo.Repository, has repo.Fetched) ([]string, error) {
+	b, err := r.Ledger().Branch("")
+	if err != nil {
+		return nil, err
 	}
-	return err
+	isThere := slices.ContainsFunc(has.Branches, func(f repo.FetchedBranch) bool { return f.Name == b.Name })
+	if isThere || b.Scratch {
+		return nil, nil
+	}
+	return []string{b.Name}, nil
+}
+
+// sayOnlyHere says how to send branches to a server that lacks them.
+func sayOnlyHere(a *app, source string, names []string) {
+	for _, name := range names {
+		a.Say("Branch %s was not pushed, and is only in this replica. To send it: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(source, defaultRemote)))
+	}
 }

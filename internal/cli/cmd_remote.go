@@ -16,10 +16,13 @@ import (
 func remoteCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "remote", Usage: "manage remotes: the named replicas to fetch from and push to", ArgsUsage: "[list]", Category: "work", Action: a.inRepo(listRemotes),
-		Description: `A remote is a named replica elsewhere. The one that you cloned is named origin.`,
+		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "as in Git; the addresses are also listed without it"}},
+		Description: `A remote is a named replica elsewhere. The one that you cloned is named origin. The revision
+REMOTE/BRANCH, such as origin/main, is the head that the remote had at the last fetch or push.`,
 		Subcommands: []*cmdline.Command{
 			{Name: "list", Usage: "list the remotes", Action: a.inRepo(listRemotes)},
 			{Name: "add", Usage: "add or change a remote", ArgsUsage: "NAME SOURCE", Action: a.inRepo(remoteSet)},
+			{Name: "set-url", Usage: "change the address of a remote", ArgsUsage: "NAME SOURCE", Action: a.inRepo(remoteSetURL)},
 			{Name: "remove", Usage: "remove a remote", ArgsUsage: "NAME", Action: a.inRepo(remoteRemove)},
 		},
 	}
@@ -64,6 +67,18 @@ func remoteSet(a *app, c *ucli.Context, _ *repo.Repository) error {
 	}
 	a.Done("%s is %s", name, human.Clean(address))
 	return a.document(now)
+}
+
+func remoteSetURL(a *app, c *ucli.Context, r *repo.Repository) error {
+	name := c.Args().First()
+	remote, err := a.remoteNamed(name)
+	if err != nil {
+		return err
+	}
+	if remote.Name == "" {
+		return fault.New(fault.NoRemote, "To add it: aergo remote add "+human.ShellWord(human.Clean(name))+" SOURCE", "there is no remote %s", human.Clean(name))
+	}
+	return remoteSet(a, c, r)
 }
 
 func remoteRemove(a *app, c *ucli.Context, _ *repo.Repository) error {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,13 +18,14 @@ import (
 
 func restoreCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "restore", Usage: "bring rows back to a time or block, with a new block", ArgsUsage: "REV [CONTRACT[.TABLE]…]", Category: "history",
+		Name: "restore", Usage: "bring rows back to a time or block, with a new block", ArgsUsage: "REV [CONTRACT|TABLE…]", Category: "history",
 		Flags:        withRestoreFlags(&ucli.BoolFlag{Name: "deleted", Usage: "only bring back deleted rows, and keep all present ones"}),
 		Action:       a.action(runRestore),
 		TakesMessage: true, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
 		Description: `Gives the rows of a branch the values that they had at REV, which is a block, a tag or a time. It
 shows the changes, asks, and signs a new block. Name contracts or tables to leave all others alone.
-With --deleted, the rows that were written since REV stay, too.
+TABLE is CONTRACT.TABLE, or only the table's name if no other contract has it. With --deleted, the
+rows that were written since REV stay, too.
 
 History, code, roles, and newer tables and columns stay. A dropped table is created again. A table
 that was migrated or has lost a column is restored only if you name it.
@@ -43,6 +45,9 @@ func runRestore(a *app, c *ucli.Context) error {
 	}
 	dry := c.Bool("dry-run")
 	o := repo.RestoreOptions{Into: cmp.Or(c.String("into"), r.Ledger().Current()), Only: c.Args().Tail(), Deleted: c.Bool("deleted"), DryRun: dry || !c.Bool("yes")}
+	if o.Only, err = restoredNames(r, rev, o); err != nil {
+		return err
+	}
 	res, err := r.RestoreRows(a.ctx, key, rev, o)
 	if fault.Is(err, fault.NoSuchObject) && strings.Contains(rev, ".") { // a table, or a file as in Git
 		return fault.New(fault.NoSuchObject, "Name the time or block first: aergo restore REV CONTRACT.TABLE", "%w", err)
@@ -60,6 +65,32 @@ func runRestore(a *app, c *ucli.Context) error {
 		}
 	}
 	return sayRestored(a, res, o)
+}
+
+// restoredNames adds the contract to each table in o.Only that lacks it. A contract of that name comes first. The restore reports
+// the names that mean nothing.
+func restoredNames(r *repo.Repository, rev string, o repo.RestoreOptions) ([]string, error) {
+	revs := []string{o.Into}
+	if _, err := r.Ledger().Resolve(rev); err == nil { // otherwise it names a block only on o.Into, or the restore fails
+		revs = append(revs, rev)
+	}
+
+	names := slices.Clone(o.Only)
+	for i, name := range names {
+		isContractAt := func(rev string) bool {
+			_, _, err := r.Ledger().Contract(rev, strings.ToLower(name))
+			return err == nil
+		}
+		if strings.Contains(name, ".") || slices.ContainsFunc(revs, isContractAt) {
+			continue
+		}
+		table, err := onlyTableNamed(r, name, revs...)
+		if err != nil {
+			return nil, err
+		}
+		names[i] = cmp.Or(table, name)
+	}
+	return names, nil
 }
 
 func changesText(res repo.RestoreResult) bool { return len(res.Counts)+len(res.Created) > 0 }

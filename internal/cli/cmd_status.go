@@ -23,8 +23,9 @@ import (
 func statusCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "status", Usage: "show the current branch and what to do next", Category: "work",
-		Action:   a.inRepo(statusOf),
-		Everyday: 8,
+		Action:      a.inRepo(statusOf),
+		Everyday:    8,
+		Description: `It compares the branch with the remote as that was at the last fetch or push, and uses no network.`,
 	}
 }
 
@@ -59,6 +60,10 @@ func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	remote, err := statusOfRemote(a, r, s.Branch)
+	if err != nil {
+		return err
+	}
 	problems, storeProblems := statusProblems(a, r), health.Of(r.Ledger().Store().Failed())
 	if a.JSON {
 		j := jsonview.StatusOf(s)
@@ -66,7 +71,7 @@ func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 		if j.Store != nil && len(storeProblems) > 0 {
 			j.Store.Problem = cmp.Or(j.Store.Problem, storeProblems[0].Code, fault.StoreUnreachable)
 		}
-		return a.emit(statusJSON{j, transfers, problems, copies, branch.PlacesOf(archives), careful, absent})
+		return a.emit(statusJSON{j, transfers, problems, copies, branch.PlacesOf(archives), careful, remote, absent})
 	}
 	dir := s.Dir
 	if filepath.Base(dir) == ".aergo" {
@@ -96,6 +101,7 @@ func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 	for _, c := range copies {
 		lines = append(lines, []string{"  file", c.String()})
 	}
+	lines = append(lines, remoteLines(remote, s)...)
 	ahead, err := aheadText(a, r)
 	if err != nil {
 		return err

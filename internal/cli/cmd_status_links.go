@@ -19,6 +19,7 @@ type statusJSON struct {
 	Copies    []workingCopyStatus `json:"working_copies,omitempty"`
 	Archives  []string            `json:"archives,omitempty"`       // where this replica or its peers have moved old blocks
 	Careful   bool                `json:"careful_merges,omitempty"` // the setting merge.careful
+	Remote    *remoteStatus       `json:"remote,omitempty"`
 	absence
 }
 

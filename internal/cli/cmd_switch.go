@@ -37,11 +37,16 @@ func runSwitch(a *app, c *ucli.Context) error {
 	if c.IsSet("merge") && !c.Bool("create") {
 		return fault.New(fault.InvalidArgument, "aergo switch -c --merge consistent NAME", "--merge works only with -c")
 	}
+	return switchBranch(a, c, c.Args().Slice(), c.Bool("create"))
+}
+
+// switchBranch makes a branch the current one. args are its name and, if it is to be created, optionally where it starts.
+func switchBranch(a *app, c *ucli.Context, args []string, create bool) error {
 	r, err := a.open()
 	if err != nil {
 		return err
 	}
-	name, before := c.Args().First(), r.Ledger().Current()
+	name, before := args[0], r.Ledger().Current()
 	how := "On branch"
 	if name == "-" {
 		last, err := os.ReadFile(metadir.Path(r.Dir(), "previous"))
@@ -51,14 +56,14 @@ func runSwitch(a *app, c *ucli.Context) error {
 		name = strings.TrimSpace(string(last))
 	}
 	start := name
-	if c.Bool("create") {
-		start = c.Args().Get(1)
+	if create {
+		start = strings.Join(args[1:], "")
 	}
 	if err := guardWorkingCopies(a, start); err != nil {
 		return err
 	}
-	if c.Bool("create") {
-		if _, err := a.createBranch(r, c, c.Args().Slice()); err != nil {
+	if create {
+		if _, err := a.createBranch(r, c, args); err != nil {
 			return err
 		}
 		how = "On new branch"

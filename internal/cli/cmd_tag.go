@@ -16,6 +16,7 @@ func tagCommand(a *app) *cmdline.Command {
 		Name: "tag", Usage: "list tags, tag a block, or withdraw a tag", ArgsUsage: "[NAME [REV]] | -d NAME", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "add the message `TEXT`"},
+			&ucli.BoolFlag{Name: "annotate", Aliases: []string{"a"}, Usage: "as in Git; a tag also has its signer and time without it"},
 			&ucli.StringFlag{Name: "delete", Aliases: []string{"d"}, Usage: "withdraw the tag `NAME`, for everybody"},
 		},
 		Action:      a.inRepo(runTag),
@@ -48,7 +49,7 @@ func runTag(a *app, c *ucli.Context, r *repo.Repository) error {
 		a.Done("Tag %s at block %s.", t.Name, t.Block.Short())
 		return a.document(jsonview.TagOf(t))
 	}
-	if c.IsSet("message") {
+	if c.IsSet("message") || c.Bool("annotate") {
 		return fault.New(fault.InvalidArgument, "aergo tag NAME -m TEXT", "the name of the tag is missing")
 	}
 	if err := a.nothingToSign(); err != nil {
@@ -69,7 +70,7 @@ func runTag(a *app, c *ucli.Context, r *repo.Repository) error {
 }
 
 func deleteTag(a *app, c *ucli.Context, r *repo.Repository) error {
-	if c.NArg() > 0 || c.IsSet("message") {
+	if c.NArg() > 0 || c.IsSet("message") || c.Bool("annotate") {
 		return fault.New(fault.InvalidArgument, "aergo tag -d NAME", "-d takes one name, and no message")
 	}
 	deletion, err := change.TagDeletion(r.Ledger(), c.String("delete"))

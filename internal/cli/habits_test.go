@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,8 +28,11 @@ aergo request call shop.sell sku=tea n=3 -o ../signed
 
 // habitWords are what stands for the words in capitals of an answer.
 var habitWords = strings.NewReplacer("CONTRACT.ACTION NAME=VALUE", "shop.sell sku=tea n=1", "CONTRACT.TABLE", "shop.item", "CONTRACT", "shop",
-	"SELECT …", "SELECT 1", "BRANCH", "eu", "cherry-pick BLOCK", "cherry-pick side", "BLOCK", "HEAD", "NEW", "new", "QUERY.sql", "../query.sql", "FILE.sql", "../note.sql --yes", "FILE", "../signed",
+	"SELECT …", "SELECT 1", "FILE.csv", "../towns.csv", "--table TABLE", "--table item", "BRANCH", "eu", "cherry-pick BLOCK", "cherry-pick side", "BLOCK", "HEAD", "NEW", "new", "QUERY.sql", "../query.sql", "FILE.sql", "../note.sql --yes", "FILE", "../signed",
 	"archive REV FILE", "archive main old.bundle", "CALLS", "calls", "OUT", "out", "DIR --origin PATH", "new --origin ../books", "DIR", "new", "FOLDER", ".", "TEXT", "text", " A B", " main eu", " A...B", " main...eu", "[TABLE]", "item", "TX", "$(cat ../tx)", "PATH", "../books", "SOURCE", "../books")
+
+// adviceForScripts begins the answers that need a server or an open merge. The scripts run these commands.
+var adviceForScripts = []string{"aergo push", "aergo request open", "aergo resolve"}
 
 // TestHabits types what people remember of Git, Dolt, psql and sqlite3, and compares
 // the answers with testdata/habits; UPDATE=1 writes them. It does what they say, too:
@@ -39,6 +43,7 @@ func TestHabits(t *testing.T) {
 	home := t.TempDir()
 	for name, text := range map[string]string{
 		"query.sql": "SELECT 1;",
+		"towns.csv": "id,name\n1,Ulm\n",
 		"note.sql":  "DIALECT 1; CREATE TABLE note (text TEXT PRIMARY KEY);",
 	} {
 		if err := os.WriteFile(filepath.Join(home, name), []byte(text), 0o644); err != nil {
@@ -87,7 +92,7 @@ func TestHabits(t *testing.T) {
 			continue
 		}
 		for _, advice := range strings.Split(strings.TrimSpace(lines[len(lines)-1]), " · ") {
-			if strings.HasPrefix(advice, "aergo push") { // it needs a server: the script push has one
+			if slices.ContainsFunc(adviceForScripts, func(command string) bool { return strings.HasPrefix(advice, command) }) {
 				continue
 			}
 			if done[advice] || !strings.HasPrefix(advice, "aergo ") && !strings.HasPrefix(advice, "cp ") {

@@ -20,7 +20,13 @@ import (
 
 // initPrivate makes a private branch of the ledger that --origin names.
 func initPrivate(a *app, c *ucli.Context, dir string, key crypto.Signer, o repo.Options) (r *repo.Repository, taken *repo.Copied, err error) {
-	from := parseFrom(a.path(c.String("origin")))
+	origin := c.String("origin")
+	if strings.HasPrefix(origin, "http://") || strings.HasPrefix(origin, "https://") {
+		return nil, nil, fault.New(fault.InvalidFlagValue, "Clone the ledger first: aergo clone "+human.ShellWord(origin)+" DIR. Then: aergo init NAME --origin DIR",
+			"--origin takes the folder of a ledger, not the address of a server")
+	}
+
+	from := parseFrom(a.path(origin))
 	from.Final = c.Bool("final")
 	if h, err := flags.Ledger(c); err != nil {
 		return nil, nil, err

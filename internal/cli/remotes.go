@@ -5,16 +5,20 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"path"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -58,7 +62,40 @@ func (a *app) readRemotes() (list []daemon.Remote, err error) {
 }
 
 func (a *app) setRemotes(list []daemon.Remote) error {
-	return daemon.WriteRemotes(a.repo.Dir(), list)
+	if err := daemon.WriteRemotes(a.repo.Dir(), list); err != nil {
+		return err
+	}
+	return a.trackRemotes()
+}
+
+// trackRemotes copies the names of the remotes from their file to the store, where the revision REMOTE/BRANCH finds them. A store that
+// cannot be written gets them before its next fetch or push.
+func (a *app) trackRemotes() error {
+	list, err := a.readRemotes()
+	if err != nil {
+		return err
+	}
+	remotes := tracking.Remotes{}
+	for _, r := range list {
+		remotes[r.Name] = remoteID(r.Address)
+	}
+
+	store := a.repo.Ledger().Store()
+	stored, err := tracking.ReadRemotes(store)
+	if err != nil {
+		return err
+	}
+	isWritable := store.Writable() == nil
+	if maps.Equal(stored, remotes) || !isWritable {
+		return nil
+	}
+	return store.Update(func(b objectstore.Batch) error { return tracking.WriteRemotes(b, stored, remotes) })
+}
+
+// remoteNamed returns the remote with a name, or an empty one.
+func (a *app) remoteNamed(name string) (daemon.Remote, error) {
+	list, err := a.readRemotes()
+	return slicesx.Find(list, func(r daemon.Remote) bool { return r.Name == name }), err
 }
 
 // remoteOr returns the address of a copy. given is the name of the copy or an address; empty means

@@ -23,6 +23,15 @@ const quickExecute = 50_000
 // source opens the source of a copy. It also returns the address to store: an absolute path, or the
 // address of a server.
 func (a *app) source(given string, key crypto.Signer) (from repo.Source, address string, ledger objectstore.Hash, err error) {
+	if isInvitation(given) {
+		return nil, "", ledger, fault.New(fault.InvalidArgument, "To accept it: aergo join LINK", "this is the link of an invitation, not the address of a ledger")
+	}
+	if a.repo != nil { // an earlier release has written only the file of the remotes
+		if err := a.trackRemotes(); err != nil {
+			return nil, "", ledger, err
+		}
+	}
+
 	given = strings.TrimPrefix(given, "file://")
 	if isBucketBundle(given) {
 		from, err = a.openBundle(given)
@@ -76,7 +85,8 @@ func (a *app) stranger(key crypto.Signer, role dd.Role, err error) error {
 		return fault.New(fault.PermissionDenied, "To read a private ledger, name one of your keys: "+keyring.Choices(a.keyring), "%w", err)
 	}
 	if key == nil {
-		return fault.New(fault.PermissionDenied, "To read a private ledger you need a key: aergo key new default. Then run this command again.", "%w", err)
+		return fault.New(fault.PermissionDenied, "To read a private ledger you need a key: aergo key new default. Then run this command again.\n"+
+			"If you have joined this host on another computer, make a link for this one there instead: aergo device add", "%w", err)
 	}
 	return fault.New(fault.PermissionDenied, "If the ledger exists, send this command to its owner, who can grant you access:\naergo grant "+string(role)+" --to "+string(keys.Account(key))+"\n"+
 		"To list you under a name, the owner also runs: aergo identity add NAME "+human.ShellWord(strings.TrimSpace(keys.PublicLine(key, ""))), "%w", err)

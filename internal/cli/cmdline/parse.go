@@ -121,6 +121,9 @@ func ParseCommandLine(global []ucli.Flag, verbs []*Command, args []string) (Invo
 	}
 	v.descend(verbs, &rest)
 	if len(v.Path) == 0 && len(rest) > 0 { // check the command before its flags, since the flags may be those of another program
+		if err := suggest.ForeignSubcommand(rest); err != nil {
+			return v, err
+		}
 		return v, UnknownCommand(verbs, "aergo", rest[0])
 	}
 

@@ -17,7 +17,7 @@ var habits = []habit{
 	{"commit add stage begin", "each call is stored in a block at once, so there is nothing to commit", "aergo call CONTRACT.ACTION NAME=VALUE"},
 	{"insert update delete upsert", "only the actions of a contract write rows", "aergo call CONTRACT.ACTION NAME=VALUE"},
 	{"select with values find", "to read tables write query before the SQL", `aergo query "SELECT …"`},
-	{"checkout co", "switch changes the branch", "aergo switch BRANCH · aergo switch -c NEW"},
+	{"co", "switch changes the branch", "aergo switch BRANCH · aergo switch -c NEW"},
 	{"reset", "undo removes blocks that nobody else has, and revert undoes the changes of any block", "aergo undo · aergo revert BLOCK"},
 	{"rollback", "revert undoes the changes of a block, and restore brings back the rows of an earlier time", "aergo revert BLOCK · aergo restore REV"},
 	{"stash", "use a scratch branch for work that you will not publish", "aergo branch NEW --scratch"},
@@ -45,14 +45,25 @@ var habits = []habit{
 	{"sql-server", "serve --sql accepts SQL clients over the PostgreSQL protocol", "aergo help serve"},
 	{"start server run daemon", "serve keeps a ledger open for other commands; they work without it, too", "aergo help serve"},
 	{"webhook webhooks hook hooks trigger cron", "the command on runs a program or notifies a URL, after an event or on a schedule", `aergo on CONTRACT.EVENT -- PROGRAM · aergo on block URL · aergo on "0 6 * * *" -- PROGRAM`},
+	{"pr mr pull-request merge-request", "request opens and lists merge requests", "aergo request open --title TEXT · aergo request"},
 	{"backup", "a bundle is a backup", "aergo bundle create BACKUP"},
 }
+
+// tableHabits has the same for the subcommands of Dolt's table.
+var tableHabits = []habit{
+	{"import", "import loads a file into a table", "aergo import FILE.csv"},
+	{"export", "export writes tables to files", "aergo export OUT.csv --table TABLE"},
+	{"rm mv cp", "SQL statements change tables", "aergo help sql"},
+}
+
+// identityHabit answers Git's settings of the user's name.
+var identityHabit = habit{"user.name user.email", "your key identifies you, and each ledger has a name for it", "aergo key show · aergo identity list"}
 
 // flagHabits has the same for flags, by command.
 var flagHabits = map[string][]habit{
 	"": {{"-v -V", "the flag is --version", "aergo --version"}},
 	"log": {
-		{"--oneline --pretty --decorate --reverse", "log already prints one line for each block, newest first", "aergo log"},
+		{"--pretty --decorate --reverse", "log prints the newest block first, with its branches and tags", "aergo log --oneline"},
 		{"--merges --not", "the graph shows which blocks are merges", "aergo log --graph"},
 		{"-p --patch", "log --stat counts the changed rows, and diff prints them", "aergo log --stat · aergo diff BLOCK~1 BLOCK"},
 		{"--before --until", "a time can be used as a revision, and means the block at that time", "aergo log yesterday"},
@@ -60,19 +71,22 @@ var flagHabits = map[string][]habit{
 		{"--max-count", "the flag is -n", "aergo log -n 5"},
 		{"--grep -S", "grep searches the whole history", "aergo grep TEXT"},
 	},
-	"branch":      {{"-a --all -r -v -vv -l --list --show-current", "branch already lists all branches and marks the current one", "aergo branch"}, {"--contains", "log lists the blocks that a branch has and the current one lacks", "aergo log ..BRANCH"}},
+	"branch":      {{"-r -v -vv -l --list --show-current", "branch already lists all branches and marks the current one", "aergo branch"}, {"--contains", "log lists the blocks that a branch has and the current one lacks", "aergo log ..BRANCH"}},
 	"commit":      {{"--amend", "blocks cannot be changed, but undo removes those that nobody else has", "aergo undo"}, {"-a -am --all", "commit always signs all changes", "aergo commit -m TEXT"}},
-	"checkout":    {{"-b -B", "switch changes the branch", "aergo switch -c NEW"}},
+	"checkout":    {{"-B -t --track --detach", "-b creates a branch, which can begin at any revision", "aergo checkout -b NEW BLOCK"}},
+	"config":      {{"--global --system --local", "all settings belong to one repository; " + identityHabit.why, "aergo config · " + identityHabit.next}},
+	"conflicts":   {{"--ours --theirs", "resolve decides conflicts", "aergo resolve --ours · aergo resolve --theirs"}},
+	"export":      {{"-o --output", "the file needs no flag", "aergo export OUT.sqlite"}},
+	"push":        {{"--mirror --all", "push sends the branches that the server has, and those that you name; a bundle has all branches", "aergo push origin BRANCH · aergo bundle create MIRROR"}},
 	"diff":        {{"--cached --staged", "nothing is staged, because each call is stored in a block at once", "aergo diff BLOCK~1 BLOCK"}},
 	"merge":       {{"-X -s --strategy", "a merge runs the calls again, and --consistent compares cells", "aergo merge BRANCH --dry-run"}},
 	"cherry-pick": {{"-x -n -e", "the new block always names the transactions that it repeats", "aergo cherry-pick BLOCK"}},
 	"fetch":       {{"--all --tags", "fetch gets all branches and tags of one remote; the command remote lists the remotes", "aergo remote"}},
 	"undo":        {{"--hard --soft", "undo always removes the rows of the blocks, too", "aergo undo"}},
-	"remote":      {{"-v --verbose", "remote always lists the addresses", "aergo remote"}},
 	"rebase":      {{"-i --interactive", "cherry-pick picks single blocks or calls", "aergo cherry-pick BLOCK"}},
 	"status":      {{"-s --short -sb -b --porcelain", "status is always short; programs can use --json", "aergo status"}},
 	"init":        {{"--bare", "a ledger has no working files that --bare could leave out", "aergo init DIR"}},
-	"tag":         {{"-l --list", "tag without a name lists the tags", "aergo tag"}, {"-a --annotate -s", "every tag is signed", "aergo tag NEW -m TEXT"}, {"-f --force", "a tag never moves, but it can be withdrawn", "aergo tag NEW"}},
+	"tag":         {{"-l --list", "tag without a name lists the tags", "aergo tag"}, {"-s --sign", "every tag is signed", "aergo tag NEW -m TEXT"}, {"-f --force", "a tag never moves, but it can be withdrawn", "aergo tag NEW"}},
 	"revert":      {{"-n --no-commit", "a revert always makes a block; --dry-run only shows it", "aergo revert BLOCK --dry-run"}},
 	"switch":      {{"-C --detach", "you can query an older block without switching to it", `aergo query "SELECT …" --at BLOCK`}},
 	"sql":         {{"-c -e -cmd --command --execute", "the statement needs no flag", `aergo sql "SELECT …"`}},
@@ -156,6 +170,27 @@ func ForeignCommand(where, given string) error {
 		}
 	}
 	return nil
+}
+
+// ForeignSubcommand returns the error for a command line that begins with table and a word in tableHabits; otherwise nil.
+func ForeignSubcommand(words []string) error {
+	if len(words) < 2 || words[0] != "table" {
+		return nil
+	}
+	for _, h := range tableHabits {
+		if h.answers(words[1]) {
+			return fault.New(fault.UnknownCommand, h.next, "aergo has no table %s: %s", words[1], h.why)
+		}
+	}
+	return nil
+}
+
+// ForeignSetting returns the error for a setting of Git that names the user; otherwise nil.
+func ForeignSetting(name string) error {
+	if !identityHabit.answers(name) {
+		return nil
+	}
+	return fault.New(fault.InvalidArgument, identityHabit.next, "there is no setting %s: %s", name, identityHabit.why)
 }
 
 // MisspeltForeignCommand returns the word in habits that differs from the given one by one letter, or "".

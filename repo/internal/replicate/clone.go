@@ -56,6 +56,9 @@ func (r *Replica) Clone(ctx context.Context, ledger objectstore.Hash, from Sourc
 		}
 		return r.ledger.Load()
 	})
+	if err == nil {
+		err = r.trackFetched(from, o, did.Branches)
+	}
 	return did, r.fetchFiles(ctx, from, o, &did, err)
 }
 

@@ -44,7 +44,7 @@ type FetchOptions struct {
 	NoFiles, AllFiles bool
 	FileProgress      func(bytes int) // called with the size of each received part
 
-	// Remote identifies the source, for example by its address. The replica remembers the names of branches for each.
+	// Remote identifies the source, for example by its address. The replica remembers the names and heads of branches for each.
 	Remote string
 	Prune  bool // delete the branches that this source had and has no longer, unless they have unpublished work
 
@@ -87,6 +87,9 @@ func (r *Replica) Fetch(ctx context.Context, from Source, o FetchOptions) (did F
 		_, err := r.importChains(&did.Directory, list[0].blocks, list[0].other, r.ledger.Now().UnixMilli())
 		return err
 	})
+	if err == nil {
+		err = r.trackFetched(from, o, did.Branches)
+	}
 	return did, r.fetchFiles(ctx, from, o, &did, errors.Join(err, r.dropAfterFetch(ctx, &did, o)))
 }
 

@@ -57,7 +57,7 @@ type PushResult struct {
 func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions) (did PushResult, err error) {
 	o.probeDirectory = true
 	if did.Fetched, err = r.Fetch(ctx, to, o); fault.Is(err, fault.PermissionDenied) {
-		return r.pushToEmptyHost(ctx, key, to, branches, err)
+		return r.pushToEmptyHost(ctx, key, to, branches, o.Remote, err)
 	} else if err != nil {
 		return did, err
 	}
@@ -73,6 +73,7 @@ func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, 
 	if err == nil {
 		err = r.learnNames(ctx, to, did.Sent, o.Remote)
 	}
+	err = errors.Join(err, r.trackSent(to, o.Remote, did.Sent))
 	if did.Sent, did.Unsent = append(did.Sent, out.rejected...), out.unsent; err != nil {
 		return did, err
 	}
@@ -132,7 +133,7 @@ func (r *Replica) forwardable(key crypto.Signer, kept []request.Status) (ready [
 
 // pushToEmptyHost sends the owner's whole ledger to a host that denied the fetch. The host accepts it if the
 // owner has an empty place there.
-func (r *Replica) pushToEmptyHost(ctx context.Context, key crypto.Signer, to Target, named []string, denied error) (did PushResult, err error) {
+func (r *Replica) pushToEmptyHost(ctx context.Context, key crypto.Signer, to Target, named []string, remote string, denied error) (did PushResult, err error) {
 	names, err := r.firstPushBranches(key, named, denied)
 	if err != nil {
 		return did, err
@@ -144,7 +145,7 @@ func (r *Replica) pushToEmptyHost(ctx context.Context, key crypto.Signer, to Tar
 	if did.Sent, did.SentFiles, err = r.sendPlan(ctx, to, out); fault.Is(err, fault.PermissionDenied) && len(did.Sent) == 0 {
 		return did, denied
 	}
-	return did, err
+	return did, errors.Join(err, r.trackSent(to, remote, did.Sent))
 }
 
 // locallyRunnable returns the requests that the key can run here, so that nobody else has to.
@@ -180,7 +181,7 @@ func (r *Replica) sendBranches(ctx context.Context, key crypto.Signer, to Target
 		return nil, err
 	}
 	sent, _, err := r.sendPlan(ctx, to, out)
-	return sent, err
+	return sent, errors.Join(err, r.trackSent(to, "", sent))
 }
 
 // sendPlan sends the directory and the chosen branches, and then the files that the other replica lacks, also those of an

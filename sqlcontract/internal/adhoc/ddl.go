@@ -180,7 +180,8 @@ func (s *ddl) find() error {
 	case len(names) == 1:
 		s.contract = names[0]
 	case len(names) > 1:
-		return fault.New(fault.NoSuchEntry, fmt.Sprintf("Write %s.%s, for instance.", names[0], s.object), "it is not clear which contract is meant: %s", strings.Join(names, ", "))
+		next := fmt.Sprintf("Name the contract, for instance: %s %s %s.%s …", s.command, strings.ToUpper(s.kind), names[0], s.object)
+		return fault.New(fault.NoSuchEntry, next, "it is not clear which contract is meant: %s", strings.Join(names, ", "))
 	case s.command == "CREATE" && s.kind == "table":
 		s.contract = firstContract
 	case !s.conditional || s.command == "CREATE":

@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"errors"
+	"io/fs"
+	"net/url"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
+	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// isInvitation reports whether an address is the link of an invitation.
+func isInvitation(address string) bool {
+	return strings.Contains(address, "://") && strings.Contains(address, hosting.JoinPath)
+}
+
+// cloneSource returns the address to clone for an invitation, which it accepts, and for OWNER/NAME on the user's host. It returns any other
+// source unchanged.
+func (a *app) cloneSource(given string) (string, error) {
+	if isInvitation(given) {
+		return a.joinToClone(given)
+	}
+
+	owner, _, _ := strings.Cut(given, "/")
+	_, missing := a.disk.Stat(a.path(owner))
+	if !tenant.IsPlace(given) || sync.IsName(given) || !errors.Is(missing, fs.ErrNotExist) {
+		return given, nil
+	}
+	hosts, err := a.knownHosts().read()
+	if err != nil || len(hosts) == 0 {
+		return given, err
+	}
+	if len(hosts) > 1 {
+		return "", fault.New(fault.InvalidArgument, "Name the host: aergo clone "+hosts[0].URL+"/"+given, "there is no folder %s, and you have joined several hosts", given)
+	}
+	return hosts[0].URL + "/" + given, nil
+}
+
+// joinToClone accepts an invitation, and returns the address of its ledger. It leaves a link unused if no clone can follow.
+func (a *app) joinToClone(link string) (string, error) {
+	joined, _, err := a.join(link, "", func(i hosting.Invitation) error {
+		if i.Ledger() == "" || i.Role == dd.Caller {
+			return fault.New(fault.InvalidArgument, "It is still valid. To accept it: aergo join LINK", "this invitation is not to a ledger that you can clone")
+		}
+		return nil
+	})
+	if err != nil {
+		return "", err
+	}
+	a.Say("  The link is used now. To clone again: aergo clone %s", human.ShellWord(human.Clean(joined.Clone)))
+	return joined.Clone, nil
+}
+
+// withJoinedHost adds advice to the error of a lookup of DOMAIN:PORT/NAME, if the user has joined a host with this port under another name.
+func (a *app) withJoinedHost(name string, failure error) error {
+	f := fault.Of(failure)
+	if f == nil || f.ID == fault.LedgerNameChanged {
+		return failure
+	}
+	hosts, err := a.knownHosts().read()
+	if err != nil {
+		return errors.Join(failure, err)
+	}
+
+	domain, path, _ := strings.Cut(name, "/")
+	_, port, hasPort := strings.Cut(domain, ":")
+	for _, host := range hosts {
+		at, err := url.Parse(host.URL)
+		if err == nil && hasPort && at.Port() == port {
+			return fault.New(f.ID, "If you mean the host that you have joined, use the same name: aergo clone "+human.ShellWord(host.URL+"/"+path), "%w", failure)
+		}
+	}
+	return failure
+}
