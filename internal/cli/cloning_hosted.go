@@ -19,15 +19,14 @@ func isInvitation(address string) bool {
 	return strings.Contains(address, "://") && strings.Contains(address, hosting.JoinPath)
 }
 
-// cloneSource returns the address to clone for an invitation, which it accepts, and for OWNER/NAME on the user's host. It returns any other
-// source unchanged.
+// cloneSource returns the address to clone for an invitation, which it accepts, and for OWNER/NAME on the user's host. A folder or file of that
+// name comes first. It returns any other source unchanged.
 func (a *app) cloneSource(given string) (string, error) {
 	if isInvitation(given) {
 		return a.joinToClone(given)
 	}
 
-	owner, _, _ := strings.Cut(given, "/")
-	_, missing := a.disk.Stat(a.path(owner))
+	_, missing := a.disk.Stat(a.path(given))
 	if !tenant.IsPlace(given) || sync.IsName(given) || !errors.Is(missing, fs.ErrNotExist) {
 		return given, nil
 	}

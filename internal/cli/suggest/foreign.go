@@ -179,7 +179,7 @@ func ForeignSubcommand(words []string) error {
 	}
 	for _, h := range tableHabits {
 		if h.answers(words[1]) {
-			return fault.New(fault.UnknownCommand, h.next, "aergo has no table %s: %s", words[1], h.why)
+			return fault.New(fault.UnknownCommand, h.next, "there is no command table %s: %s", words[1], h.why)
 		}
 	}
 	return nil
