@@ -12,7 +12,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
-	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
