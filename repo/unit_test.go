@@ -383,5 +383,11 @@ func TestUnitsUnderBFT(t *testing.T) {
 
 		acme.checkTerms()
 		machines["dock"].verify()
+
+		head := mustBlock(acme, "main").ID
+		acme.SetBudget(1, 1) // a block holds one transaction
+		if a := acme.answerTo(acme.unitOfSales(1, 2)); code(a.Err) != fault.UnitTooLarge || mustBlock(acme, "main").ID != head {
+			t.Errorf("a unit that needs two blocks: %+v", a)
+		}
 	})
 }
