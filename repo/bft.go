@@ -165,24 +165,6 @@ func (r *Repository) storeNewRequest(q request.Request) error {
 	return r.pipeline.Update(func(b objectstore.Batch) error { return request.KeepNew(r.ledger, b, []request.Request{q}) })
 }
 
-// callBFT is Call on a branch with a validator set.
-func (r *Repository) callBFT(ctx context.Context, t sqlcontract.VerifiedTransaction) (Result, error) {
-	q, err := request.OfCall(t)
-	if err != nil {
-		return Result{}, err
-	}
-	out, err := r.finalOutcome(ctx, t, q)
-	switch {
-	case err != nil:
-		return Result{Transaction: t.ID()}, err
-	case out.state == txWaiting:
-		return Result{Transaction: t.ID()}, fault.New(fault.OutcomeUnknown, "aergo status shows which validators do not answer. The call is stored and runs when enough of them answer again.", "the validators of the branch have not agreed on a block with the call in %v", finalityTimeout)
-	case !out.admitted():
-		return Result{Transaction: t.ID()}, out.why
-	}
-	return out.report()
-}
-
 // finalOutcome submits a transaction, whose request is q, to the validators, and waits for their decision.
 func (r *Repository) finalOutcome(ctx context.Context, t sqlcontract.VerifiedTransaction, q request.Request) (outcome, error) {
 	a := Answer{Err: request.MayRun(r.ledger, t)}

@@ -14,9 +14,8 @@ func (d *draft) checkFFOnly(source objectstore.Hash, o MergeOptions) error {
 	if !o.FFOnly {
 		return nil
 	}
-	next := fmt.Sprintf("Run aergo rebase %s on the source first, or merge without --ff-only.", d.record.Name)
 	if !o.requested {
-		return fault.New(fault.NotFastForward, next,
+		return fault.New(fault.NotFastForward, fastForwardAdvice(d.record.Name),
 			"%s cannot fast-forward to block %s: the block's first-parent history lacks its head, or the branch's rights or protection forbid it", d.record.Name, source.Short())
 	}
 
@@ -33,5 +32,13 @@ func (d *draft) checkFFOnly(source objectstore.Hash, o MergeOptions) error {
 			return nil
 		}
 	}
-	return fault.New(fault.NotFastForward, next, "%s cannot fast-forward to block %s: the block's history lacks its head", d.record.Name, source.Short())
+	return lacksHeadError(d.record.Name, source)
+}
+
+func lacksHeadError(target branch.Name, source objectstore.Hash) error {
+	return fault.New(fault.NotFastForward, fastForwardAdvice(target), "%s cannot fast-forward to block %s: the block's history lacks its head", target, source.Short())
+}
+
+func fastForwardAdvice(target branch.Name) string {
+	return fmt.Sprintf("Run aergo rebase %s on the source first, or merge without --ff-only.", target)
 }

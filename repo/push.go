@@ -240,12 +240,12 @@ func (r *Repository) checkVerdict(st request.Status, v sync.Verdict, e *changeRe
 
 // serverTooOld returns the error of a request of version 2 that a server could not read.
 func serverTooOld(st request.Status) error {
-	what, instead := "commit several transactions together", "make the change on a branch of your own, and merge that"
 	if st.Request.Kind == request.Merge {
-		what, instead = "merge with --careful, --all-or-nothing or --ff-only on request", "merge without the option"
+		return fault.New(fault.NewerFormat, "Upgrade the server, or merge without the option.",
+			"nothing was written, because the server is too old to merge with --careful, --all-or-nothing or --ff-only on request")
 	}
-	next := fmt.Sprintf("Upgrade the server, and run: aergo push\nOr drop the request with aergo request drop %s, %s.", st.ID.Short(), instead)
-	return fault.New(fault.NewerFormat, next, "nothing was written, because the server is too old to %s", what)
+	next := fmt.Sprintf("Upgrade the server, and run: aergo push\nOr drop the request with aergo request drop %s, make the change on a branch of your own, and merge that.", st.ID.Short())
+	return fault.New(fault.NewerFormat, next, "nothing was written, because the server is too old to commit several transactions together")
 }
 
 // Err returns the reasons of all branches and requests that were rejected, in either direction, or nil. A push is complete only if

@@ -121,8 +121,7 @@ func (r *Repository) checkContains(source string, rec branch.Record) error {
 	if err != nil || contains {
 		return err
 	}
-	return fault.New(fault.NotFastForward, fmt.Sprintf("Run aergo rebase %s on the source first, or merge without --ff-only.", rec.Name),
-		"%s cannot fast-forward to block %s, which lacks its head", rec.Name, from.Short())
+	return lacksHeadError(rec.Name, from)
 }
 
 // checkRestates fails if the request cannot restate the edits of its source.

@@ -132,17 +132,23 @@ func fetchBeforeErasure(a *app, c *ucli.Context, r *repo.Repository) (fetched bo
 
 // planErasure finds the values that the arguments of the command name.
 func planErasure(a *app, r *repo.Repository, reason dd.Reason, args []string) (change.Erasure, error) {
-	contract, table, row := strings.Cut(args[0], ".")
-	if !row {
-		if len(args) > 1 {
-			return change.Erasure{}, fault.New(fault.InvalidArgument, "aergo erase --reason WHY CONTRACT.TABLE KEY…", "%q is neither one transaction nor a table", args[0])
-		}
+	if isTransaction := len(args) == 1 && !strings.Contains(args[0], "."); isTransaction {
 		id, err := r.Ledger().TransactionID(args[0])
 		if err != nil {
 			return change.Erasure{}, err
 		}
 		return change.EraseTransaction(r.Ledger(), reason, id)
 	}
+
+	branches, err := r.Ledger().Branches()
+	if err != nil {
+		return change.Erasure{}, err
+	}
+	full, err := qualifiedTable(r, args[0], slicesx.Map(branches, func(b ledger.Branch) string { return b.Name })...)
+	if err != nil {
+		return change.Erasure{}, err
+	}
+	contract, table, _ := strings.Cut(full, ".")
 	key, found, err := change.RowNamed(r.Ledger(), contract, table, args[1:])
 	if err == nil && !found {
 		_, err = a.keyBegin(r, "", contract, table, args[1:], true) // says what is missing

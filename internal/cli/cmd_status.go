@@ -109,6 +109,10 @@ func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 	if ahead != "" {
 		lines = append(lines, []string{"  ahead", ahead})
 	}
+	stuck := slices.DeleteFunc(keptIn(r), func(st request.Status) bool { return !a.isStuck(st) })
+	if len(stuck) > 0 {
+		lines = append(lines, []string{"  stuck", human.Plural(len(stuck), "change") + " of yours cannot run: aergo request"})
+	}
 	lines = append(lines, absenceLines(a, absent)...)
 	own, err := request.For(r.Ledger(), account)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 // ask because they answer the requests of others.
 func TestOnlyDeliverAsksWhoMakesTheBlocks(t *testing.T) {
 	askers := map[string][]string{
-		"validates":         {"destination", "checkAndRun", "mayQueue", "awaitIfValidating", "awaitMergeIfValidating"},
+		"validates":         {"destination", "checkAndRun", "mayQueue", "answerIfValidating", "awaitMergeIfValidating"},
 		"producesAlone":     {"destination"},
 		"remoteDestination": {"destination", "deliverToDirectory"},
 		"Hosted":            {"remoteDestination"},
