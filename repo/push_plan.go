@@ -221,7 +221,7 @@ func (r *Repository) planReplay(ctx context.Context, by signer, res MergeResult,
 	if err != nil {
 		return res, err
 	}
-	outcomes, err := merge.Automatic(ctx, past, d.Session(), r.ledger.Verifier(), candidates, merge.Options{})
+	outcomes, err := merge.Automatic(ctx, past, d.Session(), r.ledger.Verifier(), candidates, merge.Options{Compare: true})
 	if err != nil {
 		return res, err
 	}
