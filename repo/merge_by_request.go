@@ -52,7 +52,7 @@ func (r *Repository) mergeByRequest(ctx context.Context, to courier, by signer, 
 		return MergeResult{}, err
 	}
 
-	res, err := r.requestMerge(ctx, to, by, Merge{Source: source, MergeOptions: o})
+	res, err := r.requestMerge(ctx, to, by, Merge{Source: source, MergeOptions: o, endsWithLastChoice: true})
 	switch {
 	case fault.Is(err, fault.RequestDone):
 		return r.upToDateResult(source, by.record)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -28,10 +29,19 @@ type draftedWork struct {
 	first int // index of the first step that was made on it
 }
 
-// judgedWork is stored for a branch after its waiting work was planned again. That work then counts as made on Head.
+// judgedWork is stored for a branch after its waiting work was planned again.
 type judgedWork struct {
-	Head  objectstore.Hash   `cbor:"1,keyasint"`
-	Steps []objectstore.Hash `cbor:"2,keyasint"`
+	Head     objectstore.Hash   `cbor:"1,keyasint"`
+	Restated objectstore.Hash   `cbor:"2,keyasint"` // the step that has replaced the work, or zero
+	Excluded []objectstore.Hash `cbor:"3,keyasint"` // the steps of the work that would fail, and still wait
+}
+
+// madeOnHead returns the waiting steps that count as made on Head. Once the restated step has gone, the excluded ones are planned anew.
+func (j judgedWork) madeOnHead(steps []request.Step) []objectstore.Hash {
+	if !slices.ContainsFunc(steps, func(s request.Step) bool { return s.ID == j.Restated }) {
+		return nil
+	}
+	return append([]objectstore.Hash{j.Restated}, j.Excluded...)
 }
 
 func judgedWorkRef(id branch.ID) string { return "judged-work/" + id.String() }
@@ -126,7 +136,7 @@ func (r *Repository) basesOf(steps []request.Step, id branch.ID, head objectstor
 	if err != nil {
 		return nil, err
 	}
-	isJudged := slicesx.Set(judged.Steps)
+	isJudged := slicesx.Set(judged.madeOnHead(steps))
 
 	bases, next := make([]objectstore.Hash, len(steps)), head
 	for i, step := range slices.Backward(steps) {
@@ -274,7 +284,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 		if err != nil {
 			return 0, err
 		}
-		unit, judged.Steps = append(unit, q), append(judged.Steps, q.ID())
+		unit, judged.Restated = append(unit, q), q.ID()
 	}
 
 	var replaced []objectstore.Hash
@@ -288,7 +298,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 			}
 		}
 		if stays && !settled[step.ID] {
-			judged.Steps = append(judged.Steps, step.ID)
+			judged.Excluded = append(judged.Excluded, step.ID)
 		}
 	}
 
@@ -300,7 +310,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 	if err != nil {
 		return 0, err
 	}
-	return len(judged.Steps), r.replaceRef(judgedWorkRef(by.record.ID), note)
+	return len(unit) + len(judged.Excluded), r.replaceRef(judgedWorkRef(by.record.ID), note)
 }
 
 // signScript returns the transactions that do what a script does, and the ids of those that it includes, restates or leaves out by choice.
@@ -334,8 +344,11 @@ func (g *group) addScriptStep(step merge.ScriptStep) error {
 			return err
 		}
 	}
+	original := step.Transaction.Header()
 	for _, q := range step.Requests {
 		q.Restates = nil // no block will have the original
+		// Waiting work runs in the order of its times, and later work may depend on this.
+		q.Created, q.Expiry = time.UnixMilli(original.Created), time.UnixMilli(original.Expiry)
 		p, err := g.prepareCall(q, preparation{})
 		if err != nil {
 			return err

@@ -204,7 +204,7 @@ func (r *Repository) settlePush(ctx context.Context, by signer, choices []reques
 // failingEdits returns the answers for the key's waiting edits that the producer would refuse, by the ids of their requests. The calls of
 // actions are sent all the same, because a block records their failure.
 func (r *Repository) failingEdits(ctx context.Context, key crypto.Signer, p PlannedWork) (map[objectstore.Hash]Answer, error) {
-	if p.Err != nil || p.Excluded == 0 {
+	if p.Err != nil {
 		return nil, nil
 	}
 	by, err := r.signer(key, p.Branch)
@@ -215,6 +215,14 @@ func (r *Repository) failingEdits(ctx context.Context, key crypto.Signer, p Plan
 	if err != nil {
 		return nil, err
 	}
+	judged, err := r.judgedWorkOf(by.record.ID)
+	if err != nil {
+		return nil, err
+	}
+	if mayFail := p.Excluded > 0 || len(judged.madeOnHead(steps)) > 1; !mayFail {
+		return nil, nil
+	}
+
 	isEdit := map[objectstore.Hash]bool{}
 	for _, step := range steps {
 		for _, t := range step.Transactions {

@@ -35,6 +35,8 @@ type Merge struct {
 	Choices []request.Choice
 
 	shown *MergeResult // receives the plan if this package delivers the request itself; otherwise nil
+	// endsWithLastChoice makes Settle send the request as soon as the conflicts are resolved, as it completes a local merge.
+	endsWithLastChoice bool
 }
 
 func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
@@ -283,7 +285,7 @@ func (m Merge) openForRequest(r *Repository, by signer, res MergeResult, o Merge
 			return err
 		}
 		var asked askedMerge
-		if m.shown != nil {
+		if m.endsWithLastChoice {
 			asked.Source = res.Source
 		}
 		if err := r.noteAskedMerge(by.record.ID, asked); err != nil {
