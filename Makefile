@@ -51,6 +51,11 @@ served: ## all stories of the command once more, with a daemon in each repositor
 processes: ## the stories and guides with a new process for each command; the usual run has one worker for a story's short commands
 	AERGO_PROCESSES=1 go test -count=1 -timeout 1h -run 'TestScripts|TestDocs|TestHabits' ./internal/cli
 
+.PHONY: matrix
+OPERATIONS ?= 1
+matrix: ## each operation in each deployment; OPERATIONS=merge/ selects some, and DEPLOYMENT=member one deployment
+	AERGO_MATRIX=$(OPERATIONS) go test -count=1 -timeout 1h -run 'TestMatrix$(if $(DEPLOYMENT),/^$(DEPLOYMENT)$$)' ./internal/cli
+
 spreadsheet: ## LibreOffice reads the workbook of an auditor's report
 	AERGO_SPREADSHEET=1 go test -count=1 -run TestLibreOffice ./internal/cli/auditreport
 

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"net/url"
@@ -56,9 +55,7 @@ func (w workplace) try(t *testing.T, args ...string) (stdout, stderr string, sta
 	env := w.environment()
 	line := append([]string{"aergo", "-C", w.folder, "--yes"}, args...)
 	status = Run(ctx, line, strings.NewReader(""), &out, &errs, func(name string) string { return env[name] })
-	if status != 0 || t.Failed() || !testing.Verbose() { // a test that passes shows its log only with -v
-		t.Logf("%s$ aergo %s\n%s%s", filepath.Base(w.folder), strings.Join(args, " "), &out, &errs)
-	}
+	t.Logf("%s$ aergo %s\n%s%s", filepath.Base(w.folder), strings.Join(args, " "), &out, &errs)
 	return out.String(), errs.String(), status
 }
 
@@ -143,7 +140,7 @@ func (d *deployment) serve(t *testing.T, w workplace, args ...string) servingJSO
 	d.servers = append(d.servers, server)
 
 	var serving servingJSON
-	if err := json.NewDecoder(bufio.NewReader(out)).Decode(&serving); err != nil {
+	if err := json.NewDecoder(out).Decode(&serving); err != nil {
 		d.stop()
 		t.Fatalf("the server does not start: %v\n%s", err, &log)
 	}
