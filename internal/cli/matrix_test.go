@@ -24,8 +24,13 @@ const matrixFile = "testdata/matrix.txtar"
 // usualOperations are the rows that run without AERGO_MATRIX. Each takes another way to the producer.
 var usualOperations = []string{"sql/schema-and-rows", "import/new", "conflict/theirs", "directory/tag"}
 
-// quickDeployments are the columns of go test -short.
-var quickDeployments = []string{"folder", "clone"}
+// usualDeployments returns the columns that run without AERGO_MATRIX.
+func usualDeployments() []string {
+	if testing.Short() {
+		return []string{"folder", "clone"}
+	}
+	return []string{"folder", "clone", "member", "validator"}
+}
 
 // writerGroups are the groups of operations for which a member is only a writer. For the others, they are also producer and admin.
 var writerGroups = []string{"call", "deploy", "sql", "import", "files", "copy", "revert", "branch"}
@@ -35,12 +40,13 @@ var writerGroups = []string{"call", "deploy", "sql", "import", "files", "copy", 
 func TestMatrix(t *testing.T) {
 	t.Parallel()
 	m := readMatrix(t)
-	groups := m.selectGroups(t, os.Getenv("AERGO_MATRIX"))
+	selection := os.Getenv("AERGO_MATRIX")
+	groups := m.selectGroups(t, selection)
 
 	for _, column := range deployments {
 		t.Run(column.name, func(t *testing.T) {
-			if testing.Short() && !slices.Contains(quickDeployments, column.name) {
-				t.Skip("-short leaves out this deployment")
+			if selection == "" && !slices.Contains(usualDeployments(), column.name) {
+				t.Skip("make matrix has this deployment")
 			}
 			t.Parallel()
 			for _, group := range groups {
