@@ -363,7 +363,7 @@ func (w *brute) marked(ours, theirs *bruteBlock, may func(who string) bool) mark
 	m, bases := marks{}, basesOf(ours, theirs)
 	note := func(t bruteTx, kind string) {
 		for key, change := range t.rows {
-			m.add(key, w.wide(key, delivery[0]), w.wide(key, change[1]), kind)
+			m.add(key, w.wide(key, change[0]), w.wide(key, change[1]), kind)
 		}
 	}
 	heads, all := append([]*bruteBlock{ours, theirs}, bases...), map[string]bool{}

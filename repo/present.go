@@ -27,7 +27,11 @@ import (
 //
 // The result does not follow later changes. It takes the changes that can wait, such as calls, deploys and reverts, and refuses other writes.
 func (r *Repository) Present(ctx context.Context, revisions ...string) (*Repository, error) {
-	if r = r.live(); !r.includePending {
+	r = r.live()
+	if err := r.checkOpen(); err != nil {
+		return nil, err
+	}
+	if !r.includePending {
 		return r, nil
 	}
 	work, err := r.waitingWork(revisions)

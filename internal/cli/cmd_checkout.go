@@ -85,6 +85,11 @@ func checkoutDatabase(a *app, c *ucli.Context) error {
 			path, given = own.File(), own.Path
 		}
 		at := c.String("at")
+		if a.waitsBesideCopy(at, name, own) {
+			if err := a.deliverFirst(r, at); err != nil {
+				return err
+			}
+		}
 		if c.Bool("read-only") {
 			if _, err := a.output(path); err != nil || s.At(path) != nil {
 				return cmp.Or(err, r.Ledger().Store().Writable())

@@ -70,7 +70,8 @@ func runCherryPick(a *app, c *ucli.Context) error {
 	}
 	into := cmp.Or(o.Into, r.Ledger().Current())
 	if !o.DryRun {
-		if err := a.deliverFirst(r, into, cmp.Or(lastOfRange(rev), into)); err != nil {
+		source := lastOfRange(rev) // with --tx alone, the current branch
+		if err := a.deliverFirst(r, into, source); err != nil {
 			return err
 		}
 	}

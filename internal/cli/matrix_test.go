@@ -50,7 +50,7 @@ func TestMatrix(t *testing.T) {
 			}
 			t.Parallel()
 			for _, group := range groups {
-				m.playGroup(t, group, column.build)
+				m.playGroup(t, group, column.name, column.build)
 			}
 		})
 	}
@@ -108,8 +108,9 @@ type matrix struct {
 
 // An operation is a row of the matrix.
 type operation struct {
-	name  string // GROUP/NAME
-	steps []operationStep
+	name       string // GROUP/NAME
+	steps      []operationStep
+	exceptions map[string]string // why it gives another result in a deployment
 }
 
 // An operationStep is a command of an operation.
@@ -120,8 +121,9 @@ type operationStep struct {
 }
 
 var (
-	stepLine = regexp.MustCompile(`^(\w*)\$ (.+)`)
-	stepWord = regexp.MustCompile(`"[^"]*"|\S+`)
+	stepLine      = regexp.MustCompile(`^(\w*)\$ (.+)`)
+	exceptionLine = regexp.MustCompile(`^except in ([^:]+): (.+)`)
+	stepWord      = regexp.MustCompile(`"[^"]*"|\S+`)
 )
 
 func readMatrix(t *testing.T) matrix {
@@ -159,9 +161,15 @@ func parseReasons(text string) map[string]string {
 
 func parseOperation(t *testing.T, f txtar.File) operation {
 	t.Helper()
-	op := operation{name: f.Name}
+	op := operation{name: f.Name, exceptions: map[string]string{}}
 	for line := range strings.Lines(string(f.Data)) {
 		if line == "\n" || strings.HasPrefix(line, "#") {
+			continue
+		}
+		if exception := exceptionLine.FindStringSubmatch(line); exception != nil {
+			for name := range strings.SplitSeq(exception[1], ", ") {
+				op.exceptions[name] = exception[2]
+			}
 			continue
 		}
 		command := stepLine.FindStringSubmatch(line)
@@ -232,7 +240,7 @@ func (m matrix) selectGroups(t *testing.T, prefix string) (groups [][]operation)
 }
 
 // playGroup runs operations in one deployment. It builds a new one after a failure, which may have left work behind.
-func (m matrix) playGroup(t *testing.T, group []operation, build func(*deployment, *testing.T)) {
+func (m matrix) playGroup(t *testing.T, group []operation, deploymentName string, build func(*deployment, *testing.T)) {
 	roles := []string{"writer"}
 	if slices.ContainsFunc(group, func(op operation) bool { return !slices.Contains(writerGroups, path.Dir(op.name)) }) {
 		roles = append(roles, "producer", "admin")
@@ -250,6 +258,9 @@ func (m matrix) playGroup(t *testing.T, group []operation, build func(*deploymen
 	column := t
 	for _, op := range group {
 		passed := t.Run(op.name, func(t *testing.T) {
+			if reason, isExcepted := op.exceptions[deploymentName]; isExcepted {
+				t.Skip(reason)
+			}
 			if d == nil {
 				d = newDeployment(t, column.TempDir(), roles)
 				build(d, t)

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -146,6 +147,21 @@ func (a *app) pushWaiting(r *repo.Repository) error {
 		a.Note("This needs a real block, so %s pushed first.", human.Plural(len(did.Answers), "waiting change")+" "+human.Were(len(did.Answers)))
 		return nil
 	})
+}
+
+// pushAdvice adds to an error about a name that the user has changes of the directory which do not count yet, such as a new tag or identity.
+func (a *app) pushAdvice(err error) error {
+	cause := fault.Of(err)
+	if cause.Class() != fault.ClassNotFound || a.repo == nil || !a.hasServer() {
+		return err
+	}
+	changeWaits := slices.ContainsFunc(keptIn(a.repo), func(st request.Status) bool {
+		return st.Request.Kind == request.Change && st.Ready && st.Account == a.account()
+	})
+	if !changeWaits {
+		return err
+	}
+	return fault.New(cause.ID, strings.TrimSpace(cause.Next+"\nYour new tags, identities and rights count only after a push: aergo push"), "%w", err)
 }
 
 // needsBlockError says that a command has stopped, because the work that a revision includes is in no block. cause may be nil.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"path/filepath"
+	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // isPlainDatabase reports whether the current branch has a plain database with a name.
@@ -135,7 +137,16 @@ func (a *app) checkCopiesCanFollow(rule cmdline.CopyRule, c *ucli.Context) error
 }
 
 // updateCopy brings a working copy to the current branch, unless it is in use or has changes.
-func (a *app) updateCopy(_ *repo.Repository, file *workingcopy.Copy) error {
+func (a *app) updateCopy(r *repo.Repository, file *workingcopy.Copy) error {
+	if a.waitsBesideCopy("", file.Name, file) {
+		if err := a.deliverFirst(r, ""); fault.Is(err, fault.StateConflict) {
+			a.Note("The working copy was not updated, because changes of %s wait for a push.", file.Name)
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+
 	written, err := file.Follow()
 	if fault.Is(err, fault.UncommittedChanges) || fault.Is(err, fault.FileInUse) {
 		a.Note("The working copy was not updated, because %s. See: aergo status", human.Clean(fault.Of(err).What))
@@ -145,6 +156,33 @@ func (a *app) updateCopy(_ *repo.Repository, file *workingcopy.Copy) error {
 		a.Note("Updated %s.", human.Clean(file.Path))
 	}
 	return err
+}
+
+// waitsBesideCopy reports whether the waiting work of a revision may change a plain database by other means than the commits of its working
+// copy, which may be nil. A file gets only the rows of real blocks.
+func (a *app) waitsBesideCopy(rev, name string, file *workingcopy.Copy) bool {
+	for _, t := range slices.Backward(a.waitingAt(rev)) {
+		if file != nil && file.HasCommit(t.ID()) {
+			return false
+		}
+		if changesContract(t, name) {
+			return true
+		}
+	}
+	return false
+}
+
+// changesContract reports whether a transaction is for a contract, or reverts rows of it. One that cannot be read changes nothing.
+func changesContract(t sqlcontract.Transaction, name string) bool {
+	h, args, err := t.Read()
+	if err != nil || !h.IsRevert() {
+		return err == nil && h.Contract == name
+	}
+	rows, err := sqlcontract.PatchOf(args)
+	return err == nil && slices.ContainsFunc(rows, func(row sqlcontract.PatchRow) bool {
+		contract, _, _, _ := sqlcontract.RowKey(row.Key)
+		return contract == name
+	})
 }
 
 // mergeLeaves reports whether the merge of a source is known to leave a database as it is.

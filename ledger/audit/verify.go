@@ -531,7 +531,7 @@ func (v *run) mayMake(part *ledger.Part, b branch.Block, rec branch.Record, stat
 		return ledger.May(state, dd.RightProduce, b.Producer, rec)
 	}
 	parent, err := v.history.Read(b.Parents[0])
-	if errors.Is(err, objectstore.ErrNotFound) && b.Round == 0 { // the source block of a cherry-pick arrives without its parents
+	if errors.Is(err, objectstore.ErrNotFound) { // the source block of a cherry-pick arrives without its parents
 		return ledger.May(state, dd.RightProduce, b.Producer, rec)
 	} else if err != nil {
 		return err

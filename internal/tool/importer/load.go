@@ -74,7 +74,7 @@ func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loa
 		return s.loaded, err
 	}
 
-	_, err := r.Together(ctx, o.Key, o.Branch, func(r *repo.Repository) error { return s.load(ctx, r) })
+	_, err := r.AsUnit(ctx, o.Key, o.Branch, func(r *repo.Repository) error { return s.load(ctx, r) })
 	if err != nil {
 		if s.refusal != nil && !errors.Is(err, s.refusal) { // it names the lines
 			err = s.refusal

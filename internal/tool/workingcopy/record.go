@@ -162,6 +162,11 @@ func (s *Set) Forget(c *Copy) error {
 // File returns the absolute path.
 func (c *Copy) File() string { return c.pathIn(c.set.r.Dir()) }
 
+// HasCommit reports whether a transaction is one of the file's commits after its base.
+func (c *Copy) HasCommit(transaction objectstore.Hash) bool {
+	return slices.ContainsFunc(c.Signed, func(s signed) bool { return s.Transaction == transaction.String() })
+}
+
 // target is a database at a revision.
 type target struct {
 	repo.Plain

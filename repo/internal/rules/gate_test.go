@@ -15,14 +15,14 @@ import (
 // Each method of a Node that can fail counts as a write, unless it is listed here.
 const (
 	reading = `AwaitForwarded Begin BucketStatus CallReadOnly CannotSign Carried Conflicts ConflictsWhere Elsewhere Failed
-		MayWriteRows MergesCarefully MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPush PlanPushTo Query Recipients
-		RowsAffected Status Together Typed ValidatorStatus Verify Waiting Watch`
+		MayWriteRows MergesCarefully MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPush PlanPushTo PlanWork Present Query Recipients
+		Refresh RowsAffected SettledMerge Status Together Typed ValidatorStatus Verify Waiting Watch`
 	// A server runs these for its readers. They may publish a head or reserve keys, but change no row and no branch.
 	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable SignCall SignFor WriteBundle"
 	// These return no error.
 	infallible = `Ahead AllowChanged As Brief Dir Follow FullProofs GitDir IsAhead Ledger LinkProofs Moved
 		NeedsTransaction Node Observe OnErase OnMerge QueueLength Reconfigured RetryFailed RunValidator Sealing Sit
-		Unpublished With WithMessage WithPromises WithoutQueue`
+		Unpublished Via With WithMessage WithPromises WithoutQueue`
 )
 
 var errReadOnly = fault.Code(fault.ReadOnlyQuery)

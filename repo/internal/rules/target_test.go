@@ -48,21 +48,22 @@ func (s *shop) wantOn(branch, what string, write func() error) {
 
 func TestASwitchRedirectsNoMethod(t *testing.T) {
 	// These take a key, but do not move the current branch.
-	const others = `Archive CallAhead CallFinal Change CreateBranch Enroll NewWriter Node Push PushRequests Reconcile
+	const others = `Archive AsUnit CallAhead CallFinal Change CreateBranch Deliver Enroll NewWriter Node Push PushRequests PushWork Reconcile
 		ReconcileWith Reject Run SetPolicy SwitchAt`
 	arguments := map[string][]any{
-		"Alter":       {[]string{"CREATE TABLE shop.post (id INTEGER PRIMARY KEY)"}},
-		"Call":        {},
-		"CherryPick":  {"sale"},
-		"Deploy":      {"", "other", fmt.Sprintf(source, 2)},
-		"Exec":        {"", takeTen},
-		"Merge":       {"sale"},
-		"Rebase":      {"sale"},
-		"RebaseWith":  {"sale"},
-		"RestoreRows": {"main~1"},
-		"Revert":      {"main"},
-		"Settle":      {[]request.Choice{{Take: merge.Theirs}}},
-		"Undo":        {1},
+		"Alter":        {[]string{"CREATE TABLE shop.post (id INTEGER PRIMARY KEY)"}},
+		"Call":         {},
+		"CherryPick":   {"sale"},
+		"Deploy":       {"", "other", fmt.Sprintf(source, 2)},
+		"Exec":         {"", takeTen},
+		"Merge":        {"sale"},
+		"Rebase":       {"sale"},
+		"RebaseWith":   {"sale"},
+		"RequestMerge": {repo.Merge{Source: "sale"}},
+		"RestoreRows":  {"main~1"},
+		"Revert":       {"main"},
+		"Settle":       {[]request.Choice{{Take: merge.Theirs}}},
+		"Undo":         {1},
 	}
 	for i, m := range methodsOf(repo.Node{}) {
 		if !takes[crypto.Signer](m) || m.isIn(others) || m.isIn(reading) || m.isIn(serving) {

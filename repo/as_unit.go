@@ -8,12 +8,12 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// Together makes the deploys and Writers of fn one unit for another producer, who takes all of it or nothing. fn gets a view that only
+// AsUnit makes the deploys and Writers of fn one unit for another producer, who takes all of it or nothing. fn gets a view that only
 // collects them, and whose queries do not see them. The Writers report their calls when fn has returned. The result names the last block,
 // unless the unit waits for Push.
 //
 // If this replica makes the blocks of the branch alone, fn gets r, its changes take effect as they come, and the result is empty.
-func (r *Repository) Together(ctx context.Context, key crypto.Signer, branch string, fn func(*Repository) error) (Result, error) {
+func (r *Repository) AsUnit(ctx context.Context, key crypto.Signer, branch string, fn func(*Repository) error) (Result, error) {
 	r = r.live()
 	if err := r.admitWrite(ctx, &branch); err != nil {
 		return Result{}, err
