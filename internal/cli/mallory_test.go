@@ -59,7 +59,7 @@ var unguarded = map[string]string{
 		contract_show contract_diff contract_abi bundle_verify test identity_list identity_show peers_list dd_show dd_log
 		dd_verify request_show verify proof_row proof_file proof_tx proof_consistency proof_verify proof_promise licence_check explain completion version help`,
 	"what comes is verified, and who may not read gets nothing: repo.TestLyingPeer, repo.TestStrangerLearnsNothing": `fetch pull`,
-	"they note where other copies are, and with whom this one exchanges": `remote remote_list remote_add remote_remove
+	"they note where other copies are, and with whom this one exchanges": `remote remote_list remote_add remote_set-url remote_remove
 		follow sync sync_status ban`,
 	"the engine judges the row changes that they sign: repo.TestRowChangesNeedTheRightToWrite":              `track commit`,
 	"they are about keys and ledgers of one's own":                                                          `key_new key_list key_show demo migrate serve activity config db_create`,
