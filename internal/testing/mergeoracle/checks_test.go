@@ -128,9 +128,9 @@ func (e *exchange) isReplaced(token, later string) bool {
 	})
 }
 
-// checkBackfills fails if a backfill or migration that is merged or picked skips a row that only the target has.
+// checkBackfills fails if a backfill or migration that is merged, picked or pushed skips a row that only the target has.
 func (e *exchange) checkBackfills(k knowledge, s sheet) error {
-	if e.step.command != mergeCommand && e.step.command != pickCommand {
+	if e.step.command == pullCommand || e.step.command == rebaseCommand {
 		return nil
 	}
 

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqldriver"
+	ledgersync "github.com/aergo-git/aergo-git/sync"
 )
 
 // A driver works on a ledger through the library, and notes the commands with which a person would do the same.
@@ -23,6 +24,13 @@ type driver struct {
 	ctx  context.Context
 	repo *repo.Repository
 	key  crypto.Signer
+
+	deployment deployment
+	options    repo.Options
+	scratch    string                      // a folder for clones and hosts
+	origin     *ledgersync.Client          // nil in a folder
+	clones     map[string]*repo.Repository // the other replicas, by name
+	closers    []func() error
 
 	commands []string
 	current  string // the branch to which the commands have switched
@@ -48,20 +56,13 @@ func (s *surroundings) Read(p []byte) (int, error) {
 	return s.random.Read(p)
 }
 
-// newDriver makes a ledger in dir, or in memory if dir is empty.
-func newDriver(ctx context.Context, dir string) (*driver, error) {
+// newDriver returns a driver that has no ledger until it is opened.
+func newDriver(ctx context.Context, where deployment, scratch string) *driver {
 	fixed := &surroundings{time: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), random: rand.NewChaCha8([32]byte{})}
-	options := repo.Options{Now: fixed.now, Random: fixed}
-	d := &driver{ctx: ctx, key: ledgertest.Key("alice"), current: "main"}
-	d.note("aergo init")
-
-	var err error
-	if dir == "" {
-		d.repo, err = repo.InMemory(d.key, options)
-	} else {
-		d.repo, err = repo.Init(dir, d.key, options)
+	return &driver{
+		ctx: ctx, key: ledgertest.Key("alice"), current: "main",
+		deployment: where, options: repo.Options{Now: fixed.now, Random: fixed}, scratch: scratch, clones: map[string]*repo.Repository{},
 	}
-	return d, err
 }
 
 func (d *driver) note(format string, args ...any) {
@@ -69,17 +70,25 @@ func (d *driver) note(format string, args ...any) {
 }
 
 func (d *driver) noteSwitch(branch string) {
-	if d.current != branch {
-		d.current = branch
+	switch {
+	case d.current == branch:
+	case d.isClone(branch):
+		d.note("cd ../%s", branch)
+	case d.isClone(d.current):
+		d.note("cd ../%s && aergo fetch && aergo switch %s", ownFolder, branch)
+	default:
 		d.note("aergo switch %s", branch)
 	}
+	d.current = branch
 }
 
 func (d *driver) deploy(source string) error {
 	d.note("cat > d.sql <<'END'\n%sEND", source)
 	d.note("aergo deploy d.sql --yes")
-	_, err := d.repo.Deploy(d.ctx, d.key, "main", "d", source)
-	return err
+	if _, err := d.repo.Deploy(d.ctx, d.key, "main", "d", source); err != nil {
+		return err
+	}
+	return d.deliverEdit("main")
 }
 
 // extendContract deploys the contract again, with one more declaration.
@@ -99,7 +108,8 @@ func (d *driver) createBranch(name string) error {
 
 // runSQL sends each script on its own.
 func (d *driver) runSQL(branch string, scripts []string) error {
-	db := sql.OpenDB(sqldriver.Connector(d.repo, sqldriver.Options{Branch: branch, Key: d.key}))
+	r, name := d.locate(branch)
+	db := sql.OpenDB(sqldriver.Connector(r, sqldriver.Options{Branch: name, Key: d.key}))
 	defer db.Close()
 
 	for _, script := range scripts {
@@ -120,20 +130,30 @@ func (d *driver) importFile(branch, text string, replace bool) error {
 	d.note("printf %q > t.csv", text)
 	d.note("aergo import t.csv --as d --table t --primary-key id %s --yes", flag)
 
+	present, name, err := d.present(branch)
+	if err != nil {
+		return err
+	}
 	options := importer.Options{Contract: "d", Tables: []string{"t"}, Key: []string{"id"}, AddTables: true}
-	if err := options.Target(d.ctx, d.repo, branch, "t.csv"); err != nil {
+	if err := options.Target(d.ctx, present, name, "t.csv"); err != nil {
 		return err
 	}
 	file, err := importer.Read(d.ctx, "t.csv", []byte(text), options)
 	if err != nil {
 		return err
 	}
-	_, err = file.Load(d.ctx, d.repo, importer.LoadOptions{Key: d.key, Branch: branch, Other: mode})
+
+	r, _ := d.locate(branch)
+	_, err = file.Load(d.ctx, r, importer.LoadOptions{Key: d.key, Branch: name, Other: mode})
 	return err
 }
 
 func (d *driver) head(branch string) (objectstore.Hash, error) {
-	return d.repo.Ledger().Resolve(branch)
+	r, name, err := d.present(branch)
+	if err != nil {
+		return objectstore.Hash{}, err
+	}
+	return r.Ledger().Resolve(name)
 }
 
 // revisionOf names a block by its distance from the head of a branch, as a person can retype it, or else by its id.
@@ -180,7 +200,8 @@ func (d *driver) transactions(earlier, head objectstore.Hash) (map[objectstore.H
 
 // query returns all rows as texts.
 func (d *driver) query(branch, query string) ([][]string, error) {
-	rows, err := d.repo.Query(d.ctx, branch, query)
+	r, name := d.locate(branch)
+	rows, err := r.Query(d.ctx, name, query)
 	if err != nil {
 		return nil, err
 	}
@@ -233,7 +254,11 @@ func (d *driver) readSheet(branch string, ids identities) (sheet, error) {
 }
 
 func (d *driver) readHeadings(branch string, ids identities) (sheet, error) {
-	contract, _, err := d.repo.Ledger().Contract(branch, "d")
+	r, name, err := d.present(branch)
+	if err != nil {
+		return sheet{}, err
+	}
+	contract, _, err := r.Ledger().Contract(name, "d")
 	if err != nil {
 		return sheet{}, err
 	}

@@ -9,12 +9,13 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// An exchange is one merge, pull, rebase or cherry-pick, from its start to the check of its result.
+// An exchange is one merge, pull, rebase, cherry-pick or push, from its start to the check of its result.
 type exchange struct {
 	*history
 	step      step
 	random    *rand.Rand
 	operation operation
+	careful   bool // as in the story, except for the push of refused edits
 
 	target, source branch    // before the exchange
 	brought        knowledge // all that the source knows, or the unit that is picked
@@ -23,15 +24,21 @@ type exchange struct {
 	decisions decisions
 }
 
-func (h *history) exchange(s step) error {
-	e := &exchange{history: h, step: s, random: h.randomFor(s), target: h.state[s.branch], source: h.state[s.source]}
-	e.operation = operation{command: s.command, revision: s.source, into: s.branch, careful: h.careful}
+func (h *history) newExchange(s step) *exchange {
+	e := &exchange{history: h, step: s, random: h.randomFor(s), careful: h.careful, target: h.state[s.branch], source: h.state[s.source]}
 	e.brought = e.source.known
+	return e
+}
+
+// play runs the command of the step, and checks its result. It reports whether the work has arrived.
+func (e *exchange) play() (finished bool, err error) {
+	s := e.step
+	e.operation = operation{command: s.command, revision: s.source, into: s.branch, careful: e.careful}
 	remark := ""
 	if s.command == pickCommand {
 		picked := e.drawPick()
 		if picked == nil {
-			return nil
+			return false, nil
 		}
 		e.operation.revision = e.revisionOf(picked.headBefore, s.source) + ".." + e.revisionOf(picked.headAfter, s.source)
 		e.allowOtherOrder(picked)
@@ -39,14 +46,17 @@ func (h *history) exchange(s step) error {
 		e.brought.units[picked] = true
 		remark = fmt.Sprintf(", picks the blocks of step %d", picked.step)
 	}
-	h.note("# step %d%s", s.number, remark)
-	h.note("%s", e.operation)
+	e.note("# step %d%s", s.number, remark)
+	e.note("%s", e.operation)
 
-	finished, err := e.start()
+	finished, err = e.start()
 	if err != nil || !finished {
-		return err
+		return false, err
 	}
-	return e.checkResult()
+	if err := e.fetch(s.branch); err != nil {
+		return false, err
+	}
+	return true, e.checkResult()
 }
 
 // drawPick returns a unit of the source that the target does not know, or nil.
@@ -145,7 +155,7 @@ func (e *exchange) handleStop(stop error) (finished bool, err error) {
 
 func (e *exchange) abort() error {
 	e.note("aergo merge --abort")
-	if err := e.repo.AbortMerge(e.step.branch); err != nil {
+	if err := e.replicaOf(e.operation).AbortMerge(e.step.branch); err != nil {
 		return failf(deadEnd, "the merge cannot be aborted: %v", err)
 	}
 	return e.checkUnchanged("the aborted merge")
@@ -153,19 +163,24 @@ func (e *exchange) abort() error {
 
 // checkUnchanged fails if the target or the source has another head, or shows other rows.
 func (e *exchange) checkUnchanged(cause string) error {
-	for _, name := range []string{e.step.branch, e.step.source} {
-		now, err := e.observe(name)
-		if err != nil {
-			return err
-		}
-
-		was := e.state[name]
-		sameRows := now.sheet.csv() == was.sheet.csv() && now.bank.String() == was.bank.String()
-		if now.head != was.head || !sameRows {
-			return failf(changedByStop, "%s has changed the branch %s", cause, name)
-		}
+	if err := e.fetch(e.step.branch); err != nil {
+		return err
 	}
-	return nil
+	if err := e.checkBranchUnchanged(e.step.branch, cause); err != nil {
+		return err
+	}
+	if e.step.command == pushCommand {
+		return e.checkStillWaits(cause)
+	}
+	return e.checkBranchUnchanged(e.step.source, cause)
+}
+
+func (e *exchange) checkBranchUnchanged(name, cause string) error {
+	now, err := e.observe(name)
+	if err == nil && !now.isSameAs(e.state[name]) {
+		return failf(changedByStop, "%s has changed the branch %s", cause, name)
+	}
+	return err
 }
 
 func (e *exchange) count(stopped bool) {
@@ -174,6 +189,9 @@ func (e *exchange) count(stopped bool) {
 	}
 
 	e.counts[exchanges]++
+	if e.step.command == pushCommand {
+		e.counts[pushes]++
+	}
 	if !stopped {
 		return
 	}

@@ -24,6 +24,7 @@ const (
 const (
 	changedByStop failureKind = "changed by a stop"
 	wrongPreview  failureKind = "wrong preview"
+	staleClone    failureKind = "stale clone"
 	deadEnd       failureKind = "dead end"
 	refused       failureKind = "refusal"
 	needlessStop  failureKind = "needless stop"

@@ -18,6 +18,9 @@ type story struct {
 	branches []string
 	steps    []step
 
+	deployment deployment
+	cloneNames []string // their waiting edits of main are branches of the model
+
 	// These are the percentages of the edits.
 	imports, migrations, calls int
 }
@@ -33,7 +36,7 @@ type step struct {
 // newStory draws rounds of edits and commands. Other branches exchange work only with main.
 func newStory(seed uint64) story {
 	random := rand.New(rand.NewPCG(seed, 0))
-	s := story{seed: seed, careful: random.IntN(3) > 0, imported: random.IntN(5) < 2}
+	s := story{deployment: inFolder, seed: seed, careful: random.IntN(3) > 0, imported: random.IntN(5) < 2}
 	s.branches = oneOf(random, []string{"work"}, []string{"work"}, []string{"work"}, []string{"work", "side"})
 	s.migrations = oneOf(random, 0, 20, 40)
 	s.calls = oneOf(random, 0, 0, 35)
@@ -81,6 +84,10 @@ type branch struct {
 	head  objectstore.Hash
 	sheet sheet
 	bank  bank
+}
+
+func (b branch) isSameAs(other branch) bool {
+	return b.head == other.head && b.sheet.csv() == other.sheet.csv() && b.bank.String() == other.bank.String()
 }
 
 // A history is a story while it is played.
@@ -155,6 +162,12 @@ func (h *history) begin() error {
 		}
 		h.state[name] = h.state["main"]
 	}
+	for _, name := range h.cloneNames {
+		if err := h.addClone(name); err != nil {
+			return err
+		}
+		h.state[name] = h.state["main"]
+	}
 	return nil
 }
 
@@ -171,9 +184,18 @@ func (h *history) addTake() error {
 }
 
 func (h *history) playStep(s step) error {
+	if s.command == pushCommand {
+		h.noteSwitch(s.source)
+		return h.playPush(s)
+	}
+
 	h.noteSwitch(s.branch)
+	if s.command == fetchCommand {
+		return h.playFetch(s)
+	}
 	if s.command != "" {
-		return h.exchange(s)
+		_, err := h.newExchange(s).play()
+		return err
 	}
 
 	a := h.newAuthor(s)
@@ -235,19 +257,18 @@ func (h *history) commit(a *author) error {
 	if err := h.express(a); err != nil {
 		return err
 	}
+	if err := h.deliverEdit(u.branch); err != nil {
+		return err
+	}
 
 	after, err := h.observe(u.branch)
 	if err != nil {
 		return err
 	}
-	transactions, err := h.transactions(before.head, after.head)
-	if err != nil {
+	u.headBefore, u.headAfter = before.head, after.head
+	if err := h.noteTransactions(u); err != nil {
 		return err
 	}
-	for id := range transactions {
-		h.units[id] = u
-	}
-	u.headBefore, u.headAfter = before.head, after.head
 	u.deploys = u.rebuilds || !before.sheet.hasSchemaOf(after.sheet)
 
 	after.known = before.known.clone()
@@ -259,6 +280,25 @@ func (h *history) commit(a *author) error {
 		}
 	}
 	return nil
+}
+
+// noteTransactions records which transactions a new unit has made.
+func (h *history) noteTransactions(u *unit) error {
+	if h.isClone(u.branch) {
+		waiting, err := h.waitingTransactions(u.branch)
+		for _, id := range waiting {
+			if h.units[id] == nil {
+				h.units[id] = u
+			}
+		}
+		return err
+	}
+
+	transactions, err := h.transactions(u.headBefore, u.headAfter)
+	for id := range transactions {
+		h.units[id] = u
+	}
+	return err
 }
 
 func (h *history) express(a *author) error {

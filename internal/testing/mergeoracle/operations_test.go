@@ -9,7 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// A command is one of the four ways to bring work to a branch.
+// A command is a way to bring work to a branch.
 type command string
 
 const (
@@ -17,6 +17,8 @@ const (
 	pullCommand   command = "pull"
 	rebaseCommand command = "rebase"
 	pickCommand   command = "cherry-pick"
+	pushCommand   command = "push"  // its revision is the name of a clone
+	fetchCommand  command = "fetch" // it is no operation, because it merges nothing
 )
 
 // An operation brings the work of a revision to a branch.
@@ -30,8 +32,8 @@ type operation struct {
 
 func (o operation) String() string {
 	text := fmt.Sprintf("aergo %s %s", o.command, o.revision)
-	if o.command == pullCommand {
-		text = "aergo pull"
+	if o.command == pullCommand || o.command == pushCommand {
+		text = "aergo " + string(o.command)
 	}
 	if o.careful {
 		text += " --careful"
@@ -41,6 +43,11 @@ func (o operation) String() string {
 
 func (d *driver) run(o operation) (repo.MergeResult, error) {
 	switch o.command {
+	case pushCommand:
+		if o.dryRun {
+			return d.previewPush(o.revision, o.careful)
+		}
+		return d.push(o.revision, o.careful)
 	case rebaseCommand:
 		options := repo.RebaseOptions{Into: o.into, DryRun: o.dryRun, Careful: o.careful}
 		result, err := d.repo.RebaseWith(d.ctx, d.key, o.revision, options)
@@ -52,6 +59,20 @@ func (d *driver) run(o operation) (repo.MergeResult, error) {
 
 	options := repo.MergeOptions{Into: o.into, DryRun: o.dryRun, Careful: o.careful, Update: o.command == pullCommand}
 	return d.repo.Merge(d.ctx, d.key, o.revision, options)
+}
+
+// replicaOf returns the replica in which an operation runs.
+func (d *driver) replicaOf(o operation) *repo.Repository {
+	r, _ := d.locate(o.revision)
+	return r
+}
+
+// settle makes a choice in the open conflicts of an operation. The last choice completes the operation.
+func (d *driver) settle(o operation, choice request.Choice) (repo.MergeResult, error) {
+	if o.command == pushCommand {
+		return d.settlePush(o, choice)
+	}
+	return d.repo.Settle(d.ctx, d.key, o.into, choice)
 }
 
 // choiceAbout returns the choice of a side in a conflict.

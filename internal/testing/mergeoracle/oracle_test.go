@@ -21,19 +21,23 @@ import (
 )
 
 const (
-	// maxNeedlessPercent bounds the share of the merges, pulls, rebases and cherry-picks that stop although no intentions collide.
+	// maxNeedlessPercent bounds the share of the merges, pulls, rebases, cherry-picks and pushes that stop although no intentions collide.
 	maxNeedlessPercent = 3
 	// maxReports is how many failed histories of one kind are shortened and printed.
 	maxReports = 3
 	// releaseSample says that one of so many ledgers is verified by the released programs.
 	releaseSample = 10
+	// remoteShare says that a server and a host each get one history for so many in a folder.
+	remoteShare = 10
 )
 
 // A tally counts events by their names.
 type tally map[string]int
 
 const (
-	exchanges     = "merges, pulls, rebases and cherry-picks"
+	exchanges     = "merges, pulls, rebases, cherry-picks and pushes"
+	pushes        = "pushes"
+	pushedAgain   = "pushes whose refused edits were then pushed carefully"
 	stops         = "stops"
 	needlessStops = "needless stops"
 	guarded       = "stops by the older guards, which open no merge"
@@ -44,6 +48,17 @@ const (
 
 func TestMergesLoseNoWork(t *testing.T) {
 	count := historyCount(t)
+	t.Run(string(inFolder), func(t *testing.T) { judgeAll(t, inFolder, count) })
+	for _, where := range []deployment{onServer, onHost} {
+		t.Run(string(where), func(t *testing.T) {
+			tier.Slow(t)
+			judgeAll(t, where, max(count/remoteShare, 1))
+		})
+	}
+}
+
+// judgeAll plays so many histories in a deployment.
+func judgeAll(t *testing.T, where deployment, count int) {
 	o := &oracle{t: t, releases: strings.Fields(os.Getenv("AERGO_LATER_RELEASES")), counts: tally{}, failures: map[failureKind]int{}}
 	if testing.Short() {
 		o.releases = nil
@@ -54,7 +69,7 @@ func TestMergesLoseNoWork(t *testing.T) {
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for next := range seeds {
-				o.judge(newStory(next))
+				o.judge(storyIn(where, next))
 			}
 		})
 	}
@@ -122,8 +137,11 @@ func (o *oracle) judge(s story) {
 	}
 
 	short := o.shorten(s, played)
-	o.t.Errorf("%v\nThese steps of the history are enough:\n%s\nTo repeat it: AERGO_SEED=%d go test ./internal/testing/mergeoracle",
-		short.err, strings.Join(short.commands, "\n"), s.seed)
+	o.t.Errorf("%v\nThese steps of the history are enough:\n%s\nTo repeat it: %s", short.err, strings.Join(short.commands, "\n"), s.commandToRepeat())
+}
+
+func (s story) commandToRepeat() string {
+	return fmt.Sprintf("AERGO_SEED=%d go test ./internal/testing/mergeoracle -run NoWork/%s", s.seed, s.deployment)
 }
 
 // record adds an outcome to the totals. It returns how many earlier histories have failed in the same way.
@@ -155,20 +173,21 @@ func (o *oracle) shorten(s story, played outcome) outcome {
 }
 
 func (o *oracle) play(s story) outcome {
+	scratch := o.t.TempDir()
+	defer os.RemoveAll(scratch)
 	dir := ""
 	if len(o.releases) > 0 && s.seed%releaseSample == 0 {
-		dir = o.t.TempDir()
-		defer os.RemoveAll(dir)
+		dir = filepath.Join(scratch, ownFolder)
 	}
-	d, err := newDriver(o.t.Context(), dir)
-	if err != nil {
-		return outcome{err: err}
+	d := newDriver(o.t.Context(), s.deployment, scratch)
+	if err := d.open(dir); err != nil {
+		return outcome{err: errors.Join(err, d.close())}
 	}
 
 	h := &history{story: s, driver: d, ids: newIdentities(), state: map[string]branch{}, units: map[objectstore.Hash]*unit{}, counts: tally{}}
 	h.minding = os.Getenv("AERGO_NEEDLESS") != ""
-	err = h.play()
-	err = errors.Join(err, d.repo.Close())
+	err := h.play()
+	err = errors.Join(err, d.close())
 	if err == nil && dir != "" {
 		h.counts[byReleases]++
 		err = verifyWithReleases(o.t.Context(), o.releases, dir)

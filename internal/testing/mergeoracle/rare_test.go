@@ -41,8 +41,9 @@ func TestRareHistories(t *testing.T) {
 	}
 	o := &oracle{t: t}
 	for name, seed := range seeds {
-		if played := o.play(newStory(seed)); played.err != nil {
-			t.Errorf("%s: %v\nTo repeat it: AERGO_SEED=%d go test ./internal/testing/mergeoracle", name, played.err, seed)
+		s := newStory(seed)
+		if played := o.play(s); played.err != nil {
+			t.Errorf("%s: %v\nTo repeat it: %s", name, played.err, s.commandToRepeat())
 		}
 	}
 }

@@ -24,6 +24,10 @@ type decisions struct {
 	joinsRows bool
 }
 
+func (d decisions) isAbout(u *unit) bool {
+	return slices.Contains(d.leftOut, u) || slices.Contains(d.accepted, u)
+}
+
 // A place is a cell or a row about which a person has chosen.
 type place struct {
 	key    int
@@ -54,7 +58,7 @@ func (e *exchange) resolve() (finished bool, err error) {
 
 		conflict := oneOf(e.random, offered...)
 		e.note("# conflict: %s", describe(conflict))
-		result, err := e.repo.Settle(e.ctx, e.key, e.step.branch, e.choose(conflict))
+		result, err := e.settle(e.operation, e.choose(conflict))
 		if err != nil && len(result.Conflicts) == 0 {
 			return false, failf(deadEnd, "the choice fails: %v", err)
 		}
