@@ -121,6 +121,10 @@ func (r *Repository) pickBeside(ctx context.Context, to courier, by signer, dry 
 
 	landing := landingOptions(MergeOptions{Into: string(by.record.Name)})
 	landed, err := r.requestMerge(ctx, to, by, Merge{Source: res.Block.String(), MergeOptions: landing, Choices: []request.Choice{}})
+	if fault.Is(err, fault.RequestDone) { // the choices have left nothing to bring
+		res.Block = objectstore.Hash{}
+		return res, r.removeBranch(side.record)
+	}
 	if err != nil {
 		return res, err
 	}
