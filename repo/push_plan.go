@@ -12,7 +12,6 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -20,12 +19,15 @@ import (
 // Waiting work was made on an earlier head of its branch, so a push is a merge. This file gives it the plan of a merge: the source is the
 // provisional blocks of the work on the head that its author saw, and the target is the present head. Where that plan restates edits, they
 // replace the waiting ones. Its conflicts stay open like those of a merge.
+//
+// If the author has fetched between two steps, the work is planned in stages: the older steps onto the head that the next step has seen, and
+// then all of them onward from there.
 
-// A draftedWork is the waiting work of a branch up to the last step that was made on one head.
+// A draftedWork is one stage of a plan: the waiting work of a branch up to the last step that was made on one head.
 type draftedWork struct {
 	base  objectstore.Hash // that head
+	onto  objectstore.Hash // the head on which the next step was made, or else the present one
 	steps []request.Step
-	first int // index of the first step that was made on it
 }
 
 // judgedWork is stored for a branch after its waiting work was planned again. That work then counts as made on Head.
@@ -37,7 +39,7 @@ type judgedWork struct {
 func judgedWorkRef(id branch.ID) string { return "judged-work/" + id.String() }
 
 // planPush plans the push of the signer's waiting work on its branch. Unless o.DryRun is set, it replaces the edits that must be restated.
-// The result has the findings about all of the work, or the first conflicts.
+// The result has the findings about all of the work, or the first conflicts. Their Source is the base of their stage.
 func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (total MergeResult, err error) {
 	if total.Target, err = branch.Head(r.ledger.Store(), by.record.ID); err != nil {
 		return total, err
@@ -48,27 +50,64 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 	}
 	by.account = by.choosers[0]
 
+	open, _, _, err := r.ledger.Opened(by.record.ID)
+	if err != nil {
+		return total, err
+	}
+
 	for done := 0; ; {
 		work, found, err := r.nextDraftedWork(by, total.Target, done)
 		if err != nil || !found {
 			return total, err
 		}
-		res, script, err := r.planDraftedWork(ctx, by, work, o)
+		stage := o
+		if work.base != open.Source { // the choices were made for another stage
+			stage.resolved = resolutions{}
+		}
+		res, script, err := r.planDraftedWork(ctx, by, work, stage)
 		if err != nil || len(res.Conflicts) > 0 {
-			res.Source = work.base
+			res.Source, res.Target = work.base, total.Target
 			return res, err
 		}
-		total.addPart(res)
-		total.restates = total.restates || res.restates
-		total.Losses += res.Losses
+		total.addStage(res)
 
 		done = len(work.steps)
 		if res.restates && !o.DryRun {
-			if done, err = r.replaceWork(ctx, by, work, script, total.Target); err != nil {
+			if done, err = r.replaceWork(ctx, by, work, script); err != nil {
 				return total, err
 			}
-			o.resolved = resolutions{}
 		}
+	}
+}
+
+// addStage adds the result of the next stage to that of a push. Of two verdicts about one transaction it keeps the later one, unless the
+// earlier one reports a loss.
+func (m *MergeResult) addStage(next MergeResult) {
+	earlier := m.Verdicts
+	m.addPart(next)
+	m.restates = m.restates || next.restates
+	m.Losses += next.Losses
+
+	positions := map[objectstore.Hash]int{}
+	verdicts := slices.Clone(earlier)
+	for i, v := range verdicts {
+		positions[v.Transaction] = i
+	}
+	for _, v := range next.Verdicts {
+		i, isKnown := positions[v.Transaction]
+		if !isKnown {
+			verdicts = append(verdicts, v)
+			continue
+		}
+		hasOtherEffect := verdicts[i].Different || verdicts[i].NoEffect
+		if !hasOtherEffect || !v.Included {
+			verdicts[i] = v
+		}
+	}
+
+	m.Verdicts, m.Included, m.Excluded = nil, 0, 0
+	for _, v := range verdicts {
+		m.Add(v)
 	}
 }
 
@@ -94,7 +133,12 @@ func (r *Repository) nextDraftedWork(by signer, head objectstore.Hash, from int)
 	for end < len(steps) && bases[end] == bases[first] {
 		end++
 	}
-	return draftedWork{base: bases[first], steps: steps[:end], first: first}, true, nil
+
+	work = draftedWork{base: bases[first], onto: head, steps: steps[:end]}
+	if end < len(steps) {
+		work.onto = bases[end]
+	}
+	return work, true, nil
 }
 
 // unsentSteps returns the signer's own waiting steps that no server has.
@@ -177,25 +221,34 @@ func (r *Repository) seenBy(step request.Step, head objectstore.Hash) (objectsto
 	return objectstore.Hash{}, nil
 }
 
-// planDraftedWork plans the merge of work into the head of the signer's branch. The script is empty unless the result restates.
+// planDraftedWork plans the merge of work into work.onto. If the result restates, the work must be replaced by the script.
 func (r *Repository) planDraftedWork(ctx context.Context, by signer, work draftedWork, o MergeOptions) (MergeResult, merge.Script, error) {
 	blocks := r.newProvisionalBlocks()
 	defer blocks.release()
-	source, err := blocks.run(ctx, by.record, work.base, work.steps)
+	steps, err := r.withOvertakers(by.record.ID, work)
+	if err != nil {
+		return MergeResult{}, merge.Script{}, err
+	}
+	source, err := blocks.run(ctx, by.record, work.base, steps)
 	if err != nil || source.ID == work.base {
 		return MergeResult{}, merge.Script{}, err
 	}
 
 	view := blocks.r
 	ask := view.provisionalSigner(by.record)
-	ask.choosers = []objectstore.Account{by.account}
+	ask.choosers, ask.onto = []objectstore.Account{by.account}, work.onto
 	first := MergeResult{Merged: ledger.Merged{Kind: branch.Automatic.String(), Source: source.ID, Bases: []objectstore.Hash{work.base}}}
 	o.DryRun = true
 
-	res, err := view.planReplay(ctx, ask, first, o)
+	res, replay, err := view.planReplay(ctx, ask, first, o)
+	if err == nil {
+		res.restates, err = r.needsSigningAgain(ctx, by.record, work.onto, replay)
+		return res, replay, err
+	}
+
 	other, isDetour := detourOf(err)
 	if !isDetour {
-		return res.about(work.steps[work.first:]), merge.Script{}, err
+		return res, merge.Script{}, err
 	}
 	if len(other.Ways) == 0 {
 		return res, merge.Script{}, view.stopError(other, ask, source.ID, nil)
@@ -204,10 +257,10 @@ func (r *Repository) planDraftedWork(ctx context.Context, by signer, work drafte
 }
 
 // planReplay replays a provisional source in a session that makes no block. Its error is a *detour if the replay must not be pushed.
-func (r *Repository) planReplay(ctx context.Context, by signer, res MergeResult, o MergeOptions) (MergeResult, error) {
+func (r *Repository) planReplay(ctx context.Context, by signer, res MergeResult, o MergeOptions) (_ MergeResult, none merge.Script, err error) {
 	d, err := r.beginMerge(by, r.ledger.Now(), res.Source, false)
 	if err != nil {
-		return res, err
+		return res, none, err
 	}
 	defer d.Abort()
 	d.Session().LiftLimits()
@@ -215,156 +268,41 @@ func (r *Repository) planReplay(ctx context.Context, by signer, res MergeResult,
 
 	past, planner, err := d.plannedPast(ctx, res.Source, o)
 	if err != nil {
-		return res, err
+		return res, none, err
 	}
 	candidates, err := merge.Candidates(r.ledger.History(), res.Source, res.Target)
 	if err != nil {
-		return res, err
+		return res, none, err
 	}
-	outcomes, err := merge.Automatic(ctx, past, d.Session(), r.ledger.Verifier(), candidates, merge.Options{})
+	outcomes, err := merge.Automatic(ctx, past, d.Session(), r.ledger.Verifier(), candidates, merge.Options{Compare: true})
 	if err != nil {
-		return res, err
+		return res, none, err
 	}
 	layouts, err := d.addVerdicts(outcomes, &res)
 	if err != nil {
-		return res, err
+		return res, none, err
 	}
 
 	decision, err := planner.Decide(d.Session(), res.Source, outcomes)
 	if err != nil {
-		return res, err
+		return res, none, err
 	}
 	if !decision.Replays() {
-		return res, d.detour(decision, &res)
+		return res, none, d.detour(decision, &res)
 	}
 	res.Losses = len(decision.Listed)
-	res.Overwritten, err = r.ledger.Overwritten(res.Bases, layouts, outcomes)
-	return res, err
+	if res.Overwritten, err = r.ledger.Overwritten(res.Bases, layouts, outcomes); err != nil {
+		return res, none, err
+	}
+	return res, scriptOf(outcomes), nil
 }
 
-// about returns the result with only the verdicts about some steps.
-func (m MergeResult) about(steps []request.Step) MergeResult {
-	isOwn := map[objectstore.Hash]bool{}
-	for _, step := range steps {
-		for _, t := range step.Transactions {
-			isOwn[t.ID()] = true
-		}
-	}
-	all := m.Verdicts
-	m.Verdicts, m.Included, m.Excluded = nil, 0, 0
-	for _, v := range all {
-		if isOwn[v.Transaction] {
-			m.Add(v)
-		}
-	}
-	return m
-}
-
-// replaceWork stores the transactions of a script as one unit, in place of the steps for which it was made. The steps that the script excludes
-// without a choice stay as they are. It returns the number of steps that wait now instead of the work.
-func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWork, script merge.Script, head objectstore.Hash) (int, error) {
-	members, settled, err := r.signScript(ctx, by, script)
-	if err != nil {
-		return 0, err
-	}
-	judged := judgedWork{Head: head}
-	var unit []request.Request
-	if len(members) > 0 {
-		q, err := request.OfUnit(members)
-		if err != nil {
-			return 0, err
-		}
-		unit, judged.Steps = append(unit, q), append(judged.Steps, q.ID())
-	}
-
-	var replaced []objectstore.Hash
-	for _, step := range work.steps {
-		stays := false
-		for _, t := range step.Transactions {
-			if settled[t.ID()] {
-				replaced = append(replaced, t.ID())
-			} else {
-				stays = true
-			}
-		}
-		if stays && !settled[step.ID] {
-			judged.Steps = append(judged.Steps, step.ID)
-		}
-	}
-
-	note, err := wire.Marshal(judged)
-	if err != nil {
-		return 0, err
-	}
-	err = r.pipeline.Update(func(b objectstore.Batch) error { return request.Replace(r.ledger, b, replaced, unit) })
-	if err != nil {
-		return 0, err
-	}
-	return len(judged.Steps), r.replaceRef(judgedWorkRef(by.record.ID), note)
-}
-
-// signScript returns the transactions that do what a script does, and the ids of those that it includes, restates or leaves out by choice.
-func (r *Repository) signScript(ctx context.Context, by signer, script merge.Script) (list []sqlcontract.Transaction, settled map[objectstore.Hash]bool, err error) {
-	d, err := r.begin(r.provisionalSigner(by.record), r.ledger.Now(), commit.Ordinary)
-	if err != nil {
-		return nil, nil, err
-	}
-	defer d.Abort()
-	d.Session().LiftLimits()
-	by.state = d.state
-	unit := &group{draft: &draft{signer: by, Builder: d.Builder}, isTrial: true}
-
-	settled = map[objectstore.Hash]bool{}
-	for _, step := range script.Steps {
-		if err := ctx.Err(); err != nil {
-			return nil, nil, err
-		}
-		settled[step.Transaction.ID()] = step.Included || step.IsSettled()
-		if err := unit.addScriptStep(step); err != nil {
-			return nil, nil, err
-		}
-	}
-	return unit.signed, settled, nil
-}
-
-// addScriptStep runs the transactions of a step in a trial, and keeps them.
-func (g *group) addScriptStep(step merge.ScriptStep) error {
-	if step.Included {
-		if err := g.addPlanned(step.Transaction); err != nil {
-			return err
-		}
-	}
-	for _, q := range step.Requests {
-		q.Restates = nil // no block will have the original
-		p, err := g.prepareCall(q, preparation{})
-		if err != nil {
-			return err
-		}
-		if err := g.fitToSession(&p, Call{}); err != nil {
-			return err
-		}
-		t, err := p.sign(nil)
-		if err != nil {
-			return err
-		}
-		if err := g.addPlanned(t); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// addPlanned runs a transaction that the plan expects to succeed.
-func (g *group) addPlanned(t sqlcontract.VerifiedTransaction) error {
-	receipt, err := g.runSigned(t)
-	if err != nil {
-		return err
-	}
-	if receipt.Status != sqlcontract.StatusOK {
-		return unplannedError(g.summary(t, receipt))
-	}
-	g.signed = append(g.signed, t.Raw())
-	return nil
+// scriptOf returns the script that repeats a replay.
+func scriptOf(outcomes []merge.Outcome) merge.Script {
+	steps := slicesx.Map(outcomes, func(o merge.Outcome) merge.ScriptStep {
+		return merge.ScriptStep{Pick: merge.Pick{Transaction: o.Transaction, Block: o.Block}, Included: o.Code != branch.Excluded}
+	})
+	return merge.Script{Steps: steps, Outcomes: outcomes}
 }
 
 // pushConflictsError is the error of a push whose plan has conflicts.

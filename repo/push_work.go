@@ -144,28 +144,42 @@ func (r *Repository) planWork(ctx context.Context, by signer, o MergeOptions) (P
 	return p, nil
 }
 
-// prepareWork plans the signer's work for a push, and opens its conflicts.
+// prepareWork plans the signer's work for a push, and opens its conflicts. It replaces the work only after its losses are confirmed, because no
+// later plan would find them again.
 func (r *Repository) prepareWork(ctx context.Context, by signer, o PushOptions) (PlannedWork, error) {
 	open, isOpen, err := r.openPush(by)
 	if err != nil {
 		return PlannedWork{}, err
 	}
-	options := MergeOptions{Careful: o.Careful || open.Careful, resolved: resolutions{open.cells, open.Units}}
+	options := MergeOptions{DryRun: true, Careful: o.Careful || open.Careful, resolved: resolutions{open.cells, open.Units}}
 	p, err := r.planWork(ctx, by, options)
 	if err != nil {
 		return p, err
 	}
 
-	if len(p.Conflicts) > 0 {
-		return p, r.openPushConflicts(by, p.MergeResult, options)
-	}
 	if p.Err == nil && p.Losses > 0 && o.Confirm != nil {
 		p.Err = o.Confirm(p)
 	}
-	if isOpen && p.Err == nil {
-		return p, r.closePlan(by.record.ID)
+	if p.Err == nil && p.restates {
+		options.DryRun = false
+		if p, err = r.planWork(ctx, by, options); err != nil {
+			return p, err
+		}
+		p.restates = true // an earlier stage may be replaced, even if a later one has stopped
 	}
-	return p, nil
+
+	if len(p.Conflicts) > 0 {
+		return p, r.openPushConflicts(by, p.MergeResult, options)
+	}
+	if p.Err != nil {
+		return p, nil
+	}
+	if isOpen {
+		if err := r.closePlan(by.record.ID); err != nil {
+			return p, err
+		}
+	}
+	return p, r.noteOvertakers(by)
 }
 
 // openPush returns the open conflicts of a push of the signer's branch, with their choices so far.
@@ -177,14 +191,18 @@ func (r *Repository) openPush(by signer) (resumedPlan, bool, error) {
 	return r.resumed(by, true)
 }
 
-// openPushConflicts stores the conflicts of a push with the choices so far, unless another merge is open.
+// openPushConflicts stores the conflicts of a push with the choices so far for their stage, unless another merge is open.
 func (r *Repository) openPushConflicts(by signer, res MergeResult, o MergeOptions) error {
-	_, isPush, err := r.openPush(by)
+	earlier, isPush, err := r.openPush(by)
 	if err != nil {
 		return err
 	}
 	if err := r.checkNoOpenMerge(by.record); err != nil && !isPush {
 		return err
+	}
+
+	if earlier.open.Source != res.Source {
+		o.resolved = resolutions{}
 	}
 	open := ledger.OpenMerge{Source: res.Source, Seen: res.Target, Account: by.account}
 	return r.saveMerge(by.record.ID, open, o.resolved.cells, &openPlan{Operation: opPush, Careful: o.Careful, Units: o.resolved.units})
@@ -197,8 +215,15 @@ func (r *Repository) settlePush(ctx context.Context, by signer, choices []reques
 		return MergeResult{}, err
 	}
 	res, err := r.continuePlan(ctx, by, p, choices, true)
-	res.Waits = err == nil && len(res.Conflicts) == 0
-	return res, err
+	if err != nil {
+		return res, err
+	}
+
+	res.Waits = len(res.Conflicts) == 0
+	if !res.Waits && res.Source != p.open.Source {
+		return res, r.openPushConflicts(by, res, MergeOptions{Careful: p.Careful})
+	}
+	return res, nil
 }
 
 // failingEdits returns the answers for the key's waiting edits that the producer would refuse, by the ids of their requests. The calls of
