@@ -15,9 +15,11 @@ func (e *exchange) checkResult() error {
 	if err != nil {
 		return err
 	}
-	if err := e.noteRestated(after); err != nil {
+	arrived, err := e.transactions(e.target.head, after.head)
+	if err != nil {
 		return err
 	}
+	e.noteRestated(arrived)
 
 	known, unexplained := e.explain(after.sheet)
 	if len(unexplained) > 0 {
@@ -51,20 +53,6 @@ func (e *exchange) checkPayments(k knowledge, b bank) error {
 
 func (e *exchange) acceptsAnyTable() bool {
 	return e.decisions.unbounded || slices.ContainsFunc(e.decisions.accepted, func(u *unit) bool { return u.rebuilds })
-}
-
-// noteRestated counts each transaction that restates another one as a part of that one's unit.
-func (e *exchange) noteRestated(after branch) error {
-	originals, err := e.transactions(e.target.head, after.head)
-	if err != nil {
-		return err
-	}
-	for id, original := range originals {
-		if e.units[id] == nil {
-			e.units[id] = e.units[original]
-		}
-	}
-	return nil
 }
 
 func failureOf(found []difference, s sheet) error {

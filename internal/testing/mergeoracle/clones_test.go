@@ -3,9 +3,10 @@ package mergeoracle
 import (
 	"path/filepath"
 
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // This file has what the driver does in clones. The model knows the main of another clone, with its waiting work, as a branch that has the
@@ -72,19 +73,22 @@ func (d *driver) deliverEdit(branch string) error {
 	return err
 }
 
-// push pushes the waiting work of a clone, and returns its plan.
+// push pushes the waiting work of a clone, and returns its plan. A refused request counts as excluded, because the push lists it.
 func (d *driver) push(clone string, careful bool) (repo.MergeResult, error) {
 	r, _ := d.locate(clone)
 	did, plans, err := r.PushWork(d.ctx, d.key, d.origin, repo.PushOptions{Careful: careful})
 	if err != nil {
 		return repo.MergeResult{}, err
 	}
+
+	result, err := onlyPlan(plans)
 	for _, a := range did.Answers {
 		if a.Err != nil {
-			d.note("# refused: %s: %v", a.Summary.Text, a.Err)
+			d.note("# refused: %v", a.Err)
+			result.Add(ledger.Verdict{CallSummary: a.Summary})
 		}
 	}
-	return onlyPlan(plans)
+	return result, err
 }
 
 // previewPush returns the plan that a push would have.
@@ -131,20 +135,24 @@ func (d *driver) waitingSteps(branch string) ([]request.Step, error) {
 	return request.WaitingSteps(r.Ledger(), record.ID)
 }
 
-// waitingTransactions returns the ids of the transactions that wait in a clone.
-func (d *driver) waitingTransactions(clone string) ([]objectstore.Hash, error) {
+// waitingTransactions returns the transactions that wait in a clone, without their arguments.
+func (d *driver) waitingTransactions(clone string) ([]ledger.Body, error) {
 	steps, err := d.waitingSteps(clone)
 	if err != nil {
 		return nil, err
 	}
 
-	var ids []objectstore.Hash
+	var all []ledger.Body
 	for _, step := range steps {
 		for _, t := range step.Transactions {
-			ids = append(ids, t.ID())
+			header, err := sqlcontract.DecodeHeader(t.Data)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, ledger.Body{Id: t.ID(), Header: header})
 		}
 	}
-	return ids, nil
+	return all, nil
 }
 
 // dropWaiting gives up the work that waits in a clone.

@@ -1,4 +1,4 @@
-// Package mergeoracle tests that merges lose nobody's work. It has only tests. Run many histories with make merges.
+// Package mergeoracle tests that merges and pushes lose nobody's work. It has only tests. Run many histories with make merges.
 //
 // In a random history, people edit one table on two or three branches, pay each other, and merge, pull, rebase and cherry-pick. Each
 // row and column has an identity that survives renames and reused keys, and each written value is a token that occurs only once.
@@ -6,6 +6,18 @@
 // The model records what people meant: which facts a unit of work wrote, and which facts its author saw and removed. A branch must
 // show every fact of its units that none of them has removed. The model never runs a statement again and knows no order of units,
 // because a model of replay would share the faults of replay.
+//
+// # Deployments
+//
+// A history is played in a folder, in clones of a served ledger, or in clones of a ledger on a host. In the last two, another machine makes
+// the blocks of main, so edits, merges, cherry-picks and choices reach it as requests over HTTP. An edit in the clone that has the branches is
+// delivered at once.
+//
+// In most of these histories, two more clones edit main without fetching, and then push. For the model, the waiting work of a clone is a
+// branch, and its push is a merge into main. A clone may also fetch and go on editing, if it then shows its own work and the new blocks. All
+// clones sign with one key, because only the owner of a contract may change its schema.
+//
+// A host runs on the real clock, so its histories have other block ids in each run.
 //
 // # What is checked
 //
@@ -15,6 +27,7 @@
 //   - A unit takes effect once or not at all. Additions sum, a migration converts a value once, and payments create no money.
 //   - Every choice that a conflict offers finishes the merge, and gives the chosen values.
 //   - Few merges stop although no intentions collide.
+//   - An edit that a push refuses stays in its clone, and a careful push can finish it. After a push, the clone shows main.
 //   - The ledger passes full verification.
 //
 // A third of the histories merge without the option Careful. There a SQL statement may overwrite a value or match no row, and a whole
@@ -25,8 +38,8 @@
 //
 // # Settings
 //
-//	AERGO_HISTORIES=5000     plays so many histories
-//	AERGO_SEED=7             plays only this history, and logs its commands
+//	AERGO_HISTORIES=5000     plays so many histories in a folder, and a fifth as many in each other deployment
+//	AERGO_SEED=7             plays only this history, and logs its commands; -run NoWork/host chooses folder, server or host
 //	AERGO_NEEDLESS=1         fails at each needless stop, to show its history
 //	AERGO_LATER_RELEASES=DIR lets DIR/bin/aergo verify every tenth ledger; make merges builds that program
 package mergeoracle

@@ -13,6 +13,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqldriver"
@@ -170,15 +171,15 @@ func (d *driver) revisionOf(block objectstore.Hash, branch string) string {
 	}
 }
 
-// transactions returns the transactions that head has and earlier lacks. Each maps to the one that it restates, or else to itself.
-func (d *driver) transactions(earlier, head objectstore.Hash) (map[objectstore.Hash]objectstore.Hash, error) {
+// transactions returns the transactions that head has and earlier lacks.
+func (d *driver) transactions(earlier, head objectstore.Hash) ([]ledger.Body, error) {
 	history := d.repo.Ledger().History()
 	blocks, err := history.Only(head, earlier)
 	if err != nil {
 		return nil, err
 	}
 
-	originals := map[objectstore.Hash]objectstore.Hash{}
+	var all []ledger.Body
 	for _, id := range blocks {
 		block, err := history.Read(id)
 		if err != nil {
@@ -188,14 +189,9 @@ func (d *driver) transactions(earlier, head objectstore.Hash) (map[objectstore.H
 		if err != nil {
 			return nil, err
 		}
-		for _, body := range bodies {
-			originals[body.Id] = body.Id
-			if original, ok := body.Header.Restates(); ok {
-				originals[body.Id] = original.Transaction
-			}
-		}
+		all = append(all, bodies...)
 	}
-	return originals, nil
+	return all, nil
 }
 
 // query returns all rows as texts.

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -98,6 +99,9 @@ type history struct {
 	state  map[string]branch
 	units  map[objectstore.Hash]*unit // by transaction
 	counts tally
+
+	// drafted has the units that have waited in clones, by the times of their transactions. What a push signs in their place keeps only that time.
+	drafted map[int64]*unit
 
 	// blurred has the slots whose values depend on the order of the units, after an overwrite that was allowed or chosen.
 	blurred []slot
@@ -284,21 +288,35 @@ func (h *history) commit(a *author) error {
 
 // noteTransactions records which transactions a new unit has made.
 func (h *history) noteTransactions(u *unit) error {
-	if h.isClone(u.branch) {
-		waiting, err := h.waitingTransactions(u.branch)
-		for _, id := range waiting {
-			if h.units[id] == nil {
-				h.units[id] = u
-			}
+	if !h.isClone(u.branch) {
+		made, err := h.transactions(u.headBefore, u.headAfter)
+		for _, t := range made {
+			h.units[t.Id] = u
 		}
 		return err
 	}
 
-	transactions, err := h.transactions(u.headBefore, u.headAfter)
-	for id := range transactions {
-		h.units[id] = u
+	waiting, err := h.waitingTransactions(u.branch)
+	for _, t := range waiting {
+		if h.units[t.Id] == nil {
+			h.units[t.Id], h.drafted[t.Header.Created] = u, u
+		}
 	}
 	return err
+}
+
+// noteRestated counts each transaction that restates another one as a part of that one's unit.
+func (h *history) noteRestated(transactions []ledger.Body) {
+	for _, t := range transactions {
+		if h.units[t.Id] != nil {
+			continue
+		}
+		if original, ok := t.Header.Restates(); ok {
+			h.units[t.Id] = h.units[original.Transaction]
+		} else {
+			h.units[t.Id] = h.drafted[t.Header.Created]
+		}
+	}
 }
 
 func (h *history) express(a *author) error {

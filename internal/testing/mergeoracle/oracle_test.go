@@ -27,8 +27,8 @@ const (
 	maxReports = 3
 	// releaseSample says that one of so many ledgers is verified by the released programs.
 	releaseSample = 10
-	// remoteShare says that a server and a host each get one history for so many in a folder.
-	remoteShare = 10
+	// remoteShare says that a server and a host each get one history for so many that AERGO_HISTORIES asks for.
+	remoteShare = 5
 )
 
 // A tally counts events by their names.
@@ -47,12 +47,11 @@ const (
 )
 
 func TestMergesLoseNoWork(t *testing.T) {
-	count := historyCount(t)
-	t.Run(string(inFolder), func(t *testing.T) { judgeAll(t, inFolder, count) })
+	t.Run(string(inFolder), func(t *testing.T) { judgeAll(t, inFolder, historyCount(t, tier.Rounds(3, 100), 1)) })
 	for _, where := range []deployment{onServer, onHost} {
 		t.Run(string(where), func(t *testing.T) {
 			tier.Slow(t)
-			judgeAll(t, where, max(count/remoteShare, 1))
+			judgeAll(t, where, historyCount(t, 3, remoteShare))
 		})
 	}
 }
@@ -83,20 +82,21 @@ func judgeAll(t *testing.T, where deployment, count int) {
 	o.summarize(count)
 }
 
-func historyCount(t *testing.T) int {
+// historyCount returns one of every share histories that the settings ask for, or else the usual number.
+func historyCount(t *testing.T, usual, share int) int {
 	if playsOneHistory() {
 		return 1
 	}
 	setting := os.Getenv("AERGO_HISTORIES")
 	if setting == "" {
-		return tier.Rounds(3, 100)
+		return usual
 	}
 
 	count, err := strconv.Atoi(setting)
 	if err != nil || count < 1 {
 		t.Fatalf("AERGO_HISTORIES takes a positive number, not %q", setting)
 	}
-	return count
+	return max(count/share, 1)
 }
 
 func playsOneHistory() bool {
@@ -185,6 +185,7 @@ func (o *oracle) play(s story) outcome {
 	}
 
 	h := &history{story: s, driver: d, ids: newIdentities(), state: map[string]branch{}, units: map[objectstore.Hash]*unit{}, counts: tally{}}
+	h.drafted = map[int64]*unit{}
 	h.minding = os.Getenv("AERGO_NEEDLESS") != ""
 	err := h.play()
 	err = errors.Join(err, d.close())

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/ledger"
 )
 
 // storyIn returns the story of a seed in a deployment. Where another machine makes the blocks of main, half of the stories are about two
@@ -108,9 +108,12 @@ func (e *exchange) finishRefused() error {
 	if err != nil {
 		return err
 	}
+	e.noteRestated(waiting)
+	waiting = slices.DeleteFunc(waiting, func(t ledger.Body) bool { return e.units[t.Id] != nil && e.units[t.Id].form == asCall })
+
 	for _, u := range e.arriving() {
 		isRefused := !e.state["main"].known.units[u] && e.mayBeExcluded(u) && !e.decisions.isAbout(u)
-		stays := slices.ContainsFunc(waiting, func(id objectstore.Hash) bool { return e.units[id] == u })
+		stays := slices.ContainsFunc(waiting, func(t ledger.Body) bool { return e.units[t.Id] == u })
 		if isRefused && !stays {
 			return failf(lostWork, "step %d was refused, and has not stayed in its clone", u.step)
 		}
@@ -155,9 +158,14 @@ func (h *history) resetClone(clone string) error {
 
 // checkStillWaits fails if the clone of a push has lost its work. Its rows may differ, because a push fetches.
 func (e *exchange) checkStillWaits(cause string) error {
-	waiting, err := e.waitingSteps(e.step.source)
-	if err == nil && len(waiting) == 0 && len(e.arriving()) > 0 {
+	waiting, err := e.waitingTransactions(e.step.source)
+	if err != nil {
+		return err
+	}
+	e.noteRestated(waiting)
+
+	if len(waiting) == 0 && len(e.arriving()) > 0 {
 		return failf(changedByStop, "%s has removed the waiting work of %s", cause, e.step.source)
 	}
-	return err
+	return nil
 }

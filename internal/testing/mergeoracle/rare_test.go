@@ -1,6 +1,10 @@
 package mergeoracle
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
+)
 
 // TestRareHistories plays combinations that a few hundred random histories seldom have. A change of the generator needs new seeds.
 func TestRareHistories(t *testing.T) {
@@ -39,9 +43,25 @@ func TestRareHistories(t *testing.T) {
 		"a choice between two rows, after a deletion that was left out":      9404651,
 		"an edit of a moved column, in a row with an earlier choice":         9504986,
 	}
+	playAll(t, inFolder, seeds)
+}
+
+// TestRarePushes is TestRareHistories for clones.
+func TestRarePushes(t *testing.T) {
+	tier.Slow(t)
+	playAll(t, onServer, map[string]uint64{
+		"a plain push that overwrites a cell":                        49,
+		"a refused edit that builds on a migration which has landed": 90,
+		"an edit after a rebuild that meets other rows, but as many": 5034,
+		"two imports that deploy the same actions":                   5089,
+		"a deploy for another version with the same number":          5114,
+	})
+}
+
+func playAll(t *testing.T, where deployment, seeds map[string]uint64) {
 	o := &oracle{t: t}
 	for name, seed := range seeds {
-		s := newStory(seed)
+		s := storyIn(where, seed)
 		if played := o.play(s); played.err != nil {
 			t.Errorf("%s: %v\nTo repeat it: %s", name, played.err, s.commandToRepeat())
 		}
