@@ -51,6 +51,7 @@ func TestRarePushes(t *testing.T) {
 	tier.Slow(t)
 	playAll(t, onServer, map[string]uint64{
 		"a plain push that overwrites a cell":                        49,
+		"a requested merge whose choice leaves its only edit out":    34,
 		"a refused edit that builds on a migration which has landed": 90,
 		"an edit after a rebuild that meets other rows, but as many": 5034,
 		"two imports that deploy the same actions":                   5089,
