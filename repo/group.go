@@ -261,6 +261,9 @@ func (g *group) fitToSession(p *preparedCall, member Call) error {
 		if err := g.Session().Rebase(&p.request); err != nil {
 			return err
 		}
+		if g.queues && p.request.Basis != nil {
+			p.request.Basis.Seen = uint64(g.Parent().Number)
+		}
 		return checkReplaced(member.Contract, p.request.Replaces, member.deployOptions)
 	}
 

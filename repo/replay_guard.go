@@ -123,6 +123,9 @@ func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receip
 // basisOf returns the basis to record in a requested call, or nil if the call needs none because this replica runs it at
 // once. In a view of Ahead, the call follows the transactions that wait here.
 func (r *Repository) basisOf(ctx context.Context, s dd.State, by signer, q sqlcontract.Request) (*sqlcontract.Basis, error) {
+	if q.Kind == sqlcontract.KindDeploy && r.includePending {
+		return by.withSeenHead(q.Basis)
+	}
 	if q.Kind != sqlcontract.KindCall {
 		return q.Basis, nil
 	}
@@ -160,6 +163,18 @@ func (s signer) addDeployBasis(q *sqlcontract.Request) error {
 		q.Basis, err = s.r.ledger.Engine().DeployBasis(s.state, *q)
 	}
 	return err
+}
+
+// withSeenHead adds to the basis of a deploy that may wait the last block that its signer has, from which a push plans. It keeps nil.
+func (s signer) withSeenHead(basis *sqlcontract.Basis) (*sqlcontract.Basis, error) {
+	if basis == nil {
+		return nil, nil
+	}
+	head, err := s.r.ledger.History().ReadHead(s.r.ledger.Store(), s.record.ID)
+	if err != nil {
+		return nil, err
+	}
+	return &sqlcontract.Basis{Replaced: basis.Replaced, Seen: uint64(head.Number)}, nil
 }
 
 // basisAtHead returns the basis of a call that relies on no waiting call.
