@@ -30,10 +30,19 @@ type draftedWork struct {
 	steps []request.Step
 }
 
-// judgedWork is stored for a branch after its waiting work was planned again. That work then counts as made on Head.
+// judgedWork is stored for a branch after its waiting work was planned again.
 type judgedWork struct {
-	Head  objectstore.Hash   `cbor:"1,keyasint"`
-	Steps []objectstore.Hash `cbor:"2,keyasint"`
+	Head     objectstore.Hash   `cbor:"1,keyasint"`
+	Restated objectstore.Hash   `cbor:"2,keyasint"` // the step that has replaced the work, or zero
+	Excluded []objectstore.Hash `cbor:"3,keyasint"` // the steps of the work that would fail, and still wait
+}
+
+// madeOnHead returns the waiting steps that count as made on Head. Once the restated step has gone, the excluded ones are planned anew.
+func (j judgedWork) madeOnHead(steps []request.Step) []objectstore.Hash {
+	if !slices.ContainsFunc(steps, func(s request.Step) bool { return s.ID == j.Restated }) {
+		return nil
+	}
+	return append([]objectstore.Hash{j.Restated}, j.Excluded...)
 }
 
 func judgedWorkRef(id branch.ID) string { return "judged-work/" + id.String() }
@@ -170,7 +179,7 @@ func (r *Repository) basesOf(steps []request.Step, id branch.ID, head objectstor
 	if err != nil {
 		return nil, err
 	}
-	isJudged := slicesx.Set(judged.Steps)
+	isJudged := slicesx.Set(judged.madeOnHead(steps))
 
 	bases, next := make([]objectstore.Hash, len(steps)), head
 	for i, step := range slices.Backward(steps) {

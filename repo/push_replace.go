@@ -34,7 +34,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 		if err != nil {
 			return 0, err
 		}
-		unit, judged.Steps = append(unit, q), append(judged.Steps, q.ID())
+		unit, judged.Restated = append(unit, q), q.ID()
 	}
 
 	var replaced []objectstore.Hash
@@ -48,7 +48,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 			}
 		}
 		if stays && !settled[step.ID] {
-			judged.Steps = append(judged.Steps, step.ID)
+			judged.Excluded = append(judged.Excluded, step.ID)
 		}
 	}
 
@@ -60,7 +60,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 	if err != nil {
 		return 0, err
 	}
-	return len(judged.Steps), r.replaceRef(judgedWorkRef(by.record.ID), note)
+	return len(unit) + len(judged.Excluded), r.replaceRef(judgedWorkRef(by.record.ID), note)
 }
 
 // signScript returns the transactions that do on a block what a script does, and the ids of those that it includes, restates or leaves out by choice.
@@ -93,8 +93,11 @@ func (g *group) addScriptStep(step merge.ScriptStep, planned merge.Outcome) erro
 			return err
 		}
 	}
+	original := step.Transaction.Header()
 	for _, q := range step.Requests {
 		q.Restates = nil // no block will have the original
+		// Waiting work runs in the order of its times, and later work may depend on this.
+		q.Created, q.Expiry = time.UnixMilli(original.Created), time.UnixMilli(original.Expiry)
 		if err := g.addSigned(q); err != nil {
 			return err
 		}
