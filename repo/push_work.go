@@ -51,8 +51,22 @@ func (r *Repository) PushWork(ctx context.Context, key crypto.Signer, to Target,
 		plans, held, err = r.planReady(ctx, key, &blocks, o)
 	}
 	did, err := r.finishPush(ctx, to, o.FetchOptions, blocks, err, staysIfRefused)
+	markUnits(did.Answers, blocks.Ready)
 	did.Answers = append(did.Answers, held...)
 	return did, plans, err
+}
+
+// markUnits marks the answers to units, and removes their changes, which are only those of the last member.
+func markUnits(answers []Answer, sent []request.Status) {
+	isUnit := map[objectstore.Hash]bool{}
+	for _, st := range sent {
+		isUnit[st.ID] = st.Request.Kind == request.Unit
+	}
+	for i, a := range answers {
+		if isUnit[a.Summary.Transaction] {
+			answers[i].IsUnit, answers[i].Changes = true, nil
+		}
+	}
 }
 
 // PlanWork returns the plans that PushWork would make on the heads that this replica has. It changes nothing.

@@ -31,6 +31,8 @@ type Answer struct {
 	Ahead     *sqlcontract.Output   // the earlier answer of CallAhead, if the producer's answer differs
 
 	refusal []byte // see sync.Verdict
+	// IsUnit is set by PushWork for a request with several transactions. Its Changes are not listed.
+	IsUnit bool
 }
 
 // Run runs requests in order. Neighbouring transactions for one branch share blocks. A change of

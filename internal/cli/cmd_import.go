@@ -208,7 +208,7 @@ func importLoad(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 	o.Progress = func(rows int64) { bar.Set(int(rows), total) }
 	j.Loaded, err = file.Load(a.ctx, a.sending(r), o)
 	if fault.Is(err, fault.UnitTooLarge) {
-		err = fault.New(fault.UnitTooLarge, "To load the rows in parts, which others see as they arrive, add --in-parts.", "nothing was imported: %s", fault.Of(err).What)
+		err = fault.New(fault.UnitTooLarge, "To load the rows in parts, which others see as they arrive, add --in-parts.", "%s", fault.Of(err).What)
 	}
 	if bar.End(); j.Rows > 0 && err != nil && o.Other == importer.Append {
 		a.Note("%s of %d are loaded. With --append, the same command would store them again.", human.Plural(int(j.Rows), "row"), total)

@@ -74,7 +74,9 @@ func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
 		Gas: s.Receipt.Gas, Changes: jsonview.Rows(s.Changes), Directory: s.Operation.Number,
 	}
 	ok, where := s.Receipt.Status == sqlcontract.StatusOK, human.ChangeSummary(s.Changes)
-	if s.Approval != nil {
+	if s.IsUnit {
+		where = ""
+	} else if s.Approval != nil {
 		ok, where = true, "stored for the merge"
 	} else if s.Merge != nil {
 		ok, where = true, mergeview.WouldBe(*s.Merge)
