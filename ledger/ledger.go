@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -65,8 +64,16 @@ func (r *Ledger) Provisional() *Ledger {
 	return view
 }
 
-// Real returns the ledger of which r is a Provisional view, or else r.
-func (r *Ledger) Real() *Ledger { return cmp.Or(r.real, r) }
+// Real returns the ledger of which r is a Provisional view, or else r. It has the reader of r.
+func (r *Ledger) Real() *Ledger {
+	switch {
+	case r.real == nil:
+		return r
+	case r.asks != r.real.asks:
+		return r.real.For(*r.asks)
+	}
+	return r.real
+}
 
 // Load finds the ledger in the store.
 func (r *Ledger) Load() error {

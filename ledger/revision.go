@@ -34,7 +34,7 @@ func (r *Ledger) Resolve(rev string) (objectstore.Hash, error) {
 	}
 	if r.real != nil && steps != "" && !CountsFromHead(rev) {
 		if _, err := r.Record(base); err == nil {
-			return r.real.Resolve(rev)
+			return r.Real().Resolve(rev)
 		}
 	}
 

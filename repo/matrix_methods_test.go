@@ -134,6 +134,13 @@ var methods = []method{
 		_ = w.Add(ctx, 1, pay("main")) // Close tells
 		return w.Close(ctx)
 	}},
+	{"AsUnit", "AG0502", func(s *story, k crypto.Signer) error {
+		_, err := s.AsUnit(ctx, k, "main", func(r *repo.Repository) error {
+			_, err := r.Deploy(ctx, k, "main", "depot", shop)
+			return err
+		})
+		return err
+	}},
 	{"Submit", "AG0502", func(s *story, k crypto.Signer) error {
 		tx, err := s.Sign(s.key, pay("main"))
 		if err == nil {
@@ -215,22 +222,23 @@ var methods = []method{
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
 	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotSign QueueLength ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close ConflictsWhere Dir GitDir Inspect Ledger
-		Brief MergesCarefully ParsedCall
+		Brief MergesCarefully ParsedCall PlanWork Present SettledMerge Via
 		AllowChanged FullProofs LinkProofs Failed RetryFailed Observe OnErase OnMerge Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"only the producer's key can: TestABranchBelongsToItsCreator in webui/edit":                `PublishHead`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
-	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
+	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push PushWork RequestMerge`,
 	"it changes what only this repository has: names, a setting, an open merge, what is kept of files": `AbortMerge Archive Collect DeleteBranch Drop
 		RenameBranch SetCarefulMerges Switch SwitchAt Unsettle`,
-	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile TakeDirectory`,
+	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile Refresh TakeDirectory`,
 	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable Reconfigured Take Unpublished WriteBundle`,
 	"it executes blocks that are here, to note that they are right":                                                   `ExecuteBranch`,
 	"it needs a branch that has diverged: TestOnlyTheProducerReconciles":                                              `Reconcile ReconcileWith`,
 	"it puts a head back to where this package had it":                                                                `RestoreHead`,
 	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore MendStore RepairStore Recipients ChangeRecipients`,
 	"it does what Run and Reject do, with requests that a fetch has brought":                                          `ReturnRefusals RunContributions`,
+	"it is Run, or it hands signed requests to the origin, which judges them":                                         `Deliver`,
 	"it only reads a counter of this replica":                                                                         `NextKey`,
-	"the tests' own": `Append Beside ServedPatience CallClaiming ChangesAt CheckStore Contents Direct MayBring Meet MergeCarelessly MergeUnseen Order Queued RecordDecision SetBudget State Store TakeFrom Transactions Unseen`,
+	"the tests' own": `Append Beside ServedPatience CallClaiming ChangesAt CheckStore Contents Direct FinalAnswers MayBring Meet MergeCarelessly MergeUnseen Order Queued RecordDecision SetBudget State Store TakeFrom Transactions Unseen`,
 }
 
 func pay(on string) repo.Call {
