@@ -42,8 +42,8 @@ func mergePolicyFlag() ucli.Flag {
 	return &ucli.StringFlag{Name: "merge", Usage: "with a new branch: its default kind of merge, `automatic|consistent`"}
 }
 
-// createBranch creates a branch; args are its name and, optionally, where it starts.
-func (a *app) createBranch(r *repo.Repository, c *ucli.Context, args []string) (ledger.Branch, error) {
+// createBranch creates a branch; args are its name and, optionally, where it starts. deliver sends the waiting work that the start includes.
+func (a *app) createBranch(r *repo.Repository, c *ucli.Context, args []string, deliver func(*repo.Repository, ...string) error) (ledger.Branch, error) {
 	policy, start := c.String("merge"), ""
 	if len(args) > 1 {
 		start = args[1]
@@ -57,7 +57,7 @@ func (a *app) createBranch(r *repo.Repository, c *ucli.Context, args []string) (
 	if err != nil {
 		return ledger.Branch{}, err
 	}
-	if err := a.deliverFirst(r, start); err != nil {
+	if err := deliver(r, start); err != nil {
 		return ledger.Branch{}, err
 	}
 	b, err := r.CreateBranch(args[0], start, key, c.Bool("scratch"))

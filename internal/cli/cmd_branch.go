@@ -119,7 +119,7 @@ func newBranch(a *app, c *ucli.Context, r *repo.Repository, args []string) error
 	if len(args) > 2 {
 		return fault.New(fault.InvalidArgument, "aergo branch NAME [START]", "unexpected argument %q", args[2])
 	}
-	b, err := a.createBranch(r, c, args)
+	b, err := a.createBranch(r, c, args, a.deliverOrWarn)
 	if err != nil {
 		return err
 	}

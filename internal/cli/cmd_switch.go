@@ -63,7 +63,7 @@ func switchBranch(a *app, c *ucli.Context, args []string, create bool) error {
 		return err
 	}
 	if create {
-		if _, err := a.createBranch(r, c, args); err != nil {
+		if _, err := a.createBranch(r, c, args, a.deliverFirst); err != nil {
 			return err
 		}
 		how = "On new branch"

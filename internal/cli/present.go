@@ -108,8 +108,7 @@ func (a *app) deliverFirst(r *repo.Repository, revisions ...string) error {
 		if !a.hasOwnWaiting(rev) {
 			continue
 		}
-		countsBack := strings.ContainsAny(rev, "~^") // a push puts several commands into one block
-		if countsBack || !a.hasServer() || !a.mayLogIn() {
+		if countsBack(rev) || !a.hasServer() || !a.mayLogIn() {
 			return a.needsBlockError(rev, nil)
 		}
 		if err := a.pushWaiting(r); err != nil {
@@ -121,6 +120,19 @@ func (a *app) deliverFirst(r *repo.Repository, revisions ...string) error {
 	}
 	return nil
 }
+
+// deliverOrWarn is deliverFirst for a command that only names a head. If the work gets no block, it warns, and the command takes the last real one.
+func (a *app) deliverOrWarn(r *repo.Repository, revisions ...string) error {
+	err := a.deliverFirst(r, revisions...)
+	if !fault.Is(err, fault.StateConflict) || slices.ContainsFunc(revisions, countsBack) {
+		return err
+	}
+	a.Note("Warning: your waiting changes are not included, because they could not be pushed. The last real block is used.")
+	return nil
+}
+
+// countsBack reports whether a revision names an ancestor. A push would change what that is, because it puts several commands into one block.
+func countsBack(rev string) bool { return strings.ContainsAny(rev, "~^") }
 
 // hasOwnWaiting reports whether a revision includes waiting transactions of the user.
 func (a *app) hasOwnWaiting(rev string) bool {
