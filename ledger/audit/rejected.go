@@ -142,6 +142,9 @@ func firstUnprotected(r *ledger.Ledger, state dd.State, rec branch.Record, head 
 		if err != nil {
 			return nil, err
 		}
+		if !b.ImportedFrom().IsZero() { // the directory vouches for the blocks of a migration
+			continue
+		}
 		if v.states[b.Directory], err = r.DD().At(b.Directory); err != nil {
 			return nil, err
 		}
