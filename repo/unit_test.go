@@ -46,14 +46,14 @@ func (s *story) signedAhead(contract, action string, with args) sqlcontract.Tran
 		s.Fatal(err)
 	}
 	me := keys.Account(s.key)
-	t, err := sqlcontract.New(sqlcontract.Request{
+	t, err := s.Ledger().Verifier().Sign(sqlcontract.Request{ // the verifier orders the transactions of one millisecond
 		Kind: sqlcontract.KindCall, Ledger: s.Ledger().ID(), Branch: main.ID, Contract: contract, Action: action, Args: with,
 		Account: me, Owners: []objectstore.Account{me}, Created: s.Ledger().Now(),
 	}, s.key, nil)
 	if err != nil {
 		s.Fatal(err)
 	}
-	return t
+	return t.Raw()
 }
 
 func (s *story) fills(from, to int64) sqlcontract.Transaction {
