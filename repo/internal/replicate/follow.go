@@ -415,6 +415,9 @@ func (p *pair) forwardRequests(ctx context.Context, there *sync.News) error {
 	fetched, retry, err := p.requests.Forward(ctx, ready)
 	maps.Copy(p.declined, retry)
 	updateNews(there, fetched)
+	if err == nil && fetched.Blocks > 0 { // they may have requests that were forwarded earlier, and fetchMissing will not see them
+		err = p.requests.ReportCompleted()
+	}
 	if err != nil || !slices.ContainsFunc(ready, func(st request.Status) bool { return st.Request.Kind == request.Merge }) {
 		return err
 	}
