@@ -51,14 +51,28 @@ func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcont
 			c.rows = append(c.rows, row)
 			continue
 		}
-		if err := c.noteReplacedRow(row); err != nil {
-			return nil, err
-		}
-		if err := c.overwrite(inConflict(row, KindRow), nil); err != nil {
+		if err := c.overwriteRow(row); err != nil {
 			return nil, err
 		}
 	}
 	return c.effect, nil
+}
+
+// overwriteRow adds a row that the replay would delete, although the author of the statement has not seen all of its values.
+func (c *statementJudge) overwriteRow(row Row) error {
+	isShared, err := c.target.hasArrivedOnSource(row)
+	if err != nil {
+		return err
+	}
+	if isShared { // both sides keep it, so there is nothing to ask
+		c.needsReplay = true
+		return c.overwrite(row, nil)
+	}
+
+	if err := c.noteReplacedRow(row); err != nil {
+		return err
+	}
+	return c.overwrite(inConflict(row, KindRow), nil)
 }
 
 // ownCarrier returns the rows into which the statement itself may have moved the values of a row that it deletes.
@@ -121,10 +135,13 @@ func (c *statementJudge) noteStranger(r rowStates) error {
 	}
 
 	var isOther bool
-	if r.onSource {
-		isOther, err = c.meansOtherRow(c.step, r.key)
-	} else {
+	switch {
+	case !r.onSource:
 		isOther, err = c.target.wasReused(c.step, r.key)
+	case c.step.isSignedAgain: // the guard has not seen it run
+		isOther, err = c.isReusedNumber(c.step, r.key)
+	default:
+		isOther, err = c.meansOtherRow(c.step, r.key)
 	}
 	if isOther {
 		c.stranger = []Row{inConflict(r.row(), KindKey)}

@@ -128,14 +128,21 @@ type restater struct {
 	brought map[string]bool // the state keys of the rows that steps have changed
 	// undeleted has the state keys of the rows whose deletion the target has left out before. No choice on the source deletes them.
 	undeleted map[string]bool
+	rejoined  map[string]bool // the state keys under which the source has given up its own row for that of the target
+
 	departs   bool // choices make the result differ from the source
+	leavesOut bool // a choice leaves a unit out
 }
 
 func newRestater(j *judge, s *sqlcontract.Session, in Restating) *restater {
-	r := &restater{judge: j, resolver: newResolver(in.Choices), s: s, in: in, accepts: map[*unit]bool{}, brought: map[string]bool{}, undeleted: map[string]bool{}}
+	r := &restater{
+		judge: j, resolver: newResolver(in.Choices), s: s, in: in,
+		accepts: map[*unit]bool{}, brought: map[string]bool{}, undeleted: map[string]bool{}, rejoined: map[string]bool{},
+	}
 	for _, c := range in.Units {
 		if e := j.steps[c.Transaction]; e != nil {
 			r.accepts[e.unit], r.departs = c.Accept, true
+			r.leavesOut = r.leavesOut || !c.Accept
 		}
 	}
 	j.kept, j.guard.restatedRows = map[string]bool{}, map[string]bool{}
@@ -163,7 +170,7 @@ func (r *restater) bring(e *step) error {
 	}
 	isPick := r.terms.Source.IsZero()
 	if e.header.OfMerge() {
-		return nil
+		return r.repeatChoices(e)
 	}
 	if status != 0 && !(isPick && status == sqlcontract.StatusExcluded) {
 		return r.bringKnown(e)
@@ -178,8 +185,7 @@ func (r *restater) bring(e *step) error {
 			return err
 		}
 		if repeats {
-			r.addRestated(e, restatedText, nil, nil)
-			return r.rejoinRows(e)
+			return r.bringRepeated(e)
 		}
 	}
 
@@ -195,6 +201,15 @@ func (r *restater) bring(e *step) error {
 		return r.bringExcluded(e, outcome)
 	}
 	return r.keep(e, outcome)
+}
+
+// bringRepeated decides about a step whose change the target has already, in another transaction. Only the choices in it are new.
+func (r *restater) bringRepeated(e *step) error {
+	r.addRestated(e, restatedText, nil, nil)
+	if err := r.rejoinRows(e); err != nil {
+		return err
+	}
+	return r.repeatChoices(e)
 }
 
 // bringKnown decides about a step on which the target has a verdict already. It repeats the changes of judge.undoneRows.

@@ -106,6 +106,7 @@ func (r *restater) rejoinRows(e *step) error {
 		}
 		delete(r.open, key)
 		delete(r.kept, key)
+		r.rejoined[key] = true
 	}
 	return nil
 }

@@ -105,11 +105,12 @@ func (r *restater) signAgain(e *step, receipt sqlcontract.Receipt) (done bool, e
 	if err != nil || r.redirects(e, there) {
 		return false, err
 	}
+	e.isSignedAgain = true
 	x, err := r.compareStatement(r.s, e, here)
 	if err != nil {
 		return false, err
 	}
-	if x.unfit != "" || x.otherKeys || onlyCounts && x.skipsRows {
+	if x.unfit != "" || x.stranger != nil || x.otherKeys || onlyCounts && x.skipsRows {
 		return false, nil
 	}
 	if len(x.troubled) > 0 || r.concerns(there) {

@@ -136,6 +136,23 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 	return false, nil
 }
 
+// hasArrivedOnSource tells whether a row of the target that an edit did not meet on the source has been merged there since, and is still there.
+func (w *ownWork) hasArrivedOnSource(row Row) (bool, error) {
+	if row.Base != nil || w.isPick {
+		return false, nil
+	}
+	there, err := w.rowOnSource(row)
+	if there == nil {
+		return false, ignoreUnreadable(err)
+	}
+	insert, err := w.lastWrite(w.past.Target, row.Key, rowWrite.inserts)
+	if insert == nil {
+		return false, err
+	}
+	arrival, err := w.lastWrite(w.source, row.Key, rowWrite.inserts)
+	return arrival != nil && arrival.originalID() == insert.originalID(), err
+}
+
 // meansOtherRow tells whether the row that the author of a step knew under a key is not the one here: its insertion stays behind, or
 // somebody has chosen the target's row in an earlier merge.
 func (j *judge) meansOtherRow(e *step, key []byte) (bool, error) {

@@ -300,6 +300,7 @@ func (r *Repository) planReplay(ctx context.Context, by signer, res MergeResult,
 		return res, none, d.detour(decision, &res)
 	}
 	res.Losses = len(decision.Listed)
+	ledger.Compared(res.Verdicts, outcomes)
 	if res.Overwritten, err = r.ledger.Overwritten(res.Bases, layouts, outcomes); err != nil {
 		return res, none, err
 	}

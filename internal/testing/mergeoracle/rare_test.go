@@ -42,6 +42,12 @@ func TestRareHistories(t *testing.T) {
 		"an import that was left out, in a source that contains the target":  9400407,
 		"a choice between two rows, after a deletion that was left out":      9404651,
 		"an edit of a moved column, in a row with an earlier choice":         9504986,
+		"a deletion that ran before its row was merged":                      9501686,
+		"a chosen value, and then a rebuild that is left out":                117347634533786,
+		"an edit of a reused key, after a rebuild that is left out":          117347634533904,
+		"a transaction that resets a counter and ends at the same value":     117347634534124,
+		"a pull after a pick whose row has replaced the branch's own":        117347634534836,
+		"each side has excluded a payment of the other":                      117347634536549,
 	}
 	playAll(t, inFolder, seeds)
 }
