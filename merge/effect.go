@@ -60,6 +60,20 @@ func (r rowStates) row() Row {
 	return Row{Key: r.key, Contract: r.pair.contract, Table: r.pair.here, Base: r.a, Ours: r.c, Theirs: r.b, Merged: slices.Clone(r.c), stored: r.present}
 }
 
+// differsInUntouchedCell tells whether the two sides have other values in a cell that the edit has not changed.
+func (r rowStates) differsInUntouchedCell() bool {
+	if r.a == nil || r.c == nil {
+		return false
+	}
+	for i := range r.a {
+		isUntouched := r.b == nil || equalCell(r.a[i], r.b[i])
+		if isUntouched && !equalCell(r.a[i], r.c[i]) {
+			return true
+		}
+	}
+	return false
+}
+
 // compare returns the effect of a step whose replay makes the changes here. It does not matter whether the session has them already.
 func (j *judge) compare(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) (*effect, error) {
 	there, err := j.changesOnSource(e)

@@ -107,7 +107,7 @@ func (j *judge) mergeRow(e *step, r rowStates) (Row, error) {
 		return inConflict(row, KindRow), nil
 	}
 
-	reused, err := j.isReusedNumber(e, r.key)
+	reused, err := j.isReusedNumber(e, r)
 	switch {
 	case err != nil, reused && r.b == nil: // both sides have deleted the row that had this key
 		return row, err
@@ -132,18 +132,22 @@ func (j *judge) mergeRow(e *step, r rowStates) (Row, error) {
 }
 
 // isReusedNumber tells whether a key has a number, and means another row on the target. A name that is used again means the same thing.
-func (j *judge) isReusedNumber(e *step, key []byte) (bool, error) {
-	_, cells, err := tableOfRow(key)
+func (j *judge) isReusedNumber(e *step, r rowStates) (bool, error) {
+	_, cells, err := tableOfRow(r.key)
 	if err != nil || !slices.ContainsFunc(cells, isNumber) {
 		return false, err
 	}
-	if reused, err := j.target.isReused(e.Block, key); err != nil || reused {
+	keyAtHead, err := j.target.keyAtHead(r.row())
+	if err != nil {
+		return false, err
+	}
+	if reused, err := j.target.isReused(e.Block, keyAtHead); err != nil || reused {
 		return reused, err
 	}
-	if replaces, err := j.target.replacesRow(e.header, key); err != nil || replaces {
+	if replaces, err := j.target.replacesRow(e.header, r.key); err != nil || replaces {
 		return replaces, err
 	}
-	return j.meansOtherRow(e, key)
+	return j.meansOtherRow(e, r.key)
 }
 
 // mergeDeletion merges the deletion of a row that is different on the target. A conversion of all rows is no reason to keep it.

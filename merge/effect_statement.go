@@ -138,8 +138,8 @@ func (c *statementJudge) noteStranger(r rowStates) error {
 	switch {
 	case !r.onSource:
 		isOther, err = c.target.wasReused(c.step, r.key)
-	case c.step.isSignedAgain: // the guard has not seen it run
-		isOther, err = c.isReusedNumber(c.step, r.key)
+	case r.differsInUntouchedCell(): // the guard finds most reused keys, but not in a rebuilt table or for statements that are signed again
+		isOther, err = c.isReusedNumber(c.step, r)
 	default:
 		isOther, err = c.meansOtherRow(c.step, r.key)
 	}

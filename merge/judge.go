@@ -48,8 +48,9 @@ type judge struct {
 
 func newJudge(past *Past, guard *Guard, terms Terms) judge {
 	return judge{
-		Past: past, guard: guard, terms: terms, missed: newMissedWork(), target: ownWork{past: past, guard: guard, source: terms.Source, isPick: terms.isPick()},
-		steps: map[objectstore.Hash]*step{}, troubledRows: map[string]bool{}, generated: map[generatedAction]string{}, texts: map[string]*statement.Text{},
+		Past: past, guard: guard, terms: terms, missed: newMissedWork(),
+		target: ownWork{past: past, guard: guard, source: terms.Source, isPick: terms.isPick(), notReused: map[string]objectstore.Hash{}},
+		steps:  map[objectstore.Hash]*step{}, troubledRows: map[string]bool{}, generated: map[generatedAction]string{}, texts: map[string]*statement.Text{},
 		pairs: map[[2]*sqlcontract.Table]*tablePair{}, carriers: map[carrierName]*carrier{}, copied: map[storedColumn]map[string]Row{},
 	}
 }

@@ -3,6 +3,8 @@ package merge
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -15,11 +17,15 @@ func (j *judge) undoneRows(s *sqlcontract.Session, e *step) ([]Row, error) {
 	if !e.editsRows() || e.args == nil {
 		return nil, nil
 	}
-	if has, err := j.hasRun(e.id); err != nil || !has {
-		return nil, err
-	}
 	_, head, err := j.target.states(e.Block)
 	if err != nil {
+		return nil, err
+	}
+	has, err := j.hasRun(e.id)
+	if err == nil && !has {
+		has, err = j.foundNothingToDelete(e, head)
+	}
+	if err != nil || !has {
 		return nil, err
 	}
 
@@ -39,6 +45,37 @@ func (j *judge) undoneRows(s *sqlcontract.Session, e *step) ([]Row, error) {
 		return nil
 	})
 	return rows, err
+}
+
+// foundNothingToDelete tells whether a cherry-pick has excluded a step only because the target lacked the rows that it deletes. head is the
+// state of the target.
+func (j *judge) foundNothingToDelete(e *step, head *prolly.Map) (bool, error) {
+	changes, err := j.changesOnSource(e)
+	if err != nil {
+		return false, err
+	}
+	for _, c := range onlyData(changes) {
+		_, exists, err := head.Hash(c.Key)
+		if err != nil || exists || len(c.New) > 0 {
+			return false, err
+		}
+	}
+
+	failedOnRows := func(r sqlcontract.Receipt) bool {
+		return isOmission(r) && !isRefusal(r.Code) && r.Code != sqlcontract.CodeMeaningChanged
+	}
+	found := false
+	err = j.eachMerge(j.Target, e.Block, func(b branch.Block, record branch.MergeRecord) error {
+		isListed := slices.ContainsFunc(record.Verdicts, func(v branch.Verdict) bool { return v.Transaction == e.id })
+		if record.Kind != branch.Picked || !isListed {
+			return nil
+		}
+		texts, err := j.exclusionsIn(b, record, failedOnRows)
+		_, hasFailed := texts[e.id]
+		found = found || hasFailed
+		return err
+	})
+	return found, err
 }
 
 // redone returns the present row with the changes of a step that earlier steps have undone. atHead is the row before the merge.

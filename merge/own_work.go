@@ -25,6 +25,7 @@ type ownWork struct {
 	copies     map[storedColumn][]storedColumn            // the columns into which it has copied a column
 	bases      map[objectstore.Hash][2]*prolly.Map        // the last result of states
 	writes     map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
+	notReused  map[string]objectstore.Hash                // by state key, the last block for which isReused was false
 	declined   *bool                                      // the result of hasDeclined; nil until it is known
 	settled    settledRows                                // nil until it is read
 }
@@ -200,6 +201,43 @@ func (w *ownWork) placeIn(state objectstore.Hash, row Row) (table *sqlcontract.T
 	pair := tablePair{contract: row.Contract, there: row.Table, here: table}
 	key, err = pair.keyHere(row.Key)
 	return table, key, err
+}
+
+// keyAtHead returns the state key that a row has at the head of the target. It differs from row.Key if the source has rebuilt the table.
+func (w *ownWork) keyAtHead(row Row) ([]byte, error) {
+	target, err := w.past.History.Read(w.past.Target)
+	if err != nil {
+		return nil, err
+	}
+	table, key, err := w.placeIn(target.State, row)
+	if table == nil {
+		return row.Key, err
+	}
+	return key, err
+}
+
+// addMovedCells fills the cells of a row whose columns the target has copied from others and then dropped. earlier is the table that has
+// these others, value is the row in it, and cells is that row in the columns of row.Table.
+func (w *ownWork) addMovedCells(cells []any, row Row, earlier *sqlcontract.Table, value []byte) error {
+	old, err := decodeCells(earlier, value)
+	if old == nil {
+		return err
+	}
+	here := &sqlcontract.Contract{Tables: []*sqlcontract.Table{row.Table}}
+	for i, at := range earlier.Values {
+		from := earlier.Columns[at]
+		if cellOf(row.Table, from) >= 0 {
+			continue
+		}
+		table, column, err := w.follow(here, storedColumn{row.Contract, earlier.StoredAs(), from.StoredAs()})
+		if err != nil {
+			return err
+		}
+		if place := slices.Index(valuesOf(table), column); place >= 0 {
+			cells[place], _ = convertCell(old[i], from.Type, table.Columns[column].Type)
+		}
+	}
+	return nil
 }
 
 // tableAtHead returns a table as the head of the target has it, or nil.

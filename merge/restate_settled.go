@@ -236,7 +236,20 @@ func (w *ownWork) rowOnSource(row Row) ([]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return w.rowIn(prolly.Load(prolly.Shared(w.past.Engine), source.State), row)
+	table, key, err := w.placeIn(source.State, row)
+	if table == nil {
+		return nil, err
+	}
+	value, _, err := prolly.Load(prolly.Shared(w.past.Engine), source.State).Get(key)
+	if err != nil {
+		return nil, asUnreadable(err)
+	}
+
+	cells, err := cellsIn(row.Table, table, value)
+	if err != nil {
+		return nil, err
+	}
+	return cells, w.addMovedCells(cells, row, table, value)
 }
 
 // followsChoices tells whether restating can keep all choices of the source. It cannot where the target has changed a row again that a merge by

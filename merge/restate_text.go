@@ -105,7 +105,6 @@ func (r *restater) signAgain(e *step, receipt sqlcontract.Receipt) (done bool, e
 	if err != nil || r.redirects(e, there) {
 		return false, err
 	}
-	e.isSignedAgain = true
 	x, err := r.compareStatement(r.s, e, here)
 	if err != nil {
 		return false, err

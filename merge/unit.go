@@ -39,8 +39,6 @@ type step struct {
 	text     *statement.Text // of an adHoc step; see judge.textOf
 	original *step           // the call of an import that it restates, or nil
 	isPlain  bool            // a deployment that has run without a MIGRATION block
-
-	isSignedAgain bool // its statements run in a new transaction, see restater.signAgain
 }
 
 func (e *step) contract() string { return e.header.Contract }

@@ -24,9 +24,11 @@ type rowWrite struct {
 func (write rowWrite) inserts() bool { return len(write.Old) == 0 }
 
 type rowWriter struct {
-	id     objectstore.Hash
-	header sqlcontract.Header
-	text   *statement.Text // nil until it is needed
+	id       objectstore.Hash
+	block    objectstore.Hash
+	position int // in the block
+	header   sqlcontract.Header
+	text     *statement.Text // nil until it is needed
 }
 
 // restores tells whether a merge has made the transaction, so that it only repeats the changes of others.
@@ -103,7 +105,7 @@ func (w *ownWork) writesIn(b branch.Block) (map[string][]rowWrite, error) {
 		if err != nil {
 			return nil, err
 		}
-		by := &rowWriter{id: entry.Transaction.ID()}
+		by := &rowWriter{id: entry.Transaction.ID(), block: b.ID, position: position}
 		if by.header, err = sqlcontract.DecodeHeader(entry.Transaction.Data); err != nil {
 			return nil, err
 		}
@@ -120,10 +122,16 @@ func (w *ownWork) writesIn(b branch.Block) (map[string][]rowWrite, error) {
 
 // isReused tells whether the target has deleted a row that the author of a block knew, and has given its key to another row.
 func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
-	writes, err := w.unseenWrites(block, key)
+	if earlier, known := w.notReused[string(key)]; known { // a later author has seen at least as much
+		if isLater, err := w.past.History.IsAncestor(earlier, block); err != nil || isLater {
+			return false, lacking(err)
+		}
+	}
+	writes, err := w.unseenWritesAcrossRebuilds(block, key)
 	if err != nil {
 		return false, err
 	}
+
 	var inserted []byte
 	for _, write := range writes {
 		switch {
@@ -133,7 +141,61 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 			return true, nil
 		}
 	}
+	w.notReused[string(key)] = block
 	return false, nil
+}
+
+// unseenWritesAcrossRebuilds is unseenWrites, but goes on in the old table where the target has rebuilt that of the row. It omits the writes
+// of the rebuild itself.
+func (w *ownWork) unseenWritesAcrossRebuilds(block objectstore.Hash, key []byte) ([]rowWrite, error) {
+	writes, err := w.unseenWrites(block, key)
+	if err != nil {
+		return nil, err
+	}
+
+	for visited := map[string]bool{string(key): true}; len(writes) > 0; {
+		oldest := len(writes) - 1
+		oldKey, err := w.rebuiltFrom(writes[oldest])
+		if err != nil || oldKey == nil || visited[string(oldKey)] {
+			return writes, err
+		}
+		visited[string(oldKey)] = true
+
+		before, err := w.unseenWrites(block, oldKey)
+		if err != nil || len(before) == 0 {
+			return writes[:oldest], err
+		}
+		isDeploy := func(write rowWrite) bool { return write.header.Kind == sqlcontract.KindDeploy }
+		writes = slices.Concat(writes[:oldest], slices.DeleteFunc(before, isDeploy))
+	}
+	return nil, nil
+}
+
+// rebuiltFrom returns the state key of the row that a write has copied with its whole table, if the target has dropped that table. Otherwise
+// it returns nil.
+func (w *ownWork) rebuiltFrom(write rowWrite) ([]byte, error) {
+	text := write.statements()
+	if !write.inserts() || !text.Sweeps() || len(text.Copies) == 0 {
+		return nil, nil
+	}
+	versions, _, err := w.guard.versionsIn(write.block, write.position, write.header.Contract)
+	if err != nil || len(versions) == 0 {
+		return nil, err
+	}
+
+	c := versions[0].Contract()
+	pair := tablePair{contract: c.Name, there: c.Table(text.Copies[0].ToTable), here: c.Table(text.Copies[0].FromTable)}
+	if pair.there == nil || pair.here == nil || pair.there == pair.here {
+		return nil, nil
+	}
+	prefix, err := tablePrefix(c.Name, pair.there)
+	if err != nil || !bytes.HasPrefix(write.Key, prefix) {
+		return nil, err
+	}
+	if kept, err := w.tableAtHead(c.Name, pair.here.StoredAs()); err != nil || kept != nil {
+		return nil, err
+	}
+	return pair.keyHere(write.Key)
 }
 
 // hasArrivedOnSource tells whether a row of the target that an edit did not meet on the source has been merged there since, and is still there.

@@ -161,6 +161,7 @@ func (e *exchange) revisesChoice(d difference, k knowledge) bool {
 }
 
 // followsLeftOut reports whether the target stays as it is, because the unit for which a fact was given up or kept elsewhere is left out now.
+// It may also keep a value that the source has given up, because it had left out the insertion of its row.
 func (e *exchange) followsLeftOut(d difference, k knowledge) bool {
 	hasRuling := slices.ContainsFunc(k.facts(), func(f *fact) bool {
 		_, isRuled := k.rulings[act{unit: f.writer, fact: f}]
@@ -170,7 +171,9 @@ func (e *exchange) followsLeftOut(d difference, k knowledge) bool {
 	if !hasRuling || slices.Contains(e.target.sheet.claims(), d.claim) != isShown {
 		return false
 	}
-	return slices.ContainsFunc(e.decisions.leftOut, func(u *unit) bool { return u.covers(d.slot) })
+	covers := func(u *unit) bool { return u.covers(d.slot) }
+	insertsRow := func(u *unit) bool { return e.target.known.units[u] && u.writesSlot(slot{row: d.row}) }
+	return slices.ContainsFunc(e.decisions.leftOut, covers) || isShown && slices.ContainsFunc(e.disputed(), insertsRow)
 }
 
 // keepsOwnSum reports whether a counter stays as the target has it, because the target has left out the deletion for which the source gave it up.

@@ -48,6 +48,10 @@ func TestRareHistories(t *testing.T) {
 		"a transaction that resets a counter and ends at the same value":     117347634534124,
 		"a pull after a pick whose row has replaced the branch's own":        117347634534836,
 		"each side has excluded a payment of the other":                      117347634536549,
+		"a picked removal that found no row, which arrives later":            254583172162832,
+		"an edit after a rebuild, of a key that the target has used again":   254583172164233,
+		"a row that a choice brings back, after a column was moved":          254583172164462,
+		"an edit that the source has given up with a row that it left out":   254583172165978,
 	}
 	playAll(t, inFolder, seeds)
 }
