@@ -26,6 +26,7 @@ type judge struct {
 	backfills   bool // a migration reaches rows of the target
 	hasSigned   bool // equal values of signed row changes may have been computed
 	hasTracked  bool
+	hasMigrated bool // a deploy has run a MIGRATION block
 	hasRestated bool // an earlier merge has restated one of the steps
 
 	// kept has the state keys of the rows for which one choice decides about all later steps, after a conflict of the whole row. Only

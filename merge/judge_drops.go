@@ -42,6 +42,7 @@ func (j *judge) judgeDeploy(s *sqlcontract.Session, e *step, here []sqlcontract.
 	}
 
 	e.isPlain = len(newMigrations(before, after)) == 0
+	j.hasMigrated = j.hasMigrated || !e.isPlain
 	migration := newMigration(before, after)
 	deleted, err := deletedRows(here)
 	if err != nil {

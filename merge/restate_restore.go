@@ -268,12 +268,19 @@ func (r *restater) settledRow(key []byte) (Row, error) {
 			if err != nil {
 				return row, err
 			}
+			mayBeCopy = mayBeCopy && r.hasComputedIn(row)
 			if isOnSource && (seen == nil || equalCell(seen[i], present[i]) && !mayBeCopy) {
 				row.Merged[i] = row.Theirs[i]
 			}
 		}
 	}
 	return row, nil
+}
+
+// hasComputedIn tells whether a statement or a MIGRATION block of the source may have filled cells of a row from other values.
+func (r *restater) hasComputedIn(row Row) bool {
+	_, isCopied := r.copiesIn(row.Contract, row.Table)[string(row.Key)]
+	return isCopied || r.hasMigrated
 }
 
 // keepsOtherRow tells whether the source has kept a deleted row whose key the target has used again, and no step has had that conflict.

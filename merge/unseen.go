@@ -19,6 +19,7 @@ type rowWrite struct {
 	sqlcontract.RowChange
 	*rowWriter
 	isOtherCopy bool // the source has run the same statement, but that has copied other values there
+	isRebuild   bool // it copies the row from a table that was dropped afterwards
 }
 
 func (write rowWrite) inserts() bool { return len(write.Old) == 0 }
@@ -135,7 +136,7 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 	var inserted []byte
 	for _, write := range writes {
 		switch {
-		case write.inserts() && !write.restores():
+		case write.inserts() && !write.restores() && !write.isRebuild:
 			inserted = write.New
 		case len(write.New) == 0 && inserted != nil && !bytes.Equal(write.Old, inserted):
 			return true, nil
@@ -145,8 +146,7 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 	return false, nil
 }
 
-// unseenWritesAcrossRebuilds is unseenWrites, but goes on in the old table where the target has rebuilt that of the row. It omits the writes
-// of the rebuild itself.
+// unseenWritesAcrossRebuilds is unseenWrites, but goes on in the old table where the target has rebuilt that of the row.
 func (w *ownWork) unseenWritesAcrossRebuilds(block objectstore.Hash, key []byte) ([]rowWrite, error) {
 	writes, err := w.unseenWrites(block, key)
 	if err != nil {
@@ -160,13 +160,14 @@ func (w *ownWork) unseenWritesAcrossRebuilds(block objectstore.Hash, key []byte)
 			return writes, err
 		}
 		visited[string(oldKey)] = true
+		writes[oldest].isRebuild = true
 
 		before, err := w.unseenWrites(block, oldKey)
-		if err != nil || len(before) == 0 {
-			return writes[:oldest], err
+		if err != nil {
+			return nil, err
 		}
 		isDeploy := func(write rowWrite) bool { return write.header.Kind == sqlcontract.KindDeploy }
-		writes = slices.Concat(writes[:oldest], slices.DeleteFunc(before, isDeploy))
+		writes = append(writes, slices.DeleteFunc(before, isDeploy)...)
 	}
 	return nil, nil
 }
@@ -386,7 +387,7 @@ func (w *ownWork) wasReused(e *step, key []byte) (bool, error) {
 // such change. With exceptSweeps, neither is a statement that converts all rows of its table.
 func (w *ownWork) isEdited(block objectstore.Hash, exceptSweeps bool, keys ...[]byte) (bool, error) {
 	for _, key := range keys {
-		writes, err := w.unseenWrites(block, key)
+		writes, err := w.unseenWritesAcrossRebuilds(block, key)
 		if err != nil {
 			return false, err
 		}

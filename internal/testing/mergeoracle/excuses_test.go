@@ -191,7 +191,8 @@ func (e *exchange) keepsOwnSum(d difference) bool {
 func (e *exchange) isVerdictOfCall(d difference, k knowledge, s sheet) bool {
 	if d.missing != nil && d.missing.writer.form == asCall {
 		_, isReused := s.lineAt(d.row.key)
-		return isReused || e.hasVerdict(d.missing.writer, hasOtherEffect)
+		bringsRowBack := func(u *unit) bool { return !e.target.sheet.hasRow(d.row) && u.covers(d.slot) }
+		return isReused || e.hasVerdict(d.missing.writer, hasOtherEffect) || slices.ContainsFunc(e.decisions.leftOut, bringsRowBack)
 	}
 	return d.kind == wrongSum && slices.ContainsFunc(k.inEffect(), func(u *unit) bool {
 		meantOtherRow := u.namesKey(d.row.key) && !slices.Contains(u.rows(), d.row)

@@ -52,6 +52,9 @@ func TestRareHistories(t *testing.T) {
 		"an edit after a rebuild, of a key that the target has used again":   254583172164233,
 		"a row that a choice brings back, after a column was moved":          254583172164462,
 		"an edit that the source has given up with a row that it left out":   254583172165978,
+		"a deletion of a row that was edited between two rebuilds":           106378461076689,
+		"a new column of a row that was deleted, and kept by choice":         106378461078331,
+		"a call on a row that only a unit which is left out brings back":     106378461080243,
 	}
 	playAll(t, inFolder, seeds)
 }
