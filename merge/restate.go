@@ -130,8 +130,7 @@ type restater struct {
 	undeleted map[string]bool
 	rejoined  map[string]bool // the state keys under which the source has given up its own row for that of the target
 
-	departs   bool // choices make the result differ from the source
-	leavesOut bool // a choice leaves a unit out
+	departs bool // choices make the result differ from the source
 }
 
 func newRestater(j *judge, s *sqlcontract.Session, in Restating) *restater {
@@ -142,7 +141,6 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) *restater {
 	for _, c := range in.Units {
 		if e := j.steps[c.Transaction]; e != nil {
 			r.accepts[e.unit], r.departs = c.Accept, true
-			r.leavesOut = r.leavesOut || !c.Accept
 		}
 	}
 	j.kept, j.guard.restatedRows = map[string]bool{}, map[string]bool{}

@@ -72,6 +72,9 @@ func (r *restater) resolve(e *step, rows []Row) settlement {
 			}
 		}
 		result.chosen = r.setChosenValues(row) || result.chosen
+		if isDeleted := row.Merged == nil && len(row.Conflicts) == 0; isDeleted {
+			r.closeCollisions(row.Key)
+		}
 	}
 	r.departs = r.departs || result.chosen
 	return result
@@ -101,14 +104,19 @@ func (r *restater) rejoinRows(e *step) error {
 			continue
 		}
 
-		for _, c := range r.open[key] {
-			c.void = true
-		}
-		delete(r.open, key)
+		r.closeCollisions(change.Key)
 		delete(r.kept, key)
 		r.rejoined[key] = true
 	}
 	return nil
+}
+
+// closeCollisions ends the open conflicts of a row, after a later step has made them meaningless.
+func (r *resolver) closeCollisions(key []byte) {
+	for _, c := range r.open[string(key)] {
+		c.void = true
+	}
+	delete(r.open, string(key))
 }
 
 func columnOf(row Row, c Conflict) string {

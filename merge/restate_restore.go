@@ -20,10 +20,10 @@ func (r *restater) restoreChoices() (kept bool, err error) {
 	return r.restoreRows(settled)
 }
 
-// repeatChoices gives the settled rows the values that a step of an earlier merge has given them on the source. It serves a merge that leaves
-// a unit out. The head of the source then has changes that must not arrive, so restoreChoices cannot take the values from there.
+// repeatChoices gives the settled rows the values that a step of an earlier merge has given them on the source. So later steps find what
+// their authors saw, and the choices stay even if one of these steps is left out.
 func (r *restater) repeatChoices(e *step) error {
-	if !r.leavesOut || len(r.script.Steps) == 0 {
+	if len(r.script.Steps) == 0 {
 		return nil
 	}
 	settled, err := r.target.settledOnSource()
@@ -35,8 +35,7 @@ func (r *restater) repeatChoices(e *step) error {
 	err = r.eachRow(r.s, e, &effect{}, false, func(states rowStates) error {
 		key := string(states.key)
 		_, isSettled := settled[key]
-		isDecidedNow := r.choices[key] != nil || r.open[key] != nil
-		if !isSettled || isDecidedNow || !r.brought[key] {
+		if !isSettled || r.kept[key] || !r.brought[key] {
 			return nil
 		}
 		row, err := r.chosenRow(states)
@@ -250,12 +249,17 @@ func (r *restater) settledRow(key []byte) (Row, error) {
 		return row, err
 	}
 
+	dropsValues, err := r.replacesWithLoss(row)
+	if err != nil {
+		return row, err
+	}
+
 	row.Merged = slices.Clone(row.Ours)
 	switch {
 	case there == nil: // the drop of the table was left out
 	case isDeleted:
 		row.Merged = nil
-	case seen == nil && present != nil && r.keepsOtherRow(row):
+	case (seen == nil && present != nil || dropsValues) && r.keepsOtherRow(row):
 		row = inConflict(row, KindKey)
 	case sameRow(seen, present) && (row.Ours == nil || row.Theirs == nil):
 		row.Merged = row.Theirs
@@ -275,6 +279,19 @@ func (r *restater) settledRow(key []byte) (Row, error) {
 		}
 	}
 	return row, nil
+}
+
+// replacesWithLoss tells whether the source has chosen another row than the target's, and has columns that the target lacks.
+func (r *restater) replacesWithLoss(row Row) (bool, error) {
+	there, err := r.target.tableOnSource(row)
+	if there == nil || row.Ours == nil || row.Theirs == nil {
+		return false, err
+	}
+	isMissingHere := func(at int) bool { return cellOf(row.Table, there.Columns[at]) < 0 }
+	if !slices.ContainsFunc(there.Values, isMissingHere) {
+		return false, nil
+	}
+	return r.target.haveOtherOrigins(r.terms.Source, r.Target, row.Key)
 }
 
 // hasComputedIn tells whether a statement or a MIGRATION block of the source may have filled cells of a row from other values.

@@ -55,6 +55,10 @@ func TestRareHistories(t *testing.T) {
 		"a deletion of a row that was edited between two rebuilds":           106378461076689,
 		"a new column of a row that was deleted, and kept by choice":         106378461078331,
 		"a call on a row that only a unit which is left out brings back":     106378461080243,
+		"a collision in a row that the source deletes later":                 241517899388050,
+		"a key that a merge has given to another row":                        241517899390237,
+		"a chosen value in a moved column":                                   241517899390959,
+		"a chosen row with a column that the target lacks":                   241517899392282,
 	}
 	playAll(t, inFolder, seeds)
 }
