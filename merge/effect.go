@@ -81,7 +81,7 @@ func (j *judge) compare(s *sqlcontract.Session, e *step, here []sqlcontract.RowC
 		return nil, err
 	}
 	switch {
-	case sameChanges(there, here) && !j.redirects(e, there):
+	case sameChanges(there, here) && !j.redirects(e, there) && !e.mayBringBack(there):
 		return &effect{here: here, unchanged: here}, nil
 	case e.class != adHoc:
 		return j.mergeRows(s, e, here)

@@ -96,6 +96,8 @@ func (j *judge) mergeRow(e *step, r rowStates) (Row, error) {
 		return inConflict(row, KindRow), nil
 	case r.b == nil && r.c == nil: // both sides have deleted it
 		return row, nil
+	case r.a == nil && r.c == nil && e.class == signedRows:
+		return j.mergeReturn(e, r)
 	case sameRow(r.a, r.c):
 		row.Merged = r.b
 		return row, nil
@@ -128,6 +130,17 @@ func (j *judge) mergeRow(e *step, r rowStates) (Row, error) {
 			row.Conflicts = append(row.Conflicts, Conflict{Kind: KindCell, Column: i})
 		}
 	}
+	return row, nil
+}
+
+// mergeReturn merges the insertion of a row that the target does not have. A choice on the source may have brought that row back.
+func (j *judge) mergeReturn(e *step, r rowStates) (Row, error) {
+	row := r.row()
+	isDeleted, err := j.target.hasDeletedAgain(e.Block, r.key)
+	if err != nil || isDeleted {
+		return inConflict(row, KindRow), err
+	}
+	row.Merged = r.b
 	return row, nil
 }
 

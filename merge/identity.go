@@ -16,6 +16,7 @@ import (
 // origin returns the transaction that has first inserted the row which a block has under a key. It follows the row through merges and
 // rebuilds. The result is zero if this replica lacks that history.
 func (w *ownWork) origin(block objectstore.Hash, key []byte) (objectstore.Hash, error) {
+	head := block
 	for visited := map[objectstore.Hash]bool{}; ; {
 		insert, err := w.lastWrite(block, key, rowWrite.inserts)
 		if insert == nil {
@@ -26,14 +27,14 @@ func (w *ownWork) origin(block objectstore.Hash, key []byte) (objectstore.Hash, 
 		}
 		visited[insert.id] = true
 
-		if block, key, err = w.earlierPlace(*insert); err != nil || block.IsZero() {
+		if block, key, err = w.earlierPlace(*insert, head); err != nil || block.IsZero() {
 			return insert.originalID(), err
 		}
 	}
 }
 
-// earlierPlace returns the block and the key from which an insertion has taken its row. The block is zero if the row is new.
-func (w *ownWork) earlierPlace(insert rowWrite) (block objectstore.Hash, key []byte, err error) {
+// earlierPlace returns the block and the key from which an insertion before head has taken its row. The block is zero if the row is new.
+func (w *ownWork) earlierPlace(insert rowWrite, head objectstore.Hash) (block objectstore.Hash, key []byte, err error) {
 	if insert.header.Kind == sqlcontract.KindPatch {
 		merged, err := w.past.History.Read(insert.block)
 		if err != nil || len(merged.Parents) < 2 {
@@ -49,7 +50,7 @@ func (w *ownWork) earlierPlace(insert rowWrite) (block objectstore.Hash, key []b
 		return original.block, insert.Key, nil
 	}
 
-	if key, err = w.rebuiltFrom(insert); key == nil {
+	if key, err = w.rebuiltFrom(insert, head); key == nil {
 		return block, nil, err
 	}
 	return insert.block, key, nil
@@ -137,6 +138,20 @@ func (w *ownWork) hasArrivedOnSource(row Row) (bool, error) {
 	return !isOther, err
 }
 
+// hasDeletedAgain tells whether the target has brought back and then deleted a row, which the author of a block has brought back too.
+func (w *ownWork) hasDeletedAgain(block objectstore.Hash, key []byte) (bool, error) {
+	writes, err := w.unseenWrites(block, key)
+	if err != nil || len(writes) < 2 {
+		return false, err
+	}
+	newest, oldest := writes[0], writes[len(writes)-1]
+	if len(newest.New) > 0 || !oldest.inserts() || !oldest.restores() {
+		return false, nil
+	}
+	isOther, err := w.haveOtherOrigins(block, oldest.block, key)
+	return !isOther, err
+}
+
 // meansOtherRow tells whether the row that the author of a step knew under a key is not the one here: its insertion stays behind, or
 // somebody has chosen the target's row in an earlier merge.
 func (j *judge) meansOtherRow(e *step, key []byte) (bool, error) {
@@ -164,6 +179,9 @@ func (j *judge) staysBehind(e *step, insert rowWrite) (bool, error) {
 	}
 	if has, err := j.hasRun(insert.id); err != nil || has {
 		return false, err
+	}
+	if j.terms.isPick() && insert.statements().Sweeps() { // each side may have rebuilt the table
+		return j.target.haveOtherOrigins(e.Block, j.Target, insert.Key)
 	}
 	if j.terms.isPick() && !insert.restores() {
 		return true, nil

@@ -137,6 +137,7 @@ func (p *Planner) observeKnown(s *sqlcontract.Session, tx objectstore.Hash) erro
 	if e == nil {
 		return nil
 	}
+	e.isKnown = true
 	rows, err := j.undoneRows(s, e)
 	if len(rows) > 0 {
 		j.add(e, Finding{Kind: Omitted, Text: "was picked before earlier edits, which would undo it", Rows: rows, listed: !e.isGenerated()})

@@ -3,7 +3,6 @@ package merge
 import (
 	"slices"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -64,18 +63,7 @@ func (j *judge) foundNothingToDelete(e *step, head *prolly.Map) (bool, error) {
 	failedOnRows := func(r sqlcontract.Receipt) bool {
 		return isOmission(r) && !isRefusal(r.Code) && r.Code != sqlcontract.CodeMeaningChanged
 	}
-	found := false
-	err = j.eachMerge(j.Target, e.Block, func(b branch.Block, record branch.MergeRecord) error {
-		isListed := slices.ContainsFunc(record.Verdicts, func(v branch.Verdict) bool { return v.Transaction == e.id })
-		if record.Kind != branch.Picked || !isListed {
-			return nil
-		}
-		texts, err := j.exclusionsIn(b, record, failedOnRows)
-		_, hasFailed := texts[e.id]
-		found = found || hasFailed
-		return err
-	})
-	return found, err
+	return j.hasPickExcluded(e.id, failedOnRows)
 }
 
 // redone returns the present row with the changes of a step that earlier steps have undone. atHead is the row before the merge.

@@ -160,6 +160,11 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 			return restating, nil
 		}
 	}
+	if departure.Kind == Differs && !j.hasTracked {
+		if isLeftOut, err := j.differsByLeftOut(departure.Differences); err != nil || isLeftOut {
+			return []Way{Restate}, err
+		}
+	}
 
 	switch {
 	case departure.Kind == Refused: // no other way may get round the refusal

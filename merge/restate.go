@@ -212,6 +212,7 @@ func (r *restater) bringRepeated(e *step) error {
 
 // bringKnown decides about a step on which the target has a verdict already. It repeats the changes of judge.undoneRows.
 func (r *restater) bringKnown(e *step) error {
+	e.isKnown = true
 	if err := r.noteKeptRows(e); err != nil {
 		return err
 	}
@@ -264,7 +265,7 @@ func (r *restater) try(e *step) (o Outcome, held []sqlcontract.RowChange, err er
 	if err != nil {
 		return o, nil, err
 	}
-	isDecided := r.redirects(e, there) || r.concerns(there)
+	isDecided := r.redirects(e, there) || r.concerns(there) || e.mayBringBack(there)
 	mayDiffer := e.class == adHoc && !r.terms.Careful
 
 	o, err = r.run(e, func(written []sqlcontract.RowChange) string {

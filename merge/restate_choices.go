@@ -67,7 +67,8 @@ func (r *restater) resolve(e *step, rows []Row) settlement {
 				r.addCollision(e, *row, conflict)
 			}
 			result.chosen, result.open = result.chosen || ok, result.open || !ok
-			if conflict.Kind == KindKey || conflict.Column == WholeRow && choice.Take != Theirs {
+			isWholeRow := conflict.Column == WholeRow
+			if conflict.Kind == KindKey || isWholeRow && (choice.Take != Theirs || row.Ours == nil) {
 				r.kept[string(row.Key)] = true
 			}
 		}

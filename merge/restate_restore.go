@@ -1,7 +1,6 @@
 package merge
 
 import (
-	"errors"
 	"maps"
 	"slices"
 
@@ -106,30 +105,6 @@ func (r *restater) restoreSource(rows []Difference) (restored bool, err error) {
 		}
 	}
 	return r.restoreRows(differing)
-}
-
-// disputedWrite returns a change of a row by a transaction that one side has, and that an earlier merge has kept out of the other side. It
-// returns nil if there is none.
-func (r *restater) disputedWrite(onSource *Past, key []byte) (*rowWrite, error) {
-	write, err := r.writeMissingIn(r.Past, r.terms.Source, key)
-	if write != nil || err != nil {
-		return write, err
-	}
-	return r.writeMissingIn(onSource, r.Target, key)
-}
-
-// writeMissingIn returns the last change of a row up to the block head whose transaction the other side lacks and does not get now, or nil.
-func (r *restater) writeMissingIn(other *Past, head objectstore.Hash, key []byte) (*rowWrite, error) {
-	var failure error
-	write, err := r.target.lastWrite(head, key, func(write rowWrite) bool {
-		if r.steps[write.id] != nil || write.header.Kind != sqlcontract.KindCall || failure != nil {
-			return false
-		}
-		var has bool
-		has, failure = other.hasRun(write.id)
-		return !has
-	})
-	return write, errors.Join(failure, err)
 }
 
 // removeRowsOfCalls removes the rows that the call of an action has changed last on either side.

@@ -185,6 +185,10 @@ func (w *ownWork) isSettled(row Row, c Conflict) (bool, error) {
 	if err != nil {
 		return false, ignoreUnreadable(err)
 	}
+	if seen == nil && present == nil {
+		isDeleted, err := w.hasDeletedAgain(w.source, row.Key)
+		return !isDeleted, err
+	}
 	if c.Column == WholeRow || seen == nil || present == nil {
 		return sameRow(seen, present), nil
 	}

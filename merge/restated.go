@@ -76,10 +76,7 @@ func (p *Past) restatedBy(block objectstore.Hash) (map[objectstore.Hash]string, 
 	if texts, known := p.restated[block]; known {
 		return texts, nil
 	}
-	texts, err := p.readRestated(block)
-	if errors.Is(err, objectstore.ErrNotFound) { // the block is archived, or was removed
-		texts, err = nil, nil
-	}
+	texts, err := p.pickExclusions(block, Restated)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +87,16 @@ func (p *Past) restatedBy(block objectstore.Hash) (map[objectstore.Hash]string, 
 	return texts, nil
 }
 
-func (p *Past) readRestated(block objectstore.Hash) (map[objectstore.Hash]string, error) {
+// pickExclusions is exclusionsIn for a block id, if that is a picked block and an ancestor of the target.
+func (p *Past) pickExclusions(block objectstore.Hash, selects func(sqlcontract.Receipt) bool) (map[objectstore.Hash]string, error) {
+	texts, err := p.readPickExclusions(block, selects)
+	if errors.Is(err, objectstore.ErrNotFound) { // the block is archived, or was removed
+		return nil, nil
+	}
+	return texts, err
+}
+
+func (p *Past) readPickExclusions(block objectstore.Hash, selects func(sqlcontract.Receipt) bool) (map[objectstore.Hash]string, error) {
 	b, err := p.History.Read(block)
 	if err != nil || b.MergeRecord.IsZero() || len(b.Parents) != 1 {
 		return nil, err
@@ -99,10 +105,10 @@ func (p *Past) readRestated(block objectstore.Hash) (map[objectstore.Hash]string
 		return nil, err
 	}
 	record, err := branch.ReadMergeRecord(p.Store, b.MergeRecord)
-	if err != nil {
+	if err != nil || record.Kind != branch.Picked {
 		return nil, err
 	}
-	return p.restatedIn(b, record)
+	return p.exclusionsIn(b, record, selects)
 }
 
 // HasRestated tells whether the change of a transaction has reached the target in another transaction.
@@ -174,4 +180,22 @@ func (p *Past) hasChangeOf(edit Pick) (bool, error) {
 func (p *Past) hasRestatedWhole(tx objectstore.Hash) (bool, error) {
 	list, err := p.restatements(tx, objectstore.Hash{})
 	return slices.ContainsFunc(list, func(r restatement) bool { return r.text == restatedText }), err
+}
+
+// hasPickExcluded tells whether a picked block of the target has excluded a transaction with one of some receipts.
+func (p *Past) hasPickExcluded(tx objectstore.Hash, selects func(sqlcontract.Receipt) bool) (bool, error) {
+	places, err := p.Places(tx)
+	if err != nil {
+		return false, err
+	}
+	for _, place := range places {
+		texts, err := p.pickExclusions(place, selects)
+		if err != nil {
+			return false, err
+		}
+		if _, isExcluded := texts[tx]; isExcluded {
+			return true, nil
+		}
+	}
+	return false, nil
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -39,6 +40,7 @@ type step struct {
 	text     *statement.Text // of an adHoc step; see judge.textOf
 	original *step           // the call of an import that it restates, or nil
 	isPlain  bool            // a deployment that has run without a MIGRATION block
+	isKnown  bool            // the target has a verdict on it already
 }
 
 func (e *step) contract() string { return e.header.Contract }
@@ -53,6 +55,11 @@ func (e *step) editsRows() bool {
 func (e *step) isGenerated() bool {
 	_, restates := e.header.Restates()
 	return e.class == imported || e.class == signedRows && restates
+}
+
+// mayBringBack tells whether a merge has made a step, and its changes insert a row. That row may be one that somebody had deleted.
+func (e *step) mayBringBack(changes []sqlcontract.RowChange) bool {
+	return e.class == signedRows && e.isGenerated() && slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return len(c.Old) == 0 })
 }
 
 // asWritten returns the call of an import in place of the step that restates it.

@@ -129,7 +129,7 @@ func (w *ownWork) unseenWritesAcrossRebuilds(block objectstore.Hash, key []byte)
 
 	for visited := map[string]bool{string(key): true}; len(writes) > 0; {
 		oldest := len(writes) - 1
-		oldKey, err := w.rebuiltFrom(writes[oldest])
+		oldKey, err := w.rebuiltFrom(writes[oldest], w.past.Target)
 		if err != nil || oldKey == nil || visited[string(oldKey)] {
 			return writes, err
 		}
@@ -146,9 +146,9 @@ func (w *ownWork) unseenWritesAcrossRebuilds(block objectstore.Hash, key []byte)
 	return nil, nil
 }
 
-// rebuiltFrom returns the state key of the row that a write has copied with its whole table, if the target has dropped that table. Otherwise
+// rebuiltFrom returns the state key of the row that a write has copied with its whole table, if the block head lacks that table. Otherwise
 // it returns nil.
-func (w *ownWork) rebuiltFrom(write rowWrite) ([]byte, error) {
+func (w *ownWork) rebuiltFrom(write rowWrite, head objectstore.Hash) ([]byte, error) {
 	text := write.statements()
 	if !write.inserts() || !text.Sweeps() || len(text.Copies) == 0 {
 		return nil, nil
@@ -167,7 +167,11 @@ func (w *ownWork) rebuiltFrom(write rowWrite) ([]byte, error) {
 	if err != nil || !bytes.HasPrefix(write.Key, prefix) {
 		return nil, err
 	}
-	if kept, err := w.tableAtHead(c.Name, pair.here.StoredAs()); err != nil || kept != nil {
+	b, err := w.past.History.Read(head)
+	if err != nil {
+		return nil, err
+	}
+	if kept, err := w.past.tableIn(b.State, c.Name, pair.here.StoredAs()); err != nil || kept != nil {
 		return nil, err
 	}
 	return pair.keyHere(write.Key)

@@ -127,7 +127,12 @@ func isStop(result repo.MergeResult, err error) bool {
 	if err == nil {
 		return len(result.Conflicts) > 0
 	}
-	return fault.Is(err, fault.ReplayDiffers) || fault.Is(err, fault.RowKeyChanged)
+	return fault.Is(err, fault.ReplayDiffers) || isGuarded(err)
+}
+
+// isGuarded reports whether an error is a stop that opens no merge, and advises another command.
+func isGuarded(err error) bool {
+	return fault.Is(err, fault.RowKeyChanged) || fault.Is(err, fault.NotRebasable)
 }
 
 // handleStop checks a stop, and then resolves its conflicts or gives up.
@@ -142,7 +147,7 @@ func (e *exchange) handleStop(stop error) (finished bool, err error) {
 	// A merge that would undo what the source has excluded stops as it always has, unless it is careful and that is an edit.
 	undoesExcluded := e.disagreeOnPayment() || !e.careful && len(e.disputed()) > 0
 	switch {
-	case fault.Is(stop, fault.RowKeyChanged) || undoesExcluded && len(e.result.Conflicts) == 0:
+	case isGuarded(stop) || undoesExcluded && len(e.result.Conflicts) == 0:
 		e.counts[guarded]++
 		return false, nil
 	case len(e.result.Conflicts) == 0:

@@ -59,6 +59,11 @@ func TestRareHistories(t *testing.T) {
 		"a key that a merge has given to another row":                        241517899390237,
 		"a chosen value in a moved column":                                   241517899390959,
 		"a chosen row with a column that the target lacks":                   241517899392282,
+		"a row that returns with a cell from an earlier merge":               159966844645791,
+		"a picked deletion, after both sides have rebuilt the table":         159966844649683,
+		"an import with a new column that the target has left out":           159966844649857,
+		"a rebase with an earlier choice, across a conversion":               159966844650626,
+		"a row that both sides have brought back, and one has deleted again": 159966844650612,
 	}
 	playAll(t, inFolder, seeds)
 }
