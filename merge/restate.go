@@ -128,15 +128,23 @@ type restater struct {
 	brought map[string]bool // the state keys of the rows that steps have changed
 	// undeleted has the state keys of the rows whose deletion the target has left out before. No choice on the source deletes them.
 	undeleted map[string]bool
-	rejoined  map[string]bool // the state keys under which the source has given up its own row for that of the target
+	// declinedCells has the values of the edits that the target has left out before, by state key. No choice on the source brings them.
+	declinedCells map[string][]declinedCell
+	rejoined      map[string]bool // the state keys under which the source has given up its own row for that of the target
 
 	departs bool // choices make the result differ from the source
+}
+
+type declinedCell struct {
+	column sqlcontract.Column
+	value  any
 }
 
 func newRestater(j *judge, s *sqlcontract.Session, in Restating) *restater {
 	r := &restater{
 		judge: j, resolver: newResolver(in.Choices), s: s, in: in,
 		accepts: map[*unit]bool{}, brought: map[string]bool{}, undeleted: map[string]bool{}, rejoined: map[string]bool{},
+		declinedCells: map[string][]declinedCell{},
 	}
 	for _, c := range in.Units {
 		if e := j.steps[c.Transaction]; e != nil {
@@ -213,7 +221,7 @@ func (r *restater) bringRepeated(e *step) error {
 // bringKnown decides about a step on which the target has a verdict already. It repeats the changes of judge.undoneRows.
 func (r *restater) bringKnown(e *step) error {
 	e.isKnown = true
-	if err := r.noteKeptRows(e); err != nil {
+	if err := r.noteDeclined(e); err != nil {
 		return err
 	}
 	if !r.terms.Careful && !e.isGenerated() {
@@ -235,21 +243,26 @@ func (r *restater) bringKnown(e *step) error {
 	return err
 }
 
-// noteKeptRows notes the rows that a step deletes, if the target has left that step out.
-func (r *restater) noteKeptRows(e *step) error {
+// noteDeclined notes the rows that a step deletes and the cells that it changes, if the target has left that step out.
+func (r *restater) noteDeclined(e *step) error {
 	if !e.editsRows() {
 		return nil
 	}
 	if has, err := r.hasRun(e.id); err != nil || has {
 		return err
 	}
-	changes, err := r.changesOnSource(e)
-	for _, c := range changes {
-		if len(c.New) == 0 {
-			r.undeleted[string(c.Key)] = true
+	return r.eachChangeOnSource(r.s, e, func(c sourceChange) error {
+		key := string(c.key)
+		if c.new == nil {
+			r.undeleted[key] = true
 		}
-	}
-	return err
+		for i, at := range c.table.Values {
+			if c.old != nil && c.new != nil && c.sets(i) {
+				r.declinedCells[key] = append(r.declinedCells[key], declinedCell{c.table.Columns[at], c.new[i]})
+			}
+		}
+		return nil
+	})
 }
 
 // errStopped tells that the guard has stopped a step.

@@ -139,6 +139,7 @@ func (r *restater) restoreRows(settled settledRows) (restored bool, err error) {
 			row = r.resolveLast(row)
 		} else {
 			r.keepNewChoices(&row)
+			r.keepDeclinedOut(&row)
 		}
 
 		switch {
@@ -187,6 +188,18 @@ func (r *restater) keepNewChoices(row *Row) {
 			return
 		}
 		row.Merged[i] = row.Ours[i]
+	}
+}
+
+// keepDeclinedOut resets Merged where it has the value of an edit that the target has left out before.
+func (r *restater) keepDeclinedOut(row *Row) {
+	if row.Merged == nil || row.Ours == nil {
+		return
+	}
+	for _, declined := range r.declinedCells[string(row.Key)] {
+		if i := cellOf(row.Table, declined.column); i >= 0 && equalCell(row.Merged[i], declined.value) {
+			row.Merged[i] = row.Ours[i]
+		}
 	}
 }
 

@@ -64,6 +64,7 @@ func TestRareHistories(t *testing.T) {
 		"an import with a new column that the target has left out":           159966844649857,
 		"a rebase with an earlier choice, across a conversion":               159966844650626,
 		"a row that both sides have brought back, and one has deleted again": 159966844650612,
+		"an edit that was left out, in a row with a chosen value":            10637085922810,
 	}
 	playAll(t, inFolder, seeds)
 }
