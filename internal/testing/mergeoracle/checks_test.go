@@ -35,6 +35,7 @@ func (e *exchange) checkResult() error {
 		return err
 	}
 
+	e.forgetRowsThatBackfillsMissed(after.sheet)
 	e.follow(known, after.sheet)
 	after.known = known
 	e.state[e.step.branch] = after
@@ -136,6 +137,14 @@ func (e *exchange) checkBackfills(k knowledge, s sheet) error {
 		}
 	}
 	return nil
+}
+
+// forgetRowsThatBackfillsMissed follows a backfill that arrives while the target has deleted one of its rows. A backfill runs once, so it does not
+// convert that row if a choice brings it back later.
+func (e *exchange) forgetRowsThatBackfillsMissed(s sheet) {
+	for _, u := range e.arriving() {
+		u.filled = slices.DeleteFunc(u.filled, func(r *row) bool { return !s.hasRow(r) })
+	}
 }
 
 func (e *exchange) sourceKnows(r *row) bool {

@@ -65,6 +65,7 @@ func TestRareHistories(t *testing.T) {
 		"a rebase with an earlier choice, across a conversion":               159966844650626,
 		"a row that both sides have brought back, and one has deleted again": 159966844650612,
 		"an edit that was left out, in a row with a chosen value":            10637085922810,
+		"a row that returns after a backfill has run without it":             166088908643070,
 	}
 	playAll(t, inFolder, seeds)
 }
