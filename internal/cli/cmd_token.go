@@ -230,9 +230,10 @@ func tokenEdit(a *app, c *ucli.Context, r *repo.Repository, store token.Store) e
 
 // issueToken gives a token its rights and, if asked, a new secret.
 func issueToken(a *app, r *repo.Repository, store token.Store, t token.Token, actions []tokenAction, renew bool) error {
-	writesRows := func(x tokenAction) bool { return x.contract != "" && x.Name == "*" }
-	if t.NoRead && (len(actions) == 0 || t.Schema != "" || slices.ContainsFunc(actions, writesRows)) {
-		return fault.New(fault.InvalidArgument, "Name each action with --call CONTRACT.ACTION.", "a token with --no-read needs actions to call, and cannot write tables with SQL")
+	calls := slicesx.Map(actions, tokenAction.String)
+	t.Calls = calls
+	if err := t.CheckCalls(); err != nil {
+		return err
 	}
 	curl, err := curlExample(a, r)
 	if err != nil {
@@ -245,12 +246,11 @@ func issueToken(a *app, r *repo.Repository, store token.Store, t token.Token, ac
 	if err != nil {
 		return err
 	}
-	calls, example := []string{}, "/status"
+	example := "/status"
 	for _, x := range actions {
 		if example == "/status" && x.Name != "*" {
 			example = "/calls --json '" + exampleCall(x.contract, x.Action) + "'"
 		}
-		calls = append(calls, x.String())
 	}
 	if t, err = token.Allow(store, t.Name, calls); err != nil {
 		return err
@@ -291,8 +291,8 @@ func issueToken(a *app, r *repo.Repository, store token.Store, t token.Token, ac
 	} else {
 		a.Done("Token %s can read, and call %s.", t.Name, what)
 	}
-	if i := slices.IndexFunc(actions, writesRows); i >= 0 {
-		a.Say("  %s allows INSERT, UPDATE and DELETE. Each action needs its own --call.", actions[i])
+	if i := slices.IndexFunc(calls, token.WritesRows); i >= 0 {
+		a.Say("  %s allows INSERT, UPDATE and DELETE. Each action needs its own --call.", calls[i])
 	}
 	saySQL(a, t)
 	if text := sharedText(store, t); text != "" {

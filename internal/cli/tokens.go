@@ -22,8 +22,10 @@ func (a *app) withTokens(action func(*app, *ucli.Context, *repo.Repository, toke
 		if _, err := flags.Expiry(c, time.Now()); c.IsSet("expires") && err != nil {
 			return err
 		}
-		if s := c.String("semantics"); c.IsSet("semantics") && s != token.PostgreSQL && s != token.SQLite {
-			return fault.New(fault.InvalidArgument, "", "--semantics is %s or %s, not %q", token.PostgreSQL, token.SQLite, s)
+		if c.IsSet("semantics") {
+			if err := token.CheckSemantics(c.String("semantics")); err != nil {
+				return err
+			}
 		}
 		if !a.direct() {
 			return action(a, c, r, a.serverTokens(r))

@@ -12,8 +12,8 @@ import (
 // SignedBy restricts a token to messages that a sender has signed. key and endpoint are those of [stdwebhook.NewVerifier]. If both
 // are empty, the restriction is removed.
 func SignedBy(store Store, name, key, endpoint string) (Token, error) {
-	if _, err := stdwebhook.NewVerifier(key, endpoint); key+endpoint != "" && err != nil {
-		return Token{}, fault.New(fault.InvalidArgument, "The settings of the service show its key. It begins with whsec_ or whpk_.", "%w", err)
+	if err := checkSender(key, endpoint); err != nil {
+		return Token{}, err
 	}
 	return edit(store, name, func(t *Token) { t.Sender, t.Endpoint = key, endpoint })
 }

@@ -290,11 +290,3 @@ func change(store Store, name string, fn func(list []Token, i int) ([]Token, err
 	}
 	return t, store.Save(list, name)
 }
-
-// CheckLimits fails if the token is too large, or one of too many.
-func (t Token) CheckLimits(tokens int) error {
-	if tokens > maxTokens || len(t.Calls) > maxCalls {
-		return fault.New(fault.InvalidArgument, "Revoke the tokens that nobody uses: aergo token", "a ledger has at most %d tokens, and a token at most %d actions", maxTokens, maxCalls)
-	}
-	return nil
-}

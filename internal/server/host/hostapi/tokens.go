@@ -130,6 +130,10 @@ func (c caller) putToken(change hosting.TokenChange) error {
 
 // writeToken stores a version of a token. The key of a token never changes, and whoever has made it or a secret is one of its holders.
 func (c caller) writeToken(place, record string, t token.Token, by objectstore.Account) error {
+	if err := t.CheckSettings(); err != nil {
+		return err
+	}
+
 	list, err1 := c.readTokens(tokenPrefix(place))
 	aead, err2 := c.cipher()
 	if err := cmp.Or(err1, err2); err != nil {
