@@ -35,6 +35,9 @@ type BucketConfig struct {
 	Encrypted bool `json:"encrypted,omitempty"`
 }
 
+// ErrNoStore says that an operation needs a bucket, and that the ledger has none.
+var ErrNoStore error = fault.New(fault.StoreInUse, "To keep the ledger in a store (a bucket in object storage): aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
+
 // bucketFile is the name of the file that holds a BucketConfig.
 const bucketFile = "store"
 
@@ -153,9 +156,12 @@ func (s Node) TakeStore() error {
 		return err
 	}
 
-	at, _, err := readBucketConfig(s.dir)
+	at, kept, err := readBucketConfig(s.dir)
 	if err != nil {
 		return err
+	}
+	if !kept {
+		return ErrNoStore
 	}
 	g, err := s.grant(at)
 	if err != nil {
@@ -304,10 +310,6 @@ func forgetBucket(dir string, o Options) error {
 	return os.RemoveAll(filepath.Join(dir, metaDir, bucketKeysFile))
 }
 
-func noBucket() error {
-	return fault.New(fault.StoreInUse, "To keep the ledger in a store (a bucket in object storage): aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
-}
-
 // SetCache sets BucketConfig.Cache of the ledger in dir, and drops what is beyond that from this disk. With zero, it reads all cold parts
 // back. It returns the open ledger. The ledger must not be open before.
 func SetCache(ctx context.Context, dir string, bytes int64, o Options) (_ *Repository, err error) {
@@ -320,7 +322,7 @@ func SetCache(ctx context.Context, dir string, bytes int64, o Options) (_ *Repos
 	}
 	at, kept, err := readBucketConfig(dir)
 	if err != nil || !kept {
-		return nil, cmp.Or(err, noBucket())
+		return nil, cmp.Or(err, ErrNoStore)
 	}
 	at.Cache = bytes
 	if err := at.write(dir); err != nil {
@@ -350,7 +352,7 @@ func Detach(dir string, o Options) (away int, err error) {
 	var r *Repository
 	err = forgetBucket(dir, o)
 	if errors.Is(err, fs.ErrNotExist) {
-		return 0, noBucket()
+		return 0, ErrNoStore
 	}
 	if err == nil {
 		r, err = openOn(nil, dir, Options{})

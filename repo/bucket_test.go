@@ -179,6 +179,24 @@ func replaceMachines(t *testing.T, seed uint64, rounds int, reach func(round int
 	}
 }
 
+func TestOperationsOnAMissingStore(t *testing.T) {
+	t.Parallel()
+	s := begin(t, repo.Options{})
+	if err := s.Node(s.key).TakeStore(); !errors.Is(err, repo.ErrNoStore) {
+		t.Errorf("TakeStore: %v", err)
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	if _, err := repo.SetCache(ctx, s.dir, 0, repo.Options{}); !errors.Is(err, repo.ErrNoStore) {
+		t.Errorf("SetCache: %v", err)
+	}
+	if _, err := repo.Detach(s.dir, repo.Options{}); !errors.Is(err, repo.ErrNoStore) {
+		t.Errorf("Detach: %v", err)
+	}
+}
+
 // TestReplacedMachineCloses has a machine that would store a state at its end, and has been replaced. It has lost nothing.
 func TestReplacedMachineCloses(t *testing.T) {
 	tier.Slow(t)

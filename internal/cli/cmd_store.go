@@ -140,7 +140,7 @@ func storeTake(a *app, c *ucli.Context) error {
 		return err
 	}
 	if at == nil {
-		return fault.New(fault.StoreInUse, "To keep the ledger in a store (a bucket in object storage): aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
+		return repo.ErrNoStore
 	}
 	if fault.Is(at.Refused, fault.CannotDecrypt) {
 		return at.Refused
@@ -304,7 +304,7 @@ func storeMend(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if at == nil {
-		return fault.New(fault.StoreInUse, "To keep the ledger in a store (a bucket in object storage): aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
+		return repo.ErrNoStore
 	}
 	if err := r.Node(nil).RepairStore(a.ctx); err != nil {
 		return err
