@@ -1,13 +1,55 @@
 package ledger
 
 import (
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
+
+// A RemoteHead is a branch as a remote had it at the last fetch or push.
+type RemoteHead struct {
+	Name   string // REMOTE/BRANCH
+	Head   objectstore.Hash
+	Number uint64
+	Time   time.Time
+}
+
+// RemoteHeads lists the heads of all remotes by name. It leaves out those that this replica lacks, or that the reader may not read.
+func (r *Ledger) RemoteHeads() ([]RemoteHead, error) {
+	remotes, err := tracking.ReadRemotes(r.db)
+	if err != nil {
+		return nil, err
+	}
+
+	var list []RemoteHead
+	for remote, source := range remotes {
+		heads, err := tracking.ReadHeads(r.db, source)
+		if err != nil {
+			return nil, err
+		}
+		for id, head := range heads {
+			usable, err := r.mayResolveTo(id, head.Block)
+			if err != nil {
+				return nil, err
+			}
+			if !usable {
+				continue
+			}
+			b, err := r.history.Read(head.Block)
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, RemoteHead{Name: remote + "/" + head.Name, Head: b.ID, Number: uint64(b.Number), Time: time.UnixMilli(b.Time).UTC()})
+		}
+	}
+	slices.SortFunc(list, func(a, b RemoteHead) int { return strings.Compare(a.Name, b.Name) })
+	return list, nil
+}
 
 // remoteHead resolves REMOTE/BRANCH. isRemote is false if the name does not begin with that of a remote. For a reader who may not read
 // the branch, it is also false.

@@ -38,6 +38,7 @@ type question struct {
 var questions = []question{
 	{"Branch", func(l *ledger.Ledger, x asked) (any, error) { return l.Branch(x.branch) }},
 	{"Branches", func(l *ledger.Ledger, x asked) (any, error) { return l.Branches() }},
+	{"RemoteHeads", func(l *ledger.Ledger, x asked) (any, error) { return l.RemoteHeads() }},
 	{"Record", func(l *ledger.Ledger, x asked) (any, error) { return l.Record(x.branch) }},
 	{"SignedFor", func(l *ledger.Ledger, x asked) (any, error) {
 		if rec := l.SignedFor(x.id[:]); rec.Name != "" {

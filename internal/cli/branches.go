@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"crypto"
 	"slices"
 	"strings"
 
@@ -42,30 +43,38 @@ func mergePolicyFlag() ucli.Flag {
 	return &ucli.StringFlag{Name: "merge", Usage: "with a new branch: its default kind of merge, `automatic|consistent`"}
 }
 
-// createBranch creates a branch; args are its name and, optionally, where it starts. deliver sends the waiting work that the start includes.
-func (a *app) createBranch(r *repo.Repository, c *ucli.Context, args []string, deliver func(*repo.Repository, ...string) error) (ledger.Branch, error) {
-	policy, start := c.String("merge"), ""
+// A newBranchPlan is a branch to create, whose flags and key have been checked.
+type newBranchPlan struct {
+	name, start string // start is empty for the head of the current branch
+	policy      string // empty if the user has named none
+	scratch     bool
+	key         crypto.Signer
+}
+
+// planBranch reads the flags for a new branch; args are its name and, optionally, where it starts.
+func (a *app) planBranch(c *ucli.Context, args []string) (plan newBranchPlan, err error) {
+	plan = newBranchPlan{name: args[0], policy: c.String("merge"), scratch: c.Bool("scratch")}
 	if len(args) > 1 {
-		start = args[1]
+		plan.start = args[1]
 	}
 	if c.IsSet("merge") {
-		if err := branch.CheckPolicy(policy); err != nil {
-			return ledger.Branch{}, err
+		if err := branch.CheckPolicy(plan.policy); err != nil {
+			return plan, err
 		}
 	}
-	key, err := a.key()
-	if err != nil {
-		return ledger.Branch{}, err
-	}
-	if err := deliver(r, start); err != nil {
-		return ledger.Branch{}, err
-	}
-	b, err := r.CreateBranch(args[0], start, key, c.Bool("scratch"))
-	if err != nil || !c.IsSet("merge") {
+
+	plan.key, err = a.key()
+	return plan, err
+}
+
+// createBranch creates a branch. The caller has pushed the waiting work that its start includes.
+func (a *app) createBranch(r *repo.Repository, plan newBranchPlan) (ledger.Branch, error) {
+	b, err := r.CreateBranch(plan.name, plan.start, plan.key, plan.scratch)
+	if err != nil || plan.policy == "" {
 		return b, err
 	}
-	b.Policy = policy
-	return b, r.SetPolicy(a.ctx, key, args[0], policy)
+	b.Policy = plan.policy
+	return b, r.SetPolicy(a.ctx, plan.key, plan.name, plan.policy)
 }
 
 // branchError adds a "did you mean" hint if the branch does not exist.

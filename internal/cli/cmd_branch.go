@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -30,7 +31,7 @@ func branchCommand(a *app) *cmdline.Command {
 			&ucli.StringFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete branch `B`"},
 			&ucli.StringFlag{Name: "force-delete", Aliases: []string{"D"}, Usage: "delete branch `B` even if its blocks are on no other branch"},
 			&ucli.BoolFlag{Name: "local", Usage: "with -d or -D: delete it in this replica only, and keep it registered"},
-			&ucli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list all branches; without this, a long list is shortened on a terminal"},
+			&ucli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list the heads of remotes too, such as origin/main, and never shorten the list"},
 			&ucli.BoolFlag{Name: "merged", Usage: "list only the branches whose work is all in the current one, or in the revision NAME"},
 			&ucli.BoolFlag{Name: "no-merged", Usage: "list only the others"},
 			&ucli.StringFlag{Name: "register", Usage: "register branch `B` in the directory, so that everybody sees it under this name"},
@@ -82,13 +83,24 @@ func runBranch(a *app, c *ucli.Context, r *repo.Repository) error {
 	case c.Bool("merged"), c.Bool("no-merged"):
 		return listMerged(a, c, r)
 	case len(args) == 0, len(args) == 1 && args[0] == "list": // people type this, and no branch can have this name
-		list, err := r.Ledger().Branches()
-		if err != nil {
-			return err
-		}
-		return listBranches(a, c, list)
+		return listAllBranches(a, c, r)
 	}
 	return newBranch(a, c, r, args)
+}
+
+// listAllBranches lists the branches, and with --all the heads of the remotes. JSON has only the branches.
+func listAllBranches(a *app, c *ucli.Context, r *repo.Repository) error {
+	list, err := r.Ledger().Branches()
+	if err != nil {
+		return err
+	}
+	var remote []ledger.RemoteHead
+	if c.Bool("all") {
+		if remote, err = r.Ledger().RemoteHeads(); err != nil {
+			return err
+		}
+	}
+	return listBranches(a, c, list, remote)
 }
 
 // checkBranchFlags refuses the flags and arguments of aergo branch that would have no effect.
@@ -119,7 +131,15 @@ func newBranch(a *app, c *ucli.Context, r *repo.Repository, args []string) error
 	if len(args) > 2 {
 		return fault.New(fault.InvalidArgument, "aergo branch NAME [START]", "unexpected argument %q", args[2])
 	}
-	b, err := a.createBranch(r, c, args, a.deliverOrWarn)
+	plan, err := a.planBranch(c, args)
+	if err != nil {
+		return err
+	}
+	if err := a.deliverOrWarn(r, plan.start); err != nil {
+		return err
+	}
+
+	b, err := a.createBranch(r, plan)
 	if err != nil {
 		return err
 	}
@@ -160,10 +180,10 @@ func listMerged(a *app, c *ucli.Context, r *repo.Repository) error {
 			list = append(list, b)
 		}
 	}
-	return listBranches(a, c, list)
+	return listBranches(a, c, list, nil)
 }
 
-func listBranches(a *app, c *ucli.Context, list []ledger.Branch) error {
+func listBranches(a *app, c *ucli.Context, list []ledger.Branch, remote []ledger.RemoteHead) error {
 	if a.JSON {
 		return a.emit(append([]jsonview.Branch{}, slicesx.Map(list, jsonview.BranchOf)...))
 	}
@@ -193,6 +213,9 @@ func listBranches(a *app, c *ucli.Context, list []ledger.Branch) error {
 			below[len(lines)] = strings.TrimPrefix(below[len(lines)]+"; "+priceText(a, b.Price), "; ")
 		}
 		lines = append(lines, []string{mark + " " + b.Name, b.Head.Short(), "#" + strconv.FormatUint(b.Number, 10), a.Date(b.Time), a.Who(b.Creator), kind})
+	}
+	for _, h := range remote {
+		lines = append(lines, []string{"  " + human.Clean(h.Name), h.Head.Short(), "#" + strconv.FormatUint(h.Number, 10), a.Date(h.Time), "", "remote"})
 	}
 	a.ColumnsWithNotes(lines, below)
 	a.SayOmitted(left, "aergo branch --all")

@@ -63,7 +63,14 @@ func switchBranch(a *app, c *ucli.Context, args []string, create bool) error {
 		return err
 	}
 	if create {
-		if _, err := a.createBranch(r, c, args, a.deliverFirst); err != nil {
+		plan, err := a.planBranch(c, args)
+		if err != nil {
+			return err
+		}
+		if err := a.deliverFirst(r, plan.start); err != nil {
+			return err
+		}
+		if _, err := a.createBranch(r, plan); err != nil {
 			return err
 		}
 		how = "On new branch"
