@@ -143,7 +143,7 @@ func (r *Repository) requestMergeOnce(ctx context.Context, to courier, by signer
 		return res, err
 	}
 
-	if planned.restates { // the verdicts of the block are about the side branch
+	if planned.needsSideBranch() { // the verdicts of the block are about the side branch
 		planned.Block, planned.Blocks, planned.Approved = res.Block, res.Blocks, res.Approved
 		planned.Missing, planned.Proposals = 0, nil
 		res = planned

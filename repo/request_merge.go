@@ -88,6 +88,17 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	if len(res.Conflicts) > 0 {
 		return request.Request{}, m.openForRequest(r, by, res, o)
 	}
+	if mayUseSideBranch := m.shown != nil && !terms.FastForward; mayUseSideBranch {
+		if res.isAllowed, err = r.needsAllowance(ctx, by, res, o); err != nil {
+			return request.Request{}, err
+		}
+	}
+	if res.isAllowed {
+		if err := r.checkNeedsNoApprovals(by); err != nil {
+			return request.Request{}, err
+		}
+		res.reasons = []string{"the producer would not run the calls as you have allowed"}
+	}
 	if err := m.closeUntouchedPlan(r, by); err != nil {
 		return request.Request{}, err
 	}
@@ -96,7 +107,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 		*m.shown = res
 		terms.Careful, terms.AllOrNothing = o.Careful, o.AllOrNothing
 	}
-	if res.restates {
+	if res.needsSideBranch() {
 		if res, o, err = r.restateForRequest(ctx, m.key, by, res, o); err != nil {
 			return request.Request{}, err
 		}

@@ -23,6 +23,9 @@ import (
 // sideMark stands in the name of a side branch between the name of its target and a random number.
 const sideMark = ".restated-"
 
+// needsSideBranch tells whether another producer can bring a planned merge only from a side branch.
+func (m MergeResult) needsSideBranch() bool { return m.restates || m.isAllowed }
+
 // rebaseAdvice is the way to restate that needs no right on the target. It ends a sentence about the author of the source.
 func rebaseAdvice(target branch.Name) string {
 	return fmt.Sprintf("run on the source: aergo rebase %s --careful, and push it.", target)
@@ -108,7 +111,8 @@ func (r *Repository) restateForRequest(ctx context.Context, key crypto.Signer, b
 
 	landing := landingOptions(o)
 	landing.DryRun, landing.Keep = true, true
-	res, err := r.mergeBlock(ctx, by, side, "", landing)
+	by.r = r.guarded()
+	res, err := by.r.mergeBlock(ctx, by, side, "", landing)
 	if err == nil && (res.restates || len(res.Conflicts) > 0) {
 		err = changedMeanwhile(by)
 	}
@@ -131,7 +135,12 @@ func (r *Repository) restateBeside(ctx context.Context, key crypto.Signer, plann
 
 	side.brief = true
 	o.Into, o.DryRun, o.Disclose = string(side.record.Name), false, true
-	res, err := r.restateMerge(ctx, side, planned, r.ledger.Now(), o)
+	var res MergeResult
+	if planned.isAllowed {
+		res, err = r.mergeAllowed(ctx, side, planned, o)
+	} else {
+		res, err = r.restateMerge(ctx, side, planned, r.ledger.Now(), o)
+	}
 	if err == nil && len(res.Conflicts) > 0 {
 		err = changedMeanwhile(creator)
 	}
