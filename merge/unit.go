@@ -276,6 +276,33 @@ func continuesImport(last, e *step) bool {
 	return last.loadedBytes()+e.loadedBytes() > importactions.UsualCall
 }
 
+// A Call is a transaction with its arguments.
+type Call struct {
+	Header sqlcontract.Header
+	Args   map[string]any
+}
+
+// MayBeImport tells from a header alone whether an import may have made a call.
+func MayBeImport(h sqlcontract.Header) bool {
+	return h.Kind == sqlcontract.KindCall && !h.HasRowChanges() && mayBeImport(h)
+}
+
+// ContinuesImport tells whether two adjacent calls can belong to one import, by the rule that makes the units of a merge. source is that of
+// their contract. Two imports that follow one another can look like one.
+func ContinuesImport(source string, last, next Call) bool {
+	actions := importactions.In(source)
+	stepOf := func(c Call) *step {
+		e := &step{header: c.Header, args: c.Args}
+		_, isGenerated := actions.Generated(c.Header.Action)
+		hasImportGas := c.Header.GasLimit == sqlcontract.MaxGas // an import also calls actions that the owner has rewritten
+		if MayBeImport(c.Header) && (isGenerated || hasImportGas) {
+			e.class = imported
+		}
+		return e
+	}
+	return last.Header.Account == next.Header.Account && continuesImport(stepOf(last), stepOf(next))
+}
+
 // Two transactions of one account can have the same millisecond. These limits tell them from the parts of one transaction, which is
 // divided only where it is large.
 const (

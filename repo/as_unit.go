@@ -8,24 +8,38 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// AsUnit makes the deploys and Writers of fn one unit for another producer, who takes all of it or nothing. fn gets a view that only
-// collects them, and whose queries do not see them. The Writers report their calls when fn has returned. The result names the last block,
-// unless the unit waits for Push.
+// UnitOptions are the options of [Repository.AsUnit].
+type UnitOptions struct {
+	Branch string // empty: the current one
+	// Resumable lets each change take effect as it comes, if this replica makes the blocks of the branch alone. They then stay after an
+	// error, other calls do not wait for them, and the result is empty.
+	Resumable bool
+}
+
+// AsUnit makes the deploys and Writers of fn one unit, of which all takes effect or nothing. They must write to the branch of the unit,
+// one after the other, through the view that fn gets. Its queries do not see them. The result names the last block, unless the unit waits
+// for Push.
 //
-// If this replica makes the blocks of the branch alone, fn gets r, its changes take effect as they come, and the result is empty.
-func (r *Repository) AsUnit(ctx context.Context, key crypto.Signer, branch string, fn func(*Repository) error) (Result, error) {
+// If this replica makes the blocks, the Writers report their calls block by block, and the head moves when fn has succeeded. For another
+// producer the view only collects the changes, and the Writers report them when fn has returned.
+func (r *Repository) AsUnit(ctx context.Context, key crypto.Signer, o UnitOptions, fn func(*Repository) error) (Result, error) {
 	r = r.live()
-	if err := r.admitWrite(ctx, &branch); err != nil {
+	if err := r.admitWrite(ctx, &o.Branch); err != nil {
 		return Result{}, err
 	}
-	by, err := r.signer(key, branch)
+	by, err := r.signer(key, o.Branch)
 	if err != nil {
 		return Result{}, err
 	}
 
 	return deliver(ctx, delivery[Result]{
 		by: by, pace: atOnce,
-		produce: func() (Result, error) { return Result{}, fn(r) },
+		produce: func() (Result, error) {
+			if o.Resumable {
+				return Result{}, fn(r)
+			}
+			return by.produceHeld(ctx, fn)
+		},
 		request: func(to courier) (Result, error) { return by.requestCollected(ctx, to, fn) },
 	})
 }

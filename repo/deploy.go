@@ -77,6 +77,11 @@ func (s signer) requestDeploy(ctx context.Context, to courier, q sqlcontract.Req
 
 // produceDeploy runs a deploy in a block that this replica makes.
 func (s signer) produceDeploy(ctx context.Context, q sqlcontract.Request, opts []DeployOptions) (Result, error) {
+	series := s.r.holding
+	if series != nil {
+		s.state = series.lastBlock().State
+	}
+
 	// The transaction names the version that it replaces. So it is signed, if possible, only when the parent of its block is known.
 	sign := func(d *draft) (sqlcontract.VerifiedTransaction, error) { return d.signDeploy(q, opts) }
 	if commit.IsRemote(s.key) {
@@ -85,6 +90,9 @@ func (s signer) produceDeploy(ctx context.Context, q sqlcontract.Request, opts [
 			return Result{}, err
 		}
 		sign = signedAlready(t)
+	}
+	if series != nil {
+		return s.deployHeld(ctx, sign)
 	}
 
 	var maxChanges uint64 = allRows

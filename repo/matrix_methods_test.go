@@ -135,7 +135,7 @@ var methods = []method{
 		return w.Close(ctx)
 	}},
 	{"AsUnit", "AG0502", func(s *story, k crypto.Signer) error {
-		_, err := s.AsUnit(ctx, k, "main", func(r *repo.Repository) error {
+		_, err := s.AsUnit(ctx, k, repo.UnitOptions{Branch: "main"}, func(r *repo.Repository) error {
 			_, err := r.Deploy(ctx, k, "main", "depot", shop)
 			return err
 		})

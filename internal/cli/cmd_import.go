@@ -33,7 +33,7 @@ func importCommand(a *app) *cmdline.Command {
 			&ucli.BoolFlag{Name: "update", Usage: "if a stored row has the same key and other values, replace its values"},
 			&ucli.BoolFlag{Name: "append", Usage: "in a table without a key, add every row, even if an equal one is stored"},
 			&ucli.BoolFlag{Name: "replace", Usage: "make the table equal to the file: update rows, and delete those that the file lacks"},
-			&ucli.BoolFlag{Name: "in-parts", Usage: "give another producer the rows in parts, if they are too many for one unit"},
+			&ucli.BoolFlag{Name: "in-parts", Usage: "let the rows arrive in parts, even with --replace or for another producer"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be stored, and write nothing"},
 			&ucli.BoolFlag{Name: "draft", Usage: "print the contract, and deploy nothing"},
 			&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "with --draft: write the contract to `FILE.sql`"},

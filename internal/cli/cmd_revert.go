@@ -34,7 +34,7 @@ func revertCommand(a *app) *cmdline.Command {
 		},
 		TakesMessage: true, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
 		Description: `Creates a block that undoes the row changes of an earlier block. A..B reverts the blocks of B that
-are not in A.
+are not in A. The last block of an import stands for all blocks with its rows.
 
 If a cell has changed again since the block that you revert, aergo revert reports a conflict and
 creates no block. A counter column (MERGE RULE DELTA) is an exception: the reverted change is
@@ -51,6 +51,9 @@ role named in that column's RESOLVE ROLE clause.`,
 func sayReverted(a *app, res repo.RevertResult, rev, into string, dry bool) error {
 	if len(res.Conflicts) > 0 {
 		a.status = 1
+	}
+	if res.PartOf != "" {
+		a.Note("Warning: block %s may be only a part of an import. To see all of its blocks: aergo log %s", res.Of.Short(), res.PartOf)
 	}
 	if a.JSON {
 		return a.emit(jsonview.RevertOf(res))
@@ -72,6 +75,8 @@ func sayReverted(a *app, res repo.RevertResult, rev, into string, dry bool) erro
 	what := res.Of.Short()
 	if strings.Contains(rev, "..") {
 		what = res.Since.Short() + ".." + what
+	} else if res.IsImport {
+		what = "the import " + res.Since.Short() + ".." + what
 	}
 	if res.Block.IsZero() {
 		a.Done("Reverted %s in this replica of %s: %s.", what, into, human.CountSummary(res.Counts))

@@ -13,6 +13,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -32,8 +33,10 @@ type LoadOptions struct {
 	Progress func(rows int64)
 	// Charge gets the size of each call before it is sent. Its error ends the load. It may be nil.
 	Charge func(bytes int) error
-	// InParts gives another producer the calls one by one, and not as one unit.
+	// InParts lets the calls take effect as they come, and not as one unit.
 	InParts bool
+	// Resumable is InParts only where this replica makes the blocks. It matters for Replace, which other calls otherwise wait for.
+	Resumable bool
 }
 
 // Other says how the rows of the file meet those that the table has.
@@ -65,8 +68,8 @@ type Loaded struct {
 }
 
 // Load deploys the draft, or changes the deployed contract if necessary (see Prepare), and loads the rows
-// that the table does not have yet. Another producer gets all of that as one unit. Otherwise, rows that were loaded before an error stay,
-// and another Load continues from there.
+// that the table does not have yet. With Replace, and for another producer, all of that is one unit. Otherwise, rows that were loaded
+// before an error stay, and another Load continues from there.
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
 	s := &sender{LoadOptions: o, file: f, repo: r}
 	if o.InParts {
@@ -74,10 +77,14 @@ func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loa
 		return s.loaded, err
 	}
 
-	_, err := r.AsUnit(ctx, o.Key, o.Branch, func(r *repo.Repository) error { return s.load(ctx, r) })
+	unit := repo.UnitOptions{Branch: o.Branch, Resumable: o.Resumable || o.Other != Replace}
+	_, err := r.AsUnit(ctx, o.Key, unit, func(r *repo.Repository) error { return s.load(ctx, r) })
 	if err != nil {
 		if s.refusal != nil && !errors.Is(err, s.refusal) { // it names the lines
 			err = s.refusal
+		}
+		if !unit.Resumable { // the blocks that were counted are on no branch
+			return Loaded{}, err
 		}
 		return s.loaded, err
 	}
@@ -122,6 +129,7 @@ func (s *sender) load(ctx context.Context, r *repo.Repository) error {
 			s.loaded.Forgotten = err
 		}
 	}
+	s.created = r.Ledger().Now()
 	if err := s.write(ctx, slices.All(f.Draft.Tables), s.table); err != nil {
 		return err
 	}
@@ -132,7 +140,7 @@ func (s *sender) load(ctx context.Context, r *repo.Repository) error {
 	}
 	if inForce == loading && loading != whole { // also after an import that was interrupted
 		if err := deploy(whole); err != nil {
-			return fmt.Errorf("all rows are loaded, but the complete contract cannot be deployed: %w", err)
+			return fmt.Errorf("the complete contract cannot be deployed after the rows: %w", err)
 		}
 	}
 	return nil
@@ -141,12 +149,13 @@ func (s *sender) load(ctx context.Context, r *repo.Repository) error {
 // sender sends rows as calls.
 type sender struct {
 	LoadOptions
-	file   *File
-	repo   *repo.Repository
-	view   *repo.Repository // through which it writes
-	writer *repo.Writer
-	priced bool                    // see chargesForLimit
-	stop   context.CancelCauseFunc // ends the import after a refused call
+	file    *File
+	repo    *repo.Repository
+	view    *repo.Repository // through which it writes
+	writer  *repo.Writer
+	created time.Time               // of all calls
+	priced  bool                    // see chargesForLimit
+	stop    context.CancelCauseFunc // ends the import after a refused call
 
 	mu      sync.Mutex // guards what follows, because the Writer reports from its own goroutine
 	calls   []call     // all calls, by their number
@@ -180,7 +189,7 @@ func (s *sender) write(ctx context.Context, tables iter.Seq2[int, *Table], send 
 	if s.writer, err = s.view.NewWriter(s.Key, s.Branch, callsInBlock, s.report); err != nil {
 		return err
 	}
-	s.writer.OmitFailed = true
+	s.writer.OmitFailed, s.writer.Created = true, s.created
 	for _, t := range tables {
 		if err = send(ctx, t); err != nil {
 			break
@@ -328,7 +337,7 @@ func (c call) refusalError(why error) error {
 	case fault.Of(why) != nil && fault.ClassOf(fault.Of(why).ID) == fault.ClassDenied:
 		return why
 	case c.rows == 0:
-		return fmt.Errorf("the file is loaded, but a row of %s that it lacks cannot be deleted: %w", c.table.Name, why)
+		return fmt.Errorf("a row of %s that the file lacks cannot be deleted: %w", c.table.Name, why)
 	}
 	return fmt.Errorf("%ss %d to %d of %s were not written; correct the file or the contract and import again: %w", c.table.line, c.first, c.last, short(c.table.From), why)
 }

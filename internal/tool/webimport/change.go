@@ -35,6 +35,7 @@ func (s *server) plan(ctx context.Context, session *gateway.Session, in choices)
 	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
 		o := in.loadOptions()
 		o.Key, o.Charge = key, session.Upload
+		o.Resumable = true                                                          // the browser signs each call, which is too slow to lock the branch for, and may take longer than one run
 		o.Progress = func(done int64) { u.percent.Store(100 * done / file.Rows()) } // Prepare refuses a file without rows
 		defer u.percent.Store(0)
 		var loaded importer.Loaded

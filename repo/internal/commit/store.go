@@ -129,7 +129,7 @@ func (b *Builder) store(g *group) (err error) {
 	b.lane.lastBuilt = g.last.ID
 	b.ledger.History().Made(g.last)
 	b.p.config.Stored(g.last, g.changesErased)
-	if b.spec.Round == nil { // a proposal is visible only when it is final
+	if !g.keepHead { // queries see neither a proposal nor a held block
 		b.p.showHead(b.lane, g.last.ID)
 	}
 	return nil

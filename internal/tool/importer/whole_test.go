@@ -1,0 +1,104 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// numbered opens a file with the rows from first to last. Each has a text of a length.
+func numbered(t *testing.T, r *repo.Repository, first, last, length int) *File {
+	t.Helper()
+	var text strings.Builder
+	text.WriteString("id,note\n")
+	for id := first; id <= last; id++ {
+		fmt.Fprintf(&text, "%d,%s\n", id, strings.Repeat("x", length))
+	}
+	path := filepath.Join(t.TempDir(), "file.csv")
+	if err := os.WriteFile(path, []byte(text.String()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	o := Options{Contract: "file", Key: []string{"id"}}
+	if err := o.Target(t.Context(), r, "", path); err != nil {
+		t.Fatal(err)
+	}
+	return open(t, path, o)
+}
+
+func mustLoad(t *testing.T, f *File, r *repo.Repository, o LoadOptions) Loaded {
+	t.Helper()
+	loaded, err := f.Load(t.Context(), r, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return loaded
+}
+
+func TestAnInterruptedReplaceLeavesNothing(t *testing.T) {
+	r, o := books(t)
+	o.Other = Replace
+	mustLoad(t, numbered(t, r, 1, 200, 1), r, o)
+	before, err := r.Ledger().Resolve("")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	f := numbered(t, r, 201, 203, 1)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	interrupted := o
+	interrupted.Progress = func(int64) { cancel() } // the first block is stored by then
+	loaded, err := f.Load(ctx, r, interrupted)
+	if !errors.Is(err, context.Canceled) || loaded.Rows != 0 {
+		t.Fatalf("%+v, %v", loaded, err)
+	}
+	if after, err := r.Ledger().Resolve(""); err != nil || after != before {
+		t.Fatalf("the head has moved: %v", err)
+	}
+	if rows := rowsOf(t, r, "file", f.Draft.Tables[0]); len(rows) != 200 {
+		t.Fatalf("%d rows after the interruption", len(rows))
+	}
+
+	if loaded := mustLoad(t, f, r, o); loaded.Rows != 3 || loaded.Deleted != 200 || loaded.Blocks != 3 {
+		t.Errorf("%+v", loaded)
+	}
+	if _, err := r.Verify(t.Context(), audit.Options{Full: true}); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestRevertTakesOneImportWhole(t *testing.T) {
+	const fillsACall = usualCall/2 + 1
+	r, o := books(t)
+	mustLoad(t, numbered(t, r, 1, 2, fillsACall), r, o)
+	f := numbered(t, r, 3, 3+callsInBlock, fillsACall)
+	if loaded := mustLoad(t, f, r, o); loaded.Blocks != 2 {
+		t.Fatalf("%+v", loaded)
+	}
+
+	for _, c := range []struct {
+		rev   string
+		rows  int
+		warns bool
+	}{
+		{"HEAD", callsInBlock + 1, false},
+		{"HEAD~1", callsInBlock, true},
+		{"HEAD~1..HEAD", 1, false},
+	} {
+		res, err := r.Revert(t.Context(), o.Key, c.rev, repo.RevertOptions{DryRun: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if res.Counts.Rows() != c.rows || (res.PartOf != "") != c.warns {
+			t.Errorf("%s reverts %d rows, as a part of %q", c.rev, res.Counts.Rows(), res.PartOf)
+		}
+	}
+}

@@ -1,0 +1,134 @@
+package rewind
+
+import (
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Blocks do not record that they belong to one import. The rule of package merge tells which calls can, but it also joins two imports that
+// follow one another, and a revert must not undo both. So an import signs all of its calls with the same time.
+
+// longestPause is the most time between two calls that have their own times: those of release 1.0 or 1.1, and those that another producer
+// has got one by one.
+const longestPause = 5 * time.Second
+
+// ImportAround returns the adjacent blocks of the import to which a block in the history of head belongs, or else only that block. since is the
+// block before them. With guess, it also takes the blocks whose calls have only similar times.
+func ImportAround(l *ledger.Ledger, b, head branch.Block, guess bool) (since objectstore.Hash, last branch.Block, err error) {
+	w := importWalk{ledger: l}
+	if guess {
+		w.pause = longestPause
+	}
+	calls, err := w.outerCalls(b)
+	if err != nil || calls == nil {
+		return b.Parents[0], b, err
+	}
+
+	if since, err = w.blockBefore(b, calls.first); err != nil {
+		return since, b, err
+	}
+	last, err = w.lastBlock(b, calls.last, head)
+	return since, last, err
+}
+
+// An importWalk follows an import through adjacent blocks.
+type importWalk struct {
+	ledger *ledger.Ledger
+	pause  time.Duration // that the times of two calls may differ by
+}
+
+// areClose tells whether one import can have signed two calls at their times.
+func (w importWalk) areClose(a, b sqlcontract.Header) bool {
+	pause := time.Duration(b.Created-a.Created) * time.Millisecond
+	return pause.Abs() <= w.pause
+}
+
+// blockBefore returns the block before the import of a call, which is the first one of b.
+func (w importWalk) blockBefore(b branch.Block, call merge.Call) (objectstore.Hash, error) {
+	for {
+		parent, err := w.ledger.History().Read(b.Parents[0])
+		if err != nil {
+			return objectstore.Hash{}, err
+		}
+		calls, err := w.outerCalls(parent)
+		if err != nil || calls == nil {
+			return parent.ID, err
+		}
+		continues, err := w.continues(calls.last, call, b)
+		if err != nil || !continues {
+			return parent.ID, err
+		}
+		b, call = parent, calls.first
+	}
+}
+
+// lastBlock returns the last block of the import of a call, which is the last one of b. It follows the first-parent history of head.
+func (w importWalk) lastBlock(b branch.Block, call merge.Call, head branch.Block) (branch.Block, error) {
+	for b.Number < head.Number {
+		id, err := w.ledger.History().AtNumber(head.ID, b.Number+1)
+		if err != nil {
+			return b, err
+		}
+		child, err := w.ledger.History().Read(id)
+		if err != nil || child.Parents[0] != b.ID {
+			return b, err
+		}
+		calls, err := w.outerCalls(child)
+		if err != nil || calls == nil {
+			return b, err
+		}
+		continues, err := w.continues(call, calls.first, child)
+		if err != nil || !continues {
+			return b, err
+		}
+		b, call = child, calls.last
+	}
+	return b, nil
+}
+
+// outerCalls has the first and the last transaction of a block.
+type outerCalls struct{ first, last merge.Call }
+
+// outerCalls returns nil if a block cannot be one of an import, or if this replica lacks its transactions.
+func (w importWalk) outerCalls(b branch.Block) (*outerCalls, error) {
+	if len(b.Parents) != 1 || b.Transactions.Count == 0 {
+		return nil, nil
+	}
+	txs, _, err := w.ledger.Bodies(b)
+	if fault.Is(err, branch.ShallowCode) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	first, last := txs[0], txs[len(txs)-1]
+	begins, ends := merge.MayBeImport(first.Header), merge.MayBeImport(last.Header)
+	isBatch := begins && ends && !w.areClose(first.Header, last.Header)
+	if !begins && !ends || isBatch {
+		return nil, nil
+	}
+	return &outerCalls{merge.Call{Header: first.Header, Args: first.Args}, merge.Call{Header: last.Header, Args: last.Args}}, nil
+}
+
+// continues tells whether next, the first call of b, belongs to the same import as the call before it.
+func (w importWalk) continues(last, next merge.Call, b branch.Block) (bool, error) {
+	if !w.areClose(last.Header, next.Header) || !merge.MayBeImport(next.Header) {
+		return false, nil
+	}
+
+	contract, err := w.ledger.Engine().ContractAt(b.State, next.Header.Contract)
+	if fault.Is(err, fault.NotDeployed) { // the call has failed
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	return merge.ContinuesImport(contract.Source, last, next), nil
+}
