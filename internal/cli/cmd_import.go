@@ -33,6 +33,7 @@ func importCommand(a *app) *cmdline.Command {
 			&ucli.BoolFlag{Name: "update", Usage: "if a stored row has the same key and other values, replace its values"},
 			&ucli.BoolFlag{Name: "append", Usage: "in a table without a key, add every row, even if an equal one is stored"},
 			&ucli.BoolFlag{Name: "replace", Usage: "make the table equal to the file: update rows, and delete those that the file lacks"},
+			&ucli.BoolFlag{Name: "all-or-nothing", Usage: "keep no row if the import fails or is interrupted; other calls on the branch wait meanwhile"},
 			&ucli.BoolFlag{Name: "in-parts", Usage: "let the rows arrive in parts, even with --replace or for another producer"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be stored, and write nothing"},
 			&ucli.BoolFlag{Name: "draft", Usage: "print the contract, and deploy nothing"},
@@ -183,7 +184,10 @@ func writeDraft(a *app, file *importer.File, output string) ([]string, error) {
 
 // importLoad shows what the import will do. After a confirmation it deploys the draft if necessary, and loads the rows.
 func importLoad(a *app, c *ucli.Context, r *repo.Repository, file *importer.File) (err error) {
-	o := importer.LoadOptions{Branch: cmp.Or(c.String("branch"), r.Ledger().Current()), InParts: c.Bool("in-parts")}
+	o := importer.LoadOptions{Branch: cmp.Or(c.String("branch"), r.Ledger().Current()), InParts: c.Bool("in-parts"), AllOrNothing: c.Bool("all-or-nothing")}
+	if o.InParts && o.AllOrNothing {
+		return fault.New(fault.InvalidArgument, "Leave one of them out.", "--in-parts and --all-or-nothing cannot be used together")
+	}
 	if o.Other, err = importMode(c); err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -52,6 +53,9 @@ func (a *app) splitProof(file string, split func([]byte, *objectstore.Hash) (pro
 }
 
 func linkFolder(r *repo.Repository, name string) string {
+	if !filepath.IsLocal(name) || strings.ContainsAny(name, `/\`) { // the name comes from a row, which any call of the owner can write
+		name = hex.EncodeToString([]byte(name))
+	}
 	return filepath.Join(metadir.Path(r.Dir(), "links"), name)
 }
 

@@ -35,6 +35,8 @@ type LoadOptions struct {
 	Charge func(bytes int) error
 	// InParts lets the calls take effect as they come, and not as one unit.
 	InParts bool
+	// AllOrNothing makes any import one unit, as one with Replace is.
+	AllOrNothing bool
 	// Resumable is InParts only where this replica makes the blocks. It matters for Replace, which other calls otherwise wait for.
 	Resumable bool
 }
@@ -68,8 +70,8 @@ type Loaded struct {
 }
 
 // Load deploys the draft, or changes the deployed contract if necessary (see Prepare), and loads the rows
-// that the table does not have yet. With Replace, and for another producer, all of that is one unit. Otherwise, rows that were loaded
-// before an error stay, and another Load continues from there.
+// that the table does not have yet. With Replace or AllOrNothing, and for another producer, all of that is one unit. Otherwise, rows that
+// were loaded before an error stay, and another Load continues from there.
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
 	s := &sender{LoadOptions: o, file: f, repo: r}
 	if o.InParts {
@@ -77,7 +79,7 @@ func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loa
 		return s.loaded, err
 	}
 
-	unit := repo.UnitOptions{Branch: o.Branch, Resumable: o.Resumable || o.Other != Replace}
+	unit := repo.UnitOptions{Branch: o.Branch, Resumable: o.Resumable || o.Other != Replace && !o.AllOrNothing}
 	_, err := r.AsUnit(ctx, o.Key, unit, func(r *repo.Repository) error { return s.load(ctx, r) })
 	if err != nil {
 		if s.refusal != nil && !errors.Is(err, s.refusal) { // it names the lines

@@ -42,9 +42,14 @@ func mustLoad(t *testing.T, f *File, r *repo.Repository, o LoadOptions) Loaded {
 	return loaded
 }
 
-func TestAnInterruptedReplaceLeavesNothing(t *testing.T) {
+func TestAnInterruptedWholeImportLeavesNothing(t *testing.T) {
+	t.Run("replace", func(t *testing.T) { interruptWholeImport(t, func(o *LoadOptions) { o.Other = Replace }) })
+	t.Run("all or nothing", func(t *testing.T) { interruptWholeImport(t, func(o *LoadOptions) { o.AllOrNothing = true }) })
+}
+
+func interruptWholeImport(t *testing.T, choose func(*LoadOptions)) {
 	r, o := books(t)
-	o.Other = Replace
+	choose(&o)
 	mustLoad(t, numbered(t, r, 1, 200, 1), r, o)
 	before, err := r.Ledger().Resolve("")
 	if err != nil {
@@ -67,7 +72,9 @@ func TestAnInterruptedReplaceLeavesNothing(t *testing.T) {
 		t.Fatalf("%d rows after the interruption", len(rows))
 	}
 
-	if loaded := mustLoad(t, f, r, o); loaded.Rows != 3 || loaded.Deleted != 200 || loaded.Blocks != 3 {
+	loaded = mustLoad(t, f, r, o)
+	isReplaced := loaded.Deleted == 200 && loaded.Blocks == 3
+	if loaded.Rows != 3 || isReplaced != (o.Other == Replace) {
 		t.Errorf("%+v", loaded)
 	}
 	if _, err := r.Verify(t.Context(), audit.Options{Full: true}); err != nil {
