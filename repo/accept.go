@@ -37,6 +37,8 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 	}
 	ac := s.newAcceptor(account, s.options)
 	return func(ctx context.Context, list [][]byte, tell func([]sync.Verdict) error) error {
+		ac := *ac
+		ac.waitsIfBusy = func() bool { return ctx.Err() == nil }
 		for part := range slices.Chunk(list, verdictBatch) {
 			if err := ctx.Err(); err != nil {
 				return err
@@ -49,10 +51,6 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 			}
 			// If the client has gone, it gets the same answers when it pushes the requests again.
 			answers, err := ac.acceptRouted(context.WithoutCancel(ctx), requests, (*acceptor).acceptAll)
-			for busy := (*sync.Busy)(nil); errors.As(err, &busy) && ctx.Err() == nil; {
-				time.Sleep(busy.After)
-				answers, err = ac.acceptRouted(context.WithoutCancel(ctx), requests, (*acceptor).acceptAll)
-			}
 			verdicts := make([]sync.Verdict, len(answers))
 			for i, a := range answers {
 				if fault.Is(unread[i], fault.NewerFormat) {
@@ -123,6 +121,8 @@ type acceptor struct {
 	unauthenticated bool
 	callsOnly       bool // see withoutView
 	fileCheck       *replicate.FileCheck
+	// waitsIfBusy reports whether the client still waits for a busy branch. If it is nil, the client gets the Busy.
+	waitsIfBusy func() bool
 }
 
 func (s Node) newAcceptor(account objectstore.Account, o CallOptions) *acceptor {
@@ -155,41 +155,74 @@ func (ac *acceptor) answerAllRepeated(list []request.Request, answers []Answer) 
 }
 
 // acceptAll answers requests in order. It runs a request if the server's key can produce the branch, and
-// otherwise stores it for the producer, after all others have run.
+// otherwise stores it for the producer, after all others have run. No request runs after a later one.
 func (ac *acceptor) acceptAll(ctx context.Context, requests []request.Request) ([]Answer, error) {
 	answers := make([]Answer, 0, len(requests))
 	for len(answers) < len(requests) {
-		rest := requests[len(answers):]
-		more, err := ac.submitLeading(ctx, rest)
+		err := ac.repeatWhileBusy(func() error {
+			more, err := ac.acceptLeading(ctx, requests[len(answers):])
+			answers = append(answers, more...)
+			return err
+		})
 		if err != nil {
 			return nil, err
 		}
-		for i := range more {
-			// Answer a refused transaction again with acceptOne, which reveals only data that the client may
-			// read, and gives a repeated transaction its first answer.
-			if more[i].Err != nil {
-				if more[i], err = ac.acceptOne(ctx, rest[i]); err != nil {
-					return nil, err
-				}
-			}
-		}
-		if len(more) == 0 {
-			a, err := ac.acceptOne(ctx, rest[0])
-			if err != nil {
-				return nil, err
-			}
-			more = []Answer{a}
-		}
-		answers = append(answers, more...)
 	}
 
 	if err := ac.storeWaiting(ctx, requests, answers); err != nil {
 		return answers, err
 	}
 	if slices.ContainsFunc(answers, freesStored) {
-		return answers, ac.runStored(ctx, ac.key)
+		return answers, ac.repeatWhileBusy(func() error { return ac.runStored(ctx, ac.key) })
 	}
 	return answers, nil
+}
+
+// repeatWhileBusy runs a step again as long as the branch is busy and the client waits.
+func (ac *acceptor) repeatWhileBusy(step func() error) error {
+	for {
+		err := step()
+		busy, isBusy := errors.AsType[*sync.Busy](err)
+		if !isBusy || ac.waitsIfBusy == nil || !ac.waitsIfBusy() {
+			return err
+		}
+		time.Sleep(busy.After)
+	}
+}
+
+// acceptLeading answers the transactions at the beginning of a list that can share a block, or else the first request.
+func (ac *acceptor) acceptLeading(ctx context.Context, list []request.Request) ([]Answer, error) {
+	answers, err := ac.submitLeading(ctx, list)
+	if err != nil {
+		return nil, err
+	}
+	if len(answers) == 0 {
+		a, err := ac.acceptOne(ctx, list[0])
+		if err != nil {
+			return nil, err
+		}
+		return []Answer{a}, nil
+	}
+
+	for i, a := range answers {
+		if a.Err == nil {
+			continue
+		}
+		if answers[i], err = ac.explainRefusal(list[i], a); err != nil {
+			return nil, err
+		}
+	}
+	return answers, nil
+}
+
+// explainRefusal returns the client's answer to a transaction that a batch has not admitted. It reveals only data that the client may read, and
+// gives a repeated transaction its first answer. It does not run the transaction, because the later ones of the batch have run by now.
+func (ac *acceptor) explainRefusal(q request.Request, refused Answer) (Answer, error) {
+	_, a, isAnswered, err := ac.check(q)
+	if err == nil && !isAnswered {
+		a = refused
+	}
+	return withRefusal(a, err)
 }
 
 // freesStored reports whether stored requests may run after an answer: a merge that has waited for this approval, or the calls of
@@ -290,7 +323,11 @@ func (ac *acceptor) produces(state dd.State, scope []byte) (bool, error) {
 
 // acceptOne answers one request. It returns only local errors and Busy; other errors are in the answer.
 func (ac *acceptor) acceptOne(ctx context.Context, q request.Request) (Answer, error) {
-	a, err := ac.checkAndRun(ctx, q)
+	return withRefusal(ac.checkAndRun(ctx, q))
+}
+
+// withRefusal moves an error into the answer, unless it is a local one or Busy.
+func withRefusal(a Answer, err error) (Answer, error) {
 	if fault.Local(a.Err) { // the client would drop a request that is not admitted
 		err = a.Err
 	}
@@ -300,37 +337,43 @@ func (ac *acceptor) acceptOne(ctx context.Context, q request.Request) (Answer, e
 	return Answer{Err: err}, nil
 }
 
-func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (a Answer, err error) {
+// check looks at a request as the client sees the ledger, and fails if it cannot run. isAnswered is set if the request has run before, or must
+// wait for its source.
+func (ac *acceptor) check(q request.Request) (st request.Status, a Answer, isAnswered bool, err error) {
 	if q.Version == 0 {
-		return a, fault.New(fault.InvalidRequest, "Make a new request.", "this is not a valid request")
+		return st, a, false, fault.New(fault.InvalidRequest, "Make a new request.", "this is not a valid request")
 	}
 	if q.Refused != nil {
-		return a, ac.storeRefusal(q)
+		return st, a, false, ac.storeRefusal(q)
 	}
 	if ac.unauthenticated {
-		st, err := request.Look(ac.ledger, q)
-		if err != nil {
-			return a, err
+		if st, err = request.Look(ac.ledger, q); err != nil {
+			return st, a, false, err
 		}
 		if !slices.Contains(st.Signed, st.Account) { // do not say more about the ledger
-			return a, fault.New(fault.MalformedTransaction, "Sign the request again.", "the signature of account %s is not valid", st.Account)
+			return st, a, false, fault.New(fault.MalformedTransaction, "Sign the request again.", "the signature of account %s is not valid", st.Account)
 		}
 	}
-	if a, ok, err := priorAnswer(ac.visible, q, nil); ok || err != nil {
-		a.Repeated = true
-		return a, err
+
+	if prior, hasRun, err := priorAnswer(ac.visible, q, nil); hasRun || err != nil {
+		prior.Repeated = true
+		return st, prior, hasRun, err
 	}
-	st, err := request.Look(ac.visible, q)
-	if err == nil && st.LacksSource() {
-		return Answer{Waiting: true}, nil
+	if st, err = request.Look(ac.visible, q); err != nil {
+		return st, a, false, err
 	}
-	if err == nil {
-		err = st.Whole(ac.visible)
+	if st.LacksSource() {
+		return st, Answer{Waiting: true}, true, nil
 	}
-	if err == nil {
-		err = ac.fileCheck.Check(q)
+	if err := st.Whole(ac.visible); err != nil {
+		return st, a, false, err
 	}
-	if err != nil {
+	return st, a, false, ac.fileCheck.Check(q)
+}
+
+func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (Answer, error) {
+	st, a, isAnswered, err := ac.check(q)
+	if err != nil || isAnswered {
 		return a, err
 	}
 	state, err := ac.ledger.DD().Head()

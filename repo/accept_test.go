@@ -1,6 +1,7 @@
 package repo_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/repo"
@@ -45,4 +46,32 @@ func TestAcceptTheSameKey(t *testing.T) {
 	if got := s.lines("", "SELECT stock FROM shop.item"); len(got) != 1 || got[0] != "8" {
 		t.Errorf("the stock is %v", got)
 	}
+}
+
+// TestAcceptKeepsTheOrder: a call is refused because it comes before the deploy for which it was made. It does not run after that deploy.
+func TestAcceptKeepsTheOrder(t *testing.T) {
+	s := begin(t, fixed(109))
+	s.deploy("", "counter", counterAdding(1))
+	deploy := s.keeps(repo.Deploy{Branch: "main", Contract: "counter", Source: counterAdding(5)})
+	call, err := s.Ahead().Ask(ctx, s.key, repo.Call{Branch: "main", Contract: "counter", Action: "add"}, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	answers, err := s.Node(s.key).Accept(ctx, "", []request.Request{call.Request, deploy})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !repo.MeaningChanged(answers[0].Err) || answers[1].Block.IsZero() {
+		t.Errorf("the call gets %v, and the deploy %v", answers[0].Err, answers[1].Err)
+	}
+	if got := s.query("", "SELECT count(*) FROM counter.added"); got != "0\n" {
+		t.Errorf("the call has added %s rows", got)
+	}
+}
+
+func counterAdding(n int) string {
+	return fmt.Sprintf(`DIALECT 1;
+CREATE TABLE added (n INTEGER PRIMARY KEY);
+CREATE ACTION add() PUBLIC AS BEGIN INSERT INTO added VALUES (%d); END;`, n)
 }
