@@ -128,6 +128,10 @@ func (c courier) send(ctx context.Context, parcels ...*parcel) error {
 	}
 
 	list := slicesx.Map(parcels, func(p *parcel) request.Request { return p.Request })
+	isAwaited := c.to == toOrigin && c.r.origin.Always || c.r.await != nil
+	if isAwaited {
+		defer c.r.outbox.await(list)()
+	}
 	if err := c.r.keepParcels(parcels, list); err != nil {
 		return err
 	}
@@ -135,7 +139,7 @@ func (c courier) send(ctx context.Context, parcels ...*parcel) error {
 	var err error
 	switch {
 	case c.to == toOrigin && c.r.origin.Always:
-		err = c.pushAll(ctx, list, answers)
+		err = c.r.origin.Use(func(to Target, o FetchOptions) error { return c.r.pushAwaited(ctx, c.key, to, o, list, answers) })
 	case c.to == toOrigin:
 		err = c.pushOnly(ctx, list, answers)
 	case c.r.await != nil:
@@ -213,19 +217,6 @@ func (c courier) pushOnly(ctx context.Context, list []request.Request, answers [
 		return nil
 	}
 	return err
-}
-
-// pushAll pushes all that waits here, and fills in the answers to some of the requests. It fails if one of them still waits.
-func (c courier) pushAll(ctx context.Context, list []request.Request, answers []Answer) error {
-	return c.r.origin.Use(func(to Target, o FetchOptions) (err error) {
-		did, cut := c.r.Push(ctx, c.key, to, nil, o)
-		for i, q := range list {
-			if answers[i], err = c.r.finalAnswer(q, did, cut); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
 }
 
 // forward hands over complete requests, after the blocks of some branches. It fails if one is refused.

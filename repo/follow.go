@@ -19,6 +19,9 @@ type Peer = replicate.Peer
 // perhaps nobody there may read it. Requests are forwarded towards the producers of their branches; if the node's key
 // is the producer, the link runs them. A refused request comes back with the reason, and request.Kept lists it.
 //
+// Edits that have waited in this replica are planned as by [Repository.PushWork]. What a plan keeps here is reported once, and is sent when
+// its conflicts are resolved.
+//
 // The node's key authenticates the link to the other replica; with a nil key the link is anonymous and only
 // fetches. The link calls tell with the result of each fetch and push; tell may be nil.
 func (s Node) Follow(to Peer, tell func(Pushed)) *sync.Link {
@@ -50,7 +53,8 @@ func (p gatedPair) UntilClosed(ctx context.Context) (context.Context, context.Ca
 }
 
 // AwaitForwarded waits for the answers to stored requests that a link forwards to their producer, see Follow. It
-// replaces each waiting entry of answers until none is left or ctx ends. answers[i] belongs to list[i].
+// replaces each waiting entry of answers until none is left, except those that a plan keeps here, or ctx ends.
+// answers[i] belongs to list[i].
 func (s Node) AwaitForwarded(ctx context.Context, list []request.Request, answers []Answer) error {
 	if err := s.checkOpen(); err != nil {
 		return err
@@ -78,7 +82,7 @@ func (s Node) AwaitForwarded(ctx context.Context, list []request.Request, answer
 				answers[i] = a
 			case err == nil && q.Refused != nil:
 				answers[i].Waiting, answers[i].Err = false, q.Refused.Fault()
-			default:
+			case !s.outbox.isHeld(list[i].ID()):
 				waits = true
 			}
 		}
@@ -104,7 +108,32 @@ type linkRequests struct {
 
 func (p linkRequests) RunStored(ctx context.Context) error { return p.runStored(ctx, p.key) }
 
+func (p linkRequests) IsHeld(id objectstore.Hash) bool { return p.outbox.isHeld(id) }
+
 func (p linkRequests) Forward(ctx context.Context, ready []request.Status) (Fetched, map[objectstore.Hash]error, error) {
+	needsPlan, err := p.hasWaitingEdits(ready)
+	if err != nil {
+		return Fetched{}, nil, err
+	}
+	if !needsPlan {
+		return p.send(ctx, ready)
+	}
+
+	release, err := p.outbox.takeTurn(ctx)
+	if err != nil {
+		return Fetched{}, nil, err
+	}
+	defer release()
+	if ready, err = p.planWaiting(ctx, ready); err != nil {
+		return Fetched{}, nil, err
+	}
+	return p.send(ctx, ready)
+}
+
+// send is Forward for requests that need no further plan.
+func (p linkRequests) send(ctx context.Context, ready []request.Status) (Fetched, map[objectstore.Hash]error, error) {
+	p.outbox.stopHolding(ready) // a push may have sent them, or the edit before them may be dropped
+
 	retry := map[objectstore.Hash]error{}
 	var did Pushed
 	err := p.deliver(ctx, p.to, ready, FetchOptions{}, &did, func(b objectstore.Batch, a Answer) error {

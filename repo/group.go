@@ -37,6 +37,9 @@ type commitOf struct {
 	drawsKeys     bool            // a member reserves the keys that it generates
 	deployOptions []DeployOptions // of a member that is a deploy
 	checksAnswer  bool            // a member gets the precondition that a replay gives the same results
+
+	// checkActive may refuse the version that a member which is a deploy would replace. It may be nil.
+	checkActive func(*sqlcontract.Replaced) error
 }
 
 // IsGroup reports whether the call stands for several transactions. Only Repository.Call can run it.
@@ -263,6 +266,9 @@ func (g *group) fitToSession(p *preparedCall, member Call) error {
 		}
 		if g.queues && p.request.Basis != nil {
 			p.request.Basis.Seen = uint64(g.Parent().Number)
+		}
+		if member.checkActive != nil {
+			return member.checkActive(p.request.Replaces)
 		}
 		return checkReplaced(member.Contract, p.request.Replaces, member.deployOptions)
 	}

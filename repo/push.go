@@ -38,11 +38,14 @@ type Pushed struct {
 	SentFiles  int // files of which bytes were sent, not counting those of requests
 	// Unsent has the branches that have newer blocks here, but another producer. Push sends them if they are named.
 	Unsent []string
+	// Plans is set by a link of Follow. It has the plans of waiting work that overwrite values, or that keep the work here.
+	Plans []PlannedWork
 }
 
 // Push sends the missing parts to another replica: new blocks of the branches that key produces,
 // the named branches, and then the stored requests that have all signatures, in order. A
-// request for a merge also sends the source of the merge. Push fetches before and after.
+// request for a merge also sends the source of the merge. Push fetches before and after. It sends each request as it is, whatever has become of the
+// earlier ones. To send people's edits, use [Repository.PushWork].
 //
 // As in Git, the name :NAME deletes an unregistered branch there, and +NAME replaces another branch that has the name. An unregistered
 // branch that its creator has renamed here gets the new name there.
@@ -263,6 +266,9 @@ func (p Pushed) Err() error {
 		} else if a.Receipt.Code != "" {
 			all = append(all, receiptError(a.Receipt))
 		}
+	}
+	for _, plan := range p.Plans {
+		all = append(all, plan.Err)
 	}
 	return errors.Join(append(all, p.Fetched.Err())...)
 }

@@ -73,7 +73,7 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 		if work.base != open.Source { // the choices were made for another stage
 			stage.resolved = resolutions{}
 		}
-		res, script, err := r.planDraftedWork(ctx, by, work, stage)
+		res, script, err := r.planStage(ctx, by, work, stage)
 		if err != nil || len(res.Conflicts) > 0 {
 			res.Source, res.Target = work.base, total.Target
 			return res, err
@@ -87,6 +87,43 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 			}
 		}
 	}
+}
+
+// planStage is planDraftedWork, but leaves no edit behind that could not be finished later. A refused edit is planned again on the block on
+// which it was made. If it needs earlier work there, and this plan replaces that work, the plan is a careful one, so the author decides now.
+func (r *Repository) planStage(ctx context.Context, by signer, work draftedWork, o MergeOptions) (MergeResult, merge.Script, error) {
+	res, script, err := r.planDraftedWork(ctx, by, work, o)
+	replacesWork := res.restates && len(res.Conflicts) == 0
+	if err != nil || o.Careful || !replacesWork {
+		return res, script, err
+	}
+
+	isStranded, err := r.excludesDependentEdit(ctx, by.record, work.base, script)
+	if err != nil || !isStranded {
+		return res, script, err
+	}
+	o.Careful = true
+	return r.planDraftedWork(ctx, by, work, o)
+}
+
+// excludesDependentEdit reports whether a script excludes an edit without a choice, and that edit does not run on the base by itself.
+func (r *Repository) excludesDependentEdit(ctx context.Context, rec branch.Record, base objectstore.Hash, script merge.Script) (bool, error) {
+	blocks := r.newProvisionalBlocks()
+	defer blocks.release()
+	for _, step := range script.Steps {
+		if step.Included || step.IsSettled() || !step.MayBeEdit() {
+			continue
+		}
+		alone := request.Step{ID: step.Transaction.ID(), Transactions: []sqlcontract.Transaction{step.Transaction.Raw()}}
+		last, err := blocks.run(ctx, rec, base, []request.Step{alone})
+		if err != nil {
+			return false, err
+		}
+		if last.ID == base {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // addStage adds the result of the next stage to that of a push. Of two verdicts about one transaction it keeps the later one, unless the
@@ -150,8 +187,12 @@ func (r *Repository) nextDraftedWork(by signer, head objectstore.Hash, from int)
 	return work, true, nil
 }
 
-// unsentSteps returns the signer's own waiting steps that no server has.
+// unsentSteps returns the waiting steps that the signer has made here, and that no server has. It leaves out the first ones if their authors
+// await the producer's answer, which needs no plan.
 func (r *Repository) unsentSteps(by signer) ([]request.Step, error) {
+	if validates, err := r.validates(by.record.ID); err != nil || validates { // the validator that runs here has them all
+		return nil, err
+	}
 	steps, err := request.WaitingSteps(r.ledger, by.record.ID)
 	if err != nil {
 		return nil, err
@@ -162,15 +203,26 @@ func (r *Repository) unsentSteps(by signer) ([]request.Step, error) {
 		if err != nil {
 			return nil, err
 		}
-		isSent, err := request.Sent(r.ledger, step.ID)
+		isOnlyHere, err := r.isOnlyHere(step.ID)
 		if err != nil {
 			return nil, err
 		}
-		if h.Account == by.account && !isSent {
+		goesAtOnce := len(unsent) == 0 && r.outbox.isAwaited(step.ID)
+		if h.Account == by.account && isOnlyHere && !goesAtOnce {
 			unsent = append(unsent, step)
 		}
 	}
 	return unsent, nil
+}
+
+// isOnlyHere reports whether a stored request was made in this replica, and no server has it.
+func (r *Repository) isOnlyHere(id objectstore.Hash) (bool, error) {
+	isSent, err := request.Sent(r.ledger, id)
+	if err != nil || isSent {
+		return false, err
+	}
+	isRelayed, err := request.Relayed(r.ledger, id)
+	return !isRelayed, err
 }
 
 // basesOf returns for each step the block on which it was made. A step that does not record that counts as made with the next one.

@@ -3,6 +3,7 @@ package repo
 import (
 	"context"
 	"crypto"
+	"errors"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -10,7 +11,6 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -45,26 +45,35 @@ func (r *Repository) PushWork(ctx context.Context, key crypto.Signer, to Target,
 	ctx, finish := r.interruptible(ctx)
 	defer finish(&err)
 
-	blocks, err := r.replica().PushBlocks(ctx, key, to, o.Branches, o.FetchOptions)
-	var held []Answer
-	if err == nil {
-		plans, held, err = r.planReady(ctx, key, &blocks, o)
+	release, err := r.outbox.takeTurn(ctx)
+	if err != nil {
+		return Pushed{}, nil, err
 	}
-	did, err := r.finishPush(ctx, to, o.FetchOptions, blocks, err, staysIfRefused)
-	markUnits(did.Answers, blocks.Ready)
-	did.Answers = append(did.Answers, held...)
-	return did, plans, err
+	defer release()
+
+	blocks, err := r.replica().PushBlocks(ctx, key, to, o.Branches, o.FetchOptions)
+	var work plannedPush
+	if err == nil {
+		work, err = r.planOwnWork(ctx, key, blocks.Ready, o)
+		blocks.Ready = work.ready
+	}
+	did, err := r.finishPush(ctx, to, o.FetchOptions, blocks, err, r.staysIfRefused)
+	r.describeWork(did.Answers, blocks.Ready)
+	did.Answers = append(did.Answers, work.failing...)
+	return did, work.plans, err
 }
 
-// markUnits marks the answers to units, and removes their changes, which are only those of the last member.
-func markUnits(answers []Answer, sent []request.Status) {
-	isUnit := map[objectstore.Hash]bool{}
-	for _, st := range sent {
-		isUnit[st.ID] = st.Request.Kind == request.Unit
-	}
-	for i, a := range answers {
-		if isUnit[a.Summary.Transaction] {
-			answers[i].IsUnit, answers[i].Changes = true, nil
+// describeWork completes the answers to the requests that PushWork has sent. It marks those to units, and removes their changes, which are only
+// those of the last member. A refusal says if its request stays here.
+func (r *Repository) describeWork(answers []Answer, sent []request.Status) {
+	for i := range answers {
+		a, st := &answers[i], sent[i]
+		if st.Request.Kind == request.Unit {
+			a.IsUnit, a.Changes = true, nil
+		}
+		isNotAdmitted := a.Err != nil && a.refusal != nil
+		if isNotAdmitted && r.staysIfRefused(st.Request) {
+			a.Err = staysError(a.Err, st.ID, false)
 		}
 	}
 }
@@ -76,71 +85,111 @@ func (r *Repository) PlanWork(ctx context.Context, key crypto.Signer, careful bo
 	if err != nil {
 		return nil, err
 	}
-	return r.planBranches(ctx, key, kept, func(by signer) (PlannedWork, error) {
-		return r.planWork(ctx, by, MergeOptions{DryRun: true, Careful: careful})
-	})
-}
-
-// planReady plans the work among the requests that a push is about to send. It leaves only those that are to be sent, and returns the
-// answers for the edits that would fail.
-func (r *Repository) planReady(ctx context.Context, key crypto.Signer, push *replicate.PushResult, o PushOptions) ([]PlannedWork, []Answer, error) {
-	plans, err := r.planBranches(ctx, key, push.Ready, func(by signer) (PlannedWork, error) { return r.prepareWork(ctx, by, o) })
-	if err != nil {
-		return plans, nil, err
-	}
-	if slices.ContainsFunc(plans, func(p PlannedWork) bool { return p.restates }) {
-		if push.Ready, err = r.replica().ReadyToPush(key); err != nil {
-			return plans, nil, err
-		}
-	}
-
-	var held []Answer
-	for _, p := range plans {
-		failing, err := r.failingEdits(ctx, key, p)
-		if err != nil {
-			return plans, nil, err
-		}
-		push.Ready = slices.DeleteFunc(push.Ready, func(st request.Status) bool {
-			if st.Branch != p.Branch || !st.Ready {
-				return false
-			}
-			a, fails := failing[st.ID]
-			if fails {
-				a.Summary = ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(r.ledger.Called)}
-				held = append(held, a)
-			}
-			return fails || p.Err != nil
-		})
-	}
-	return plans, held, nil
-}
-
-// planBranches calls plan for each branch on which the key has transactions among some requests.
-func (r *Repository) planBranches(ctx context.Context, key crypto.Signer, list []request.Status, plan func(signer) (PlannedWork, error)) ([]PlannedWork, error) {
-	account, err := r.ledger.AccountFor(key)
+	signers, err := r.signersOfWork(key, kept)
 	if err != nil {
 		return nil, err
 	}
+
 	var plans []PlannedWork
-	for _, st := range list {
-		isPlanned := slices.ContainsFunc(plans, func(p PlannedWork) bool { return p.Branch == st.Branch })
-		if isPlanned || !st.Ready || st.Account != account || !st.Request.HasTransactions() {
-			continue
-		}
-		if err := ctx.Err(); err != nil {
-			return plans, err
-		}
-		by, err := r.signer(key, st.Branch)
-		if err != nil {
-			return plans, err
-		}
-		p, err := plan(by)
+	for _, by := range signers {
+		p, err := r.planWork(ctx, by, MergeOptions{DryRun: true, Careful: careful})
 		if err != nil {
 			return plans, err
 		}
 		plans = append(plans, p)
 	}
 	return plans, nil
+}
+
+// A plannedPush says which of the stored requests are to be sent.
+type plannedPush struct {
+	plans   []PlannedWork
+	ready   []request.Status // to be sent, in order
+	held    []request.Status // their plans keep them here
+	failing []Answer         // to the held edits that would fail
+}
+
+// planOwnWork plans the key's work among the requests that are about to be sent.
+func (r *Repository) planOwnWork(ctx context.Context, key crypto.Signer, ready []request.Status, o PushOptions) (push plannedPush, err error) {
+	signers, err := r.signersOfWork(key, ready)
+	if err != nil {
+		return push, err
+	}
+	for _, by := range signers {
+		p, err := r.prepareWork(ctx, by, o)
+		if err != nil {
+			return push, err
+		}
+		push.plans = append(push.plans, p)
+	}
+
+	if slices.ContainsFunc(push.plans, func(p PlannedWork) bool { return p.restates }) {
+		if ready, err = r.replica().ReadyToPush(key); err != nil {
+			return push, err
+		}
+	}
+	push.ready = ready
+	for i, by := range signers {
+		if err := r.holdBack(ctx, by, push.plans[i], &push); err != nil {
+			return push, err
+		}
+	}
+	return push, nil
+}
+
+// holdBack takes the signer's requests out of a push that their plan keeps here.
+func (r *Repository) holdBack(ctx context.Context, by signer, p PlannedWork, push *plannedPush) error {
+	steps, err := r.unsentSteps(by)
+	if err != nil {
+		return err
+	}
+	isPlanned := map[objectstore.Hash]bool{}
+	for _, step := range steps {
+		for _, t := range step.Transactions {
+			isPlanned[t.ID()] = true
+		}
+	}
+	failing, err := r.failingEdits(ctx, by, steps, p)
+	if err != nil {
+		return err
+	}
+
+	var ready []request.Status
+	for _, st := range push.ready {
+		a, fails := failing[st.ID]
+		if fails {
+			a.Summary = ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(r.ledger.Called)}
+			push.failing = append(push.failing, a)
+		}
+		if fails || p.Err != nil && isPlanned[st.ID] {
+			push.held = append(push.held, st)
+		} else {
+			ready = append(ready, st)
+		}
+	}
+	push.ready = ready
+	return nil
+}
+
+// signersOfWork returns a signer for each branch on which the key has transactions among some requests.
+func (r *Repository) signersOfWork(key crypto.Signer, list []request.Status) ([]signer, error) {
+	account, err := r.ledger.AccountFor(key)
+	if err != nil {
+		return nil, err
+	}
+	var signers []signer
+	for _, st := range list {
+		isKnown := slices.ContainsFunc(signers, func(by signer) bool { return string(by.record.Name) == st.Branch })
+		if isKnown || !st.Ready || st.Account != account || !st.Request.HasTransactions() {
+			continue
+		}
+		by, err := r.signer(key, st.Branch)
+		if err != nil {
+			return nil, err
+		}
+		signers = append(signers, by)
+	}
+	return signers, nil
 }
 
 // planWork is planPush, but the result has the reason if the work cannot be sent. It returns only local errors.
@@ -224,6 +273,12 @@ func (r *Repository) openPushConflicts(by signer, res MergeResult, o MergeOption
 
 // settlePush is Settle for the conflicts of a push. When none is left, the waiting work is replaced by the chosen one.
 func (r *Repository) settlePush(ctx context.Context, by signer, choices []request.Choice) (MergeResult, error) {
+	release, err := r.outbox.takeTurn(ctx)
+	if err != nil {
+		return MergeResult{}, err
+	}
+	defer release()
+
 	p, _, err := r.resumed(by, true)
 	if err != nil {
 		return MergeResult{}, err
@@ -233,40 +288,47 @@ func (r *Repository) settlePush(ctx context.Context, by signer, choices []reques
 		return res, err
 	}
 
-	res.Waits = len(res.Conflicts) == 0
+	if res.Waits = len(res.Conflicts) == 0; res.Waits {
+		r.outbox.hold(nil) // a link plans the work again
+	}
 	if !res.Waits && res.Source != p.open.Source {
 		return res, r.openPushConflicts(by, res, MergeOptions{Careful: p.Careful})
 	}
 	return res, nil
 }
 
-// failingEdits returns the answers for the key's waiting edits that the producer would refuse, by the ids of their requests. The calls of
-// actions are sent all the same, because a block records their failure.
-func (r *Repository) failingEdits(ctx context.Context, key crypto.Signer, p PlannedWork) (map[objectstore.Hash]Answer, error) {
-	if p.Err != nil {
+// failingEdits returns the answers for the edits among the signer's unsent steps that the producer would refuse, by the ids of their requests.
+// The calls of actions are sent all the same, because a block records their failure.
+func (r *Repository) failingEdits(ctx context.Context, by signer, steps []request.Step, p PlannedWork) (map[objectstore.Hash]Answer, error) {
+	if p.Err != nil || p.Target.IsZero() { // nothing is sent, or this replica lacks the rows
 		return nil, nil
-	}
-	by, err := r.signer(key, p.Branch)
-	if err != nil {
-		return nil, err
-	}
-	steps, err := r.unsentSteps(by)
-	if err != nil {
-		return nil, err
 	}
 	judged, err := r.judgedWorkOf(by.record.ID)
 	if err != nil {
 		return nil, err
 	}
-	if mayFail := p.Excluded > 0 || len(judged.madeOnHead(steps)) > 1; !mayFail {
-		return nil, nil
+	bases, err := r.basesOf(steps, by.record.ID, p.Target)
+	if err != nil {
+		return nil, err
+	}
+	hasVerdict := map[objectstore.Hash]bool{}
+	for _, v := range p.Verdicts {
+		hasVerdict[v.Transaction] = true
 	}
 
-	isEdit := map[objectstore.Hash]bool{}
-	for _, step := range steps {
+	mayFail := p.Excluded > 0 || len(judged.madeOnHead(steps)) > 1
+	isEdit, isUnplanned := map[objectstore.Hash]bool{}, map[objectstore.Hash]bool{}
+	for i, step := range steps {
 		for _, t := range step.Transactions {
-			isEdit[t.ID()] = step.IsUnit || mayBeEdit(t.Data)
+			id := t.ID()
+			isEdit[id] = step.IsUnit || mayBeEdit(t.Data)
+			// The plan does not see an edit that fails even on its base, as when the work before it was dropped.
+			isUnplanned[id] = isEdit[id] && bases[i] != p.Target && !hasVerdict[id]
+			mayFail = mayFail || isUnplanned[id]
 		}
+	}
+	if !mayFail {
+		return nil, nil
 	}
 
 	answers, err := r.Waiting(ctx, p.Branch)
@@ -274,19 +336,26 @@ func (r *Repository) failingEdits(ctx context.Context, key crypto.Signer, p Plan
 	for _, a := range answers {
 		id := a.Summary.Transaction
 		if why := outcomeOfAnswer(a).why; why != nil && isEdit[id] {
-			failing[id] = Answer{Err: staysError(why, id), Call: a.Call}
+			failing[id] = Answer{Err: staysError(why, id, !isUnplanned[id]), Call: a.Call}
 		}
 	}
 	return failing, err
 }
 
-// staysError adds to the refusal of an edit how its author can finish it.
-func staysError(why error, id objectstore.Hash) error {
+// staysError adds to the refusal of an edit how its author can finish it. isConflict tells that a careful push opens it as a conflict.
+func staysError(why error, id objectstore.Hash, isConflict bool) error {
 	f := fault.Of(why)
 	if f == nil || MeaningChanged(why) {
 		return why
 	}
-	next := "It stays in this clone. To see its rows and the ways out: aergo push --careful. To give it up: aergo request drop " + id.Short()
+	way := "To see its rows and the ways out: aergo push --careful."
+	if !isConflict {
+		way = "Remove the cause, and run: aergo push."
+	}
+	next := "It stays in this clone. " + way + " To give it up: aergo request drop " + id.Short()
+	if !isConflict && f.Next != "" {
+		next = f.Next + "\n" + next
+	}
 	return fault.New(f.ID, next, "%s", f.What)
 }
 
@@ -296,7 +365,29 @@ func mayBeEdit(header []byte) bool {
 	return err == nil && merge.MayBeEdit(h)
 }
 
-// staysIfRefused reports whether a request stays stored when the producer has not admitted it.
-func staysIfRefused(q request.Request) bool {
+// isEditRequest reports whether a request is a unit, or a transaction that may be an edit.
+func isEditRequest(q request.Request) bool {
 	return q.Kind == request.Unit || q.Kind == request.Transaction && mayBeEdit(q.Data)
+}
+
+// staysIfRefused reports whether a request stays stored when the producer has not admitted it. An author who awaits the answer hears that the
+// change has failed, so no later push may run it.
+func (r *Repository) staysIfRefused(q request.Request) bool {
+	return isEditRequest(q) && !r.outbox.isAwaited(q.ID())
+}
+
+// pushAwaited pushes all that waits here, and fills in the answers to some of the requests. It fails if one of them still waits.
+func (r *Repository) pushAwaited(ctx context.Context, key crypto.Signer, to Target, o FetchOptions, list []request.Request, answers []Answer) (err error) {
+	did, plans, cut := r.PushWork(ctx, key, to, PushOptions{FetchOptions: o})
+	for _, p := range plans {
+		if p.Err != nil {
+			cut = errors.Join(cut, p.Err)
+		}
+	}
+	for i, q := range list {
+		if answers[i], err = r.finalAnswer(q, did, cut); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -63,7 +63,7 @@ func (x *Box) add(by objectstore.Account, more load) {
 	x.of[by], x.total = x.of[by].plus(more), x.total.plus(more)
 }
 
-// Keep is the function Keep with the limits of the box. It deletes expired requests.
+// Keep is the function Keep with the limits of the box. It deletes expired requests. A new request counts as Relayed.
 func (x *Box) Keep(b objectstore.Batch, r Request) (Status, error) {
 	for _, id := range x.old {
 		if err := Drop(x.l, b, id); err != nil {
@@ -78,7 +78,8 @@ func (x *Box) Keep(b objectstore.Batch, r Request) (Status, error) {
 	if by, err = x.shareOf(r, by, on); err != nil {
 		return Status{}, err
 	}
-	return keep(x.l, b, r, func() error {
+	isNew := false
+	st, err := keep(x.l, b, r, func() error {
 		has, more := x.of[by], load{1, len(r.Data) + len(r.Arguments)}
 		if has.requests+1 > fairshare.Share(has.requests, x.total.requests, MaxKept) || has.bytes+more.bytes > fairshare.Share(has.bytes, x.total.bytes, maxKeptSize) {
 			if by == dd.Strangers {
@@ -87,8 +88,13 @@ func (x *Box) Keep(b objectstore.Batch, r Request) (Status, error) {
 			return fault.New(fault.InvalidRequest, "Push again after the producer has run the waiting requests.", "%d of your requests, with %d KB, wait here for a producer, and that is the limit", has.requests, has.bytes/1000)
 		}
 		x.add(by, more)
+		isNew = true
 		return nil
 	})
+	if err != nil || !isNew {
+		return st, err
+	}
+	return st, noteRelayed(x.l, b, r)
 }
 
 // Account returns the account that asks, or "" if the request cannot be read.

@@ -17,7 +17,7 @@ import (
 // These prefixes, with the id of a request, name refs. refRequest has a stored request, and refRefused a request
 // that its producer has refused. refSender has the sender of a refused request, to save parsing it. refAhead has the
 // answer that this copy gave to a stored call. refSent exists if a server also stores the request for its producer.
-// refStep has the same value for the transactions of one KeepTogether.
+// refStep has the same value for the transactions of one KeepTogether. refRelayed exists if a transaction or a unit is relayed.
 const (
 	refRequest = "request/"
 	refRefused = "refused/"
@@ -25,10 +25,11 @@ const (
 	refAhead   = "ahead/"
 	refSent    = "sent/"
 	refStep    = "step/"
+	refRelayed = "relayed/"
 )
 
 // notePlaces has the prefixes of all refs that belong to a request, except refRequest.
-var notePlaces = []string{refRefused, refSender, refAhead, refSent, refStep, refRejected}
+var notePlaces = []string{refRefused, refSender, refAhead, refSent, refStep, refRelayed, refRejected}
 
 // Kept lists the stored requests, the oldest first. A reader whom read rules restrict gets only their own, and the changes of
 // the directory.
@@ -244,7 +245,7 @@ func KeepAgain(l *ledger.Ledger, b objectstore.Batch, list []Request) error {
 	for _, r := range list {
 		_, err := l.Store().Ref(refRequest + r.ID().String())
 		if errors.Is(err, objectstore.ErrNotFound) {
-			more, err = append(more, r), nil
+			more, err = append(more, r), noteRelayed(l, b, r)
 		}
 		if err != nil {
 			return err
@@ -299,6 +300,24 @@ func Sent(l *ledger.Ledger, id objectstore.Hash) (bool, error) {
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// noteRelayed notes that a new request is relayed, if it has transactions.
+func noteRelayed(l *ledger.Ledger, b objectstore.Batch, r Request) error {
+	if !r.HasTransactions() {
+		return nil
+	}
+	id := r.ID()
+	if isNoted, err := Relayed(l, id); isNoted || err != nil { // an earlier release deletes a request without this note
+		return err
+	}
+	return b.SetRef(refRelayed+id.String(), nil, []byte{1})
+}
+
+// Relayed reports whether a stored transaction or unit has come from a client, another replica or a dropped block. Its author expects these
+// very transactions in a block, so this replica passes them on unchanged.
+func Relayed(l *ledger.Ledger, id objectstore.Hash) (bool, error) {
+	return objectstore.Exists(l.Store().Ref(refRelayed + id.String()))
 }
 
 // Drop deletes stored requests, if they exist.

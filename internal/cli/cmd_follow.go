@@ -27,7 +27,10 @@ runs until Ctrl-C, and other commands remain usable.
 
 aergo follow replicates over outgoing connections only, so it works behind a firewall. It reconnects
 automatically, and also connects to some servers listed by aergo peers. If the remote lacks a
-branch, send it once with aergo push.`,
+branch, send it once with aergo push.
+
+Edits that have waited in this replica are checked as by aergo push. What it would keep here stays,
+and is logged once. After aergo resolve it is sent automatically.`,
 	}
 }
 

@@ -143,6 +143,9 @@ func printRequests(a *app, list []request.Status) error {
 		if p.Problem != nil {
 			a.Say("  %s %s", a.Paint("31", "✗"), human.Clean(p.Problem.Error()))
 		}
+		if p.Request.Refused != nil && p.Request.HasTransactions() && a.isStuck(p) {
+			a.Say("  To sign it anew: aergo request redo %s", p.ID.Short())
+		}
 	}
 	return nil
 }

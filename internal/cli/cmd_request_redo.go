@@ -1,19 +1,23 @@
 package cli
 
 import (
+	"crypto"
+
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 func requestRedoCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "redo", Usage: "make a call of yours that cannot run again, on the current branch", ArgsUsage: "ID", Action: a.inRepo(requestRedo),
+		Name: "redo", Usage: "make a change of yours that cannot run again, on the current branch", ArgsUsage: "ID", Action: a.inRepo(requestRedo),
 		Copies: cmdline.Follow,
-		Description: `Signs the call or SQL statement of a refused or expired request anew, as if you typed it again, and
-deletes the request. Use it if a colleague's branch was merged or deleted before your change ran.`,
+		Description: `Signs the call, SQL transaction, import or deploy of a refused or expired request anew, and deletes
+the request. All of it takes effect, or nothing. Use it if a colleague's branch was merged or deleted
+before your change ran.`,
 	}
 }
 
@@ -23,7 +27,6 @@ func requestRedo(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	id := st.ID.Short()
-	header, args, isCall := st.Call(r.Ledger())
 	switch {
 	case st.Ran():
 		return st.Problem
@@ -31,19 +34,36 @@ func requestRedo(a *app, c *ucli.Context, r *repo.Repository) error {
 		return fault.New(fault.InvalidChoice, "Ask its author.", "request %s is not yours", id)
 	case st.Problem == nil:
 		return fault.New(fault.InvalidChoice, "Withdraw it first: aergo request reject "+id, "request %s can still run, so the change would be made twice", id)
-	case !isCall:
-		return fault.New(fault.InvalidChoice, "To see what it contains: aergo request show "+id, "request %s is not a single call or SQL statement", id)
 	}
 
+	call, err := repo.CallToRedo(st.Request)
+	if err != nil {
+		return err
+	}
 	key, err := a.key()
 	if err != nil {
 		return err
 	}
-	call := repo.Call{
-		Contract: header.Contract, Action: header.Action, Args: args, GasLimit: header.GasLimit, Preconditions: header.Preconditions, Message: st.Message,
+	if call.IsGroup() {
+		err = a.redoGroup(r, key, call, st)
+	} else {
+		_, err = a.submitCall(r, key, call)
 	}
-	if _, err := a.submitCall(r, key, call); err != nil {
+	if err != nil {
 		return err
 	}
 	return a.dropRequest(r, st.ID)
+}
+
+// redoGroup runs the call that replaces a unit or a deploy, and prints the result.
+func (a *app) redoGroup(r *repo.Repository, key crypto.Signer, call repo.Call, old request.Status) error {
+	res, _, err := a.runCall(r, key, call)
+	if err != nil {
+		return err
+	}
+	a.Done("Request %s is signed anew: %s%s.", old.ID.Short(), ranIn(res), a.onBranch(res.Branch))
+	if res.Block.IsZero() {
+		a.nextFor(res.Transaction)
+	}
+	return nil
 }

@@ -139,11 +139,7 @@ func (a *app) sayStranded(kept []request.Status) {
 			continue
 		}
 		a.Note("  ✗ %s  will not run: %s.", human.Clean(st.Text(a.Who)), human.Clean(st.Problem.Error()))
-		if _, _, isCall := st.Call(a.repo.Ledger()); isCall {
-			a.Note("      To keep the work, switch to another branch and run: aergo request redo %s", st.ID.Short())
-		} else {
-			a.Note("      To make it again on another branch, see what it contains: aergo request show %s", st.ID.Short())
-		}
+		a.Note("      To keep the work, switch to another branch and run: aergo request redo %s", st.ID.Short())
 		a.Note("      To delete it: aergo request drop %s", st.ID.Short())
 	}
 }

@@ -59,11 +59,25 @@ func (a *app) nextPush() {
 		a.Note("This stays in your clone, because the host refuses you: %s", human.Clean(err.Error()))
 		return
 	}
+	if a.sends() && a.hasOpenConflicts() {
+		a.Say("  Your waiting changes are sent when their conflicts are resolved: aergo conflicts")
+		return
+	}
 	if a.sends() {
 		a.Say("  The call is sent to the producer automatically, and the producer can still refuse it. To see its block: aergo log")
 		return
 	}
 	a.Next("%s", cmp.Or(a.sendBy(), "aergo push"))
+}
+
+// hasOpenConflicts reports whether conflicts are open on the branch of the command. After an error it reports false, because it only chooses a hint.
+func (a *app) hasOpenConflicts() bool {
+	rec, err := a.realLedger().Record(a.cmd.String("branch"))
+	if err != nil {
+		return false
+	}
+	_, _, isOpen, err := a.realLedger().Opened(rec.ID)
+	return isOpen && err == nil
 }
 
 // nextFor is nextPush for a stored request, which a server may have already.
@@ -111,6 +125,9 @@ func (a *app) waitingTransactions(branch string) ([]sqlcontract.Transaction, err
 
 // onTheWay says how the calls that wait here, up to the last one, reach their producer, or returns "" if the user has to push them.
 func (a *app) onTheWay(last objectstore.Hash) (string, error) {
+	if a.sends() && a.hasOpenConflicts() {
+		return "They are sent when their conflicts are resolved: aergo conflicts", nil
+	}
 	if a.sends() {
 		return "The server sends such calls to the producer.", nil
 	}

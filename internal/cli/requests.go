@@ -182,8 +182,12 @@ func (a *app) sayStuck(kept []request.Status) error {
 			continue
 		}
 		n++
-		if !a.isContribution(st) {
-			a.Note("  ✗ %s  not sent: %s. To delete it: aergo request drop %s", human.Clean(st.Text(a.Who)), human.Clean(st.Problem.Error()), st.ID.Short())
+		if a.isContribution(st) {
+			continue
+		}
+		a.Note("  ✗ %s  not sent: %s. To delete it: aergo request drop %s", human.Clean(st.Text(a.Who)), human.Clean(st.Problem.Error()), st.ID.Short())
+		if st.Request.HasTransactions() {
+			a.Note("      To sign it anew: aergo request redo %s", st.ID.Short())
 		}
 	}
 	if n == 0 {

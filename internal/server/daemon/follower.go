@@ -235,16 +235,31 @@ func (f *Follower) logChanges(name string, did repo.Pushed) {
 			f.log.Info("sent", "to", name, "branch", b.Name, "head", b.Head.Short())
 		}
 	}
+	for _, plan := range did.Plans {
+		if plan.Err != nil {
+			f.log.Warn("waiting changes were not sent", "to", name, "branch", plan.Branch, "error", plan.Err, "next", adviceOf(plan.Err))
+		} else {
+			f.log.Warn("waiting changes overwrite newer values", "to", name, "branch", plan.Branch, "next", "To see them: aergo log, then aergo show BLOCK")
+		}
+	}
 	for _, answer := range did.Answers {
 		switch {
 		case answer.Err != nil:
-			f.log.Warn("a request was refused", "by", name, "request", answer.Summary.Text, "error", answer.Err)
+			f.log.Warn("a request was refused", "by", name, "request", answer.Summary.Text, "error", answer.Err, "next", adviceOf(answer.Err))
 		case !answer.Block.IsZero() && answer.Receipt.Status != sqlcontract.StatusOK:
 			f.log.Warn("a call failed", "call", answer.Summary.Text, "error", sqlcontract.Explain(answer.Receipt), "block", answer.Block.Short())
 		case answer.Ahead != nil:
 			f.log.Warn("the result of a call changed", "call", answer.Summary.Text, "answer", human.DiffersText(jsonview.DiffersOf(*answer.Ahead, answer.Receipt.Said)), "block", answer.Block.Short())
 		}
 	}
+}
+
+// adviceOf returns the next step that an error names, or "".
+func adviceOf(err error) string {
+	if f := fault.Of(err); f != nil {
+		return f.Next
+	}
+	return ""
 }
 
 // ForwardsRequests tells whether requests are forwarded to their producers automatically, now or when a link reconnects.

@@ -33,6 +33,8 @@ type Requests interface {
 	// Forward sends requests to the peer, fetches, and reports the results. retry has the requests that the peer has rejected
 	// without the producer's signature, each with the reason.
 	Forward(ctx context.Context, ready []request.Status) (_ Fetched, retry map[objectstore.Hash]error, err error)
+	// IsHeld reports whether Forward keeps a request here for now. It then gets the request again each time.
+	IsHeld(id objectstore.Hash) bool
 }
 
 // Pair returns what a sync.Link needs to keep this replica and a peer in sync, see repo.Node.Follow. It calls report after each
@@ -414,6 +416,7 @@ func (p *pair) forwardRequests(ctx context.Context, there *sync.News) error {
 	}
 	fetched, retry, err := p.requests.Forward(ctx, ready)
 	maps.Copy(p.declined, retry)
+	maps.DeleteFunc(p.forwarded, func(id objectstore.Hash, _ int) bool { return p.requests.IsHeld(id) })
 	updateNews(there, fetched)
 	if err == nil && fetched.Blocks > 0 { // they may have requests that were forwarded earlier, and fetchMissing will not see them
 		err = p.requests.ReportCompleted()

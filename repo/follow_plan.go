@@ -1,0 +1,136 @@
+package repo
+
+import (
+	"context"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// A link gives the edits that have waited in this replica the plan of a push. It does not plan the calls of actions alone, because a push sends
+// them in any case. It plans again only when the waiting work has changed, or its conflicts are resolved.
+
+// workMadeHere returns the transactions and units among some requests that were made in this replica, and that no server has.
+func (p linkRequests) workMadeHere(list []request.Status) ([]request.Status, error) {
+	var work []request.Status
+	for _, st := range list {
+		if !st.Ready || !st.Request.HasTransactions() {
+			continue
+		}
+		isOnlyHere, err := p.isOnlyHere(st.ID)
+		if err != nil {
+			return nil, err
+		}
+		if !isOnlyHere {
+			continue
+		}
+		validates, err := p.validates(st.Request.BranchID()) // a validator is at the producer already
+		if err != nil {
+			return nil, err
+		}
+		if !validates {
+			work = append(work, st)
+		}
+	}
+	return work, nil
+}
+
+// hasWaitingEdits reports whether some requests need a plan.
+func (p linkRequests) hasWaitingEdits(list []request.Status) (bool, error) {
+	edits := slices.DeleteFunc(slices.Clone(list), func(st request.Status) bool { return !isEditRequest(st.Request) })
+	edits, err := p.workMadeHere(edits)
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(edits, func(st request.Status) bool { return !p.outbox.isAwaited(st.ID) }), nil
+}
+
+// planWaiting returns the requests that the link is to send now, and reports what the plans have found. The caller has the turn of the outbox.
+func (p linkRequests) planWaiting(ctx context.Context, offered []request.Status) ([]request.Status, error) {
+	work, err := p.workMadeHere(offered)
+	if err != nil {
+		return nil, err
+	}
+	if p.outbox.holdsExactly(work) {
+		return slices.DeleteFunc(slices.Clone(offered), func(st request.Status) bool { return p.outbox.isHeld(st.ID) }), nil
+	}
+
+	ready, err := p.replica().ReadyToPush(p.key) // another sender may have replaced the offered ones before this turn
+	if err != nil {
+		return nil, err
+	}
+	push, err := p.planOwnWork(ctx, p.key, ready, PushOptions{})
+	if err != nil {
+		return nil, err
+	}
+	if err := p.planOthersWork(ctx, &push); err != nil {
+		return nil, err
+	}
+
+	if news := p.unreported(push); len(news.Answers)+len(news.Plans) > 0 {
+		p.tell(news)
+	}
+	p.outbox.hold(push.held)
+	p.changed.Send() // for AwaitForwarded
+	return push.ready, nil
+}
+
+// planOthersWork plans the edits that were made here with other keys than the link's. The link cannot sign for them, so their work stays here
+// unless it can be sent as it is.
+func (p linkRequests) planOthersWork(ctx context.Context, push *plannedPush) error {
+	own, err := p.ledger.AccountFor(p.key)
+	if err != nil {
+		return err
+	}
+	work, err := p.workMadeHere(push.ready)
+	if err != nil {
+		return err
+	}
+
+	var planned []request.Status
+	for _, st := range work {
+		isPlanned := slices.ContainsFunc(planned, func(other request.Status) bool { return other.Account == st.Account && other.Branch == st.Branch })
+		if isPlanned || st.Account == own || !isEditRequest(st.Request) {
+			continue
+		}
+		planned = append(planned, st)
+
+		by, err := p.previewSigner(st.Branch)
+		if err != nil {
+			return err
+		}
+		by.account, by.choosers = st.Account, []objectstore.Account{st.Account}
+		plan, err := p.planWork(ctx, by, MergeOptions{DryRun: true})
+		if err != nil {
+			return err
+		}
+		if plan.restates || len(plan.Conflicts) > 0 {
+			plan.Err = fault.New(fault.ReplayDiffers, "Run with their key: aergo push",
+				"the changes of %s stay in this clone, because they must be merged with %s, and this process lacks their key", p.ledger.Called(st.Account), st.Branch)
+		}
+		push.plans = append(push.plans, plan)
+		if err := p.holdBack(ctx, by, plan, push); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unreported returns what a push overwrites, and the reasons for the work that the last plan has not held already.
+func (p linkRequests) unreported(push plannedPush) (news Pushed) {
+	for _, a := range push.failing {
+		if !p.outbox.isHeld(a.Summary.Transaction) {
+			news.Answers = append(news.Answers, a)
+		}
+	}
+	for _, plan := range push.plans {
+		holdsMore := slices.ContainsFunc(push.held, func(st request.Status) bool { return st.Branch == plan.Branch && !p.outbox.isHeld(st.ID) })
+		isStopped := plan.Err != nil
+		if isStopped && holdsMore || !isStopped && len(plan.Overwritten) > 0 {
+			news.Plans = append(news.Plans, plan)
+		}
+	}
+	return news
+}

@@ -1,0 +1,84 @@
+package repo
+
+import (
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// CallToRedo returns the call that makes the change of a request again: a call, SQL, an import or a deploy. [Repository.Call] signs it anew, and
+// all transactions of a unit take effect or none. The caller must make sure that the request itself cannot run any more.
+func CallToRedo(q request.Request) (Call, error) {
+	if !q.HasTransactions() {
+		return Call{}, fault.New(fault.InvalidChoice, "Run the command again that has made it.", "request %s changes no rows and no contract", q.ID().Short())
+	}
+	transactions := q.Members()
+	if q.Kind == request.Transaction {
+		transactions = []sqlcontract.Transaction{{Data: q.Data, Blind: q.Blind, Arguments: q.Arguments}}
+	}
+
+	var calls []Call
+	for _, t := range transactions {
+		call, err := memberToRedo(t, q.ID())
+		if err != nil {
+			return Call{}, err
+		}
+		calls = append(calls, call)
+	}
+	if len(calls) == 0 {
+		return Call{}, fault.New(fault.InvalidRequest, "Make a new request.", "the unit is damaged")
+	}
+
+	last := calls[len(calls)-1]
+	if q.Kind == request.Transaction && last.kind == sqlcontract.KindCall {
+		last.reservation = sqlcontract.Reservation{} // no later transaction relies on its keys, so it gets new ones
+		return last, nil
+	}
+
+	emitAll := func(emit func(Call) error) error {
+		for _, call := range calls {
+			if err := emit(call); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	unit := commitOf{members: emitAll, unchanged: func(objectstore.Hash) error { return nil }}
+	return Call{Contract: last.Contract, Action: sqlcontract.RowChanges, commitOf: unit}, nil
+}
+
+// memberToRedo returns the call that does what a transaction of a request has asked for.
+func memberToRedo(t sqlcontract.Transaction, of objectstore.Hash) (call Call, err error) {
+	h, args, err := t.Read()
+	if err != nil {
+		return call, err
+	}
+	if h.Kind == sqlcontract.KindPatch {
+		return call, fault.New(fault.InvalidChoice, "Run aergo revert or aergo restore again. Then: aergo request drop "+of.Short(),
+			"request %s is a revert, which must be planned on the present rows", of.Short())
+	}
+
+	call = Call{Contract: h.Contract, Action: h.Action, Args: args, GasLimit: h.GasLimit, Preconditions: h.Preconditions, Message: h.Message()}
+	call.kind = h.Kind
+	if h.Kind == sqlcontract.KindDeploy {
+		call.checkActive = func(active *sqlcontract.Replaced) error { return checkSameSource(h, active, of) }
+	}
+	if h.HasReservation() {
+		call.reservation, err = h.Reservation()
+	}
+	return call, err
+}
+
+// checkSameSource fails unless the active version of a contract has the source that a deploy of a request was made to replace.
+func checkSameSource(deploy sqlcontract.Header, active *sqlcontract.Replaced, of objectstore.Hash) error {
+	isFirst := deploy.Replaces == nil && active == nil
+	isSame := deploy.Replaces != nil && active != nil && deploy.Replaces.Code == active.Code
+	if isFirst || isSame {
+		return nil
+	}
+	next := fmt.Sprintf("Run the deploy, the SQL or the import again on the present version. To see the request: aergo request show %s. Then: aergo request drop %[1]s", of.Short())
+	return fault.New(fault.DeployOutdated, next, "nothing was written, because request %s was made for another version of contract %s", of.Short(), deploy.Contract)
+}
