@@ -41,6 +41,22 @@ type Last struct {
 	Block  object.Hash
 }
 
+// OpenLast returns an entry that accepts a block with its ancestors, and lists no branch. A later revocation of the same key can
+// still accept more blocks of their branch. The entry does not cover head statements and certificates, see CheckRevoked.
+func OpenLast(block object.Hash) Last { return Last{Branch: block, Block: block} }
+
+// IsOpen reports whether the entry is a result of OpenLast. Verifiers treat it like the entry of an unknown branch.
+func (l Last) IsOpen() bool { return l.Branch == l.Block }
+
+// RevokedSignatureError is the cause of AG0509 from CheckRevoked and CheckRevokedBlock.
+type RevokedSignatureError struct {
+	Revocation Revocation
+	Listed     bool // the revocation lists the branch of the signature, so no later one can accept it
+	text       string
+}
+
+func (e RevokedSignatureError) Error() string { return e.text }
+
 // Revocation is the directory's record of a revoked key or account.
 type Revocation struct {
 	Account object.Account `cbor:"1,keyasint"`
@@ -91,6 +107,25 @@ func (s State) LastOf(a object.Account, key []byte, branch object.Hash) (object.
 	return get[object.Hash](s, keyLast(a, append([]byte{}, key...), branch))
 }
 
+// LastBlocks returns the last accepted blocks of a revocation, for all branches.
+func (s State) LastBlocks(r Revocation) (blocks []object.Hash, err error) {
+	err = scan(s, []any{"last", string(r.Account), append([]byte{}, r.Key...)}, func(last object.Hash) error {
+		blocks = append(blocks, last)
+		return nil
+	})
+	return blocks, err
+}
+
+// AssumeRevoked returns a state that judges signatures as if a revocation had taken effect. It checks no right and changes no
+// keys, so it serves only to examine a plan.
+func (s State) AssumeRevoked(c RevokeKey) (State, error) {
+	list, err := c.revocationRecords(s, s.ledger)
+	if err != nil {
+		return State{}, err
+	}
+	return s.put(list)
+}
+
 // AnyRevoked reports whether any key was ever revoked. If not, CheckRevoked need not be
 // called.
 func (s State) AnyRevoked() bool { return s.ledger.Revoked > 0 }
@@ -121,8 +156,14 @@ func (s State) checkRevoked(a object.Account, seal []byte, branch object.Hash, w
 	if err != nil || r == nil {
 		return err
 	}
-	return fault.New(fault.KeyRevoked, "Use the branch only up to the last block that stays valid.",
-		"%s was revoked in directory block %d, and this signature comes after the last block that stays valid on branch %s, so the signature is not accepted", s.what(a, r.Key), r.Since, branch.Short())
+
+	_, listed, err := s.LastOf(a, r.Key, branch)
+	if err != nil {
+		return err
+	}
+	text := fmt.Sprintf("%s was revoked in directory block %d, and this signature comes after the last block that stays valid on branch %s, so the signature is not accepted",
+		s.what(a, r.Key), r.Since, branch.Short())
+	return fault.New(fault.KeyRevoked, "Use the branch only up to the last block that stays valid.", "%w", RevokedSignatureError{*r, listed, text})
 }
 
 func (s State) revoking(a object.Account, seal []byte, branch object.Hash, within func(last object.Hash) (bool, error), merged bool) (*Revocation, error) {
@@ -218,6 +259,15 @@ func (c RevokeKey) records(s State, op Operation) ([]record, error) {
 	if err != nil {
 		return nil, err
 	}
+	revocation, err := c.revocationRecords(s, l)
+	if err != nil {
+		return nil, err
+	}
+	return append(list, revocation...), nil
+}
+
+// revocationRecords returns the records of the revocation and of its last blocks, and the ledger record l, which counts it.
+func (c RevokeKey) revocationRecords(s State, l ledgerRecord) (list []record, err error) {
 	key := append([]byte{}, c.Key...)
 	_, known, err := s.Revoked(c.Account, key)
 	if err != nil {

@@ -183,6 +183,10 @@ func revocationText(c RevokeKey, who func(object.Account) string) string {
 			s += fmt.Sprintf(", and %d more branches", len(c.Last)-n)
 			break
 		}
+		if last.IsOpen() {
+			s += ", after block " + last.Block.Short()
+			continue
+		}
 		s += fmt.Sprintf(", on branch %s after block %s", last.Branch.Short(), last.Block.Short())
 	}
 	if len(c.Keys) > 0 {

@@ -33,11 +33,12 @@ type Ledger struct {
 	owner     objectstore.Account
 	parts     []*Part // this ledger, then its origins
 	recent    *recent
-	mains     *memo.Map[objectstore.Hash, branch.ID] // cache of rulingBranch, by directory block
-	ruling    *atomic.Pointer[ruling]                // cache of AccessOf
-	names     *sync.Map                              // cache of named: the last known name of each branch, by id
-	real      *Ledger                                // the ledger without provisional blocks, see Provisional; otherwise nil
-	asks      *objectstore.Account                   // the reader, see For; nil means the owner of the folder, who may read everything
+	mains     *memo.Map[objectstore.Hash, branch.ID]   // cache of rulingBranch, by directory block
+	cutOff    *memo.Map[cutOffKey, []objectstore.Hash] // cache of CutOff
+	ruling    *atomic.Pointer[ruling]                  // cache of AccessOf
+	names     *sync.Map                                // cache of named: the last known name of each branch, by id
+	real      *Ledger                                  // the ledger without provisional blocks, see Provisional; otherwise nil
+	asks      *objectstore.Account                     // the reader, see For; nil means the owner of the folder, who may read everything
 }
 
 // New reads the ledger in an open store. If the store has no ledger yet, call Load after one was
@@ -45,7 +46,8 @@ type Ledger struct {
 func New(db *objectstore.DB, now func() time.Time) *Ledger {
 	kept := states.New(db)
 	engine := kept.Engine()
-	return &Ledger{states: kept, recent: &recent{}, names: new(sync.Map), mains: new(memo.Map[objectstore.Hash, branch.ID]), now: now, db: db, history: branch.NewHistory(db, db.Index), engine: engine, nodes: prolly.Shared(engine)}
+	return &Ledger{states: kept, recent: &recent{}, names: new(sync.Map), mains: new(memo.Map[objectstore.Hash, branch.ID]), cutOff: new(memo.Map[cutOffKey, []objectstore.Hash]),
+		now: now, db: db, history: branch.NewHistory(db, db.Index), engine: engine, nodes: prolly.Shared(engine)}
 }
 
 // Over returns a view that also reads the unsaved blocks in db, which is a result of Store().Over. It shares the directories and

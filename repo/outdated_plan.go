@@ -22,7 +22,8 @@ type admission func(head dd.State, now int64, op dd.SignedOperation) error
 
 func admitAny(dd.State, int64, dd.SignedOperation) error { return nil }
 
-// admitCurrent refuses a revocation, a protection or an erasure whose author has not seen blocks that it affects (AG0605).
+// admitCurrent refuses a revocation, a protection or an erasure whose author has not seen blocks that it affects, and a revocation
+// that makes one of its own last blocks invalid (AG0605).
 func (r *Repository) admitCurrent(head dd.State, now int64, op dd.SignedOperation) error {
 	what, planned, err := dd.DecodeOperation(op.Data)
 	if err != nil {
@@ -46,6 +47,11 @@ func (r *Repository) admitCurrent(head dd.State, now int64, op dd.SignedOperatio
 
 	if erase, ok := planned.(dd.Erase); ok {
 		return r.checkErasesAll(head, erase, branches, intended)
+	}
+	if revocation, ok := planned.(dd.RevokeKey); ok {
+		if err := change.CheckLastBlocks(r.ledger, head, after, revocation); err != nil {
+			return err
+		}
 	}
 	for _, b := range branches {
 		if slices.Contains(intended, b.ID) {
@@ -102,12 +108,8 @@ func (r *Repository) branchesAtStake(state dd.State, drafts bool) ([]branchAtSta
 
 // checkStaysValid fails if a change of the directory makes a block of a branch invalid.
 func (r *Repository) checkStaysValid(before, after dd.State, b branchAtStake, planned dd.Change) error {
-	rejected, err := audit.FirstRejected(r.ledger, after, b.Record, b.head)
+	rejected, err := audit.NewlyRejected(r.ledger, before, after, b.Record, b.head)
 	if err != nil || rejected == nil {
-		return err
-	}
-	already, err := audit.FirstRejected(r.ledger, before, b.Record, b.head)
-	if err != nil || already != nil && already.Block.Number <= rejected.Block.Number {
 		return err
 	}
 
@@ -116,25 +118,12 @@ func (r *Repository) checkStaysValid(before, after dd.State, b branchAtStake, pl
 	if !revokes {
 		return fault.New(fault.StaleBranch, repeatAdvice, "the protection was planned on an outdated replica, and would make %s invalid", block)
 	}
-	next, err := r.revocationAdvice(revocation, b.Record)
-	if err != nil {
+	if err := change.CheckHasLastBlock(r.ledger, revocation, rejected.Invalid); err != nil {
 		return err
 	}
+	next := fmt.Sprintf("%s\nIf the account keeps writing, take its roles first: aergo remove %s\nTo give up its later blocks on purpose, add --last %s=BLOCK, with a program newer than release 1.1.",
+		repeatAdvice, r.ledger.Called(revocation.Account), b.Name)
 	return fault.New(fault.StaleBranch, next, "the revocation was planned on other blocks than the producer has, and would make %s invalid", block)
-}
-
-func (r *Repository) revocationAdvice(c dd.RevokeKey, rec branch.Record) (string, error) {
-	if i := slices.IndexFunc(c.Last, func(last dd.Last) bool { return last.Branch == rec.ID }); i >= 0 {
-		here, err := r.ledger.History().Whole(c.Last[i].Block)
-		if err != nil {
-			return "", err
-		}
-		if !here {
-			return fmt.Sprintf("Nothing was changed. The producer lacks your newest blocks of %s. Push that branch, and revoke again.", rec.Name), nil
-		}
-	}
-	return fmt.Sprintf("%s\nIf the account keeps writing, take its roles first: aergo remove %s\nTo give up its later blocks on purpose, add --last %s=BLOCK, with a program newer than release 1.1.",
-		repeatAdvice, r.ledger.Called(c.Account), rec.Name), nil
 }
 
 // checkErasesAll fails if an erased row has a later value on one of the branches, unless the author has meant single transactions.

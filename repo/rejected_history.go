@@ -32,7 +32,8 @@ func (r *Repository) checkHistory(state dd.State, rec branch.Record, head object
 		return err
 	}
 	if rejected != nil {
-		return fault.New(fault.Of(rejected.Cause).ID, audit.RepairAdvice(r.ledger, known), "branch %s takes no more blocks, because the directory rejects its block #%d %s: %w",
+		return fault.New(fault.Of(rejected.Cause).ID, audit.RepairAdvice(r.ledger, known, head, rejected.Cause),
+			"branch %s takes no more blocks, because the directory rejects its block #%d %s: %w",
 			rec.Name, rejected.Block.Number, rejected.Block.ID.Short(), rejected.Cause)
 	}
 	r.accepted.Put(rec.ID, acceptedHistory{state.Block().ID, head})

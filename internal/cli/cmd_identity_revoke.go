@@ -8,6 +8,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -32,7 +33,10 @@ the key's signatures become invalid. The command fetches first, and the producer
 key has signed since.
 
 If --last leaves out signatures of the key, the branch takes no more blocks until an admin runs
-aergo branch producer.
+aergo branch producer. A branch that has merged these blocks, or begins at them, needs --last too.
+
+If validators make a block with the key's signature final while the revocation travels to them,
+their branch stops. To accept that block, revoke the key again, as aergo status on a validator says.
 
 KEY is a public key line, a .pub file, the name of one of your keys, or the 8 digits that
 aergo identity show prints. To revoke an account's only key, add --replace with a new key. Without
@@ -47,8 +51,10 @@ func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if _, err := a.fetchFirst(r); err != nil {
-		return err
+	_, unfetched := a.fetchFirst(r)
+	mayAcceptRefused := fault.Is(unfetched, fault.KeyRevoked) && len(last) > 0
+	if unfetched != nil && !mayAcceptRefused {
+		return unfetched
 	}
 
 	name, key := c.Args().First(), strings.Join(c.Args().Tail(), " ")
@@ -74,21 +80,19 @@ func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	what := "the whole account " + human.Clean(i.Name)
-	if key != "" {
-		what = "this key of " + human.Clean(i.Name)
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
 	}
-	a.Say("The signatures of %s stay valid up to these blocks", what)
-	lines := make([][]string, len(kept))
-	for n, k := range kept {
-		lost := ""
-		if k.Lost > 0 {
-			lost = human.Plural(k.Lost, "block") + " of " + human.Clean(i.Name) + " after it"
-		}
-		lines[n] = []string{"  " + human.Clean(k.Branch), k.Block.Short(), "#" + strconv.FormatUint(k.Number, 10), lost}
+	_, repeated, err := state.Revoked(change.Account, change.Key)
+	if err != nil {
+		return err
 	}
-	a.Columns(lines)
-	a.Say("On other branches, none of its signatures stay valid. This cannot be undone.")
+	if unfetched != nil && !repeated {
+		return unfetched
+	}
+
+	sayLastBlocks(a, i, change, kept, repeated)
 	if change.Keys != nil { // the account continues with other keys
 		if _, err := tellUnsettled(a, r, i); err != nil {
 			return err
@@ -112,6 +116,41 @@ func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err // the revocation still waits for other admins
 	}
 	return useKey(a, r, c.String("replace"))
+}
+
+// sayLastBlocks shows the plan of a revocation. repeated says that the key is revoked already.
+func sayLastBlocks(a *app, i dd.Identity, c dd.RevokeKey, kept []change.Kept, repeated bool) {
+	who := human.Clean(i.Name)
+	what := "the whole account " + who
+	if len(c.Key) > 0 {
+		what = "this key of " + who
+	}
+	a.Say("The signatures of %s stay valid up to these blocks", what)
+
+	lines := make([][]string, len(kept))
+	for n, k := range kept {
+		number, lost := "#"+strconv.FormatUint(k.Number, 10), ""
+		if k.Missing {
+			number = "not in this replica"
+		}
+		if k.Lost > 0 {
+			lost = human.Plural(k.Lost, "block") + " of " + who + " after it"
+		}
+		lines[n] = []string{"  " + human.Clean(k.Branch), k.Block.Short(), number, lost}
+	}
+	a.Columns(lines)
+
+	if repeated {
+		a.Say("On other branches, the earlier revocation applies. This cannot be undone.")
+	} else {
+		a.Say("On other branches, none of its signatures stay valid. This cannot be undone.")
+	}
+	for _, k := range kept {
+		if k.MayStop {
+			a.Note("%[1]s has been a producer or validator of %[2]s. If a block with this signature becomes final while the revocation travels, %[2]s stops for good. "+
+				"To rule that out, first replace the key with aergo identity rotate, and wait for a new block of %[2]s.", who, human.Clean(k.Branch))
+		}
+	}
 }
 
 // lastBlocks returns the revisions of --last by branch.
@@ -160,7 +199,7 @@ func sayRejectedHistories(a *app, r *repo.Repository, ids []branch.ID) error {
 		if err != nil {
 			return err
 		}
-		a.Note("Branch %s takes no more blocks, because its block #%d is invalid now. %s", rec.Name, rejected.Block.Number, human.Clean(audit.RepairAdvice(l, known)))
+		a.Note("Branch %s takes no more blocks, because its block #%d is invalid now. %s", rec.Name, rejected.Block.Number, human.Clean(audit.RepairAdvice(l, known, head, rejected.Cause)))
 	}
 	return nil
 }

@@ -127,21 +127,8 @@ func (v *run) guarded(b branch.Block, state dd.State) error {
 		return err
 	}
 	v.report.Signatures += len(rec.Approvals)
-	if newest := v.verified[b.Ledger]; newest.AnyRevoked() {
-		for _, a := range rec.Approvals { // an approval with a revoked key does not count
-			if err := newest.CheckRevokedBlock(a.Account, a.Seal, b.Branch, v.within(b.ID)); err != nil {
-				return err
-			}
-		}
-		if len(rec.Request) > 0 {
-			by, err := AskedBy(state, b.Header, rec)
-			if err == nil {
-				err = newest.CheckRevokedBlock(by, rec.RequestSeal, b.Branch, v.within(b.ID))
-			}
-			if err != nil {
-				return err
-			}
-		}
+	if err := unrevokedRecord(v.verified[b.Ledger], state, b, rec, v.within(b.ID)); err != nil {
+		return err
 	}
 	return Guard(state, b.Header, rec)
 }

@@ -15,15 +15,16 @@ import (
 
 // A Rejection names a block that was valid when it was made, and that a later change of the directory has made invalid.
 type Rejection struct {
-	Block branch.Block // in the first-parent history; it may be a merge whose source has the invalid signature
-	Cause error        // AG0509 for a revocation, AG0552 for a protection
+	Block   branch.Block // in the first-parent history
+	Invalid branch.Block // Block itself, or the block with the invalid signature that Block merges
+	Cause   error        // AG0509 for a revocation, AG0552 for a protection
 }
 
 // FirstRejected returns the oldest block in the first-parent history of head that a revocation or the protection of the branch
 // makes invalid, or nil. state may have an operation that no directory block has yet.
 //
 // Both changes name the head that their author saw. FirstRejected reads only the blocks that were made after that head and before
-// the change, and usually there are none.
+// the change, and those of Ledger.CutOff. Usually there are none.
 func FirstRejected(r *ledger.Ledger, state dd.State, rec branch.Record, head objectstore.Hash) (*Rejection, error) {
 	first, err := firstUnprotected(r, state, rec, head)
 	if err != nil || !state.AnyRevoked() {
@@ -46,84 +47,42 @@ func FirstRejected(r *ledger.Ledger, state dd.State, rec branch.Record, head obj
 	return first, nil
 }
 
-// RepairAdvice says how to go on with a branch whose history has a rejected block.
-func RepairAdvice(r *ledger.Ledger, known dd.Branch) string {
-	if known.Name == "" || known.Together() { // only a single producer of a registered branch can begin an epoch
-		return "Continue on a new branch that begins before that block: aergo branch NAME BLOCK"
-	}
-	return fmt.Sprintf("An admin can let the branch continue from its last valid block, and the later calls of others then run again: aergo branch producer %s %s",
-		known.Name, r.Called(known.Producer))
-}
-
-func firstRevoked(r *ledger.Ledger, state dd.State, revocation dd.Revocation, rec branch.Record, head objectstore.Hash) (*Rejection, error) {
-	seen, err := newestAccepted(r, state, revocation, rec, head)
-	if err != nil {
+// NewlyRejected is FirstRejected for the state after a change. It returns nil if the state before the change rejects the same block
+// or an earlier one.
+func NewlyRejected(r *ledger.Ledger, before, after dd.State, rec branch.Record, head objectstore.Hash) (*Rejection, error) {
+	rejected, err := FirstRejected(r, after, rec, head)
+	if err != nil || rejected == nil {
 		return nil, err
 	}
-
-	for b, err := range madeBetween(r, seen, head, revocation.Since) {
-		if err != nil {
-			return nil, err
-		}
-		err := unrevokedWithSource(r, state, b)
-		if fault.Is(err, fault.KeyRevoked) {
-			return &Rejection{b, err}, nil
-		}
-		if err != nil {
-			return nil, err
-		}
+	already, err := FirstRejected(r, before, rec, head)
+	if err != nil || already != nil && already.Block.Number <= rejected.Block.Number {
+		return nil, err
 	}
-	return nil, nil
+	return rejected, nil
 }
 
-// newestAccepted returns the newest block in the first-parent history of head that a revocation accepts for the branch, or else for
-// main. It returns zero if there is none.
-func newestAccepted(r *ledger.Ledger, state dd.State, revocation dd.Revocation, rec branch.Record, head objectstore.Hash) (objectstore.Hash, error) {
-	main, _, err := state.BranchNamed(string(branch.Main))
-	if err != nil {
-		return objectstore.Hash{}, err
+// RepairAdvice says how to go on with a branch whose history has a block that is rejected for a cause. head is the newest block of
+// that history. It is zero if this replica has not verified that block, because nobody must be told to accept a peer's mere claim.
+func RepairAdvice(r *ledger.Ledger, known dd.Branch, head objectstore.Hash, cause error) string {
+	if known.Name != "" && !known.Together() { // only a single producer of a registered branch can begin an epoch
+		return fmt.Sprintf("An admin can let the branch continue from its last valid block, and the later calls of others then run again: aergo branch producer %s %s",
+			known.Name, r.Called(known.Producer))
 	}
 
-	for _, id := range []branch.ID{rec.ID, main.ID} {
-		last, listed, err := state.LastOf(revocation.Account, revocation.Key, id)
-		if err != nil {
-			return objectstore.Hash{}, err
-		}
-		if !listed {
-			continue
-		}
-		shared, err := r.History().Fork(head, last)
-		if errors.Is(err, objectstore.ErrNotFound) { // a missing block has no ancestors
-			return objectstore.Hash{}, nil
-		}
-		return shared, err
-	}
-	return objectstore.Hash{}, nil
-}
-
-// unrevokedWithSource checks the signatures of a block, and of the blocks that it merges.
-func unrevokedWithSource(r *ledger.Ledger, state dd.State, b branch.Block) error {
-	if len(b.Parents) == 1 {
-		return unrevokedBlock(r, state, b)
+	signature, revoked := errors.AsType[dd.RevokedSignatureError](cause)
+	if acceptable := known.Together() && revoked && !signature.Listed; !acceptable {
+		return "Continue on a new branch that begins before that block: aergo branch NAME BLOCK"
 	}
 
-	ids, err := r.History().Only(b.ID, b.Parents[0])
-	if err != nil {
-		return err
+	const repair = "The validators cannot drop the block, but an admin can accept it, and the branch then continues"
+	if head.IsZero() {
+		return repair + ". To see the command, run on a validator: aergo status"
 	}
-	for _, id := range ids {
-		merged, err := r.History().Read(id)
-		if err != nil {
-			return err
-		}
-		if merged.Ledger != r.ID() {
-			continue
-		}
-		if err := unrevokedBlock(r, state, merged); err != nil {
-			return err
-		}
+	signer := r.Called(signature.Revocation.Account)
+	if key := signature.Revocation.Key; len(key) > 0 {
+		signer += " " + dd.KeyText(key)
 	}
-	return nil
+	return fmt.Sprintf("%s: aergo identity revoke %s --last %s=%s", repair, signer, known.Name, head)
 }
 
 func firstUnprotected(r *ledger.Ledger, state dd.State, rec branch.Record, head objectstore.Hash) (*Rejection, error) {
@@ -150,7 +109,7 @@ func firstUnprotected(r *ledger.Ledger, state dd.State, rec branch.Record, head 
 		}
 		err := v.since(*p, b, rec)
 		if fault.Is(err, fault.FastForwardForbidden) {
-			return &Rejection{b, err}, nil
+			return &Rejection{Block: b, Invalid: b, Cause: err}, nil
 		}
 		if err != nil {
 			return nil, err

@@ -142,6 +142,28 @@ func Unrevoked(r *ledger.Ledger, source, target objectstore.Hash) error {
 	return nil
 }
 
+// unrevokedRecord checks the approvals and the request in the merge record of a block against the revocations in the newest
+// directory. named is the state of the directory that the block names.
+func unrevokedRecord(newest, named dd.State, b branch.Block, rec branch.MergeRecord, within func(objectstore.Hash) (bool, error)) error {
+	if !newest.AnyRevoked() {
+		return nil
+	}
+	for _, a := range rec.Approvals {
+		if err := newest.CheckRevokedBlock(a.Account, a.Seal, b.Branch, within); err != nil {
+			return err
+		}
+	}
+
+	if len(rec.Request) == 0 {
+		return nil
+	}
+	by, err := AskedBy(named, b.Header, rec)
+	if err != nil {
+		return err
+	}
+	return newest.CheckRevokedBlock(by, rec.RequestSeal, b.Branch, within)
+}
+
 func unrevokedBlock(r *ledger.Ledger, newest dd.State, b branch.Block) error {
 	within := r.Within(b.ID)
 	seal, err := r.Store().Seal(b.ID)

@@ -67,6 +67,6 @@ func (in *receiver) adviseOnRevoked(is *FetchedBranch) error {
 	if err != nil || !registered {
 		return err
 	}
-	is.Refused = fault.New(fault.KeyRevoked, audit.RepairAdvice(in.ledger, known), "%w", is.Refused)
+	is.Refused = fault.New(fault.KeyRevoked, audit.RepairAdvice(in.ledger, known, objectstore.Hash{}, is.Refused), "%w", is.Refused)
 	return nil
 }
