@@ -3,9 +3,11 @@ package repo_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
@@ -41,14 +43,18 @@ func TestCallBecomesFinalWhileItsRevocationTravels(t *testing.T) {
 		late := sure(bolt.Call(ctx, keyOf("mallory"), sells(10)))
 		tell(names...)
 
-		stopped := fault.Of(bolt.Node(nil).CannotSign(accountOf("bolt")))
-		if stopped == nil || !strings.HasSuffix(stopped.Next, "--last main="+late.Block.String()) {
+		stopped := health.Of(bolt.Node(nil).CannotSign(accountOf("bolt")))
+		if len(stopped) != 1 || !strings.HasSuffix(stopped[0].Next, "--last main="+late.Block.String()) {
 			t.Fatalf("the validator reports %#v", stopped)
 		}
 		refused := fault.Of(sure(owner.Fetch(ctx, validator, full)).Branches[0].Refused)
 		if refused == nil || !strings.HasSuffix(refused.Next, "run on a validator: aergo status") {
 			t.Fatalf("the owner's fetch reports %#v", refused)
 		}
+
+		sure(bolt.Keep(bolt.askedBy(owner.key, sells(2))))
+		time.Sleep(5 * time.Second)
+		bolt.stock("", "tea|89")
 
 		// The owner accepts the block, although no fetch can bring it.
 		revoke(map[string]string{"main": late.Block.String()})
@@ -58,7 +64,7 @@ func TestCallBecomesFinalWhileItsRevocationTravels(t *testing.T) {
 		bolt.wants("AG0509", err)
 
 		for _, name := range names {
-			until(t, name+" has all blocks", func() bool { return machines[name].query("", "SELECT stock FROM shop.item") == "88\n" })
+			until(t, name+" has all blocks", func() bool { return machines[name].query("", "SELECT stock FROM shop.item") == "86\n" })
 			machines[name].verify()
 		}
 		owner.fetch(validator)

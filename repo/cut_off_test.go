@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -82,8 +83,8 @@ var waysToContain = []struct {
 	bring         func(s theft)
 	repairedStock string // after one more sale
 }{
-	{"merge", "main", func(s theft) { s.merge("side", "main", repo.MergeOptions{NoFF: true}) }, "tea 98"},
-	{"fast-forward", "main", func(s theft) { s.merge("side", "main", repo.MergeOptions{}) }, "tea 97"},
+	{"merge", "main", func(s theft) { s.merge("side", "main", repo.MergeOptions{NoFF: true}) }, "tea|98"},
+	{"fast-forward", "main", func(s theft) { s.merge("side", "main", repo.MergeOptions{}) }, "tea|97"},
 	{"merge through a deleted branch", "main", func(s theft) {
 		s.branch("via")
 		s.merge("side", "via", repo.MergeOptions{NoFF: true})
@@ -91,11 +92,11 @@ var waysToContain = []struct {
 		if err := s.remove("via"); err != nil {
 			s.Fatal(err)
 		}
-	}, "tea 98"},
+	}, "tea|98"},
 	{"beginning of a branch", "topic", func(s theft) {
 		sure(s.CreateBranch("topic", "side", s.key, false))
 		s.register("topic")
-	}, "tea 97"},
+	}, "tea|97"},
 }
 
 func TestRevocationThatCutsOffContainedBlocks(t *testing.T) {
@@ -118,8 +119,10 @@ func TestRevocationThatCutsOffContainedBlocks(t *testing.T) {
 
 			// Change does not check the plan, and neither does a producer of release 1.1.
 			s.directs(s.uncheckedRevocation())
-			s.wants("AG0509", s.Node(nil).CannotSign(s.Ledger().Owner()))
 			s.repair("side")
+			if problems := health.Of(s.Node(nil).CannotSign(s.Ledger().Owner())); len(problems) != 1 || problems[0].Code != "AG0509" {
+				t.Errorf("the health check reports %v", problems)
+			}
 			_, err := s.Call(ctx, s.key, sale)
 			s.wants("AG0509", err)
 
@@ -143,7 +146,7 @@ func TestRevocationKeepsAPickedCall(t *testing.T) {
 	s.sales("main", 1)
 	s.repair("side")
 
-	s.stock("main", "tea 89")
+	s.stock("main", "tea|89")
 	s.verify()
 	s.cloned()
 }
