@@ -1,10 +1,13 @@
 package ledger
 
 import (
+	"crypto/sha256"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -37,18 +40,44 @@ func (r *Ledger) CutOff(state dd.State, revocation dd.Revocation) ([]objectstore
 
 	key := cutOffKey(fmt.Sprint(revocation.Account, revocation.Key, listed, stored))
 	return r.cutOff.Do(key, func() ([]objectstore.Hash, error) {
-		var shared objectstore.Hash // a missing last block has no ancestors, so it shares none
-		if len(stored) == len(listed) {
-			if shared, err = r.sharedBy(stored); err != nil {
-				return nil, err
-			}
-		}
-		ancestors, err := r.ancestorsAfter(shared, stored)
-		if err != nil {
+		return r.indexedCutOff(key, func() ([]objectstore.Hash, error) { return r.findCutOff(state, revocation, stored, len(stored) == len(listed)) })
+	})
+}
+
+// indexedCutOff keeps a result of CutOff in the index, so that the next process need not read the history again.
+func (r *Ledger) indexedCutOff(key cutOffKey, find func() ([]objectstore.Hash, error)) (list []objectstore.Hash, err error) {
+	name := fmt.Appendf(nil, "cut-off/%x", sha256.Sum256([]byte(key)))
+	data, err := r.db.Index(name)
+	if err == nil {
+		err = wire.Unmarshal(data, &list)
+		return list, err
+	}
+	if !errors.Is(err, objectstore.ErrNotFound) {
+		return nil, err
+	}
+
+	if list, err = find(); err != nil || r.db.Writable() != nil {
+		return list, err
+	}
+	if data, err = wire.Marshal(append([]objectstore.Hash{}, list...)); err != nil {
+		return nil, err
+	}
+	return list, r.db.Update(func(b objectstore.Batch) error { return b.SetIndex(name, data) })
+}
+
+// findCutOff reads the history of the last blocks that are stored here. hasAll tells that no other is listed.
+func (r *Ledger) findCutOff(state dd.State, revocation dd.Revocation, stored []objectstore.Hash, hasAll bool) (list []objectstore.Hash, err error) {
+	var shared objectstore.Hash // a missing last block has no ancestors, so it shares none
+	if hasAll {
+		if shared, err = r.sharedBy(stored); err != nil {
 			return nil, err
 		}
-		return r.beyondOwnLast(state, revocation, ancestors)
-	})
+	}
+	ancestors, err := r.ancestorsAfter(shared, stored)
+	if err != nil {
+		return nil, err
+	}
+	return r.beyondOwnLast(state, revocation, ancestors)
 }
 
 // sharedBy returns the newest block that the first-parent histories of all heads have, or zero.
