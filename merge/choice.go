@@ -27,6 +27,10 @@ const (
 	ForceValue  Side = 6 // for a cell
 )
 
+// Both keeps two rows of a plain database that have one number, and gives that of the source another one. It is no part of the format,
+// because only restating can follow it.
+const Both Side = 7
+
 // Forced returns the side that takes the same value as s without a conflict.
 func (s Side) Forced() Side { return s.plain() + ForceOurs - Ours }
 
@@ -47,6 +51,8 @@ func (s Side) String() string {
 		return "theirs"
 	case Value:
 		return "set"
+	case Both:
+		return "both"
 	}
 	return fmt.Sprintf("unknown side %d", uint64(s))
 }

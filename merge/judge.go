@@ -40,7 +40,11 @@ type judge struct {
 	copied    map[storedColumn]map[string]Row // see copiesIn
 	newCopies [][]Row                         // the rows of carriers that copied lacks
 	lastRead  lineBlock                       // cache of entryAt
-	target    ownWork
+	target    *ownWork
+
+	files        map[string]*file              // by name
+	lines        map[objectstore.Hash]*ownWork // cache of historyOf
+	restatesFile bool                          // only restating gives the right version of a file
 
 	generated map[generatedAction]string
 	texts     map[string]*statement.Text
@@ -50,8 +54,8 @@ type judge struct {
 func newJudge(past *Past, guard *Guard, terms Terms) judge {
 	return judge{
 		Past: past, guard: guard, terms: terms, missed: newMissedWork(),
-		target: ownWork{past: past, guard: guard, source: terms.Source, isPick: terms.isPick(), notReused: map[string]objectstore.Hash{}},
-		steps:  map[objectstore.Hash]*step{}, troubledRows: map[string]bool{}, generated: map[generatedAction]string{}, texts: map[string]*statement.Text{},
+		target: newOwnWork(past, guard, terms.Source, terms.isPick()), files: map[string]*file{}, lines: map[objectstore.Hash]*ownWork{},
+		steps: map[objectstore.Hash]*step{}, troubledRows: map[string]bool{}, generated: map[generatedAction]string{}, texts: map[string]*statement.Text{},
 		pairs: map[[2]*sqlcontract.Table]*tablePair{}, carriers: map[carrierName]*carrier{}, copied: map[storedColumn]map[string]Row{},
 	}
 }
@@ -94,7 +98,12 @@ func (j *judge) prepare(picks []Pick, positions []int) ([]*step, error) {
 		j.hasSigned = j.hasSigned || e.class == signedRows
 		_, restates := e.header.Restates()
 		j.hasRestated = j.hasRestated || restates
-		j.hasTracked = j.hasTracked || e.class == tracked
+		if e.class == tracked {
+			j.hasTracked = true
+			if err := j.addFileStep(e); err != nil {
+				return nil, err
+			}
+		}
 		j.needsReplay = j.needsReplay || e.class == action && !sqlcontract.IsSystem(e.contract())
 	}
 	if len(picks) > 0 && j.target.source.IsZero() {

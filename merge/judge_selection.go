@@ -2,6 +2,7 @@ package merge
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -180,7 +181,11 @@ func (j *judge) concludeByCell(s *sqlcontract.Session, plan Plan) ([]Finding, er
 	if err != nil {
 		return nil, err
 	}
-	minded = append(minded, emptied...)
+	files, err := j.judgeFilesByCell(plan)
+	if err != nil {
+		return nil, err
+	}
+	minded = slices.Concat(minded, emptied, files)
 
 	changes, err := plan.Changes()
 	if err != nil {

@@ -30,6 +30,10 @@ type ownWork struct {
 	settled    settledRows                                // nil until it is read
 }
 
+func newOwnWork(past *Past, guard *Guard, source objectstore.Hash, isPick bool) *ownWork {
+	return &ownWork{past: past, guard: guard, source: source, isPick: isPick, notReused: map[string]objectstore.Hash{}}
+}
+
 // storedColumn identifies a column by the names that no rename changes.
 type storedColumn struct{ contract, table, column string }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -122,6 +123,7 @@ func (m *plainMerge) byCell(name string) bool {
 // prepare readies a row for its merge. It reports whether each side has its own row under one rowid.
 func (m *plainMerge) prepare(r *Row) (collides bool, err error) {
 	t := m.merged.Table(r.Table.Name)
+	r.isPlain = true
 	switch {
 	case r.Theirs == nil:
 	case !t.HasRowidValue():
@@ -246,6 +248,18 @@ func (p *Plan) plainChanges(s *sqlcontract.Session) (rows []sqlcontract.RowChang
 		}
 	}
 	return rows, err
+}
+
+// HasOneNumber reports whether a row is in a plain database, and has the same rowid on both sides.
+func (r Row) HasOneNumber() bool {
+	if !r.isPlain {
+		return false
+	}
+	isRowid := func(at int) bool { return r.Table.Columns[at].Type == string(affinity.Rowid) }
+	if len(r.Table.Key) == 1 && isRowid(r.Table.Key[0]) {
+		return true
+	}
+	return len(r.Table.Values) > 0 && isRowid(r.Table.Values[0]) && r.Ours != nil && r.Theirs != nil && r.Ours[0] == r.Theirs[0]
 }
 
 // Conflicting reports whether the transaction has row changes that do not fit the target. A merge by cell can show their conflicts.

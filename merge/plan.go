@@ -25,7 +25,7 @@ type Terms struct {
 	OnlyReplay   bool // a request or an option has fixed the kind of merge
 	Restart      bool // the source is the branch itself, which begins again at its upstream
 	Update       bool // the restart is that of a pull, which can merge the upstream instead
-	UnitChoices  bool // somebody has made a UnitChoice, which only restating can follow
+	UnitChoices  bool // somebody has made a UnitChoice or has chosen Both, which only restating can follow
 	FirstRelease bool // the caller expects the verdicts of release 1.0, and no stop before them
 }
 
@@ -78,6 +78,9 @@ func NewPlanner(past *Past, guard *Guard, terms Terms) *Planner {
 
 // Decide decides about the outcomes of a replay in s. part is the last block of the source that was replayed, or zero for a cherry-pick.
 func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes []Outcome) (Decision, error) {
+	if err := p.judge.judgeFiles(s, outcomes); err != nil {
+		return Decision{}, err
+	}
 	losses, listed, err := p.judge.conclude(s, outcomes)
 	if err != nil {
 		return Decision{}, err
@@ -101,6 +104,8 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 	case len(d.Findings) == 0:
 		d.Ways = []Way{Replay}
 	case p.terms.OnlyReplay || p.judge.guard.Skip || !s.MergesSchemas(): // the way is fixed, or engine 1 has no other
+	case p.judge.restatesFile:
+		d.Ways = []Way{Restate}
 	case departure != nil:
 		d.Ways, err = p.waysToRowsOfSource(*departure, len(losses) > 0)
 	case len(losses) > 0:
@@ -143,7 +148,7 @@ func (p *Planner) waysWithoutLoss() []Way {
 func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, error) {
 	j := &p.judge
 	isPick := p.terms.Source.IsZero()
-	canRestate := hasLosses || departure.Kind == Unfit && !j.hasTracked
+	canRestate := hasLosses || departure.Kind == Unfit
 	keepsReleasedWay := !p.terms.Careful && !j.hasRestated
 	needsReplay := hasLosses || j.backfills || (j.needsReplay || j.reusesKey) && !keepsReleasedWay
 	restating := []Way{Restate}

@@ -37,6 +37,8 @@ type Script struct {
 	// Findings has the conflicts that need a choice, or else a finding about the whole result. With findings, the script must not run.
 	Findings []Finding
 	Listed   []Finding
+	// Renumbered has the tables of plain databases in which rows of the source get other numbers.
+	Renumbered []string
 }
 
 // A ScriptStep is a transaction for Picks, with a Past that has no Guard. After its block, the signer signs and runs Requests.
@@ -65,7 +67,10 @@ func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restat
 		p.judge.guard.expect(in.Picks[len(in.Picks)-1].Block)
 	}
 
-	r := newRestater(&p.judge, s, in)
+	r, err := newRestater(&p.judge, s, in)
+	if err != nil {
+		return Script{}, err
+	}
 	for _, e := range steps {
 		if err := ctx.Err(); err != nil {
 			return Script{}, err
@@ -77,6 +82,9 @@ func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restat
 
 	isMerge := !p.terms.Source.IsZero()
 	if isMerge {
+		if err := r.finishFiles(); err != nil {
+			return Script{}, err
+		}
 		if p.hasRestored, err = r.restoreChoices(); err != nil {
 			return Script{}, err
 		}
@@ -140,11 +148,14 @@ type declinedCell struct {
 	value  any
 }
 
-func newRestater(j *judge, s *sqlcontract.Session, in Restating) *restater {
+func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, error) {
 	r := &restater{
 		judge: j, resolver: newResolver(in.Choices), s: s, in: in,
 		accepts: map[*unit]bool{}, brought: map[string]bool{}, undeleted: map[string]bool{}, rejoined: map[string]bool{},
 		declinedCells: map[string][]declinedCell{},
+	}
+	if err := r.chooseFiles(); err != nil {
+		return nil, err
 	}
 	for _, c := range in.Units {
 		if e := j.steps[c.Transaction]; e != nil {
@@ -152,7 +163,7 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) *restater {
 		}
 	}
 	j.kept, j.guard.restatedRows = map[string]bool{}, map[string]bool{}
-	return r
+	return r, nil
 }
 
 // conclude returns the conflicts that no choice settles, and the losses that the merge only lists.
@@ -184,6 +195,13 @@ func (r *restater) bring(e *step) error {
 
 	if accepted, isChosen := r.accepts[e.unit]; isChosen && !accepted {
 		return r.leaveOut(e)
+	}
+	f, err := r.restatedFileOf(e)
+	if err != nil {
+		return err
+	}
+	if f != nil {
+		return r.bringCommit(f, e)
 	}
 	if e.class != action {
 		repeats, err := r.hasChangeOf(e.Pick)

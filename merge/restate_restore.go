@@ -132,7 +132,7 @@ func (r *restater) restoreRows(settled settledRows) (restored bool, err error) {
 		if err != nil {
 			return false, ignoreUnreadable(err)
 		}
-		if row.Table == nil {
+		if row.Table == nil || r.files[row.Contract] != nil {
 			continue
 		}
 		if len(row.Conflicts) > 0 {

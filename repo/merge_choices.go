@@ -22,7 +22,7 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 	for _, want := range slices.SortedStableFunc(slices.Values(more), func(a, b request.Choice) int { return specificity(b) - specificity(a) }) {
 		found := false
 		for i, c := range m.Conflicts {
-			if len(c.Unit) > 0 || !c.Resolvable() || !c.Matches(want) {
+			if len(c.Unit) > 0 || !c.Resolvable() || !c.Matches(want) || want.Take == merge.Both && !c.CanKeepBoth() {
 				continue
 			}
 			found = true
@@ -41,6 +41,9 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 				lost = append(lost, c)
 			}
 			list = append(list, chosen...)
+		}
+		if !found && want.Take == merge.Both {
+			return nil, nil, fault.New(fault.NoSuchConflict, "To list the open conflicts: aergo conflicts", "no conflict is about two rows of a tracked file that SQLite has given one number")
 		}
 		if !found {
 			forced, err := m.forceValue(want)

@@ -38,6 +38,7 @@ type openPlan struct {
 	Upstream     string             `cbor:"5,keyasint,omitempty"` // of a rebase or a pull, as the user has named it
 	Picks        []storedPick       `cbor:"6,keyasint,omitempty"`
 	Units        []merge.UnitChoice `cbor:"7,keyasint,omitempty"`
+	Both         [][]byte           `cbor:"8,keyasint,omitempty"` // the state keys with the choice merge.Both, which an open merge cannot store
 }
 
 type storedPick struct {
@@ -49,6 +50,32 @@ type storedPick struct {
 type resolutions struct {
 	cells []merge.Choice
 	units []merge.UnitChoice
+}
+
+// needRestating tells whether a choice rules out a replay and a merge by cell.
+func (c resolutions) needRestating() bool {
+	return len(c.units) > 0 || slices.ContainsFunc(c.cells, keepsBoth)
+}
+
+func keepsBoth(c merge.Choice) bool { return c.Take == merge.Both }
+
+// takeBoth moves the choices to keep both rows into the plan, and returns the others.
+func (p *openPlan) takeBoth(choices []merge.Choice) []merge.Choice {
+	p.Both = nil
+	for _, c := range choices {
+		if keepsBoth(c) {
+			p.Both = append(p.Both, c.Key)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(choices), keepsBoth)
+}
+
+// withBoth is the inverse of takeBoth.
+func (p openPlan) withBoth(choices []merge.Choice) []merge.Choice {
+	for _, key := range p.Both {
+		choices = append(slices.Clip(choices), merge.Choice{Key: key, Take: merge.Both})
+	}
+	return choices
 }
 
 func openPlanRef(id branch.ID) string { return ledger.OpenRef(id) + ".plan" }
@@ -72,7 +99,7 @@ func (r *Repository) openPlanOf(id branch.ID) (plan openPlan, ok bool, err error
 // isUntouchedPlan tells whether the open merge of a branch is a plan without any choice. The next merge replaces such a one.
 func (r *Repository) isUntouchedPlan(id branch.ID, choices []merge.Choice) (bool, error) {
 	plan, ok, err := r.openPlanOf(id)
-	return ok && len(choices)+len(plan.Units) == 0, err
+	return ok && len(choices)+len(plan.Units)+len(plan.Both) == 0, err
 }
 
 // concludePlan ends a command that has made or tried a merge. With the conflicts of a plan, it opens the merge and fails. source is the block
@@ -133,6 +160,7 @@ func (r *Repository) withoutStaleChoices(by signer, open ledger.OpenMerge, choic
 	if err != nil {
 		return resumedPlan{}, err
 	}
+	choices = plan.withBoth(choices)
 	stale, err := audit.StaleChoices(r.ledger, r.ledger.History(), open.Seen, target, choices)
 	if err != nil {
 		return resumedPlan{}, err
@@ -204,6 +232,16 @@ func (r *Repository) continuePlan(ctx context.Context, by signer, p resumedPlan,
 		return res, r.closePlan(by.record.ID)
 	}
 	return res, errors.Join(err, r.saveMerge(by.record.ID, p.open, p.cells, &p.openPlan))
+}
+
+// continueAsPlan turns an open merge by cell into an open plan, and continues that.
+func (r *Repository) continueAsPlan(ctx context.Context, by signer, p resumedPlan, write bool) (MergeResult, error) {
+	if write {
+		if err := r.saveMerge(by.record.ID, p.open, p.cells, &p.openPlan); err != nil {
+			return MergeResult{}, err
+		}
+	}
+	return r.continuePlan(ctx, by, p, nil, write)
 }
 
 // resolve returns earlier choices together with more choices for the conflicts of the result.

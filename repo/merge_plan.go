@@ -58,7 +58,7 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 	return merge.Terms{
 		Target: target, Source: source, Contained: o.contained,
 		Careful: o.Careful || careful, AllowChanged: d.r.allowChanged, AllOrNothing: o.AllOrNothing, OnlyReplay: o.Strict || o.requested,
-		Restart: d.restarts || o.rebases, Update: o.Update && d.restarts && !o.resumes, UnitChoices: len(o.resolved.units) > 0, FirstRelease: firstRelease && isOwn,
+		Restart: d.restarts || o.rebases, Update: o.Update && d.restarts && !o.resumes, UnitChoices: o.resolved.needRestating(), FirstRelease: firstRelease && isOwn,
 	}, nil
 }
 

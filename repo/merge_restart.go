@@ -34,7 +34,7 @@ func (r *Repository) update(ctx context.Context, by signer, name string, upstrea
 	}
 
 	// A merge in the other direction is no answer to a loss that the plan has found, and would ignore the choices for it.
-	isLoss := res.restates && !fault.Is(err, fault.NotRebasable) || len(o.resolved.units) > 0
+	isLoss := res.restates && !fault.Is(err, fault.NotRebasable) || o.resolved.needRestating()
 	if fault.Of(err) != nil && !fault.IsLocalFailure(err) && !isLoss {
 		return res, false, nil
 	}

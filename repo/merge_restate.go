@@ -150,6 +150,7 @@ func (d *draft) describeScript(script merge.Script, res *MergeResult, o MergeOpt
 		return err
 	}
 	ledger.Compared(res.Verdicts, replayed)
+	res.NewRowids = script.Renumbered
 	if res.Losses = len(script.Listed); !o.DryRun {
 		return nil
 	}

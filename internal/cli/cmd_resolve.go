@@ -19,6 +19,7 @@ func resolveCommand(a *app) *cmdline.Command {
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "ours", Usage: "take the values of this branch"},
 			&ucli.BoolFlag{Name: "theirs", Usage: "take the values of the source branch"},
+			&ucli.BoolFlag{Name: "both", Usage: "keep two rows of a tracked file that have one number, and renumber that of the source"},
 			&ucli.StringFlag{Name: "where", Usage: "with --ours or --theirs: only the conflicts that meet an SQL `CONDITION` on conflicts()"},
 			&ucli.StringSliceFlag{Name: "set", Usage: "set a cell to another value, `PATH=VALUE`"},
 			&ucli.StringSliceFlag{Name: "set-null", Usage: "set the cell `PATH` to NULL"},
@@ -67,6 +68,10 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 	switch {
 	case c.Bool("ours") && c.Bool("theirs"):
 		return fault.New(fault.InvalidChoice, "aergo resolve --ours PATH", "--ours and --theirs cannot be used together")
+	case c.Bool("both") && (c.Bool("ours") || c.Bool("theirs")):
+		return fault.New(fault.InvalidChoice, "aergo resolve --both PATH", "--both cannot be used together with --ours or --theirs")
+	case c.Bool("both"):
+		side = merge.Both
 	case c.Bool("ours"):
 		side = merge.Ours
 	case c.Bool("theirs"):

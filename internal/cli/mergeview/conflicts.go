@@ -39,6 +39,10 @@ func (p View) ConflictNext(m repo.MergeResult) {
 		p.Next("correct the rows with a call on this branch, and run %s --continue · aergo merge --abort", Command(m))
 		return
 	}
+	if slices.ContainsFunc(list, repo.Conflict.CanKeepBoth) {
+		p.Next("keep both rows, and renumber one: aergo resolve --both · aergo resolve --ours · aergo resolve --theirs · aergo merge --abort")
+		return
+	}
 	if !list[i].Open() {
 		p.Next("aergo resolve --ours · aergo resolve --theirs · aergo resolve --set PATH=VALUE · aergo merge --abort")
 		return

@@ -43,6 +43,10 @@ func (p View) unitConflict(c repo.Conflict) {
 		p.Say("    If its changes are still right: aergo resolve --accept %s", id)
 		p.Say(migrateAgain)
 	case merge.Invalid:
+		if len(c.Rows) == 0 {
+			p.Say("    To merge it, correct this on one of the branches, and merge again.")
+			return
+		}
 		p.Say("    To merge it with a valid value: aergo resolve --set PATH=VALUE")
 	}
 }

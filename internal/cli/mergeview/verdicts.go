@@ -24,7 +24,7 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 		p.Say("Consistent merge (by cell): %s.", m.ByCellBecause)
 	}
 	for _, table := range m.NewRowids {
-		p.Say("Both branches have used the same rowids in %s. The rows of the source are renumbered, and keep their primary keys.", human.Clean(table))
+		p.Say("Both branches have used the same rowids in %s. The rows of the source are renumbered, with all that refers to them.", human.Clean(table))
 	}
 	if len(m.Void) > 0 {
 		p.Say("The approval of %s is void, because the merge would now change other rows than were reviewed.", p.Approvers(m.Void))

@@ -30,6 +30,9 @@ func (p View) Walk(terminal io.Reader, into string, list []repo.Conflict) ([]req
 		if open[i].Column == "" {
 			values = ""
 		}
+		if open[i].CanKeepBoth() {
+			values = "[k]eep both, "
+		}
 		fmt.Fprint(p.Err, "[o]urs, [t]heirs, "+values+"[s]kip, [b]ack, [q]uit: ")
 		var line string
 		err := notify.Await(p.Ctx, func() (err error) { line, err = in.ReadString('\n'); return err }, func() {})
@@ -48,6 +51,10 @@ func (p View) Walk(terminal io.Reader, into string, list []repo.Conflict) ([]req
 			i++
 		case answer == "t", answer == "theirs":
 			choice.Take, choice.GiveUp = merge.Theirs, true
+			chosen[i] = &choice
+			i++
+		case (answer == "k" || answer == "both") && open[i].CanKeepBoth():
+			choice.Take = merge.Both
 			chosen[i] = &choice
 			i++
 		case (strings.HasPrefix(answer, "=") || answer == "n" || answer == "null") && open[i].Column != "":

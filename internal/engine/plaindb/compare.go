@@ -24,7 +24,8 @@ type Comparison struct {
 	New *Schema
 
 	conn    *sqlite.Conn
-	written *Written // nil: anything may have changed
+	written *Written    // nil: anything may have changed
+	stored  *prolly.Map // the rows of New, if two versions are compared and there is no connection
 }
 
 // Compiler is Parse, perhaps with a cache.
@@ -91,6 +92,9 @@ func (r RowChange) Table() *Table { return cmp.Or(r.Is, r.Was) }
 
 // Each calls fn for each row that differs. If the layout of a table has changed, all its rows do.
 func (c *Comparison) Each(fn func(RowChange) error) error {
+	if c.stored != nil {
+		return c.eachStored(fn)
+	}
 	stale, err := c.Old.staleTables()
 	changed := c.New.Source != c.Old.Source
 	of := func(was, is *Table) func(key, old, new []byte) error {

@@ -84,10 +84,6 @@ func (o *Orphans) search(t *Table, p *Parent) (map[string]bool, error) {
 	} else if o.found[p] != nil {
 		return o.found[p], nil
 	}
-	var match []string
-	for i, from := range p.From { // the plus lets the parent's affinity decide
-		match = append(match, fmt.Sprintf("parent.%s = +child.%s", quote(p.Table.Columns[p.To[i]].Name), quote(t.Columns[from].Name)))
-	}
 	conn, _, err := o.Of.Excerpt(t.from() + p.Table.from())
 	if err != nil {
 		return nil, err
@@ -95,10 +91,19 @@ func (o *Orphans) search(t *Table, p *Parent) (map[string]bool, error) {
 	defer conn.Close()
 	keys, r := map[string]bool{}, rowReader{Table: t}
 	o.found[p] = keys
-	return keys, conn.Each(fmt.Sprintf("SELECT %s%s AS child WHERE %s AND NOT EXISTS (SELECT 1%s AS parent WHERE %s)",
-		t.list(t.Key, "", ","), t.from(), t.list(p.From, " IS NOT NULL", " AND "), p.Table.from(), strings.Join(match, " AND ")), func(row *sqlite.Stmt) error {
+	return keys, conn.Each("SELECT "+t.list(t.Key, "", ",")+t.orphansOf(*p), func(row *sqlite.Stmt) error {
 		err := r.readKey(row.Column)
 		keys[string(r.key)] = true
 		return err
 	})
+}
+
+// orphansOf returns the clauses of a query that select the rows which break a foreign key.
+func (t *Table) orphansOf(p Parent) string {
+	var match []string
+	for i, from := range p.From { // the plus lets the parent's affinity decide
+		match = append(match, fmt.Sprintf("parent.%s = +child.%s", quote(p.Table.Columns[p.To[i]].Name), quote(t.Columns[from].Name)))
+	}
+	return fmt.Sprintf("%s AS child WHERE %s AND NOT EXISTS (SELECT 1%s AS parent WHERE %s)",
+		t.from(), t.list(p.From, " IS NOT NULL", " AND "), p.Table.from(), strings.Join(match, " AND "))
 }

@@ -21,6 +21,9 @@ func (c *Conn) WriteVerbatim() error {
 	return errors.Join(c.config(sqlite3.SQLITE_DBCONFIG_ENABLE_TRIGGER, 0), c.config(sqlite3.SQLITE_DBCONFIG_DEFENSIVE, 0), c.ForceForeignKeys(false))
 }
 
+// EnableTriggers lets triggers fire again after WriteVerbatim.
+func (c *Conn) EnableTriggers() error { return c.config(sqlite3.SQLITE_DBCONFIG_ENABLE_TRIGGER, 1) }
+
 // WithReservedNames lets fn create tables whose names SQLite keeps for itself.
 func (c *Conn) WithReservedNames(fn func() error) error { return c.undefended(fn) }
 

@@ -11,6 +11,7 @@ type Code int
 const (
 	CodeOK         Code = sqlite3.SQLITE_OK
 	CodeError      Code = sqlite3.SQLITE_ERROR
+	CodeCorrupt    Code = sqlite3.SQLITE_CORRUPT
 	CodeBusy       Code = sqlite3.SQLITE_BUSY
 	CodeNoMem      Code = sqlite3.SQLITE_NOMEM
 	CodeReadOnly   Code = sqlite3.SQLITE_READONLY

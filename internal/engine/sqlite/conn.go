@@ -363,9 +363,12 @@ func (c *Conn) CopyTo(path string) (err error) {
 	return c.copyInto(to)
 }
 
+// OpenTemporary opens an empty database in a file that SQLite deletes when it is closed.
+func OpenTemporary() (*Conn, error) { return connect("", Options{NoPreupdate: true}) }
+
 // TemporaryCopy is CopyTo for a file that disappears with its connection, also if the process is killed.
 func (c *Conn) TemporaryCopy() (*Conn, error) {
-	to, err := connect("", Options{NoPreupdate: true})
+	to, err := OpenTemporary()
 	if err != nil {
 		return nil, err
 	} else if err := c.copyInto(to); err != nil {

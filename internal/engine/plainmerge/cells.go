@@ -1,0 +1,258 @@
+package plainmerge
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+)
+
+// writeRows merges the cells of the rows that stay, and adds the edits that bring ours to them.
+func (m *merger) writeRows() error {
+	for _, t := range m.tables {
+		if err := m.writeTable(t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *merger) writeTable(t *table) error {
+	if f := t.in[ours]; f.Table != nil && bytes.Equal(f.Prefix, t.Prefix) {
+		for end, all := range t.stored {
+			if all[ours] != nil {
+				m.edits[string(t.Prefix)+end] = nil
+			}
+		}
+	}
+	isRenamed := func(side int) bool { return t.changed[opposite(side)] && m.renames(side, t) }
+	m.FollowsRows = m.FollowsRows || slices.ContainsFunc(sides, isRenamed)
+
+	for _, e := range t.entries {
+		if !e.stays || t.followsDeletedOwner(e) {
+			continue
+		}
+		merged, err := m.mergeRow(t, e)
+		if err != nil {
+			return err
+		}
+		key, err := t.stateKey(merged)
+		if err != nil {
+			return err
+		}
+		m.fillRequired(t, e, merged, key)
+		m.checkDroppedCells(t, e)
+		m.checkReferences(t, e, merged)
+
+		if m.edits[string(key)] != nil {
+			m.addObstacle("two rows of %s would get one key", t.Name)
+			return nil
+		}
+		if m.edits[string(key)], err = t.Layout.AppendValue(nil, t.values(merged)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// renames tells whether a side has renamed a table, or one of its columns.
+func (m *merger) renames(side int, t *table) bool {
+	was := t.in[base]
+	return was.Table != nil && slices.ContainsFunc(m.links[side], func(r rename) bool { return r.Table == was.Name })
+}
+
+// followsDeletedOwner tells whether an entry is the text that a full-text index keeps for a row which does not stay.
+func (t *table) followsDeletedOwner(e *entry) bool {
+	if !t.isIndexContent || len(t.references) == 0 {
+		return false
+	}
+	return slices.ContainsFunc(sides, func(side int) bool {
+		owner := t.references[0].target(side, e.rows[side])
+		return owner != nil && !owner.stays
+	})
+}
+
+// mergeRow returns the merged cells of a row that stays.
+func (m *merger) mergeRow(t *table, e *entry) (row, error) {
+	b, o, th := t.placed(e, base), t.placed(e, ours), t.placed(e, theirs)
+	switch {
+	case o == nil:
+		return th, nil
+	case th == nil:
+		return o, nil
+	case b == nil:
+		return m.mergeInserts(t, e, o, th)
+	case t.hasNoKey() && t.isEditedBy(e, ours) && t.isEditedBy(e, theirs) && !sameCells(t.content(o), t.content(th)) && t.areOtherRows(b, o, th):
+		m.FollowsRows = true
+		return m.chooseRow(t, e)
+	}
+
+	key, err := t.stateKey(o)
+	if err != nil {
+		return nil, err
+	}
+	merged := slices.Clone(o)
+	for i := len(t.Key); i < t.width(); i++ {
+		if sameCell(b[i], th[i]) {
+			continue
+		}
+		if sameCell(b[i], o[i]) {
+			merged[i] = th[i]
+			continue
+		}
+		value, isCombined := m.combine(t, i, b[i], o[i], th[i])
+		if !isCombined {
+			conflict := Conflict{Table: t.Name, Key: key, Base: t.values(b), Ours: t.values(o), Theirs: t.values(th), Column: i - len(t.Key)}
+			value = m.chooseCell(t, e, conflict)
+		}
+		merged[i] = value
+	}
+	return merged, nil
+}
+
+// areOtherRows tells whether both sides have changed old columns of a row. Without a key, such a change cannot be told from a replacement.
+func (t *table) areOtherRows(b, o, th row) bool {
+	return !sameCells(t.content(b), t.content(o)) && !sameCells(t.content(b), t.content(th))
+}
+
+// mergeInserts merges two rows that the sides have inserted with one key. They are one row if they agree in the columns that both have.
+func (m *merger) mergeInserts(t *table, e *entry, o, th row) (row, error) {
+	if !sameCells(t.content(o), t.content(th)) {
+		return m.chooseRow(t, e)
+	}
+	for _, i := range t.in[theirs].slots {
+		if t.slots[i].isNew {
+			o[i] = th[i]
+		}
+	}
+	return o, nil
+}
+
+func (m *merger) chooseRow(t *table, e *entry) (row, error) {
+	conflict, err := t.conflictAbout(e, e)
+	if err != nil {
+		return nil, err
+	}
+	e.took = m.sideFor(conflict, "")
+	return t.placed(e, e.took), nil
+}
+
+func (m *merger) chooseCell(t *table, e *entry, c Conflict) any {
+	name := t.slots[len(t.Key)+c.Column].Name
+	if choice := m.choiceFor(c.Key, name); choice.Take == TakeValue {
+		return choice.Value
+	}
+	if e.took = m.sideFor(c, name); e.took == theirs {
+		return c.Theirs[c.Column]
+	}
+	return c.Ours[c.Column]
+}
+
+// combine returns the value of a cell that both sides have changed, if that needs no choice.
+func (m *merger) combine(t *table, slot int, b, o, th any) (value any, ok bool) {
+	name := t.slots[slot].Name
+	if isCounter, isExact := m.counts(t, name); isCounter {
+		was, isNumber := b.(int64)
+		here, isHere := o.(int64)
+		there, isThere := th.(int64)
+		if isNumber && isHere && isThere {
+			m.Combines = m.Combines || isExact
+			return here + there - was, isExact
+		}
+	}
+	if sameCell(o, th) {
+		return o, m.isOneChange(t, slot, o)
+	}
+
+	value, ok = geoPackageSummary(t.Name, name, o, th)
+	m.Combines = m.Combines || ok
+	return value, ok
+}
+
+// isOneChange tells whether a value that both sides have written is the same change. Equal numbers may be two changes, like two sales.
+func (m *merger) isOneChange(t *table, slot int, value any) bool {
+	if m.SharesCommits || t.isMigratedByBoth() {
+		m.Combines = true
+		return true
+	}
+	_, isInteger := value.(int64)
+	_, isReal := value.(float64)
+	return !isInteger && !isReal || t.isReference(slot) || t.Name == "gpkg_contents"
+}
+
+// isMigratedByBoth tells whether both sides have given the table the same new column.
+func (t *table) isMigratedByBoth() bool {
+	if t.in[base].Table == nil || t.in[ours].Table == nil || t.in[theirs].Table == nil {
+		return false
+	}
+	isAddedByBoth := func(slot int) bool {
+		return !slices.Contains(t.in[base].slots, slot) && slices.Contains(t.in[theirs].slots, slot)
+	}
+	return slices.ContainsFunc(t.in[ours].slots, isAddedByBoth)
+}
+
+// geoPackageSummary joins two values of the table in which a GeoPackage notes the extent and the last change of each layer. Every program
+// that edits a layer updates them.
+func geoPackageSummary(table, column string, a, b any) (value any, ok bool) {
+	if table != "gpkg_contents" {
+		return nil, false
+	}
+	switch {
+	case column != "last_change" && !strings.HasPrefix(column, "min_") && !strings.HasPrefix(column, "max_"):
+		return nil, false
+	case a == nil || b == nil: // the extent is unknown
+		return nil, column != "last_change"
+	case isLess(a, b) == strings.HasPrefix(column, "min_"):
+		return a, true
+	}
+	return b, true
+}
+
+func isLess(a, b any) bool {
+	x, isReal := a.(float64)
+	if y, isAlsoReal := b.(float64); isReal && isAlsoReal {
+		return x < y
+	}
+	return sqlvalue.CellText(a) < sqlvalue.CellText(b)
+}
+
+// fillRequired asks for the cells that a row of one side lacks, because the other side has added a column that is NOT NULL.
+func (m *merger) fillRequired(t *table, e *entry, merged row, key []byte) {
+	for i := len(t.Key); i < t.width(); i++ {
+		s := t.slots[i]
+		isFromElsewhere := s.isNew && !slices.ContainsFunc(sides, func(side int) bool { return e.rows[side] != nil && slices.Contains(t.in[side].slots, i) })
+		if !isFromElsewhere || !s.NotNull || s.Default != nil {
+			continue
+		}
+		if m.Combines = true; merged[i] != nil {
+			continue
+		}
+
+		if choice := m.choiceFor(key, s.Name); choice.Take == TakeValue {
+			merged[i] = choice.Value
+			continue
+		}
+		cells := t.values(merged)
+		m.Conflicts = append(m.Conflicts, Conflict{Table: t.Name, Key: key, Ours: cells, Theirs: cells, Column: i - len(t.Key)})
+	}
+}
+
+// checkDroppedCells notes a problem if one side has written to a column that the other one has dropped.
+func (m *merger) checkDroppedCells(t *table, e *entry) {
+	for _, side := range sides {
+		for _, i := range t.in[side].slots {
+			s := t.slots[i]
+			if !s.isDropped || s.Hidden || e.rows[side] == nil {
+				continue
+			}
+			seen := s.Default
+			if e.rows[base] != nil {
+				seen = e.rows[base][i]
+			}
+			if cell := e.rows[side][i]; cell != nil && !sameCell(cell, seen) {
+				m.addProblem("one side has dropped the column %s.%s, and the other one has written to it", t.Name, s.Name)
+			}
+		}
+	}
+}

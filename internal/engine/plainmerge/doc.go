@@ -1,0 +1,17 @@
+// Package plainmerge merges three versions of a plain database, so that each change follows its row, column and table. The caller signs the
+// result as an ordinary commit, so no verifier needs this package.
+//
+// A key does not identify a row in a SQLite file: VACUUM renumbers the rows of a table without a key, SQLite gives the key of a deleted row
+// to the next one, and two sides give one number to different rows. Commits record no renames either.
+//
+//	merge.go       the steps of a merge
+//	renames.go     infers renamed tables and columns from their content
+//	schema.go      merges the schemas, and matches each side's tables with the merged ones
+//	columns.go     reads the rows of each side in the merged columns
+//	identity.go    tells which rows of the three versions are one row
+//	numbers.go     decides which rows stay, and under which numbers
+//	references.go  finds and translates the cells that have the number of another row
+//	cells.go       merges the cells of a row, and writes it
+//	triggers.go    reads what triggers maintain
+//	indexes.go     brings full-text and R-tree indexes up to date
+package plainmerge

@@ -1,0 +1,314 @@
+package plainmerge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+)
+
+// An entry is one row in all three versions, whatever keys it has there.
+type entry struct {
+	rows [3]row
+
+	stays  bool
+	took   int   // the side whose row or cells a choice has kept, or base
+	number int64 // in the result, if its table has numbers
+}
+
+// isInsertedBy tells whether only one side has ever had the row.
+func (e *entry) isInsertedBy(side int) bool {
+	return e.rows[base] == nil && e.rows[opposite(side)] == nil
+}
+
+// numberSlot returns the slot with the rowid of a row, or -1. A key that refers to the number of another row is not the table's own.
+func (t *table) numberSlot() int {
+	switch {
+	case t.HasRowidValue():
+		return len(t.Key)
+	case t.KeyIsRowid() && !t.isReference(0):
+		return 0
+	}
+	return -1
+}
+
+// hasNoKey tells whether the rows have only their content to tell them apart.
+func (t *table) hasNoKey() bool { return t.slots[0].Hidden }
+
+// content returns the cells of a row that say what it is: all but its own number, and the columns that only one side has.
+func (t *table) content(r row) (cells []any) {
+	number := t.numberSlot()
+	for i, cell := range r[:t.width()] {
+		if i != number && !t.slots[i].isNew {
+			cells = append(cells, cell)
+		}
+	}
+	return cells
+}
+
+// identifyRows groups the rows of the three versions into entries.
+func (m *merger) identifyRows(t *table) error {
+	if err := t.includeReferrers(); err != nil {
+		return err
+	}
+	if t.numberSlot() != 0 {
+		t.identifyByKey()
+	} else if err := m.identifyNumbered(t); err != nil {
+		return err
+	}
+
+	if i := t.numberSlot(); i >= 0 {
+		for _, v := range versions {
+			t.numbers[v] = map[int64]*entry{}
+			for _, e := range t.entries {
+				if n, ok := numberIn(e.rows[v], i); ok {
+					t.numbers[v][n] = e
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func numberIn(r row, slot int) (n int64, ok bool) {
+	if r != nil {
+		n, ok = r[slot].(int64)
+	}
+	return n, ok
+}
+
+// identifyByKey groups the rows of a table whose keys people choose, or which consist of the numbers of other rows.
+func (t *table) identifyByKey() {
+	byKey := map[any]*entry{}
+	for _, all := range t.storedInOrder() {
+		for v, r := range all {
+			if r == nil {
+				continue
+			}
+			id := t.keyIdentity(v, r)
+			if byKey[id] == nil {
+				byKey[id] = &entry{}
+				t.entries = append(t.entries, byKey[id])
+			}
+			byKey[id].rows[v] = r
+		}
+	}
+}
+
+// keyIdentity returns what the keys of one row have in common in all versions. The key of a row whose parent is gone matches no other version.
+func (t *table) keyIdentity(version int, r row) any {
+	type identity struct {
+		key  string
+		lost *entry
+	}
+	var id identity
+	for _, ref := range t.references {
+		if parent := ref.target(version, r); ref.slot < len(t.Key) && parent != nil && !parent.stays {
+			id.lost = parent
+		}
+	}
+	id.key = fingerprint(t.translated(version, r)[:len(t.Key)])
+	return id
+}
+
+// A pairing says which rows of the base a side still has.
+type pairing struct {
+	removed, added []row           // what the side has under other keys or with other cells than the base, in the order of the keys
+	from           map[int64]int64 // for a number of the side, the number of that row in the base
+	to             map[int64]bool  // the numbers of the base that have a partner
+}
+
+func (p *pairing) pair(old, new row) {
+	p.from[numberOf(new)], p.to[numberOf(old)] = numberOf(old), true
+}
+
+func (p *pairing) hasPartner(old, new row) bool {
+	_, isPaired := p.from[numberOf(new)]
+	return isPaired || p.to[numberOf(old)]
+}
+
+func numberOf(r row) int64 {
+	n, _ := numberIn(r, 0) // a rowid is always an integer
+	return n
+}
+
+// identifyNumbered groups the rows of a table whose key is its rowid.
+func (m *merger) identifyNumbered(t *table) error {
+	stored := t.storedInOrder()
+	inBase := map[int64]*entry{}
+	for _, all := range stored {
+		if all[base] != nil {
+			e := &entry{rows: [3]row{base: all[base]}}
+			inBase[numberOf(all[base])], t.entries = e, append(t.entries, e)
+		}
+	}
+
+	for _, side := range sides {
+		p, err := m.pairRows(t, side, stored)
+		if err != nil {
+			return err
+		}
+		for _, all := range stored {
+			r := all[side]
+			if r == nil {
+				continue
+			}
+			if old, isPaired := p.from[numberOf(r)]; isPaired {
+				inBase[old].rows[side] = r
+				continue
+			}
+			e := &entry{}
+			e.rows[side], t.entries = r, append(t.entries, e)
+		}
+	}
+	return nil
+}
+
+// pairRows finds the rows of the base among those of a side.
+func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error) {
+	p := &pairing{from: map[int64]int64{}, to: map[int64]bool{}}
+	var updates [][3]row
+	for _, all := range stored {
+		old, new := all[base], all[side]
+		if old != nil && new != nil && sameCells(t.content(old), t.content(new)) {
+			p.pair(old, new)
+			continue
+		}
+		if old != nil {
+			p.removed = append(p.removed, old)
+		}
+		if new != nil {
+			p.added = append(p.added, new)
+		}
+		if old != nil && new != nil {
+			updates = append(updates, all)
+		}
+	}
+
+	// Where the other side has nothing to do with the table, an update and a replacement give the same result.
+	matters := m.isTouchedBy(t, opposite(side))
+	if matters && t.hasNoKey() && t.pairByContent(p) {
+		m.FollowsRows = true
+		return p, nil
+	}
+
+	var replaced []row
+	for _, all := range updates {
+		isReplaced := false
+		if matters {
+			var err error
+			if isReplaced, err = m.hasInserted(t, side, all[base]); err != nil {
+				return nil, err
+			}
+		}
+		if isReplaced {
+			replaced = append(replaced, all[base])
+		} else {
+			p.pair(all[base], all[side])
+		}
+	}
+	m.FollowsRows = m.FollowsRows || len(replaced) > 0
+	return p, m.pairRenumbered(t, side, p, replaced)
+}
+
+// isTouchedBy tells whether a side has changed a table, or one that refers to it.
+func (m *merger) isTouchedBy(t *table, side int) bool {
+	return t.changed[side] || slices.ContainsFunc(m.tables, func(child *table) bool {
+		return child.changed[side] && slices.ContainsFunc(child.references, func(r reference) bool { return r.parent == t })
+	})
+}
+
+// hasInserted tells whether a side has inserted another row under the key of a row of the base. After a rename of the table, all of its rows
+// count as inserted under the new name, so the old name decides.
+func (m *merger) hasInserted(t *table, side int, old row) (bool, error) {
+	return m.histories[side].HasInserted(wire.AppendKeyInt(slices.Clip(t.in[base].Prefix), numberOf(old)))
+}
+
+// maxComparisons bounds the search for rows that were both moved and edited.
+const maxComparisons = 1_000_000
+
+// pairByContent pairs the rows of a table without a key if some of them have moved, as in a VACUUM. It reports whether they have.
+func (t *table) pairByContent(p *pairing) (hasMoved bool) {
+	waiting := map[string][]row{}
+	for _, old := range p.removed {
+		id := fingerprint(t.content(old))
+		waiting[id] = append(waiting[id], old)
+	}
+	for _, new := range p.added {
+		if id := fingerprint(t.content(new)); len(waiting[id]) > 0 {
+			p.pair(waiting[id][0], new)
+			waiting[id], hasMoved = waiting[id][1:], true
+		}
+	}
+	if !hasMoved {
+		return false
+	}
+
+	removed := slices.DeleteFunc(slices.Clone(p.removed), func(old row) bool { return p.to[numberOf(old)] })
+	added := slices.DeleteFunc(slices.Clone(p.added), func(new row) bool { return p.hasPartner(nil, new) })
+	if len(removed)*len(added) > maxComparisons {
+		return true
+	}
+	for _, old := range removed {
+		if i := slices.IndexFunc(added, func(new row) bool { return !p.hasPartner(nil, new) && t.resembles(old, new) }); i >= 0 {
+			p.pair(old, added[i])
+		}
+	}
+	return true
+}
+
+// resembles tells whether two rows agree in at least half of their cells. A wrong guess costs only a conflict, because the cells of a row
+// without a key are never merged.
+func (t *table) resembles(a, b row) bool {
+	first, second := t.content(a), t.content(b)
+	equal := 0
+	for i := range first {
+		if sameCell(first[i], second[i]) {
+			equal++
+		}
+	}
+	return 2*equal >= len(first)
+}
+
+// pairRenumbered finds the rows that an earlier merge has given another number on a side, because that had its own row under theirs.
+func (m *merger) pairRenumbered(t *table, side int, p *pairing, replaced []row) error {
+	if len(replaced) == 0 {
+		return nil
+	}
+	waiting := map[string][]row{}
+	for _, old := range replaced {
+		id := t.ownValues(old)
+		waiting[id] = append(waiting[id], old)
+	}
+
+	for _, new := range p.added {
+		end := wire.AppendKeyInt(nil, numberOf(new))
+		if t.stored[string(end)][base] != nil {
+			continue
+		}
+		values, err := m.histories[side].Restated(slices.Concat(t.in[side].Prefix, end))
+		if err != nil {
+			return err
+		}
+		for _, value := range values {
+			written, err := t.decode(side, end, value)
+			if err != nil {
+				continue // it was written for another layout
+			}
+			if id := t.ownValues(written); len(waiting[id]) > 0 {
+				p.pair(waiting[id][0], new)
+				waiting[id] = waiting[id][1:]
+				break
+			}
+		}
+	}
+	return nil
+}
+
+// ownValues returns the fingerprint of a row without the numbers of other rows.
+func (t *table) ownValues(r row) string {
+	r = slices.Clone(r)
+	for _, ref := range t.references {
+		r[ref.slot] = nil
+	}
+	return fingerprint(t.content(r))
+}

@@ -1,0 +1,203 @@
+package plainmerge
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+)
+
+// Input has the versions to merge.
+type Input struct {
+	Base         plaindb.Version
+	Ours, Theirs Side
+	Compile      plaindb.Compiler
+
+	// Choose returns the choice for the conflict of a cell, or with an empty column of a row. It may be nil.
+	Choose func(key []byte, column string) Choice
+	// SharesCommits tells that both sides may have one commit that the base lacks. Counters cannot be added up then.
+	SharesCommits bool
+}
+
+// A Side is a version that descends from the base.
+type Side struct {
+	plaindb.Version
+	History
+}
+
+// A History tells what has happened to the rows of a side since the base.
+type History interface {
+	// HasInserted tells whether the side has got a row under a state key that is not the row of the base.
+	HasInserted(key []byte) (bool, error)
+	// Restated returns the values that merges have written under a state key, in the place of other commits.
+	Restated(key []byte) ([][]byte, error)
+}
+
+// NoHistory is the History of a side that is one commit away from the base.
+var NoHistory History = noHistory{}
+
+type noHistory struct{}
+
+func (noHistory) HasInserted([]byte) (bool, error)  { return false, nil }
+func (noHistory) Restated([]byte) ([][]byte, error) { return nil, nil }
+
+// A Choice settles a conflict. The zero Choice leaves it open.
+type Choice struct {
+	Take  Take
+	Value any // for TakeValue
+}
+
+// Take says what a Choice keeps.
+type Take int
+
+const (
+	TakeOurs Take = iota + 1
+	TakeTheirs
+	TakeValue
+	TakeBoth // two rows with one number stay, and theirs gets another one
+)
+
+// A Conflict is a cell or a row that needs a choice. Until then, the result has ours.
+type Conflict struct {
+	Table              string
+	Key                []byte // the state key in the result
+	Base, Ours, Theirs []any  // the value cells in the merged table; nil if that version lacks the row
+	Column             int    // an index into them, or WholeRow
+	TwoRows            bool   // the sides have different rows under the key
+}
+
+// WholeRow is the Column of a conflict that is about a row.
+const WholeRow = -1
+
+// Result is a merged version.
+type Result struct {
+	plaindb.Version
+	Conflicts []Conflict
+
+	// Obstacles say why there is no merged version. Problems say what is wrong with the one that there is, and Orphans which of its rows
+	// refer to one that is gone.
+	Obstacles, Problems, Orphans []string
+
+	// FollowsRows tells that a merge by names and keys would bring a change to the wrong place. Combines tells that it would only stop.
+	FollowsRows, Combines bool
+	// Renumbered has the tables in which rows of theirs have got other numbers.
+	Renumbered []string
+}
+
+// Add adds the findings of the next merge into the same file.
+func (r *Result) Add(next Result) {
+	r.Conflicts = append(r.Conflicts, next.Conflicts...)
+	r.Obstacles = append(r.Obstacles, next.Obstacles...)
+	r.Problems = append(r.Problems, next.Problems...)
+	r.Orphans = append(r.Orphans, next.Orphans...)
+	r.Renumbered = append(r.Renumbered, next.Renumbered...)
+	r.FollowsRows = r.FollowsRows || next.FollowsRows
+	r.Combines = r.Combines || next.Combines
+}
+
+// The indexes of the three versions in arrays.
+const (
+	base = iota
+	ours
+	theirs
+)
+
+var (
+	sides    = []int{ours, theirs}
+	versions = []int{base, ours, theirs}
+)
+
+func opposite(side int) int { return ours + theirs - side }
+
+// A merger has the state of one merge.
+type merger struct {
+	Input
+	Result
+
+	versions  [3]plaindb.Version
+	histories [3]History // nil for the base
+	links     [3]links   // from each side to the base
+
+	tables   []*table // parents first
+	byName   map[string]*table
+	triggers []trigger
+	edits    map[string][]byte // of ours, by state key
+}
+
+// Merge applies the changes from the base to theirs to ours.
+func Merge(in Input) (Result, error) {
+	m := &merger{Input: in, byName: map[string]*table{}, edits: map[string][]byte{}}
+	m.versions = [3]plaindb.Version{in.Base, in.Ours.Version, in.Theirs.Version}
+	m.histories = [3]History{nil, in.Ours.History, in.Theirs.History}
+
+	if isUnchanged, err := in.Ours.Equal(in.Base); err != nil || isUnchanged {
+		return Result{Version: in.Theirs.Version}, err
+	}
+	if isUnchanged, err := in.Theirs.Equal(in.Base); err != nil || isUnchanged {
+		return Result{Version: in.Ours.Version}, err
+	}
+
+	for _, step := range []func() error{m.mergeSchemas, m.matchTables, m.decideRows, m.writeRows, m.mergeIndexes, m.applyEdits} {
+		if err := step(); err != nil {
+			return Result{}, err
+		}
+		if len(m.Obstacles) > 0 {
+			return Result{Version: in.Ours.Version, Obstacles: m.Obstacles}, nil
+		}
+	}
+	return m.Result, nil
+}
+
+// decideRows finds the rows that either side has changed, and decides which of them stay under which numbers.
+func (m *merger) decideRows() error {
+	for _, t := range m.tables {
+		if err := t.readChanges(); err != nil {
+			return err
+		}
+	}
+	for _, t := range m.tables {
+		if err := m.identifyRows(t); err != nil {
+			return err
+		}
+		if err := m.decideFates(t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *merger) applyEdits() (err error) {
+	edits := make([]prolly.Edit, 0, len(m.edits))
+	for _, key := range slices.Sorted(maps.Keys(m.edits)) {
+		edits = append(edits, prolly.Edit{Key: []byte(key), Value: m.edits[key]})
+	}
+	m.Rows, err = m.Ours.Rows.Apply(edits)
+	return err
+}
+
+func (m *merger) choiceFor(key []byte, column string) Choice {
+	if m.Choose == nil {
+		return Choice{}
+	}
+	return m.Choose(key, column)
+}
+
+// maxProblems bounds Result.Problems and Result.Orphans.
+const maxProblems = 10
+
+func (m *merger) addProblem(format string, args ...any) {
+	m.Problems = withProblem(m.Problems, fmt.Sprintf(format, args...))
+}
+
+func withProblem(list []string, text string) []string {
+	if len(list) == maxProblems || slices.Contains(list, text) {
+		return list
+	}
+	return append(list, text)
+}
+
+func (m *merger) addObstacle(format string, args ...any) {
+	m.Obstacles = append(m.Obstacles, fmt.Sprintf(format, args...))
+}

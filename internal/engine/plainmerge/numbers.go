@@ -1,0 +1,257 @@
+package plainmerge
+
+import (
+	"slices"
+)
+
+// An overlap says in which ways both sides have changed one row of a table. A trigger has then counted one change twice.
+type overlap struct{ rows, cells bool }
+
+// decideFates decides which rows of a table stay, and gives them their numbers.
+func (m *merger) decideFates(t *table) error {
+	for _, e := range t.entries {
+		t.noteOverlap(e)
+		e.stays = !t.isDeleted(e)
+		if i := t.numberSlot(); i >= 0 {
+			e.number = t.preferredNumber(e, i)
+		}
+		if t.HasRowidValue() && !e.stays && (e.rows[ours] != nil) != (e.rows[theirs] != nil) { // a new rowid alone is no edit
+			was, _ := numberIn(e.rows[base], t.numberSlot())
+			m.Combines = m.Combines || e.number != was
+		}
+	}
+	if t.numberSlot() == 0 {
+		m.joinEqualInserts(t)
+	}
+	for _, e := range t.entries {
+		if err := m.decideDeletion(t, e); err != nil {
+			return err
+		}
+	}
+	if t.numberSlot() < 0 {
+		return nil
+	}
+	return m.resolveCollisions(t)
+}
+
+func (t *table) noteOverlap(e *entry) {
+	switch b, o, th := e.rows[base], e.rows[ours], e.rows[theirs]; {
+	case b == nil && o != nil && th != nil, b != nil && o == nil && th == nil:
+		t.overlaps.rows = true
+	case b != nil && t.isEditedBy(e, ours) && t.isEditedBy(e, theirs):
+		t.overlaps.cells = true
+	}
+}
+
+// isEditedBy tells whether a side has a row of the base with other values.
+func (t *table) isEditedBy(e *entry, side int) bool {
+	if e.rows[base] == nil || e.rows[side] == nil {
+		return false
+	}
+	was, is, number := t.translated(base, e.rows[base]), t.translated(side, e.rows[side]), t.numberSlot()
+	for i := range t.width() {
+		if i != number && !sameCell(was[i], is[i]) && !t.isBackfill(e, side, i) {
+			return true
+		}
+	}
+	return false
+}
+
+// isBackfill tells whether a cell is in a column that a side has added, and the other side has deleted the row. A value that a migration has
+// computed is no reason to ask about the deletion. It differs from an edit in that most rows have one.
+func (t *table) isBackfill(e *entry, side, i int) bool {
+	if !t.slots[i].isNew || e.rows[opposite(side)] != nil {
+		return false
+	}
+	if t.slots[i].filled == 0 {
+		for _, other := range t.entries {
+			if other.rows[side] != nil && !sameCell(other.rows[side][i], t.slots[i].fill) {
+				t.slots[i].filled++
+			}
+		}
+	}
+	return t.slots[i].filled > 1 && t.slots[i].filled == len(t.entries)
+}
+
+// isDeleted tells whether a side has deleted a row that the other one has not edited.
+func (t *table) isDeleted(e *entry) bool {
+	return e.rows[base] != nil && slices.ContainsFunc(sides, func(side int) bool { return e.rows[side] == nil && !t.isEditedBy(e, opposite(side)) })
+}
+
+// preferredNumber returns the number that a row keeps unless another one has it. That is ours, except where a merge has renumbered a row
+// on their side: both sides then get the same keys again.
+func (t *table) preferredNumber(e *entry, slot int) int64 {
+	was, _ := numberIn(e.rows[base], slot)
+	here, isHere := numberIn(e.rows[ours], slot)
+	there, isThere := numberIn(e.rows[theirs], slot)
+	switch {
+	case isThere && (!isHere || here == was && !t.slots[slot].Hidden):
+		return there
+	case isHere:
+		return here
+	}
+	return was
+}
+
+// joinEqualInserts makes one entry of two equal rows that the sides have inserted with one key, or that a UNIQUE index would not allow twice.
+// Equal rows without a key are two rows, like two sales.
+func (m *merger) joinEqualInserts(t *table) {
+	if t.hasNoKey() && !t.HasUniqueValue() {
+		return
+	}
+	identity := func(e *entry, side int) string {
+		cells := t.content(t.translated(side, e.rows[side]))
+		if !t.HasUniqueValue() {
+			cells = append(cells, e.number)
+		}
+		return fingerprint(cells)
+	}
+
+	inserted := map[string]*entry{}
+	for _, e := range t.entries {
+		if e.isInsertedBy(ours) {
+			inserted[identity(e, ours)] = e
+		}
+	}
+	t.entries = slices.DeleteFunc(t.entries, func(e *entry) bool {
+		if !e.isInsertedBy(theirs) {
+			return false
+		}
+		same := inserted[identity(e, theirs)]
+		if same == nil || same.rows[theirs] != nil {
+			return false
+		}
+		same.rows[theirs], t.numbers[theirs][e.number], t.overlaps.rows = e.rows[theirs], same, true
+		m.FollowsRows = m.FollowsRows || same.number != e.number
+		m.Combines = m.Combines || t.in[base].Table == nil
+		return true
+	})
+}
+
+// decideDeletion asks about a row that one side has deleted and the other one has edited. If the first has given its key to another row,
+// resolveCollisions asks instead.
+func (m *merger) decideDeletion(t *table, e *entry) error {
+	deleter := slices.IndexFunc(sides, func(side int) bool { return e.rows[side] == nil })
+	if !e.stays || e.rows[base] == nil || deleter < 0 {
+		return nil
+	}
+	side := sides[deleter]
+	if rival := t.numbers[side][e.number]; t.numberSlot() == 0 && !t.hasNoKey() && rival != nil && rival.stays && rival.number == e.number {
+		return nil
+	}
+
+	conflict, err := t.conflictAbout(e, e)
+	if err != nil {
+		return err
+	}
+	e.took = m.sideFor(conflict, "")
+	e.stays = e.rows[e.took] != nil
+	return nil
+}
+
+// sideFor returns the side that a choice takes. Without a choice, it notes the conflict and returns ours.
+func (m *merger) sideFor(c Conflict, column string) int {
+	switch m.choiceFor(c.Key, column).Take {
+	case TakeOurs:
+		return ours
+	case TakeTheirs:
+		return theirs
+	}
+	m.Conflicts = append(m.Conflicts, c)
+	return ours
+}
+
+// conflictAbout returns the conflict between our row of one entry and their row of the same or another one.
+func (t *table) conflictAbout(here, there *entry) (c Conflict, err error) {
+	rows := [3]row{t.placed(here, base), t.placed(here, ours), t.placed(there, theirs)}
+	if rows[base] == nil {
+		rows[base] = t.placed(there, base)
+	}
+	c = Conflict{Table: t.Name, Column: WholeRow, TwoRows: here != there || rows[base] == nil}
+	c.Base, c.Ours, c.Theirs = t.values(rows[base]), t.values(rows[ours]), t.values(rows[theirs])
+
+	named := rows[theirs]
+	if named == nil {
+		named = rows[ours]
+	}
+	c.Key, err = t.stateKey(named)
+	return c, err
+}
+
+// resolveCollisions settles the rows of theirs that want the number of one of ours.
+func (m *merger) resolveCollisions(t *table) error {
+	owners := map[int64]*entry{}
+	for _, e := range t.entries {
+		if e.stays && e.rows[ours] != nil && (owners[e.number] == nil || e.rows[theirs] == nil) {
+			owners[e.number] = e
+		}
+	}
+
+	isFree := t.slots[t.numberSlot()].Hidden && !t.referred
+	hasRenumbered := false
+	for _, e := range t.entries {
+		owner := owners[e.number]
+		collides := owner != nil && owner != e
+		keepsOrder := isFree && hasRenumbered && e.isInsertedBy(theirs) // later lines of a log stay later
+		if !e.stays || !collides && !keepsOrder {
+			continue
+		}
+
+		if !isFree {
+			keepsBoth, err := m.chooseBetween(t, owner, e)
+			if err != nil {
+				return err
+			}
+			if !keepsBoth {
+				continue
+			}
+		}
+		if err := m.renumber(t, e); err != nil {
+			return err
+		}
+		hasRenumbered = true
+	}
+	return nil
+}
+
+// chooseBetween asks about two rows with one number. It reports whether both stay.
+func (m *merger) chooseBetween(t *table, here, there *entry) (keepsBoth bool, err error) {
+	conflict, err := t.conflictAbout(here, there)
+	if err != nil {
+		return false, err
+	}
+	m.FollowsRows = m.FollowsRows || t.HasRowidValue()
+	if m.choiceFor(conflict.Key, "").Take == TakeBoth {
+		return true, nil
+	}
+
+	if m.sideFor(conflict, "") == ours {
+		there.stays = false
+	} else {
+		here.stays = false
+	}
+	return false, nil
+}
+
+// renumber gives a row a number above all that the versions have.
+func (m *merger) renumber(t *table, e *entry) error {
+	if slot := t.numberSlot(); t.highest == 0 {
+		for _, v := range versions {
+			err := t.eachRow(v, func(_ string, r row) {
+				n, _ := numberIn(r, slot)
+				t.highest = max(t.highest, n)
+			})
+			if err != nil {
+				return err
+			}
+		}
+		m.Renumbered = append(m.Renumbered, t.Name)
+	}
+
+	if t.highest++; t.highest < 0 {
+		m.addObstacle("the table %s has no number left for a row", t.Name)
+	}
+	e.number = t.highest
+	m.Combines = m.Combines || !t.HasRowidValue()
+	return nil
+}

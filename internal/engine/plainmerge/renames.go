@@ -1,0 +1,226 @@
+package plainmerge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+)
+
+// A commit shows a rename as a drop and an addition. The two count as a rename only if their content says so. Otherwise they stay a drop,
+// which stops a merge in which the other side has written there.
+
+type rename = plaindb.Rename
+
+// links has the renames of a side.
+type links []plaindb.Rename
+
+// tableAfter returns the name that a table of the base has after the renames.
+func (l links) tableAfter(name string) string { return l.columnAfter(name, "") }
+
+// columnAfter returns the name that a column of the base has after the renames.
+func (l links) columnAfter(table, column string) string {
+	for _, r := range l {
+		if sameName(r.Table, table) && sameName(r.Column, column) {
+			return r.To
+		}
+	}
+	if column == "" {
+		return table
+	}
+	return column
+}
+
+// columnBefore returns the name that a column of a side had in a table of the base.
+func (l links) columnBefore(table, column string) string {
+	for _, r := range l {
+		if sameName(r.Table, table) && r.Column != "" && sameName(r.To, column) {
+			return r.Column
+		}
+	}
+	return column
+}
+
+func sameName(a, b string) bool { return aergosql.Fold(a) == aergosql.Fold(b) }
+
+// renamesBetween infers the renames that lead from one version to a later one.
+func renamesBetween(old, new plaindb.Version) (links, error) {
+	if old.Source == new.Source {
+		return nil, nil
+	}
+	var found links
+	for _, was := range old.Tables {
+		if was.Derived {
+			continue
+		}
+		is := new.Table(was.Name)
+		if is == nil {
+			var err error
+			if is, err = successorOf(old, new, was); err != nil {
+				return nil, err
+			}
+			if is == nil {
+				continue
+			}
+			found = append(found, plaindb.Rename{Table: was.Name, To: is.Name})
+		}
+
+		columns, err := renamedColumns(tablePair{old, new, was, is})
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, columns...)
+	}
+	return found, nil
+}
+
+// A tablePair has a table in two versions.
+type tablePair struct {
+	old, new plaindb.Version
+	was, is  *plaindb.Table
+}
+
+// eachRow calls fn with the value cells of each old row, and of the new row with its key. That may be nil.
+func (p tablePair) eachRow(fn func(old, new []any)) error {
+	return p.old.Rows.Scan(p.was.Prefix, wire.KeyPrefixEnd(p.was.Prefix), func(key, value []byte) error {
+		old, err := p.was.Layout.Cells(value)
+		if err != nil {
+			return err
+		}
+		later, _, err := p.new.Rows.Get(slices.Concat(p.is.Prefix, key[len(p.was.Prefix):]))
+		if err != nil {
+			return err
+		}
+		new, err := p.is.Layout.Cells(later)
+		fn(old, new)
+		return err
+	})
+}
+
+// successorOf returns the only new table that has at least half of the rows of a dropped one, or nil. Without rows, the names of the columns
+// must agree.
+func successorOf(old, new plaindb.Version, was *plaindb.Table) (successor *plaindb.Table, err error) {
+	for _, is := range new.Tables {
+		if is.Derived || old.Table(is.Name) != nil || len(is.Key) != len(was.Key) || len(is.Values) < len(was.Values) {
+			continue
+		}
+		all, kept := 0, 0
+		err := tablePair{old, new, was, is}.eachRow(func(old, new []any) {
+			if all++; new != nil && sameCells(old, new[:len(old)]) {
+				kept++
+			}
+		})
+		if err != nil {
+			return nil, err
+		}
+
+		hasOnlyKeys := all == 0 || len(was.Values) == 0
+		if 2*kept < all || hasOnlyKeys && !is.Layout.Extends(was.Layout) {
+			continue
+		}
+		if successor != nil {
+			return nil, nil
+		}
+		successor = is
+	}
+	return successor, nil
+}
+
+// renamedColumns returns the renames among the columns of a table.
+func renamedColumns(p tablePair) (found links, err error) {
+	if len(p.was.Key) != len(p.is.Key) {
+		return nil, nil
+	}
+	for i, at := range p.was.Key {
+		was, is := p.was.Columns[at], p.is.Columns[p.is.Key[i]]
+		isReplaced := lacksColumn(p.is, was.Name) && lacksColumn(p.was, is.Name)
+		if isReplaced && at == p.is.Key[i] && was.Declared == is.Declared && !was.Hidden && !is.Hidden {
+			found = append(found, plaindb.Rename{Table: p.was.Name, Column: was.Name, To: is.Name})
+		}
+	}
+
+	for from, at := range p.was.Values {
+		was := p.was.Columns[at]
+		if was.Hidden || !lacksColumn(p.is, was.Name) {
+			continue
+		}
+		to, err := newNameOf(p, from)
+		if err != nil {
+			return nil, err
+		}
+		isTaken := slices.ContainsFunc(found, func(r plaindb.Rename) bool { return r.To == to })
+		if to != "" && !isTaken {
+			found = append(found, plaindb.Rename{Table: p.was.Name, Column: was.Name, To: to})
+		}
+	}
+	return found, nil
+}
+
+func lacksColumn(t *plaindb.Table, name string) bool {
+	return !slices.ContainsFunc(t.Columns, func(c plaindb.Column) bool { return sameName(c.Name, name) })
+}
+
+// newNameOf returns the new column that has the values of a dropped one, or "". Of several such columns, only one in its place counts.
+func newNameOf(p tablePair, from int) (string, error) {
+	var names []string
+	for to, at := range p.is.Values {
+		is := p.is.Columns[at]
+		if is.Hidden || !lacksColumn(p.was, is.Name) {
+			continue
+		}
+		hasValues, err := hasValuesOf(p, from, to)
+		switch {
+		case err != nil:
+			return "", err
+		case hasValues && to == from:
+			return is.Name, nil
+		case hasValues:
+			names = append(names, is.Name)
+		}
+	}
+	if len(names) != 1 {
+		return "", nil
+	}
+	return names[0], nil
+}
+
+// hasValuesOf tells whether a new column has the values of an old one. Flags and empty cells are equal by chance, so they must vary and all be
+// equal. Of other values, half are enough, because rows may have been edited since.
+func hasValuesOf(p tablePair, from, to int) (bool, error) {
+	fallback := p.is.Columns[p.is.Values[to]].Default
+	telling, equal, differing := 0, 0, 0
+	usual := map[any]bool{}
+	err := p.eachRow(func(old, new []any) {
+		if new == nil {
+			return
+		}
+		isEqual := sameCell(old[from], new[to])
+		if !isEqual {
+			differing++
+		}
+		if isUsual(old[from]) {
+			usual[old[from]] = true
+		} else if !sameCell(old[from], fallback) {
+			if telling++; isEqual {
+				equal++
+			}
+		}
+	})
+	return equal > 0 && 2*equal >= telling || differing == 0 && len(usual) > 1, err
+}
+
+// isUsual tells whether a value says little about the column that has it.
+func isUsual(cell any) bool {
+	switch cell := cell.(type) {
+	case nil:
+		return true
+	case int64:
+		return cell == 0 || cell == 1
+	case float64:
+		return cell == 0
+	case string:
+		return cell == ""
+	}
+	return false
+}

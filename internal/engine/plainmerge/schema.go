@@ -1,0 +1,174 @@
+package plainmerge
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+)
+
+// mergeSchemas sets the schema of the result.
+func (m *merger) mergeSchemas() (err error) {
+	for _, side := range sides {
+		if m.links[side], err = renamesBetween(m.Base, m.versions[side]); err != nil {
+			return err
+		}
+	}
+	if m.Theirs.Source == m.Base.Source {
+		m.Schema = m.Ours.Schema
+		return nil
+	}
+
+	source, err := m.mergedSource()
+	if err == nil && len(m.Obstacles) == 0 {
+		m.Schema, err = m.Compile(m.Ours.Name, source)
+	}
+	if fault.Is(err, fault.UnsupportedDatabase) {
+		m.addObstacle("the two schemas do not fit together: %s", fault.Of(err).What)
+		return nil
+	}
+	return err
+}
+
+// mergedSource gives all three versions the names of both sides, and then merges their declarations.
+func (m *merger) mergedSource() (string, error) {
+	if m.Ours.Source == m.Base.Source {
+		return m.Theirs.Source, nil
+	}
+	for _, r := range m.links[ours] {
+		other := m.links[theirs].columnAfter(r.Table, r.Column)
+		if old := cmp.Or(r.Column, r.Table); !sameName(other, old) && !sameName(other, r.To) {
+			m.addObstacle("one side has renamed %s to %s, and the other one to %s", old, r.To, other)
+			return "", nil
+		}
+	}
+
+	var sources [3]string
+	for _, v := range versions {
+		renamed, err := m.versions[v].Renamed(m.missingRenames(v))
+		if err != nil {
+			return "", err
+		}
+		sources[v] = cmp.Or(renamed, plaindb.Empty)
+	}
+	source, conflicts, err := plaindb.MergeByColumn(sources[base], sources[ours], sources[theirs])
+	if len(conflicts) > 0 {
+		m.addObstacle("both sides have changed %s in different ways", strings.Join(conflicts, ", "))
+	}
+	return source, err
+}
+
+// missingRenames returns the renames of the sides that a version lacks, with its own names of the tables.
+func (m *merger) missingRenames(version int) (missing []plaindb.Rename) {
+	own := m.links[version]
+	for _, r := range slices.Concat(m.links[ours], m.links[theirs]) {
+		isDone := slices.Contains(own, r)
+		if r.Table = own.tableAfter(r.Table); !isDone && !slices.Contains(missing, r) {
+			missing = append(missing, r)
+		}
+	}
+	return missing
+}
+
+// finalName returns the name that a column of the base, or with an empty column a table, has in the result.
+func (m *merger) finalName(table, column string) string {
+	if name := m.links[ours].columnAfter(table, column); !sameName(name, cmp.Or(column, table)) {
+		return name
+	}
+	return m.links[theirs].columnAfter(table, column)
+}
+
+// matchTables finds each merged table in the three versions, and removes the rows of the tables that the result lacks.
+func (m *merger) matchTables() error {
+	m.triggers = triggersOf(m.Schema)
+	origins := map[string]*plaindb.Table{}
+	for _, was := range m.Base.Tables {
+		name := m.finalName(was.Name, "")
+		if origins[aergosql.Fold(name)] = was; m.Table(name) != nil || was.Derived {
+			continue
+		}
+		if err := m.checkDropped(was); err != nil {
+			return err
+		}
+	}
+
+	var all []*table
+	for _, merged := range m.Tables {
+		if merged.Derived {
+			continue
+		}
+		t, err := m.newTable(merged, origins[aergosql.Fold(merged.Name)])
+		if err != nil {
+			return err
+		}
+		all, m.byName[aergosql.Fold(merged.Name)] = append(all, t), t
+	}
+	for _, t := range all {
+		m.findReferences(t)
+	}
+	m.tables = parentsFirst(all)
+
+	for _, t := range m.Ours.Tables {
+		if now := m.Table(t.Name); now != nil && now.Layout.Extends(t.Layout) {
+			continue
+		}
+		if err := m.removeRows(t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkDropped notes a problem if a side has inserted or changed rows of a table that the other one has dropped.
+func (m *merger) checkDropped(was *plaindb.Table) error {
+	for _, side := range sides {
+		is := m.versions[side].Table(was.Name)
+		if is == nil {
+			continue
+		}
+		err := prolly.Diff(m.Base.Rows, m.versions[side].Rows, is.Prefix, wire.KeyPrefixEnd(is.Prefix), func(_, _, new []byte) error {
+			if new == nil {
+				return nil
+			}
+			m.addProblem("one side has dropped the table %s, and the other one has written to it", was.Name)
+			return fault.ErrEnough
+		})
+		if err := fault.Enough(err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeRows deletes all rows that a table has in ours.
+func (m *merger) removeRows(t *plaindb.Table) error {
+	return m.Ours.Rows.Scan(t.Prefix, wire.KeyPrefixEnd(t.Prefix), func(key, _ []byte) error {
+		m.edits[string(key)] = nil
+		return nil
+	})
+}
+
+// parentsFirst orders tables so that each comes after those to which it refers, as far as there is no cycle.
+func parentsFirst(all []*table) (ordered []*table) {
+	visited := map[*table]bool{}
+	var visit func(*table)
+	visit = func(t *table) {
+		if visited[t] {
+			return
+		}
+		visited[t] = true
+		for _, r := range t.references {
+			visit(r.parent)
+		}
+		ordered = append(ordered, t)
+	}
+	for _, t := range all {
+		visit(t)
+	}
+	return ordered
+}

@@ -1,0 +1,274 @@
+package merge
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// The commits of a tracked SQLite file name rows by their keys, and the engine applies them so. Package plainmerge follows the rows instead.
+// This file gives it the versions and the history that it needs.
+
+// A file is a plain database that the source has changed.
+type file struct {
+	name  string
+	steps []*step
+
+	ours    plaindb.Version     // at the head of the target
+	present plaindb.Version     // after the steps that were merged so far
+	written map[string][][]byte // the values that these steps have got, by state key
+
+	awaitsChoice bool // an earlier commit of a cherry-pick has a conflict
+	isRefused    bool // the target does not take one of the commits
+	cursor       fileCursor
+}
+
+// A fileCursor is the last version that was read from the source.
+type fileCursor struct {
+	plaindb.Version
+	block objectstore.Hash
+	done  int // number of the block's transactions that it has
+}
+
+// addFileStep notes a commit of a plain database.
+func (j *judge) addFileStep(e *step) error {
+	f, err := j.fileNamed(e.contract())
+	if f != nil {
+		f.steps = append(f.steps, e)
+	}
+	return err
+}
+
+// fileNamed returns nil if the target has a contract with the name.
+func (j *judge) fileNamed(name string) (*file, error) {
+	if f := j.files[name]; f != nil {
+		return f, nil
+	}
+	head, err := j.History.Read(j.Target)
+	if err != nil {
+		return nil, err
+	}
+	if c, err := j.Engine.ContractAt(head.State, name); err == nil && c.Plain() == nil {
+		return nil, nil
+	}
+	ours, err := j.Engine.Plain(head.State, name)
+	if err != nil {
+		return nil, err
+	}
+	j.files[name] = &file{name: name, ours: ours, present: ours, written: map[string][][]byte{}}
+	return j.files[name], nil
+}
+
+func (j *judge) filesInOrder() (list []*file) {
+	for _, name := range slices.Sorted(maps.Keys(j.files)) {
+		list = append(list, j.files[name])
+	}
+	return list
+}
+
+func (j *judge) versionAt(block objectstore.Hash, name string) (plaindb.Version, error) {
+	b, err := j.History.Read(block)
+	if err != nil {
+		return plaindb.Version{}, err
+	}
+	return j.Engine.Plain(b.State, name)
+}
+
+// versionIn returns a file after the first n transactions of a block.
+func (j *judge) versionIn(f *file, block objectstore.Hash, n int) (plaindb.Version, error) {
+	b, err := j.History.Read(block)
+	if err != nil {
+		return plaindb.Version{}, err
+	}
+	if n == int(b.Transactions.Count) {
+		return j.Engine.Plain(b.State, f.name)
+	}
+	if f.cursor.block != block || f.cursor.done > n {
+		first, err := j.versionAt(b.Parents[0], f.name)
+		if err != nil {
+			return first, err
+		}
+		f.cursor = fileCursor{Version: first, block: block}
+	}
+
+	for ; f.cursor.done < n; f.cursor.done++ {
+		if f.cursor.Version, err = j.versionAfter(f.cursor.Version, b, f.cursor.done); err != nil {
+			return plaindb.Version{}, err
+		}
+	}
+	return f.cursor.Version, nil
+}
+
+// versionAfter applies the transaction at a position of a block to a version.
+func (j *judge) versionAfter(v plaindb.Version, b branch.Block, position int) (plaindb.Version, error) {
+	changes, err := j.guard.rows.of(b.ID, position)
+	if err != nil {
+		return v, err
+	}
+	deploy, deploys, err := sqlcontract.DeploymentIn(changes)
+	if err != nil {
+		return v, err
+	}
+	if deploys && deploy.Contract == v.Name {
+		versions, _, err := j.guard.versionsIn(b.ID, position, v.Name)
+		if err != nil {
+			return v, err
+		}
+		v.Schema = versions[0].Contract().Plain()
+	}
+	return withChanges(v, changes)
+}
+
+// withChanges applies those of some changes, which are in the order of their keys, that belong to a database.
+func withChanges(v plaindb.Version, changes []sqlcontract.RowChange) (plaindb.Version, error) {
+	prefix, err := wire.AppendKey(nil, v.Name)
+	if err != nil {
+		return v, err
+	}
+	var edits []prolly.Edit
+	for _, c := range changes {
+		if !bytes.HasPrefix(c.Key, prefix) {
+			continue
+		}
+		edit := prolly.Edit{Key: c.Key}
+		if len(c.New) > 0 {
+			edit.Value = c.New
+		}
+		edits = append(edits, edit)
+	}
+	v.Rows, err = v.Rows.Apply(edits)
+	return v, err
+}
+
+// pickInput returns the versions for the cherry-pick of one commit.
+func (j *judge) pickInput(f *file, e *step) (in plainmerge.Input, err error) {
+	if err := j.locate(e); err != nil {
+		return in, err
+	}
+	if in.Base, err = j.versionIn(f, e.Block, e.position); err != nil {
+		return in, err
+	}
+	if in.Theirs.Version, err = j.versionIn(f, e.Block, e.position+1); err != nil {
+		return in, err
+	}
+	in.Theirs.History = plainmerge.NoHistory
+	in.Ours = plainmerge.Side{Version: f.present, History: j.historyOf(j.Target, e.Block, f.written)}
+	in.Compile = j.Engine.CompilePlain
+	return in, nil
+}
+
+// mergeInput returns the versions for the merge of the source up to a block, from a merge base.
+func (j *judge) mergeInput(f *file, base, source objectstore.Hash) (in plainmerge.Input, err error) {
+	if in.Base, err = j.versionAt(base, f.name); err != nil {
+		return in, err
+	}
+	if in.Theirs.Version, err = j.versionAt(source, f.name); err != nil {
+		return in, err
+	}
+	in.Theirs.History = j.historyOf(source, base, nil)
+	in.Ours = plainmerge.Side{Version: f.ours, History: j.historyOf(j.Target, base, nil)}
+	in.Compile = j.Engine.CompilePlain
+	in.SharesCommits, err = j.sharesCommits(f, base)
+	return in, err
+}
+
+// sharesCommits tells whether the target has a commit of the source that a merge base lacks, as after a cherry-pick.
+func (j *judge) sharesCommits(f *file, base objectstore.Hash) (bool, error) {
+	inBase := j.seenFrom(base)
+	for _, e := range f.steps {
+		id := e.id
+		if original, restates := e.header.Restates(); restates {
+			id = original.Transaction
+		}
+		isHere, err := j.hasRun(id)
+		if err != nil {
+			return false, err
+		}
+		if !isHere {
+			continue
+		}
+		if isOld, err := inBase.hasRun(id); err != nil || !isOld {
+			return true, err
+		}
+	}
+	return false, nil
+}
+
+// mergeFile merges a file up to a block of the source. If the branches have crossed, all merge bases must give the same result.
+func (j *judge) mergeFile(f *file, source objectstore.Hash, choose func([]byte, string) plainmerge.Choice) (first plainmerge.Result, in plainmerge.Input, err error) {
+	bases, err := j.History.MergeBases(source, j.Target)
+	if err != nil {
+		return first, in, lacking(err)
+	}
+	for i, base := range bases {
+		if in, err = j.mergeInput(f, base, source); err != nil {
+			return first, in, err
+		}
+		in.Choose = choose
+		result, err := plainmerge.Merge(in)
+		if err != nil {
+			return first, in, err
+		}
+		if i == 0 || len(first.Conflicts) == 0 && len(result.Conflicts) > 0 {
+			first = result
+			continue
+		}
+
+		isSame, err := result.Equal(first.Version)
+		if err != nil {
+			return first, in, err
+		}
+		if !isSame && len(first.Conflicts) == 0 {
+			first.Obstacles = append(first.Obstacles, "the branches have merged each other crosswise, and their merge bases give different results")
+		}
+	}
+	if len(bases) == 0 {
+		return plainmerge.Result{Version: f.ours, Obstacles: []string{"the branches have no common block"}}, in, nil
+	}
+	return first, in, nil
+}
+
+// A lineHistory is the plainmerge.History of the first-parent line of a block.
+type lineHistory struct {
+	line    *ownWork
+	base    objectstore.Hash
+	written map[string][][]byte // by the merge itself
+}
+
+func (j *judge) historyOf(head, base objectstore.Hash, written map[string][][]byte) lineHistory {
+	if j.lines[head] == nil {
+		j.lines[head] = newOwnWork(j.seenFrom(head), j.guard, base, false)
+	}
+	return lineHistory{j.lines[head], base, written}
+}
+
+func (h lineHistory) HasInserted(key []byte) (bool, error) {
+	writes, err := h.line.unseenWrites(h.base, key)
+	if err != nil {
+		return false, err
+	}
+	i := slices.IndexFunc(writes, rowWrite.inserts)
+	if i < 0 || !writes[i].restores() {
+		return i >= 0, nil
+	}
+	return h.line.haveOtherOrigins(h.base, writes[i].block, key)
+}
+
+func (h lineHistory) Restated(key []byte) ([][]byte, error) {
+	values := slices.Clone(h.written[string(key)])
+	_, err := h.line.lastWrite(h.line.past.Target, key, func(write rowWrite) bool {
+		if write.restores() && len(write.New) > 0 {
+			values = append(values, write.New)
+		}
+		return false
+	})
+	return values, err
+}

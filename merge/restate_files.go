@@ -1,0 +1,299 @@
+package merge
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// This file restates the commits of a plain database: it excludes them, and signs the steps that lead to the version which plainmerge gives.
+// A merge gets one such step for the commits of each author, and a cherry-pick one for each commit.
+
+// chooseFiles decides which files are restated. The commits of any other one find the rows that their authors had, and run as they are.
+func (r *restater) chooseFiles() error {
+	for _, f := range r.filesInOrder() {
+		isOwn, err := r.continuesTarget(f)
+		if err != nil && !errors.Is(err, wire.ErrErased) {
+			return err
+		}
+		if isOwn || err != nil {
+			delete(r.files, f.name)
+			continue
+		}
+		if r.terms.Source.IsZero() {
+			continue
+		}
+
+		whole := &unit{steps: f.steps} // a later commit may need any earlier one
+		for _, e := range f.steps {
+			e.unit = whole
+		}
+	}
+	return nil
+}
+
+// continuesTarget tells whether the commits of a file lead from the target's version to that of the source, one after the other.
+func (r *restater) continuesTarget(f *file) (bool, error) {
+	if f.ours.Source == "" {
+		return true, nil
+	}
+	present := f.ours
+	for _, e := range f.steps {
+		in, err := r.pickInput(f, e)
+		if err != nil {
+			return false, err
+		}
+		if follows, err := present.Equal(in.Base); err != nil || !follows {
+			return false, err
+		}
+		present = in.Theirs.Version
+	}
+	if r.terms.Source.IsZero() {
+		return true, nil
+	}
+
+	last, err := r.versionAt(r.terms.Source, f.name)
+	if err != nil {
+		return false, err
+	}
+	return present.Equal(last)
+}
+
+// restatedFileOf returns the restated file that a step changes, or nil. A revert names no contract, so its rows tell.
+func (r *restater) restatedFileOf(e *step) (*file, error) {
+	if len(r.files) == 0 || !e.header.IsRevert() || r.terms.Source.IsZero() {
+		return r.files[e.contract()], nil
+	}
+	changes, err := r.changesOnSource(e)
+	if err != nil {
+		return nil, err
+	}
+	changes = onlyData(changes)
+	for _, f := range r.filesInOrder() {
+		if len(changes) > 0 && !slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return !f.hasRow(c) }) {
+			return f, nil
+		}
+	}
+	return nil, nil
+}
+
+// bringCommit excludes a commit of a restated file. Its change follows with it, or with a later commit.
+func (r *restater) bringCommit(f *file, e *step) error {
+	if e.class != tracked {
+		r.addRestated(e, restatedText, nil, nil)
+		return nil
+	}
+	if repeats, err := r.hasChangeOf(e.Pick); err != nil || repeats {
+		r.addRestated(e, restatedText, nil, nil)
+		return err
+	}
+	refusal, err := r.refusalOfCommit(e)
+	if err != nil {
+		return err
+	}
+	if refusal != "" {
+		r.add(e, Finding{Kind: Omitted, Text: "cannot arrive: " + refusal})
+		f.isRefused = true
+		r.exclude(e)
+		return nil
+	}
+
+	r.addRestated(e, restatedText, nil, nil)
+	if r.terms.Source.IsZero() {
+		return r.pickCommit(f, e)
+	}
+	return r.bringCommitsOfAuthor(f, e)
+}
+
+// refusalOfCommit says why the target does not take a commit from its author, or returns "". Restating must not get round that.
+func (r *restater) refusalOfCommit(e *step) (string, error) {
+	if e.header.Stays {
+		return "it was made on a scratch branch", nil
+	}
+	if _, restates := e.header.Restates(); restates {
+		return "", nil
+	}
+	_, owner, _, err := r.s.Contract(e.contract())
+	if err != nil {
+		return "", err
+	}
+	if e.header.Kind == sqlcontract.KindDeploy && owner != e.header.Account {
+		return "only the owner of " + e.contract() + " may change its schema", nil
+	}
+	if mayWrite, err := r.authorMayWrite(e); err != nil || mayWrite {
+		return "", err
+	}
+	return "its author may not write " + e.contract() + " on " + r.terms.Target, nil
+}
+
+func (r *restater) pickCommit(f *file, e *step) error {
+	in, err := r.pickInput(f, e)
+	if err != nil {
+		return err
+	}
+	in.Choose = r.fileChoice
+	merged, err := plainmerge.Merge(in)
+	if err != nil {
+		return err
+	}
+	return r.concludeFile(f, e, merged, in)
+}
+
+// bringCommitsOfAuthor brings the commits up to a step, if the next one has another author. Each value then keeps its author. If that
+// version has a finding, its changes come with the next ones.
+func (r *restater) bringCommitsOfAuthor(f *file, e *step) error {
+	i := slices.Index(f.steps, e)
+	if f.isRefused || i == len(f.steps)-1 {
+		return nil
+	}
+	author, _ := e.origin()
+	if next, _ := f.steps[i+1].origin(); next == author || f.steps[i+1].Block == e.Block {
+		return nil
+	}
+
+	merged, _, err := r.mergeFile(f, e.Block, r.fileChoice)
+	if err != nil || len(merged.Conflicts)+len(merged.Obstacles)+len(merged.Renumbered) > 0 {
+		return err
+	}
+	_, err = r.advanceFile(f, e, merged.Version)
+	return err
+}
+
+// finishFiles brings each file of a merge to its merged version, after the last step.
+func (r *restater) finishFiles() error {
+	for _, f := range r.filesInOrder() {
+		last := f.steps[len(f.steps)-1]
+		accepted, isChosen := r.accepts[last.unit]
+		if f.isRefused || isChosen && !accepted || len(r.script.Steps) == 0 {
+			continue
+		}
+
+		merged, in, err := r.mergeFile(f, r.terms.Source, r.fileChoice)
+		if err != nil {
+			return err
+		}
+		if err := r.concludeFile(f, last, merged, in); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// concludeFile adds the findings about a merged version to the script, and the steps that lead to it. What makes every resolution useless
+// comes before the conflicts.
+func (r *restater) concludeFile(f *file, e *step, merged plainmerge.Result, in plainmerge.Input) error {
+	if len(merged.Obstacles) > 0 {
+		r.addUnacceptable(e, Finding{Kind: Omitted, Text: "cannot be merged into " + f.name + ": " + strings.Join(merged.Obstacles, "; ")})
+		return nil
+	}
+	if f.awaitsChoice { // a later commit may only lack the row of an open conflict
+		return nil
+	}
+	f.awaitsChoice = len(merged.Conflicts) > 0
+
+	problems := slices.Concat(merged.Problems, merged.Orphans)
+	if len(problems) == 0 && (len(merged.Conflicts) == 0 || f.ours.Source != in.Theirs.Source) {
+		var err error
+		if problems, err = flawsOf(merged, in.Ours.Version, in.Theirs.Version); err != nil {
+			return err
+		}
+	}
+	if len(problems) > 0 && !r.accepts[e.unit] {
+		r.add(e, brokenFile(f, problems))
+		return nil
+	}
+
+	if err := r.addFileConflicts(f, e, merged); err != nil {
+		return err
+	}
+	for _, table := range merged.Renumbered {
+		r.script.Renumbered = append(r.script.Renumbered, f.name+"."+table)
+	}
+	failure, err := r.advanceFile(f, e, merged.Version)
+	if failure.Code != "" && len(merged.Conflicts) == 0 {
+		r.addUnacceptable(e, Finding{Kind: Invalid, Text: "cannot be merged with the rows of " + r.terms.Target, Receipt: failure})
+	}
+	return err
+}
+
+// addUnacceptable adds a finding that stays even if somebody accepts the loss, because nothing would arrive.
+func (r *restater) addUnacceptable(e *step, f Finding) {
+	delete(r.accepts, e.unit)
+	r.add(e, f)
+}
+
+func (r *restater) addFileConflicts(f *file, e *step, merged plainmerge.Result) error {
+	if len(merged.Conflicts) == 0 {
+		return nil
+	}
+	contract, err := r.Engine.Compile(f.name, merged.Source)
+	if err != nil {
+		return err
+	}
+	for _, c := range merged.Conflicts {
+		row := Row{Key: c.Key, Contract: f.name, Table: contract.TableStoredAs(c.Table), Base: c.Base, Ours: c.Ours, Theirs: c.Theirs, isPlain: true}
+		conflict := Conflict{Kind: KindCell, Column: c.Column}
+		switch {
+		case c.TwoRows:
+			conflict = Conflict{Kind: KindKey, Column: WholeRow}
+		case c.Column == plainmerge.WholeRow:
+			conflict = Conflict{Kind: KindRow, Column: WholeRow}
+		}
+		r.addCollision(e, row, conflict)
+	}
+	return nil
+}
+
+// fileChoice is plainmerge.Input.Choose.
+func (r *restater) fileChoice(key []byte, column string) plainmerge.Choice {
+	choice, isChosen := r.choiceFor(key, column)
+	if !isChosen {
+		return plainmerge.Choice{}
+	}
+	r.departs = true
+	takes := map[Side]plainmerge.Take{Ours: plainmerge.TakeOurs, Theirs: plainmerge.TakeTheirs, Value: plainmerge.TakeValue, Both: plainmerge.TakeBoth}
+	return plainmerge.Choice{Take: takes[choice.Take.plain()], Value: choice.Value}
+}
+
+// advanceFile makes the transactions that bring a file to a version, and adds them to the last step of the script. They restate the step e.
+func (r *restater) advanceFile(f *file, e *step, to plaindb.Version) (failure sqlcontract.Receipt, err error) {
+	steps, err := plaindb.StepsBetween(f.present, to)
+	if err != nil {
+		return failure, err
+	}
+	last := len(r.script.Steps) - 1
+	for _, step := range steps {
+		q, err := r.commitRequest(e, step)
+		if err != nil {
+			return failure, err
+		}
+		made, failure, err := r.runAll([]sqlcontract.Request{q})
+		if err != nil || failure.Code != "" {
+			return failure, err
+		}
+
+		r.script.Steps[last].Requests = append(r.script.Steps[last].Requests, q)
+		r.script.Outcomes[last].Changes = slices.Concat(r.script.Outcomes[last].Changes, made)
+		for _, c := range made {
+			f.written[string(c.Key)] = append(f.written[string(c.Key)], c.New)
+		}
+		if f.present, err = f.present.After(step, r.Engine.CompilePlain); err != nil {
+			return failure, err
+		}
+	}
+	return failure, nil
+}
+
+func (r *restater) commitRequest(e *step, step plaindb.Step) (sqlcontract.Request, error) {
+	args := map[string]any{sqlcontract.RowsArg: append([]byte{}, step.Rows...)}
+	if step.Source == "" {
+		return r.request(e, sqlcontract.KindCall, sqlcontract.RowChanges, args)
+	}
+	args["source"], args[sqlcontract.BaseArg] = step.Source, step.Base
+	return r.request(e, sqlcontract.KindDeploy, "", args)
+}
