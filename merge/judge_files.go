@@ -2,7 +2,6 @@ package merge
 
 import (
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 
@@ -38,12 +37,8 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 	last := f.steps[len(f.steps)-1]
 
 	if slices.ContainsFunc(outcomes, Outcome.Conflicting) {
-		j.restatesFile = j.restatesFile || merged.FollowsRows || merged.Combines || len(merged.Problems) > 0
-		if j.restatesFile || len(merged.Obstacles) > 0 || !changesSchema(origins) {
-			return nil
-		}
-		flaws, err := flawsOf(merged, origins...)
-		j.restatesFile = len(flaws) > 0
+		restates, err := needsRestating(merged, origins)
+		j.restatesFile = j.restatesFile || restates
 		return err
 	}
 
@@ -74,6 +69,21 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 	j.restatesFile = true
 	return nil
 }
+
+// needsRestating tells whether a merge by cell is no good for commits that do not fit. Rows that break a constraint together are left to it,
+// because a choice can settle them there.
+func needsRestating(merged plainmerge.Result, origins []plaindb.Version) (bool, error) {
+	if merged.FollowsRows || len(merged.Problems) > 0 {
+		return true, nil
+	}
+	if len(merged.Obstacles)+len(merged.Orphans) > 0 || !merged.Combines && !changesSchema(origins) {
+		return false, nil
+	}
+	flaws, err := merged.NewFlaws(origins...)
+	return slices.ContainsFunc(flaws, isInSchema) || merged.Combines && (len(flaws) == 0 || len(merged.Conflicts) > 0), err
+}
+
+func isInSchema(flaw plaindb.Flaw) bool { return flaw.InSchema }
 
 // flawsOf returns what is wrong with a merged file and with none of its origins. While it has conflicts, only its schema can be judged.
 func flawsOf(merged plainmerge.Result, origins ...plaindb.Version) (texts []string, err error) {
@@ -141,35 +151,4 @@ func replayedVersion(s *sqlcontract.Session, f *file, outcomes []Outcome) (plain
 		return plaindb.Version{}, err
 	}
 	return withChanges(plaindb.Version{Schema: c.Plain(), Rows: f.ours.Rows}, Net(outcomes))
-}
-
-// judgeFilesByCell returns a finding for each file that a merge by cell would get wrong.
-func (j *judge) judgeFilesByCell(plan Plan) (findings []Finding, err error) {
-	for _, name := range slices.Sorted(maps.Keys(plan.plain)) {
-		problems, err := j.problemsByCell(plan, name)
-		if err != nil && !errors.Is(err, wire.ErrErased) {
-			return nil, err
-		}
-		if len(problems) > 0 {
-			findings = append(findings, Finding{Kind: Misplaced, Text: "a merge by cell would leave " + name + " in a wrong state: " + strings.Join(problems, "; ")})
-		}
-	}
-	return findings, nil
-}
-
-func (j *judge) problemsByCell(plan Plan, name string) ([]string, error) {
-	f, err := j.fileNamed(name)
-	if f == nil || f.ours.Source == "" || plan.plain[name].theirs.Source == "" {
-		return nil, err
-	}
-	merged, in, err := j.mergeFile(f, j.terms.Source, nil)
-	switch {
-	case err != nil || len(merged.Obstacles) > 0 || merged.Rows == in.Theirs.Rows:
-		return nil, err
-	case merged.FollowsRows:
-		return []string{"rows, columns or tables have other keys or names on the two sides"}, nil
-	case len(merged.Problems) > 0 || f.ours.Source == in.Theirs.Source:
-		return merged.Problems, nil
-	}
-	return flawsOf(merged, f.ours, in.Theirs.Version)
 }

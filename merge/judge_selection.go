@@ -181,7 +181,7 @@ func (j *judge) concludeByCell(s *sqlcontract.Session, plan Plan) ([]Finding, er
 	if err != nil {
 		return nil, err
 	}
-	files, err := j.judgeFilesByCell(plan)
+	files, err := judgeFilesByCell(plan, j.problemsBeforeChoices)
 	if err != nil {
 		return nil, err
 	}

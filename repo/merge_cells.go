@@ -94,6 +94,13 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions
 		res.Kind = upToDate
 		return nil
 	}
+	if findings, err = planner.DecidePatched(d.Session(), plan); err != nil {
+		return err
+	}
+	if len(findings) > 0 {
+		return d.r.stopError(d.detour(merge.Decision{Findings: findings}, res), d.signer, res.Source, nil)
+	}
+
 	record := branch.MergeRecord{Version: 1, Kind: branch.Consistent, Source: res.Source, Bases: plan.Bases}
 	if len(patch.Header().Merge) > 0 {
 		record.Request, record.RequestSeal = patch.Raw().Data, patch.Raw().Seal

@@ -23,6 +23,15 @@ const (
 	found = "INSERT INTO f (f, rank) VALUES ('integrity-check', 1); SELECT count(*) FROM f ('by');"
 )
 
+const (
+	prices  = "CREATE TABLE price (id INTEGER PRIMARY KEY, n); INSERT INTO price VALUES (1, 3), (2, 4);"
+	toCents = "ALTER TABLE price ADD unit; UPDATE price SET n = n * 100"
+	rebuild = "CREATE TABLE new (id INTEGER PRIMARY KEY, unit NOT NULL, n); INSERT INTO new SELECT id, 'EUR', n FROM price; DROP TABLE price; ALTER TABLE new RENAME TO price"
+	dues    = "CREATE TABLE dues (who, paid); INSERT INTO dues VALUES ('a', 0), ('b', 0), ('c', 0);"
+	counted = `CREATE TABLE total (id INTEGER PRIMARY KEY, n); INSERT INTO total VALUES (1, 1);
+CREATE TRIGGER counts AFTER INSERT ON post BEGIN UPDATE total SET n = n + 1; END;`
+)
+
 func writes(name string) string {
 	return fmt.Sprintf("INSERT INTO author (name) VALUES ('%s'); INSERT INTO post (author, title) VALUES (last_insert_rowid(), 'by %[1]s');", name)
 }
@@ -53,31 +62,42 @@ func TestMerges(t *testing.T) {
 		stops              string // what the merge says if it does not succeed at once
 		query, want        string // after conflicts are resolved for theirs; without want, the merge is refused
 	}{
-		"parents":          {ours: writes("ben"), theirs: writes("cat"), want: three},
-		"two cells":        {ours: "UPDATE author SET mail = 1.5", theirs: "UPDATE author SET name = upper(name)", query: "SELECT name, mail FROM author", want: "ANN|1.5, ZOE|1.5"},
-		"one cell":         {ours: "UPDATE post SET title = 1", theirs: "UPDATE post SET title = 1.0", stops: "conflict", want: "ann|1.0"},
-		"unique":           {ours: "INSERT INTO author VALUES (NULL, 'ben', 1)", theirs: "INSERT INTO author VALUES (NULL, 'ben', 2)", stops: "UNIQUE", query: "SELECT sum(mail) FROM author", want: "2"},
-		"we delete parent": {ours: "DELETE FROM author WHERE id = 2", theirs: "UPDATE post SET author = 2", stops: "FOREIGN KEY", want: "zoe|by ann"},
-		"they delete it":   {ours: "UPDATE post SET author = 2", theirs: "DELETE FROM author WHERE id = 2", stops: "FOREIGN KEY", want: "ann|by ann"},
-		"parent in deploy": {ours: "DELETE FROM author WHERE id = 2", theirs: "CREATE TABLE x (a); UPDATE post SET author = 2", stops: "FOREIGN KEY", want: "zoe|by ann"},
-		"old orphan":       {ours: writes("ben"), theirs: writes("cat") + "INSERT INTO post VALUES (NULL, 99, 'lost'), (NULL, '', 'lost')", want: three},
-		"one rowid":        {ours: "INSERT INTO tag (name) VALUES ('a')", theirs: "INSERT INTO tag (name) VALUES ('b')\n\nINSERT INTO label VALUES ('b', 1)", stops: "conflict", query: labels, want: "b|b"},
-		"two families":     {ours: "INSERT INTO tag VALUES (1, 'a'); INSERT INTO label VALUES ('a', 1)", theirs: "INSERT INTO tag VALUES (1, 'b'); INSERT INTO label VALUES ('b', 1)", stops: "CONFLICT (key)"},
-		"hidden rowid":     {ours: "INSERT INTO label (name) VALUES ('a')", theirs: "INSERT INTO label (name) VALUES ('b')", query: "SELECT name FROM label", want: "a, b"},
-		"their column":     {ours: writes("ben"), theirs: "ALTER TABLE post ADD n DEFAULT 2;" + writes("cat"), query: "SELECT sum(n) FROM post", want: "6"},
-		"our column":       {ours: "ALTER TABLE post ADD n DEFAULT 2;" + writes("ben"), theirs: writes("cat"), query: "SELECT sum(n) FROM post", want: "6"},
-		"same column":      {ours: "ALTER TABLE post ADD n;" + writes("ben"), theirs: "ALTER TABLE post ADD n;" + writes("cat"), want: three},
-		"two tables":       {ours: "ALTER TABLE post ADD n;" + writes("ben"), theirs: "ALTER TABLE author DROP mail;" + writes("cat"), want: three},
-		"two columns":      {ours: "ALTER TABLE post ADD a", theirs: "ALTER TABLE post ADD b", stops: "table post"},
-		"made equal":       {ours: "ALTER TABLE post ADD a\n\nALTER TABLE post ADD b;" + writes("ben"), theirs: "ALTER TABLE post ADD b\n\nALTER TABLE post DROP b; ALTER TABLE post ADD a; ALTER TABLE post ADD b;" + writes("cat"), want: three},
-		"renamed column":   {ours: writes("ben"), theirs: "ALTER TABLE post RENAME title TO text", stops: "title"},
-		"dropped table":    {ours: "DROP TABLE post", theirs: writes("cat"), stops: "app.post"},
-		"new unique index": {ours: "INSERT INTO post VALUES (NULL, 2, 'by ann')", theirs: "CREATE UNIQUE INDEX i ON post (title)", stops: "UNIQUE", want: "ann|by ann"},
-		"full text":        {base: search, ours: writes("ben"), theirs: writes("cat"), query: found, want: "3"},
-		"their full text":  {ours: writes("ben"), theirs: search + writes("cat"), query: found, want: "3"},
-		"our full text":    {ours: search + writes("ben"), theirs: writes("cat"), query: found, want: "3"},
-		"rtree":            {base: "CREATE VIRTUAL TABLE r USING rtree (id, x, y)", ours: "INSERT INTO r VALUES (1, 1, 1)", theirs: "INSERT INTO r VALUES (2, 2, 2)", stops: "app.r"},
-		"beside fts4":      {base: "CREATE VIRTUAL TABLE g USING fts4; CREATE TABLE g_log (a PRIMARY KEY)", ours: "INSERT INTO g_log VALUES (1)", theirs: "INSERT INTO g_log VALUES (2)", query: "SELECT a FROM g_log", want: "1, 2"},
+		"parents":             {ours: writes("ben"), theirs: writes("cat"), want: three},
+		"two cells":           {ours: "UPDATE author SET mail = 1.5", theirs: "UPDATE author SET name = upper(name)", query: "SELECT name, mail FROM author", want: "ANN|1.5, ZOE|1.5"},
+		"one cell":            {ours: "UPDATE post SET title = 1", theirs: "UPDATE post SET title = 1.0", stops: "conflict", want: "ann|1.0"},
+		"unique":              {ours: "INSERT INTO author VALUES (NULL, 'ben', 1)", theirs: "INSERT INTO author VALUES (NULL, 'ben', 2)", stops: "UNIQUE", query: "SELECT sum(mail) FROM author", want: "2"},
+		"we delete parent":    {ours: "DELETE FROM author WHERE id = 2", theirs: "UPDATE post SET author = 2", stops: "FOREIGN KEY", want: "zoe|by ann"},
+		"they delete it":      {ours: "UPDATE post SET author = 2", theirs: "DELETE FROM author WHERE id = 2", stops: "FOREIGN KEY", want: "ann|by ann"},
+		"parent in deploy":    {ours: "DELETE FROM author WHERE id = 2", theirs: "CREATE TABLE x (a); UPDATE post SET author = 2", stops: "FOREIGN KEY", want: "zoe|by ann"},
+		"old orphan":          {ours: writes("ben"), theirs: writes("cat") + "INSERT INTO post VALUES (NULL, 99, 'lost'), (NULL, '', 'lost')", want: three},
+		"one rowid":           {ours: "INSERT INTO tag (name) VALUES ('a')", theirs: "INSERT INTO tag (name) VALUES ('b')\n\nINSERT INTO label VALUES ('b', 1)", stops: "conflict", query: labels, want: "b|b"},
+		"two families":        {ours: "INSERT INTO tag VALUES (1, 'a'); INSERT INTO label VALUES ('a', 1)", theirs: "INSERT INTO tag VALUES (1, 'b'); INSERT INTO label VALUES ('b', 1)", stops: "CONFLICT (key)"},
+		"hidden rowid":        {ours: "INSERT INTO label (name) VALUES ('a')", theirs: "INSERT INTO label (name) VALUES ('b')", query: "SELECT name FROM label", want: "a, b"},
+		"their column":        {ours: writes("ben"), theirs: "ALTER TABLE post ADD n DEFAULT 2;" + writes("cat"), query: "SELECT sum(n) FROM post", want: "6"},
+		"our column":          {ours: "ALTER TABLE post ADD n DEFAULT 2;" + writes("ben"), theirs: writes("cat"), query: "SELECT sum(n) FROM post", want: "6"},
+		"same column":         {ours: "ALTER TABLE post ADD n;" + writes("ben"), theirs: "ALTER TABLE post ADD n;" + writes("cat"), want: three},
+		"two tables":          {ours: "ALTER TABLE post ADD n;" + writes("ben"), theirs: "ALTER TABLE author DROP mail;" + writes("cat"), want: three},
+		"two columns":         {ours: "ALTER TABLE post ADD a", theirs: "ALTER TABLE post ADD b DEFAULT 2", query: "SELECT title, a, b FROM post", want: "by ann||2"},
+		"made equal":          {ours: "ALTER TABLE post ADD a\n\nALTER TABLE post ADD b;" + writes("ben"), theirs: "ALTER TABLE post ADD b\n\nALTER TABLE post DROP b; ALTER TABLE post ADD a; ALTER TABLE post ADD b;" + writes("cat"), want: three},
+		"renamed column":      {ours: writes("ben"), theirs: "ALTER TABLE post RENAME title TO text", query: "SELECT text FROM post ORDER BY 1", want: "by ann, by ben"},
+		"dropped table":       {ours: "DROP TABLE post", theirs: writes("cat"), stops: "dropped the table post"},
+		"new unique index":    {ours: "INSERT INTO post VALUES (NULL, 2, 'by ann')", theirs: "CREATE UNIQUE INDEX i ON post (title)", stops: "UNIQUE", want: "ann|by ann"},
+		"full text":           {base: search, ours: writes("ben"), theirs: writes("cat"), query: found, want: "3"},
+		"their full text":     {ours: writes("ben"), theirs: search + writes("cat"), query: found, want: "3"},
+		"our full text":       {ours: search + writes("ben"), theirs: writes("cat"), query: found, want: "3"},
+		"rtree":               {base: "CREATE VIRTUAL TABLE r USING rtree (id, x, y)", ours: "INSERT INTO r VALUES (1, 1, 1)", theirs: "INSERT INTO r VALUES (2, 2, 2)", query: "SELECT id FROM r WHERE x > 0 ORDER BY 1", want: "1, 2"},
+		"column of two types": {ours: "ALTER TABLE post ADD a INT", theirs: "ALTER TABLE post ADD a TEXT", stops: "both sides have changed table post"},
+		"renamed table":       {ours: writes("ben"), theirs: "ALTER TABLE post RENAME TO entry", query: "SELECT title FROM entry ORDER BY 1", want: "by ann, by ben"},
+		"one migration twice": {base: prices, ours: toCents, theirs: toCents, query: "SELECT n FROM price", want: "300, 400"},
+		"two sales":           {base: prices, ours: "UPDATE price SET n = n - 1", theirs: "UPDATE price SET n = n - 1", stops: "conflict", query: "SELECT n FROM price", want: "2, 3"},
+		"required column":     {ours: "INSERT INTO price VALUES (3, 5)", base: prices, theirs: rebuild, query: "SELECT unit FROM price", want: "EUR, EUR, EUR"},
+		"vacuum":              {base: dues, ours: "DELETE FROM dues WHERE who = 'a'; VACUUM", theirs: "UPDATE dues SET paid = 5 WHERE who = 'b'", query: "SELECT * FROM dues", want: "b|5, c|0"},
+		"two appends":         {base: dues, ours: "INSERT INTO dues VALUES ('d', 0)", theirs: "INSERT INTO dues VALUES ('e', 0), ('f', 0)", query: "SELECT who FROM dues WHERE who > 'c'", want: "d, e, f"},
+		"counter":             {base: counted, ours: writes("ben"), theirs: writes("cat"), query: "SELECT n FROM total", want: "3"},
+		"reused key":          {base: "INSERT INTO tag VALUES (1, 'a');", ours: "DELETE FROM tag\n\nINSERT INTO tag VALUES (1, 'b')", theirs: "INSERT INTO label VALUES ('x', 1)", stops: "deleted or replaced"},
+		"broken trigger":      {ours: "ALTER TABLE author DROP mail", theirs: "CREATE TRIGGER greet AFTER INSERT ON author BEGIN SELECT new.mail; END", stops: "a trigger of author does not work"},
+		"broken view":         {ours: "ALTER TABLE author DROP mail", theirs: "CREATE VIEW mails AS SELECT mail FROM author", stops: "the view mails does not work"},
+		"beside fts4":         {base: "CREATE VIRTUAL TABLE g USING fts4; CREATE TABLE g_log (a PRIMARY KEY)", ours: "INSERT INTO g_log VALUES (1)", theirs: "INSERT INTO g_log VALUES (2)", query: "SELECT a FROM g_log", want: "1, 2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, query := tracked(t, blog+c.base), cmp.Or(c.query, posts)
@@ -95,6 +115,27 @@ func TestMerges(t *testing.T) {
 			s.aergo("verify", "--full")
 		})
 	}
+}
+
+// Both branches give the key 1 to a tag. The source's tag is renumbered with its label, and its later changes still find it.
+func TestBothRowsStay(t *testing.T) {
+	const labels = "SELECT label.name, tag.name FROM label JOIN tag ON id = tag ORDER BY 1"
+	s := tracked(t, blog)
+	s.diverge("INSERT INTO tag VALUES (1, 'a'); INSERT INTO label VALUES ('a', 1)", "INSERT INTO tag VALUES (1, 'b')\n\nINSERT INTO label VALUES ('b', 1)")
+	s.refuses("aergo resolve --both", "merge", "other")
+	s.aergo("resolve", "--both")
+	s.has(labels, "a|a, b|b")
+
+	s.aergo("switch", "other")
+	s.commit("UPDATE tag SET name = 'B'; INSERT INTO label VALUES ('c', 1)")
+	s.aergo("switch", "main")
+	s.aergo("merge", "other")
+	s.has(labels, "a|a, b|B, c|B")
+
+	s.aergo("switch", "other")
+	s.aergo("merge", "main")
+	s.has(labels, "a|a, b|B, c|B")
+	s.aergo("verify", "--full")
 }
 
 func TestRepeatedMergesBothWays(t *testing.T) {
@@ -161,6 +202,9 @@ func TestRandomMerges(t *testing.T) {
 			if !ok && strings.Contains(out, "Take the other side") { // their row breaks a constraint here
 				out, ok = s.try("resolve", "--ours")
 			}
+		}
+		if !ok && strings.Contains(out, "--leave-out") { // the file would be broken
+			out, ok = s.try("resolve", "--ours")
 		}
 		if !ok && !strings.Contains(out, fault.NotMergeableByCell) && !strings.Contains(out, "each branch has its own row") {
 			conflicts, _ := s.try("conflicts")

@@ -1,0 +1,80 @@
+package merge
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A merge by cell of a plain database is judged twice. What no choice can mend stops it before anybody resolves a conflict. The file
+// itself is checked when the patch is written.
+
+// judgeFilesByCell returns a finding for each file of a plan in which a check finds problems.
+func judgeFilesByCell(plan Plan, check func(name string, m *plainMerge) ([]string, error)) (findings []Finding, err error) {
+	for _, name := range slices.Sorted(maps.Keys(plan.plain)) {
+		m := plan.plain[name]
+		if m.ours.Source == "" || m.theirs.Source == "" {
+			continue
+		}
+		problems, err := check(name, m)
+		if err != nil && !errors.Is(err, wire.ErrErased) {
+			return nil, err
+		}
+		if len(problems) > 0 {
+			text := "a merge by cell would leave " + name + " in a wrong state: " + strings.Join(problems, "; ")
+			findings = append(findings, Finding{Kind: Misplaced, Text: text})
+		}
+	}
+	return findings, nil
+}
+
+// problemsBeforeChoices is the first check.
+func (j *judge) problemsBeforeChoices(name string, m *plainMerge) ([]string, error) {
+	f, err := j.fileNamed(name)
+	if f == nil {
+		return nil, err
+	}
+	merged, in, err := j.mergeFile(f, j.terms.Source, nil)
+	switch {
+	case err != nil || len(merged.Obstacles) > 0 || merged.Rows == in.Theirs.Rows:
+		return nil, err
+	case merged.FollowsRows:
+		return []string{"rows, columns or tables have other keys or names on the two sides"}, nil
+	case len(merged.Problems) > 0 || m.ours.Source == m.theirs.Source:
+		return merged.Problems, nil
+	}
+
+	flaws, err := merged.NewFlaws(m.ours, m.theirs)
+	return flawTexts(slices.DeleteFunc(flaws, func(flaw plaindb.Flaw) bool { return !flaw.InSchema })), err
+}
+
+// DecidePatched returns the findings that forbid a merge by cell, after Plan.Write has written its patch in s. Where the schemas are equal,
+// the engine has checked all that the merge can break.
+func (p *Planner) DecidePatched(s *sqlcontract.Session, plan Plan) ([]Finding, error) {
+	if p.terms.AllowChanged {
+		return nil, nil
+	}
+	_, patch := s.Last()
+	return judgeFilesByCell(plan, func(_ string, m *plainMerge) ([]string, error) {
+		if m.ours.Source == m.theirs.Source {
+			return nil, nil
+		}
+		changes := Net(append(slices.Clip(plan.Outcomes), Outcome{Changes: patch}))
+		merged, err := withChanges(plaindb.Version{Schema: m.merged, Rows: m.ours.Rows}, changes)
+		if err != nil {
+			return nil, err
+		}
+		flaws, err := merged.NewFlaws(m.ours, m.theirs)
+		return flawTexts(flaws), err
+	})
+}
+
+func flawTexts(flaws []plaindb.Flaw) []string {
+	return slicesx.Map(flaws, func(flaw plaindb.Flaw) string { return flaw.Text })
+}
