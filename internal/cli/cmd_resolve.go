@@ -39,6 +39,9 @@ Without PATH, --ours and --theirs resolve all conflicts. Without --ours, --their
 command asks about each conflict. When no conflict remains, the merge block is created and records
 your choices. "Ours" is the branch that the command changes, also in a rebase.
 
+If SQLite has given one number to two rows of a tracked file, --both keeps the two. The source's row
+gets a new number, and so do the rows that refer to it.
+
 --leave-out and --accept decide about a whole SQL transaction or import. Without PATH, the target's
 side also leaves these out, and the source's side accepts a drop or a stale read.
 

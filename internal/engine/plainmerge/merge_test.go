@@ -1,0 +1,125 @@
+package plainmerge
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+)
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// versionOf returns the version of the database that some SQL makes.
+func versionOf(t *testing.T, sql string) plaindb.Version {
+	t.Helper()
+	conn := must(sqlite.OpenTemporary())
+	defer conn.Close()
+	if err := conn.Exec(sql); err != nil {
+		t.Fatal(err)
+	}
+
+	none := plaindb.Missing("app", prolly.Empty(prolly.NewCache(nil, 1<<20)))
+	step, _, err := must(plaindb.Compare(conn, none, nil, plaindb.Parse)).Step()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return must(none.After(step, plaindb.Parse))
+}
+
+func rowsOf(t *testing.T, v plaindb.Version, query string) string {
+	t.Helper()
+	conn, _, err := v.Excerpt(query)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+
+	var rows []string
+	err = conn.Each(query, func(row *sqlite.Stmt) error {
+		var cells []string
+		for i := range row.ColumnCount() {
+			cells = append(cells, row.ColumnText(i))
+		}
+		rows = append(rows, strings.Join(cells, "|"))
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Join(rows, " ")
+}
+
+const shop = `CREATE TABLE customer (id INTEGER PRIMARY KEY, name, active); INSERT INTO customer VALUES (1, 'ann', 0), (2, 'ben', 0);
+CREATE TABLE card (id INTEGER PRIMARY KEY REFERENCES customer, code);
+CREATE TABLE likes (customer REFERENCES customer, what, PRIMARY KEY (customer, what));
+CREATE TABLE log (who, n); INSERT INTO log VALUES ('a', 0), ('b', 0), ('c', 0);`
+
+func joins(name string) string {
+	return fmt.Sprintf("INSERT INTO customer VALUES (3, '%s', 0); INSERT INTO card VALUES (3, 'of %[1]s'); INSERT INTO likes VALUES (3, 'tea');", name)
+}
+
+func TestMerge(t *testing.T) {
+	const families = "SELECT name, code, what FROM customer JOIN card USING (id) JOIN likes ON customer = id ORDER BY id"
+	for name, c := range map[string]struct {
+		ours, theirs string
+		take         Take
+		query, want  string
+		conflicts    int
+		finding      string
+	}{
+		"two rows with one key are a conflict": {ours: joins("cat"), theirs: joins("dan"), conflicts: 1},
+		"keys that consist of a number follow it": {
+			ours: joins("cat"), theirs: joins("dan"), take: TakeBoth, query: families, want: "cat|of cat|tea dan|of dan|tea",
+		},
+		"equal rows with one key are one row": {ours: joins("cat"), theirs: joins("cat"), query: families, want: "cat|of cat|tea"},
+		"equal rows without a key are two rows": {
+			ours: "INSERT INTO log VALUES ('d', 1)", theirs: "INSERT INTO log VALUES ('d', 1)", query: "SELECT sum(n) FROM log", want: "2",
+		},
+		"a deletion follows a row that has moved": {
+			ours: "DELETE FROM log WHERE who = 'a'; VACUUM", theirs: "DELETE FROM log WHERE who = 'b'", query: "SELECT who FROM log", want: "c",
+		},
+		"a row that has moved and was edited is still one row": {
+			ours: "DELETE FROM log WHERE who = 'a'; UPDATE log SET n = 1 WHERE who = 'c'; VACUUM", theirs: "UPDATE log SET n = 2 WHERE who = 'c'", conflicts: 1,
+		},
+		"an edit follows a renamed column": {
+			ours: "ALTER TABLE customer RENAME name TO title", theirs: "UPDATE customer SET name = 'Ann' WHERE id = 1", query: "SELECT title FROM customer", want: "Ann ben",
+		},
+		"a new flag is no other name for a dropped one": {
+			ours: "ALTER TABLE customer DROP active; ALTER TABLE customer ADD admin DEFAULT 0", theirs: "UPDATE customer SET active = 1", finding: "dropped the column customer.active",
+		},
+		"two new names for one column": {
+			ours: "ALTER TABLE customer RENAME name TO a", theirs: "ALTER TABLE customer RENAME name TO b", finding: "renamed name to a",
+		},
+		"a child of a deleted row": {ours: "DELETE FROM customer WHERE id = 2", theirs: "INSERT INTO likes VALUES (2, 'tea')", finding: "row 2 of customer"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			merged := must(Merge(Input{
+				Base: versionOf(t, shop), Ours: Side{versionOf(t, shop+c.ours), NoHistory}, Theirs: Side{versionOf(t, shop+c.theirs), NoHistory},
+				Compile: plaindb.Parse, Choose: func([]byte, string) Choice { return Choice{Take: c.take} },
+			}))
+
+			findings := strings.Join(slices.Concat(merged.Obstacles, merged.Problems, merged.Orphans), "; ")
+			if (findings == "") != (c.finding == "") || !strings.Contains(findings, c.finding) {
+				t.Fatalf("the findings are %q", findings)
+			}
+			if len(merged.Conflicts) != c.conflicts {
+				t.Fatalf("the conflicts are %+v", merged.Conflicts)
+			}
+			if c.query == "" {
+				return
+			}
+			if got := rowsOf(t, merged.Version, c.query); got != c.want {
+				t.Errorf("got %s, want %s", got, c.want)
+			}
+		})
+	}
+}
