@@ -43,8 +43,10 @@ func (d *deploy) plain(source string) error {
 	}
 	c, err := d.s.compile(d.name, source)
 	if err != nil {
+		d.s.varying = true // another SQLite may know the function or the syntax
 		return refusedSource(err)
 	}
+	d.s.noteVarying(c.Plain())
 	if d.meter.add(uint64(len(c.Schema)) * gasObject); source == old.Source && d.block.Cells {
 		return nil
 	} else if source == old.Source {

@@ -106,6 +106,7 @@ func (s *Session) take(f *fork) (recorded, *failure, error) {
 	s.libraries, fits = s.libraries.with(f.s.libraries)
 	s.libraries.loaded += f.s.libraries.loaded
 	s.effort, s.planned = s.effort+r.effort, s.planned || f.s.planned
+	s.varying = s.varying || f.s.varying
 	f.results, f.s.touched, f.s.began, f.s.libraries = f.results[1:], nil, nil, libraries{}
 	if d := r.done; !fits || !d.tx.id.IsZero() && !s.tally.add(costOf(d.tx.raw, d.answer, d.receipt, d.rows)) {
 		s.broken = ErrFull // the databases have its rows

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -22,12 +23,28 @@ func CheckSQLite() error {
 		fault.WrongSQLite, "Use a release of aergo, or build the program with modernc.org/sqlite v1.61.1: see docs/how-to/embed.md.")
 }
 
-// CheckSQLiteFor is CheckSQLite for the blocks of an engine. Any SQLite can run engine 2.
+// CheckSQLiteFor is CheckSQLite for the blocks of an engine. Any SQLite can run engine 2, but see Session.DependsOnSQLite.
 func CheckSQLiteFor(engine uint64) error {
 	if engine >= 2 {
 		return nil
 	}
 	return CheckSQLite()
+}
+
+// DependsOnSQLite reports whether the transactions so far have used a plain database whose results can differ between builds of SQLite. A
+// block does not say which SQLite has made it, so other results for these transactions prove nothing against it.
+func (s *Session) DependsOnSQLite() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.varying
+}
+
+// noteVarying notes that the session uses a plain database, unless schema is nil. A SQLite other than that of the releases may differ in
+// any schema.
+func (s *Session) noteVarying(schema *plaindb.Schema) {
+	if schema != nil && !s.varying {
+		s.varying = schema.Varies() || sqlite.Source != engineSQLite
+	}
 }
 
 // gasMargin is how many times its recorded gas a transaction may use after TrustGas.

@@ -17,7 +17,7 @@ func checkoutCommand(a *app) *cmdline.Command {
 		Name: "checkout", Usage: "write a plain database to a SQLite file, or change the branch", ArgsUsage: "NAME [FILE] | BRANCH | --branch=NEW [START]", Category: "work", Action: a.action(runCheckout),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "write it as it was at revision `REV`"},
-			&ucli.BoolFlag{Name: "force", Usage: "discard the uncommitted changes of the working copy"},
+			&ucli.BoolFlag{Name: "force", Usage: "discard the uncommitted changes of the working copy, and write what the application's SQLite computes differently"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "create the branch `NEW`, and make it the current one"},
 		},
 		Description: `Writes the plain database NAME to FILE, which becomes its working copy if it has none. Without FILE,

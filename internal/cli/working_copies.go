@@ -61,7 +61,7 @@ func (a *app) withWorkingCopies(open func() (*repo.Repository, error), fn func(*
 	if err != nil {
 		return err
 	}
-	return workingcopy.With(a.ctx, r, func(s *workingcopy.Set) error { return fn(r, s) })
+	return workingcopy.With(a.ctx, r, copyUser{a}, func(s *workingcopy.Set) error { return fn(r, s) })
 }
 
 // changingCopyList refuses --read-only for an action that changes the list of working copies.
@@ -150,6 +150,10 @@ func (a *app) updateCopy(r *repo.Repository, file *workingcopy.Copy) error {
 	written, err := file.Follow()
 	if fault.Is(err, fault.UncommittedChanges) || fault.Is(err, fault.FileInUse) {
 		a.Note("The working copy was not updated, because %s. See: aergo status", human.Clean(fault.Of(err).What))
+		return nil
+	}
+	if _, is := errors.AsType[workingcopy.ComputedDifferently](err); is {
+		copyUser{a}.Warn(fault.Of(err).What + ".\n" + fault.Of(err).Next)
 		return nil
 	}
 	if written && err == nil {

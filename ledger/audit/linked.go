@@ -33,14 +33,24 @@ func workMargin() (uint64, error) {
 // otherSQLite tells whether this program cannot recompute the gas of a block, because it has another SQLite than the block's engine.
 func otherSQLite(b branch.Block) bool { return sqlcontract.CheckSQLiteFor(b.Engine) != nil }
 
+const withoutExecuting = "To replicate the ledger without executing it, add --verify state to aergo clone or aergo fetch."
+
 // undecided returns the error for a block whose execution in a session has failed with err. With another SQLite than that of
 // dialect 1 an honest block can fail, too, for example if it depends on the order of rows. Then the block is still not accepted,
-// but the error accuses nobody.
+// but the error accuses nobody. The same holds for the formulas of a plain database, whichever SQLite this program has.
 func undecided(b branch.Block, s *sqlcontract.Session, err error) error {
+	if err == nil || fault.IsLocalFailure(err) {
+		return err
+	}
+	if s.DependsOnSQLite() {
+		return fault.Mark(fmt.Errorf("block %s was not checked: its results differ here, but it writes a plain database whose schema another SQLite may evaluate differently (%s)", b.ID.Short(), err.Error()),
+			fault.UnverifiableWithThisSQLite, "Check it with the build of aergo that its producer uses. "+withoutExecuting)
+	}
+
 	other := fault.Shown(sqlcontract.CheckSQLite())
-	if err == nil || other == nil || fault.IsLocalFailure(err) || !s.DependsOnPlan() && !fault.Is(err, fault.ContractTooLarge) {
+	if other == nil || !s.DependsOnPlan() && !fault.Is(err, fault.ContractTooLarge) {
 		return err
 	}
 	return fault.Mark(fmt.Errorf("block %s was not checked: its results differ here, but %s, and may compute other rows", b.ID.Short(), other.What),
-		fault.UnverifiableWithThisSQLite, other.Next+" To replicate the ledger without executing it, add --verify state to aergo clone or aergo fetch.")
+		fault.UnverifiableWithThisSQLite, other.Next+" "+withoutExecuting)
 }

@@ -15,5 +15,5 @@
 // the source makes the rowid the key of a table whose primary key is NULL or too long in some row. cell.go has the values that are no cells.
 //
 // A virtual table has no rows of its own: the tables in which it keeps its data are stored like any other. See virtual.go for their merge, and
-// sequence.go for AUTOINCREMENT.
+// sequence.go for AUTOINCREMENT. formula.go has what the linked SQLite computes again, and the application's SQLite may compute differently.
 package plaindb

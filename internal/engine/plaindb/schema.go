@@ -178,7 +178,7 @@ func (s *Schema) readTables(conn *sqlite.Conn) error {
 	for _, v := range s.Virtual {
 		v.findIndex(s)
 	}
-	return nil
+	return s.readFormulas(conn)
 }
 
 func (s *Schema) add(t *Table) {

@@ -31,6 +31,8 @@ type Table struct {
 	indexes       []string // their SQL
 	primary       []int
 	autoincrement bool
+	formulas      []formula
+	varies        bool // see Schema.Varies
 }
 
 // Column is a column of a table.

@@ -24,7 +24,10 @@ func (c *Copy) Guard(revision string) error {
 	} else if c.waiting && revision != "" {
 		return c.waitingError()
 	}
-	return write(c.set.ctx, c.File(), true, c.checkClean)
+	if err := write(c.set.ctx, c.File(), true, c.checkClean); err != nil || revision == "" {
+		return err
+	}
+	return c.rehearse(to)
 }
 
 func (c *Copy) waitingError() error {
@@ -63,6 +66,9 @@ func (c *Copy) assignRanges(to target) error {
 		return nil
 	}
 	return write(c.set.ctx, c.File(), false, func(conn *sqlite.Conn) error {
+		if err := c.noteRelease(conn); err != nil {
+			return err
+		}
 		changes, err := c.compare(conn)
 		if err != nil {
 			return err
@@ -72,16 +78,14 @@ func (c *Copy) assignRanges(to target) error {
 }
 
 // fill changes a database from one version to that of a target.
-func fill(conn *sqlite.Conn, from plaindb.Version, to target) error {
-	w, err := plaindb.NewWriter(conn)
-	if err == nil {
-		err = w.Update(from, to.Version)
-	}
+func (c *Copy) fill(conn *sqlite.Conn, from plaindb.Version, to target, force bool) error {
+	doubts, err := c.writeRows(conn, from, to, force)
 	if fault.Is(err, fault.Erased) {
 		return fault.New(fault.Erased, "Use a later revision. aergo query --at reads the other rows.", "%s cannot be written as of block %.7s, because a row of that version was erased", to.Name, to.block)
 	} else if err != nil {
 		return err
 	}
+	c.warnOf(doubts)
 	return to.AssignRanges(conn, to.Version)
 }
 
@@ -94,7 +98,7 @@ func (c *Copy) update(to target, force bool) error {
 			err = c.waitingError()
 		}
 		if err == nil {
-			err = fill(conn, c.base, to)
+			err = c.fill(conn, c.base, to, force)
 		}
 		cookie, failed := cookieOf(conn)
 		if err := cmp.Or(err, failed); err != nil {
@@ -140,7 +144,7 @@ func (s *Set) Checkout(name, path, revision string, force bool) (tracked bool, e
 	c = s.newCopy(name, path)
 	if c.setBase(to); !exists(path) {
 		c.Branch = to.branch
-		err = create(s.ctx, path, to.Schema, func(conn *sqlite.Conn) error { return fill(conn, plaindb.Missing(name, to.Rows), to) })
+		err = create(s.ctx, path, to.Schema, func(conn *sqlite.Conn) error { return c.fill(conn, plaindb.Missing(name, to.Rows), to, force) })
 	} else if err = read(s.ctx, path, c.checkClean); fault.Of(err) != nil && !fault.Is(err, fault.FileInUse) {
 		err = fault.New(fault.UncommittedChanges, "Name another file, or delete this one first.", "%s exists with other content, and is not the working copy of %s", c.Path, name)
 	} else if err == nil && tracked {

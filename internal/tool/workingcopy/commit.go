@@ -1,7 +1,6 @@
 package workingcopy
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
@@ -51,14 +50,18 @@ func (c *Copy) Changes(fn func(plaindb.RowChange) error) (s Status, err error) {
 	return s, err
 }
 
-// checkClean fails if the file differs from its base.
+// checkClean fails if the file differs from its base in more than its statistics.
 func (c *Copy) checkClean(conn *sqlite.Conn) error {
 	dirty := fault.New(fault.UncommittedChanges, fmt.Sprintf("Commit them: aergo commit -m TEXT. To discard them: aergo checkout %s %s --force", c.Name, c.word()), "%s has uncommitted changes", c.Path)
 	changes, err := c.compare(conn)
-	if err != nil || len(changes.New.ChangesSince(c.base.Schema)) > 0 {
-		return cmp.Or[error](err, dirty)
+	if err != nil {
+		return err
 	}
-	return changes.Each(func(plaindb.RowChange) error { return dirty })
+	hasWork, err := changes.HasWork()
+	if err != nil || !hasWork {
+		return err
+	}
+	return dirty
 }
 
 // Commit signs what has changed in the file, for the current branch. It does not call submit if that is nothing.
@@ -80,6 +83,9 @@ func (c *Copy) Commit(submit Submit) error {
 		}
 		changes, err := c.compare(conn)
 		if err != nil {
+			return err
+		}
+		if err := c.checkCommit(conn, changes); err != nil {
 			return err
 		}
 		return c.sign(head, changes, submit)

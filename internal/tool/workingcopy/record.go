@@ -23,6 +23,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -44,6 +45,8 @@ type record struct {
 	// Next is the base if the file's schema_version has reached Cookie, which the transaction that writes the file sets.
 	Next   string `json:"next,omitempty"`
 	Cookie int32  `json:"cookie,omitempty"`
+
+	SQLite sqlite.Release `json:"sqlite,omitempty"` // of the application, see noteRelease
 }
 
 type signed struct {
@@ -77,6 +80,7 @@ func Paths(dir string) ([]string, error) {
 // Set has the working copies of a repository.
 type Set struct {
 	Copies []*Copy
+	User   User
 
 	ctx context.Context
 	r   *repo.Repository
@@ -93,7 +97,7 @@ type Copy struct {
 }
 
 // With runs fn on the working copies. Meanwhile no other command of this process uses them.
-func With(ctx context.Context, r *repo.Repository, fn func(*Set) error) error {
+func With(ctx context.Context, r *repo.Repository, user User, fn func(*Set) error) error {
 	db, err := r.Plain("", "")
 	if err != nil {
 		return err
@@ -109,7 +113,7 @@ func With(ctx context.Context, r *repo.Repository, fn func(*Set) error) error {
 	if err != nil {
 		return err
 	}
-	s := &Set{ctx: ctx, r: r}
+	s := &Set{User: user, ctx: ctx, r: r}
 	s.Copies = slicesx.Map(list, func(x record) *Copy { return &Copy{record: x, set: s} })
 	return fn(s)
 }
@@ -141,7 +145,11 @@ func (s *Set) newCopy(name, path string) *Copy {
 	if inside, err := filepath.Rel(s.r.Dir(), path); err == nil && filepath.IsLocal(inside) {
 		path = inside
 	}
-	return &Copy{record: record{Name: name, Path: path}, set: s}
+	c := &Copy{record: record{Name: name, Path: path}, set: s}
+	if old := s.Named(name); old != nil {
+		c.SQLite = old.SQLite
+	}
+	return c
 }
 
 // put makes a copy the working copy of its database.

@@ -1,0 +1,37 @@
+package plaindb
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+)
+
+// Emptied reports whether the database has lost all its tables, or all its rows. What SQLite writes for itself does not count.
+func (c *Comparison) Emptied() (bool, error) {
+	was, is := c.Old.applicationTables(), c.New.applicationTables()
+	if len(is) == 0 {
+		return len(was) > 0, nil
+	}
+
+	for _, t := range is {
+		row, err := c.conn.Value("SELECT 1" + t.from() + " LIMIT 1")
+		if err != nil || row != nil {
+			return false, err
+		}
+	}
+	for _, t := range was {
+		hasRow, err := c.Old.Rows.Cursor().Seek(t.Prefix, wire.KeyPrefixEnd(t.Prefix))
+		if err != nil || hasRow {
+			return hasRow, err
+		}
+	}
+	return false, nil
+}
+
+// applicationTables returns the tables that are empty if the application has stored nothing.
+func (s *Schema) applicationTables() []*Table {
+	return slices.DeleteFunc(slices.Clone(s.Tables), func(t *Table) bool {
+		hasRootOrSettings := slices.ContainsFunc(s.Virtual, func(v *Virtual) bool { return t.Name == v.Name+"_config" || t.Name == v.Name+"_node" })
+		return t.Internal || t.Name == sequenceTable || hasRootOrSettings
+	})
+}
