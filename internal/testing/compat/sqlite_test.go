@@ -17,6 +17,7 @@ const asProgram = "AERGO_TEST_AS_PROGRAM"
 func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
 		sqlite.Source = "2031-01-01 00:00:00 " + strings.Repeat("0", 64)
+		printShortFloats()
 		cli.Main()
 	}
 	os.Exit(m.Run())
@@ -33,7 +34,7 @@ func (s shell) refuses(line, code string) {
 var accuses = regexp.MustCompile(`(?i)AG060\d|not valid|invalid|damaged|forged|trust|proves nothing`)
 
 // TestAnotherSQLite uses a ledger with a build that has another SQLite. make other-sqlite gives it a real one. Otherwise only the
-// source id differs.
+// source id and the digits of a REAL differ.
 func TestAnotherSQLite(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
