@@ -19,18 +19,11 @@ func (p linkRequests) workMadeHere(list []request.Status) ([]request.Status, err
 		if !st.Ready || !st.Request.HasTransactions() {
 			continue
 		}
-		isOnlyHere, err := p.isOnlyHere(st.ID)
+		isOnlyHere, err := p.isOnlyHere(st.Request.BranchID(), st.ID)
 		if err != nil {
 			return nil, err
 		}
-		if !isOnlyHere {
-			continue
-		}
-		validates, err := p.validates(st.Request.BranchID()) // a validator is at the producer already
-		if err != nil {
-			return nil, err
-		}
-		if !validates {
+		if isOnlyHere {
 			work = append(work, st)
 		}
 	}

@@ -190,9 +190,6 @@ func (r *Repository) nextDraftedWork(by signer, head objectstore.Hash, from int)
 // unsentSteps returns the waiting steps that the signer has made here, and that no server has. It leaves out the first ones if their authors
 // await the producer's answer, which needs no plan.
 func (r *Repository) unsentSteps(by signer) ([]request.Step, error) {
-	if validates, err := r.validates(by.record.ID); err != nil || validates { // the validator that runs here has them all
-		return nil, err
-	}
 	steps, err := request.WaitingSteps(r.ledger, by.record.ID)
 	if err != nil {
 		return nil, err
@@ -203,7 +200,7 @@ func (r *Repository) unsentSteps(by signer) ([]request.Step, error) {
 		if err != nil {
 			return nil, err
 		}
-		isOnlyHere, err := r.isOnlyHere(step.ID)
+		isOnlyHere, err := r.isOnlyHere(by.record.ID, step.ID)
 		if err != nil {
 			return nil, err
 		}
@@ -215,8 +212,11 @@ func (r *Repository) unsentSteps(by signer) ([]request.Step, error) {
 	return unsent, nil
 }
 
-// isOnlyHere reports whether a stored request was made in this replica, and no server has it.
-func (r *Repository) isOnlyHere(id objectstore.Hash) (bool, error) {
+// isOnlyHere reports whether a stored request was made in this replica, and no server has it. A validator that runs here is such a server.
+func (r *Repository) isOnlyHere(on branch.ID, id objectstore.Hash) (bool, error) {
+	if validates, err := r.validates(on); err != nil || validates {
+		return false, err
+	}
 	isSent, err := request.Sent(r.ledger, id)
 	if err != nil || isSent {
 		return false, err

@@ -7,10 +7,10 @@ import (
 )
 
 // TestOnlyDeliverAsksWhoMakesTheBlocks holds that no operation of the library chooses a route by itself. The functions of the receiving side
-// ask because they answer the requests of others.
+// ask because they answer the requests of others, and isOnlyHere asks whether a request has arrived already.
 func TestOnlyDeliverAsksWhoMakesTheBlocks(t *testing.T) {
 	askers := map[string][]string{
-		"validates":         {"destination", "checkAndRun", "mayQueue", "answerIfValidating", "awaitMergeIfValidating"},
+		"validates":         {"destination", "checkAndRun", "mayQueue", "answerIfValidating", "awaitMergeIfValidating", "isOnlyHere"},
 		"producesAlone":     {"destination"},
 		"remoteDestination": {"destination", "deliverToDirectory"},
 		"Hosted":            {"remoteDestination"},
