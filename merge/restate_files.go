@@ -236,17 +236,22 @@ func (r *restater) addFileConflicts(f *file, e *step, merged plainmerge.Result) 
 		return err
 	}
 	for _, c := range merged.Conflicts {
-		row := Row{Key: c.Key, Contract: f.name, Table: contract.TableStoredAs(c.Table), Base: c.Base, Ours: c.Ours, Theirs: c.Theirs, isPlain: true}
-		conflict := Conflict{Kind: KindCell, Column: c.Column}
-		switch {
-		case c.TwoRows:
-			conflict = Conflict{Kind: KindKey, Column: WholeRow}
-		case c.Column == plainmerge.WholeRow:
-			conflict = Conflict{Kind: KindRow, Column: WholeRow}
-		}
+		row, conflict := fileConflict(contract, c)
 		r.addCollision(e, row, conflict)
 	}
 	return nil
+}
+
+// fileConflict returns a conflict of plainmerge in the terms of this package. contract is the merged database.
+func fileConflict(contract *sqlcontract.Contract, c plainmerge.Conflict) (Row, Conflict) {
+	row := Row{Key: c.Key, Contract: contract.Name, Table: contract.TableStoredAs(c.Table), Base: c.Base, Ours: c.Ours, Theirs: c.Theirs, isPlain: true}
+	switch {
+	case c.TwoRows:
+		return row, Conflict{Kind: KindKey, Column: WholeRow}
+	case c.Column == plainmerge.WholeRow:
+		return row, Conflict{Kind: KindRow, Column: WholeRow}
+	}
+	return row, Conflict{Kind: KindCell, Column: c.Column}
 }
 
 // fileChoice is plainmerge.Input.Choose.
