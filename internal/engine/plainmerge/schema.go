@@ -127,7 +127,7 @@ func (m *merger) matchTables() error {
 // checkDropped notes a problem if a side has inserted or changed rows of a table that the other one has dropped.
 func (m *merger) checkDropped(was *plaindb.Table) error {
 	for _, side := range sides {
-		is := m.versions[side].Table(was.Name)
+		is := m.versions[side].Table(m.links[side].tableAfter(was.Name))
 		if is == nil {
 			continue
 		}
