@@ -108,7 +108,7 @@ func (v Version) checkForeignKeys(conn *sqlite.Conn, found flaws) error {
 				for i := range values {
 					values[i] = row.Column(i)
 				}
-				text := fmt.Sprintf("a row of %s breaks its foreign key, because %s has no row %.60v", t.Name, p.Table.Name, values)
+				text := fmt.Sprintf("a row of %s breaks its foreign key, because %s has no row %.60s", t.Name, p.Table.Name, fmt.Sprint(values))
 				found[fmt.Sprint(p.Table.Name, values)] = Flaw{Text: text}
 				return nil
 			})
