@@ -86,6 +86,9 @@ func (w *rewinder) prepare(ctx context.Context, d *draft) (err error) {
 		return err
 	}
 	if w.inParts() {
+		if w.plan.Flaw != nil {
+			return w.plan.Flaw
+		}
 		table, err := w.plan.Forbidden(w.account)
 		if err == nil && table != "" {
 			err = fault.New(fault.PermissionDenied, "That needs a role of the columns' RESOLVE ROLE, or the owner of a contract without OWNER MAY NOT (WRITE).", "%s may not set the rows of %s to other values", w.account, table)
@@ -99,7 +102,10 @@ func (w *rewinder) prepare(ctx context.Context, d *draft) (err error) {
 		return fault.New(fault.RevertTooLarge, "Revert the transactions one by one: aergo revert --tx ID. Or let the producer or a validator sign the rows in parts: aergo restore REV",
 			"%d rows would have to change at once, and are too large for one transaction", w.plan.Counts.Rows())
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return w.plan.Flaw
 }
 
 // runStep signs a step, and runs it in a draft.

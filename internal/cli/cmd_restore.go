@@ -30,7 +30,8 @@ rows that were written since REV stay, too.
 History, code, roles, and newer tables and columns stay. A dropped table is created again. A table
 that was migrated or has lost a column is restored only if you name it.
 
-You need the same rights as for aergo revert. Constraints, APPEND ONLY and OWNER MAY NOT hold.`,
+You need the same rights as for aergo revert. Constraints, APPEND ONLY and OWNER MAY NOT hold. In a
+tracked SQLite file, it stops if it would break a foreign key, view, trigger or index.`,
 	}
 }
 

@@ -43,6 +43,10 @@ subtracted from its current value.
 Reverting a merge undoes all of its changes. Merging the branch again does not restore them; revert
 the revert instead.
 
+In a tracked SQLite file, a revert follows its rows through a VACUUM, a rename or a merge that has
+renumbered them. It also undoes a schema change. It stops if it would drop values that were written
+later, or break a foreign key, view, trigger or index.
+
 A contract's owner can revert changes to its tables. Anyone else needs, for each changed column, the
 role named in that column's RESOLVE ROLE clause.`,
 	}
@@ -67,6 +71,9 @@ func sayReverted(a *app, res repo.RevertResult, rev, into string, dry bool) erro
 		a.sayFirstRows(res.Changes, res.Counts)
 	} else {
 		a.merges().DiffLines(res.Changes)
+	}
+	for _, name := range res.Altered {
+		a.Say("~ schema of %s", human.Clean(name))
 	}
 	if dry {
 		a.Say("Dry run, this would happen: %s.", human.CountSummary(res.Counts))

@@ -4,6 +4,9 @@
 // and gives the transactions. No plan holds its rows, so memory does not grow with their number.
 // [Find] resolves what a person asks to revert, and [Target] checks that it still has an effect on the branch.
 //
+// A plain database needs more, and for that its changed rows are in memory. Its keys do not identify its rows, so a revert is compared with a
+// three-way merge, and becomes an ordinary commit where a patch would be wrong (revert_files.go). SQLite checks the resulting file (flaws.go).
+//
 // # Invariants
 //
 //   - A plan has only ordinary transactions: patches, row changes and deploys. The executor and each verifier check their rights and

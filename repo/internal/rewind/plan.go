@@ -24,18 +24,24 @@ type Plan struct {
 	Changes   []ledger.RowDiff // the first ones
 	Conflicts []merge.Row      // the first ones
 	Created   []string         // the dropped tables that come back, as CONTRACT.TABLE
+	Altered   []string         // the plain databases whose schema a revert changes
 	Notes     []string         // what stays as it is
 	SetsSums  bool             // a cell with MERGE RULE DELTA changes
 	TakesBack []objectstore.Hash
+	Message   string // of the signer; it replaces the one that the commit of a revert has by default
 
-	l       *ledger.Ledger
-	head    *prolly.Map
-	listed  int // limit of Changes and Conflicts
-	deploys []sqlcontract.Request
-	tables  []*table
-	size    int // of the changes in a block
-	weight  int // see row.weight
-	digest  hash.Hash
+	// Flaw says what would be wrong with the file of a plain database. Such a plan must not be stored. It can still be tried, because the
+	// executor names the rows that break a declaration.
+	Flaw error
+
+	l      *ledger.Ledger
+	head   *prolly.Map
+	listed int                   // limit of Changes and Conflicts
+	first  []sqlcontract.Request // the deploys and commits that come before the rows of the tables
+	tables []*table
+	size   int // of the changes in a block
+	weight int // see row.weight
+	digest hash.Hash
 }
 
 func newPlan(l *ledger.Ledger, head branch.Block, listed int) *Plan {
@@ -43,7 +49,7 @@ func newPlan(l *ledger.Ledger, head branch.Block, listed int) *Plan {
 }
 
 // IsEmpty reports whether the plan changes nothing.
-func (p *Plan) IsEmpty() bool { return len(p.Counts)+len(p.deploys) == 0 }
+func (p *Plan) IsEmpty() bool { return len(p.Counts)+len(p.first) == 0 }
 
 // Digest identifies the changes of the plan, whatever other rows its head has.
 func (p *Plan) Digest() objectstore.Hash { return objectstore.Hash(p.digest.Sum(nil)) }

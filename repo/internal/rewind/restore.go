@@ -146,7 +146,10 @@ func (r *restorer) addContract(ctx context.Context, name string) error {
 			}
 		}
 	}
-	return r.addIndexes(ctx, v, r.tables[before:])
+	if err := r.addIndexes(ctx, v, r.tables[before:]); err != nil {
+		return err
+	}
+	return r.checkFile(ctx, v, chosen, r.tables[before:])
 }
 
 func (r *restorer) noteLaterVersion(v versions) {

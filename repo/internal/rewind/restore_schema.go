@@ -41,7 +41,7 @@ func (r *restorer) createDropped(v versions, tables []*sqlcontract.Table) (*sqlc
 			"%s was dropped, and does not fit the present schema: %s", strings.Join(names, ", "), f.What)
 	}
 	q.Args["source"] = source
-	r.deploys, r.Created = append(r.deploys, q), append(r.Created, names...)
+	r.first, r.Created = append(r.first, q), append(r.Created, names...)
 	r.digest.Write([]byte(source))
 	return c, err
 }

@@ -30,11 +30,14 @@ type reverter struct {
 	Range
 	onto    branch.Block
 	written []sqlcontract.RowChange // by the transaction at Position
+	guard   *merge.Guard
+	files   []*file // the plain databases that the range has changed
 }
 
 // Revert plans the revert of a range on a head, see merge.Revert. The plan lists up to listed rows. The caller sets TakesBack.
-func Revert(ctx context.Context, l *ledger.Ledger, head branch.Block, of Range, listed int) (*Plan, error) {
-	r := reverter{Plan: newPlan(l, head, listed), Range: of, onto: head}
+// guard is that of a block on head.
+func Revert(ctx context.Context, l *ledger.Ledger, guard *merge.Guard, head branch.Block, of Range, listed int) (*Plan, error) {
+	r := reverter{Plan: newPlan(l, head, listed), Range: of, onto: head, guard: guard}
 	if of.Position >= 0 {
 		groups, err := l.Changes(of.Last)
 		if err != nil {
@@ -43,16 +46,31 @@ func Revert(ctx context.Context, l *ledger.Ledger, head branch.Block, of Range, 
 		r.written = groups[of.Position]
 	}
 	tables, err := r.changedTables()
-	if err == nil {
-		tables, err = r.withStaleIndexes(ctx, tables)
+	if err != nil {
+		return nil, err
 	}
-	for i := 0; i < len(tables) && err == nil; i++ {
-		err = r.add(ctx, tables[i])
+	if err := r.addAll(ctx, tables); err != nil {
+		return nil, err
 	}
-	if err == nil && r.IsEmpty() && len(r.Conflicts) == 0 {
-		err = fault.New(fault.NothingToPick, "aergo show "+of.Last.ID.Short(), "there is nothing to revert: the transactions of block %s changed no row", of.Last.ID.Short())
+	for _, f := range r.files {
+		if err := r.addFile(ctx, f); err != nil {
+			return nil, err
+		}
 	}
-	return r.Plan, err
+
+	if r.IsEmpty() && len(r.Conflicts) == 0 {
+		return nil, fault.New(fault.NothingToPick, "aergo show "+of.Last.ID.Short(), "there is nothing to revert: the transactions of block %s changed no row", of.Last.ID.Short())
+	}
+	return r.Plan, nil
+}
+
+func (r *reverter) addAll(ctx context.Context, tables []*table) error {
+	for _, t := range tables {
+		if err := r.add(ctx, t); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // each gives the changes of the range whose keys have a prefix, in key order. Rows that the engine manages are left out.
@@ -82,7 +100,7 @@ func (r *reverter) each(prefix []byte, fn func(sqlcontract.RowChange) error) err
 	return nil
 }
 
-// changedTables returns the tables that the range has changed. It fails if a patch cannot revert the changes.
+// changedTables returns the tables of contracts that the range has changed, and notes the plain databases. It fails if the changes cannot be reverted.
 func (r *reverter) changedTables() (tables []*table, err error) {
 	directory, err := r.l.DD().Head()
 	if err != nil {
@@ -100,13 +118,26 @@ func (r *reverter) changedTables() (tables []*table, err error) {
 		contract, name, key, err := sqlcontract.RowKey(c.Key)
 		if err != nil {
 			return err
-		} else if sqlcontract.IsSystem(contract) {
+		}
+		f, err := r.fileOfRow(contract, key)
+		if err != nil {
+			return err
+		}
+		if f != nil && contract != f.name {
+			f.needsCommit = true
+			return nil
+		}
+		if sqlcontract.IsSystem(contract) {
 			return fault.New(fault.NotRevertible, r.systemAdvice(contract, key)+" To revert other transactions: aergo revert "+r.Last.ID.Short()+" --tx ID.",
 				"block %s changed the system contract %s, and a revert cannot change it", r.Last.ID.Short(), contract)
 		} else if prefix, err = wire.AppendKey(nil, contract, name); err != nil {
 			return err
 		}
-		t, err := r.table(contract, name, prefix)
+		if f != nil {
+			f.tables = append(f.tables, name)
+			return nil
+		}
+		t, err := r.table(contract, name)
 		tables = append(tables, t)
 		return err
 	})
@@ -114,7 +145,12 @@ func (r *reverter) changedTables() (tables []*table, err error) {
 }
 
 // table returns a table by its storage name.
-func (r *reverter) table(contract, name string, prefix []byte) (*table, error) {
+func (r *reverter) table(contract, name string) (*table, error) {
+	prefix, err := wire.AppendKey(nil, contract, name)
+	if err != nil {
+		return nil, err
+	}
+
 	engine := r.l.Engine()
 	migratedSince := engine.Migrated
 	if r.onto.Engine >= 2 { // the block may be on a merged branch, whose versions have other numbers
@@ -180,10 +216,10 @@ func (r *reverter) withStaleIndexes(ctx context.Context, tables []*table) (list 
 // systemAdvice names the command that undoes a change of a system contract's row.
 func (r *reverter) systemAdvice(contract string, key []any) string {
 	switch contract {
-	case "aergo_contract":
+	case contractsTable:
 		name, _ := key[0].(string)
 		if v, _ := r.l.Engine().Plain(r.Last.State, name); v.Source != "" {
-			return fmt.Sprintf("To return to the earlier schema and rows: aergo checkout %s --at %s && aergo track FILE --force.", name, r.Since.ID.Short())
+			return fmt.Sprintf("A tracked database stays in the ledger. To stop tracking its file: aergo track --stop %s.", name)
 		}
 		return fmt.Sprintf("To return to an earlier version deploy its source: aergo contract show NAME@VERSION prints it. To bring back a dropped table: aergo restore %s CONTRACT.TABLE.", r.Since.ID.Short())
 	case "aergo_role":

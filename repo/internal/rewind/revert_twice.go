@@ -29,18 +29,21 @@ type Target struct {
 
 // TakenBack lists the transactions and blocks that a revert undoes.
 func (on Target) TakenBack(of Range) (ids []objectstore.Hash, err error) {
-	if history := on.Ledger.History(); of.Since.ID == of.Last.Parents[0] {
-		ids, err = merge.TakesBack(history, of.Last, of.Position)
-	} else {
-		ids, err = merge.TakesBackRange(history, of.Since.ID, of.Last.ID)
+	if ids, err = of.ids(on.Ledger.History()); err != nil {
+		return nil, err
 	}
-	if err == nil {
-		err = on.checkHasEffect(of.Last, ids)
-	}
-	if err != nil {
+	if err := on.checkHasEffect(of.Last, ids); err != nil {
 		return nil, err
 	}
 	return on.addIndirectReverts(ids)
+}
+
+// ids lists the blocks and transactions of a range, as a revert names them.
+func (of Range) ids(history *branch.History) ([]objectstore.Hash, error) {
+	if of.Since.ID == of.Last.Parents[0] {
+		return merge.TakesBack(history, of.Last, of.Position)
+	}
+	return merge.TakesBackRange(history, of.Since.ID, of.Last.ID)
 }
 
 // addIndirectReverts adds to the list of reverted ids what the revert undoes indirectly. For example, a
@@ -158,6 +161,13 @@ func (on Target) checkHasEffect(b branch.Block, of []objectstore.Hash) error {
 		}
 		if f.Header.OfMerge() && len(f.Args) == 0 {
 			continue // a merge by cell without choices, which no merge lists
+		}
+		file, err := on.Ledger.PastOf(on.Head.ID).RestatedFile(id, f.Header)
+		if err != nil {
+			return err
+		}
+		if file != "" {
+			continue // its change has arrived in another commit
 		}
 		return fault.New(fault.NothingToPick, "To revert other transactions of the block: aergo revert --tx ID",
 			"there is nothing to revert: transaction %s of block %s has no effect on branch %s", id.Short(), b.ID.Short(), on.Branch.Name)

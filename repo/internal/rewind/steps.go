@@ -2,6 +2,7 @@ package rewind
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -49,11 +50,12 @@ func (s Step) Rows() []merge.Row {
 	return slicesx.Map(s.rows, func(r row) merge.Row { return r.Row })
 }
 
-// Steps gives the transactions of the plan, the deploys first. With Whole, all contracts share one patch, and each plain database of
+// Steps gives the transactions of the plan, the deploys and commits first. With Whole, all contracts share one patch, and each plain database of
 // a restore has one transaction. The constraints must hold after each step. The order of the parts sees to that for foreign keys between
 // tables, but not for an INVARIANT over many rows, or for rows that swap unique values.
 func (p *Plan) Steps(ctx context.Context, size PartSize, emit func(Step) error) error {
-	for _, q := range p.deploys {
+	for _, q := range p.first {
+		q.Message = cmp.Or(p.Message, q.Message)
 		if err := emit(Step{Request: q}); err != nil {
 			return err
 		}

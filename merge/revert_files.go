@@ -1,0 +1,213 @@
+package merge
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// The revert of commits of a plain database is a merge: its base is the version after the commits, and theirs is the version before them.
+
+// A FileRevert is a plain database without the changes of some commits.
+type FileRevert struct {
+	plainmerge.Result
+	Before, After, Present plaindb.Version
+	ConflictRows           []Row // a row for each of Conflicts
+}
+
+// RevertFile reverts the changes of a plain database in the blocks after since up to last, on the guard's target. If position is not -1, it
+// reverts only that transaction of last.
+func (g *Guard) RevertFile(name string, since, last branch.Block, position int) (r FileRevert, err error) {
+	j := newJudge(g.past, g, Terms{})
+	if r.Present, err = j.versionAt(j.Target, name); err != nil {
+		return r, err
+	}
+	if r.Before, r.After, err = j.versionsAround(name, since, last, position); err != nil {
+		return r, err
+	}
+
+	later := laterHistory{judge: &j, head: j.Target, base: last.ID}
+	earlier := plainmerge.History(laterHistory{judge: &j, head: last.ID, base: since.ID}) // a key that was reused has another row in both directions
+	if position >= 0 {
+		later.base, earlier = since.ID, plainmerge.NoHistory
+		if later.seen, err = readBlock(j.History, last); err != nil {
+			return r, err
+		}
+		later.seen = later.seen[:position+1]
+	}
+
+	r.Result, err = plainmerge.Merge(plainmerge.Input{
+		Base:    r.After,
+		Ours:    plainmerge.Side{Version: r.Present, History: later},
+		Theirs:  plainmerge.Side{Version: r.Before, History: unrestated{earlier}},
+		Compile: j.Engine.CompilePlain,
+	})
+	if err != nil || len(r.Conflicts) == 0 {
+		return r, err
+	}
+
+	contract, err := j.Engine.Compile(name, r.Source)
+	if err != nil {
+		return r, err
+	}
+	for _, c := range r.Conflicts {
+		row, conflict := fileConflict(contract, c)
+		row.Conflicts = []Conflict{conflict}
+		r.ConflictRows = append(r.ConflictRows, row)
+	}
+	return r, nil
+}
+
+// versionsAround returns a plain database before and after what RevertFile reverts.
+func (j *judge) versionsAround(name string, since, last branch.Block, position int) (before, after plaindb.Version, err error) {
+	if position < 0 {
+		if before, err = j.Engine.Plain(since.State, name); err != nil {
+			return before, after, err
+		}
+		after, err = j.Engine.Plain(last.State, name)
+		return before, after, err
+	}
+
+	f := &file{name: name}
+	if before, err = j.versionIn(f, last.ID, position); err != nil {
+		return before, after, err
+	}
+	after, err = j.versionIn(f, last.ID, position+1)
+	return before, after, err
+}
+
+// RestatedFile returns the name of a plain database if a transaction is one of its commits, and the target has the change only through
+// another commit that a merge has made. Otherwise it returns "".
+func (p *Past) RestatedFile(tx objectstore.Hash, h sqlcontract.Header) (string, error) {
+	restatements, err := p.restatements(tx, objectstore.Hash{})
+	if err != nil || len(restatements) == 0 {
+		return "", err
+	}
+	if ran, _, err := p.Execution(tx); err != nil || !ran.IsZero() {
+		return "", err
+	}
+
+	head, err := p.History.Read(p.Target)
+	if err != nil {
+		return "", err
+	}
+	c, err := p.Engine.ContractAt(head.State, h.Contract)
+	if fault.Is(err, fault.NotDeployed) {
+		return "", nil
+	}
+	if err != nil || c.Plain() == nil {
+		return "", err
+	}
+	return c.Name, nil
+}
+
+// unrestated is the History of a side that lies before the base, so that no merge has renumbered its rows.
+type unrestated struct{ plainmerge.History }
+
+func (unrestated) Restated([]byte) ([][]byte, error) { return nil, nil }
+
+// A laterHistory is the plainmerge.History of a block since one of its ancestors. Unlike a merge base, that ancestor may be any block of a
+// merged branch, so the history follows each row through the merges.
+type laterHistory struct {
+	judge      *judge
+	head, base objectstore.Hash
+	seen       []Candidate // the transactions after base that do not count as later ones
+}
+
+func (h laterHistory) Restated(key []byte) ([][]byte, error) {
+	return h.judge.historyOf(h.head, h.base, nil).Restated(key)
+}
+
+func (h laterHistory) HasInserted(key []byte) (bool, error) {
+	return h.hasInsertedOn(h.head, key, map[objectstore.Hash]bool{})
+}
+
+// hasInsertedOn is HasInserted for the first-parent history of a block. visited has the sources of merges that were searched already.
+func (h laterHistory) hasInsertedOn(head objectstore.Hash, key []byte, visited map[objectstore.Hash]bool) (bool, error) {
+	writes, err := h.writesOn(head, key)
+	if err != nil {
+		return false, err
+	}
+
+	for i, write := range writes {
+		bringsBack := write.inserts() && i+1 < len(writes) && bytes.Equal(write.New, writes[i+1].Old)
+		if len(write.New) == 0 || bringsBack {
+			continue
+		}
+		source, err := h.sourceOf(write)
+		if err != nil {
+			return false, err
+		}
+		if source.IsZero() && write.inserts() {
+			return true, nil
+		}
+		if source.IsZero() || visited[source] {
+			continue
+		}
+
+		visited[source] = true
+		if hasInserted, err := h.hasInsertedOn(source, key, visited); err != nil || hasInserted {
+			return hasInserted, err
+		}
+	}
+	return false, nil
+}
+
+// writesOn returns the later changes of a row in the first-parent history of a block, newest first. Unlike unseenWrites, it also returns
+// those that restate a known commit, because a merge puts the changes of many commits into such a transaction.
+func (h laterHistory) writesOn(head objectstore.Hash, key []byte) (writes []rowWrite, err error) {
+	line := h.judge.historyOf(head, h.base, nil).line
+	err = h.judge.History.Changed(h.judge.guard.sources.Scan, head, key, false, func(b branch.Block) (bool, error) {
+		if isEarlier, err := h.judge.History.IsAncestor(b.ID, h.base); err != nil || isEarlier {
+			return false, err
+		}
+		inBlock, err := line.writesIn(b)
+		if err != nil {
+			return false, err
+		}
+
+		for _, write := range slices.Backward(inBlock[string(key)]) {
+			ran, _, err := line.past.executionAt(write.id, h.base)
+			if err != nil {
+				return false, err
+			}
+			isSeen := slices.ContainsFunc(h.seen, func(c Candidate) bool { return c.Transaction.ID() == write.id })
+			if ran.IsZero() && !isSeen {
+				writes = append(writes, write)
+			}
+		}
+		return true, nil
+	})
+	return writes, lacking(err)
+}
+
+// sourceOf returns the merged block from which a write has taken its row with its key, or zero.
+func (h laterHistory) sourceOf(write rowWrite) (none objectstore.Hash, err error) {
+	if !write.restores() {
+		return none, nil
+	}
+	b, err := h.judge.History.Read(write.block)
+	if err != nil || len(b.Parents) < 2 {
+		return none, err
+	}
+	source, err := h.judge.History.Read(b.Parents[1])
+	if err != nil {
+		return none, lacking(err)
+	}
+
+	value, has, err := prolly.Load(prolly.Shared(h.judge.Engine), source.State).Get(write.Key)
+	if err != nil || !has {
+		return none, err
+	}
+	if write.inserts() || bytes.Equal(value, write.New) { // a renumbered row gets a key that no side has
+		return source.ID, nil
+	}
+	return none, nil
+}
