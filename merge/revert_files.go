@@ -86,8 +86,7 @@ func (j *judge) versionsAround(name string, since, last branch.Block, position i
 // RestatedFile returns the name of a plain database if a transaction is one of its commits, and the target has the change only through
 // another commit that a merge has made. Otherwise it returns "".
 func (p *Past) RestatedFile(tx objectstore.Hash, h sqlcontract.Header) (string, error) {
-	restatements, err := p.restatements(tx, objectstore.Hash{})
-	if err != nil || len(restatements) == 0 {
+	if isRestated, err := p.HasRestated(tx); err != nil || !isRestated {
 		return "", err
 	}
 	if ran, _, err := p.Execution(tx); err != nil || !ran.IsZero() {
@@ -141,7 +140,7 @@ func (h laterHistory) hasInsertedOn(head objectstore.Hash, key []byte, visited m
 		if len(write.New) == 0 || bringsBack {
 			continue
 		}
-		source, err := h.sourceOf(write)
+		source, err := h.sourceOf(write, head)
 		if err != nil {
 			return false, err
 		}
@@ -188,26 +187,79 @@ func (h laterHistory) writesOn(head objectstore.Hash, key []byte) (writes []rowW
 	return writes, lacking(err)
 }
 
-// sourceOf returns the merged block from which a write has taken its row with its key, or zero.
-func (h laterHistory) sourceOf(write rowWrite) (none objectstore.Hash, err error) {
+// sourceOf returns the merged block from which a write before head has taken its row, or zero. A row that the merge has renumbered has
+// none, because it gets a key that no side has.
+func (h laterHistory) sourceOf(write rowWrite, head objectstore.Hash) (none objectstore.Hash, err error) {
 	if !write.restores() {
 		return none, nil
 	}
-	b, err := h.judge.History.Read(write.block)
-	if err != nil || len(b.Parents) < 2 {
+	id, err := h.mergedWith(write, head)
+	if err != nil || id.IsZero() {
 		return none, err
 	}
-	source, err := h.judge.History.Read(b.Parents[1])
+	source, err := h.judge.History.Read(id)
 	if err != nil {
 		return none, lacking(err)
 	}
 
-	value, has, err := prolly.Load(prolly.Shared(h.judge.Engine), source.State).Get(write.Key)
-	if err != nil || !has {
+	if _, has, err := prolly.Load(prolly.Shared(h.judge.Engine), source.State).Hash(write.Key); err != nil || !has {
 		return none, err
 	}
-	if write.inserts() || bytes.Equal(value, write.New) { // a renumbered row gets a key that no side has
-		return source.ID, nil
+	return source.ID, nil
+}
+
+// mergedWith returns the source of the merge that has made a write before head, or zero. A merge that restates commits puts them into
+// blocks of their own, and only its last block names the source.
+func (h laterHistory) mergedWith(write rowWrite, head objectstore.Hash) (none objectstore.Hash, err error) {
+	history := h.judge.History
+	last, err := history.Read(head)
+	if err != nil {
+		return none, err
 	}
-	return none, nil
+	b, err := history.Read(write.block)
+	if err != nil {
+		return none, err
+	}
+
+	for len(b.Parents) < 2 {
+		if continues, err := h.isRestating(b); err != nil || !continues || b.ID == last.ID {
+			return none, err
+		}
+		next, err := history.AtNumber(head, b.Number+1)
+		if err != nil {
+			return none, err
+		}
+		if b, err = history.Read(next); err != nil {
+			return none, err
+		}
+	}
+	if b.ID == write.block {
+		return b.Parents[1], nil
+	}
+
+	source := h.judge.seenFrom(b.Parents[1]) // the merge may only follow a cherry-pick from elsewhere
+	if ran, _, err := source.Execution(write.originalID()); err != nil || !ran.IsZero() {
+		return source.Target, err
+	}
+	if isRestated, err := source.HasRestated(write.originalID()); err != nil || !isRestated {
+		return none, err
+	}
+	return source.Target, nil
+}
+
+// isRestating tells whether a block with one parent has picked or restated transactions.
+func (h laterHistory) isRestating(b branch.Block) (bool, error) {
+	if !b.MergeRecord.IsZero() {
+		return true, nil
+	}
+	entries, err := readBlock(h.judge.History, b)
+	if err != nil || len(entries) == 0 {
+		return false, err
+	}
+	header, err := sqlcontract.DecodeHeader(entries[0].Transaction.Data)
+	if err != nil {
+		return false, err
+	}
+	_, restates := header.Restates()
+	return restates, nil
 }
