@@ -282,7 +282,7 @@ func (m *merger) pairRenumbered(t *table, side int, p *pairing, replaced []row) 
 
 	for _, new := range p.added {
 		end := wire.AppendKeyInt(nil, numberOf(new))
-		if t.stored[string(end)][base] != nil {
+		if _, isPaired := p.from[numberOf(new)]; isPaired {
 			continue
 		}
 		values, err := m.histories[side].Restated(slices.Concat(t.in[side].Prefix, end))
