@@ -109,6 +109,35 @@ func (p Plain) AssignRanges(conn *sqlite.Conn, v plaindb.Version) error {
 	return p.setRanges(ranges)
 }
 
+// HasLostRanges reports whether a compared database no longer counts in the ranges of the branch, as after a migration.
+func (p Plain) HasLostRanges(c *plaindb.Comparison) (bool, error) {
+	counters, err := c.Ranges()
+	if err != nil {
+		return false, err
+	}
+	own, err := p.ranges()
+	if err != nil {
+		return false, err
+	}
+	return own.AreLostIn(counters), nil
+}
+
+// noteCounters stores where a compared database counts.
+func (p Plain) noteCounters(c *plaindb.Comparison) error {
+	if !c.HasDatabase() {
+		return nil
+	}
+	counters, err := c.Ranges()
+	if err != nil {
+		return err
+	}
+	own, err := p.ranges()
+	if err != nil {
+		return err
+	}
+	return p.setRanges(own.After(counters))
+}
+
 // ranges returns where this replica counts the AUTOINCREMENT keys of the branch.
 func (p Plain) ranges() (plaindb.Ranges, error) {
 	ranges := plaindb.Ranges{}
@@ -148,13 +177,14 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 			return call, false, err
 		}
 	}
-	ranges, err := c.Ranges()
-	if err == nil {
-		err = p.setRanges(ranges)
+	if err := p.noteCounters(c); err != nil {
+		return call, false, err
 	}
-	if call = p.callOf(step); !fits && err == nil {
+	if call = p.callOf(step); !fits {
 		call.Args = nil
-		call.size, err = c.FileSize()
+		if c.HasDatabase() {
+			call.size, err = c.FileSize()
+		}
 		call.members = func(emit func(Call) error) error {
 			return c.Steps(func(step plaindb.Step) error { return emit(p.callOf(step)) })
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -37,12 +38,12 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 		unit, judged.Restated = append(unit, q), q.ID()
 	}
 
-	var replaced []objectstore.Hash
+	var replaced []sqlcontract.Transaction
 	for _, step := range work.steps {
 		stays := false
 		for _, t := range step.Transactions {
 			if settled[t.ID()] {
-				replaced = append(replaced, t.ID())
+				replaced = append(replaced, t)
 			} else {
 				stays = true
 			}
@@ -56,7 +57,12 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 	if err != nil {
 		return 0, err
 	}
-	err = r.pipeline.Update(func(b objectstore.Batch) error { return request.Replace(r.ledger, b, replaced, unit) })
+	err = r.pipeline.Update(func(b objectstore.Batch) error {
+		if err := noteSuccessors(b, replaced, members); err != nil {
+			return err
+		}
+		return request.Replace(r.ledger, b, slicesx.Map(replaced, sqlcontract.Transaction.ID), unit)
+	})
 	if err != nil {
 		return 0, err
 	}

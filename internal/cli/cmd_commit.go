@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	ucli "github.com/urfave/cli/v2"
@@ -21,10 +23,20 @@ import (
 func commitCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "commit", Usage: "sign what has changed in the tracked SQLite files", Category: "work", Action: a.changingCopyList(a.action(runCommit)),
-		Flags:        []ucli.Flag{&ucli.BoolFlag{Name: "watch", Usage: "commit whenever a file changes, until Ctrl-C"}},
+		Flags: []ucli.Flag{
+			&ucli.BoolFlag{Name: "watch", Usage: "commit whenever a file changes, until Ctrl-C"},
+			&ucli.BoolFlag{Name: "ours", Usage: "in a conflict, take the values of the branch"},
+			&ucli.BoolFlag{Name: "theirs", Usage: "in a conflict, take the values of the file"},
+			&ucli.BoolFlag{Name: "both", Usage: "keep two rows that have one number, and renumber that of the file"},
+		},
 		TakesMessage: true,
 		Description: `Signs the rows and the schema that have changed in each working copy. It reads a consistent
-snapshot, so the application may go on writing.`,
+snapshot, so the application may go on writing.
+
+If the branch has changed since the file was written, the file's changes are merged with it. The
+file gets the branch's rows with the next aergo pull, push or checkout. A conflict stops the commit,
+unless a flag settles it. As in aergo resolve, "ours" is the branch. --both can be combined with
+--ours or --theirs, which then settle the other conflicts.`,
 	}
 }
 
@@ -32,10 +44,16 @@ func runCommit(a *app, c *ucli.Context) error {
 	if paths, err := a.workingCopyPaths(); len(paths) == 0 {
 		return cmp.Or[error](err, fault.New(fault.UnknownCommand, "aergo call CONTRACT.ACTION NAME=VALUE",
 			"there is nothing to commit: each call is stored in a block at once, and aergo track has not been given a SQLite file"))
-	} else if c.Bool("watch") {
-		return watchAndCommit(a)
 	}
-	signed, err := commitAll(a)
+	take, err := chosenTake(c)
+	if err != nil {
+		return err
+	}
+	if c.Bool("watch") {
+		return watchAndCommit(a, take)
+	}
+
+	signed, err := commitAll(a, take)
 	if err != nil || signed {
 		return err
 	}
@@ -43,10 +61,33 @@ func runCommit(a *app, c *ucli.Context) error {
 	return a.document(unchangedFile)
 }
 
-func commitAll(a *app) (signed bool, err error) {
-	if _, err = a.openCurrent(); err == nil {
-		err = a.eachWorkingCopy(func(r *repo.Repository, c *workingcopy.Copy) error { return c.Commit(a.commitCopy(r, &signed)) })
+// chosenTake returns how the flags settle conflicts.
+func chosenTake(c *ucli.Context) (take workingcopy.Take, err error) {
+	if c.Bool("ours") && c.Bool("theirs") {
+		return 0, fault.New(fault.InvalidChoice, "aergo commit --theirs", "--ours and --theirs cannot be used together")
 	}
+	for name, choice := range map[string]workingcopy.Take{"ours": workingcopy.TakeBranch, "theirs": workingcopy.TakeFile, "both": workingcopy.TakeBoth} {
+		if c.Bool(name) {
+			take |= choice
+		}
+	}
+	return take, nil
+}
+
+func commitAll(a *app, take workingcopy.Take) (signed bool, err error) {
+	if _, err := a.openCurrent(); err != nil {
+		return false, err
+	}
+	err = a.eachWorkingCopy(func(r *repo.Repository, file *workingcopy.Copy) error {
+		submit := a.commitCopy(r, &signed)
+		if err := file.Commit(submit, take); !errors.Is(err, workingcopy.ErrCommitsWait) {
+			return err
+		}
+		if err := a.planWaitingCommits(r, file); err != nil {
+			return err
+		}
+		return file.Commit(submit, take)
+	})
 	return signed, err
 }
 
@@ -57,17 +98,16 @@ const (
 )
 
 // watchAndCommit commits until the command is interrupted. In between the ledger is closed, for at least as long as the last commit took.
-func watchAndCommit(a *app) error {
+func watchAndCommit(a *app, take workingcopy.Take) error {
 	a.Note("Committing each change. To stop: Ctrl-C")
-	for seen := ""; ; {
+	for seen, told := "", ""; ; {
 		began := time.Now()
 		now, err := fileStamp(a)
 		if err == nil && now != seen {
-			if _, err = commitAll(a); err == nil {
-				seen = now
-			} else if fault.Is(err, fault.FileInUse) || fault.Is(err, fault.LedgerLocked) || fault.Is(err, fault.LockTimeout) {
-				a.Note("Trying again: %s", human.Clean(fault.Of(err).What))
-				err = nil
+			if _, err = commitAll(a, take); err == nil {
+				seen, told = now, ""
+			} else if mayPass(err) {
+				told, err = a.noteRetry(fault.Of(err), told), nil
 			}
 			err = errors.Join(err, a.close(), a.Out.Flush())
 		}
@@ -77,6 +117,24 @@ func watchAndCommit(a *app) error {
 			return nil
 		}
 	}
+}
+
+// mayPass reports whether a commit may succeed later, when a lock is free or somebody has settled a conflict.
+func mayPass(err error) bool {
+	codes := []string{fault.FileInUse, fault.LedgerLocked, fault.LockTimeout, fault.WorkingCopyBehind, fault.ReplayDiffers, fault.UncommittedChanges}
+	return slices.ContainsFunc(codes, func(code string) bool { return fault.Is(err, code) })
+}
+
+// noteRetry prints why a commit must be repeated, unless that was told last. It returns the reason.
+func (a *app) noteRetry(why *fault.Error, told string) string {
+	if why.What == told {
+		return told
+	}
+	a.Note("Trying again: %s", human.Clean(why.What))
+	for line := range strings.Lines(why.Next) {
+		a.Note("  %s", human.Clean(strings.TrimSpace(line)))
+	}
+	return why.What
 }
 
 // fileStamp returns a text that changes when a working copy does, and once more when its time can be trusted.

@@ -61,7 +61,11 @@ func (a *app) withWorkingCopies(open func() (*repo.Repository, error), fn func(*
 	if err != nil {
 		return err
 	}
-	return workingcopy.With(a.ctx, r, func(s *workingcopy.Set) error { return fn(r, s) })
+	var queue workingcopy.Queue
+	if a.queues() {
+		queue = func() []sqlcontract.Transaction { return a.waitingAt("") }
+	}
+	return workingcopy.With(a.ctx, r, queue, func(s *workingcopy.Set) error { return fn(r, s) })
 }
 
 // changingCopyList refuses --read-only for an action that changes the list of working copies.
@@ -129,6 +133,9 @@ func (a *app) checkCopiesCanFollow(rule cmdline.CopyRule, c *ucli.Context) error
 		if isPreview(c) || c.Bool("abort") || into != r.Ledger().Current() {
 			return nil
 		}
+		if a.hasOwnWaiting("") && a.hasOpenConflicts() { // a commit needs the conflicts of the push resolved, so that must not need a commit
+			return nil
+		}
 		if rule == cmdline.MustFollowMerge && mergeLeaves(r, c.Args().First(), file.Name) {
 			return nil
 		}
@@ -148,6 +155,15 @@ func (a *app) updateCopy(r *repo.Repository, file *workingcopy.Copy) error {
 	}
 
 	written, err := file.Follow()
+	if errors.Is(err, workingcopy.ErrCommitsWait) && a.invocation.Command().Name == "pull" {
+		if err := a.planWaitingCommits(r, file); err != nil {
+			return err
+		}
+		written, err = file.Follow()
+	}
+	if errors.Is(err, workingcopy.ErrCommitsWait) && a.hasOpenConflicts() { // the command has said what to do
+		return nil
+	}
 	if fault.Is(err, fault.UncommittedChanges) || fault.Is(err, fault.FileInUse) {
 		a.Note("The working copy was not updated, because %s. See: aergo status", human.Clean(fault.Of(err).What))
 		return nil
@@ -158,8 +174,32 @@ func (a *app) updateCopy(r *repo.Repository, file *workingcopy.Copy) error {
 	return err
 }
 
+// planWaitingCommits merges the work that waits for a push with the newest head, as the push would. It fails if that opens conflicts.
+func (a *app) planWaitingCommits(r *repo.Repository, file *workingcopy.Copy) error {
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	db, err := r.Plain("", file.Name)
+	if err != nil {
+		return err
+	}
+	plan, err := db.PlanWork(a.ctx, key, repo.PushOptions{Careful: a.cmd.Bool("careful"), Confirm: a.confirmPush})
+	if err != nil {
+		return err
+	}
+
+	stopped := a.sayPlans([]repo.PlannedWork{plan}, false)
+	takeBack := file.TakeBackCommand()
+	if len(plan.Conflicts) == 0 || takeBack == "" {
+		return stopped
+	}
+	next := "To see the rows and the ways out: aergo conflicts\nTo correct the file instead, first make its commits uncommitted changes again: aergo merge --abort && " + takeBack
+	return fault.New(fault.ReplayDiffers, next, "the waiting commits of %s have %s with the branch", file.Path, human.Plural(len(plan.Conflicts), "conflict"))
+}
+
 // waitsBesideCopy reports whether the waiting work of a revision may change a plain database by other means than the commits of its working
-// copy, which may be nil. A file gets only the rows of real blocks.
+// copy, which may be nil. Such work is pushed before the file gets it.
 func (a *app) waitsBesideCopy(rev, name string, file *workingcopy.Copy) bool {
 	for _, t := range slices.Backward(a.waitingAt(rev)) {
 		if file != nil && file.HasCommit(t.ID()) {

@@ -70,8 +70,10 @@ func (s workingCopyStatus) String() string {
 		text = "the file is missing: aergo checkout " + s.Database
 	case s.Behind && s.Absent:
 		text = "which this branch lacks: aergo track " + human.ShellWord(s.File)
+	case len(changes) == 0 && s.Waits:
+		text = "behind the branch, with commits that wait: aergo push"
 	case len(changes) > 0 && s.Behind:
-		text = "behind the branch, with uncommitted changes (" + strings.Join(changes, ", ") + "): aergo commit says how to go on"
+		text = "behind the branch, with uncommitted changes (" + strings.Join(changes, ", ") + "): aergo commit"
 	case len(changes) > 0:
 		text = "uncommitted changes (" + strings.Join(changes, ", ") + "): aergo commit"
 	case s.Behind:

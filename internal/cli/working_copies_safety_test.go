@@ -70,7 +70,6 @@ func TestNothingOverwritesAFile(t *testing.T) {
 		s.refuses("other content", "checkout", "app", s.checkedOut("other").file, "--force")
 		s.aergo("sql", "DELETE FROM post")
 		s.has("SELECT count(*) FROM post", "3")
-		s.refuses("aergo switch -c", "commit")
 		s.aergo("checkout", "app", "--force")
 		s.has("SELECT count(*) FROM post", "0")
 	})

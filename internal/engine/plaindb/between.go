@@ -10,9 +10,17 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
+// Between compares two versions.
+func Between(old, new Version) *Comparison {
+	return &Comparison{Old: old, New: new.Schema, stored: new.Rows}
+}
+
+// HasDatabase reports whether the comparison reads a SQLite database. Only then does it have Ranges and a FileSize.
+func (c *Comparison) HasDatabase() bool { return c.conn != nil }
+
 // StepsBetween returns the transactions that lead from one version to another. There is none if the two are equal.
 func StepsBetween(old, new Version) ([]Step, error) {
-	c := &Comparison{Old: old, New: new.Schema, stored: new.Rows}
+	c := Between(old, new)
 	step, fits, err := c.Step()
 	switch {
 	case err != nil || fits && step.IsEmpty():

@@ -25,6 +25,38 @@ const (
 // Ranges has the last key that one writer has given out, by the name of each table with AUTOINCREMENT.
 type Ranges map[string]int64
 
+// drawnMark is a key of the Ranges of a writer who has drawn a range. The writer who has tracked the file counts on from its own keys
+// until then. No table with AUTOINCREMENT can have this name.
+const drawnMark = sequenceTable
+
+func (own Ranges) areDrawn() bool { return own[drawnMark] != 0 }
+
+// After returns the ranges of a writer whose database has some counters now. A drawn range stays if a rebuild of its table has lowered the counter.
+func (own Ranges) After(counters Ranges) Ranges {
+	if !own.areDrawn() {
+		return counters
+	}
+	next := Ranges{}
+	for name, seq := range own {
+		next[name] = max(seq, counters[name])
+	}
+	return next
+}
+
+// AreLostIn reports whether a database with some counters needs Assign, because a table is new or was rebuilt.
+func (own Ranges) AreLostIn(counters Ranges) bool {
+	if !own.areDrawn() {
+		return false
+	}
+	for name, counter := range counters {
+		seq, has := own[name]
+		if !has || counter < seq && !SameRange(counter, seq) {
+			return true
+		}
+	}
+	return false
+}
+
 // RangesOf reads where a database with a schema counts.
 func RangesOf(conn *sqlite.Conn, s *Schema) (Ranges, error) {
 	ranges := Ranges{}
@@ -67,6 +99,9 @@ func highest(conn *sqlite.Conn, v Version, t *Table) (top int64, records [][]byt
 // it has keys of a higher one, because SQLite always continues above the highest key.
 func (own Ranges) Assign(conn *sqlite.Conn, v Version) (Ranges, error) {
 	assigned, draw := Ranges{}, 1+rand.Int64N(rangeChoices)
+	if own.areDrawn() {
+		assigned[drawnMark] = 1
+	}
 	for _, t := range v.Tables {
 		if !t.autoincrement {
 			continue
@@ -75,6 +110,7 @@ func (own Ranges) Assign(conn *sqlite.Conn, v Version) (Ranges, error) {
 		seq, has := own[t.Name]
 		if (!has || top > seq && !SameRange(top, seq)) && top/rangeSize+draw < math.MaxInt64/rangeSize {
 			seq = (top/rangeSize+draw)*rangeSize + rangeStart
+			assigned[drawnMark] = 1
 		}
 		assigned[t.Name] = max(seq, top)
 		if err := cmp.Or(err, conn.Each("DELETE FROM main."+sequenceTable+" WHERE name = ?1", nil, t.Name),

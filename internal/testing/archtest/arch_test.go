@@ -148,7 +148,7 @@ var allowed = map[string]string{
 	"internal/engine/plaindb":             "internal/base/prolly internal/base/wire internal/engine/aergosql internal/engine/rowset internal/engine/sqlite internal/engine/affinity",
 	"internal/engine/rowset":              "internal/base/wire",
 	"internal/server/sqlsession/plainsql": "internal/base/txlock internal/engine/aergosql internal/engine/plaindb internal/engine/sqlite objectstore repo sqlcontract",
-	"internal/tool/workingcopy":           "internal/base/txlock internal/engine/plaindb internal/engine/sqlite internal/server/output/human objectstore repo request sqlcontract",
+	"internal/tool/workingcopy":           "internal/base/prolly internal/base/txlock internal/engine/plaindb internal/engine/plainmerge internal/engine/rowset internal/engine/sqlite internal/server/output/human branch merge objectstore repo request sqlcontract",
 	"internal/engine/pgvalue":             "internal/engine/aergosql internal/engine/sqlite internal/engine/sqlvalue",
 	"internal/engine/sqltext":             "internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/server/postgres/advisory":   "internal/engine/pgvalue",

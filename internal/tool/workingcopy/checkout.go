@@ -2,8 +2,11 @@ package workingcopy
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"reflect"
+	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
@@ -18,33 +21,60 @@ func (c *Copy) Guard(revision string) error {
 	if !exists(c.File()) {
 		return nil
 	}
-	to, current, err := c.compareWith(revision)
-	if err != nil || revision != "" && (current && !c.waiting || to.Source == "" || to.block == c.Block && !c.waiting) {
+	if err := c.findBase(); err != nil {
 		return err
-	} else if c.waiting && revision != "" {
+	}
+	if revision == "" {
+		return write(c.set.ctx, c.File(), true, c.checkClean)
+	}
+
+	to, err := c.set.target(revision, c.Name)
+	if err != nil || to.Source == "" {
+		return err
+	}
+	if len(c.waiting) > 0 {
 		return c.waitingError()
+	}
+	isCurrent, err := c.base.Equal(to.Version)
+	if err != nil || isCurrent || to.block == c.Block {
+		return err
 	}
 	return write(c.set.ctx, c.File(), true, c.checkClean)
 }
 
+// ErrCommitsWait is the cause of an error if commits of a file wait for a push, and do not apply to the branch as they are. The plan of the
+// push may restate them.
+var ErrCommitsWait = errors.New("has commits that still wait for the producer")
+
 func (c *Copy) waitingError() error {
-	return fault.New(fault.UncommittedChanges, "aergo push", "%s has commits that still wait for the producer", c.Path)
+	return fault.New(fault.UncommittedChanges, "aergo push", "%s %w", c.Path, ErrCommitsWait)
 }
 
-// Follow brings the file to the head of the current branch, and reports whether it has changed. It leaves the file alone if the branch lacks its database.
+// TakeBackCommand returns the command line that deletes the waiting commits of the file. Their changes are uncommitted then.
+func (c *Copy) TakeBackCommand() string {
+	var commands []string
+	for _, id := range slices.Compact(slices.Clone(c.waiting)) {
+		commands = append(commands, "aergo request drop "+id.Short())
+	}
+	return strings.Join(commands, " && ")
+}
+
+// Follow brings the file to the present of the current branch, and reports whether it has changed. It leaves the file alone if the branch lacks its database.
 func (c *Copy) Follow() (written bool, err error) {
 	if !exists(c.File()) {
 		return false, nil
 	}
 	before := c.record
-	head, current, err := c.compareWith("")
-	if err == nil && head.block == c.Block && !c.waiting && c.Branch != head.branch { // a branch from before commits that have met others: they are uncommitted there
+	head, current, err := c.compareWithPresent()
+	if err == nil && head.block == c.Block && len(c.waiting) == 0 && c.Branch != head.branch { // a branch from before commits that have met others: they are uncommitted there
 		c.setBase(head)
 		current = true
 	}
 	switch {
 	case err != nil || head.Source == "":
 		return false, err
+	case !current && !c.fits(head):
+		return false, c.waitingError()
 	case !current:
 		return true, c.update(head, false)
 	case c.Branch != head.branch:
@@ -90,7 +120,7 @@ func (c *Copy) update(to target, force bool) error {
 	err := write(c.set.ctx, c.File(), true, func(conn *sqlite.Conn) (err error) {
 		if force {
 			c.base = plaindb.Missing(c.Name, to.Rows)
-		} else if err = c.checkClean(conn); err == nil && c.waiting {
+		} else if err = c.checkClean(conn); err == nil && !c.fits(to) {
 			err = c.waitingError()
 		}
 		if err == nil {
@@ -100,7 +130,7 @@ func (c *Copy) update(to target, force bool) error {
 		if err := cmp.Or(err, failed); err != nil {
 			return err
 		}
-		c.Next, c.Cookie = to.block, cookie+cookieStep
+		c.Next, c.NextSigned, c.Cookie = to.block, to.commits, cookie+cookieStep
 		if err := conn.Exec(fmt.Sprintf("PRAGMA schema_version = %d", c.Cookie)); err != nil {
 			return err
 		}
@@ -129,6 +159,11 @@ func (s *Set) Checkout(name, path, revision string, force bool) (tracked bool, e
 	case c != nil && exists(path):
 		if err := c.findBase(); err != nil && !force {
 			return false, err
+		}
+		if revision == "" && !force {
+			if to, err = s.present(name); err != nil {
+				return false, err
+			}
 		}
 		return true, c.update(to, force)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
@@ -24,6 +25,7 @@ type Status struct {
 	Missing bool                   `json:"missing"` // the file does not exist
 	Behind  bool                   `json:"behind"`  // the branch has another version than its base
 	Absent  bool                   `json:"absent"`  // the branch lacks the database
+	Waits   bool                   `json:"-"`       // its commits wait, and it cannot follow the branch before a push
 	Schema  []plaindb.SchemaChange `json:"schema"`
 
 	Base, Source string `json:"-"` // the sources of its base and of the file
@@ -34,11 +36,11 @@ func (c *Copy) Changes(fn func(plaindb.RowChange) error) (s Status, err error) {
 	if s.Schema, s.Missing = []plaindb.SchemaChange{}, !exists(c.File()); s.Missing {
 		return s, nil
 	}
-	head, current, err := c.compareWith("")
+	head, current, err := c.compareWithPresent()
 	if err != nil {
 		return s, err
 	}
-	s.Behind, s.Absent = !current, head.Source == ""
+	s.Behind, s.Absent, s.Waits = !current, head.Source == "", !c.fits(head)
 	err = read(c.set.ctx, c.File(), func(conn *sqlite.Conn) error {
 		changes, err := c.compare(conn)
 		if err != nil {
@@ -61,52 +63,129 @@ func (c *Copy) checkClean(conn *sqlite.Conn) error {
 	return changes.Each(func(plaindb.RowChange) error { return dirty })
 }
 
-// Commit signs what has changed in the file, for the current branch. It does not call submit if that is nothing.
-func (c *Copy) Commit(submit Submit) error {
+// commitAttempts bounds how often a commit begins again, because the branch has moved while the file was read.
+const commitAttempts = 3
+
+// Commit signs what has changed in the file, for the current branch. It does not call submit if that is nothing. If the branch has changed
+// since the base, it signs the merged changes, and take settles their conflicts. It writes no row to the file.
+func (c *Copy) Commit(submit Submit, take Take) error {
 	if !exists(c.File()) {
 		return c.MissingError()
 	}
-	head, current, err := c.compareWith("")
-	if err != nil {
-		return err
-	}
-	return read(c.set.ctx, c.File(), func(conn *sqlite.Conn) error {
-		if !current {
-			if err := c.checkClean(conn); !fault.Is(err, fault.UncommittedChanges) {
-				return err
-			}
-			return fault.New(fault.WorkingCopyBehind, fmt.Sprintf("Commit them on a branch: aergo switch -c NAME %.12s && aergo commit\nThen merge that: aergo switch - && aergo merge NAME", c.Block),
-				"%s has changes, but %s has changed on this branch since the file was written", c.Path, c.Name)
+	for attempt := 1; ; attempt++ {
+		head, current, err := c.compareWithPresent()
+		if err != nil {
+			return err
 		}
+		failure := c.commitOnto(head, current, submit, take)
+		if failure == nil || attempt == commitAttempts {
+			return failure
+		}
+
+		wasOvertaken, err := c.wasOvertaken(head)
+		if err != nil || !wasOvertaken {
+			return errors.Join(failure, err)
+		}
+	}
+}
+
+// wasOvertaken reports whether a failed commit has left no trace, and somebody else has changed the database since a target.
+func (c *Copy) wasOvertaken(before target) (bool, error) {
+	if len(c.Signed) > 0 {
+		last, err := c.fateOf(before.Plain, c.Signed[len(c.Signed)-1])
+		isEarlier := slices.Contains(c.waiting, last.request)
+		if err != nil || !last.isDropped && !isEarlier {
+			return false, err
+		}
+	}
+	now, err := c.set.present(c.Name)
+	if err != nil {
+		return false, err
+	}
+	isSame, err := before.Equal(now.Version)
+	return !isSame, err
+}
+
+func (c *Copy) commitOnto(head target, current bool, submit Submit, take Take) error {
+	hasLostRanges := false
+	err := read(c.set.ctx, c.File(), func(conn *sqlite.Conn) error {
 		changes, err := c.compare(conn)
 		if err != nil {
 			return err
 		}
-		return c.sign(head, changes, submit)
+		if hasLostRanges, err = head.HasLostRanges(changes); err != nil {
+			return err
+		}
+		if !current {
+			return c.commitBehind(head, changes, submit, take)
+		}
+		return c.sign(head, changes, nil, submit)
 	})
-}
-
-func (c *Copy) sign(head target, changes *plaindb.Comparison, submit Submit) error {
-	var call repo.Call
-	call, some, err := head.Call(changes, nil, func(id objectstore.Hash) error {
-		c.Signed = append(c.Signed, signed{id.String(), call.IsGroup()})
-		return c.set.save()
-	})
-	if err != nil || !some {
+	if err != nil || !hasLostRanges || c.Branch != head.branch {
 		return err
 	}
-	if _, err = submit(call); err == nil {
-		_, _, err = c.compareWith("")
+
+	head.Version = c.base
+	return c.assignRanges(head)
+}
+
+// sign submits changes. own has the changes of the file if they differ from those, and is nil otherwise.
+func (c *Copy) sign(head target, changes *plaindb.Comparison, own *patch, submit Submit) error {
+	var call repo.Call
+	call, some, err := head.Call(changes, nil, func(id objectstore.Hash) error {
+		if err := c.checkHeadStays(head); err != nil {
+			return err
+		}
+		return c.announce(id, call, own)
+	})
+	switch {
+	case err != nil || !some && own == nil:
+		return err
+	case some:
+		if _, err := submit(call); err != nil {
+			return err
+		}
+	default:
+		c.Signed = append(c.Signed, signed{Patch: own})
 	}
-	if err != nil {
+
+	if _, _, err := c.compareWithPresent(); err != nil {
 		return err
 	}
 	return c.set.save()
 }
 
+// checkHeadStays fails if a block has changed the database while the file was read. The commit would pass by that change without a merge.
+func (c *Copy) checkHeadStays(head target) error {
+	now, err := c.set.target("", c.Name)
+	if err != nil || now.block == head.block {
+		return err
+	}
+	before, err := c.set.target(head.block, c.Name)
+	if err != nil {
+		return err
+	}
+	isSame, err := before.Equal(now.Version)
+	if err != nil || isSame {
+		return err
+	}
+	return fault.New(fault.WorkingCopyBehind, "aergo commit", "%s has changed on the branch while %s was read", c.Name, c.Path)
+}
+
+// announce records a commit before it can take effect. The plan of a push may replace one that waits, so that gets its patch at once.
+func (c *Copy) announce(id objectstore.Hash, call repo.Call, own *patch) (err error) {
+	if own == nil && c.set.queue != nil && !call.IsGroup() {
+		if own, err = patchOfArguments(call.Args); err != nil {
+			return err
+		}
+	}
+	c.Signed = append(c.Signed, signed{id.String(), call.IsGroup(), own})
+	return c.set.save()
+}
+
 // Track makes a file the working copy of a new plain database, and commits it. If the database exists, the file must be equal to it, unless force is set.
 func (s *Set) Track(name, path string, force bool, submit Submit) error {
-	head, err := s.target("", name)
+	head, err := s.present(name)
 	old, same := s.Named(name), s.At(path)
 	switch {
 	case err != nil:
@@ -114,7 +193,7 @@ func (s *Set) Track(name, path string, force bool, submit Submit) error {
 	case same != nil && same != old:
 		return fault.New(fault.AlreadyExists, "aergo track --stop "+same.Name, "%s is the working copy of %s already", same.Path, same.Name)
 	case same != nil && !force && head.Source != "":
-		return same.Commit(submit)
+		return same.Commit(submit, 0)
 	case old != nil && same == nil && exists(old.File()):
 		return fault.New(fault.AlreadyExists, "Choose another name with --as. Or: aergo track --stop "+name, "%s has the working copy %s already", name, old.Path)
 	}
@@ -130,7 +209,7 @@ func (s *Set) Track(name, path string, force bool, submit Submit) error {
 	}
 	if err != nil {
 		return err
-	} else if err = c.Commit(submit); err == nil {
+	} else if err = c.Commit(submit, 0); err == nil {
 		_, err = c.Follow()
 		return err
 	} else if old != nil {

@@ -1,8 +1,19 @@
 // Package workingcopy ties ordinary SQLite files to plain databases, as Git ties a working tree to a branch.
 //
 // The file .aergo/tracked.json says for each working copy which version it had when it was last committed or written: its base. What differs from the base
-// is uncommitted. The ledger, the file and this record cannot change together, so the record first names what is about to happen. After a crash, the
+// is uncommitted. If a merge has changed a commit on its way to the branch, no block has the base, so the record has it as a block and patches.
+//
+// The ledger, the file and this record cannot change together, so the record first names what is about to happen. After a crash, the
 // ledger or the file shows whether it did.
+//
+//	record.go    the record, and the set of working copies
+//	base.go      works out the base from what has become of the commits
+//	patch.go     the changes of a commit, as the file has made them
+//	target.go    a database at a revision, and after the work that waits for a push
+//	commit.go    finds and signs the changes of a file
+//	behind.go    merges them into a branch that has changed since the base
+//	checkout.go  writes a version to a file
+//	file.go      opens, locks and creates files
 package workingcopy
 
 import (
@@ -10,7 +21,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -26,7 +36,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -39,16 +48,22 @@ type record struct {
 	Branch string `json:"branch"` // in whose ranges the file counts its keys
 	Block  string `json:"block"`
 
-	// Signed has the commits after Block. Each is part of the base if it has succeeded or still waits for its producer.
+	// Patch has the commits after Block that no longer wait. Signed has the later ones. Each of those is part of the base unless it has
+	// failed or was dropped.
+	Patch  *patch   `json:"patch,omitempty"`
 	Signed []signed `json:"signed,omitempty"`
-	// Next is the base if the file's schema_version has reached Cookie, which the transaction that writes the file sets.
-	Next   string `json:"next,omitempty"`
-	Cookie int32  `json:"cookie,omitempty"`
+
+	// Next and NextSigned are the base if the file's schema_version has reached Cookie, which the transaction that writes the file sets.
+	Next       string   `json:"next,omitempty"`
+	NextSigned []signed `json:"next_signed,omitempty"`
+	Cookie     int32    `json:"cookie,omitempty"`
 }
 
+// signed is a commit.
 type signed struct {
-	Transaction string `json:"transaction"`
+	Transaction string `json:"transaction"`     // empty if a merge has left nothing to sign
 	Group       bool   `json:"group,omitempty"` // it is the last of several
+	Patch       *patch `json:"patch,omitempty"` // nil if the transaction has the same changes
 }
 
 func readRecords(dir string) (list []record, err error) {
@@ -78,9 +93,13 @@ func Paths(dir string) ([]string, error) {
 type Set struct {
 	Copies []*Copy
 
-	ctx context.Context
-	r   *repo.Repository
+	ctx   context.Context
+	r     *repo.Repository
+	queue Queue
 }
+
+// A Queue returns the transactions that wait for the producer of the current branch. It is nil in a replica in which none can wait.
+type Queue func() []sqlcontract.Transaction
 
 // Copy is a working copy.
 type Copy struct {
@@ -88,12 +107,11 @@ type Copy struct {
 	set *Set
 
 	base    plaindb.Version
-	settled plaindb.Version // the base without the commits that wait
-	waiting bool
+	waiting []objectstore.Hash // the requests that have commits of the base
 }
 
 // With runs fn on the working copies. Meanwhile no other command of this process uses them.
-func With(ctx context.Context, r *repo.Repository, fn func(*Set) error) error {
+func With(ctx context.Context, r *repo.Repository, queue Queue, fn func(*Set) error) error {
 	db, err := r.Plain("", "")
 	if err != nil {
 		return err
@@ -109,7 +127,7 @@ func With(ctx context.Context, r *repo.Repository, fn func(*Set) error) error {
 	if err != nil {
 		return err
 	}
-	s := &Set{ctx: ctx, r: r}
+	s := &Set{ctx: ctx, r: r, queue: queue}
 	s.Copies = slicesx.Map(list, func(x record) *Copy { return &Copy{record: x, set: s} })
 	return fn(s)
 }
@@ -161,112 +179,5 @@ func (s *Set) Forget(c *Copy) error {
 
 // File returns the absolute path.
 func (c *Copy) File() string { return c.pathIn(c.set.r.Dir()) }
-
-// HasCommit reports whether a transaction is one of the file's commits after its base.
-func (c *Copy) HasCommit(transaction objectstore.Hash) bool {
-	return slices.ContainsFunc(c.Signed, func(s signed) bool { return s.Transaction == transaction.String() })
-}
-
-// target is a database at a revision.
-type target struct {
-	repo.Plain
-	plaindb.Version
-	block, branch string
-}
-
-func (s *Set) target(revision, name string) (t target, err error) {
-	if t.Plain, err = s.r.Plain(revision, name); err != nil {
-		return t, err
-	}
-	head, err := t.Head()
-	if err != nil {
-		return t, err
-	}
-	key, _ := t.Lock()
-	t.block, t.branch = head.ID.String(), objectstore.Hash(key.Branch).String()
-	t.Version, err = s.r.Ledger().Engine().Plain(head.State, name)
-	return t, err
-}
-
-// setBase notes that the file has the version of a target.
-func (c *Copy) setBase(t target) {
-	c.Block, c.Signed, c.Next, c.Cookie = t.block, nil, "", 0
-	c.base, c.settled, c.waiting = t.Version, t.Version, false
-}
-
-// findBase works out the base, and what has become of the steps that the record announces.
-func (c *Copy) findBase() error {
-	if c.Next != "" {
-		cookie, err := readCookie(c.set.ctx, c.File())
-		if err != nil {
-			return err
-		} else if cookie-c.Cookie >= 0 {
-			c.Block, c.Signed = c.Next, nil
-		}
-	}
-	at, err := c.set.target(c.Block, c.Name)
-	if fault.Is(err, fault.NoSuchObject) {
-		return fault.New(fault.WorkingCopyBehind, fmt.Sprintf("To keep the file: aergo track %s --as %s --force. To replace it: aergo checkout %[2]s %[1]s --force", c.word(), c.Name),
-			"the block from which %s comes is no longer in the ledger", c.Path)
-	}
-	list := c.Signed
-	c.setBase(at)
-	for _, commit := range list {
-		if err == nil {
-			err = c.addCommit(at, commit)
-		}
-	}
-	return err
-}
-
-// addCommit moves the base over a commit, unless that has failed or was never made.
-func (c *Copy) addCommit(db target, commit signed) error {
-	l := c.set.r.Ledger()
-	id, err := objectstore.ParseHash(commit.Transaction)
-	if err != nil {
-		return err
-	}
-	found, err := l.Find(id)
-	switch waits := fault.Is(err, fault.NoSuchObject); {
-	case waits:
-		q, failed := request.Stored(l, id)
-		if errors.Is(failed, objectstore.ErrNotFound) || failed == nil && q.Refused != nil {
-			return nil
-		}
-		_, found.Args, err = sqlcontract.Transaction{Data: q.Data, Blind: q.Blind, Arguments: q.Arguments}.Read()
-		c.waiting, err = true, cmp.Or(failed, err)
-	case err == nil && found.Receipt.Status != sqlcontract.StatusOK:
-		return nil
-	case commit.Group:
-		found.Args = nil
-	}
-	if err != nil {
-		return err
-	}
-	stored := false
-	if c.base, stored, err = db.Plain.After(c.base, found.Args, found.Block.ID); stored {
-		c.Block, c.Signed = found.Block.ID.String(), nil
-	} else {
-		c.Signed = append(c.Signed, commit)
-	}
-	if !c.waiting {
-		c.settled = c.base
-	}
-	return err
-}
-
-// compareWith finds the base, and reports whether a revision has it.
-func (c *Copy) compareWith(revision string) (t target, current bool, err error) {
-	if err = c.findBase(); err == nil {
-		t, err = c.set.target(revision, c.Name)
-	}
-	if err == nil {
-		current, err = c.settled.Equal(t.Version)
-	}
-	if current && !c.waiting {
-		c.setBase(t)
-	}
-	return t, current, err
-}
 
 func (c *Copy) word() string { return human.ShellWord(c.File()) }

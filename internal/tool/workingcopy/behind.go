@@ -1,0 +1,232 @@
+package workingcopy
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A file falls behind its branch when others commit, and it stays behind while its application runs. Its commits are then merges: the base of
+// the file is their base, the branch is ours, and the file is theirs. The base moves on by the file's own changes, so the next commit neither
+// repeats these, nor takes the rows that the file lacks for deleted.
+
+// Take has the choices that settle the conflicts of a commit. Zero settles none.
+type Take int
+
+const (
+	TakeBranch Take = 1 << iota
+	TakeFile
+	TakeBoth // of two rows with one number; it comes before the other choices
+)
+
+// commitBehind signs the changes of the file, merged with those of the branch.
+func (c *Copy) commitBehind(head target, changes *plaindb.Comparison, submit Submit, take Take) error {
+	own, err := patchOf(changes)
+	switch {
+	case err != nil || len(own.Rows)+len(changes.New.ChangesSince(c.base.Schema)) == 0:
+		return err
+	case !c.fits(head):
+		return c.waitingError()
+	case head.Source == "":
+		return fault.New(fault.WorkingCopyBehind, fmt.Sprintf("To add it: aergo track %s --as %s", c.word(), c.Name), "%s has changes, but this branch lacks %s", c.Path, c.Name)
+	}
+
+	in, err := c.mergeInput(head, own)
+	if err != nil {
+		return err
+	}
+	merged, err := mergeTaking(in, take)
+	if err != nil {
+		return err
+	}
+	if err := c.checkMerged(merged, in); err != nil {
+		return err
+	}
+	return c.sign(head, plaindb.Between(head.Version, merged.Version), own, submit)
+}
+
+func (c *Copy) mergeInput(head target, own *patch) (in plainmerge.Input, err error) {
+	file, err := c.set.patched(c.base, own)
+	if err != nil {
+		return in, err
+	}
+	block, err := objectstore.ParseHash(c.Block)
+	if err != nil {
+		return in, err
+	}
+	writes, err := head.history.WritesSince(block)
+	if err != nil {
+		return in, err
+	}
+
+	committed := c.Patch
+	for _, commit := range c.Signed {
+		committed = committed.then(commit.Patch.insertedBy(commit.Transaction))
+	}
+	return plainmerge.Input{
+		Base:    c.base,
+		Ours:    plainmerge.Side{Version: head.Version, History: branchHistory{head, c.base, committed, writes}},
+		Theirs:  plainmerge.Side{Version: file, History: plainmerge.NoHistory},
+		Compile: c.set.r.Ledger().Engine().CompilePlain,
+	}, nil
+}
+
+// mergeTaking merges with choices. Both rows can stay only in some conflicts, so a merge without choices first finds those.
+func mergeTaking(in plainmerge.Input, take Take) (plainmerge.Result, error) {
+	open, err := plainmerge.Merge(in)
+	if err != nil || len(open.Conflicts) == 0 || take == 0 {
+		return open, err
+	}
+
+	keepsBoth := map[string]bool{}
+	for _, conflict := range open.Conflicts {
+		keepsBoth[string(conflict.Key)] = take&TakeBoth != 0 && hasTwoNumberedRows(open, conflict)
+	}
+	in.Choose = func(key []byte, column string) (choice plainmerge.Choice) {
+		switch {
+		case column == "" && keepsBoth[string(key)]:
+			choice.Take = plainmerge.TakeBoth
+		case take&TakeBranch != 0:
+			choice.Take = plainmerge.TakeOurs
+		case take&TakeFile != 0:
+			choice.Take = plainmerge.TakeTheirs
+		}
+		return choice
+	}
+	return plainmerge.Merge(in)
+}
+
+// hasTwoNumberedRows reports whether a conflict is about two rows that want one number, and not about two that people have given one key.
+func hasTwoNumberedRows(merged plainmerge.Result, c plainmerge.Conflict) bool {
+	if !c.TwoRows {
+		return false
+	}
+	if merged.Table(c.Table).KeyIsRowid() {
+		return true
+	}
+	_, isKeyTaken, _ := merged.Rows.Get(c.Key) // an erased row has its key, too
+	return !isKeyTaken
+}
+
+// checkMerged fails unless a merged version can be signed.
+func (c *Copy) checkMerged(merged plainmerge.Result, in plainmerge.Input) error {
+	problems := slices.Concat(merged.Obstacles, merged.Problems)
+	if len(problems) == 0 && len(merged.Conflicts) > 0 {
+		return c.conflictsError(merged)
+	}
+
+	if problems = append(problems, merged.Orphans...); len(problems) == 0 {
+		flaws, err := merged.NewFlaws(in.Ours.Version, in.Theirs.Version)
+		if err != nil {
+			return err
+		}
+		for _, flaw := range flaws {
+			problems = append(problems, flaw.Text)
+		}
+	}
+	if len(problems) == 0 {
+		return nil
+	}
+	return fault.New(fault.WorkingCopyBehind, c.repairAdvice(), "the changes of %s do not fit those on the branch: %s", c.Path, strings.Join(problems, "; "))
+}
+
+func (c *Copy) repairAdvice() string {
+	return fmt.Sprintf("Correct the file, and commit again. To see its changes: aergo diff\nTo discard them: aergo checkout %s %s --force", c.Name, c.word())
+}
+
+// maxNamedConflicts is the number of conflicts that an error names.
+const maxNamedConflicts = 5
+
+func (c *Copy) conflictsError(merged plainmerge.Result) error {
+	var places []string
+	for _, conflict := range merged.Conflicts[:min(len(merged.Conflicts), maxNamedConflicts)] {
+		text, err := conflictText(merged, conflict)
+		if err != nil {
+			return err
+		}
+		places = append(places, text)
+	}
+
+	next := "To keep the values of the file: aergo commit --theirs\nTo keep those of the branch: aergo commit --ours"
+	switch {
+	case slices.ContainsFunc(merged.Conflicts, lacksValue):
+		next = "Give the file the same column, with a value for each row, and commit again."
+	case slices.ContainsFunc(merged.Conflicts, func(x plainmerge.Conflict) bool { return hasTwoNumberedRows(merged, x) }):
+		next = "To keep both rows, and renumber that of the file: aergo commit --both\n" + next
+	}
+	return fault.New(fault.WorkingCopyBehind, next, "%s has %s with the branch: %s", c.Path, human.Plural(len(merged.Conflicts), "conflict"), strings.Join(places, "; "))
+}
+
+// lacksValue reports whether a conflict is about a new column that is NOT NULL, and for which neither side has a value.
+func lacksValue(c plainmerge.Conflict) bool {
+	return c.Column != plainmerge.WholeRow && c.Ours[c.Column] == nil && c.Theirs[c.Column] == nil
+}
+
+func conflictText(merged plainmerge.Result, c plainmerge.Conflict) (string, error) {
+	_, _, key, err := sqlcontract.RowKey(c.Key)
+	if err != nil {
+		return "", err
+	}
+	row := fmt.Sprintf("%s%.60s", c.Table, fmt.Sprint(key))
+	switch {
+	case c.TwoRows:
+		return row + " is another row on each side", nil
+	case c.Column == plainmerge.WholeRow:
+		return row + " was changed on one side, and deleted or changed on the other", nil
+	}
+
+	t := merged.Table(c.Table)
+	cell := row + "." + t.Columns[t.Values[c.Column]].Name
+	if lacksValue(c) {
+		return cell + " needs a value", nil
+	}
+	return fmt.Sprintf("%s is %.40s on the branch and %.40s in the file", cell, fmt.Sprint(c.Ours[c.Column]), fmt.Sprint(c.Theirs[c.Column])), nil
+}
+
+// branchHistory is the plainmerge.History of the branch since the base of a file.
+type branchHistory struct {
+	head      target
+	base      plaindb.Version
+	committed *patch // from the block of the record to the base
+	writes    func(key []byte) ([]merge.Write, error)
+}
+
+// HasInserted compares who has inserted the row of the branch and that of the base.
+func (h branchHistory) HasInserted(key []byte) (bool, error) {
+	writes, err := h.writes(key)
+	if err != nil {
+		return false, err
+	}
+	own, _ := h.committed.row(key)
+	i := slices.IndexFunc(writes, func(w merge.Write) bool { return w.Inserts })
+	if i < 0 {
+		return own.Inserts, nil
+	}
+
+	lineage, err := lineageOf(h.head.Plain, own.By)
+	if err != nil || slices.Contains(lineage, writes[i].Transaction) {
+		return false, err
+	}
+	value, _, err := h.base.Rows.Get(key) // a merge joins equal rows, and a revert brings one back
+	return !bytes.Equal(value, writes[i].Value), err
+}
+
+// Restated returns all new values, because the blocks do not say which of them a push or a commit has merged.
+func (h branchHistory) Restated(key []byte) (values [][]byte, err error) {
+	writes, err := h.writes(key)
+	for _, w := range writes {
+		if len(w.Value) > 0 {
+			values = append(values, w.Value)
+		}
+	}
+	return values, err
+}
