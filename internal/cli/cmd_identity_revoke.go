@@ -33,7 +33,8 @@ the key's signatures become invalid. The command fetches first, and the producer
 key has signed since.
 
 If --last leaves out signatures of the key, the branch takes no more blocks until an admin runs
-aergo branch producer. A branch that has merged these blocks, or begins at them, needs --last too.
+aergo branch producer.
+A branch that has merged these blocks, or begins at them, needs --last too.
 
 If validators make a block with the key's signature final while the revocation travels to them,
 their branch stops. To accept that block, revoke the key again, as aergo status on a validator says.

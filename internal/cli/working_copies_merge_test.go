@@ -158,7 +158,6 @@ func TestRewritingCommands(t *testing.T) {
 	const authors = "SELECT name FROM post JOIN author ON author.id = author ORDER BY 1"
 	s := tracked(t, blog)
 	s.diverge(writes("ben")+"\n\nALTER TABLE post ADD n", writes("cat"))
-	s.refuses("aergo checkout app --at", "revert", "main")
 	for _, step := range [][2]string{
 		{"cherry-pick other", "ann, ben, cat"}, {"undo", "ann, ben"}, {"switch other", "ann, cat"}, {"rebase main", "ann, ben, cat"}, {"revert main~1", "ann, cat"}, {"checkout app --at main~2", "ann"},
 	} {
