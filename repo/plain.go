@@ -111,6 +111,10 @@ func (p Plain) AssignRanges(conn *sqlite.Conn, v plaindb.Version) error {
 
 // HasLostRanges reports whether a compared database no longer counts in the ranges of the branch, as after a migration.
 func (p Plain) HasLostRanges(c *plaindb.Comparison) (bool, error) {
+	if err := p.r.checkOpen(); err != nil {
+		return false, err
+	}
+
 	counters, err := c.Ranges()
 	if err != nil {
 		return false, err
