@@ -18,6 +18,7 @@ const (
 	wrongMoney      failureKind = "wrong money"
 	wrongChoice     failureKind = "ignored choice"
 	brokenTable     failureKind = "broken table"
+	brokenFile      failureKind = "broken file"
 )
 
 // These kinds are wrong behaviour.

@@ -42,22 +42,26 @@ const (
 	needlessStops = "needless stops"
 	guarded       = "stops by the older guards, which open no merge"
 	choices       = "choices"
+	keptBoth      = "choices to keep both rows"
+	aborted       = "stops that were aborted"
 	endedEarly    = "histories that ended early, at a table that the model cannot describe"
 	byReleases    = "ledgers that the released programs verified"
 )
 
 func TestMergesLoseNoWork(t *testing.T) {
-	t.Run(string(inFolder), func(t *testing.T) { judgeAll(t, inFolder, historyCount(t, tier.Rounds(3, 100), 1)) })
+	t.Run(string(inFolder), func(t *testing.T) { judgeAll(t, inFolder.story, historyCount(t, tier.Rounds(3, 100), 1)) })
 	for _, where := range []deployment{onServer, onHost} {
 		t.Run(string(where), func(t *testing.T) {
 			tier.Slow(t)
-			judgeAll(t, where, historyCount(t, 3, remoteShare))
+			judgeAll(t, where.story, historyCount(t, 3, remoteShare))
 		})
 	}
 }
 
-// judgeAll plays so many histories in a deployment.
-func judgeAll(t *testing.T, where deployment, count int) {
+func (where deployment) story(seed uint64) story { return storyIn(where, seed) }
+
+// judgeAll plays so many histories.
+func judgeAll(t *testing.T, draw func(seed uint64) story, count int) {
 	o := &oracle{t: t, releases: strings.Fields(os.Getenv("AERGO_LATER_RELEASES")), counts: tally{}, failures: map[failureKind]int{}}
 	if testing.Short() {
 		o.releases = nil
@@ -68,7 +72,7 @@ func judgeAll(t *testing.T, where deployment, count int) {
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for next := range seeds {
-				o.judge(storyIn(where, next))
+				o.judge(draw(next))
 			}
 		})
 	}
@@ -141,6 +145,9 @@ func (o *oracle) judge(s story) {
 }
 
 func (s story) commandToRepeat() string {
+	if s.tracksFile {
+		return fmt.Sprintf("AERGO_SEED=%d go test ./internal/testing/mergeoracle -run OfFiles", s.seed)
+	}
 	return fmt.Sprintf("AERGO_SEED=%d go test ./internal/testing/mergeoracle -run NoWork/%s", s.seed, s.deployment)
 }
 
@@ -176,7 +183,8 @@ func (o *oracle) play(s story) outcome {
 	scratch := o.t.TempDir()
 	defer os.RemoveAll(scratch)
 	dir := ""
-	if len(o.releases) > 0 && s.seed%releaseSample == 0 {
+	isSampled := len(o.releases) > 0 && s.seed%releaseSample == 0
+	if isSampled || s.tracksFile {
 		dir = filepath.Join(scratch, ownFolder)
 	}
 	d := newDriver(o.t.Context(), s.deployment, scratch)
@@ -184,16 +192,26 @@ func (o *oracle) play(s story) outcome {
 		return outcome{err: errors.Join(err, d.close())}
 	}
 
+	counts, err := s.playWith(d, dir)
+	err = errors.Join(err, d.close())
+	if err == nil && isSampled {
+		counts[byReleases]++
+		err = verifyWithReleases(o.t.Context(), o.releases, dir)
+	}
+	return outcome{commands: d.commands, counts: counts, err: err}
+}
+
+// playWith plays the story on a new ledger in dir.
+func (s story) playWith(d *driver, dir string) (tally, error) {
+	if s.tracksFile {
+		h := newFileHistory(s, d, dir)
+		return h.counts, h.play()
+	}
+
 	h := &history{story: s, driver: d, ids: newIdentities(), state: map[string]branch{}, units: map[objectstore.Hash]*unit{}, counts: tally{}}
 	h.drafted = map[int64]*unit{}
 	h.minding = os.Getenv("AERGO_NEEDLESS") != ""
-	err := h.play()
-	err = errors.Join(err, d.close())
-	if err == nil && dir != "" {
-		h.counts[byReleases]++
-		err = verifyWithReleases(o.t.Context(), o.releases, dir)
-	}
-	return outcome{commands: d.commands, counts: h.counts, err: err}
+	return h.counts, h.play()
 }
 
 func verifyWithReleases(ctx context.Context, releases []string, dir string) error {

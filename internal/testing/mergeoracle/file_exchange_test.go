@@ -1,0 +1,272 @@
+package mergeoracle
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// A fileExchange is one merge, rebase or cherry-pick of a tracked file, from its start to the check of its result.
+type fileExchange struct {
+	*fileHistory
+	random    *rand.Rand
+	operation operation
+	source    string
+
+	target  fileBranch // before the exchange
+	brought intentions // all that the source knows, or the commit that is picked
+
+	chosen         []func(spot) bool // the spots about which a person has chosen
+	kept, rejected []string          // the tokens of the chosen and of the other sides
+	leavesOut      bool              // a choice has left out whole commits
+}
+
+func (h *fileHistory) newExchange(s step) *fileExchange {
+	return &fileExchange{
+		fileHistory: h, random: h.randomFor(s), source: s.source, target: h.state[s.branch], brought: h.state[s.source].known,
+		operation: operation{command: s.command, revision: s.source, into: s.branch, careful: h.careful},
+	}
+}
+
+func (e *fileExchange) play() error {
+	arriving := e.brought.without(e.target.known)
+	if e.operation.command == pickCommand {
+		arriving = slices.DeleteFunc(arriving, func(i *intention) bool { return i.branch != e.source || i.blocks == "" })
+	}
+	if len(arriving) == 0 {
+		return nil
+	}
+	remark := ""
+	if e.operation.command == pickCommand {
+		picked := oneOf(e.random, arriving...)
+		e.operation.revision, e.brought = picked.blocks, intentions{picked}
+		remark = fmt.Sprintf(" # the commit of step %d", picked.step)
+	}
+
+	e.note("%s%s", e.operation, remark)
+	e.counts[exchanges]++
+	result, err := e.run(e.operation)
+	if isStop(result, err) {
+		return e.handleStop(result, err)
+	}
+	if err != nil {
+		return failf(refused, "%v", err)
+	}
+	return e.checkResult()
+}
+
+func (e *fileExchange) handleStop(result repo.MergeResult, stop error) error {
+	e.counts[stops]++
+	if !e.hasReasonToStop() {
+		e.counts[needlessStops]++
+		if os.Getenv("AERGO_NEEDLESS") != "" {
+			return failf(needlessStop, "%s (%v)", describeAll(result.Conflicts), stop)
+		}
+	}
+
+	if isGuarded(stop) {
+		e.note("# %v", stop)
+		e.counts[guarded]++
+		return e.checkUnchanged("the stop")
+	}
+	if len(result.Conflicts) == 0 {
+		return failf(deadEnd, "the stop offers no conflict to resolve: %v", stop)
+	}
+	return e.resolve(result.Conflicts)
+}
+
+// resolve makes one random choice after another. A person mostly gives up if whole commits would have to be left out.
+func (e *fileExchange) resolve(conflicts []repo.Conflict) error {
+	for range maxChoices {
+		if err := e.checkUnchanged("a stop"); err != nil {
+			return err
+		}
+		c := oneOf(e.random, conflicts...)
+		e.note("# conflict: %s", describe(c))
+		givesUp := e.random.IntN(20) == 0 || len(c.Unit) > 0 && e.random.IntN(3) > 0
+		if givesUp || !c.Resolvable() {
+			return e.abort()
+		}
+
+		result, err := e.settle(e.operation, e.choose(c))
+		if err != nil && len(result.Conflicts) == 0 {
+			return failf(deadEnd, "the choice fails: %v", err)
+		}
+		e.counts[choices]++
+		if conflicts = result.Conflicts; len(conflicts) == 0 {
+			return e.checkResult()
+		}
+	}
+	return failf(deadEnd, "%d choices leave the conflicts %s", maxChoices, describeAll(conflicts))
+}
+
+func (e *fileExchange) abort() error {
+	e.note("aergo merge --abort")
+	e.counts[aborted]++
+	if err := e.repo.AbortMerge(e.operation.into); err != nil {
+		return failf(deadEnd, "the merge cannot be aborted: %v", err)
+	}
+	return e.checkUnchanged("the aborted merge")
+}
+
+// checkUnchanged fails if a branch has another head. The next edit or merge compares the rows.
+func (e *fileExchange) checkUnchanged(cause string) error {
+	for name, b := range e.state {
+		head, err := e.head(name)
+		if err != nil {
+			return err
+		}
+		if head != b.head {
+			return failf(changedByStop, "%s has changed the branch %s", cause, name)
+		}
+	}
+	return nil
+}
+
+func (e *fileExchange) choose(c repo.Conflict) request.Choice {
+	if len(c.Unit) > 0 {
+		e.note("aergo resolve %s --ours", c.Unit[0].Transaction.Short())
+		e.leavesOut = true
+		return choiceAbout(c, merge.Ours)
+	}
+
+	side := oneOf(e.random, merge.Ours, merge.Theirs)
+	if c.CanKeepBoth() && e.random.IntN(4) > 0 {
+		side = merge.Both
+		e.counts[keptBoth]++
+	}
+	e.note("aergo resolve '%s' --%s", strings.TrimSuffix(databaseName+"."+c.Table+"["+text(c.Key[0])+"]."+c.Column, "."), side)
+
+	here, there := tokensIn(c.Ours), tokensIn(c.Theirs)
+	switch side {
+	case merge.Both:
+		e.kept = slices.Concat(e.kept, here, there)
+	case merge.Ours:
+		e.kept, e.rejected = append(e.kept, here...), append(e.rejected, there...)
+	default:
+		e.kept, e.rejected = append(e.kept, there...), append(e.rejected, here...)
+	}
+	if side != merge.Both || c.InBase { // to keep two new rows gives nothing up
+		e.chosen = append(e.chosen, e.spotsOf(c))
+	}
+	return choiceAbout(c, side)
+}
+
+func tokensIn(cells []any) []string {
+	var tokens []string
+	for _, cell := range cells {
+		if token, isText := cell.(string); isText {
+			tokens = append(tokens, token)
+		}
+	}
+	return tokens
+}
+
+// spotsOf returns the spots about which a conflict asks. Its tokens tell the rows, or if it shows none, its key does.
+func (e *fileExchange) spotsOf(c repo.Conflict) func(spot) bool {
+	if !c.Open() { // a side takes all rows that break a declaration together
+		return func(s spot) bool { return s.row != "" && (s.table == identityOf(c.Table) || c.Kind == "foreign key") }
+	}
+
+	tokens, rows := tokensIn(slices.Concat(c.Base, c.Ours, c.Theirs)), map[string]bool{}
+	for _, a := range e.written {
+		hasKey := a.row == text(c.Key[0]) || slices.Contains(e.numbers[a.row], text(c.Key[0]))
+		hasToken := a.column != parentName && slices.Contains(tokens, a.value)
+		rows[a.row] = rows[a.row] || hasToken || len(tokens) == 0 && hasKey
+	}
+	return func(s spot) bool {
+		return s.table == identityOf(c.Table) && rows[s.row] && (c.Column == "" || s.column == identityOf(c.Column))
+	}
+}
+
+func (e *fileExchange) isChosen(s spot) bool {
+	return e.leavesOut || slices.ContainsFunc(e.chosen, func(contains func(spot) bool) bool { return contains(s) })
+}
+
+// checkResult lets sqlite3 judge the merged file, and compares it with the intentions and the choices.
+func (e *fileExchange) checkResult() error {
+	if err := e.checkOut(e.operation.into); err != nil {
+		return failf(brokenFile, "it cannot be written: %v", err)
+	}
+	file, err := e.app.run(e.ctx, "")
+	if err != nil {
+		return err
+	}
+	if err := e.checkChoices(file); err != nil {
+		return err
+	}
+
+	if e.operation.command == pickCommand { // no merge base records its choices, so a later merge may bring what they have given up
+		for _, a := range e.written {
+			e.unchecked[a.spot] = e.unchecked[a.spot] || e.isChosen(a.spot)
+		}
+	}
+	e.hasEnded = e.leavesOut && e.operation.command != mergeCommand
+	return e.record(e.operation.into, e.target.known.with(e.brought...), file, e.isChosen)
+}
+
+// checkChoices fails unless the file has the chosen sides. In a rebase, later commits may have changed them again.
+func (e *fileExchange) checkChoices(file fileContent) error {
+	switch {
+	case e.operation.command == rebaseCommand:
+		return nil
+	case e.leavesOut && !maps.Equal(file.values, e.target.file.values):
+		return failf(wrongChoice, "the commits were left out, but the file has changed")
+	case e.leavesOut:
+		return nil
+	}
+
+	for _, token := range slices.Concat(e.kept, e.rejected) {
+		if isKept := slices.Contains(e.kept, token); file.shows(token) != isKept {
+			return failf(wrongChoice, "the token %s was chosen: %t, but the file shows it: %t", token, isKept, !isKept)
+		}
+	}
+	return nil
+}
+
+// hasReasonToStop reports whether the intentions of the two sides are not disjoint, or have given one number to two rows.
+func (e *fileExchange) hasReasonToStop() bool {
+	arriving, own := e.brought.without(e.target.known), e.target.known.without(e.brought)
+	if e.operation.command == pickCommand {
+		own = e.target.known.without(e.state[e.source].known)
+		if arriving[0].buildsOnMoreThan(e.target.file) {
+			return true
+		}
+	}
+
+	for _, theirs := range arriving {
+		for _, ours := range own {
+			if ours.collidesWith(theirs) || e.shareNumber(ours, theirs) {
+				return true
+			}
+		}
+		if slices.ContainsFunc(theirs.touched(), func(a *assertion) bool { return e.unchecked[a.spot] }) {
+			return true
+		}
+	}
+	return e.operation.command == pickCommand && slices.ContainsFunc(e.target.known, func(i *intention) bool { return e.shareNumber(i, arriving[0]) })
+}
+
+// shareNumber reports whether two intentions have inserted different rows with one rowid, to which something may refer.
+func (e *fileExchange) shareNumber(a, b *intention) bool {
+	for _, here := range a.asserts {
+		isHidden := here.table == logTable || here.table == noteTable && !e.app.hasIndexes
+		if here.column != tagName || here.row == "" || isHidden {
+			continue
+		}
+		for _, there := range b.asserts {
+			isRival := there.heading() == here.heading() && there.row != here.row
+			if isRival && slices.ContainsFunc(e.numbers[here.row], func(n string) bool { return slices.Contains(e.numbers[there.row], n) }) {
+				return true
+			}
+		}
+	}
+	return false
+}

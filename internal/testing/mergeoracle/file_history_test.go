@@ -1,0 +1,217 @@
+package mergeoracle
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func TestMergesOfFilesLoseNoWork(t *testing.T) {
+	tier.Needs(t, "sqlite3")
+	judgeAll(t, newFileStory, historyCount(t, 25, 1))
+}
+
+const databaseName = "app"
+
+// newFileStory draws the steps of a history with a tracked file. Step 1 creates the file.
+func newFileStory(seed uint64) story {
+	random := rand.New(rand.NewPCG(seed, 0))
+	s := story{seed: seed, deployment: inFolder, tracksFile: true, careful: random.IntN(2) == 0}
+	s.branches = []string{"main", "one", "two"}[:2+random.IntN(2)]
+
+	for i := range 10 + random.IntN(10) {
+		next := step{number: i + 2, branch: oneOf(random, s.branches...)}
+		if i > 2 && random.IntN(5) < 2 {
+			next.source = oneOf(random, slices.DeleteFunc(slices.Clone(s.branches), func(name string) bool { return name == next.branch })...)
+			next.command = oneOf(random, mergeCommand, mergeCommand, mergeCommand, mergeCommand, rebaseCommand, pickCommand)
+		}
+		if next.command == rebaseCommand && next.branch == "main" {
+			next.branch, next.source = next.source, next.branch
+		}
+		s.steps = append(s.steps, next)
+	}
+	return s
+}
+
+// A fileHistory is a story with a tracked file while it is played.
+type fileHistory struct {
+	story
+	*driver
+	app      application
+	migrates bool
+
+	state      map[string]fileBranch
+	checkedOut string
+	written    []*assertion
+	numbers    map[string][]string // all rowids that a row has had, by its tag
+	unchecked  map[spot]bool       // a choice that holds on one branch only was made about them
+	hasEnded   bool                // the model cannot describe a branch
+
+	counts tally
+}
+
+// A fileBranch is a branch as it was last seen.
+type fileBranch struct {
+	head  objectstore.Hash
+	known intentions
+	file  fileContent
+}
+
+func newFileHistory(s story, d *driver, dir string) *fileHistory {
+	h := &fileHistory{
+		story: s, driver: d, checkedOut: "main", counts: tally{},
+		state: map[string]fileBranch{}, numbers: map[string][]string{}, unchecked: map[spot]bool{},
+	}
+
+	// Few tables make it likely that the branches meet in one.
+	random := h.randomFor(step{})
+	billing := []string{customerTable, billTable}
+	all := []string{customerTable, billTable, noteTable, placeTable, logTable}
+	h.app = application{dir: dir, tables: oneOf(random, billing, billing, billing, []string{noteTable}, []string{placeTable}, []string{logTable}, all)}
+	h.app.autoincrement = random.IntN(3) == 0
+	h.app.hasIndexes = random.IntN(2) == 0
+	h.migrates = random.IntN(2) == 0
+	return h
+}
+
+func (h *fileHistory) randomFor(s step) *rand.Rand {
+	return rand.New(rand.NewPCG(h.seed, uint64(s.number)+1))
+}
+
+// play plays all steps, and verifies the ledger.
+func (h *fileHistory) play() error {
+	if err := h.begin(); err != nil {
+		return err
+	}
+	for _, next := range h.steps {
+		if h.hasEnded {
+			h.counts[endedEarly]++
+			break
+		}
+		if err := h.playStep(next); err != nil {
+			return fmt.Errorf("step %d: %w", next.number, err)
+		}
+	}
+
+	if _, err := h.repo.Verify(h.ctx, audit.Options{Full: true}); err != nil {
+		return failf(notVerified, "%v", err)
+	}
+	return nil
+}
+
+func (h *fileHistory) begin() error {
+	e := h.newEditor(step{number: 1, branch: "main"})
+	e.createTables()
+	if err := h.commit(e); err != nil {
+		return err
+	}
+
+	for _, name := range h.branches[1:] {
+		if err := h.createBranch(name); err != nil {
+			return err
+		}
+		h.state[name] = h.state["main"]
+	}
+	return nil
+}
+
+func (h *fileHistory) playStep(s step) error {
+	h.noteSwitch(s.branch)
+	if s.command != "" {
+		return h.newExchange(s).play()
+	}
+
+	e := h.newEditor(s)
+	e.drawEdit()
+	if len(e.sql) == 0 {
+		return nil
+	}
+	if h.checkedOut != s.branch {
+		if err := h.checkOut(s.branch); err != nil {
+			return err
+		}
+	}
+	return h.commit(e)
+}
+
+// checkOut switches to a branch, and brings the file to its head.
+func (h *fileHistory) checkOut(branch string) error {
+	if err := h.repo.Switch(branch); err != nil {
+		return err
+	}
+	h.checkedOut = branch
+	return workingcopy.With(h.ctx, h.repo, func(s *workingcopy.Set) error {
+		_, err := s.Named(databaseName).Follow()
+		return err
+	})
+}
+
+// commit runs the SQL of an edit, and commits the file.
+func (h *fileHistory) commit(e *editor) error {
+	sql := strings.Join(e.sql, " ")
+	h.note("sqlite3 %s %q && aergo track %[1]s # step %[3]d", fileName, sql, e.step)
+	file, err := h.app.run(h.ctx, sql)
+	if err != nil {
+		return err
+	}
+
+	submit := func(call repo.Call) (repo.Result, error) { return h.repo.Call(h.ctx, h.key, call) }
+	err = workingcopy.With(h.ctx, h.repo, func(s *workingcopy.Set) error {
+		return s.Track(databaseName, filepath.Join(h.app.dir, fileName), false, submit)
+	})
+	if err != nil {
+		return failf(refused, "the commit: %v", err)
+	}
+
+	before := h.state[e.branch].head
+	h.written = append(h.written, e.asserts...)
+	if err := h.record(e.branch, e.known.with(e.intention), file, func(spot) bool { return false }); err != nil {
+		return err
+	}
+	if after := h.state[e.branch].head; after != before {
+		e.blocks = before.String() + ".." + after.String()
+	}
+	return nil
+}
+
+// record compares the file of a branch with the intentions that it has received, and notes its new state.
+func (h *fileHistory) record(branch string, known intentions, file fileContent, isChosen func(spot) bool) error {
+	for _, s := range slices.SortedFunc(maps.Keys(file.values), compareSpots) {
+		if !h.wasWritten(s, file.values[s]) {
+			return failf(misplacedValue, "nobody has written %q to %s", file.values[s], s)
+		}
+	}
+
+	mismatches := known.mismatches(file)
+	for _, m := range mismatches {
+		if !isChosen(m.spot) && !h.unchecked[m.spot] {
+			return m.failure()
+		}
+	}
+	if len(mismatches) > 0 {
+		known = known.with(known.adopt(mismatches, h.written))
+	}
+
+	for row, number := range file.numbers {
+		if !slices.Contains(h.numbers[row], number) {
+			h.numbers[row] = append(h.numbers[row], number)
+		}
+	}
+	head, err := h.head(branch)
+	h.state[branch] = fileBranch{head, known, file}
+	return err
+}
+
+func (h *fileHistory) wasWritten(s spot, value string) bool {
+	return slices.ContainsFunc(h.written, func(a *assertion) bool { return a.spot == s && a.value == value })
+}
