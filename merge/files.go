@@ -15,7 +15,7 @@ import (
 )
 
 // The commits of a tracked SQLite file name rows by their keys, and the engine applies them so. Package plainmerge follows the rows instead.
-// This file gives it the versions and the history that it needs.
+// This file gives it the versions that it needs, and file_history.go what has happened between them.
 
 // A file is a plain database that the source has changed.
 type file struct {
@@ -160,7 +160,8 @@ func (j *judge) pickInput(f *file, e *step) (in plainmerge.Input, err error) {
 		return in, err
 	}
 	in.Theirs.History = plainmerge.NoHistory
-	in.Ours = plainmerge.Side{Version: f.present, History: j.historyOf(j.Target, e.Block, f.written)}
+	in.Ours.Version = f.present
+	in.Ours.History = pickHistory{j.historyOf(j.Target, e.Block), j.historyOf(e.Block, j.Target), f.written}
 	in.Compile = j.Engine.CompilePlain
 	return in, nil
 }
@@ -173,33 +174,9 @@ func (j *judge) mergeInput(f *file, base, source objectstore.Hash) (in plainmerg
 	if in.Theirs.Version, err = j.versionAt(source, f.name); err != nil {
 		return in, err
 	}
-	in.Theirs.History = j.historyOf(source, base, nil)
-	in.Ours = plainmerge.Side{Version: f.ours, History: j.historyOf(j.Target, base, nil)}
-	in.Compile = j.Engine.CompilePlain
-	in.SharesCommits, err = j.sharesCommits(f, base)
+	in.Ours.Version, in.Compile = f.ours, j.Engine.CompilePlain
+	in.Ours.History, in.Theirs.History, in.SharesCommits, err = j.mergeHistories(f, base, source)
 	return in, err
-}
-
-// sharesCommits tells whether the target has a commit of the source that a merge base lacks, as after a cherry-pick.
-func (j *judge) sharesCommits(f *file, base objectstore.Hash) (bool, error) {
-	inBase := j.seenFrom(base)
-	for _, e := range f.steps {
-		id := e.id
-		if original, restates := e.header.Restates(); restates {
-			id = original.Transaction
-		}
-		isHere, err := j.hasRun(id)
-		if err != nil {
-			return false, err
-		}
-		if !isHere {
-			continue
-		}
-		if isOld, err := inBase.hasRun(id); err != nil || !isOld {
-			return true, err
-		}
-	}
-	return false, nil
 }
 
 // mergeFile merges a file up to a block of the source. If the branches have crossed, all merge bases must give the same result.
@@ -217,6 +194,8 @@ func (j *judge) mergeFile(f *file, source objectstore.Hash, choose func([]byte, 
 		if err != nil {
 			return first, in, err
 		}
+		result.FollowsRows = result.FollowsRows || first.FollowsRows
+		first.FollowsRows = result.FollowsRows
 		if i == 0 || len(first.Conflicts) == 0 && len(result.Conflicts) > 0 {
 			first = result
 			continue
@@ -234,41 +213,4 @@ func (j *judge) mergeFile(f *file, source objectstore.Hash, choose func([]byte, 
 		return plainmerge.Result{Version: f.ours, Obstacles: []string{"the branches have no common block"}}, in, nil
 	}
 	return first, in, nil
-}
-
-// A lineHistory is the plainmerge.History of the first-parent line of a block.
-type lineHistory struct {
-	line    *ownWork
-	base    objectstore.Hash
-	written map[string][][]byte // by the merge itself
-}
-
-func (j *judge) historyOf(head, base objectstore.Hash, written map[string][][]byte) lineHistory {
-	if j.lines[head] == nil {
-		j.lines[head] = newOwnWork(j.seenFrom(head), j.guard, base, false)
-	}
-	return lineHistory{j.lines[head], base, written}
-}
-
-func (h lineHistory) HasInserted(key []byte) (bool, error) {
-	writes, err := h.line.unseenWrites(h.base, key)
-	if err != nil {
-		return false, err
-	}
-	i := slices.IndexFunc(writes, rowWrite.inserts)
-	if i < 0 || !writes[i].restores() {
-		return i >= 0, nil
-	}
-	return h.line.haveOtherOrigins(h.base, writes[i].block, key)
-}
-
-func (h lineHistory) Restated(key []byte) ([][]byte, error) {
-	values := slices.Clone(h.written[string(key)])
-	_, err := h.line.lastWrite(h.line.past.Target, key, func(write rowWrite) bool {
-		if write.restores() && len(write.New) > 0 {
-			values = append(values, write.New)
-		}
-		return false
-	})
-	return values, err
 }

@@ -42,10 +42,12 @@ func (j *judge) problemsBeforeChoices(name string, m *plainMerge) ([]string, err
 	}
 	merged, in, err := j.mergeFile(f, j.terms.Source, nil)
 	switch {
-	case err != nil || len(merged.Obstacles) > 0 || merged.Rows == in.Theirs.Rows:
+	case err != nil:
 		return nil, err
 	case merged.FollowsRows:
 		return []string{"rows, columns or tables have other keys or names on the two sides"}, nil
+	case len(merged.Obstacles) > 0 || merged.Rows == in.Theirs.Rows:
+		return nil, nil
 	case len(merged.Problems) > 0 || m.ours.Source == m.theirs.Source:
 		return merged.Problems, nil
 	}

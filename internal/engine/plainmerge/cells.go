@@ -30,7 +30,7 @@ func (m *merger) writeTable(t *table) error {
 	m.FollowsRows = m.FollowsRows || slices.ContainsFunc(sides, isRenamed)
 
 	for _, e := range t.entries {
-		if !e.stays || t.followsDeletedOwner(e) {
+		if !e.stays {
 			continue
 		}
 		merged, err := m.mergeRow(t, e)
@@ -41,6 +41,7 @@ func (m *merger) writeTable(t *table) error {
 		if err != nil {
 			return err
 		}
+		e.merged = merged
 		m.fillRequired(t, e, merged, key)
 		m.checkDroppedCells(t, e)
 		m.checkReferences(t, e, merged)
@@ -62,24 +63,13 @@ func (m *merger) renames(side int, t *table) bool {
 	return was.Table != nil && slices.ContainsFunc(m.links[side], func(r rename) bool { return r.Table == was.Name })
 }
 
-// followsDeletedOwner tells whether an entry is the text that a full-text index keeps for a row which does not stay.
-func (t *table) followsDeletedOwner(e *entry) bool {
-	if !t.isIndexContent || len(t.references) == 0 {
-		return false
-	}
-	return slices.ContainsFunc(sides, func(side int) bool {
-		owner := t.references[0].target(side, e.rows[side])
-		return owner != nil && !owner.stays
-	})
-}
-
 // mergeRow returns the merged cells of a row that stays.
 func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 	b, o, th := t.placed(e, base), t.placed(e, ours), t.placed(e, theirs)
-	switch {
-	case o == nil:
+	switch textSide := m.textSide(t, e); {
+	case o == nil, th != nil && textSide == theirs:
 		return th, nil
-	case th == nil:
+	case th == nil, textSide == ours:
 		return o, nil
 	case b == nil:
 		return m.mergeInserts(t, e, o, th)
@@ -134,16 +124,17 @@ func (m *merger) chooseRow(t *table, e *entry) (row, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.took = m.sideFor(conflict, "")
-	return t.placed(e, e.took), nil
+	e.isChosen = true
+	return t.placed(e, m.sideFor(conflict, "")), nil
 }
 
 func (m *merger) chooseCell(t *table, e *entry, c Conflict) any {
 	name := t.slots[len(t.Key)+c.Column].Name
+	e.isChosen = true
 	if choice := m.choiceFor(c.Key, name); choice.Take == TakeValue {
 		return choice.Value
 	}
-	if e.took = m.sideFor(c, name); e.took == theirs {
+	if m.sideFor(c, name) == theirs {
 		return c.Theirs[c.Column]
 	}
 	return c.Ours[c.Column]

@@ -20,6 +20,7 @@ type column = plaindb.Column
 type slot struct {
 	column
 	fill      any  // the cell of the rows from a version without the column
+	isAdded   bool // the base has the table without it
 	isNew     bool // only one side has it
 	filled    int  // of a new column: how many rows have a value; 0 until that is needed
 	isDropped bool
@@ -31,10 +32,10 @@ type table struct {
 	slots []slot // the key, the values, and then the dropped columns
 	in    [3]form
 
-	references     []reference
-	referred       bool // a cell of another table may have the number of a row
-	isResolving    bool // entryOf is following its key, so that a cycle of keys ends
-	isIndexContent bool // it has the texts of a full-text index
+	references  []reference
+	referred    bool             // a cell of another table may have the number of a row
+	isResolving bool             // entryOf is following its key, so that a cycle of keys ends
+	index       *plaindb.Virtual // the full-text index whose texts it has, or nil
 
 	changed  [3]bool           // by each side
 	stored   map[string][3]row // the rows to merge, by the end of their state keys
@@ -49,6 +50,22 @@ type form struct {
 	*plaindb.Table // nil if the version lacks it
 	rows           *prolly.Map
 	slots          []int // for its key and its values
+}
+
+// noSlot stands for a column that none of the three versions has.
+const noSlot = -1
+
+// slotOf returns the slot of the column that has a name in the form.
+func (f form) slotOf(name string) int {
+	if f.Table == nil {
+		return noSlot
+	}
+	for i, at := range slices.Concat(f.Key, f.Values) {
+		if sameName(f.Columns[at].Name, name) {
+			return f.slots[i]
+		}
+	}
+	return noSlot
 }
 
 // width returns the number of the slots that the merged table stores.
@@ -134,6 +151,7 @@ func (t *table) findFills() error {
 	for i := len(t.Key); i < t.width(); i++ {
 		s := &t.slots[i]
 		has := func(v int) bool { return slices.Contains(t.in[v].slots, i) }
+		s.isAdded = !has(base) && t.in[base].Table != nil
 		s.isNew = !has(base) && has(ours) != has(theirs)
 		if !s.isNew || !s.NotNull || s.Hidden || s.fill != nil || t.in[base].Table == nil {
 			continue
@@ -169,12 +187,11 @@ func (t *table) commonValue(side, i int) (common any, err error) {
 	return common, err
 }
 
-// decode returns a row of a version in the slots of the table. end is its state key without the prefix.
-func (t *table) decode(version int, end, value []byte) (row, error) {
+// decode returns a row of a form in the slots of the table. end is its state key without the prefix.
+func (t *table) decode(f form, end, value []byte) (row, error) {
 	if value == nil {
 		return nil, nil
 	}
-	f := t.in[version]
 	key, err := wire.DecodeKey(end)
 	if err != nil {
 		return nil, err
@@ -186,7 +203,9 @@ func (t *table) decode(version int, end, value []byte) (row, error) {
 
 	r := row(slicesx.Map(t.slots, func(s slot) any { return s.fill }))
 	for i, cell := range slices.Concat(key, cells) {
-		r[f.slots[i]] = cell
+		if f.slots[i] != noSlot {
+			r[f.slots[i]] = cell
+		}
 	}
 	return r, nil
 }
@@ -200,18 +219,21 @@ func (t *table) get(version int, end string) (row, error) {
 	if err != nil {
 		return nil, err
 	}
-	return t.decode(version, []byte(end), value)
+	return t.decode(f, []byte(end), value)
 }
 
 // eachRow calls fn for all rows of a version, with the ends of their state keys.
 func (t *table) eachRow(version int, fn func(end string, r row)) error {
-	f := t.in[version]
+	return t.eachRowIn(t.in[version], fn)
+}
+
+func (t *table) eachRowIn(f form, fn func(end string, r row)) error {
 	if f.Table == nil {
 		return nil
 	}
 	return f.rows.Scan(f.Prefix, wire.KeyPrefixEnd(f.Prefix), func(key, value []byte) error {
 		end := key[len(f.Prefix):]
-		r, err := t.decode(version, end, value)
+		r, err := t.decode(f, end, value)
 		if err == nil {
 			fn(string(end), r)
 		}

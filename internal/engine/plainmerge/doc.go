@@ -9,9 +9,11 @@
 //	schema.go      merges the schemas, and matches each side's tables with the merged ones
 //	columns.go     reads the rows of each side in the merged columns
 //	identity.go    tells which rows of the three versions are one row
+//	shared.go      does that for the new rows that both sides have got from one commit
 //	numbers.go     decides which rows stay, and under which numbers
 //	references.go  finds and translates the cells that have the number of another row
 //	cells.go       merges the cells of a row, and writes it
 //	triggers.go    reads what triggers maintain
+//	owners.go      lets the entries of an index follow their rows
 //	indexes.go     brings full-text and R-tree indexes up to date
 package plainmerge

@@ -8,16 +8,26 @@ import (
 
 // An entry is one row in all three versions, whatever keys it has there.
 type entry struct {
-	rows [3]row
+	rows     [3]row
+	baseFrom int // the version whose numbers the references of its base have; a side if the row comes from a shared commit
 
-	stays  bool
-	took   int   // the side whose row or cells a choice has kept, or base
-	number int64 // in the result, if its table has numbers
+	merged   row // nil until it is written
+	stays    bool
+	isChosen bool  // a conflict was about it
+	number   int64 // in the result, if its table has numbers
 }
 
 // isInsertedBy tells whether only one side has ever had the row.
 func (e *entry) isInsertedBy(side int) bool {
 	return e.rows[base] == nil && e.rows[opposite(side)] == nil
+}
+
+// numbering returns the version whose numbers one of its rows has.
+func (e *entry) numbering(version int) int {
+	if version == base {
+		return e.baseFrom
+	}
+	return version
 }
 
 // numberSlot returns the slot with the rowid of a row, or -1. A key that refers to the number of another row is not the table's own.
@@ -55,12 +65,15 @@ func (m *merger) identifyRows(t *table) error {
 	} else if err := m.identifyNumbered(t); err != nil {
 		return err
 	}
+	if err := m.joinSharedRows(t); err != nil {
+		return err
+	}
 
 	if i := t.numberSlot(); i >= 0 {
 		for _, v := range versions {
 			t.numbers[v] = map[int64]*entry{}
 			for _, e := range t.entries {
-				if n, ok := numberIn(e.rows[v], i); ok {
+				if n, ok := numberIn(e.rows[v], i); ok && e.numbering(v) == v {
 					t.numbers[v][n] = e
 				}
 			}
@@ -186,7 +199,7 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 
 	// Where the other side has nothing to do with the table, an update and a replacement give the same result.
 	matters := m.isTouchedBy(t, opposite(side))
-	if matters && t.hasNoKey() && t.pairByContent(p) {
+	if matters && t.hasNoKey() && t.pairByContent(p, updates, side) {
 		m.FollowsRows = true
 		return p, nil
 	}
@@ -227,7 +240,7 @@ func (m *merger) hasInserted(t *table, side int, old row) (bool, error) {
 const maxComparisons = 1_000_000
 
 // pairByContent pairs the rows of a table without a key if some of them have moved, as in a VACUUM. It reports whether they have.
-func (t *table) pairByContent(p *pairing) (hasMoved bool) {
+func (t *table) pairByContent(p *pairing, updates [][3]row, side int) (hasMoved bool) {
 	waiting := map[string][]row{}
 	for _, old := range p.removed {
 		id := fingerprint(t.content(old))
@@ -239,34 +252,63 @@ func (t *table) pairByContent(p *pairing) (hasMoved bool) {
 			waiting[id], hasMoved = waiting[id][1:], true
 		}
 	}
-	if !hasMoved {
-		return false
-	}
 
 	removed := slices.DeleteFunc(slices.Clone(p.removed), func(old row) bool { return p.to[numberOf(old)] })
 	added := slices.DeleteFunc(slices.Clone(p.added), func(new row) bool { return p.hasPartner(nil, new) })
 	if len(removed)*len(added) > maxComparisons {
-		return true
+		return hasMoved
 	}
-	for _, old := range removed {
-		if i := slices.IndexFunc(added, func(new row) bool { return !p.hasPartner(nil, new) && t.resembles(old, new) }); i >= 0 {
-			p.pair(old, added[i])
-		}
+	isFromElsewhere := func(all [3]row) bool {
+		inPlace := t.resemblance(all[base], all[side])
+		return slices.ContainsFunc(removed, func(old row) bool { return t.resemblance(old, all[side]) > inPlace })
 	}
+	if !hasMoved && !slices.ContainsFunc(updates, isFromElsewhere) {
+		return false
+	}
+
+	t.pairSimilar(p, removed, added)
 	return true
 }
 
-// resembles tells whether two rows agree in at least half of their cells. A wrong guess costs only a conflict, because the cells of a row
-// without a key are never merged.
-func (t *table) resembles(a, b row) bool {
-	first, second := t.content(a), t.content(b)
-	equal := 0
-	for i := range first {
-		if sameCell(first[i], second[i]) {
+// pairSimilar pairs rows that resemble each other, the most similar ones first.
+func (t *table) pairSimilar(p *pairing, removed, added []row) {
+	type candidate struct {
+		old, new    row
+		resemblance int
+	}
+	var candidates []candidate
+	for _, old := range removed {
+		for _, new := range added {
+			if resemblance := t.resemblance(old, new); resemblance > 0 {
+				candidates = append(candidates, candidate{old, new, resemblance})
+			}
+		}
+	}
+
+	slices.SortStableFunc(candidates, func(a, b candidate) int { return b.resemblance - a.resemblance })
+	for _, c := range candidates {
+		if !p.hasPartner(c.old, c.new) {
+			p.pair(c.old, c.new)
+		}
+	}
+}
+
+// resemblance returns in how many columns two rows agree, or 0 if that is less than half of them. Only columns that all versions have count.
+// A wrong guess costs only a conflict, because the cells of a row without a key are never merged.
+func (t *table) resemblance(a, b row) int {
+	number, all, equal := t.numberSlot(), 0, 0
+	for i, s := range t.slots[:t.width()] {
+		if i == number || s.isAdded {
+			continue
+		}
+		if all++; sameCell(a[i], b[i]) {
 			equal++
 		}
 	}
-	return 2*equal >= len(first)
+	if 2*equal < all {
+		return 0
+	}
+	return equal
 }
 
 // pairRenumbered finds the rows that an earlier merge has given another number on a side, because that had its own row under theirs.
@@ -290,7 +332,7 @@ func (m *merger) pairRenumbered(t *table, side int, p *pairing, replaced []row) 
 			return err
 		}
 		for _, value := range values {
-			written, err := t.decode(side, end, value)
+			written, err := t.decode(t.in[side], end, value)
 			if err != nil {
 				continue // it was written for another layout
 			}

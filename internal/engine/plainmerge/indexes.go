@@ -42,6 +42,9 @@ func (m *merger) mergeIndex(v *plaindb.Virtual) error {
 	}
 
 	feeders := m.feedersOf(v)
+	if !v.External && slices.ContainsFunc(feeders, (*table).hasConflicts) { // a merge by cell would not apply the choices to the index
+		m.FollowsRows = true
+	}
 	lacksRows := slices.ContainsFunc(sides, func(side int) bool {
 		return !has[side] && slices.ContainsFunc(feeders, func(t *table) bool { return t.changed[side] })
 	})
@@ -63,7 +66,11 @@ func (m *merger) mergeIndex(v *plaindb.Virtual) error {
 
 // departsFromSides tells whether the result has rows that no side's triggers have seen so: under another number, or after a choice.
 func (t *table) departsFromSides() bool {
-	return t.highest > 0 || t.movesOurs() || t.hasChoices()
+	return t.highest > 0 || t.movesOurs() || slices.ContainsFunc(t.entries, func(e *entry) bool { return e.isChosen || e.baseFrom != base })
+}
+
+func (t *table) hasConflicts() bool {
+	return slices.ContainsFunc(t.entries, func(e *entry) bool { return e.isChosen })
 }
 
 func (m *merger) changesIndex(side int, v *plaindb.Virtual) (bool, error) {
@@ -220,17 +227,19 @@ func (m *merger) mergeBoxes(v *plaindb.Virtual, all [3]boxes, owner *table) boxe
 
 	merged := boxes{}
 	for id, three := range byNumber {
-		side, e := ours, owners[id]
+		side := base
+		if e := owners[id]; e != nil {
+			side = m.indexedSide(v, owner, e)
+		}
 		switch {
-		case e != nil && e.rows[ours] == nil:
-			side = theirs
-		case e != nil && e.rows[theirs] == nil, sameCells(three[base], three[theirs]), sameCells(three[ours], three[theirs]):
+		case side != base:
+		case sameCells(three[base], three[theirs]), sameCells(three[ours], three[theirs]):
+			side = ours
 		case sameCells(three[base], three[ours]):
 			side = theirs
-		case e != nil && e.took != base:
-			side = e.took
 		default:
 			m.addProblem("both sides have changed an entry of the R-tree %s", v.Name)
+			side = ours
 		}
 		if three[side] != nil {
 			merged[id] = three[side]

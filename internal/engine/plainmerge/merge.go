@@ -33,6 +33,16 @@ type History interface {
 	HasInserted(key []byte) (bool, error)
 	// Restated returns the values that merges have written under a state key, in the place of other commits.
 	Restated(key []byte) ([][]byte, error)
+	// Commits returns the commits that the base lacks, oldest first. It is called only with Input.SharesCommits.
+	Commits() ([]Commit, error)
+}
+
+// A Commit is one change of a side.
+type Commit struct {
+	Before, After plaindb.Version
+
+	IsCopy   bool // a merge has signed it in the place of other commits
+	IsShared bool // the other side has it too
 }
 
 // NoHistory is the History of a side that is one commit away from the base.
@@ -41,6 +51,7 @@ var NoHistory History = noHistory{}
 type noHistory struct{}
 
 func (noHistory) HasInserted([]byte) (bool, error)  { return false, nil }
+func (noHistory) Commits() ([]Commit, error)        { return nil, nil }
 func (noHistory) Restated([]byte) ([][]byte, error) { return nil, nil }
 
 // A Choice settles a conflict. The zero Choice leaves it open.
@@ -132,11 +143,14 @@ func Merge(in Input) (Result, error) {
 	m.versions = [3]plaindb.Version{in.Base, in.Ours.Version, in.Theirs.Version}
 	m.histories = [3]History{nil, in.Ours.History, in.Theirs.History}
 
-	if isUnchanged, err := in.Ours.Equal(in.Base); err != nil || isUnchanged {
-		return Result{Version: in.Theirs.Version}, err
-	}
-	if isUnchanged, err := in.Theirs.Equal(in.Base); err != nil || isUnchanged {
-		return Result{Version: in.Ours.Version}, err
+	for _, side := range sides {
+		isUnchanged, err := m.versions[side].Equal(in.Base)
+		if err != nil {
+			return Result{}, err
+		}
+		if isUnchanged && !in.SharesCommits { // otherwise it may have undone a shared commit
+			return Result{Version: m.versions[opposite(side)]}, nil
+		}
 	}
 
 	for _, step := range []func() error{m.mergeSchemas, m.matchTables, m.decideRows, m.writeRows, m.mergeIndexes, m.applyEdits} {

@@ -24,6 +24,9 @@ func (m *merger) decideFates(t *table) error {
 		m.joinEqualInserts(t)
 	}
 	for _, e := range t.entries {
+		if t.followsOwner(e) {
+			continue
+		}
 		if err := m.decideDeletion(t, e); err != nil {
 			return err
 		}
@@ -48,7 +51,7 @@ func (t *table) isEditedBy(e *entry, side int) bool {
 	if e.rows[base] == nil || e.rows[side] == nil {
 		return false
 	}
-	was, is, number := t.translated(base, e.rows[base]), t.translated(side, e.rows[side]), t.numberSlot()
+	was, is, number := t.translated(e.baseFrom, e.rows[base]), t.translated(side, e.rows[side]), t.numberSlot()
 	for i := range t.width() {
 		if i != number && !sameCell(was[i], is[i]) && !t.isBackfill(e, side, i) {
 			return true
@@ -144,8 +147,8 @@ func (m *merger) decideDeletion(t *table, e *entry) error {
 	if err != nil {
 		return err
 	}
-	e.took = m.sideFor(conflict, "")
-	e.stays = e.rows[e.took] != nil
+	e.isChosen = true
+	e.stays = e.rows[m.sideFor(conflict, "")] != nil
 	return nil
 }
 
@@ -221,6 +224,7 @@ func (m *merger) chooseBetween(t *table, here, there *entry) (keepsBoth bool, er
 		return false, err
 	}
 	m.FollowsRows = m.FollowsRows || t.HasRowidValue()
+	here.isChosen, there.isChosen = true, true
 	if m.choiceFor(conflict.Key, "").Take == TakeBoth {
 		return true, nil
 	}

@@ -35,7 +35,7 @@ func (m *merger) findReferences(t *table) {
 	}
 	for _, v := range m.Virtual {
 		if v.Module == "fts5" && t.Name == v.Name+"_content" {
-			t.isIndexContent = true
+			t.index = v
 			add(0, m.numberSourceOf(v.Name, "rowid", -1))
 		}
 	}
@@ -84,7 +84,7 @@ func (t *table) translated(version int, r row) row {
 
 // placed is translated for the row of an entry, which also gets its own number.
 func (t *table) placed(e *entry, version int) row {
-	r := slices.Clone(t.translated(version, e.rows[version]))
+	r := slices.Clone(t.translated(e.numbering(version), e.rows[version]))
 	if i := t.numberSlot(); i >= 0 && r != nil {
 		r[i] = e.number
 	}

@@ -102,12 +102,14 @@ func (p tablePair) eachRow(fn func(old, new []any)) error {
 // must agree.
 func successorOf(old, new plaindb.Version, was *plaindb.Table) (successor *plaindb.Table, err error) {
 	for _, is := range new.Tables {
-		if is.Derived || old.Table(is.Name) != nil || len(is.Key) != len(was.Key) || len(is.Values) < len(was.Values) {
+		if is.Derived || old.Table(is.Name) != nil || len(is.Key) != len(was.Key) {
 			continue
 		}
+		pair := tablePair{old, new, was, is}
+		places := pair.places()
 		all, kept := 0, 0
-		err := tablePair{old, new, was, is}.eachRow(func(old, new []any) {
-			if all++; new != nil && sameCells(old, new[:len(old)]) {
+		err := pair.eachRow(func(old, new []any) {
+			if all++; new != nil && isKept(old, new, places) {
 				kept++
 			}
 		})
@@ -125,6 +127,43 @@ func successorOf(old, new plaindb.Version, was *plaindb.Table) (successor *plain
 		successor = is
 	}
 	return successor, nil
+}
+
+// places returns for each old value the place of the new one with its name, or else its own place. That is -1 for a hidden rowid.
+func (p tablePair) places() (places []int) {
+	for from, at := range p.was.Values {
+		was := p.was.Columns[at]
+		to := slices.IndexFunc(p.is.Values, func(at int) bool { return sameName(p.is.Columns[at].Name, was.Name) })
+		switch {
+		case was.Hidden:
+			to = -1
+		case to < 0:
+			to = from
+		}
+		places = append(places, to)
+	}
+	return places
+}
+
+// isKept tells whether a new row has all cells of an old one, or at least half of those that are not usual.
+func isKept(old, new []any, places []int) bool {
+	telling, equal, differing := 0, 0, 0
+	for from, to := range places {
+		if to < 0 {
+			continue
+		}
+		isEqual := to < len(new) && sameCell(old[from], new[to])
+		if !isEqual {
+			differing++
+		}
+		if isUsual(old[from]) {
+			continue
+		}
+		if telling++; isEqual {
+			equal++
+		}
+	}
+	return differing == 0 || equal > 0 && 2*equal >= telling
 }
 
 // renamedColumns returns the renames among the columns of a table.

@@ -124,15 +124,17 @@ func (m *merger) matchTables() error {
 	return nil
 }
 
-// checkDropped notes a problem if a side has inserted or changed rows of a table that the other one has dropped.
+// checkDropped notes a problem if a side has inserted or changed rows of a table that the other one has dropped. If that has a new
+// table, the rows may be there now, so a deletion counts too.
 func (m *merger) checkDropped(was *plaindb.Table) error {
 	for _, side := range sides {
 		is := m.versions[side].Table(was.Name)
 		if is == nil {
 			continue
 		}
+		mayBeRenamed := m.hasNewTable(opposite(side))
 		err := prolly.Diff(m.Base.Rows, m.versions[side].Rows, is.Prefix, wire.KeyPrefixEnd(is.Prefix), func(_, _, new []byte) error {
-			if new == nil {
+			if new == nil && !mayBeRenamed {
 				return nil
 			}
 			m.addProblem("one side has dropped the table %s, and the other one has written to it", was.Name)
@@ -143,6 +145,14 @@ func (m *merger) checkDropped(was *plaindb.Table) error {
 		}
 	}
 	return nil
+}
+
+// hasNewTable tells whether a side has a table that is none of the base.
+func (m *merger) hasNewTable(side int) bool {
+	return slices.ContainsFunc(m.versions[side].Tables, func(t *plaindb.Table) bool {
+		isRenamed := slices.ContainsFunc(m.links[side], func(r rename) bool { return r.Column == "" && r.To == t.Name })
+		return !t.Derived && !t.Internal && m.Base.Table(t.Name) == nil && !isRenamed
+	})
 }
 
 // removeRows deletes all rows that a table has in ours.

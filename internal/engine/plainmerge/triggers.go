@@ -60,7 +60,7 @@ func (m *merger) counts(t *table, name string) (isCounter, isExact bool) {
 // hasChoices tells whether a conflict has decided about a whole row, whose change a trigger has counted on the losing side.
 func (t *table) hasChoices() bool {
 	return slices.ContainsFunc(t.entries, func(e *entry) bool {
-		isGivenUp := !e.stays && (e.rows[base] == nil || e.took != base)
+		isGivenUp := !e.stays && (e.rows[base] == nil || e.isChosen)
 		isBack := e.stays && e.rows[base] != nil && (e.rows[ours] == nil || e.rows[theirs] == nil)
 		return isGivenUp || isBack
 	})

@@ -138,13 +138,14 @@ func (e *fileExchange) choose(c repo.Conflict) request.Choice {
 	}
 
 	side := oneOf(e.random, merge.Ours, merge.Theirs)
-	if c.CanKeepBoth() && e.random.IntN(4) > 0 {
+	here, there := tokensIn(c.Ours), tokensIn(c.Theirs)
+	looksAlike := slices.ContainsFunc(here, func(token string) bool { return slices.Contains(there, token) })
+	if c.CanKeepBoth() && e.random.IntN(4) > 0 && !looksAlike {
 		side = merge.Both
 		e.counts[keptBoth]++
 	}
 	e.note("aergo resolve '%s' --%s", strings.TrimSuffix(databaseName+"."+c.Table+"["+text(c.Key[0])+"]."+c.Column, "."), side)
 
-	here, there := tokensIn(c.Ours), tokensIn(c.Theirs)
 	switch side {
 	case merge.Both:
 		e.kept = slices.Concat(e.kept, here, there)

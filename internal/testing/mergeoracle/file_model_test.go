@@ -114,7 +114,7 @@ func (known intentions) mismatches(f fileContent) []mismatch {
 			switch {
 			case a.value == f.values[s]:
 				m.surplus = ""
-			case !a.isBackfill || f.has(s.tag()) && f.has(s.heading()):
+			case f.has(s) || !known.mayLack(f, a):
 				m.lacking = append(m.lacking, a)
 			}
 		}
@@ -123,6 +123,18 @@ func (known intentions) mismatches(f fileContent) []mismatch {
 		}
 	}
 	return list
+}
+
+// mayLack reports whether a file may have nothing in the spot of an assertion. A new name goes with a column that somebody has dropped. A
+// backfill goes with its column or row, and a row that a choice brings back has none.
+func (known intentions) mayLack(f fileContent, a *assertion) bool {
+	if a.row == "" {
+		return slices.ContainsFunc(known, func(i *intention) bool { return i.drops(a.spot) })
+	}
+	isBack := slices.ContainsFunc(known, func(i *intention) bool {
+		return slices.ContainsFunc(i.revokes, func(r *retraction) bool { return r.of.spot == a.tag() })
+	})
+	return a.isBackfill && (isBack || !f.has(a.tag()) || !f.has(a.heading()))
 }
 
 func (m mismatch) failure() error {
@@ -194,10 +206,12 @@ func (i *intention) valueOf(s spot) string {
 
 // dropsColumnOf reports whether the intention drops a column to which another one writes.
 func (i *intention) dropsColumnOf(other *intention) bool {
-	return slices.ContainsFunc(other.asserts, func(a *assertion) bool {
-		retractsName := slices.ContainsFunc(i.retracts, func(r *retraction) bool { return r.of.spot == a.heading() })
-		return retractsName && i.valueOf(a.heading()) == ""
-	})
+	return slices.ContainsFunc(other.asserts, func(a *assertion) bool { return i.drops(a.heading()) })
+}
+
+func (i *intention) drops(heading spot) bool {
+	retractsName := slices.ContainsFunc(i.retracts, func(r *retraction) bool { return r.of.spot == heading })
+	return retractsName && i.valueOf(heading) == ""
 }
 
 // buildsOnMoreThan reports whether the intention changes a value, or uses a row or a column, that a file does not have.

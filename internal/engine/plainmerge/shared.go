@@ -1,0 +1,274 @@
+package plainmerge
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+)
+
+// After a cherry-pick, a rebase or a crosswise merge, both sides have commits that the base lacks. A row that such a commit has inserted is
+// one row, although each side may have renumbered, edited or deleted it since. The last value that both have had serves as its base.
+
+// A life is a row that the commits of one side have written.
+type life struct {
+	values []pastValue // oldest first
+	end    string      // of its state key now; empty if it is deleted
+}
+
+type pastValue struct {
+	row
+	by *Commit
+	of *life
+}
+
+// isSharedWith tells whether two equal values come from one commit, and are not equal by chance.
+func (v pastValue) isSharedWith(other pastValue) bool {
+	return v.by.IsShared && (other.by.IsShared || other.by.IsCopy) || other.by.IsShared && v.by.IsCopy
+}
+
+// joinSharedRows makes one entry of each new row that both sides have had.
+func (m *merger) joinSharedRows(t *table) error {
+	if !m.SharesCommits || !slices.ContainsFunc(t.entries, func(e *entry) bool { return e.rows[base] == nil }) {
+		return nil
+	}
+	var lives [3][]*life
+	for _, side := range sides {
+		commits, err := m.histories[side].Commits()
+		if err != nil {
+			return err
+		}
+		if lives[side], err = t.livesIn(side, commits); err != nil {
+			return err
+		}
+	}
+	present, err := t.entriesByKey()
+	if err != nil {
+		return err
+	}
+
+	absorbed := map[*entry]bool{}
+	for _, pair := range t.lastCommonValues(lives) {
+		here, there := present[ours][pair[ours].of.end], present[theirs][pair[theirs].of.end]
+		if e := t.joinShared(here, there, pair); e != nil {
+			absorbed[there] = e != there
+			m.FollowsRows = m.FollowsRows || pair[ours].of.end != pair[theirs].of.end
+		}
+	}
+	t.entries = slices.DeleteFunc(t.entries, func(e *entry) bool { return absorbed[e] })
+	return nil
+}
+
+// entriesByKey returns the entries by the ends of the state keys that they have on each side.
+func (t *table) entriesByKey() (byKey [3]map[string]*entry, err error) {
+	for _, side := range sides {
+		byKey[side] = map[string]*entry{}
+		for _, e := range t.entries {
+			if e.rows[side] == nil {
+				continue
+			}
+			end, err := wire.AppendKey(nil, e.rows[side][:len(t.Key)]...)
+			if err != nil {
+				return byKey, err
+			}
+			byKey[side][string(end)] = e
+		}
+	}
+	return byKey, nil
+}
+
+// lastCommonValues pairs the lives of the two sides, each by the last value that they share.
+func (t *table) lastCommonValues(lives [3][]*life) (pairs [][3]pastValue) {
+	identity := func(side int, v pastValue) string { return fingerprint(t.content(t.translated(side, v.row))) }
+	waiting := map[string][]pastValue{}
+	for _, l := range lives[theirs] {
+		for _, v := range l.values {
+			id := identity(theirs, v)
+			waiting[id] = append(waiting[id], v)
+		}
+	}
+
+	isPaired := map[*life]bool{}
+	for _, l := range lives[ours] {
+		for _, here := range slices.Backward(l.values) {
+			candidates := waiting[identity(ours, here)]
+			i := slices.IndexFunc(candidates, func(there pastValue) bool { return !isPaired[there.of] && here.isSharedWith(there) })
+			if i >= 0 {
+				pairs = append(pairs, [3]pastValue{ours: here, theirs: candidates[i]})
+				isPaired[candidates[i].of] = true
+				break
+			}
+		}
+	}
+	return pairs
+}
+
+// joinShared gives a base to the entries in which two lives end, and returns the one that remains. An entry is nil if that side has deleted
+// the row. The result is nil unless both are new.
+func (t *table) joinShared(here, there *entry, common [3]pastValue) *entry {
+	entries := [3]*entry{ours: here, theirs: there}
+	for _, side := range sides {
+		e := entries[side]
+		isDeleted := common[side].of.end == ""
+		isNew := e != nil && (e.isInsertedBy(side) || here == there && e.rows[base] == nil)
+		if !isDeleted && !isNew {
+			return nil
+		}
+	}
+
+	side := ours
+	if here == nil {
+		side = theirs
+	}
+	e := entries[side]
+	if e == nil {
+		return nil
+	}
+	if there != nil {
+		e.rows[theirs] = there.rows[theirs]
+	}
+	e.rows[base], e.baseFrom = t.commonBase(side, common), side
+	return e
+}
+
+// commonBase returns a common value as the base would have it, with the references of one side.
+func (t *table) commonBase(side int, common [3]pastValue) row {
+	r := slices.Clone(common[side].row)
+	for i, s := range t.slots {
+		switch {
+		case s.isNew:
+			r[i] = s.fill
+		case s.isDropped && r[i] == nil:
+			r[i] = common[opposite(side)].row[i]
+		}
+	}
+
+	// The number that a merge has given to a copy is the newer one, see preferredNumber.
+	if i := t.numberSlot(); i >= 0 {
+		original := common[theirs].of.values[0]
+		if first := common[ours].of.values[0]; original.by.IsCopy && !first.by.IsCopy {
+			original = first
+		}
+		r[i] = original.row[i]
+	}
+	return r
+}
+
+// livesIn follows the rows of a table through the commits of a side.
+func (t *table) livesIn(side int, commits []Commit) (all []*life, err error) {
+	living := map[string]*life{}
+	for i := range commits {
+		c := &commits[i]
+		old, new, err := t.rowsChangedBy(side, c)
+		if err != nil {
+			return nil, err
+		}
+
+		from, next := t.predecessors(old, new, c.IsCopy), map[string]*life{}
+		for _, end := range slices.Sorted(maps.Keys(new)) {
+			l := living[from[end]]
+			if l == nil {
+				l = &life{}
+				all = append(all, l)
+			}
+			l.values = append(l.values, pastValue{new[end], c, l})
+			next[end] = l
+		}
+		for end := range old {
+			delete(living, end)
+		}
+		maps.Copy(living, next)
+	}
+
+	for end, l := range living {
+		l.end = end
+	}
+	return all, nil
+}
+
+// predecessors returns the key that each row which a commit has written had before. Rows move only without a key, or in a merge.
+func (t *table) predecessors(old, new map[string]row, isCopy bool) map[string]string {
+	mayMove := t.hasNoKey() || isCopy && t.numberSlot() == 0
+	from, isTaken := map[string]string{}, map[string]bool{}
+	if mayMove {
+		waiting := map[string][]string{}
+		for _, end := range slices.Sorted(maps.Keys(old)) {
+			id := t.ownValues(old[end])
+			waiting[id] = append(waiting[id], end)
+		}
+		for _, end := range slices.Sorted(maps.Keys(new)) {
+			if id := t.ownValues(new[end]); len(waiting[id]) > 0 {
+				from[end], waiting[id] = waiting[id][0], waiting[id][1:]
+				isTaken[from[end]] = true
+			}
+		}
+	}
+
+	for end, r := range new {
+		isFree := from[end] == "" && old[end] != nil && !isTaken[end]
+		if isFree && (!mayMove || t.resemblance(old[end], r) > 0) {
+			from[end] = end
+		}
+	}
+	return from
+}
+
+// rowsChangedBy returns the rows that a commit has changed, before and after it, by the ends of their state keys.
+func (t *table) rowsChangedBy(side int, c *Commit) (old, new map[string]row, err error) {
+	old, new = map[string]row{}, map[string]row{}
+	was, is := t.pastForm(side, c.Before), t.pastForm(side, c.After)
+	isComparable := was.Table != nil && is.Table != nil && bytes.Equal(was.Prefix, is.Prefix) && is.Layout.Extends(was.Layout)
+	if !isComparable {
+		if err := t.eachRowIn(was, func(end string, r row) { old[end] = r }); err != nil {
+			return nil, nil, err
+		}
+		return old, new, t.eachRowIn(is, func(end string, r row) { new[end] = r })
+	}
+
+	add := func(rows map[string]row, f form, key, value []byte) error {
+		end := key[len(f.Prefix):]
+		r, err := t.decode(f, end, value)
+		if r != nil {
+			rows[string(end)] = r
+		}
+		return err
+	}
+	err = prolly.Diff(was.rows, is.rows, is.Prefix, wire.KeyPrefixEnd(is.Prefix), func(key, before, after []byte) error {
+		if err := add(old, was, key, before); err != nil {
+			return err
+		}
+		return add(new, is, key, after)
+	})
+	return old, new, err
+}
+
+// pastForm finds the table and its columns in an earlier version of a side, by the names that they have on that side or in the base.
+func (t *table) pastForm(side int, version plaindb.Version) form {
+	known := []form{t.in[side], t.in[base]}
+	f := form{rows: version.Rows}
+	for _, k := range known {
+		if f.Table == nil && k.Table != nil {
+			f.Table = version.Table(k.Name)
+		}
+	}
+	if f.Table == nil {
+		return form{}
+	}
+
+	for _, at := range slices.Concat(f.Key, f.Values) {
+		slot := noSlot
+		for _, k := range known {
+			if slot == noSlot {
+				slot = k.slotOf(f.Columns[at].Name)
+			}
+		}
+		f.slots = append(f.slots, slot)
+	}
+	if !f.hasKeyOf(t) {
+		return form{}
+	}
+	return f
+}

@@ -1,0 +1,190 @@
+package merge
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A lineHistory is the plainmerge.History of the first-parent line of a block.
+type lineHistory struct {
+	line    *ownWork
+	base    objectstore.Hash
+	commits func() ([]plainmerge.Commit, error) // nil if the sides share none
+}
+
+func (j *judge) historyOf(head, base objectstore.Hash) lineHistory {
+	if j.lines[head] == nil {
+		j.lines[head] = newOwnWork(j.seenFrom(head), j.guard, base, false)
+	}
+	return lineHistory{line: j.lines[head], base: base}
+}
+
+func (h lineHistory) HasInserted(key []byte) (bool, error) {
+	insert, err := h.lastInsert(key)
+	if insert == nil {
+		return false, err
+	}
+	if !insert.restores() {
+		return true, nil
+	}
+	return h.line.haveOtherOrigins(h.base, insert.block, key)
+}
+
+// lastInsert returns the newest insertion under a key that the base has not seen, or nil.
+func (h lineHistory) lastInsert(key []byte) (*rowWrite, error) {
+	writes, err := h.line.unseenWrites(h.base, key)
+	if i := slices.IndexFunc(writes, rowWrite.inserts); err == nil && i >= 0 {
+		return &writes[i], nil
+	}
+	return nil, err
+}
+
+func (h lineHistory) Restated(key []byte) (values [][]byte, err error) {
+	_, err = h.line.lastWrite(h.line.past.Target, key, func(write rowWrite) bool {
+		if write.restores() && len(write.New) > 0 {
+			values = append(values, write.New)
+		}
+		return false
+	})
+	return values, err
+}
+
+func (h lineHistory) Commits() ([]plainmerge.Commit, error) {
+	if h.commits == nil {
+		return nil, nil
+	}
+	return h.commits()
+}
+
+// A pickHistory is the plainmerge.History of the target of a cherry-pick. The base is on the source, so it has rows of its own as well.
+type pickHistory struct {
+	lineHistory
+	source  lineHistory
+	written map[string][][]byte // by the earlier commits of the cherry-pick
+}
+
+func (h pickHistory) HasInserted(key []byte) (bool, error) {
+	insert, err := h.lastInsert(key)
+	switch {
+	case err != nil:
+		return false, err
+	case insert != nil || len(h.written[string(key)]) > 0:
+		return h.lineHistory.HasInserted(key)
+	}
+	return h.source.HasInserted(key)
+}
+
+func (h pickHistory) Restated(key []byte) ([][]byte, error) {
+	values, err := h.lineHistory.Restated(key)
+	return slices.Concat(h.written[string(key)], values), err
+}
+
+// A lineCommit is a transaction that may have changed a file.
+type lineCommit struct {
+	block    objectstore.Hash
+	position int
+
+	isCopy, isShared bool // see plainmerge.Commit
+}
+
+// mergeHistories returns the histories of the target and of a source since a merge base, and whether they have a commit in common.
+func (j *judge) mergeHistories(f *file, base, source objectstore.Hash) (ours, theirs lineHistory, shares bool, err error) {
+	heads := [2]objectstore.Hash{j.Target, source}
+	var histories [2]lineHistory
+	var lines [2][]branch.Block
+	for i, head := range heads {
+		histories[i] = j.historyOf(head, base)
+		if lines[i], err = j.lineSince(base, head); err != nil {
+			return ours, theirs, false, err
+		}
+	}
+	hasMerged := slices.ContainsFunc(slices.Concat(lines[:]...), func(b branch.Block) bool { return !b.MergeRecord.IsZero() })
+	if !hasMerged {
+		return histories[0], histories[1], false, nil
+	}
+
+	for i, line := range lines {
+		commits, err := j.commitsOn(f, line, base, heads[1-i])
+		if err != nil {
+			return ours, theirs, false, err
+		}
+		shares = shares || slices.ContainsFunc(commits, func(c lineCommit) bool { return c.isShared })
+		histories[i].commits = sync.OnceValues(func() ([]plainmerge.Commit, error) { return j.withVersions(f, commits) })
+	}
+	return histories[0], histories[1], shares, nil
+}
+
+// lineSince returns the blocks of the first-parent line of a head that a base lacks, oldest first.
+func (j *judge) lineSince(base, head objectstore.Hash) (line []branch.Block, err error) {
+	for {
+		isSeen, err := j.History.IsAncestor(head, base)
+		if err != nil || isSeen {
+			slices.Reverse(line)
+			return line, lacking(err)
+		}
+		b, err := j.History.Read(head)
+		if err != nil {
+			return nil, lacking(err)
+		}
+		line, head = append(line, b), b.Parents[0]
+	}
+}
+
+// commitsOn returns the commits of a file in some blocks. other is the head of the other side.
+func (j *judge) commitsOn(f *file, line []branch.Block, base, other objectstore.Hash) (commits []lineCommit, err error) {
+	inOther, inBase := j.seenFrom(other), j.seenFrom(base)
+	for _, b := range line {
+		entries, err := readBlock(j.History, b)
+		if err != nil {
+			return nil, err
+		}
+		for position, entry := range entries {
+			by := rowWriter{id: entry.Transaction.ID()}
+			if by.header, err = sqlcontract.DecodeHeader(entry.Transaction.Data); err != nil {
+				return nil, err
+			}
+			mayChangeFile := by.header.Contract == f.name || by.header.OfMerge() || by.header.IsRevert()
+			if entry.status != sqlcontract.StatusOK || !mayChangeFile {
+				continue
+			}
+
+			c := lineCommit{block: b.ID, position: position, isCopy: by.restores()}
+			if by.header.Contract == f.name {
+				if c.isShared, err = hasOnlyFirstRun(inOther, inBase, by.originalID()); err != nil {
+					return nil, err
+				}
+			}
+			commits = append(commits, c)
+		}
+	}
+	return commits, nil
+}
+
+// hasOnlyFirstRun tells whether the first of two targets has the effect of a transaction, and the second one has not.
+func hasOnlyFirstRun(first, second *Past, tx objectstore.Hash) (bool, error) {
+	isInFirst, err := first.hasRun(tx)
+	if err != nil || !isInFirst {
+		return false, err
+	}
+	isInSecond, err := second.hasRun(tx)
+	return !isInSecond, err
+}
+
+func (j *judge) withVersions(f *file, commits []lineCommit) (list []plainmerge.Commit, err error) {
+	for _, c := range commits {
+		commit := plainmerge.Commit{IsCopy: c.isCopy, IsShared: c.isShared}
+		if commit.Before, err = j.versionIn(f, c.block, c.position); err != nil {
+			return nil, err
+		}
+		if commit.After, err = j.versionIn(f, c.block, c.position+1); err != nil {
+			return nil, err
+		}
+		list = append(list, commit)
+	}
+	return list, nil
+}
