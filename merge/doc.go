@@ -26,7 +26,7 @@
 //	unit.go       groups edits into SQL transactions and imports
 //	judge*.go     finds what a replay would split, drop, undo or repeat
 //	effect*.go    compares the rows of one edit on both sides
-//	*files.go     does the same for the commits of tracked SQLite files, with package plainmerge
+//	*file*.go     does the same for the commits of tracked SQLite files, with package plainmerge
 //	identity.go   tells whether a key means one row on both sides
 //	restate*.go   turns edits with findings into new transactions, or into conflicts
 //

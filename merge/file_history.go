@@ -12,9 +12,10 @@ import (
 
 // A lineHistory is the plainmerge.History of the first-parent line of a block.
 type lineHistory struct {
-	line    *ownWork
-	base    objectstore.Hash
-	commits func() ([]plainmerge.Commit, error) // nil if the sides share none
+	line     *ownWork
+	base     objectstore.Hash
+	isOnLine bool                                // the base is known to be on the line
+	commits  func() ([]plainmerge.Commit, error) // nil if the sides share none
 }
 
 func (j *judge) historyOf(head, base objectstore.Hash) lineHistory {
@@ -26,13 +27,31 @@ func (j *judge) historyOf(head, base objectstore.Hash) lineHistory {
 
 func (h lineHistory) HasInserted(key []byte) (bool, error) {
 	insert, err := h.lastInsert(key)
-	if insert == nil {
+	switch {
+	case err != nil:
 		return false, err
-	}
-	if !insert.restores() {
+	case insert == nil:
+		return h.hasDeclined(key)
+	case !insert.restores():
 		return true, nil
 	}
 	return h.line.haveOtherOrigins(h.base, insert.block, key)
+}
+
+// hasDeclined tells whether the line has kept its own row under a key when it merged the row that the base has there.
+func (h lineHistory) hasDeclined(key []byte) (bool, error) {
+	if h.isOnLine {
+		return false, nil
+	}
+	var inserts [2]objectstore.Hash
+	for i, block := range []objectstore.Hash{h.line.past.Target, h.base} {
+		last, err := h.line.lastWrite(block, key, func(write rowWrite) bool { return write.inserts() || write.header.OfMerge() })
+		if last == nil || last.restores() {
+			return false, err
+		}
+		inserts[i] = last.id
+	}
+	return inserts[0] != inserts[1], nil
 }
 
 // lastInsert returns the newest insertion under a key that the base has not seen, or nil.
@@ -88,6 +107,7 @@ func (h pickHistory) Restated(key []byte) ([][]byte, error) {
 type lineCommit struct {
 	block    objectstore.Hash
 	position int
+	original objectstore.Hash // the transaction that it restates, or itself
 
 	isCopy, isShared bool // see plainmerge.Commit
 }
@@ -102,6 +122,7 @@ func (j *judge) mergeHistories(f *file, base, source objectstore.Hash) (ours, th
 		if lines[i], err = j.lineSince(base, head); err != nil {
 			return ours, theirs, false, err
 		}
+		histories[i].isOnLine = len(lines[i]) == 0 || lines[i][0].Parents[0] == base
 	}
 	hasMerged := slices.ContainsFunc(slices.Concat(lines[:]...), func(b branch.Block) bool { return !b.MergeRecord.IsZero() })
 	if !hasMerged {
@@ -153,9 +174,9 @@ func (j *judge) commitsOn(f *file, line []branch.Block, base, other objectstore.
 				continue
 			}
 
-			c := lineCommit{block: b.ID, position: position, isCopy: by.restores()}
+			c := lineCommit{block: b.ID, position: position, original: by.originalID(), isCopy: by.restores()}
 			if by.header.Contract == f.name {
-				if c.isShared, err = hasOnlyFirstRun(inOther, inBase, by.originalID()); err != nil {
+				if c.isShared, err = hasOnlyFirstRun(inOther, inBase, c.original); err != nil {
 					return nil, err
 				}
 			}
@@ -175,14 +196,20 @@ func hasOnlyFirstRun(first, second *Past, tx objectstore.Hash) (bool, error) {
 	return !isInSecond, err
 }
 
+// withVersions reads the versions of some commits. The transactions that restate one commit together count as one.
 func (j *judge) withVersions(f *file, commits []lineCommit) (list []plainmerge.Commit, err error) {
-	for _, c := range commits {
+	for i, c := range commits {
 		commit := plainmerge.Commit{IsCopy: c.isCopy, IsShared: c.isShared}
 		if commit.Before, err = j.versionIn(f, c.block, c.position); err != nil {
 			return nil, err
 		}
 		if commit.After, err = j.versionIn(f, c.block, c.position+1); err != nil {
 			return nil, err
+		}
+
+		if i > 0 && c.original == commits[i-1].original {
+			list[len(list)-1].After = commit.After
+			continue
 		}
 		list = append(list, commit)
 	}

@@ -57,7 +57,8 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 		}
 	}
 
-	departs := (merged.FollowsRows || j.hasRestated) && len(merged.Obstacles) == 0 && (!isSame || len(merged.Conflicts) > 0)
+	mayDepart := merged.FollowsRows || j.hasRestated && len(merged.Obstacles) == 0
+	departs := mayDepart && (!isSame || len(merged.Conflicts)+len(merged.Obstacles) > 0)
 	switch {
 	case len(problems) > 0:
 		j.add(last, brokenFile(f, problems))

@@ -160,7 +160,7 @@ func (r *restater) bringCommitsOfAuthor(f *file, e *step) error {
 	if err != nil || len(merged.Conflicts)+len(merged.Obstacles)+len(merged.Renumbered) > 0 {
 		return err
 	}
-	_, err = r.advanceFile(f, e, merged.Version)
+	_, err = r.advanceFile(f, e, merged)
 	return err
 }
 
@@ -214,7 +214,7 @@ func (r *restater) concludeFile(f *file, e *step, merged plainmerge.Result, in p
 	for _, table := range merged.Renumbered {
 		r.script.Renumbered = append(r.script.Renumbered, f.name+"."+table)
 	}
-	failure, err := r.advanceFile(f, e, merged.Version)
+	failure, err := r.advanceFile(f, e, merged)
 	if failure.Code != "" && len(merged.Conflicts) == 0 {
 		r.addUnacceptable(e, Finding{Kind: Invalid, Text: "cannot be merged with the rows of " + r.terms.Target, Receipt: failure})
 	}
@@ -260,8 +260,21 @@ func (r *restater) fileChoice(key []byte, column string) plainmerge.Choice {
 	return plainmerge.Choice{Take: takes[choice.Take.plain()], Value: choice.Value}
 }
 
-// advanceFile makes the transactions that bring a file to a version, and adds them to the last step of the script. They restate the step e.
-func (r *restater) advanceFile(f *file, e *step, to plaindb.Version) (failure sqlcontract.Receipt, err error) {
+// advanceFile brings a file to a merged version. A row that gives its key to another one is deleted first, so that later merges do not take
+// the two for one row.
+func (r *restater) advanceFile(f *file, e *step, merged plainmerge.Result) (failure sqlcontract.Receipt, err error) {
+	cleared, err := merged.WithoutReplaced(f.present)
+	if err != nil {
+		return failure, err
+	}
+	if failure, err = r.signVersion(f, e, cleared); err != nil || failure.Code != "" {
+		return failure, err
+	}
+	return r.signVersion(f, e, merged.Version)
+}
+
+// signVersion makes the transactions that bring a file to a version, and adds them to the last step of the script. They restate the step e.
+func (r *restater) signVersion(f *file, e *step, to plaindb.Version) (failure sqlcontract.Receipt, err error) {
 	steps, err := plaindb.StepsBetween(f.present, to)
 	if err != nil {
 		return failure, err
@@ -280,7 +293,9 @@ func (r *restater) advanceFile(f *file, e *step, to plaindb.Version) (failure sq
 		r.script.Steps[last].Requests = append(r.script.Steps[last].Requests, q)
 		r.script.Outcomes[last].Changes = slices.Concat(r.script.Outcomes[last].Changes, made)
 		for _, c := range made {
-			f.written[string(c.Key)] = append(f.written[string(c.Key)], c.New)
+			if len(c.New) > 0 {
+				f.written[string(c.Key)] = append(f.written[string(c.Key)], c.New)
+			}
 		}
 		if f.present, err = f.present.After(step, r.Engine.CompilePlain); err != nil {
 			return failure, err

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
@@ -53,8 +54,23 @@ func (m *merger) writeTable(t *table) error {
 		if m.edits[string(key)], err = t.Layout.AppendValue(nil, t.values(merged)); err != nil {
 			return err
 		}
+		if err := m.noteReplaced(t, e, key); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// noteReplaced notes the row of ours whose number an entry takes.
+func (m *merger) noteReplaced(t *table, e *entry, key []byte) error {
+	if earlier := t.numbers[ours][e.number]; t.numberSlot() != 0 || earlier == nil || earlier == e {
+		return nil
+	}
+	value, isThere, err := m.Ours.Rows.Get(key)
+	if isThere {
+		m.replaced = append(m.replaced, prolly.Edit{Key: key, Value: value})
+	}
+	return err
 }
 
 // renames tells whether a side has renamed a table, or one of its columns.

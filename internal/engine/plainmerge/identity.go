@@ -197,7 +197,8 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 		}
 	}
 
-	// Where the other side has nothing to do with the table, an update and a replacement give the same result.
+	// Where the other side has nothing to do with the table, an update and a replacement give the same rows. Only later
+	// merges tell them apart, so it is enough to ask the history about rows that have little in common.
 	matters := m.isTouchedBy(t, opposite(side))
 	if matters && t.hasNoKey() && t.pairByContent(p, updates, side) {
 		m.FollowsRows = true
@@ -207,7 +208,7 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 	var replaced []row
 	for _, all := range updates {
 		isReplaced := false
-		if matters {
+		if matters || !t.hasNoKey() && t.resemblance(all[base], all[side]) == 0 {
 			var err error
 			if isReplaced, err = m.hasInserted(t, side, all[base]); err != nil {
 				return nil, err
@@ -219,7 +220,7 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 			p.pair(all[base], all[side])
 		}
 	}
-	m.FollowsRows = m.FollowsRows || len(replaced) > 0
+	m.FollowsRows = m.FollowsRows || matters && len(replaced) > 0
 	return p, m.pairRenumbered(t, side, p, replaced)
 }
 

@@ -1,6 +1,7 @@
 package plainmerge
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -95,6 +96,26 @@ type Result struct {
 	FollowsRows, Combines bool
 	// Renumbered has the tables in which rows of theirs have got other numbers.
 	Renumbered []string
+
+	replaced []prolly.Edit // the rows of ours whose keys belong to other rows now, in the order of their keys
+}
+
+// WithoutReplaced returns a version without those rows of ours whose keys the result gives to other rows.
+func (r Result) WithoutReplaced(v plaindb.Version) (plaindb.Version, error) {
+	var deletions []prolly.Edit
+	for _, old := range r.replaced {
+		value, _, err := v.Rows.Get(old.Key)
+		if err != nil {
+			return v, err
+		}
+		if bytes.Equal(value, old.Value) {
+			deletions = append(deletions, prolly.Edit{Key: old.Key})
+		}
+	}
+
+	var err error
+	v.Rows, err = v.Rows.Apply(deletions)
+	return v, err
 }
 
 // Add adds the findings of the next merge into the same file.
@@ -158,7 +179,7 @@ func Merge(in Input) (Result, error) {
 			return Result{}, err
 		}
 		if len(m.Obstacles) > 0 {
-			return Result{Version: in.Ours.Version, Obstacles: m.Obstacles}, nil
+			return Result{Version: in.Ours.Version, Obstacles: m.Obstacles, FollowsRows: m.FollowsRows}, nil
 		}
 	}
 	return m.Result, nil
@@ -187,6 +208,7 @@ func (m *merger) applyEdits() (err error) {
 	for _, key := range slices.Sorted(maps.Keys(m.edits)) {
 		edits = append(edits, prolly.Edit{Key: []byte(key), Value: m.edits[key]})
 	}
+	slices.SortFunc(m.replaced, func(a, b prolly.Edit) int { return bytes.Compare(a.Key, b.Key) })
 	m.Rows, err = m.Ours.Rows.Apply(edits)
 	return err
 }

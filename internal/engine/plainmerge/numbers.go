@@ -23,6 +23,21 @@ func (m *merger) decideFates(t *table) error {
 	if t.numberSlot() == 0 {
 		m.joinEqualInserts(t)
 	}
+
+	// Without a key, a conflict is known by the number of its row, so the numbers come first.
+	steps := []func(*table) error{m.decideDeletions, m.resolveCollisions}
+	if t.hasNoKey() {
+		slices.Reverse(steps)
+	}
+	for _, step := range steps {
+		if err := step(t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *merger) decideDeletions(t *table) error {
 	for _, e := range t.entries {
 		if t.followsOwner(e) {
 			continue
@@ -31,10 +46,7 @@ func (m *merger) decideFates(t *table) error {
 			return err
 		}
 	}
-	if t.numberSlot() < 0 {
-		return nil
-	}
-	return m.resolveCollisions(t)
+	return nil
 }
 
 func (t *table) noteOverlap(e *entry) {
@@ -183,6 +195,9 @@ func (t *table) conflictAbout(here, there *entry) (c Conflict, err error) {
 
 // resolveCollisions settles the rows of theirs that want the number of one of ours.
 func (m *merger) resolveCollisions(t *table) error {
+	if t.numberSlot() < 0 {
+		return nil
+	}
 	owners := map[int64]*entry{}
 	for _, e := range t.entries {
 		if e.stays && e.rows[ours] != nil && (owners[e.number] == nil || e.rows[theirs] == nil) {
@@ -190,7 +205,8 @@ func (m *merger) resolveCollisions(t *table) error {
 		}
 	}
 
-	isFree := t.slots[t.numberSlot()].Hidden && !t.referred
+	isHidden := t.slots[t.numberSlot()].Hidden
+	isFree := isHidden && !t.referred
 	hasRenumbered := false
 	for _, e := range t.entries {
 		owner := owners[e.number]
@@ -200,7 +216,8 @@ func (m *merger) resolveCollisions(t *table) error {
 			continue
 		}
 
-		if !isFree {
+		comesBack := isHidden && e.rows[base] != nil && e.rows[ours] == nil // the question about its deletion is the only one
+		if !isFree && !comesBack {
 			keepsBoth, err := m.chooseBetween(t, owner, e)
 			if err != nil {
 				return err

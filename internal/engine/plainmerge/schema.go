@@ -43,6 +43,7 @@ func (m *merger) mergedSource() (string, error) {
 	for _, r := range m.links[ours] {
 		other := m.links[theirs].columnAfter(r.Table, r.Column)
 		if old := cmp.Or(r.Column, r.Table); !sameName(other, old) && !sameName(other, r.To) {
+			m.FollowsRows = true
 			m.addObstacle("one side has renamed %s to %s, and the other one to %s", old, r.To, other)
 			return "", nil
 		}

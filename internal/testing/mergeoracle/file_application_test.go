@@ -138,6 +138,12 @@ func identityOf(name string) string {
 	return first
 }
 
+// doubled is the error for a row or a column that a file has twice.
+type doubled struct{ at spot }
+
+func (d doubled) Error() string { return d.Unwrap().Error() }
+func (d doubled) Unwrap() error { return failf(brokenTable, "the file has %s twice", d.at) }
+
 func parseContent(output string) (fileContent, error) {
 	f := fileContent{values: map[spot]string{}, numbers: map[string]string{}}
 	customers := map[string]string{}
@@ -154,7 +160,7 @@ func parseContent(output string) (fileContent, error) {
 			f.numbers[at.row] = fields[2]
 		}
 		if f.has(at) {
-			return f, failf(brokenTable, "the file has %s twice", at)
+			return f, doubled{at}
 		}
 		if value != "" {
 			f.values[at] = value

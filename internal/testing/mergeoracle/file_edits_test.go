@@ -112,7 +112,11 @@ func (e *editor) drawEdit() {
 		return
 	}
 
-	oneOf(e.random, e.insert, e.insert, e.insert, e.update, e.update, e.update, e.update, e.delete, e.delete)(table)
+	edits := []func(string){e.insert, e.insert, e.insert, e.update, e.update, e.update, e.update, e.delete, e.delete}
+	if e.churns {
+		edits = []func(string){e.insert, e.insert, e.update, e.delete, e.delete}
+	}
+	oneOf(e.random, edits...)(table)
 	if table == logTable && e.random.IntN(3) == 0 {
 		e.exec("VACUUM;")
 	}

@@ -1,6 +1,7 @@
 package mergeoracle
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -25,7 +26,8 @@ type fileExchange struct {
 
 	chosen         []func(spot) bool // the spots about which a person has chosen
 	kept, rejected []string          // the tokens of the chosen and of the other sides
-	leavesOut      bool              // a choice has left out whole commits
+	hasKeptBoth    bool
+	leavesOut      bool // a choice has left out whole commits
 }
 
 func (h *fileHistory) newExchange(s step) *fileExchange {
@@ -143,6 +145,7 @@ func (e *fileExchange) choose(c repo.Conflict) request.Choice {
 	if c.CanKeepBoth() && e.random.IntN(4) > 0 && !looksAlike {
 		side = merge.Both
 		e.counts[keptBoth]++
+		e.hasKeptBoth = true
 	}
 	e.note("aergo resolve '%s' --%s", strings.TrimSuffix(databaseName+"."+c.Table+"["+text(c.Key[0])+"]."+c.Column, "."), side)
 
@@ -197,6 +200,11 @@ func (e *fileExchange) checkResult() error {
 		return failf(brokenFile, "it cannot be written: %v", err)
 	}
 	file, err := e.app.run(e.ctx, "")
+	if twice, ok := errors.AsType[doubled](err); ok && e.unchecked[twice.at] && e.hasKeptBoth {
+		// A cherry-pick has brought the row with an edit, so two commits have inserted it, and somebody has chosen to keep both.
+		e.hasEnded = true
+		return nil
+	}
 	if err != nil {
 		return err
 	}

@@ -49,6 +49,7 @@ type fileHistory struct {
 	*driver
 	app      application
 	migrates bool
+	churns   bool // most edits insert and delete, so that keys are reused
 
 	state      map[string]fileBranch
 	checkedOut string
@@ -81,6 +82,7 @@ func newFileHistory(s story, d *driver, dir string) *fileHistory {
 	h.app.autoincrement = random.IntN(3) == 0
 	h.app.hasIndexes = random.IntN(2) == 0
 	h.migrates = random.IntN(2) == 0
+	h.churns = !h.migrates && random.IntN(2) == 0
 	return h
 }
 

@@ -24,7 +24,7 @@ const (
 	// maxNeedlessPercent bounds the share of the merges, pulls, rebases, cherry-picks and pushes that stop although no intentions collide.
 	maxNeedlessPercent = 3
 	// maxReports is how many failed histories of one kind are shortened and printed.
-	maxReports = 3
+	maxReports = 30
 	// releaseSample says that one of so many ledgers is verified by the released programs.
 	releaseSample = 10
 	// remoteShare says that a server and a host each get one history for so many that AERGO_HISTORIES asks for.
