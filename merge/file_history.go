@@ -63,12 +63,21 @@ func (h lineHistory) lastInsert(key []byte) (*rowWrite, error) {
 	return nil, err
 }
 
-func (h lineHistory) Restated(key []byte) (values [][]byte, err error) {
-	_, err = h.line.lastWrite(h.line.past.Target, key, func(write rowWrite) bool {
-		if write.restores() && len(write.New) > 0 {
+func (h lineHistory) Restated(key []byte) ([][]byte, error) {
+	return h.valuesAt(h.line.past.Target, key, func(write rowWrite) bool { return write.restores() })
+}
+
+func (h lineHistory) ValuesInBase(key []byte) ([][]byte, error) {
+	return h.valuesAt(h.base, key, func(rowWrite) bool { return true })
+}
+
+// valuesAt returns some of the values that the row under a key of a block has had since it was inserted.
+func (h lineHistory) valuesAt(block objectstore.Hash, key []byte, selects func(rowWrite) bool) (values [][]byte, err error) {
+	_, err = h.line.lastWrite(block, key, func(write rowWrite) bool {
+		if selects(write) && len(write.New) > 0 {
 			values = append(values, write.New)
 		}
-		return false
+		return write.inserts()
 	})
 	return values, err
 }

@@ -24,7 +24,7 @@ type file struct {
 
 	ours    plaindb.Version     // at the head of the target
 	present plaindb.Version     // after the steps that were merged so far
-	written map[string][][]byte // the values that these steps have got, by state key
+	written map[string][][]byte // the values that these steps have given the present rows, by state key
 
 	awaitsChoice bool // an earlier commit of a cherry-pick has a conflict
 	isRefused    bool // the target does not take one of the commits
@@ -150,20 +150,51 @@ func withChanges(v plaindb.Version, changes []sqlcontract.RowChange) (plaindb.Ve
 
 // pickInput returns the versions for the cherry-pick of one commit.
 func (j *judge) pickInput(f *file, e *step) (in plainmerge.Input, err error) {
-	if err := j.locate(e); err != nil {
+	block, position, err := j.wholeExecution(e)
+	if err != nil {
 		return in, err
 	}
-	if in.Base, err = j.versionIn(f, e.Block, e.position); err != nil {
+	if in.Base, err = j.versionIn(f, block, position); err != nil {
 		return in, err
 	}
-	if in.Theirs.Version, err = j.versionIn(f, e.Block, e.position+1); err != nil {
+	if in.Theirs.Version, err = j.versionIn(f, block, position+1); err != nil {
+		return in, err
+	}
+	if in.Later, err = j.versionAt(f.steps[len(f.steps)-1].Block, f.name); err != nil {
 		return in, err
 	}
 	in.Theirs.History = plainmerge.NoHistory
 	in.Ours.Version = f.present
-	in.Ours.History = pickHistory{j.historyOf(j.Target, e.Block), j.historyOf(e.Block, j.Target), f.written}
+	in.Ours.History = pickHistory{j.historyOf(j.Target, block), j.historyOf(block, j.Target), f.written}
 	in.Compile = j.Engine.CompilePlain
 	return in, nil
+}
+
+// wholeExecution returns the last place where a commit has made all its changes. A merge by cell runs a deploy without its rows.
+func (j *judge) wholeExecution(e *step) (block objectstore.Hash, position int, err error) {
+	if err := j.locate(e); err != nil {
+		return block, 0, err
+	}
+	for block, position = e.Block, e.position; ; {
+		b, err := j.History.Read(block)
+		if err != nil || len(b.Parents) < 2 {
+			return block, position, err
+		}
+		record, err := branch.ReadMergeRecord(j.Store, b.MergeRecord)
+		if err != nil || record.Kind != branch.Consistent {
+			return block, position, err
+		}
+
+		earlier, _, err := j.executionAt(e.id, b.Parents[1])
+		if err != nil || earlier.IsZero() {
+			return block, position, err
+		}
+		found, err := j.find(earlier, e.id)
+		if err != nil {
+			return block, position, err
+		}
+		block, position = earlier, found.position
+	}
 }
 
 // mergeInput returns the versions for the merge of the source up to a block, from a merge base.

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -16,13 +17,13 @@ import (
 // itself is checked when the patch is written.
 
 // judgeFilesByCell returns a finding for each file of a plan in which a check finds problems.
-func judgeFilesByCell(plan Plan, check func(name string, m *plainMerge) ([]string, error)) (findings []Finding, err error) {
+func judgeFilesByCell(plan Plan, check func(plan Plan, name string) ([]string, error)) (findings []Finding, err error) {
 	for _, name := range slices.Sorted(maps.Keys(plan.plain)) {
 		m := plan.plain[name]
 		if m.ours.Source == "" || m.theirs.Source == "" {
 			continue
 		}
-		problems, err := check(name, m)
+		problems, err := check(plan, name)
 		if err != nil && !errors.Is(err, wire.ErrErased) {
 			return nil, err
 		}
@@ -35,7 +36,8 @@ func judgeFilesByCell(plan Plan, check func(name string, m *plainMerge) ([]strin
 }
 
 // problemsBeforeChoices is the first check.
-func (j *judge) problemsBeforeChoices(name string, m *plainMerge) ([]string, error) {
+func (j *judge) problemsBeforeChoices(plan Plan, name string) ([]string, error) {
+	m := plan.plain[name]
 	f, err := j.fileNamed(name)
 	if f == nil {
 		return nil, err
@@ -46,7 +48,11 @@ func (j *judge) problemsBeforeChoices(name string, m *plainMerge) ([]string, err
 		return nil, err
 	case merged.FollowsRows:
 		return []string{"rows, columns or tables have other keys or names on the two sides"}, nil
-	case len(merged.Obstacles) > 0 || merged.Rows == in.Theirs.Rows:
+	case len(merged.Obstacles) > 0:
+		return nil, nil
+	case j.terms.CanRestate && plan.asksWorseThan(name, merged):
+		return []string{"it has conflicts that come only from earlier merges"}, nil
+	case merged.Rows == in.Theirs.Rows:
 		return nil, nil
 	case len(merged.Problems) > 0 || m.ours.Source == m.theirs.Source:
 		return merged.Problems, nil
@@ -56,6 +62,19 @@ func (j *judge) problemsBeforeChoices(name string, m *plainMerge) ([]string, err
 	return flawTexts(slices.DeleteFunc(flaws, func(flaw plaindb.Flaw) bool { return !flaw.InSchema })), err
 }
 
+// asksWorseThan tells whether the plan has more conflicts in a file than its merged version has. Conflicts also count if a transaction has
+// run on both sides, because the engine cannot always tell what a choice means for that.
+func (p Plan) asksWorseThan(name string, merged plainmerge.Result) bool {
+	conflicts := 0
+	for _, row := range p.Rows {
+		if row.Contract == name {
+			conflicts += len(row.Conflicts)
+		}
+	}
+	hasRunTwice := slices.ContainsFunc(p.seen, func(r sqlcontract.SeenRow) bool { return !r.Overrules.IsZero() })
+	return conflicts > len(merged.Conflicts) || conflicts > 0 && hasRunTwice
+}
+
 // DecidePatched returns the findings that forbid a merge by cell, after Plan.Write has written its patch in s. Where the schemas are equal,
 // the engine has checked all that the merge can break.
 func (p *Planner) DecidePatched(s *sqlcontract.Session, plan Plan) ([]Finding, error) {
@@ -63,7 +82,8 @@ func (p *Planner) DecidePatched(s *sqlcontract.Session, plan Plan) ([]Finding, e
 		return nil, nil
 	}
 	_, patch := s.Last()
-	return judgeFilesByCell(plan, func(_ string, m *plainMerge) ([]string, error) {
+	return judgeFilesByCell(plan, func(plan Plan, name string) ([]string, error) {
+		m := plan.plain[name]
 		if m.ours.Source == m.theirs.Source {
 			return nil, nil
 		}

@@ -26,6 +26,7 @@ type Terms struct {
 	Restart      bool // the source is the branch itself, which begins again at its upstream
 	Update       bool // the restart is that of a pull, which can merge the upstream instead
 	UnitChoices  bool // somebody has made a UnitChoice or has chosen Both, which only restating can follow
+	CanRestate   bool // a merge by cell is tried in the place of a replay, and restating comes next
 	FirstRelease bool // the caller expects the verdicts of release 1.0, and no stop before them
 }
 

@@ -295,6 +295,8 @@ func (r *restater) signVersion(f *file, e *step, to plaindb.Version) (failure sq
 		for _, c := range made {
 			if len(c.New) > 0 {
 				f.written[string(c.Key)] = append(f.written[string(c.Key)], c.New)
+			} else {
+				delete(f.written, string(c.Key))
 			}
 		}
 		if f.present, err = f.present.After(step, r.Engine.CompilePlain); err != nil {

@@ -59,6 +59,7 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 		Target: target, Source: source, Contained: o.contained,
 		Careful: o.Careful || careful, AllowChanged: d.r.allowChanged, AllOrNothing: o.AllOrNothing, OnlyReplay: o.Strict || o.requested,
 		Restart: d.restarts || o.rebases, Update: o.Update && d.restarts && !o.resumes, UnitChoices: o.resolved.needRestating(), FirstRelease: firstRelease && isOwn,
+		CanRestate: o.canRestate,
 	}, nil
 }
 
@@ -160,6 +161,7 @@ func triesNextWay(res MergeResult, err error, by signer, d *detour) bool {
 func (r *Repository) mergeByCellInstead(ctx context.Context, by signer, first MergeResult, at time.Time, o MergeOptions, d *detour) (MergeResult, error) {
 	cells := o
 	cells.Consistent, cells.Automatic, cells.Keep, cells.NoFF = true, false, true, true
+	cells.canRestate = slices.Contains(d.Ways, merge.Restate)
 	because := d.Findings[0].Text
 	if d.Findings[0].AboutEdit() {
 		because = "in a replay, " + d.lines[0]

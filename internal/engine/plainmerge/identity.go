@@ -205,8 +205,16 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 		return p, nil
 	}
 
-	var replaced []row
+	if matters {
+		if err := m.pairRenumbered(t, side, p); err != nil {
+			return nil, err
+		}
+	}
+
 	for _, all := range updates {
+		if p.hasPartner(all[base], all[side]) {
+			continue
+		}
 		isReplaced := false
 		if matters || !t.hasNoKey() && t.resemblance(all[base], all[side]) == 0 {
 			var err error
@@ -215,13 +223,12 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 			}
 		}
 		if isReplaced {
-			replaced = append(replaced, all[base])
+			m.FollowsRows = m.FollowsRows || matters
 		} else {
 			p.pair(all[base], all[side])
 		}
 	}
-	m.FollowsRows = m.FollowsRows || matters && len(replaced) > 0
-	return p, m.pairRenumbered(t, side, p, replaced)
+	return p, nil
 }
 
 // isTouchedBy tells whether a side has changed a table, or one that refers to it.
@@ -312,39 +319,75 @@ func (t *table) resemblance(a, b row) int {
 	return equal
 }
 
-// pairRenumbered finds the rows that an earlier merge has given another number on a side, because that had its own row under theirs.
-func (m *merger) pairRenumbered(t *table, side int, p *pairing, replaced []row) error {
-	if len(replaced) == 0 {
+// pairRenumbered finds the rows of the base that an earlier merge has written on a side, maybe under another number. Such a row has got a
+// value there that it has also had in the base.
+func (m *merger) pairRenumbered(t *table, side int, p *pairing) error {
+	if len(p.removed) == 0 {
 		return nil
 	}
-	waiting := map[string][]row{}
-	for _, old := range replaced {
-		id := t.ownValues(old)
-		waiting[id] = append(waiting[id], old)
-	}
-
+	restated := map[string][]row{}
 	for _, new := range p.added {
-		end := wire.AppendKeyInt(nil, numberOf(new))
-		if t.stored[string(end)][base] != nil {
-			continue
-		}
-		values, err := m.histories[side].Restated(slices.Concat(t.in[side].Prefix, end))
+		ids, err := t.pastContents(side, new, m.histories[side].Restated)
 		if err != nil {
 			return err
 		}
-		for _, value := range values {
-			written, err := t.decode(t.in[side], end, value)
-			if err != nil {
-				continue // it was written for another layout
-			}
-			if id := t.ownValues(written); len(waiting[id]) > 0 {
-				p.pair(waiting[id][0], new)
-				waiting[id] = waiting[id][1:]
-				break
+		for _, id := range ids {
+			restated[id] = append(restated[id], new)
+		}
+	}
+	if len(restated) == 0 {
+		return nil
+	}
+
+	var moves [][2]row
+	for _, old := range p.removed {
+		ids, err := t.pastContents(base, old, m.histories[side].ValuesInBase)
+		if err != nil {
+			return err
+		}
+		for _, id := range append(ids, t.contentID(base, old)) {
+			for _, new := range restated[id] {
+				if numberOf(old) == numberOf(new) {
+					p.pair(old, new)
+				} else if len(moves) < maxComparisons {
+					moves = append(moves, [2]row{old, new})
+				}
 			}
 		}
 	}
+	for _, move := range moves {
+		if old, new := move[0], move[1]; !p.hasPartner(old, new) {
+			p.pair(old, new)
+			m.FollowsRows = true
+		}
+	}
 	return nil
+}
+
+// pastContents returns the contentID of each value that a history has for a row of a version.
+func (t *table) pastContents(version int, r row, values func(key []byte) ([][]byte, error)) (ids []string, err error) {
+	f, end := t.in[version], wire.AppendKeyInt(nil, numberOf(r))
+	list, err := values(slices.Concat(f.Prefix, end))
+	if err != nil {
+		return nil, err
+	}
+	for _, value := range list {
+		if past, err := t.decode(f, end, value); err == nil { // otherwise it was written for another layout
+			ids = append(ids, t.contentID(version, past))
+		}
+	}
+	return ids, nil
+}
+
+// contentID returns a text that is equal for rows of any versions with the same content. References into their own table do not count.
+func (t *table) contentID(version int, r row) string {
+	r = slices.Clone(t.translated(version, r))
+	for _, ref := range t.references {
+		if ref.parent == t {
+			r[ref.slot] = nil
+		}
+	}
+	return fingerprint(t.content(r))
 }
 
 // ownValues returns the fingerprint of a row without the numbers of other rows.

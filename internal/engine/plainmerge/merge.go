@@ -16,6 +16,9 @@ type Input struct {
 	Ours, Theirs Side
 	Compile      plaindb.Compiler
 
+	// Later is the version to which further merges will lead theirs, or zero. No renumbered row gets one of its numbers.
+	Later plaindb.Version
+
 	// Choose returns the choice for the conflict of a cell, or with an empty column of a row. It may be nil.
 	Choose func(key []byte, column string) Choice
 	// SharesCommits tells that both sides may have one commit that the base lacks. Counters cannot be added up then.
@@ -32,8 +35,10 @@ type Side struct {
 type History interface {
 	// HasInserted tells whether the side has got a row under a state key that is not the row of the base.
 	HasInserted(key []byte) (bool, error)
-	// Restated returns the values that merges have written under a state key, in the place of other commits.
+	// Restated returns the values that merges have given the side's row under a state key, in the place of other commits.
 	Restated(key []byte) ([][]byte, error)
+	// ValuesInBase returns the values that the base's row under a state key has had.
+	ValuesInBase(key []byte) ([][]byte, error)
 	// Commits returns the commits that the base lacks, oldest first. It is called only with Input.SharesCommits.
 	Commits() ([]Commit, error)
 }
@@ -51,9 +56,10 @@ var NoHistory History = noHistory{}
 
 type noHistory struct{}
 
-func (noHistory) HasInserted([]byte) (bool, error)  { return false, nil }
-func (noHistory) Commits() ([]Commit, error)        { return nil, nil }
-func (noHistory) Restated([]byte) ([][]byte, error) { return nil, nil }
+func (noHistory) HasInserted([]byte) (bool, error)      { return false, nil }
+func (noHistory) Commits() ([]Commit, error)            { return nil, nil }
+func (noHistory) ValuesInBase([]byte) ([][]byte, error) { return nil, nil }
+func (noHistory) Restated([]byte) ([][]byte, error)     { return nil, nil }
 
 // A Choice settles a conflict. The zero Choice leaves it open.
 type Choice struct {

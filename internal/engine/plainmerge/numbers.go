@@ -257,8 +257,12 @@ func (m *merger) chooseBetween(t *table, here, there *entry) (keepsBoth bool, er
 // renumber gives a row a number above all that the versions have.
 func (m *merger) renumber(t *table, e *entry) error {
 	if slot := t.numberSlot(); t.highest == 0 {
-		for _, v := range versions {
-			err := t.eachRow(v, func(_ string, r row) {
+		forms := t.in[:]
+		if m.Later.Schema != nil {
+			forms = append(slices.Clip(forms), t.formIn(theirs, m.Later))
+		}
+		for _, f := range forms {
+			err := t.eachRowIn(f, func(_ string, r row) {
 				n, _ := numberIn(r, slot)
 				t.highest = max(t.highest, n)
 			})

@@ -1,8 +1,11 @@
 package plainmerge
 
 import (
+	"bytes"
+	"maps"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
@@ -81,8 +84,12 @@ type tablePair struct {
 	was, is  *plaindb.Table
 }
 
-// eachRow calls fn with the value cells of each old row, and of the new row with its key. That may be nil.
+// eachRow calls fn with the value cells of each old row, and of its new version. That may be nil.
 func (p tablePair) eachRow(fn func(old, new []any)) error {
+	moved, err := p.keylessRows()
+	if err != nil {
+		return err
+	}
 	return p.old.Rows.Scan(p.was.Prefix, wire.KeyPrefixEnd(p.was.Prefix), func(key, value []byte) error {
 		old, err := p.was.Layout.Cells(value)
 		if err != nil {
@@ -93,9 +100,48 @@ func (p tablePair) eachRow(fn func(old, new []any)) error {
 			return err
 		}
 		new, err := p.is.Layout.Cells(later)
+		if err != nil {
+			return err
+		}
+
+		if len(moved) > 0 {
+			id := commonCells(p.was, p.is, old)
+			isInPlace := new != nil && commonCells(p.is, p.was, new) == id
+			if !isInPlace && moved[id] != nil {
+				new = moved[id]
+			}
+		}
 		fn(old, new)
-		return err
+		return nil
 	})
+}
+
+// keylessRows returns the new rows by their commonCells, if the table has no key. A VACUUM may have moved them.
+func (p tablePair) keylessRows() (map[string][]any, error) {
+	if !p.is.Columns[p.is.Key[0]].Hidden {
+		return nil, nil
+	}
+	rows := map[string][]any{}
+	err := p.new.Rows.Scan(p.is.Prefix, wire.KeyPrefixEnd(p.is.Prefix), func(_, value []byte) error {
+		cells, err := p.is.Layout.Cells(bytes.Clone(value))
+		if err != nil {
+			return err
+		}
+		rows[commonCells(p.is, p.was, cells)] = cells
+		return nil
+	})
+	return rows, err
+}
+
+// commonCells returns the fingerprint of those value cells of a row whose columns another table has too, in the order of their names.
+func commonCells(t, other *plaindb.Table, cells []any) string {
+	byName := map[string]any{}
+	for i, at := range t.Values {
+		if name := t.Columns[at].Name; !lacksColumn(other, name) {
+			byName[aergosql.Fold(name)] = cells[i]
+		}
+	}
+	return fingerprint(slicesx.Map(slices.Sorted(maps.Keys(byName)), func(name string) any { return byName[name] }))
 }
 
 // successorOf returns the only new table that has at least half of the rows of a dropped one, or nil. Without rows, the names of the columns

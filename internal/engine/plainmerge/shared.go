@@ -82,11 +82,10 @@ func (t *table) entriesByKey() (byKey [3]map[string]*entry, err error) {
 
 // lastCommonValues pairs the lives of the two sides, each by the last value that they share.
 func (t *table) lastCommonValues(lives [3][]*life) (pairs [][3]pastValue) {
-	identity := func(side int, v pastValue) string { return fingerprint(t.content(t.translated(side, v.row))) }
 	waiting := map[string][]pastValue{}
 	for _, l := range lives[theirs] {
 		for _, v := range l.values {
-			id := identity(theirs, v)
+			id := t.contentID(theirs, v.row)
 			waiting[id] = append(waiting[id], v)
 		}
 	}
@@ -94,7 +93,7 @@ func (t *table) lastCommonValues(lives [3][]*life) (pairs [][3]pastValue) {
 	isPaired := map[*life]bool{}
 	for _, l := range lives[ours] {
 		for _, here := range slices.Backward(l.values) {
-			candidates := waiting[identity(ours, here)]
+			candidates := waiting[t.contentID(ours, here.row)]
 			i := slices.IndexFunc(candidates, func(there pastValue) bool { return !isPaired[there.of] && here.isSharedWith(there) })
 			if i >= 0 {
 				pairs = append(pairs, [3]pastValue{ours: here, theirs: candidates[i]})
@@ -219,7 +218,7 @@ func (t *table) predecessors(old, new map[string]row, isCopy bool) map[string]st
 // rowsChangedBy returns the rows that a commit has changed, before and after it, by the ends of their state keys.
 func (t *table) rowsChangedBy(side int, c *Commit) (old, new map[string]row, err error) {
 	old, new = map[string]row{}, map[string]row{}
-	was, is := t.pastForm(side, c.Before), t.pastForm(side, c.After)
+	was, is := t.formIn(side, c.Before), t.formIn(side, c.After)
 	isComparable := was.Table != nil && is.Table != nil && bytes.Equal(was.Prefix, is.Prefix) && is.Layout.Extends(was.Layout)
 	if !isComparable {
 		if err := t.eachRowIn(was, func(end string, r row) { old[end] = r }); err != nil {
@@ -245,8 +244,8 @@ func (t *table) rowsChangedBy(side int, c *Commit) (old, new map[string]row, err
 	return old, new, err
 }
 
-// pastForm finds the table and its columns in an earlier version of a side, by the names that they have on that side or in the base.
-func (t *table) pastForm(side int, version plaindb.Version) form {
+// formIn finds the table and its columns in another version of a side, by the names that they have on that side or in the base.
+func (t *table) formIn(side int, version plaindb.Version) form {
 	known := []form{t.in[side], t.in[base]}
 	f := form{rows: version.Rows}
 	for _, k := range known {

@@ -42,7 +42,7 @@ func (e *editor) exec(format string, args ...any) {
 // uniqueNumber returns a number that no other step draws, and that no conversion of a price gives.
 func (e *editor) uniqueNumber() int {
 	e.drawn++
-	return 200*e.step + 2*e.drawn + 1
+	return 1000*e.step + 2*e.drawn + 1
 }
 
 func (e *editor) token() string { return fmt.Sprintf("t%d", e.uniqueNumber()) }
@@ -259,6 +259,12 @@ func (e *editor) convertPrices(string) {
 		e.assert(at, e.file.values[at]+"00")
 	}
 	e.exec("UPDATE %s SET price = price * 100;", e.file.nameOf(table))
+
+	for i, a := range e.asserts { // whoever sees the result on one branch has seen that of the others
+		if at := slices.IndexFunc(e.written, func(earlier *assertion) bool { return *earlier == *a }); at >= 0 {
+			e.asserts[i] = e.written[at]
+		}
+	}
 }
 
 // drawSpareColumn returns the heading of a column that no index and no check needs.

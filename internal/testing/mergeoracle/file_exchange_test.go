@@ -157,6 +157,9 @@ func (e *fileExchange) choose(c repo.Conflict) request.Choice {
 	default:
 		e.kept, e.rejected = append(e.kept, there...), append(e.rejected, here...)
 	}
+	if !c.Open() { // it overrules the earlier choices about its rows
+		e.kept, e.rejected = nil, nil
+	}
 	if side != merge.Both || c.InBase { // to keep two new rows gives nothing up
 		e.chosen = append(e.chosen, e.spotsOf(c))
 	}
@@ -233,11 +236,15 @@ func (e *fileExchange) checkChoices(file fileContent) error {
 	}
 
 	for _, token := range slices.Concat(e.kept, e.rejected) {
-		if isKept := slices.Contains(e.kept, token); file.shows(token) != isKept {
+		if isKept := slices.Contains(e.kept, token); file.shows(token) != isKept && !e.isUnchecked(token) {
 			return failf(wrongChoice, "the token %s was chosen: %t, but the file shows it: %t", token, isKept, !isKept)
 		}
 	}
 	return nil
+}
+
+func (e *fileExchange) isUnchecked(token string) bool {
+	return slices.ContainsFunc(e.written, func(a *assertion) bool { return a.value == token && e.unchecked[a.spot] })
 }
 
 // hasReasonToStop reports whether the intentions of the two sides are not disjoint, or have given one number to two rows.
