@@ -63,6 +63,11 @@ func (h lineHistory) lastInsert(key []byte) (*rowWrite, error) {
 	return nil, err
 }
 
+func (h lineHistory) HasEdited(key []byte) (bool, error) {
+	writes, err := h.line.unseenWrites(h.base, key)
+	return slices.ContainsFunc(writes, func(write rowWrite) bool { return write.header.Kind == sqlcontract.KindCall && !write.restores() }), err
+}
+
 func (h lineHistory) Restated(key []byte) ([][]byte, error) {
 	return h.valuesAt(h.line.past.Target, key, func(write rowWrite) bool { return write.restores() })
 }

@@ -185,15 +185,11 @@ func (j *judge) wholeExecution(e *step) (block objectstore.Hash, position int, e
 			return block, position, err
 		}
 
-		earlier, _, err := j.executionAt(e.id, b.Parents[1])
+		earlier, at, err := j.executionAt(e.id, b.Parents[1])
 		if err != nil || earlier.IsZero() {
 			return block, position, err
 		}
-		found, err := j.find(earlier, e.id)
-		if err != nil {
-			return block, position, err
-		}
-		block, position = earlier, found.position
+		block, position = earlier, at
 	}
 }
 

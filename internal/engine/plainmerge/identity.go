@@ -11,10 +11,11 @@ type entry struct {
 	rows     [3]row
 	baseFrom int // the version whose numbers the references of its base have; a side if the row comes from a shared commit
 
-	merged   row // nil until it is written
-	stays    bool
-	isChosen bool  // a conflict was about it
-	number   int64 // in the result, if its table has numbers
+	merged        row // nil until it is written
+	stays         bool
+	isEditedLater bool  // one side has deleted it, and the other one has written it apart from a migration
+	isChosen      bool  // a conflict was about it
+	number        int64 // in the result, if its table has numbers
 }
 
 // isInsertedBy tells whether only one side has ever had the row.

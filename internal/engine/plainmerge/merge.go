@@ -35,6 +35,8 @@ type Side struct {
 type History interface {
 	// HasInserted tells whether the side has got a row under a state key that is not the row of the base.
 	HasInserted(key []byte) (bool, error)
+	// HasEdited tells whether a commit without a change of the schema has written the row under a state key.
+	HasEdited(key []byte) (bool, error)
 	// Restated returns the values that merges have given the side's row under a state key, in the place of other commits.
 	Restated(key []byte) ([][]byte, error)
 	// ValuesInBase returns the values that the base's row under a state key has had.
@@ -59,6 +61,7 @@ type noHistory struct{}
 func (noHistory) HasInserted([]byte) (bool, error)      { return false, nil }
 func (noHistory) Commits() ([]Commit, error)            { return nil, nil }
 func (noHistory) ValuesInBase([]byte) ([][]byte, error) { return nil, nil }
+func (noHistory) HasEdited([]byte) (bool, error)        { return false, nil }
 func (noHistory) Restated([]byte) ([][]byte, error)     { return nil, nil }
 
 // A Choice settles a conflict. The zero Choice leaves it open.

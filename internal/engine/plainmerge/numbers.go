@@ -2,6 +2,8 @@ package plainmerge
 
 import (
 	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
 // An overlap says in which ways both sides have changed one row of a table. A trigger has then counted one change twice.
@@ -10,6 +12,9 @@ type overlap struct{ rows, cells bool }
 // decideFates decides which rows of a table stay, and gives them their numbers.
 func (m *merger) decideFates(t *table) error {
 	for _, e := range t.entries {
+		if err := m.noteLaterEdit(t, e); err != nil {
+			return err
+		}
 		t.noteOverlap(e)
 		e.stays = !t.isDeleted(e)
 		if i := t.numberSlot(); i >= 0 {
@@ -49,6 +54,24 @@ func (m *merger) decideDeletions(t *table) error {
 	return nil
 }
 
+// noteLaterEdit sets isEditedLater, if the row may have a backfill.
+func (m *merger) noteLaterEdit(t *table, e *entry) error {
+	for _, side := range sides {
+		hasNewColumn := slices.ContainsFunc(t.in[side].slots, func(i int) bool { return t.slots[i].isNew })
+		if !hasNewColumn || e.rows[base] == nil || e.rows[side] == nil || e.rows[opposite(side)] != nil {
+			continue
+		}
+		key, err := wire.AppendKey(slices.Clip(t.in[side].Prefix), e.rows[side][:len(t.Key)]...)
+		if err != nil {
+			return err
+		}
+		if e.isEditedLater, err = m.histories[side].HasEdited(key); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (t *table) noteOverlap(e *entry) {
 	switch b, o, th := e.rows[base], e.rows[ours], e.rows[theirs]; {
 	case b == nil && o != nil && th != nil, b != nil && o == nil && th == nil:
@@ -73,9 +96,9 @@ func (t *table) isEditedBy(e *entry, side int) bool {
 }
 
 // isBackfill tells whether a cell is in a column that a side has added, and the other side has deleted the row. A value that a migration has
-// computed is no reason to ask about the deletion. It differs from an edit in that most rows have one.
+// computed is no reason to ask about the deletion. It differs from an edit in that all rows have one, and it has come with the column.
 func (t *table) isBackfill(e *entry, side, i int) bool {
-	if !t.slots[i].isNew || e.rows[opposite(side)] != nil {
+	if !t.slots[i].isNew || e.rows[opposite(side)] != nil || e.isEditedLater {
 		return false
 	}
 	if t.slots[i].filled == 0 {

@@ -144,8 +144,8 @@ func commonCells(t, other *plaindb.Table, cells []any) string {
 	return fingerprint(slicesx.Map(slices.Sorted(maps.Keys(byName)), func(name string) any { return byName[name] }))
 }
 
-// successorOf returns the only new table that has at least half of the rows of a dropped one, or nil. Without rows, the names of the columns
-// must agree.
+// successorOf returns the only new table that has at least half of the rows of a dropped one, or nil. If the names of the columns agree, one
+// row is enough, and without rows they must agree.
 func successorOf(old, new plaindb.Version, was *plaindb.Table) (successor *plaindb.Table, err error) {
 	for _, is := range new.Tables {
 		if is.Derived || old.Table(is.Name) != nil || len(is.Key) != len(was.Key) {
@@ -164,7 +164,9 @@ func successorOf(old, new plaindb.Version, was *plaindb.Table) (successor *plain
 		}
 
 		hasOnlyKeys := all == 0 || len(was.Values) == 0
-		if 2*kept < all || hasOnlyKeys && !is.Layout.Extends(was.Layout) {
+		hasColumns := is.Layout.Extends(was.Layout)
+		hasRows := 2*kept >= all || kept > 0 && hasColumns
+		if !hasRows || hasOnlyKeys && !hasColumns {
 			continue
 		}
 		if successor != nil {

@@ -129,6 +129,9 @@ func (m *merger) matchTables() error {
 // table, the rows may be there now, so a deletion counts too.
 func (m *merger) checkDropped(was *plaindb.Table) error {
 	for _, side := range sides {
+		if name := m.links[side].tableAfter(was.Name); name != was.Name {
+			m.addProblem("one side has dropped the table %s, and the other one has renamed it to %s", was.Name, name)
+		}
 		is := m.versions[side].Table(was.Name)
 		if is == nil {
 			continue

@@ -32,7 +32,7 @@ func (v pastValue) isSharedWith(other pastValue) bool {
 
 // joinSharedRows makes one entry of each new row that both sides have had.
 func (m *merger) joinSharedRows(t *table) error {
-	if !m.SharesCommits || !slices.ContainsFunc(t.entries, func(e *entry) bool { return e.rows[base] == nil }) {
+	if !m.SharesCommits || !t.mayHaveNewRows() {
 		return nil
 	}
 	var lives [3][]*life
@@ -53,6 +53,9 @@ func (m *merger) joinSharedRows(t *table) error {
 	absorbed := map[*entry]bool{}
 	for _, pair := range t.lastCommonValues(lives) {
 		here, there := present[ours][pair[ours].of.end], present[theirs][pair[theirs].of.end]
+		if t.hasNoKey() && here != there {
+			here, there = t.detached(here, ours), t.detached(there, theirs)
+		}
 		if e := t.joinShared(here, there, pair); e != nil {
 			absorbed[there] = e != there
 			m.FollowsRows = m.FollowsRows || pair[ours].of.end != pair[theirs].of.end
@@ -60,6 +63,21 @@ func (m *merger) joinSharedRows(t *table) error {
 	}
 	t.entries = slices.DeleteFunc(t.entries, func(e *entry) bool { return absorbed[e] })
 	return nil
+}
+
+func (t *table) mayHaveNewRows() bool {
+	return t.hasNoKey() && len(t.entries) > 0 || slices.ContainsFunc(t.entries, func(e *entry) bool { return e.rows[base] == nil })
+}
+
+// detached gives the row of a side an entry of its own, if it has only its rowid in common with the base. A VACUUM has then moved it there.
+func (t *table) detached(e *entry, side int) *entry {
+	if e == nil || e.rows[base] == nil || e.rows[side] == nil || t.resemblance(e.rows[base], e.rows[side]) > 0 {
+		return e
+	}
+	own := &entry{}
+	own.rows[side], e.rows[side] = e.rows[side], nil
+	t.entries = append(t.entries, own)
+	return own
 }
 
 // entriesByKey returns the entries by the ends of the state keys that they have on each side.

@@ -36,10 +36,22 @@
 // The calls of actions keep their verdicts in every merge. A cell is not checked for the rest of its history once SQL was allowed to
 // overwrite it, or a choice has changed it that holds on one branch only: one in a cherry-pick, or one about a whole unit.
 //
+// # Tracked files
+//
+// The files file_*_test.go play histories of a tracked SQLite file in a folder, with merges, rebases and cherry-picks among two or three
+// branches. The machine's sqlite3 makes every edit, and reads every result. The tables have reused INTEGER PRIMARY KEYs with a child table,
+// AUTOINCREMENT, a text key or no key, and may have FTS5 indexes and an R-tree. People add, rename and drop columns, rename and rebuild
+// tables, run VACUUM, and run one migration on several branches.
+//
+// The checks of stops, tokens, choices and the ledger are those above. In addition, each bill belongs to its own customer, sqlite3 passes
+// integrity_check and foreign_key_check, and each index finds what a scan finds. Two rows with one key are a reason to stop. The keys of
+// AUTOINCREMENT come from random ranges, so they differ in each run.
+//
 // # Settings
 //
-//	AERGO_HISTORIES=5000     plays so many histories in a folder, and a fifth as many in each other deployment
-//	AERGO_SEED=7             plays only this history, and logs its commands; -run NoWork/host chooses folder, server or host
+//	AERGO_HISTORIES=5000     plays so many histories in a folder, as many of a tracked file, and a fifth as many in each other deployment
+//	AERGO_SEED=7             plays only this history, and logs its commands; -run NoWork/host chooses folder, server or host,
+//	                         and -run MergesOfFiles a tracked file
 //	AERGO_NEEDLESS=1         fails at each needless stop, to show its history
 //	AERGO_LATER_RELEASES=DIR lets DIR/bin/aergo verify every tenth ledger; make merges builds that program
 package mergeoracle

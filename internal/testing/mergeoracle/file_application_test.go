@@ -197,8 +197,3 @@ func (f fileContent) columns(table string) []string {
 	slices.Sort(list)
 	return list
 }
-
-// shows reports whether any spot has a value.
-func (f fileContent) shows(value string) bool {
-	return slices.Contains(slices.Collect(maps.Values(f.values)), value)
-}

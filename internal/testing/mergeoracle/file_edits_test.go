@@ -216,6 +216,11 @@ func (e *editor) delete(table string) {
 
 func (e *editor) deleteRow(table, row string) {
 	e.retract(func(s spot) bool { return s.row == row })
+	for _, a := range e.known.assertionsAbout(row) {
+		if !e.file.has(a.heading()) { // another branch may still have the column
+			e.retracts = append(e.retracts, &retraction{a})
+		}
+	}
 	e.exec("DELETE FROM %s WHERE tag = '%s';", e.file.nameOf(table), row)
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -26,6 +27,7 @@ type fileExchange struct {
 
 	chosen         []func(spot) bool // the spots about which a person has chosen
 	kept, rejected []string          // the tokens of the chosen and of the other sides
+	dropsParent    bool              // a choice has given up a customer with bills for another one
 	hasKeptBoth    bool
 	leavesOut      bool // a choice has left out whole commits
 }
@@ -98,6 +100,10 @@ func (e *fileExchange) resolve(conflicts []repo.Conflict) error {
 		}
 
 		result, err := e.settle(e.operation, e.choose(c))
+		if fault.Is(err, fault.NotMergeableByCell) && e.dropsParent {
+			e.counts[orphaning]++
+			return e.abort()
+		}
 		if err != nil && len(result.Conflicts) == 0 {
 			return failf(deadEnd, "the choice fails: %v", err)
 		}
@@ -157,6 +163,11 @@ func (e *fileExchange) choose(c repo.Conflict) request.Choice {
 	default:
 		e.kept, e.rejected = append(e.kept, there...), append(e.rejected, here...)
 	}
+	if c.CanKeepBoth() && side != merge.Both {
+		e.dropsParent = e.dropsParent || slices.ContainsFunc(e.written, func(a *assertion) bool {
+			return a.column == parentName && slices.Contains(e.rejected, a.value)
+		})
+	}
 	if !c.Open() { // it overrules the earlier choices about its rows
 		e.kept, e.rejected = nil, nil
 	}
@@ -214,6 +225,9 @@ func (e *fileExchange) checkResult() error {
 	if err := e.checkChoices(file); err != nil {
 		return err
 	}
+	if err := e.commitCounters(); err != nil {
+		return err
+	}
 
 	if e.operation.command == pickCommand { // no merge base records its choices, so a later merge may bring what they have given up
 		for _, a := range e.written {
@@ -235,16 +249,37 @@ func (e *fileExchange) checkChoices(file fileContent) error {
 		return nil
 	}
 
-	for _, token := range slices.Concat(e.kept, e.rejected) {
-		if isKept := slices.Contains(e.kept, token); file.shows(token) != isKept && !e.isUnchecked(token) {
-			return failf(wrongChoice, "the token %s was chosen: %t, but the file shows it: %t", token, isKept, !isKept)
+	for _, a := range e.written {
+		if a.column == parentName || e.unchecked[a.spot] {
+			continue
+		}
+		isKept, shown := slices.Contains(e.kept, a.value), file.values[a.spot]
+		if isKept && shown == "" {
+			return failf(wrongChoice, "%s was chosen, but %s is gone", a.value, a.spot)
+		}
+		if !isKept && shown == a.value && slices.Contains(e.rejected, a.value) {
+			return failf(wrongChoice, "%s was rejected, but %s shows it", a.value, a.spot)
 		}
 	}
 	return nil
 }
 
-func (e *fileExchange) isUnchecked(token string) bool {
-	return slices.ContainsFunc(e.written, func(a *assertion) bool { return a.value == token && e.unchecked[a.spot] })
+// commitCounters commits the file after a merge. If that has deleted the highest AUTOINCREMENT key of this branch, the counter is an
+// uncommitted change, which would stop the next switch.
+func (e *fileExchange) commitCounters() error {
+	before, err := e.head(e.operation.into)
+	if err != nil || !e.app.autoincrement {
+		return err
+	}
+	if err := e.commitFile(); err != nil {
+		return err
+	}
+	after, err := e.head(e.operation.into)
+	if after != before {
+		e.note("aergo commit")
+		e.counts[leftDirty]++
+	}
+	return err
 }
 
 // hasReasonToStop reports whether the intentions of the two sides are not disjoint, or have given one number to two rows.

@@ -18,7 +18,27 @@ import (
 
 func TestMergesOfFilesLoseNoWork(t *testing.T) {
 	tier.Needs(t, "sqlite3")
-	judgeAll(t, newFileStory, historyCount(t, 25, 1))
+	judgeAll(t, newFileStory, historyCount(t, 10, 1))
+}
+
+// TestRareHistoriesOfFiles plays combinations that a few random histories seldom have. A change of the generator needs new seeds.
+func TestRareHistoriesOfFiles(t *testing.T) {
+	tier.Needs(t, "sqlite3")
+	o := &oracle{t: t}
+	for name, seed := range map[string]uint64{
+		"a choice after a dropped column has come through a merge":  105,
+		"a table that both sides have renamed, and a VACUUM":        1089,
+		"a rename that has reached both sides through other merges": 1141,
+		"a picked row with the rowid of a deleted one":              1230,
+		"a rebase that renumbers a row before its next insertion":   1286,
+		"a rebase after a deploy was merged by cell":                1292,
+		"an edit of a backfilled cell in a deleted row":             2141,
+		"a picked row that a VACUUM moves to the rowid of another":  2206,
+	} {
+		if played := o.play(newFileStory(seed)); played.err != nil {
+			t.Errorf("%s (AERGO_SEED=%d): %v", name, seed, played.err)
+		}
+	}
 }
 
 const databaseName = "app"
@@ -167,12 +187,8 @@ func (h *fileHistory) commit(e *editor) error {
 		return err
 	}
 
-	submit := func(call repo.Call) (repo.Result, error) { return h.repo.Call(h.ctx, h.key, call) }
-	err = workingcopy.With(h.ctx, h.repo, func(s *workingcopy.Set) error {
-		return s.Track(databaseName, filepath.Join(h.app.dir, fileName), false, submit)
-	})
-	if err != nil {
-		return failf(refused, "the commit: %v", err)
+	if err := h.commitFile(); err != nil {
+		return err
 	}
 
 	before := h.state[e.branch].head
@@ -182,6 +198,17 @@ func (h *fileHistory) commit(e *editor) error {
 	}
 	if after := h.state[e.branch].head; after != before {
 		e.blocks = before.String() + ".." + after.String()
+	}
+	return nil
+}
+
+func (h *fileHistory) commitFile() error {
+	submit := func(call repo.Call) (repo.Result, error) { return h.repo.Call(h.ctx, h.key, call) }
+	err := workingcopy.With(h.ctx, h.repo, func(s *workingcopy.Set) error {
+		return s.Track(databaseName, filepath.Join(h.app.dir, fileName), false, submit)
+	})
+	if err != nil {
+		return failf(refused, "the commit: %v", err)
 	}
 	return nil
 }
@@ -201,7 +228,7 @@ func (h *fileHistory) record(branch string, known intentions, file fileContent, 
 		}
 	}
 	if len(mismatches) > 0 {
-		known = known.with(known.adopt(mismatches, h.written))
+		known = known.with(known.adopt(file, mismatches, h.written))
 	}
 
 	for row, number := range file.numbers {

@@ -65,6 +65,14 @@ func (known intentions) with(others ...*intention) intentions {
 	return slices.Concat(known, intentions(others).without(known))
 }
 
+func (known intentions) assertionsAbout(row string) []*assertion {
+	var all []*assertion
+	for _, i := range known {
+		all = append(all, i.asserts...)
+	}
+	return slices.DeleteFunc(all, func(a *assertion) bool { return a.row != row })
+}
+
 // retractions returns those that no choice has revoked.
 func (known intentions) retractions() []*retraction {
 	var all, revoked []*retraction
@@ -145,10 +153,14 @@ func (m mismatch) failure() error {
 }
 
 // adopt returns the intention of somebody who has chosen what the file shows in these spots. written has all assertions of the history.
-func (known intentions) adopt(chosen []mismatch, written []*assertion) *intention {
+func (known intentions) adopt(f fileContent, chosen []mismatch, written []*assertion) *intention {
 	choice := &intention{}
 	for _, m := range chosen {
-		for _, a := range m.lacking {
+		givenUp := m.lacking
+		if m.row != "" && !f.has(m.tag()) {
+			givenUp = known.assertionsAbout(m.row)
+		}
+		for _, a := range givenUp {
 			choice.retracts = append(choice.retracts, &retraction{a})
 		}
 		if i := slices.IndexFunc(written, func(a *assertion) bool { return a.spot == m.spot && a.value == m.surplus }); i >= 0 {

@@ -24,7 +24,7 @@ const (
 	// maxNeedlessPercent bounds the share of the merges, pulls, rebases, cherry-picks and pushes that stop although no intentions collide.
 	maxNeedlessPercent = 3
 	// maxReports is how many failed histories of one kind are shortened and printed.
-	maxReports = 30
+	maxReports = 3
 	// releaseSample says that one of so many ledgers is verified by the released programs.
 	releaseSample = 10
 	// remoteShare says that a server and a host each get one history for so many that AERGO_HISTORIES asks for.
@@ -43,6 +43,8 @@ const (
 	guarded       = "stops by the older guards, which open no merge"
 	choices       = "choices"
 	keptBoth      = "choices to keep both rows"
+	leftDirty     = "merges after which the file had an uncommitted AUTOINCREMENT counter"
+	orphaning     = "choices that were refused, because bills refer to the customer that would go"
 	aborted       = "stops that were aborted"
 	endedEarly    = "histories that ended early, at a table that the model cannot describe"
 	byReleases    = "ledgers that the released programs verified"
@@ -146,7 +148,7 @@ func (o *oracle) judge(s story) {
 
 func (s story) commandToRepeat() string {
 	if s.tracksFile {
-		return fmt.Sprintf("AERGO_SEED=%d go test ./internal/testing/mergeoracle -run OfFiles", s.seed)
+		return fmt.Sprintf("AERGO_SEED=%d go test ./internal/testing/mergeoracle -run MergesOfFiles", s.seed)
 	}
 	return fmt.Sprintf("AERGO_SEED=%d go test ./internal/testing/mergeoracle -run NoWork/%s", s.seed, s.deployment)
 }
