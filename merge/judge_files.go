@@ -57,8 +57,12 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 		}
 	}
 
-	mayDepart := merged.FollowsRows || j.hasRestated && len(merged.Obstacles) == 0
-	departs := mayDepart && (!isSame || len(merged.Conflicts)+len(merged.Obstacles) > 0)
+	skipsRestated, err := j.skipsRestated(f)
+	if err != nil {
+		return err
+	}
+	isOpen := len(merged.Conflicts)+len(merged.Obstacles) > 0
+	departs := (merged.FollowsRows || j.hasRestated) && (!isSame || isOpen) || skipsRestated && !isSame && !isOpen
 	switch {
 	case len(problems) > 0:
 		j.add(last, brokenFile(f, problems))
@@ -69,6 +73,19 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 	}
 	j.restatesFile = true
 	return nil
+}
+
+// skipsRestated tells whether a merge skips a commit that the target has restated. Its change may have found no row there.
+func (j *judge) skipsRestated(f *file) (bool, error) {
+	for _, e := range f.steps {
+		if !e.isKnown || j.terms.Source.IsZero() {
+			continue
+		}
+		if isRestated, err := j.HasRestated(e.id); err != nil || isRestated {
+			return isRestated, err
+		}
+	}
+	return false, nil
 }
 
 // needsRestating tells whether a merge by cell is no good for commits that do not fit. Rows that break a constraint together are left to it,

@@ -272,7 +272,8 @@ func (r *restater) advanceFile(f *file, e *step, merged plainmerge.Result) (fail
 	if err != nil {
 		return failure, err
 	}
-	if failure, err = r.signVersion(f, e, cleared); err != nil || failure.Code != "" {
+	// The engine refuses this step if rows still refer to the key. The next one then makes the whole change, and reports any other failure.
+	if _, err := r.signVersion(f, e, cleared); err != nil {
 		return failure, err
 	}
 	return r.signVersion(f, e, merged.Version)

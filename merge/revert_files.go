@@ -121,8 +121,18 @@ type laterHistory struct {
 }
 
 func (h laterHistory) Restated(key []byte) ([][]byte, error) {
-	return h.judge.historyOf(h.head, h.base, nil).Restated(key)
+	return h.judge.historyOf(h.head, h.base).Restated(key)
 }
+
+func (h laterHistory) HasEdited(key []byte) (bool, error) {
+	return h.judge.historyOf(h.head, h.base).HasEdited(key)
+}
+
+// ValuesInBase returns nothing, because a revert looks for a row only as its commits have left it.
+func (laterHistory) ValuesInBase([]byte) ([][]byte, error) { return nil, nil }
+
+// Commits returns nothing, because the two sides of a revert share none.
+func (laterHistory) Commits() ([]plainmerge.Commit, error) { return nil, nil }
 
 func (h laterHistory) HasInserted(key []byte) (bool, error) {
 	return h.hasInsertedOn(h.head, key, map[objectstore.Hash]bool{})
@@ -162,7 +172,7 @@ func (h laterHistory) hasInsertedOn(head objectstore.Hash, key []byte, visited m
 // writesOn returns the later changes of a row in the first-parent history of a block, newest first. Unlike unseenWrites, it also returns
 // those that restate a known commit, because a merge puts the changes of many commits into such a transaction.
 func (h laterHistory) writesOn(head objectstore.Hash, key []byte) (writes []rowWrite, err error) {
-	line := h.judge.historyOf(head, h.base, nil).line
+	line := h.judge.historyOf(head, h.base).line
 	err = h.judge.History.Changed(h.judge.guard.sources.Scan, head, key, false, func(b branch.Block) (bool, error) {
 		if isEarlier, err := h.judge.History.IsAncestor(b.ID, h.base); err != nil || isEarlier {
 			return false, err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
@@ -22,7 +23,8 @@ func (v Version) Renamed(renames []Rename) (source string, err error) {
 	if len(renames) == 0 {
 		return v.Source, nil
 	}
-	conn, _, err := v.Excerpt("")
+	virtual := slicesx.Map(v.Virtual, func(x *Virtual) string { return quote(x.Name) }) // a rename opens those that triggers name
+	conn, _, err := v.Excerpt(strings.Join(virtual, " "))
 	if err != nil {
 		return "", err
 	}

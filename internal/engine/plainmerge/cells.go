@@ -15,6 +15,9 @@ func (m *merger) writeRows() error {
 		if err := m.writeTable(t); err != nil {
 			return err
 		}
+		if err := m.noteGoneRows(t); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -31,7 +34,8 @@ func (m *merger) writeTable(t *table) error {
 	m.FollowsRows = m.FollowsRows || slices.ContainsFunc(sides, isRenamed)
 
 	for _, e := range t.entries {
-		if !e.stays {
+		awaitsChoice := len(m.Conflicts) > 0 && t.hasLostKey(e)
+		if !e.stays || awaitsChoice {
 			continue
 		}
 		merged, err := m.mergeRow(t, e)
@@ -54,23 +58,40 @@ func (m *merger) writeTable(t *table) error {
 		if m.edits[string(key)], err = t.Layout.AppendValue(nil, t.values(merged)); err != nil {
 			return err
 		}
-		if err := m.noteReplaced(t, e, key); err != nil {
+	}
+	return nil
+}
+
+// noteGoneRows notes the rows of ours that are deleted, or get another number.
+func (m *merger) noteGoneRows(t *table) error {
+	for _, e := range t.entries {
+		earlier := t.numbers[ours][e.number]
+		if t.numberSlot() == 0 && e.stays && earlier != nil && earlier != e {
+			m.reusesKey = true
+		}
+		isMoved := t.numberSlot() == 0 && numberOf(e.rows[ours]) != e.number
+		if e.rows[ours] == nil || e.stays && !isMoved {
+			continue
+		}
+
+		key, err := t.stateKey(e.rows[ours])
+		if err != nil {
 			return err
+		}
+		value, isThere, err := m.Ours.Rows.Get(key)
+		if err != nil {
+			return err
+		}
+		if isThere {
+			m.gone = append(m.gone, prolly.Edit{Key: key, Value: value})
 		}
 	}
 	return nil
 }
 
-// noteReplaced notes the row of ours whose number an entry takes.
-func (m *merger) noteReplaced(t *table, e *entry, key []byte) error {
-	if earlier := t.numbers[ours][e.number]; t.numberSlot() != 0 || earlier == nil || earlier == e {
-		return nil
-	}
-	value, isThere, err := m.Ours.Rows.Get(key)
-	if isThere {
-		m.replaced = append(m.replaced, prolly.Edit{Key: key, Value: value})
-	}
-	return err
+// hasLostKey tells whether the key of a row has the number of one that does not stay.
+func (t *table) hasLostKey(e *entry) bool {
+	return slices.ContainsFunc(sides, func(side int) bool { return t.lostKeyParent(side, e.rows[side]) != nil })
 }
 
 // renames tells whether a side has renamed a table, or one of its columns.

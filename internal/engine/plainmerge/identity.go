@@ -114,14 +114,17 @@ func (t *table) keyIdentity(version int, r row) any {
 		key  string
 		lost *entry
 	}
-	var id identity
+	return identity{fingerprint(t.translated(version, r)[:len(t.Key)]), t.lostKeyParent(version, r)}
+}
+
+// lostKeyParent returns a row that does not stay, and whose number is in the key of a row of a version. It returns nil if there is none.
+func (t *table) lostKeyParent(version int, r row) *entry {
 	for _, ref := range t.references {
 		if parent := ref.target(version, r); ref.slot < len(t.Key) && parent != nil && !parent.stays {
-			id.lost = parent
+			return parent
 		}
 	}
-	id.key = fingerprint(t.translated(version, r)[:len(t.Key)])
-	return id
+	return nil
 }
 
 // A pairing says which rows of the base a side still has.
@@ -206,16 +209,8 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 		return p, nil
 	}
 
-	if matters {
-		if err := m.pairRenumbered(t, side, p); err != nil {
-			return nil, err
-		}
-	}
-
+	isKept := map[int64]bool{} // the numbers under which the side seems to have the row of the base
 	for _, all := range updates {
-		if p.hasPartner(all[base], all[side]) {
-			continue
-		}
 		isReplaced := false
 		if matters || !t.hasNoKey() && t.resemblance(all[base], all[side]) == 0 {
 			var err error
@@ -223,9 +218,17 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 				return nil, err
 			}
 		}
-		if isReplaced {
-			m.FollowsRows = m.FollowsRows || matters
-		} else {
+		isKept[numberOf(all[base])] = !isReplaced
+		m.FollowsRows = m.FollowsRows || matters && isReplaced
+	}
+
+	if matters {
+		if err := m.pairRenumbered(t, side, p, isKept); err != nil {
+			return nil, err
+		}
+	}
+	for _, all := range updates {
+		if isKept[numberOf(all[base])] {
 			p.pair(all[base], all[side])
 		}
 	}
@@ -320,49 +323,64 @@ func (t *table) resemblance(a, b row) int {
 	return equal
 }
 
-// pairRenumbered finds the rows of the base that an earlier merge has written on a side, maybe under another number. Such a row has got a
-// value there that it has also had in the base.
-func (m *merger) pairRenumbered(t *table, side int, p *pairing) error {
-	if len(p.removed) == 0 {
+// pairRenumbered finds the rows of the base to which an earlier merge has given another number on a side. A row that takes the number of a
+// later one displaces that too, so it updates isKept.
+func (m *merger) pairRenumbered(t *table, side int, p *pairing, isKept map[int64]bool) error {
+	isGone := func(old row) bool { return !isKept[numberOf(old)] }
+	if !slices.ContainsFunc(p.removed, isGone) {
 		return nil
 	}
+	copies, err := m.copiesOfRemoved(t, side, p)
+	if err != nil {
+		return err
+	}
+
+	for _, old := range p.removed {
+		if !isGone(old) {
+			continue
+		}
+		i := slices.IndexFunc(copies[numberOf(old)], func(new row) bool {
+			isVacant := !isKept[numberOf(new)] || len(copies[numberOf(new)]) > 0
+			return isVacant && numberOf(new) != numberOf(old) && !p.hasPartner(old, new)
+		})
+		if i >= 0 {
+			new := copies[numberOf(old)][i]
+			p.pair(old, new)
+			isKept[numberOf(new)], m.FollowsRows = false, true
+		}
+	}
+	return nil
+}
+
+// copiesOfRemoved returns, by the numbers of the removed rows, the added ones to which a merge has given one of their values.
+func (m *merger) copiesOfRemoved(t *table, side int, p *pairing) (map[int64][]row, error) {
 	restated := map[string][]row{}
 	for _, new := range p.added {
 		ids, err := t.pastContents(side, new, m.histories[side].Restated)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for _, id := range ids {
 			restated[id] = append(restated[id], new)
 		}
 	}
 	if len(restated) == 0 {
-		return nil
+		return nil, nil
 	}
 
-	var moves [][2]row
+	copies := map[int64][]row{}
 	for _, old := range p.removed {
 		ids, err := t.pastContents(base, old, m.histories[side].ValuesInBase)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		for _, id := range append(ids, t.contentID(base, old)) {
-			for _, new := range restated[id] {
-				if numberOf(old) == numberOf(new) {
-					p.pair(old, new)
-				} else if len(moves) < maxComparisons {
-					moves = append(moves, [2]row{old, new})
-				}
-			}
+		ids = slices.Insert(ids, 0, t.contentID(base, old))
+		isElsewhere := func(new row) bool { return numberOf(new) != numberOf(old) }
+		if i := slices.IndexFunc(ids, func(id string) bool { return slices.ContainsFunc(restated[id], isElsewhere) }); i >= 0 {
+			copies[numberOf(old)] = restated[ids[i]]
 		}
 	}
-	for _, move := range moves {
-		if old, new := move[0], move[1]; !p.hasPartner(old, new) {
-			p.pair(old, new)
-			m.FollowsRows = true
-		}
-	}
-	return nil
+	return copies, nil
 }
 
 // pastContents returns the contentID of each value that a history has for a row of a version.

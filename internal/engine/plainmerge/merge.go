@@ -106,13 +106,18 @@ type Result struct {
 	// Renumbered has the tables in which rows of theirs have got other numbers.
 	Renumbered []string
 
-	replaced []prolly.Edit // the rows of ours whose keys belong to other rows now, in the order of their keys
+	gone      []prolly.Edit // the rows of ours that are no longer under their numbers, in the order of their keys
+	reusesKey bool          // another row has one of these numbers
 }
 
-// WithoutReplaced returns a version without those rows of ours whose keys the result gives to other rows.
+// WithoutReplaced returns a version without those rows of ours whose keys the result gives to other rows. If there is one, it also leaves
+// out the deleted rows, which may refer to it.
 func (r Result) WithoutReplaced(v plaindb.Version) (plaindb.Version, error) {
+	if !r.reusesKey {
+		return v, nil
+	}
 	var deletions []prolly.Edit
-	for _, old := range r.replaced {
+	for _, old := range r.gone {
 		value, _, err := v.Rows.Get(old.Key)
 		if err != nil {
 			return v, err
@@ -217,7 +222,7 @@ func (m *merger) applyEdits() (err error) {
 	for _, key := range slices.Sorted(maps.Keys(m.edits)) {
 		edits = append(edits, prolly.Edit{Key: []byte(key), Value: m.edits[key]})
 	}
-	slices.SortFunc(m.replaced, func(a, b prolly.Edit) int { return bytes.Compare(a.Key, b.Key) })
+	slices.SortFunc(m.gone, func(a, b prolly.Edit) int { return bytes.Compare(a.Key, b.Key) })
 	m.Rows, err = m.Ours.Rows.Apply(edits)
 	return err
 }

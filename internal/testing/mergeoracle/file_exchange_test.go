@@ -100,7 +100,7 @@ func (e *fileExchange) resolve(conflicts []repo.Conflict) error {
 		}
 
 		result, err := e.settle(e.operation, e.choose(c))
-		if fault.Is(err, fault.NotMergeableByCell) && e.dropsParent {
+		if fault.Is(err, fault.KeyCollision) && e.dropsParent {
 			e.counts[orphaning]++
 			return e.abort()
 		}

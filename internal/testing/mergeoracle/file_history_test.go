@@ -24,8 +24,7 @@ func TestMergesOfFilesLoseNoWork(t *testing.T) {
 // TestRareHistoriesOfFiles plays combinations that a few random histories seldom have. A change of the generator needs new seeds.
 func TestRareHistoriesOfFiles(t *testing.T) {
 	tier.Needs(t, "sqlite3")
-	o := &oracle{t: t}
-	for name, seed := range map[string]uint64{
+	playAll(t, newFileStory, map[string]uint64{
 		"a choice after a dropped column has come through a merge":  105,
 		"a table that both sides have renamed, and a VACUUM":        1089,
 		"a rename that has reached both sides through other merges": 1141,
@@ -34,11 +33,9 @@ func TestRareHistoriesOfFiles(t *testing.T) {
 		"a rebase after a deploy was merged by cell":                1292,
 		"an edit of a backfilled cell in a deleted row":             2141,
 		"a picked row that a VACUUM moves to the rowid of another":  2206,
-	} {
-		if played := o.play(newFileStory(seed)); played.err != nil {
-			t.Errorf("%s (AERGO_SEED=%d): %v", name, seed, played.err)
-		}
-	}
+		"one rename on both sides beside a full-text index":         3105,
+		"a picked deletion of a row that arrives later":             3327,
+	})
 }
 
 const databaseName = "app"
@@ -172,7 +169,7 @@ func (h *fileHistory) checkOut(branch string) error {
 		return err
 	}
 	h.checkedOut = branch
-	return workingcopy.With(h.ctx, h.repo, func(s *workingcopy.Set) error {
+	return workingcopy.With(h.ctx, h.repo, scriptUser{h.driver}, nil, func(s *workingcopy.Set) error {
 		_, err := s.Named(databaseName).Follow()
 		return err
 	})
@@ -204,7 +201,7 @@ func (h *fileHistory) commit(e *editor) error {
 
 func (h *fileHistory) commitFile() error {
 	submit := func(call repo.Call) (repo.Result, error) { return h.repo.Call(h.ctx, h.key, call) }
-	err := workingcopy.With(h.ctx, h.repo, func(s *workingcopy.Set) error {
+	err := workingcopy.With(h.ctx, h.repo, scriptUser{h.driver}, nil, func(s *workingcopy.Set) error {
 		return s.Track(databaseName, filepath.Join(h.app.dir, fileName), false, submit)
 	})
 	if err != nil {
@@ -244,3 +241,9 @@ func (h *fileHistory) record(branch string, known intentions, file fileContent, 
 func (h *fileHistory) wasWritten(s spot, value string) bool {
 	return slices.ContainsFunc(h.written, func(a *assertion) bool { return a.spot == s && a.value == value })
 }
+
+// A scriptUser is the workingcopy.User of a script, which is never asked.
+type scriptUser struct{ *driver }
+
+func (u scriptUser) Warn(text string)   { u.note("# warning: %q", text) }
+func (scriptUser) Confirm(string) error { return nil }

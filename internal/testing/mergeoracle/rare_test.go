@@ -67,13 +67,13 @@ func TestRareHistories(t *testing.T) {
 		"an edit that was left out, in a row with a chosen value":            10637085922810,
 		"a row that returns after a backfill has run without it":             166088908643070,
 	}
-	playAll(t, inFolder, seeds)
+	playAll(t, inFolder.story, seeds)
 }
 
 // TestRarePushes is TestRareHistories for clones.
 func TestRarePushes(t *testing.T) {
 	tier.Slow(t)
-	playAll(t, onServer, map[string]uint64{
+	playAll(t, onServer.story, map[string]uint64{
 		"a plain push that overwrites a cell":                        49,
 		"a requested merge whose choice leaves its only edit out":    34,
 		"a refused edit that builds on a migration which has landed": 90,
@@ -83,10 +83,10 @@ func TestRarePushes(t *testing.T) {
 	})
 }
 
-func playAll(t *testing.T, where deployment, seeds map[string]uint64) {
+func playAll(t *testing.T, draw func(seed uint64) story, seeds map[string]uint64) {
 	o := &oracle{t: t}
 	for name, seed := range seeds {
-		s := storyIn(where, seed)
+		s := draw(seed)
 		if played := o.play(s); played.err != nil {
 			t.Errorf("%s: %v\nTo repeat it: %s", name, played.err, s.commandToRepeat())
 		}

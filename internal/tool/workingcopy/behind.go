@@ -220,6 +220,15 @@ func (h branchHistory) HasInserted(key []byte) (bool, error) {
 	return !bytes.Equal(value, writes[i].Value), err
 }
 
+// HasEdited reports no edit, because the writes do not say whether they came with a change of the schema.
+func (branchHistory) HasEdited([]byte) (bool, error) { return false, nil }
+
+// ValuesInBase returns nothing, because the branch has got the rows of the base as they are there.
+func (branchHistory) ValuesInBase([]byte) ([][]byte, error) { return nil, nil }
+
+// Commits returns nothing, because uncommitted changes are in no commit of the branch.
+func (branchHistory) Commits() ([]plainmerge.Commit, error) { return nil, nil }
+
 // Restated returns all new values, because the blocks do not say which of them a push or a commit has merged.
 func (h branchHistory) Restated(key []byte) (values [][]byte, err error) {
 	writes, err := h.writes(key)
