@@ -1,6 +1,7 @@
 package plainmerge
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -214,7 +215,7 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 		isReplaced := false
 		if matters || !t.hasNoKey() && t.resemblance(all[base], all[side]) == 0 {
 			var err error
-			if isReplaced, err = m.hasInserted(t, side, all[base]); err != nil {
+			if isReplaced, err = m.hasInserted(t, side, all[base], all[side]); err != nil {
 				return nil, err
 			}
 		}
@@ -243,9 +244,19 @@ func (m *merger) isTouchedBy(t *table, side int) bool {
 }
 
 // hasInserted tells whether a side has inserted another row under the key of a row of the base. After a rename of the table, all of its rows
-// count as inserted under the new name, so the old name decides.
-func (m *merger) hasInserted(t *table, side int, old row) (bool, error) {
-	return m.histories[side].HasInserted(wire.AppendKeyInt(slices.Clip(t.in[base].Prefix), numberOf(old)))
+// count as inserted under the new name, so that name is asked only about a row that has little in common with the old one.
+func (m *merger) hasInserted(t *table, side int, old, new row) (bool, error) {
+	prefixes := [][]byte{t.in[base].Prefix}
+	if renamed := t.in[side].Prefix; !bytes.Equal(renamed, prefixes[0]) && t.resemblance(old, new) == 0 {
+		prefixes = append(prefixes, renamed)
+	}
+	for _, prefix := range prefixes {
+		hasInserted, err := m.histories[side].HasInserted(wire.AppendKeyInt(slices.Clip(prefix), numberOf(old)))
+		if err != nil || hasInserted {
+			return hasInserted, err
+		}
+	}
+	return false, nil
 }
 
 // maxComparisons bounds the search for rows that were both moved and edited.

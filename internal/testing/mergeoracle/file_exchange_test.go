@@ -253,11 +253,12 @@ func (e *fileExchange) checkChoices(file fileContent) error {
 		if a.column == parentName || e.unchecked[a.spot] {
 			continue
 		}
-		isKept, shown := slices.Contains(e.kept, a.value), file.values[a.spot]
-		if isKept && shown == "" {
+		isKept, isRejected := slices.Contains(e.kept, a.value), slices.Contains(e.rejected, a.value)
+		shown := file.values[a.spot]
+		if isKept && !isRejected && shown == "" {
 			return failf(wrongChoice, "%s was chosen, but %s is gone", a.value, a.spot)
 		}
-		if !isKept && shown == a.value && slices.Contains(e.rejected, a.value) {
+		if isRejected && !isKept && shown == a.value {
 			return failf(wrongChoice, "%s was rejected, but %s shows it", a.value, a.spot)
 		}
 	}

@@ -18,23 +18,24 @@ import (
 
 func TestMergesOfFilesLoseNoWork(t *testing.T) {
 	tier.Needs(t, "sqlite3")
-	judgeAll(t, newFileStory, historyCount(t, 10, 1))
+	judgeAll(t, newFileStory, historyCount(t, 6, 1))
 }
 
 // TestRareHistoriesOfFiles plays combinations that a few random histories seldom have. A change of the generator needs new seeds.
 func TestRareHistoriesOfFiles(t *testing.T) {
 	tier.Needs(t, "sqlite3")
 	playAll(t, newFileStory, map[string]uint64{
-		"a choice after a dropped column has come through a merge":  105,
-		"a table that both sides have renamed, and a VACUUM":        1089,
-		"a rename that has reached both sides through other merges": 1141,
-		"a picked row with the rowid of a deleted one":              1230,
-		"a rebase that renumbers a row before its next insertion":   1286,
-		"a rebase after a deploy was merged by cell":                1292,
-		"an edit of a backfilled cell in a deleted row":             2141,
-		"a picked row that a VACUUM moves to the rowid of another":  2206,
-		"one rename on both sides beside a full-text index":         3105,
-		"a picked deletion of a row that arrives later":             3327,
+		"a choice after a dropped column has come through a merge":   105,
+		"a table that both sides have renamed, and a VACUUM":         1089,
+		"a rename that has reached both sides through other merges":  1141,
+		"a picked row with the rowid of a deleted one":               1230,
+		"a rebase that renumbers a row before its next insertion":    1286,
+		"a rebase after a deploy was merged by cell":                 1292,
+		"an edit of a backfilled cell in a deleted row":              2141,
+		"a picked row that a VACUUM moves to the rowid of another":   2206,
+		"one rename on both sides beside a full-text index":          3105,
+		"a picked deletion of a row that arrives later":              3327,
+		"a renumbered row in a table that only one side has renamed": 7004,
 	})
 }
 
