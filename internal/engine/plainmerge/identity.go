@@ -243,20 +243,14 @@ func (m *merger) isTouchedBy(t *table, side int) bool {
 	})
 }
 
-// hasInserted tells whether a side has inserted another row under the key of a row of the base. After a rename of the table, all of its rows
-// count as inserted under the new name, so that name is asked only about a row that has little in common with the old one.
+// hasInserted tells whether a side has inserted another row under the key of a row of the base. The history of a key ends at a rename of the
+// table, so after one, a row that has little in common with the old one counts as another.
 func (m *merger) hasInserted(t *table, side int, old, new row) (bool, error) {
-	prefixes := [][]byte{t.in[base].Prefix}
-	if renamed := t.in[side].Prefix; !bytes.Equal(renamed, prefixes[0]) && t.resemblance(old, new) == 0 {
-		prefixes = append(prefixes, renamed)
+	isRenamed := !bytes.Equal(t.in[side].Prefix, t.in[base].Prefix)
+	if isRenamed && t.resemblance(old, new) == 0 {
+		return true, nil
 	}
-	for _, prefix := range prefixes {
-		hasInserted, err := m.histories[side].HasInserted(wire.AppendKeyInt(slices.Clip(prefix), numberOf(old)))
-		if err != nil || hasInserted {
-			return hasInserted, err
-		}
-	}
-	return false, nil
+	return m.histories[side].HasInserted(wire.AppendKeyInt(slices.Clip(t.in[base].Prefix), numberOf(old)))
 }
 
 // maxComparisons bounds the search for rows that were both moved and edited.
