@@ -15,7 +15,7 @@ import (
 )
 
 // The commits of a tracked SQLite file name rows by their keys, and the engine applies them so. Package plainmerge follows the rows instead.
-// This file gives it the versions and the history that it needs.
+// This file gives it the versions that it needs, and file_history.go what has happened between them.
 
 // A file is a plain database that the source has changed.
 type file struct {
@@ -24,7 +24,7 @@ type file struct {
 
 	ours    plaindb.Version     // at the head of the target
 	present plaindb.Version     // after the steps that were merged so far
-	written map[string][][]byte // the values that these steps have got, by state key
+	written map[string][][]byte // the values that these steps have given the present rows, by state key
 
 	awaitsChoice bool // an earlier commit of a cherry-pick has a conflict
 	isRefused    bool // the target does not take one of the commits
@@ -150,19 +150,47 @@ func withChanges(v plaindb.Version, changes []sqlcontract.RowChange) (plaindb.Ve
 
 // pickInput returns the versions for the cherry-pick of one commit.
 func (j *judge) pickInput(f *file, e *step) (in plainmerge.Input, err error) {
-	if err := j.locate(e); err != nil {
+	block, position, err := j.wholeExecution(e)
+	if err != nil {
 		return in, err
 	}
-	if in.Base, err = j.versionIn(f, e.Block, e.position); err != nil {
+	if in.Base, err = j.versionIn(f, block, position); err != nil {
 		return in, err
 	}
-	if in.Theirs.Version, err = j.versionIn(f, e.Block, e.position+1); err != nil {
+	if in.Theirs.Version, err = j.versionIn(f, block, position+1); err != nil {
+		return in, err
+	}
+	if in.Later, err = j.versionAt(f.steps[len(f.steps)-1].Block, f.name); err != nil {
 		return in, err
 	}
 	in.Theirs.History = plainmerge.NoHistory
-	in.Ours = plainmerge.Side{Version: f.present, History: j.historyOf(j.Target, e.Block, f.written)}
+	in.Ours.Version = f.present
+	in.Ours.History = pickHistory{j.historyOf(j.Target, block), j.historyOf(block, j.Target), f.written}
 	in.Compile = j.Engine.CompilePlain
 	return in, nil
+}
+
+// wholeExecution returns the last place where a commit has made all its changes. A merge by cell runs a deploy without its rows.
+func (j *judge) wholeExecution(e *step) (block objectstore.Hash, position int, err error) {
+	if err := j.locate(e); err != nil {
+		return block, 0, err
+	}
+	for block, position = e.Block, e.position; ; {
+		b, err := j.History.Read(block)
+		if err != nil || len(b.Parents) < 2 {
+			return block, position, err
+		}
+		record, err := branch.ReadMergeRecord(j.Store, b.MergeRecord)
+		if err != nil || record.Kind != branch.Consistent {
+			return block, position, err
+		}
+
+		earlier, at, err := j.executionAt(e.id, b.Parents[1])
+		if err != nil || earlier.IsZero() {
+			return block, position, err
+		}
+		block, position = earlier, at
+	}
 }
 
 // mergeInput returns the versions for the merge of the source up to a block, from a merge base.
@@ -173,33 +201,9 @@ func (j *judge) mergeInput(f *file, base, source objectstore.Hash) (in plainmerg
 	if in.Theirs.Version, err = j.versionAt(source, f.name); err != nil {
 		return in, err
 	}
-	in.Theirs.History = j.historyOf(source, base, nil)
-	in.Ours = plainmerge.Side{Version: f.ours, History: j.historyOf(j.Target, base, nil)}
-	in.Compile = j.Engine.CompilePlain
-	in.SharesCommits, err = j.sharesCommits(f, base)
+	in.Ours.Version, in.Compile = f.ours, j.Engine.CompilePlain
+	in.Ours.History, in.Theirs.History, in.SharesCommits, err = j.mergeHistories(f, base, source)
 	return in, err
-}
-
-// sharesCommits tells whether the target has a commit of the source that a merge base lacks, as after a cherry-pick.
-func (j *judge) sharesCommits(f *file, base objectstore.Hash) (bool, error) {
-	inBase := j.seenFrom(base)
-	for _, e := range f.steps {
-		id := e.id
-		if original, restates := e.header.Restates(); restates {
-			id = original.Transaction
-		}
-		isHere, err := j.hasRun(id)
-		if err != nil {
-			return false, err
-		}
-		if !isHere {
-			continue
-		}
-		if isOld, err := inBase.hasRun(id); err != nil || !isOld {
-			return true, err
-		}
-	}
-	return false, nil
 }
 
 // mergeFile merges a file up to a block of the source. If the branches have crossed, all merge bases must give the same result.
@@ -217,6 +221,8 @@ func (j *judge) mergeFile(f *file, source objectstore.Hash, choose func([]byte, 
 		if err != nil {
 			return first, in, err
 		}
+		result.FollowsRows = result.FollowsRows || first.FollowsRows
+		first.FollowsRows = result.FollowsRows
 		if i == 0 || len(first.Conflicts) == 0 && len(result.Conflicts) > 0 {
 			first = result
 			continue
@@ -234,41 +240,4 @@ func (j *judge) mergeFile(f *file, source objectstore.Hash, choose func([]byte, 
 		return plainmerge.Result{Version: f.ours, Obstacles: []string{"the branches have no common block"}}, in, nil
 	}
 	return first, in, nil
-}
-
-// A lineHistory is the plainmerge.History of the first-parent line of a block.
-type lineHistory struct {
-	line    *ownWork
-	base    objectstore.Hash
-	written map[string][][]byte // by the merge itself
-}
-
-func (j *judge) historyOf(head, base objectstore.Hash, written map[string][][]byte) lineHistory {
-	if j.lines[head] == nil {
-		j.lines[head] = newOwnWork(j.seenFrom(head), j.guard, base, false)
-	}
-	return lineHistory{j.lines[head], base, written}
-}
-
-func (h lineHistory) HasInserted(key []byte) (bool, error) {
-	writes, err := h.line.unseenWrites(h.base, key)
-	if err != nil {
-		return false, err
-	}
-	i := slices.IndexFunc(writes, rowWrite.inserts)
-	if i < 0 || !writes[i].restores() {
-		return i >= 0, nil
-	}
-	return h.line.haveOtherOrigins(h.base, writes[i].block, key)
-}
-
-func (h lineHistory) Restated(key []byte) ([][]byte, error) {
-	values := slices.Clone(h.written[string(key)])
-	_, err := h.line.lastWrite(h.line.past.Target, key, func(write rowWrite) bool {
-		if write.restores() && len(write.New) > 0 {
-			values = append(values, write.New)
-		}
-		return false
-	})
-	return values, err
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
@@ -12,6 +13,9 @@ import (
 func (m *merger) writeRows() error {
 	for _, t := range m.tables {
 		if err := m.writeTable(t); err != nil {
+			return err
+		}
+		if err := m.noteGoneRows(t); err != nil {
 			return err
 		}
 	}
@@ -30,7 +34,8 @@ func (m *merger) writeTable(t *table) error {
 	m.FollowsRows = m.FollowsRows || slices.ContainsFunc(sides, isRenamed)
 
 	for _, e := range t.entries {
-		if !e.stays || t.followsDeletedOwner(e) {
+		awaitsChoice := len(m.Conflicts) > 0 && t.hasLostKey(e)
+		if !e.stays || awaitsChoice {
 			continue
 		}
 		merged, err := m.mergeRow(t, e)
@@ -41,6 +46,7 @@ func (m *merger) writeTable(t *table) error {
 		if err != nil {
 			return err
 		}
+		e.merged = merged
 		m.fillRequired(t, e, merged, key)
 		m.checkDroppedCells(t, e)
 		m.checkReferences(t, e, merged)
@@ -56,30 +62,51 @@ func (m *merger) writeTable(t *table) error {
 	return nil
 }
 
+// noteGoneRows notes the rows of ours that are deleted, or get another number.
+func (m *merger) noteGoneRows(t *table) error {
+	for _, e := range t.entries {
+		earlier := t.numbers[ours][e.number]
+		if t.numberSlot() == 0 && e.stays && earlier != nil && earlier != e {
+			m.reusesKey = true
+		}
+		isMoved := t.numberSlot() == 0 && numberOf(e.rows[ours]) != e.number
+		if e.rows[ours] == nil || e.stays && !isMoved {
+			continue
+		}
+
+		key, err := t.stateKey(e.rows[ours])
+		if err != nil {
+			return err
+		}
+		value, isThere, err := m.Ours.Rows.Get(key)
+		if err != nil {
+			return err
+		}
+		if isThere {
+			m.gone = append(m.gone, prolly.Edit{Key: key, Value: value})
+		}
+	}
+	return nil
+}
+
+// hasLostKey tells whether the key of a row has the number of one that does not stay.
+func (t *table) hasLostKey(e *entry) bool {
+	return slices.ContainsFunc(sides, func(side int) bool { return t.lostKeyParent(side, e.rows[side]) != nil })
+}
+
 // renames tells whether a side has renamed a table, or one of its columns.
 func (m *merger) renames(side int, t *table) bool {
 	was := t.in[base]
 	return was.Table != nil && slices.ContainsFunc(m.links[side], func(r rename) bool { return r.Table == was.Name })
 }
 
-// followsDeletedOwner tells whether an entry is the text that a full-text index keeps for a row which does not stay.
-func (t *table) followsDeletedOwner(e *entry) bool {
-	if !t.isIndexContent || len(t.references) == 0 {
-		return false
-	}
-	return slices.ContainsFunc(sides, func(side int) bool {
-		owner := t.references[0].target(side, e.rows[side])
-		return owner != nil && !owner.stays
-	})
-}
-
 // mergeRow returns the merged cells of a row that stays.
 func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 	b, o, th := t.placed(e, base), t.placed(e, ours), t.placed(e, theirs)
-	switch {
-	case o == nil:
+	switch textSide := m.textSide(t, e); {
+	case o == nil, th != nil && textSide == theirs:
 		return th, nil
-	case th == nil:
+	case th == nil, textSide == ours:
 		return o, nil
 	case b == nil:
 		return m.mergeInserts(t, e, o, th)
@@ -134,16 +161,17 @@ func (m *merger) chooseRow(t *table, e *entry) (row, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.took = m.sideFor(conflict, "")
-	return t.placed(e, e.took), nil
+	e.isChosen = true
+	return t.placed(e, m.sideFor(conflict, "")), nil
 }
 
 func (m *merger) chooseCell(t *table, e *entry, c Conflict) any {
 	name := t.slots[len(t.Key)+c.Column].Name
+	e.isChosen = true
 	if choice := m.choiceFor(c.Key, name); choice.Take == TakeValue {
 		return choice.Value
 	}
-	if e.took = m.sideFor(c, name); e.took == theirs {
+	if m.sideFor(c, name) == theirs {
 		return c.Theirs[c.Column]
 	}
 	return c.Ours[c.Column]

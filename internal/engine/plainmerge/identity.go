@@ -1,6 +1,7 @@
 package plainmerge
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -8,16 +9,27 @@ import (
 
 // An entry is one row in all three versions, whatever keys it has there.
 type entry struct {
-	rows [3]row
+	rows     [3]row
+	baseFrom int // the version whose numbers the references of its base have; a side if the row comes from a shared commit
 
-	stays  bool
-	took   int   // the side whose row or cells a choice has kept, or base
-	number int64 // in the result, if its table has numbers
+	merged        row // nil until it is written
+	stays         bool
+	isEditedLater bool  // one side has deleted it, and the other one has written it apart from a migration
+	isChosen      bool  // a conflict was about it
+	number        int64 // in the result, if its table has numbers
 }
 
 // isInsertedBy tells whether only one side has ever had the row.
 func (e *entry) isInsertedBy(side int) bool {
 	return e.rows[base] == nil && e.rows[opposite(side)] == nil
+}
+
+// numbering returns the version whose numbers one of its rows has.
+func (e *entry) numbering(version int) int {
+	if version == base {
+		return e.baseFrom
+	}
+	return version
 }
 
 // numberSlot returns the slot with the rowid of a row, or -1. A key that refers to the number of another row is not the table's own.
@@ -55,12 +67,15 @@ func (m *merger) identifyRows(t *table) error {
 	} else if err := m.identifyNumbered(t); err != nil {
 		return err
 	}
+	if err := m.joinSharedRows(t); err != nil {
+		return err
+	}
 
 	if i := t.numberSlot(); i >= 0 {
 		for _, v := range versions {
 			t.numbers[v] = map[int64]*entry{}
 			for _, e := range t.entries {
-				if n, ok := numberIn(e.rows[v], i); ok {
+				if n, ok := numberIn(e.rows[v], i); ok && e.numbering(v) == v {
 					t.numbers[v][n] = e
 				}
 			}
@@ -100,14 +115,17 @@ func (t *table) keyIdentity(version int, r row) any {
 		key  string
 		lost *entry
 	}
-	var id identity
+	return identity{fingerprint(t.translated(version, r)[:len(t.Key)]), t.lostKeyParent(version, r)}
+}
+
+// lostKeyParent returns a row that does not stay, and whose number is in the key of a row of a version. It returns nil if there is none.
+func (t *table) lostKeyParent(version int, r row) *entry {
 	for _, ref := range t.references {
 		if parent := ref.target(version, r); ref.slot < len(t.Key) && parent != nil && !parent.stays {
-			id.lost = parent
+			return parent
 		}
 	}
-	id.key = fingerprint(t.translated(version, r)[:len(t.Key)])
-	return id
+	return nil
 }
 
 // A pairing says which rows of the base a side still has.
@@ -184,30 +202,38 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 		}
 	}
 
-	// Where the other side has nothing to do with the table, an update and a replacement give the same result.
+	// Where the other side has nothing to do with the table, an update and a replacement give the same rows. Only later
+	// merges tell them apart, so it is enough to ask the history about rows that have little in common.
 	matters := m.isTouchedBy(t, opposite(side))
-	if matters && t.hasNoKey() && t.pairByContent(p) {
+	if matters && t.hasNoKey() && t.pairByContent(p, updates, side) {
 		m.FollowsRows = true
 		return p, nil
 	}
 
-	var replaced []row
+	isKept := map[int64]bool{} // the numbers under which the side seems to have the row of the base
 	for _, all := range updates {
 		isReplaced := false
-		if matters {
+		if matters || !t.hasNoKey() && t.resemblance(all[base], all[side]) == 0 {
 			var err error
-			if isReplaced, err = m.hasInserted(t, side, all[base]); err != nil {
+			if isReplaced, err = m.hasInserted(t, side, all[base], all[side]); err != nil {
 				return nil, err
 			}
 		}
-		if isReplaced {
-			replaced = append(replaced, all[base])
-		} else {
+		isKept[numberOf(all[base])] = !isReplaced
+		m.FollowsRows = m.FollowsRows || matters && isReplaced
+	}
+
+	if matters {
+		if err := m.pairRenumbered(t, side, p, isKept); err != nil {
+			return nil, err
+		}
+	}
+	for _, all := range updates {
+		if isKept[numberOf(all[base])] {
 			p.pair(all[base], all[side])
 		}
 	}
-	m.FollowsRows = m.FollowsRows || len(replaced) > 0
-	return p, m.pairRenumbered(t, side, p, replaced)
+	return p, nil
 }
 
 // isTouchedBy tells whether a side has changed a table, or one that refers to it.
@@ -217,9 +243,13 @@ func (m *merger) isTouchedBy(t *table, side int) bool {
 	})
 }
 
-// hasInserted tells whether a side has inserted another row under the key of a row of the base. After a rename of the table, all of its rows
-// count as inserted under the new name, so the old name decides.
-func (m *merger) hasInserted(t *table, side int, old row) (bool, error) {
+// hasInserted tells whether a side has inserted another row under the key of a row of the base. The history of a key ends at a rename of the
+// table, so after one, a row that has little in common with the old one counts as another.
+func (m *merger) hasInserted(t *table, side int, old, new row) (bool, error) {
+	isRenamed := !bytes.Equal(t.in[side].Prefix, t.in[base].Prefix)
+	if isRenamed && t.resemblance(old, new) == 0 {
+		return true, nil
+	}
 	return m.histories[side].HasInserted(wire.AppendKeyInt(slices.Clip(t.in[base].Prefix), numberOf(old)))
 }
 
@@ -227,7 +257,7 @@ func (m *merger) hasInserted(t *table, side int, old row) (bool, error) {
 const maxComparisons = 1_000_000
 
 // pairByContent pairs the rows of a table without a key if some of them have moved, as in a VACUUM. It reports whether they have.
-func (t *table) pairByContent(p *pairing) (hasMoved bool) {
+func (t *table) pairByContent(p *pairing, updates [][3]row, side int) (hasMoved bool) {
 	waiting := map[string][]row{}
 	for _, old := range p.removed {
 		id := fingerprint(t.content(old))
@@ -239,69 +269,149 @@ func (t *table) pairByContent(p *pairing) (hasMoved bool) {
 			waiting[id], hasMoved = waiting[id][1:], true
 		}
 	}
-	if !hasMoved {
-		return false
-	}
 
 	removed := slices.DeleteFunc(slices.Clone(p.removed), func(old row) bool { return p.to[numberOf(old)] })
 	added := slices.DeleteFunc(slices.Clone(p.added), func(new row) bool { return p.hasPartner(nil, new) })
 	if len(removed)*len(added) > maxComparisons {
-		return true
+		return hasMoved
 	}
-	for _, old := range removed {
-		if i := slices.IndexFunc(added, func(new row) bool { return !p.hasPartner(nil, new) && t.resembles(old, new) }); i >= 0 {
-			p.pair(old, added[i])
-		}
+	isFromElsewhere := func(all [3]row) bool {
+		inPlace := t.resemblance(all[base], all[side])
+		return slices.ContainsFunc(removed, func(old row) bool { return t.resemblance(old, all[side]) > inPlace })
 	}
+	if !hasMoved && !slices.ContainsFunc(updates, isFromElsewhere) {
+		return false
+	}
+
+	t.pairSimilar(p, removed, added)
 	return true
 }
 
-// resembles tells whether two rows agree in at least half of their cells. A wrong guess costs only a conflict, because the cells of a row
-// without a key are never merged.
-func (t *table) resembles(a, b row) bool {
-	first, second := t.content(a), t.content(b)
-	equal := 0
-	for i := range first {
-		if sameCell(first[i], second[i]) {
+// pairSimilar pairs rows that resemble each other, the most similar ones first.
+func (t *table) pairSimilar(p *pairing, removed, added []row) {
+	type candidate struct {
+		old, new    row
+		resemblance int
+	}
+	var candidates []candidate
+	for _, old := range removed {
+		for _, new := range added {
+			if resemblance := t.resemblance(old, new); resemblance > 0 {
+				candidates = append(candidates, candidate{old, new, resemblance})
+			}
+		}
+	}
+
+	slices.SortStableFunc(candidates, func(a, b candidate) int { return b.resemblance - a.resemblance })
+	for _, c := range candidates {
+		if !p.hasPartner(c.old, c.new) {
+			p.pair(c.old, c.new)
+		}
+	}
+}
+
+// resemblance returns in how many columns two rows agree, or 0 if that is less than half of them. Only columns that all versions have count.
+// A wrong guess costs only a conflict, because the cells of a row without a key are never merged.
+func (t *table) resemblance(a, b row) int {
+	number, all, equal := t.numberSlot(), 0, 0
+	for i, s := range t.slots[:t.width()] {
+		if i == number || s.isAdded {
+			continue
+		}
+		if all++; sameCell(a[i], b[i]) {
 			equal++
 		}
 	}
-	return 2*equal >= len(first)
+	if 2*equal < all {
+		return 0
+	}
+	return equal
 }
 
-// pairRenumbered finds the rows that an earlier merge has given another number on a side, because that had its own row under theirs.
-func (m *merger) pairRenumbered(t *table, side int, p *pairing, replaced []row) error {
-	if len(replaced) == 0 {
+// pairRenumbered finds the rows of the base to which an earlier merge has given another number on a side. A row that takes the number of a
+// later one displaces that too, so it updates isKept.
+func (m *merger) pairRenumbered(t *table, side int, p *pairing, isKept map[int64]bool) error {
+	isGone := func(old row) bool { return !isKept[numberOf(old)] }
+	if !slices.ContainsFunc(p.removed, isGone) {
 		return nil
 	}
-	waiting := map[string][]row{}
-	for _, old := range replaced {
-		id := t.ownValues(old)
-		waiting[id] = append(waiting[id], old)
+	copies, err := m.copiesOfRemoved(t, side, p)
+	if err != nil {
+		return err
 	}
 
-	for _, new := range p.added {
-		end := wire.AppendKeyInt(nil, numberOf(new))
-		if _, isPaired := p.from[numberOf(new)]; isPaired {
+	for _, old := range p.removed {
+		if !isGone(old) {
 			continue
 		}
-		values, err := m.histories[side].Restated(slices.Concat(t.in[side].Prefix, end))
-		if err != nil {
-			return err
-		}
-		for _, value := range values {
-			written, err := t.decode(side, end, value)
-			if err != nil {
-				continue // it was written for another layout
-			}
-			if id := t.ownValues(written); len(waiting[id]) > 0 {
-				p.pair(waiting[id][0], new)
-				waiting[id] = waiting[id][1:]
-				break
-			}
+		i := slices.IndexFunc(copies[numberOf(old)], func(new row) bool {
+			isVacant := !isKept[numberOf(new)] || len(copies[numberOf(new)]) > 0
+			return isVacant && numberOf(new) != numberOf(old) && !p.hasPartner(old, new)
+		})
+		if i >= 0 {
+			new := copies[numberOf(old)][i]
+			p.pair(old, new)
+			isKept[numberOf(new)], m.FollowsRows = false, true
 		}
 	}
 	return nil
+}
+
+// copiesOfRemoved returns, by the numbers of the removed rows, the added ones to which a merge has given one of their values.
+func (m *merger) copiesOfRemoved(t *table, side int, p *pairing) (map[int64][]row, error) {
+	restated := map[string][]row{}
+	for _, new := range p.added {
+		ids, err := t.pastContents(side, new, m.histories[side].Restated)
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range ids {
+			restated[id] = append(restated[id], new)
+		}
+	}
+	if len(restated) == 0 {
+		return nil, nil
+	}
+
+	copies := map[int64][]row{}
+	for _, old := range p.removed {
+		ids, err := t.pastContents(base, old, m.histories[side].ValuesInBase)
+		if err != nil {
+			return nil, err
+		}
+		ids = slices.Insert(ids, 0, t.contentID(base, old))
+		isElsewhere := func(new row) bool { return numberOf(new) != numberOf(old) }
+		if i := slices.IndexFunc(ids, func(id string) bool { return slices.ContainsFunc(restated[id], isElsewhere) }); i >= 0 {
+			copies[numberOf(old)] = restated[ids[i]]
+		}
+	}
+	return copies, nil
+}
+
+// pastContents returns the contentID of each value that a history has for a row of a version.
+func (t *table) pastContents(version int, r row, values func(key []byte) ([][]byte, error)) (ids []string, err error) {
+	f, end := t.in[version], wire.AppendKeyInt(nil, numberOf(r))
+	list, err := values(slices.Concat(f.Prefix, end))
+	if err != nil {
+		return nil, err
+	}
+	for _, value := range list {
+		if past, err := t.decode(f, end, value); err == nil { // otherwise it was written for another layout
+			ids = append(ids, t.contentID(version, past))
+		}
+	}
+	return ids, nil
+}
+
+// contentID returns a text that is equal for rows of any versions with the same content. References into their own table do not count.
+func (t *table) contentID(version int, r row) string {
+	r = slices.Clone(t.translated(version, r))
+	for _, ref := range t.references {
+		if ref.parent == t {
+			r[ref.slot] = nil
+		}
+	}
+	return fingerprint(t.content(r))
 }
 
 // ownValues returns the fingerprint of a row without the numbers of other rows.

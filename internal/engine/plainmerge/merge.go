@@ -1,6 +1,7 @@
 package plainmerge
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +15,9 @@ type Input struct {
 	Base         plaindb.Version
 	Ours, Theirs Side
 	Compile      plaindb.Compiler
+
+	// Later is the version to which further merges will lead theirs, or zero. No renumbered row gets one of its numbers.
+	Later plaindb.Version
 
 	// Choose returns the choice for the conflict of a cell, or with an empty column of a row. It may be nil.
 	Choose func(key []byte, column string) Choice
@@ -31,8 +35,22 @@ type Side struct {
 type History interface {
 	// HasInserted tells whether the side has got a row under a state key that is not the row of the base.
 	HasInserted(key []byte) (bool, error)
-	// Restated returns the values that merges have written under a state key, in the place of other commits.
+	// HasEdited tells whether a commit without a change of the schema has written the row under a state key.
+	HasEdited(key []byte) (bool, error)
+	// Restated returns the values that merges have given the side's row under a state key, in the place of other commits.
 	Restated(key []byte) ([][]byte, error)
+	// ValuesInBase returns the values that the base's row under a state key has had.
+	ValuesInBase(key []byte) ([][]byte, error)
+	// Commits returns the commits that the base lacks, oldest first. It is called only with Input.SharesCommits.
+	Commits() ([]Commit, error)
+}
+
+// A Commit is one change of a side.
+type Commit struct {
+	Before, After plaindb.Version
+
+	IsCopy   bool // a merge has signed it in the place of other commits
+	IsShared bool // the other side has it too
 }
 
 // NoHistory is the History of a side that is one commit away from the base.
@@ -40,8 +58,11 @@ var NoHistory History = noHistory{}
 
 type noHistory struct{}
 
-func (noHistory) HasInserted([]byte) (bool, error)  { return false, nil }
-func (noHistory) Restated([]byte) ([][]byte, error) { return nil, nil }
+func (noHistory) HasInserted([]byte) (bool, error)      { return false, nil }
+func (noHistory) Commits() ([]Commit, error)            { return nil, nil }
+func (noHistory) ValuesInBase([]byte) ([][]byte, error) { return nil, nil }
+func (noHistory) HasEdited([]byte) (bool, error)        { return false, nil }
+func (noHistory) Restated([]byte) ([][]byte, error)     { return nil, nil }
 
 // A Choice settles a conflict. The zero Choice leaves it open.
 type Choice struct {
@@ -84,6 +105,31 @@ type Result struct {
 	FollowsRows, Combines bool
 	// Renumbered has the tables in which rows of theirs have got other numbers.
 	Renumbered []string
+
+	gone      []prolly.Edit // the rows of ours that are no longer under their numbers, in the order of their keys
+	reusesKey bool          // another row has one of these numbers
+}
+
+// WithoutReplaced returns a version without those rows of ours whose keys the result gives to other rows. If there is one, it also leaves
+// out the deleted rows, which may refer to it.
+func (r Result) WithoutReplaced(v plaindb.Version) (plaindb.Version, error) {
+	if !r.reusesKey {
+		return v, nil
+	}
+	var deletions []prolly.Edit
+	for _, old := range r.gone {
+		value, _, err := v.Rows.Get(old.Key)
+		if err != nil {
+			return v, err
+		}
+		if bytes.Equal(value, old.Value) {
+			deletions = append(deletions, prolly.Edit{Key: old.Key})
+		}
+	}
+
+	var err error
+	v.Rows, err = v.Rows.Apply(deletions)
+	return v, err
 }
 
 // Add adds the findings of the next merge into the same file.
@@ -132,11 +178,14 @@ func Merge(in Input) (Result, error) {
 	m.versions = [3]plaindb.Version{in.Base, in.Ours.Version, in.Theirs.Version}
 	m.histories = [3]History{nil, in.Ours.History, in.Theirs.History}
 
-	if isUnchanged, err := in.Ours.Equal(in.Base); err != nil || isUnchanged {
-		return Result{Version: in.Theirs.Version}, err
-	}
-	if isUnchanged, err := in.Theirs.Equal(in.Base); err != nil || isUnchanged {
-		return Result{Version: in.Ours.Version}, err
+	for _, side := range sides {
+		isUnchanged, err := m.versions[side].Equal(in.Base)
+		if err != nil {
+			return Result{}, err
+		}
+		if isUnchanged && !in.SharesCommits { // otherwise it may have undone a shared commit
+			return Result{Version: m.versions[opposite(side)]}, nil
+		}
 	}
 
 	for _, step := range []func() error{m.mergeSchemas, m.matchTables, m.decideRows, m.writeRows, m.mergeIndexes, m.applyEdits} {
@@ -144,7 +193,7 @@ func Merge(in Input) (Result, error) {
 			return Result{}, err
 		}
 		if len(m.Obstacles) > 0 {
-			return Result{Version: in.Ours.Version, Obstacles: m.Obstacles}, nil
+			return Result{Version: in.Ours.Version, Obstacles: m.Obstacles, FollowsRows: m.FollowsRows}, nil
 		}
 	}
 	return m.Result, nil
@@ -173,6 +222,7 @@ func (m *merger) applyEdits() (err error) {
 	for _, key := range slices.Sorted(maps.Keys(m.edits)) {
 		edits = append(edits, prolly.Edit{Key: []byte(key), Value: m.edits[key]})
 	}
+	slices.SortFunc(m.gone, func(a, b prolly.Edit) int { return bytes.Compare(a.Key, b.Key) })
 	m.Rows, err = m.Ours.Rows.Apply(edits)
 	return err
 }

@@ -2,6 +2,8 @@ package plainmerge
 
 import (
 	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
 // An overlap says in which ways both sides have changed one row of a table. A trigger has then counted one change twice.
@@ -10,6 +12,9 @@ type overlap struct{ rows, cells bool }
 // decideFates decides which rows of a table stay, and gives them their numbers.
 func (m *merger) decideFates(t *table) error {
 	for _, e := range t.entries {
+		if err := m.noteLaterEdit(t, e); err != nil {
+			return err
+		}
 		t.noteOverlap(e)
 		e.stays = !t.isDeleted(e)
 		if i := t.numberSlot(); i >= 0 {
@@ -23,15 +28,48 @@ func (m *merger) decideFates(t *table) error {
 	if t.numberSlot() == 0 {
 		m.joinEqualInserts(t)
 	}
+
+	// Without a key, a conflict is known by the number of its row, so the numbers come first.
+	steps := []func(*table) error{m.decideDeletions, m.resolveCollisions}
+	if t.hasNoKey() {
+		slices.Reverse(steps)
+	}
+	for _, step := range steps {
+		if err := step(t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *merger) decideDeletions(t *table) error {
 	for _, e := range t.entries {
+		if t.followsOwner(e) {
+			continue
+		}
 		if err := m.decideDeletion(t, e); err != nil {
 			return err
 		}
 	}
-	if t.numberSlot() < 0 {
-		return nil
+	return nil
+}
+
+// noteLaterEdit sets isEditedLater, if the row may have a backfill.
+func (m *merger) noteLaterEdit(t *table, e *entry) error {
+	for _, side := range sides {
+		hasNewColumn := slices.ContainsFunc(t.in[side].slots, func(i int) bool { return t.slots[i].isNew })
+		if !hasNewColumn || e.rows[base] == nil || e.rows[side] == nil || e.rows[opposite(side)] != nil {
+			continue
+		}
+		key, err := wire.AppendKey(slices.Clip(t.in[side].Prefix), e.rows[side][:len(t.Key)]...)
+		if err != nil {
+			return err
+		}
+		if e.isEditedLater, err = m.histories[side].HasEdited(key); err != nil {
+			return err
+		}
 	}
-	return m.resolveCollisions(t)
+	return nil
 }
 
 func (t *table) noteOverlap(e *entry) {
@@ -48,7 +86,7 @@ func (t *table) isEditedBy(e *entry, side int) bool {
 	if e.rows[base] == nil || e.rows[side] == nil {
 		return false
 	}
-	was, is, number := t.translated(base, e.rows[base]), t.translated(side, e.rows[side]), t.numberSlot()
+	was, is, number := t.translated(e.baseFrom, e.rows[base]), t.translated(side, e.rows[side]), t.numberSlot()
 	for i := range t.width() {
 		if i != number && !sameCell(was[i], is[i]) && !t.isBackfill(e, side, i) {
 			return true
@@ -58,9 +96,9 @@ func (t *table) isEditedBy(e *entry, side int) bool {
 }
 
 // isBackfill tells whether a cell is in a column that a side has added, and the other side has deleted the row. A value that a migration has
-// computed is no reason to ask about the deletion. It differs from an edit in that most rows have one.
+// computed is no reason to ask about the deletion. It differs from an edit in that all rows have one, and it has come with the column.
 func (t *table) isBackfill(e *entry, side, i int) bool {
-	if !t.slots[i].isNew || e.rows[opposite(side)] != nil {
+	if !t.slots[i].isNew || e.rows[opposite(side)] != nil || e.isEditedLater {
 		return false
 	}
 	if t.slots[i].filled == 0 {
@@ -144,8 +182,8 @@ func (m *merger) decideDeletion(t *table, e *entry) error {
 	if err != nil {
 		return err
 	}
-	e.took = m.sideFor(conflict, "")
-	e.stays = e.rows[e.took] != nil
+	e.isChosen = true
+	e.stays = e.rows[m.sideFor(conflict, "")] != nil
 	return nil
 }
 
@@ -180,6 +218,9 @@ func (t *table) conflictAbout(here, there *entry) (c Conflict, err error) {
 
 // resolveCollisions settles the rows of theirs that want the number of one of ours.
 func (m *merger) resolveCollisions(t *table) error {
+	if t.numberSlot() < 0 {
+		return nil
+	}
 	owners := map[int64]*entry{}
 	for _, e := range t.entries {
 		if e.stays && e.rows[ours] != nil && (owners[e.number] == nil || e.rows[theirs] == nil) {
@@ -187,7 +228,8 @@ func (m *merger) resolveCollisions(t *table) error {
 		}
 	}
 
-	isFree := t.slots[t.numberSlot()].Hidden && !t.referred
+	isHidden := t.slots[t.numberSlot()].Hidden
+	isFree := isHidden && !t.referred
 	hasRenumbered := false
 	for _, e := range t.entries {
 		owner := owners[e.number]
@@ -197,7 +239,8 @@ func (m *merger) resolveCollisions(t *table) error {
 			continue
 		}
 
-		if !isFree {
+		comesBack := isHidden && e.rows[base] != nil && e.rows[ours] == nil // the question about its deletion is the only one
+		if !isFree && !comesBack {
 			keepsBoth, err := m.chooseBetween(t, owner, e)
 			if err != nil {
 				return err
@@ -221,6 +264,7 @@ func (m *merger) chooseBetween(t *table, here, there *entry) (keepsBoth bool, er
 		return false, err
 	}
 	m.FollowsRows = m.FollowsRows || t.HasRowidValue()
+	here.isChosen, there.isChosen = true, true
 	if m.choiceFor(conflict.Key, "").Take == TakeBoth {
 		return true, nil
 	}
@@ -236,8 +280,12 @@ func (m *merger) chooseBetween(t *table, here, there *entry) (keepsBoth bool, er
 // renumber gives a row a number above all that the versions have.
 func (m *merger) renumber(t *table, e *entry) error {
 	if slot := t.numberSlot(); t.highest == 0 {
-		for _, v := range versions {
-			err := t.eachRow(v, func(_ string, r row) {
+		forms := t.in[:]
+		if m.Later.Schema != nil {
+			forms = append(slices.Clip(forms), t.formIn(theirs, m.Later))
+		}
+		for _, f := range forms {
+			err := t.eachRowIn(f, func(_ string, r row) {
 				n, _ := numberIn(r, slot)
 				t.highest = max(t.highest, n)
 			})

@@ -1,8 +1,11 @@
 package plainmerge
 
 import (
+	"bytes"
+	"maps"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
@@ -81,8 +84,12 @@ type tablePair struct {
 	was, is  *plaindb.Table
 }
 
-// eachRow calls fn with the value cells of each old row, and of the new row with its key. That may be nil.
+// eachRow calls fn with the value cells of each old row, and of its new version. That may be nil.
 func (p tablePair) eachRow(fn func(old, new []any)) error {
+	moved, err := p.keylessRows()
+	if err != nil {
+		return err
+	}
 	return p.old.Rows.Scan(p.was.Prefix, wire.KeyPrefixEnd(p.was.Prefix), func(key, value []byte) error {
 		old, err := p.was.Layout.Cells(value)
 		if err != nil {
@@ -93,21 +100,62 @@ func (p tablePair) eachRow(fn func(old, new []any)) error {
 			return err
 		}
 		new, err := p.is.Layout.Cells(later)
+		if err != nil {
+			return err
+		}
+
+		if len(moved) > 0 {
+			id := commonCells(p.was, p.is, old)
+			isInPlace := new != nil && commonCells(p.is, p.was, new) == id
+			if !isInPlace && moved[id] != nil {
+				new = moved[id]
+			}
+		}
 		fn(old, new)
-		return err
+		return nil
 	})
 }
 
-// successorOf returns the only new table that has at least half of the rows of a dropped one, or nil. Without rows, the names of the columns
-// must agree.
+// keylessRows returns the new rows by their commonCells, if the table has no key. A VACUUM may have moved them.
+func (p tablePair) keylessRows() (map[string][]any, error) {
+	if !p.is.Columns[p.is.Key[0]].Hidden {
+		return nil, nil
+	}
+	rows := map[string][]any{}
+	err := p.new.Rows.Scan(p.is.Prefix, wire.KeyPrefixEnd(p.is.Prefix), func(_, value []byte) error {
+		cells, err := p.is.Layout.Cells(bytes.Clone(value))
+		if err != nil {
+			return err
+		}
+		rows[commonCells(p.is, p.was, cells)] = cells
+		return nil
+	})
+	return rows, err
+}
+
+// commonCells returns the fingerprint of those value cells of a row whose columns another table has too, in the order of their names.
+func commonCells(t, other *plaindb.Table, cells []any) string {
+	byName := map[string]any{}
+	for i, at := range t.Values {
+		if name := t.Columns[at].Name; !lacksColumn(other, name) {
+			byName[aergosql.Fold(name)] = cells[i]
+		}
+	}
+	return fingerprint(slicesx.Map(slices.Sorted(maps.Keys(byName)), func(name string) any { return byName[name] }))
+}
+
+// successorOf returns the only new table that has at least half of the rows of a dropped one, or nil. If the names of the columns agree, one
+// row is enough, and without rows they must agree.
 func successorOf(old, new plaindb.Version, was *plaindb.Table) (successor *plaindb.Table, err error) {
 	for _, is := range new.Tables {
-		if is.Derived || old.Table(is.Name) != nil || len(is.Key) != len(was.Key) || len(is.Values) < len(was.Values) {
+		if is.Derived || old.Table(is.Name) != nil || len(is.Key) != len(was.Key) {
 			continue
 		}
+		pair := tablePair{old, new, was, is}
+		places := pair.places()
 		all, kept := 0, 0
-		err := tablePair{old, new, was, is}.eachRow(func(old, new []any) {
-			if all++; new != nil && sameCells(old, new[:len(old)]) {
+		err := pair.eachRow(func(old, new []any) {
+			if all++; new != nil && isKept(old, new, places) {
 				kept++
 			}
 		})
@@ -116,7 +164,9 @@ func successorOf(old, new plaindb.Version, was *plaindb.Table) (successor *plain
 		}
 
 		hasOnlyKeys := all == 0 || len(was.Values) == 0
-		if 2*kept < all || hasOnlyKeys && !is.Layout.Extends(was.Layout) {
+		hasColumns := is.Layout.Extends(was.Layout)
+		hasRows := 2*kept >= all || kept > 0 && hasColumns
+		if !hasRows || hasOnlyKeys && !hasColumns {
 			continue
 		}
 		if successor != nil {
@@ -125,6 +175,43 @@ func successorOf(old, new plaindb.Version, was *plaindb.Table) (successor *plain
 		successor = is
 	}
 	return successor, nil
+}
+
+// places returns for each old value the place of the new one with its name, or else its own place. That is -1 for a hidden rowid.
+func (p tablePair) places() (places []int) {
+	for from, at := range p.was.Values {
+		was := p.was.Columns[at]
+		to := slices.IndexFunc(p.is.Values, func(at int) bool { return sameName(p.is.Columns[at].Name, was.Name) })
+		switch {
+		case was.Hidden:
+			to = -1
+		case to < 0:
+			to = from
+		}
+		places = append(places, to)
+	}
+	return places
+}
+
+// isKept tells whether a new row has all cells of an old one, or at least half of those that are not usual.
+func isKept(old, new []any, places []int) bool {
+	telling, equal, differing := 0, 0, 0
+	for from, to := range places {
+		if to < 0 {
+			continue
+		}
+		isEqual := to < len(new) && sameCell(old[from], new[to])
+		if !isEqual {
+			differing++
+		}
+		if isUsual(old[from]) {
+			continue
+		}
+		if telling++; isEqual {
+			equal++
+		}
+	}
+	return differing == 0 || equal > 0 && 2*equal >= telling
 }
 
 // renamedColumns returns the renames among the columns of a table.
