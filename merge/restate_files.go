@@ -44,6 +44,9 @@ func (r *restater) continuesTarget(f *file) (bool, error) {
 	}
 	present := f.ours
 	for _, e := range f.steps {
+		if isSkipped, err := r.hasRun(e.id); err != nil || isSkipped {
+			return false, err
+		}
 		in, err := r.pickInput(f, e)
 		if err != nil {
 			return false, err

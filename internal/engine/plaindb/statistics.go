@@ -10,9 +10,9 @@ import (
 )
 
 // ANALYZE and PRAGMA optimize write the tables sqlite_stat1 and sqlite_stat4, also in an application that only reads. A commit stores them,
-// but they are nobody's work.
+// but they are nobody's work. Neither is the counter that AUTOINCREMENT keeps after a merge has deleted the highest key.
 
-// HasWork reports whether the database differs from the old version in more than its statistics.
+// HasWork reports whether the database differs from the old version in more than its statistics and counters.
 func (c *Comparison) HasWork() (bool, error) {
 	for _, change := range c.New.ChangesSince(c.Old.Schema) {
 		if table, isTable := strings.CutPrefix(change.Name, "table "); !isTable || !isStatistics(table) {
@@ -25,7 +25,7 @@ func (c *Comparison) HasWork() (bool, error) {
 		return false, err
 	}
 	err = c.Each(func(r RowChange) error {
-		if name := r.Table().Name; isStatistics(name) || rebuilt[name] {
+		if name := r.Table().Name; isStatistics(name) || rebuilt[name] || name == sequenceTable {
 			return nil
 		}
 		return fault.ErrEnough

@@ -279,7 +279,11 @@ func (t *table) pairByContent(p *pairing, updates [][3]row, side int) (hasMoved 
 		inPlace := t.resemblance(all[base], all[side])
 		return slices.ContainsFunc(removed, func(old row) bool { return t.resemblance(old, all[side]) > inPlace })
 	}
-	if !hasMoved && !slices.ContainsFunc(updates, isFromElsewhere) {
+	isMovedDown := func(new row) bool { // a new row would come after all others
+		return slices.ContainsFunc(removed, func(old row) bool { return numberOf(new) < numberOf(old) && t.resemblance(old, new) > 0 })
+	}
+	isInGap := func(new row) bool { return t.stored[string(wire.AppendKeyInt(nil, numberOf(new)))][base] == nil && isMovedDown(new) }
+	if !hasMoved && !slices.ContainsFunc(updates, isFromElsewhere) && !slices.ContainsFunc(added, isInGap) {
 		return false
 	}
 

@@ -92,7 +92,12 @@ func (t *table) isEditedBy(e *entry, side int) bool {
 			return true
 		}
 	}
-	return false
+
+	isDroppedEdit := func(i int) bool {
+		s := t.slots[i]
+		return s.isDropped && !s.Hidden && !sameCell(was[i], is[i])
+	}
+	return e.rows[opposite(side)] == nil && slices.ContainsFunc(t.in[side].slots, isDroppedEdit)
 }
 
 // isBackfill tells whether a cell is in a column that a side has added, and the other side has deleted the row. A value that a migration has

@@ -272,8 +272,8 @@ func newNameOf(p tablePair, from int) (string, error) {
 	return names[0], nil
 }
 
-// hasValuesOf tells whether a new column has the values of an old one. Flags and empty cells are equal by chance, so they must vary and all be
-// equal. Of other values, half are enough, because rows may have been edited since.
+// hasValuesOf tells whether a new column has the values of an old one. Flags and empty cells are equal by chance, so they must all be equal, and
+// vary or be in one place. Of other values, half are enough, because rows may have been edited since.
 func hasValuesOf(p tablePair, from, to int) (bool, error) {
 	fallback := p.is.Columns[p.is.Values[to]].Default
 	telling, equal, differing := 0, 0, 0
@@ -294,7 +294,15 @@ func hasValuesOf(p tablePair, from, to int) (bool, error) {
 			}
 		}
 	})
-	return equal > 0 && 2*equal >= telling || differing == 0 && len(usual) > 1, err
+	isTelling := len(usual) > 1 || p.isInMiddlePlace(from, to)
+	return equal > 0 && 2*equal >= telling || differing == 0 && isTelling, err
+}
+
+// isInMiddlePlace tells whether a new column has the place and the type of an old one, before a column that has stayed. ADD COLUMN cannot do that.
+func (p tablePair) isInMiddlePlace(from, to int) bool {
+	was, is := p.was.Values[from], p.is.Values[to]
+	hasStayed := func(c plaindb.Column) bool { return !c.Hidden && !lacksColumn(p.was, c.Name) }
+	return was == is && p.was.Columns[was].Declared == p.is.Columns[is].Declared && slices.ContainsFunc(p.is.Columns[is+1:], hasStayed)
 }
 
 // isUsual tells whether a value says little about the column that has it.

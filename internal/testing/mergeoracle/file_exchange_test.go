@@ -225,9 +225,6 @@ func (e *fileExchange) checkResult() error {
 	if err := e.checkChoices(file); err != nil {
 		return err
 	}
-	if err := e.commitCounters(); err != nil {
-		return err
-	}
 
 	if e.operation.command == pickCommand { // no merge base records its choices, so a later merge may bring what they have given up
 		for _, a := range e.written {
@@ -263,24 +260,6 @@ func (e *fileExchange) checkChoices(file fileContent) error {
 		}
 	}
 	return nil
-}
-
-// commitCounters commits the file after a merge. If that has deleted the highest AUTOINCREMENT key of this branch, the counter is an
-// uncommitted change, which would stop the next switch.
-func (e *fileExchange) commitCounters() error {
-	before, err := e.head(e.operation.into)
-	if err != nil || !e.app.autoincrement {
-		return err
-	}
-	if err := e.commitFile(); err != nil {
-		return err
-	}
-	after, err := e.head(e.operation.into)
-	if after != before {
-		e.note("aergo commit")
-		e.counts[leftDirty]++
-	}
-	return err
 }
 
 // hasReasonToStop reports whether the intentions of the two sides are not disjoint, or have given one number to two rows.

@@ -36,6 +36,10 @@ func TestRareHistoriesOfFiles(t *testing.T) {
 		"one rename on both sides beside a full-text index":          3105,
 		"a picked deletion of a row that arrives later":              3327,
 		"a renumbered row in a table that only one side has renamed": 7004,
+		"an edit of a renamed column in a table that was emptied":    11051,
+		"two renames of a column, one in an emptied table":           11076,
+		"a picked edit of a row that the same commit has moved":      11195,
+		"a picked deletion of a row that the source has inserted":    11207,
 	})
 }
 

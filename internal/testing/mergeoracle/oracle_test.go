@@ -43,7 +43,6 @@ const (
 	guarded       = "stops by the older guards, which open no merge"
 	choices       = "choices"
 	keptBoth      = "choices to keep both rows"
-	leftDirty     = "merges after which the file had an uncommitted AUTOINCREMENT counter"
 	orphaning     = "choices that were refused, because bills refer to the customer that would go"
 	aborted       = "stops that were aborted"
 	endedEarly    = "histories that ended early, at a table that the model cannot describe"
