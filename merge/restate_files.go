@@ -37,7 +37,7 @@ func (r *restater) chooseFiles() error {
 	return nil
 }
 
-// continuesTarget tells whether the commits of a file lead from the target's version to that of the source, one after the other.
+// continuesTarget tells whether the commits of a file lead from the target's version to the merged one, one after the other.
 func (r *restater) continuesTarget(f *file) (bool, error) {
 	if f.ours.Source == "" {
 		return true, nil
@@ -60,11 +60,11 @@ func (r *restater) continuesTarget(f *file) (bool, error) {
 		return true, nil
 	}
 
-	last, err := r.versionAt(r.terms.Source, f.name)
-	if err != nil {
+	merged, _, err := r.mergeFile(f, r.terms.Source, nil)
+	if err != nil || len(merged.Conflicts)+len(merged.Obstacles) > 0 {
 		return false, err
 	}
-	return present.Equal(last)
+	return present.Equal(merged.Version)
 }
 
 // restatedFileOf returns the restated file that a step changes, or nil. A revert names no contract, so its rows tell.

@@ -40,6 +40,7 @@ func TestRareHistoriesOfFiles(t *testing.T) {
 		"two renames of a column, one in an emptied table":           11076,
 		"a picked edit of a row that the same commit has moved":      11195,
 		"a picked deletion of a row that the source has inserted":    11207,
+		"a renumbered row that the upstream has picked and deleted":  3358,
 	})
 }
 
