@@ -144,8 +144,8 @@ type restater struct {
 }
 
 type declinedCell struct {
-	column sqlcontract.Column
-	value  any
+	column   sqlcontract.Column
+	old, new any
 }
 
 func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, error) {
@@ -276,7 +276,7 @@ func (r *restater) noteDeclined(e *step) error {
 		}
 		for i, at := range c.table.Values {
 			if c.old != nil && c.new != nil && c.sets(i) {
-				r.declinedCells[key] = append(r.declinedCells[key], declinedCell{c.table.Columns[at], c.new[i]})
+				r.declinedCells[key] = append(r.declinedCells[key], declinedCell{c.table.Columns[at], c.old[i], c.new[i]})
 			}
 		}
 		return nil

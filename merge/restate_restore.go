@@ -32,9 +32,8 @@ func (r *restater) repeatChoices(e *step) error {
 
 	var rows []Row
 	err = r.eachRow(r.s, e, &effect{}, false, func(states rowStates) error {
-		key := string(states.key)
-		_, isSettled := settled[key]
-		if !isSettled || r.kept[key] || !r.brought[key] {
+		_, isSettled := settled[string(states.key)]
+		if !isSettled || r.kept[string(states.key)] || !r.brought[string(states.key)] {
 			return nil
 		}
 		row, err := r.chosenRow(states)
@@ -193,11 +192,17 @@ func (r *restater) keepNewChoices(row *Row) {
 
 // keepDeclinedOut resets Merged where it has the value of an edit that the target has left out before.
 func (r *restater) keepDeclinedOut(row *Row) {
-	if row.Merged == nil || row.Ours == nil {
+	if row.Merged == nil {
 		return
 	}
+	row.Merged = slices.Clone(row.Merged)
 	for _, declined := range r.declinedCells[string(row.Key)] {
-		if i := cellOf(row.Table, declined.column); i >= 0 && equalCell(row.Merged[i], declined.value) {
+		i := cellOf(row.Table, declined.column)
+		switch {
+		case i < 0 || !equalCell(row.Merged[i], declined.new):
+		case row.Ours == nil:
+			row.Merged[i] = declined.old
+		default:
 			row.Merged[i] = row.Ours[i]
 		}
 	}

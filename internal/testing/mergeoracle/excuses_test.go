@@ -98,7 +98,11 @@ func outlivesDiscardedEdit(d difference, k knowledge) bool {
 	replacers := slices.DeleteFunc(k.inEffect(), func(u *unit) bool {
 		return u.deletes(d.row) || !slices.ContainsFunc(u.removes, func(f *fact) bool { return f.claim == d.claim })
 	})
-	return len(replacers) > 0 && !slices.ContainsFunc(replacers, func(u *unit) bool { return !k.hasRulingOn(u) })
+	isLeftOutReplacer := func(u *unit) bool {
+		return !k.units[u] && !u.deletes(d.row) && slices.ContainsFunc(u.removes, func(f *fact) bool { return f.claim == d.claim })
+	}
+	hasReplacer := len(replacers) > 0 || slices.ContainsFunc(k.list(), isLeftOutReplacer)
+	return hasReplacer && !slices.ContainsFunc(replacers, func(u *unit) bool { return !k.hasRulingOn(u) })
 }
 
 // isDroppedKnowingly reports whether a token is missing because somebody who had seen it has dropped its column. The drop has not removed the
@@ -182,8 +186,10 @@ func (e *exchange) keepsOwnSum(d difference) bool {
 		return false
 	}
 	before, found := e.target.sheet.lineOf(d.row)
-	isLeftOutDeletion := func(u *unit) bool { return !e.target.known.units[u] && u.deletes(d.row) }
-	return found && before.cells[d.column] == d.value && slices.ContainsFunc(e.target.known.list(), isLeftOutDeletion)
+	isLeftOutDeletion := func(u *unit) bool {
+		return (!e.target.known.units[u] || slices.Contains(e.decisions.leftOut, u)) && u.deletes(d.row)
+	}
+	return found && before.cells[d.column] == d.value && slices.ContainsFunc(slices.Concat(e.target.known.list(), e.decisions.leftOut), isLeftOutDeletion)
 }
 
 // isVerdictOfCall reports whether the difference comes from a call of take that has found no row, or another row under its key.

@@ -66,6 +66,8 @@ func TestRareHistories(t *testing.T) {
 		"a row that both sides have brought back, and one has deleted again": 159966844650612,
 		"an edit that was left out, in a row with a chosen value":            10637085922810,
 		"a row that returns after a backfill has run without it":             166088908643070,
+		"a row that returns after one of its edits was left out":             73162857657639,
+		"a restated deletion that is left out":                               73162857658673,
 	}
 	playAll(t, inFolder.story, seeds)
 }
