@@ -40,7 +40,9 @@ func (r *Ledger) CutOff(state dd.State, revocation dd.Revocation) ([]objectstore
 
 	key := cutOffKey(fmt.Sprint(revocation.Account, revocation.Key, listed, stored))
 	return r.cutOff.Do(key, func() ([]objectstore.Hash, error) {
-		return r.indexedCutOff(key, func() ([]objectstore.Hash, error) { return r.findCutOff(state, revocation, stored, len(stored) == len(listed)) })
+		return r.indexedCutOff(key, func() ([]objectstore.Hash, error) {
+			return r.findCutOff(state, revocation, stored, len(stored) == len(listed))
+		})
 	})
 }
 

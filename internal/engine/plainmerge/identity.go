@@ -282,7 +282,9 @@ func (t *table) pairByContent(p *pairing, updates [][3]row, side int) (hasMoved 
 	isMovedDown := func(new row) bool { // a new row would come after all others
 		return slices.ContainsFunc(removed, func(old row) bool { return numberOf(new) < numberOf(old) && t.resemblance(old, new) > 0 })
 	}
-	isInGap := func(new row) bool { return t.stored[string(wire.AppendKeyInt(nil, numberOf(new)))][base] == nil && isMovedDown(new) }
+	isInGap := func(new row) bool {
+		return t.stored[string(wire.AppendKeyInt(nil, numberOf(new)))][base] == nil && isMovedDown(new)
+	}
 	if !hasMoved && !slices.ContainsFunc(updates, isFromElsewhere) && !slices.ContainsFunc(added, isInGap) {
 		return false
 	}
