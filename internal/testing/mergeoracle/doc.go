@@ -50,7 +50,7 @@
 // # Settings
 //
 //	AERGO_HISTORIES=5000     plays so many histories in a folder, as many of a tracked file, and a fifth as many in each other deployment
-//	AERGO_SEED=7             plays only this history, and logs its commands; -run NoWork/host chooses folder, server or host,
+//	AERGO_SEED=7             plays only this history, and logs its commands; -run MergesLoseNoWork/host chooses folder, server or host,
 //	                         and -run MergesOfFiles a tracked file
 //	AERGO_NEEDLESS=1         fails at each needless stop, to show its history
 //	AERGO_LATER_RELEASES=DIR lets DIR/bin/aergo verify every tenth ledger; make merges builds that program

@@ -69,6 +69,9 @@ func (e *exchange) hasVerdict(u *unit, matches func(ledger.Verdict) bool) bool {
 }
 
 func (e *exchange) isExcused(d difference, k knowledge, s sheet) bool {
+	if d.aspect == isAdded && e.isBlurred(slot{d.row, d.column, holds}) { // a choice has set the counter, so its additions no longer sum
+		return true
+	}
 	if e.isBlurred(d.slot) || e.isChosen(d.slot) || e.revisesChoice(d, k) || e.followsLeftOut(d, k) || e.keepsOwnSum(d) {
 		return true
 	}

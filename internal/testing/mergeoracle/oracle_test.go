@@ -149,7 +149,7 @@ func (s story) commandToRepeat() string {
 	if s.tracksFile {
 		return fmt.Sprintf("AERGO_SEED=%d go test ./internal/testing/mergeoracle -run MergesOfFiles", s.seed)
 	}
-	return fmt.Sprintf("AERGO_SEED=%d go test ./internal/testing/mergeoracle -run NoWork/%s", s.seed, s.deployment)
+	return fmt.Sprintf("AERGO_SEED=%d go test ./internal/testing/mergeoracle -run MergesLoseNoWork/%s", s.seed, s.deployment)
 }
 
 // record adds an outcome to the totals. It returns how many earlier histories have failed in the same way.

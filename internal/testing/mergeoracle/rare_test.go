@@ -68,6 +68,7 @@ func TestRareHistories(t *testing.T) {
 		"a row that returns after a backfill has run without it":             166088908643070,
 		"a row that returns after one of its edits was left out":             73162857657639,
 		"a restated deletion that is left out":                               73162857658673,
+		"a deleted row whose counter a choice has set":                       20018135462420,
 	}
 	playAll(t, inFolder.story, seeds)
 }
