@@ -196,7 +196,8 @@ func TestRandomMerges(t *testing.T) {
 			edit(4)
 		}
 		out, ok := s.try("merge", "other")
-		for i := 0; !ok && strings.Contains(out, "aergo resolve") && i < 3; i++ {
+		isOpen := func() bool { return strings.Contains(out, "aergo resolve") || strings.Contains(out, "aergo conflicts") }
+		for i := 0; !ok && isOpen() && i < 3; i++ {
 			out, ok = s.try("resolve", "--theirs")
 			if !ok && strings.Contains(out, "Take the other side") { // their row breaks a constraint here
 				out, ok = s.try("resolve", "--ours")

@@ -14,12 +14,12 @@ import (
 // The engine merges schemas by whole objects, see MergeSources. This file is for a merge that signs its result: it follows renames, and
 // merges the declaration of a table column by column.
 
-// A Rename gives a column another name, or with an empty Column the table.
-type Rename struct{ Table, Column, To string }
+// A Renaming gives a column another name, or with an empty Column the table.
+type Renaming struct{ Table, Column, To string }
 
 // Renamed returns the source after some renames, which SQLite also applies to indexes, views, triggers and foreign keys. It skips a rename
 // whose table or column is missing. All of them name the tables as they are before.
-func (v Version) Renamed(renames []Rename) (source string, err error) {
+func (v Version) Renamed(renames []Renaming) (source string, err error) {
 	if len(renames) == 0 {
 		return v.Source, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
@@ -97,7 +98,7 @@ func (t *table) hasLostKey(e *entry) bool {
 // renames tells whether a side has renamed a table, or one of its columns.
 func (m *merger) renames(side int, t *table) bool {
 	was := t.in[base]
-	return was.Table != nil && slices.ContainsFunc(m.links[side], func(r rename) bool { return r.Table == was.Name })
+	return was.Table != nil && slices.ContainsFunc(m.links[side], func(r plaindb.Renaming) bool { return r.Table == was.Name })
 }
 
 // mergeRow returns the merged cells of a row that stays.

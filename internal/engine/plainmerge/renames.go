@@ -14,10 +14,8 @@ import (
 // A commit shows a rename as a drop and an addition. The two count as a rename only if their content says so. Otherwise they stay a drop,
 // which stops a merge in which the other side has written there.
 
-type rename = plaindb.Rename
-
 // links has the renames of a side.
-type links []plaindb.Rename
+type links []plaindb.Renaming
 
 // tableAfter returns the name that a table of the base has after the renames.
 func (l links) tableAfter(name string) string { return l.columnAfter(name, "") }
@@ -66,7 +64,7 @@ func renamesBetween(old, new plaindb.Version) (links, error) {
 			if is == nil {
 				continue
 			}
-			found = append(found, plaindb.Rename{Table: was.Name, To: is.Name})
+			found = append(found, plaindb.Renaming{Table: was.Name, To: is.Name})
 		}
 
 		columns, err := renamedColumns(tablePair{old, new, was, is})
@@ -223,7 +221,7 @@ func renamedColumns(p tablePair) (found links, err error) {
 		was, is := p.was.Columns[at], p.is.Columns[p.is.Key[i]]
 		isReplaced := lacksColumn(p.is, was.Name) && lacksColumn(p.was, is.Name)
 		if isReplaced && at == p.is.Key[i] && was.Declared == is.Declared && !was.Hidden && !is.Hidden {
-			found = append(found, plaindb.Rename{Table: p.was.Name, Column: was.Name, To: is.Name})
+			found = append(found, plaindb.Renaming{Table: p.was.Name, Column: was.Name, To: is.Name})
 		}
 	}
 
@@ -236,9 +234,9 @@ func renamedColumns(p tablePair) (found links, err error) {
 		if err != nil {
 			return nil, err
 		}
-		isTaken := slices.ContainsFunc(found, func(r plaindb.Rename) bool { return r.To == to })
+		isTaken := slices.ContainsFunc(found, func(r plaindb.Renaming) bool { return r.To == to })
 		if to != "" && !isTaken {
-			found = append(found, plaindb.Rename{Table: p.was.Name, Column: was.Name, To: to})
+			found = append(found, plaindb.Renaming{Table: p.was.Name, Column: was.Name, To: to})
 		}
 	}
 	return found, nil

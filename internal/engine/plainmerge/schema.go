@@ -65,7 +65,7 @@ func (m *merger) mergedSource() (string, error) {
 }
 
 // missingRenames returns the renames of the sides that a version lacks, with its own names of the tables.
-func (m *merger) missingRenames(version int) (missing []plaindb.Rename) {
+func (m *merger) missingRenames(version int) (missing []plaindb.Renaming) {
 	own := m.links[version]
 	for _, r := range slices.Concat(m.links[ours], m.links[theirs]) {
 		isDone := slices.Contains(own, r)
@@ -154,7 +154,7 @@ func (m *merger) checkDropped(was *plaindb.Table) error {
 // hasNewTable tells whether a side has a table that is none of the base.
 func (m *merger) hasNewTable(side int) bool {
 	return slices.ContainsFunc(m.versions[side].Tables, func(t *plaindb.Table) bool {
-		isRenamed := slices.ContainsFunc(m.links[side], func(r rename) bool { return r.Column == "" && r.To == t.Name })
+		isRenamed := slices.ContainsFunc(m.links[side], func(r plaindb.Renaming) bool { return r.Column == "" && r.To == t.Name })
 		return !t.Derived && !t.Internal && m.Base.Table(t.Name) == nil && !isRenamed
 	})
 }

@@ -379,7 +379,8 @@ func TestExportedSignaturesNameNoInternalType(t *testing.T) {
 // excused are fields whose internal type behaves as the plain map it is, and what
 // only the packages beside use.
 var excused = map[string]bool{"Header.Extensions": true, "Genesis.Extensions": true, "Nodes": true, "MayChoose": true, "PresentKeys": true, "Error": true,
-	"Plain.*": true, "Engine.Plain": true, "CompilePlain": true, "CopyPlain": true, "Workspace.*": true, "Effect.Log": true, "EncodeRowChanges": true, "Transaction.Lock": true}
+	"Plain.*": true, "Engine.Plain": true, "CompilePlain": true, "CopyPlain": true, "Workspace.*": true, "Effect.Log": true, "EncodeRowChanges": true, "Transaction.Lock": true,
+	"FileRevert.Before": true, "FileRevert.After": true, "FileRevert.Present": true}
 
 func receiverOf(d *ast.FuncDecl) (name string) {
 	if d.Recv == nil {
