@@ -13,7 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A merge by cell of a plain database is judged twice. What no choice can mend stops it before anybody resolves a conflict. The file
+// A merge by cell of a plain database is judged twice. What no choice can fix stops it before anybody resolves a conflict. The file
 // itself is checked when the patch is written.
 
 // judgeFilesByCell returns a finding for each file of a plan in which a check finds problems.

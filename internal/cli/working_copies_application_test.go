@@ -11,7 +11,7 @@ func olderSite(t *testing.T, sql string) site {
 	t.Parallel()
 	s := newSite(t)
 	if s.sql("SELECT round(2.675, 2)") != "2.68" {
-		t.Skip("this sqlite3 rounds like the linked SQLite")
+		t.Skip("NOT JUDGED: this sqlite3 rounds like the linked SQLite; the test runs with one that rounds 2.675 to 2.68, such as 3.40 of Debian 12")
 	}
 	s.sql(sql)
 	return s

@@ -17,7 +17,7 @@ import (
 // A Flaw is something that is wrong with a file.
 type Flaw struct {
 	Text     string
-	InSchema bool // other rows would not mend it
+	InSchema bool // other rows would not fix it
 }
 
 // flaws has the flaws of a file, by texts that identify them across versions.

@@ -51,7 +51,7 @@ func listOf(mismatch string) string { return "[" + mismatch + "]" }
 func TestMismatchesInAFileOfSQLite340(t *testing.T) {
 	tier.Needs(t, "sqlite3")
 	if out, err := exec.Command("sqlite3", ":memory:", "SELECT round(2.675, 2)").Output(); err != nil || string(out) != "2.68\n" {
-		t.Skip("this sqlite3 rounds like the linked SQLite")
+		t.Skip("NOT JUDGED: this sqlite3 rounds like the linked SQLite; the test runs with one that rounds 2.675 to 2.68, such as 3.40 of Debian 12")
 	}
 
 	const constraint = `CREATE TABLE t (id CHECK (id > 0), x, CHECK (round(x, 2) <> 2.67))`
@@ -111,7 +111,7 @@ func TestRoundedUpIsWhatSQLite340Computes(t *testing.T) {
 	check(t, err)
 	want := strings.Fields(string(out))
 	if want[0] != "2.68" {
-		t.Skip("this sqlite3 rounds like the linked SQLite")
+		t.Skip("NOT JUDGED: this sqlite3 rounds like the linked SQLite; the test runs with one that rounds 2.675 to 2.68, such as 3.40 of Debian 12")
 	}
 
 	other := &imitation{quirks: quirks{roundsUp: true}, conn: inMemory(t), builtin: inMemory(t), calls: map[call]*sqlite.Stmt{}}

@@ -250,11 +250,13 @@ func isLess(a, b any) bool {
 func (m *merger) fillRequired(t *table, e *entry, merged row, key []byte) {
 	for i := len(t.Key); i < t.width(); i++ {
 		s := t.slots[i]
-		isFromElsewhere := s.isNew && !slices.ContainsFunc(sides, func(side int) bool { return e.rows[side] != nil && slices.Contains(t.in[side].slots, i) })
-		if !isFromElsewhere || !s.NotNull || s.Default != nil {
+		hasCell := func(side int) bool { return e.rows[side] != nil && slices.Contains(t.in[side].slots, i) }
+		isRequired := s.isNew && s.NotNull && s.Default == nil
+		if !isRequired || hasCell(ours) || hasCell(theirs) {
 			continue
 		}
-		if m.Combines = true; merged[i] != nil {
+		m.Combines = true
+		if merged[i] != nil {
 			continue
 		}
 
