@@ -1,10 +1,11 @@
 package merge
 
 import (
+	"bytes"
 	"slices"
-	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -14,15 +15,17 @@ import (
 type lineHistory struct {
 	line     *ownWork
 	base     objectstore.Hash
-	isOnLine bool                                // the base is known to be on the line
-	commits  func() ([]plainmerge.Commit, error) // nil if the sides share none
+	inBase   *Past
+	replaced map[objectstore.Hash]map[string][]byte // cache of valuesReplacedBy
+	isOnLine bool                                   // the base is known to be on the line
+	commits  func() ([]plainmerge.Commit, error)    // nil in a cherry-pick and a revert
 }
 
 func (j *judge) historyOf(head, base objectstore.Hash) lineHistory {
 	if j.lines[head] == nil {
 		j.lines[head] = newOwnWork(j.seenFrom(head), j.guard, base, false)
 	}
-	return lineHistory{line: j.lines[head], base: base}
+	return lineHistory{line: j.lines[head], base: base, inBase: j.seenFrom(base), replaced: map[objectstore.Hash]map[string][]byte{}}
 }
 
 func (h lineHistory) HasInserted(key []byte) (bool, error) {
@@ -63,28 +66,118 @@ func (h lineHistory) lastInsert(key []byte) (*rowWrite, error) {
 	return nil, err
 }
 
+func (h lineHistory) HasReceived(key []byte) (hasReceived bool, err error) {
+	history := h.line.past.History
+	err = history.Changed(h.line.guard.sources.Scan, h.line.past.Target, key, false, func(b branch.Block) (bool, error) {
+		if isSeen, err := history.IsAncestor(b.ID, h.base); err != nil || isSeen {
+			return false, err
+		}
+		inBlock, err := h.line.writesIn(b)
+		if err != nil {
+			return false, err
+		}
+		for _, write := range slices.Backward(inBlock[string(key)]) {
+			if write.inserts() {
+				hasReceived = write.restores()
+				return false, nil
+			}
+		}
+		return true, nil
+	})
+	return hasReceived, lacking(err)
+}
+
 func (h lineHistory) HasEdited(key []byte) (bool, error) {
 	writes, err := h.line.unseenWrites(h.base, key)
 	return slices.ContainsFunc(writes, func(write rowWrite) bool { return write.header.Kind == sqlcontract.KindCall && !write.restores() }), err
 }
 
-func (h lineHistory) Restated(key []byte) ([][]byte, error) {
-	return h.valuesAt(h.line.past.Target, key, func(write rowWrite) bool { return write.restores() })
+func (h lineHistory) Restated(key []byte) (values [][]byte, err error) {
+	writes, err := h.writesOfRow(h.line.past.Target, key)
+	if err != nil {
+		return nil, err
+	}
+	for _, write := range writes {
+		copied, err := h.copiedValues(write)
+		if err != nil {
+			return nil, err
+		}
+		values = append(values, copied...)
+	}
+	return values, nil
+}
+
+// copiedValues returns the value of a write if it is a copy, or if the base has a copy of it. A copy that has moved an edited row to another
+// key also stands for the value before the edit.
+func (h lineHistory) copiedValues(write rowWrite) ([][]byte, error) {
+	if !write.restores() {
+		isCopied, err := h.inBase.HasRestated(write.id)
+		if err != nil || !isCopied {
+			return nil, err
+		}
+		return [][]byte{write.New}, nil
+	}
+	if !write.inserts() {
+		return [][]byte{write.New}, nil
+	}
+
+	replaced, err := h.valuesReplacedBy(write.originalID())
+	if err != nil {
+		return nil, err
+	}
+	if old := replaced[string(write.New)]; len(old) > 0 {
+		return [][]byte{write.New, old}, nil
+	}
+	return [][]byte{write.New}, nil
+}
+
+// valuesReplacedBy returns the old values of the rows that a commit has edited, by their new values. It returns none if this replica lacks the commit.
+func (h lineHistory) valuesReplacedBy(tx objectstore.Hash) (map[string][]byte, error) {
+	if replaced, isKnown := h.replaced[tx]; isKnown {
+		return replaced, nil
+	}
+	block, position, err := h.line.past.firstExecution(tx)
+	if err != nil || block.IsZero() {
+		return nil, err
+	}
+	changes, err := h.line.guard.rows.of(block, position)
+	if err != nil {
+		return nil, err
+	}
+
+	replaced := map[string][]byte{}
+	for _, c := range changes {
+		if len(c.Old) > 0 {
+			noteReplaced(replaced, c)
+		}
+	}
+	h.replaced[tx] = replaced
+	return replaced, nil
+}
+
+// noteReplaced adds a change to the result of valuesReplacedBy. A new value that several old ones have led to tells nothing.
+func noteReplaced(replaced map[string][]byte, c sqlcontract.RowChange) {
+	if earlier, isKnown := replaced[string(c.New)]; isKnown && !bytes.Equal(earlier, c.Old) {
+		replaced[string(c.New)] = nil
+		return
+	}
+	replaced[string(c.New)] = c.Old
 }
 
 func (h lineHistory) ValuesInBase(key []byte) ([][]byte, error) {
-	return h.valuesAt(h.base, key, func(rowWrite) bool { return true })
+	writes, err := h.writesOfRow(h.base, key)
+	return slicesx.Map(writes, func(write rowWrite) []byte { return write.New }), err
 }
 
-// valuesAt returns some of the values that the row under a key of a block has had since it was inserted.
-func (h lineHistory) valuesAt(block objectstore.Hash, key []byte, selects func(rowWrite) bool) (values [][]byte, err error) {
+// writesOfRow returns the writes that have given the row under a key of a block its values, since it was inserted.
+func (h lineHistory) writesOfRow(block objectstore.Hash, key []byte) (writes []rowWrite, err error) {
 	_, err = h.line.lastWrite(block, key, func(write rowWrite) bool {
-		if selects(write) && len(write.New) > 0 {
-			values = append(values, write.New)
+		if len(write.New) > 0 {
+			writes = append(writes, write)
 		}
 		return write.inserts()
 	})
-	return values, err
+	return writes, err
 }
 
 func (h lineHistory) Commits() ([]plainmerge.Commit, error) {
@@ -115,117 +208,4 @@ func (h pickHistory) HasInserted(key []byte) (bool, error) {
 func (h pickHistory) Restated(key []byte) ([][]byte, error) {
 	values, err := h.lineHistory.Restated(key)
 	return slices.Concat(h.written[string(key)], values), err
-}
-
-// A lineCommit is a transaction that may have changed a file.
-type lineCommit struct {
-	block    objectstore.Hash
-	position int
-	original objectstore.Hash // the transaction that it restates, or itself
-
-	isCopy, isShared bool // see plainmerge.Commit
-}
-
-// mergeHistories returns the histories of the target and of a source since a merge base, and whether they have a commit in common.
-func (j *judge) mergeHistories(f *file, base, source objectstore.Hash) (ours, theirs lineHistory, shares bool, err error) {
-	heads := [2]objectstore.Hash{j.Target, source}
-	var histories [2]lineHistory
-	var lines [2][]branch.Block
-	for i, head := range heads {
-		histories[i] = j.historyOf(head, base)
-		if lines[i], err = j.lineSince(base, head); err != nil {
-			return ours, theirs, false, err
-		}
-		histories[i].isOnLine = len(lines[i]) == 0 || lines[i][0].Parents[0] == base
-	}
-	hasMerged := slices.ContainsFunc(slices.Concat(lines[:]...), func(b branch.Block) bool { return !b.MergeRecord.IsZero() })
-	if !hasMerged {
-		return histories[0], histories[1], false, nil
-	}
-
-	for i, line := range lines {
-		commits, err := j.commitsOn(f, line, base, heads[1-i])
-		if err != nil {
-			return ours, theirs, false, err
-		}
-		shares = shares || slices.ContainsFunc(commits, func(c lineCommit) bool { return c.isShared })
-		histories[i].commits = sync.OnceValues(func() ([]plainmerge.Commit, error) { return j.withVersions(f, commits) })
-	}
-	return histories[0], histories[1], shares, nil
-}
-
-// lineSince returns the blocks of the first-parent line of a head that a base lacks, oldest first.
-func (j *judge) lineSince(base, head objectstore.Hash) (line []branch.Block, err error) {
-	for {
-		isSeen, err := j.History.IsAncestor(head, base)
-		if err != nil || isSeen {
-			slices.Reverse(line)
-			return line, lacking(err)
-		}
-		b, err := j.History.Read(head)
-		if err != nil {
-			return nil, lacking(err)
-		}
-		line, head = append(line, b), b.Parents[0]
-	}
-}
-
-// commitsOn returns the commits of a file in some blocks. other is the head of the other side.
-func (j *judge) commitsOn(f *file, line []branch.Block, base, other objectstore.Hash) (commits []lineCommit, err error) {
-	inOther, inBase := j.seenFrom(other), j.seenFrom(base)
-	for _, b := range line {
-		entries, err := readBlock(j.History, b)
-		if err != nil {
-			return nil, err
-		}
-		for position, entry := range entries {
-			by := rowWriter{id: entry.Transaction.ID()}
-			if by.header, err = sqlcontract.DecodeHeader(entry.Transaction.Data); err != nil {
-				return nil, err
-			}
-			mayChangeFile := by.header.Contract == f.name || by.header.OfMerge() || by.header.IsRevert()
-			if entry.status != sqlcontract.StatusOK || !mayChangeFile {
-				continue
-			}
-
-			c := lineCommit{block: b.ID, position: position, original: by.originalID(), isCopy: by.restores()}
-			if by.header.Contract == f.name {
-				if c.isShared, err = hasOnlyFirstRun(inOther, inBase, c.original); err != nil {
-					return nil, err
-				}
-			}
-			commits = append(commits, c)
-		}
-	}
-	return commits, nil
-}
-
-// hasOnlyFirstRun tells whether the first of two targets has the effect of a transaction, and the second one has not.
-func hasOnlyFirstRun(first, second *Past, tx objectstore.Hash) (bool, error) {
-	isInFirst, err := first.hasRun(tx)
-	if err != nil || !isInFirst {
-		return false, err
-	}
-	isInSecond, err := second.hasRun(tx)
-	return !isInSecond, err
-}
-
-// withVersions reads the versions of some commits. The transactions that restate one commit together count as one.
-func (j *judge) withVersions(f *file, commits []lineCommit) (list []plainmerge.Commit, err error) {
-	for i, c := range commits {
-		commit := plainmerge.Commit{IsCopy: c.isCopy, IsShared: c.isShared}
-		if commit.Before, err = j.versionIn(f, c.block, c.position); err != nil {
-			return nil, err
-		}
-		if commit.After, err = j.versionIn(f, c.block, c.position+1); err != nil {
-			return nil, err
-		}
-
-		if i > 0 && c.original == commits[i-1].original {
-			list[len(list)-1].After = commit.After
-			continue
-		}
-		list = append(list, commit)
-	}
-	return list, nil
 }

@@ -25,6 +25,7 @@ type file struct {
 	ours    plaindb.Version     // at the head of the target
 	present plaindb.Version     // after the steps that were merged so far
 	written map[string][][]byte // the values that these steps have given the present rows, by state key
+	askedAt map[string]*step    // by state key, the first step of a cherry-pick that has had a conflict there
 
 	awaitsChoice bool // an earlier commit of a cherry-pick has a conflict
 	isRefused    bool // the target does not take one of the commits
@@ -63,7 +64,7 @@ func (j *judge) fileNamed(name string) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	j.files[name] = &file{name: name, ours: ours, present: ours, written: map[string][][]byte{}}
+	j.files[name] = &file{name: name, ours: ours, present: ours, written: map[string][][]byte{}, askedAt: map[string]*step{}}
 	return j.files[name], nil
 }
 
@@ -163,7 +164,7 @@ func (j *judge) pickInput(f *file, e *step) (in plainmerge.Input, err error) {
 	if in.Later, err = j.versionAt(f.steps[len(f.steps)-1].Block, f.name); err != nil {
 		return in, err
 	}
-	in.Theirs.History = plainmerge.NoHistory
+	in.Theirs.History = plainmerge.NoHistory{}
 	in.Ours.Version = f.present
 	in.Ours.History = pickHistory{j.historyOf(j.Target, block), j.historyOf(block, j.Target), f.written}
 	in.Compile = j.Engine.CompilePlain
@@ -206,8 +207,10 @@ func (j *judge) mergeInput(f *file, base, source objectstore.Hash) (in plainmerg
 	return in, err
 }
 
+const crosswiseObstacle = "the branches have merged each other crosswise, and their merge bases give different results"
+
 // mergeFile merges a file up to a block of the source. If the branches have crossed, all merge bases must give the same result.
-func (j *judge) mergeFile(f *file, source objectstore.Hash, choose func([]byte, string) plainmerge.Choice) (first plainmerge.Result, in plainmerge.Input, err error) {
+func (j *judge) mergeFile(f *file, source objectstore.Hash, choose func(plainmerge.Conflict) plainmerge.Choice) (first plainmerge.Result, in plainmerge.Input, err error) {
 	bases, err := j.History.MergeBases(source, j.Target)
 	if err != nil {
 		return first, in, lacking(err)
@@ -233,7 +236,7 @@ func (j *judge) mergeFile(f *file, source objectstore.Hash, choose func([]byte, 
 			return first, in, err
 		}
 		if !isSame && len(first.Conflicts) == 0 {
-			first.Obstacles = append(first.Obstacles, "the branches have merged each other crosswise, and their merge bases give different results")
+			first.Obstacles = append(first.Obstacles, crosswiseObstacle)
 		}
 	}
 	if len(bases) == 0 {

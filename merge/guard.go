@@ -299,7 +299,7 @@ func (g *Guard) changesOf(s *sqlcontract.Session, tx objectstore.Hash) ([]sqlcon
 			return nil, err
 		}
 	}
-	block, position, err := g.past.Execution(tx)
+	block, position, err := g.past.executionByRules(tx, g.past.Target)
 	if fault.Is(err, fault.HistoryMissing) { // this replica has only the header of the block, so the guard cannot confirm the key
 		return nil, nil
 	}

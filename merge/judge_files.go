@@ -46,7 +46,7 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 	if err != nil {
 		return err
 	}
-	isSame, err := replayed.Equal(merged.Version)
+	isSame, err := replayed.HasSameWork(merged.Version)
 	if err != nil {
 		return err
 	}
@@ -57,12 +57,10 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 		}
 	}
 
-	skipsRestated, err := j.skipsRestated(f)
-	if err != nil {
-		return err
+	departs := !isSame
+	if isOpen := len(merged.Conflicts)+len(merged.Obstacles) > 0; isOpen { // the replay may have combined what the merge would ask about
+		departs = merged.FollowsRows || j.hasRestated
 	}
-	isOpen := len(merged.Conflicts)+len(merged.Obstacles) > 0
-	departs := (merged.FollowsRows || j.hasRestated) && (!isSame || isOpen) || skipsRestated && !isSame && !isOpen
 	switch {
 	case len(problems) > 0:
 		j.add(last, brokenFile(f, problems))
@@ -75,23 +73,10 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 	return nil
 }
 
-// skipsRestated tells whether a merge skips a commit that the target has restated. Its change may have found no row there.
-func (j *judge) skipsRestated(f *file) (bool, error) {
-	for _, e := range f.steps {
-		if !e.isKnown || j.terms.Source.IsZero() {
-			continue
-		}
-		if isRestated, err := j.HasRestated(e.id); err != nil || isRestated {
-			return isRestated, err
-		}
-	}
-	return false, nil
-}
-
 // needsRestating tells whether a merge by cell is no good for commits that do not fit. Rows that break a constraint together are left to it,
 // because a choice can settle them there.
 func needsRestating(merged plainmerge.Result, origins []plaindb.Version) (bool, error) {
-	if merged.FollowsRows || len(merged.Problems) > 0 {
+	if merged.FollowsRows || merged.MissesIndex || len(merged.Problems) > 0 {
 		return true, nil
 	}
 	if len(merged.Obstacles)+len(merged.Orphans) > 0 || !merged.Combines && !changesSchema(origins) {
@@ -121,6 +106,15 @@ func brokenFile(f *file, problems []string) Finding {
 // isChangedBy tells whether an outcome is that of a commit of the file, or has changed its rows, as a revert does.
 func (f *file) isChangedBy(o Outcome) bool {
 	return o.Transaction.Header().Contract == f.name || slices.ContainsFunc(o.Changes, f.hasRow)
+}
+
+// areAllInFiles tells whether there are differences, and all of them are rows of the files that the source has changed.
+func (j *judge) areAllInFiles(differences []Difference) bool {
+	isElsewhere := func(d Difference) bool {
+		contract, _, _, err := sqlcontract.RowKey(d.Key)
+		return err != nil || j.files[contract] == nil
+	}
+	return len(differences) > 0 && !slices.ContainsFunc(differences, isElsewhere)
 }
 
 func (f *file) hasRow(c sqlcontract.RowChange) bool {

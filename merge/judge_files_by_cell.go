@@ -48,8 +48,14 @@ func (j *judge) problemsBeforeChoices(plan Plan, name string) ([]string, error) 
 		return nil, err
 	case merged.FollowsRows:
 		return []string{"rows, columns or tables have other keys or names on the two sides"}, nil
-	case len(merged.Obstacles) > 0:
+	case slices.Equal(merged.Obstacles, []string{crosswiseObstacle}): // a merge by cell asks about the cells in which the bases differ
 		return nil, nil
+	case len(merged.Obstacles) > 0:
+		return merged.Obstacles, nil
+	case merged.MissesIndex:
+		return []string{"a full-text index would lack the rows of an earlier merge"}, nil
+	case hasMoreColumns(m.merged, merged.Schema):
+		return []string{"a dropped column or table would come back"}, nil
 	case j.terms.CanRestate && plan.asksWorseThan(name, merged):
 		return []string{"it has conflicts that come only from earlier merges"}, nil
 	case merged.Rows == in.Theirs.Rows:
@@ -60,6 +66,14 @@ func (j *judge) problemsBeforeChoices(plan Plan, name string) ([]string, error) 
 
 	flaws, err := merged.NewFlaws(m.ours, m.theirs)
 	return flawTexts(slices.DeleteFunc(flaws, func(flaw plaindb.Flaw) bool { return !flaw.InSchema })), err
+}
+
+// hasMoreColumns tells whether a schema has a table or a column that another one lacks.
+func hasMoreColumns(schema, other *plaindb.Schema) bool {
+	return slices.ContainsFunc(schema.Tables, func(t *plaindb.Table) bool {
+		same := other.Table(t.Name)
+		return !t.Internal && (same == nil || len(t.Columns) > len(same.Columns))
+	})
 }
 
 // asksWorseThan tells whether the plan has more conflicts in a file than its merged version has. Conflicts also count if a transaction has

@@ -185,6 +185,8 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 		return []Way{ByCell, Replay}, nil
 	case departure.Kind == Differs && len(j.steps) > 0 && !j.hasTracked: // the engine may refuse a merge by cell, as after a rebuild
 		return []Way{ByCell, Restate}, nil
+	case j.areAllInFiles(departure.Differences):
+		return []Way{ByCell, Restate}, nil
 	}
 	return []Way{ByCell}, nil
 }

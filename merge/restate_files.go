@@ -139,12 +139,24 @@ func (r *restater) pickCommit(f *file, e *step) error {
 	if err != nil {
 		return err
 	}
-	in.Choose = r.fileChoice
+	in.Choose = func(c plainmerge.Conflict) plainmerge.Choice { return r.pickChoice(f, e, c) }
 	merged, err := plainmerge.Merge(in)
 	if err != nil {
 		return err
 	}
 	return r.concludeFile(f, e, merged, in)
+}
+
+// pickChoice is fileChoice for one step of a cherry-pick. A choice names only a key. If a later step inserts another row there, nobody has
+// seen that row, so it stays in any case.
+func (r *restater) pickChoice(f *file, e *step, c plainmerge.Conflict) plainmerge.Choice {
+	if f.askedAt[string(c.Key)] == nil {
+		f.askedAt[string(c.Key)] = e
+	}
+	if c.IsNewRow && f.askedAt[string(c.Key)] != e {
+		return plainmerge.Choice{Take: plainmerge.TakeBoth}
+	}
+	return r.fileChoice(c)
 }
 
 // bringCommitsOfAuthor brings the commits up to a step, if the next one has another author. Each value then keeps its author. If that
@@ -258,8 +270,8 @@ func fileConflict(contract *sqlcontract.Contract, c plainmerge.Conflict) (Row, C
 }
 
 // fileChoice is plainmerge.Input.Choose.
-func (r *restater) fileChoice(key []byte, column string) plainmerge.Choice {
-	choice, isChosen := r.choiceFor(key, column)
+func (r *restater) fileChoice(c plainmerge.Conflict) plainmerge.Choice {
+	choice, isChosen := r.choiceFor(c.Key, c.ColumnName)
 	if !isChosen {
 		return plainmerge.Choice{}
 	}

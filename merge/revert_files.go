@@ -36,7 +36,7 @@ func (g *Guard) RevertFile(name string, since, last branch.Block, position int) 
 	later := laterHistory{judge: &j, head: j.Target, base: last.ID}
 	earlier := plainmerge.History(laterHistory{judge: &j, head: last.ID, base: since.ID}) // a key that was reused has another row in both directions
 	if position >= 0 {
-		later.base, earlier = since.ID, plainmerge.NoHistory
+		later.base, earlier = since.ID, plainmerge.NoHistory{}
 		if later.seen, err = readBlock(j.History, last); err != nil {
 			return r, err
 		}
@@ -115,6 +115,8 @@ func (unrestated) Restated([]byte) ([][]byte, error) { return nil, nil }
 // A laterHistory is the plainmerge.History of a block since one of its ancestors. Unlike a merge base, that ancestor may be any block of a
 // merged branch, so the history follows each row through the merges.
 type laterHistory struct {
+	plainmerge.NoHistory // a revert looks for a row only as its commits have left it, and its two sides share no commit
+
 	judge      *judge
 	head, base objectstore.Hash
 	seen       []Candidate // the transactions after base that do not count as later ones
@@ -127,12 +129,6 @@ func (h laterHistory) Restated(key []byte) ([][]byte, error) {
 func (h laterHistory) HasEdited(key []byte) (bool, error) {
 	return h.judge.historyOf(h.head, h.base).HasEdited(key)
 }
-
-// ValuesInBase returns nothing, because a revert looks for a row only as its commits have left it.
-func (laterHistory) ValuesInBase([]byte) ([][]byte, error) { return nil, nil }
-
-// Commits returns nothing, because the two sides of a revert share none.
-func (laterHistory) Commits() ([]plainmerge.Commit, error) { return nil, nil }
 
 func (h laterHistory) HasInserted(key []byte) (bool, error) {
 	return h.hasInsertedOn(h.head, key, map[objectstore.Hash]bool{})

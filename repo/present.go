@@ -3,6 +3,7 @@ package repo
 import (
 	"context"
 	"crypto/ed25519"
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -211,7 +212,22 @@ func (p *provisionalBlocks) extend(ctx context.Context, w branchWork) error {
 		return err
 	}
 	p.heads = append(p.heads, last)
-	return p.r.ledger.Store().Update(func(b objectstore.Batch) error { return branch.Advance(b, w.record.ID, w.head, last.ID) })
+	return p.setHead(w.record.ID, last.ID)
+}
+
+// setHead makes a block the head of a branch in the view, even if a fetch has moved the real head since the block's parent was read.
+func (p *provisionalBlocks) setHead(id branch.ID, block objectstore.Hash) error {
+	store := p.r.ledger.Store()
+	for {
+		realHead, err := branch.Head(store, id)
+		if err != nil {
+			return err
+		}
+		err = store.Update(func(b objectstore.Batch) error { return branch.Advance(b, id, realHead, block) })
+		if _, hasMoved := errors.AsType[*objectstore.ConflictError](err); !hasMoved {
+			return err
+		}
+	}
 }
 
 // run makes the blocks of steps on a parent, and returns the last one. A step that does not succeed there leaves no trace.

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,7 +14,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -84,9 +82,6 @@ func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions,
 	o.FileProgress, filesEnd = a.filesComing()
 	defer filesEnd()
 	did, err = r.Fetch(a.ctx, from, o)
-	for n := 0; n < 3 && errors.As(err, new(*objectstore.ConflictError)); n++ { // aergo follow has stored the same blocks
-		did, err = r.Fetch(a.ctx, from, o)
-	}
 	if bar.End(); err == nil && then != nil {
 		err = then(from, o, &did)
 	}

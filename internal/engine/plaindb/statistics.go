@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
@@ -34,6 +36,54 @@ func (c *Comparison) HasWork() (bool, error) {
 		return true, nil
 	}
 	return false, err
+}
+
+// EachShown is Each, but lists nothing if only counters have changed.
+func (c *Comparison) EachShown(fn func(RowChange) error) error {
+	hasMore := c.New.Source != c.Old.Source
+	var counters []RowChange
+	showCounters := func() error {
+		for _, r := range counters {
+			if err := fn(r); err != nil {
+				return err
+			}
+		}
+		counters = nil
+		return nil
+	}
+
+	err := c.Each(func(r RowChange) error {
+		if r.Table().Name == sequenceTable {
+			counters = append(counters, r)
+			return nil
+		}
+		hasMore = true
+		if err := showCounters(); err != nil {
+			return err
+		}
+		return fn(r)
+	})
+	if err != nil || !hasMore {
+		return err
+	}
+	return showCounters()
+}
+
+// HasSameWork is Equal, except that the rows of the statistics and the counters may differ.
+func (v Version) HasSameWork(other Version) (bool, error) {
+	if v.Source != other.Source {
+		return false, nil
+	}
+	for _, t := range v.Tables {
+		if isStatistics(t.Name) || t.Name == sequenceTable {
+			continue
+		}
+		isSame, err := prolly.Same(v.Rows, other.Rows, t.Prefix, wire.KeyPrefixEnd(t.Prefix))
+		if err != nil || !isSame {
+			return false, err
+		}
+	}
+	return true, nil
 }
 
 // ResetStatistics gives a database exactly the statistics of a version. It must have that version in all else.

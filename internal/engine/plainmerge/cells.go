@@ -131,8 +131,7 @@ func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 		}
 		value, isCombined := m.combine(t, i, b[i], o[i], th[i])
 		if !isCombined {
-			conflict := Conflict{Table: t.Name, Key: key, Base: t.values(b), Ours: t.values(o), Theirs: t.values(th), Column: i - len(t.Key)}
-			value = m.chooseCell(t, e, conflict)
+			value = m.chooseCell(e, t.cellConflict(key, i, [3]row{b, o, th}))
 		}
 		merged[i] = value
 	}
@@ -163,16 +162,23 @@ func (m *merger) chooseRow(t *table, e *entry) (row, error) {
 		return nil, err
 	}
 	e.isChosen = true
-	return t.placed(e, m.sideFor(conflict, "")), nil
+	return t.placed(e, m.sideFor(conflict)), nil
 }
 
-func (m *merger) chooseCell(t *table, e *entry, c Conflict) any {
-	name := t.slots[len(t.Key)+c.Column].Name
+// cellConflict returns the conflict about one slot of the row under a state key.
+func (t *table) cellConflict(key []byte, slot int, rows [3]row) Conflict {
+	return Conflict{
+		Table: t.Name, Key: key, Column: slot - len(t.Key), ColumnName: t.slots[slot].Name,
+		Base: t.values(rows[base]), Ours: t.values(rows[ours]), Theirs: t.values(rows[theirs]),
+	}
+}
+
+func (m *merger) chooseCell(e *entry, c Conflict) any {
 	e.isChosen = true
-	if choice := m.choiceFor(c.Key, name); choice.Take == TakeValue {
+	if choice := m.choiceFor(c); choice.Take == TakeValue {
 		return choice.Value
 	}
-	if m.sideFor(c, name) == theirs {
+	if m.sideFor(c) == theirs {
 		return c.Theirs[c.Column]
 	}
 	return c.Ours[c.Column]
@@ -260,12 +266,12 @@ func (m *merger) fillRequired(t *table, e *entry, merged row, key []byte) {
 			continue
 		}
 
-		if choice := m.choiceFor(key, s.Name); choice.Take == TakeValue {
+		conflict := t.cellConflict(key, i, [3]row{ours: merged, theirs: merged})
+		if choice := m.choiceFor(conflict); choice.Take == TakeValue {
 			merged[i] = choice.Value
 			continue
 		}
-		cells := t.values(merged)
-		m.Conflicts = append(m.Conflicts, Conflict{Table: t.Name, Key: key, Ours: cells, Theirs: cells, Column: i - len(t.Key)})
+		m.Conflicts = append(m.Conflicts, conflict)
 	}
 }
 

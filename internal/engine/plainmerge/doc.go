@@ -4,16 +4,18 @@
 // A key does not identify a row in a SQLite file: VACUUM renumbers the rows of a table without a key, SQLite gives the key of a deleted row
 // to the next one, and two sides give one number to different rows. Commits record no renames either.
 //
-//	merge.go       the steps of a merge
-//	renames.go     infers renamed tables and columns from their content
-//	schema.go      merges the schemas, and matches each side's tables with the merged ones
-//	columns.go     reads the rows of each side in the merged columns
-//	identity.go    tells which rows of the three versions are one row
-//	shared.go      does that for the new rows that both sides have got from one commit
-//	numbers.go     decides which rows stay, and under which numbers
-//	references.go  finds and translates the cells that have the number of another row
-//	cells.go       merges the cells of a row, and writes it
-//	triggers.go    reads what triggers maintain
-//	owners.go      lets the entries of an index follow their rows
-//	indexes.go     brings full-text and R-tree indexes up to date
+//	merge.go           the steps of a merge
+//	migrations.go      adds the columns to the base that both sides have got from one commit
+//	renames.go         infers renamed tables and columns from their content
+//	rename_history.go  finds in the commits the renames that later edits hide
+//	schema.go          merges the schemas, and matches each side's tables with the merged ones
+//	columns.go         reads the rows of each side in the merged columns
+//	identity.go        tells which rows of the three versions are one row
+//	shared.go          does that for the new rows that both sides have got from one commit
+//	numbers.go         decides which rows stay, and under which numbers
+//	references.go      finds and translates the cells that have the number of another row
+//	cells.go           merges the cells of a row, and writes it
+//	triggers.go        reads what triggers maintain
+//	owners.go          lets the entries of an index follow their rows
+//	indexes.go         brings full-text and R-tree indexes up to date
 package plainmerge

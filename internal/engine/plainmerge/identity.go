@@ -213,7 +213,9 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 	isKept := map[int64]bool{} // the numbers under which the side seems to have the row of the base
 	for _, all := range updates {
 		isReplaced := false
-		if matters || !t.hasNoKey() && t.resemblance(all[base], all[side]) == 0 {
+		isSimilar := t.resemblance(all[base], all[side]) > 0
+		leadsToQuestion := t.hasNoKey() && isSimilar && t.isChangedBy(opposite(side), all) // a VACUUM looks like an insertion
+		if matters && !leadsToQuestion || !t.hasNoKey() && !isSimilar {
 			var err error
 			if isReplaced, err = m.hasInserted(t, side, all[base], all[side]); err != nil {
 				return nil, err
@@ -244,13 +246,39 @@ func (m *merger) isTouchedBy(t *table, side int) bool {
 }
 
 // hasInserted tells whether a side has inserted another row under the key of a row of the base. The history of a key ends at a rename of the
-// table, so after one, a row that has little in common with the old one counts as another.
+// table, so after one, a row that has little in common with the old one counts as another. A merge may have brought the rename.
 func (m *merger) hasInserted(t *table, side int, old, new row) (bool, error) {
-	isRenamed := !bytes.Equal(t.in[side].Prefix, t.in[base].Prefix)
-	if isRenamed && t.resemblance(old, new) == 0 {
+	key := wire.AppendKeyInt(slices.Clip(t.in[base].Prefix), numberOf(old))
+	if !t.areUnrelated(old, new) {
+		return m.histories[side].HasInserted(key)
+	}
+
+	if isRenamed := !bytes.Equal(t.in[side].Prefix, t.in[base].Prefix); isRenamed {
 		return true, nil
 	}
-	return m.histories[side].HasInserted(wire.AppendKeyInt(slices.Clip(t.in[base].Prefix), numberOf(old)))
+	hasReceived, err := m.histories[side].HasReceived(key)
+	if err != nil || hasReceived {
+		return hasReceived, err
+	}
+	return m.histories[side].HasInserted(key)
+}
+
+// areUnrelated tells whether two rows have too little in common to be versions of one row. Without a key, one unusual value is enough.
+func (t *table) areUnrelated(a, b row) bool {
+	if t.resemblance(a, b) > 0 {
+		return false
+	}
+	if !t.hasNoKey() {
+		return true
+	}
+
+	others := t.content(b)
+	for i, cell := range t.content(a) {
+		if !isUsual(cell) && sameCell(cell, others[i]) {
+			return false
+		}
+	}
+	return true
 }
 
 // maxComparisons bounds the search for rows that were both moved and edited.
@@ -282,15 +310,41 @@ func (t *table) pairByContent(p *pairing, updates [][3]row, side int) (hasMoved 
 	isMovedDown := func(new row) bool { // a new row would come after all others
 		return slices.ContainsFunc(removed, func(old row) bool { return numberOf(new) < numberOf(old) && t.resemblance(old, new) > 0 })
 	}
-	isInGap := func(new row) bool {
-		return t.stored[string(wire.AppendKeyInt(nil, numberOf(new)))][base] == nil && isMovedDown(new)
+	isInGap := func(new row) bool { return t.storedUnder(numberOf(new))[base] == nil && isMovedDown(new) }
+	isDisputed := func(old row) bool { return t.isDisputedElsewhere(old, added, side) }
+
+	hasMoved = hasMoved || slices.ContainsFunc(updates, isFromElsewhere)
+	hasMoved = hasMoved || slices.ContainsFunc(added, isInGap)
+	hasMoved = hasMoved || slices.ContainsFunc(removed, isDisputed)
+	if hasMoved {
+		t.pairSimilar(p, removed, added)
 	}
-	if !hasMoved && !slices.ContainsFunc(updates, isFromElsewhere) && !slices.ContainsFunc(added, isInGap) {
+	return hasMoved
+}
+
+// isDisputedElsewhere tells whether the other side has changed a row of the base, and a side has a similar row under another number. A merge
+// can move a row in any direction, and to take the two for one row only leads to a question.
+func (t *table) isDisputedElsewhere(old row, added []row, side int) bool {
+	all := t.storedUnder(numberOf(old))
+	if !t.isChangedBy(opposite(side), all) {
 		return false
 	}
 
-	t.pairSimilar(p, removed, added)
-	return true
+	inPlace := 0
+	if all[side] != nil {
+		inPlace = t.resemblance(old, all[side])
+	}
+	return slices.ContainsFunc(added, func(new row) bool { return t.resemblance(old, new) > inPlace })
+}
+
+// isChangedBy tells whether a side has no row, or another content, under the key of a row of the base.
+func (t *table) isChangedBy(side int, all [3]row) bool {
+	return all[side] == nil || !sameCells(t.content(all[base]), t.content(all[side]))
+}
+
+// storedUnder returns the rows that the three versions have under a number.
+func (t *table) storedUnder(number int64) [3]row {
+	return t.stored[string(wire.AppendKeyInt(nil, number))]
 }
 
 // pairSimilar pairs rows that resemble each other, the most similar ones first.

@@ -48,7 +48,13 @@ func (m *merger) mergeIndex(v *plaindb.Virtual) error {
 	lacksRows := slices.ContainsFunc(sides, func(side int) bool {
 		return !has[side] && slices.ContainsFunc(feeders, func(t *table) bool { return t.changed[side] })
 	})
-	isOutdated := changed[ours] && changed[theirs] || slices.ContainsFunc(feeders, (*table).departsFromSides)
+	missesRows, err := m.missesRows(v, feeders)
+	if err != nil {
+		return err
+	}
+	m.MissesIndex = m.MissesIndex || missesRows && !(changed[ours] && changed[theirs])
+
+	isOutdated := changed[ours] && changed[theirs] || missesRows || slices.ContainsFunc(feeders, (*table).departsFromSides)
 	switch {
 	case lacksRows && (v.Root == nil || !v.External):
 		m.addProblem("the index %s was made on one side, and lacks the rows that the other one has written", v.Name)
@@ -62,6 +68,28 @@ func (m *merger) mergeIndex(v *plaindb.Virtual) error {
 		m.addObstacle("both sides have changed the virtual table %s, whose index cannot be rebuilt from its content", v.Name)
 	}
 	return nil
+}
+
+// missesRows tells whether one side has changed rows while its full-text index was stale, and the other side has a current index.
+func (m *merger) missesRows(v *plaindb.Virtual, feeders []*table) (bool, error) {
+	if v.Root == nil {
+		return false, nil
+	}
+	var isCurrent [3]bool
+	for _, side := range sides {
+		var err error
+		if _, isCurrent[side], err = m.versions[side].Rows.Hash(v.Root); err != nil {
+			return false, err
+		}
+	}
+
+	for _, side := range sides {
+		hasChangedRows := slices.ContainsFunc(feeders, func(t *table) bool { return t.changed[side] })
+		if hasChangedRows && !isCurrent[side] && isCurrent[opposite(side)] {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // departsFromSides tells whether the result has rows that no side's triggers have seen so: under another number, or after a choice.

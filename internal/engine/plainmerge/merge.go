@@ -19,8 +19,8 @@ type Input struct {
 	// Later is the version to which further merges will lead theirs, or zero. No renumbered row gets one of its numbers.
 	Later plaindb.Version
 
-	// Choose returns the choice for the conflict of a cell, or with an empty column of a row. It may be nil.
-	Choose func(key []byte, column string) Choice
+	// Choose returns the choice for a conflict. It may be nil.
+	Choose func(Conflict) Choice
 	// SharesCommits tells that both sides may have one commit that the base lacks. Counters cannot be added up then.
 	SharesCommits bool
 }
@@ -35,13 +35,15 @@ type Side struct {
 type History interface {
 	// HasInserted tells whether the side has got a row under a state key that is not the row of the base.
 	HasInserted(key []byte) (bool, error)
+	// HasReceived tells whether a merge has inserted the side's row under a state key. Then HasInserted may not know whose row it is.
+	HasReceived(key []byte) (bool, error)
 	// HasEdited tells whether a commit without a change of the schema has written the row under a state key.
 	HasEdited(key []byte) (bool, error)
-	// Restated returns the values that merges have given the side's row under a state key, in the place of other commits.
+	// Restated returns those past values of the side's row under a state key that a merge has copied, to this side or from it.
 	Restated(key []byte) ([][]byte, error)
 	// ValuesInBase returns the values that the base's row under a state key has had.
 	ValuesInBase(key []byte) ([][]byte, error)
-	// Commits returns the commits that the base lacks, oldest first. It is called only with Input.SharesCommits.
+	// Commits returns the commits that the base lacks, oldest first.
 	Commits() ([]Commit, error)
 }
 
@@ -51,18 +53,19 @@ type Commit struct {
 
 	IsCopy   bool // a merge has signed it in the place of other commits
 	IsShared bool // the other side has it too
+
+	Original *Commit // of a shared copy that changes the schema; nil if this replica lacks it
 }
 
-// NoHistory is the History of a side that is one commit away from the base.
-var NoHistory History = noHistory{}
+// NoHistory is the History of a side that is one commit away from the base. Other histories embed it for what they cannot tell.
+type NoHistory struct{}
 
-type noHistory struct{}
-
-func (noHistory) HasInserted([]byte) (bool, error)      { return false, nil }
-func (noHistory) Commits() ([]Commit, error)            { return nil, nil }
-func (noHistory) ValuesInBase([]byte) ([][]byte, error) { return nil, nil }
-func (noHistory) HasEdited([]byte) (bool, error)        { return false, nil }
-func (noHistory) Restated([]byte) ([][]byte, error)     { return nil, nil }
+func (NoHistory) HasInserted([]byte) (bool, error)      { return false, nil }
+func (NoHistory) HasReceived([]byte) (bool, error)      { return false, nil }
+func (NoHistory) HasEdited([]byte) (bool, error)        { return false, nil }
+func (NoHistory) Restated([]byte) ([][]byte, error)     { return nil, nil }
+func (NoHistory) ValuesInBase([]byte) ([][]byte, error) { return nil, nil }
+func (NoHistory) Commits() ([]Commit, error)            { return nil, nil }
 
 // A Choice settles a conflict. The zero Choice leaves it open.
 type Choice struct {
@@ -86,7 +89,10 @@ type Conflict struct {
 	Key                []byte // the state key in the result
 	Base, Ours, Theirs []any  // the value cells in the merged table; nil if that version lacks the row
 	Column             int    // an index into them, or WholeRow
+	ColumnName         string // empty for WholeRow
 	TwoRows            bool   // the sides have different rows under the key
+	CanKeepBoth        bool   // the two rows have only a number in common, so TakeBoth settles the conflict
+	IsNewRow           bool   // their row is one that they have inserted
 }
 
 // WholeRow is the Column of a conflict that is about a row.
@@ -103,6 +109,8 @@ type Result struct {
 
 	// FollowsRows tells that a merge by names and keys would bring a change to the wrong place. Combines tells that it would only stop.
 	FollowsRows, Combines bool
+	// MissesIndex tells that a side has rows which wait for a rebuild of a full-text index, so that the other side's index lacks them.
+	MissesIndex bool
 	// Renumbered has the tables in which rows of theirs have got other numbers.
 	Renumbered []string
 
@@ -141,6 +149,7 @@ func (r *Result) Add(next Result) {
 	r.Renumbered = append(r.Renumbered, next.Renumbered...)
 	r.FollowsRows = r.FollowsRows || next.FollowsRows
 	r.Combines = r.Combines || next.Combines
+	r.MissesIndex = r.MissesIndex || next.MissesIndex
 }
 
 // The indexes of the three versions in arrays.
@@ -174,6 +183,11 @@ type merger struct {
 
 // Merge applies the changes from the base to theirs to ours.
 func Merge(in Input) (Result, error) {
+	var err error
+	if in.Base, err = baseWithSharedMigrations(in); err != nil {
+		return Result{}, err
+	}
+
 	m := &merger{Input: in, byName: map[string]*table{}, edits: map[string][]byte{}}
 	m.versions = [3]plaindb.Version{in.Base, in.Ours.Version, in.Theirs.Version}
 	m.histories = [3]History{nil, in.Ours.History, in.Theirs.History}
@@ -227,11 +241,11 @@ func (m *merger) applyEdits() (err error) {
 	return err
 }
 
-func (m *merger) choiceFor(key []byte, column string) Choice {
+func (m *merger) choiceFor(c Conflict) Choice {
 	if m.Choose == nil {
 		return Choice{}
 	}
-	return m.Choose(key, column)
+	return m.Choose(c)
 }
 
 // maxProblems bounds Result.Problems and Result.Orphans.

@@ -90,6 +90,10 @@ func TestMerge(t *testing.T) {
 		"a row that has moved and was edited is still one row": {
 			ours: "DELETE FROM log WHERE who = 'a'; UPDATE log SET n = 1 WHERE who = 'c'; VACUUM", theirs: "UPDATE log SET n = 2 WHERE who = 'c'", conflicts: 1,
 		},
+		"a row that has moved up and was edited is still one row": {
+			ours: "UPDATE log SET rowid = 9, n = 1 WHERE who = 'c'", theirs: "UPDATE log SET n = 2 WHERE who = 'c'", take: TakeTheirs,
+			query: "SELECT n FROM log WHERE who = 'c'", want: "2",
+		},
 		"an edit follows a renamed column": {
 			ours: "ALTER TABLE customer RENAME name TO title", theirs: "UPDATE customer SET name = 'Ann' WHERE id = 1", query: "SELECT title FROM customer", want: "Ann ben",
 		},
@@ -103,8 +107,8 @@ func TestMerge(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			merged := must(Merge(Input{
-				Base: versionOf(t, shop), Ours: Side{versionOf(t, shop+c.ours), NoHistory}, Theirs: Side{versionOf(t, shop+c.theirs), NoHistory},
-				Compile: plaindb.Parse, Choose: func([]byte, string) Choice { return Choice{Take: c.take} },
+				Base: versionOf(t, shop), Ours: Side{versionOf(t, shop+c.ours), NoHistory{}}, Theirs: Side{versionOf(t, shop+c.theirs), NoHistory{}},
+				Compile: plaindb.Parse, Choose: func(Conflict) Choice { return Choice{Take: c.take} },
 			}))
 
 			findings := strings.Join(slices.Concat(merged.Obstacles, merged.Problems, merged.Orphans), "; ")

@@ -188,13 +188,13 @@ func (m *merger) decideDeletion(t *table, e *entry) error {
 		return err
 	}
 	e.isChosen = true
-	e.stays = e.rows[m.sideFor(conflict, "")] != nil
+	e.stays = e.rows[m.sideFor(conflict)] != nil
 	return nil
 }
 
 // sideFor returns the side that a choice takes. Without a choice, it notes the conflict and returns ours.
-func (m *merger) sideFor(c Conflict, column string) int {
-	switch m.choiceFor(c.Key, column).Take {
+func (m *merger) sideFor(c Conflict) int {
+	switch m.choiceFor(c).Take {
 	case TakeOurs:
 		return ours
 	case TakeTheirs:
@@ -270,11 +270,12 @@ func (m *merger) chooseBetween(t *table, here, there *entry) (keepsBoth bool, er
 	}
 	m.FollowsRows = m.FollowsRows || t.HasRowidValue()
 	here.isChosen, there.isChosen = true, true
-	if m.choiceFor(conflict.Key, "").Take == TakeBoth {
+	conflict.CanKeepBoth, conflict.IsNewRow = true, there.isInsertedBy(theirs)
+	if m.choiceFor(conflict).Take == TakeBoth {
 		return true, nil
 	}
 
-	if m.sideFor(conflict, "") == ours {
+	if m.sideFor(conflict) == ours {
 		there.stays = false
 	} else {
 		here.stays = false

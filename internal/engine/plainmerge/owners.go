@@ -15,7 +15,7 @@ func (t *table) ownerOf(e *entry) *entry {
 		return nil
 	}
 	for _, v := range versions {
-		if owner := t.references[0].target(v, e.rows[v]); owner != nil {
+		if owner := t.references[0].target(e.numbering(v), e.rows[v]); owner != nil {
 			return owner
 		}
 	}

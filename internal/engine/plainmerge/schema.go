@@ -15,7 +15,7 @@ import (
 // mergeSchemas sets the schema of the result.
 func (m *merger) mergeSchemas() (err error) {
 	for _, side := range sides {
-		if m.links[side], err = renamesBetween(m.Base, m.versions[side]); err != nil {
+		if m.links[side], err = m.renamesOf(side); err != nil {
 			return err
 		}
 	}

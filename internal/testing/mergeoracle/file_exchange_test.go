@@ -26,9 +26,11 @@ type fileExchange struct {
 	brought intentions // all that the source knows, or the commit that is picked
 
 	chosen         []func(spot) bool // the spots about which a person has chosen
+	keptRows       []func(spot) bool // the rows that a person has kept beside each other
 	kept, rejected []string          // the tokens of the chosen and of the other sides
 	dropsParent    bool              // a choice has given up a customer with bills for another one
 	hasKeptBoth    bool
+	undoesChoice   bool // work has come back that an earlier choice had given up
 	leavesOut      bool // a choice has left out whole commits
 }
 
@@ -173,6 +175,8 @@ func (e *fileExchange) choose(c repo.Conflict) request.Choice {
 	}
 	if side != merge.Both || c.InBase { // to keep two new rows gives nothing up
 		e.chosen = append(e.chosen, e.spotsOf(c))
+	} else {
+		e.keptRows = append(e.keptRows, e.spotsOf(c))
 	}
 	return choiceAbout(c, side)
 }
@@ -208,16 +212,57 @@ func (e *fileExchange) isChosen(s spot) bool {
 	return e.leavesOut || slices.ContainsFunc(e.chosen, func(contains func(spot) bool) bool { return contains(s) })
 }
 
+// isExpected reports whether a result may depart from the intentions in a spot.
+func (e *fileExchange) isExpected(m mismatch) bool {
+	isKept := slices.ContainsFunc(e.keptRows, func(contains func(spot) bool) bool { return contains(m.spot) })
+	switch {
+	case e.isChosen(m.spot):
+		return true
+	case len(m.lacking) == 0 && (isKept || e.wasRemovedBlindly(m)):
+		return true
+	case e.mayUndoChoices() && e.target.known.with(e.brought...).onlyChoicesDemand(m):
+		e.undoesChoice = true
+		return true
+	}
+	return false
+}
+
+// wasRemovedBlindly reports whether a value is removed only by a cherry-pick that has not found it, and so has done nothing.
+func (e *fileExchange) wasRemovedBlindly(m mismatch) bool {
+	here, there := e.target.known, e.brought
+	if here.hasRetractedBlindly(m.spot, m.surplus) {
+		return !there.hasRetracted(m.spot, m.surplus)
+	}
+	isMerge := e.operation.command != pickCommand
+	return isMerge && there.hasRetractedBlindly(m.spot, m.surplus) && !here.hasRetracted(m.spot, m.surplus)
+}
+
+// mayUndoChoices reports whether the merge base may lack work that a choice has given up, or the two sides have chosen independently. That
+// work can then come back, as the manual says.
+func (e *fileExchange) mayUndoChoices() bool {
+	hasChosenHere := slices.ContainsFunc(e.target.known.without(e.brought), (*intention).isChoice)
+	hasChosenThere := slices.ContainsFunc(e.brought.without(e.target.known), (*intention).isChoice)
+	return e.hasCopied || hasChosenHere && hasChosenThere
+}
+
+// hasRenamedEmptyColumn reports whether a column that a file has twice was renamed without a value. A commit shows that as a drop and an addition.
+func (e *fileExchange) hasRenamedEmptyColumn(twice spot) bool {
+	hasValue := func(a *assertion) bool { return a.row != "" && a.heading() == twice }
+	return twice.row == "" && !slices.ContainsFunc(e.written, hasValue)
+}
+
 // checkResult lets sqlite3 judge the merged file, and compares it with the intentions and the choices.
 func (e *fileExchange) checkResult() error {
 	if err := e.checkOut(e.operation.into); err != nil {
 		return failf(brokenFile, "it cannot be written: %v", err)
 	}
 	file, err := e.app.run(e.ctx, "")
-	if twice, ok := errors.AsType[doubled](err); ok && e.unchecked[twice.at] && e.hasKeptBoth {
-		// A cherry-pick has brought the row with an edit, so two commits have inserted it, and somebody has chosen to keep both.
-		e.hasEnded = true
-		return nil
+	if twice, ok := errors.AsType[doubled](err); ok {
+		// A cherry-pick may have brought a row with an edit, so that two commits have inserted it, and somebody has chosen to keep both.
+		isKeptTwice := e.unchecked[twice.at] && e.hasKeptBoth
+		if e.hasEnded = isKeptTwice || e.hasRenamedEmptyColumn(twice.at); e.hasEnded {
+			return nil
+		}
 	}
 	if err != nil {
 		return err
@@ -231,8 +276,18 @@ func (e *fileExchange) checkResult() error {
 			e.unchecked[a.spot] = e.unchecked[a.spot] || e.isChosen(a.spot)
 		}
 	}
+	if e.leavesOut { // a removal that was left out here may still arrive by another way
+		for _, r := range e.brought.without(e.target.known).retractions() {
+			e.unchecked[r.of.spot] = true
+		}
+	}
 	e.hasEnded = e.leavesOut && e.operation.command != mergeCommand
-	return e.record(e.operation.into, e.target.known.with(e.brought...), file, e.isChosen)
+	e.hasCopied = e.hasCopied || e.leavesOut || e.operation.command != mergeCommand
+	err = e.record(e.operation.into, e.target.known.with(e.brought...), file, e.isExpected)
+	if e.undoesChoice {
+		e.counts[undoneChoices]++
+	}
+	return err
 }
 
 // checkChoices fails unless the file has the chosen sides. In a rebase, later commits may have changed them again.

@@ -41,6 +41,20 @@ func TestRareHistoriesOfFiles(t *testing.T) {
 		"a picked edit of a row that the same commit has moved":      11195,
 		"a picked deletion of a row that the source has inserted":    11207,
 		"a renumbered row that the upstream has picked and deleted":  3358,
+		"a rebase whose second row has the key of one that was given up": 210550396920522,
+		"a resumed rebase whose upstream has picked one of its commits": 210550396919558,
+		"a reused key in a table that a merge has renamed": 210550396919646,
+		"rows that were merged while their full-text index was stale": 210550396920143,
+		"the text of a picked row that has replaced another one": 20029629537139,
+		"a column that both sides have restated, and one has renamed": 210550396921134,
+		"a dropped column that the other side has restated": 210550396919704,
+		"a renamed column whose other values are gone": 210550396921455,
+		"a renamed table whose rows were all edited": 210550396921132,
+		"a picked deletion of a renumbered row": 210550396920496,
+		"an edit of a row that a rebase has renumbered with another edit": 210550396920817,
+		"a row without a key that a merge has moved up": 210550396920578,
+		"a dropped column in a merge by cell with choices": 20029629537015,
+		"a picked row that a choice on the source has deleted": 210550396920532,
 	})
 }
 
@@ -79,6 +93,7 @@ type fileHistory struct {
 	written    []*assertion
 	numbers    map[string][]string // all rowids that a row has had, by its tag
 	unchecked  map[spot]bool       // a choice that holds on one branch only was made about them
+	hasCopied  bool                // a cherry-pick, a rebase or a merge that left commits out has taken place
 	hasEnded   bool                // the model cannot describe a branch
 
 	counts tally
@@ -196,7 +211,7 @@ func (h *fileHistory) commit(e *editor) error {
 
 	before := h.state[e.branch].head
 	h.written = append(h.written, e.asserts...)
-	if err := h.record(e.branch, e.known.with(e.intention), file, func(spot) bool { return false }); err != nil {
+	if err := h.record(e.branch, e.known.with(e.intention), file, func(mismatch) bool { return false }); err != nil {
 		return err
 	}
 	if after := h.state[e.branch].head; after != before {
@@ -217,7 +232,7 @@ func (h *fileHistory) commitFile() error {
 }
 
 // record compares the file of a branch with the intentions that it has received, and notes its new state.
-func (h *fileHistory) record(branch string, known intentions, file fileContent, isChosen func(spot) bool) error {
+func (h *fileHistory) record(branch string, known intentions, file fileContent, isExpected func(mismatch) bool) error {
 	for _, s := range slices.SortedFunc(maps.Keys(file.values), compareSpots) {
 		if !h.wasWritten(s, file.values[s]) {
 			return failf(misplacedValue, "nobody has written %q to %s", file.values[s], s)
@@ -226,7 +241,7 @@ func (h *fileHistory) record(branch string, known intentions, file fileContent, 
 
 	mismatches := known.mismatches(file)
 	for _, m := range mismatches {
-		if !isChosen(m.spot) && !h.unchecked[m.spot] {
+		if !h.unchecked[m.spot] && !isExpected(m) {
 			return m.failure()
 		}
 	}

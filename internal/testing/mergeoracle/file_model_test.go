@@ -122,6 +122,7 @@ func (known intentions) mismatches(f fileContent) []mismatch {
 			switch {
 			case a.value == f.values[s]:
 				m.surplus = ""
+			case !f.has(s) && isTagAlone(s, spots, standing):
 			case f.has(s) || !known.mayLack(f, a):
 				m.lacking = append(m.lacking, a)
 			}
@@ -131,6 +132,40 @@ func (known intentions) mismatches(f fileContent) []mismatch {
 		}
 	}
 	return list
+}
+
+// isTagAlone reports whether only the tag of a row still stands. Two rows with one text key have the same tag, so a choice between them has
+// retracted all but that.
+func isTagAlone(s spot, spots []spot, standing map[spot][]*assertion) bool {
+	isOtherCell := func(other spot) bool { return other != s && other.tag() == s && len(standing[other]) > 0 }
+	return s.row != "" && s.column == tagName && !slices.ContainsFunc(spots, isOtherCell)
+}
+
+// commits returns the intentions that are no choices.
+func (known intentions) commits() intentions {
+	return slices.DeleteFunc(slices.Clone(known), (*intention).isChoice)
+}
+
+func (i *intention) isChoice() bool { return i.branch == "" }
+
+// onlyChoicesDemand reports whether a mismatch costs no commit its work: the file shows a value that only a choice has given up, or lacks
+// one that only a choice has brought back.
+func (known intentions) onlyChoicesDemand(m mismatch) bool {
+	standing := known.commits().standing()[m.spot]
+	isShown := slices.ContainsFunc(standing, func(a *assertion) bool { return a.value == m.surplus })
+	losesWork := slices.ContainsFunc(m.lacking, func(a *assertion) bool { return slices.Contains(standing, a) })
+	return !losesWork && (isShown || len(m.lacking) > 0)
+}
+
+// hasRetractedBlindly reports whether a branch has picked the removal of a value that it has never had.
+func (known intentions) hasRetractedBlindly(s spot, value string) bool {
+	isValue := func(a *assertion) bool { return a.spot == s && a.value == value }
+	hasHad := slices.ContainsFunc(known, func(i *intention) bool { return slices.ContainsFunc(i.asserts, isValue) })
+	return !hasHad && known.hasRetracted(s, value)
+}
+
+func (known intentions) hasRetracted(s spot, value string) bool {
+	return slices.ContainsFunc(known.retractions(), func(r *retraction) bool { return r.of.spot == s && r.of.value == value })
 }
 
 // mayLack reports whether a file may have nothing in the spot of an assertion. A new name goes with a column that somebody has dropped. A

@@ -23,6 +23,8 @@ import (
 const (
 	// maxNeedlessPercent bounds the share of the merges, pulls, rebases, cherry-picks and pushes that stop although no intentions collide.
 	maxNeedlessPercent = 3
+	// maxUndonePercent bounds the merges of files that bring back what a choice has given up, after it has taken another way.
+	maxUndonePercent = 1
 	// maxReports is how many failed histories of one kind are shortened and printed.
 	maxReports = 3
 	// releaseSample says that one of so many ledgers is verified by the released programs.
@@ -43,6 +45,7 @@ const (
 	guarded       = "stops by the older guards, which open no merge"
 	choices       = "choices"
 	keptBoth      = "choices to keep both rows"
+	undoneChoices = "merges that brought back what an earlier choice had given up"
 	orphaning     = "choices that were refused, because bills refer to the customer that would go"
 	aborted       = "stops that were aborted"
 	endedEarly    = "histories that ended early, at a table that the model cannot describe"
@@ -240,5 +243,8 @@ func (o *oracle) summarize(histories int) {
 	// The share of a few histories says nothing.
 	if histories >= 100 && share > maxNeedlessPercent {
 		o.t.Errorf("more than %d %% stopped needlessly; AERGO_NEEDLESS=1 shows their histories", maxNeedlessPercent)
+	}
+	if histories >= 100 && 100*o.counts[undoneChoices] > maxUndonePercent*o.counts[exchanges] {
+		o.t.Errorf("more than %d %% have undone a choice", maxUndonePercent)
 	}
 }

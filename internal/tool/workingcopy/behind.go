@@ -28,6 +28,19 @@ const (
 	TakeBoth // of two rows with one number; it comes before the other choices
 )
 
+// choose is plainmerge.Input.Choose.
+func (take Take) choose(c plainmerge.Conflict) plainmerge.Choice {
+	switch {
+	case take&TakeBoth != 0 && c.CanKeepBoth:
+		return plainmerge.Choice{Take: plainmerge.TakeBoth}
+	case take&TakeBranch != 0:
+		return plainmerge.Choice{Take: plainmerge.TakeOurs}
+	case take&TakeFile != 0:
+		return plainmerge.Choice{Take: plainmerge.TakeTheirs}
+	}
+	return plainmerge.Choice{}
+}
+
 // commitBehind signs the changes of the file, merged with those of the branch.
 func (c *Copy) commitBehind(head target, changes *plaindb.Comparison, submit Submit, take Take) error {
 	own, err := patchOf(changes)
@@ -44,7 +57,8 @@ func (c *Copy) commitBehind(head target, changes *plaindb.Comparison, submit Sub
 	if err != nil {
 		return err
 	}
-	merged, err := mergeTaking(in, take)
+	in.Choose = take.choose
+	merged, err := plainmerge.Merge(in)
 	if err != nil {
 		return err
 	}
@@ -74,47 +88,10 @@ func (c *Copy) mergeInput(head target, own *patch) (in plainmerge.Input, err err
 	}
 	return plainmerge.Input{
 		Base:    c.base,
-		Ours:    plainmerge.Side{Version: head.Version, History: branchHistory{head, c.base, committed, writes}},
-		Theirs:  plainmerge.Side{Version: file, History: plainmerge.NoHistory},
+		Ours:    plainmerge.Side{Version: head.Version, History: branchHistory{head: head, base: c.base, committed: committed, writes: writes}},
+		Theirs:  plainmerge.Side{Version: file, History: plainmerge.NoHistory{}},
 		Compile: c.set.r.Ledger().Engine().CompilePlain,
 	}, nil
-}
-
-// mergeTaking merges with choices. Both rows can stay only in some conflicts, so a merge without choices first finds those.
-func mergeTaking(in plainmerge.Input, take Take) (plainmerge.Result, error) {
-	open, err := plainmerge.Merge(in)
-	if err != nil || len(open.Conflicts) == 0 || take == 0 {
-		return open, err
-	}
-
-	keepsBoth := map[string]bool{}
-	for _, conflict := range open.Conflicts {
-		keepsBoth[string(conflict.Key)] = take&TakeBoth != 0 && hasTwoNumberedRows(open, conflict)
-	}
-	in.Choose = func(key []byte, column string) (choice plainmerge.Choice) {
-		switch {
-		case column == "" && keepsBoth[string(key)]:
-			choice.Take = plainmerge.TakeBoth
-		case take&TakeBranch != 0:
-			choice.Take = plainmerge.TakeOurs
-		case take&TakeFile != 0:
-			choice.Take = plainmerge.TakeTheirs
-		}
-		return choice
-	}
-	return plainmerge.Merge(in)
-}
-
-// hasTwoNumberedRows reports whether a conflict is about two rows that want one number, and not about two that people have given one key.
-func hasTwoNumberedRows(merged plainmerge.Result, c plainmerge.Conflict) bool {
-	if !c.TwoRows {
-		return false
-	}
-	if merged.Table(c.Table).KeyIsRowid() {
-		return true
-	}
-	_, isKeyTaken, _ := merged.Rows.Get(c.Key) // an erased row has its key, too
-	return !isKeyTaken
 }
 
 // checkMerged fails unless a merged version can be signed.
@@ -149,7 +126,7 @@ const maxNamedConflicts = 5
 func (c *Copy) conflictsError(merged plainmerge.Result) error {
 	var places []string
 	for _, conflict := range merged.Conflicts[:min(len(merged.Conflicts), maxNamedConflicts)] {
-		text, err := conflictText(merged, conflict)
+		text, err := conflictText(conflict)
 		if err != nil {
 			return err
 		}
@@ -160,7 +137,7 @@ func (c *Copy) conflictsError(merged plainmerge.Result) error {
 	switch {
 	case slices.ContainsFunc(merged.Conflicts, lacksValue):
 		next = "Give the file the same column, with a value for each row, and commit again."
-	case slices.ContainsFunc(merged.Conflicts, func(x plainmerge.Conflict) bool { return hasTwoNumberedRows(merged, x) }):
+	case slices.ContainsFunc(merged.Conflicts, func(x plainmerge.Conflict) bool { return x.CanKeepBoth }):
 		next = "To keep both rows, and renumber that of the file: aergo commit --both\n" + next
 	}
 	return fault.New(fault.WorkingCopyBehind, next, "%s has %s with the branch: %s", c.Path, human.Plural(len(merged.Conflicts), "conflict"), strings.Join(places, "; "))
@@ -171,7 +148,7 @@ func lacksValue(c plainmerge.Conflict) bool {
 	return c.Column != plainmerge.WholeRow && c.Ours[c.Column] == nil && c.Theirs[c.Column] == nil
 }
 
-func conflictText(merged plainmerge.Result, c plainmerge.Conflict) (string, error) {
+func conflictText(c plainmerge.Conflict) (string, error) {
 	_, _, key, err := sqlcontract.RowKey(c.Key)
 	if err != nil {
 		return "", err
@@ -184,8 +161,7 @@ func conflictText(merged plainmerge.Result, c plainmerge.Conflict) (string, erro
 		return row + " was changed on one side, and deleted or changed on the other", nil
 	}
 
-	t := merged.Table(c.Table)
-	cell := row + "." + t.Columns[t.Values[c.Column]].Name
+	cell := row + "." + c.ColumnName
 	if lacksValue(c) {
 		return cell + " needs a value", nil
 	}
@@ -194,6 +170,8 @@ func conflictText(merged plainmerge.Result, c plainmerge.Conflict) (string, erro
 
 // branchHistory is the plainmerge.History of the branch since the base of a file.
 type branchHistory struct {
+	plainmerge.NoHistory // the writes do not say which come from merges or migrations, and no commit has the changes of the file
+
 	head      target
 	base      plaindb.Version
 	committed *patch // from the block of the record to the base
@@ -219,15 +197,6 @@ func (h branchHistory) HasInserted(key []byte) (bool, error) {
 	value, _, err := h.base.Rows.Get(key) // a merge joins equal rows, and a revert brings one back
 	return !bytes.Equal(value, writes[i].Value), err
 }
-
-// HasEdited reports no edit, because the writes do not say whether they came with a change of the schema.
-func (branchHistory) HasEdited([]byte) (bool, error) { return false, nil }
-
-// ValuesInBase returns nothing, because the branch has got the rows of the base as they are there.
-func (branchHistory) ValuesInBase([]byte) ([][]byte, error) { return nil, nil }
-
-// Commits returns nothing, because uncommitted changes are in no commit of the branch.
-func (branchHistory) Commits() ([]plainmerge.Commit, error) { return nil, nil }
 
 // Restated returns all new values, because the blocks do not say which of them a push or a commit has merged.
 func (h branchHistory) Restated(key []byte) (values [][]byte, err error) {

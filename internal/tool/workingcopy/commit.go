@@ -47,7 +47,7 @@ func (c *Copy) Changes(fn func(plaindb.RowChange) error) (s Status, err error) {
 		}
 		s.Base, s.Source = c.base.Source, changes.New.Source
 		s.Schema = append(s.Schema, changes.New.ChangesSince(c.base.Schema)...)
-		return changes.Each(fn)
+		return changes.EachShown(fn)
 	})
 	return s, err
 }

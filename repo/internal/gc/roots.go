@@ -16,6 +16,8 @@ type Root struct {
 	Block  objectstore.Hash
 	Reason string
 	Head   bool // it is the head of a local branch
+	// OpenIn is the branch whose open merge has the block as its source, or zero.
+	OpenIn branch.ID
 }
 
 // Roots returns the blocks that must stay with all their ancestors: heads of other branches than
@@ -37,7 +39,7 @@ func Roots(l *ledger.Ledger, except branch.ID) ([]Root, error) {
 		if open, _, ok, err := l.Opened(rec.ID); err != nil {
 			return nil, err
 		} else if ok {
-			list = append(list, Root{Block: open.Source, Reason: "the open merge into " + string(rec.Name) + " needs the block"})
+			list = append(list, Root{Block: open.Source, Reason: "the open merge into " + string(rec.Name) + " needs the block", OpenIn: rec.ID})
 		}
 	}
 	tags, err := l.Tags()

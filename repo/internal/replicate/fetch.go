@@ -66,6 +66,27 @@ type FetchOptions struct {
 func (r *Replica) Fetch(ctx context.Context, from Source, o FetchOptions) (did Fetched, err error) {
 	defer r.hooks.EraseAfter(&err)
 	o.setSource(from)
+
+	did, err = r.fetchOnce(ctx, from, o)
+	isPush := o.admitBranch != nil // its stream cannot be read again
+	for attempts := 1; wasOvertaken(err) && !isPush && attempts < maxFetchAttempts; attempts++ {
+		var more Fetched
+		more, err = r.fetchOnce(ctx, from, o)
+		Accumulate(&did, more)
+		did.Requests += more.Requests
+		did.Files += more.Files
+	}
+	return did, err
+}
+
+// wasOvertaken reports whether a fetch has failed because another one, such as that of a link, has stored the same branch first.
+func wasOvertaken(err error) bool {
+	_, isConflict := errors.AsType[*objectstore.ConflictError](err)
+	return isConflict
+}
+
+// fetchOnce asks a source for what is new, and receives the answer.
+func (r *Replica) fetchOnce(ctx context.Context, from Source, o FetchOptions) (did Fetched, err error) {
 	q, err := r.fetchRequest(o)
 	if err != nil {
 		return did, err

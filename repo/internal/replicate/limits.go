@@ -30,3 +30,6 @@ const maxPushExecuted = 50_000
 
 // hostedExecute is how many transactions a fetch of a hosted ledger executes again, which takes about ten seconds.
 const hostedExecute = 50_000
+
+// maxFetchAttempts is how often a fetch starts, if other fetches keep storing the same branches before it.
+const maxFetchAttempts = 20

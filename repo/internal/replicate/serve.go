@@ -348,7 +348,7 @@ func (s Server) Take(key []byte) (sync.Take, error) {
 		if err == nil && moved { // the blocks have the requests that waited here for their producer
 			err = s.pipeline.Update(func(b objectstore.Batch) error { return request.Settle(s.ledger, b) })
 		}
-		if _, ok := errors.AsType[*objectstore.ConflictError](err); ok {
+		if wasOvertaken(err) {
 			err = fault.New(fault.Unreachable, "Push again.", "somebody else pushed the same branch at the same time")
 		}
 		return Verdicts(did), err

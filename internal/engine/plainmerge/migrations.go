@@ -1,0 +1,89 @@
+package plainmerge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+)
+
+// After a cherry-pick or a rebase, both sides can have a migration that the base lacks. If one of them has renamed or dropped its columns since,
+// a comparison with the base would take the other side's columns for additions of its own. So the migration is applied to the base first.
+
+// baseWithSharedMigrations returns the base with each commit that has given both sides the same new columns or tables.
+func baseWithSharedMigrations(in Input) (plaindb.Version, error) {
+	if !in.SharesCommits || in.Ours.Source == in.Theirs.Source {
+		return in.Base, nil
+	}
+	migrations, err := sharedMigrations(in)
+	if err != nil {
+		return in.Base, err
+	}
+
+	version := in.Base
+	for _, c := range migrations {
+		picked, err := Merge(Input{Base: c.Before, Ours: Side{version, NoHistory{}}, Theirs: Side{c.After, NoHistory{}}, Compile: in.Compile})
+		if err != nil {
+			return in.Base, err
+		}
+		if len(picked.Obstacles)+len(picked.Problems) == 0 { // the base keeps its own rows where they conflict
+			version = picked.Version
+		}
+	}
+	return version, nil
+}
+
+// sharedMigrations returns the commits that have added columns on one side, and whose columns the other side has got with a shared commit or a copy.
+// Of a copy it returns the original, because the copy may stand for more commits.
+func sharedMigrations(in Input) (shared []Commit, err error) {
+	var commits [3][]Commit
+	if commits[ours], err = in.Ours.Commits(); err != nil {
+		return nil, err
+	}
+	if commits[theirs], err = in.Theirs.Commits(); err != nil {
+		return nil, err
+	}
+
+	var known []columnName
+	for _, side := range sides {
+		var arrived []columnName
+		for _, c := range commits[opposite(side)] {
+			if c.IsShared || c.IsCopy {
+				arrived = append(arrived, c.addedColumns()...)
+			}
+		}
+
+		for _, c := range commits[side] {
+			if !c.IsShared || c.IsCopy && c.Original == nil {
+				continue
+			}
+			if c.IsCopy {
+				c = *c.Original
+			}
+			added := c.addedColumns()
+			if containsAll(arrived, added) && !containsAll(known, added) {
+				shared, known = append(shared, c), append(known, added...)
+			}
+		}
+	}
+	return shared, nil
+}
+
+// addedColumns returns the columns that a commit has added, or given a new name. It includes those of new tables.
+func (c Commit) addedColumns() (added []columnName) {
+	if c.Before.Source == c.After.Source {
+		return nil
+	}
+	for _, is := range c.After.Tables {
+		was := c.Before.Table(is.Name)
+		for _, column := range is.Columns {
+			if !is.Internal && (was == nil || lacksColumn(was, column.Name)) {
+				added = append(added, columnName{is.Name, column.Name})
+			}
+		}
+	}
+	return added
+}
+
+func containsAll(list, items []columnName) bool {
+	return !slices.ContainsFunc(items, func(item columnName) bool { return !slices.Contains(list, item) })
+}

@@ -1,0 +1,126 @@
+package plainmerge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+)
+
+// Later edits can hide a rename from a comparison of two versions. The commit that has made it still shows it.
+
+// A migration is a commit that changes the schema.
+type migration struct {
+	Commit
+	renames links
+}
+
+// renamesOf returns the renames that lead from the base to a side. It reads the commits only if something seems to be dropped.
+func (m *merger) renamesOf(side int) (links, error) {
+	version := m.versions[side]
+	found, err := renamesBetween(m.Base, version)
+	if err != nil {
+		return nil, err
+	}
+	if len(lostNames(m.Base, version, found)) == 0 {
+		return found, nil
+	}
+	migrations, err := migrationsIn(m.histories[side])
+	if err != nil {
+		return nil, err
+	}
+
+	for _, lost := range lostNames(m.Base, version, found) {
+		now, isKept := lost.after(migrations)
+		if isKept && lost.column == "" && m.Base.Table(now.table) == nil && now.isIn(version) {
+			found = found.with(plaindb.Renaming{Table: lost.table, To: now.table})
+		}
+	}
+	for _, lost := range lostNames(m.Base, version, found) { // it now has the columns of the renamed tables
+		now, isKept := lost.after(migrations)
+		if !isKept || lost.column == "" || !sameName(now.table, found.tableAfter(lost.table)) {
+			continue
+		}
+		if lacksColumn(m.Base.Table(lost.table), now.column) && now.isIn(version) {
+			found = found.with(plaindb.Renaming{Table: lost.table, Column: lost.column, To: now.column})
+		}
+	}
+	return found, nil
+}
+
+// with adds a rename, unless another one leads to the same name.
+func (l links) with(r plaindb.Renaming) links {
+	isTaken := slices.ContainsFunc(l, func(other plaindb.Renaming) bool {
+		isSameScope := r.Column == "" && other.Column == "" || r.Column != "" && other.Column != "" && other.Table == r.Table
+		return isSameScope && sameName(other.To, r.To)
+	})
+	if isTaken {
+		return l
+	}
+	return append(l, r)
+}
+
+// lostNames returns the tables of a version that a later one lacks after some renames, and the columns that it lacks in the other tables.
+func lostNames(old, new plaindb.Version, renames links) (lost []columnName) {
+	if old.Source == new.Source {
+		return nil
+	}
+	for _, was := range old.Tables {
+		if was.Derived || was.Internal {
+			continue
+		}
+		is := new.Table(renames.tableAfter(was.Name))
+		if is == nil {
+			lost = append(lost, columnName{table: was.Name})
+			continue
+		}
+		for _, c := range was.Columns {
+			if !c.Hidden && lacksColumn(is, renames.columnAfter(was.Name, c.Name)) {
+				lost = append(lost, columnName{was.Name, c.Name})
+			}
+		}
+	}
+	return lost
+}
+
+func migrationsIn(h History) (list []migration, err error) {
+	commits, err := h.Commits()
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range commits {
+		if c.Before.Source == c.After.Source {
+			continue
+		}
+		renames, err := renamesBetween(c.Before, c.After)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, migration{c, renames})
+	}
+	return list, nil
+}
+
+// A columnName names a column, or with an empty column a table.
+type columnName struct{ table, column string }
+
+func (n columnName) isIn(v plaindb.Version) bool {
+	t := v.Table(n.table)
+	return t != nil && (n.column == "" || !lacksColumn(t, n.column))
+}
+
+// after returns the name after some migrations. isKept is false if one of them drops it.
+func (n columnName) after(migrations []migration) (_ columnName, isKept bool) {
+	for _, step := range migrations {
+		if !n.isIn(step.Before) { // the side has got it later
+			continue
+		}
+		if n.column != "" {
+			n.column = step.renames.columnAfter(n.table, n.column)
+		}
+		n.table = step.renames.tableAfter(n.table)
+		if !n.isIn(step.After) {
+			return n, false
+		}
+	}
+	return n, true
+}
