@@ -4,6 +4,7 @@ import (
 	"hash/crc32"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -131,6 +132,18 @@ func generatedNumber(versions []sqlcontract.ContractVersion, in insertion, args 
 // BasisFor gives the basis for a new call that will wait behind the transactions of a session. q must have been completed by
 // Engine.Complete.
 func (g *Guard) BasisFor(s *sqlcontract.Session, q sqlcontract.Request) (b sqlcontract.Basis, err error) {
+	return g.basisFor(s, q, trialOf(s, q))
+}
+
+// A trial gives the rows that a new call writes.
+type trial func() ([]sqlcontract.RowChange, error)
+
+// trialOf returns a trial that runs the call at most once.
+func trialOf(s *sqlcontract.Session, q sqlcontract.Request) trial {
+	return sync.OnceValues(func() ([]sqlcontract.RowChange, error) { return s.Written(q) })
+}
+
+func (g *Guard) basisFor(s *sqlcontract.Session, q sqlcontract.Request, try trial) (b sqlcontract.Basis, err error) {
 	if b.Versions, err = s.Versions(q.Contract); err != nil {
 		return b, err
 	}
@@ -140,7 +153,7 @@ func (g *Guard) BasisFor(s *sqlcontract.Session, q sqlcontract.Request) (b sqlco
 	if err := g.index(s); err != nil || len(g.inserted) == 0 && !sqlcontract.IsTyped(q.Action) && q.Reservation.Seed.IsZero() {
 		return b, err
 	}
-	written, err := s.Written(q)
+	written, err := try()
 	if err != nil {
 		return b, err
 	}

@@ -47,6 +47,8 @@ type Guard struct {
 	missing   map[string]bool                             // tells of a changed row whether it was missing before the session
 	effects   map[objectstore.Hash]map[string]tableEffect // cache of effectOf
 
+	waiting *waitingWork // nil until Prepare needs it
+
 	// isReused, which a plan sets, tells whether the target has given the key of a deleted row to another one, although it did not generate it.
 	isReused     func(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error)
 	restatedRows map[string]bool // the state keys of the rows that restated edits of the session have inserted

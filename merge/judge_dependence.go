@@ -153,17 +153,24 @@ func (m *missedWork) add(e *step, c sourceChange) {
 func (m *missedWork) readerOf(d drop) *step {
 	var first *step
 	for _, r := range m.readers {
-		reads := r.table == aergosql.Fold(d.table.Name) && d.column != nil
-		if r.text != nil && d.column == nil {
-			reads = r.text.Reads(d.table.Name)
-		} else if r.text != nil {
-			reads = r.text.Mentions(d.table.Name) && r.text.Reads(d.column.Name) && !r.text.Computes(d.column.Name)
-		}
-		if reads && r.by.contract() == d.contract && (first == nil || r.by.index < first.index) {
+		if r.copies(d) && (first == nil || r.by.index < first.index) {
 			first = r.by
 		}
 	}
 	return first
+}
+
+// copies tells whether the reader may have copied what a drop removes.
+func (r reader) copies(d drop) bool {
+	switch {
+	case r.by.contract() != d.contract:
+		return false
+	case r.text == nil:
+		return r.table == aergosql.Fold(d.table.Name) && d.column != nil
+	case d.column == nil:
+		return r.text.Reads(d.table.Name)
+	}
+	return r.text.Mentions(d.table.Name) && r.text.Reads(d.column.Name) && !r.text.Computes(d.column.Name)
 }
 
 // judgeDependence finds a missing step on which a step with an effect depends.
@@ -181,12 +188,16 @@ func (j *judge) judgeDependence(s *sqlcontract.Session, e *step, x *effect) erro
 	}
 	changedHere := keysOf(x.here)
 	asked := map[drop]bool{}
+	var migration *statement.Text
+	if e.class == adHoc && e.unit.migrates() {
+		migration = j.textOf(e)
+	}
 	err := j.eachChangeOnSource(s, e, func(c sourceChange) error {
 		if c.old != nil && changedHere[string(c.key)] {
 			note(j.missed.inserted[string(c.key)], "changes the row "+c.contract+"."+c.table.Name+"["+keyText(c.primary)+"], which is another row here")
 		}
 		note(j.missed.insertOfKeyIn(c), "stores the key of a row that is missing here")
-		for _, d := range destroyedBy(j, e, c) {
+		for _, d := range j.missed.destroyedBy(c, migration) {
 			if !asked[d] {
 				asked[d] = true
 				note(j.missed.readerOf(d), "removes values of "+d.String())
@@ -207,9 +218,10 @@ func (j *judge) judgeDependence(s *sqlcontract.Session, e *step, x *effect) erro
 	return nil
 }
 
-// destroyedBy returns the table from which a change deletes a row, or the columns that it clears or overwrites.
-func destroyedBy(j *judge, e *step, c sourceChange) []drop {
-	if isTheCopy := j.missed.inserted[string(c.key)] != nil; c.old == nil || isTheCopy {
+// destroyedBy returns the table from which a change deletes a row, or the columns that it clears. If a statement of a migration has made the
+// change, the columns that it overwrites count too. Otherwise migration is nil.
+func (m *missedWork) destroyedBy(c sourceChange, migration *statement.Text) []drop {
+	if isTheCopy := m.inserted[string(c.key)] != nil; c.old == nil || isTheCopy {
 		return nil
 	}
 	if c.new == nil {
@@ -217,7 +229,7 @@ func destroyedBy(j *judge, e *step, c sourceChange) []drop {
 	}
 	var drops []drop
 	for i, at := range c.table.Values {
-		isCleared := c.new[i] == nil || e.class == adHoc && e.unit.migrates() && j.textOf(e).Assigns(c.table.Columns[at].Name)
+		isCleared := c.new[i] == nil || migration != nil && migration.Assigns(c.table.Columns[at].Name)
 		if c.sets(i) && isCleared {
 			drops = append(drops, drop{c.contract, c.table, &c.table.Columns[at]})
 		}

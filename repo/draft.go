@@ -21,6 +21,8 @@ type draft struct {
 	*commit.Builder
 	approvals approvals     // of a merge, see checkProtection
 	effect    *merge.Effect // of a merge; nil until it is computed
+	// ignoresNeeds is set where a clone tries its waiting work. There the plan of the push decides what becomes of a dependent edit.
+	ignoresNeeds bool
 }
 
 // draftOf returns the signer's draft of a block that the pipeline has begun.

@@ -159,7 +159,13 @@ func (p linkRequests) send(ctx context.Context, ready []request.Status) (Fetched
 		}
 		return request.Refuse(p.ledger, b, id, why)
 	})
+	stranded, failure := p.refuseStrandedAfter(ready, did.Answers)
+	err = errors.Join(err, failure)
 	for i, a := range did.Answers {
+		if why := stranded[a.Summary.Transaction]; why != nil {
+			did.Answers[i].Err = why
+			delete(retry, a.Summary.Transaction)
+		}
 		// With AG0806 the block comes later, or the other replica is about to drop it.
 		if fault.Is(a.Err, fault.BlockWithheld) || retry[a.Summary.Transaction] != nil {
 			did.Answers[i].Waiting, did.Answers[i].Err = true, nil

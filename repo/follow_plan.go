@@ -100,15 +100,20 @@ func (p linkRequests) planOthersWork(ctx context.Context, push *plannedPush) err
 			return err
 		}
 		if plan.restates || len(plan.Conflicts) > 0 {
-			plan.Err = fault.New(fault.ReplayDiffers, "Run with their key: aergo push",
-				"the changes of %s stay in this clone, because they must be merged with %s, and this process lacks their key", p.ledger.Called(st.Account), st.Branch)
+			plan.Err = by.lacksKeyError()
 		}
-		push.plans = append(push.plans, plan)
-		if err := p.holdBack(ctx, by, plan, push); err != nil {
+		if err := p.holdBack(ctx, by, &plan, push); err != nil {
 			return err
 		}
+		push.plans = append(push.plans, plan)
 	}
 	return nil
+}
+
+// lacksKeyError is the error of a preview signer whose account's waiting work must be signed again.
+func (s signer) lacksKeyError() error {
+	return fault.New(fault.ReplayDiffers, "Run with their key: aergo push",
+		"the changes of %s stay in this clone, because they must be merged with %s, and this process lacks their key", s.r.ledger.Called(s.account), s.record.Name)
 }
 
 // unreported returns what a push overwrites, and the reasons for the work that the last plan has not held already.

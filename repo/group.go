@@ -258,32 +258,37 @@ func (g *group) prepareMember(member Call) (preparedCall, error) {
 	return g.prepareCall(member.request(), how)
 }
 
-// fitToSession completes a member with what only the earlier members decide.
+// fitToSession completes a member with what only the earlier transactions decide.
 func (g *group) fitToSession(p *preparedCall, member Call) error {
 	if p.request.Kind == sqlcontract.KindDeploy {
-		if err := g.Session().Rebase(&p.request); err != nil {
+		if err := g.fitDeploy(p, member); err != nil {
 			return err
 		}
-		if g.queues && p.request.Basis != nil {
-			p.request.Basis.Seen = uint64(g.Parent().Number)
-		}
-		if member.checkActive != nil {
-			return member.checkActive(p.request.Replaces)
-		}
-		return checkReplaced(member.Contract, p.request.Replaces, member.deployOptions)
-	}
-
-	if member.checksAnswer {
+	} else if member.checksAnswer {
 		answer, err := g.Session().AnswerTo(p.request)
 		if err != nil {
 			return err
 		}
 		p.request.Preconditions = answerIs(answer.Hash)
 	}
+
 	if !g.queues {
 		return nil
 	}
-	basis, err := g.Guard().BasisFor(g.Session(), p.request)
-	p.request.Basis = &basis
-	return err
+	beforeGroup := g.Session().Len() - len(g.signed) // a member cannot land without the other ones
+	return g.Guard().Prepare(g.Session(), &p.request, beforeGroup)
+}
+
+// fitDeploy makes a deploy replace the version that the earlier transactions have left.
+func (g *group) fitDeploy(p *preparedCall, member Call) error {
+	if err := g.Session().Rebase(&p.request); err != nil {
+		return err
+	}
+	if g.queues && p.request.Basis != nil {
+		p.request.Basis.Seen = uint64(g.Parent().Number)
+	}
+	if member.checkActive != nil {
+		return member.checkActive(p.request.Replaces)
+	}
+	return checkReplaced(member.Contract, p.request.Replaces, member.deployOptions)
 }

@@ -154,6 +154,7 @@ func (p pendingRun) once(ctx context.Context, by signer, more func(*draft) error
 		return nil, err
 	}
 	defer d.Abort()
+	d.ignoresNeeds = true
 	d.Session().LiftLimits()
 	d.Session().Observe(nil)
 

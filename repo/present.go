@@ -280,6 +280,7 @@ func (p *provisionalBlocks) runBlock(rec branch.Record, parent branch.Block, lis
 		return parent, 0, false, err
 	}
 	defer d.Abort()
+	d.ignoresNeeds = true
 	d.Session().Observe(nil)
 	d.Session().OmitFailed()
 

@@ -45,7 +45,8 @@ type Pushed struct {
 // Push sends the missing parts to another replica: new blocks of the branches that key produces,
 // the named branches, and then the stored requests that have all signatures, in order. A
 // request for a merge also sends the source of the merge. Push fetches before and after. It sends each request as it is, whatever has become of the
-// earlier ones. To send people's edits, use [Repository.PushWork].
+// earlier ones. A producer does not admit an edit that needs an earlier change which has not taken effect (AG0763), and that edit stays here.
+// To send people's edits, use [Repository.PushWork].
 //
 // As in Git, the name :NAME deletes an unregistered branch there, and +NAME replaces another branch that has the name. An unregistered
 // branch that its creator has renamed here gets the new name there.
@@ -104,7 +105,7 @@ func (r *Repository) finishPush(ctx context.Context, to Target, o FetchOptions, 
 		staying[st.ID] = stays != nil && stays(st.Request)
 	}
 	err = r.deliver(ctx, to, blocks.Ready, o, &did, func(b objectstore.Batch, a Answer) error {
-		if MeaningChanged(a.Err) || staying[a.Summary.Transaction] { // it stays until its sender has decided what to do with it
+		if MeaningChanged(a.Err) || lacksNeeded(a.Err) || staying[a.Summary.Transaction] { // it stays until its sender has decided what to do with it
 			return nil
 		}
 		return request.Drop(r.ledger, b, a.Summary.Transaction)

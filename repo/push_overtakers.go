@@ -61,6 +61,22 @@ func (r *Repository) noteOvertakers(by signer) error {
 	return r.replaceRef(overtakersRef(by.record.ID), note)
 }
 
+// renameOvertakers notes the new ids of waiting transactions that were signed again, in place of their old ones.
+func (r *Repository) renameOvertakers(id branch.ID, newIDs map[objectstore.Hash]objectstore.Hash) error {
+	ids, err := r.overtakersOf(id)
+	if err != nil {
+		return err
+	}
+	for i, old := range ids {
+		ids[i] = cmp.Or(newIDs[old], old)
+	}
+	note, err := wire.Marshal(ids)
+	if err != nil {
+		return err
+	}
+	return r.replaceRef(overtakersRef(id), note)
+}
+
 // withOvertakers returns the steps of some work, and between them the older transactions that have overtaken them.
 func (r *Repository) withOvertakers(id branch.ID, work draftedWork) ([]request.Step, error) {
 	ids, err := r.overtakersOf(id)

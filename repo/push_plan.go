@@ -91,6 +91,7 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 
 // planStage is planDraftedWork, but leaves no edit behind that could not be finished later. A refused edit is planned again on the block on
 // which it was made. If it needs earlier work there, and this plan replaces that work, the plan is a careful one, so the author decides now.
+// The same holds if the replacement would take along an edit that needs a refused one.
 func (r *Repository) planStage(ctx context.Context, by signer, work draftedWork, o MergeOptions) (MergeResult, merge.Script, error) {
 	res, script, err := r.planDraftedWork(ctx, by, work, o)
 	replacesWork := res.restates && len(res.Conflicts) == 0
@@ -99,7 +100,11 @@ func (r *Repository) planStage(ctx context.Context, by signer, work draftedWork,
 	}
 
 	isStranded, err := r.excludesDependentEdit(ctx, by.record, work.base, script)
-	if err != nil || !isStranded {
+	if err != nil {
+		return res, script, err
+	}
+	skipsNeeded, err := excludesNeededEdit(script)
+	if err != nil || !isStranded && !skipsNeeded {
 		return res, script, err
 	}
 	o.Careful = true
@@ -120,6 +125,26 @@ func (r *Repository) excludesDependentEdit(ctx context.Context, rec branch.Recor
 			return false, err
 		}
 		if last.ID == base {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// excludesNeededEdit reports whether a script excludes an edit without a choice, although an included one needs it.
+func excludesNeededEdit(script merge.Script) (bool, error) {
+	isExcluded := map[sqlcontract.Once]bool{}
+	for _, step := range script.Steps {
+		h := step.Transaction.Header()
+		if !step.Included && !step.IsSettled() {
+			isExcluded[h.Once()] = step.MayBeEdit()
+			continue
+		}
+		needs, err := h.Needs()
+		if err != nil {
+			return false, err
+		}
+		if slices.ContainsFunc(needs, func(need sqlcontract.Once) bool { return isExcluded[need] }) {
 			return true, nil
 		}
 	}

@@ -146,7 +146,7 @@ func (g *group) addIncluded(planned merge.Outcome) error {
 	if t.Header().Kind == sqlcontract.KindDeploy {
 		return g.addIncludedDeploy(planned)
 	}
-	if err := g.addPlanned(t); !MeaningChanged(err) {
+	if err := g.addPlanned(t); !MeaningChanged(err) && !lacksNeeded(err) {
 		return err
 	}
 
@@ -165,7 +165,9 @@ func (g *group) addIncludedDeploy(planned merge.Outcome) error {
 		return err
 	}
 	if replacesActive(t.Header(), versions) {
-		return g.addPlanned(t)
+		if err := g.addPlanned(t); !lacksNeeded(err) {
+			return err
+		}
 	}
 	if len(planned.Changes) == 0 { // the active version has its changes already
 		return nil
@@ -191,6 +193,7 @@ func (r *Repository) needsSigningAgain(ctx context.Context, rec branch.Record, p
 		return false, err
 	}
 	defer d.Abort()
+	d.ignoresNeeds = true
 
 	for _, step := range replay.Steps {
 		if err := ctx.Err(); err != nil {

@@ -36,7 +36,7 @@ type PlannedWork struct {
 
 // PushWork is Push for people's edits. The waiting work of the key gets the plan of a merge into the newest head of its branch, which may
 // restate edits. If the plan has conflicts, that work stays here and they are open. An edit that would fail stays here too, and so does one
-// that the producer does not admit. Their answers have the reason.
+// that the producer does not admit, or that needs a change which has not taken effect. Their answers have the reason.
 func (r *Repository) PushWork(ctx context.Context, key crypto.Signer, to Target, o PushOptions) (_ Pushed, plans []PlannedWork, err error) {
 	r = r.live()
 	if err := r.admitWrite(ctx); err != nil {
@@ -58,21 +58,25 @@ func (r *Repository) PushWork(ctx context.Context, key crypto.Signer, to Target,
 		blocks.Ready = work.ready
 	}
 	did, err := r.finishPush(ctx, to, o.FetchOptions, blocks, err, r.staysIfRefused)
-	r.describeWork(did.Answers, blocks.Ready)
+	stranded, failure := r.refuseStrandedAfter(blocks.Ready, did.Answers)
+	err = errors.Join(err, failure)
+	r.describeWork(did.Answers, blocks.Ready, stranded)
 	did.Answers = append(did.Answers, work.failing...)
 	return did, work.plans, err
 }
 
 // describeWork completes the answers to the requests that PushWork has sent. It marks those to units, and removes their changes, which are only
-// those of the last member. A refusal says if its request stays here.
-func (r *Repository) describeWork(answers []Answer, sent []request.Status) {
+// those of the last member. A refusal says if its request stays here. stranded has the reasons of the edits that can never run.
+func (r *Repository) describeWork(answers []Answer, sent []request.Status, stranded map[objectstore.Hash]error) {
 	for i := range answers {
 		a, st := &answers[i], sent[i]
 		if st.Request.Kind == request.Unit {
 			a.IsUnit, a.Changes = true, nil
 		}
 		isNotAdmitted := a.Err != nil && a.refusal != nil
-		if isNotAdmitted && r.staysIfRefused(st.Request) {
+		if why := stranded[st.ID]; why != nil {
+			a.Err = why
+		} else if isNotAdmitted && r.staysIfRefused(st.Request) {
 			a.Err = staysError(a.Err, st.ID, false)
 		}
 	}
@@ -111,6 +115,9 @@ type plannedPush struct {
 
 // planOwnWork plans the key's work among the requests that are about to be sent.
 func (r *Repository) planOwnWork(ctx context.Context, key crypto.Signer, ready []request.Status, o PushOptions) (push plannedPush, err error) {
+	if ready, push.failing, err = r.withoutStranded(ready); err != nil {
+		return push, err
+	}
 	signers, err := r.signersOfWork(key, ready)
 	if err != nil {
 		return push, err
@@ -130,15 +137,15 @@ func (r *Repository) planOwnWork(ctx context.Context, key crypto.Signer, ready [
 	}
 	push.ready = ready
 	for i, by := range signers {
-		if err := r.holdBack(ctx, by, push.plans[i], &push); err != nil {
+		if err := r.holdBack(ctx, by, &push.plans[i], &push); err != nil {
 			return push, err
 		}
 	}
 	return push, nil
 }
 
-// holdBack takes the signer's requests out of a push that their plan keeps here.
-func (r *Repository) holdBack(ctx context.Context, by signer, p PlannedWork, push *plannedPush) error {
+// holdBack takes the signer's requests out of a push that their plan keeps here, and the edits that need those.
+func (r *Repository) holdBack(ctx context.Context, by signer, p *PlannedWork, push *plannedPush) error {
 	steps, err := r.unsentSteps(by)
 	if err != nil {
 		return err
@@ -149,16 +156,23 @@ func (r *Repository) holdBack(ctx context.Context, by signer, p PlannedWork, pus
 			isPlanned[t.ID()] = true
 		}
 	}
-	failing, err := r.failingEdits(ctx, by, steps, p)
+	failing, err := r.failingEdits(ctx, by, steps, *p)
 	if err != nil {
 		return err
+	}
+	if p.Err == nil && !p.Target.IsZero() {
+		err := r.applyNeeds(by, push.ready, isPlanned, failing)
+		if isLocal := fault.Of(err) == nil || fault.IsLocalFailure(err); err != nil && isLocal {
+			return err
+		}
+		p.Err = err
 	}
 
 	var ready []request.Status
 	for _, st := range push.ready {
 		a, fails := failing[st.ID]
 		if fails {
-			a.Summary = ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(r.ledger.Called)}
+			a.Summary = r.summaryOfRequest(st)
 			push.failing = append(push.failing, a)
 		}
 		if fails || p.Err != nil && isPlanned[st.ID] {
@@ -169,6 +183,10 @@ func (r *Repository) holdBack(ctx context.Context, by signer, p PlannedWork, pus
 	}
 	push.ready = ready
 	return nil
+}
+
+func (r *Repository) summaryOfRequest(st request.Status) ledger.CallSummary {
+	return ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(r.ledger.Called)}
 }
 
 // signersOfWork returns a signer for each branch on which the key has transactions among some requests.
@@ -300,8 +318,9 @@ func (r *Repository) settlePush(ctx context.Context, by signer, choices []reques
 // failingEdits returns the answers for the edits among the signer's unsent steps that the producer would refuse, by the ids of their requests.
 // The calls of actions are sent all the same, because a block records their failure.
 func (r *Repository) failingEdits(ctx context.Context, by signer, steps []request.Step, p PlannedWork) (map[objectstore.Hash]Answer, error) {
+	failing := map[objectstore.Hash]Answer{}
 	if p.Err != nil || p.Target.IsZero() { // nothing is sent, or this replica lacks the rows
-		return nil, nil
+		return failing, nil
 	}
 	judged, err := r.judgedWorkOf(by.record.ID)
 	if err != nil {
@@ -328,11 +347,10 @@ func (r *Repository) failingEdits(ctx context.Context, by signer, steps []reques
 		}
 	}
 	if !mayFail {
-		return nil, nil
+		return failing, nil
 	}
 
 	answers, err := r.Waiting(ctx, p.Branch)
-	failing := map[objectstore.Hash]Answer{}
 	for _, a := range answers {
 		id := a.Summary.Transaction
 		if why := outcomeOfAnswer(a).why; why != nil && isEdit[id] {
@@ -345,7 +363,7 @@ func (r *Repository) failingEdits(ctx context.Context, by signer, steps []reques
 // staysError adds to the refusal of an edit how its author can finish it. isConflict tells that a careful push opens it as a conflict.
 func staysError(why error, id objectstore.Hash, isConflict bool) error {
 	f := fault.Of(why)
-	if f == nil || MeaningChanged(why) {
+	if f == nil || MeaningChanged(why) || lacksNeeded(why) {
 		return why
 	}
 	way := "To see its rows and the ways out: aergo push --careful."

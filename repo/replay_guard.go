@@ -97,12 +97,15 @@ func (d *draft) branchAdvice(source objectstore.Hash, then string) string {
 }
 
 // runSigned runs a transaction in an ordinary block, if checkWriteRules admits it. It refuses a call whose recorded basis does not hold
-// any more. isNotAdmitted tells its refusals from other errors.
+// any more, and an edit whose needs are not met. isNotAdmitted tells its refusals from other errors.
 func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receipt, error) {
 	if err := d.CheckRulesStored(t.Header().Account); err != nil {
 		return sqlcontract.Receipt{}, err
 	}
 	if err := d.applyWriteRules(t); err != nil {
+		return sqlcontract.Receipt{}, err
+	}
+	if err := d.checkNeeds(t); err != nil {
 		return sqlcontract.Receipt{}, err
 	}
 
@@ -120,36 +123,50 @@ func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receip
 	return receipt, fault.New(c.Code, next, "%s would have another meaning than when it was made: %s", c.Text, c.Reason)
 }
 
-// basisOf returns the basis to record in a requested call, or nil if the call needs none because this replica runs it at
-// once. In a view of Ahead, the call follows the transactions that wait here.
-func (r *Repository) basisOf(ctx context.Context, s dd.State, by signer, q sqlcontract.Request) (*sqlcontract.Basis, error) {
-	if q.Kind == sqlcontract.KindDeploy && r.includePending {
-		return by.withSeenHead(q.Basis)
-	}
-	if q.Kind != sqlcontract.KindCall {
-		return q.Basis, nil
-	}
-	if !r.includePending {
-		if here, err := r.producesFor(s, by); here || err != nil {
-			return nil, err
+// addBasis records in a requested call what it relies on, unless this replica runs it at once. In a view of Ahead, a call or a deploy follows
+// the transactions that wait here.
+func (r *Repository) addBasis(ctx context.Context, s dd.State, by signer, q *sqlcontract.Request) (err error) {
+	switch {
+	case q.Kind == sqlcontract.KindDeploy && r.includePending:
+		if q.Basis, err = by.withSeenHead(q.Basis); err != nil {
+			return err
 		}
-		return by.basisAtHead(q.Contract)
+		_, err = r.prepareBehindWaiting(ctx, by, q)
+		return err
+	case q.Kind != sqlcontract.KindCall:
+		return nil
+	case r.includePending:
+		if isPrepared, err := r.prepareBehindWaiting(ctx, by, q); isPrepared || err != nil {
+			return err
+		}
+	default:
+		if here, err := r.producesFor(s, by); here || err != nil {
+			q.Basis = nil
+			return err
+		}
 	}
+	q.Basis, err = by.basisAtHead(q.Contract)
+	return err
+}
+
+// prepareBehindWaiting calls merge.Guard.Prepare after the transactions that wait here, unless that could find nothing.
+func (r *Repository) prepareBehindWaiting(ctx context.Context, by signer, q *sqlcontract.Request) (isPrepared bool, err error) {
 	waiting, err := request.Waiting(r.ledger, by.record.ID)
 	if err != nil {
-		return nil, err
+		return false, err
 	}
-	if len(waiting) > 0 || sqlcontract.IsTyped(q.Action) || !q.Reservation.Seed.IsZero() {
-		var b sqlcontract.Basis
-		_, err = r.runPending(ctx, string(by.record.Name), func(d *draft) (err error) {
-			b, err = d.Guard().BasisFor(d.Session(), q)
-			return err
-		})
-		if !fault.Is(err, branch.ShallowCode) { // without the rows, the sender has not seen any results either
-			return &b, err
-		}
+	mayNumberRows := q.Kind == sqlcontract.KindCall && (sqlcontract.IsTyped(q.Action) || !q.Reservation.Seed.IsZero())
+	if len(waiting) == 0 && !mayNumberRows {
+		return false, nil
 	}
-	return by.basisAtHead(q.Contract)
+
+	_, err = r.runPending(ctx, string(by.record.Name), func(d *draft) error {
+		return d.Guard().Prepare(d.Session(), q, d.Session().Len())
+	})
+	if fault.Is(err, branch.ShallowCode) { // without the rows, the sender has not seen any results either
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // addDeployBasis lets a deploy carry the source that it replaces, if the ledger's engine can merge deploys.

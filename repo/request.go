@@ -174,7 +174,7 @@ func (r *Repository) askTransaction(ctx context.Context, s dd.State, as objectst
 	if err != nil {
 		return request.Request{}, err
 	}
-	if p.request.Basis, err = r.basisOf(ctx, s, by, p.request); err != nil {
+	if err := r.addBasis(ctx, s, by, &p.request); err != nil {
 		return request.Request{}, err
 	}
 	t, err := sqlcontract.Unsigned(p.request, r.random)

@@ -260,6 +260,7 @@ const (
 	FileInUse              = "AG0760"
 	WorkingCopyBehind      = "AG0761"
 	UnitTooLarge           = "AG0762"
+	NeededChangeMissing    = "AG0763"
 )
 
 // Network.

@@ -24,6 +24,7 @@ type Text struct {
 	words    words
 	names    map[string]bool
 	values   map[string]bool
+	added    map[string]bool // the columns of assignments such as n = n + 1, which does not put n into values
 	assigned map[string]bool
 	computed map[string]bool
 	readsAll bool // a written value comes from a SELECT *
@@ -40,7 +41,8 @@ type Copy struct {
 func Parse(sql string) *Text {
 	t := &Text{
 		sql: sql, words: wordsOf(sql),
-		names: map[string]bool{}, values: map[string]bool{}, assigned: map[string]bool{}, computed: map[string]bool{},
+		names: map[string]bool{}, values: map[string]bool{}, added: map[string]bool{},
+		assigned: map[string]bool{}, computed: map[string]bool{},
 	}
 	for _, w := range t.words {
 		t.names[w.text] = true
@@ -55,7 +57,13 @@ func Parse(sql string) *Text {
 func (t *Text) Mentions(name string) bool { return t.names[aergosql.Fold(name)] }
 
 // Reads tells whether a name appears in a value that is written, and not only in a condition or as the place of a value.
-func (t *Text) Reads(name string) bool { return t.readsAll || t.values[aergosql.Fold(name)] }
+func (t *Text) Reads(name string) bool { return t.DerivesFrom(name) || t.added[aergosql.Fold(name)] }
+
+// DerivesFrom is Reads, but false for a column to which the statements only add, because the difference does not depend on its value.
+func (t *Text) DerivesFrom(name string) bool { return t.readsAll || t.values[aergosql.Fold(name)] }
+
+// HasSource tells whether a statement may take values from other rows than the one that it writes.
+func (t *Text) HasSource() bool { return t.names["select"] || t.names["from"] }
 
 // CopiesValues tells whether a value that is written may come from another column.
 func (t *Text) CopiesValues() bool {
@@ -190,7 +198,13 @@ func (t *Text) readAssignments(s words) []words {
 	for _, a := range assignments {
 		equals := a.find("=")
 		value := a[equals:]
-		t.readValues(value)
+		isAddition := len(a) == 5 && equals == 1 && a.at(2) == a.at(0) && (a.is(3, "+") || a.is(3, "-"))
+		if isAddition {
+			t.added[a.at(0)] = true
+			t.readValues(a[3:])
+		} else {
+			t.readValues(value)
+		}
 		for _, column := range a[:equals] {
 			if value.readsOld(column.text) {
 				t.computed[column.text] = true

@@ -99,3 +99,17 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestAnAdditionDerivesNothing(t *testing.T) {
+	for sql, derives := range map[string]bool{
+		`UPDATE t SET n = n + 1`:        false,
+		`UPDATE t SET "n" = "n" - :p1`:  false,
+		`UPDATE t SET n = n + n`:        true,
+		`UPDATE t SET n = n * 2`:        true,
+		`UPDATE t SET n = n + 1, m = n`: true,
+	} {
+		if text := Parse(sql); !text.Reads("n") || text.DerivesFrom("n") != derives {
+			t.Errorf("%s: reads %v, derives %v", sql, text.Reads("n"), text.DerivesFrom("n"))
+		}
+	}
+}

@@ -1,0 +1,290 @@
+package merge
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/merge/internal/statement"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A plan finds the steps that depend on a missing one, see judge_dependence.go. But a waiting transaction can also fail after the plan of its
+// push. So each new edit names the waiting transactions on which it would depend if they were missing. These are its needs.
+
+// Prepare records in a new call or deploy what it relies on, if it will wait behind the transactions of a session. A call gets its basis. An
+// edit gets its needs among the first so many transactions, a number that must not decrease. q must have been completed by Engine.Complete.
+func (g *Guard) Prepare(s *sqlcontract.Session, q *sqlcontract.Request, earlier int) (err error) {
+	try := trialOf(s, *q)
+	if q.Kind == sqlcontract.KindCall {
+		basis, err := g.basisFor(s, *q, try)
+		if err != nil {
+			return err
+		}
+		q.Basis = &basis
+	}
+
+	const withRowChanges = 2 // the version of a header from which it can have them
+	h := sqlcontract.Header{Version: withRowChanges, Kind: q.Kind, Account: q.Account, Contract: q.Contract, Action: q.Action, GasLimit: q.GasLimit, Price: q.Price}
+	if earlier == 0 || !MayBeEdit(h) {
+		return nil
+	}
+	if g.waiting == nil || g.waiting.account != q.Account {
+		g.waiting = newWaitingWork(q.Account)
+	}
+	if err := g.waiting.readUpTo(s, earlier); err != nil {
+		return err
+	}
+
+	needed := stepSet{}
+	if q.Kind == sqlcontract.KindDeploy {
+		g.waiting.addNeedsOfDeploy(needed, q.Contract)
+	} else if err := g.addNeedsOfCall(needed, s, g.waiting.stepOf(h), *q, try); err != nil {
+		return err
+	}
+	q.Needs = needed.newest(sqlcontract.MaxNeeds)
+	return nil
+}
+
+type stepSet map[*step]bool
+
+// add adds steps, of which some may be nil.
+func (set stepSet) add(steps ...*step) {
+	for _, e := range steps {
+		if e != nil {
+			set[e] = true
+		}
+	}
+}
+
+// newest returns at most so many steps as needs, in their order.
+func (set stepSet) newest(most int) (needs []sqlcontract.Once) {
+	steps := slices.SortedFunc(maps.Keys(set), func(a, b *step) int { return a.index - b.index })
+	for _, e := range steps[max(0, len(steps)-most):] {
+		needs = append(needs, e.header.Once())
+	}
+	return needs
+}
+
+// waitingWork is what the transactions of one account in a session have done.
+type waitingWork struct {
+	account objectstore.Account
+	read    int        // transactions of the session
+	missed  missedWork // as if all of them were missing
+
+	cellWriters   map[editedCell][]*step // since the last edit whose value does not depend on the ones before it, or that needs them
+	columnWriters map[columnName][]*step
+	copiers       map[reader][]*step // the readers that copy the same values, under the first of them
+	firstCopier   map[copied]reader
+	texts         map[string]*statement.Text
+}
+
+// editedCell has the state key of a row, and a column.
+type editedCell struct {
+	key    string
+	column columnName
+}
+
+// copied says from where a reader takes its values.
+type copied struct {
+	contract, table string
+	text            *statement.Text
+}
+
+func newWaitingWork(account objectstore.Account) *waitingWork {
+	return &waitingWork{
+		account: account, missed: newMissedWork(), texts: map[string]*statement.Text{},
+		cellWriters: map[editedCell][]*step{}, columnWriters: map[columnName][]*step{},
+		copiers: map[reader][]*step{}, firstCopier: map[copied]reader{},
+	}
+}
+
+// stepOf returns the step of a transaction. Only that of SQL statements has a text.
+func (w *waitingWork) stepOf(h sqlcontract.Header) *step {
+	e := &step{header: h}
+	switch {
+	case h.Kind == sqlcontract.KindDeploy:
+		e.class = deployment
+	case h.HasRowChanges():
+		e.class = signedRows
+	case sqlcontract.IsTyped(h.Action):
+		if w.texts[h.Action] == nil {
+			w.texts[h.Action] = statement.Parse(h.Action)
+		}
+		e.class, e.text = adHoc, w.texts[h.Action]
+	}
+	return e
+}
+
+// readUpTo adds the transactions of a session before a position.
+func (w *waitingWork) readUpTo(s *sqlcontract.Session, end int) error {
+	for ; w.read < end; w.read++ {
+		h, err := sqlcontract.DecodeHeader(s.Transaction(w.read).Data)
+		if err != nil {
+			return err
+		}
+		if h.Account != w.account || h.Kind == sqlcontract.KindDeploy { // the basis of a call names the versions that it needs
+			continue
+		}
+
+		e := w.stepOf(h)
+		e.index = w.read
+		if err := eachEditedRow(s, s.Changes(w.read), func(c sourceChange) { w.add(e, c) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *waitingWork) add(e *step, c sourceChange) {
+	w.missed.add(e, c)
+	if e.class == adHoc && e.text.CopiesValues() {
+		w.addCopier(reader{by: e, text: e.text})
+	}
+	if e.class == signedRows && c.old != nil {
+		w.addCopier(reader{by: e, table: aergosql.Fold(c.table.Name)})
+	}
+
+	for i := range c.table.Values {
+		if !c.sets(i) {
+			continue
+		}
+		column := c.columnName(i)
+		w.columnWriters[column] = appendOnce(w.columnWriters[column], e)
+		if c.old == nil { // missed.inserted has it
+			continue
+		}
+
+		cell := editedCell{string(c.key), column}
+		supersedes := e.class == adHoc && (e.text.Assigns(column.column) || e.text.DerivesFrom(column.column))
+		if supersedes {
+			delete(w.cellWriters, cell)
+		}
+		w.cellWriters[cell] = append(w.cellWriters[cell], e)
+	}
+}
+
+func (w *waitingWork) addCopier(r reader) {
+	from := copied{r.by.contract(), r.table, r.text}
+	first, isKnown := w.firstCopier[from]
+	if !isKnown {
+		first, w.firstCopier[from] = r, r
+	}
+	w.copiers[first] = appendOnce(w.copiers[first], r.by)
+}
+
+// appendOnce appends a step unless it is the last one already.
+func appendOnce(steps []*step, e *step) []*step {
+	if len(steps) > 0 && steps[len(steps)-1] == e {
+		return steps
+	}
+	return append(steps, e)
+}
+
+// addNeedsOfCall adds the waiting steps on which the step of a new call depends.
+func (g *Guard) addNeedsOfCall(needed stepSet, s *sqlcontract.Session, e *step, q sqlcontract.Request, try trial) error {
+	w := g.waiting
+	written, err := try()
+	if err != nil {
+		return err
+	}
+
+	referred, err := g.refs.Of(q.Basis.Versions, e.header, q.Args, written)
+	if err != nil {
+		return err
+	}
+	for key, isOfOthers := range referred {
+		if isOfOthers {
+			needed.add(w.missed.inserted[key])
+		}
+	}
+
+	destroyed := map[drop]bool{}
+	err = eachEditedRow(s, written, func(c sourceChange) {
+		needed.add(w.missed.insertOfKeyIn(c))
+		for _, d := range w.missed.destroyedBy(c, nil) {
+			destroyed[d] = true
+		}
+		if e.class == adHoc && c.old != nil {
+			w.addWritersOfRow(needed, c, e.text)
+		}
+	})
+	if err != nil {
+		return err
+	}
+
+	for d := range destroyed {
+		w.addCopiersOf(needed, d)
+	}
+	if e.class == adHoc && e.text.HasSource() && len(written) > 0 {
+		w.addWritersOfSource(needed, e.contract(), e.text)
+	}
+	return nil
+}
+
+// addWritersOfRow adds the steps that have written the cells of a changed row from which statements compute.
+func (w *waitingWork) addWritersOfRow(needed stepSet, c sourceChange, text *statement.Text) {
+	for i := range c.table.Values {
+		if column := c.columnName(i); text.DerivesFrom(column.column) {
+			needed.add(w.cellWriters[editedCell{string(c.key), column}]...)
+		}
+	}
+}
+
+// addWritersOfSource adds the steps that have written, in any row, the columns from which statements compute.
+func (w *waitingWork) addWritersOfSource(needed stepSet, contract string, text *statement.Text) {
+	for name, steps := range w.columnWriters {
+		if name.contract == contract && text.Mentions(name.table) && text.DerivesFrom(name.column) {
+			needed.add(steps...)
+		}
+	}
+}
+
+// addCopiersOf adds the steps that have copied what a drop removes.
+func (w *waitingWork) addCopiersOf(needed stepSet, d drop) {
+	for first, steps := range w.copiers {
+		if first.copies(d) {
+			needed.add(steps...)
+		}
+	}
+}
+
+// addNeedsOfDeploy adds the statements that have copied values of a contract, because its next version may drop them.
+func (w *waitingWork) addNeedsOfDeploy(needed stepSet, contract string) {
+	for first, steps := range w.copiers {
+		if first.text != nil && first.by.contract() == contract {
+			needed.add(steps...)
+		}
+	}
+}
+
+// eachEditedRow calls fn with the changes of data among some changes in a session. It leaves out those of plain databases, which merge by their
+// rows, and those whose values a later deploy or an erasure has made unreadable. An insertion counts even then, but without its values.
+func eachEditedRow(s *sqlcontract.Session, changes []sqlcontract.RowChange, fn func(sourceChange)) error {
+	for _, change := range changes {
+		if !isData(change.Key) {
+			continue
+		}
+		name, stored, _, err := sqlcontract.RowKey(change.Key)
+		if err != nil {
+			return err
+		}
+		contract, err := contractIn(s, name)
+		if err != nil {
+			return err
+		}
+		if contract == nil || contract.Plain() != nil || contract.TableStoredAs(stored) == nil {
+			continue
+		}
+
+		c, err := decodeSourceChange(&tablePair{contract: name, there: contract.TableStoredAs(stored)}, change)
+		if ignoreUnreadable(err) != nil {
+			return err
+		}
+		if err == nil || len(change.Old) == 0 {
+			fn(c)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,105 @@
+package repo
+
+import (
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// signingAgain signs waiting transactions again without their needs that are gone. They get new ids, so the later ones whose basis names them
+// are signed again too. Each request keeps its kind, which a server of release 1.1 can therefore still read.
+type signingAgain struct {
+	by     signer
+	lookup *needLookup
+	newIDs map[objectstore.Hash]objectstore.Hash
+}
+
+// request returns the request that is to be sent for a stored one. isNew tells whether the two differ.
+func (s signingAgain) request(st request.Status) (q request.Request, isNew bool, err error) {
+	transactions := st.Request.Members()
+	if st.Request.Kind == request.Transaction {
+		transactions = []sqlcontract.Transaction{st.Transaction()}
+	}
+	verified, err := s.by.r.verifyMembers(transactions)
+	if err != nil {
+		return q, false, err
+	}
+
+	for i, t := range verified {
+		signed, err := s.transaction(t)
+		if err != nil {
+			return q, false, err
+		}
+		if signed.ID() != t.ID() {
+			transactions[i], s.newIDs[t.ID()], isNew = signed.Raw(), signed.ID(), true
+		}
+	}
+	q, err = request.OfUnit(transactions)
+	return q, isNew, err
+}
+
+// transaction returns the transaction that is to be sent for t, which may be t itself.
+func (s signingAgain) transaction(t sqlcontract.VerifiedTransaction) (sqlcontract.VerifiedTransaction, error) {
+	needs, err := t.Header().Needs()
+	if err != nil {
+		return t, err
+	}
+	var remaining []sqlcontract.Once
+	for _, need := range needs {
+		found, err := s.lookup.find(branchNeed{s.by.record.ID, need})
+		if err != nil {
+			return t, err
+		}
+		if found.fate != needGone {
+			remaining = append(remaining, need)
+		}
+	}
+
+	basis, err := s.changedBasis(t)
+	if err != nil || basis == nil && len(remaining) == len(needs) {
+		return t, err
+	}
+	if s.by.preview {
+		return t, s.by.lacksKeyError()
+	}
+	return s.by.r.ledger.Verifier().SignAgain(t, basis, remaining, s.by.keys, s.by.key)
+}
+
+// changedBasis returns the basis of a transaction with the new ids, or nil if it names no transaction that has one.
+func (s signingAgain) changedBasis(t sqlcontract.VerifiedTransaction) (changed *sqlcontract.Basis, err error) {
+	basis, _, err := t.Basis()
+	if err != nil {
+		return nil, err
+	}
+	for i, row := range basis.Rows {
+		if id, isNew := s.newIDs[row.By]; isNew {
+			basis.Rows[i].By, changed = id, &basis
+		}
+	}
+	return changed, nil
+}
+
+// store replaces some of the requests of a push, which are given by their positions.
+func (s signingAgain) store(ready []request.Status, replacements map[int]request.Request) error {
+	if len(replacements) == 0 {
+		return nil
+	}
+	r := s.by.r
+	var old []objectstore.Hash
+	var list []request.Request
+	for i, q := range replacements {
+		old, list = append(old, ready[i].ID), append(list, q)
+	}
+	if err := r.pipeline.Update(func(b objectstore.Batch) error { return request.Replace(r.ledger, b, old, list) }); err != nil {
+		return err
+	}
+
+	for i, q := range replacements {
+		st, err := request.Look(r.ledger, q)
+		if err != nil {
+			return err
+		}
+		ready[i] = st
+	}
+	return r.renameOvertakers(s.by.record.ID, s.newIDs)
+}
