@@ -32,6 +32,7 @@ type forwardedCall struct {
 	from    objectstore.Account
 	account objectstore.Account // whose share it uses
 	created int64
+	salt    objectstore.Hash // orders the transactions of one millisecond
 	bytes   int
 }
 
@@ -81,7 +82,7 @@ func (c *callPool) add(from objectstore.Account, on branch.ID, state dd.State, d
 	if c.by == nil {
 		c.by, c.bytes = map[objectstore.Hash]forwardedCall{}, map[objectstore.Account]int{}
 	}
-	c.by[id] = forwardedCall{t, id, from, share, h.Created, len(data)}
+	c.by[id] = forwardedCall{t, id, from, share, h.Created, h.Salt, len(data)}
 	c.bytes[from] += len(data)
 	return nil
 }
@@ -131,7 +132,7 @@ func (c *callPool) mergeWith(own []sqlcontract.Transaction, state dd.State, on b
 		}
 	}
 	slices.SortFunc(more, func(a, b forwardedCall) int {
-		return cmp.Or(cmp.Compare(a.created, b.created), bytes.Compare(a.id[:], b.id[:]))
+		return cmp.Or(cmp.Compare(a.created, b.created), bytes.Compare(a.salt[:], b.salt[:]), bytes.Compare(a.id[:], b.id[:]))
 	})
 	all := fairshare.NewQueue[sqlcontract.Transaction](3 * (len(own) + len(more))) // all fit, also if one account has most of them
 	for _, t := range own {
