@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -27,16 +28,16 @@ const (
 	addRice      = "INSERT INTO room.item VALUES ('rice', 2)"
 )
 
-// openDepot deploys the depot with 10 units of tea, and lets bob write to it.
+// openDepot deploys the depot with 10 units of tea, and makes bob its clerk.
 func openDepot(s *story) {
 	s.deploy("", "room", depot)
 	s.execOn("main", "INSERT INTO room.item VALUES ('tea', 10)")
-	s.grant(dd.Writer, "main", "bob")
 	s.call("", "aergo_role", "grant", args{"contract": "room", "role": "clerk", "account": string(accountOf("bob"))})
 }
 
 func newDepot(t *testing.T, o repo.Options) stockroom {
 	s := begin(t, o)
+	s.grant(dd.Writer, "main", "bob")
 	openDepot(s)
 	to := s.asks(s.serve(), keyOf("bob"))
 	clone, _ := s.clone(keyOf("bob"), to, full)
@@ -192,17 +193,17 @@ func TestRaceInALink(t *testing.T) {
 func TestRaceAtValidators(t *testing.T) {
 	tier.Slow(t)
 	virtually(t, func(t *testing.T) {
-		open := func(s *story) {
-			openDepot(s)
-			s.call("", "aergo_role", "grant", args{"contract": "room", "role": "clerk", "account": string(accountOf("acme"))})
-		}
-		_, _, machines := gatherLate(t, repo.Options{}, open, "acme", "bolt", "cargo", "dock")
+		_, _, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "bob")
 		validator := machines["acme"]
+		openDepot(validator)
 		to := validator.asks(validator.serve(), keyOf("bob"))
 		clone, _ := validator.clone(keyOf("bob"), to, full)
 		r := stockroom{validator, clone, to}
 
-		r.queue(addSalt, scaleSalt, addRice, "UPDATE room.item SET n = n * 3 WHERE sku = 'rice'")
+		for _, sql := range []string{addSalt, scaleSalt, addRice, "UPDATE room.item SET n = n * 3 WHERE sku = 'rice'"} {
+			r.queue(sql)
+			time.Sleep(time.Millisecond) // their times order them, and the virtual clock stands still
+		}
 		r.expect(r.pushWork(r.racing(addOtherSalt)), "failed "+fault.NeededChangeMissing+" ok ok", "rice=6 salt=7 tea=10")
 		r.expect(r.pushWork(r.to), "", "rice=6 salt=7 tea=10")
 	})

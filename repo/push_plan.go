@@ -140,6 +140,10 @@ func excludesNeededEdit(script merge.Script) (bool, error) {
 			isExcluded[h.Once()] = step.MayBeEdit()
 			continue
 		}
+		if isLeftOut := !step.Included && len(step.Requests) == 0; isLeftOut {
+			continue
+		}
+
 		needs, err := h.Needs()
 		if err != nil {
 			return false, err
