@@ -222,7 +222,8 @@ func (r *Repository) continuePlan(ctx context.Context, by signer, p resumedPlan,
 
 	makes := write && !by.preview
 	res, err := r.runPlan(ctx, by, p, !makes)
-	res.ByRequest = byRequest
+	res.OfPush = p.Operation == opPush
+	res.ByRequest = byRequest && !res.OfPush
 	switch {
 	case fault.Is(err, fault.ApprovalsMissing) && len(more) > 0:
 		err = fault.New(fault.ApprovalsMissing, "Your choices are saved. To have them approved: aergo request merge --continue", "%s", fault.Of(err).What)

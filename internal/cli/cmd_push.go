@@ -108,7 +108,7 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	if unreadable != nil {
 		return errors.Join(err, unreadable)
 	}
-	stuck := cmp.Or(a.sayPlans(plans, false), a.sayStuck(keptIn(r)))
+	stuck := cmp.Or(a.sayPlans(plans, false), a.sayStuck(withoutJustStranded(keptIn(r), did.Answers)))
 	refused := pushAnswers(a, did.Answers, false, jsonview.Push{
 		Branches: jsonview.PushedBranches(did.Sent), Directory: did.Rights, Files: did.SentFiles, Unsent: did.Unsent,
 		Fetched: jsonview.FetchedOf(r.Ledger().ID(), did.Fetched).Branches, Plans: records,

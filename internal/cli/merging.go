@@ -26,7 +26,7 @@ func (a *app) openState(m repo.MergeResult, list func([]repo.Conflict)) error {
 	a.merges().SideEffects(m)
 	if len(m.Conflicts) == 0 {
 		a.Say("All conflicts are resolved.")
-		a.Next("%s --continue", mergeview.Command(m))
+		a.Next("%s", mergeview.ContinueCommand(m))
 		return nil
 	}
 	a.Say("%s in the merge of %s.", human.Plural(len(m.Conflicts), "conflict"), m.Source.Short())

@@ -4,10 +4,13 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // confirmPush asks on a terminal before a push overwrites or omits edits.
@@ -40,6 +43,15 @@ func (a *app) sayPlans(plans []repo.PlannedWork, dry bool) error {
 		a.merges().Losses(p.MergeResult, false)
 	}
 	return errors.Join(held...)
+}
+
+// withoutJustStranded removes the requests whose answers say already that they need a change which has not taken effect.
+func withoutJustStranded(kept []request.Status, answers []repo.Answer) []request.Status {
+	isAnswered := map[objectstore.Hash]bool{}
+	for _, a := range answers {
+		isAnswered[a.Summary.Transaction] = fault.Is(a.Err, fault.NeededChangeMissing)
+	}
+	return slices.DeleteFunc(kept, func(st request.Status) bool { return isAnswered[st.ID] })
 }
 
 // planRecords returns the records of the plans that have something to say.

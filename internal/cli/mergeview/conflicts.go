@@ -21,6 +21,14 @@ func Command(m repo.MergeResult) string {
 	return "aergo merge"
 }
 
+// ContinueCommand is the command that goes on with open conflicts. Only a push fetches the rows against which its conflicts are found.
+func ContinueCommand(m repo.MergeResult) string {
+	if m.OfPush {
+		return "aergo push"
+	}
+	return Command(m) + " --continue"
+}
+
 func (p View) ConflictNext(m repo.MergeResult) {
 	list := slices.DeleteFunc(slices.Clone(m.Conflicts), isAboutUnit)
 	if len(list) == 0 {
@@ -36,7 +44,7 @@ func (p View) ConflictNext(m repo.MergeResult) {
 	}
 	i := slices.IndexFunc(list, repo.Conflict.Resolvable)
 	if i < 0 {
-		p.Next("correct the rows with a call on this branch, and run %s --continue · aergo merge --abort", Command(m))
+		p.Next("correct the rows with a call on this branch, and run %s · aergo merge --abort", ContinueCommand(m))
 		return
 	}
 	if slices.ContainsFunc(list, repo.Conflict.CanKeepBoth) {

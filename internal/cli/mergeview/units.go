@@ -77,5 +77,5 @@ func (p View) Losses(m repo.MergeResult, isDone bool) {
 // unitsNext prints the next steps for conflicts that are all about units.
 func (p View) unitsNext(m repo.MergeResult) {
 	first := m.Conflicts[slices.IndexFunc(m.Conflicts, isAboutUnit)].Unit[0]
-	p.Next("aergo resolve --leave-out %s · correct the rows, and run %s --continue · aergo merge --abort", first.Transaction.Short(), Command(m))
+	p.Next("aergo resolve --leave-out %s · correct the rows, and run %s · aergo merge --abort", first.Transaction.Short(), ContinueCommand(m))
 }
