@@ -1,15 +1,20 @@
 package repo_test
 
 import (
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/change"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -88,4 +93,72 @@ func TestRevocationListsTheBranchOfItsProducers(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestCallIsNotarizedWhileItsRevocationTravels(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	virtually(t, func(t *testing.T) {
+		owner, c, machines := gather(t, repo.Options{}, fourCompanies...)
+		bolt, directory := machines["bolt"], owner.serve()
+		tellAll := func() {
+			for _, m := range machines {
+				m.fetch(owner.asks(directory, owner.key))
+			}
+		}
+		revoke := func(last map[string]string) {
+			if err := owner.submitChange(sure(owner.planRevocation(last))); err != nil {
+				t.Fatal(err)
+			}
+			tellAll()
+		}
+		owner.grant(dd.Writer, "main", "mallory")
+		tellAll()
+		sure(bolt.Call(ctx, keyOf("mallory"), sells(1)))
+		owner.fetch(owner.asks(bolt.serveAs(keyOf("bolt")), owner.key))
+		time.Sleep(time.Second)
+
+		// The network loses all Final ballots until each validator has the revocation.
+		before := bolt.head("main").Head
+		var notarized atomic.Pointer[simplex.ID]
+		c.changeMessages(func(_ string, message []byte) []byte {
+			var m said
+			if err := wire.Unmarshal(message, &m); err != nil || m.Message == nil {
+				return message
+			}
+			m.Message.Votes = slices.DeleteFunc(m.Message.Votes, func(v simplex.Signed) bool {
+				if v.Kind == simplex.Final {
+					notarized.Store(&v.Block)
+				}
+				return v.Kind == simplex.Final
+			})
+			return sure(wire.Marshal(m))
+		})
+		sure(bolt.Keep(bolt.askedBy(keyOf("mallory"), sells(10))))
+		until(t, "the block is notarized", func() bool { return notarized.Load() != nil })
+		revoke(nil)
+		late := objectstore.Hash(*notarized.Load())
+		if head := bolt.head("main").Head; head != before || late == before {
+			t.Fatalf("block %s is not the notarized child of the head %s", late.Short(), head.Short())
+		}
+		c.changeMessages(nil)
+
+		// The validators can neither drop the block nor build on it, until the owner accepts it.
+		sure(bolt.Keep(bolt.askedBy(owner.key, sells(2))))
+		time.Sleep(5 * time.Second)
+		bolt.stock("", "tea|89")
+		stopped := health.Of(bolt.Node(nil).CannotSign(accountOf("bolt")))
+		if len(stopped) != 1 || !strings.HasSuffix(stopped[0].Next, "--last main="+late.String()) {
+			t.Fatalf("the validator reports %#v", stopped)
+		}
+		revoke(map[string]string{"main": late.String()})
+		wantsNextBlock(owner, machines, "86")
+	})
+}
+
+// changeMessages sets council.says while the validators run.
+func (c *council) changeMessages(says func(name string, message []byte) []byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.says = says
 }

@@ -237,6 +237,7 @@ var harmless = map[string]string{
 	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore MendStore RepairStore Recipients ChangeRecipients`,
 	"it does what Run and Reject do, with requests that a fetch has brought":                                          `ReturnRefusals RunContributions`,
 	"it is Run, or it hands signed requests to the origin, which judges them":                                         `Deliver`,
+	"it only plans, or it is Ask, Deliver and Call: TestPrepareRevocationRefusesBeforeAnyChange":                      `PrepareRevocation`,
 	"it only reads a counter of this replica":                                                                         `NextKey`,
 	"the tests' own": `Append Beside ServedPatience CallClaiming ChangesAt CheckStore Contents Direct FinalAnswers MayBring Meet MergeCarelessly MergeUnseen Order Queued RecordDecision SetBudget State Store TakeFrom Transactions Unseen`,
 }

@@ -36,8 +36,12 @@ If --last leaves out signatures of the key, the branch takes no more blocks unti
 aergo branch producer.
 A branch that has merged these blocks, or begins at them, needs --last too.
 
-If validators make a block with the key's signature final while the revocation travels to them,
-their branch stops. To accept that block, revoke the key again, as aergo status on a validator says.
+If the account has been the creator, producer, validator or standby of a branch with validators,
+the command first changes its keys, and has the validators make a final block, which becomes the
+last valid one. If it stops halfway, run it again. A branch named with --last gets no such block.
+
+For other accounts, a call can become final while the revocation travels, and the branch then
+stops. To accept that block, revoke the key again, as aergo status on a validator says.
 
 KEY is a public key line, a .pub file, the name of one of your keys, or the 8 digits that
 aergo identity show prints. To revoke an account's only key, add --replace with a new key. Without
@@ -77,7 +81,7 @@ func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	}
-	change, kept, err := change.Revocation(r.Ledger(), i, w)
+	revocation, kept, err := change.Revocation(r.Ledger(), i, w)
 	if err != nil {
 		return err
 	}
@@ -85,7 +89,7 @@ func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	_, repeated, err := state.Revoked(change.Account, change.Key)
+	_, repeated, err := state.Revoked(revocation.Account, revocation.Key)
 	if err != nil {
 		return err
 	}
@@ -93,8 +97,8 @@ func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
 		return unfetched
 	}
 
-	sayLastBlocks(a, i, change, kept, repeated)
-	if change.Keys != nil { // the account continues with other keys
+	sayLastBlocks(a, i, revocation, kept, repeated)
+	if revocation.Keys != nil { // the account continues with other keys
 		if _, err := tellUnsettled(a, r, i); err != nil {
 			return err
 		}
@@ -102,13 +106,23 @@ func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err := a.confirm("Revoke?", "aergo identity revoke "+human.ShellWord(name)+" … --yes"); err != nil {
 		return err
 	}
-	signing, err := a.keyring.Find(a.chosenKey())
-	mine := err == nil && keys.Same(signing.Line, change.Key)
-	revoke := func() error {
-		if err := a.changeAndTell(r, change); err != nil {
+	if stoppable := change.StoppableBranches(kept); len(stoppable) > 0 {
+		if a.request != nil {
+			return requestSuspension(a, r, revocation, stoppable[0])
+		}
+		if revocation, kept, err = prepareRevocation(a, r, i, w, revocation); err != nil {
 			return err
 		}
-		return sayRejectedHistories(a, r, change.Intended)
+		sayLastBlocks(a, i, revocation, kept, repeated)
+	}
+
+	a.atOnce = slices.ContainsFunc(kept, func(k change.Kept) bool { return k.Suspended }) // like the steps before it
+	mine := a.signsWith(revocation.Key)
+	revoke := func() error {
+		if err := a.changeAndTell(r, revocation); err != nil {
+			return err
+		}
+		return sayRejectedHistories(a, r, revocation.Intended)
 	}
 	if err := a.revoking(r, i.Account, revoke); err != nil || a.JSON || !mine || w.Instead == "" {
 		return err
@@ -117,6 +131,12 @@ func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err // the revocation still waits for other admins
 	}
 	return useKey(a, r, c.String("replace"))
+}
+
+// signsWith reports whether the chosen key has a public key.
+func (a *app) signsWith(public []byte) bool {
+	signing, err := a.keyring.Find(a.chosenKey())
+	return err == nil && keys.Same(signing.Line, public)
 }
 
 // sayLastBlocks shows the plan of a revocation. repeated says that the key is revoked already.
@@ -134,6 +154,9 @@ func sayLastBlocks(a *app, i dd.Identity, c dd.RevokeKey, kept []change.Kept, re
 		if k.Missing {
 			number = "not in this replica"
 		}
+		if k.MayStop {
+			lost = "and the blocks that the validators make until the key is stopped"
+		}
 		if k.Lost > 0 {
 			lost = human.Plural(k.Lost, "block") + " of " + who + " after it"
 		}
@@ -145,12 +168,6 @@ func sayLastBlocks(a *app, i dd.Identity, c dd.RevokeKey, kept []change.Kept, re
 		a.Say("On other branches, the earlier revocation applies. This cannot be undone.")
 	} else {
 		a.Say("On other branches, none of its signatures stay valid. This cannot be undone.")
-	}
-	for _, k := range kept {
-		if k.MayStop {
-			a.Note("%[1]s has been a producer or validator of %[2]s. If a block with this signature becomes final while the revocation travels, %[2]s stops for good. "+
-				"To rule that out, first replace the key with aergo identity rotate, and wait for a new block of %[2]s.", who, human.Clean(k.Branch))
-		}
 	}
 }
 

@@ -121,5 +121,21 @@ func (a *app) followValidators() error {
 	if err != nil {
 		return err
 	}
+	if a.atOnce && a.pushes() {
+		return a.shareTokensWithValidators(a.repo, func(c dd.Change) error { return a.deliverChange(key, c) })
+	}
 	return a.shareTokensWithValidators(a.repo, func(c dd.Change) error { return a.repo.Change(a.ctx, key, c) })
+}
+
+// deliverChange takes a change that needs no other signature to the directory's producer, here or at the origin.
+func (a *app) deliverChange(key crypto.Signer, change dd.Change) error {
+	st, err := a.repo.Ask(a.ctx, key, repo.Change{Change: change}, "")
+	if err != nil {
+		return err
+	}
+	answers, err := a.deliver(nil, st)
+	if err == nil && answers[0].Waiting {
+		return fault.New(fault.OutcomeUnknown, "aergo push", "request %s waits in this replica", st.ID.Short())
+	}
+	return err
 }

@@ -101,7 +101,7 @@ func (a *app) withOrigin(fn func(crypto.Signer, repo.Target, repo.FetchOptions) 
 
 // origin describes the origin to the library. It has no connection unless the origin is a server.
 func (a *app) origin() repo.Origin {
-	o := repo.Origin{Always: a.cmd.Bool("final"), Admit: a.deniedByHost, Fetched: a.sayRejected}
+	o := repo.Origin{Always: a.atOnce || a.cmd.Bool("final"), Admit: a.deniedByHost, Fetched: a.sayRejected}
 	if a.hasServer() {
 		o.Use = func(fn func(repo.Target, repo.FetchOptions) error) error {
 			return a.withOrigin(func(_ crypto.Signer, to repo.Target, options repo.FetchOptions) error { return fn(to, options) })

@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -21,7 +22,20 @@ type Kept struct {
 	// Missing says that a repeated revocation accepts a block that is not in this replica. Number is then zero.
 	Missing bool
 	// MayStop says that validators can still make a later block with the key's signature final, and that no repair could accept it.
+	// Repository.PrepareRevocation rules that out.
 	MayStop bool
+	// Suspended says that it is ruled out, because Block names the Suspension.
+	Suspended bool
+}
+
+// StoppableBranches returns the names of the branches that a revocation may stop.
+func StoppableBranches(kept []Kept) (names []string) {
+	for _, k := range kept {
+		if k.MayStop {
+			names = append(names, k.Branch)
+		}
+	}
+	return names
 }
 
 // Revoking has the options of Revocation.
@@ -56,7 +70,7 @@ func Revocation(r *ledger.Ledger, i dd.Identity, w Revoking) (dd.RevokeKey, []Ke
 		if p.change.Key, err = keyEver(r, i, w.Key); err != nil {
 			return p.change, nil, err
 		}
-		if p.change.Keys, err = dd.KeysWithout(state, i, p.change.Key, w.Instead); err != nil {
+		if p.change.Keys, err = remainingKeys(state, i, p.change.Key, w.Instead); err != nil {
 			return p.change, nil, err
 		}
 	}
@@ -68,6 +82,25 @@ func Revocation(r *ledger.Ledger, i dd.Identity, w Revoking) (dd.RevokeKey, []Ke
 		return p.change, nil, err
 	}
 	return p.change, p.kept, nil
+}
+
+// remainingKeys is dd.KeysWithout, but it accepts a replacement that the Suspension of an unfinished revocation has made already.
+func remainingKeys(state dd.State, i dd.Identity, key []byte, instead string) ([]byte, error) {
+	present, _, err := dd.PresentKeys(state, i)
+	if err != nil {
+		return nil, err
+	}
+	_, revoked, err := state.Revoked(i.Account, key)
+	if err != nil {
+		return nil, err
+	}
+
+	replacement, _, notAKey := sign.ParsePublicKey(instead)
+	isReplaced := notAKey == nil && present.Has(replacement) && !present.HasPoint(key)
+	if isReplaced && !revoked {
+		return nil, nil
+	}
+	return dd.KeysWithout(state, i, key, instead)
 }
 
 // revocationPlan collects the last blocks of a revocation.
@@ -231,27 +264,49 @@ func (p *revocationPlan) addIfSignedBeside(main branch.ID, b ledger.DirectoryBra
 func (p *revocationPlan) addHead(b ledger.DirectoryBranch) error {
 	last := dd.Last{Branch: b.ID, Block: b.Head}
 	k := Kept{Branch: b.Name, Block: b.Head, Number: b.Number}
-	if !b.Together() {
+	hasValidators, err := p.hasValidators(b)
+	if err != nil {
+		return err
+	}
+	if !hasValidators {
 		p.add(last, k)
 		return nil
 	}
 
-	mustList, err := p.maySignHeads(b.Branch)
+	signsHeads, err := p.maySignHeads(b.Branch)
 	if err != nil {
 		return err
 	}
-	if !mustList {
+	if b.Together() && !signsHeads {
 		p.add(dd.OpenLast(b.Head), k)
 		return nil
 	}
 
-	replaced, err := p.isReplacedAt(b.Head)
-	if err != nil {
+	if k.Suspended, err = p.isSuspendedAt(b.Head); err != nil {
 		return err
 	}
-	k.MayStop = !replaced
+	k.MayStop = !k.Suspended
 	p.add(last, k)
 	return nil
+}
+
+// hasValidators reports whether validators make the next blocks of a branch. After a single producer is appointed, they still make
+// the block that hands the branch over.
+func (p *revocationPlan) hasValidators(b ledger.DirectoryBranch) (bool, error) {
+	if b.Together() {
+		return true, nil
+	}
+	head, err := p.ledger.History().Read(b.Head)
+	if err != nil || !head.Together(b.ID) {
+		return false, err
+	}
+
+	named, err := p.ledger.DD().At(head.Directory)
+	if err != nil {
+		return false, err
+	}
+	then, _, err := named.Branch(b.ID)
+	return then.Together(), err
 }
 
 // maySignHeads reports whether the account has ever been the creator, the producer, a validator or a standby of a branch. Some replica
@@ -281,11 +336,12 @@ func (p *revocationPlan) maySignHeads(known dd.Branch) (bool, error) {
 	}
 }
 
-// isReplacedAt reports whether a block names a directory block in which the account no longer has the key. Then no later block can
+// isSuspendedAt reports whether a block names a directory block in which the account no longer has the key. Then no later block can
 // have its signature, because a block never names an older directory block than its parent.
-func (p *revocationPlan) isReplacedAt(block objectstore.Hash) (bool, error) {
-	if isInUse := len(p.change.Key) == 0 || len(p.change.Keys) > 0; isInUse {
-		return false, nil
+func (p *revocationPlan) isSuspendedAt(block objectstore.Hash) (bool, error) {
+	since, isSuspended, err := suspendedSince(p.state, p.change)
+	if err != nil || !isSuspended {
+		return false, err
 	}
 	b, err := p.ledger.History().Read(block)
 	if err != nil || b.Ledger != p.ledger.ID() {
@@ -296,8 +352,7 @@ func (p *revocationPlan) isReplacedAt(block objectstore.Hash) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	keys, changed, err := p.state.Keys(p.change.Account)
-	return changed && keys.Since <= named.Number, err
+	return since <= named.Number, nil
 }
 
 // finish sorts the last blocks and checks them.

@@ -88,7 +88,7 @@ var allowed = map[string]string{
 	"ledger/proof":                        "internal/bft/quorum ledger/stamp ledger/stampbook internal/base/format0 internal/bft/lightclient files internal/bft/validatorset internal/bft/simplex ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/definitions internal/engine/rowproof branch/header objectstore/object sqlcontract/txformat",
 	"ledger/proof/short":                  "ledger/proof/internal/check internal/engine/rowproof ledger/stamp objectstore/object",
 	"ledger/history":                      "ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/wire internal/engine/sqlvalue merge",
-	"ledger/change":                       "ledger/audit ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue",
+	"ledger/change":                       "internal/bft/simplex ledger/audit ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue",
 	"sync":                                "dd branch objectstore internal/base/fairshare internal/base/sign internal/base/wire",
 	"request":                             "ledger merge sqlcontract dd branch objectstore internal/base/fairshare internal/base/sign internal/base/wire",
 	"internal/bft/directory":              "internal/bft/simplex internal/base/notify dd objectstore objectstore/object internal/base/wire",
