@@ -175,6 +175,10 @@ func TestRevocationDuringAHandover(t *testing.T) {
 		sure(machines["bolt"].Call(ctx, keyOf("acme"), sells(1)))
 		owner.fetch(server)
 		owner.protect("main", ledger.Protection{Producer: accountOf("bolt")})
+		directory := owner.serve()
+		for _, m := range machines {
+			m.fetch(owner.asks(directory, owner.key))
+		}
 
 		acme := firstIdentity(t, "acme")
 		if _, kept, err := change.Revocation(owner.Ledger(), acme, change.Revoking{}); err != nil || !kept[0].MayStop {
