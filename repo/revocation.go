@@ -4,12 +4,14 @@ import (
 	"context"
 	"crypto"
 	"fmt"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/bft/validator"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -47,7 +49,7 @@ func (r *Repository) PrepareRevocation(ctx context.Context, key crypto.Signer, i
 	if err := sender.suspend(ctx, key, planned); err != nil {
 		return dd.RevokeKey{}, nil, err
 	}
-	if len(planned.Key) > 0 && keys.Same(keys.PublicLine(key, ""), planned.Key) {
+	if isRevokedBy(planned, key) {
 		cause := fault.New(fault.KeyRotated, "", "the remaining steps cannot be signed with the key that they revoke")
 		return dd.RevokeKey{}, nil, unfinishedRevocationError(i, "To finish it, run the same command again with a present key of "+i.Name+": --key KEY", cause)
 	}
@@ -90,11 +92,21 @@ func (r *Repository) suspend(ctx context.Context, key crypto.Signer, planned dd.
 		err = fault.New(fault.OutcomeUnknown, "The directory's producer must run the request. For another machine write a file: aergo request sign "+st.ID.Short()+" -o FILE",
 			"request %s waits in this replica", st.ID.Short())
 	}
-	if cause := fault.Of(err); cause != nil {
-		return fault.New(cause.ID, cause.Next+"\nThen run the same command again.",
-			"the key may still sign, because the directory has not confirmed the change of keys that must precede the revocation: %w", err)
+	cause := fault.Of(err)
+	if cause == nil {
+		return err
 	}
-	return err
+
+	next := strings.TrimSpace(cause.Next + "\nThen run the same command again.")
+	if isRevokedBy(planned, key) && ledger.IsDenial(err) {
+		next = "A server that has the change no longer answers this key. Run the same command again with a new key of the account: --key KEY"
+	}
+	return fault.New(cause.ID, next, "the key may still sign, because the directory has not confirmed the change of keys that must precede the revocation: %w", err)
+}
+
+// isRevokedBy reports whether a revocation names a key.
+func isRevokedBy(planned dd.RevokeKey, key crypto.Signer) bool {
+	return keys.Same(keys.PublicLine(key, ""), planned.Key)
 }
 
 // planAfterSuspension plans a revocation when the heads of the branches with validators name its suspension.

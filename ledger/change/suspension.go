@@ -58,7 +58,7 @@ func suspendedSince(state dd.State, c dd.RevokeKey) (since uint64, isSuspended b
 // unheldDescriptor describes a public key that is a hash, so nobody knows its private key. changes counts the account's changes of
 // keys, because an account cannot return to an earlier descriptor.
 func unheldDescriptor(account objectstore.Account, changes uint64) []byte {
-	point := sha256.Sum256(fmt.Appendf(nil, "aergo suspended account %s %d", account, changes))
+	point := sha256.Sum256(fmt.Appendf(nil, "aergo-git/suspended/%s/%d", account, changes))
 	for {
 		d, notAKey := sign.KeyDescriptor(point[:])
 		if notAKey == nil { // about every second hash is a point on the curve
