@@ -19,6 +19,13 @@ import (
 // maxWakeCalls is how many blocks a revocation asks of a branch. It needs more than one if a leader lacks the newest directory block.
 const maxWakeCalls = 8
 
+// UnpreparedRevocation is the error of a PrepareRevocation that cannot take its steps. It has changed nothing.
+type UnpreparedRevocation struct{ Reason string }
+
+func (e *UnpreparedRevocation) Error() string {
+	return "the revocation cannot be prepared: " + e.Reason
+}
+
 // PrepareRevocation is change.Revocation with a result that cannot stop a branch, however long it travels. The caller delivers it.
 //
 // A revocation fixes the last valid block of a branch on which the account has been a producer or validator. Validators must not
@@ -27,8 +34,8 @@ const maxWakeCalls = 8
 // block can have the signature, because a block never names an older directory block than its parent. Both steps go at once to the
 // origin of a view of [Repository.Via], together with the changes that wait here. A branch in Revoking.Last gets neither step.
 //
-// After an error, calling it again continues with the step that is missing. If other admins must sign the suspension, the error is
-// a *SignaturesMissing. If key is the revoked key, the error after the suspension is AG0506, and another key must continue.
+// If the steps cannot be taken from here, the error is an *UnpreparedRevocation. After any other error, calling it again continues with
+// the step that is missing. If key is the revoked key, the error after the suspension is AG0506, and another key must continue.
 func (r *Repository) PrepareRevocation(ctx context.Context, key crypto.Signer, i dd.Identity, w change.Revoking) (dd.RevokeKey, []change.Kept, error) {
 	r = r.live()
 	if err := r.admitWrite(ctx); err != nil {
@@ -39,7 +46,7 @@ func (r *Repository) PrepareRevocation(ctx context.Context, key crypto.Signer, i
 	if err != nil || len(change.StoppableBranches(kept)) == 0 {
 		return planned, kept, err
 	}
-	if err := r.checkMayFinish(ctx, key, planned); err != nil {
+	if err := r.checkMayFinish(ctx, key, planned, kept); err != nil {
 		return dd.RevokeKey{}, nil, err
 	}
 
@@ -56,8 +63,8 @@ func (r *Repository) PrepareRevocation(ctx context.Context, key crypto.Signer, i
 	return sender.planAfterSuspension(ctx, key, i, w)
 }
 
-// checkMayFinish fails if the account of a key could not make a revocation after its suspension.
-func (r *Repository) checkMayFinish(ctx context.Context, key crypto.Signer, planned dd.RevokeKey) error {
+// checkMayFinish fails if the account of a key could not take all steps of a revocation from here.
+func (r *Repository) checkMayFinish(ctx context.Context, key crypto.Signer, planned dd.RevokeKey, kept []change.Kept) error {
 	author, err := r.ledger.AccountFor(key)
 	if err != nil {
 		return err
@@ -65,10 +72,22 @@ func (r *Repository) checkMayFinish(ctx context.Context, key crypto.Signer, plan
 	if _, err := r.Ask(ctx, nil, Change{planned}, author); err != nil {
 		return err
 	}
-
 	if len(planned.Key) == 0 && planned.Account == author {
-		return fault.New(fault.PermissionDenied, "Nothing was changed. Ask another admin to revoke it.",
-			"you cannot revoke your own account here, because it must lose its keys before the revocation is signed")
+		return &UnpreparedRevocation{"your own account would lose its keys before the revocation is signed"}
+	}
+
+	for _, name := range change.StoppableBranches(kept) {
+		rec, err := r.ledger.Record(name)
+		if err != nil {
+			return err
+		}
+		validates, err := r.validates(rec.ID)
+		if err != nil {
+			return err
+		}
+		if !validates && r.origin.Use == nil {
+			return &UnpreparedRevocation{"no validator runs here, and this replica has no server as its origin"}
+		}
 	}
 	return nil
 }
@@ -76,6 +95,9 @@ func (r *Repository) checkMayFinish(ctx context.Context, key crypto.Signer, plan
 // suspend delivers the suspension of a revocation, unless the directory has it.
 func (r *Repository) suspend(ctx context.Context, key crypto.Signer, planned dd.RevokeKey) error {
 	suspension, err := change.Suspension(r.ledger, planned)
+	if fault.Is(err, fault.StateConflict) {
+		return &UnpreparedRevocation{fault.Of(err).What}
+	}
 	if err != nil || suspension == nil {
 		return err
 	}
@@ -83,8 +105,8 @@ func (r *Repository) suspend(ctx context.Context, key crypto.Signer, planned dd.
 	if err != nil {
 		return err
 	}
-	if err := r.checkSigned(st); err != nil {
-		return err
+	if !st.Ready {
+		return &UnpreparedRevocation{"other admins must sign a change of keys"}
 	}
 
 	answers, err := r.Deliver(ctx, key, nil, st.Request)

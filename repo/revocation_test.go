@@ -120,10 +120,6 @@ func TestRevocationContinuesWhenTheValidatorsReturn(t *testing.T) {
 			}
 		}
 
-		wantsUnfinished(owner.Repository, "AG0801") // it has no way to a validator
-		if n := owner.waiting(); n > 0 {
-			t.Errorf("%d calls were left behind", n)
-		}
 		c.stops["cargo"]()
 		c.stops["dock"]()
 		wantsUnfinished(server, "AG0808")
@@ -132,7 +128,7 @@ func TestRevocationContinuesWhenTheValidatorsReturn(t *testing.T) {
 		c.sit("dock", machines["dock"])
 		planned := owner.wantsSuspended(server.PrepareRevocation(ctx, owner.key, acme, replacing("acme")))
 		if changes := owner.says().Block().Number - before; changes != 1 {
-			t.Errorf("three attempts have changed the directory %d times", changes)
+			t.Errorf("two attempts have changed the directory %d times", changes)
 		}
 		if err := owner.submitChange(planned); err != nil {
 			t.Fatal(err)
@@ -161,7 +157,7 @@ func TestRevocationWhereValidatorsMakeTheDirectory(t *testing.T) {
 
 		revoke("alice 2", firstIdentity(t, "acme"), change.Revoking{})
 		_, _, err = bolt.PrepareRevocation(ctx, k.owner.key, firstIdentity(t, "dock"), change.Revoking{})
-		k.expect("AG0703", err) // two are no quorum
+		wantsUnprepared(t, "could get no more blocks", err)
 		wantsNextBlock(k.owner, k.machines, "99")
 	})
 }
@@ -203,10 +199,11 @@ func TestPrepareRevocationRefusesBeforeAnyChange(t *testing.T) {
 	}
 	s.protect("main", ledger.Protection{Council: accountsOf("acme", "bolt")})
 	acme := firstIdentity(t, "acme")
+	from := s.Repository
 	prepare := func(by string, w change.Revoking) error {
 		t.Helper()
 		before := s.says().Block().ID
-		_, _, err := s.PrepareRevocation(ctx, keyOf(by), acme, w)
+		_, _, err := from.PrepareRevocation(ctx, keyOf(by), acme, w)
 		if s.says().Block().ID != before {
 			t.Errorf("the directory has changed: %v", err)
 		}
@@ -214,20 +211,23 @@ func TestPrepareRevocationRefusesBeforeAnyChange(t *testing.T) {
 	}
 
 	s.wants("AG0501", prepare("mallory", replacing("acme")))
-	s.wants("AG0501", prepare("acme", change.Revoking{}))  // its own account
-	s.wants("AG0703", prepare("alice", change.Revoking{})) // bolt alone is no quorum
+	wantsUnprepared(t, "no validator runs here", prepare("alice", replacing("acme")))
 	if err := prepare("alice", change.Revoking{Last: map[string]string{"main": "main"}}); err != nil {
 		t.Errorf("with a last block: %v", err)
 	}
 
+	from = s.through(nil, func() { t.Error("the origin is asked") })
+	wantsUnprepared(t, "your own account", prepare("acme", change.Revoking{}))
+	wantsUnprepared(t, "no quorum", prepare("alice", change.Revoking{}))
 	if err := s.Change(ctx, s.key, dd.SetThreshold{Threshold: 2}); err != nil {
 		t.Fatal(err)
 	}
-	missing, ok := errors.AsType[*repo.SignaturesMissing](prepare("alice", replacing("acme")))
-	if !ok {
-		t.Fatal("the second admin is not asked")
-	}
-	if _, changesKeys := missing.Request.Change.Change.(dd.SetKeys); !changesKeys {
-		t.Errorf("the second admin is asked for %+v", missing.Request.Change)
+	wantsUnprepared(t, "other admins must sign", prepare("alice", replacing("acme")))
+}
+
+func wantsUnprepared(t *testing.T, reason string, err error) {
+	t.Helper()
+	if unprepared, ok := errors.AsType[*repo.UnpreparedRevocation](err); !ok || !strings.Contains(unprepared.Reason, reason) {
+		t.Errorf("got %v, want the reason %q", err, reason)
 	}
 }

@@ -38,7 +38,7 @@ A branch that has merged these blocks, or begins at them, needs --last too.
 
 If the account has been the creator, producer, validator or standby of a branch with validators,
 the command first changes its keys, and has the validators make a final block, which becomes the
-last valid one. If it stops halfway, run it again. A branch named with --last gets no such block.
+last valid one. If it stops halfway, run it again. Where it cannot take these steps, it warns you.
 
 For other accounts, a call can become final while the revocation travels, and the branch then
 stops. To accept that block, revoke the key again, as aergo status on a validator says.
@@ -106,14 +106,10 @@ func identityRevoke(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err := a.confirm("Revoke?", "aergo identity revoke "+human.ShellWord(name)+" … --yes"); err != nil {
 		return err
 	}
-	if stoppable := change.StoppableBranches(kept); len(stoppable) > 0 {
-		if a.request != nil {
-			return requestSuspension(a, r, revocation, stoppable[0])
-		}
-		if revocation, kept, err = prepareRevocation(a, r, i, w, revocation); err != nil {
+	if len(change.StoppableBranches(kept)) > 0 {
+		if revocation, kept, err = secureRevocation(a, r, i, w); err != nil {
 			return err
 		}
-		sayLastBlocks(a, i, revocation, kept, repeated)
 	}
 
 	a.atOnce = slices.ContainsFunc(kept, func(k change.Kept) bool { return k.Suspended }) // like the steps before it
@@ -153,9 +149,6 @@ func sayLastBlocks(a *app, i dd.Identity, c dd.RevokeKey, kept []change.Kept, re
 		number, lost := "#"+strconv.FormatUint(k.Number, 10), ""
 		if k.Missing {
 			number = "not in this replica"
-		}
-		if k.MayStop {
-			lost = "and the blocks that the validators make until the key is stopped"
 		}
 		if k.Lost > 0 {
 			lost = human.Plural(k.Lost, "block") + " of " + who + " after it"

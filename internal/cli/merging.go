@@ -29,7 +29,11 @@ func (a *app) openState(m repo.MergeResult, list func([]repo.Conflict)) error {
 		a.Next("%s", mergeview.ContinueCommand(m))
 		return nil
 	}
-	a.Say("%s in the merge of %s.", human.Plural(len(m.Conflicts), "conflict"), m.Source.Short())
+	if m.Source.IsZero() { // a cherry-pick or a rebase
+		a.Say("%s to resolve.", human.Plural(len(m.Conflicts), "conflict"))
+	} else {
+		a.Say("%s in the merge of %s.", human.Plural(len(m.Conflicts), "conflict"), m.Source.Short())
+	}
 	a.merges().ConflictNext(m)
 	return nil
 }

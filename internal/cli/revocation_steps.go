@@ -4,10 +4,41 @@ import (
 	"errors"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
 )
+
+// secureRevocation returns the plan of a revocation that may stop a branch, after the steps that rule this out. Where these cannot be taken, it
+// warns and returns the plan as it is, because a stolen key must be revocable in any case.
+func secureRevocation(a *app, r *repo.Repository, i dd.Identity, w change.Revoking) (dd.RevokeKey, []change.Kept, error) {
+	planned, kept, err := change.Revocation(r.Ledger(), i, w)
+	if err != nil {
+		return planned, nil, err
+	}
+	if a.request != nil {
+		return planned, kept, confirmUnprepared(a, i, kept, "a request runs later")
+	}
+
+	prepared, keptNow, err := prepareRevocation(a, r, i, w, planned)
+	if unprepared, ok := errors.AsType[*repo.UnpreparedRevocation](err); ok {
+		a.atOnce = false
+		return planned, kept, confirmUnprepared(a, i, kept, unprepared.Reason)
+	}
+	if err == nil {
+		sayLastBlocks(a, i, prepared, keptNow, false)
+	}
+	return prepared, keptNow, err
+}
+
+func confirmUnprepared(a *app, i dd.Identity, kept []change.Kept, reason string) error {
+	for _, name := range change.StoppableBranches(kept) {
+		a.Note("%[1]s has been a producer or validator of %[2]s, and this command cannot stop the key first: %[3]s. If a block with its signature becomes "+
+			"final while the revocation travels, %[2]s stops for good. To rule that out, replace the key with aergo identity rotate, and wait for a new block of %[2]s.",
+			human.Clean(i.Name), human.Clean(name), reason)
+	}
+	return a.confirmOnTerminal("Revoke all the same?")
+}
 
 // prepareRevocation takes the steps that must precede a revocation on a branch with validators, and returns its new plan.
 func prepareRevocation(a *app, r *repo.Repository, i dd.Identity, w change.Revoking, planned dd.RevokeKey) (dd.RevokeKey, []change.Kept, error) {
@@ -19,12 +50,6 @@ func prepareRevocation(a *app, r *repo.Repository, i dd.Identity, w change.Revok
 	revocation, kept, stopped := r.Via(a.allowedOrigin()).PrepareRevocation(a.ctx, key, i, w)
 	if stopped == nil {
 		return revocation, kept, nil
-	}
-	if missing, ok := errors.AsType[*repo.SignaturesMissing](stopped); ok {
-		if err := a.leave(r, "", missing.Request); err != nil {
-			return dd.RevokeKey{}, nil, err
-		}
-		return dd.RevokeKey{}, nil, suspensionRequestedError()
 	}
 
 	isSuspended, err := hasSuspension(r, i, w)
@@ -55,35 +80,4 @@ func hasSuspension(r *repo.Repository, i dd.Identity, w change.Revoking) (bool, 
 	}
 	missing, err := change.Suspension(r.Ledger(), planned)
 	return missing == nil, err
-}
-
-// requestSuspension is prepareRevocation after aergo request, which runs nothing. It writes the request for the next step, and fails
-// because that is not the revocation yet. name is a branch that the revocation could stop.
-func requestSuspension(a *app, r *repo.Repository, planned dd.RevokeKey, name string) error {
-	key, author, err := a.asks()
-	if err != nil {
-		return err
-	}
-	if _, err := r.Ask(a.ctx, key, repo.Change{Change: planned}, author); err != nil { // no first step for a revocation that cannot run
-		return err
-	}
-
-	suspension, err := change.Suspension(r.Ledger(), planned)
-	if err != nil {
-		return err
-	}
-	if suspension == nil {
-		return fault.New(fault.NotFinal, "Have the validators make a block: aergo call aergo_link.wake --branch "+name+" --final\nThen run the same command again.",
-			"the revocation cannot be requested yet, because no final block of %s names the account's change of keys", name)
-	}
-
-	if _, err := a.changeBy(r, key, author, suspension); err != nil {
-		return err
-	}
-	return suspensionRequestedError()
-}
-
-func suspensionRequestedError() error {
-	return fault.New(fault.SignaturesMissing, "When that request has run, run the same command again.",
-		"the key is not revoked yet: on a branch with validators, the request that changes the account's keys must run first")
 }

@@ -80,7 +80,7 @@ func checkDispensable(r *ledger.Ledger, state dd.State, account objectstore.Acco
 	}
 	if needed {
 		return fault.New(fault.StateConflict, "Nothing was changed. First give the directory to others: aergo dd producer WHO",
-			"the directory could get no more blocks without %s, so the revocation could not be finished", r.Called(account))
+			"the directory could get no more blocks without %s", r.Called(account))
 	}
 
 	branches, err := state.Branches()
@@ -97,7 +97,7 @@ func checkDispensable(r *ledger.Ledger, state dd.State, account objectstore.Acco
 		}
 		if needed {
 			return fault.New(fault.StateConflict, "Nothing was changed. First replace that validator: aergo branch protect "+b.Name+" --producers WHO",
-				"the validators of %s have no quorum without %s, so the branch would stop for good", b.Name, r.Called(account))
+				"the validators of %s have no quorum without %s", b.Name, r.Called(account))
 		}
 	}
 	return nil
