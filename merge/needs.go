@@ -37,11 +37,21 @@ func (g *Guard) Prepare(s *sqlcontract.Session, q *sqlcontract.Request, earlier 
 		return err
 	}
 
-	needed := stepSet{}
-	if q.Kind == sqlcontract.KindDeploy {
-		g.waiting.addNeedsOfDeploy(needed, q.Contract)
-	} else if err := g.addNeedsOfCall(needed, s, g.waiting.stepOf(h), *q, try); err != nil {
+	contract, err := contractIn(s, q.Contract)
+	if err != nil {
 		return err
+	}
+
+	needed := stepSet{}
+	switch {
+	case contract != nil && contract.Plain() != nil: // an application may have used any row of its file
+		needed.add(g.waiting.lastSteps[q.Contract])
+	case q.Kind == sqlcontract.KindDeploy:
+		g.waiting.addNeedsOfDeploy(needed, q.Contract)
+	default:
+		if err := g.addNeedsOfCall(needed, s, g.waiting.stepOf(h), *q, try); err != nil {
+			return err
+		}
 	}
 	q.Needs = needed.newest(sqlcontract.MaxNeeds)
 	return nil
@@ -73,6 +83,8 @@ type waitingWork struct {
 	read    int        // transactions of the session
 	missed  missedWork // as if all of them were missing
 
+	lastSteps map[string]*step // by contract
+
 	cellWriters   map[editedCell][]*step // since the last edit whose value does not depend on the ones before it, or that needs them
 	columnWriters map[columnName][]*step
 	copiers       map[reader][]*step // the readers that copy the same values, under the first of them
@@ -95,7 +107,7 @@ type copied struct {
 func newWaitingWork(account objectstore.Account) *waitingWork {
 	return &waitingWork{
 		account: account, missed: newMissedWork(), texts: map[string]*statement.Text{},
-		cellWriters: map[editedCell][]*step{}, columnWriters: map[columnName][]*step{},
+		lastSteps: map[string]*step{}, cellWriters: map[editedCell][]*step{}, columnWriters: map[columnName][]*step{},
 		copiers: map[reader][]*step{}, firstCopier: map[copied]reader{},
 	}
 }
@@ -124,12 +136,15 @@ func (w *waitingWork) readUpTo(s *sqlcontract.Session, end int) error {
 		if err != nil {
 			return err
 		}
-		if h.Account != w.account || h.Kind == sqlcontract.KindDeploy { // the basis of a call names the versions that it needs
+		if h.Account != w.account {
 			continue
 		}
 
 		e := w.stepOf(h)
-		e.index = w.read
+		e.index, w.lastSteps[h.Contract] = w.read, e
+		if h.Kind == sqlcontract.KindDeploy { // the basis of a call names the versions that it needs
+			continue
+		}
 		if err := eachEditedRow(s, s.Changes(w.read), func(c sourceChange) { w.add(e, c) }); err != nil {
 			return err
 		}

@@ -137,27 +137,11 @@ func (p linkRequests) send(ctx context.Context, ready []request.Status) (Fetched
 	retry := map[objectstore.Hash]error{}
 	var did Pushed
 	err := p.deliver(ctx, p.to, ready, FetchOptions{}, &did, func(b objectstore.Batch, a Answer) error {
-		id := a.Summary.Transaction
-		q, err := request.Stored(p.ledger, id)
-		if errors.Is(err, objectstore.ErrNotFound) { // another link was faster
-			return nil
+		mayRun, err := p.storeProducersRefusal(b, a)
+		if mayRun { // try again later
+			retry[a.Summary.Transaction] = a.Err
 		}
-		if err != nil {
-			return err
-		}
-		state, err := p.ledger.DD().Head()
-		if err != nil {
-			return err
-		}
-		why, err := request.ParseRefusal(a.refusal)
-		if err == nil {
-			err = why.VerifyIn(p.ledger, state, q)
-		}
-		if err != nil {
-			retry[id] = a.Err // the producer has not signed this refusal, so try again later
-			return nil
-		}
-		return request.Refuse(p.ledger, b, id, why)
+		return err
 	})
 	stranded, failure := p.refuseStrandedAfter(ready, did.Answers)
 	err = errors.Join(err, failure)

@@ -105,10 +105,20 @@ func (r *Repository) finishPush(ctx context.Context, to Target, o FetchOptions, 
 		staying[st.ID] = stays != nil && stays(st.Request)
 	}
 	err = r.deliver(ctx, to, blocks.Ready, o, &did, func(b objectstore.Batch, a Answer) error {
-		if MeaningChanged(a.Err) || lacksNeeded(a.Err) || staying[a.Summary.Transaction] { // it stays until its sender has decided what to do with it
-			return nil
+		id := a.Summary.Transaction
+		awaitsDecision := MeaningChanged(a.Err) || lacksNeeded(a.Err) || staying[id] // of its author
+		if !awaitsDecision {
+			return request.Drop(r.ledger, b, id)
 		}
-		return request.Drop(r.ledger, b, a.Summary.Transaction)
+		isRelayed, err := request.Relayed(r.ledger, id)
+		if err != nil {
+			return err
+		}
+		if !isRelayed { // the next push plans it again
+			return request.ForgetSent(r.ledger, b, id)
+		}
+		_, err = r.storeProducersRefusal(b, a)
+		return err
 	})
 	if err != nil {
 		return did, err

@@ -154,11 +154,7 @@ func (n *needLookup) unmet(q request.Request) (map[fate]needed, error) {
 
 // headersOf returns the headers of the transactions of a request.
 func headersOf(q request.Request) (headers []sqlcontract.Header, err error) {
-	transactions := q.Members()
-	if q.Kind == request.Transaction {
-		transactions = []sqlcontract.Transaction{{Data: q.Data}}
-	}
-	for _, t := range transactions {
+	for _, t := range q.Transactions() {
 		h, err := sqlcontract.DecodeHeader(t.Data)
 		if err != nil {
 			return nil, err

@@ -178,6 +178,21 @@ func TestRaceThroughARelay(t *testing.T) {
 	r.expect(r.pushWork(r.to), "ok", "rice=2 salt=700 tea=10")
 }
 
+// TestRefusalReturnsThroughARelayThatPushes: the relay does not keep somebody else's edit for a decision of its own.
+func TestRefusalReturnsThroughARelayThatPushes(t *testing.T) {
+	r := newDepot(t, fixed(115))
+	mirror, _ := r.server.clone(keyOf("bob"), r.to, full)
+	relay := mirror.asks(mirror.serveAs(nil), keyOf("bob"))
+	r.queue(addSalt, scaleSalt)
+	r.expect(r.pushWork(relay), "waits waits", "tea=10")
+
+	r.server.execOn("main", addOtherSalt)
+	if _, _, err := mirror.PushWork(ctx, keyOf("bob"), r.to, repo.PushOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	r.expect(r.pushWork(relay), "failed "+fault.NeededChangeMissing, "salt=7 tea=10")
+}
+
 func TestRaceInALink(t *testing.T) {
 	r := newDepot(t, fixed(114))
 	r.queue(addSalt, scaleSalt, addRice)

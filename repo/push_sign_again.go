@@ -90,7 +90,15 @@ func (s signingAgain) store(ready []request.Status, replacements map[int]request
 	for i, q := range replacements {
 		old, list = append(old, ready[i].ID), append(list, q)
 	}
-	if err := r.pipeline.Update(func(b objectstore.Batch) error { return request.Replace(r.ledger, b, old, list) }); err != nil {
+	err := r.pipeline.Update(func(b objectstore.Batch) error {
+		for i, q := range replacements {
+			if err := noteSuccessors(b, ready[i].Request.Transactions(), q.Transactions()); err != nil {
+				return err
+			}
+		}
+		return request.Replace(r.ledger, b, old, list)
+	})
+	if err != nil {
 		return err
 	}
 

@@ -15,13 +15,9 @@ func CallToRedo(q request.Request) (Call, error) {
 	if !q.HasTransactions() {
 		return Call{}, fault.New(fault.InvalidChoice, "Run the command again that has made it.", "request %s changes no rows and no contract", q.ID().Short())
 	}
-	transactions := q.Members()
-	if q.Kind == request.Transaction {
-		transactions = []sqlcontract.Transaction{{Data: q.Data, Blind: q.Blind, Arguments: q.Arguments}}
-	}
 
 	var calls []Call
-	for _, t := range transactions {
+	for _, t := range q.Transactions() {
 		call, err := memberToRedo(t, q.ID())
 		if err != nil {
 			return Call{}, err

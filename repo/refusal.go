@@ -66,6 +66,31 @@ func (r *Repository) refuse(q request.Request) error {
 	return r.pipeline.Update(func(b objectstore.Batch) error { return request.Refuse(r.ledger, b, q.ID(), why) })
 }
 
+// storeProducersRefusal notes on a stored request the refusal in its answer, from where that reaches its author. mayRun tells that it notes
+// nothing, because the producer has not signed the refusal.
+func (r *Repository) storeProducersRefusal(b objectstore.Batch, a Answer) (mayRun bool, err error) {
+	q, err := request.Stored(r.ledger, a.Summary.Transaction)
+	if errors.Is(err, objectstore.ErrNotFound) { // another sender was faster
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return false, err
+	}
+
+	why, invalid := request.ParseRefusal(a.refusal)
+	if invalid == nil {
+		invalid = why.VerifyIn(r.ledger, state, q)
+	}
+	if invalid != nil {
+		return true, nil
+	}
+	return false, request.Refuse(r.ledger, b, q.ID(), why)
+}
+
 // storeRefusal stores the refusal of a stored request if the producer has signed it. It returns the refusal as
 // an error, or the reason why the refusal is invalid.
 func (ac *acceptor) storeRefusal(q request.Request) error {

@@ -293,6 +293,11 @@ func NoteSent(l *ledger.Ledger, b objectstore.Batch, id objectstore.Hash) error 
 	return b.SetRef(refSent+id.String(), nil, []byte("server"))
 }
 
+// ForgetSent notes that no server keeps a stored request any more, because its producer has refused it.
+func ForgetSent(l *ledger.Ledger, b objectstore.Batch, id objectstore.Hash) error {
+	return objectstore.ReplaceRef(b, l.Store(), refSent+id.String(), nil)
+}
+
 // Sent tells whether a server keeps a stored request for its producer.
 func Sent(l *ledger.Ledger, id objectstore.Hash) (bool, error) {
 	_, err := l.Store().Ref(refSent + id.String())

@@ -60,6 +60,14 @@ func (r Request) Members() []sqlcontract.Transaction {
 	return members
 }
 
+// Transactions is Members, but it also returns the transaction of a request that has only one. That lacks its seal.
+func (r Request) Transactions() []sqlcontract.Transaction {
+	if r.Kind == Transaction {
+		return []sqlcontract.Transaction{r.transaction()}
+	}
+	return r.Members()
+}
+
 // HasTransactions tells whether the request is a transaction or a unit, which run in ordinary blocks.
 func (r Request) HasTransactions() bool { return r.Kind == Transaction || r.Kind == Unit }
 

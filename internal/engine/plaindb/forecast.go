@@ -28,15 +28,18 @@ type quirks struct {
 const (
 	// firstWithLongFloats is the first release that prints 17 digits.
 	firstWithLongFloats sqlite.Release = 3_052_000
-	// lastMeasured is the last release that is known to have roundsUp and keepsDates.
-	lastMeasured sqlite.Release = 3_040_999
+	// lastRoundingUp is the last release that is known to have roundsUp and keepsDates, and firstRoundingDown the first one known to lack them.
+	lastRoundingUp    sqlite.Release = 3_042_999
+	firstRoundingDown sqlite.Release = 3_045_000
 )
 
 // quirksOf returns the quirks that a release has for certain, and those that it may have.
 func quirksOf(r sqlite.Release) (certain, possible quirks) {
-	isKnown, isOld, isMeasured := r != 0, r < firstWithLongFloats, r <= lastMeasured
-	certain = quirks{shortFloats: isKnown && isOld, roundsUp: isKnown && isMeasured, keepsDates: isKnown && isMeasured}
-	possible = quirks{shortFloats: isOld, roundsUp: isOld, keepsDates: isOld, otherMath: true}
+	isKnown, hasShortFloats := r != 0, r < firstWithLongFloats
+	roundsUp, mayRoundUp := isKnown && r <= lastRoundingUp, r < firstRoundingDown
+
+	certain = quirks{shortFloats: isKnown && hasShortFloats, roundsUp: roundsUp, keepsDates: roundsUp}
+	possible = quirks{shortFloats: hasShortFloats, roundsUp: mayRoundUp, keepsDates: mayRoundUp, otherMath: true}
 	return certain, possible
 }
 

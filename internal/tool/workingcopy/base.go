@@ -165,11 +165,7 @@ func (s *Set) fateOfTransaction(id objectstore.Hash) (f fate, isKnown bool, err 
 	if err != nil {
 		return f, false, err
 	}
-	members := q.Members()
-	if q.Kind != request.Unit {
-		members = []sqlcontract.Transaction{{Data: q.Data, Blind: q.Blind, Arguments: q.Arguments}}
-	}
-	return fate{isDropped: q.Refused != nil, request: id, members: members}, true, nil
+	return fate{isDropped: q.Refused != nil, request: id, members: q.Transactions()}, true, nil
 }
 
 // lineageOf returns a commit, and the transactions that plans have signed in its place.

@@ -44,13 +44,8 @@ func stateFiles(l *ledger.Ledger, wants func(branch.Block) bool, fn func(name ob
 
 // filesOf returns the files that a request names.
 func filesOf(q request.Request) []sqlcontract.File {
-	txs := q.Members()
-	if q.Kind == request.Transaction {
-		txs = []sqlcontract.Transaction{{Data: q.Data, Blind: q.Blind, Arguments: q.Arguments}}
-	}
-
 	var list []sqlcontract.File
-	for _, t := range txs {
+	for _, t := range q.Transactions() {
 		named, err := t.Files()
 		if err != nil { // the error is reported when the request runs
 			return nil
