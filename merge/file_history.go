@@ -202,6 +202,11 @@ func (h pickHistory) HasInserted(key []byte) (bool, error) {
 	case insert != nil || len(h.written[string(key)]) > 0:
 		return h.lineHistory.HasInserted(key)
 	}
+
+	there, err := h.source.lastInsert(key)
+	if err != nil || there != nil && there.header.Kind == sqlcontract.KindDeploy { // a rename inserts all rows again
+		return false, err
+	}
 	return h.source.HasInserted(key)
 }
 

@@ -22,7 +22,6 @@ type slot struct {
 	fill      any  // the cell of the rows from a version without the column
 	isAdded   bool // the base has the table without it
 	isNew     bool // only one side has it
-	filled    int  // of a new column: how many rows have a value; 0 until that is needed
 	isDropped bool
 }
 
@@ -37,12 +36,13 @@ type table struct {
 	isResolving bool             // entryOf is following its key, so that a cycle of keys ends
 	index       *plaindb.Virtual // the full-text index whose texts it has, or nil
 
-	changed  [3]bool           // by each side
-	stored   map[string][3]row // the rows to merge, by the end of their state keys
-	entries  []*entry
-	numbers  [3]map[int64]*entry // by the number that a row has in each version
-	overlaps overlap
-	highest  int64 // the last number that was given out; 0 until one is needed
+	changed    [3]bool           // by each side
+	stored     map[string][3]row // the rows to merge, by the end of their state keys
+	entries    []*entry
+	numbers    [3]map[int64]*entry // by the number that a row has in each version
+	overlaps   overlap
+	backfilled map[int]bool // by slot, for the new columns of deleted rows
+	highest    int64        // the last number that was given out; 0 until one is needed
 }
 
 // A form is a table in one version.
@@ -77,7 +77,7 @@ func (t *table) slotNamed(name string) int {
 
 // newTable matches the columns of a merged table with those of the three versions. was is the table in the base, or nil.
 func (m *merger) newTable(merged, was *plaindb.Table) (*table, error) {
-	t := &table{Table: merged}
+	t := &table{Table: merged, backfilled: map[int]bool{}}
 	for _, at := range slices.Concat(merged.Key, merged.Values) {
 		t.slots = append(t.slots, slot{column: merged.Columns[at], fill: merged.Columns[at].Default})
 	}

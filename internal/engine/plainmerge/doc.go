@@ -13,6 +13,7 @@
 //	identity.go        tells which rows of the three versions are one row
 //	shared.go          does that for the new rows that both sides have got from one commit
 //	numbers.go         decides which rows stay, and under which numbers
+//	backfill.go        tells the values that a migration has computed from edits
 //	references.go      finds and translates the cells that have the number of another row
 //	cells.go           merges the cells of a row, and writes it
 //	triggers.go        reads what triggers maintain

@@ -448,16 +448,24 @@ func (m *merger) copiesOfRemoved(t *table, side int, p *pairing) (map[int64][]ro
 	return copies, nil
 }
 
-// pastContents returns the contentID of each value that a history has for a row of a version.
+// pastContents returns the contentID of each value that a history has for a row of a version. A value does not say for which name and layout of
+// the table it was written, so it tries those of the version and of the base.
 func (t *table) pastContents(version int, r row, values func(key []byte) ([][]byte, error)) (ids []string, err error) {
-	f, end := t.in[version], wire.AppendKeyInt(nil, numberOf(r))
-	list, err := values(slices.Concat(f.Prefix, end))
-	if err != nil {
-		return nil, err
+	forms := []form{t.in[version]}
+	if own, was := t.in[version], t.in[base]; !bytes.Equal(own.Prefix, was.Prefix) || !slices.Equal(own.slots, was.slots) {
+		forms = append(forms, was)
 	}
-	for _, value := range list {
-		if past, err := t.decode(f, end, value); err == nil { // otherwise it was written for another layout
-			ids = append(ids, t.contentID(version, past))
+
+	end := wire.AppendKeyInt(nil, numberOf(r))
+	for _, f := range forms {
+		list, err := values(slices.Concat(f.Prefix, end))
+		if err != nil {
+			return nil, err
+		}
+		for _, value := range list {
+			if past, err := t.decode(f, end, value); err == nil { // otherwise it was written for another layout
+				ids = append(ids, t.contentID(version, past))
+			}
 		}
 	}
 	return ids, nil

@@ -1,10 +1,6 @@
 package plainmerge
 
-import (
-	"slices"
-
-	"github.com/aergo-git/aergo-git/internal/base/wire"
-)
+import "slices"
 
 // An overlap says in which ways both sides have changed one row of a table. A trigger has then counted one change twice.
 type overlap struct{ rows, cells bool }
@@ -12,7 +8,7 @@ type overlap struct{ rows, cells bool }
 // decideFates decides which rows of a table stay, and gives them their numbers.
 func (m *merger) decideFates(t *table) error {
 	for _, e := range t.entries {
-		if err := m.noteLaterEdit(t, e); err != nil {
+		if err := m.noteBackfills(t, e); err != nil {
 			return err
 		}
 		t.noteOverlap(e)
@@ -54,24 +50,6 @@ func (m *merger) decideDeletions(t *table) error {
 	return nil
 }
 
-// noteLaterEdit sets isEditedLater, if the row may have a backfill.
-func (m *merger) noteLaterEdit(t *table, e *entry) error {
-	for _, side := range sides {
-		hasNewColumn := slices.ContainsFunc(t.in[side].slots, func(i int) bool { return t.slots[i].isNew })
-		if !hasNewColumn || e.rows[base] == nil || e.rows[side] == nil || e.rows[opposite(side)] != nil {
-			continue
-		}
-		key, err := wire.AppendKey(slices.Clip(t.in[side].Prefix), e.rows[side][:len(t.Key)]...)
-		if err != nil {
-			return err
-		}
-		if e.isEditedLater, err = m.histories[side].HasEdited(key); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func (t *table) noteOverlap(e *entry) {
 	switch b, o, th := e.rows[base], e.rows[ours], e.rows[theirs]; {
 	case b == nil && o != nil && th != nil, b != nil && o == nil && th == nil:
@@ -98,22 +76,6 @@ func (t *table) isEditedBy(e *entry, side int) bool {
 		return s.isDropped && !s.Hidden && !sameCell(was[i], is[i])
 	}
 	return e.rows[opposite(side)] == nil && slices.ContainsFunc(t.in[side].slots, isDroppedEdit)
-}
-
-// isBackfill tells whether a cell is in a column that a side has added, and the other side has deleted the row. A value that a migration has
-// computed is no reason to ask about the deletion. It differs from an edit in that all rows have one, and it has come with the column.
-func (t *table) isBackfill(e *entry, side, i int) bool {
-	if !t.slots[i].isNew || e.rows[opposite(side)] != nil || e.isEditedLater {
-		return false
-	}
-	if t.slots[i].filled == 0 {
-		for _, other := range t.entries {
-			if other.rows[side] != nil && !sameCell(other.rows[side][i], t.slots[i].fill) {
-				t.slots[i].filled++
-			}
-		}
-	}
-	return t.slots[i].filled > 1 && t.slots[i].filled == len(t.entries)
 }
 
 // isDeleted tells whether a side has deleted a row that the other one has not edited.
