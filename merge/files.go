@@ -25,7 +25,7 @@ type file struct {
 	ours    plaindb.Version     // at the head of the target
 	present plaindb.Version     // after the steps that were merged so far
 	written map[string][][]byte // the values that these steps have given the present rows, by state key
-	askedAt map[string]*step    // by state key, the first step of a cherry-pick that has had a conflict there
+	asked   map[string]askedRow // by state key, the last conflict to which the choice for that key has applied
 
 	awaitsChoice bool // an earlier commit of a cherry-pick has a conflict
 	isRefused    bool // the target does not take one of the commits
@@ -64,7 +64,7 @@ func (j *judge) fileNamed(name string) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	j.files[name] = &file{name: name, ours: ours, present: ours, written: map[string][][]byte{}, askedAt: map[string]*step{}}
+	j.files[name] = &file{name: name, ours: ours, present: ours, written: map[string][][]byte{}, asked: map[string]askedRow{}}
 	return j.files[name], nil
 }
 

@@ -147,15 +147,25 @@ func (r *restater) pickCommit(f *file, e *step) error {
 	return r.concludeFile(f, e, merged, in)
 }
 
-// pickChoice is fileChoice for one step of a cherry-pick. A choice names only a key. If a later step inserts another row there, nobody has
-// seen that row, so it stays in any case.
+// An askedRow is a conflict about a whole row, in one step of a cherry-pick.
+type askedRow struct {
+	plainmerge.Conflict
+	at *step
+}
+
+// pickChoice is fileChoice for one step of a cherry-pick. A choice names only a key. If a later step has a conflict about another row there,
+// nobody has seen that row, so it stays in any case.
 func (r *restater) pickChoice(f *file, e *step, c plainmerge.Conflict) plainmerge.Choice {
-	if f.askedAt[string(c.Key)] == nil {
-		f.askedAt[string(c.Key)] = e
+	if c.Column != plainmerge.WholeRow {
+		return r.fileChoice(c)
 	}
-	if c.IsNewRow && f.askedAt[string(c.Key)] != e {
-		return plainmerge.Choice{Take: plainmerge.TakeBoth}
+	earlier, wasAsked := f.asked[string(c.Key)]
+	isOtherRow := wasAsked && earlier.at != e && !c.Continues(earlier.Conflict)
+	if lossless := c.Lossless(); isOtherRow && lossless.Take != 0 {
+		return lossless
 	}
+
+	f.asked[string(c.Key)] = askedRow{c, e}
 	return r.fileChoice(c)
 }
 

@@ -92,7 +92,24 @@ type Conflict struct {
 	ColumnName         string // empty for WholeRow
 	TwoRows            bool   // the sides have different rows under the key
 	CanKeepBoth        bool   // the two rows have only a number in common, so TakeBoth settles the conflict
-	IsNewRow           bool   // their row is one that they have inserted
+}
+
+// Continues tells whether the conflict is about a further change of the row that they have had in an earlier one.
+func (c Conflict) Continues(earlier Conflict) bool {
+	return c.Base != nil && sameCells(c.Base, earlier.Theirs)
+}
+
+// Lossless returns the choice that gives up no row. It is zero if there is none.
+func (c Conflict) Lossless() Choice {
+	switch {
+	case c.CanKeepBoth:
+		return Choice{Take: TakeBoth}
+	case c.Ours == nil:
+		return Choice{Take: TakeTheirs}
+	case c.Theirs == nil:
+		return Choice{Take: TakeOurs}
+	}
+	return Choice{}
 }
 
 // WholeRow is the Column of a conflict that is about a row.

@@ -232,7 +232,7 @@ func (m *merger) chooseBetween(t *table, here, there *entry) (keepsBoth bool, er
 	}
 	m.FollowsRows = m.FollowsRows || t.HasRowidValue()
 	here.isChosen, there.isChosen = true, true
-	conflict.CanKeepBoth, conflict.IsNewRow = true, there.isInsertedBy(theirs)
+	conflict.CanKeepBoth = true
 	if m.choiceFor(conflict).Take == TakeBoth {
 		return true, nil
 	}

@@ -148,11 +148,13 @@ func (known intentions) commits() intentions {
 
 func (i *intention) isChoice() bool { return i.branch == "" }
 
-// onlyChoicesDemand reports whether a mismatch costs no commit its work: the file shows a value that only a choice has given up, or lacks
-// one that only a choice has brought back.
+// onlyChoicesDemand reports whether a mismatch costs no commit its work: the file shows a value that only a choice has given up or another
+// choice has kept, or it lacks one that only a choice has brought back.
 func (known intentions) onlyChoicesDemand(m mismatch) bool {
 	standing := known.commits().standing()[m.spot]
-	isShown := slices.ContainsFunc(standing, func(a *assertion) bool { return a.value == m.surplus })
+	isSurplus := func(a *assertion) bool { return a.spot == m.spot && a.value == m.surplus }
+	wasChosen := slices.ContainsFunc(known, func(i *intention) bool { return i.isChoice() && slices.ContainsFunc(i.asserts, isSurplus) })
+	isShown := wasChosen || slices.ContainsFunc(standing, isSurplus)
 	losesWork := slices.ContainsFunc(m.lacking, func(a *assertion) bool { return slices.Contains(standing, a) })
 	return !losesWork && (isShown || len(m.lacking) > 0)
 }
