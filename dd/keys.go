@@ -435,6 +435,10 @@ func makeSeal(d sign.Descriptor, p sign.Purpose, ledger, id object.Hash, signers
 		}
 		list = append(list, s)
 	}
+	list, err := d.Complete(p, ledger, id, list...)
+	if err != nil {
+		return nil, err
+	}
 	return sign.SealBytes(d, list...)
 }
 

@@ -26,7 +26,7 @@ type Person struct {
 }
 
 // Devices returns the public keys with which the person signs.
-func (p Person) Devices() [][]byte { return slices.DeleteFunc(slices.Clone(p.Keys.Keys()), isFiller) }
+func (p Person) Devices() [][]byte { return p.Keys.Holders() }
 
 // person returns the holder of an account. Without an identity, only Account is set.
 func (d *Directory) person(account objectstore.Account) (p Person, err error) {
@@ -116,20 +116,9 @@ func anyOf(list [][]byte) (d sign.Descriptor, err error) {
 	return d, err
 }
 
-// fillerPrefix begins a filler: a public key whose private key nobody knows, because nobody can find one with so many chosen bytes. An account
-// may never return to an earlier descriptor, so a new filler makes the descriptor a new one. A team has a filler as its only key.
-const fillerPrefix = "aergo: not a device "
-
-func isFiller(key []byte) bool { return bytes.HasPrefix(key, []byte(fillerPrefix)) }
-
+// filler returns a key that nobody holds. A team of people has one as its only key.
 func (d *Directory) filler() []byte {
-	for try := 0; ; try++ { // half of all numbers are points of the curve
-		key := d.c.random("filler", d.Root(), try)
-		copy(key[:], fillerPrefix)
-		if _, err := sign.KeyDescriptor(key[:]); err == nil {
-			return key[:]
-		}
-	}
+	return sign.NewFiller(func(attempt int) [32]byte { return d.c.random("filler", d.Root(), attempt) })
 }
 
 // Device is a key of the client, with the ledgers in which it signs for them.

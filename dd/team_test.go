@@ -1,0 +1,55 @@
+package dd
+
+import (
+	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+)
+
+// TestAdminsSignForTheTeam: each admin signs alone for the team's account, and still for their own.
+func TestAdminsSignForTheTeam(t *testing.T) {
+	w := newWorld(t)
+	bobIsAdmin := Grant{Role: Admin, Pattern: "*", Account: account("bob")}
+	w.ok(w.do("alice", AddIdentity{Name: "bob", Descriptor: descriptor("bob").Bytes()}))
+	for _, c := range must(w.head().NewTeamAccount()) {
+		w.ok(w.do("alice", c))
+	}
+	team := must(w.head().TeamAccounts())[0]
+	keysOfTeam := func() []byte { return must(w.head().Described(team)) }
+	follow := func(by string) error { return w.by(keysOfTeam(), must(w.head().TeamChanges())[0], by) }
+	if c := must(w.head().HandToTeam(team)); c != nil {
+		t.Fatalf("the new account needs %v", c)
+	}
+
+	w.ok(w.do("alice", bobIsAdmin))
+	if err := follow("bob"); err == nil {
+		t.Error("bob signs for the team before it has his key")
+	}
+	w.ok(follow("alice"))
+	w.ok(w.do("bob", Grant{Role: Reader, Pattern: "*", Account: account("carol")}))
+
+	// The keys of the team are the first ones again, which takes a filler.
+	w.ok(w.do("alice", Revoke(bobIsAdmin)))
+	withBob := keysOfTeam()
+	w.ok(follow("bob"))
+	w.refused(fault.KeyRotated, Decide(w.head(), Question{Account: team, Right: RightSign, Keys: withBob}))
+	if c := must(w.head().HandToTeam(team)); c != nil {
+		t.Errorf("the account still needs %v", c)
+	}
+}
+
+// TestTheOwnerHandsOver: the owner's key signs nothing afterwards, and the only admin cannot leave.
+func TestTheOwnerHandsOver(t *testing.T) {
+	w := newWorld(t)
+	_, err := w.head().HandToTeam(account("alice"))
+	w.refused(fault.StateConflict, err)
+
+	w.ok(w.do("alice", AddIdentity{Name: "bob", Descriptor: descriptor("bob").Bytes()}))
+	w.ok(w.do("alice", Grant{Role: Admin, Pattern: "*", Account: account("bob")}))
+	w.ok(w.do("alice", must(w.head().HandToTeam(account("alice")))))
+
+	if !must(w.head().IsHeldByTeam(account("alice"))) || len(must(w.head().TeamKeys())) != 1 {
+		t.Error("bob alone must hold the owner's account")
+	}
+	w.refused(fault.KeyRotated, Decide(w.head(), Question{Account: account("alice"), Right: RightSign}))
+}
