@@ -50,7 +50,8 @@ func (w *ownWork) earlierPlace(insert rowWrite, head objectstore.Hash) (block ob
 		return original.block, insert.Key, nil
 	}
 
-	if key, err = w.rebuiltFrom(insert, head); key == nil {
+	key, err = w.rebuiltFrom(insert, head)
+	if err != nil || key == nil {
 		return block, nil, err
 	}
 	return insert.block, key, nil

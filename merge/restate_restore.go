@@ -215,7 +215,8 @@ func (r *restater) settledRow(key []byte) (Row, error) {
 		return Row{}, err
 	}
 	row := Row{Key: key, Contract: contract}
-	if row.Table, err = tableOf(r.s)(contract, name); row.Table == nil {
+	row.Table, err = tableOf(r.s)(contract, name)
+	if err != nil || row.Table == nil {
 		return row, err
 	}
 	if row.stored, err = r.s.Row(key); err != nil {

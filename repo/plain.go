@@ -184,7 +184,8 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 	if err := p.noteCounters(c); err != nil {
 		return call, false, err
 	}
-	if call = p.callOf(step); !fits {
+	call = p.callOf(step)
+	if !fits {
 		call.Args = nil
 		if c.HasDatabase() {
 			call.size, err = c.FileSize()

@@ -306,7 +306,8 @@ func (r *Repository) settlePush(ctx context.Context, by signer, choices []reques
 		return res, err
 	}
 
-	if res.Waits = len(res.Conflicts) == 0; res.Waits {
+	res.Waits = len(res.Conflicts) == 0
+	if res.Waits {
 		r.outbox.hold(nil) // a link plans the work again
 	}
 	if !res.Waits && res.Source != p.open.Source {

@@ -46,13 +46,13 @@ func (r *Repository) PrepareRevocation(ctx context.Context, key crypto.Signer, i
 	if err != nil || len(change.StoppableBranches(kept)) == 0 {
 		return planned, kept, err
 	}
-	if err := r.checkMayFinish(ctx, key, planned, kept); err != nil {
-		return dd.RevokeKey{}, nil, err
-	}
 
 	origin := r.origin
 	origin.Always = true
 	sender := r.Via(origin)
+	if err := sender.checkMayFinish(ctx, key, planned, kept); err != nil {
+		return dd.RevokeKey{}, nil, err
+	}
 	if err := sender.suspend(ctx, key, planned); err != nil {
 		return dd.RevokeKey{}, nil, err
 	}
@@ -77,15 +77,15 @@ func (r *Repository) checkMayFinish(ctx context.Context, key crypto.Signer, plan
 	}
 
 	for _, name := range change.StoppableBranches(kept) {
-		rec, err := r.ledger.Record(name)
+		by, err := r.signer(key, name)
 		if err != nil {
 			return err
 		}
-		validates, err := r.validates(rec.ID)
+		to, err := by.destination(atOnce)
 		if err != nil {
 			return err
 		}
-		if !validates && r.origin.Use == nil {
+		if to == toWaiting {
 			return &UnpreparedRevocation{"no validator runs here, and this replica has no server as its origin"}
 		}
 	}

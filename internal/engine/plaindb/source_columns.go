@@ -127,7 +127,8 @@ func declarationOf(sql string) (d declaration, ok bool) {
 	for i, token := range tokens {
 		switch sql[token.Start:token.End] {
 		case "(":
-			if depth++; depth == 1 {
+			depth++
+			if depth == 1 {
 				d.head, first = sql[:token.End], i+1
 			}
 		case ",":

@@ -11,6 +11,8 @@
 //	schema.go          merges the schemas, and matches each side's tables with the merged ones
 //	columns.go         reads the rows of each side in the merged columns
 //	identity.go        tells which rows of the three versions are one row
+//	keyless.go         does that for the rows without a key
+//	renumbered.go      does that for the rows that an earlier merge has renumbered
 //	shared.go          does that for the new rows that both sides have got from one commit
 //	numbers.go         decides which rows stay, and under which numbers
 //	backfill.go        tells the values that a migration has computed from edits

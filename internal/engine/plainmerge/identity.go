@@ -205,21 +205,22 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 	// Where the other side has nothing to do with the table, an update and a replacement give the same rows. Only later
 	// merges tell them apart, so it is enough to ask the history about rows that have little in common.
 	matters := m.isTouchedBy(t, opposite(side))
-	if matters && t.hasNoKey() && t.pairByContent(p, updates, side) {
-		m.FollowsRows = true
-		return p, nil
+	if matters && t.hasNoKey() {
+		hasMoved, err := m.pairByCommits(t, p, side)
+		if err != nil {
+			return nil, err
+		}
+		if t.pairByContent(p, updates, side, hasMoved) {
+			m.FollowsRows = true
+			return p, nil
+		}
 	}
 
 	isKept := map[int64]bool{} // the numbers under which the side seems to have the row of the base
 	for _, all := range updates {
-		isReplaced := false
-		isSimilar := t.resemblance(all[base], all[side]) > 0
-		leadsToQuestion := t.hasNoKey() && isSimilar && t.isChangedBy(opposite(side), all) // a VACUUM looks like an insertion
-		if matters && !leadsToQuestion || !t.hasNoKey() && !isSimilar {
-			var err error
-			if isReplaced, err = m.hasInserted(t, side, all[base], all[side]); err != nil {
-				return nil, err
-			}
+		isReplaced, err := m.isReplaced(t, side, all, matters)
+		if err != nil {
+			return nil, err
 		}
 		isKept[numberOf(all[base])] = !isReplaced
 		m.FollowsRows = m.FollowsRows || matters && isReplaced
@@ -236,6 +237,25 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 		}
 	}
 	return p, nil
+}
+
+// isReplaced tells whether a side has another row than the base under a number, and not an edited one.
+func (m *merger) isReplaced(t *table, side int, all [3]row, matters bool) (bool, error) {
+	isSimilar := t.resemblance(all[base], all[side]) > 0
+	if t.hasNoKey() && t.isChangedBy(opposite(side), all) { // the history cannot tell, because a VACUUM looks like an edit or an insertion
+		other := all[opposite(side)]
+		if isSimilar {
+			return false, nil
+		}
+		if t.areUnrelated(all[base], all[side]) && other != nil && !t.areUnrelated(all[base], other) {
+			return true, nil
+		}
+	}
+
+	if !matters && (t.hasNoKey() || isSimilar) {
+		return false, nil
+	}
+	return m.hasInserted(t, side, all[base], all[side])
 }
 
 // isTouchedBy tells whether a side has changed a table, or one that refers to it.
@@ -281,95 +301,6 @@ func (t *table) areUnrelated(a, b row) bool {
 	return true
 }
 
-// maxComparisons bounds the search for rows that were both moved and edited.
-const maxComparisons = 1_000_000
-
-// pairByContent pairs the rows of a table without a key if some of them have moved, as in a VACUUM. It reports whether they have.
-func (t *table) pairByContent(p *pairing, updates [][3]row, side int) (hasMoved bool) {
-	waiting := map[string][]row{}
-	for _, old := range p.removed {
-		id := fingerprint(t.content(old))
-		waiting[id] = append(waiting[id], old)
-	}
-	for _, new := range p.added {
-		if id := fingerprint(t.content(new)); len(waiting[id]) > 0 {
-			p.pair(waiting[id][0], new)
-			waiting[id], hasMoved = waiting[id][1:], true
-		}
-	}
-
-	removed := slices.DeleteFunc(slices.Clone(p.removed), func(old row) bool { return p.to[numberOf(old)] })
-	added := slices.DeleteFunc(slices.Clone(p.added), func(new row) bool { return p.hasPartner(nil, new) })
-	if len(removed)*len(added) > maxComparisons {
-		return hasMoved
-	}
-	isFromElsewhere := func(all [3]row) bool {
-		inPlace := t.resemblance(all[base], all[side])
-		return slices.ContainsFunc(removed, func(old row) bool { return t.resemblance(old, all[side]) > inPlace })
-	}
-	isMovedDown := func(new row) bool { // a new row would come after all others
-		return slices.ContainsFunc(removed, func(old row) bool { return numberOf(new) < numberOf(old) && t.resemblance(old, new) > 0 })
-	}
-	isInGap := func(new row) bool { return t.storedUnder(numberOf(new))[base] == nil && isMovedDown(new) }
-	isDisputed := func(old row) bool { return t.isDisputedElsewhere(old, added, side) }
-
-	hasMoved = hasMoved || slices.ContainsFunc(updates, isFromElsewhere)
-	hasMoved = hasMoved || slices.ContainsFunc(added, isInGap)
-	hasMoved = hasMoved || slices.ContainsFunc(removed, isDisputed)
-	if hasMoved {
-		t.pairSimilar(p, removed, added)
-	}
-	return hasMoved
-}
-
-// isDisputedElsewhere tells whether the other side has changed a row of the base, and a side has a similar row under another number. A merge
-// can move a row in any direction, and to take the two for one row only leads to a question.
-func (t *table) isDisputedElsewhere(old row, added []row, side int) bool {
-	all := t.storedUnder(numberOf(old))
-	if !t.isChangedBy(opposite(side), all) {
-		return false
-	}
-
-	inPlace := 0
-	if all[side] != nil {
-		inPlace = t.resemblance(old, all[side])
-	}
-	return slices.ContainsFunc(added, func(new row) bool { return t.resemblance(old, new) > inPlace })
-}
-
-// isChangedBy tells whether a side has no row, or another content, under the key of a row of the base.
-func (t *table) isChangedBy(side int, all [3]row) bool {
-	return all[side] == nil || !sameCells(t.content(all[base]), t.content(all[side]))
-}
-
-// storedUnder returns the rows that the three versions have under a number.
-func (t *table) storedUnder(number int64) [3]row {
-	return t.stored[string(wire.AppendKeyInt(nil, number))]
-}
-
-// pairSimilar pairs rows that resemble each other, the most similar ones first.
-func (t *table) pairSimilar(p *pairing, removed, added []row) {
-	type candidate struct {
-		old, new    row
-		resemblance int
-	}
-	var candidates []candidate
-	for _, old := range removed {
-		for _, new := range added {
-			if resemblance := t.resemblance(old, new); resemblance > 0 {
-				candidates = append(candidates, candidate{old, new, resemblance})
-			}
-		}
-	}
-
-	slices.SortStableFunc(candidates, func(a, b candidate) int { return b.resemblance - a.resemblance })
-	for _, c := range candidates {
-		if !p.hasPartner(c.old, c.new) {
-			p.pair(c.old, c.new)
-		}
-	}
-}
-
 // resemblance returns in how many columns two rows agree, or 0 if that is less than half of them. Only columns that all versions have count.
 // A wrong guess costs only a conflict, because the cells of a row without a key are never merged.
 func (t *table) resemblance(a, b row) int {
@@ -378,7 +309,8 @@ func (t *table) resemblance(a, b row) int {
 		if i == number || s.isAdded {
 			continue
 		}
-		if all++; sameCell(a[i], b[i]) {
+		all++
+		if sameCell(a[i], b[i]) {
 			equal++
 		}
 	}
@@ -386,89 +318,6 @@ func (t *table) resemblance(a, b row) int {
 		return 0
 	}
 	return equal
-}
-
-// pairRenumbered finds the rows of the base to which an earlier merge has given another number on a side. A row that takes the number of a
-// later one displaces that too, so it updates isKept.
-func (m *merger) pairRenumbered(t *table, side int, p *pairing, isKept map[int64]bool) error {
-	isGone := func(old row) bool { return !isKept[numberOf(old)] }
-	if !slices.ContainsFunc(p.removed, isGone) {
-		return nil
-	}
-	copies, err := m.copiesOfRemoved(t, side, p)
-	if err != nil {
-		return err
-	}
-
-	for _, old := range p.removed {
-		if !isGone(old) {
-			continue
-		}
-		i := slices.IndexFunc(copies[numberOf(old)], func(new row) bool {
-			isVacant := !isKept[numberOf(new)] || len(copies[numberOf(new)]) > 0
-			return isVacant && numberOf(new) != numberOf(old) && !p.hasPartner(old, new)
-		})
-		if i >= 0 {
-			new := copies[numberOf(old)][i]
-			p.pair(old, new)
-			isKept[numberOf(new)], m.FollowsRows = false, true
-		}
-	}
-	return nil
-}
-
-// copiesOfRemoved returns, by the numbers of the removed rows, the added ones to which a merge has given one of their values.
-func (m *merger) copiesOfRemoved(t *table, side int, p *pairing) (map[int64][]row, error) {
-	restated := map[string][]row{}
-	for _, new := range p.added {
-		ids, err := t.pastContents(side, new, m.histories[side].Restated)
-		if err != nil {
-			return nil, err
-		}
-		for _, id := range ids {
-			restated[id] = append(restated[id], new)
-		}
-	}
-	if len(restated) == 0 {
-		return nil, nil
-	}
-
-	copies := map[int64][]row{}
-	for _, old := range p.removed {
-		ids, err := t.pastContents(base, old, m.histories[side].ValuesInBase)
-		if err != nil {
-			return nil, err
-		}
-		ids = slices.Insert(ids, 0, t.contentID(base, old))
-		isElsewhere := func(new row) bool { return numberOf(new) != numberOf(old) }
-		if i := slices.IndexFunc(ids, func(id string) bool { return slices.ContainsFunc(restated[id], isElsewhere) }); i >= 0 {
-			copies[numberOf(old)] = restated[ids[i]]
-		}
-	}
-	return copies, nil
-}
-
-// pastContents returns the contentID of each value that a history has for a row of a version. A value does not say for which name and layout of
-// the table it was written, so it tries those of the version and of the base.
-func (t *table) pastContents(version int, r row, values func(key []byte) ([][]byte, error)) (ids []string, err error) {
-	forms := []form{t.in[version]}
-	if own, was := t.in[version], t.in[base]; !bytes.Equal(own.Prefix, was.Prefix) || !slices.Equal(own.slots, was.slots) {
-		forms = append(forms, was)
-	}
-
-	end := wire.AppendKeyInt(nil, numberOf(r))
-	for _, f := range forms {
-		list, err := values(slices.Concat(f.Prefix, end))
-		if err != nil {
-			return nil, err
-		}
-		for _, value := range list {
-			if past, err := t.decode(f, end, value); err == nil { // otherwise it was written for another layout
-				ids = append(ids, t.contentID(version, past))
-			}
-		}
-	}
-	return ids, nil
 }
 
 // contentID returns a text that is equal for rows of any versions with the same content. References into their own table do not count.

@@ -264,7 +264,8 @@ func (m *merger) renumber(t *table, e *entry) error {
 		m.Renumbered = append(m.Renumbered, t.Name)
 	}
 
-	if t.highest++; t.highest < 0 {
+	t.highest++
+	if t.highest < 0 {
 		m.addObstacle("the table %s has no number left for a row", t.Name)
 	}
 	e.number = t.highest

@@ -153,7 +153,8 @@ func successorOf(old, new plaindb.Version, was *plaindb.Table) (successor *plain
 		places := pair.places()
 		all, kept := 0, 0
 		err := pair.eachRow(func(old, new []any) {
-			if all++; new != nil && isKept(old, new, places) {
+			all++
+			if new != nil && isKept(old, new, places) {
 				kept++
 			}
 		})
@@ -205,7 +206,8 @@ func isKept(old, new []any, places []int) bool {
 		if isUsual(old[from]) {
 			continue
 		}
-		if telling++; isEqual {
+		telling++
+		if isEqual {
 			equal++
 		}
 	}
@@ -287,7 +289,8 @@ func hasValuesOf(p tablePair, from, to int) (bool, error) {
 		if isUsual(old[from]) {
 			usual[old[from]] = true
 		} else if !sameCell(old[from], fallback) {
-			if telling++; isEqual {
+			telling++
+			if isEqual {
 				equal++
 			}
 		}

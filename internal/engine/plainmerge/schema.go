@@ -69,7 +69,8 @@ func (m *merger) missingRenames(version int) (missing []plaindb.Renaming) {
 	own := m.links[version]
 	for _, r := range slices.Concat(m.links[ours], m.links[theirs]) {
 		isDone := slices.Contains(own, r)
-		if r.Table = own.tableAfter(r.Table); !isDone && !slices.Contains(missing, r) {
+		r.Table = own.tableAfter(r.Table)
+		if !isDone && !slices.Contains(missing, r) {
 			missing = append(missing, r)
 		}
 	}
@@ -90,7 +91,8 @@ func (m *merger) matchTables() error {
 	origins := map[string]*plaindb.Table{}
 	for _, was := range m.Base.Tables {
 		name := m.finalName(was.Name, "")
-		if origins[aergosql.Fold(name)] = was; m.Table(name) != nil || was.Derived {
+		origins[aergosql.Fold(name)] = was
+		if m.Table(name) != nil || was.Derived {
 			continue
 		}
 		if err := m.checkDropped(was); err != nil {

@@ -15,6 +15,7 @@ import (
 
 // A life is a row that the commits of one side have written.
 type life struct {
+	before row         // as the first of them has found it; nil if that has inserted it
 	values []pastValue // oldest first
 	end    string      // of its state key now; empty if it is deleted
 }
@@ -188,7 +189,7 @@ func (t *table) livesIn(side int, commits []Commit) (all []*life, err error) {
 		for _, end := range slices.Sorted(maps.Keys(new)) {
 			l := living[from[end]]
 			if l == nil {
-				l = &life{}
+				l = &life{before: old[from[end]]}
 				all = append(all, l)
 			}
 			l.values = append(l.values, pastValue{new[end], c, l})

@@ -101,7 +101,8 @@ func (c *Copy) checkMerged(merged plainmerge.Result, in plainmerge.Input) error 
 		return c.conflictsError(merged)
 	}
 
-	if problems = append(problems, merged.Orphans...); len(problems) == 0 {
+	problems = append(problems, merged.Orphans...)
+	if len(problems) == 0 {
 		flaws, err := merged.NewFlaws(in.Ours.Version, in.Theirs.Version)
 		if err != nil {
 			return err

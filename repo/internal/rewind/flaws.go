@@ -75,7 +75,8 @@ func (r *restorer) checkFile(ctx context.Context, v versions, chosen []*sqlcontr
 		return err
 	}
 
-	if flaws = append(flaws, outdated...); len(flaws) > 0 {
+	flaws = append(flaws, outdated...)
+	if len(flaws) > 0 {
 		r.Flaw = fault.New(fault.RevertSchemaChanged, "Restore the related tables together, or change the later rows first. To restore all tables: aergo restore "+r.to.ID.Short()+" "+v.is.Name,
 			"nothing was restored, because it would leave %s in a wrong state: %s", v.is.Name, strings.Join(flaws, "; "))
 	}

@@ -1,0 +1,144 @@
+package plainmerge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+)
+
+// The rowids of a table without a key change in a VACUUM, a rebuild or a merge. This file finds such rows again by their content.
+
+// maxComparisons bounds the search for rows that were both moved and edited.
+const maxComparisons = 1_000_000
+
+// pairByCommits follows the rows without a key that the other side has changed through the commits of a side. So it finds a row that has moved,
+// however much it was edited since. It reports whether it has found one.
+func (m *merger) pairByCommits(t *table, p *pairing, side int) (hasMoved bool, err error) {
+	disputed := map[string]row{}
+	for _, old := range p.removed {
+		if t.isChangedBy(opposite(side), t.storedUnder(numberOf(old))) {
+			disputed[fingerprint(t.content(old))] = old
+		}
+	}
+	if len(disputed) == 0 || len(p.added) == 0 {
+		return false, nil
+	}
+	commits, err := m.histories[side].Commits()
+	if err != nil {
+		return false, err
+	}
+	lives, err := t.livesIn(side, commits)
+	if err != nil {
+		return false, err
+	}
+
+	for _, l := range lives {
+		old, new := t.earlierRowOf(l, disputed), t.stored[l.end][side]
+		if old != nil && new != nil && numberOf(new) != numberOf(old) && !p.hasPartner(old, new) {
+			p.pair(old, new)
+			hasMoved = true
+		}
+	}
+	return hasMoved, nil
+}
+
+// earlierRowOf returns the one among some rows, given by their content, that a life has once been. It returns nil for an inserted row.
+func (t *table) earlierRowOf(l *life, rows map[string]row) row {
+	if l.before == nil {
+		return nil
+	}
+	for _, v := range slices.Backward(l.values) {
+		if r := rows[fingerprint(t.content(v.row))]; r != nil {
+			return r
+		}
+	}
+	return rows[fingerprint(t.content(l.before))]
+}
+
+// pairByContent pairs the rows of a table without a key if some of them have moved, as in a VACUUM. It reports whether they have, or
+// were known to.
+func (t *table) pairByContent(p *pairing, updates [][3]row, side int, hasMoved bool) bool {
+	waiting := map[string][]row{}
+	for _, old := range p.removed {
+		if id := fingerprint(t.content(old)); !p.to[numberOf(old)] {
+			waiting[id] = append(waiting[id], old)
+		}
+	}
+	for _, new := range p.added {
+		if id := fingerprint(t.content(new)); len(waiting[id]) > 0 && !p.hasPartner(nil, new) {
+			p.pair(waiting[id][0], new)
+			waiting[id], hasMoved = waiting[id][1:], true
+		}
+	}
+
+	removed := slices.DeleteFunc(slices.Clone(p.removed), func(old row) bool { return p.to[numberOf(old)] })
+	added := slices.DeleteFunc(slices.Clone(p.added), func(new row) bool { return p.hasPartner(nil, new) })
+	if len(removed)*len(added) > maxComparisons {
+		return hasMoved
+	}
+	isFromElsewhere := func(all [3]row) bool {
+		inPlace := t.resemblance(all[base], all[side])
+		return slices.ContainsFunc(removed, func(old row) bool { return t.resemblance(old, all[side]) > inPlace })
+	}
+	isMovedDown := func(new row) bool { // a new row would come after all others
+		return slices.ContainsFunc(removed, func(old row) bool { return numberOf(new) < numberOf(old) && t.resemblance(old, new) > 0 })
+	}
+	isInGap := func(new row) bool { return t.storedUnder(numberOf(new))[base] == nil && isMovedDown(new) }
+	isDisputed := func(old row) bool { return t.isDisputedElsewhere(old, added, side) }
+
+	hasMoved = hasMoved || slices.ContainsFunc(updates, isFromElsewhere)
+	hasMoved = hasMoved || slices.ContainsFunc(added, isInGap)
+	hasMoved = hasMoved || slices.ContainsFunc(removed, isDisputed)
+	if hasMoved {
+		t.pairSimilar(p, removed, added)
+	}
+	return hasMoved
+}
+
+// isDisputedElsewhere tells whether the other side has changed a row of the base, and a side has a similar row under another number. A merge
+// can move a row in any direction, and to take the two for one row only leads to a question.
+func (t *table) isDisputedElsewhere(old row, added []row, side int) bool {
+	all := t.storedUnder(numberOf(old))
+	if !t.isChangedBy(opposite(side), all) {
+		return false
+	}
+
+	inPlace := 0
+	if all[side] != nil {
+		inPlace = t.resemblance(old, all[side])
+	}
+	return slices.ContainsFunc(added, func(new row) bool { return t.resemblance(old, new) > inPlace })
+}
+
+// isChangedBy tells whether a side has no row, or another content, under the key of a row of the base.
+func (t *table) isChangedBy(side int, all [3]row) bool {
+	return all[side] == nil || !sameCells(t.content(all[base]), t.content(all[side]))
+}
+
+// storedUnder returns the rows that the three versions have under a number.
+func (t *table) storedUnder(number int64) [3]row {
+	return t.stored[string(wire.AppendKeyInt(nil, number))]
+}
+
+// pairSimilar pairs rows that resemble each other, the most similar ones first.
+func (t *table) pairSimilar(p *pairing, removed, added []row) {
+	type candidate struct {
+		old, new    row
+		resemblance int
+	}
+	var candidates []candidate
+	for _, old := range removed {
+		for _, new := range added {
+			if resemblance := t.resemblance(old, new); resemblance > 0 {
+				candidates = append(candidates, candidate{old, new, resemblance})
+			}
+		}
+	}
+
+	slices.SortStableFunc(candidates, func(a, b candidate) int { return b.resemblance - a.resemblance })
+	for _, c := range candidates {
+		if !p.hasPartner(c.old, c.new) {
+			p.pair(c.old, c.new)
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package plainmerge
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+)
+
+// An earlier merge may have given a row another number on one side. This file finds such rows by the values that the merge has copied.
+
+// pairRenumbered finds the rows of the base to which an earlier merge has given another number on a side. A row that takes the number of a
+// later one displaces that too, so it updates isKept.
+func (m *merger) pairRenumbered(t *table, side int, p *pairing, isKept map[int64]bool) error {
+	isGone := func(old row) bool { return !isKept[numberOf(old)] }
+	if !slices.ContainsFunc(p.removed, isGone) {
+		return nil
+	}
+	copies, err := m.copiesOfRemoved(t, side, p)
+	if err != nil {
+		return err
+	}
+
+	for _, old := range p.removed {
+		if !isGone(old) {
+			continue
+		}
+		i := slices.IndexFunc(copies[numberOf(old)], func(new row) bool {
+			isVacant := !isKept[numberOf(new)] || len(copies[numberOf(new)]) > 0
+			return isVacant && numberOf(new) != numberOf(old) && !p.hasPartner(old, new)
+		})
+		if i >= 0 {
+			new := copies[numberOf(old)][i]
+			p.pair(old, new)
+			isKept[numberOf(new)], m.FollowsRows = false, true
+		}
+	}
+	return nil
+}
+
+// copiesOfRemoved returns, by the numbers of the removed rows, the added ones to which a merge has given one of their values.
+func (m *merger) copiesOfRemoved(t *table, side int, p *pairing) (map[int64][]row, error) {
+	restated := map[string][]row{}
+	for _, new := range p.added {
+		ids, err := t.pastContents(side, new, m.histories[side].Restated)
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range ids {
+			restated[id] = append(restated[id], new)
+		}
+	}
+	if len(restated) == 0 {
+		return nil, nil
+	}
+
+	copies := map[int64][]row{}
+	for _, old := range p.removed {
+		ids, err := t.pastContents(base, old, m.histories[side].ValuesInBase)
+		if err != nil {
+			return nil, err
+		}
+		ids = slices.Insert(ids, 0, t.contentID(base, old))
+		isElsewhere := func(new row) bool { return numberOf(new) != numberOf(old) }
+		if i := slices.IndexFunc(ids, func(id string) bool { return slices.ContainsFunc(restated[id], isElsewhere) }); i >= 0 {
+			copies[numberOf(old)] = restated[ids[i]]
+		}
+	}
+	return copies, nil
+}
+
+// pastContents returns the contentID of each value that a history has for a row of a version. A value does not say for which name and layout of
+// the table it was written, so it tries those of the version and of the base.
+func (t *table) pastContents(version int, r row, values func(key []byte) ([][]byte, error)) (ids []string, err error) {
+	forms := []form{t.in[version]}
+	if own, was := t.in[version], t.in[base]; !bytes.Equal(own.Prefix, was.Prefix) || !slices.Equal(own.slots, was.slots) {
+		forms = append(forms, was)
+	}
+
+	end := wire.AppendKeyInt(nil, numberOf(r))
+	for _, f := range forms {
+		list, err := values(slices.Concat(f.Prefix, end))
+		if err != nil {
+			return nil, err
+		}
+		for _, value := range list {
+			if past, err := t.decode(f, end, value); err == nil { // otherwise it was written for another layout
+				ids = append(ids, t.contentID(version, past))
+			}
+		}
+	}
+	return ids, nil
+}
