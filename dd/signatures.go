@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
@@ -188,7 +189,6 @@ func (s State) Collect(a object.Account, purpose string, id object.Hash, list []
 		}
 		c.Needed = d.Threshold()
 	}
-	var good []sign.Signature
 	for _, sig := range list {
 		if sig.Account != a || s.checkSignature(sig, sign.Purpose(purpose), id) != nil || slices.ContainsFunc(c.Good, func(g Signature) bool { return bytes.Equal(g.Key, sig.Key) }) {
 			continue
@@ -196,12 +196,17 @@ func (s State) Collect(a object.Account, purpose string, id object.Hash, list []
 		if d, err = s.descriptorOf(a, sig.Key); err != nil {
 			return c, err
 		}
-		c.Good, good, c.Needed = append(c.Good, sig), append(good, sig.plain()), d.Threshold()
+		c.Good, c.Needed = append(c.Good, sig), d.Threshold()
 	}
-	if len(good) == 0 || len(good) < d.Threshold() {
+	if d.IsTeam() {
+		if c.Good, err = s.completeForTeam(d, sign.Purpose(purpose), id, c.Good); err != nil {
+			return c, err
+		}
+	}
+	if len(c.Good) == 0 || len(c.Good) < d.Threshold() {
 		return c, nil
 	}
-	c.Seal, err = sign.SealBytes(d, good...)
+	c.Seal, err = sign.SealBytes(d, slicesx.Map(c.Good, Signature.plain)...)
 	return c, err
 }
 

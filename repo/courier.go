@@ -84,7 +84,11 @@ func (r *Repository) hasOwnWaiting(key crypto.Signer) (bool, error) {
 		return false, err
 	}
 	for _, st := range kept {
-		if !st.Request.HasTransactions() || !st.Ready || st.Account != account {
+		isOwn, err := r.ledger.SignsFor(account, st.Account)
+		if err != nil {
+			return false, err
+		}
+		if !st.Request.HasTransactions() || !st.Ready || !isOwn {
 			continue
 		}
 		if isSent, err := request.Sent(r.ledger, st.ID); err != nil || !isSent {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -59,7 +60,14 @@ func (c courier) withApproval(ctx context.Context, st request.Status) (MergeResu
 
 	review := branch.Review{Target: preview.Target, Request: preview.Request, Effect: preview.Effect}
 	approval, err := c.r.Ask(ctx, c.key, ApprovePreview{Approve{Source: source, Into: st.Branch}, review}, "")
-	return preview, []request.Request{approval.Request, st.Request}, err
+	if err != nil {
+		return preview, nil, err
+	}
+	approvals, err := c.r.WithOwnersApprovals(ctx, c.key, approval)
+	if err != nil {
+		return preview, nil, err
+	}
+	return preview, slicesx.Map(append(approvals, st), func(st request.Status) request.Request { return st.Request }), nil
 }
 
 // errMergeWaits is the cause of the error for a merge that the origin has stored.

@@ -85,7 +85,11 @@ func (p linkRequests) planOthersWork(ctx context.Context, push *plannedPush) err
 	var planned []request.Status
 	for _, st := range work {
 		isPlanned := slices.ContainsFunc(planned, func(other request.Status) bool { return other.Account == st.Account && other.Branch == st.Branch })
-		if isPlanned || st.Account == own || !isEditRequest(st.Request) {
+		isOwn, err := p.ledger.SignsFor(own, st.Account)
+		if err != nil {
+			return err
+		}
+		if isPlanned || isOwn || !isEditRequest(st.Request) {
 			continue
 		}
 		planned = append(planned, st)

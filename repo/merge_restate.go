@@ -120,6 +120,9 @@ func (s signer) completeRestated(q *sqlcontract.Request) error {
 	if data, ok := q.Args[sqlcontract.RowsArg].([]byte); ok {
 		q.GasLimit = rowsCall(q.Contract, data).GasLimit
 	}
+	if err := s.chooseAccount(q); err != nil {
+		return err
+	}
 	err := s.markProposal(q)
 	if fault.Is(err, fault.NotDeployed) { // the source has deployed the contract
 		return nil

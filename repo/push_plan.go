@@ -233,8 +233,12 @@ func (r *Repository) unsentSteps(by signer) ([]request.Step, error) {
 		if err != nil {
 			return nil, err
 		}
+		isOwn, err := r.ledger.SignsFor(by.account, h.Account)
+		if err != nil {
+			return nil, err
+		}
 		goesAtOnce := len(unsent) == 0 && r.outbox.isAwaited(step.ID)
-		if h.Account == by.account && isOnlyHere && !goesAtOnce {
+		if isOwn && isOnlyHere && !goesAtOnce {
 			unsent = append(unsent, step)
 		}
 	}

@@ -62,7 +62,11 @@ func (s signingAgain) transaction(t sqlcontract.VerifiedTransaction) (sqlcontrac
 	if s.by.preview {
 		return t, s.by.lacksKeyError()
 	}
-	return s.by.r.ledger.Verifier().SignAgain(t, basis, remaining, s.by.keys, s.by.key)
+	by, err := s.by.identityFor(t.Header().Account)
+	if err != nil {
+		return t, err
+	}
+	return s.by.r.ledger.Verifier().SignAgain(t, basis, remaining, by.keys, by.key)
 }
 
 // changedBasis returns the basis of a transaction with the new ids, or nil if it names no transaction that has one.

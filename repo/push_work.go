@@ -198,7 +198,11 @@ func (r *Repository) signersOfWork(key crypto.Signer, list []request.Status) ([]
 	var signers []signer
 	for _, st := range list {
 		isKnown := slices.ContainsFunc(signers, func(by signer) bool { return string(by.record.Name) == st.Branch })
-		if isKnown || !st.Ready || st.Account != account || !st.Request.HasTransactions() {
+		isOwn, err := r.ledger.SignsFor(account, st.Account)
+		if err != nil {
+			return nil, err
+		}
+		if isKnown || !st.Ready || !isOwn || !st.Request.HasTransactions() {
 			continue
 		}
 		by, err := r.signer(key, st.Branch)

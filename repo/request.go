@@ -65,6 +65,14 @@ func (r *Repository) Ask(ctx context.Context, key crypto.Signer, what RequestBod
 	if err != nil {
 		return request.Status{}, err
 	}
+	if q.Kind == request.Transaction { // it may be for the owner of its contract
+		as = q.Account()
+	}
+	return r.signRequest(key, q, as)
+}
+
+// signRequest signs a new request for an account, or only checks it if the key is nil.
+func (r *Repository) signRequest(key crypto.Signer, q request.Request, as objectstore.Account) (request.Status, error) {
 	if key != nil {
 		return request.Sign(r.ledger, key, q, as)
 	}

@@ -31,6 +31,9 @@ type signer struct {
 	mergeRequest *request.Status         // the request for the next merge, if somebody signed it before
 	round        *validator.BlockContext // consensus round; nil: the signer makes the blocks alone
 
+	// newOwners has the owners of the team tables that the signer has made after state, in the same unit.
+	newOwners map[string]objectstore.Account
+
 	// The following fields are for a merge.
 	onto         objectstore.Hash          // the first parent, if it is not the head
 	restarts     bool                      // the source is the head of the branch, which begins again at onto
@@ -66,7 +69,11 @@ func (p identity) seal(purpose sign.Purpose, ledger, id objectstore.Hash) ([]byt
 	if err != nil {
 		return nil, err
 	}
-	return sign.SealBytes(keys, signature)
+	signatures, err := keys.Complete(purpose, ledger, id, signature)
+	if err != nil {
+		return nil, err
+	}
+	return sign.SealBytes(keys, signatures...)
 }
 
 // sealerFor returns the party that signs the blocks of a producer: Options.Sealer if it has the producer's key, otherwise asks.
@@ -145,8 +152,11 @@ func (r *Repository) signerOn(key crypto.Signer, rec branch.Record) (signer, err
 
 // complete fills in a request for the branch and its present contracts.
 func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
-	q.Ledger, q.Branch, q.Account = s.r.ledger.ID(), s.record.ID, s.account
-	q.Keys, q.Price, q.Message = s.keys, s.offer, cmp.Or(q.Message, s.r.message)
+	if err := s.chooseAccount(&q); err != nil {
+		return q, err
+	}
+	q.Ledger, q.Branch = s.r.ledger.ID(), s.record.ID
+	q.Price, q.Message = s.offer, cmp.Or(q.Message, s.r.message)
 	if q.Stays = s.record.Scratch; q.Created.IsZero() {
 		q.Created = s.r.ledger.Now()
 	}

@@ -168,10 +168,20 @@ func (t *Transaction) run(ctx context.Context, r *Repository, step sqlcontract.I
 	if err := ctx.Err(); err != nil {
 		return e, err
 	}
-	step.Ledger, step.Account, step.Created = r.ledger.ID(), t.who, t.created
+	step.Ledger, step.Created, t.on.state = r.ledger.ID(), t.created, t.state
+	if err := t.on.chooseAccount(&step.Request); err != nil {
+		return e, err
+	}
+	isNewTeamTable, err := r.ledger.MakesTeamTable(t.state, step.Request)
+	if err != nil {
+		return e, err
+	}
+	if isNewTeamTable {
+		t.on.noteNewOwner(step.Request)
+	}
+
 	known := false
 	if step.ProposedTo, known = t.on.proposed[step.Contract]; !known || step.Kind == sqlcontract.KindDeploy {
-		t.on.state = t.state
 		if err := t.on.markProposal(&step.Request); err != nil {
 			return e, err
 		}

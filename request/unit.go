@@ -18,8 +18,8 @@ import (
 // A unit has the id of its last member. Nobody signs the list of members, so different requests can have that id. Therefore a stored
 // unit is never joined with another request, and the refusal of a unit covers its members.
 
-// OfUnit returns the request to admit all of the transactions or none. They must be signed, and have one account and one branch. For a
-// single transaction it returns the same as Of.
+// OfUnit returns the request to admit all of the transactions or none. They must be signed, and have one branch. They must also have one
+// account, unless one key has signed them all. For a single transaction it returns the same as Of.
 func OfUnit(members []sqlcontract.Transaction) (Request, error) {
 	if len(members) == 0 {
 		return Request{}, errors.New("a unit needs a transaction")

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -29,6 +30,7 @@ type unitSummary struct {
 
 // summarize checks that transactions can be the members of a unit. It does not verify them.
 func summarize(members []sqlcontract.Transaction) (s unitSummary, err error) {
+	var first sqlcontract.Header
 	seen := make(map[objectstore.Hash]bool, len(members))
 	for i, t := range members {
 		h, err := sqlcontract.DecodeHeader(t.Data)
@@ -36,7 +38,7 @@ func summarize(members []sqlcontract.Transaction) (s unitSummary, err error) {
 			return s, err
 		}
 		if i == 0 {
-			s.oldest, s.expiry = h, h.Expiry
+			first, s.oldest, s.expiry = h, h, h.Expiry
 		}
 
 		id := t.ID()
@@ -44,7 +46,7 @@ func summarize(members []sqlcontract.Transaction) (s unitSummary, err error) {
 			return s, fmt.Errorf("the unit has transaction %s twice", id.Short())
 		}
 		seen[id] = true
-		if err := checkMember(t, h, s.oldest); err != nil {
+		if err := checkMember(t, members[0], h, first); err != nil {
 			return s, fmt.Errorf("transaction %s of the unit: %w", id.Short(), err)
 		}
 		s.add(h)
@@ -52,8 +54,10 @@ func summarize(members []sqlcontract.Transaction) (s unitSummary, err error) {
 	return s, nil
 }
 
-// checkMember checks a transaction, whose header is h, against the header of another member.
-func checkMember(t sqlcontract.Transaction, h, other sqlcontract.Header) error {
+// checkMember checks a transaction, whose header is h, against another member and its header.
+func checkMember(t, member sqlcontract.Transaction, h, other sqlcontract.Header) error {
+	isSameAccount := h.Account == other.Account
+	isSameSigner := isSameAccount || haveSameKey(t, member)
 	switch {
 	case len(t.Seal) == 0:
 		return errors.New("it is not signed")
@@ -63,12 +67,19 @@ func checkMember(t sqlcontract.Transaction, h, other sqlcontract.Header) error {
 		return errors.New("it is the patch of a merge")
 	case len(h.Branch) != objectstore.HashSize:
 		return errors.New("it names no branch")
-	case h.Account != other.Account || !bytes.Equal(h.Branch, other.Branch):
+	case !isSameSigner || !bytes.Equal(h.Branch, other.Branch):
 		return errors.New("it has another account or branch than the transactions before it")
-	case h.By != other.By:
+	case isSameAccount && h.By != other.By:
 		return fault.New(fault.KeyRotated, "Make a new request.", "it is signed with other keys than the transactions before it")
 	}
 	return nil
+}
+
+// haveSameKey reports whether one key has signed two transactions, as when an admin signs one of them for the team.
+func haveSameKey(a, b sqlcontract.Transaction) bool {
+	first, _ := sign.SoleSigner(a.Seal)
+	second, _ := sign.SoleSigner(b.Seal)
+	return first != nil && bytes.Equal(first, second)
 }
 
 func (s *unitSummary) add(h sqlcontract.Header) {

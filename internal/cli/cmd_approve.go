@@ -3,9 +3,11 @@ package cli
 import (
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 func approveCommand(a *app) *cmdline.Command {
@@ -51,19 +53,25 @@ func runApprove(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return a.branchError(r, source, err)
 	}
-	if a.hosted() {
-		if _, err := a.deliver(nil, st); err != nil {
-			return err
-		}
-	}
-	answers, err := r.Run(a.ctx, nil, st.Request)
-	if err == nil {
-		err = answers[0].Err
-	}
+	list, err := a.withOwnersApprovals(r, st)
 	if err != nil {
 		return err
 	}
-	p := *answers[0].Approval
+	if a.hosted() {
+		if _, err := a.deliver(nil, list...); err != nil {
+			return err
+		}
+	}
+	answers, err := r.Run(a.ctx, nil, slicesx.Map(list, func(st request.Status) request.Request { return st.Request })...)
+	if err != nil {
+		return err
+	}
+	for _, answer := range answers {
+		if answer.Err != nil {
+			return answer.Err
+		}
+	}
+	p := *answers[len(answers)-1].Approval
 	a.showApproved(r, p.Source.String(), what.Into)
 	a.Done("Block %s approved for %s by %s.", p.Source.Short(), p.Branch, a.Who(p.Account))
 	if !a.hosted() {

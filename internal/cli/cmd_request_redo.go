@@ -30,7 +30,7 @@ func requestRedo(a *app, c *ucli.Context, r *repo.Repository) error {
 	switch {
 	case st.Ran():
 		return st.Problem
-	case st.Account != a.account():
+	case !a.signsFor(st.Account):
 		return fault.New(fault.InvalidChoice, "Ask its author.", "request %s is not yours", id)
 	case st.Problem == nil:
 		return fault.New(fault.InvalidChoice, "Withdraw it first: aergo request reject "+id, "request %s can still run, so the change would be made twice", id)

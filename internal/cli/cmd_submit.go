@@ -125,7 +125,7 @@ func sayDraftRequests(a *app, r *repo.Repository) (n int, err error) {
 	}
 	account := a.account()
 	for _, st := range kept {
-		if !st.Ready || st.Request.Kind == request.Change || st.Request.HasTransactions() && st.Account == account {
+		if !st.Ready || st.Request.Kind == request.Change || st.Request.HasTransactions() && a.signsFor(st.Account) {
 			continue
 		}
 		if received, err := request.Received(r.Ledger(), st.ID); err != nil {

@@ -119,7 +119,7 @@ func (a *app) waitingForCreator(creator objectstore.Account) string {
 
 // isStuck reports whether a stored request of the user cannot run, and has not been rejected by a person.
 func (a *app) isStuck(st request.Status) bool {
-	return st.Problem != nil && !st.Ran() && !fault.Is(st.Problem, fault.Rejected) && st.Account == a.account()
+	return st.Problem != nil && !st.Ran() && !fault.Is(st.Problem, fault.Rejected) && a.signsFor(st.Account)
 }
 
 // isContribution reports whether a request is known to be for a colleague's unregistered branch.

@@ -117,9 +117,8 @@ func (a *app) sayRan(r *repo.Repository) error {
 	if len(kept) == 0 || err != nil {
 		return err
 	}
-	own := a.account()
 	for _, st := range kept {
-		if !st.Ran() || st.Account != own || st.Request.Kind == request.Approval {
+		if !st.Ran() || !a.signsFor(st.Account) || st.Request.Kind == request.Approval {
 			continue
 		}
 		answers := []repo.Answer{{Waiting: true}}

@@ -138,7 +138,7 @@ func countsBack(rev string) bool { return strings.ContainsAny(rev, "~^") }
 func (a *app) hasOwnWaiting(rev string) bool {
 	return slices.ContainsFunc(a.waitingAt(rev), func(t sqlcontract.Transaction) bool {
 		h, err := sqlcontract.DecodeHeader(t.Data)
-		return err == nil && h.Account == a.account()
+		return err == nil && a.signsFor(h.Account)
 	})
 }
 

@@ -41,11 +41,31 @@ func (a *app) ask(r *repo.Repository, what repo.RequestBody) error {
 	if err != nil {
 		return err
 	}
+	list, err := a.withOwnersApprovals(r, st)
+	if err != nil {
+		return err
+	}
 	out := ""
 	if a.request != nil {
 		out = a.request.Output
 	}
-	return a.leave(r, out, st)
+	return a.leave(r, out, list...)
+}
+
+// withOwnersApprovals returns a new request, after the approvals that the user gives with it as the owner of contracts.
+func (a *app) withOwnersApprovals(r *repo.Repository, st request.Status) ([]request.Status, error) {
+	key, _, err := a.asks()
+	if err != nil {
+		return nil, err
+	}
+	return r.WithOwnersApprovals(a.ctx, key, st)
+}
+
+// signsFor reports whether an account is the user's own, or one that they hold for the team. An error counts as no, because the result
+// only decides what is shown as theirs.
+func (a *app) signsFor(account objectstore.Account) bool {
+	signs, _ := a.repo.Ledger().SignsFor(a.account(), account)
+	return signs
 }
 
 func (a *app) makeRequest(r *repo.Repository, what repo.RequestBody) (request.Status, error) {

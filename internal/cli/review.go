@@ -113,11 +113,15 @@ func (e reviewer) send(what repo.RequestBody, branches ...string) (repo.Answer, 
 	if err != nil {
 		return repo.Answer{}, err
 	}
-	answers, err := e.app.deliver(branches, st)
+	list, err := e.app.withOwnersApprovals(e.Repo, st)
 	if err != nil {
 		return repo.Answer{}, err
 	}
-	return answers[0], nil
+	answers, err := e.app.deliver(branches, list...)
+	if err != nil {
+		return repo.Answer{}, err
+	}
+	return answers[len(answers)-1], nil
 }
 
 // step sends a call that adds an entry to a request, and prints the result. A number of 0 is that which the call returns.

@@ -17,7 +17,7 @@ import (
 )
 
 // roleContract is the system contract that stores the roles of all contracts.
-const roleContract = "aergo_role"
+const roleContract = ledger.RoleContract
 
 // roleFlags returns the flags of grant and revoke. who is the name of the one that names the account.
 func roleFlags(who string) []ucli.Flag {

@@ -44,3 +44,21 @@ func (d Descriptor) Complete(p Purpose, ledger, hash [32]byte, signatures ...Sig
 	}
 	return []Signature{signatures[0], second}, nil
 }
+
+// SoleSigner returns the key of the one person who has made a seal, or nil if it has the signatures of several or is damaged. isForTeam
+// tells whether they have signed with a TeamDescriptor. It verifies nothing.
+func SoleSigner(seal []byte) (key []byte, isForTeam bool) {
+	s, err := ParseSeal(seal)
+	if err != nil {
+		return nil, false
+	}
+	if len(s.Signatures) == 1 {
+		return s.Signatures[0].Key, false
+	}
+
+	common := slices.IndexFunc(s.Signatures, func(sig Signature) bool { return slices.Equal(sig.Key, commonPublicKey()) })
+	if len(s.Signatures) != 2 || common < 0 {
+		return nil, false
+	}
+	return s.Signatures[1-common].Key, true
+}

@@ -15,8 +15,9 @@ const UsualCall = 8<<10 - 200
 
 // Action is a CREATE ACTION up to its first END.
 type Action struct {
-	Text  string
-	words []string // its tokens, with names in small letters
+	Text     string
+	words    []string // its tokens, with names in small letters, as they were before Share
+	isShared bool
 }
 
 // Actions has the actions of a source by their names.
@@ -31,7 +32,9 @@ func In(source string) Actions {
 		if words[i] == "create" && words[i+1] == "action" {
 			from = i
 		} else if from >= 0 && words[i] == ";" && words[i+1] == "end" {
-			actions[words[from+2]], from = Action{source[tokens[from].Start:tokens[i+1].End], words[from:i]}, -1
+			a := Action{Text: source[tokens[from].Start:tokens[i+1].End]}
+			a.words, a.isShared = asOwners(words[from:i])
+			actions[words[from+2]], from = a, -1
 		}
 	}
 	return actions
@@ -67,6 +70,9 @@ func (actions Actions) Refresh(source string, t Table) (_ string, edited bool) {
 
 	for name, a := range fresh {
 		if was, ok := actions[name]; ok && slices.Equal(was.words, generated[name].words) {
+			if was.isShared {
+				a.Text = a.forEditors()
+			}
 			source = strings.Replace(source, was.Text, a.Text, 1)
 		}
 	}

@@ -98,6 +98,9 @@ func checkRights(s *gateway.Session, branch string, file *importer.File) error {
 		if t.Exists {
 			q.Kind, q.Action = sqlcontract.KindCall, t.LoadAction()
 		}
+		if q.Account, err = l.SigningAccount(state, q); err != nil {
+			return err
+		}
 		if owner, err := l.ProposedTo(state, q); err != nil {
 			return err
 		} else if owner != "" {

@@ -99,7 +99,8 @@ func (b *Book) accepts(v Review, p repo.Proposal, account objectstore.Account) (
 	if err := cmp.Or(err1, err2); err != nil {
 		return false, err
 	}
-	return b.l.MayAccept(target.State, found.Header, account)
+	accepting, err := b.l.AcceptingAccount(target.State, found.Header, account)
+	return accepting != "", err
 }
 
 // MayMerge fails unless an account can merge a request now. It must approve the proposals while it does.
@@ -125,7 +126,7 @@ func (b *Book) MayMerge(q Request, v Review, by objectstore.Account) error {
 		if accepts, err := b.accepts(v, p, by); err != nil {
 			return err
 		} else if !accepts && p.AcceptedBy == "" {
-			return fault.New(fault.ProposalNotAccepted, "Ask "+b.l.Called(p.Owner)+" for: "+ask, "%s is a proposal, which needs the approval of %s", p.Text, b.l.Called(p.Owner))
+			return fault.New(fault.ProposalNotAccepted, "Ask "+b.l.Approver(p.Owner)+" for: "+ask, "%s is a proposal, which needs the approval of %s", p.Text, b.l.Approver(p.Owner))
 		}
 	}
 	return nil

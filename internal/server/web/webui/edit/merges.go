@@ -135,8 +135,16 @@ func approve(ctx context.Context, s *gateway.Session, key crypto.Signer, what re
 	if err != nil {
 		return err
 	}
-	_, err = submitSigned(ctx, s, signed)
-	return err
+	approvals, err := s.View.WithOwnersApprovals(ctx, key, signed)
+	if err != nil {
+		return err
+	}
+	for _, approval := range approvals {
+		if _, err := submitSigned(ctx, s, approval); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // submitSigned runs a merge or an approval, unless it has to wait for approvals or for the producer.

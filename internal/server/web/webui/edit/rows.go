@@ -30,13 +30,17 @@ func CheckRows(view *repo.Repository, account objectstore.Account, branch, contr
 	if err != nil {
 		return err
 	}
+	signsForOwner, err := view.Ledger().SignsFor(account, info.Owner)
+	if err != nil {
+		return err
+	}
 	b, err := view.Ledger().Branch(branch)
 	switch {
 	case err != nil:
 		return err
 	case !c.OwnerMay("WRITE"):
 		return fault.New(fault.CallerNotAllowed, "Open a row to see its actions.", "only actions can change the rows of %s", contract)
-	case b.Registered && account != info.Owner && len(c.Writers) == 0:
+	case b.Registered && !signsForOwner && len(c.Writers) == 0:
 		return fault.New(fault.CallerNotAllowed, "Propose your changes on a branch of your own, or open a row to see its actions.",
 			"on %s, only the owner of %s can edit its rows", branch, contract)
 	}

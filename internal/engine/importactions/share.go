@@ -1,0 +1,58 @@
+package importactions
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+)
+
+// Editor is the role with which the editors of a team write a contract.
+const Editor = "editor"
+
+const (
+	// sharedComment tells a shared source from one whose author has chosen the same role.
+	sharedComment = "-- The editors of the team may write these tables."
+	editorRule    = "ROLE (" + Editor + ") MAY WRITE;"
+	editorRole    = "ROLE (" + Editor + ")"
+)
+
+// editorWords is editorRole as the words of an Action.
+var editorWords = []string{"role", "(", Editor, ")"}
+
+// IsShared reports whether a source comes from Share.
+func IsShared(source string) bool { return strings.Contains(source, sharedComment) }
+
+// Share returns a source that the role Editor may write, with SQL and with the actions of an import. The source must have no other
+// actions, and no ROLE … MAY WRITE of its own. Share can be repeated, after actions were added.
+func Share(source string) string {
+	for _, a := range In(source) {
+		source = strings.Replace(source, a.Text, a.forEditors(), 1)
+	}
+	if IsShared(source) {
+		return source
+	}
+	return strings.TrimRight(source, " \n") + "\n\n" + sharedComment + "\n" + editorRule + "\n"
+}
+
+// forEditors returns the text of an action with the role Editor in place of OWNER.
+func (a Action) forEditors() string {
+	tokens := aergosql.Split(a.Text)
+	word := func(i int) string { return strings.ToUpper(a.Text[tokens[i].Start:tokens[i].End]) }
+	for i := 0; i+2 < len(tokens); i++ {
+		if word(i) == "OWNER" && word(i+1) == "AS" && word(i+2) == "BEGIN" {
+			return a.Text[:tokens[i].Start] + editorRole + a.Text[tokens[i].End:]
+		}
+	}
+	return a.Text
+}
+
+// asOwners returns the words of an action as they were before Share, and whether they differ.
+func asOwners(words []string) (_ []string, wasShared bool) {
+	body := slices.Index(words, "begin") - 1 // the word AS
+	role := body - len(editorWords)
+	if role < 0 || !slices.Equal(words[role:body], editorWords) {
+		return words, false
+	}
+	return slices.Concat(words[:role], []string{"owner"}, words[body:]), true
+}
