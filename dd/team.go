@@ -97,6 +97,9 @@ func (s State) HandToTeam(account object.Account, except ...object.Account) (Cha
 	if err != nil {
 		return nil, err
 	}
+	if present.IsTeam() && len(keys) > maxTeamKeys { // no key can be added, but a former admin's must still go
+		keys = slices.DeleteFunc(keys, func(key []byte) bool { return !present.Has(key) })
+	}
 	if present.IsTeam() && slices.EqualFunc(present.Holders(), keys, bytes.Equal) {
 		return nil, nil
 	}

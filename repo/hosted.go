@@ -14,8 +14,8 @@ import (
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
 )
 
-// Apply makes one directory block with all of the operations, which people have signed, or with none. They may only change names, keys and
-// roles. The node's key must belong to the producer of the directory, or one of its validators must run here.
+// Apply makes one directory block with all of the operations, which people have signed, or with none. They may only change names, keys,
+// roles and the threshold. The node's key must belong to the producer of the directory, or one of its validators must run here.
 func (s Node) Apply(ops ...dd.SignedOperation) error {
 	if err := s.admitWrite(context.Background()); err != nil {
 		return err
@@ -33,7 +33,7 @@ func (s Node) mayApply(head dd.State, ops []dd.SignedOperation) error {
 		if err != nil {
 			return fault.New(fault.InvalidRequest, "", "%w", err)
 		}
-		if !slices.Contains([]dd.OperationKind{dd.KindIdentity, dd.KindKeys, dd.KindGrant, dd.KindRevoke}, op.Kind) {
+		if !slices.Contains([]dd.OperationKind{dd.KindIdentity, dd.KindKeys, dd.KindGrant, dd.KindRevoke, dd.KindThreshold}, op.Kind) {
 			return fault.New(fault.InvalidRequest, "Send it as a request.", "the operation %s cannot be applied together with others", op.Kind)
 		}
 		if within, err := s.withinChangeLimit(head, op.Account); !within {

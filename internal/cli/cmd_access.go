@@ -39,7 +39,7 @@ func hostedAccess(a *app, c *ucli.Context, s hostSession) error {
 // rightsOnHost says what each role allows.
 var rightsOnHost = map[dd.Role]string{
 	dd.Reader: "read", dd.Writer: "read, call, propose, approve", dd.Producer: "read, call, propose, approve, merge",
-	dd.Admin: "read, grant roles, and merge if also writer", dd.Machine: "read, make blocks", dd.Registrar: "add people", dd.Caller: "call",
+	dd.Editor: "edit the team's tables", dd.Admin: "read, grant roles, and merge if also writer", dd.Machine: "read, make blocks", dd.Registrar: "add people", dd.Caller: "call",
 }
 
 // printAccess prints the roles of a person with their sources. where names the ledgers that were searched.

@@ -61,7 +61,7 @@ func directoryShow(a *app, c *ucli.Context, r *repo.Repository) error {
 	})
 	ddSection(a, "grants", foremost(d.Grants, all, rankGrant), len(d.Grants), func(n int) ([]string, string) {
 		g := d.Grants[n]
-		return []string{a.Who(g.Account), string(g.Role), human.Clean(g.Pattern), "by " + a.Who(g.By), a.Date(time.UnixMilli(g.Since))}, ""
+		return []string{a.Who(g.Account), string(g.Shown().Role), human.Clean(g.Shown().Pattern), "by " + a.Who(g.By), a.Date(time.UnixMilli(g.Since))}, ""
 	})
 	ddSection(a, "branches", foremost(d.Branches, all, rankBranch), len(d.Branches), func(n int) ([]string, string) {
 		return directoryBranch(a, d.Branches[n])

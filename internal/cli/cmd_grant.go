@@ -17,6 +17,8 @@ func grantCommand(a *app) *cmdline.Command {
 signs blocks. The role registrar, which a single sign-on server needs, can name accounts and make
 them readers or writers. A caller can call actions on registered branches, and reads nothing.
 
+An editor is a writer of all branches who also edits the rows of the team's tables.
+
 aergo grant caller --to anybody --contract C lets every account call the PUBLIC actions of C on main,
 which must have a price.
 

@@ -17,7 +17,7 @@ func inviteCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "invite", Usage: "invite a person to a hosted ledger or an organisation", ArgsUsage: "NAME", Category: "trust", Action: a.inHostSession(runInvite),
 		Flags: []ucli.Flag{
-			&ucli.StringFlag{Name: "role", Value: string(dd.Reader), Usage: "give the role `R`: reader (default), writer, producer or admin"},
+			&ucli.StringFlag{Name: "role", Value: string(dd.Reader), Usage: "give the role `R`: reader (default), writer, editor, producer or admin"},
 			&ucli.StringFlag{Name: "expires", Value: "7d", Usage: "the link expires after `TIME`, such as 12h or 7d (default)"},
 			onFlag("HOST/OWNER[/NAME]"),
 		},
@@ -27,14 +27,15 @@ gets the role at once. A second invitation for a name replaces the first, and ae
 withdraws it. Outside of a ledger, the person joins only your organisation.
 
 A reader reads. A writer also calls actions, proposes any change on a branch of their own, and
-approves. A producer also merges. An admin also invites and removes people.`,
+approves. An editor is a writer who also edits the rows of the team's tables. A producer is a writer
+who also merges. An admin also invites and removes people.`,
 	}
 }
 
 func runInvite(a *app, c *ucli.Context, s hostSession) error {
 	expires, err1 := flags.Expiry(c, s.Now)
 	who := hosting.Invited{Name: c.Args().First(), Role: dd.Role(c.String("role")), Expires: expires}
-	_, err2 := hosting.RolesFor(who.Role)
+	err2 := hosting.CheckRole(who.Role)
 	_, once, err3 := ed25519.GenerateKey(nil)
 	switch err := cmp.Or(err1, err2, err3, dd.CheckIdentityName(who.Name)); {
 	case err != nil:

@@ -38,8 +38,12 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 		return fault.New(fault.InvalidArgument, "aergo "+form, "--%s WHO is missing", who)
 	case name == anybody && role == string(dd.Caller):
 		return a.changeOpening(verb == "grant", contract, branch)
+	case contract == "" && role == string(dd.Editor) && branch != "":
+		return fault.New(fault.InvalidArgument, "Leave --branch out.", "the role editor is always for all branches")
+	case contract == "" && role == string(dd.Editor):
+		return a.changeDirectoryRole(c, verb, role, name)
 	case contract == "" && !directory:
-		return fault.New(fault.InvalidArgument, "aergo "+form, "%s is not a role on branches (reader, writer, producer, admin, machine, registrar, caller); for a role of a contract add --contract", role)
+		return fault.New(fault.InvalidArgument, "aergo "+form, "%s is not a role on branches (reader, writer, editor, producer, admin, machine, registrar, caller); for a role of a contract add --contract", role)
 	case contract != "" && directory && !slices.Contains([]dd.Role{dd.Machine, dd.Registrar, dd.Caller}, dd.Role(role)): // contracts may have roles of these names
 		return fault.New(fault.InvalidArgument, "Run the command without --contract.", "%s is a role on branches, not of a contract", role)
 	case contract == "":
@@ -147,17 +151,22 @@ func (a *app) changeDirectoryRole(c *ucli.Context, verb, role, name string) erro
 
 // changeRoleOn grants or revokes a role on the branches of a pattern.
 func (a *app) changeRoleOn(r *repo.Repository, verb, role, pattern string, account objectstore.Account) error {
-	var change dd.Change = dd.Grant{Role: dd.Role(role), Pattern: pattern, Account: account}
-	what := "now"
-	if verb == "revoke" {
-		change, what = dd.Revoke{Role: dd.Role(role), Pattern: pattern, Account: account}, "no longer"
-	}
 	state, err := r.Ledger().DD().Head()
 	if err != nil {
 		return err
 	}
+	grant := dd.Grant{Role: dd.Role(role), Pattern: pattern, Account: account}
+	changesFor, what := grantChanges, "now"
+	if verb == "revoke" {
+		changesFor, what = revokeChanges, "no longer"
+	}
+	changes, err := changesFor(state, grant)
+	if err != nil {
+		return err
+	}
+
 	newcomer := verb == "grant" && dd.Role(role) == dd.Reader && ledger.MayRead(state, account, nil) != nil
-	if done, err := a.change(r, change); done || err != nil {
+	if done, err := a.changes(r, changes); done || err != nil {
 		return err
 	}
 	a.Done("%s %s %s of %s.", a.WhoDoes(account, "is"), what, role, human.Branches(pattern))

@@ -63,7 +63,7 @@ func (a *app) accessOf(r *repo.Repository, account objectstore.Account) (jsonvie
 		return is, err
 	}
 	for _, g := range grants {
-		is.Roles = append(is.Roles, jsonview.BranchRole{Role: string(g.Role), Branches: g.Pattern})
+		is.Roles = append(is.Roles, jsonview.BranchRole{Role: string(g.Shown().Role), Branches: g.Shown().Pattern})
 	}
 	branches, err := r.Ledger().Branches()
 	if err != nil {

@@ -171,7 +171,7 @@ func (cp *Completer) arguments(t Line, kind cmdline.Completion, verbs []*cmdline
 		return cp.keyNames(), ""
 	case cmdline.Role:
 		if n == 0 {
-			return plainWords([]string{"reader", "writer", "producer", "admin", "machine", "registrar"}), ""
+			return plainWords([]string{"reader", "writer", "editor", "producer", "admin", "machine", "registrar"}), ""
 		}
 	case cmdline.ActionAndArguments:
 		w := cp.ledgerWords(t)

@@ -18,7 +18,6 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
@@ -102,17 +101,6 @@ func (i Invitation) Describe() string {
 	return fmt.Sprintf("%s invites you as %s, to be %s.", i.By, i.Name, Position(i.Role, i.Steps[0].Place))
 }
 
-// Position names a role in a ledger or organisation.
-func Position(role dd.Role, place string) string {
-	switch {
-	case !IsOrg(place):
-		return string(role) + " of " + place
-	case role == dd.Admin:
-		return "admin of the organisation " + OwnerOf(place)
-	}
-	return "member of the organisation " + OwnerOf(place)
-}
-
 // Step is the part of an invitation for one directory. After its operations, the one-time key and Keep sign for Account.
 type Step struct {
 	Changes
@@ -151,31 +139,6 @@ func (s SignedInvitation) Open(key []byte, now time.Time) (i Invitation, err err
 	return i, nil
 }
 
-// RolesFor returns the roles that somebody gets who is invited with one. An admin could grant themselves the role writer, and needs it to merge.
-func RolesFor(role dd.Role) ([]dd.Role, error) {
-	switch role {
-	case dd.Reader, dd.Writer, dd.Producer:
-		return []dd.Role{role}, nil
-	case dd.Admin:
-		return []dd.Role{dd.Admin, dd.Writer}, nil
-	}
-	return nil, fault.New(fault.InvalidValue, "Use reader, writer, producer or admin.", "%q is not a role for a person", role)
-}
-
-// grant signs the roles of an invitation.
-func (d *Directory) grant(account objectstore.Account, role dd.Role) error {
-	roles, err := RolesFor(role)
-	if err != nil {
-		return err
-	}
-	if IsOrg(d.Place) {
-		if err := d.sign("", dd.Grant{Role: dd.Reader, Pattern: peoplePattern, Account: account}); err != nil || role != dd.Admin {
-			return err
-		}
-	}
-	return d.sign("invitation", slicesx.Map(roles, func(r dd.Role) dd.Change { return dd.Grant{Role: r, Pattern: "*", Account: account} })...)
-}
-
 // Invite gives a person a role in a ledger or organisation. If the client administers the organisation, the person joins that too. Somebody who is
 // known already gets the role at once. For anybody else, linked is true: the role waits for the holder of the key once.
 func (c *Client) Invite(ctx context.Context, d *Directory, who Invited, once crypto.Signer) (linked bool, err error) {
@@ -184,6 +147,12 @@ func (c *Client) Invite(ctx context.Context, d *Directory, who Invited, once cry
 	}
 	if strings.HasPrefix(who.Name, teamPrefix) {
 		return false, fault.New(fault.InvalidValue, "Choose another name.", "only the names of teams begin with %s", teamPrefix)
+	}
+	if err := d.prepareFor(who.Role); err != nil {
+		return false, err
+	}
+	if err := d.send(ctx); err != nil { // the invitation may wait for days, and the admins can change meanwhile
+		return false, err
 	}
 	all, roles := []*Directory{d}, []dd.Role{who.Role, dd.Reader}
 	person, known, err := d.named(who.Name)

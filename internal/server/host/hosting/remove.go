@@ -44,7 +44,7 @@ func rolesIn(state dd.State, log iter.Seq2[dd.Block, error], accounts ...objects
 	for _, r := range all {
 		if slices.Contains(accounts, r.Account) {
 			by, _, failed := state.NameOf(r.By)
-			list, err = append(list, Role{r.Role, r.Pattern, messages[r.Grant()], cmp.Or(by, string(r.By)), time.UnixMilli(r.Since).UTC()}), cmp.Or(err, failed)
+			list, err = append(list, Role{r.Shown().Role, r.Shown().Pattern, messages[r.Grant()], cmp.Or(by, string(r.By)), time.UnixMilli(r.Since).UTC()}), cmp.Or(err, failed)
 		}
 	}
 	return list, err

@@ -20,6 +20,8 @@ const (
 	teamPrefix = "team."
 	// teamMessage, followed by names, is the message of a grant that teams have caused. Only such a grant ends with them.
 	teamMessage = "team "
+	// editorsSuffix follows the id of a ledger in the pattern of a second grant, which makes a team's role writer there the role editor.
+	editorsSuffix = "/editors"
 )
 
 // Team is a group of people with the same role in some ledgers.
@@ -49,6 +51,8 @@ func (d *Directory) roster() (r Roster, err error) {
 	}
 	for _, role := range roles {
 		switch name := names[role.Account]; {
+		case teams[name] != nil && strings.HasSuffix(role.Pattern, editorsSuffix): // it is sorted after the first grant
+			teams[name].Roles[strings.TrimSuffix(role.Pattern, editorsSuffix)] = dd.Editor
 		case teams[name] != nil:
 			teams[name].Roles[role.Pattern] = role.Role
 		case teams[role.Pattern] != nil:
@@ -140,7 +144,7 @@ func (c *Client) SetMembers(ctx context.Context, org *Directory, team string, pe
 	if err := org.send(ctx); err != nil {
 		return nil, err
 	}
-	missing, changes := slicesx.Set(slicesx.Map(roles, func(r dd.RoleRecord) string { return r.Pattern })), []RoleChange{}
+	missing, changes := slicesx.Set(slicesx.Map(roles, func(r dd.RoleRecord) string { return strings.TrimSuffix(r.Pattern, editorsSuffix) })), []RoleChange{}
 	err = c.each(ctx, list.Ledgers, func(d *Directory) error {
 		if hosted, err := d.Hosted(); err != nil || !missing[d.Ledger().String()] {
 			return err
@@ -179,27 +183,46 @@ func (c *Client) SetRole(ctx context.Context, org, d *Directory, team string, ro
 	if err := cmp.Or(err, d.mayAdminister()); err != nil {
 		return nil, err
 	}
-	roles, err := org.rolesOf(account)
-	var list []dd.Change
-	for _, r := range roles {
-		if r.Pattern == d.Ledger().String() && r.Role != role {
-			list = append(list, dd.Revoke(r.Grant()))
-		}
+	if err := org.signTeamRole(account, d.Ledger(), role); err != nil {
+		return nil, err
 	}
-	if role != "" && err == nil {
-		_, err = RolesFor(role)
-		list = append(list, dd.Grant{Role: role, Pattern: d.Ledger().String(), Account: account})
+	if err := d.prepareFor(role); err != nil {
+		return nil, err
 	}
-	if err == nil {
-		err = org.sign("", list...)
-	}
-	if err == nil {
-		err = org.send(ctx)
-	}
-	if err != nil {
+	if err := org.send(ctx); err != nil {
 		return nil, err
 	}
 	return d.follow(ctx, org)
+}
+
+// signTeamRole signs, in an organisation, that a team has exactly one role in a ledger, or none if role is empty.
+func (d *Directory) signTeamRole(team objectstore.Account, ledger objectstore.Hash, role dd.Role) error {
+	var wanted []dd.Grant
+	switch pattern := ledger.String(); role {
+	case "":
+	case dd.Editor:
+		wanted = []dd.Grant{{Role: dd.Writer, Pattern: pattern, Account: team}, {Role: dd.Writer, Pattern: pattern + editorsSuffix, Account: team}}
+	default:
+		if err := CheckRole(role); err != nil {
+			return err
+		}
+		wanted = []dd.Grant{{Role: role, Pattern: pattern, Account: team}}
+	}
+	present, err := d.rolesOf(team)
+	if err != nil {
+		return err
+	}
+
+	var changes []dd.Change
+	for _, r := range present {
+		if strings.HasPrefix(r.Pattern, ledger.String()) && !slices.Contains(wanted, r.Grant()) {
+			changes = append(changes, dd.Revoke(r.Grant()))
+		}
+	}
+	for _, g := range wanted {
+		changes = append(changes, g)
+	}
+	return d.sign("", changes...)
 }
 
 // follow makes the roles that a ledger has from teams equal to those that the organisation lists.
@@ -217,7 +240,7 @@ func (d *Directory) follow(ctx context.Context, org *Directory) ([]RoleChange, e
 	sign := func(g dd.Grant, granted bool, list ...dd.Change) error {
 		name, _, err := d.NameOf(g.Account)
 		if len(list) == 1 {
-			changes = append(changes, RoleChange{d.Place, name, g.Role, granted})
+			changes = append(changes, RoleChange{d.Place, name, dd.RoleRecord{Role: g.Role, Pattern: g.Pattern}.Shown().Role, granted})
 		}
 		if err != nil {
 			return err
@@ -233,7 +256,7 @@ func (d *Directory) follow(ctx context.Context, org *Directory) ([]RoleChange, e
 	}
 	for _, r := range slices.Backward(roles) { // the role admin comes last, because the client may lose it
 		switch g := r.Grant(); {
-		case !strings.HasPrefix(messages[g], teamMessage) || messages[g] == wanted[g]:
+		case TeamsOfGrant(messages[g]) == "" || messages[g] == wanted[g]:
 		case wanted[g] == "":
 			if err := sign(g, false, dd.Revoke(g)); err != nil {
 				return nil, err
@@ -259,10 +282,6 @@ func (d *Directory) teamGrants(org *Directory) (messages map[dd.Grant]string, or
 		if !has {
 			continue
 		}
-		roles, err := RolesFor(role)
-		if err != nil {
-			return nil, nil, err
-		}
 		for _, name := range t.Members {
 			p, _, err := org.named(name)
 			if err != nil {
@@ -272,8 +291,12 @@ func (d *Directory) teamGrants(org *Directory) (messages map[dd.Grant]string, or
 			if err != nil {
 				return nil, nil, err
 			}
-			for _, role := range roles {
-				if g := (dd.Grant{Role: role, Pattern: "*", Account: account}); messages[g] != "" {
+			grants, err := GrantsFor(role, account)
+			if err != nil {
+				return nil, nil, err
+			}
+			for _, g := range grants {
+				if messages[g] != "" {
 					messages[g] += ", " + t.Name
 				} else if account != d.Owner() {
 					messages[g], order = teamMessage+t.Name, append(order, g)

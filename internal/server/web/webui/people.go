@@ -65,6 +65,7 @@ func listPeople(state dd.State, from string, limit int) (list peopleList, err er
 		next := list.People[limit]
 		list.People, list.Next = list.People[:limit], cmp.Or(next.Name, next.Account)
 	}
+	list.People = slices.DeleteFunc(list.People, func(p Person) bool { return p.Name == dd.TeamName })
 	return list, addGrants(state, list.People)
 }
 
@@ -114,7 +115,7 @@ func addGrants(state dd.State, people []Person) error {
 	roles, err := state.RolesOf(slices.Collect(maps.Keys(byAccount))...)
 	for _, role := range roles {
 		p := byAccount[role.Account]
-		p.Grants = append(p.Grants, jsonview.GrantOf(role))
+		p.Grants = append(p.Grants, jsonview.GrantOf(role.Shown()))
 	}
 	return err
 }

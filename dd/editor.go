@@ -1,0 +1,32 @@
+package dd
+
+import "github.com/aergo-git/aergo-git/internal/base/fault"
+
+// Editor is the word that commands and pages use for EditorGrant. It is not a role of the directory, so ParseRole refuses it.
+const Editor Role = "editor"
+
+// Shown returns the record as listings show it, where an EditorGrant is the role Editor on all branches.
+func (r RoleRecord) Shown() RoleRecord {
+	if r.Grant() == EditorGrant(r.Account) {
+		r.Role, r.Pattern = Editor, "*"
+	}
+	return r
+}
+
+// MissingTeamAccount returns the changes of NewTeamAccount, or none if the directory has that account. They precede each EditorGrant.
+func (s State) MissingTeamAccount() ([]Change, error) {
+	team, exists, err := s.Identity(TeamName)
+	if err != nil {
+		return nil, err
+	}
+	if !exists {
+		return s.NewTeamAccount()
+	}
+
+	isHeld, err := s.IsHeldByTeam(team.Account)
+	if err != nil || isHeld {
+		return nil, err
+	}
+	return nil, fault.New(fault.StateConflict, "Grant the roles of each contract instead: aergo grant ROLE --contract C --to WHO",
+		"this ledger cannot have editors, because the name %s belongs to somebody else", TeamName)
+}

@@ -1,0 +1,82 @@
+package hosting
+
+import (
+	"strings"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// GrantsFor returns the grants that an account gets with a role for a person. An admin could grant themselves the role writer, and needs it
+// to merge.
+func GrantsFor(role dd.Role, account objectstore.Account) ([]dd.Grant, error) {
+	everywhere := func(r dd.Role) dd.Grant { return dd.Grant{Role: r, Pattern: "*", Account: account} }
+	switch role {
+	case dd.Reader, dd.Writer, dd.Producer:
+		return []dd.Grant{everywhere(role)}, nil
+	case dd.Editor:
+		return []dd.Grant{dd.EditorGrant(account), everywhere(dd.Writer)}, nil
+	case dd.Admin:
+		return []dd.Grant{everywhere(dd.Admin), everywhere(dd.Writer)}, nil
+	}
+	return nil, fault.New(fault.InvalidValue, "Use reader, writer, editor, producer or admin.", "%q is not a role for a person", role)
+}
+
+// CheckRole fails unless a person can be invited with a role.
+func CheckRole(role dd.Role) error {
+	_, err := GrantsFor(role, "")
+	return err
+}
+
+// Position names a role in a ledger or organisation.
+func Position(role dd.Role, place string) string {
+	switch {
+	case !IsOrg(place):
+		return string(role) + " of " + place
+	case role == dd.Admin:
+		return "admin of the organisation " + OwnerOf(place)
+	}
+	return "member of the organisation " + OwnerOf(place)
+}
+
+// TeamsOfGrant returns the names of the teams that have caused a grant with a message, or "" if it was granted directly.
+func TeamsOfGrant(message string) string {
+	names, isOfTeam := strings.CutPrefix(message, teamMessage)
+	if !isOfTeam {
+		return ""
+	}
+	return names
+}
+
+// grant signs the roles of an invitation.
+func (d *Directory) grant(account objectstore.Account, role dd.Role) error {
+	grants, err := GrantsFor(role, account)
+	if err != nil {
+		return err
+	}
+	if IsOrg(d.Place) {
+		if err := d.sign("", dd.Grant{Role: dd.Reader, Pattern: peoplePattern, Account: account}); err != nil || role != dd.Admin {
+			return err
+		}
+	}
+
+	for _, g := range grants {
+		if err := d.sign("invitation", g); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// prepareFor signs what a ledger needs before anybody gets a role: its first editor brings the team's account.
+func (d *Directory) prepareFor(role dd.Role) error {
+	if role != dd.Editor || IsOrg(d.Place) {
+		return nil
+	}
+	changes, err := d.MissingTeamAccount()
+	if err != nil {
+		return err
+	}
+	return d.sign("", changes...)
+}
