@@ -194,7 +194,11 @@ func (r *Ledger) entry(filter *Filter, b branch.Block, state objectstore.Hash, n
 		slices.Sort(shown)
 	}
 	for _, i := range shown {
-		e.Calls = append(e.Calls, Summary(at, txs[i], receipts[i]))
+		call := Summary(at, txs[i], receipts[i])
+		if call.SignedBy, err = r.SignedForTeam(b, txs[i]); err != nil {
+			return e, false, err
+		}
+		e.Calls = append(e.Calls, call)
 	}
 	return e, deploys, nil
 }

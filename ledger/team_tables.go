@@ -1,6 +1,9 @@
 package ledger
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
@@ -43,4 +46,135 @@ func (r *Ledger) MakesTeamTable(state objectstore.Hash, q sqlcontract.Request) (
 	contracts, err := r.engine.Contracts(state)
 	_, exists := contracts[q.Contract]
 	return !exists, err
+}
+
+// SourceToDeploy returns the source of a draft. In a ledger with a team, the editors may write a new contract.
+func (r *Ledger) SourceToDeploy(d sqlcontract.Draft) (string, error) {
+	if d.Replaces != 0 {
+		return d.Source, nil
+	}
+	team, err := r.TeamAccount()
+	if err != nil || team == "" {
+		return d.Source, err
+	}
+	c, err := r.engine.Compile(d.Contract, d.Source)
+	if err != nil || !isGenerated(c) {
+		return d.Source, err
+	}
+	return importactions.Share(d.Source), nil
+}
+
+// isGenerated reports whether a contract is a plain database, or has nothing but a schema and the actions of an import.
+func isGenerated(c *sqlcontract.Contract) bool {
+	if c.Plain() != nil {
+		return true
+	}
+	hasRules := len(c.Rules)+len(c.ReadRules)+len(c.Invariants)+len(c.OwnerMayNot)+len(c.Writers) > 0
+	hasCode := len(c.Functions)+len(c.Uses)+len(c.Links) > 0 || c.EVM != nil
+	if hasRules || hasCode {
+		return false
+	}
+	actions := importactions.In(c.Source)
+	return !slices.ContainsFunc(c.Actions, func(a *sqlcontract.Action) bool { return !actions.IsOfImport(a.Name) })
+}
+
+// A TeamTable is a contract as the team sees it.
+type TeamTable struct {
+	Name  string
+	Owner objectstore.Account
+	// IsShared says that the role editor of the contract follows the team's editors.
+	IsShared bool
+	// MayBeShared says that it is not shared, and has no rules of its own. Source is then what has to be deployed for it, or "".
+	MayBeShared bool
+	Source      string
+	// Changes bring the roles in line with the directory. For a contract that MayBeShared, they share it.
+	Changes []RoleChange
+}
+
+// Awaits reports whether an account gets the role editor by the Changes.
+func (t TeamTable) Awaits(account objectstore.Account) bool {
+	return slices.Contains(t.Changes, RoleChange{Grants: true, Role: importactions.Editor, Account: account})
+}
+
+// TeamTables returns all contracts of a state in the order of their names. invited become editors when they join.
+func (r *Ledger) TeamTables(state objectstore.Hash, invited ...Invitee) ([]TeamTable, error) {
+	editors, err := r.teamEditors(state, invited)
+	if err != nil {
+		return nil, err
+	}
+	contracts, err := r.engine.Contracts(state)
+	if err != nil {
+		return nil, err
+	}
+
+	var tables []TeamTable
+	for _, name := range slices.Sorted(maps.Keys(contracts)) {
+		c, err := r.engine.ContractAt(state, name)
+		if err != nil {
+			return nil, err
+		}
+		tables = append(tables, editors.tableOf(c, contracts[name].Owner))
+	}
+	return tables, nil
+}
+
+func (e teamEditors) tableOf(c *sqlcontract.Contract, owner objectstore.Account) TeamTable {
+	t := TeamTable{Name: c.Name, Owner: owner}
+	isPlain := c.Plain() != nil
+	isMeantForTeam := owner == e.team || e.roles[c.Name][e.team][teamMark] || !isPlain && importactions.IsShared(c.Source)
+	t.IsShared = e.team != "" && isMeantForTeam && slices.Contains(c.Writers, importactions.Editor)
+	t.MayBeShared = !t.IsShared && isGenerated(c)
+
+	if t.MayBeShared && !isPlain {
+		t.Source = importactions.Share(c.Source)
+	}
+	if t.IsShared || t.MayBeShared {
+		t.Changes = e.grants(c.Name, owner)
+	}
+	if c.OwnerMay("GRANT " + importactions.Editor) {
+		t.Changes = append(t.Changes, e.revocations(c.Name)...)
+	} else {
+		t.Changes = nil
+	}
+	return t
+}
+
+// FirstGrants returns the changes that let the team's editors write a contract which an owner makes after a state.
+func (r *Ledger) FirstGrants(state objectstore.Hash, contract string, owner objectstore.Account) ([]RoleChange, error) {
+	editors, err := r.teamEditors(state, nil)
+	if err != nil {
+		return nil, err
+	}
+	return editors.grants(contract, owner), nil
+}
+
+// EditAdvice says how an account can get the right to write a contract of a state. It returns "" if the contract has rules of its own.
+func (r *Ledger) EditAdvice(state objectstore.Hash, contract string, account objectstore.Account) (string, error) {
+	tables, err := r.TeamTables(state)
+	if err != nil {
+		return "", err
+	}
+	i := slices.IndexFunc(tables, func(t TeamTable) bool { return t.Name == contract })
+	if i < 0 || !tables[i].IsShared && !tables[i].MayBeShared {
+		return "", nil
+	}
+	editors, err := r.teamEditors(state, nil)
+	if err != nil {
+		return "", err
+	}
+
+	t := tables[i]
+	share := r.Approver(t.Owner) + " must run: aergo share " + t.Name
+	grant := "an admin can make you an editor of the team's tables: aergo grant editor --to " + r.Called(account)
+	switch {
+	case t.IsShared && t.Awaits(account):
+		return "you are an editor, but " + t.Name + " does not have your role yet. That comes with the next pull or push of its owner, or " + share, nil
+	case t.Awaits(account):
+		return "you are an editor, but " + t.Name + " is not shared with the team; " + share, nil
+	case editors.has(account): // the owner has revoked this one role
+		return "", nil
+	case t.MayBeShared:
+		return grant + "\nunless that command shares " + t.Name + ", " + share, nil
+	}
+	return grant, nil
 }

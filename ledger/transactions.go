@@ -380,6 +380,9 @@ func (r *Ledger) transaction(id objectstore.Hash) (TransactionInfo, error) {
 		Created: time.UnixMilli(f.Header.Created).UTC(), Expiry: time.UnixMilli(f.Header.Expiry).UTC(), GasLimit: f.Header.GasLimit,
 		Block: f.Block.ID, Number: uint64(f.Block.Number), Position: f.At.Position, Receipt: f.Receipt, Message: f.Header.Message(),
 	}
+	if info.SignedBy, err = r.SignedForTeam(f.Block, f.Body); err != nil {
+		return TransactionInfo{}, err
+	}
 	copy(info.Provenance[:], f.Header.Provenance)
 	if f.Header.Ledger != r.ledger {
 		info.Origin = f.Header.Ledger

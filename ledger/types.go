@@ -76,13 +76,14 @@ type CallSummary struct {
 	Text        string // "shop.sell(sku=tea, n=8)"
 	Account     objectstore.Account
 	Status      sqlcontract.Status
-	Code        string // of the error, if the transaction failed
-	Reason      string // the error in words, if the transaction failed
-	Gas         uint64 // from the receipt
-	Changed     uint64 // number of changed rows, from the receipt
-	Message     string // the signer's explanation, or ""
-	Proposed    bool   // see sqlcontract.Header.ProposedTo
-	Restated    bool   // it is excluded, but another transaction has brought its change; see sqlcontract.Original
+	Code        string              // of the error, if the transaction failed
+	Reason      string              // the error in words, if the transaction failed
+	Gas         uint64              // from the receipt
+	Changed     uint64              // number of changed rows, from the receipt
+	Message     string              // the signer's explanation, or ""
+	Proposed    bool                // see sqlcontract.Header.ProposedTo
+	SignedBy    objectstore.Account // the admin who has signed for Account, if the team holds that and a block has the transaction
+	Restated    bool                // it is excluded, but another transaction has brought its change; see sqlcontract.Original
 }
 
 // BlockInfo is a block with all its transactions.
@@ -121,6 +122,7 @@ type TransactionInfo struct {
 	Position   int                // in Block, from 0
 	Receipt    sqlcontract.Receipt
 	Changes    []RowDiff
+	SignedBy   objectstore.Account // the admin who has signed for Account, if the team holds that
 }
 
 // ContractInfo is one deployed contract.

@@ -127,6 +127,9 @@ func (r *restater) withColumns(v sqlcontract.ContractVersion, before, after *sql
 			return "", false, nil
 		}
 	}
+	if importactions.IsShared(source) { // for the new actions
+		source = importactions.Share(source)
+	}
 	return source, true, nil
 }
 

@@ -32,7 +32,11 @@ func (r *Repository) Alter(ctx context.Context, key crypto.Signer, branch string
 		if c, _, err := present.ledger.Contract(branch, d.Contract); err == nil && c.Source == d.Source {
 			return Result{}, nil // IF NOT EXISTS
 		}
-		res, err := r.Deploy(ctx, key, branch, d.Contract, d.Source, DeployOptions{Replaces: &d.Replaces, Brief: engine > 1})
+		source, err := r.ledger.SourceToDeploy(d)
+		if err != nil {
+			return Result{}, err
+		}
+		res, err := r.Deploy(ctx, key, branch, d.Contract, source, DeployOptions{Replaces: &d.Replaces, Brief: engine > 1})
 		if !fault.Is(err, fault.DeployOutdated) || d.Replaces == overtaken {
 			return res, err
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto"
 
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -53,7 +52,7 @@ func (s signer) requestCollected(ctx context.Context, to courier, fn func(*Repos
 		return Result{}, err
 	}
 
-	unit := Call{commitOf: commitOf{members: collected.emit, unchanged: func(objectstore.Hash) error { return nil }}}
+	unit := Call{commitOf: commitOf{members: collected.emit, unchanged: onAnyState}}
 	res, err := s.requestGroup(ctx, to, unit)
 	collected.report(res, err)
 	return res, err

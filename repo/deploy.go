@@ -50,16 +50,29 @@ func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, cont
 	if err != nil {
 		return Result{}, err
 	}
+	member := Call{Contract: contract, Args: q.Args, GasLimit: q.GasLimit, commitOf: commitOf{kind: q.Kind, deployOptions: opts}}
 	if r.collecting != nil {
-		member := Call{Contract: contract, Args: q.Args, GasLimit: q.GasLimit, commitOf: commitOf{kind: q.Kind, deployOptions: opts}}
 		return Result{}, r.collecting.add(member, nil)
 	}
 
-	return deliver(ctx, delivery[Result]{
+	change := delivery[Result]{
 		by: by, pace: atOnce,
 		produce: func() (Result, error) { return by.produceDeploy(ctx, q, opts) },
 		request: func(to courier) (Result, error) { return by.requestDeploy(ctx, to, q, opts) },
-	})
+	}
+	state, err := present.ledger.HeadState(by.record.ID)
+	if err != nil {
+		return Result{}, err
+	}
+	unit, err := r.groupIfTeamTable(state, member)
+	if err != nil {
+		return Result{}, err
+	}
+	if unit.IsGroup() && r.holding == nil {
+		change.produce = func() (Result, error) { return by.callGroup(ctx, unit) }
+		change.request = func(to courier) (Result, error) { return by.requestGroup(ctx, to, unit) }
+	}
+	return deliver(ctx, change)
 }
 
 // requestDeploy signs a deploy for another producer.
@@ -92,7 +105,11 @@ func (s signer) produceDeploy(ctx context.Context, q sqlcontract.Request, opts [
 		sign = signedAlready(t)
 	}
 	if series != nil {
-		return s.deployHeld(ctx, sign)
+		res, err := s.deployHeld(ctx, sign)
+		if err != nil {
+			return res, err
+		}
+		return res, s.grantEditorsHeld(ctx, q)
 	}
 
 	var maxChanges uint64 = allRows

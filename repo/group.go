@@ -42,6 +42,9 @@ type commitOf struct {
 	checkActive func(*sqlcontract.Replaced) error
 }
 
+// onAnyState is commitOf.unchanged for a group that relies on no rows.
+func onAnyState(objectstore.Hash) error { return nil }
+
 // IsGroup reports whether the call stands for several transactions. Only Repository.Call can run it.
 func (c Call) IsGroup() bool { return c.members != nil }
 
@@ -221,7 +224,7 @@ func (g *group) add(ctx context.Context, member Call) error {
 		rows = nil
 	}
 	g.result.Receipt.Changed = before.Changed + uint64(slicesx.Sum(rows, func(c sqlcontract.RowChange) int { return ledger.Rank(!c.Derived()) }))
-	return nil
+	return g.grantEditors(ctx, member)
 }
 
 // run signs and runs a member.

@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -86,7 +87,7 @@ func (r *Repository) planRestating(ctx context.Context, by signer, first MergeRe
 	}
 	in := merge.Restating{Picks: picks, Branch: by.record.ID, Ledger: r.ledger.ID(), Choices: o.resolved.cells, Units: o.resolved.units}
 	if len(by.choosers) > 0 {
-		d.account = by.choosers[0]
+		d.account, d.state = by.choosers[0], cmp.Or(d.state, d.Parent().State)
 		in.Signer, in.Complete = d.account, d.completeRestated
 	}
 	script, err := planner.Restate(ctx, d.Session(), in)

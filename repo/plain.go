@@ -184,7 +184,12 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 	if err := p.noteCounters(c); err != nil {
 		return call, false, err
 	}
-	if call = p.callOf(step); !fits {
+	call = p.callOf(step)
+	isNewTeamTable, err := p.r.ledger.MakesTeamTable(c.Old.Rows.Root(), call.request())
+	if err != nil {
+		return call, false, err
+	}
+	if !fits || isNewTeamTable { // a group also grants the role of the editors
 		call.Args = nil
 		if c.HasDatabase() {
 			call.size, err = c.FileSize()

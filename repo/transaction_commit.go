@@ -82,7 +82,11 @@ func (t *Transaction) Call(r *Repository) (call Call, writes bool, err error) {
 	if err != nil {
 		return call, false, err
 	}
-	if call, writes, err = groupOf(func(emit func(Call) error) error { return whole.eachCall(r, emit) }); call.IsGroup() {
+	call, writes, err = groupOf(func(emit func(Call) error) error { return whole.eachCall(r, emit) })
+	if err != nil {
+		return call, false, err
+	}
+	if call, err = r.groupIfTeamTable(t.state, call); call.IsGroup() {
 		call.unchanged = func(head objectstore.Hash) error { return r.checkUnchanged(t.state, head, t.used) }
 		call.size, call.ends = size, &t.ended
 	}

@@ -215,7 +215,11 @@ func (t *Transaction) Deploy(ctx context.Context, r *Repository, d sqlcontract.D
 	if err := r.ledger.For(t.who).CheckUnrestricted("deploy"); err != nil {
 		return err
 	}
-	c, err1 := r.ledger.Engine().Compile(d.Contract, d.Source)
+	source, err := r.ledger.SourceToDeploy(d)
+	if err != nil {
+		return err
+	}
+	c, err1 := r.ledger.Engine().Compile(d.Contract, source)
 	if err := cmp.Or(err1, t.lock(ctx, r, txlock.Write, d.Contract)); err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -55,17 +56,20 @@ func runBlame(a *app, c *ucli.Context, r *repo.Repository) error {
 		columns += ", author_tx, author_account, author_message"
 	}
 
-	list := []jsonview.Blame{}
+	list, signers := []jsonview.Blame{}, &teamSigners{ledger: r.Ledger(), known: map[string]string{}}
 	l := &callLister{
 		a: a,
 		document: func(row []any) error {
-			list = append(list, blameOf(row))
+			list = append(list, blameOf(row, signers))
 			return nil
 		},
-		text: func(row []any) []string { return blameLine(a, row) },
+		text: func(row []any) []string { return blameLine(a, row, signers) },
 	}
 	if err := l.run(c.String("at"), "SELECT "+columns+" FROM blame("+marks+")", args...); err != nil {
 		return err
+	}
+	if signers.err != nil {
+		return signers.err
 	}
 	if a.JSON {
 		return a.emit(list)
@@ -74,24 +78,24 @@ func runBlame(a *app, c *ucli.Context, r *repo.Repository) error {
 }
 
 // blameOf reads a row of the query of blame. A text that is NULL becomes empty.
-func blameOf(row []any) jsonview.Blame {
+func blameOf(row []any, signers *teamSigners) jsonview.Blame {
 	text := func(i int) string {
 		value, _ := row[i].(string)
 		return value
 	}
 	return jsonview.Blame{
 		Key: json.RawMessage(text(0)), Number: row[1].(int64), Block: text(2), Time: jsonview.Time(time.UnixMilli(row[3].(int64))),
-		Transaction: text(4), Account: text(5),
-		Author: jsonview.BlameAuthor{Transaction: text(6), Account: text(7), Message: text(8)},
+		Transaction: text(4), Account: text(5), SignedBy: signers.of(text(4), text(5)),
+		Author: jsonview.BlameAuthor{Transaction: text(6), Account: text(7), SignedBy: signers.of(text(6), text(7)), Message: text(8)},
 	}
 }
 
 // blameLine returns the line for a row of the query: the block that brought the row's latest value, and the author of that value.
-func blameLine(a *app, row []any) []string {
-	b := blameOf(row)
-	who := a.Who(objectstore.Account(b.Author.Account))
+func blameLine(a *app, row []any, signers *teamSigners) []string {
+	b := blameOf(row, signers)
+	who := a.signerOf(b.Author.Account, b.Author.SignedBy)
 	if b.Author.Transaction != b.Transaction {
-		who += ", merged by " + a.Who(objectstore.Account(b.Account))
+		who += ", merged by " + a.signerOf(b.Account, b.SignedBy)
 	}
 	line := []string{
 		fieldsText(string(b.Key)), "#" + strconv.FormatInt(b.Number, 10), shortID(b.Block),
@@ -104,3 +108,44 @@ func blameLine(a *app, row []any) []string {
 }
 
 func shortID(id string) string { return id[:min(len(id), 7)] }
+
+// teamSigners finds the people who have signed transactions for accounts that the team holds.
+type teamSigners struct {
+	ledger *ledger.Ledger
+	known  map[string]string // by transaction
+	err    error             // the first one
+}
+
+// of returns the account of the person who has signed a transaction of an account, or "" if that account has signed itself.
+func (s *teamSigners) of(transaction, account string) string {
+	person, isKnown := s.known[transaction]
+	if isKnown || transaction == "" || s.err != nil {
+		return person
+	}
+	person, s.err = s.find(transaction, objectstore.Account(account))
+	if person != "" {
+		s.known[transaction] = person
+	}
+	return person
+}
+
+func (s *teamSigners) find(transaction string, account objectstore.Account) (string, error) {
+	directory, err := s.ledger.DD().Head()
+	if err != nil {
+		return "", err
+	}
+	isHeld, err := directory.IsHeldByTeam(account)
+	if err != nil || !isHeld {
+		return "", err
+	}
+	id, err := objectstore.ParseHash(transaction)
+	if err != nil {
+		return "", err
+	}
+	found, err := s.ledger.Find(id)
+	if err != nil {
+		return "", err
+	}
+	person, err := s.ledger.SignedForTeam(found.Block, found.Body)
+	return string(person), err
+}

@@ -10,6 +10,7 @@ import (
 func cloneCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "clone", Usage: "clone a ledger from a server, a folder or a file", ArgsUsage: "SOURCE [DIR]", Category: "start",
+		UpdatesTeam: true,
 		Flags: append(flags.Fetch(), flags.DecryptWith(), &ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"},
 			&ucli.StringFlag{Name: "at", Usage: "begin on a new branch with the rows of revision `REV`"}),
 		Action:   a.clone,

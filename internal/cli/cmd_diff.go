@@ -215,7 +215,7 @@ func diffCalls(a *app, r *repo.Repository, base, head objectstore.Hash) error {
 		calls += e.Transactions
 		all = all && e.Transactions == len(e.Calls)
 		for _, c := range e.Calls {
-			authors[a.Who(c.Account)] = true
+			authors[a.Signer(c.Account, c.SignedBy)] = true
 		}
 		return nil
 	})

@@ -12,6 +12,7 @@ func grantCommand(a *app) *cmdline.Command {
 		Flags:        roleFlags("to"),
 		Action:       func(c *ucli.Context) error { return a.changeRole(c, "grant", "to") },
 		TakesMessage: true, Requestable: true, Completes: cmdline.Role,
+		UpdatesTeam: true,
 		Description: `Branch roles are reader, writer, producer and admin. --branch selects the branches: main, eu/*, or *
 (the default). A writer can call actions, and produce blocks on branches they create. A producer
 signs blocks. The role registrar, which a single sign-on server needs, can name accounts and make

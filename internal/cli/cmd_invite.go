@@ -11,11 +11,13 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
+	"github.com/aergo-git/aergo-git/keys"
 )
 
 func inviteCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "invite", Usage: "invite a person to a hosted ledger or an organisation", ArgsUsage: "NAME", Category: "trust", Action: a.inHostSession(runInvite),
+		UpdatesTeam: true,
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "role", Value: string(dd.Reader), Usage: "give the role `R`: reader (default), writer, editor, producer or admin"},
 			&ucli.StringFlag{Name: "expires", Value: "7d", Usage: "the link expires after `TIME`, such as 12h or 7d (default)"},
@@ -60,6 +62,7 @@ func runInvite(a *app, c *ucli.Context, s hostSession) error {
 		a.Next("aergo access %s", who.Name)
 		return a.document(j)
 	}
+	a.invitee = invitee{Invited: who, ledger: d.Ledger(), account: keys.Account(once)}
 	j.Link, j.Expires = s.link(s.Owner, once), expires
 	a.Done("Send this to %s, who becomes %s. It is valid once, until %s.", who.Name, hosting.Position(who.Role, d.Place), a.Date(expires))
 	a.Say("  aergo join %s", j.Link)

@@ -255,7 +255,7 @@ func (f *logFilter) shows(e ledger.Entry) (bool, error) {
 		}
 		calls = b.Calls
 	}
-	return slices.ContainsFunc(calls, func(c ledger.CallSummary) bool { return c.Account == f.author }), nil
+	return slices.ContainsFunc(calls, func(c ledger.CallSummary) bool { return c.Account == f.author || c.SignedBy == f.author }), nil
 }
 
 // entry prints a block and, below it, the graph's lines and its calls.

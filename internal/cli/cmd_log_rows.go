@@ -102,8 +102,9 @@ func logRows(a *app, c *ucli.Context, r *repo.Repository, args []string, limit i
 
 // involves reports whether an account has signed a change, or has written one of its values.
 func involves(cause jsonview.Cause, account objectstore.Account) bool {
-	wrote := func(author jsonview.Author) bool { return author.Call.Account == string(account) }
-	return cause.Call.Account == string(account) || slices.ContainsFunc(cause.Authors, wrote)
+	signed := func(c jsonview.Call) bool { return c.Account == string(account) || c.SignedBy == string(account) }
+	wrote := func(author jsonview.Author) bool { return signed(author.Call) }
+	return signed(cause.Call) || slices.ContainsFunc(cause.Authors, wrote)
 }
 
 // logRow prints one change of a row. If a merge has brought it, it names the authors of its values and the merging account.
@@ -112,10 +113,10 @@ func logRow(a *app, e history.RowEntry, authors []jsonview.Author, fullID bool) 
 	if fullID {
 		block = e.Block.String()
 	}
-	who, call := a.Who(e.Call.Account), jsonview.CallOf(e.Call)
+	who, call := a.Signer(e.Call.Account, e.Call.SignedBy), jsonview.CallOf(e.Call)
 	if len(authors) == 1 {
 		call = authors[0].Call
-		who = a.Who(objectstore.Account(call.Account)) + ", merged by " + who
+		who = a.signerOf(call.Account, call.SignedBy) + ", merged by " + who
 	}
 	a.Say("%s  #%s  %s  %s  %s", a.Paint("33", block), strconv.FormatUint(e.Number, 10), a.Date(e.Time), who, human.Clean(call.Call))
 	a.SayMessage("", call.Message)
@@ -125,7 +126,7 @@ func logRow(a *app, e history.RowEntry, authors []jsonview.Author, fullID bool) 
 	}
 	for _, author := range authors {
 		columns := human.Clean(strings.Join(author.Columns, ", "))
-		by := a.Who(objectstore.Account(author.Call.Account))
+		by := a.signerOf(author.Call.Account, author.Call.SignedBy)
 		if author.Call.Transaction == call.Transaction {
 			a.Say("    %s by %s, in the merge", columns, by)
 			continue

@@ -14,6 +14,7 @@ import (
 func mergeCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "merge", Usage: "merge another branch into this one", ArgsUsage: "SRC | --abort | --continue", Category: "history",
+		UpdatesTeam: true,
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "into", Usage: "merge into branch `B`, not the current one"},
 			&ucli.BoolFlag{Name: "automatic", Usage: "replay the source's transactions, regardless of the branch's merge policy"},

@@ -22,6 +22,7 @@ import (
 func pushCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "push", Usage: "send your calls and new blocks, and fetch the results", ArgsUsage: "[SOURCE [BRANCH…]]", Category: "work",
+		UpdatesTeam: true,
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, with the results on the newest blocks of this replica"},
 			&ucli.StringSliceFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete branch `B` on the server"},

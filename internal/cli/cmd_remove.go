@@ -19,6 +19,7 @@ import (
 func removeCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "remove", Usage: "end all access of a person", ArgsUsage: "WHO", Category: "trust", Flags: []ucli.Flag{onFlag("HOST/OWNER")},
+		UpdatesTeam: true,
 		Action:      a.orLocal(a.inHostSession(runRemove), localRemove),
 		RunsLocally: namesHost,
 		Description: `On a host, this ends the roles, teams and invitations of a person in all ledgers of the

@@ -9,6 +9,7 @@ import (
 func revokeCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "revoke", Usage: "revoke a role from an account", ArgsUsage: "ROLE [--contract=C] --from=WHO", Category: "trust",
+		UpdatesTeam:  true,
 		Flags:        roleFlags("from"),
 		Action:       func(c *ucli.Context) error { return a.changeRole(c, "revoke", "from") },
 		TakesMessage: true, Requestable: true, Completes: cmdline.Role,

@@ -55,8 +55,12 @@ func showTransaction(a *app, c *ucli.Context, r *repo.Repository, t ledger.Trans
 	} else if rc.Status != sqlcontract.StatusOK {
 		status += ": " + jsonview.ReasonOf(rc) + " [" + rc.Code + "]"
 	}
+	by := a.WhoFull(t.Account)
+	if t.SignedBy != "" {
+		by = a.Who(t.SignedBy) + " for " + by
+	}
 	lines := [][]string{{"transaction", jsonview.ID(t.ID)}, {"what", human.Clean(t.Kind + " " + strings.TrimPrefix(t.Text, t.Kind+" "))},
-		{"by", a.WhoFull(t.Account)}, {"created", a.Date(t.Created)}, {"expires", a.Date(t.Expiry)}}
+		{"by", by}, {"created", a.Date(t.Created)}, {"expires", a.Date(t.Expiry)}}
 	if !t.Provenance.IsZero() {
 		lines = append(lines, []string{"provenance", jsonview.ID(t.Provenance) + "  of a private branch"})
 	}

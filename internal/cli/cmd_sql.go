@@ -201,5 +201,9 @@ func (s sqlRun) alter(r *repo.Repository, statements []string) error {
 		s.Note("Nothing to do.")
 		return nil
 	}
-	return s.a.putInForce(r, d.Contract, s.Branch, d.Source, repo.DeployOptions{Replaces: &d.Replaces}, func() error { return nil }, "")
+	source, err := r.Ledger().SourceToDeploy(d)
+	if err != nil {
+		return err
+	}
+	return s.a.putInForce(r, d.Contract, s.Branch, source, repo.DeployOptions{Replaces: &d.Replaces}, func() error { return nil }, "")
 }

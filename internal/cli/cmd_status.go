@@ -101,6 +101,11 @@ func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 	for _, c := range copies {
 		lines = append(lines, []string{"  file", c.String()})
 	}
+	waitingRoles, err := a.waitingRoleLines(r, account)
+	if err != nil {
+		return err
+	}
+	lines = append(lines, waitingRoles...)
 	lines = append(lines, remoteLines(remote, s)...)
 	ahead, err := aheadText(a, r)
 	if err != nil {

@@ -69,6 +69,7 @@ func (a *app) commands() []*cmdline.Command {
 		archiveCommand(a),
 		inviteCommand(a),
 		teamCommand(a),
+		shareCommand(a),
 		orgCommand(a),
 		deviceCommand(a),
 		accessCommand(a),

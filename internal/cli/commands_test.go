@@ -113,6 +113,7 @@ func propertiesOf(v cmdline.Invocation, c *ucli.Context) (list []string) {
 	add(command.TakesMessage, "message")
 	add(command.PrintsRows, "rows")
 	add(command.Requestable, "requestable")
+	add(command.UpdatesTeam, "updates the team")
 	add(command.ShowsWaiting, "shows waiting work")
 	add(command.Copies == cmdline.Follow, "copies follow")
 	add(command.Copies > cmdline.Follow, "copies must follow")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -65,6 +66,9 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, with r
 	if missing, ok := errors.AsType[*repo.SignaturesMissing](err); ok {
 		return a.leave(a.repo, "", missing.Request)
 	}
+	if fault.Is(err, fault.ContractOwnerChanged) {
+		a.adviseProposal(fault.Of(err), branch, name)
+	}
 	if err == nil && res.Block.IsZero() {
 		return a.sayStored(res.Transaction)
 	}
@@ -91,6 +95,16 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, with r
 		a.Next("aergo contract show %s · aergo call %s.ACTION name=value…", name, name)
 	}
 	return nil
+}
+
+// adviseProposal tells a user who may not change a contract who can, and how to propose the change.
+func (a *app) adviseProposal(refusal *fault.Error, branch, contract string) {
+	l := a.repo.Ledger()
+	_, info, err := l.Contract(branch, contract)
+	if err != nil || refusal.Next != "" || a.signsFor(info.Owner) { // then a contract that it uses may be the cause
+		return
+	}
+	refusal.Next = "Only " + l.Approver(info.Owner) + " can change the schema of " + contract + " here. Propose it on a branch of your own: aergo switch -c NAME"
 }
 
 // onBranch returns " on branch NAME", or "" for the current branch.

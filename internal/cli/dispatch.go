@@ -41,6 +41,7 @@ func (a *app) dispatch(c *ucli.Context) error {
 		}
 		err := a.tracked(name, func() error { return a.runWithCopies(command, c) })
 		if err == nil {
+			a.updateTeamAfter(command)
 			err = a.followValidators()
 			a.nextPushChange()
 		}

@@ -20,8 +20,8 @@ import (
 // is somebody else.
 func (a *app) callLine(c ledger.CallSummary, producer objectstore.Account) string {
 	s := human.Clean(c.Text)
-	if c.Account != "" && c.Account != producer {
-		s += " by " + a.Who(c.Account)
+	if c.SignedBy != "" || c.Account != "" && c.Account != producer {
+		s += " by " + a.Signer(c.Account, c.SignedBy)
 	}
 	if c.Proposed {
 		s += " (proposal)"
@@ -33,6 +33,11 @@ func (a *app) callLine(c ledger.CallSummary, producer objectstore.Account) strin
 		s += "  " + a.Paint("31", c.Status.String()+": "+mergeview.Reason(c))
 	}
 	return s
+}
+
+// signerOf is Signer for the fields of a JSON document.
+func (a *app) signerOf(account, person string) string {
+	return a.Signer(objectstore.Account(account), objectstore.Account(person))
 }
 
 // keyBegin parses the first values of a key; with whole it requires all of them.

@@ -86,5 +86,7 @@ func (b *bodies) summary(position int, states *ledger.ContractStates) (s ledger.
 		return s, err
 	}
 	defer tree.Close()
-	return ledger.Summary(tree, body, *receipt), nil
+	s = ledger.Summary(tree, body, *receipt)
+	s.SignedBy, err = b.r.SignedForTeam(b.Block, body)
+	return s, err
 }

@@ -19,6 +19,14 @@ func (p *Printer) Who(account objectstore.Account) string {
 	return human.ShortAccount(account)
 }
 
+// Signer names who has signed a transaction: "ben for the-team" if a person has done so for an account that the team holds.
+func (p *Printer) Signer(account, person objectstore.Account) string {
+	if person == "" {
+		return p.Who(account)
+	}
+	return p.Who(person) + " for " + p.Who(account)
+}
+
 // WhoDoes begins a sentence about an account with a command: "bob has", and "You have".
 func (p *Printer) WhoDoes(account objectstore.Account, verb string) string {
 	who := p.Who(account)

@@ -23,16 +23,33 @@ var editorWords = []string{"role", "(", Editor, ")"}
 // IsShared reports whether a source comes from Share.
 func IsShared(source string) bool { return strings.Contains(source, sharedComment) }
 
-// Share returns a source that the role Editor may write, with SQL and with the actions of an import. The source must have no other
-// actions, and no ROLE … MAY WRITE of its own. Share can be repeated, after actions were added.
+// Share returns a source that the role Editor may write, with SQL and with the actions of an import. The source must have no
+// ROLE … MAY WRITE of its own. Share can be repeated, after actions were added.
 func Share(source string) string {
-	for _, a := range In(source) {
-		source = strings.Replace(source, a.Text, a.forEditors(), 1)
+	actions := In(source)
+	for name, a := range actions {
+		if actions.IsOfImport(name) {
+			source = strings.Replace(source, a.Text, a.forEditors(), 1)
+		}
 	}
 	if IsShared(source) {
 		return source
 	}
 	return strings.TrimRight(source, " \n") + "\n\n" + sharedComment + "\n" + editorRule + "\n"
+}
+
+// IsOfImport reports whether an action is one that an import generates for the owner, also after Share.
+func (actions Actions) IsOfImport(name string) bool {
+	if table, isChange := strings.CutPrefix(name, "change_"); isChange {
+		words := actions[name].words
+		body := slices.Index(words, "begin")
+		if body < 2 || words[body-2] != "owner" {
+			return false
+		}
+		name = "load_" + table
+	}
+	_, isGenerated := actions.Generated(name)
+	return isGenerated
 }
 
 // forEditors returns the text of an action with the role Editor in place of OWNER.

@@ -80,7 +80,7 @@ var allowed = map[string]string{
 	"merge/internal/statement":            "internal/engine/aergosql internal/engine/sqltext",
 	"states":                              "sqlcontract branch internal/base/prolly objectstore",
 	"keys":                                "objectstore internal/base/sign",
-	"ledger":                              "internal/base/tracking states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue internal/engine/rowset internal/engine/rowproof",
+	"ledger":                              "internal/engine/importactions internal/engine/plaindb internal/base/tracking states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue internal/engine/rowset internal/engine/rowproof",
 	"internal/bft/quorum":                 "internal/bft/simplex dd branch/header objectstore/object internal/base/sign internal/base/wire",
 	"internal/bft/validatorset":           "internal/bft/quorum internal/bft/simplex ledger dd branch objectstore internal/base/sign internal/base/wire",
 	"ledger/audit":                        "internal/bft/quorum internal/engine/evm internal/bft/validatorset request ledger merge sqlcontract dd branch internal/base/prolly objectstore internal/base/wire internal/engine/definitions",

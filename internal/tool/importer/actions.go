@@ -53,7 +53,8 @@ func (t *Table) withActions(source string, actions importactions.Actions, c *sql
 			continue
 		}
 		if len(c.OwnerMayNot) > 0 || slices.ContainsFunc(c.Actions, func(a *sqlcontract.Action) bool {
-			return !draftedName().MatchString(a.Name) || a.Visibility != sqlcontract.Owner
+			isShared := importactions.IsShared(source) && actions.IsOfImport(a.Name)
+			return !draftedName().MatchString(a.Name) || a.Visibility != sqlcontract.Owner && !isShared
 		}) {
 			return "", mismatch(c, "it has no action %s", strings.Replace(name, load, load+"(:rows TEXT)", 1))
 		}

@@ -139,6 +139,9 @@ func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlc
 			return err
 		}
 	}
+	if importactions.IsShared(c.Source) { // for the new actions
+		c.Source = importactions.Share(c.Source)
+	}
 	return nil
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -117,6 +118,13 @@ func (s *sender) load(ctx context.Context, r *repo.Repository) error {
 	whole, loading := f.Draft.Source(), f.Draft.loading()
 	if bare := f.Draft.withoutRules(); inForce != "" && len(f.Draft.rules) > 0 && inForce == bare.loading() {
 		whole, loading = bare.Source(), inForce // the import was begun by a release that translated no rules
+	}
+	team, err := r.Ledger().TeamAccount()
+	if err != nil {
+		return err
+	}
+	if inForce == "" && team != "" || importactions.IsShared(inForce) {
+		whole, loading = importactions.Share(whole), importactions.Share(loading)
 	}
 	if inForce == "" {
 		if err := deploy(loading); err != nil {

@@ -49,5 +49,6 @@ func (c Cause) AuthorOf(column string) Author {
 type BlameAuthor struct {
 	Transaction string `json:"transaction"`
 	Account     string `json:"account"`
+	SignedBy    string `json:"signed_by,omitempty"`
 	Message     string `json:"message,omitempty"`
 }

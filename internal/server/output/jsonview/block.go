@@ -49,10 +49,11 @@ type Call struct {
 	Message     string `json:"message,omitempty" doc:"the signer's message"`
 	Proposed    bool   `json:"proposed,omitempty" doc:"true for a proposal, which a merge brings only with an approval"`
 	Restated    bool   `json:"restated,omitempty" csv:"-" doc:"true if it is excluded, but another transaction has brought its change"`
+	SignedBy    string `json:"signed_by,omitempty" csv:"-" doc:"the admin who signed for the account, if the team holds it"`
 }
 
 func CallOf(c ledger.CallSummary) Call {
-	return Call{ID(c.Transaction), c.Text, string(c.Account), c.Status.String(), c.Code, c.Reason, c.Gas, c.Changed, c.Message, c.Proposed, c.Restated}
+	return Call{ID(c.Transaction), c.Text, string(c.Account), c.Status.String(), c.Code, c.Reason, c.Gas, c.Changed, c.Message, c.Proposed, c.Restated, string(c.SignedBy)}
 }
 
 // Entry is a line of log.
@@ -218,7 +219,8 @@ type Blame struct {
 	Time        string          `json:"time"`
 	Transaction string          `json:"transaction"`
 	Account     string          `json:"account"`
-	Author      BlameAuthor     `json:"author"` // differs from the signer if a merge has brought the value
+	SignedBy    string          `json:"signed_by,omitempty"` // the admin who signed for the account, if the team holds it
+	Author      BlameAuthor     `json:"author"`              // differs from the signer if a merge has brought the value
 }
 
 // Diff is what differs between two revisions.

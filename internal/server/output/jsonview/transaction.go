@@ -116,6 +116,7 @@ type Transaction struct {
 	Action      string           `json:"action,omitempty"`
 	Args        map[string]any   `json:"args" nullable:"true" doc:"arguments of the call; null if they were erased"`
 	Account     string           `json:"account" doc:"account that signed the transaction"`
+	SignedBy    string           `json:"signed_by,omitempty" csv:"-" doc:"the admin who signed for the account, if the team holds it"`
 	Created     string           `json:"created"`
 	Expiry      string           `json:"expiry" doc:"time after which no block may include the transaction"`
 	GasLimit    uint64           `json:"gas_limit"`
@@ -233,6 +234,7 @@ func TransactionOf(t ledger.TransactionInfo, trace *sqlcontract.Report) Transact
 		Blocks: IDs(t.Blocks), Branches: append([]string{}, t.Branches...), Block: ID(t.Block), Number: t.Number, Position: t.Position,
 		Status: rc.Status.String(), Code: rc.Code, Reason: ReasonOf(rc), Gas: rc.Gas, Fee: rc.Fee, Payer: rc.Payer, Columns: rc.Columns,
 		Rows: Objects(rc.Columns, rc.Rows), Events: Events(rc.Events), Changes: Rows(t.Changes), Trace: TraceOf(trace), Message: t.Message,
+		SignedBy: string(t.SignedBy),
 	}
 	j.Restated = merge.Restated(rc)
 	if trace != nil {

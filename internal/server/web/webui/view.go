@@ -158,6 +158,14 @@ func (v *visit) Who(account string) string {
 	return account
 }
 
+// Signer names who has signed a transaction: "ben for the-team" if a person has done so for an account that the team holds.
+func (v *visit) Signer(account, person string) string {
+	if person == "" {
+		return v.Who(account)
+	}
+	return v.Who(person) + " for " + v.Who(account)
+}
+
 // Cell returns a value of a column for people: an account as its name, a time as a time, a large number with commas.
 func (v *visit) Cell(column string, value any) string {
 	if t, ok := jsonview.TimeIn(column, value); ok {

@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func shareCommand(a *app) *cmdline.Command {
+	return &cmdline.Command{
+		Name: "share", Usage: "let the team's editors write your older tables", ArgsUsage: "[NAME…]", Category: "trust",
+		Action: a.action(runShare), Completes: cmdline.Contracts, TakesMessage: true,
+		Description: `Once a ledger has an editor, all tables that import, CREATE TABLE and commit make are shared with
+its editors and admins. This command shares older ones on main: the named contracts and tracked
+files, or all of yours. It leaves out a contract with actions or rules of its own.
+
+It also gives new editors their role in the tables that you have shared, as pull and push do.`,
+	}
+}
+
+// shareJSON is the document of share.
+type shareJSON struct {
+	Shared  []string `json:"shared"`
+	Updated []string `json:"updated"`        // their roles have changed
+	Others  []string `json:"left_to_owners"` // only their owners can share them or change their roles
+	Waiting bool     `json:"waiting"`        // for a push
+}
+
+func runShare(a *app, c *ucli.Context) error {
+	r, err := a.openCurrent()
+	if err != nil {
+		return err
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	names := slicesx.Map(c.Args().Slice(), strings.ToLower)
+	done, err := a.sending(r).UpdateTeam(a.ctx, key, repo.TeamOptions{Share: names, ShareAll: len(names) == 0})
+	if err != nil {
+		return err
+	}
+
+	a.sayTeamUpdate(done, a.Done)
+	if len(done.Shared)+len(done.Updated)+len(done.Rekeyed) == 0 {
+		a.Say("Nothing to do.")
+	}
+	if len(names) == 0 {
+		a.sayLeftToOwners(done)
+	}
+	others := slicesx.Map(append(done.Waiting, done.Unshared...), func(t ledger.TeamTable) string { return t.Name })
+	return a.document(shareJSON{
+		Shared: append([]string{}, done.Shared...), Updated: append([]string{}, done.Updated...), Others: append([]string{}, others...), Waiting: done.Queued,
+	})
+}

@@ -1,0 +1,192 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// The roles of the team's tables follow the directory only when somebody signs for their owners. This file does that after a command, and
+// tells people what still waits.
+
+// invitee is the person whom the command has invited to a ledger with a link.
+type invitee struct {
+	hosting.Invited
+	ledger  objectstore.Hash
+	account objectstore.Account
+}
+
+// updateTeamAfter runs repo.Repository.UpdateTeam after a command that has succeeded. A failure is only a warning, because the command
+// has done what was asked, and the next one tries again.
+func (a *app) updateTeamAfter(command *cmdline.Command) {
+	changesNothing := isPreview(a.cmd) || a.cmd.Bool("read-only") || a.request != nil
+	if !command.UpdatesTeam || changesNothing {
+		return
+	}
+	if err := a.updateTeam(); err != nil {
+		fmt.Fprintf(a.Err, "Warning: the roles of the team's tables were not updated: %s\n  To try again, run in a clone: aergo pull\n", human.Clean(err.Error()))
+	}
+}
+
+func (a *app) updateTeam() error {
+	r, err := a.teamRepository()
+	if err != nil || r == nil {
+		return err
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	var o repo.TeamOptions
+	becomesEditor := a.invitee.Role == dd.Editor || a.invitee.Role == dd.Admin
+	if becomesEditor && a.invitee.ledger == r.Ledger().ID() {
+		o.Invited = []ledger.Invitee{{Account: a.invitee.account, Until: a.invitee.Expires}}
+	}
+
+	command := a.invocation.FullName()
+	a.atOnce = a.atOnce || command == "push"
+	done, err := a.sending(r).UpdateTeam(a.ctx, key, o)
+	if err != nil {
+		return err
+	}
+	a.sayTeamUpdate(done, a.Note)
+	if a.namesEditors() || len(o.Invited) > 0 || command == "remove" {
+		a.sayLeftToOwners(done)
+	}
+	return nil
+}
+
+// namesEditors reports whether the command line gives or takes the role editor.
+func (a *app) namesEditors() bool {
+	words := append(a.cmd.Args().Slice(), a.cmd.String("role"))
+	return slices.Contains(words, string(dd.Editor)) && !a.cmd.IsSet("contract")
+}
+
+// teamRepository returns the repository of the working directory with the newest directory of its host, or nil if it has no team.
+func (a *app) teamRepository() (*repo.Repository, error) {
+	if a.repo == nil { // the command has only talked to a host
+		if _, err := a.open(); err != nil {
+			if a.namesEditors() {
+				a.Note("The roles of the team's tables follow when an admin next runs aergo pull or aergo push in a clone.")
+			}
+			return nil, nil //nolint:nilerr // the command needs no clone
+		}
+		hasTeam, err := a.hasTeam()
+		if err != nil || !hasTeam && !a.namesEditors() {
+			return nil, err
+		}
+		if err := a.refreshIfHosted(); err != nil {
+			return nil, err
+		}
+	}
+
+	hasTeam, err := a.hasTeam()
+	if err != nil || !hasTeam {
+		return nil, err
+	}
+	return a.repo, nil
+}
+
+// hasTeam reports whether the open ledger has the team's account, or another one that the user holds.
+func (a *app) hasTeam() (bool, error) {
+	team, err := a.repo.Ledger().TeamAccount()
+	if err != nil || team != "" {
+		return team != "", err
+	}
+	directory, err := a.repo.Ledger().DD().Head()
+	if err != nil {
+		return false, err
+	}
+	held, err := directory.HeldBy(a.account())
+	return len(held) > 0, err
+}
+
+// sayTeamUpdate prints what an update has changed.
+func (a *app) sayTeamUpdate(done repo.TeamUpdate, say func(format string, args ...any)) {
+	if len(done.Rekeyed) > 0 {
+		say("The present admins now sign for %s.", a.WhoAll(done.Rekeyed))
+	}
+	if len(done.Shared) > 0 {
+		say("Shared with the team's editors: %s.", strings.Join(done.Shared, ", "))
+	}
+	if len(done.Updated) > 0 {
+		say("Updated who edits %s.", strings.Join(done.Updated, ", "))
+	}
+	if done.Queued {
+		a.Note("This takes effect with your next push.")
+	}
+}
+
+// sayLeftToOwners prints the tables that an update has left as they are.
+func (a *app) sayLeftToOwners(done repo.TeamUpdate) {
+	for _, t := range done.Waiting {
+		a.Note("Who edits %s changes only at the next pull or push of %s.", t.Name, a.repo.Ledger().Approver(t.Owner))
+	}
+	for _, t := range done.Unshared {
+		a.Note("Editors cannot write %s until %s runs: aergo share %[1]s", t.Name, a.repo.Ledger().Approver(t.Owner))
+	}
+}
+
+// waitingRoleLines returns the lines of status about the team's tables that an editor cannot write yet.
+func (a *app) waitingRoleLines(r *repo.Repository, account objectstore.Account) (lines [][]string, err error) {
+	l := r.Ledger()
+	team, err := l.TeamAccount()
+	if err != nil || team == "" {
+		return nil, err
+	}
+	tables, err := tablesOfMain(l)
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // this replica lacks main or its rows
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	for _, t := range tables {
+		signs, err := l.SignsFor(account, t.Owner)
+		if err != nil {
+			return nil, err
+		}
+		if t.IsShared && t.Awaits(account) && !signs {
+			lines = append(lines, []string{"  waiting", "you can edit " + t.Name + " after the next pull or push of " + l.Approver(t.Owner)})
+		}
+	}
+	return lines, nil
+}
+
+func tablesOfMain(l *ledger.Ledger) ([]ledger.TeamTable, error) {
+	state, err := l.StateOf(string(branch.Main))
+	if err != nil {
+		return nil, err
+	}
+	return l.TeamTables(state)
+}
+
+// editAdvice says how the user can get the right that a refusal misses, if the contract has no rules of its own. After an error the
+// refusal keeps its general advice.
+func (a *app) editAdvice(f sqlcontract.Refusal, caller objectstore.Account) string {
+	if f.Code != fault.CallerNotAllowed || f.Caller != "" || a.repo == nil {
+		return ""
+	}
+	l := a.repo.Ledger()
+	state, err := l.StateOf(string(branch.Main))
+	if err != nil {
+		return ""
+	}
+	if own := a.account(); caller == a.keyring.Known(a.chosenKey()).Account { // the key may have been added to an older account
+		caller = own
+	}
+	advice, _ := l.EditAdvice(state, f.Contract, caller)
+	return advice
+}

@@ -1,0 +1,92 @@
+package repo
+
+import (
+	"context"
+
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// The first deploy of a team table is followed by the grants for the team's editors, in the same unit.
+
+// groupIfTeamTable returns a call as a group, if it makes a team table after a state. Otherwise it returns the call.
+func (r *Repository) groupIfTeamTable(state objectstore.Hash, c Call) (Call, error) {
+	isNew, err := r.ledger.MakesTeamTable(state, c.request())
+	if err != nil || !isNew || c.IsGroup() {
+		return c, err
+	}
+
+	c.tried = func(outcome) {} // so its refusal is reported as that of a single deploy
+	members := func(emit func(Call) error) error { return emit(c) }
+	return Call{Contract: c.Contract, Action: sqlcontract.RowChanges, Branch: c.Branch, commitOf: commitOf{owner: c.owner, members: members, unchanged: onAnyState}}, nil
+}
+
+// grantEditors adds the grants to a group, if the member that has just succeeded has made a team table.
+func (g *group) grantEditors(ctx context.Context, member Call) error {
+	if _, isKnown := g.newOwners[member.Contract]; isKnown {
+		return nil
+	}
+	grants, err := g.firstGrants(member.request())
+	if err != nil {
+		return err
+	}
+
+	changed := g.result.Receipt.Changed
+	for _, grant := range grants {
+		if err := g.add(ctx, grant); err != nil {
+			return err
+		}
+	}
+	g.result.Receipt.Changed = changed // the user has asked only for the other rows
+	return nil
+}
+
+// grantEditorsHeld is grantEditors for a deploy in the series of a view.
+func (s signer) grantEditorsHeld(ctx context.Context, deploy sqlcontract.Request) error {
+	grants, err := s.firstGrants(deploy)
+	if err != nil {
+		return err
+	}
+	run := func(d *draft, i int) error {
+		t, err := s.sign(grants[i].request())
+		if err != nil {
+			return err
+		}
+		out, err := d.runTransaction(t, s.r.timeout)
+		if err != nil {
+			return err
+		}
+		return out.why
+	}
+	return s.r.runInBlocks(ctx, s, s.r.ledger.Now(), len(grants), run, func(int, int, objectstore.Hash) {})
+}
+
+// firstGrants returns the calls that follow a request which has run after the signer's state. There are none unless it has made a
+// team table.
+func (s *signer) firstGrants(q sqlcontract.Request) ([]Call, error) {
+	isNew, err := s.r.ledger.MakesTeamTable(s.state, q)
+	if err != nil || !isNew {
+		return nil, err
+	}
+	if err := s.chooseAccount(&q); err != nil {
+		return nil, err
+	}
+	s.noteNewOwner(q)
+
+	changes, err := s.r.ledger.FirstGrants(s.state, q.Contract, q.Account)
+	return roleCalls(q.Contract, changes), err
+}
+
+// roleCalls returns the calls that change roles of a contract.
+func roleCalls(contract string, changes []ledger.RoleChange) (calls []Call) {
+	for _, c := range changes {
+		action := "revoke"
+		if c.Grants {
+			action = "grant"
+		}
+		args := map[string]any{"contract": contract, "role": c.Role, "account": string(c.Account)}
+		calls = append(calls, Call{Contract: ledger.RoleContract, Action: action, Args: args})
+	}
+	return calls
+}
