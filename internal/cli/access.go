@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -43,4 +44,24 @@ func namesHost(c *ucli.Context) bool { return c.IsSet("on") }
 func grantsOf(r *repo.Repository, account objectstore.Account) ([]dd.RoleRecord, error) {
 	list, err := r.Ledger().Grants()
 	return slices.DeleteFunc(list, func(g dd.RoleRecord) bool { return g.Account != account }), err
+}
+
+// accessHere returns all that an account has in the open ledger.
+func (a *app) accessHere(r *repo.Repository, account objectstore.Account) (hosting.Access, error) {
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return hosting.Access{}, err
+	}
+	access, err := hosting.AccessIn(state, r.Ledger().DD().Log(), account)
+	if err != nil {
+		return access, err
+	}
+
+	access.Place = "this ledger"
+	if access.HandedOver {
+		return access, nil
+	}
+	access.Holdings, err = hosting.HoldingsIn(a.ctx, r, account)
+	access.Revocable = nil
+	return access, err
 }

@@ -23,8 +23,9 @@ func accessCommand(a *app) *cmdline.Command {
 		Name: "access", Usage: "show what a person may do, and who has allowed it", ArgsUsage: "WHO", Category: "trust", Flags: []ucli.Flag{onFlag("HOST/OWNER")},
 		Action:      withContractRoles(a, a.orLocal(a.inHostSession(hostedAccess), localAccess)),
 		RunsLocally: namesHost,
-		Description: `On a host, the list covers the ledgers of the organisation in which you have a role. Elsewhere it
-covers this ledger.`,
+		Description: `Lists roles, teams and devices. An admin also sees roles of contracts, owned contracts, tokens and
+unmerged work. On a host, the list covers the ledgers of the organisation in which you have a role.
+Elsewhere it covers this ledger.`,
 	}
 }
 
@@ -33,7 +34,11 @@ func hostedAccess(a *app, c *ucli.Context, s hostSession) error {
 	if err != nil {
 		return err
 	}
-	return printAccess(a, c.Args().First(), "the ledgers of "+s.Owner+" that you can read", list)
+	replica := "" // withContractRoles prints the roles of its contracts
+	if a.repo != nil && !c.IsSet("on") {
+		replica = s.Path()
+	}
+	return printAccess(a, c.Args().First(), "the ledgers of "+s.Owner+" that you can read", replica, list)
 }
 
 // rightsOnHost says what each role allows.
@@ -42,35 +47,72 @@ var rightsOnHost = map[dd.Role]string{
 	dd.Editor: "edit the team's tables", dd.Admin: "read, grant roles, and merge if also writer", dd.Machine: "read, make blocks", dd.Registrar: "add people", dd.Caller: "call",
 }
 
-// printAccess prints the roles of a person with their sources. where names the ledgers that were searched.
-func printAccess(e *app, who, where string, list []hosting.Access) error {
+// printAccess prints all that a person has. where names the ledgers that were searched. It leaves out the contract roles of the place replica.
+func printAccess(a *app, who, where, replica string, list []hosting.Access) error {
 	if len(list) == 0 {
-		e.Say("%s has no role in %s.", human.Clean(who), where)
+		a.Say("%s has no role in %s.", human.Clean(who), where)
 	}
-	for _, a := range list {
-		var lines [][]string
-		if hosting.IsOrg(a.Place) {
-			e.Say("organisation %s", human.Clean(hosting.OwnerOf(a.Place)))
-			lines = membership(a.Roles)
-		} else {
-			e.Say("%s", human.Clean(a.Place))
-			lines = slicesx.Map(a.Roles, func(r hosting.Role) []string {
-				source := fmt.Sprintf("%s, by %s, %s", cmp.Or(human.Subject(r.Source), "grant"), r.By, e.Date(r.Since))
-				return []string{"  " + string(r.Role) + " of " + human.Branches(r.Branches), rightsOnHost[r.Role], source}
-			})
+	for _, access := range list {
+		if access.Place == replica {
+			access.ContractRoles = nil
 		}
-		if a.Owner {
-			lines = [][]string{{"  owner", "every right"}}
-		}
-		if a.Public {
-			lines = append(lines, []string{"  everybody", rightsOnHost[dd.Reader], "the ledger is public"})
-		}
-		for _, i := range a.Invited {
-			lines = append(lines, []string{"  invited", "nothing yet", human.Clean(fmt.Sprintf("to be %s, by %s, until %s", hosting.Position(i.Role, a.Place), i.By, e.Date(i.Expires)))})
-		}
-		e.Columns(lines)
+		sayAccessIn(a, access)
 	}
-	return e.document(map[string]any{"who": who, "ledgers": append([]hosting.Access{}, list...)})
+	return a.document(map[string]any{"who": who, "ledgers": append([]hosting.Access{}, list...)})
+}
+
+// sayAccessIn prints what a person has in one ledger or organisation.
+func sayAccessIn(a *app, access hosting.Access) {
+	var lines [][]string
+	if hosting.IsOrg(access.Place) {
+		a.Say("organisation %s", human.Clean(hosting.OwnerOf(access.Place)))
+		lines = membership(access.Roles)
+	} else {
+		a.Say("%s", human.Clean(access.Place))
+		lines = slicesx.Map(access.Roles, func(r hosting.Role) []string {
+			source := fmt.Sprintf("%s, by %s, %s", cmp.Or(human.Subject(r.Source), "grant"), r.By, a.Date(r.Since))
+			return []string{"  " + string(r.Role) + " of " + human.Branches(r.Branches), rightsOnHost[r.Role], source}
+		})
+	}
+	if access.Owner {
+		lines = [][]string{{"  owner", "every right"}}
+	}
+	if access.Public {
+		lines = append(lines, []string{"  everybody", rightsOnHost[dd.Reader], "the ledger is public"})
+	}
+	for _, i := range access.Invited {
+		terms := fmt.Sprintf("to be %s, by %s, until %s", hosting.Position(i.Role, access.Place), i.By, a.Date(i.Expires))
+		lines = append(lines, []string{"  invited", "nothing yet", human.Clean(terms)})
+	}
+	a.Columns(lines)
+
+	for _, line := range holdingLines(access) {
+		a.Say("  %s", human.Clean(line))
+	}
+}
+
+// holdingLines returns the lines for all that a person has beside the roles of the directory.
+func holdingLines(access hosting.Access) (lines []string) {
+	add := func(label string, names ...string) {
+		if list := strings.Join(names, ", "); list != "" {
+			lines = append(lines, label+": "+list)
+		}
+	}
+	if access.HandedOver {
+		lines = append(lines, "no access: the admins hold this account, with all that it owns")
+	}
+	for _, role := range access.ContractRoles {
+		lines = append(lines, fmt.Sprintf("role %s of contract %s, on %s", role.Role, role.Contract, strings.Join(role.Branches, ", ")))
+	}
+	add("owns the contracts", access.Contracts...)
+	add("makes the blocks of", access.Produces...)
+	add("knows the tokens", access.Tokens...)
+	add("not merged yet", access.Work.String())
+	add("contracts and their roles cannot be read", access.Unknown)
+	if hosting.IsOrg(access.Place) {
+		add("devices", access.Devices...)
+	}
+	return lines
 }
 
 // membership returns the lines for the roles in an organisation.
@@ -87,16 +129,11 @@ func membership(roles []hosting.Role) (lines [][]string) {
 }
 
 func localAccess(a *app, r *repo.Repository, who string, account objectstore.Account) error {
-	state, err := r.Ledger().DD().Head()
+	here, err := a.accessHere(r, account)
 	if err != nil {
 		return err
 	}
-	here, err := hosting.AccessIn(state, r.Ledger().DD().Log(), account)
-	if err != nil {
-		return err
-	}
-	here.Place = "this ledger"
-	return printAccess(a, who, here.Place, slices.DeleteFunc([]hosting.Access{here}, hosting.Access.IsEmpty))
+	return printAccess(a, who, here.Place, here.Place, slices.DeleteFunc([]hosting.Access{here}, hosting.Access.IsEmpty))
 }
 
 // withContractRoles adds to the output of aergo access the roles that a person has in the contracts of this replica.
@@ -118,7 +155,7 @@ func withContractRoles(a *app, action ucli.ActionFunc) ucli.ActionFunc {
 			} else if rules != nil {
 				a.Say("In this ledger: restricted by read rules, so no role allows cloning, branching, proposing, approving or merging")
 			}
-			is, err := a.accessOf(a.repo, account)
+			is, _, err := a.accessOf(a.repo, account)
 			for _, role := range is.ContractRoles {
 				a.Say("In this ledger: role %s of contract %s, on %s", role.Role, role.Contract, strings.Join(role.Branches, ", "))
 			}

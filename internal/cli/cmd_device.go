@@ -2,6 +2,9 @@ package cli
 
 import (
 	"crypto/ed25519"
+	"errors"
+	"slices"
+	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -58,10 +61,24 @@ func addDevice(a *app, c *ucli.Context, s hostSession) error {
 }
 
 func removeDevice(a *app, c *ucli.Context, s hostSession) error {
-	places, err := s.RemoveDevice(a.ctx, c.Args().First())
-	if err != nil {
-		return err
+	id := c.Args().First()
+	places, failed := s.RemoveDevice(a.ctx, id)
+	if len(places) == 0 {
+		return failed
 	}
-	a.Done("Device %s no longer signs for you on %s. It keeps the clones that it has.", c.Args().First(), s.Host.URL)
-	return a.document(map[string][]string{"ledgers": places})
+	if failed == nil {
+		a.Done("Device %s no longer signs for you on %s. It keeps the clones that it has.", id, s.Host.URL)
+	} else {
+		a.Say("Device %s no longer signs for you in %s.", id, human.Clean(strings.Join(places, ", ")))
+	}
+
+	for _, place := range slices.DeleteFunc(slices.Clone(places), hosting.IsOrg) {
+		work, err := s.OwnWork(a.ctx, place)
+		if err != nil {
+			a.Note("Your unmerged work in %s cannot be listed: %s", human.Clean(place), human.Clean(err.Error()))
+		} else if work.String() != "" {
+			a.Say("  In %s, this work of yours was signed before, and is not merged yet: %s.", human.Clean(place), human.Clean(work.String()))
+		}
+	}
+	return errors.Join(failed, a.document(map[string][]string{"ledgers": places}))
 }

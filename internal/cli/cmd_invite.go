@@ -19,6 +19,7 @@ func inviteCommand(a *app) *cmdline.Command {
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "role", Value: string(dd.Reader), Usage: "give the role `R`: reader (default), writer, editor, producer or admin"},
 			&ucli.StringFlag{Name: "expires", Value: "7d", Usage: "the link expires after `TIME`, such as 12h or 7d (default)"},
+			&ucli.BoolFlag{Name: "same-person", Usage: "give back the account that has NAME, after a removal or the loss of all devices"},
 			onFlag("HOST/OWNER[/NAME]"),
 		},
 		RunsLocally: cmdline.Always,
@@ -28,7 +29,11 @@ withdraws it. Outside of a ledger, the person joins only your organisation.
 
 A reader reads. A writer also calls actions, proposes any change on a branch of their own, and
 approves. An editor is a writer who also edits the rows of the team's tables. A producer is a writer
-who also merges. An admin also invites and removes people.`,
+who also merges. An admin also invites and removes people.
+
+The name of somebody who has left is refused, because their account still has their rows and
+history. With --same-person the link gives that account back, and the command lists what it holds.
+If the person is still a member, their devices stop signing at once, and they keep their roles.`,
 	}
 }
 
@@ -50,19 +55,52 @@ func runInvite(a *app, c *ucli.Context, s hostSession) error {
 	if err != nil {
 		return err
 	}
+	if c.Bool("same-person") {
+		if !c.IsSet("role") {
+			who.Role = ""
+		}
+		return inviteAgain(a, s, d, who, once)
+	}
+
 	linked, err := s.Invite(a.ctx, d, who, once)
 	if err != nil {
 		return err
 	}
-	j := invitationJSON{Name: who.Name, Role: who.Role}
-	if !linked {
-		a.Done("%s is %s, and keeps any other role. No link is needed, because %[1]s has joined before.", who.Name, hosting.Position(who.Role, d.Place))
-		a.Next("aergo access %s", who.Name)
-		return a.document(j)
+	if linked {
+		return printInvitation(a, s, d, who, once)
 	}
-	j.Link, j.Expires = s.link(s.Owner, once), expires
-	a.Done("Send this to %s, who becomes %s. It is valid once, until %s.", who.Name, hosting.Position(who.Role, d.Place), a.Date(expires))
+	a.Done("%s is %s, and keeps any other role. No link is needed, because %[1]s has joined before.", who.Name, hosting.Position(who.Role, d.Place))
+	a.Next("aergo access %s", who.Name)
+	return a.document(invitationJSON{Name: who.Name, Role: who.Role})
+}
+
+// inviteAgain gives a person their account back, and lists what comes with it.
+func inviteAgain(a *app, s hostSession, d *hosting.Directory, who hosting.Invited, once ed25519.PrivateKey) error {
+	held, err := s.Access(a.ctx, s.Owner, who.Name)
+	if err != nil {
+		return err
+	}
+	if who.Role, err = s.InviteAgain(a.ctx, d, who, once); err != nil {
+		return err
+	}
+
+	a.Say("The link gives back the account of %s, with its rows and history. Its earlier devices cannot use it.", who.Name)
+	for _, access := range held {
+		access.Devices, access.Invited = nil, nil
+		sayAccessIn(a, access)
+	}
+	return printInvitation(a, s, d, who, once)
+}
+
+func printInvitation(a *app, s hostSession, d *hosting.Directory, who hosting.Invited, once ed25519.PrivateKey) error {
+	j := invitationJSON{Name: who.Name, Role: who.Role, Link: s.link(s.Owner, once), Expires: who.Expires}
+	a.Done("Send this to %s, who becomes %s. It is valid once, until %s.", who.Name, hosting.Position(who.Role, d.Place), a.Date(who.Expires))
 	a.Say("  aergo join %s", j.Link)
 	a.Say("  The link also opens in a browser. Whoever has it can join as %s, so send it privately.", who.Name)
+	if who.Role != dd.Admin {
+		if err := a.warnOfFewAdmins(d.State, d.Place); err != nil {
+			return err
+		}
+	}
 	return a.document(j)
 }

@@ -64,6 +64,7 @@ func (a *app) join(text, adminName string, check func(hosting.Invitation) error)
 		if i, err = s.Join(a.ctx, i, link.Key, adminName); err != nil {
 			return err
 		}
+		a.joinTeamAccounts(s, i)
 
 		name := human.Clean(i.Name)
 		j, next = joinedJSON{Host: s.Host.URL, Owner: i.Owner, Name: i.Name, Role: i.Role}, "aergo db list"

@@ -50,6 +50,13 @@ func runPublish(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	a.Done("Published as %s. The host makes its blocks, and people still sign every change.", at.Address().URL)
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	if err := a.warnOfFewAdmins(state, at.Path()); err != nil {
+		return err
+	}
 	a.Next("aergo invite NAME --role writer")
 	return a.document(servingJSON{Ledger: jsonview.ID(at.Ledger), Clone: at.Address().String()})
 }

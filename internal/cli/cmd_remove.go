@@ -2,6 +2,8 @@ package cli
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -23,7 +25,12 @@ func removeCommand(a *app) *cmdline.Command {
 		RunsLocally: namesHost,
 		Description: `On a host, this ends the roles, teams and invitations of a person in all ledgers of the
 organisation, and revokes the tokens whose secrets they were shown. Elsewhere it revokes their roles
-in this ledger. They keep what they have cloned.`,
+in this ledger. It also ends their roles in the contracts that you or the team own, and names the
+others. The admins get the contracts that the person owns. The person keeps what they have cloned.
+
+On a host, an admin leaves by removing their own name. If they own a ledger or the organisation, its
+other admins get it. Without the owner, two other admins run this command, one after the other. If
+an owner cannot be removed from one of their ledgers, nothing changes.`,
 	}
 }
 
@@ -32,7 +39,11 @@ func runRemove(a *app, c *ucli.Context, s hostSession) error {
 	if c.IsSet("on") && s.Name != "" {
 		return fault.New(fault.InvalidArgument, "Name the organisation: --on "+s.Host.URL+"/"+s.Owner+". For one ledger, run in its clone: aergo revoke ROLE --from WHO", "remove ends the access to all ledgers of an organisation")
 	}
-	done, err := s.Remove(a.ctx, s.Owner, who)
+	confirm := func() error {
+		question := fmt.Sprintf("Remove %s from %s, and give all that %[1]s owns to the other admins for good?", who, s.Owner)
+		return a.confirm(question, "aergo remove "+human.ShellWord(who)+" --yes")
+	}
+	done, err := s.Remove(a.ctx, s.Owner, who, confirm)
 	if len(done) == 0 {
 		return err
 	}
@@ -46,21 +57,97 @@ func runRemove(a *app, c *ucli.Context, s hostSession) error {
 }
 
 func localRemove(a *app, r *repo.Repository, who string, account objectstore.Account) error {
-	grants, err := grantsOf(r, account)
-	switch {
-	case err != nil:
-		return err
-	case account == r.Ledger().Owner() || account == a.account():
+	if account == r.Ledger().Owner() || account == a.account() {
 		return fault.New(fault.InvalidArgument, "", "you cannot remove yourself or the owner of the ledger")
-	case len(grants) == 0:
+	}
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	isHeld, err := state.IsHeldByTeam(account)
+	if err != nil {
+		return err
+	}
+	grants, err := grantsOf(r, account)
+	if err != nil {
+		return err
+	}
+	held, err := hosting.HoldingsIn(a.ctx, r, account)
+	if err != nil {
+		return err
+	}
+	if isHeld || len(grants)+len(held.Contracts) == 0 {
 		return fault.New(fault.NoSuchEntry, "To list the roles: aergo dd show", "%s has no role in this ledger", who)
 	}
+
+	changes, isHandedOver, err := removalChanges(a, state, account, grants, held)
+	if err != nil {
+		return err
+	}
 	return a.revoking(r, account, func() error {
-		if done, err := a.changes(r, slicesx.Map(grants, func(g dd.RoleRecord) dd.Change { return dd.Revoke(g.Grant()) })); done || err != nil {
+		if done, err := a.changes(r, changes); done || err != nil {
 			return err
 		}
 		a.Done("%s has lost %s.", who, human.Plural(len(grants), "role"))
+		if isHandedOver {
+			a.Say("  %s", human.Clean(hosting.HandedOverText(who, "this ledger", held.Contracts)))
+		}
+		if err := endContractRoles(a, r, held.Revocable); err != nil {
+			return err
+		}
 		a.Say("  %s", hosting.StillHeld(who, "this ledger"))
 		return a.document(map[string]any{"account": account})
 	})
+}
+
+// removalChanges returns the changes that end the roles of an account. If it owns contracts, they hand it to the team, where one admin can.
+func removalChanges(a *app, state dd.State, account objectstore.Account, grants []dd.RoleRecord, held hosting.Holdings) (changes []dd.Change, isHandedOver bool, err error) {
+	changes = slicesx.Map(grants, func(g dd.RoleRecord) dd.Change { return dd.Revoke(g.Grant()) })
+	admins, err := state.Admins()
+	if err != nil {
+		return nil, false, err
+	}
+	decidesAlone := state.Threshold() == 1 && slices.Contains(admins, a.account())
+	if len(held.Contracts) == 0 || !decidesAlone {
+		return changes, false, nil
+	}
+
+	handover, err := state.HandToTeam(account)
+	if fault.Of(err) != nil {
+		a.Note("The admins cannot take over the contracts of %s: %s", a.Who(account), human.Clean(err.Error()))
+		return changes, false, nil
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	return append(changes, handover, dd.Grant{Role: dd.Writer, Pattern: "*", Account: account}), true, nil
+}
+
+// endContractRoles revokes the roles of the contracts that the user or the team owns. The command names those that remain.
+func endContractRoles(a *app, r *repo.Repository, grants []hosting.ContractGrant) error {
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	for _, g := range grants {
+		isTeams, err := state.IsHeldByTeam(g.Owner)
+		if err != nil {
+			return err
+		}
+		if g.Owner != a.account() && !isTeams {
+			continue
+		}
+
+		_, err = a.sending(r).Call(a.ctx, key, roleCall("revoke", g.Branch, g.Contract, g.Role, g.Account))
+		if fault.Of(err) != nil {
+			a.Note("The role %s of the contract %s cannot be revoked: %s", g.Role, g.Contract, human.Clean(err.Error()))
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
 }

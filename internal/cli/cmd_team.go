@@ -59,6 +59,9 @@ func listTeams(a *app, _ *ucli.Context, s hostSession, org *hosting.Directory) e
 		lines = append(lines, []string{"team " + t.Name, cmp.Or(strings.Join(t.Members, ", "), "nobody"), strings.Join(roles, ", ")})
 	}
 	a.Columns(lines)
+	if err := a.warnOfFewAdmins(org.State, org.Place); err != nil {
+		return err
+	}
 	return a.document(r)
 }
 

@@ -7,10 +7,12 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/auth/sharedtoken"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // change changes the directory. After aergo request, or if others must sign too, it stores a
@@ -40,6 +42,14 @@ func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Acc
 	case !st.Ready:
 		return true, a.leave(r, "", st)
 	}
+	if !changesAdmins(change) {
+		return a.runChange(r, key, st, change)
+	}
+	return a.runChangeOfAdmins(r, key, st, change)
+}
+
+// runChange takes a change that has all its signatures to the directory's producer. It returns done if the change has to wait.
+func (a *app) runChange(r *repo.Repository, key crypto.Signer, st request.Status, change dd.Change) (done bool, err error) {
 	set, _ := change.(dd.SetProducer)
 	takesOver := !set.After.IsZero() // only the new producer can run that
 	if takesOver {
@@ -48,6 +58,9 @@ func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Acc
 		r = r.Via(a.watchedOrigin(a.allowedOrigin()))
 	}
 	answers, err := r.Deliver(a.ctx, key, nil, st.Request)
+	if hosting.TakesAccessAway(change) && a.isBlockedByHost(err) {
+		return false, a.withdraw(st.Request)
+	}
 	if err == nil && answers[0].Waiting {
 		a.unpushed = false
 		return true, a.leave(r, "", st)

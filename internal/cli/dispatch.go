@@ -42,6 +42,7 @@ func (a *app) dispatch(c *ucli.Context) error {
 		err := a.tracked(name, func() error { return a.runWithCopies(command, c) })
 		if err == nil {
 			err = a.followValidators()
+			a.followJointChanges(name)
 			a.nextPushChange()
 		}
 		if !errors.Is(err, errServed) {

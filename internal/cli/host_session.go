@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -52,8 +53,39 @@ func (a *app) withHostAs(key crypto.Signer, at hostPlace, fn func(hostSession) e
 	before.Seen = maps.Clone(known.Seen)
 	_, _ = rand.Read(client.Seed[:]) // it never fails
 	err = fn(hostSession{client, at})
+	if err == nil {
+		a.noteSkipped(client.Skipped)
+	}
 	if !reflect.DeepEqual(known, before) {
 		err = errors.Join(err, a.knownHosts().put(known))
+	}
+	return err
+}
+
+func (a *app) noteSkipped(list []hosting.SkippedLedger) {
+	named := map[string]bool{}
+	for _, l := range list {
+		if !named[l.Place] {
+			a.Note("Skipped %s: %s", human.Clean(l.Place), human.Clean(l.Why.Error()))
+		}
+		named[l.Place] = true
+	}
+}
+
+// withOwnHost runs fn in a session with the host of the open ledger.
+func (a *app) withOwnHost(fn func(hostSession) error) error {
+	at, err := a.locateOnHost("")
+	if err != nil {
+		return err
+	}
+	return a.withHost(at, fn)
+}
+
+// warnOfFewAdmins says if a ledger or organisation depends on one person.
+func (a *app) warnOfFewAdmins(state dd.State, place string) error {
+	warning, err := hosting.FewAdminsWarning(state, place)
+	if warning != "" && !a.JSON {
+		a.Note("%s", human.Clean(warning))
 	}
 	return err
 }

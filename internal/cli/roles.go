@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -16,8 +17,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// roleContract is the system contract that stores the roles of all contracts.
-const roleContract = "aergo_role"
+// roleCall returns the call that grants or revokes a role of a contract.
+func roleCall(verb, branch, contract, role string, account objectstore.Account) repo.Call {
+	return repo.Call{Contract: hosting.RoleContract, Action: verb, Branch: branch, Args: map[string]any{"contract": contract, "role": role, "account": string(account)}}
+}
 
 // roleFlags returns the flags of grant and revoke. who is the name of the one that names the account.
 func roleFlags(who string) []ucli.Flag {
@@ -82,7 +85,7 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 			has, already = "has", " already"
 		}
 		a.Say("%s the role %s of %s%s%s. Nothing to do.", a.WhoDoes(account, has), role, contract, already, a.onBranch(branch))
-		return a.document(jsonview.Result{Call: roleContract + "." + verb, Status: sqlcontract.StatusOK.String(), Changes: []jsonview.Row{}})
+		return a.document(jsonview.Result{Call: hosting.RoleContract + "." + verb, Status: sqlcontract.StatusOK.String(), Changes: []jsonview.Row{}})
 	}
 	if verb == "grant" && !slices.Contains(roles, role) {
 		hint := "It has no roles."
@@ -91,7 +94,7 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 		}
 		a.Note("Contract %s does not use the role %s. %s", contract, role, hint)
 	}
-	call := repo.Call{Contract: roleContract, Action: verb, Branch: branch, Args: map[string]any{"contract": contract, "role": role, "account": string(account)}}
+	call := roleCall(verb, branch, contract, role, account)
 	if a.request != nil {
 		return a.ask(r, call)
 	}
@@ -100,6 +103,9 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 		return err
 	}
 	res, done, err := a.runCall(r, key, call)
+	if verb == "revoke" && a.isBlockedByHost(err) {
+		return a.withdrawContractRole(r, key, call, account)
+	}
 	command := strings.Join([]string{verb, role, "--contract", contract, "--" + who, name}, " ")
 	if fault.Is(err, fault.NotProducer) {
 		return a.askProducer(err, command)
@@ -165,11 +171,24 @@ func (a *app) changeRoleOn(r *repo.Repository, verb, role, pattern string, accou
 		return err
 	}
 
+	teams, err := a.teamsBehind(r, grant)
+	if err != nil {
+		return err
+	}
+	if verb == "grant" && teams != "" {
+		if changes, err = a.detachFromTeams(state, grant, changes); err != nil {
+			return err
+		}
+	}
+
 	newcomer := verb == "grant" && dd.Role(role) == dd.Reader && ledger.MayRead(state, account, nil) != nil
 	if done, err := a.changes(r, changes); done || err != nil {
 		return err
 	}
 	a.Done("%s %s %s of %s.", a.WhoDoes(account, "is"), what, role, human.Branches(pattern))
+	if verb == "revoke" && teams != "" {
+		a.Say("  The role came from the team %s, which %s is still in. Only aergo team grant, or aergo team add with this name, gives it again.", human.Clean(teams), a.Who(account))
+	}
 	if newcomer {
 		a.Note("  Now visible to %s: the whole history of these branches, including merged blocks, and the names and rights of all people and branches.", a.Who(account))
 	}

@@ -2,14 +2,12 @@ package cli
 
 import (
 	"errors"
-	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -22,21 +20,22 @@ func (a *app) revoking(r *repo.Repository, account objectstore.Account, revoke f
 		if failed != nil && !fault.Is(failed, fault.NoSuchEntry) { // with AG0203 the role was granted with another pattern, if at all
 			return nil, failed
 		}
-		did, err := a.revoked(r, account)
+		did, held, err := a.revoked(r, account)
 		if err != nil {
 			return nil, errors.Join(failed, err)
 		}
 		if a.request == nil || a.request.Output != "-" { // otherwise standard output has the request
 			a.sayAccess(account, did)
+			a.sayStranded(account, did.Remaining, held)
 		}
 		return did, failed
 	})
 }
 
-func (a *app) revoked(r *repo.Repository, account objectstore.Account) (did jsonview.Revoked, err error) {
+func (a *app) revoked(r *repo.Repository, account objectstore.Account) (did jsonview.Revoked, held hosting.Holdings, err error) {
 	did = jsonview.Revoked{Pending: a.requested, Unpushed: []string{}}
-	if did.Remaining, err = a.accessOf(r, account); err != nil || !a.unpushed {
-		return did, err
+	if did.Remaining, held, err = a.accessOf(r, account); err != nil || !a.unpushed {
+		return did, held, err
 	}
 	remotes, err := a.readRemotes()
 	for _, remote := range remotes {
@@ -44,76 +43,52 @@ func (a *app) revoked(r *repo.Repository, account objectstore.Account) (did json
 			did.Unpushed = append(did.Unpushed, remote.Name)
 		}
 	}
-	return did, err
+	return did, held, err
 }
 
-// accessOf reads the roles of an account from the directory and from the heads of all branches.
-func (a *app) accessOf(r *repo.Repository, account objectstore.Account) (jsonview.Access, error) {
-	is := jsonview.Access{Roles: []jsonview.BranchRole{}, ContractRoles: []jsonview.ContractRole{}}
+// accessOf reads the roles of an account from the directory, and its holdings from the heads of all branches. An account that the team holds has
+// neither: what is left to it is the admins'.
+func (a *app) accessOf(r *repo.Repository, account objectstore.Account) (is jsonview.Access, held hosting.Holdings, err error) {
+	is = jsonview.Access{Roles: []jsonview.BranchRole{}, ContractRoles: []jsonview.ContractRole{}}
 	state, err := r.Ledger().DD().Head()
 	if err != nil {
-		return is, err
+		return is, held, err
 	}
-	is.Owner, is.Public = account == state.Owner(), state.Public()
+	is.Public = state.Public()
+	isHeld, err := state.IsHeldByTeam(account)
+	if err != nil || isHeld {
+		return is, held, err
+	}
+
+	is.Owner = account == state.Owner()
 	if _, is.Revoked, err = state.Revoked(account, nil); err != nil {
-		return is, err
+		return is, held, err
 	}
 	grants, err := grantsOf(r, account)
 	if err != nil {
-		return is, err
+		return is, held, err
 	}
 	for _, g := range grants {
 		is.Roles = append(is.Roles, jsonview.BranchRole{Role: string(g.Shown().Role), Branches: g.Shown().Pattern})
 	}
-	branches, err := r.Ledger().Branches()
-	if err != nil {
-		return is, err
-	}
-	for _, b := range branches {
-		if b.Deleted {
-			continue
-		}
-		roles, err := a.contractRoles(r.Ledger(), b.Head, account)
-		if fault.Is(err, branch.ShallowCode) {
-			is.Unchecked = append(is.Unchecked, b.Name)
-		} else if err != nil {
-			return is, err
-		}
-		for _, role := range roles {
-			i := slices.IndexFunc(is.ContractRoles, func(c jsonview.ContractRole) bool { return c.Contract == role.Contract && c.Role == role.Role })
-			if i < 0 {
-				i, is.ContractRoles = len(is.ContractRoles), append(is.ContractRoles, role)
-			}
-			is.ContractRoles[i].Branches = append(is.ContractRoles[i].Branches, b.Name)
-		}
-	}
-	return is, nil
+
+	held, err = hosting.HoldingsIn(a.ctx, r, account)
+	is.ContractRoles, is.Unchecked = append(is.ContractRoles, held.ContractRoles...), held.Unchecked
+	return is, held, err
 }
 
-// contractRoles reads the roles of an account from the state of a block, without building a working tree.
-func (a *app) contractRoles(l *ledger.Ledger, block objectstore.Hash, account objectstore.Account) (list []jsonview.ContractRole, err error) {
-	state, err := l.StateOf(block.String())
-	if err != nil {
-		return nil, err
+// sayStranded names the contracts and the work of an account that has lost its last role.
+func (a *app) sayStranded(account objectstore.Account, is jsonview.Access, held hosting.Holdings) {
+	if is.Owner || is.Revoked || len(is.Roles) > 0 {
+		return
 	}
-	tree, err := l.TreeOf(state)
-	if err != nil {
-		return nil, err
+	who := a.Who(account)
+	if len(held.Contracts) > 0 {
+		a.Say("  Only %s can change the contracts %s. To hand them to the admins: aergo remove %[1]s", who, human.Clean(strings.Join(held.Contracts, ", ")))
 	}
-	defer tree.Close()
-	rows, err := tree.Query(a.ctx, "SELECT contract, role FROM aergo_role.role WHERE account = ?1", string(account))
-	if err != nil {
-		return nil, err
+	if work := held.Work.String(); work != "" {
+		a.Say("  This work of %s is not merged: %s.", who, human.Clean(work))
 	}
-	defer rows.Close()
-	for rows.Next() {
-		var c jsonview.ContractRole
-		if err := rows.Scan(&c.Contract, &c.Role); err != nil {
-			return nil, err
-		}
-		list = append(list, c)
-	}
-	return list, rows.Err()
 }
 
 func (a *app) sayAccess(account objectstore.Account, did jsonview.Revoked) {

@@ -3,6 +3,7 @@ package hostapi
 import (
 	"cmp"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
@@ -11,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -56,13 +58,35 @@ func (c caller) check(place string, s *gateway.Session, ops []dd.SignedOperation
 	if err := c.ledgers.checkProducer(place, state); err != nil {
 		return err
 	}
+	if len(ops) > dd.MaxOperations {
+		return errForeignChanges
+	}
 	for _, signed := range ops {
-		if op, _, err := dd.DecodeOperation(signed.Data); err != nil || op.Account != s.Account || len(ops) > dd.MaxOperations {
-			return fault.New(fault.InvalidRequest, "", "the changes must be your own, and at most %d", dd.MaxOperations)
+		isOwn, err := hasSigned(state, s.Account, signed)
+		if err != nil {
+			return err
+		}
+		if !isOwn {
+			return errForeignChanges
 		}
 	}
 	_, err = after(state, ops)
 	return err
+}
+
+var errForeignChanges = fault.New(fault.InvalidRequest, "", "the changes must be your own, and at most %d", dd.MaxOperations)
+
+// hasSigned reports whether an operation claims to be by an account, to have its consent, or to be by the team. It verifies no signature.
+func hasSigned(state dd.State, account objectstore.Account, signed dd.SignedOperation) (bool, error) {
+	op, _, err := dd.DecodeOperation(signed.Data)
+	if err != nil {
+		return false, fault.New(fault.InvalidRequest, "", "%v", err)
+	}
+	hasConsented := slices.ContainsFunc(signed.Consents, func(c dd.Consent) bool { return c.Account == account })
+	if op.Account == account || hasConsented {
+		return true, nil
+	}
+	return state.IsHeldByTeam(op.Account)
 }
 
 // after returns a directory with operations, without storing them.
@@ -176,8 +200,15 @@ func (c caller) managed(asked string, owner bool) (string, error) {
 		return "", fault.New(fault.PermissionDenied, "You can archive it.", "only the owner of %s and the admins of its organisation can delete it", place)
 	case owner && place != asked:
 		return "", fault.New(fault.InvalidArgument, "Use its new name.", "%s was renamed to %s", asked, place)
+	case !owner || above:
+		return place, nil
 	}
-	return place, nil
+
+	hasLeft, err := c.host.HasLeft(hosting.OwnerOf(place), c.key)
+	if err != nil || !hasLeft {
+		return place, err
+	}
+	return "", fault.New(fault.PermissionDenied, "Ask an admin of the organisation.", "you have left the organisation %s, so you cannot delete its ledger %s", hosting.OwnerOf(place), place)
 }
 
 func (c caller) rename(n hosting.Named) error {

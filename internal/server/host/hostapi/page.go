@@ -31,6 +31,7 @@ type pageAction struct {
 	Place  string  `json:"place"` // or an owner
 	Name   string  `json:"name"`
 	Role   dd.Role `json:"role"`
+	Same   string  `json:"same"` // a checkbox: the invitation is for the person who has had the name
 	Other  []byte  `json:"other"` // a second public key: the one-time key, or that of the browser if the one-time key asks
 
 	Seed       []byte      `json:"seed"`
@@ -149,7 +150,7 @@ func (c caller) actOnHost(client *hosting.Client, a pageAction) (pageResult, err
 		}
 		return pageResult{Go: "/"}, c.delete(a.Place)
 	case "remove":
-		done, err := client.Remove(c.ctx, owner, a.Name)
+		done, err := client.Remove(c.ctx, owner, a.Name, func() error { return nil }) // the page has asked
 		text := strings.Join(hosting.Summary(a.Name, done), " ")
 		if f := fault.Public(err); f != nil {
 			err = fault.New(f.ID, f.Next+" "+text, "%v", err)
@@ -164,11 +165,19 @@ func (c caller) inviteByPage(client *hosting.Client, a pageAction, once crypto.S
 	if err != nil {
 		return pageResult{}, err
 	}
-	linked, err := client.Invite(c.ctx, d, hosting.Invited{Name: a.Name, Role: a.Role, Expires: client.Now.Add(hosting.DefaultLife)}, once)
+	who := hosting.Invited{Name: a.Name, Role: a.Role, Expires: client.Now.Add(hosting.DefaultLife)}
+	link := pageResult{Text: "Send this link to " + a.Name + ". It is valid once, for seven days:", Link: escaped(hosting.JoinPath + hosting.OwnerOf(a.Place))}
+	if a.Same != "" {
+		link.Text = "The link gives back the account of " + a.Name + ", with its rows, history and remaining roles. " + link.Text
+		_, err := client.InviteAgain(c.ctx, d, who, once)
+		return link, err
+	}
+
+	linked, err := client.Invite(c.ctx, d, who, once)
 	if !linked {
 		return pageResult{Text: fmt.Sprintf("%s is known here already, is now %s, and keeps any other role.", a.Name, a.Role)}, err
 	}
-	return pageResult{Text: "Send this link to " + a.Name + ". It is valid once, for seven days:", Link: escaped(hosting.JoinPath + hosting.OwnerOf(a.Place))}, err
+	return link, err
 }
 
 // joinByPage describes or uses an invitation. Here the caller is the one-time key.

@@ -75,6 +75,11 @@ func New(h *tenant.Host) *Service {
 	handle(s, hosting.OpPutToken, void(caller.putToken))
 	handle(s, hosting.OpSQLPort, caller.sqlPort)
 	handle(s, hosting.OpCareful, caller.careful)
+	handle(s, hosting.OpHoldings, caller.holdings)
+	handle(s, hosting.OpOwnWork, caller.ownWork)
+	handle(s, hosting.OpWithdraw, void(caller.withdraw))
+	handle(s, hosting.OpUnfinished, caller.unfinished)
+	handle(s, hosting.OpPutUnfinished, void(caller.putUnfinished))
 	return s
 }
 

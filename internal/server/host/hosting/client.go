@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
@@ -28,6 +27,22 @@ type Client struct {
 	Now  time.Time
 	// Single says that the server has one ledger, and is no host.
 	Single bool
+	// Skipped are the ledgers that the client's methods have left out, so that one damaged ledger does not block an organisation.
+	Skipped []SkippedLedger
+}
+
+// SkippedLedger is a ledger that a method has left out.
+type SkippedLedger struct {
+	Place string
+	Why   error
+}
+
+// SkippedError is the error of a method that takes access away, if it has left out ledgers.
+func (c *Client) SkippedError() (all error) {
+	for _, l := range c.Skipped {
+		all = errors.Join(all, fmt.Errorf("%s was skipped, so access to it may remain: %w", l.Place, l.Why))
+	}
+	return all
 }
 
 // random returns random bytes for a purpose.
@@ -69,6 +84,7 @@ type Directory struct {
 
 	c      *Client
 	blocks []dd.Block // the newest first
+	sent   dd.State   // before the changes
 	signed []dd.SignedOperation
 }
 
@@ -90,6 +106,7 @@ func (c *Client) Directory(ctx context.Context, place string, id objectstore.Has
 		return nil, fault.New(fault.VerificationFailed, "Nothing was signed. Do not trust this host.", "the directory of %s is not valid: %v", place, err)
 	}
 	slices.Reverse(d.blocks)
+	d.sent = d.State
 	d.Me, _, err = d.Signer(nil, c.Key)
 	return d, err
 }
@@ -117,18 +134,21 @@ func (d *Directory) sign(message string, list ...dd.Change) error {
 // blockOperations is how many changes are sent for one directory block. So many of the largest descriptors fit.
 const blockOperations = 64
 
-// send lets the host apply the signed changes.
+// send lets the host apply the signed changes, together with those that they need for the keys of the team's accounts.
 func (d *Directory) send(ctx context.Context) error {
+	if err := d.followAdmins(); err != nil {
+		return err
+	}
 	for part := range slices.Chunk(d.signed, blockOperations) {
 		if _, err := OpApply.Do(ctx, d.c, Changes{d.Place, part}); err != nil {
 			return err
 		}
 	}
 	sent := len(d.signed) > 0
-	if d.signed = nil; !sent || !IsOrg(d.Place) {
+	if d.sent, d.signed = d.State, nil; !sent || !IsOrg(d.Place) {
 		return nil
 	}
-	_, err := d.c.Org(ctx, OwnerOf(d.Place)) // to remember its new block
+	_, err := d.c.memberOf(ctx, OwnerOf(d.Place)) // to remember its new block, unless the client has left
 	return err
 }
 
@@ -143,7 +163,7 @@ func (d *Directory) mayAdminister() error {
 
 // NotAdmin is the error for a member of a ledger or organisation who does what only its admins may.
 func NotAdmin(place string) error {
-	return fault.New(fault.PermissionDenied, "Ask one of its admins to do this.", "you are not an admin of %s", strings.TrimSuffix(place, "/"+OrgName))
+	return fault.New(fault.PermissionDenied, "Ask one of its admins to do this.", "you are not an admin of %s", displayName(place))
 }
 
 // rolesOf returns the roles of an account.
@@ -164,6 +184,7 @@ func (d *Directory) Log() iter.Seq2[dd.Block, error] {
 }
 
 // each runs fn on the directories of the listed ledgers in which the client has a role. It goes on after an error, and returns all errors.
+// A ledger that the host cannot show is added to Skipped instead.
 func (c *Client) each(ctx context.Context, list []Ledger, fn func(*Directory) error) (failed error) {
 	for _, l := range list {
 		if !l.Member {
@@ -176,6 +197,10 @@ func (c *Client) each(ctx context.Context, list []Ledger, fn func(*Directory) er
 		} else {
 			d, err = c.Directory(ctx, l.Place, objectstore.Hash{})
 		}
+		if err != nil && !IsOrg(l.Place) && !isPassing(err) {
+			c.Skipped = append(c.Skipped, SkippedLedger{l.Place, err})
+			continue
+		}
 		if err == nil {
 			err = fn(d)
 		}
@@ -184,4 +209,9 @@ func (c *Client) each(ctx context.Context, list []Ledger, fn func(*Directory) er
 		}
 	}
 	return failed
+}
+
+// isPassing reports whether an error says nothing about the ledger that was asked for.
+func isPassing(err error) bool {
+	return fault.Is(err, fault.Unreachable) || fault.Is(err, fault.TooManyRequests) || fault.IsLocalFailure(err)
 }

@@ -12,7 +12,7 @@
 //	an admin     has the role admin on *
 //	a team       the identity team.NAME, for which nobody can sign
 //	its members  have the role reader on team.NAME
-//	its ledgers  the team has a role on the id of each
+//	its ledgers  the team has a role on the id of each, and as an editor also on ID/editors
 //
 // That directory grants nothing in other ledgers. It is the verified list from which an admin's command signs the grants of each ledger.
 //
@@ -20,4 +20,10 @@
 //
 // The inviter makes a one-time key, signs grants to it, and leaves them with the host. Only the link has the private key. To join is to sign, with
 // that key, its replacement by one's own. The host applies all of it in one directory block, so the one-time key never holds a right.
+//
+// # Leaving
+//
+// [Client.Access] knows all that a person has, and [Client.Remove] ends it. An account that owns contracts or a ledger is handed to the team
+// (see [dd.State.HandToTeam]). It is then no person any more: it is not listed, and nobody gets it back. Each change that the client sends also
+// keeps the keys of these accounts equal to those of the admins, in the same directory block.
 package hosting

@@ -9,7 +9,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -137,84 +136,6 @@ func (s SignedInvitation) Open(key []byte, now time.Time) (i Invitation, err err
 		return Invitation{}, ErrInvitation
 	}
 	return i, nil
-}
-
-// Invite gives a person a role in a ledger or organisation. If the client administers the organisation, the person joins that too. Somebody who is
-// known already gets the role at once. For anybody else, linked is true: the role waits for the holder of the key once.
-func (c *Client) Invite(ctx context.Context, d *Directory, who Invited, once crypto.Signer) (linked bool, err error) {
-	if err := d.mayAdminister(); err != nil {
-		return false, err
-	}
-	if strings.HasPrefix(who.Name, teamPrefix) {
-		return false, fault.New(fault.InvalidValue, "Choose another name.", "only the names of teams begin with %s", teamPrefix)
-	}
-	if err := d.prepareFor(who.Role); err != nil {
-		return false, err
-	}
-	if err := d.send(ctx); err != nil { // the invitation may wait for days, and the admins can change meanwhile
-		return false, err
-	}
-	all, roles := []*Directory{d}, []dd.Role{who.Role, dd.Reader}
-	person, known, err := d.named(who.Name)
-	if err == nil && !IsOrg(d.Place) {
-		var org *Directory
-		if org, err = c.memberOf(ctx, OwnerOf(d.Place)); org != nil && org.mayAdminister() == nil {
-			all = append(all, org)
-		}
-		if org != nil && !known {
-			person, known, err = org.named(who.Name)
-		}
-	}
-	if err != nil {
-		return false, err
-	}
-	if known {
-		return false, grantNow(ctx, all, person, roles)
-	}
-	me, err := d.person(d.Me)
-	who.By = cmp.Or(me.Name, string(me.Account))
-	invitation := Invitation{Invited: who, Owner: OwnerOf(d.Place)}
-	for i, d := range all {
-		step, failed := d.inviteStep(who.Name, roles[i], once)
-		invitation.Steps, err = append(invitation.Steps, step), errors.Join(err, failed)
-	}
-	if err != nil {
-		return false, err
-	}
-	return true, c.leave(ctx, invitation, once)
-}
-
-// grantNow gives a known person a role in each directory.
-func grantNow(ctx context.Context, all []*Directory, p Person, roles []dd.Role) error {
-	for i, d := range all {
-		account, err := d.admit(p)
-		if err == nil {
-			err = d.grant(account, roles[i])
-		}
-		if err == nil {
-			err = d.send(ctx)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// inviteStep signs a name and a role for a one-time key. The name of somebody who was removed gets this key instead of their old ones.
-func (d *Directory) inviteStep(name string, role dd.Role, once crypto.Signer) (s Step, err error) {
-	before, _, err := d.named(name)
-	if err != nil {
-		return s, err
-	}
-	if s.Account = cmp.Or(before.Account, keys.Account(once)); before.Account != "" {
-		s.Keep = [][]byte{d.filler()}
-	}
-	if err = d.signKeys(&s, name, once); err == nil {
-		err = d.grant(s.Account, role)
-	}
-	s.Changes = Changes{d.Place, d.signed}
-	return s, err
 }
 
 // signKeys signs the operation after which the one-time key signs for the account of a step.

@@ -1,11 +1,11 @@
 package hosting
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto"
 	"encoding/hex"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -23,30 +23,43 @@ type Person struct {
 	Name    string
 	Account objectstore.Account
 	Keys    sign.Descriptor
+
+	in           *Directory
+	isHandedOver bool // the team holds the account, so Keys is empty: its keys are the admins', and not this person's
 }
 
 // Devices returns the public keys with which the person signs.
 func (p Person) Devices() [][]byte { return p.Keys.Holders() }
 
-// person returns the holder of an account. Without an identity, only Account is set.
-func (d *Directory) person(account objectstore.Account) (p Person, err error) {
-	name, _, err1 := d.NameOf(account)
-	descriptor, err2 := d.Described(account)
-	if p, err = (Person{Name: name, Account: account}), cmp.Or(err1, err2); err == nil && descriptor != nil {
-		p.Keys, err = sign.ParseDescriptor(descriptor)
+// person returns the holder of an account. Without an identity, it has no Name.
+func (d *Directory) person(account objectstore.Account) (Person, error) {
+	name, _, err := d.NameOf(account)
+	if err != nil {
+		return Person{}, err
 	}
-	return p, err
+	descriptor, err := d.keysOf(account)
+	if err != nil {
+		return Person{}, err
+	}
+
+	p := Person{Name: name, Account: account, in: d, isHandedOver: descriptor.IsTeam()}
+	if !p.isHandedOver {
+		p.Keys = descriptor
+	}
+	return p, nil
 }
 
 // named returns the person with a name, and whether they have a role. The account is empty if the name is free.
-func (d *Directory) named(name string) (p Person, member bool, err error) {
-	i, known, err := d.Identity(name)
-	if !known {
+func (d *Directory) named(name string) (p Person, isMember bool, err error) {
+	identity, isKnown, err := d.Identity(name)
+	if !isKnown {
 		return Person{Name: name}, false, err
 	}
-	p, err1 := d.person(i.Account)
-	member, err2 := d.HasRole(i.Account)
-	return p, member, cmp.Or(err1, err2)
+	if p, err = d.person(identity.Account); err != nil || p.isHandedOver {
+		return p, false, err
+	}
+	isMember, err = d.HasRole(identity.Account)
+	return p, isMember, err
 }
 
 // SignsFor returns the account of a public key. present is false if the account has replaced the key.
@@ -75,23 +88,6 @@ func (d *Directory) accountsOf(p Person) (list []objectstore.Account, err error)
 		}
 	}
 	return list, nil
-}
-
-// admit returns the account of a person of another directory, and signs their name and devices if this one lacks them.
-func (d *Directory) admit(p Person) (objectstore.Account, error) {
-	here, member, err1 := d.named(p.Name)
-	known, err2 := d.accountsOf(p)
-	switch err := cmp.Or(err1, err2); {
-	case err != nil:
-		return "", err
-	case here.Account != "" && !member && !slices.EqualFunc(here.Devices(), p.Devices(), bytes.Equal): // the devices have changed since a removal
-		return here.Account, d.setDevices(here.Account, p.Devices())
-	case len(known) > 0:
-		return known[0], nil
-	case member:
-		return "", fault.New(fault.StateConflict, "If it is the same person, they can add the missing device: aergo device add", "the name %s belongs to other keys in %s", p.Name, d.Place)
-	}
-	return objectstore.Account(sign.AccountOf(p.Keys)), d.sign("", dd.AddIdentity{Name: p.Name, Descriptor: p.Keys.Bytes()})
 }
 
 // setDevices signs that exactly these keys sign for an account from now on, even if they did so before.
@@ -222,7 +218,7 @@ func (c *Client) RemoveDevice(ctx context.Context, id string) (places []string, 
 		places = append(places, d.Place)
 		return nil
 	})
-	if err == nil && len(places) == 0 {
+	if err = errors.Join(err, c.SkippedError()); err == nil && len(places) == 0 {
 		err = fault.New(fault.NoSuchKey, "To list your devices: aergo device. A device can be removed only from another one.", "you have no other device %s", id)
 	}
 	return places, err

@@ -73,6 +73,12 @@ const (
 	OpSQLPort   Operation[string, int]           = "sql-port" // for PostgreSQL's protocol, or 0
 	OpCareful   Operation[Switch, bool]          = "careful"  // returns whether the host makes only careful merges in the ledger
 
+	OpHoldings      Operation[Holder, Holdings]            = "holdings"
+	OpOwnWork       Operation[string, Work]                = "own-work"
+	OpWithdraw      Operation[Withdrawal, None]            = "withdraw"
+	OpUnfinished    Operation[Named, []dd.SignedOperation] = "unfinished" // of the removal of a person
+	OpPutUnfinished Operation[Unfinished, None]            = "put-unfinished"
+
 	OpInvite     Operation[SignedInvitation, None]   = "invite"
 	OpInvited    Operation[string, []Invited]        = "invited"
 	OpUninvite   Operation[Named, bool]              = "uninvite"   // returns whether there was an invitation

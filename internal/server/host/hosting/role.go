@@ -1,6 +1,8 @@
 package hosting
 
 import (
+	"context"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/dd"
@@ -62,11 +64,45 @@ func (d *Directory) grant(account objectstore.Account, role dd.Role) error {
 	}
 
 	for _, g := range grants {
+		if _, err := d.detachFromTeams("invitation", g); err != nil {
+			return err
+		}
 		if err := d.sign("invitation", g); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// detachFromTeams signs a grant anew if teams have caused it, so that it does not end with them. It reports whether it has.
+func (d *Directory) detachFromTeams(message string, g dd.Grant) (bool, error) {
+	roles, err := d.rolesOf(g.Account)
+	if err != nil {
+		return false, err
+	}
+	hasRole := slices.ContainsFunc(roles, func(r dd.RoleRecord) bool { return r.Grant() == g })
+	canGrantAgain := g.Role != dd.Admin || g.Account != d.Me && d.Threshold() == 1
+	if !hasRole || !canGrantAgain {
+		return false, nil
+	}
+
+	messages, err := dd.GrantMessages(d.Log())
+	if err != nil || TeamsOfGrant(messages[g]) == "" {
+		return false, err
+	}
+	return true, d.sign(message, dd.Revoke(g), g)
+}
+
+// DetachFromTeams makes a direct grant of each of the grants that teams have caused. It reports whether there was one.
+func (d *Directory) DetachFromTeams(ctx context.Context, message string, grants ...dd.Grant) (found bool, err error) {
+	for _, g := range grants {
+		isDetached, err := d.detachFromTeams(message, g)
+		if err != nil {
+			return false, err
+		}
+		found = found || isDetached
+	}
+	return found, d.send(ctx)
 }
 
 // prepareFor signs what a ledger needs before anybody gets a role: its first editor brings the team's account.

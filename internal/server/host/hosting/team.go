@@ -49,8 +49,13 @@ func (d *Directory) roster() (r Roster, err error) {
 		}
 		names[i.Account] = i.Name
 	}
+	held, err := d.TeamAccounts()
+	if err != nil {
+		return r, err
+	}
 	for _, role := range roles {
 		switch name := names[role.Account]; {
+		case slices.Contains(held, role.Account): // the founder has left
 		case teams[name] != nil && strings.HasSuffix(role.Pattern, editorsSuffix): // it is sorted after the first grant
 			teams[name].Roles[strings.TrimSuffix(role.Pattern, editorsSuffix)] = dd.Editor
 		case teams[name] != nil:
@@ -152,12 +157,12 @@ func (c *Client) SetMembers(ctx context.Context, org *Directory, team string, pe
 			return NotHosted(d.Place)
 		}
 		delete(missing, d.Ledger().String())
-		more, err := d.follow(ctx, org)
+		more, err := d.follow(ctx, org, func(t, person string) bool { return in && t == team && slices.Contains(people, person) })
 		changes = append(changes, more...)
 		return err
 	})
 	if len(missing) > 0 { // unless they were deleted
-		err = errors.Join(err, unreadable(list))
+		err = errors.Join(err, unreadable(list), c.SkippedError())
 	}
 	return changes, err
 }
@@ -192,7 +197,7 @@ func (c *Client) SetRole(ctx context.Context, org, d *Directory, team string, ro
 	if err := org.send(ctx); err != nil {
 		return nil, err
 	}
-	return d.follow(ctx, org)
+	return d.follow(ctx, org, func(t, _ string) bool { return t == team })
 }
 
 // signTeamRole signs, in an organisation, that a team has exactly one role in a ledger, or none if role is empty.
@@ -225,12 +230,16 @@ func (d *Directory) signTeamRole(team objectstore.Account, ledger objectstore.Ha
 	return d.sign("", changes...)
 }
 
-// follow makes the roles that a ledger has from teams equal to those that the organisation lists.
-func (d *Directory) follow(ctx context.Context, org *Directory) ([]RoleChange, error) {
+// A membershipFilter selects the members of teams that a command is about.
+type membershipFilter func(team, person string) bool
+
+// follow ends the roles that a ledger has from teams, and that the organisation no longer lists. It grants missing roles only to those whom the
+// command is about, because an admin may have revoked the others directly.
+func (d *Directory) follow(ctx context.Context, org *Directory, isMeant membershipFilter) ([]RoleChange, error) {
 	if err := d.mayAdminister(); err != nil {
 		return nil, err
 	}
-	wanted, order, err1 := d.teamGrants(org)
+	wanted, order, err1 := d.teamGrants(org, isMeant)
 	roles, err2 := d.Roles()
 	messages, err3 := dd.GrantMessages(d.Log())
 	if err := cmp.Or(err1, err2, err3); err != nil {
@@ -249,6 +258,7 @@ func (d *Directory) follow(ctx context.Context, org *Directory) ([]RoleChange, e
 	}
 	for _, g := range order {
 		if !held[g] {
+			held[g] = true
 			if err := sign(g, true, g); err != nil {
 				return nil, err
 			}
@@ -273,36 +283,53 @@ func (d *Directory) follow(ctx context.Context, org *Directory) ([]RoleChange, e
 	return changes, nil
 }
 
-// teamGrants returns the grants that the teams of an organisation have in a ledger, each with its message. It signs the names that are missing.
-func (d *Directory) teamGrants(org *Directory) (messages map[dd.Grant]string, order []dd.Grant, err error) {
+// teamGrants returns the grants that the teams of an organisation have in a ledger, each with its message, and those of them that a command is
+// about. It signs the names that these need.
+func (d *Directory) teamGrants(org *Directory, isMeant membershipFilter) (messages map[dd.Grant]string, meant []dd.Grant, err error) {
 	roster, err := org.roster()
+	if err != nil {
+		return nil, nil, err
+	}
+
 	messages = map[dd.Grant]string{}
 	for _, t := range roster.Teams {
-		role, has := t.Roles[d.Ledger().String()]
-		if !has {
+		role, hasRole := t.Roles[d.Ledger().String()]
+		if !hasRole {
 			continue
 		}
 		for _, name := range t.Members {
-			p, _, err := org.named(name)
-			if err != nil {
-				return nil, nil, err
-			}
-			account, err := d.admit(p)
-			if err != nil {
-				return nil, nil, err
-			}
-			grants, err := GrantsFor(role, account)
+			grants, err := d.memberGrants(org, name, role, isMeant(t.Name, name))
 			if err != nil {
 				return nil, nil, err
 			}
 			for _, g := range grants {
-				if messages[g] != "" {
+				if messages[g] == "" {
+					messages[g] = teamMessage + t.Name
+				} else {
 					messages[g] += ", " + t.Name
-				} else if account != d.Owner() {
-					messages[g], order = teamMessage+t.Name, append(order, g)
 				}
+			}
+			if isMeant(t.Name, name) {
+				meant = append(meant, grants...)
 			}
 		}
 	}
-	return messages, order, err
+	return messages, meant, nil
+}
+
+// memberGrants returns the grants that a team's role means for one member. With admit, it signs their name if the ledger lacks it.
+func (d *Directory) memberGrants(org *Directory, name string, role dd.Role, admit bool) ([]dd.Grant, error) {
+	p, _, err := org.named(name)
+	if err != nil {
+		return nil, err
+	}
+	accountOf := d.find
+	if admit {
+		accountOf = d.admit
+	}
+	account, err := accountOf(p)
+	if err != nil || account == "" || account == d.Owner() {
+		return nil, err
+	}
+	return GrantsFor(role, account)
 }

@@ -84,7 +84,8 @@ func (h *Host) MayFound(owner string, key []byte) (bool, error) {
 	return err == nil && len(places) == 0 && h.settings.Accounts[owner] == "", err
 }
 
-// RoleIn reports whether the holder of a key is an admin of the whole ledger at a place, and whether they own it.
+// RoleIn reports whether the holder of a key is an admin of the whole ledger at a place, and whether they own it. After its founder has
+// left, its admins own it.
 func (h *Host) RoleIn(place string, key []byte) (admin, owner bool, err error) {
 	l := &lease{h: h, place: place}
 	defer l.end()
@@ -100,7 +101,38 @@ func (h *Host) RoleIn(place string, key []byte) (admin, owner bool, err error) {
 		return false, false, err
 	}
 	admins, err := state.Admins()
-	return slices.Contains(admins, account), account == state.Owner(), err
+	if err != nil || !slices.Contains(admins, account) {
+		return false, false, err
+	}
+	hasFounderLeft, err := state.IsHeldByTeam(state.Owner())
+	return true, account == state.Owner() || hasFounderLeft, err
+}
+
+// HasLeft reports whether the holder of a key was in an organisation, and no longer is.
+func (h *Host) HasLeft(owner string, key []byte) (bool, error) {
+	org, err := h.use(hosting.OrgOf(owner))
+	if errors.Is(err, answers.Denied()) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	defer h.unref(org)
+
+	state, err := org.r.Ledger().DD().Head()
+	if err != nil {
+		return false, err
+	}
+	account, isPresent, err := hosting.SignsFor(state, key)
+	if err != nil {
+		return false, err
+	}
+	_, isNamed, err := state.NameOf(account)
+	if err != nil || !isNamed {
+		return false, err
+	}
+	isMember, err := state.IsMember(account)
+	return !isMember || !isPresent, err
 }
 
 // Exists reports whether a place has a whole ledger.

@@ -1,0 +1,36 @@
+package hosting
+
+import (
+	"context"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// RoleContract is the system contract that stores the roles of all contracts.
+const RoleContract = "aergo_role"
+
+// Withdrawal is a signed request that takes access away. A host runs it also at a full quota, and in an archived ledger.
+type Withdrawal struct {
+	Place   string `json:"place"`
+	Request []byte `json:"request"`
+}
+
+// TakesAccessAway reports whether a change of the directory can be a Withdrawal.
+func TakesAccessAway(change dd.Change) bool {
+	switch change.(type) {
+	case dd.Revoke, dd.RevokeKey, dd.SetKeys:
+		return true
+	}
+	return false
+}
+
+// Withdraw sends a request that takes access away.
+func (c *Client) Withdraw(ctx context.Context, place string, q request.Request) error {
+	data, err := q.Bytes()
+	if err != nil {
+		return err
+	}
+	_, err = OpWithdraw.Do(ctx, c, Withdrawal{place, data})
+	return err
+}
