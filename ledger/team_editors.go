@@ -127,10 +127,13 @@ func (r *Ledger) rolesIn(state objectstore.Hash) (map[string]contractRoles, erro
 	return all, err
 }
 
+// IsTeamMark reports whether a role of a contract only marks a grant as the team's. It gives no right.
+func IsTeamMark(role string) bool { return role == teamMark || strings.HasPrefix(role, invitedMark) }
+
 // markAmong returns the mark among the roles of an account, or "".
 func markAmong(roles map[string]bool) string {
 	for _, role := range slices.Sorted(maps.Keys(roles)) {
-		if role == teamMark || strings.HasPrefix(role, invitedMark) {
+		if IsTeamMark(role) {
 			return role
 		}
 	}

@@ -150,31 +150,33 @@ func (r *Ledger) FirstGrants(state objectstore.Hash, contract string, owner obje
 
 // EditAdvice says how an account can get the right to write a contract of a state. It returns "" if the contract has rules of its own.
 func (r *Ledger) EditAdvice(state objectstore.Hash, contract string, account objectstore.Account) (string, error) {
-	tables, err := r.TeamTables(state)
-	if err != nil {
+	contracts, err := r.engine.Contracts(state)
+	if err != nil || contracts[contract].Owner == "" {
 		return "", err
 	}
-	i := slices.IndexFunc(tables, func(t TeamTable) bool { return t.Name == contract })
-	if i < 0 || !tables[i].IsShared && !tables[i].MayBeShared {
-		return "", nil
+	c, err := r.engine.ContractAt(state, contract)
+	if err != nil {
+		return "", err
 	}
 	editors, err := r.teamEditors(state, nil)
 	if err != nil {
 		return "", err
 	}
 
-	t := tables[i]
-	share := r.Approver(t.Owner) + " must run: aergo share " + t.Name
-	grant := "an admin can make you an editor of the team's tables: aergo grant editor --to " + r.Called(account)
+	t := editors.tableOf(c, contracts[contract].Owner)
+	grant := "aergo grant editor --to " + r.Called(account)
+	share := r.Approver(t.Owner) + " runs: aergo share " + t.Name
 	switch {
 	case t.IsShared && t.Awaits(account):
-		return "you are an editor, but " + t.Name + " does not have your role yet. That comes with the next pull or push of its owner, or " + share, nil
-	case t.Awaits(account):
-		return "you are an editor, but " + t.Name + " is not shared with the team; " + share, nil
-	case editors.has(account): // the owner has revoked this one role
+		return "you are an editor, and get the role in " + t.Name + " at the next pull or push of its owner, or when " + share, nil
+	case t.Awaits(account) && t.MayBeShared:
+		return "you are an editor, and can write " + t.Name + " when " + share, nil
+	case editors.has(account) || !t.IsShared && !t.MayBeShared: // the owner has revoked this one role, or has written rules
 		return "", nil
-	case t.MayBeShared:
-		return grant + "\nunless that command shares " + t.Name + ", " + share, nil
+	case t.IsShared:
+		return "an admin can make you an editor of the team's tables: " + grant, nil
+	case editors.team == "" && t.Owner == r.Owner():
+		return "its owner can make you an editor of the team's tables: " + grant, nil
 	}
-	return grant, nil
+	return "an admin can make you an editor of the team's tables: " + grant + "\nyou can write " + t.Name + " when " + share, nil
 }

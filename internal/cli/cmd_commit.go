@@ -81,7 +81,7 @@ func commitAll(a *app, take workingcopy.Take) (signed bool, err error) {
 	err = a.eachWorkingCopy(func(r *repo.Repository, file *workingcopy.Copy) error {
 		submit := a.commitCopy(r, &signed)
 		if err := file.Commit(submit, take); !errors.Is(err, workingcopy.ErrCommitsWait) {
-			return err
+			return a.withEditAdvice(err, file.Name)
 		}
 		if err := a.planWaitingCommits(r, file); err != nil {
 			return err

@@ -211,6 +211,9 @@ func importLoad(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 	bar := a.Progress("rows", total)
 	o.Progress = func(rows int64) { bar.Set(int(rows), total) }
 	j.Loaded, err = file.Load(a.ctx, a.sending(r), o)
+	if j.Rows == 0 {
+		err = a.withEditAdvice(err, file.Draft.Contract)
+	}
 	if fault.Is(err, fault.UnitTooLarge) {
 		err = fault.New(fault.UnitTooLarge, "To load the rows in parts, which others see as they arrive, add --in-parts.", "%s", fault.Of(err).What)
 	}

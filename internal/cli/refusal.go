@@ -47,9 +47,10 @@ func (a *app) explained(err error, f *sqlcontract.Refusal, caller objectstore.Ac
 // why formats the explanation of a refusal for a terminal. caller is the account that was refused.
 func (a *app) why(f sqlcontract.Refusal, caller objectstore.Account) string {
 	lines := []string{}
-	advice := a.editAdvice(f, caller)
-	if advice != "" {
-		f.Notes, f.Grantable = []string{advice}, ""
+	if f.Code == fault.CallerNotAllowed && f.Caller == "" {
+		if advice := a.editAdvice(f.Contract, caller); advice != "" {
+			f.Notes, f.Grantable = []string{advice}, ""
+		}
 	}
 	if text := human.CleanLines(f.String()); text != "" {
 		lines = append(lines, text)

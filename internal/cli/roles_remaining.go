@@ -20,6 +20,7 @@ func (a *app) revoking(r *repo.Repository, account objectstore.Account, revoke f
 		if failed != nil && !fault.Is(failed, fault.NoSuchEntry) { // with AG0203 the role was granted with another pattern, if at all
 			return nil, failed
 		}
+		a.updateTeamAfter(a.invocation.Command()) // before the remaining roles are listed
 		did, held, err := a.revoked(r, account)
 		if err != nil {
 			return nil, errors.Join(failed, err)

@@ -14,7 +14,6 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // The roles of the team's tables follow the directory only when somebody signs for their owners. This file does that after a command, and
@@ -31,9 +30,10 @@ type invitee struct {
 // has done what was asked, and the next one tries again.
 func (a *app) updateTeamAfter(command *cmdline.Command) {
 	changesNothing := isPreview(a.cmd) || a.cmd.Bool("read-only") || a.request != nil
-	if !command.UpdatesTeam || changesNothing {
+	if !command.UpdatesTeam || changesNothing || a.teamUpdated {
 		return
 	}
+	a.teamUpdated = true
 	if err := a.updateTeam(); err != nil {
 		fmt.Fprintf(a.Err, "Warning: the roles of the team's tables were not updated: %s\n  To try again, run in a clone: aergo pull\n", human.Clean(err.Error()))
 	}
@@ -54,7 +54,7 @@ func (a *app) updateTeam() error {
 		o.Invited = []ledger.Invitee{{Account: a.invitee.account, Until: a.invitee.Expires}}
 	}
 
-	command := a.invocation.FullName()
+	command := a.invocation.Name()
 	a.atOnce = a.atOnce || command == "push"
 	done, err := a.sending(r).UpdateTeam(a.ctx, key, o)
 	if err != nil {
@@ -73,22 +73,15 @@ func (a *app) namesEditors() bool {
 	return slices.Contains(words, string(dd.Editor)) && !a.cmd.IsSet("contract")
 }
 
-// teamRepository returns the repository of the working directory with the newest directory of its host, or nil if it has no team.
+// teamRepository returns the repository of the command, or nil if it has none with a team.
 func (a *app) teamRepository() (*repo.Repository, error) {
-	if a.repo == nil { // the command has only talked to a host
-		if _, err := a.open(); err != nil {
-			if a.namesEditors() {
-				a.Note("The roles of the team's tables follow when an admin next runs aergo pull or aergo push in a clone.")
-			}
-			return nil, nil //nolint:nilerr // the command needs no clone
-		}
-		hasTeam, err := a.hasTeam()
-		if err != nil || !hasTeam && !a.namesEditors() {
+	if hasOnlyAskedHost := a.invocation.RunsLocally(a.cmd) && a.invocation.Name() != "clone"; hasOnlyAskedHost {
+		if isCurrent, err := a.refreshForTeam(); err != nil || !isCurrent {
 			return nil, err
 		}
-		if err := a.refreshIfHosted(); err != nil {
-			return nil, err
-		}
+	}
+	if a.repo == nil {
+		return nil, nil
 	}
 
 	hasTeam, err := a.hasTeam()
@@ -96,6 +89,26 @@ func (a *app) teamRepository() (*repo.Repository, error) {
 		return nil, err
 	}
 	return a.repo, nil
+}
+
+// refreshForTeam fetches what a command has changed on a host, if it ran in a clone that has a team, or may just have got one.
+func (a *app) refreshForTeam() (isCurrent bool, err error) {
+	if a.repo == nil {
+		if a.namesEditors() {
+			a.Note("The roles of the team's tables follow when an admin next runs aergo pull or aergo push in a clone.")
+		}
+		return false, nil
+	}
+	hasTeam, err := a.hasTeam()
+	if err != nil || !hasTeam && !a.namesEditors() {
+		return false, err
+	}
+
+	err = a.refreshIfHosted()
+	if hasLeft := fault.Of(err) != nil && fault.Of(err).Class() == fault.ClassDenied; hasLeft {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // hasTeam reports whether the open ledger has the team's account, or another one that the user holds.
@@ -173,10 +186,10 @@ func tablesOfMain(l *ledger.Ledger) ([]ledger.TeamTable, error) {
 	return l.TeamTables(state)
 }
 
-// editAdvice says how the user can get the right that a refusal misses, if the contract has no rules of its own. After an error the
+// editAdvice says how an account can get the right to write a contract that has no rules of its own, or returns "". After an error a
 // refusal keeps its general advice.
-func (a *app) editAdvice(f sqlcontract.Refusal, caller objectstore.Account) string {
-	if f.Code != fault.CallerNotAllowed || f.Caller != "" || a.repo == nil {
+func (a *app) editAdvice(contract string, account objectstore.Account) string {
+	if a.repo == nil {
 		return ""
 	}
 	l := a.repo.Ledger()
@@ -184,9 +197,21 @@ func (a *app) editAdvice(f sqlcontract.Refusal, caller objectstore.Account) stri
 	if err != nil {
 		return ""
 	}
-	if own := a.account(); caller == a.keyring.Known(a.chosenKey()).Account { // the key may have been added to an older account
-		caller = own
+	if account == a.keyring.Known(a.chosenKey()).Account { // the key may have been added to an older account
+		account = a.account()
 	}
-	advice, _ := l.EditAdvice(state, f.Contract, caller)
+	advice, _ := l.EditAdvice(state, contract, account)
 	return advice
+}
+
+// withEditAdvice adds editAdvice to an error, if that refuses the user's write to a contract.
+func (a *app) withEditAdvice(err error, contract string) error {
+	if !fault.Is(err, fault.CallerNotAllowed) {
+		return err
+	}
+	advice := a.editAdvice(contract, a.account())
+	if advice == "" {
+		return err
+	}
+	return fault.New(fault.CallerNotAllowed, advice, "nothing was written, because you may not write %s", contract)
 }

@@ -18,7 +18,7 @@ const (
 		MayWriteRows MergesCarefully MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPush PlanPushTo PlanWork Present Query Recipients
 		Refresh RowsAffected SettledMerge Status Together Typed ValidatorStatus Verify Waiting Watch`
 	// A server runs these for its readers. They may publish a head or reserve keys, but change no row and no branch.
-	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable SignCall SignFor WriteBundle"
+	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable SignCall SignFor WithOwnersApprovals WriteBundle"
 	// These return no error.
 	infallible = `Ahead AllowChanged As Brief Dir Follow FullProofs GitDir IsAhead Ledger LinkProofs Moved
 		NeedsTransaction Node Observe OnErase OnMerge QueueLength Reconfigured RetryFailed RunValidator Sealing Sit

@@ -133,6 +133,9 @@ func (h *Holdings) readBranch(ctx context.Context, l *ledger.Ledger, b ledger.Br
 
 // withContractRole adds a grant to a list that has each role once.
 func withContractRole(list []jsonview.ContractRole, g ContractGrant) []jsonview.ContractRole {
+	if ledger.IsTeamMark(g.Role) {
+		return list
+	}
 	i := slices.IndexFunc(list, g.isOf)
 	if i < 0 {
 		return append(list, jsonview.ContractRole{Contract: g.Contract, Role: g.Role, Branches: []string{g.Branch}})

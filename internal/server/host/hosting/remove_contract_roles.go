@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -53,6 +54,9 @@ func (r *ledgerRemoval) signContractRoles() error {
 }
 
 func (r *ledgerRemoval) noteForeignRole(g ContractGrant) error {
+	if ledger.IsTeamMark(g.Role) {
+		return nil
+	}
 	owner, isNamed, err := r.d.NameOf(g.Owner)
 	if !isNamed {
 		owner = string(g.Owner)
