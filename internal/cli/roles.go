@@ -8,7 +8,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -19,7 +18,7 @@ import (
 
 // roleCall returns the call that grants or revokes a role of a contract.
 func roleCall(verb, branch, contract, role string, account objectstore.Account) repo.Call {
-	return repo.Call{Contract: hosting.RoleContract, Action: verb, Branch: branch, Args: map[string]any{"contract": contract, "role": role, "account": string(account)}}
+	return repo.Call{Contract: ledger.RoleContract, Action: verb, Branch: branch, Args: map[string]any{"contract": contract, "role": role, "account": string(account)}}
 }
 
 // roleFlags returns the flags of grant and revoke. who is the name of the one that names the account.
@@ -85,7 +84,7 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 			has, already = "has", " already"
 		}
 		a.Say("%s the role %s of %s%s%s. Nothing to do.", a.WhoDoes(account, has), role, contract, already, a.onBranch(branch))
-		return a.document(jsonview.Result{Call: hosting.RoleContract + "." + verb, Status: sqlcontract.StatusOK.String(), Changes: []jsonview.Row{}})
+		return a.document(jsonview.Result{Call: ledger.RoleContract + "." + verb, Status: sqlcontract.StatusOK.String(), Changes: []jsonview.Row{}})
 	}
 	if verb == "grant" && !slices.Contains(roles, role) {
 		hint := "It has no roles."

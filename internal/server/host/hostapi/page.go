@@ -31,7 +31,7 @@ type pageAction struct {
 	Place  string  `json:"place"` // or an owner
 	Name   string  `json:"name"`
 	Role   dd.Role `json:"role"`
-	Same   string  `json:"same"` // a checkbox: the invitation is for the person who has had the name
+	Same   string  `json:"same"`  // a checkbox: the invitation is for the person who has had the name
 	Other  []byte  `json:"other"` // a second public key: the one-time key, or that of the browser if the one-time key asks
 
 	Seed       []byte      `json:"seed"`
