@@ -26,7 +26,7 @@ func (a *app) revoking(r *repo.Repository, account objectstore.Account, revoke f
 		}
 		if a.request == nil || a.request.Output != "-" { // otherwise standard output has the request
 			a.sayAccess(account, did)
-			a.sayStranded(account, did.Remaining, held)
+			a.sayLeftBehind(account, did.Remaining, held)
 		}
 		return did, failed
 	})
@@ -77,8 +77,8 @@ func (a *app) accessOf(r *repo.Repository, account objectstore.Account) (is json
 	return is, held, err
 }
 
-// sayStranded names the contracts and the work of an account that has lost its last role.
-func (a *app) sayStranded(account objectstore.Account, is jsonview.Access, held hosting.Holdings) {
+// sayLeftBehind names the contracts and the work of an account that has lost its last role.
+func (a *app) sayLeftBehind(account objectstore.Account, is jsonview.Access, held hosting.Holdings) {
 	if is.Owner || is.Revoked || len(is.Roles) > 0 {
 		return
 	}
