@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -121,7 +122,7 @@ func (c caller) takesAccessAway(r *repo.Repository, q request.Request) (bool, er
 	}
 
 	header, err := sqlcontract.DecodeHeader(q.Data)
-	isRevocation := err == nil && header.Kind == sqlcontract.KindCall && header.Contract == hosting.RoleContract && header.Action == "revoke"
+	isRevocation := err == nil && header.Kind == sqlcontract.KindCall && header.Contract == ledger.RoleContract && header.Action == "revoke"
 	if !isRevocation {
 		return false, nil
 	}

@@ -7,9 +7,6 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// RoleContract is the system contract that stores the roles of all contracts.
-const RoleContract = "aergo_role"
-
 // Withdrawal is a signed request that takes access away. A host runs it also at a full quota, and in an archived ledger.
 type Withdrawal struct {
 	Place   string `json:"place"`
