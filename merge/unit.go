@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/merge/internal/statement"
@@ -249,7 +250,7 @@ func (j *judge) continuesUnit(last, e *step) (bool, error) {
 	lastAccount, lastCreated := last.origin()
 	account, created := e.origin()
 	switch {
-	case account != lastAccount:
+	case account != lastAccount && !isOneAdmin(last, e):
 		return false, nil
 	case e.asWritten().class == imported || last.asWritten().class == imported:
 		return continuesImport(last.asWritten(), e.asWritten()), nil
@@ -257,6 +258,13 @@ func (j *judge) continuesUnit(last, e *step) (bool, error) {
 		return false, nil
 	}
 	return j.continuesTransaction(last, e)
+}
+
+// isOneAdmin tells whether one key has signed two steps, and at least one of them for the team.
+func isOneAdmin(a, b *step) bool {
+	first, isFirstForTeam := sign.SoleSigner(a.Transaction.Raw().Seal)
+	second, isSecondForTeam := sign.SoleSigner(b.Transaction.Raw().Seal)
+	return (isFirstForTeam || isSecondForTeam) && bytes.Equal(first, second)
 }
 
 // continuesImport knows that an import has a deploy, then the loads of each table, and then its removals.

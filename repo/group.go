@@ -131,7 +131,7 @@ func (s signer) callGroup(ctx context.Context, c Call) (res Result, err error) {
 	g := &group{draft: d, call: c}
 	defer func() { g.Abort() }()
 	if err = c.unchanged(d.Parent().State); err == nil {
-		err = c.members(func(member Call) error { return g.add(ctx, member) })
+		err = g.addAll(ctx)
 	}
 	if err == nil {
 		err = c.announce(g.result.Transaction)
@@ -148,12 +148,12 @@ func (s signer) callGroup(ctx context.Context, c Call) (res Result, err error) {
 func (s signer) requestGroup(ctx context.Context, to courier, c Call) (Result, error) {
 	g := &group{call: c, isTrial: true, queues: to.queues()}
 	err := to.try(ctx, s, func(d *draft) error {
-		g.draft, g.signed, g.result = d, nil, Result{}
+		g.draft, g.signed, g.grants, g.result = d, nil, nil, Result{}
 		d.Session().LiftLimits()
 		if err := c.unchanged(d.state); err != nil {
 			return err
 		}
-		return c.members(func(member Call) error { return g.add(ctx, member) })
+		return g.addAll(ctx)
 	})
 	if err != nil {
 		return Result{}, err
@@ -183,6 +183,7 @@ type group struct {
 	call   Call
 	rows   uint64 // that the present block has changed
 	result Result
+	grants []Call // for the editors of the team tables that it has made
 
 	// A group for another producer is only tried here, in one session.
 	isTrial, queues bool
@@ -191,6 +192,23 @@ type group struct {
 
 // blockRows is the number of changed rows from which a block of a group takes no more transactions.
 const blockRows = 20_000
+
+// addAll runs the members of the group's call, and then the grants that they need. A merge would not see one unit in members
+// with grants between them.
+func (g *group) addAll(ctx context.Context) error {
+	if err := g.call.members(func(member Call) error { return g.add(ctx, member) }); err != nil {
+		return err
+	}
+
+	changed := g.result.Receipt.Changed
+	for _, grant := range g.grants {
+		if err := g.add(ctx, grant); err != nil {
+			return err
+		}
+	}
+	g.result.Receipt.Changed = changed // the user has asked only for the other rows
+	return nil
+}
 
 func (g *group) add(ctx context.Context, member Call) error {
 	out, err := outcome{}, sqlcontract.ErrFull
@@ -224,7 +242,7 @@ func (g *group) add(ctx context.Context, member Call) error {
 		rows = nil
 	}
 	g.result.Receipt.Changed = before.Changed + uint64(slicesx.Sum(rows, func(c sqlcontract.RowChange) int { return ledger.Rank(!c.Derived()) }))
-	return g.grantEditors(ctx, member)
+	return g.noteTeamTable(member)
 }
 
 // run signs and runs a member.

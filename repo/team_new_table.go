@@ -22,27 +22,17 @@ func (r *Repository) groupIfTeamTable(state objectstore.Hash, c Call) (Call, err
 	return Call{Contract: c.Contract, Action: sqlcontract.RowChanges, Branch: c.Branch, commitOf: commitOf{owner: c.owner, members: members, unchanged: onAnyState}}, nil
 }
 
-// grantEditors adds the grants to a group, if the member that has just succeeded has made a team table.
-func (g *group) grantEditors(ctx context.Context, member Call) error {
+// noteTeamTable plans the grants of a group, if the member that has just succeeded has made a team table.
+func (g *group) noteTeamTable(member Call) error {
 	if _, isKnown := g.newOwners[member.Contract]; isKnown {
 		return nil
 	}
 	grants, err := g.firstGrants(member.request())
-	if err != nil {
-		return err
-	}
-
-	changed := g.result.Receipt.Changed
-	for _, grant := range grants {
-		if err := g.add(ctx, grant); err != nil {
-			return err
-		}
-	}
-	g.result.Receipt.Changed = changed // the user has asked only for the other rows
-	return nil
+	g.grants = append(g.grants, grants...)
+	return err
 }
 
-// grantEditorsHeld is grantEditors for a deploy in the series of a view.
+// grantEditorsHeld runs the grants after a deploy in the series of a view.
 func (s signer) grantEditorsHeld(ctx context.Context, deploy sqlcontract.Request) error {
 	grants, err := s.firstGrants(deploy)
 	if err != nil {
