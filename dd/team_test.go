@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 )
 
 // TestAdminsSignForTheTeam: each admin signs alone for the team's account, and still for their own.
@@ -52,4 +53,25 @@ func TestTheOwnerHandsOver(t *testing.T) {
 		t.Error("bob alone must hold the owner's account")
 	}
 	w.refused(fault.KeyRotated, Decide(w.head(), Question{Account: account("alice"), Right: RightSign}))
+}
+
+// TestOneHolderCompletesASeal: the signature of an admin is enough, and the one that everybody can make is not.
+func TestOneHolderCompletesASeal(t *testing.T) {
+	w := newWorld(t)
+	for _, c := range must(w.head().NewTeamAccount()) {
+		w.ok(w.do("alice", c))
+	}
+	state := w.head()
+	team, id, purpose := must(state.HeldBy(account("alice")))[0], state.Block().ID, "approval"
+
+	byAlice := must(state.SignFor(team, purpose, id, ledgertest.Key("alice")))
+	got := must(state.Collect(team, purpose, id, []Signature{byAlice}))
+	if signer := must(state.SignedForTeam(got.Seal)); signer != account("alice") {
+		t.Fatalf("the seal names %q as its signer", signer)
+	}
+
+	onlyCommon := got.Good[1:]
+	if got := must(state.Collect(team, purpose, id, onlyCommon)); got.Seal != nil {
+		t.Error("the common key has made a seal alone")
+	}
 }

@@ -34,6 +34,8 @@ type Transaction struct {
 	Block  objectstore.Hash // the block that it sees
 	// Authorize is asked before a statement writes or locks a contract. It may be nil.
 	Authorize func(contract string) error
+	// Unshared keeps a contract that Deploy creates from the editors of the ledger's team.
+	Unshared bool
 
 	*begun
 	log      rowset.Log // all its changes

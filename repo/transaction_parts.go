@@ -215,11 +215,14 @@ func (t *Transaction) Deploy(ctx context.Context, r *Repository, d sqlcontract.D
 	if err := r.ledger.For(t.who).CheckUnrestricted("deploy"); err != nil {
 		return err
 	}
-	source, err := r.ledger.SourceToDeploy(d)
-	if err != nil {
-		return err
+	if !t.Unshared {
+		source, err := r.ledger.SourceToDeploy(d)
+		if err != nil {
+			return err
+		}
+		d.Source = source
 	}
-	c, err1 := r.ledger.Engine().Compile(d.Contract, source)
+	c, err1 := r.ledger.Engine().Compile(d.Contract, d.Source)
 	if err := cmp.Or(err1, t.lock(ctx, r, txlock.Write, d.Contract)); err != nil {
 		return err
 	}

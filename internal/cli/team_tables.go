@@ -147,7 +147,7 @@ func (a *app) sayLeftToOwners(done repo.TeamUpdate) {
 		a.Note("Who edits %s changes only at the next pull or push of %s.", t.Name, a.repo.Ledger().Approver(t.Owner))
 	}
 	for _, t := range done.Unshared {
-		a.Note("Editors cannot write %s until %s runs: aergo share %[1]s", t.Name, a.repo.Ledger().Approver(t.Owner))
+		a.Note("%s is not shared with the editors. To share it, %s runs: aergo share %[1]s", t.Name, a.repo.Ledger().Approver(t.Owner))
 	}
 }
 

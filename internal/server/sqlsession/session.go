@@ -40,6 +40,8 @@ type Target struct {
 	MayAlter func() error
 	// Authorize is asked before a statement of a transaction writes a contract. It may be nil.
 	Authorize func(contract string) error
+	// Unshared keeps the contracts that a transaction creates from the editors of the ledger's team.
+	Unshared bool
 	// CallReadOnly runs a READONLY action at a revision. If it is nil, the repository does.
 	CallReadOnly func(revision string, call repo.Call) (sqlcontract.Receipt, error)
 }

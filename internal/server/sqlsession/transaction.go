@@ -190,7 +190,7 @@ func (s *Session) begin(t Target) error {
 	if err != nil {
 		return err
 	}
-	tx.Authorize = t.Authorize
+	tx.Authorize, tx.Unshared = t.Authorize, t.Unshared
 	s.tx = &transaction{progress: progress{Transaction: *tx, readOnly: s.IsReadOnly(t.ReadOnly), message: messages{s.message, s.message}}}
 	return nil
 }

@@ -141,6 +141,7 @@ func (c *Client) Warn(state, what string) {
 // Target says where the client's statements run.
 func (c *Client) Target() sqlsession.Target {
 	t := sqlsession.Target{Repository: c.Gate.View, Revision: c.Branch, Account: c.Gate.Account, ReadOnly: c.ReadOnly, More: c.More, Authorize: c.authorize}
+	t.Unshared = c.User.Schema != "" // it belongs to an application, which would never revoke an editor's role
 	t.Submit = func(call repo.Call) (repo.Result, error) { return c.Gate.Commit(c.Context(), call) }
 	if c.caller != nil {
 		t.Caller = c.caller
