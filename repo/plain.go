@@ -185,7 +185,11 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 		return call, false, err
 	}
 	call = p.callOf(step)
-	if !fits {
+	isNewTeamTable, err := p.r.ledger.MakesTeamTable(c.Old.Rows.Root(), call.request())
+	if err != nil {
+		return call, false, err
+	}
+	if !fits || isNewTeamTable { // a group also grants the role of the editors
 		call.Args = nil
 		if c.HasDatabase() {
 			call.size, err = c.FileSize()

@@ -12,10 +12,13 @@ func grantCommand(a *app) *cmdline.Command {
 		Flags:        roleFlags("to"),
 		Action:       func(c *ucli.Context) error { return a.changeRole(c, "grant", "to") },
 		TakesMessage: true, Requestable: true, Completes: cmdline.Role,
+		UpdatesTeam: true,
 		Description: `Branch roles are reader, writer, producer and admin. --branch selects the branches: main, eu/*, or *
 (the default). A writer can call actions, and produce blocks on branches they create. A producer
 signs blocks. The role registrar, which a single sign-on server needs, can name accounts and make
 them readers or writers. A caller can call actions on registered branches, and reads nothing.
+
+An editor is a writer of all branches who also edits the rows of the team's tables.
 
 aergo grant caller --to anybody --contract C lets every account call the PUBLIC actions of C on main,
 which must have a price.

@@ -9,7 +9,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,7 +17,6 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
@@ -102,17 +100,6 @@ func (i Invitation) Describe() string {
 	return fmt.Sprintf("%s invites you as %s, to be %s.", i.By, i.Name, Position(i.Role, i.Steps[0].Place))
 }
 
-// Position names a role in a ledger or organisation.
-func Position(role dd.Role, place string) string {
-	switch {
-	case !IsOrg(place):
-		return string(role) + " of " + place
-	case role == dd.Admin:
-		return "admin of the organisation " + OwnerOf(place)
-	}
-	return "member of the organisation " + OwnerOf(place)
-}
-
 // Step is the part of an invitation for one directory. After its operations, the one-time key and Keep sign for Account.
 type Step struct {
 	Changes
@@ -149,103 +136,6 @@ func (s SignedInvitation) Open(key []byte, now time.Time) (i Invitation, err err
 		return Invitation{}, ErrInvitation
 	}
 	return i, nil
-}
-
-// RolesFor returns the roles that somebody gets who is invited with one. An admin could grant themselves the role writer, and needs it to merge.
-func RolesFor(role dd.Role) ([]dd.Role, error) {
-	switch role {
-	case dd.Reader, dd.Writer, dd.Producer:
-		return []dd.Role{role}, nil
-	case dd.Admin:
-		return []dd.Role{dd.Admin, dd.Writer}, nil
-	}
-	return nil, fault.New(fault.InvalidValue, "Use reader, writer, producer or admin.", "%q is not a role for a person", role)
-}
-
-// grant signs the roles of an invitation.
-func (d *Directory) grant(account objectstore.Account, role dd.Role) error {
-	roles, err := RolesFor(role)
-	if err != nil {
-		return err
-	}
-	if IsOrg(d.Place) {
-		if err := d.sign("", dd.Grant{Role: dd.Reader, Pattern: peoplePattern, Account: account}); err != nil || role != dd.Admin {
-			return err
-		}
-	}
-	return d.sign("invitation", slicesx.Map(roles, func(r dd.Role) dd.Change { return dd.Grant{Role: r, Pattern: "*", Account: account} })...)
-}
-
-// Invite gives a person a role in a ledger or organisation. If the client administers the organisation, the person joins that too. Somebody who is
-// known already gets the role at once. For anybody else, linked is true: the role waits for the holder of the key once.
-func (c *Client) Invite(ctx context.Context, d *Directory, who Invited, once crypto.Signer) (linked bool, err error) {
-	if err := d.mayAdminister(); err != nil {
-		return false, err
-	}
-	if strings.HasPrefix(who.Name, teamPrefix) {
-		return false, fault.New(fault.InvalidValue, "Choose another name.", "only the names of teams begin with %s", teamPrefix)
-	}
-	all, roles := []*Directory{d}, []dd.Role{who.Role, dd.Reader}
-	person, known, err := d.named(who.Name)
-	if err == nil && !IsOrg(d.Place) {
-		var org *Directory
-		if org, err = c.memberOf(ctx, OwnerOf(d.Place)); org != nil && org.mayAdminister() == nil {
-			all = append(all, org)
-		}
-		if org != nil && !known {
-			person, known, err = org.named(who.Name)
-		}
-	}
-	if err != nil {
-		return false, err
-	}
-	if known {
-		return false, grantNow(ctx, all, person, roles)
-	}
-	me, err := d.person(d.Me)
-	who.By = cmp.Or(me.Name, string(me.Account))
-	invitation := Invitation{Invited: who, Owner: OwnerOf(d.Place)}
-	for i, d := range all {
-		step, failed := d.inviteStep(who.Name, roles[i], once)
-		invitation.Steps, err = append(invitation.Steps, step), errors.Join(err, failed)
-	}
-	if err != nil {
-		return false, err
-	}
-	return true, c.leave(ctx, invitation, once)
-}
-
-// grantNow gives a known person a role in each directory.
-func grantNow(ctx context.Context, all []*Directory, p Person, roles []dd.Role) error {
-	for i, d := range all {
-		account, err := d.admit(p)
-		if err == nil {
-			err = d.grant(account, roles[i])
-		}
-		if err == nil {
-			err = d.send(ctx)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// inviteStep signs a name and a role for a one-time key. The name of somebody who was removed gets this key instead of their old ones.
-func (d *Directory) inviteStep(name string, role dd.Role, once crypto.Signer) (s Step, err error) {
-	before, _, err := d.named(name)
-	if err != nil {
-		return s, err
-	}
-	if s.Account = cmp.Or(before.Account, keys.Account(once)); before.Account != "" {
-		s.Keep = [][]byte{d.filler()}
-	}
-	if err = d.signKeys(&s, name, once); err == nil {
-		err = d.grant(s.Account, role)
-	}
-	s.Changes = Changes{d.Place, d.signed}
-	return s, err
 }
 
 // signKeys signs the operation after which the one-time key signs for the account of a step.

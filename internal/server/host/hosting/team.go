@@ -20,6 +20,8 @@ const (
 	teamPrefix = "team."
 	// teamMessage, followed by names, is the message of a grant that teams have caused. Only such a grant ends with them.
 	teamMessage = "team "
+	// editorsSuffix follows the id of a ledger in the pattern of a second grant, which makes a team's role writer there the role editor.
+	editorsSuffix = "/editors"
 )
 
 // Team is a group of people with the same role in some ledgers.
@@ -47,8 +49,15 @@ func (d *Directory) roster() (r Roster, err error) {
 		}
 		names[i.Account] = i.Name
 	}
+	held, err := d.TeamAccounts()
+	if err != nil {
+		return r, err
+	}
 	for _, role := range roles {
 		switch name := names[role.Account]; {
+		case slices.Contains(held, role.Account): // the founder has left
+		case teams[name] != nil && strings.HasSuffix(role.Pattern, editorsSuffix): // it is sorted after the first grant
+			teams[name].Roles[strings.TrimSuffix(role.Pattern, editorsSuffix)] = dd.Editor
 		case teams[name] != nil:
 			teams[name].Roles[role.Pattern] = role.Role
 		case teams[role.Pattern] != nil:
@@ -140,7 +149,7 @@ func (c *Client) SetMembers(ctx context.Context, org *Directory, team string, pe
 	if err := org.send(ctx); err != nil {
 		return nil, err
 	}
-	missing, changes := slicesx.Set(slicesx.Map(roles, func(r dd.RoleRecord) string { return r.Pattern })), []RoleChange{}
+	missing, changes := slicesx.Set(slicesx.Map(roles, func(r dd.RoleRecord) string { return strings.TrimSuffix(r.Pattern, editorsSuffix) })), []RoleChange{}
 	err = c.each(ctx, list.Ledgers, func(d *Directory) error {
 		if hosted, err := d.Hosted(); err != nil || !missing[d.Ledger().String()] {
 			return err
@@ -148,12 +157,12 @@ func (c *Client) SetMembers(ctx context.Context, org *Directory, team string, pe
 			return NotHosted(d.Place)
 		}
 		delete(missing, d.Ledger().String())
-		more, err := d.follow(ctx, org)
+		more, err := d.follow(ctx, org, func(t, person string) bool { return in && t == team && slices.Contains(people, person) })
 		changes = append(changes, more...)
 		return err
 	})
 	if len(missing) > 0 { // unless they were deleted
-		err = errors.Join(err, unreadable(list))
+		err = errors.Join(err, unreadable(list), c.SkippedError())
 	}
 	return changes, err
 }
@@ -179,35 +188,58 @@ func (c *Client) SetRole(ctx context.Context, org, d *Directory, team string, ro
 	if err := cmp.Or(err, d.mayAdminister()); err != nil {
 		return nil, err
 	}
-	roles, err := org.rolesOf(account)
-	var list []dd.Change
-	for _, r := range roles {
-		if r.Pattern == d.Ledger().String() && r.Role != role {
-			list = append(list, dd.Revoke(r.Grant()))
-		}
-	}
-	if role != "" && err == nil {
-		_, err = RolesFor(role)
-		list = append(list, dd.Grant{Role: role, Pattern: d.Ledger().String(), Account: account})
-	}
-	if err == nil {
-		err = org.sign("", list...)
-	}
-	if err == nil {
-		err = org.send(ctx)
-	}
-	if err != nil {
+	if err := org.signTeamRole(account, d.Ledger(), role); err != nil {
 		return nil, err
 	}
-	return d.follow(ctx, org)
+	if err := d.prepareFor(role); err != nil {
+		return nil, err
+	}
+	if err := org.send(ctx); err != nil {
+		return nil, err
+	}
+	return d.follow(ctx, org, func(t, _ string) bool { return t == team })
 }
 
-// follow makes the roles that a ledger has from teams equal to those that the organisation lists.
-func (d *Directory) follow(ctx context.Context, org *Directory) ([]RoleChange, error) {
+// signTeamRole signs, in an organisation, that a team has exactly one role in a ledger, or none if role is empty.
+func (d *Directory) signTeamRole(team objectstore.Account, ledger objectstore.Hash, role dd.Role) error {
+	var wanted []dd.Grant
+	switch pattern := ledger.String(); role {
+	case "":
+	case dd.Editor:
+		wanted = []dd.Grant{{Role: dd.Writer, Pattern: pattern, Account: team}, {Role: dd.Writer, Pattern: pattern + editorsSuffix, Account: team}}
+	default:
+		if err := CheckRole(role); err != nil {
+			return err
+		}
+		wanted = []dd.Grant{{Role: role, Pattern: pattern, Account: team}}
+	}
+	present, err := d.rolesOf(team)
+	if err != nil {
+		return err
+	}
+
+	var changes []dd.Change
+	for _, r := range present {
+		if strings.HasPrefix(r.Pattern, ledger.String()) && !slices.Contains(wanted, r.Grant()) {
+			changes = append(changes, dd.Revoke(r.Grant()))
+		}
+	}
+	for _, g := range wanted {
+		changes = append(changes, g)
+	}
+	return d.sign("", changes...)
+}
+
+// A membershipFilter selects the members of teams that a command is about.
+type membershipFilter func(team, person string) bool
+
+// follow ends the roles that a ledger has from teams, and that the organisation no longer lists. It grants missing roles only to those whom the
+// command is about, because an admin may have revoked the others directly.
+func (d *Directory) follow(ctx context.Context, org *Directory, isMeant membershipFilter) ([]RoleChange, error) {
 	if err := d.mayAdminister(); err != nil {
 		return nil, err
 	}
-	wanted, order, err1 := d.teamGrants(org)
+	wanted, order, err1 := d.teamGrants(org, isMeant)
 	roles, err2 := d.Roles()
 	messages, err3 := dd.GrantMessages(d.Log())
 	if err := cmp.Or(err1, err2, err3); err != nil {
@@ -217,7 +249,7 @@ func (d *Directory) follow(ctx context.Context, org *Directory) ([]RoleChange, e
 	sign := func(g dd.Grant, granted bool, list ...dd.Change) error {
 		name, _, err := d.NameOf(g.Account)
 		if len(list) == 1 {
-			changes = append(changes, RoleChange{d.Place, name, g.Role, granted})
+			changes = append(changes, RoleChange{d.Place, name, dd.RoleRecord{Role: g.Role, Pattern: g.Pattern}.Shown().Role, granted})
 		}
 		if err != nil {
 			return err
@@ -226,6 +258,7 @@ func (d *Directory) follow(ctx context.Context, org *Directory) ([]RoleChange, e
 	}
 	for _, g := range order {
 		if !held[g] {
+			held[g] = true
 			if err := sign(g, true, g); err != nil {
 				return nil, err
 			}
@@ -233,7 +266,7 @@ func (d *Directory) follow(ctx context.Context, org *Directory) ([]RoleChange, e
 	}
 	for _, r := range slices.Backward(roles) { // the role admin comes last, because the client may lose it
 		switch g := r.Grant(); {
-		case !strings.HasPrefix(messages[g], teamMessage) || messages[g] == wanted[g]:
+		case TeamsOfGrant(messages[g]) == "" || messages[g] == wanted[g]:
 		case wanted[g] == "":
 			if err := sign(g, false, dd.Revoke(g)); err != nil {
 				return nil, err
@@ -250,36 +283,53 @@ func (d *Directory) follow(ctx context.Context, org *Directory) ([]RoleChange, e
 	return changes, nil
 }
 
-// teamGrants returns the grants that the teams of an organisation have in a ledger, each with its message. It signs the names that are missing.
-func (d *Directory) teamGrants(org *Directory) (messages map[dd.Grant]string, order []dd.Grant, err error) {
+// teamGrants returns the grants that the teams of an organisation have in a ledger, each with its message, and those of them that a command is
+// about. It signs the names that these need.
+func (d *Directory) teamGrants(org *Directory, isMeant membershipFilter) (messages map[dd.Grant]string, meant []dd.Grant, err error) {
 	roster, err := org.roster()
+	if err != nil {
+		return nil, nil, err
+	}
+
 	messages = map[dd.Grant]string{}
 	for _, t := range roster.Teams {
-		role, has := t.Roles[d.Ledger().String()]
-		if !has {
+		role, hasRole := t.Roles[d.Ledger().String()]
+		if !hasRole {
 			continue
 		}
-		roles, err := RolesFor(role)
-		if err != nil {
-			return nil, nil, err
-		}
 		for _, name := range t.Members {
-			p, _, err := org.named(name)
+			grants, err := d.memberGrants(org, name, role, isMeant(t.Name, name))
 			if err != nil {
 				return nil, nil, err
 			}
-			account, err := d.admit(p)
-			if err != nil {
-				return nil, nil, err
-			}
-			for _, role := range roles {
-				if g := (dd.Grant{Role: role, Pattern: "*", Account: account}); messages[g] != "" {
+			for _, g := range grants {
+				if messages[g] == "" {
+					messages[g] = teamMessage + t.Name
+				} else {
 					messages[g] += ", " + t.Name
-				} else if account != d.Owner() {
-					messages[g], order = teamMessage+t.Name, append(order, g)
 				}
+			}
+			if isMeant(t.Name, name) {
+				meant = append(meant, grants...)
 			}
 		}
 	}
-	return messages, order, err
+	return messages, meant, nil
+}
+
+// memberGrants returns the grants that a team's role means for one member. With admit, it signs their name if the ledger lacks it.
+func (d *Directory) memberGrants(org *Directory, name string, role dd.Role, admit bool) ([]dd.Grant, error) {
+	p, _, err := org.named(name)
+	if err != nil {
+		return nil, err
+	}
+	accountOf := d.find
+	if admit {
+		accountOf = d.admit
+	}
+	account, err := accountOf(p)
+	if err != nil || account == "" || account == d.Owner() {
+		return nil, err
+	}
+	return GrantsFor(role, account)
 }
