@@ -23,7 +23,7 @@ func submitCommand(a *app) *cmdline.Command {
 			flags.AllowChanged(),
 		},
 		Action:    a.inRepo(runSubmit),
-		Completes: cmdline.Files, Copies: cmdline.Follow,
+		Completes: cmdline.Files, Copies: cmdline.Follow, UpdatesTeam: true,
 		Description: `Runs the signed requests in FILE (- for standard input), or the stored request ID. Calls and merges
 must be run by the branch's producer (its block signer). Changes to the directory (the ledger's
 record of rights) must be run by the directory's producer. In a clone, requests are queued for

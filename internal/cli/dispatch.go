@@ -43,7 +43,6 @@ func (a *app) dispatch(c *ucli.Context) error {
 		if err == nil {
 			a.updateTeamAfter(command)
 			err = a.followValidators()
-			a.followJointChanges(name)
 			a.nextPushChange()
 		}
 		if !errors.Is(err, errServed) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -61,8 +62,13 @@ func (a *app) runChangeOfAdmins(r *repo.Repository, key crypto.Signer, st reques
 		a.warnOfTeamKeys(err) // a stolen key must be revocable in any case
 	}
 	done, err = a.runChange(r, key, st, change)
-	if needsFollowing := !done && (err != nil || !endsKey); needsFollowing {
-		a.warnOfTeamKeys(a.followAdmins(r, key))
+	if needsFollowing := !done && (err != nil || !endsKey); !needsFollowing {
+		return done, err
+	}
+
+	unfollowed := a.followAdmins(r, key)
+	if hasReplacedOwnKey := endsKey && fault.Is(unfollowed, fault.PermissionDenied); !hasReplacedOwnKey {
+		a.warnOfTeamKeys(unfollowed)
 	}
 	return done, err
 }
@@ -79,35 +85,6 @@ func stateAfter(state dd.State, st request.Status) (dd.State, error) {
 // followAdmins lets exactly the present admins sign for the team.
 func (a *app) followAdmins(r *repo.Repository, key crypto.Signer) error {
 	state, err := r.Ledger().DD().Head()
-	if err != nil {
-		return err
-	}
-	return a.setTeamKeys(r, key, state, state)
-}
-
-// followJointChanges follows the admins after a command that can land a change which several of them have signed.
-func (a *app) followJointChanges(command string) {
-	if a.repo == nil || !slices.Contains([]string{"submit", "push"}, command) {
-		return
-	}
-	a.warnOfTeamKeys(a.followAdminsIfBehind(a.repo))
-}
-
-func (a *app) followAdminsIfBehind(r *repo.Repository) error {
-	state, err := r.Ledger().DD().Head()
-	if err != nil {
-		return err
-	}
-	admins, err := state.Admins()
-	if err != nil || !slices.Contains(admins, a.account()) || a.requested {
-		return err
-	}
-	missing, err := state.TeamChanges()
-	if err != nil || len(missing) == 0 {
-		return err
-	}
-
-	key, err := a.key()
 	if err != nil {
 		return err
 	}

@@ -137,7 +137,7 @@ func (c *Client) namesakes(ctx context.Context, first *Directory, name string) (
 // withOtherAccounts adds a seat for each other directory in which a person is a member, so that no lost device is left anywhere.
 func (c *Client) withOtherAccounts(seats []seat, namesakes []namesake, name string) ([]seat, error) {
 	if len(namesakes) == 0 {
-		return nil, fault.New(fault.NoSuchEntry, "For a new person, leave --same-person out.", "nobody has had the name %s here", name)
+		return nil, fault.New(fault.NoSuchEntry, "To invite a new person: aergo invite "+name, "nobody has had the name %s here", name)
 	}
 	for _, n := range namesakes {
 		if n.isHandedOver {

@@ -148,7 +148,6 @@ func (r *ledgerRemoval) signHandover(account objectstore.Account) (isHandedOver 
 
 // signRoles revokes the roles of an account. One that the team holds is left with the role writer, because its contracts need that.
 func (r *ledgerRemoval) signRoles(account objectstore.Account, staysWriter bool) error {
-	writer := dd.Grant{Role: dd.Writer, Pattern: "*", Account: account}
 	admin := dd.Grant{Role: dd.Admin, Pattern: "*", Account: account}
 	roles, err := r.d.rolesOf(account)
 	if err != nil {
@@ -158,15 +157,14 @@ func (r *ledgerRemoval) signRoles(account objectstore.Account, staysWriter bool)
 	var changes []dd.Change
 	isAdmin := false
 	for _, role := range roles {
-		switch g := role.Grant(); {
-		case g == admin:
+		if role.Grant() == admin {
 			isAdmin = true
-		case g != writer || !staysWriter:
-			changes = append(changes, dd.Revoke(g))
+		} else {
+			changes = append(changes, dd.Revoke(role.Grant()))
 		}
 	}
-	if staysWriter {
-		changes = append(changes, writer)
+	if staysWriter { // the grant is new, because one that a team or a registrar has made would end with them
+		changes = append(changes, dd.Grant{Role: dd.Writer, Pattern: "*", Account: account})
 	}
 	if err := r.d.sign(r.message(), changes...); err != nil || !isAdmin {
 		return err

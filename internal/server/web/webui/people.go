@@ -65,8 +65,24 @@ func listPeople(state dd.State, from string, limit int) (list peopleList, err er
 		next := list.People[limit]
 		list.People, list.Next = list.People[:limit], cmp.Or(next.Name, next.Account)
 	}
-	list.People = slices.DeleteFunc(list.People, func(p Person) bool { return p.Name == dd.TeamName })
+	if list.People, err = withoutTeamAccounts(state, list.People); err != nil {
+		return list, err
+	}
 	return list, addGrants(state, list.People)
+}
+
+// withoutTeamAccounts leaves out the accounts that the team holds, because they are no people.
+func withoutTeamAccounts(state dd.State, all []Person) (people []Person, err error) {
+	for _, p := range all {
+		isHeld, err := state.IsHeldByTeam(objectstore.Account(p.Account))
+		if err != nil {
+			return nil, err
+		}
+		if !isHeld {
+			people = append(people, p)
+		}
+	}
+	return people, nil
 }
 
 // person finds somebody by name or account.
