@@ -11,7 +11,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/peers/election"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -36,7 +35,7 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 		return res, err
 	}
 	if err != nil {
-		return res, a.explained(a.callFailed(name, res, err), report.Refusal, keys.Account(key))
+		return res, a.explained(a.callFailed(name, res, err), report.Refusal, a.account())
 	}
 	repeated := ""
 	if res.Repeated {
@@ -50,7 +49,7 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 	for _, e := range res.Receipt.Events {
 		tell("  %s", render.EventText(e))
 	}
-	if warning := election.Warning(a.ctx, r.Ahead(), keys.Account(key), call); warning != "" {
+	if warning := election.Warning(a.ctx, r.Ahead(), a.account(), call); warning != "" {
 		a.Note("Warning: %s", warning)
 	}
 	if res.Block.IsZero() {

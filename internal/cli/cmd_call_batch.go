@@ -26,7 +26,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -143,7 +142,7 @@ func callBatch(a *app, c *ucli.Context) (failed error) {
 	branch = cmp.Or(branch, r.Ledger().Current())
 	b := &batch{
 		a: a, r: r, branch: branch, keyed: c.String("idempotency-key"), stop: c.Bool("stop-on-error"),
-		actions: map[string]found{}, sent: map[int][]byte{}, caller: keys.Account(key), seen: watched{},
+		actions: map[string]found{}, sent: map[int][]byte{}, caller: a.account(), seen: watched{},
 		sum: batchJSON{Branch: branch, Unused: calls.Unused, LeftOut: calls.LeftOut}, refused: &refusedFile{disk: a.disk, path: refused},
 		bar: a.Progress("lines", cmp.Or(calls.Count, total)),
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -72,7 +71,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, with r
 		return err
 	}
 	if err != nil {
-		err = a.explained(err, report.Refusal, keys.Account(key))
+		err = a.explained(err, report.Refusal, a.account())
 	}
 	_, info, infoErr := a.repo.Ledger().Contract(res.Branch, name)
 	if a.JSON {

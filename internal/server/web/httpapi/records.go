@@ -13,7 +13,7 @@ type Summary struct {
 	Public  bool   `json:"public" doc:"true if anyone may read the ledger"`
 	Account string `json:"account,omitempty" doc:"your account; absent if you are not authenticated"`
 	By      string `json:"by,omitempty" doc:"value for field 19 of the transactions that you sign; absent while your account has its original keys"`
-	Keys    []byte `json:"keys,omitempty" doc:"with by, the descriptor of your account's keys (base64)"`
+	Keys    []byte `json:"keys,omitempty" doc:"the descriptor of your account's keys (base64); absent if the account has only the key from which it was made"`
 
 	Stranger bool `json:"stranger,omitempty" doc:"true if you can call only the open contracts of main; such a call must expire within 24 hours"`
 

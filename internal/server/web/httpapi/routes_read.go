@@ -9,7 +9,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -91,13 +93,32 @@ func status(_ context.Context, c *call, _ *struct{}) (out Summary, err error) {
 		Ledger: jsonview.ID(state.Ledger()), Owner: string(state.Owner()), Public: state.Public(), Account: string(c.Account), By: string(by),
 		Branches: slicesx.Map(all, jsonview.BranchOf),
 	}
-	if by != "" {
-		out.Keys, err = state.Described(c.Account)
+	if c.Account == "" {
+		return out, nil
 	}
-	if err == nil && c.Account != "" {
-		out.Stranger, err = state.IsStranger(c.Account, main.ID)
+
+	if out.Keys, err = keysToSignWith(state, c.Account, by); err != nil {
+		return out, err
 	}
+	out.Stranger, err = state.IsStranger(c.Account, main.ID)
 	return out, err
+}
+
+// keysToSignWith returns the descriptor of an account, or nil if a client can derive it from its own key. by is the result of dd.State.By.
+func keysToSignWith(state dd.State, account, by objectstore.Account) ([]byte, error) {
+	data, err := state.Described(account)
+	if err != nil || data == nil {
+		return nil, err
+	}
+	descriptor, err := sign.ParseDescriptor(data)
+	if err != nil {
+		return nil, err
+	}
+
+	if hasOnlyItsFirstKey := by == "" && descriptor.Kind() == sign.KindKey; hasOnlyItsFirstKey {
+		return nil, nil
+	}
+	return data, nil
 }
 
 func branches(c *call) ([]jsonview.Branch, error) {
