@@ -17,7 +17,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
@@ -119,19 +118,19 @@ func (r *Repository) checkEmpty() error {
 
 // writeGenesis adds a new ledger to a batch: the genesis, the directory, the branch main and its first
 // block. The main of a private branch begins at the origin's block instead.
-func (r *Repository) writeGenesis(batch objectstore.Batch, key crypto.Signer, o Options, origin *dd.Origin) error {
-	pub, err := keys.PublicKey(key)
-	if err == nil && origin == nil {
-		err = mayMakeBlocks(o.engine())
-	}
+func (r *Repository) writeGenesis(batch objectstore.Batch, key crypto.Signer, o Options, from *forkPoint) error {
+	descriptor, err := ownerOf(key, from)
 	if err != nil {
 		return err
 	}
-	descriptor, err := sign.KeyDescriptor(pub)
-	if err != nil {
+	var origin *dd.Origin
+	if from != nil {
+		origin = &from.Origin
+	} else if err := mayMakeBlocks(o.engine()); err != nil {
 		return err
 	}
-	owner := keys.Account(key)
+
+	owner := objectstore.Account(sign.AccountOf(descriptor))
 	g := dd.Genesis{
 		Version: 1, Owner: descriptor.Bytes(), Threshold: max(o.Threshold, 1), Producer: owner,
 		Engine: o.engine(), StateFormat: prolly.StateFormat, Created: r.ledger.Now().UnixMilli(), Origin: origin,
@@ -195,8 +194,8 @@ func InMemory(key crypto.Signer, o Options) (*Repository, error) {
 }
 
 // initLedger makes a new ledger in a store that is empty or has the blocks of its origin.
-func (r *Repository) initLedger(key crypto.Signer, o Options, origin *dd.Origin) error {
-	if err := r.ledger.Store().Update(func(b objectstore.Batch) error { return r.writeGenesis(b, key, o, origin) }); err != nil {
+func (r *Repository) initLedger(key crypto.Signer, o Options, from *forkPoint) error {
+	if err := r.ledger.Store().Update(func(b objectstore.Batch) error { return r.writeGenesis(b, key, o, from) }); err != nil {
 		return fmt.Errorf("making a ledger: %w", err)
 	}
 	return r.ledger.Load()

@@ -12,7 +12,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -126,8 +125,12 @@ func (r *Repository) renewable() error {
 	if err != nil {
 		return err
 	}
-	if len(branches) > 1 || state.Block().Number > 0 {
-		return fault.New(fault.OriginsTooDeep, "This command recreates the private branch (a forked ledger) and keeps neither other branches nor changes of rights. Make another private branch: aergo init NAME --origin PATH", "this private branch has %d branches and %d changes of its directory, which would be lost", len(branches), state.Block().Number)
+	changes, err := ownDirectoryBlocks(state)
+	if err != nil {
+		return err
+	}
+	if len(branches) > 1 || changes > 0 {
+		return fault.New(fault.OriginsTooDeep, "This command recreates the private branch (a forked ledger) and keeps neither other branches nor changes of rights. Make another private branch: aergo init NAME --origin PATH", "this private branch has %d branches and %d changes of its directory, which would be lost", len(branches), changes)
 	}
 	return nil
 }
@@ -146,7 +149,11 @@ func (r *Repository) replayInto(ctx context.Context, key crypto.Signer, in *Repo
 	if err != nil {
 		return nil, err
 	}
-	given, err := in.contributedSince(r.ledger.Parts()[1].Newest, keys.Account(key))
+	account, err := r.ledger.AccountFor(key)
+	if err != nil {
+		return nil, err
+	}
+	given, err := in.contributedSince(r.ledger.Parts()[1].Newest, account)
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +180,7 @@ func (r *Repository) replayInto(ctx context.Context, key crypto.Signer, in *Repo
 				basis.Rows[i].By = cmp.Or(repeated[row.By], row.By)
 			}
 			a := Answer{Summary: ledger.CallSummary{Transaction: t.Id, Account: t.Header.Account, Text: t.Text(nil)}}
-			if a.Result, a.Err = in.repeat(ctx, key, t, &basis); a.Err != nil && (fault.Of(a.Err) == nil || fault.IsLocalFailure(a.Err)) {
+			if a.Result, a.Err = in.repeat(ctx, key, account, t, &basis); a.Err != nil && (fault.Of(a.Err) == nil || fault.IsLocalFailure(a.Err)) {
 				return answers, a.Err
 			}
 			if f := fault.Of(a.Err); MeaningChanged(a.Err) {
@@ -211,12 +218,12 @@ func (r *Repository) contributedSince(old objectstore.Hash, account objectstore.
 	return given, nil
 }
 
-// repeat runs a transaction of another ledger as a new one.
-func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Body, basis *sqlcontract.Basis) (Result, error) {
+// repeat runs a transaction of another ledger as a new one. account is the one for which the key signs in that ledger.
+func (r *Repository) repeat(ctx context.Context, key crypto.Signer, account objectstore.Account, t ledger.Body, basis *sqlcontract.Basis) (Result, error) {
 	h := t.Header
 	r = r.WithMessage(h.Message())
 	switch {
-	case h.Account != keys.Account(key):
+	case h.Account != account:
 		return Result{}, fault.New(fault.NotForOrigin, "The signer of the call can make it again.", "somebody else signed the call")
 	case t.Args == nil:
 		return Result{}, fault.New(fault.NotForOrigin, "", "its arguments are erased")

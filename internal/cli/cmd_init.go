@@ -51,8 +51,8 @@ func initCommand(a *app) *cmdline.Command {
 if necessary, owns the ledger.
 
 --origin PATH[:REV] creates a private branch: a separate ledger forked from block REV (default:
-main) of the ledger in PATH. That origin ledger is verified and stays unchanged. aergo give sends
-your calls back to it.`,
+main) of the ledger in PATH. That origin ledger is verified and stays unchanged. You keep your
+account and its rights in the contracts. aergo give sends your calls back to the origin.`,
 	}
 }
 
@@ -133,10 +133,10 @@ func runInit(a *app, c *ucli.Context) error {
 		return a.emit(initJSON{dir, jsonview.ID(r.Ledger().ID()), string(r.Ledger().Owner()), name, made, r.Ledger().Current(), true, jsonview.CopiedOf(taken)})
 	}
 	if made {
-		a.Done("Key %s made, account %s", name, r.Ledger().Owner())
+		a.Done("Key %s made, account %s", name, a.account())
 		a.Say("  %s, not encrypted. For an encrypted key: aergo key new NAME --passphrase", path)
 	} else {
-		a.Done("Key %s, account %s", name, r.Ledger().Owner())
+		a.Done("Key %s, account %s", name, a.account())
 	}
 	if taken != nil {
 		sayTaken(a, *taken, filepath.Base(dir), c.IsSet("ledger"))

@@ -230,7 +230,7 @@ func (r *Replica) describeHeads(list []sync.Head, known []objectstore.Hash) (bra
 // firstPushBranches returns the branches of the first push to a host, or denied if key is not the owner's. It checks the named
 // branches, which are among them.
 func (r *Replica) firstPushBranches(key crypto.Signer, named []string, denied error) (names []string, err error) {
-	if account, err := r.ledger.AccountFor(key); err != nil || account != r.ledger.Owner() {
+	if isOwner, err := r.signsForOwner(key); err != nil || !isOwner {
 		return nil, errors.Join(err, denied)
 	}
 	for _, name := range named {
@@ -244,6 +244,25 @@ func (r *Replica) firstPushBranches(key crypto.Signer, named []string, denied er
 	}
 	shared, err := r.Server(nil, false).sharedHeads(state, r.ledger.Owner())
 	return slicesx.Map(shared, func(h sync.Head) string { return h.Name }), err
+}
+
+// signsForOwner reports whether a key signs for the ledger's owner: as its own account, or as one that a team holds.
+func (r *Replica) signsForOwner(key crypto.Signer) (bool, error) {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return false, err
+	}
+	account, _, err := state.Signer(nil, key)
+	if err != nil {
+		return false, err
+	}
+	isHeld, err := state.IsHeldByTeam(state.Owner())
+	if err != nil || !isHeld {
+		return account == state.Owner(), err
+	}
+
+	admins, err := state.Admins()
+	return slices.Contains(admins, account), err
 }
 
 // changesAfter lists the changes of the directory after one of its blocks, oldest first. Zero stands for the beginning.
