@@ -113,6 +113,9 @@ func MayBeEdit(h sqlcontract.Header) bool {
 	if h.Kind != sqlcontract.KindCall {
 		return h.Kind == sqlcontract.KindDeploy
 	}
+	if h.Undoes() != nil { // like a patch, it fails if its sums have changed: a merge by cell could subtract twice
+		return false
+	}
 	return h.HasRowChanges() || sqlcontract.IsTyped(h.Action) || mayBeImport(h)
 }
 

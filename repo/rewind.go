@@ -85,13 +85,27 @@ func (w *rewinder) prepare(ctx context.Context, d *draft) (err error) {
 	if w.plan, err = w.makePlan(d); err != nil || len(w.plan.Conflicts) > 0 {
 		return err
 	}
+	if err := w.plan.FitTo(w.account); err != nil {
+		return err
+	}
+
+	err = w.try(ctx, d)
+	if w.plan.NoEdit != "" && fault.Is(err, fault.PermissionDenied) {
+		return fault.New(fault.PermissionDenied, "Ask the contract's owner to do it, or correct the rows with SQL.",
+			"you may write these rows, but you may not give them their earlier values in one step, because %s", w.plan.NoEdit)
+	}
+	return err
+}
+
+// try runs the plan in the draft. If that takes several blocks, it only checks the signer's rights.
+func (w *rewinder) try(ctx context.Context, d *draft) (err error) {
 	if w.inParts() {
 		if w.plan.Flaw != nil {
 			return w.plan.Flaw
 		}
 		table, err := w.plan.Forbidden(w.account)
 		if err == nil && table != "" {
-			err = fault.New(fault.PermissionDenied, "That needs a role of the columns' RESOLVE ROLE, or the owner of a contract without OWNER MAY NOT (WRITE).", "%s may not set the rows of %s to other values", w.account, table)
+			err = fault.New(fault.PermissionDenied, "That needs a role that MAY WRITE, a role of the columns' RESOLVE ROLE, or the owner of a contract without OWNER MAY NOT (WRITE).", "%s may not set the rows of %s to other values", w.account, table)
 		}
 		return err
 	}

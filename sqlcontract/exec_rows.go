@@ -61,7 +61,7 @@ func (r *run) changeRows() error {
 		t := r.contract.contract.TableStoredAs(signed.Name)
 		if t == nil {
 			return staleResult
-		} else if why := refusesRowChanges(r.contract.contract, t); why != "" {
+		} else if why := RefusesRowChanges(r.contract.contract, t); why != "" {
 			return fail(fault.RowChangesForbidden, why)
 		}
 		if err := r.captureRows(r.db.layouts[t.Name], signed); err != nil {
@@ -71,8 +71,8 @@ func (r *run) changeRows() error {
 	return r.writeCaptured()
 }
 
-// refusesRowChanges says why a table takes no row changes, or returns "".
-func refusesRowChanges(c *Contract, t *Table) string {
+// RefusesRowChanges says why a table takes no row changes, or returns "".
+func RefusesRowChanges(c *Contract, t *Table) string {
 	switch {
 	case c.Plain() != nil:
 	case IsFeeTable(t.Name):

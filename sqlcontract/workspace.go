@@ -256,7 +256,7 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 		}
 		if !bytes.HasPrefix(row.Key, prefix) {
 			if l := db.layoutOf(row.Key); l != nil {
-				prefix, e.NoRows = l.Prefix, cmp.Or(e.NoRows, refusesRowChanges(db.contract, l.Table))
+				prefix, e.NoRows = l.Prefix, cmp.Or(e.NoRows, RefusesRowChanges(db.contract, l.Table))
 			}
 		}
 		w.log, e.Size = w.log.With(rowset.Change(row)), e.Size+rowset.Change(row).Size()

@@ -47,8 +47,9 @@ In a tracked SQLite file, a revert follows its rows through a VACUUM, a rename o
 renumbered them. It also undoes a schema change. It stops if it would drop values that were written
 later, or break a foreign key, view, trigger or index.
 
-A contract's owner can revert changes to its tables. Anyone else needs, for each changed column, the
-role named in that column's RESOLVE ROLE clause.`,
+Whoever may write the rows with SQL can revert them, as an ordinary edit. A table with a trigger or a
+FILE column needs the contract's owner, or for each changed column the role named in its RESOLVE ROLE
+clause.`,
 	}
 }
 

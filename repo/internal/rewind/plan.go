@@ -28,13 +28,15 @@ type Plan struct {
 	Notes     []string         // what stays as it is
 	SetsSums  bool             // a cell with MERGE RULE DELTA changes
 	TakesBack []objectstore.Hash
-	Message   string // of the signer; it replaces the one that the commit of a revert has by default
+	Message   string // of the signer; it replaces the one that the commit or the row changes of a revert have by default
+	NoEdit    string // why the signer cannot use row changes, although they may write the rows; see FitTo
 
 	// Flaw says what would be wrong with the file of a plain database. Such a plan must not be stored. It can still be tried, because the
 	// executor names the rows that break a declaration.
 	Flaw error
 
 	l      *ledger.Ledger
+	title  string // the default message of row changes
 	head   *prolly.Map
 	listed int                   // limit of Changes and Conflicts
 	first  []sqlcontract.Request // the deploys and commits that come before the rows of the tables
@@ -62,7 +64,7 @@ type table struct {
 	*sqlcontract.Table
 	contract *sqlcontract.Contract // after the deploys of the plan
 	changes  changes
-	unlinked bool // its rows are signed as row changes, for which a plain database checks no foreign keys
+	asRows   bool // its rows are signed as row changes, and not in a patch
 
 	sums    []bool // for each value column, whether it has MERGE RULE DELTA
 	ops     map[sqlcontract.RowOp]bool
@@ -70,6 +72,16 @@ type table struct {
 }
 
 func (t *table) String() string { return t.contract.Name + "." + t.Name }
+
+// setsSums reports whether a cell with MERGE RULE DELTA changes.
+func (t *table) setsSums() bool {
+	for i, column := range t.Names(t.Values) {
+		if t.sums[i] && t.columns[column] {
+			return true
+		}
+	}
+	return false
+}
 
 // row is a row that changes, or that has conflicts.
 type row struct {
@@ -129,9 +141,7 @@ func (p *Plan) add(ctx context.Context, t *table) error {
 		}
 		return nil
 	})
-	for i, column := range t.Names(t.Values) {
-		p.SetsSums = p.SetsSums || t.sums[i] && t.columns[column]
-	}
+	p.SetsSums = p.SetsSums || t.setsSums()
 	if len(t.ops) > 0 {
 		p.tables = append(p.tables, t)
 	}
@@ -155,19 +165,6 @@ func (p *Plan) count(t *table, r row) error {
 	diffs, err := ledger.Change{Before: t.Table, After: t.Table, OldKey: c.Key, NewKey: c.Key, Old: c.Old, New: c.New}.Diffs(t.contract.Name)
 	p.Changes = ledger.AppendLean(p.Changes, diffs)
 	return err
-}
-
-// Forbidden names a table in which an account may not set the cells that the patches of the plan change, or returns "". The executor would
-// find that too, but perhaps only after some parts.
-func (p *Plan) Forbidden(account objectstore.Account) (string, error) {
-	for _, t := range p.tables {
-		for column := range t.columns {
-			if may, err := p.l.Engine().MaySet(p.head.Get, t.contract.Name, t.StoredAs(), column, account); err != nil || !may && !t.unlinked {
-				return t.String(), err
-			}
-		}
-	}
-	return "", nil
 }
 
 // indexOf returns the virtual table of a plain database whose index is in a table, or nil.

@@ -170,7 +170,7 @@ func (r *restorer) addTable(ctx context.Context, v versions, was *sqlcontract.Ta
 	if err != nil {
 		return err
 	}
-	t.unlinked = v.is.Plain() != nil
+	t.asRows = v.is.Plain() != nil
 	if err := r.add(ctx, t); err != nil {
 		return err
 	}
@@ -211,7 +211,7 @@ func (r *restorer) addIndexes(ctx context.Context, v versions, changed []*table)
 			if err != nil {
 				return err
 			}
-			t.unlinked = true
+			t.asRows = true
 			if err := r.add(ctx, t); err != nil {
 				return err
 			}

@@ -38,6 +38,7 @@ type reverter struct {
 // guard is that of a block on head.
 func Revert(ctx context.Context, l *ledger.Ledger, guard *merge.Guard, head branch.Block, of Range, listed int) (*Plan, error) {
 	r := reverter{Plan: newPlan(l, head, listed), Range: of, onto: head, guard: guard}
+	r.title = "Revert " + of.String()
 	if of.Position >= 0 {
 		groups, err := l.Changes(of.Last)
 		if err != nil {

@@ -296,7 +296,7 @@ func (r *reverter) refusal(merged merge.FileRevert, causes []string) error {
 		"nothing was reverted, because the revert does not fit the later commits of %s: %s", merged.Name, strings.Join(causes, "; "))
 }
 
-// String names a range in the message of a commit.
+// String names a range in the message of a commit, or of row changes.
 func (of Range) String() string {
 	switch {
 	case of.Position >= 0:

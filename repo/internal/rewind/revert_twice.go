@@ -86,21 +86,32 @@ func (on Target) revertOf(id objectstore.Hash) ([]objectstore.Hash, error) {
 		return nil, err
 	}
 	t, err := on.Ledger.Find(id)
+	if t.Header.HasRowChanges() {
+		return t.Header.Undoes(), err
+	}
 	return t.Header.TakenBack(), err
 }
 
 // CheckNotReverted fails (AG0721) if an earlier revert undid one of the listed changes, unless that revert
-// was reverted itself. named is the block or transaction to revert.
-func (on Target) CheckNotReverted(named objectstore.Hash, of []objectstore.Hash) error {
+// was reverted itself. named is the block or transaction to revert, and p is the plan for the range.
+func (on Target) CheckNotReverted(named objectstore.Hash, of Range, p *Plan) error {
 	past := on.Ledger.PastOf(on.Head.ID)
-	by, err := past.AlreadyReverted(of)
-	if err != nil || by.IsZero() {
+	by, err := past.AlreadyReverted(p.TakesBack)
+	if err != nil {
 		return err
 	}
+	if by.IsZero() {
+		return on.checkNotUndone(named, of, p)
+	}
+
 	block, _, err := past.Execution(by)
 	if err != nil {
 		return err
 	}
+	return alreadyRevertedError(named, by, block)
+}
+
+func alreadyRevertedError(named, by, block objectstore.Hash) error {
 	return fault.New(fault.NothingToPick, "To restore its changes, revert the revert: aergo revert --tx "+by.Short(),
 		"%s was reverted already, by transaction %s in block %s", named.Short(), by.Short(), block.Short())
 }

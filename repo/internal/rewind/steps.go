@@ -50,8 +50,8 @@ func (s Step) Rows() []merge.Row {
 	return slicesx.Map(s.rows, func(r row) merge.Row { return r.Row })
 }
 
-// Steps gives the transactions of the plan, the deploys and commits first. With Whole, all contracts share one patch, and each plain database of
-// a restore has one transaction. The constraints must hold after each step. The order of the parts sees to that for foreign keys between
+// Steps gives the transactions of the plan, the deploys and commits first. With Whole, all contracts share one patch, except
+// that row changes take one transaction for each contract. The constraints must hold after each step. The order of the parts sees to that for foreign keys between
 // tables, but not for an INVARIANT over many rows, or for rows that swap unique values.
 func (p *Plan) Steps(ctx context.Context, size PartSize, emit func(Step) error) error {
 	for _, q := range p.first {
@@ -60,8 +60,8 @@ func (p *Plan) Steps(ctx context.Context, size PartSize, emit func(Step) error) 
 			return err
 		}
 	}
-	for _, tables := range p.groups() {
-		s := stepper{of: tables[0], size: size, emit: emit}
+	for _, tables := range groupsOf(p.tables, shareTransaction) {
+		s := stepper{of: tables[0], message: cmp.Or(p.Message, p.title), size: size, emit: emit}
 		for _, pass := range passes(tables) {
 			err := pass.each(ctx, func(r row) error {
 				if pass.deletes != (r.Patch.Op == sqlcontract.RowDelete) {
@@ -73,17 +73,20 @@ func (p *Plan) Steps(ctx context.Context, size PartSize, emit func(Step) error) 
 				return err
 			}
 		}
-		if err := s.flush(p.TakesBack); err != nil {
+		if err := s.flush(p.namedBy(tables)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// groups returns the sets of tables whose rows can share a transaction.
-func (p *Plan) groups() (groups [][]*table) {
-	for _, t := range p.tables {
-		i := slices.IndexFunc(groups, func(g []*table) bool { return g[0].contract.Name == t.contract.Name || !g[0].unlinked && !t.unlinked })
+// shareTransaction reports whether one transaction can have the rows of two tables.
+func shareTransaction(a, b *table) bool { return inOneContract(a, b) || !a.asRows && !b.asRows }
+
+// groupsOf returns the sets of tables that belong together.
+func groupsOf(tables []*table, belongTogether func(a, b *table) bool) (groups [][]*table) {
+	for _, t := range tables {
+		i := slices.IndexFunc(groups, func(g []*table) bool { return belongTogether(g[0], t) })
 		if i < 0 {
 			i, groups = len(groups), append(groups, nil)
 		}
@@ -141,17 +144,19 @@ func parentsFirst(tables []*table) (sorted []*table) {
 }
 
 func (t *table) refersTo(parent *table) bool {
-	return !t.unlinked && t.contract.Name == parent.contract.Name &&
+	isUnchecked := t.asRows && t.contract.Plain() != nil // row changes check no foreign keys of a plain database
+	return !isUnchecked && inOneContract(t, parent) &&
 		slices.ContainsFunc(sqlcontract.ForeignKeys(t.Table), func(k sqlcontract.ForeignKey) bool { return strings.EqualFold(k.Parent, parent.Name) })
 }
 
 // stepper collects the rows of a group of tables into steps.
 type stepper struct {
-	of     *table // any table of the group
-	size   PartSize
-	emit   func(Step) error
-	rows   []row
-	weight int
+	of      *table // any table of the group
+	message string // of row changes
+	size    PartSize
+	emit    func(Step) error
+	rows    []row
+	weight  int
 }
 
 func (s *stepper) add(r row) error {
@@ -169,7 +174,8 @@ func (s *stepper) flush(takesBack []objectstore.Hash) (err error) {
 	s.rows, s.weight = rows[:0], 0
 	slices.SortFunc(rows, func(a, b row) int { return bytes.Compare(a.Key, b.Key) })
 	q := sqlcontract.Request{Contract: rows[0].Contract, GasLimit: sqlcontract.MaxGas}
-	if s.of.unlinked {
+	if s.of.asRows {
+		q.Message, q.Undoes = s.message, takesBack
 		q.Kind, q.Action, q.Args = sqlcontract.KindCall, sqlcontract.RowChanges, map[string]any{}
 		q.Args[sqlcontract.RowsArg], err = sqlcontract.EncodeRowChanges(s.of.contract, slicesx.Map(rows, func(r row) rowset.Change { return r.change }))
 	} else {
