@@ -39,7 +39,18 @@ func dbLedgerCommands(a *app) []*cmdline.Command {
 		},
 		{
 			Name: "delete", Usage: "delete a ledger from its host", ArgsUsage: "OWNER/NAME", Action: manageHostedLedger(a, deleteHostedLedger),
+			Flags:       []ucli.Flag{&ucli.BoolFlag{Name: "purge", Usage: "delete it for good, also if the host keeps deleted ledgers"}},
 			RunsLocally: cmdline.Always,
+			Description: `Deletes a ledger with its history and tokens. If the host's configuration has keep-days, the ledger can
+be restored for that long, and its bytes still count towards the quota. Its name is free at once.
+
+If no ledger has the name now, --purge purges the deleted ledgers that had it.`,
+		},
+		{
+			Name: "restore", Usage: "bring a deleted ledger back on its host", ArgsUsage: "OWNER/NAME", Action: manageHostedLedger(a, restoreHostedLedger),
+			RunsLocally: cmdline.Always,
+			Description: `Brings back the ledger that was deleted last under this name, with its members, tokens and invitations.
+The admins of the organisation can do this, and aergo db list shows them what the host still keeps.`,
 		},
 	}
 }
@@ -60,6 +71,9 @@ func listHostedLedgers(a *app, c *ucli.Context) error {
 		all = all.Ordinary()
 		if a.Columns(slicesx.Map(all.Ledgers, func(l hosting.Ledger) []string { return []string{s.Host.URL + "/" + human.Clean(l.Place), l.State()} })); len(all.Ledgers) == 0 {
 			a.Say("%s has no ledger that you can read.", s.Host.URL)
+		}
+		for _, d := range all.Deleted {
+			a.Say("%s is deleted. To bring it back before %s: aergo db restore %s/%[1]s", human.Clean(d.Place), a.Date(d.Until), s.Host.URL)
 		}
 		if len(all.Owners) > 0 {
 			a.Say("You can create ledgers of %s.", human.Clean(strings.Join(all.Owners, ", ")))
@@ -96,13 +110,38 @@ func renameHostedLedger(a *app, c *ucli.Context, s hostSession) (string, error) 
 	return "is now " + s.Owner + "/" + name + ". The old address works until another ledger gets that name", err
 }
 
-func deleteHostedLedger(a *app, _ *ucli.Context, s hostSession) (string, error) {
-	err := a.confirm("Delete "+s.Path()+" with its history and tokens from "+s.Host.URL+"?", "aergo db delete "+s.Address().URL+" --yes")
-	if err == nil {
-		_, err = hosting.OpDelete.Do(a.ctx, s.Client, s.Path())
+func deleteHostedLedger(a *app, c *ucli.Context, s hostSession) (string, error) {
+	question, again := "Delete "+s.Path()+" with its history and tokens from "+s.Host.URL, "aergo db delete "+s.Address().URL
+	if c.Bool("purge") {
+		question, again = question+" for good", again+" --purge"
 	}
-	if err == nil {
-		delete(s.Known.Seen, s.Path())
+	if err := a.confirm(question+"?", again+" --yes"); err != nil {
+		return "", err
 	}
-	return "is deleted from the host. Its clones remain, and aergo publish --revoke lets you make blocks in yours again", err
+
+	var deleted hosting.Deleted
+	var err error
+	if c.Bool("purge") {
+		_, err = hosting.OpPurge.Do(a.ctx, s.Client, s.Path())
+	} else {
+		deleted, err = hosting.OpDelete.Do(a.ctx, s.Client, s.Path())
+	}
+	if err != nil {
+		return "", err
+	}
+
+	delete(s.Known.Seen, s.Path())
+	if deleted.Until.IsZero() {
+		return "is deleted from the host. Its clones remain, and aergo publish --revoke lets you make blocks in yours again", nil
+	}
+	return "is deleted from the host. Until " + a.Date(deleted.Until) + ", an admin of " + s.Owner + " can bring it back with aergo db restore", nil
+}
+
+func restoreHostedLedger(a *app, _ *ucli.Context, s hostSession) (string, error) {
+	if _, err := hosting.OpRestore.Do(a.ctx, s.Client, s.Path()); err != nil {
+		return "", err
+	}
+
+	delete(s.Known.Seen, s.Path()) // another ledger may have had the name meanwhile
+	return "is back, with the members and tokens that it had. If somebody has left since, remove them again", nil
 }

@@ -19,7 +19,7 @@ type HostSettings struct {
 }
 
 // hostConfig is the file of a new host.
-const hostConfig = `# [accounts] and [quota] take effect as soon as this file is saved, [serve] when the server starts again.
+const hostConfig = `# [accounts], [quota] and [deleted] take effect as soon as this file is saved, [serve] when the server starts again.
 
 [accounts] # who may store ledgers here without an invitation, each in a folder with the account's name
 # acme = "ag1..."
@@ -29,6 +29,9 @@ bytes = 10_000_000_000
 ledgers = 100
 requests = 60_000 # in a minute
 cpu = 60 # seconds in a minute
+
+[deleted] # how long an admin can bring a deleted ledger back with: aergo db restore
+# keep-days = 30
 
 [store] # several hosts that have the same store serve the same ledgers; it counts when the server starts again
 # address = "s3://bucket/ledgers"

@@ -165,7 +165,11 @@ func (c caller) managed(asked string, owner bool) (string, error) {
 		return "", err
 	}
 	above, err1 := c.host.Administers(hosting.OwnerOf(place), c.key)
-	admin, owns, err2 := c.host.RoleIn(place, c.key)
+	var admin, owns bool
+	var err2 error
+	if !above { // the admins of the organisation need not open the ledger, which may be damaged
+		admin, owns, err2 = c.host.RoleIn(place, c.key)
+	}
 	exists, err3 := c.host.Exists(place)
 	switch err := cmp.Or(err1, err2, err3); {
 	case err != nil:
@@ -197,10 +201,10 @@ func (c caller) archive(asked string, on bool) error {
 	return c.host.Archive(place, on)
 }
 
-func (c caller) delete(asked string) error {
+func (c caller) delete(asked string) (hosting.Deleted, error) {
 	place, err := c.managed(asked, true)
 	if err != nil {
-		return err
+		return hosting.Deleted{}, err
 	}
 	return c.host.Delete(place)
 }

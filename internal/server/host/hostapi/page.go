@@ -147,7 +147,10 @@ func (c caller) actOnHost(client *hosting.Client, a pageAction) (pageResult, err
 		if a.Name != a.Place {
 			return pageResult{}, fault.New(fault.ConfirmationNeeded, "", "to delete the ledger, type %s", a.Place)
 		}
-		return pageResult{Go: "/"}, c.delete(a.Place)
+		_, err := c.delete(a.Place)
+		return pageResult{Go: "/"}, err
+	case "restore":
+		return pageResult{Go: "/"}, c.restore(a.Place)
 	case "remove":
 		done, err := client.Remove(c.ctx, owner, a.Name)
 		text := strings.Join(hosting.Summary(a.Name, done), " ")

@@ -67,7 +67,7 @@ const (
 	OpRename    Operation[Named, None]           = "rename"
 	OpArchive   Operation[string, None]          = "archive"
 	OpUnarchive Operation[string, None]          = "unarchive"
-	OpDelete    Operation[string, None]          = "delete"
+	OpDelete    Operation[string, Deleted]       = "delete"
 	OpTokens    Operation[string, []token.Token] = "tokens" // without their private keys
 	OpPutToken  Operation[TokenChange, None]     = "put-token"
 	OpSQLPort   Operation[string, int]           = "sql-port" // for PostgreSQL's protocol, or 0
@@ -85,6 +85,9 @@ type Listing struct {
 	Ledgers []Ledger `json:"ledgers"`
 	Owners  []string `json:"owners"` // the folders in which the person may create ledgers
 	Visitor string   `json:"-"`      // the name of the person, for pages
+
+	Deleted  []Deleted `json:"deleted,omitempty"`  // those that the person may restore
+	KeepDays int       `json:"keepDays,omitempty"` // how long the host keeps a deleted ledger
 }
 
 // Ledger is a line of a Listing.

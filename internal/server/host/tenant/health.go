@@ -15,10 +15,11 @@ import (
 
 // The background tasks of a host.
 const (
-	indexTask = "writing the host's index"
-	holdTask  = "keeping the ledger up to date"
-	scanTask  = "looking for ledgers"
-	openTask  = "opening the ledger"
+	indexTask   = "writing the host's index"
+	holdTask    = "keeping the ledger up to date"
+	scanTask    = "looking for ledgers"
+	deletedTask = "purging deleted ledgers"
+	openTask    = "opening the ledger"
 )
 
 // watchHealth keeps the problems of the last scan and of the open ledgers on the health board, until the host is closed.

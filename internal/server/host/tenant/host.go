@@ -50,7 +50,8 @@ const (
 
 // Settings are the owners and quotas of a host.
 type Settings struct {
-	Quota Quota `toml:"quota"`
+	Quota   Quota     `toml:"quota"`
+	Deleted Retention `toml:"deleted"`
 	// Accounts has the owners by the names of their folders. Nobody else may store new ledgers.
 	Accounts map[string]objectstore.Account `toml:"accounts"`
 	// Store takes effect only when the host is opened.
@@ -62,8 +63,11 @@ type Settings struct {
 	} `toml:"store"`
 }
 
-// Check fails if an owner has no valid name or account, or if there is no store to encrypt.
+// Check fails if an owner has no valid name or account, if there is no store to encrypt, or if deleted ledgers cannot be kept.
 func (s Settings) Check() error {
+	if err := s.Deleted.check(s.Store.Address != ""); err != nil {
+		return err
+	}
 	if s.Store.Encrypt && s.Store.Address == "" {
 		return fault.New(fault.InvalidValue, "Set the address of the store. For the host's own folder, use disk encryption.", "encrypt is set, but the host has no store")
 	}
@@ -102,6 +106,7 @@ type Host struct {
 	changeSignals map[string]chan struct{}    // closed when the ledger at a place has changed
 	places        map[string][]string         // by the ids of the ledgers
 	published     map[string]publishedReaders // by place
+	kept          []keptLedger                // the deleted ledgers, the oldest first
 	scanErr       error                       // the problems that the last scan has found
 	end           chan struct{}
 	ended         sync.WaitGroup
@@ -155,13 +160,15 @@ func Open(root string, set Settings, log *slog.Logger) (*Host, error) {
 	if err := h.index.each(func(place string, e entry) { h.entryChanged(place, entry{}, e) }); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
+	h.Health.Report(deletedTask, h.scanDeleted(time.Now()))
 	h.ended.Go(h.watchHealth)
 	h.ended.Go(func() {
 		for tick := time.NewTicker(Scanning); ; {
 			h.scan(time.Now().Add(-Cached))
 			h.closeIdle(time.Now().Add(-Idle))
 			select {
-			case <-tick.C:
+			case now := <-tick.C:
+				h.Health.Report(deletedTask, h.scanDeleted(now))
 			case <-h.end:
 				tick.Stop()
 				return

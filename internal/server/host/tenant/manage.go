@@ -195,9 +195,9 @@ func (h *Host) moveLedger(place, to string, e entry) error {
 	return markCache(h.dir(to), log)
 }
 
-// Delete deletes the ledger at a place with its tokens, here and in the store. It ends the sessions that use it.
-func (h *Host) Delete(place string) error {
-	return h.closed(place, func(entry) error {
+// Purge deletes the ledger at a place with its tokens for good, here and in the store. It ends the sessions that use it.
+func (h *Host) Purge(place string) error {
+	return h.closedForDeletion(place, func(entry) error {
 		if h.store != nil {
 			log, err := h.store.logOf(place)
 			if err == nil && log != "" {
@@ -210,7 +210,7 @@ func (h *Host) Delete(place string) error {
 				return err
 			}
 		}
-		err := h.trash(place)
+		err := h.removeFolder(h.dir(place))
 		if err != nil && h.store == nil && stampOf(h.dir(place)) != "" { // a ledger that is still there keeps its records
 			return err
 		}
@@ -218,10 +218,10 @@ func (h *Host) Delete(place string) error {
 	})
 }
 
-// trash deletes the folder of a place, so that no half of it stays there. The caller holds scans.
-func (h *Host) trash(place string) error {
+// removeFolder deletes a folder of the host, so that no half of it stays there. The caller holds scans.
+func (h *Host) removeFolder(dir string) error {
 	trash := filepath.Join(h.root, ".aergo", "trash")
-	if err := errors.Join(os.RemoveAll(trash), os.Rename(h.dir(place), trash)); err != nil {
+	if err := errors.Join(os.RemoveAll(trash), os.Rename(dir, trash)); err != nil {
 		return err
 	}
 	return os.RemoveAll(trash)
@@ -235,6 +235,37 @@ func (h *Host) closed(place string, fn func(entry) error) error {
 	if err != nil {
 		return err
 	}
+	return h.closeFor(is, fn)
+}
+
+// closedForDeletion is closed, but also runs fn for a ledger that is too damaged to be opened.
+func (h *Host) closedForDeletion(place string, fn func(entry) error) error {
+	h.scans.Lock()
+	defer h.scans.Unlock()
+	is, err := h.use(place)
+	if err == nil {
+		return h.closeFor(is, fn)
+	}
+	if errors.Is(err, answers.Denied()) || fault.Is(err, fault.LedgerLocked) {
+		return err
+	}
+
+	h.log.Warn("deleting a ledger that cannot be opened", "place", place, "error", err)
+	done, err := h.withExclusive(place)
+	if err != nil {
+		return err
+	}
+	defer done()
+	e, _, err := h.index.get(place)
+	if err != nil {
+		return err
+	}
+	return fn(e)
+}
+
+// closeFor ends the caller's use of a repository, and runs fn once the repository is closed. The caller holds scans.
+func (h *Host) closeFor(is *openRepo, fn func(entry) error) error {
+	place := is.place
 	e, _, err := h.index.get(place)
 	next := &openRepo{place: place, closed: make(chan struct{})}
 	h.mu.Lock()

@@ -64,9 +64,17 @@ func (r Records) replace(name, text string) error {
 
 // move moves the records below a prefix. A record that exists there already stays as it is.
 func (r Records) move(prefix string, to Records, there string) error {
-	names, err := r.List(prefix)
+	names, err := r.copy(prefix, to, there)
 	if err != nil {
 		return err
+	}
+	return r.s.remove(prefix, names...)
+}
+
+// copy is move without deleting. It returns the names of the records.
+func (r Records) copy(prefix string, to Records, there string) (names []string, err error) {
+	if names, err = r.List(prefix); err != nil {
+		return nil, err
 	}
 	for _, name := range names {
 		var data []byte
@@ -74,10 +82,10 @@ func (r Records) move(prefix string, to Records, there string) error {
 			_, err = to.Claim(there+name, data)
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return r.s.remove(prefix, names...)
+	return names, nil
 }
 
 // The names of records.

@@ -307,7 +307,7 @@ func (h *Host) maintainCache(place string, since time.Time) (there bool, err err
 	} else if foreign {
 		return false, h.setAside(place)
 	}
-	if err := h.trash(place); err != nil {
+	if err := h.removeFolder(h.dir(place)); err != nil {
 		return true, err
 	}
 	return false, h.evicted(place)
