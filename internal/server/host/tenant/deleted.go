@@ -53,7 +53,7 @@ type keptLedger struct {
 
 func (k keptLedger) file() string       { return filepath.Join(k.dir, "deleted.json") }
 func (k keptLedger) repository() string { return filepath.Join(k.dir, "ledger") }
-func (k keptLedger) records() Records   { return FolderRecords(filepath.Join(k.dir, "records")) }
+func (k keptLedger) records() string    { return filepath.Join(k.dir, "records") }
 
 // Delete deletes the ledger at a place, and ends the sessions that use it. It keeps the ledger and its tokens for Restore if the settings
 // say so, and is otherwise Purge.
@@ -97,7 +97,10 @@ func (h *Host) keep(k keptLedger) (err error) {
 	if err := atomicfile.Replace(k.file(), data, 0o600); err != nil {
 		return err
 	}
-	if _, err := h.Records.copy(RecordsOf(k.Place), k.records(), ""); err != nil {
+	if err := os.Mkdir(k.records(), 0o700); err != nil {
+		return err
+	}
+	if _, err := h.Records.copy(RecordsOf(k.Place), FolderRecords(k.records()), ""); err != nil {
 		return err
 	}
 
@@ -172,7 +175,7 @@ func (h *Host) restoreRecords(k keptLedger) error {
 	if err := h.Records.s.removeAll(RecordsOf(k.Place)); err != nil {
 		return err
 	}
-	if _, err := k.records().copy("", h.Records, RecordsOf(k.Place)); err != nil {
+	if _, err := FolderRecords(k.records()).copy("", h.Records, RecordsOf(k.Place)); err != nil {
 		return err
 	}
 
