@@ -193,8 +193,12 @@ func (r *Ledger) entry(filter *Filter, b branch.Block, state objectstore.Hash, n
 		shown = shown[:n]
 		slices.Sort(shown)
 	}
+	adoptions, err := merge.AdoptionsIn(r.db, b)
+	if err != nil {
+		return e, false, err
+	}
 	for _, i := range shown {
-		e.Calls = append(e.Calls, Summary(at, txs[i], receipts[i]))
+		e.Calls = append(e.Calls, Summary(at, txs[i], adoptions.Explain(receipts[i])))
 	}
 	return e, deploys, nil
 }

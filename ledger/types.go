@@ -177,6 +177,7 @@ type Verdict struct {
 	CallSummary
 	Included  bool
 	Restated  bool             // its change has arrived in a transaction that the merging account has signed
+	Adopted   bool             // it is restated only because the target does not admit its signer; not set for a recorded merge
 	Different bool             // included with another effect than on the source, see merge.Unlike; for a recorded merge, CompareMerge sets it
 	NoEffect  bool             // included, but it changes no row here, although it did on the source; set like Different
 	From      objectstore.Hash // the source block of the transaction

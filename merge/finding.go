@@ -32,6 +32,7 @@ const (
 	Refused   FindingKind = "refused"   // like Differs, because the target refuses one of the transactions
 	Undone    FindingKind = "undone"    // the replay would undo the choices of a merge on the source
 	Erased    FindingKind = "erased"    // it would lose the rows of calls whose arguments were erased
+	Orphaned  FindingKind = "orphaned"  // a transaction is to be adopted, or the target has adopted it already
 	Excluded  FindingKind = "excluded"  // Terms.AllOrNothing, and a transaction is excluded
 	Avoidable FindingKind = "avoidable" // Terms.Update, and a call is excluded that a merge of the upstream would keep
 )

@@ -28,6 +28,9 @@ type Terms struct {
 	UnitChoices  bool // somebody has made a UnitChoice or has chosen Both, which only restating can follow
 	CanRestate   bool // a merge by cell is tried in the place of a replay, and restating comes next
 	FirstRelease bool // the caller expects the verdicts of release 1.0, and no stop before them
+
+	// Orphan returns the signer of a transaction that is to be adopted, or nil. Without it, the merge adopts nothing.
+	Orphan func(sqlcontract.VerifiedTransaction) (*Orphan, error)
 }
 
 // isPick tells whether somebody has selected the transactions, so that earlier ones may be missing.
@@ -57,6 +60,11 @@ func (d Decision) Replays() bool { return len(d.Ways) > 0 && d.Ways[0] == Replay
 
 // AboutEdits tells whether a replay would lose an edit, and not only depart from the source as a whole.
 func (d Decision) AboutEdits() bool { return slices.ContainsFunc(d.Findings, Finding.AboutEdit) }
+
+// Adopts tells whether the way is to adopt transactions. The replay then says nothing about those that follow them.
+func (d Decision) Adopts() bool {
+	return len(d.Ways) > 0 && len(d.Findings) > 0 && d.Findings[0].Kind == Orphaned
+}
 
 // A Planner watches one replay. It serves one session, in one goroutine.
 type Planner struct {
@@ -91,6 +99,14 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 		return Decision{}, err
 	}
 
+	adoption, err := p.findAdoption(outcomes)
+	if err != nil {
+		return Decision{}, err
+	}
+	if adoption != nil { // the other findings may only follow from the exclusions
+		return p.decideAdoption(s, *adoption), nil
+	}
+
 	d := Decision{Findings: losses, Listed: listed}
 	if departure != nil {
 		d.Findings = slices.Insert(losses, 0, *departure)
@@ -113,6 +129,15 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 		d.Ways = p.waysWithoutLoss()
 	}
 	return d, err
+}
+
+// decideAdoption returns the decision for a finding of findAdoption.
+func (p *Planner) decideAdoption(s *sqlcontract.Session, f Finding) Decision {
+	d := Decision{Findings: []Finding{f}}
+	if !p.terms.OnlyReplay && !p.judge.guard.Skip && s.MergesSchemas() {
+		d.Ways = []Way{Restate}
+	}
+	return d
 }
 
 // Unfinished is the error of a replay that has ended early, because a statement needs more gas on the target's rows than it was signed with.

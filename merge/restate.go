@@ -39,6 +39,8 @@ type Script struct {
 	Listed   []Finding
 	// Renumbered has the tables of plain databases in which rows of the source get other numbers.
 	Renumbered []string
+	// Adopted has the signer of each adopted transaction.
+	Adopted []Orphan
 }
 
 // A ScriptStep is a transaction for Picks, with a Past that has no Guard. After its block, the signer signs and runs Requests.
@@ -46,6 +48,8 @@ type ScriptStep struct {
 	Pick
 	Included bool // the verdict that Picks must give
 	Requests []sqlcontract.Request
+
+	isAdopted bool
 }
 
 // IsExcluded tells whether the transaction does not run at all.
@@ -139,6 +143,7 @@ type restater struct {
 	// declinedCells has the values of the edits that the target has left out before, by state key. No choice on the source brings them.
 	declinedCells map[string][]declinedCell
 	rejoined      map[string]bool // the state keys under which the source has given up its own row for that of the target
+	adoptions     map[objectstore.Hash]*adoption
 
 	departs bool // choices make the result differ from the source
 }
@@ -152,7 +157,7 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, err
 	r := &restater{
 		judge: j, resolver: newResolver(in.Choices), s: s, in: in,
 		accepts: map[*unit]bool{}, brought: map[string]bool{}, undeleted: map[string]bool{}, rejoined: map[string]bool{},
-		declinedCells: map[string][]declinedCell{},
+		declinedCells: map[string][]declinedCell{}, adoptions: map[objectstore.Hash]*adoption{},
 	}
 	if err := r.chooseFiles(); err != nil {
 		return nil, err
@@ -192,6 +197,9 @@ func (r *restater) bring(e *step) error {
 	if status != 0 && !(isPick && status == sqlcontract.StatusExcluded) {
 		return r.bringKnown(e)
 	}
+	if err := r.noteAdoption(e); err != nil {
+		return err
+	}
 
 	if accepted, isChosen := r.accepts[e.unit]; isChosen && !accepted {
 		return r.leaveOut(e)
@@ -203,7 +211,7 @@ func (r *restater) bring(e *step) error {
 	if f != nil {
 		return r.bringCommit(f, e)
 	}
-	if e.class != action {
+	if _, restates := e.header.Restates(); e.class != action || restates || r.adoptions[e.id] != nil {
 		repeats, err := r.hasChangeOf(e.Pick)
 		if err != nil {
 			return err
@@ -308,8 +316,16 @@ func (r *restater) try(e *step) (o Outcome, held []sqlcontract.RowChange, err er
 	return o, held, err
 }
 
-// run is Past.pickOne, but tells a stop by the guard from one by accept.
+// run runs a step, or the transactions that adopt it.
 func (r *restater) run(e *step, accept func([]sqlcontract.RowChange) string) (Outcome, error) {
+	if r.adoptions[e.id] != nil && e.args != nil {
+		return r.runAdopted(e, accept)
+	}
+	return r.runOriginal(e, accept)
+}
+
+// runOriginal is Past.pickOne, but tells a stop by the guard from one by accept.
+func (r *restater) runOriginal(e *step, accept func([]sqlcontract.RowChange) string) (Outcome, error) {
 	stops := len(r.guard.Stopped)
 	o, err := r.pickOne(r.s, r.in.Branch, e.Pick, accept)
 	if len(r.guard.Stopped) > stops {
@@ -353,6 +369,9 @@ func (r *restater) keep(e *step, o Outcome) error {
 }
 
 func (r *restater) addStep(step ScriptStep, o Outcome) {
+	if a := r.adoptions[step.Transaction.ID()]; a != nil {
+		step = a.inPlaceOf(step)
+	}
 	r.script.Steps, r.script.Outcomes = append(r.script.Steps, step), append(r.script.Outcomes, o)
 	for _, c := range o.Changes {
 		r.brought[string(c.Key)] = true
@@ -363,11 +382,24 @@ func (r *restater) addStep(step ScriptStep, o Outcome) {
 func (r *restater) addRestated(e *step, text string, requests []sqlcontract.Request, changes []sqlcontract.RowChange) {
 	pick := e.Pick
 	pick.exclusion = text
-	o := Outcome{
+	r.addStep(ScriptStep{Pick: pick, Requests: requests}, restatedOutcome(e, changes))
+}
+
+// restatedOutcome returns the outcome of a step whose changes other transactions have made.
+func restatedOutcome(e *step, changes []sqlcontract.RowChange) Outcome {
+	return Outcome{
 		Verdict:     branch.Verdict{Transaction: e.id, Block: e.Block, Code: branch.Included},
 		Transaction: e.Transaction, Receipt: sqlcontract.Receipt{Transaction: e.id, Status: sqlcontract.StatusOK}, Changes: changes, Restated: true,
 	}
-	r.addStep(ScriptStep{Pick: pick, Requests: requests}, o)
+}
+
+// noteInserted tells the guard the rows that transactions of the signer have inserted in the place of a step.
+func (r *restater) noteInserted(made []sqlcontract.RowChange) {
+	for _, c := range made {
+		if len(c.Old) == 0 {
+			r.guard.restatedRows[string(c.Key)] = true
+		}
+	}
 }
 
 // exclude adds a step to the script that does not arrive.

@@ -2,6 +2,7 @@ package merge
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"slices"
 	"strconv"
@@ -142,11 +143,14 @@ func (r *restater) runUnsigned(q sqlcontract.Request, accept func([]sqlcontract.
 
 // request returns a transaction of the signer that restates a step.
 func (r *restater) request(e *step, kind sqlcontract.TransactionKind, action string, args map[string]any) (sqlcontract.Request, error) {
+	account, created := e.header.Account, e.header.Created
 	_, owner, _, err := r.s.Contract(e.contract())
+	if fault.Is(err, fault.NotDeployed) && r.adoptions[e.id] != nil { // the step deploys it, or fails
+		err = nil
+	}
 	if err != nil {
 		return sqlcontract.Request{}, err
 	}
-	account, created := e.header.Account, e.header.Created
 	q := sqlcontract.Request{
 		Kind: kind, Ledger: r.in.Ledger, Branch: r.in.Branch, Contract: e.contract(), Action: action, Args: args,
 		Account: r.in.Signer, GasLimit: sqlcontract.MaxGas, Message: e.header.Message(),
@@ -157,7 +161,7 @@ func (r *restater) request(e *step, kind sqlcontract.TransactionKind, action str
 		q.Restates = &sqlcontract.Original{Transaction: e.id, Account: account, Created: created}
 	}
 	if q.Account == "" {
-		q.Account = owner
+		q.Account = cmp.Or(owner, account)
 	}
 	if kind == sqlcontract.KindDeploy {
 		q.Owners = e.header.Owners

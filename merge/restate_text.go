@@ -68,7 +68,11 @@ func sameUnits(theirs, ours *sqlcontract.Contract) bool {
 }
 
 // authorMayWrite tells whether the target lets the author of a step write its contract. The verdict AG0750 comes before that check.
+// For an adopted step, only the rights of the signer count.
 func (r *restater) authorMayWrite(e *step) (bool, error) {
+	if r.adoptions[e.id] != nil {
+		return true, nil
+	}
 	_, owner, _, err := r.s.Contract(e.contract())
 	if err != nil || owner == e.header.Account {
 		return err == nil, err
@@ -121,9 +125,7 @@ func (r *restater) signAgain(e *step, receipt sqlcontract.Receipt) (done bool, e
 	if err != nil || failure.Code != "" {
 		return false, err
 	}
-	for _, c := range made {
-		r.guard.restatedRows[string(c.Key)] = r.guard.restatedRows[string(c.Key)] || len(c.Old) == 0
-	}
+	r.noteInserted(made)
 	r.addRestated(e, restatedText, []sqlcontract.Request{q}, made)
 	return true, r.arrive(r.s, e, x)
 }

@@ -29,13 +29,13 @@ func (p *Past) exclusionsIn(b branch.Block, record branch.MergeRecord, selects f
 	if err != nil {
 		return nil, err
 	}
-	texts := map[objectstore.Hash]string{}
+	texts, adoptions := map[objectstore.Hash]string{}, adoptionsOf(record)
 	for _, leaf := range leaves {
 		receipt, err := sqlcontract.DecodeReceipt(leaf)
 		if err != nil {
 			return nil, err
 		}
-		if selects(receipt) {
+		if receipt = adoptions.Explain(receipt); selects(receipt) {
 			texts[receipt.Transaction] = receipt.Said.Text
 		}
 	}

@@ -223,7 +223,7 @@ var methods = []method{
 var harmless = map[string]string{
 	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotSign QueueLength ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close ConflictsWhere Dir GitDir Inspect Ledger
 		Brief MergesCarefully ParsedCall PlanWork Present SettledMerge Via
-		AllowChanged FullProofs LinkProofs Failed RetryFailed Observe OnErase OnMerge Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
+		AllowChanged FullProofs LinkProofs Failed RetryFailed Observe OnErase OnMerge OnReview Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"only the producer's key can: TestABranchBelongsToItsCreator in webui/edit":                `PublishHead`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push PushWork RequestMerge`,

@@ -194,7 +194,7 @@ func (r *Repository) effectOn(ctx context.Context, by signer, head, source objec
 		tries, viewer.choosers = []MergeOptions{previewOf(st)}, []objectstore.Account{st.Account}
 	}
 	for _, try := range tries {
-		try.forReview, viewer.brief = true, true
+		try.forReview, try.isReviewed, viewer.brief = true, o.isReviewed, true
 		res, err := r.mergePlanned(ctx, viewer, source, "", at, try)
 		if err == nil && len(res.Conflicts)+len(res.unused) == 0 {
 			return &res.effect, nil

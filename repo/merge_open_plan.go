@@ -39,6 +39,7 @@ type openPlan struct {
 	Picks        []storedPick       `cbor:"6,keyasint,omitempty"`
 	Units        []merge.UnitChoice `cbor:"7,keyasint,omitempty"`
 	Both         [][]byte           `cbor:"8,keyasint,omitempty"` // the state keys with the choice merge.Both, which an open merge cannot store
+	Adopt        bool               `cbor:"9,keyasint,omitempty"`
 }
 
 type storedPick struct {
@@ -113,7 +114,7 @@ func (r *Repository) concludePlan(by signer, res MergeResult, source objectstore
 	case !res.planned:
 		return nil
 	}
-	plan.Careful, plan.Disclose, plan.AllOrNothing = o.Careful, o.Disclose, o.AllOrNothing
+	plan.Careful, plan.Disclose, plan.AllOrNothing, plan.Adopt = o.Careful, o.Disclose, o.AllOrNothing, o.Adopt
 	if err := r.saveMerge(by.record.ID, ledger.OpenMerge{Source: source, Account: by.choosers[0]}, nil, &plan); err != nil {
 		return err
 	}
@@ -176,7 +177,7 @@ func (r *Repository) withoutStaleChoices(by signer, open ledger.OpenMerge, choic
 func (p resumedPlan) options(by signer, dryRun bool) MergeOptions {
 	return MergeOptions{
 		Into: string(by.record.Name), DryRun: dryRun, NoFF: true, Automatic: true, Keep: true,
-		Careful: p.Careful, Disclose: p.Disclose, AllOrNothing: p.AllOrNothing, Update: p.Operation == opUpdate,
+		Careful: p.Careful, Disclose: p.Disclose, AllOrNothing: p.AllOrNothing, Adopt: p.Adopt, Update: p.Operation == opUpdate,
 		resumes: true, resolved: resolutions{p.cells, p.Units},
 	}
 }

@@ -50,6 +50,10 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 	if err != nil {
 		return merge.Terms{}, err
 	}
+	orphan, err := d.orphanCheck(o, firstRelease)
+	if err != nil {
+		return merge.Terms{}, err
+	}
 	isOwn := !o.requested && !o.forReview // the requests and approvals of others must not depend on the mode
 	target := string(d.record.Name)
 	if d.restarts || o.rebases {
@@ -59,7 +63,7 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 		Target: target, Source: source, Contained: o.contained,
 		Careful: o.Careful || careful, AllowChanged: d.r.allowChanged, AllOrNothing: o.AllOrNothing, OnlyReplay: o.Strict || o.requested,
 		Restart: d.restarts || o.rebases, Update: o.Update && d.restarts && !o.resumes, UnitChoices: o.resolved.needRestating(), FirstRelease: firstRelease && isOwn,
-		CanRestate: o.canRestate,
+		CanRestate: o.canRestate, Orphan: orphan,
 	}, nil
 }
 
@@ -82,7 +86,7 @@ func (d *draft) decide(p *merge.Planner, part objectstore.Hash, outcomes []merge
 	if err != nil {
 		return err
 	}
-	bringsStopped := decision.AboutEdits() && len(decision.Ways) > 0
+	bringsStopped := decision.AboutEdits() && len(decision.Ways) > 0 || decision.Adopts()
 	if !bringsStopped && !d.Guard().Skip {
 		if err := d.refuseStopped(stopAdvice); err != nil {
 			return err

@@ -93,6 +93,10 @@ func (r *Repository) planRestating(ctx context.Context, by signer, first MergeRe
 	if err != nil {
 		return res, script, err
 	}
+	res.Adopted, res.isReviewed = countAdopted(script.Adopted), o.isReviewed
+	if err := d.checkAdopted(res.Adopted, res.Source, o); err != nil {
+		return res, script, err
+	}
 	err = d.describeScript(script, &res, o)
 	return res, script, err
 }
@@ -142,7 +146,7 @@ func (d *draft) describeScript(script merge.Script, res *MergeResult, o MergeOpt
 
 	replayed := slices.Clone(script.Outcomes)
 	for i := range replayed {
-		if replayed[i].Restated { // it overwrites only what somebody has chosen
+		if replayed[i].Restated && !replayed[i].Adopted { // it overwrites only what somebody has chosen
 			replayed[i].Code = branch.Excluded
 		}
 	}
@@ -238,6 +242,9 @@ func (r *Repository) storePicks(ctx context.Context, by signer, parent objectsto
 		record.Verdicts = append(record.Verdicts, o.Verdict)
 	}
 
+	if err := merge.RecordAdoptions(&record, steps[:len(outcomes)]); err != nil {
+		return block, 0, err
+	}
 	if err := d.acceptProposals(&record, res, false); err != nil {
 		return block, 0, err
 	}

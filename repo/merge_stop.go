@@ -38,6 +38,9 @@ func (d *draft) findingLines(findings []merge.Finding) []string {
 
 	var lines []string
 	for _, f := range findings {
+		if f.Kind == merge.Orphaned {
+			lines = append(lines, f.Text)
+		}
 		isRepeated := (f.Kind == merge.Omitted || f.Kind == merge.Stale) && explained[f.Transaction.ID()]
 		if !f.AboutEdit() || isRepeated {
 			continue
@@ -154,6 +157,8 @@ func (r *Repository) stopError(d *detour, by signer, source objectstore.Hash, by
 	switch {
 	case first.Kind == merge.Excluded:
 		return excludedError(d.verdicts)
+	case first.Kind == merge.Orphaned:
+		return orphanedError(d, by, source)
 	case first.Kind == merge.Avoidable:
 		return fault.New(fault.NotRebasable, "Merge the upstream into the branch instead.", "%s", first.Text)
 	case first.Kind == merge.Unfit && source.IsZero():

@@ -48,7 +48,7 @@ func (r *Repository) cherryPickByRequest(ctx context.Context, to courier, by sig
 		return r.requestPick(ctx, by, res)
 	}
 	return r.pickBeside(ctx, to, by, res, func(side signer) (MergeResult, error) {
-		return r.pickChosen(ctx, side, res.picked, o.forRevision(rev), MergeOptions{Disclose: true, Careful: o.Careful})
+		return r.pickChosen(ctx, side, res.picked, o.forRevision(rev), MergeOptions{Disclose: true, Careful: o.Careful, Adopt: o.Adopt})
 	})
 }
 
@@ -76,7 +76,7 @@ func (r *Repository) openRequestedPick(ask signer, res MergeResult, o PickOption
 	if err := r.noteAskedMerge(ask.record.ID, askedMerge{Source: source}); err != nil {
 		return err
 	}
-	return r.concludePlan(ask, res, source, pickPlan(res.picked), MergeOptions{Disclose: o.Disclose, Careful: o.Careful})
+	return r.concludePlan(ask, res, source, pickPlan(res.picked), MergeOptions{Disclose: o.Disclose, Careful: o.Careful, Adopt: o.Adopt})
 }
 
 // requestPick asks the validators for the cherry-pick of a dry run.

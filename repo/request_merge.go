@@ -290,7 +290,7 @@ func (m Merge) openForRequest(r *Repository, by signer, res MergeResult, o Merge
 	} else if m.Source != "" {
 		var plan *openPlan
 		if res.planned {
-			plan = &openPlan{Operation: opMerge, Careful: o.Careful, Disclose: o.Disclose, AllOrNothing: o.AllOrNothing}
+			plan = &openPlan{Operation: opMerge, Careful: o.Careful, Disclose: o.Disclose, AllOrNothing: o.AllOrNothing, Adopt: o.Adopt}
 		}
 		if err := r.checkNoOpenMerge(by.record); err != nil {
 			return err

@@ -23,6 +23,9 @@ import (
 // sideMark stands in the name of a side branch between the name of its target and a random number.
 const sideMark = ".restated-"
 
+// IsSideBranch tells whether a merge has made the branch with a name, in order to restate its source there.
+func IsSideBranch(name branch.Name) bool { return strings.Contains(string(name), sideMark) }
+
 // needsSideBranch tells whether another producer can bring a planned merge only from a side branch.
 func (m MergeResult) needsSideBranch() bool { return m.restates || m.isAllowed }
 
@@ -32,13 +35,14 @@ func rebaseAdvice(target branch.Name) string {
 }
 
 // checkRestatable tells whether the signer's branch is protected, so that it takes restated edits only through a merge. It fails if that merge
-// would need approvals, because nobody has approved the restated edits.
+// would need approvals, because nobody has approved the restated edits. But adopted work may have no author left who could rebase it, so its side
+// branch waits for approvals.
 func (r *Repository) checkRestatable(by signer, res MergeResult) (protected bool, err error) {
 	known, _, err := r.ledger.DD().Branch(by.record.ID)
 	if err != nil || known.Protection == nil {
 		return false, err
 	}
-	if known.Protection.Approvals == 0 {
+	if known.Protection.Approvals == 0 || len(res.Adopted) > 0 {
 		return true, nil
 	}
 	return true, fault.New(fault.ReplayDiffers, "The author can "+rebaseAdvice(by.record.Name)+" Then have it approved, and merge it.",
@@ -71,6 +75,10 @@ func (r *Repository) checkMayRestate(ctx context.Context, by signer, res MergeRe
 		return nil
 	}
 	contract := res.Conflicts[i].Contract
+	if len(res.Adopted) > 0 {
+		return fault.New(fault.ReplayDiffers, "The owner of "+contract+" can make this merge. Or the author can sign the work again on its branch: aergo request open",
+			"nothing was merged, because you cannot sign work on %s in its author's place:\n  %s", contract, res.Conflicts[i].Text)
+	}
 	return fault.New(fault.ReplayDiffers, "The owner of "+contract+" can make this merge. Or the author can "+rebaseAdvice(by.record.Name),
 		"nothing was merged: a replay would lose edits of %s, and you may not write its tables to restate them:\n  %s", contract, firstLines(res.reasons))
 }
@@ -84,6 +92,10 @@ func (r *Repository) restateAndLand(ctx context.Context, by signer, planned Merg
 
 	landing := landingOptions(o)
 	landed, err := r.mergePlanned(ctx, by, side, "", r.ledger.Now(), landing)
+	if fault.Is(err, fault.ApprovalsMissing) {
+		next := fmt.Sprintf("Ask a colleague for: aergo approve %[1]s --into %[2]s. Then: aergo merge %[1]s --into %[2]s", side.Short(), by.record.Name)
+		return planned, fault.New(fault.ApprovalsMissing, next, "you have signed the changes again in block %s, and %w", side.Short(), err)
+	}
 	if err == nil && !landed.Part.IsZero() {
 		landed, err = r.mergeRest(ctx, by, landed, "", r.ledger.Now(), landing)
 	}
@@ -134,7 +146,7 @@ func (r *Repository) restateBeside(ctx context.Context, key crypto.Signer, plann
 	}
 
 	side.brief = true
-	o.Into, o.DryRun, o.Disclose = string(side.record.Name), false, true
+	o.Into, o.DryRun, o.Disclose, o.isReviewed = string(side.record.Name), false, true, planned.isReviewed
 	var res MergeResult
 	if planned.isAllowed {
 		res, err = r.mergeAllowed(ctx, side, planned, o)
@@ -170,7 +182,9 @@ func (r *Repository) createSideBranch(key crypto.Signer, creator signer, planned
 	if err != nil {
 		return signer{}, err
 	}
-	return r.signer(key, name)
+	side, err := r.signer(key, name)
+	side.landsOn = &creator.record
+	return side, err
 }
 
 func (r *Repository) removeBranch(rec branch.Record) error {

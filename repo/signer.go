@@ -40,6 +40,7 @@ type signer struct {
 	brief        bool                      // see MergeOptions.Brief
 	noInserts    map[objectstore.Hash]bool // see merge.Guard
 	inParts      bool                      // the merge has needed more than one block
+	landsOn      *branch.Record            // the target of a side branch
 	onRequest    bool                      // somebody else has asked for it, so the key accepts no proposal
 }
 

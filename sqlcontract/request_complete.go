@@ -37,6 +37,29 @@ func (e *Engine) complete(rows *prolly.Map, r *Request) error {
 		}
 		return c.owner, err
 	}
+	err := e.setOwners(r, owner)
+	if err != nil {
+		return err
+	}
+	if r.Replaces = nil; r.Kind == KindDeploy {
+		if r.Replaces, err = replacedIn(get, r.Contract); err != nil {
+			return err
+		}
+	}
+	if r.IdempotencyKey != "" {
+		h := Header{Kind: r.Kind, Contract: r.Contract, Account: r.Account, Owners: r.Owners}
+		r.Keyed = true
+		if r.AnyAction {
+			r.Salt, err = IdempotencySalt(r.Ledger, "", "", "", r.IdempotencyKey)
+		} else {
+			r.Salt, err = IdempotencySalt(r.Ledger, r.Contract, h.Owner(), r.Action, r.IdempotencyKey)
+		}
+	}
+	return err
+}
+
+// setOwners fills in the owners of the contracts that a request and its preconditions name.
+func (e *Engine) setOwners(r *Request, owner func(contract string) (objectstore.Account, error)) error {
 	names, err := e.named(r)
 	if err != nil {
 		return err
@@ -50,11 +73,7 @@ func (e *Engine) complete(rows *prolly.Map, r *Request) error {
 	for n := len(r.Owners); n > 0 && r.Owners[n-1] == r.Account; n-- {
 		r.Owners = r.Owners[:n-1]
 	}
-	if r.Replaces = nil; r.Kind == KindDeploy {
-		if r.Replaces, err = replacedIn(get, r.Contract); err != nil {
-			return err
-		}
-	}
+
 	r.Preconditions = slices.Clone(r.Preconditions)
 	for i := range r.Preconditions {
 		p := &r.Preconditions[i]
@@ -66,16 +85,7 @@ func (e *Engine) complete(rows *prolly.Map, r *Request) error {
 			p.Owner = ""
 		}
 	}
-	if r.IdempotencyKey != "" {
-		h := Header{Kind: r.Kind, Contract: r.Contract, Account: r.Account, Owners: r.Owners}
-		r.Keyed = true
-		if r.AnyAction {
-			r.Salt, err = IdempotencySalt(r.Ledger, "", "", "", r.IdempotencyKey)
-		} else {
-			r.Salt, err = IdempotencySalt(r.Ledger, r.Contract, h.Owner(), r.Action, r.IdempotencyKey)
-		}
-	}
-	return err
+	return nil
 }
 
 // named lists the contracts that a request names, in the order of Header.Owners: the called

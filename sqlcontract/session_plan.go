@@ -89,3 +89,27 @@ func (c withVersion) Contract(name string) (*Contract, int64, error) {
 	}
 	return c.catalog.Contract(name)
 }
+
+// AdmitSigner lets a session run the transactions of a signer whom its block does not admit. It must follow LiftLimits, so that no block has them.
+func (s *Session) AdmitSigner(tx VerifiedTransaction) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.planning {
+		return fmt.Errorf("admitting the signer of %s: the session does not only plan", tx.id.Short())
+	}
+	s.allowed[signer{tx.header.Account, string(tx.keys)}] = nil
+	return nil
+}
+
+// SetOwners is the part of Engine.Complete that names the owners of contracts, for the present state of the session.
+func (s *Session) SetOwners(q *Request) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.tree.engine.setOwners(q, func(name string) (objectstore.Account, error) {
+		c, ok, err := currentIn(s.get, name)
+		if !ok {
+			return q.Account, err
+		}
+		return c.owner, err
+	})
+}

@@ -28,6 +28,7 @@ func cherryPickCommand(a *app) *cmdline.Command {
 			&ucli.BoolFlag{Name: "disclose", Usage: "pick even if this shows transactions or hidden data to accounts that cannot read them now"},
 			&ucli.BoolFlag{Name: "skip-changed", Usage: "leave out calls whose meaning has changed since they were made"},
 			flags.Careful(),
+			flags.Adopt(),
 			flags.AllowChanged(),
 		},
 		Action:       a.action(runCherryPick),
@@ -48,7 +49,8 @@ that a merge left out.`,
 func runCherryPick(a *app, c *ucli.Context) error {
 	rev := c.Args().First()
 	o := repo.PickOptions{Into: c.String("into"), Transactions: c.StringSlice("tx"), Contract: c.String("contract"),
-		DryRun: c.Bool("dry-run"), Empty: c.Bool("allow-empty"), Disclose: c.Bool("disclose"), SkipChanged: c.Bool("skip-changed"), Careful: c.Bool("careful")}
+		DryRun: c.Bool("dry-run"), Empty: c.Bool("allow-empty"), Disclose: c.Bool("disclose"), SkipChanged: c.Bool("skip-changed"), Careful: c.Bool("careful"),
+		Adopt: c.Bool("adopt")}
 	if o.SkipChanged && c.Bool("allow-changed") {
 		return fault.New(fault.InvalidChoice, "aergo cherry-pick ..SRC --skip-changed", "--skip-changed cannot be used with --allow-changed")
 	}

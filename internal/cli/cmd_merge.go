@@ -28,6 +28,7 @@ func mergeCommand(a *app) *cmdline.Command {
 			&ucli.BoolFlag{Name: "all-or-nothing", Usage: "fail, and merge nothing, if a transaction would be excluded"},
 			&ucli.BoolFlag{Name: "strict", Usage: "exclude transactions whose effect on this branch would differ from their effect on SRC"},
 			flags.Careful(),
+			flags.Adopt(),
 			flags.AllowChanged(),
 		},
 		Action:   a.action(runMerge),
@@ -47,6 +48,10 @@ SQL statements, imports and deploys are checked before anything is signed. The m
 conflicts (AG0752) if it would bring half of a transaction or import, drop unseen values, or run a
 migration twice. --careful also stops if an edit would overwrite a value or would not arrive, and
 brings an edit across a rename. Without it, the merge lists these, and asks first on a terminal.
+
+Work is excluded if its author may not write here, or has changed keys since. With --adopt you sign
+it again, and the history names its author. The merge of a merge request does that by itself,
+except for work that a revoked key has signed.
 
 If SRC contains this branch's head, the merge must give the rows of SRC. If a replay would give
 other rows, the command merges in another way on engine 2, or stops (AG0752).
@@ -84,6 +89,7 @@ func runMerge(a *app, c *ucli.Context) error {
 	o := repo.MergeOptions{
 		Into: into, NoFF: noFF, FFOnly: c.Bool("ff-only"), AllOrNothing: c.Bool("all-or-nothing"), Strict: c.Bool("strict"),
 		Consistent: c.Bool("consistent") || c.Bool("squash"), Automatic: c.Bool("automatic"), Disclose: c.Bool("disclose"), Careful: c.Bool("careful"),
+		Adopt: c.Bool("adopt"),
 	}
 	if c.Bool("dry-run") {
 		return previewMerge(a, r, source, o)

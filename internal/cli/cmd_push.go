@@ -9,6 +9,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
@@ -62,6 +63,11 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	if c.Bool("dry-run") {
 		return pushDry(a, r, key, source, names)
+	}
+	if current := r.Ledger().Current(); len(names) == 0 || slices.Contains(names, current) {
+		if err := a.signOwnWorkAgain(r, current, string(branch.Main)); err != nil {
+			return err
+		}
 	}
 	given, err := a.remoteOr(source)
 	if err != nil {

@@ -36,6 +36,7 @@ func (e reviewer) reviewed(number int64, kind mergerequest.Kind, careful bool) (
 
 // confirm shows what a request changes, and asks whether to go on.
 func (e reviewer) confirm(q currentRequest, v mergerequest.Review, verb string) error {
+	e.Adopted(v.Preview, true)
 	e.Changes(v.Preview, fmt.Sprintf("aergo request show %d --json", q.Number))
 	return e.app.confirmOnTerminal(fmt.Sprintf("%s merge request %d (%s)?", verb, q.Number, mergeview.WouldBe(v.Preview)))
 }
@@ -88,7 +89,10 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 	}
 	o.Into, o.NoFF = q.Into, true
 	e.Repo = e.Repo.WithMessage(cmp.Or(e.app.message, v.Message))
-	m, err = e.Merge(repo.Merge{Source: q.Source, MergeOptions: o})
+	m, err = e.Merge(repo.Merge{Source: v.Preview.Source.String(), MergeOptions: o})
+	if fault.Is(err, fault.ApprovalsMissing) {
+		err = fault.New(fault.ApprovalsMissing, fmt.Sprintf("Ask a colleague for: aergo request approve %d", number), "%w", err)
+	}
 	return m, q.Into, err
 }
 

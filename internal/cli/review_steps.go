@@ -43,7 +43,8 @@ func reviewCommands(open func() (reviewer, error)) []*cmdline.Command {
 			}),
 			Rights: connects,
 			Description: `Without BRANCH, the request is for the current branch. If you have an open merge request for the
-same branches, this updates it. Each later aergo push of the branch updates it too.`,
+same branches, this updates it. Each later aergo push of the branch updates it too. If your devices
+have changed since you made the changes, this command signs them again.`,
 		},
 		{
 			Name: "comment", Usage: "comment on a merge request", ArgsUsage: "NUMBER TEXT", Action: action(reviewer.comment),
@@ -78,6 +79,9 @@ func (e reviewer) Open(from, into, title, description string) error {
 	}
 	book, err := e.book(false)
 	if err != nil {
+		return err
+	}
+	if err := e.app.signOwnWorkAgain(e.Repo, from, into); err != nil {
 		return err
 	}
 	call, number, err := book.Ask(e.Ctx, me, from, into, title, description)

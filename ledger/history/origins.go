@@ -94,6 +94,7 @@ func (w *writer) choices() (map[choice]bool, error) {
 // A restatement is a picked block that records transactions as restated.
 type restatement struct {
 	block     *bodies
+	adoptions merge.Adoptions
 	byAccount map[objectstore.Account]*origins
 }
 
@@ -137,7 +138,11 @@ func (t *tableRows) restatementAt(id objectstore.Hash) (*restatement, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.restatement = &restatement{block: &bodies{r: t.r, Block: b}, byAccount: map[objectstore.Account]*origins{}}
+	adoptions, err := merge.AdoptionsIn(t.r.Store(), b)
+	if err != nil && !errors.Is(err, objectstore.ErrNotFound) { // a shallow block records nothing
+		return nil, err
+	}
+	t.restatement = &restatement{block: &bodies{r: t.r, Block: b}, adoptions: adoptions, byAccount: map[objectstore.Account]*origins{}}
 	return t.restatement, nil
 }
 
@@ -147,7 +152,7 @@ func (s *restatement) records(position int, account objectstore.Account) (bool, 
 		return false, err
 	}
 	receipt, err := s.block.answer(position)
-	if err != nil || !merge.Restated(*receipt) {
+	if err != nil || !merge.Restated(s.adoptions.Explain(*receipt)) {
 		return false, err
 	}
 	header, err := s.block.signed(position)

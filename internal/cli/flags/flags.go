@@ -24,6 +24,11 @@ func Careful() ucli.Flag {
 	return &ucli.BoolFlag{Name: "careful", Usage: "treat an edit that would overwrite a value, or would not arrive, as a conflict"}
 }
 
+// Adopt returns the flag --adopt.
+func Adopt() ucli.Flag {
+	return &ucli.BoolFlag{Name: "adopt", Usage: "sign again the work of authors who may not write here, or whose keys were changed or revoked"}
+}
+
 // View returns the view of a repository that --allow-changed asks for.
 func View(c *ucli.Context, r *repo.Repository) *repo.Repository {
 	if c.Bool("allow-changed") {

@@ -34,6 +34,7 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 	} else if len(m.Approved) > 0 {
 		p.Say("Approved by %s.", p.Approvers(m.Approved))
 	}
+	p.Adopted(m, dry)
 	p.proposals(m.Proposals)
 	p.Uncovered(m, dry)
 	if len(m.Shown) == 0 {
@@ -44,6 +45,17 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 		p.Say("This merge would show %s to %s, who cannot read it now. To allow that add --disclose.", source, who)
 	} else {
 		p.Say("This merge shows %s to %s, who could not read it before.", source, who)
+	}
+}
+
+// Adopted says whose work a merge signs again.
+func (p View) Adopted(m repo.MergeResult, dry bool) {
+	for _, work := range m.Adopted {
+		if dry {
+			p.Say("The merge would adopt %s. Whoever merges signs that work again.", work.Text(p.Who))
+		} else {
+			p.Say("You have signed again %s.", work.Text(p.Who))
+		}
 	}
 }
 
@@ -138,6 +150,8 @@ func (p View) Verdicts(m repo.MergeResult) {
 
 func verdictText(v ledger.Verdict) string {
 	switch {
+	case v.Adopted && !v.Different:
+		return "included, signed again"
 	case v.Restated && v.Included:
 		return "included, restated for the rows of this branch"
 	case !v.Included:

@@ -21,7 +21,7 @@ const (
 	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable SignCall SignFor WriteBundle"
 	// These return no error.
 	infallible = `Ahead AllowChanged As Brief Dir Follow FullProofs GitDir IsAhead Ledger LinkProofs Moved
-		NeedsTransaction Node Observe OnErase OnMerge QueueLength Reconfigured RetryFailed RunValidator Sealing Sit
+		NeedsTransaction Node Observe OnErase OnMerge OnReview QueueLength Reconfigured RetryFailed RunValidator Sealing Sit
 		Unpublished Via With WithMessage WithPromises WithoutQueue`
 )
 

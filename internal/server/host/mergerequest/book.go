@@ -200,8 +200,11 @@ func (b *Book) Find(ctx context.Context, source, into string) (int64, error) {
 
 // EnforceRefusals makes an open repository refuse the merge of a block whose newest request was refused, unless another one is open. That
 // includes the earlier blocks of the request, because their approvals are still valid signatures. It also refuses the merge of a branch
-// for which changes of colleagues wait.
+// for which changes of colleagues wait. And a merge that closes a request adopts its work, instead of excluding it because of its signer.
 func EnforceRefusals(r *repo.Repository) {
+	r.Node(nil).OnReview(func(ctx context.Context, source objectstore.Hash, into string) (bool, error) {
+		return closesRequest(ctx, r, source, into)
+	})
 	r.Node(nil).OnMerge(func(ctx context.Context, source objectstore.Hash, into string) error {
 		if err := checkNothingWaits(r.Ledger(), source, into); err != nil {
 			return err

@@ -33,7 +33,11 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 		v.Problem = fault.New(fault.NoSuchBranch, "", "its target was deleted, or you cannot read it")
 		return v, nil
 	}
-	v.Preview, err = b.r.Merge(ctx, nil, q.Source, repo.MergeOptions{Into: q.Into, DryRun: true, NoFF: true, AsRequested: true, Careful: b.Careful})
+	subject, since, err := b.Subject(q)
+	if err != nil {
+		return v, err
+	}
+	v.Preview, err = b.r.Merge(ctx, nil, subject, repo.MergeOptions{Into: q.Into, DryRun: true, NoFF: true, AsRequested: true, Careful: b.Careful})
 	if err != nil && (fault.Of(err) == nil || fault.Local(err)) {
 		return v, err
 	}
@@ -47,6 +51,7 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 	for _, e := range slices.Backward(q.Entries) {
 		switch {
 		case e.Kind != Approved || slices.Contains(v.Approved, e.Author) || slices.Contains(v.Void, e.Author):
+		case e.Time.Before(since): // it is not of the side branch
 		case e.Source == q.Source && e.Effect == jsonview.ID(v.Preview.Effect) && !slices.Contains(v.Preview.Void, e.Author):
 			v.Approved = append(v.Approved, e.Author)
 		default:
@@ -81,7 +86,10 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 }
 
 // NeedsRebase reports whether the edits must be restated on the source, because the target takes only blocks that somebody has approved.
-func (v Review) NeedsRebase() bool { return v.Needed > 0 && Restates(v.Preview) }
+func (v Review) NeedsRebase() bool { return v.Needed > 0 && Restates(v.Preview) && !v.restatesFirst() }
+
+// restatesFirst reports whether the merge signs the edits again before their approval, see Book.Subject.
+func (v Review) restatesFirst() bool { return len(v.Preview.Adopted) > 0 }
 
 // Restates reports whether the merge of a preview must sign edits anew, at once or after its conflicts are resolved.
 func Restates(preview repo.MergeResult) bool {
@@ -114,7 +122,7 @@ func (b *Book) MayMerge(q Request, v Review, by objectstore.Account) error {
 	}
 	ask := fmt.Sprintf("aergo request approve %d", q.Number)
 	others := slices.DeleteFunc(slices.Clone(v.Approved), func(a objectstore.Account) bool { return a == by })
-	if len(others) < v.Needed {
+	if len(others) < v.Needed && !v.restatesFirst() {
 		next := "Ask a colleague for: " + ask
 		if len(v.Preview.Conflicts) > 0 && v.Preview.ByCellBecause != "" { // an approval of the replay is not one of the choices
 			next = "It has conflicts, which the page of the request shows. Resolve them there. Or: " + rebase

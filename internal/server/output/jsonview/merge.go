@@ -43,6 +43,8 @@ type Merge struct {
 	Void      []string `json:"void_approvals,omitempty"` // accounts that approved another effect than the merge has now
 	Restarted bool     `json:"restarted,omitempty"`      // the branch has begun again at target, and the verdicts are about its own calls
 
+	Adopted []Adopted `json:"adopted,omitempty"`
+
 	Proposals []Proposal `json:"proposals,omitempty"`
 	Effect    string     `json:"effect,omitempty"` // hash of their row changes, which an approval names
 
@@ -136,6 +138,9 @@ func MergeOf(m repo.MergeResult) Merge {
 	j.Schema = SchemaChanges(m.Schema)
 	for _, p := range m.Proposals {
 		j.Effect, j.Proposals = ID(m.Effect), append(j.Proposals, Proposal{CallOf(p.CallSummary), string(p.Owner), string(p.AcceptedBy)})
+	}
+	for _, w := range m.Adopted {
+		j.Adopted = append(j.Adopted, Adopted{string(w.Account), w.Transactions, w.Reason, w.IsRevoked})
 	}
 	if m.Blocks > 1 {
 		j.Blocks = m.Blocks
@@ -325,4 +330,12 @@ func RevertOf(r repo.RevertResult) Revert {
 
 func RebaseOf(r repo.RebaseResult) Rebase {
 	return Rebase{r.Branch, ID(r.From), ID(r.To), MergeOf(r.MergeResult)}
+}
+
+// Adopted is the work of one author that a merge signs again, because the target does not admit its signatures.
+type Adopted struct {
+	Account      string `json:"account"`
+	Transactions int    `json:"transactions"`
+	Reason       string `json:"reason"`
+	Revoked      bool   `json:"revoked,omitempty"` // a revoked key has signed it
 }

@@ -90,7 +90,7 @@ func (v *visit) review(c *Compare, shown repo.MergeResult) error {
 			return err
 		}
 	}
-	c.NeedsRebase = len(approved)+missing > 0 && mergerequest.Restates(shown) && mergerequest.Restates(m)
+	c.NeedsRebase = len(approved)+missing > 0 && mergerequest.Restates(shown) && mergerequest.Restates(m) && len(m.Adopted) == 0
 	rows := m.Changes[:min(len(m.Changes), rowLines)]
 	c.Review = Review{Target: jsonview.ID(m.Target), Request: jsonview.ID(m.Request), Rows: jsonview.Rows(rows), Omitted: len(m.Changes) - len(rows)}
 	c.Review.Schema = jsonview.SchemaChanges(m.Schema)

@@ -111,8 +111,12 @@ type decision struct {
 
 // current is find for a request that must still be as the page has shown it.
 func (d decision) current(ctx context.Context, s *gateway.Session, kind mergerequest.Kind) (mergerequest.Request, error) {
-	_, q, err := d.find(ctx, s, kind)
-	if err == nil && (q.Source != d.Source.String() || q.Into != d.Into) {
+	book, q, err := d.find(ctx, s, kind)
+	if err != nil {
+		return q, err
+	}
+	subject, _, err := book.Subject(q)
+	if err == nil && (subject != d.Source.String() || q.Into != d.Into) {
 		err = errOutdated
 	}
 	return q, err

@@ -1,0 +1,208 @@
+package repo
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// This file decides whose work a merge adopts, and merge/adopt.go how:
+//
+//   - With MergeOptions.Adopt, it adopts all work whose signer the target does not admit.
+//   - A reviewed merge does the same, but refuses the work of a revoked key.
+//   - A rebase and a pull adopt the signer's own work, except that of a revoked key.
+//
+// Any other merge excludes such work.
+
+// AdoptedWork is the work of one author that a merge signs again, because the target does not admit its signatures.
+type AdoptedWork struct {
+	merge.Orphan
+	Transactions int
+}
+
+// Text says whose work it is, and why it is adopted. who names an account.
+func (w AdoptedWork) Text(who func(objectstore.Account) string) string {
+	noun := "transactions"
+	if w.Transactions == 1 {
+		noun = "transaction"
+	}
+	return fmt.Sprintf("%d %s by %s (%s)", w.Transactions, noun, who(w.Account), w.Reason)
+}
+
+func countAdopted(orphans []merge.Orphan) (list []AdoptedWork) {
+	for _, orphan := range orphans {
+		i := slices.IndexFunc(list, func(w AdoptedWork) bool { return w.Orphan == orphan })
+		if i < 0 {
+			i, list = len(list), append(list, AdoptedWork{Orphan: orphan})
+		}
+		list[i].Transactions++
+	}
+	return list
+}
+
+type reviewCheck = func(ctx context.Context, source objectstore.Hash, into string) (bool, error)
+
+// OnReview sets a function that tells whether a merge would close a merge request. Such a merge adopts work, see MergeOptions.Adopt. The
+// function applies until the repository is closed.
+func (s Node) OnReview(closesRequest func(ctx context.Context, source objectstore.Hash, into string) (bool, error)) {
+	s.onReview.Store(&closesRequest)
+}
+
+// isReviewed tells whether the merge of a source into a branch ends a review.
+func (r *Repository) isReviewed(ctx context.Context, source objectstore.Hash, into branch.Record) (bool, error) {
+	closesRequest := r.onReview.Load()
+	if closesRequest == nil || *closesRequest == nil {
+		return false, nil
+	}
+	return (*closesRequest)(ctx, source, string(into.Name))
+}
+
+// orphanCheck returns merge.Terms.Orphan for the draft, or nil if it adopts nothing.
+func (d *draft) orphanCheck(o MergeOptions, isFirstRelease bool) (func(sqlcontract.VerifiedTransaction) (*merge.Orphan, error), error) {
+	adoptsAll := o.Adopt || o.isReviewed
+	adoptsOwn := (d.restarts || o.rebases) && d.Session().MergesSchemas() && !isFirstRelease
+	if !adoptsAll && !adoptsOwn {
+		return nil, nil
+	}
+	state, err := d.r.ledger.DD().At(d.Directory())
+	if err != nil {
+		return nil, err
+	}
+
+	target := d.record
+	if d.landsOn != nil {
+		target = *d.landsOn
+	}
+	return func(t sqlcontract.VerifiedTransaction) (*merge.Orphan, error) {
+		if adoptsAll {
+			return orphanOn(state, target, t, d.Time())
+		}
+		return d.ownOrphan(state, t, d.Time())
+	}, nil
+}
+
+// ownOrphan is orphanOn for the signer's branch, but only for what the signer has made with earlier keys that are not revoked.
+func (s signer) ownOrphan(state dd.State, t sqlcontract.VerifiedTransaction, at int64) (*merge.Orphan, error) {
+	account := s.record.Creator
+	if len(s.choosers) > 0 {
+		account = s.choosers[0]
+	}
+	if t.Header().Account != account {
+		return nil, nil
+	}
+	orphan, err := orphanOn(state, s.record, t, at)
+	if err != nil || orphan == nil || orphan.Reason != keysChangedReason {
+		return nil, err
+	}
+	return orphan, nil
+}
+
+const keysChangedReason = "the account's devices or keys have changed since"
+
+// orphanOn returns the signer of a transaction if a merge into a branch does not admit it, or nil.
+func orphanOn(state dd.State, target branch.Record, t sqlcontract.VerifiedTransaction, at int64) (*merge.Orphan, error) {
+	h := t.Header()
+	denied := ledger.Admits(state, target, true)(h.Account, t.Keys())
+	if denied != nil {
+		_, denied = ledger.AdmitsCalls(state, target.ID, true)(h, t.Keys(), at, denied)
+	}
+	if denied == nil || fault.Of(denied) == nil || fault.IsLocalFailure(denied) {
+		return nil, denied
+	}
+
+	isRevoked, err := hasRevokedSigner(state, t)
+	switch {
+	case err != nil:
+		return nil, err
+	case isRevoked:
+		return &merge.Orphan{Account: h.Account, Reason: "signed with a revoked key", IsRevoked: true}, nil
+	case fault.Is(denied, fault.KeyRotated):
+		return &merge.Orphan{Account: h.Account, Reason: keysChangedReason}, nil
+	}
+	return &merge.Orphan{Account: h.Account, Reason: "the account may not write to " + string(target.Name)}, nil
+}
+
+// hasRevokedSigner tells whether the account of a transaction is revoked, or one of the keys that have signed it.
+func hasRevokedSigner(state dd.State, t sqlcontract.VerifiedTransaction) (bool, error) {
+	seal, err := sign.ParseSeal(t.Raw().Seal)
+	if err != nil {
+		return false, err
+	}
+	keys := [][]byte{nil} // the whole account
+	for _, signature := range seal.Signatures {
+		keys = append(keys, sign.Point(signature.Key))
+	}
+
+	for _, key := range keys {
+		_, isRevoked, err := state.Revoked(t.Header().Account, key)
+		if err != nil || isRevoked {
+			return isRevoked, err
+		}
+	}
+	return false, nil
+}
+
+// checkAdopted fails if a merge would adopt the work of a revoked key, and nobody has asked for that. A preview shows such work.
+func (d *draft) checkAdopted(adopted []AdoptedWork, source objectstore.Hash, o MergeOptions) error {
+	i := slices.IndexFunc(adopted, func(w AdoptedWork) bool { return w.IsRevoked })
+	onlyShows := len(d.choosers) == 0 || o.forReview
+	if i < 0 || o.Adopt || onlyShows {
+		return nil
+	}
+	command := fmt.Sprintf("aergo merge %s --into %s --adopt", source.Short(), d.record.Name)
+	next := fmt.Sprintf("A thief may have made this change. To review its rows: %[1]s --preview. If they are right: %[1]s", command)
+	return fault.New(fault.KeyRevoked, next, "nothing was merged, because the source has %s", adopted[i].Text(d.r.ledger.Called))
+}
+
+// hasOutdatedWork tells whether the signer has made transactions between two blocks with keys that the branch no longer admits.
+func (r *Repository) hasOutdatedWork(by signer, head, since objectstore.Hash) (bool, error) {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return false, err
+	}
+	_, hasNewKeys, err := state.Keys(by.account)
+	if err != nil || !hasNewKeys {
+		return false, err
+	}
+	canRestate, err := r.mayRestart(by)
+	if err != nil || !canRestate {
+		return false, err
+	}
+	candidates, err := merge.Candidates(r.ledger.History(), head, since)
+	if err != nil {
+		return false, err
+	}
+
+	for _, c := range candidates {
+		if c.Account() != by.account || c.OfMerge() {
+			continue
+		}
+		t, err := r.ledger.Verifier().Verify(c.Transaction)
+		if err != nil {
+			return false, err
+		}
+		orphan, err := by.ownOrphan(state, t, r.ledger.Now().UnixMilli())
+		if err != nil || orphan != nil {
+			return orphan != nil, err
+		}
+	}
+	return false, nil
+}
+
+// orphanedError is the error of a merge that must adopt work, but can only replay.
+func orphanedError(d *detour, by signer, source objectstore.Hash) error {
+	next := fmt.Sprintf("A merge of no special kind signs them: aergo merge %s --into %s --automatic --adopt", source.Short(), by.record.Name)
+	if d.isEngine1 {
+		next = "That needs engine 2. An admin can upgrade the ledger: aergo dd engine 2"
+	}
+	return fault.New(fault.ReplayDiffers, next, "nothing was merged: %s", d.Findings[0].Text)
+}
