@@ -156,8 +156,12 @@ func (r *Ledger) Describe(state dd.State, rec branch.Record, current branch.Name
 	if err != nil {
 		return Branch{}, err
 	}
+	requiresReview, err := state.RequiresReview(rec.ID)
+	if err != nil {
+		return Branch{}, err
+	}
 	return Branch{
-		Price: known.Price, Offer: offer,
+		Price: known.Price, Offer: offer, RequiresReview: requiresReview,
 		Name: string(rec.Name), ID: rec.ID, Head: head, From: rec.From, Number: uint64(b.Number), Time: time.UnixMilli(b.Time).UTC(),
 		Creator: rec.Creator, Current: rec.Name == current, Registered: registered, Deleted: deleted, Scratch: rec.Scratch, Policy: policy, Protection: ProtectionOf(known),
 	}, nil

@@ -26,6 +26,8 @@ type Branch struct {
 	Policy     string      // kind of merge: "automatic", "consistent", or "" if each merge chooses
 	Price      *dd.Price   // nil if transactions are free
 	Offer      uint64      // the price to which a signer on this branch agrees, see dd.State.Offer
+
+	RequiresReview bool // the branch is protected, and its producer takes only reviewed merges
 }
 
 // Tag is a signed, immutable name for a block, kept in the directory.

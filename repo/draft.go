@@ -19,8 +19,9 @@ import (
 type draft struct {
 	signer
 	*commit.Builder
-	approvals approvals     // of a merge, see checkProtection
-	effect    *merge.Effect // of a merge; nil until it is computed
+	approvals approvals             // of a merge, see checkProtection
+	authors   []objectstore.Account // of a merge, see checkReviewed
+	effect    *merge.Effect         // of a merge; nil until it is computed
 	// ignoresNeeds is set where a clone tries its waiting work. There the plan of the push decides what becomes of a dependent edit.
 	ignoresNeeds bool
 }

@@ -59,6 +59,19 @@ func (s Node) OnReview(closesRequest func(ctx context.Context, source objectstor
 
 // isReviewed tells whether the merge of a source into a branch ends a review.
 func (r *Repository) isReviewed(ctx context.Context, source objectstore.Hash, into branch.Record) (bool, error) {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return false, err
+	}
+	isRequired, err := state.RequiresReview(into.ID)
+	if err != nil || isRequired {
+		return isRequired, err
+	}
+	_, isRegistered, err := state.Branch(into.ID) // only such a branch is the target of a request
+	if err != nil || !isRegistered {
+		return false, err
+	}
+
 	closesRequest := r.onReview.Load()
 	if closesRequest == nil || *closesRequest == nil {
 		return false, nil

@@ -35,14 +35,14 @@ func rebaseAdvice(target branch.Name) string {
 }
 
 // checkRestatable tells whether the signer's branch is protected, so that it takes restated edits only through a merge. It fails if that merge
-// would need approvals, because nobody has approved the restated edits. But adopted work may have no author left who could rebase it, so its side
-// branch waits for approvals.
+// would need approvals, because nobody has approved the restated edits. But adopted work may have no author left who could rebase it, and required
+// review promises that an approved change lands. In these cases the side branch waits for approvals.
 func (r *Repository) checkRestatable(by signer, res MergeResult) (protected bool, err error) {
-	known, _, err := r.ledger.DD().Branch(by.record.ID)
+	known, err := r.ledger.Branch(string(by.record.Name))
 	if err != nil || known.Protection == nil {
 		return false, err
 	}
-	if known.Protection.Approvals == 0 || len(res.Adopted) > 0 {
+	if known.Protection.Approvals == 0 || len(res.Adopted) > 0 || known.RequiresReview {
 		return true, nil
 	}
 	return true, fault.New(fault.ReplayDiffers, "The author can "+rebaseAdvice(by.record.Name)+" Then have it approved, and merge it.",

@@ -124,6 +124,9 @@ func (a *app) protection(b ledger.Branch) string {
 	if p.Approvals > 0 {
 		list = append(list, human.Plural(p.Approvals, "approval"))
 	}
+	if b.RequiresReview {
+		list = append(list, "review required")
+	}
 	if p.Invariants {
 		list = append(list, "INVARIANTs cannot be removed")
 	}

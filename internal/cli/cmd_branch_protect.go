@@ -32,11 +32,15 @@ func branchProtectCommands(a *app) []*cmdline.Command {
 				&ucli.BoolFlag{Name: "require-invariants", Usage: "no deploy can remove an INVARIANT, and each new contract must declare one"},
 				&ucli.StringFlag{Name: "merge", Usage: "allow only this kind of merge, `automatic|consistent`"},
 				&ucli.IntFlag{Name: "approvals", Usage: "require each merge to be approved by `N` accounts, not counting its producer"},
+				&ucli.BoolFlag{Name: "require-review", Usage: "refuse direct writes; somebody else than its author must approve or merge each change"},
 			},
 			Requestable: true, Rights: fetches, Completes: cmdline.Branch,
 			Description: `A protected branch accepts other branches' changes only by merge, never by fast-forward. Each flag
 of this command adds a rule for merges, and existing rules remain. To remove a rule, use --approvals
-0 or --require-invariants=false. You need the admin role on the branch.`,
+0 or --require-invariants=false. You need the admin role on the branch.
+
+With --require-review, nobody writes to the branch directly. People work on their own branches, and
+run aergo request open. Roles of contracts can still be granted and revoked.`,
 		},
 		{
 			Name: "unprotect", Usage: "remove the protection of a branch", ArgsUsage: "[NAME]", Action: a.inRepo(unprotectBranch),
@@ -130,11 +134,15 @@ func protectBranch(a *app, c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	}
-	change, err := change.Protection(r.Ledger(), b.Name, p)
+	protect, err := change.Protection(r.Ledger(), b.Name, p)
 	if err != nil {
 		return err
 	}
-	if done, err := a.change(r, change); done || err != nil {
+	changes, err := protectionChanges(c, r, b, protect)
+	if err != nil {
+		return err
+	}
+	if done, err := a.changeProtection(r, changes); done || err != nil {
 		return err
 	}
 	if b, err = a.branchNamed(r, b.Name); err != nil {
@@ -187,7 +195,11 @@ func unprotectBranch(a *app, c *ucli.Context, r *repo.Repository) error {
 		a.Done("Nothing to do: %s.", unchanged)
 		return a.document(map[string]any{"unchanged": unchanged})
 	}
-	if done, err := a.change(r, dd.ProtectBranch{ID: b.ID, Off: true}); done || err != nil {
+	changes, err := reviewChanges(r, b.Name, false)
+	if err != nil {
+		return err
+	}
+	if done, err := a.changeProtection(r, append(changes, dd.ProtectBranch{ID: b.ID, Off: true})); done || err != nil {
 		return err
 	}
 	a.Done("Branch %s is no longer protected.", b.Name)

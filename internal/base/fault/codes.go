@@ -162,6 +162,7 @@ const (
 	OriginNotRegistered     = "AG0544"
 	OriginNotProvable       = "AG0545"
 	NotForOrigin            = "AG0546"
+	ReviewRequired          = "AG0549"
 	WrongMergeKind          = "AG0550"
 	ApprovalsMissing        = "AG0551"
 	FastForwardForbidden    = "AG0552"

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"github.com/aergo-git/aergo-git/dd"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -12,6 +13,9 @@ import (
 func (p *Printer) Who(account objectstore.Account) string {
 	if account == "" {
 		return "-"
+	}
+	if account == dd.ReviewMark {
+		return "(review is required)"
 	}
 	if n, ok := p.NameOf(account); ok {
 		return n

@@ -25,6 +25,8 @@ type Review struct {
 	Approved []objectstore.Account
 	Void     []objectstore.Account // have approved an earlier block, or other rows
 	Needed   int                   // approvals that the target's protection demands
+
+	isRequired bool // the target requires review
 }
 
 // Review computes the merge of a request, and sorts its approvals.
@@ -67,6 +69,9 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 	} else if engine >= 2 {
 		v.Message = fmt.Sprintf("Merge request %d: %s", q.Number, q.Title)
 	}
+	if v.isRequired, err = state.RequiresReview(q.target); err != nil {
+		return v, err
+	}
 	known, _, err := state.Branch(q.target)
 	if known.Protection != nil {
 		v.Needed = int(known.Protection.Approvals)
@@ -89,7 +94,9 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 func (v Review) NeedsRebase() bool { return v.Needed > 0 && Restates(v.Preview) && !v.restatesFirst() }
 
 // restatesFirst reports whether the merge signs the edits again before their approval, see Book.Subject.
-func (v Review) restatesFirst() bool { return len(v.Preview.Adopted) > 0 }
+func (v Review) restatesFirst() bool {
+	return Restates(v.Preview) && (len(v.Preview.Adopted) > 0 || v.isRequired)
+}
 
 // Restates reports whether the merge of a preview must sign edits anew, at once or after its conflicts are resolved.
 func Restates(preview repo.MergeResult) bool {
@@ -128,6 +135,9 @@ func (b *Book) MayMerge(q Request, v Review, by objectstore.Account) error {
 			next = "It has conflicts, which the page of the request shows. Resolve them there. Or: " + rebase
 		}
 		return fault.New(fault.ApprovalsMissing, next, "a merge into %s needs %s besides yours, and has %d", q.Into, human.Plural(v.Needed, "approval"), len(others))
+	}
+	if v.isRequired && v.Needed == 0 && by == q.Author && len(others) == 0 {
+		return fault.New(fault.ApprovalsMissing, "Ask a colleague for: "+ask, "%s requires review, and nobody has approved your merge request", q.Into)
 	}
 	for _, p := range v.Preview.Proposals {
 		if accepts, err := b.accepts(v, p, by); err != nil {

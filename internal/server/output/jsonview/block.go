@@ -98,12 +98,14 @@ type Branch struct {
 	Offer      uint64      `json:"offer,omitempty" doc:"price to sign in a transaction: the higher of this branch's price and main's"`
 	Stake      bool        `json:"stake,omitempty" doc:"true if the validators are elected by stake"`
 	MinStake   uint64      `json:"min_stake,omitempty" doc:"coins with which anybody can stand for election"`
+
+	RequiresReview bool `json:"require_review,omitempty" doc:"true if the branch changes only by reviewed merges"`
 }
 
 func BranchOf(b ledger.Branch) Branch {
 	price := cmp.Or(b.Price, &dd.Price{})
 	return Branch{b.Name, ID(b.ID), ID(b.Head), b.Number, Time(b.Time), string(b.Creator), b.Current, b.Registered, b.Deleted, b.Scratch, b.Policy, ProtectionOf(b.Protection),
-		price.PerMillion, b.Offer, price.Stake, price.MinStake}
+		price.PerMillion, b.Offer, price.Stake, price.MinStake, b.RequiresReview}
 }
 
 // Contract is a version of a contract.

@@ -90,7 +90,12 @@ func (v *visit) review(c *Compare, shown repo.MergeResult) error {
 			return err
 		}
 	}
-	c.NeedsRebase = len(approved)+missing > 0 && mergerequest.Restates(shown) && mergerequest.Restates(m) && len(m.Adopted) == 0
+	target, failed := v.repo.Ledger().Branch(c.Into)
+	if failed != nil {
+		return failed
+	}
+	restatesFirst := len(m.Adopted) > 0 || target.RequiresReview
+	c.NeedsRebase = len(approved)+missing > 0 && mergerequest.Restates(shown) && mergerequest.Restates(m) && !restatesFirst
 	rows := m.Changes[:min(len(m.Changes), rowLines)]
 	c.Review = Review{Target: jsonview.ID(m.Target), Request: jsonview.ID(m.Request), Rows: jsonview.Rows(rows), Omitted: len(m.Changes) - len(rows)}
 	c.Review.Schema = jsonview.SchemaChanges(m.Schema)
