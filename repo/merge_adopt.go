@@ -171,8 +171,8 @@ func (d *draft) checkAdopted(adopted []AdoptedWork, source objectstore.Hash, o M
 	if i < 0 || o.Adopt || onlyShows {
 		return nil
 	}
-	command := fmt.Sprintf("aergo merge %s --into %s --adopt", source.Short(), d.record.Name)
-	next := fmt.Sprintf("A thief may have made this change. To review its rows: %[1]s --preview. If they are right: %[1]s", command)
+	next := fmt.Sprintf("A thief may have made this change. To review its rows: aergo merge %[1]s --into %[2]s --preview\n"+
+		"If they are right: aergo merge %[1]s --into %[2]s --adopt", source.Short(), d.record.Name)
 	return fault.New(fault.KeyRevoked, next, "nothing was merged, because the source has %s", adopted[i].Text(d.r.ledger.Called))
 }
 

@@ -106,7 +106,8 @@ func (r *Repository) finishPush(ctx context.Context, to Target, o FetchOptions, 
 	}
 	err = r.deliver(ctx, to, blocks.Ready, o, &did, func(b objectstore.Batch, a Answer) error {
 		id := a.Summary.Transaction
-		awaitsDecision := MeaningChanged(a.Err) || lacksNeeded(a.Err) || staying[id] // of its author
+		needsBranch := stays != nil && fault.Is(a.Err, fault.ReviewRequired) && !r.outbox.isAwaited(id) // see withoutUnreviewed
+		awaitsDecision := MeaningChanged(a.Err) || lacksNeeded(a.Err) || staying[id] || needsBranch     // of its author
 		if !awaitsDecision {
 			return request.Drop(r.ledger, b, id)
 		}

@@ -115,9 +115,14 @@ type plannedPush struct {
 
 // planOwnWork plans the key's work among the requests that are about to be sent.
 func (r *Repository) planOwnWork(ctx context.Context, key crypto.Signer, ready []request.Status, o PushOptions) (push plannedPush, err error) {
+	ready, unreviewed, err := r.withoutUnreviewed(ready)
+	if err != nil {
+		return push, err
+	}
 	if ready, push.failing, err = r.withoutStranded(ready); err != nil {
 		return push, err
 	}
+	push.failing = append(unreviewed, push.failing...)
 	signers, err := r.signersOfWork(key, ready)
 	if err != nil {
 		return push, err

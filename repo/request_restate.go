@@ -23,8 +23,8 @@ import (
 // sideMark stands in the name of a side branch between the name of its target and a random number.
 const sideMark = ".restated-"
 
-// IsSideBranch tells whether a merge has made the branch with a name, in order to restate its source there.
-func IsSideBranch(name branch.Name) bool { return strings.Contains(string(name), sideMark) }
+// IsSideBranch tells whether a name is that of a branch on which a merge into a target restates its source.
+func IsSideBranch(name, target string) bool { return strings.HasPrefix(name, target+sideMark) }
 
 // needsSideBranch tells whether another producer can bring a planned merge only from a side branch.
 func (m MergeResult) needsSideBranch() bool { return m.restates || m.isAllowed }

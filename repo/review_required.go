@@ -17,22 +17,27 @@ import (
 // A branch that requires review changes only by merges, and somebody else than its author must approve or merge each change. These are rules of
 // the producer. checkWriteRules applies the first, and checkProtection the second.
 
-// checkNeedsNoReview fails if a new transaction is for a branch that requires review. Roles of contracts can always be given and taken, and
-// wake changes no row.
+// checkNeedsNoReview fails if a new transaction needs the review that the draft's branch requires.
 func (d *draft) checkNeedsNoReview(h sqlcontract.Header) error {
-	isWake := h.Contract == sqlcontract.LinkContract && h.Action == "wake"
-	if h.Kind == sqlcontract.KindCall && (h.Contract == roleContract || isWake) {
-		return nil
-	}
 	state, err := d.r.ledger.DD().At(d.Directory())
 	if err != nil {
 		return err
 	}
-	isRequired, err := state.RequiresReview(d.record.ID)
-	if err != nil || !isRequired {
+	isNeeded, err := needsReview(state, d.record.ID, h)
+	if err != nil || !isNeeded {
 		return err
 	}
 	return directWriteError(d.record.Name)
+}
+
+// needsReview tells whether a transaction can reach a branch only by a merge. Roles of contracts can always be given and taken, and wake changes
+// no row.
+func needsReview(state dd.State, on branch.ID, h sqlcontract.Header) (bool, error) {
+	isWake := h.Contract == sqlcontract.LinkContract && h.Action == "wake"
+	if h.Kind == sqlcontract.KindCall && (h.Contract == roleContract || isWake) {
+		return false, nil
+	}
+	return state.RequiresReview(on)
 }
 
 // roleContract is the system contract with the roles of all others.

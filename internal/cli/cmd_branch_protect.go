@@ -40,7 +40,8 @@ of this command adds a rule for merges, and existing rules remain. To remove a r
 0 or --require-invariants=false. You need the admin role on the branch.
 
 With --require-review, nobody writes to the branch directly. People work on their own branches, and
-run aergo request open. Roles of contracts can still be granted and revoked.`,
+run aergo request open. Roles of contracts can still be granted and revoked. Merging counts as a
+review, so a team of two needs no --approvals.`,
 		},
 		{
 			Name: "unprotect", Usage: "remove the protection of a branch", ArgsUsage: "[NAME]", Action: a.inRepo(unprotectBranch),

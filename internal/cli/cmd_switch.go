@@ -59,6 +59,7 @@ func switchBranch(a *app, c *ucli.Context, args []string, create bool) error {
 	if create {
 		start = strings.Join(args[1:], "")
 	}
+	takesWork := create && start == "" && !c.Bool("scratch")
 	if err := guardWorkingCopies(a, start); err != nil {
 		return err
 	}
@@ -67,7 +68,9 @@ func switchBranch(a *app, c *ucli.Context, args []string, create bool) error {
 		if err != nil {
 			return err
 		}
-		if err := a.deliverFirst(r, plan.start); err != nil {
+		err = a.deliverFirst(r, plan.start)
+		leftOnlyUnreviewed := takesWork && len(a.unreviewedWork(r, before)) > 0 && !a.hasOwnWaiting(plan.start)
+		if err != nil && !leftOnlyUnreviewed {
 			return err
 		}
 		if _, err := a.createBranch(r, plan); err != nil {
@@ -81,6 +84,11 @@ func switchBranch(a *app, c *ucli.Context, args []string, create bool) error {
 	if name != before { // for switch -
 		if err := atomicfile.Replace(metadir.Path(r.Dir(), "previous"), []byte(before+"\n"), 0o644); err != nil {
 			return fault.MarkOS(err)
+		}
+	}
+	if takesWork {
+		if err := a.moveUnreviewedWork(r, before, name); err != nil {
+			return err
 		}
 	}
 	b, err := r.Ledger().Branch("")

@@ -45,11 +45,11 @@ func (a *app) sayPlans(plans []repo.PlannedWork, dry bool) error {
 	return errors.Join(held...)
 }
 
-// withoutJustStranded removes the requests whose answers say already that they need a change which has not taken effect.
+// withoutJustStranded removes the requests whose answers say already that they need a review, or a change which has not taken effect.
 func withoutJustStranded(kept []request.Status, answers []repo.Answer) []request.Status {
 	isAnswered := map[objectstore.Hash]bool{}
 	for _, a := range answers {
-		isAnswered[a.Summary.Transaction] = fault.Is(a.Err, fault.NeededChangeMissing)
+		isAnswered[a.Summary.Transaction] = fault.Is(a.Err, fault.NeededChangeMissing) || fault.Is(a.Err, fault.ReviewRequired)
 	}
 	return slices.DeleteFunc(kept, func(st request.Status) bool { return isAnswered[st.ID] })
 }

@@ -90,8 +90,9 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 	o.Into, o.NoFF = q.Into, true
 	e.Repo = e.Repo.WithMessage(cmp.Or(e.app.message, v.Message))
 	m, err = e.Merge(repo.Merge{Source: v.Preview.Source.String(), MergeOptions: o})
-	if fault.Is(err, fault.ApprovalsMissing) {
-		err = fault.New(fault.ApprovalsMissing, fmt.Sprintf("Ask a colleague for: aergo request approve %d", number), "%w", err)
+	if fault.Is(err, fault.ApprovalsMissing) && v.Needed > 0 && mergerequest.Restates(v.Preview) {
+		next := fmt.Sprintf("You have signed the changes again, so earlier approvals do not cover them. Ask a colleague for: aergo request approve %d", number)
+		err = fault.New(fault.ApprovalsMissing, next, "%w", err)
 	}
 	return m, q.Into, err
 }

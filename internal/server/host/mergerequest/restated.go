@@ -3,13 +3,12 @@ package mergerequest
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 )
 
 // closesRequest tells whether the merge of a block into a branch would bring the source of an open request.
@@ -41,22 +40,44 @@ func closesRequest(ctx context.Context, r *repo.Repository, source objectstore.H
 // Subject returns the block that approvers of a request sign, and since when that is so. It is the request's source, until a merge has restated
 // the source on a side branch and waits for approvals. Verifiers accept only approvals of the block that is merged.
 func (b *Book) Subject(q Request) (block string, since time.Time, err error) {
-	waiting, err := request.Merges(b.l, q.target)
+	state, err := b.l.DD().Head()
 	if err != nil {
 		return "", since, err
 	}
-	for _, st := range slices.Backward(waiting) {
-		side, err := b.l.History().Read(st.Merging().Source)
-		if errors.Is(err, objectstore.ErrNotFound) {
-			continue
-		}
+	protection, err := state.Protection(q.target)
+	if err != nil || protection == nil || protection.Approvals == 0 {
+		return q.Source, since, err
+	}
+	branches, err := b.l.Branches()
+	if err != nil {
+		return "", since, err
+	}
+
+	block = q.Source
+	for _, side := range branches {
+		isOfRequest, err := b.restates(state, side, q)
 		if err != nil {
 			return "", since, err
 		}
-		joinsSource := len(side.Parents) == 2 && side.Parents[1] == hashOf(q.Source)
-		if joinsSource && side.Producer == st.Account && repo.IsSideBranch(b.l.SignedFor(side.Branch[:]).Name) {
-			return side.ID.String(), time.UnixMilli(side.Time), nil
+		if isOfRequest && side.Time.After(since) {
+			block, since = side.Head.String(), side.Time
 		}
 	}
-	return q.Source, since, nil
+	return block, since, nil
+}
+
+// restates tells whether somebody who may merge a request has restated its source on a branch.
+func (b *Book) restates(state dd.State, side ledger.Branch, q Request) (bool, error) {
+	if !repo.IsSideBranch(side.Name, q.Into) {
+		return false, nil
+	}
+	head, err := b.l.History().Read(side.Head)
+	if err != nil || len(head.Parents) != 2 || head.Parents[1] != hashOf(q.Source) {
+		return false, err
+	}
+	err = dd.Decide(state, dd.Question{Account: side.Creator, Right: dd.RightMerge, Branch: q.target})
+	if ledger.IsDenial(err) {
+		return false, nil
+	}
+	return err == nil, err
 }
