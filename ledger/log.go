@@ -198,7 +198,11 @@ func (r *Ledger) entry(filter *Filter, b branch.Block, state objectstore.Hash, n
 		return e, false, err
 	}
 	for _, i := range shown {
-		e.Calls = append(e.Calls, Summary(at, txs[i], adoptions.Explain(receipts[i])))
+		call := Summary(at, txs[i], adoptions.Explain(receipts[i]))
+		if call.SignedBy, err = r.SignedForTeam(b, txs[i]); err != nil {
+			return e, false, err
+		}
+		e.Calls = append(e.Calls, call)
 	}
 	return e, deploys, nil
 }

@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -86,7 +87,7 @@ func (r *Repository) planRestating(ctx context.Context, by signer, first MergeRe
 	}
 	in := merge.Restating{Picks: picks, Branch: by.record.ID, Ledger: r.ledger.ID(), Choices: o.resolved.cells, Units: o.resolved.units}
 	if len(by.choosers) > 0 {
-		d.account = by.choosers[0]
+		d.account, d.state = by.choosers[0], cmp.Or(d.state, d.Parent().State)
 		in.Signer, in.Complete = d.account, d.completeRestated
 	}
 	script, err := planner.Restate(ctx, d.Session(), in)
@@ -123,6 +124,9 @@ func (d *draft) candidatePicks(source objectstore.Hash) ([]merge.Pick, error) {
 func (s signer) completeRestated(q *sqlcontract.Request) error {
 	if data, ok := q.Args[sqlcontract.RowsArg].([]byte); ok {
 		q.GasLimit = rowsCall(q.Contract, data).GasLimit
+	}
+	if err := s.chooseAccount(q); err != nil {
+		return err
 	}
 	err := s.markProposal(q)
 	if fault.Is(err, fault.NotDeployed) { // the source has deployed the contract

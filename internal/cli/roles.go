@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -16,8 +17,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// roleContract is the system contract that stores the roles of all contracts.
-const roleContract = "aergo_role"
+// roleCall returns the call that grants or revokes a role of a contract.
+func roleCall(verb, branch, contract, role string, account objectstore.Account) repo.Call {
+	return repo.Call{Contract: hosting.RoleContract, Action: verb, Branch: branch, Args: map[string]any{"contract": contract, "role": role, "account": string(account)}}
+}
 
 // roleFlags returns the flags of grant and revoke. who is the name of the one that names the account.
 func roleFlags(who string) []ucli.Flag {
@@ -38,8 +41,12 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 		return fault.New(fault.InvalidArgument, "aergo "+form, "--%s WHO is missing", who)
 	case name == anybody && role == string(dd.Caller):
 		return a.changeOpening(verb == "grant", contract, branch)
+	case contract == "" && role == string(dd.Editor) && branch != "":
+		return fault.New(fault.InvalidArgument, "Leave --branch out.", "the role editor is always for all branches")
+	case contract == "" && role == string(dd.Editor):
+		return a.changeDirectoryRole(c, verb, role, name)
 	case contract == "" && !directory:
-		return fault.New(fault.InvalidArgument, "aergo "+form, "%s is not a role on branches (reader, writer, producer, admin, machine, registrar, caller); for a role of a contract add --contract", role)
+		return fault.New(fault.InvalidArgument, "aergo "+form, "%s is not a role on branches (reader, writer, editor, producer, admin, machine, registrar, caller); for a role of a contract add --contract", role)
 	case contract != "" && directory && !slices.Contains([]dd.Role{dd.Machine, dd.Registrar, dd.Caller}, dd.Role(role)): // contracts may have roles of these names
 		return fault.New(fault.InvalidArgument, "Run the command without --contract.", "%s is a role on branches, not of a contract", role)
 	case contract == "":
@@ -78,7 +85,7 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 			has, already = "has", " already"
 		}
 		a.Say("%s the role %s of %s%s%s. Nothing to do.", a.WhoDoes(account, has), role, contract, already, a.onBranch(branch))
-		return a.document(jsonview.Result{Call: roleContract + "." + verb, Status: sqlcontract.StatusOK.String(), Changes: []jsonview.Row{}})
+		return a.document(jsonview.Result{Call: hosting.RoleContract + "." + verb, Status: sqlcontract.StatusOK.String(), Changes: []jsonview.Row{}})
 	}
 	if verb == "grant" && !slices.Contains(roles, role) {
 		hint := "It has no roles."
@@ -87,7 +94,7 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 		}
 		a.Note("Contract %s does not use the role %s. %s", contract, role, hint)
 	}
-	call := repo.Call{Contract: roleContract, Action: verb, Branch: branch, Args: map[string]any{"contract": contract, "role": role, "account": string(account)}}
+	call := roleCall(verb, branch, contract, role, account)
 	if a.request != nil {
 		return a.ask(r, call)
 	}
@@ -96,6 +103,9 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 		return err
 	}
 	res, done, err := a.runCall(r, key, call)
+	if verb == "revoke" && a.isBlockedByHost(err) {
+		return a.withdrawContractRole(r, key, call, account)
+	}
 	command := strings.Join([]string{verb, role, "--contract", contract, "--" + who, name}, " ")
 	if fault.Is(err, fault.NotProducer) {
 		return a.askProducer(err, command)
@@ -147,20 +157,38 @@ func (a *app) changeDirectoryRole(c *ucli.Context, verb, role, name string) erro
 
 // changeRoleOn grants or revokes a role on the branches of a pattern.
 func (a *app) changeRoleOn(r *repo.Repository, verb, role, pattern string, account objectstore.Account) error {
-	var change dd.Change = dd.Grant{Role: dd.Role(role), Pattern: pattern, Account: account}
-	what := "now"
-	if verb == "revoke" {
-		change, what = dd.Revoke{Role: dd.Role(role), Pattern: pattern, Account: account}, "no longer"
-	}
 	state, err := r.Ledger().DD().Head()
 	if err != nil {
 		return err
 	}
+	grant := dd.Grant{Role: dd.Role(role), Pattern: pattern, Account: account}
+	changesFor, what := grantChanges, "now"
+	if verb == "revoke" {
+		changesFor, what = revokeChanges, "no longer"
+	}
+	changes, err := changesFor(state, grant)
+	if err != nil {
+		return err
+	}
+
+	teams, err := a.teamsBehind(r, grant)
+	if err != nil {
+		return err
+	}
+	if verb == "grant" && teams != "" {
+		if changes, err = a.detachFromTeams(state, grant, changes); err != nil {
+			return err
+		}
+	}
+
 	newcomer := verb == "grant" && dd.Role(role) == dd.Reader && ledger.MayRead(state, account, nil) != nil
-	if done, err := a.change(r, change); done || err != nil {
+	if done, err := a.changes(r, changes); done || err != nil {
 		return err
 	}
 	a.Done("%s %s %s of %s.", a.WhoDoes(account, "is"), what, role, human.Branches(pattern))
+	if verb == "revoke" && teams != "" {
+		a.Say("  The role came from the team %s, which %s is still in. Only aergo team grant, or aergo team add with this name, gives it again.", human.Clean(teams), a.Who(account))
+	}
 	if newcomer {
 		a.Note("  Now visible to %s: the whole history of these branches, including merged blocks, and the names and rights of all people and branches.", a.Who(account))
 	}
