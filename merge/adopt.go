@@ -130,7 +130,7 @@ func (r *restater) meantChanges(e *step) (meant []sqlcontract.RowChange, failed 
 	}
 
 	code := o.Receipt.Code
-	hasLostRight := (code == fault.CallerNotAllowed || code == fault.ContractOwnerChanged) && !sqlcontract.IsSystem(e.contract())
+	hasLostRight := code == fault.CallerNotAllowed || code == fault.ContractOwnerChanged
 	if !hasLostRight && !(code == StaleCode && e.header.IsRevert()) {
 		return nil, &o, nil
 	}

@@ -103,13 +103,20 @@ func (d *draft) orphanCheck(o MergeOptions, isFirstRelease bool) (func(sqlcontra
 	}, nil
 }
 
-// ownOrphan is orphanOn for the signer's branch, but only for what the signer has made with earlier keys that are not revoked.
+// ownOrphan is orphanOn for the signer's branch, but only for what the signer or their team has made with earlier keys that are not revoked.
 func (s signer) ownOrphan(state dd.State, t sqlcontract.VerifiedTransaction, at int64) (*merge.Orphan, error) {
 	account := s.record.Creator
 	if len(s.choosers) > 0 {
 		account = s.choosers[0]
 	}
-	if t.Header().Account != account {
+	isOwn := t.Header().Account == account
+	if _, isForTeam := sign.SoleSigner(t.Raw().Seal); isForTeam {
+		var err error
+		if isOwn, err = s.r.ledger.SignsFor(account, t.Header().Account); err != nil {
+			return nil, err
+		}
+	}
+	if !isOwn {
 		return nil, nil
 	}
 	orphan, err := orphanOn(state, s.record, t, at)

@@ -88,6 +88,7 @@ func (r *Repository) planRestating(ctx context.Context, by signer, first MergeRe
 	in := merge.Restating{Picks: picks, Branch: by.record.ID, Ledger: r.ledger.ID(), Choices: o.resolved.cells, Units: o.resolved.units}
 	if len(by.choosers) > 0 {
 		d.account, d.state = by.choosers[0], cmp.Or(d.state, d.Parent().State)
+		d.newOwners = map[string]objectstore.Account{} // completeRestated fills it
 		in.Signer, in.Complete = d.account, d.completeRestated
 	}
 	script, err := planner.Restate(ctx, d.Session(), in)
@@ -128,7 +129,15 @@ func (s signer) completeRestated(q *sqlcontract.Request) error {
 	if err := s.chooseAccount(q); err != nil {
 		return err
 	}
-	err := s.markProposal(q)
+	isNewTable, err := s.r.ledger.MakesTeamTable(s.state, *q)
+	if err != nil {
+		return err
+	}
+	if isNewTable {
+		s.noteNewOwner(*q)
+	}
+
+	err = s.markProposal(q)
 	if fault.Is(err, fault.NotDeployed) { // the source has deployed the contract
 		return nil
 	}

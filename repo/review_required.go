@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -34,14 +35,11 @@ func (d *draft) checkNeedsNoReview(h sqlcontract.Header) error {
 // no row.
 func needsReview(state dd.State, on branch.ID, h sqlcontract.Header) (bool, error) {
 	isWake := h.Contract == sqlcontract.LinkContract && h.Action == "wake"
-	if h.Kind == sqlcontract.KindCall && (h.Contract == roleContract || isWake) {
+	if h.Kind == sqlcontract.KindCall && (h.Contract == ledger.RoleContract || isWake) {
 		return false, nil
 	}
 	return state.RequiresReview(on)
 }
-
-// roleContract is the system contract with the roles of all others.
-const roleContract = "aergo_role"
 
 func directWriteError(name branch.Name) error {
 	open := "aergo request open"
@@ -67,7 +65,7 @@ func (d *draft) checkReviewed(state dd.State, kind branch.MergeKind, source obje
 		return 0, err
 	}
 	if d.authors == nil {
-		if d.authors, err = authorsOf(d.r.ledger, state, source, d.Parent().ID); err != nil {
+		if d.authors, err = authorsOf(d.r.ledger, source, d.Parent().ID); err != nil {
 			return 0, err
 		}
 	}
@@ -100,7 +98,7 @@ func (d *draft) reviewers(state dd.State, source objectstore.Hash, need int) ([]
 
 	reviewers := []objectstore.Account{decider}
 	for _, block := range slices.Compact([]objectstore.Hash{source, restated}) {
-		approvals, err := request.Approvals(d.r.ledger, state, d.record.ID, block)
+		approvals, err := request.PersonalApprovals(d.r.ledger, state, d.record.ID, block)
 		if err != nil {
 			return nil, err
 		}
@@ -163,9 +161,8 @@ func onlyRestates(l *ledger.Ledger, b branch.Block, source objectstore.Hash) (bo
 	return true, nil
 }
 
-// authorsOf returns the accounts that have made the changes which a source has and a target lacks. Signing a change again does not make one its
-// author. If an admin has signed for the team, the block is theirs.
-func authorsOf(l *ledger.Ledger, state dd.State, source, target objectstore.Hash) ([]objectstore.Account, error) {
+// authorsOf returns the accounts that have made the changes which a source has and a target lacks.
+func authorsOf(l *ledger.Ledger, source, target objectstore.Hash) ([]objectstore.Account, error) {
 	blocks, err := l.History().Only(source, target)
 	if err != nil {
 		return nil, err
@@ -182,13 +179,9 @@ func authorsOf(l *ledger.Ledger, state dd.State, source, target objectstore.Hash
 		}
 
 		for _, t := range bodies {
-			author := t.Header.Account
-			if original, restates := t.Header.Restates(); restates {
-				author = original.Account
-			} else if isHeld, err := state.IsHeldByTeam(author); err != nil {
+			author, err := authorOf(l, b, t)
+			if err != nil {
 				return nil, err
-			} else if isHeld && b.MergeRecord.IsZero() {
-				author = b.Producer
 			}
 			if !slices.Contains(authors, author) {
 				authors = append(authors, author)
@@ -196,4 +189,13 @@ func authorsOf(l *ledger.Ledger, state dd.State, source, target objectstore.Hash
 		}
 	}
 	return authors, nil
+}
+
+// authorOf returns the person who has made the change of a transaction. That is not who has signed it again, and not the team.
+func authorOf(l *ledger.Ledger, b branch.Block, t ledger.Body) (objectstore.Account, error) {
+	if original, restates := t.Header.Restates(); restates {
+		return original.Account, nil
+	}
+	admin, err := l.SignedForTeam(b, t)
+	return cmp.Or(admin, t.Header.Account), err
 }

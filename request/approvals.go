@@ -64,9 +64,9 @@ func Approvals(l *ledger.Ledger, state dd.State, id branch.ID, source objectstor
 	return list, err
 }
 
-// personalApprovals is Approvals without those of accounts that the team holds. These only accept proposals: whoever has signed one has
+// PersonalApprovals is Approvals without those of accounts that the team holds. These only accept proposals: whoever has signed one has
 // an account of their own, and must not count twice.
-func personalApprovals(l *ledger.Ledger, state dd.State, id branch.ID, source objectstore.Hash) (personal []dd.SignedApproval, err error) {
+func PersonalApprovals(l *ledger.Ledger, state dd.State, id branch.ID, source objectstore.Hash) (personal []dd.SignedApproval, err error) {
 	all, err := Approvals(l, state, id, source)
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func Approved(l *ledger.Ledger, into string, source objectstore.Hash, asks objec
 		return nil, 0, err
 	}
 	missing = int(known.Protection.Approvals)
-	kept, err := personalApprovals(l, state, rec.ID, source)
+	kept, err := PersonalApprovals(l, state, rec.ID, source)
 	for _, a := range kept {
 		if by = append(by, a.Approval.Account); a.Approval.Account != asks && (a.Approval.Account != known.Producer || known.Together()) {
 			missing--
@@ -116,7 +116,7 @@ func ApprovalsToRecord(l *ledger.Ledger, state dd.State, id branch.ID, source ob
 	if err != nil || p == nil || p.Approvals == 0 {
 		return nil, false, err
 	}
-	kept, err := personalApprovals(l, state, id, source)
+	kept, err := PersonalApprovals(l, state, id, source)
 	if err != nil {
 		return nil, false, err
 	}
