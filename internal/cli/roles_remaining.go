@@ -20,13 +20,14 @@ func (a *app) revoking(r *repo.Repository, account objectstore.Account, revoke f
 		if failed != nil && !fault.Is(failed, fault.NoSuchEntry) { // with AG0203 the role was granted with another pattern, if at all
 			return nil, failed
 		}
+		a.updateTeamAfter(a.invocation.Command()) // before the remaining roles are listed
 		did, held, err := a.revoked(r, account)
 		if err != nil {
 			return nil, errors.Join(failed, err)
 		}
 		if a.request == nil || a.request.Output != "-" { // otherwise standard output has the request
 			a.sayAccess(account, did)
-			a.sayStranded(account, did.Remaining, held)
+			a.sayLeftBehind(account, did.Remaining, held)
 		}
 		return did, failed
 	})
@@ -77,8 +78,8 @@ func (a *app) accessOf(r *repo.Repository, account objectstore.Account) (is json
 	return is, held, err
 }
 
-// sayStranded names the contracts and the work of an account that has lost its last role.
-func (a *app) sayStranded(account objectstore.Account, is jsonview.Access, held hosting.Holdings) {
+// sayLeftBehind names the contracts and the work of an account that has lost its last role.
+func (a *app) sayLeftBehind(account objectstore.Account, is jsonview.Access, held hosting.Holdings) {
 	if is.Owner || is.Revoked || len(is.Roles) > 0 {
 		return
 	}

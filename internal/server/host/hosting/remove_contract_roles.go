@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -53,6 +54,9 @@ func (r *ledgerRemoval) signContractRoles() error {
 }
 
 func (r *ledgerRemoval) noteForeignRole(g ContractGrant) error {
+	if ledger.IsTeamMark(g.Role) {
+		return nil
+	}
 	owner, isNamed, err := r.d.NameOf(g.Owner)
 	if !isNamed {
 		owner = string(g.Owner)
@@ -70,7 +74,7 @@ func (r *ledgerRemoval) noteFailedRole(g ContractGrant, why error) {
 func (d *Directory) signRevocation(owner signer, g ContractGrant, message string) (request.Request, error) {
 	call := sqlcontract.Request{
 		Kind: sqlcontract.KindCall, Ledger: d.Ledger(), Branch: g.BranchID, Price: g.Price, Created: d.c.Now, Message: message,
-		Contract: RoleContract, Action: "revoke", Args: map[string]any{"contract": g.Contract, "role": g.Role, "account": string(g.Account)},
+		Contract: ledger.RoleContract, Action: "revoke", Args: map[string]any{"contract": g.Contract, "role": g.Role, "account": string(g.Account)},
 		Account: owner.account, Keys: owner.keys.Bytes(),
 	}
 	signed, err := sqlcontract.NewVerifier(d.Ledger()).Had(d.Had).Sign(call, d.c.Key, rand.NewChaCha8(d.c.random("revocation", g)))
