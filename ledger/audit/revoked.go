@@ -136,7 +136,9 @@ func Unrevoked(r *ledger.Ledger, source, target objectstore.Hash) error {
 			continue
 		}
 		if err := unrevokedBlock(r, newest, b); err != nil {
-			return fault.New(fault.KeyRevoked, "Merge only up to the block before it. Later calls can be submitted again.", "block %s of the source is not valid: %w", id.Short(), err)
+			next := "Merge only up to the block before it. Later calls can be submitted again.\n" +
+				"To sign them yourself after you have reviewed them: aergo cherry-pick ..BRANCH --adopt"
+			return fault.New(fault.KeyRevoked, next, "block %s of the source is not valid: %w", id.Short(), err)
 		}
 	}
 	return nil
