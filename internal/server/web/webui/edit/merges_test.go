@@ -5,8 +5,11 @@ import (
 	"maps"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
@@ -113,4 +116,14 @@ func TestTheAuthorUpdatesABranchForItsApprovers(t *testing.T) {
 	o.does("carol", "approve-request", o.decision(nil), "Done")
 	o.does("alice", "finish-request", o.decision(nil), "Done")
 	o.has("main", "m || x", "9alice")
+}
+
+func TestTheMergeOfARequestAdoptsTheWorkOfAFormerWriter(t *testing.T) {
+	o, _ := diverged(t, "UPDATE d.t SET x = 'alice'", "UPDATE d.t SET n = n - 1")
+	mergerequest.EnforceRefusals(o.repo)
+	bob := keys.Account(ledgertest.Key("bob"))
+	o.check(o.repo.Change(o.Context(), ledgertest.Key("alice"), dd.Revoke{Role: dd.Writer, Pattern: "*", Account: bob}))
+
+	o.does("alice", "finish-request", o.decision(nil), "Done")
+	o.has("main", "n || x", "9alice")
 }
