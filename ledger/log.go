@@ -193,8 +193,12 @@ func (r *Ledger) entry(filter *Filter, b branch.Block, state objectstore.Hash, n
 		shown = shown[:n]
 		slices.Sort(shown)
 	}
+	adoptions, err := merge.AdoptionsIn(r.db, b)
+	if err != nil {
+		return e, false, err
+	}
 	for _, i := range shown {
-		call := Summary(at, txs[i], receipts[i])
+		call := Summary(at, txs[i], adoptions.Explain(receipts[i]))
 		if call.SignedBy, err = r.SignedForTeam(b, txs[i]); err != nil {
 			return e, false, err
 		}

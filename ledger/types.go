@@ -26,6 +26,8 @@ type Branch struct {
 	Policy     string      // kind of merge: "automatic", "consistent", or "" if each merge chooses
 	Price      *dd.Price   // nil if transactions are free
 	Offer      uint64      // the price to which a signer on this branch agrees, see dd.State.Offer
+
+	RequiresReview bool // the branch is protected, and its producer takes only reviewed merges
 }
 
 // Tag is a signed, immutable name for a block, kept in the directory.
@@ -179,6 +181,7 @@ type Verdict struct {
 	CallSummary
 	Included  bool
 	Restated  bool             // its change has arrived in a transaction that the merging account has signed
+	Adopted   bool             // it is restated only because the target does not admit its signer; not set for a recorded merge
 	Different bool             // included with another effect than on the source, see merge.Unlike; for a recorded merge, CompareMerge sets it
 	NoEffect  bool             // included, but it changes no row here, although it did on the source; set like Different
 	From      objectstore.Hash // the source block of the transaction

@@ -88,10 +88,15 @@ func (r *Repository) planRestating(ctx context.Context, by signer, first MergeRe
 	in := merge.Restating{Picks: picks, Branch: by.record.ID, Ledger: r.ledger.ID(), Choices: o.resolved.cells, Units: o.resolved.units}
 	if len(by.choosers) > 0 {
 		d.account, d.state = by.choosers[0], cmp.Or(d.state, d.Parent().State)
+		d.newOwners = map[string]objectstore.Account{} // completeRestated fills it
 		in.Signer, in.Complete = d.account, d.completeRestated
 	}
 	script, err := planner.Restate(ctx, d.Session(), in)
 	if err != nil {
+		return res, script, err
+	}
+	res.Adopted, res.isReviewed = countAdopted(script.Adopted), o.isReviewed
+	if err := d.checkAdopted(res.Adopted, res.Source, o); err != nil {
 		return res, script, err
 	}
 	err = d.describeScript(script, &res, o)
@@ -124,7 +129,15 @@ func (s signer) completeRestated(q *sqlcontract.Request) error {
 	if err := s.chooseAccount(q); err != nil {
 		return err
 	}
-	err := s.markProposal(q)
+	isNewTable, err := s.r.ledger.MakesTeamTable(s.state, *q)
+	if err != nil {
+		return err
+	}
+	if isNewTable {
+		s.noteNewOwner(*q)
+	}
+
+	err = s.markProposal(q)
 	if fault.Is(err, fault.NotDeployed) { // the source has deployed the contract
 		return nil
 	}
@@ -146,7 +159,7 @@ func (d *draft) describeScript(script merge.Script, res *MergeResult, o MergeOpt
 
 	replayed := slices.Clone(script.Outcomes)
 	for i := range replayed {
-		if replayed[i].Restated { // it overwrites only what somebody has chosen
+		if replayed[i].Restated && !replayed[i].Adopted { // it overwrites only what somebody has chosen
 			replayed[i].Code = branch.Excluded
 		}
 	}
@@ -242,6 +255,9 @@ func (r *Repository) storePicks(ctx context.Context, by signer, parent objectsto
 		record.Verdicts = append(record.Verdicts, o.Verdict)
 	}
 
+	if err := merge.RecordAdoptions(&record, steps[:len(outcomes)]); err != nil {
+		return block, 0, err
+	}
 	if err := d.acceptProposals(&record, res, false); err != nil {
 		return block, 0, err
 	}

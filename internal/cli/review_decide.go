@@ -36,6 +36,7 @@ func (e reviewer) reviewed(number int64, kind mergerequest.Kind, careful bool) (
 
 // confirm shows what a request changes, and asks whether to go on.
 func (e reviewer) confirm(q currentRequest, v mergerequest.Review, verb string) error {
+	e.Adopted(v.Preview, true)
 	e.Changes(v.Preview, fmt.Sprintf("aergo request show %d --json", q.Number))
 	return e.app.confirmOnTerminal(fmt.Sprintf("%s merge request %d (%s)?", verb, q.Number, mergeview.WouldBe(v.Preview)))
 }
@@ -88,7 +89,11 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 	}
 	o.Into, o.NoFF = q.Into, true
 	e.Repo = e.Repo.WithMessage(cmp.Or(e.app.message, v.Message))
-	m, err = e.Merge(repo.Merge{Source: q.Source, MergeOptions: o})
+	m, err = e.Merge(repo.Merge{Source: v.Preview.Source.String(), MergeOptions: o})
+	if fault.Is(err, fault.ApprovalsMissing) && v.Needed > 0 && mergerequest.Restates(v.Preview) {
+		next := fmt.Sprintf("You have signed the changes again, so earlier approvals do not cover them. Ask a colleague for: aergo request approve %d", number)
+		err = fault.New(fault.ApprovalsMissing, next, "%w", err)
+	}
 	return m, q.Into, err
 }
 

@@ -25,6 +25,8 @@ type Review struct {
 	Approved []objectstore.Account
 	Void     []objectstore.Account // have approved an earlier block, or other rows
 	Needed   int                   // approvals that the target's protection demands
+
+	isRequired bool // the target requires review
 }
 
 // Review computes the merge of a request, and sorts its approvals.
@@ -33,7 +35,11 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 		v.Problem = fault.New(fault.NoSuchBranch, "", "its target was deleted, or you cannot read it")
 		return v, nil
 	}
-	v.Preview, err = b.r.Merge(ctx, nil, q.Source, repo.MergeOptions{Into: q.Into, DryRun: true, NoFF: true, AsRequested: true, Careful: b.Careful})
+	subject, since, err := b.Subject(q)
+	if err != nil {
+		return v, err
+	}
+	v.Preview, err = b.r.Merge(ctx, nil, subject, repo.MergeOptions{Into: q.Into, DryRun: true, NoFF: true, AsRequested: true, Careful: b.Careful})
 	if err != nil && (fault.Of(err) == nil || fault.Local(err)) {
 		return v, err
 	}
@@ -47,6 +53,7 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 	for _, e := range slices.Backward(q.Entries) {
 		switch {
 		case e.Kind != Approved || slices.Contains(v.Approved, e.Author) || slices.Contains(v.Void, e.Author):
+		case e.Time.Before(since): // it is not of the side branch
 		case e.Source == q.Source && e.Effect == jsonview.ID(v.Preview.Effect) && !slices.Contains(v.Preview.Void, e.Author):
 			v.Approved = append(v.Approved, e.Author)
 		default:
@@ -61,6 +68,9 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 		return v, err
 	} else if engine >= 2 {
 		v.Message = fmt.Sprintf("Merge request %d: %s", q.Number, q.Title)
+	}
+	if v.isRequired, err = state.RequiresReview(q.target); err != nil {
+		return v, err
 	}
 	known, _, err := state.Branch(q.target)
 	if known.Protection != nil {
@@ -81,7 +91,12 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 }
 
 // NeedsRebase reports whether the edits must be restated on the source, because the target takes only blocks that somebody has approved.
-func (v Review) NeedsRebase() bool { return v.Needed > 0 && Restates(v.Preview) }
+func (v Review) NeedsRebase() bool { return v.Needed > 0 && Restates(v.Preview) && !v.restatesFirst() }
+
+// restatesFirst reports whether the merge signs the edits again before their approval, see Book.Subject.
+func (v Review) restatesFirst() bool {
+	return Restates(v.Preview) && (len(v.Preview.Adopted) > 0 || v.isRequired)
+}
 
 // Restates reports whether the merge of a preview must sign edits anew, at once or after its conflicts are resolved.
 func Restates(preview repo.MergeResult) bool {
@@ -115,12 +130,15 @@ func (b *Book) MayMerge(q Request, v Review, by objectstore.Account) error {
 	}
 	ask := fmt.Sprintf("aergo request approve %d", q.Number)
 	others := slices.DeleteFunc(slices.Clone(v.Approved), func(a objectstore.Account) bool { return a == by })
-	if len(others) < v.Needed {
+	if len(others) < v.Needed && !v.restatesFirst() {
 		next := "Ask a colleague for: " + ask
 		if len(v.Preview.Conflicts) > 0 && v.Preview.ByCellBecause != "" { // an approval of the replay is not one of the choices
 			next = "It has conflicts, which the page of the request shows. Resolve them there. Or: " + rebase
 		}
 		return fault.New(fault.ApprovalsMissing, next, "a merge into %s needs %s besides yours, and has %d", q.Into, human.Plural(v.Needed, "approval"), len(others))
+	}
+	if v.isRequired && v.Needed == 0 && by == q.Author && len(others) == 0 {
+		return fault.New(fault.ApprovalsMissing, "Ask a colleague for: "+ask, "%s requires review, and nobody has approved your merge request", q.Into)
 	}
 	for _, p := range v.Preview.Proposals {
 		if accepts, err := b.accepts(v, p, by); err != nil {

@@ -1,0 +1,83 @@
+package mergerequest
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// closesRequest tells whether the merge of a block into a branch would bring the source of an open request.
+func closesRequest(ctx context.Context, r *repo.Repository, source objectstore.Hash, into string) (bool, error) {
+	b, err := Open(r)
+	if errors.Is(err, ErrNoBook) || errors.Is(err, ErrUnknownContract) { // the merge itself reports the latter
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	list, err := b.List(ctx)
+	if err != nil {
+		return false, err
+	}
+
+	for _, q := range list {
+		if !q.IsOpen() || q.Into != into || q.Source == "" {
+			continue
+		}
+		isBrought, err := ledger.Before(b.l.History(), hashOf(q.Source), source)
+		if err != nil || isBrought {
+			return isBrought, err
+		}
+	}
+	return false, nil
+}
+
+// Subject returns the block that approvers of a request sign, and since when that is so. It is the request's source, until a merge has restated
+// the source on a side branch and waits for approvals. Verifiers accept only approvals of the block that is merged.
+func (b *Book) Subject(q Request) (block string, since time.Time, err error) {
+	state, err := b.l.DD().Head()
+	if err != nil {
+		return "", since, err
+	}
+	protection, err := state.Protection(q.target)
+	if err != nil || protection == nil || protection.Approvals == 0 {
+		return q.Source, since, err
+	}
+	branches, err := b.l.Branches()
+	if err != nil {
+		return "", since, err
+	}
+
+	block = q.Source
+	for _, side := range branches {
+		isOfRequest, err := b.restates(state, side, q)
+		if err != nil {
+			return "", since, err
+		}
+		if isOfRequest && side.Time.After(since) {
+			block, since = side.Head.String(), side.Time
+		}
+	}
+	return block, since, nil
+}
+
+// restates tells whether somebody who may merge a request has restated its source on a branch.
+func (b *Book) restates(state dd.State, side ledger.Branch, q Request) (bool, error) {
+	if !repo.IsSideBranch(side.Name, q.Into) {
+		return false, nil
+	}
+	head, err := b.l.History().Read(side.Head)
+	if err != nil || len(head.Parents) != 2 || head.Parents[1] != hashOf(q.Source) {
+		return false, err
+	}
+	err = dd.Decide(state, dd.Question{Account: side.Creator, Right: dd.RightMerge, Branch: q.target})
+	if ledger.IsDenial(err) {
+		return false, nil
+	}
+	return err == nil, err
+}
