@@ -495,5 +495,15 @@ func KeysWithout(s State, i Identity, key []byte, instead string) ([]byte, error
 	if err != nil {
 		return nil, fault.New(fault.InvalidValue, "", "%s cannot have this key: %w", i.Name, err)
 	}
+
+	wasUsed, err := s.Had(i.Account, next.Bytes())
+	if err != nil {
+		return nil, err
+	}
+	if wasUsed && instead == "" {
+		if next, err = sign.MofNDescriptor(d.Threshold(), append(keys, s.newFiller())...); err != nil {
+			return nil, err
+		}
+	}
 	return next.Bytes(), nil
 }

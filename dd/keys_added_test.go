@@ -63,3 +63,18 @@ func TestAStandbyKeepsHisKey(t *testing.T) {
 		t.Errorf("the key of heidi signs for %s %v", signs, err)
 	}
 }
+
+// TestRevokingTheNewestDevice: the remaining keys are an earlier descriptor, to which the account cannot return.
+func TestRevokingTheNewestDevice(t *testing.T) {
+	w := newWorld(t)
+	w.ok(w.do("alice", AddIdentity{Name: "bob", Descriptor: descriptor("bob").Bytes()}))
+	w.ok(w.do("alice", SetKeys{Account: account("bob"), Descriptor: mOf(1, "bob", "laptop").Bytes()}))
+	w.ok(w.do("alice", SetKeys{Account: account("bob"), Descriptor: mOf(1, "bob", "laptop", "stolen").Bytes()}))
+
+	bob := Identity{Name: "bob", Account: account("bob"), Descriptor: descriptor("bob").Bytes()}
+	remaining := must(KeysWithout(w.head(), bob, public("stolen"), ""))
+	w.ok(w.do("alice", RevokeKey{Account: bob.Account, Key: public("stolen"), Keys: remaining}))
+	if holders := must(sign.ParseDescriptor(remaining)).Holders(); len(holders) != 2 {
+		t.Errorf("bob has %d devices left", len(holders))
+	}
+}
