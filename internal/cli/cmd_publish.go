@@ -57,7 +57,7 @@ func runPublish(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err := a.warnOfFewAdmins(state, at.Path()); err != nil {
 		return err
 	}
-	a.Next("aergo invite NAME --role writer")
+	a.Next("aergo invite NAME --role editor")
 	return a.document(servingJSON{Ledger: jsonview.ID(at.Ledger), Clone: at.Address().String()})
 }
 
