@@ -151,6 +151,9 @@ func (a *app) changeDirectoryRole(c *ucli.Context, verb, role, name string) erro
 	if verb == "revoke" {
 		return a.revoking(r, account, func() error { return a.changeRoleOn(r, verb, role, pattern, account) })
 	}
+	if err := a.readmit(r, account); err != nil {
+		return err
+	}
 	return a.changeRoleOn(r, verb, role, pattern, account)
 }
 
