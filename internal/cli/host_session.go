@@ -123,6 +123,7 @@ func (a *app) inHostSession(fn func(*app, *ucli.Context, hostSession) error) ucl
 		if err != nil {
 			return err
 		}
+		a.onlyAskedHost = true
 		return a.withHost(at, func(s hostSession) error {
 			s.Owner = cmp.Or(s.Owner, s.Known.Home)
 			return fn(a, c, s)

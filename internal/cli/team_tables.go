@@ -75,7 +75,7 @@ func (a *app) namesEditors() bool {
 
 // teamRepository returns the repository of the command, or nil if it has none with a team.
 func (a *app) teamRepository() (*repo.Repository, error) {
-	if hasOnlyAskedHost := a.invocation.RunsLocally(a.cmd) && a.invocation.Name() != "clone"; hasOnlyAskedHost {
+	if a.onlyAskedHost {
 		if isCurrent, err := a.refreshForTeam(); err != nil || !isCurrent {
 			return nil, err
 		}
