@@ -131,6 +131,10 @@ func (c *Client) SetMembers(ctx context.Context, org *Directory, team string, pe
 		if err != nil || !member || len(p.Devices()) == 0 {
 			return nil, cmp.Or[error](err, fault.New(fault.NoSuchEntry, "Invite them first, and wait until they have joined: aergo invite "+name, "%s is not in the organisation %s", name, OwnerOf(org.Place)))
 		}
+		if !in && p.Account == org.Owner() { // the directory revokes no role of its owner
+			return nil, fault.New(fault.PermissionDenied, "To end a role that the team gives them, run in a clone: aergo revoke ROLE --from "+name,
+				"%s has founded the organisation, and a founder stays in a team until they leave the organisation", name)
+		}
 		grant := dd.Grant{Role: dd.Reader, Pattern: teamPrefix + team, Account: p.Account}
 		if in {
 			err = org.sign("", grant)
