@@ -281,10 +281,15 @@ func (d *Directory) follow(ctx context.Context, org *Directory, isMeant membersh
 			}
 		}
 	}
+
+	unended := d.endFormerEditors(ctx) // first, because the client may lose its own access; a failure must not keep the roles
+	if errors.Is(unended, ErrUnsigned) {
+		return nil, unended
+	}
 	if err := d.send(ctx); err != nil {
 		return nil, err
 	}
-	return changes, nil
+	return changes, unended
 }
 
 // teamGrants returns the grants that the teams of an organisation have in a ledger, each with its message, and those of them that a command is
