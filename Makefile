@@ -179,7 +179,7 @@ fuzz: ## every decoder, FUZZTIME each
 	done
 
 SOAK ?= 2m
-soak torture weeks merges expressions kills services directory-worlds: export AERGO_SEEDS ?= fresh
+soak torture weeks merges organisations expressions kills services directory-worlds: export AERGO_SEEDS ?= fresh
 soak: race ## the race detector, and all tests with fresh seeds; then random histories and contracts, for SOAK each
 	go test -count=1 -timeout 1h ./...
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TakenBackLater|TakeOversS' ./repo
@@ -196,6 +196,11 @@ weeks: ## WEEKS random weeks of a team, which SQLite judges; about a second each
 HISTORIES ?= 5000
 merges: $(LATER_RELEASES:%=$(COMMITS)/%/bin/aergo) ## HISTORIES random histories of edits and merges in a folder, as many of a tracked file, and a fifth as many each through a server and a host; nobody's work may get lost
 	AERGO_HISTORIES=$(HISTORIES) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' go test -count=1 -timeout 0 -v ./internal/testing/mergeoracle
+
+.PHONY: organisations
+LIVES ?= 200
+organisations: ## LIVES random histories of an organisation on a host, against a table of who may do what; about 15 seconds each
+	AERGO_LIVES=$(LIVES) go test -count=1 -timeout 0 -v -run TestAnOrganisationsLife ./internal/cli
 
 .PHONY: directory-worlds
 directory-worlds: ## the directory's validators in 100,000 simulated networks

@@ -210,20 +210,27 @@ var (
 	portsUsed atomic.Int32
 )
 
-// port sets a variable to a free port for a server that starts more than once: port NAME. The port is below those
-// that the system chooses itself, so no other socket gets it while the server is down.
+// port sets a variable to a free port for a server that starts more than once: port NAME.
 func port(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: port NAME")
 	}
+	p, err := freePort()
+	ts.Check(err)
+	ts.Setenv(args[0], p)
+}
+
+// freePort returns a port below those that the system chooses itself, so no other socket gets it while its server is down.
+func freePort() (string, error) {
 	for {
 		p := strconv.Itoa(firstPort + int(portsUsed.Add(1)))
 		c, err := net.Dial("tcp", "127.0.0.1:"+p) // a listener would stay open in a process that another script forks now
 		if err != nil {
-			ts.Setenv(args[0], p)
-			return
+			return p, nil
 		}
-		ts.Check(c.Close())
+		if err := c.Close(); err != nil {
+			return "", err
+		}
 	}
 }
 
