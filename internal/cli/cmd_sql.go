@@ -113,6 +113,12 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 			return err
 		}
 	}
+	if st.Kind == sqlsession.Schema && !s.Session.InTransaction() {
+		if err := s.a.refreshForSchema(); err != nil {
+			return err
+		}
+	}
+
 	var submitted repo.Result
 	t := s.target(r)
 	t.Submit = func(call repo.Call) (_ repo.Result, err error) {

@@ -111,6 +111,15 @@ func (a *app) refreshForTeam() (isCurrent bool, err error) {
 	return err == nil, err
 }
 
+// refreshForSchema fetches from a host before a change of a schema, because the directory decides who owns and edits a new table.
+func (a *app) refreshForSchema() error {
+	failed := a.refreshIfHosted()
+	if failed == nil || a.isOwnFailure(failed) {
+		return failed
+	}
+	return nil // a change of the user's own branch needs no host, and any other meets this error again when it is sent
+}
+
 // hasTeam reports whether the open ledger has the team's account, or another one that the user holds.
 func (a *app) hasTeam() (bool, error) {
 	team, err := a.repo.Ledger().TeamAccount()
