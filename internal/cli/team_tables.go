@@ -75,7 +75,7 @@ func (a *app) namesEditors() bool {
 
 // teamRepository returns the repository of the command, or nil if it has none with a team.
 func (a *app) teamRepository() (*repo.Repository, error) {
-	if hasOnlyAskedHost := a.invocation.RunsLocally(a.cmd) && a.invocation.Name() != "clone"; hasOnlyAskedHost {
+	if a.onlyAskedHost {
 		if isCurrent, err := a.refreshForTeam(); err != nil || !isCurrent {
 			return nil, err
 		}
@@ -109,6 +109,15 @@ func (a *app) refreshForTeam() (isCurrent bool, err error) {
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// refreshForSchema fetches from a host before a change of a schema, because the directory decides who owns and edits a new table.
+func (a *app) refreshForSchema() error {
+	failed := a.refreshIfHosted()
+	if failed == nil || a.isOwnFailure(failed) {
+		return failed
+	}
+	return nil // a change of the user's own branch needs no host, and any other meets this error again when it is sent
 }
 
 // hasTeam reports whether the open ledger has the team's account, or another one that the user holds.
