@@ -185,9 +185,22 @@ func (s *ddl) find() error {
 	case s.command == "CREATE" && s.kind == "table":
 		s.contract = firstContract
 	case !s.conditional || s.command == "CREATE":
-		return s.missing(of)
+		return s.findUnlisted(of)
 	}
 	return nil
+}
+
+// findUnlisted looks for a table among the databases that Catalog.Names leaves out, such as that of a tracked file.
+func (s *ddl) findUnlisted(table string) error {
+	if s.command != "CREATE" && s.kind != "table" {
+		return s.missing(table)
+	}
+	contract, err := s.state.ContractOfTable(table)
+	if fault.Is(err, fault.NoSuchEntry) || err == nil && ir.IsSystem(contract) {
+		return s.missing(table)
+	}
+	s.contract = contract
+	return err
 }
 
 // missing returns the error for an object that the statement needs.
