@@ -199,7 +199,7 @@ merges: $(LATER_RELEASES:%=$(COMMITS)/%/bin/aergo) ## HISTORIES random histories
 
 .PHONY: organisations
 LIVES ?= 200
-organisations: ## LIVES random histories of an organisation on a host, against a table of who may do what; about 15 seconds each
+organisations: ## LIVES random histories of an organisation on a host, against a table of who may do what; about 20 seconds each
 	AERGO_LIVES=$(LIVES) go test -count=1 -timeout 0 -v -run TestAnOrganisationsLife ./internal/cli
 
 .PHONY: directory-worlds

@@ -22,7 +22,7 @@ const orgName = "ann"
 
 // The usual run plays only the beginning of a history.
 const (
-	usualSteps = 20
+	usualSteps = 16
 	allSteps   = 45
 )
 

@@ -102,11 +102,7 @@ func (o *orgLife) probeInClone(d *orgDevice, l *orgLedger, table *orgTable) {
 		},
 		func() {
 			column := o.newName("column")
-			result := o.run(d, l.name, "sql", addColumn(table, column), "--yes")
-			if isOutdated := strings.Contains(result.stderr, "Run the statement again"); isOutdated {
-				result = o.run(d, l.name, "sql", addColumn(table, column), "--yes")
-			}
-			if o.judge(l.mayAlter(account, table), result) {
+			if try(l.mayAlter(account, table), "sql", addColumn(table, column), "--yes") {
 				table.columns = append(table.columns, column)
 			}
 		},
