@@ -3,6 +3,7 @@ package repo
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -162,12 +163,41 @@ func onlyRestates(l *ledger.Ledger, b branch.Block, source objectstore.Hash) (bo
 }
 
 // authorsOf returns the accounts that have made the changes which a source has and a target lacks.
+//
+// That a transaction restates another one is only a claim of its signer. So the signer is an author too, unless the source has the original.
 func authorsOf(l *ledger.Ledger, source, target objectstore.Hash) ([]objectstore.Account, error) {
+	signed, err := signedOnlyIn(l, source, target)
+	if err != nil {
+		return nil, err
+	}
+
+	authors := map[objectstore.Account]bool{}
+	for _, t := range signed {
+		if _, hasOriginal := signed[t.original.Transaction]; hasOriginal {
+			continue
+		}
+		authors[t.person] = true
+		if t.original.Account != "" {
+			authors[t.original.Account] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(authors)), nil
+}
+
+// authorship says who stands behind a transaction.
+type authorship struct {
+	person   objectstore.Account  // who has signed it, also if that was for the team
+	original sqlcontract.Original // zero if it restates no transaction
+}
+
+// signedOnlyIn returns the authorship of each transaction that a source has and a target lacks, by its id.
+func signedOnlyIn(l *ledger.Ledger, source, target objectstore.Hash) (map[objectstore.Hash]authorship, error) {
 	blocks, err := l.History().Only(source, target)
 	if err != nil {
 		return nil, err
 	}
-	var authors []objectstore.Account
+
+	signed := map[objectstore.Hash]authorship{}
 	for _, id := range blocks {
 		b, err := l.History().Read(id)
 		if err != nil {
@@ -179,23 +209,13 @@ func authorsOf(l *ledger.Ledger, source, target objectstore.Hash) ([]objectstore
 		}
 
 		for _, t := range bodies {
-			author, err := authorOf(l, b, t)
+			admin, err := l.SignedForTeam(b, t)
 			if err != nil {
 				return nil, err
 			}
-			if !slices.Contains(authors, author) {
-				authors = append(authors, author)
-			}
+			original, _ := t.Header.Restates()
+			signed[t.Id] = authorship{person: cmp.Or(admin, t.Header.Account), original: original}
 		}
 	}
-	return authors, nil
-}
-
-// authorOf returns the person who has made the change of a transaction. That is not who has signed it again, and not the team.
-func authorOf(l *ledger.Ledger, b branch.Block, t ledger.Body) (objectstore.Account, error) {
-	if original, restates := t.Header.Restates(); restates {
-		return original.Account, nil
-	}
-	admin, err := l.SignedForTeam(b, t)
-	return cmp.Or(admin, t.Header.Account), err
+	return signed, nil
 }
