@@ -13,7 +13,7 @@ func ReviewGrant(branch string) Grant {
 	return Grant{Role: Caller, Pattern: branch, Account: ReviewMark}
 }
 
-// HasReviewGrant reports whether the ReviewGrant of a branch is in force.
+// HasReviewGrant reports whether the ReviewGrant of a branch is active.
 func (s State) HasReviewGrant(branch string) (bool, error) {
 	return s.hasRecord(keyRole(Caller, branch, ReviewMark))
 }

@@ -53,10 +53,20 @@ type judge struct {
 
 func newJudge(past *Past, guard *Guard, terms Terms) judge {
 	return judge{
-		Past: past, guard: guard, terms: terms, missed: newMissedWork(),
-		target: newOwnWork(past, guard, terms.Source, terms.isPick()), files: map[string]*file{}, lines: map[objectstore.Hash]*ownWork{},
-		steps: map[objectstore.Hash]*step{}, troubledRows: map[string]bool{}, generated: map[generatedAction]string{}, texts: map[string]*statement.Text{},
-		pairs: map[[2]*sqlcontract.Table]*tablePair{}, carriers: map[carrierName]*carrier{}, copied: map[storedColumn]map[string]Row{},
+		Past:         past,
+		guard:        guard,
+		terms:        terms,
+		missed:       newMissedWork(),
+		target:       newOwnWork(past, guard, terms.Source, terms.isPick()),
+		files:        map[string]*file{},
+		lines:        map[objectstore.Hash]*ownWork{},
+		steps:        map[objectstore.Hash]*step{},
+		troubledRows: map[string]bool{},
+		generated:    map[generatedAction]string{},
+		texts:        map[string]*statement.Text{},
+		pairs:        map[[2]*sqlcontract.Table]*tablePair{},
+		carriers:     map[carrierName]*carrier{},
+		copied:       map[storedColumn]map[string]Row{},
 	}
 }
 

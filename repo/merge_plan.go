@@ -60,10 +60,19 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 		target = "the upstream"
 	}
 	return merge.Terms{
-		Target: target, Source: source, Contained: o.contained,
-		Careful: o.Careful || careful, AllowChanged: d.r.allowChanged, AllOrNothing: o.AllOrNothing, OnlyReplay: o.Strict || o.requested,
-		Restart: d.restarts || o.rebases, Update: o.Update && d.restarts && !o.resumes, UnitChoices: o.resolved.needRestating(), FirstRelease: firstRelease && isOwn,
-		CanRestate: o.canRestate, Orphan: orphan,
+		Target:       target,
+		Source:       source,
+		Contained:    o.contained,
+		Careful:      o.Careful || careful,
+		AllowChanged: d.r.allowChanged,
+		AllOrNothing: o.AllOrNothing,
+		OnlyReplay:   o.Strict || o.requested,
+		Restart:      d.restarts || o.rebases,
+		Update:       o.Update && d.restarts && !o.resumes,
+		UnitChoices:  o.resolved.needRestating(),
+		FirstRelease: firstRelease && isOwn,
+		CanRestate:   o.canRestate,
+		Orphan:       orphan,
 	}, nil
 }
 

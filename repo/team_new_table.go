@@ -19,7 +19,8 @@ func (r *Repository) groupIfTeamTable(state objectstore.Hash, c Call) (Call, err
 
 	c.tried = func(outcome) {} // so its refusal is reported as that of a single deploy
 	members := func(emit func(Call) error) error { return emit(c) }
-	return Call{Contract: c.Contract, Action: sqlcontract.RowChanges, Branch: c.Branch, commitOf: commitOf{owner: c.owner, members: members, unchanged: onAnyState}}, nil
+	group := commitOf{owner: c.owner, members: members, unchanged: onAnyState}
+	return Call{Contract: c.Contract, Action: sqlcontract.RowChanges, Branch: c.Branch, commitOf: group}, nil
 }
 
 // noteTeamTable plans the grants of a group, if the member that has just succeeded has made a team table.

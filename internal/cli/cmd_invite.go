@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"crypto/ed25519"
 
 	ucli "github.com/urfave/cli/v2"
@@ -40,18 +39,28 @@ If the person is still a member, their devices stop signing at once, and they ke
 }
 
 func runInvite(a *app, c *ucli.Context, s hostSession) error {
-	expires, err1 := flags.Expiry(c, s.Now)
-	who := hosting.Invited{Name: c.Args().First(), Role: dd.Role(c.String("role")), Expires: expires}
-	err2 := hosting.CheckRole(who.Role)
-	_, once, err3 := ed25519.GenerateKey(nil)
-	switch err := cmp.Or(err1, err2, err3, dd.CheckIdentityName(who.Name)); {
-	case err != nil:
+	expires, err := flags.Expiry(c, s.Now)
+	if err != nil {
 		return err
+	}
+	who := hosting.Invited{Name: c.Args().First(), Role: dd.Role(c.String("role")), Expires: expires}
+	if err := hosting.CheckRole(who.Role); err != nil {
+		return err
+	}
+	if err := dd.CheckIdentityName(who.Name); err != nil {
+		return err
+	}
+	switch {
 	case expires.IsZero() || expires.Sub(s.Now) > hosting.MaxLife:
 		return fault.New(fault.InvalidFlagValue, "--expires 30d", "an invitation is valid for at most 30 days")
 	case s.Name == "" && c.IsSet("role") && who.Role != dd.Admin:
 		return fault.New(fault.InvalidArgument, "Run the command in a ledger that you have published, or add --on HOST/OWNER/NAME. Without --role, the person joins only the organisation "+s.Owner+".",
 			"the role %s needs a ledger", who.Role)
+	}
+
+	_, once, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		return err
 	}
 	d, err := s.directory(a.ctx)
 	if err != nil {

@@ -55,6 +55,9 @@ func runShare(a *app, c *ucli.Context) error {
 	}
 	others := slicesx.Map(append(done.Waiting, done.Unshared...), func(t ledger.TeamTable) string { return t.Name })
 	return a.document(shareJSON{
-		Shared: append([]string{}, done.Shared...), Updated: append([]string{}, done.Updated...), Others: append([]string{}, others...), Waiting: done.Queued,
+		Shared:  append([]string{}, done.Shared...),
+		Updated: append([]string{}, done.Updated...),
+		Others:  append([]string{}, others...),
+		Waiting: done.Queued,
 	})
 }

@@ -69,13 +69,17 @@ func (c *Copy) Follow() (written bool, err error) {
 	}
 	before := c.record
 	head, current, err := c.compareWithPresent()
-	if err == nil && head.block == c.Block && len(c.waiting) == 0 && c.Branch != head.branch { // a branch from before commits that have met others: they are uncommitted there
+	if err != nil {
+		return false, err
+	}
+	// On a branch that starts before commits which have met others, the changes of those commits are uncommitted.
+	if head.block == c.Block && len(c.waiting) == 0 && c.Branch != head.branch {
 		c.setBase(head)
 		current = true
 	}
 	switch {
-	case err != nil || head.Source == "":
-		return false, err
+	case head.Source == "":
+		return false, nil
 	case !current && !c.fits(head):
 		return false, c.waitingError()
 	case !current:

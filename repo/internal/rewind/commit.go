@@ -54,7 +54,10 @@ func (p *Plan) countBetween(old, new plaindb.Version) error {
 		if err != nil {
 			return err
 		}
-		change := ledger.Change{Before: was.TableStoredAs(table), After: is.TableStoredAs(table), OldKey: key, NewKey: key, Old: slices.Clone(before), New: slices.Clone(after)}
+		change := ledger.Change{
+			Before: was.TableStoredAs(table), OldKey: key, Old: slices.Clone(before),
+			After: is.TableStoredAs(table), NewKey: key, New: slices.Clone(after),
+		}
 		diffs, err := change.Diffs(new.Name)
 		if err != nil {
 			return err

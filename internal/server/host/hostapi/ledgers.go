@@ -188,14 +188,20 @@ func (c caller) managed(asked string, owner bool) (string, error) {
 	if err := cmp.Or(err, tenant.CheckPlace(asked)); err != nil {
 		return "", err
 	}
-	above, err1 := c.host.Administers(hosting.OwnerOf(place), c.key)
-	var admin, owns bool
-	var err2 error
-	if !above { // the admins of the organisation need not open the ledger, which may be damaged
-		admin, owns, err2 = c.host.RoleIn(place, c.key)
+	above, err := c.host.Administers(hosting.OwnerOf(place), c.key)
+	if err != nil {
+		return "", err
 	}
-	exists, err3 := c.host.Exists(place)
-	switch err := cmp.Or(err1, err2, err3); {
+	var admin, owns bool
+	if !above { // the admins of the organisation need not open the ledger, which may be damaged
+		admin, owns, err = c.host.RoleIn(place, c.key)
+		if err != nil {
+			return "", err
+		}
+	}
+
+	exists, err := c.host.Exists(place)
+	switch {
 	case err != nil:
 		return "", err
 	case !exists || hosting.IsOrg(place) || !above && !admin:

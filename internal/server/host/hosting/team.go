@@ -153,7 +153,11 @@ func (c *Client) SetMembers(ctx context.Context, org *Directory, team string, pe
 	if err := org.send(ctx); err != nil {
 		return nil, err
 	}
-	missing, changes := slicesx.Set(slicesx.Map(roles, func(r dd.RoleRecord) string { return strings.TrimSuffix(r.Pattern, editorsSuffix) })), []RoleChange{}
+	missing := map[string]bool{} // the ledgers of the team that have not been visited
+	for _, r := range roles {
+		missing[strings.TrimSuffix(r.Pattern, editorsSuffix)] = true
+	}
+	changes := []RoleChange{}
 	err = c.each(ctx, list.Ledgers, func(d *Directory) error {
 		if hosted, err := d.Hosted(); err != nil || !missing[d.Ledger().String()] {
 			return err
@@ -243,12 +247,19 @@ func (d *Directory) follow(ctx context.Context, org *Directory, isMeant membersh
 	if err := d.mayAdminister(); err != nil {
 		return nil, err
 	}
-	wanted, order, err1 := d.teamGrants(org, isMeant)
-	roles, err2 := d.Roles()
-	messages, err3 := dd.GrantMessages(d.Log())
-	if err := cmp.Or(err1, err2, err3); err != nil {
+	wanted, order, err := d.teamGrants(org, isMeant)
+	if err != nil {
 		return nil, err
 	}
+	roles, err := d.Roles()
+	if err != nil {
+		return nil, err
+	}
+	messages, err := dd.GrantMessages(d.Log())
+	if err != nil {
+		return nil, err
+	}
+
 	changes, held := []RoleChange{}, slicesx.Set(slicesx.Map(roles, dd.RoleRecord.Grant))
 	sign := func(g dd.Grant, granted bool, list ...dd.Change) error {
 		name, _, err := d.NameOf(g.Account)

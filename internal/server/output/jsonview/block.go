@@ -53,7 +53,20 @@ type Call struct {
 }
 
 func CallOf(c ledger.CallSummary) Call {
-	return Call{ID(c.Transaction), c.Text, string(c.Account), c.Status.String(), c.Code, c.Reason, c.Gas, c.Changed, c.Message, c.Proposed, c.Restated, string(c.SignedBy)}
+	return Call{
+		Transaction: ID(c.Transaction),
+		Call:        c.Text,
+		Account:     string(c.Account),
+		Status:      c.Status.String(),
+		Code:        c.Code,
+		Reason:      c.Reason,
+		Gas:         c.Gas,
+		Changed:     c.Changed,
+		Message:     c.Message,
+		Proposed:    c.Proposed,
+		Restated:    c.Restated,
+		SignedBy:    string(c.SignedBy),
+	}
 }
 
 // Entry is a line of log.
