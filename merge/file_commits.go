@@ -23,15 +23,15 @@ type lineCommit struct {
 	isCopy, isShared bool // see plainmerge.Commit
 }
 
-// mergeHistories returns the histories of the target and of a source since a merge base, and whether they have a commit in common.
-func (j *judge) mergeHistories(f *file, base, source objectstore.Hash) (ours, theirs lineHistory, shares bool, err error) {
+// addHistories gives the input of a merge the histories of the target and of a source since a merge base.
+func (j *judge) addHistories(in *plainmerge.Input, f *file, base, source objectstore.Hash) (err error) {
 	heads := [2]objectstore.Hash{j.Target, source}
 	var histories [2]lineHistory
 	var lines [2][]branch.Block
 	for i, head := range heads {
 		histories[i] = j.historyOf(head, base)
 		if lines[i], err = j.lineSince(base, head); err != nil {
-			return ours, theirs, false, err
+			return err
 		}
 		histories[i].isOnLine = len(lines[i]) == 0 || lines[i][0].Parents[0] == base
 	}
@@ -52,11 +52,32 @@ func (j *judge) mergeHistories(f *file, base, source objectstore.Hash) (ours, th
 
 		commits, err := list()
 		if err != nil {
-			return ours, theirs, false, err
+			return err
 		}
-		shares = shares || slices.ContainsFunc(commits, func(c lineCommit) bool { return c.isShared })
+		for _, c := range commits {
+			in.SharesCommits = in.SharesCommits || c.isShared
+			in.HasCopies = in.HasCopies || c.isCopy
+		}
 	}
-	return histories[0], histories[1], shares, nil
+	in.Ours.History, in.Theirs.History = histories[0], histories[1]
+	return nil
+}
+
+// commitsOfTarget returns the commits of a file that the target has and a picked block lacks, followed by those of the cherry-pick so far.
+func (j *judge) commitsOfTarget(f *file, picked objectstore.Hash) ([]plainmerge.Commit, error) {
+	line, err := j.lineSince(picked, j.Target)
+	if err != nil {
+		return nil, err
+	}
+	own, err := j.commitsOn(f, line, picked, picked)
+	if err != nil {
+		return nil, err
+	}
+	commits, err := j.withVersions(f, own)
+	if err != nil {
+		return nil, err
+	}
+	return append(commits, f.picked...), nil
 }
 
 // lineSince returns the blocks of the first-parent line of a head that a base lacks, oldest first.
@@ -126,7 +147,7 @@ func (j *judge) withVersions(f *file, commits []lineCommit) (list []plainmerge.C
 			return nil, err
 		}
 
-		if c.isCopy && c.isShared && commit.Before.Source != commit.After.Source {
+		if c.isCopy {
 			if commit.Original, err = j.firstVersions(f, c.original); err != nil {
 				return nil, err
 			}

@@ -17,15 +17,19 @@ type lineHistory struct {
 	base     objectstore.Hash
 	inBase   *Past
 	replaced map[objectstore.Hash]map[string][]byte // cache of valuesReplacedBy
+	deleted  map[objectstore.Hash]map[string]bool   // cache of isRename
 	isOnLine bool                                   // the base is known to be on the line
-	commits  func() ([]plainmerge.Commit, error)    // nil in a cherry-pick and a revert
+	commits  func() ([]plainmerge.Commit, error)    // nil if nobody needs them
 }
 
 func (j *judge) historyOf(head, base objectstore.Hash) lineHistory {
 	if j.lines[head] == nil {
 		j.lines[head] = newOwnWork(j.seenFrom(head), j.guard, base, false)
 	}
-	return lineHistory{line: j.lines[head], base: base, inBase: j.seenFrom(base), replaced: map[objectstore.Hash]map[string][]byte{}}
+	return lineHistory{
+		line: j.lines[head], base: base, inBase: j.seenFrom(base),
+		replaced: map[objectstore.Hash]map[string][]byte{}, deleted: map[objectstore.Hash]map[string]bool{},
+	}
 }
 
 func (h lineHistory) HasInserted(key []byte) (bool, error) {
@@ -35,10 +39,35 @@ func (h lineHistory) HasInserted(key []byte) (bool, error) {
 		return false, err
 	case insert == nil:
 		return h.hasDeclined(key)
-	case !insert.restores():
+	}
+
+	if isRename, err := h.isRename(*insert); err != nil || isRename {
+		return false, err
+	}
+	if !insert.restores() {
 		return true, nil
 	}
 	return h.line.haveOtherOrigins(h.base, insert.block, key)
+}
+
+// isRename tells whether an insertion only brings a row from the old name of its table: its deploy has deleted the same value.
+func (h lineHistory) isRename(insert rowWrite) (bool, error) {
+	if insert.header.Kind != sqlcontract.KindDeploy {
+		return false, nil
+	}
+	if h.deleted[insert.id] == nil {
+		changes, err := h.line.guard.rows.of(insert.block, insert.position)
+		if err != nil {
+			return false, err
+		}
+		h.deleted[insert.id] = map[string]bool{}
+		for _, c := range changes {
+			if len(c.New) == 0 {
+				h.deleted[insert.id][string(c.Old)] = true
+			}
+		}
+	}
+	return h.deleted[insert.id][string(insert.New)], nil
 }
 
 // hasDeclined tells whether the line has kept its own row under a key when it merged the row that the base has there.
@@ -78,8 +107,9 @@ func (h lineHistory) HasReceived(key []byte) (hasReceived bool, err error) {
 		}
 		for _, write := range slices.Backward(inBlock[string(key)]) {
 			if write.inserts() {
-				hasReceived = write.restores()
-				return false, nil
+				isRename, err := h.isRename(write)
+				hasReceived = isRename || write.restores()
+				return false, err
 			}
 		}
 		return true, nil
@@ -204,8 +234,21 @@ func (h pickHistory) HasInserted(key []byte) (bool, error) {
 	}
 
 	there, err := h.source.lastInsert(key)
-	if err != nil || there != nil && there.header.Kind == sqlcontract.KindDeploy { // a rename inserts all rows again
+	switch {
+	case err != nil:
 		return false, err
+	case there == nil:
+		return h.source.HasInserted(key)
+	case there.header.Kind == sqlcontract.KindDeploy: // a rename inserts all rows again
+		return false, nil
+	}
+
+	isCopied, err := h.line.past.HasRestated(there.originalID())
+	if err != nil {
+		return false, err
+	}
+	if isCopied {
+		return h.line.haveOtherOrigins(h.base, h.line.past.Target, key)
 	}
 	return h.source.HasInserted(key)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
@@ -24,6 +25,7 @@ type file struct {
 
 	ours    plaindb.Version     // at the head of the target
 	present plaindb.Version     // after the steps that were merged so far
+	picked  []plainmerge.Commit // the changes that lead from ours to it
 	written map[string][][]byte // the values that these steps have given the present rows, by state key
 	asked   map[string]askedRow // by state key, the last conflict to which the choice for that key has applied
 
@@ -165,10 +167,19 @@ func (j *judge) pickInput(f *file, e *step) (in plainmerge.Input, err error) {
 		return in, err
 	}
 	in.Theirs.History = plainmerge.NoHistory{}
+
+	target := j.historyOf(j.Target, block)
+	target.commits = sync.OnceValues(func() ([]plainmerge.Commit, error) { return j.commitsOfTarget(f, block) })
 	in.Ours.Version = f.present
-	in.Ours.History = pickHistory{j.historyOf(j.Target, block), j.historyOf(block, j.Target), f.written}
+	in.Ours.History = pickHistory{target, j.historyOf(block, j.Target), f.written}
 	in.Compile = j.Engine.CompilePlain
 	return in, nil
+}
+
+// advanceTo makes a version the present one.
+func (f *file) advanceTo(v plaindb.Version) {
+	f.picked = append(f.picked, plainmerge.Commit{Before: f.present, After: v, IsCopy: true})
+	f.present = v
 }
 
 // wholeExecution returns the last place where a commit has made all its changes. A merge by cell runs a deploy without its rows.
@@ -203,7 +214,7 @@ func (j *judge) mergeInput(f *file, base, source objectstore.Hash) (in plainmerg
 		return in, err
 	}
 	in.Ours.Version, in.Compile = f.ours, j.Engine.CompilePlain
-	in.Ours.History, in.Theirs.History, in.SharesCommits, err = j.mergeHistories(f, base, source)
+	err = j.addHistories(&in, f, base, source)
 	return in, err
 }
 

@@ -150,7 +150,8 @@ func (j *judge) mergeAllSteps(f *file) (merged plainmerge.Result, origins []plai
 			return merged, nil, err
 		}
 		merged.Add(next)
-		f.present, origins = next.Version, append(origins[:1], in.Theirs.Version)
+		f.advanceTo(next.Version)
+		origins = append(origins[:1], in.Theirs.Version)
 	}
 	merged.Version = f.present
 	return merged, origins, nil

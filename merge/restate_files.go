@@ -330,9 +330,11 @@ func (r *restater) signVersion(f *file, e *step, to plaindb.Version) (failure sq
 				delete(f.written, string(c.Key))
 			}
 		}
-		if f.present, err = f.present.After(step, r.Engine.CompilePlain); err != nil {
+		next, err := f.present.After(step, r.Engine.CompilePlain)
+		if err != nil {
 			return failure, err
 		}
+		f.advanceTo(next)
 	}
 	return failure, nil
 }

@@ -15,6 +15,7 @@ type entry struct {
 	merged        row // nil until it is written
 	stays         bool
 	isEditedLater bool  // one side has deleted it, and the other one has written it apart from a migration
+	isUnmatched   bool  // one side lacks it, although it has the commit that has inserted it
 	isChosen      bool  // a conflict was about it
 	number        int64 // in the result, if its table has numbers
 }

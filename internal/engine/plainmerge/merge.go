@@ -23,6 +23,8 @@ type Input struct {
 	Choose func(Conflict) Choice
 	// SharesCommits tells that both sides may have one commit that the base lacks. Counters cannot be added up then.
 	SharesCommits bool
+	// HasCopies tells that a side has a commit which a merge has signed in the place of others.
+	HasCopies bool
 }
 
 // A Side is a version that descends from the base.
@@ -35,7 +37,7 @@ type Side struct {
 type History interface {
 	// HasInserted tells whether the side has got a row under a state key that is not the row of the base.
 	HasInserted(key []byte) (bool, error)
-	// HasReceived tells whether a merge has inserted the side's row under a state key. Then HasInserted may not know whose row it is.
+	// HasReceived tells whether a merge or a rename has inserted the side's row under a state key. Then HasInserted may not know whose row it is.
 	HasReceived(key []byte) (bool, error)
 	// HasEdited tells whether a commit without a change of the schema has written the row under a state key.
 	HasEdited(key []byte) (bool, error)
@@ -54,7 +56,7 @@ type Commit struct {
 	IsCopy   bool // a merge has signed it in the place of other commits
 	IsShared bool // the other side has it too
 
-	Original *Commit // of a shared copy that changes the schema; nil if this replica lacks it
+	Original *Commit // of a copy; nil if this replica lacks it
 }
 
 // NoHistory is the History of a side that is one commit away from the base. Other histories embed it for what they cannot tell.

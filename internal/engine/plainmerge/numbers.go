@@ -80,7 +80,8 @@ func (t *table) isEditedBy(e *entry, side int) bool {
 
 // isDeleted tells whether a side has deleted a row that the other one has not edited.
 func (t *table) isDeleted(e *entry) bool {
-	return e.rows[base] != nil && slices.ContainsFunc(sides, func(side int) bool { return e.rows[side] == nil && !t.isEditedBy(e, opposite(side)) })
+	isDeletedBy := func(side int) bool { return e.rows[side] == nil && !t.isEditedBy(e, opposite(side)) }
+	return e.rows[base] != nil && !e.isUnmatched && slices.ContainsFunc(sides, isDeletedBy)
 }
 
 // preferredNumber returns the number that a row keeps unless another one has it. That is ours, except where a merge has renumbered a row
@@ -237,11 +238,14 @@ func (m *merger) chooseBetween(t *table, here, there *entry) (keepsBoth bool, er
 		return true, nil
 	}
 
-	if m.sideFor(conflict) == ours {
-		there.stays = false
-	} else {
-		here.stays = false
+	chosen, other := m.sideFor(conflict), here
+	if chosen == ours {
+		other = there
 	}
+	if other.rows[chosen] != nil { // the chosen side has both rows
+		return true, nil
+	}
+	other.stays = false
 	return false, nil
 }
 

@@ -18,6 +18,8 @@ type life struct {
 	before row         // as the first of them has found it; nil if that has inserted it
 	values []pastValue // oldest first
 	end    string      // of its state key now; empty if it is deleted
+
+	isMatched bool // a life of the other side is known to be the same row
 }
 
 type pastValue struct {
@@ -33,7 +35,8 @@ func (v pastValue) isSharedWith(other pastValue) bool {
 
 // joinSharedRows makes one entry of each new row that both sides have had.
 func (m *merger) joinSharedRows(t *table) error {
-	if !m.SharesCommits || !t.mayHaveNewRows() {
+	mayShare := m.SharesCommits || m.HasCopies && t.hasNoKey() && t.changed[ours] && t.changed[theirs]
+	if !mayShare || !t.mayHaveNewRows() {
 		return nil
 	}
 	var lives [3][]*life
@@ -63,7 +66,7 @@ func (m *merger) joinSharedRows(t *table) error {
 		}
 	}
 	t.entries = slices.DeleteFunc(t.entries, func(e *entry) bool { return absorbed[e] })
-	return nil
+	return m.questionUnmatched(t, lives)
 }
 
 func (t *table) mayHaveNewRows() bool {
@@ -109,14 +112,13 @@ func (t *table) lastCommonValues(lives [3][]*life) (pairs [][3]pastValue) {
 		}
 	}
 
-	isPaired := map[*life]bool{}
 	for _, l := range lives[ours] {
 		for _, here := range slices.Backward(l.values) {
 			candidates := waiting[t.contentID(ours, here.row)]
-			i := slices.IndexFunc(candidates, func(there pastValue) bool { return !isPaired[there.of] && here.isSharedWith(there) })
+			i := slices.IndexFunc(candidates, func(there pastValue) bool { return !there.of.isMatched && here.isSharedWith(there) })
 			if i >= 0 {
 				pairs = append(pairs, [3]pastValue{ours: here, theirs: candidates[i]})
-				isPaired[candidates[i].of] = true
+				l.isMatched, candidates[i].of.isMatched = true, true
 				break
 			}
 		}

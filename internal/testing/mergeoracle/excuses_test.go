@@ -1,6 +1,7 @@
 package mergeoracle
 
 import (
+	"math"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/ledger"
@@ -31,6 +32,9 @@ func (e *exchange) explain(s sheet) (best knowledge, unexplained []difference) {
 		all := differences(candidate, s)
 		total := len(all)
 		rest := slices.DeleteFunc(all, func(d difference) bool { return e.isExcused(d, candidate, s) })
+		if slices.ContainsFunc(e.decisions.accepted, func(u *unit) bool { return !candidate.units[u] }) {
+			total = math.MaxInt // a unit that a person has accepted counts as left out only if nothing else explains the sheet
+		}
 		isBetter := len(rest) < len(unexplained) || len(rest) == len(unexplained) && total < fewest
 		if subset == 0 || isBetter {
 			best, unexplained, fewest = candidate, rest, total

@@ -30,7 +30,7 @@ func (h *fileHistory) newEditor(s step) *editor {
 	maps.Copy(file.values, b.file.values)
 	maps.Copy(file.numbers, b.file.numbers)
 	return &editor{
-		fileHistory: h, intention: &intention{step: s.number, branch: s.branch}, random: h.randomFor(s),
+		fileHistory: h, intention: &intention{saw: b.known, step: s.number, branch: s.branch}, random: h.randomFor(s),
 		file: file, known: b.known, standing: b.known.standing(),
 	}
 }

@@ -220,6 +220,8 @@ func (e *fileExchange) isExpected(m mismatch) bool {
 		return true
 	case len(m.lacking) == 0 && (isKept || e.wasRemovedBlindly(m)):
 		return true
+	case len(m.lacking) == 0 && e.hasCopied && e.target.known.with(e.brought...).outlivesDeletion(m):
+		return true
 	case e.mayUndoChoices() && e.target.known.with(e.brought...).onlyChoicesDemand(m):
 		e.undoesChoice = true
 		return true

@@ -40,6 +40,7 @@ type intention struct {
 	retracts []*retraction
 	revokes  []*retraction // a choice has kept what they remove
 
+	saw    intentions // what its author knew; nil for choices
 	step   int
 	branch string // empty for choices
 	blocks string // the range that picks the commit
@@ -157,6 +158,20 @@ func (known intentions) onlyChoicesDemand(m mismatch) bool {
 	isShown := wasChosen || slices.ContainsFunc(standing, isSurplus)
 	losesWork := slices.ContainsFunc(m.lacking, func(a *assertion) bool { return slices.Contains(standing, a) })
 	return !losesWork && (isShown || len(m.lacking) > 0)
+}
+
+// outlivesDeletion reports whether a choice has kept the row of a surplus value, and the value is removed only by deletions of that row whose
+// authors had not seen the choice.
+func (known intentions) outlivesDeletion(m mismatch) bool {
+	isOfRow := func(r *retraction) bool { return r.of.spot == m.tag() }
+	removesValue := func(r *retraction) bool { return r.of.spot == m.spot && r.of.value == m.surplus }
+	keepsRow := func(i *intention) bool { return slices.ContainsFunc(i.revokes, isOfRow) }
+
+	stands := func(i *intention) bool {
+		isOverruled := !i.isChoice() && slices.ContainsFunc(i.retracts, isOfRow) && !slices.ContainsFunc(i.saw, keepsRow)
+		return slices.ContainsFunc(i.retracts, removesValue) && !isOverruled
+	}
+	return slices.ContainsFunc(known, keepsRow) && !slices.ContainsFunc(known, stands)
 }
 
 // hasRetractedBlindly reports whether a branch has picked the removal of a value that it has never had.

@@ -95,7 +95,7 @@ func read(ctx context.Context, path string, fn func(*sqlite.Conn) error) (err er
 func write(ctx context.Context, path string, alone bool, fn func(*sqlite.Conn) error) error {
 	sql, wait := "BEGIN IMMEDIATE", lockWait
 	if alone { // this also fails for an idle connection to a write-ahead log
-		if user := userOf(path); user != "" {
+		if user := lastingUserOf(path); user != "" {
 			return inUse(path, user)
 		}
 		sql, wait = "PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE", 200*time.Millisecond
@@ -111,6 +111,15 @@ func write(ctx context.Context, path string, alone bool, fn func(*sqlite.Conn) e
 		err = conn.Exec("COMMIT")
 	}
 	return fileError(path, cmp.Or(err, conn.Close()))
+}
+
+// lastingUserOf is userOf, but looks twice. A program that is being started has the files of its parent for a moment.
+func lastingUserOf(path string) string {
+	if userOf(path) == "" {
+		return ""
+	}
+	time.Sleep(100 * time.Millisecond)
+	return userOf(path)
 }
 
 // userOf names a process that has a file open, or returns "". An idle connection may hold no lock, and only /proc shows it.
