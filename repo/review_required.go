@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -176,9 +175,10 @@ func authorsOf(l *ledger.Ledger, source, target objectstore.Hash) ([]objectstore
 		if _, hasOriginal := signed[t.original.Transaction]; hasOriginal {
 			continue
 		}
-		authors[t.person] = true
-		if t.original.Account != "" {
-			authors[t.original.Account] = true
+		for _, account := range []objectstore.Account{t.account, t.admin, t.original.Account} {
+			if account != "" {
+				authors[account] = true
+			}
 		}
 	}
 	return slices.Sorted(maps.Keys(authors)), nil
@@ -186,7 +186,8 @@ func authorsOf(l *ledger.Ledger, source, target objectstore.Hash) ([]objectstore
 
 // authorship says who stands behind a transaction.
 type authorship struct {
-	person   objectstore.Account  // who has signed it, also if that was for the team
+	account  objectstore.Account  // it is an author in any case, because every account can give itself the keys of a team
+	admin    objectstore.Account  // who has signed it for the team, or ""
 	original sqlcontract.Original // zero if it restates no transaction
 }
 
@@ -214,7 +215,7 @@ func signedOnlyIn(l *ledger.Ledger, source, target objectstore.Hash) (map[object
 				return nil, err
 			}
 			original, _ := t.Header.Restates()
-			signed[t.Id] = authorship{person: cmp.Or(admin, t.Header.Account), original: original}
+			signed[t.Id] = authorship{account: t.Header.Account, admin: admin, original: original}
 		}
 	}
 	return signed, nil
