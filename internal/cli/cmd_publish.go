@@ -87,6 +87,12 @@ func takeBack(a *app, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	a.Done("Your key makes the blocks again. The host only stores what you push, and the requests of others.")
+
+	if unreached == nil {
+		a.Done("Your key makes the blocks again. The host only stores what you push, and the requests of others.")
+	} else {
+		a.Done("Your key makes the blocks again, but only in this replica. Nothing has changed on the host, or for those who work there.")
+		a.Say("  If you were removed from the ledger, the team accepts none of your blocks.")
+	}
 	return a.document(map[string]any{"producer": a.account()})
 }
