@@ -214,6 +214,9 @@ func importLoad(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 	if j.Rows == 0 {
 		err = a.withEditAdvice(err, file.Draft.Contract)
 	}
+	if fault.Is(err, fault.ContractOwnerChanged) {
+		a.adviseProposal(fault.Of(err), o.Branch, file.Draft.Contract)
+	}
 	if fault.Is(err, fault.UnitTooLarge) {
 		err = fault.New(fault.UnitTooLarge, "To load the rows in parts, which others see as they arrive, add --in-parts.", "%s", fault.Of(err).What)
 	}
@@ -256,6 +259,11 @@ func importPlan(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 		plan, err := r.Plan(a.ctx, o.Branch, j.Contract, file.Draft.Source())
 		if err != nil {
 			return j, err
+		}
+		if plan.New {
+			if err := a.noteOwnTables(r.Ledger(), j.Contract); err != nil {
+				return j, err
+			}
 		}
 		if text, j.Plan = plan.String(), planLines(plan); len(j.Files) == 0 {
 			a.Say("%s\n-- Each table gets the actions add_, change_, remove_ and load_. The whole contract: aergo import %s --draft\n", human.CleanLines(file.Draft.Schema()), j.File)

@@ -211,5 +211,10 @@ func (s sqlRun) alter(r *repo.Repository, statements []string) error {
 	if err != nil {
 		return err
 	}
+	if isNew := d.Replaces == 0; isNew {
+		if err := s.a.noteOwnTables(r.Ledger(), d.Contract); err != nil {
+			return err
+		}
+	}
 	return s.a.putInForce(r, d.Contract, s.Branch, source, repo.DeployOptions{Replaces: &d.Replaces}, func() error { return nil }, "")
 }

@@ -41,12 +41,20 @@ func runTrack(a *app, c *ucli.Context) error {
 			name = known.Name
 		}
 		return a.extended(func() (any, error) {
+			_, _, missing := r.Ledger().Contract("", name) // Track reports any other error
+			isNew := fault.Is(missing, fault.NotDeployed)
+
 			signed := false
 			err := s.Track(name, a.workingCopyPath(given), c.Bool("force"), a.commitCopy(r, &signed))
 			if fault.Is(err, fault.InvalidSchema) && !c.IsSet("as") {
 				return nil, fault.New(fault.InvalidSchema, "Choose a name: aergo track "+human.ShellWord(given)+" --as NAME", "%w", err)
 			} else if err != nil {
 				return nil, err
+			}
+			if isNew {
+				if err := a.noteOwnTables(r.Ledger(), name); err != nil {
+					return nil, err
+				}
 			}
 			a.Done("%s is the working copy of the plain database %s.", human.Clean(given), name)
 			if a.Next("let the application write it, then: aergo commit -m TEXT"); !signed {

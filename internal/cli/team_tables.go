@@ -195,6 +195,20 @@ func tablesOfMain(l *ledger.Ledger) ([]ledger.TeamTable, error) {
 	return l.TeamTables(state)
 }
 
+// noteOwnTables says that the tables of a new contract stay the user's, if the ledger has a team for which the user does not sign.
+func (a *app) noteOwnTables(l *ledger.Ledger, contract string) error {
+	team, err := l.TeamAccount()
+	if err != nil || team == "" {
+		return err
+	}
+	signsForTeam, err := l.SignsFor(a.account(), team)
+	if err != nil || signsForTeam {
+		return err
+	}
+	a.Note("The tables of %s stay yours, so only you can change their schema. The team owns the tables that an admin makes.", contract)
+	return nil
+}
+
 // editAdvice says how an account can get the right to write a contract that has no rules of its own, or returns "". After an error a
 // refusal keeps its general advice.
 func (a *app) editAdvice(contract string, account objectstore.Account) string {
