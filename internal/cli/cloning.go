@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"crypto"
 	"errors"
 	"fmt"
 	"path"
@@ -61,7 +62,7 @@ func (a *app) clone(c *ucli.Context) error {
 	}
 	from, address, ledger, err := a.source(source, key)
 	if err != nil {
-		return a.stranger(key, dd.Reader, err)
+		return a.cloneRefusal(key, source, err)
 	}
 	defer from.Close()
 	if !id.IsZero() {
@@ -90,7 +91,7 @@ func (a *app) clone(c *ucli.Context) error {
 	r, did, err := repo.Clone(a.ctx, a.path(given), ledger, from, o, repo.Options{})
 	bar.End()
 	if err != nil {
-		return a.stranger(key, dd.Reader, err)
+		return a.cloneRefusal(key, source, err)
 	}
 	a.repo = r
 	if err := errors.Join(a.setRemotes([]daemon.Remote{{Name: defaultRemote, Address: address}}), remember()); err != nil {
@@ -147,4 +148,13 @@ func (a *app) recordKey(dir string) error {
 		return fmt.Errorf("recording the key's name: %w", err)
 	}
 	return nil
+}
+
+// cloneRefusal adds to the error of a clone how the user can get access to its source.
+func (a *app) cloneRefusal(key crypto.Signer, source string, err error) error {
+	err = a.stranger(key, dd.Reader, err)
+	if isOnServer := strings.Contains(source, "://"); !isOnServer || key == nil {
+		return err
+	}
+	return a.withRestoreAdvice(err, source)
 }

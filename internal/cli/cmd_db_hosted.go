@@ -73,7 +73,7 @@ func listHostedLedgers(a *app, c *ucli.Context) error {
 			a.Say("%s has no ledger that you can read.", s.Host.URL)
 		}
 		for _, d := range all.Deleted {
-			a.Say("%s is deleted. To bring it back before %s: aergo db restore %s/%[1]s", human.Clean(d.Place), a.Date(d.Until), s.Host.URL)
+			a.Say("%s", a.restoreAdvice(s, d))
 		}
 		if len(all.Owners) > 0 {
 			a.Say("You can create ledgers of %s.", human.Clean(strings.Join(all.Owners, ", ")))
@@ -89,7 +89,7 @@ func manageHostedLedger(a *app, fn func(*app, *ucli.Context, hostSession) (strin
 		if err := cmp.Or(err, at.NeedLedger()); err != nil {
 			return err
 		}
-		return a.withHost(at, func(s hostSession) error {
+		err = a.withHost(at, func(s hostSession) error {
 			result, err := fn(a, c, s)
 			if err != nil {
 				return err
@@ -97,6 +97,7 @@ func manageHostedLedger(a *app, fn func(*app, *ucli.Context, hostSession) (strin
 			a.Done("%s %s.", s.Path(), result)
 			return a.document(map[string]string{"place": s.Path(), "done": c.Command.Name})
 		})
+		return a.withRestoreAdvice(err, c.Args().First())
 	}
 }
 

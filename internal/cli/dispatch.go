@@ -46,7 +46,7 @@ func (a *app) dispatch(c *ucli.Context) error {
 			a.nextPushChange()
 		}
 		if !errors.Is(err, errServed) {
-			return err
+			return a.withOriginRestoreAdvice(err)
 		}
 	}
 }
