@@ -130,7 +130,10 @@ func (r *Repository) renewable() error {
 		return err
 	}
 	if len(branches) > 1 || changes > 0 {
-		return fault.New(fault.OriginsTooDeep, "This command recreates the private branch (a forked ledger) and keeps neither other branches nor changes of rights. Make another private branch: aergo init NAME --origin PATH", "this private branch has %d branches and %d changes of its directory, which would be lost", len(branches), changes)
+		return fault.New(fault.OriginsTooDeep,
+			"This command recreates the private branch (a forked ledger) and keeps neither other branches nor changes of rights. "+
+				"Make another private branch: aergo init NAME --origin PATH",
+			"this private branch has %d branches and %d changes of its directory, which would be lost", len(branches), changes)
 	}
 	return nil
 }

@@ -105,7 +105,9 @@ func (w *rewinder) try(ctx context.Context, d *draft) (err error) {
 		}
 		table, err := w.plan.Forbidden(w.account)
 		if err == nil && table != "" {
-			err = fault.New(fault.PermissionDenied, "That needs a role that MAY WRITE, a role of the columns' RESOLVE ROLE, or the owner of a contract without OWNER MAY NOT (WRITE).", "%s may not set the rows of %s to other values", w.account, table)
+			err = fault.New(fault.PermissionDenied,
+				"That needs a role that MAY WRITE, a role of the columns' RESOLVE ROLE, or the owner of a contract without OWNER MAY NOT (WRITE).",
+				"%s may not set the rows of %s to other values", w.account, table)
 		}
 		return err
 	}

@@ -197,7 +197,8 @@ func (u *teamUpdater) readTables(l *ledger.Ledger) ([]ledger.TeamTable, error) {
 		return nil, err
 	}
 	if team == "" && (u.options.ShareAll || len(u.options.Share) > 0) {
-		return nil, fault.New(fault.StateConflict, "An admin can make the first one: aergo grant editor --to WHO", "this ledger has no editors with whom tables could be shared")
+		return nil, fault.New(fault.StateConflict, "An admin can make the first one: aergo grant editor --to WHO",
+			"this ledger has no editors with whom tables could be shared")
 	}
 	if team == "" {
 		return nil, nil

@@ -44,7 +44,8 @@ func hostedAccess(a *app, c *ucli.Context, s hostSession) error {
 // rightsOnHost says what each role allows.
 var rightsOnHost = map[dd.Role]string{
 	dd.Reader: "read", dd.Writer: "read, call, propose, approve", dd.Producer: "read, call, propose, approve, merge",
-	dd.Editor: "edit the team's tables", dd.Admin: "read, grant roles, and merge if also writer", dd.Machine: "read, make blocks", dd.Registrar: "add people", dd.Caller: "call",
+	dd.Editor: "edit the team's tables", dd.Admin: "read, grant roles, and merge if also writer",
+	dd.Machine: "read, make blocks", dd.Registrar: "add people", dd.Caller: "call",
 }
 
 // printAccess prints all that a person has. where names the ledgers that were searched. It leaves out the contract roles of the place replica.

@@ -48,7 +48,8 @@ func reviewChanges(r *repo.Repository, name string, isRequired bool) ([]dd.Chang
 // changeProtection is app.change for the changes of a protection. A file has room for only one of them.
 func (a *app) changeProtection(r *repo.Repository, changes []dd.Change) (done bool, err error) {
 	if len(changes) > 1 && a.request != nil && a.request.Output != "" {
-		return false, fault.New(fault.InvalidChoice, "Make two requests. While the branch is protected, one of them changes only the review: aergo branch protect NAME --require-review",
+		return false, fault.New(fault.InvalidChoice,
+			"Make two requests. While the branch is protected, one of them changes only the review: aergo branch protect NAME --require-review",
 			"a file cannot have both a change of the protection and one of the required review")
 	}
 	for _, c := range changes {

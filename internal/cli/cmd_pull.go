@@ -17,7 +17,9 @@ func pullCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "pull", Usage: "fetch new blocks, and merge them into your own branch", ArgsUsage: "[SOURCE [BRANCH]]", Category: "work",
 		UpdatesTeam: true,
-		Flags:       append(flags.Fetch(), flags.DecryptWith(), pruneFlag(), flags.Careful(), flags.AllowChanged(), &ucli.BoolFlag{Name: "ff-only", Usage: "fail unless the merge is a fast-forward"}), Action: a.action(runPull),
+		Flags: append(flags.Fetch(), flags.DecryptWith(), pruneFlag(), flags.Careful(), flags.AllowChanged(),
+			&ucli.BoolFlag{Name: "ff-only", Usage: "fail unless the merge is a fast-forward"}),
+		Action:   a.action(runPull),
 		Everyday: 13, TakesMessage: true, Copies: cmdline.MustFollow, Rights: connects,
 		Description: `Runs aergo fetch. If you created the current branch, aergo pull also merges in BRANCH, by default
 the branch that yours started from. On engine 2, the calls of BRANCH come first and yours are

@@ -102,7 +102,9 @@ func localRemove(a *app, r *repo.Repository, who string, account objectstore.Acc
 }
 
 // removalChanges returns the changes that end the roles of an account. If it owns contracts, they hand it to the team, where one admin can.
-func removalChanges(a *app, state dd.State, account objectstore.Account, grants []dd.RoleRecord, held hosting.Holdings) (changes []dd.Change, isHandedOver bool, err error) {
+func removalChanges(
+	a *app, state dd.State, account objectstore.Account, grants []dd.RoleRecord, held hosting.Holdings,
+) (changes []dd.Change, isHandedOver bool, err error) {
 	changes = slicesx.Map(grants, func(g dd.RoleRecord) dd.Change { return dd.Revoke(g.Grant()) })
 	admins, err := state.Admins()
 	if err != nil {

@@ -24,7 +24,10 @@ func teamCommand(a *app) *cmdline.Command {
 ledger that it concerns, so you must be an admin of these and of the organisation.`,
 		Subcommands: []*cmdline.Command{
 			{Name: "list", Usage: "list the people and teams", Flags: org, Action: inOrg(a, listTeams)},
-			{Name: "add", Usage: "add people to a team, which is created if it is new", ArgsUsage: "TEAM PERSON…", Flags: org, Action: inOrg(a, setMembers), UpdatesTeam: true},
+			{
+				Name: "add", Usage: "add people to a team, which is created if it is new", ArgsUsage: "TEAM PERSON…",
+				Flags: org, Action: inOrg(a, setMembers), UpdatesTeam: true,
+			},
 			{Name: "remove", Usage: "take people out of a team", ArgsUsage: "TEAM PERSON…", Flags: org, Action: inOrg(a, setMembers), UpdatesTeam: true},
 			{Name: "grant", Usage: "give a team a role in this ledger", ArgsUsage: "TEAM ROLE", Flags: ledger, Action: inOrg(a, setRole), UpdatesTeam: true},
 			{Name: "revoke", Usage: "end the role of a team in this ledger", ArgsUsage: "TEAM", Flags: ledger, Action: inOrg(a, setRole), UpdatesTeam: true},

@@ -45,7 +45,8 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 	case contract == "" && role == string(dd.Editor):
 		return a.changeDirectoryRole(c, verb, role, name)
 	case contract == "" && !directory:
-		return fault.New(fault.InvalidArgument, "aergo "+form, "%s is not a role on branches (reader, writer, editor, producer, admin, machine, registrar, caller); for a role of a contract add --contract", role)
+		return fault.New(fault.InvalidArgument, "aergo "+form,
+			"%s is not a role on branches (reader, writer, editor, producer, admin, machine, registrar, caller); for a role of a contract add --contract", role)
 	case contract != "" && directory && !slices.Contains([]dd.Role{dd.Machine, dd.Registrar, dd.Caller}, dd.Role(role)): // contracts may have roles of these names
 		return fault.New(fault.InvalidArgument, "Run the command without --contract.", "%s is a role on branches, not of a contract", role)
 	case contract == "":
@@ -189,7 +190,8 @@ func (a *app) changeRoleOn(r *repo.Repository, verb, role, pattern string, accou
 	}
 	a.Done("%s %s %s of %s.", a.WhoDoes(account, "is"), what, role, human.Branches(pattern))
 	if verb == "revoke" && teams != "" {
-		a.Say("  The role came from the team %s, which %s is still in. Only aergo team grant, or aergo team add with this name, gives it again.", human.Clean(teams), a.Who(account))
+		a.Say("  The role came from the team %s, which %s is still in. Only aergo team grant, or aergo team add with this name, gives it again.",
+			human.Clean(teams), a.Who(account))
 	}
 	if newcomer {
 		a.Note("  Now visible to %s: the whole history of these branches, including merged blocks, and the names and rights of all people and branches.", a.Who(account))

@@ -218,7 +218,8 @@ func (c caller) managed(asked string, owner bool) (string, error) {
 	if err != nil || !hasLeft {
 		return place, err
 	}
-	return "", fault.New(fault.PermissionDenied, "Ask an admin of the organisation.", "you have left the organisation %s, so you cannot delete its ledger %s", hosting.OwnerOf(place), place)
+	return "", fault.New(fault.PermissionDenied, "Ask an admin of the organisation.",
+		"you have left the organisation %s, so you cannot delete its ledger %s", hosting.OwnerOf(place), place)
 }
 
 func (c caller) rename(n hosting.Named) error {

@@ -151,7 +151,8 @@ func (c *Client) withOtherAccounts(seats []seat, namesakes []namesake, name stri
 		hasSeat := slices.ContainsFunc(seats, func(s seat) bool { return s.d.Ledger() == n.in.Ledger() })
 		switch {
 		case hasSeat && !isSame:
-			return nil, fault.New(fault.StateConflict, "Choose another name.", "the name %s means different people in %s and %s", name, displayName(namesakes[0].in.Place), displayName(n.in.Place))
+			return nil, fault.New(fault.StateConflict, "Choose another name.",
+				"the name %s means different people in %s and %s", name, displayName(namesakes[0].in.Place), displayName(n.in.Place))
 		case hasSeat || !isSame || !n.isMember:
 		case n.in.mayAdminister() != nil:
 			c.Skipped = append(c.Skipped, SkippedLedger{n.in.Place, NotAdmin(n.in.Place)})

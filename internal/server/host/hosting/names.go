@@ -43,7 +43,8 @@ func (d *Directory) admit(p Person) (objectstore.Account, error) {
 	case isSame && awaitsDevice:
 		return here.Account, nil
 	case isMember:
-		return "", fault.New(fault.StateConflict, "If it is the same person, they can add the missing device: aergo device add", "the name %s belongs to other keys in %s", p.Name, d.Place)
+		return "", fault.New(fault.StateConflict, "If it is the same person, they can add the missing device: aergo device add",
+			"the name %s belongs to other keys in %s", p.Name, d.Place)
 	case here.Account != "":
 		return "", formerNameError(here, d.Place)
 	}

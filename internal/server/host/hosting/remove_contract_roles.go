@@ -47,7 +47,8 @@ func (r *ledgerRemoval) signContractRoles() error {
 
 	for _, role := range r.access.ContractRoles {
 		if isShared := slices.ContainsFunc(r.access.grants, func(g ContractGrant) bool { return g.isOf(role) }); !isShared {
-			r.remains("%s has the role %s of the contract %s on %s, and a merge may bring it to main.", r.who, role.Role, role.Contract, strings.Join(role.Branches, ", "))
+			r.remains("%s has the role %s of the contract %s on %s, and a merge may bring it to main.",
+				r.who, role.Role, role.Contract, strings.Join(role.Branches, ", "))
 		}
 	}
 	return nil
@@ -61,7 +62,8 @@ func (r *ledgerRemoval) noteForeignRole(g ContractGrant) error {
 	if !isNamed {
 		owner = string(g.Owner)
 	}
-	r.remains("%s keeps the role %s of the contract %s, which has no effect without access. Its owner %s can run: aergo revoke %[2]s --contract %[3]s --from %[1]s --branch %[5]s",
+	r.remains("%s keeps the role %s of the contract %s, which has no effect without access. "+
+		"Its owner %s can run: aergo revoke %[2]s --contract %[3]s --from %[1]s --branch %[5]s",
 		r.who, g.Role, g.Contract, owner, g.Branch)
 	return err
 }

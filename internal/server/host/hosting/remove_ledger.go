@@ -192,7 +192,8 @@ func (r *ledgerRemoval) signOwnAccount() error {
 			return err
 		}
 		if len(successors) == 0 {
-			return fault.New(fault.StateConflict, "First make somebody else an admin, and wait until they have joined: "+inviteAdminCommand(d.Place), "you are its only admin")
+			return fault.New(fault.StateConflict, "First make somebody else an admin, and wait until they have joined: "+inviteAdminCommand(d.Place),
+				"you are its only admin")
 		}
 	} else if err := r.signRoles(d.Me, handsOver); err != nil {
 		return err

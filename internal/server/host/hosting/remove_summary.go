@@ -80,5 +80,6 @@ func HandedOverText(who, ledger string, contracts []string) string {
 
 // StillHeld says what a removed person keeps.
 func StillHeld(who, ledgers string) string {
-	return fmt.Sprintf("Any clone of %s that %s has made still holds the rows, files and history that they could read until now. Nothing can take that back.", ledgers, who)
+	return fmt.Sprintf("Any clone of %s that %s has made still holds the rows, files and history that they could read until now. Nothing can take that back.",
+		ledgers, who)
 }

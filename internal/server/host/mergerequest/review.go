@@ -144,7 +144,8 @@ func (b *Book) MayMerge(q Request, v Review, by objectstore.Account) error {
 		if accepts, err := b.accepts(v, p, by); err != nil {
 			return err
 		} else if !accepts && p.AcceptedBy == "" {
-			return fault.New(fault.ProposalNotAccepted, "Ask "+b.l.Approver(p.Owner)+" for: "+ask, "%s is a proposal, which needs the approval of %s", p.Text, b.l.Approver(p.Owner))
+			return fault.New(fault.ProposalNotAccepted, "Ask "+b.l.Approver(p.Owner)+" for: "+ask,
+				"%s is a proposal, which needs the approval of %s", p.Text, b.l.Approver(p.Owner))
 		}
 	}
 	return nil

@@ -33,10 +33,12 @@ type Retention struct {
 
 func (r Retention) check(hasStore bool) error {
 	if r.KeepDays < 0 || r.KeepDays > maxKeepDays {
-		return fault.New(fault.InvalidValue, "Give a number of days, or 0 to purge a ledger when it is deleted.", "keep-days is %d, but it must be from 0 to %d", r.KeepDays, maxKeepDays)
+		return fault.New(fault.InvalidValue, "Give a number of days, or 0 to purge a ledger when it is deleted.",
+			"keep-days is %d, but it must be from 0 to %d", r.KeepDays, maxKeepDays)
 	}
 	if r.KeepDays > 0 && hasStore {
-		return fault.New(fault.InvalidValue, "Remove keep-days, and keep backups of the ledgers instead.", "keep-days is set, but a host with a store cannot keep deleted ledgers")
+		return fault.New(fault.InvalidValue, "Remove keep-days, and keep backups of the ledgers instead.",
+			"keep-days is set, but a host with a store cannot keep deleted ledgers")
 	}
 	return nil
 }

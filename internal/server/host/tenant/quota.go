@@ -132,5 +132,7 @@ func (h *Host) releaseBytes(place string, n int64) {
 
 // quotaError is the error for an exhausted quota that does not reset each minute.
 func quotaError(most string, args ...any) error {
-	return &answers.Busy{After: time.Hour, Why: fault.New(fault.TooManyRequests, "Ask the person who runs the host for more, or purge a ledger there: aergo db delete OWNER/NAME --purge", "the quota of this owner is used up: the host allows "+most, args...)}
+	why := fault.New(fault.TooManyRequests, "Ask the person who runs the host for more, or purge a ledger there: aergo db delete OWNER/NAME --purge",
+		"the quota of this owner is used up: the host allows "+most, args...)
+	return &answers.Busy{After: time.Hour, Why: why}
 }
