@@ -28,7 +28,11 @@ var unchangedFile = map[string]string{"status": "unchanged"}
 func (a *app) commitCopy(r *repo.Repository, signed *bool) workingcopy.Submit {
 	return func(call repo.Call) (repo.Result, error) {
 		*signed = true
-		return a.submitOrAsk(r, call)
+		res, err := a.submitOrAsk(r, call)
+		if fault.Is(err, fault.ContractOwnerChanged) {
+			a.adviseProposal(fault.Of(err), call.Branch, call.Contract)
+		}
+		return res, err
 	}
 }
 
