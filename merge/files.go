@@ -166,7 +166,7 @@ func (j *judge) pickInput(f *file, e *step) (in plainmerge.Input, err error) {
 	if in.Later, err = j.versionAt(f.steps[len(f.steps)-1].Block, f.name); err != nil {
 		return in, err
 	}
-	in.Theirs.History = plainmerge.NoHistory{}
+	in.Theirs.History, in.IsPick = plainmerge.NoHistory{}, true
 
 	target := j.historyOf(j.Target, block)
 	target.commits = sync.OnceValues(func() ([]plainmerge.Commit, error) { return j.commitsOfTarget(f, block) })
@@ -242,7 +242,7 @@ func (j *judge) mergeFile(f *file, source objectstore.Hash, choose func(plainmer
 			continue
 		}
 
-		isSame, err := result.Equal(first.Version)
+		isSame, err := result.HasSameContent(first.Version)
 		if err != nil {
 			return first, in, err
 		}

@@ -19,6 +19,9 @@ type Input struct {
 	// Later is the version to which further merges will lead theirs, or zero. No renumbered row gets one of its numbers.
 	Later plaindb.Version
 
+	// IsPick tells that ours need not descend from the base.
+	IsPick bool
+
 	// Choose returns the choice for a conflict. It may be nil.
 	Choose func(Conflict) Choice
 	// SharesCommits tells that both sides may have one commit that the base lacks. Counters cannot be added up then.

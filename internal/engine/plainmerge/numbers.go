@@ -208,16 +208,17 @@ func (m *merger) resolveCollisions(t *table) error {
 		}
 
 		comesBack := isHidden && e.rows[base] != nil && e.rows[ours] == nil // the question about its deletion is the only one
+		moved := e
 		if !isFree && !comesBack {
-			keepsBoth, err := m.chooseBetween(t, owner, e)
-			if err != nil {
+			var err error
+			if moved, err = m.chooseBetween(t, owner, e); err != nil {
 				return err
 			}
-			if !keepsBoth {
-				continue
-			}
 		}
-		if err := m.renumber(t, e); err != nil {
+		if moved == nil {
+			continue
+		}
+		if err := m.renumber(t, moved); err != nil {
 			return err
 		}
 		hasRenumbered = true
@@ -225,28 +226,29 @@ func (m *merger) resolveCollisions(t *table) error {
 	return nil
 }
 
-// chooseBetween asks about two rows with one number. It reports whether both stay.
-func (m *merger) chooseBetween(t *table, here, there *entry) (keepsBoth bool, err error) {
+// chooseBetween asks about two rows with one number. It returns the one that stays under another number, or nil. A choice for one side gives
+// up the other row, unless that side has it too.
+func (m *merger) chooseBetween(t *table, here, there *entry) (moved *entry, err error) {
 	conflict, err := t.conflictAbout(here, there)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	m.FollowsRows = m.FollowsRows || t.HasRowidValue()
 	here.isChosen, there.isChosen = true, true
 	conflict.CanKeepBoth = true
 	if m.choiceFor(conflict).Take == TakeBoth {
-		return true, nil
+		return there, nil
 	}
 
 	chosen, other := m.sideFor(conflict), here
 	if chosen == ours {
 		other = there
 	}
-	if other.rows[chosen] != nil { // the chosen side has both rows
-		return true, nil
+	if other.rows[chosen] != nil {
+		return other, nil
 	}
 	other.stays = false
-	return false, nil
+	return nil, nil
 }
 
 // renumber gives a row a number above all that the versions have.

@@ -24,6 +24,10 @@ func (m *merger) mergeSchemas() (err error) {
 		return nil
 	}
 
+	if err := m.checkPickedRenames(); err != nil || len(m.Obstacles) > 0 {
+		return err
+	}
+
 	source, err := m.mergedSource()
 	if err == nil && len(m.Obstacles) == 0 {
 		m.Schema, err = m.Compile(m.Ours.Name, source)
@@ -33,6 +37,32 @@ func (m *merger) mergeSchemas() (err error) {
 		return nil
 	}
 	return err
+}
+
+// checkPickedRenames notes an obstacle if a picked commit renames a column that ours has never had. That would otherwise count as a drop.
+func (m *merger) checkPickedRenames() error {
+	if !m.IsPick {
+		return nil
+	}
+	lost := lostNames(m.Base, m.Ours.Version, m.links[ours])
+	for _, r := range m.links[theirs] {
+		name := columnName{r.Table, r.Column}
+		if r.Column == "" || !slices.Contains(lost, name) {
+			continue
+		}
+
+		commits, err := m.Ours.Commits()
+		if err != nil {
+			return err
+		}
+		hasNewName := columnName{m.links[ours].tableAfter(r.Table), r.To}.isIn(m.Ours.Version)
+		hasDropped := slices.ContainsFunc(commits, func(c Commit) bool { return name.isIn(c.Before) })
+		if !hasNewName && !hasDropped {
+			m.FollowsRows = true
+			m.addObstacle("it renames the column %s.%s, which an earlier commit has added; pick that one first", r.Table, r.Column)
+		}
+	}
+	return nil
 }
 
 // mergedSource gives all three versions the names of both sides, and then merges their declarations.

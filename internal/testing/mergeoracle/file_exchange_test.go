@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -157,6 +158,16 @@ func (e *fileExchange) choose(c repo.Conflict) request.Choice {
 	}
 	e.note("aergo resolve '%s' --%s", strings.TrimSuffix(databaseName+"."+c.Table+"["+text(c.Key[0])+"]."+c.Column, "."), side)
 
+	if c.CanKeepBoth() && side != merge.Both { // a row that the chosen side has under another number stays
+		hasToken := e.tokensOf(side)
+		isShared := func(token string) bool { return hasToken[token] }
+		if side == merge.Ours {
+			there = slices.DeleteFunc(there, isShared)
+		} else {
+			here = slices.DeleteFunc(here, isShared)
+		}
+	}
+
 	switch side {
 	case merge.Both:
 		e.kept = slices.Concat(e.kept, here, there)
@@ -179,6 +190,15 @@ func (e *fileExchange) choose(c repo.Conflict) request.Choice {
 		e.keptRows = append(e.keptRows, e.spotsOf(c))
 	}
 	return choiceAbout(c, side)
+}
+
+// tokensOf returns the values in the file of a side.
+func (e *fileExchange) tokensOf(side merge.Side) map[string]bool {
+	file := e.target.file
+	if side == merge.Theirs {
+		file = e.state[e.source].file
+	}
+	return slicesx.Set(slices.Collect(maps.Values(file.values)))
 }
 
 func tokensIn(cells []any) []string {

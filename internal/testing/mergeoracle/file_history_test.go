@@ -67,6 +67,10 @@ func TestRareHistoriesOfFiles(t *testing.T) {
 		"a row that a merge by cell has brought together with its deletion":   116018800718814,
 		"a picked backfill of a row that a choice has brought back":           31524570819774,
 		"a row that one branch has kept by choice, and two have deleted":      254798035013811,
+		"a picked rename of a column that the target has never had":           240988260224980,
+		"a choice of their row, when they have renumbered ours":               240988260225737,
+		"a choice of our row, when they have renumbered another one of ours":  240988260225752,
+		"crosswise merges of a file with a full-text index":                   240988260226261,
 		"a picked deletion of an edited row that a pick has restated":         273673255653647,
 		"a text key on both sides, under the rowid of another row":            273673255653797,
 	})
