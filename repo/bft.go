@@ -185,6 +185,12 @@ func (r *Repository) finalOutcome(ctx context.Context, t sqlcontract.VerifiedTra
 // finalityTimeout without progress, the remaining ones have the state txWaiting and stay stored. A request may be stored already, or
 // have run. Outcome i belongs to request i.
 func (r *Repository) finalOutcomes(ctx context.Context, list []request.Request) ([]outcome, error) {
+	answers, err := r.finalAnswers(ctx, list)
+	return slicesx.Map(answers, outcomeOfAnswer), err
+}
+
+// finalAnswers is finalOutcomes with the answers themselves.
+func (r *Repository) finalAnswers(ctx context.Context, list []request.Request) ([]Answer, error) {
 	answers, err := r.storeForValidators(list)
 	if err != nil {
 		return nil, err
@@ -192,7 +198,6 @@ func (r *Repository) finalOutcomes(ctx context.Context, list []request.Request) 
 
 	wait := r.newFinalityWait(ctx)
 	defer wait.close()
-	outcomes := make([]outcome, len(list))
 	for i, q := range list {
 		a := answers[i]
 		if a.Waiting {
@@ -205,9 +210,9 @@ func (r *Repository) finalOutcomes(ctx context.Context, list []request.Request) 
 				return nil, errors.Join(err, a.Err)
 			}
 		}
-		outcomes[i] = outcomeOfAnswer(a)
+		answers[i] = a
 	}
-	return outcomes, nil
+	return answers, nil
 }
 
 // storeForValidators stores the requests that can run, in one batch. Their answers are Waiting, like those of requests that ran before.

@@ -135,9 +135,9 @@ func (r *Repository) remoteDestination(p pace) (destination, error) {
 	return toWaiting, err
 }
 
-// Deliver takes signed requests to their producer, who must be the same for all. If that is the key, or if the view has no origin, Deliver
-// is Run. Otherwise the origin gets the named branches and then the requests. A change of the directory goes at once only to a host, and
-// waits for Push elsewhere. Deliver fails if a request is refused.
+// Deliver takes signed requests to their producer, who must be the same for all. If that is the key, or if the view has no origin, Deliver is
+// Run, or gives transactions to the validator that runs here. Otherwise the origin gets the named branches and then the requests. A change of
+// the directory goes at once only to a host, and waits for Push elsewhere. Deliver fails if a request is refused.
 func (r *Repository) Deliver(ctx context.Context, key crypto.Signer, branches []string, list ...request.Request) ([]Answer, error) {
 	r = r.live()
 	if err := r.admitWrite(ctx); err != nil || len(list) == 0 {
@@ -151,7 +151,15 @@ func (r *Repository) Deliver(ctx context.Context, key crypto.Signer, branches []
 	if err != nil {
 		return nil, err
 	}
-	return carrier.forward(ctx, branches, list...)
+	if carrier.to != toValidators {
+		return carrier.forward(ctx, branches, list...)
+	}
+
+	answers, err := r.finalAnswers(ctx, list)
+	if err != nil {
+		return nil, err
+	}
+	return answers, Pushed{Answers: answers}.Err()
 }
 
 // courierFor returns the courier for a request that needs an answer.
@@ -168,10 +176,34 @@ func (r *Repository) courierFor(key crypto.Signer, q request.Request) (courier, 
 	if err != nil {
 		return courier{}, err
 	}
-	if producer == account || r.origin.Use == nil {
-		return courier{r: r, key: key, to: toOwnBlock}, nil
+	if producer != account && r.origin.Use != nil {
+		return courier{r: r, key: key, to: toOrigin}, nil
 	}
-	return courier{r: r, key: key, to: toOrigin}, nil
+
+	validates, err := r.validatesTransactions(q)
+	if err != nil {
+		return courier{}, err
+	}
+	if validates {
+		return courier{r: r, key: key, to: toValidators}, nil
+	}
+	return courier{r: r, key: key, to: toOwnBlock}, nil
+}
+
+// validatesTransactions reports whether a request has transactions for a branch of which a validator runs in this process.
+func (r *Repository) validatesTransactions(q request.Request) (bool, error) {
+	if !q.HasTransactions() {
+		return false, nil
+	}
+	st, err := request.Look(r.ledger, q)
+	if err != nil || st.Branch == "" {
+		return false, err
+	}
+	rec, err := r.ledger.Record(st.Branch)
+	if err != nil {
+		return false, err
+	}
+	return r.validates(rec.ID)
 }
 
 // deliverToDirectory is Deliver for changes of the directory.

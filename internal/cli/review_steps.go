@@ -139,8 +139,33 @@ func (e reviewer) enable(*ucli.Context) error {
 		return err
 	}
 	e.Done("This ledger has merge requests, on its branch %s.", mergerequest.Branch)
+	if err := e.suggestValidators(); err != nil {
+		return err
+	}
 	e.Next("if others clone it from another machine: aergo push origin %s", mergerequest.Branch)
 	return e.app.document(map[string]string{"branch": mergerequest.Branch})
+}
+
+// suggestValidators tells the user if main has validators, and the merge requests have not.
+func (e reviewer) suggestValidators() error {
+	state, err := e.Repo.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	registered, err := state.Branches()
+	if err != nil {
+		return err
+	}
+
+	hasValidators := map[string]bool{}
+	for _, b := range registered {
+		hasValidators[b.Name] = b.Together()
+	}
+	if hasValidators[string(branch.Main)] && !hasValidators[mergerequest.Branch] {
+		e.app.Note("Only one server makes the blocks of %s, so its steps fail or wait on the other validators. To appoint all of them: aergo branch protect %[1]s --producers LIST",
+			mergerequest.Branch)
+	}
+	return nil
 }
 
 // CatchUp signs the steps that follow from a push or a merge, see mergerequest.Book.Due.
