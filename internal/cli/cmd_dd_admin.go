@@ -67,7 +67,7 @@ func setThreshold(a *app, c *ucli.Context) error {
 	if err != nil {
 		return fault.New(fault.InvalidFlagValue, "aergo dd threshold 2", "the threshold must be a number of admins, not %q", c.Args().First())
 	}
-	r, err := a.open()
+	r, err := a.openCurrent() // admins may have joined on the host
 	if err != nil {
 		return err
 	}

@@ -67,7 +67,12 @@ func (d *Directory) grant(account objectstore.Account, role dd.Role) error {
 		if _, err := d.detachFromTeams("invitation", g); err != nil {
 			return err
 		}
-		if err := d.sign("invitation", g); err != nil {
+		err := d.sign("invitation", g)
+		if g.Role == dd.Admin && fault.Is(err, fault.SignaturesMissing) {
+			return fault.New(fault.SignaturesMissing, "Invite the person as a writer. When they have joined, run in a clone: aergo grant admin --to NAME",
+				"a new admin of %s needs the signatures of %d admins, and an invitation has only one", displayName(d.Place), d.Threshold())
+		}
+		if err != nil {
 			return err
 		}
 	}
