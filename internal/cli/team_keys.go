@@ -4,7 +4,6 @@ import (
 	"crypto"
 	"crypto/rand"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
@@ -151,13 +150,9 @@ func requestOf(op dd.SignedOperation) (request.Request, error) {
 
 // joinTeamAccounts lets the key that has just joined sign for the team, wherever it is an admin's.
 func (a *app) joinTeamAccounts(s hostSession, i hosting.Invitation) {
-	mayBeAdmin := i.Role == dd.Admin || slices.ContainsFunc(i.Steps, func(step hosting.Step) bool { return len(step.Keep) > 0 })
-	if !mayBeAdmin {
-		return
-	}
 	var failed error
-	for _, step := range i.Steps {
-		failed = errors.Join(failed, s.FollowAdmins(a.ctx, step.Place))
+	for _, place := range i.AdminPlaces() {
+		failed = errors.Join(failed, s.FollowAdmins(a.ctx, place))
 	}
 	a.warnOfTeamKeys(failed)
 }

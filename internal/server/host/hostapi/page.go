@@ -17,6 +17,8 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -51,6 +53,9 @@ type pageResult struct {
 	Text string      `json:"text,omitempty"`
 	Link string      `json:"link,omitempty"` // the path of an invitation, which lacks its secret
 	Go   string      `json:"go,omitempty"`   // the path of the next page
+
+	AdminOf  []string         `json:"adminOf,omitempty"`  // the places where the key that has joined may have to sign for the team
+	Invitees []ledger.Invitee `json:"invitees,omitempty"` // the new account of an invitation
 
 	Devices       []hosting.Device `json:"devices,omitempty"`
 	NeedsRecovery bool             `json:"needsRecovery,omitempty"` // the person has only one key
@@ -102,6 +107,8 @@ func (c caller) act(client *hosting.Client, a pageAction, other crypto.Signer) (
 		return c.inviteByPage(client, a, other)
 	case "look", "join":
 		return c.joinByPage(client, a, other)
+	case "follow-admins": // after joining, when the caller is the browser's own key
+		return pageResult{}, client.FollowAdmins(c.ctx, a.Place)
 	case "device":
 		owner, err := client.InviteDevice(c.ctx, other)
 		return pageResult{Text: "Open this link on your other device. It is valid once, for an hour:", Link: escaped(hosting.JoinPath + owner)}, err
@@ -172,14 +179,20 @@ func (c caller) inviteByPage(client *hosting.Client, a pageAction, once crypto.S
 	link := pageResult{Text: "Send this link to " + a.Name + ". It is valid once, for seven days:", Link: escaped(hosting.JoinPath + hosting.OwnerOf(a.Place))}
 	if a.Same != "" {
 		link.Text = "The link gives back the account of " + a.Name + ", with its rows, history and remaining roles. " + link.Text
-		_, err := client.InviteAgain(c.ctx, d, who, once)
-		return link, err
+		if _, err := client.InviteAgain(c.ctx, d, who, once); err != nil {
+			return pageResult{}, err
+		}
+		for _, skipped := range client.Skipped {
+			link.Text = fmt.Sprintf("The earlier devices may still sign in %s, where one of its admins must repeat this. %s", skipped.Place, link.Text)
+		}
+		return link, nil
 	}
 
 	linked, err := client.Invite(c.ctx, d, who, once)
 	if !linked {
 		return pageResult{Text: fmt.Sprintf("%s is known here already, is now %s, and keeps any other role.", a.Name, a.Role)}, err
 	}
+	link.Invitees = []ledger.Invitee{{Account: keys.Account(once), Until: who.Expires}}
 	return link, err
 }
 
@@ -196,5 +209,5 @@ func (c caller) joinByPage(client *hosting.Client, a pageAction, browser crypto.
 	if c.host == nil {
 		next = i.Owner
 	}
-	return pageResult{Go: escaped(path.Join("/", next))}, err
+	return pageResult{Go: escaped(path.Join("/", next)), AdminOf: i.AdminPlaces()}, err
 }

@@ -89,6 +89,18 @@ func (i Invitation) Ledger() string {
 	return i.Steps[0].Place
 }
 
+// AdminPlaces returns the places in which the key that joins may be an admin's. There it should also sign for the team.
+func (i Invitation) AdminPlaces() (places []string) {
+	hasOlderAccount := slices.ContainsFunc(i.Steps, func(s Step) bool { return len(s.Keep) > 0 })
+	if i.Role != dd.Admin && !hasOlderAccount {
+		return nil
+	}
+	for _, s := range i.Steps {
+		places = append(places, s.Place)
+	}
+	return places
+}
+
 // Describe says what somebody gets who joins.
 func (i Invitation) Describe() string {
 	switch {

@@ -22,6 +22,7 @@ func Changes() map[string]signing.Planner {
 		"create-branch":         signing.Typed(createBranch),
 		"delete-branch":         signing.Typed(deleteBranch),
 		"enable-merge-requests": signing.Typed(enableMergeRequests),
+		"update-team":           signing.Typed(updateTeam),
 		"save-rows":             signing.Typed(saveRows),
 		"merge":                 signing.Typed(askForMerge),
 		"rebase":                signing.Typed(rebaseBranch),

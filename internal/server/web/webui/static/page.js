@@ -9,6 +9,8 @@ const key = await Key.ofBrowser()
 
 for (const e of document.querySelectorAll('[data-key]')) e.textContent = key.line
 for (const e of document.querySelectorAll('[data-device]')) e.hidden = e.dataset.device === key.account || e.dataset.keys?.includes(key.line + ';')
+const isKnownDevice = !document.querySelector('[data-device]:not([hidden])')
+for (const e of document.querySelectorAll('[data-team-keys]')) e.hidden = !isKnownDevice || e.dataset.teamKeys.includes(key.line + ';')
 
 // told says what went wrong, such as clocks that differ.
 function told (e) { return e.what ? `${e.what}. ${e.next ?? ''}` : e.message }
@@ -134,6 +136,11 @@ async function showResult ({ warning, branch, page }, say, next) {
 
 submits('form[data-change]', async (form, say) => {
   await showResult(await change(form.dataset.change, Object.fromEntries(new FormData(form))), say, form.dataset.next)
+})
+
+submits('form[data-update-team]', async (form, say) => {
+  const { text, warning } = await change('update-team', {})
+  say(`✓ ${text || 'There is nothing that this browser can update.'} ${warning ?? ''}`)
 })
 
 submits('form[data-action]', async (form, say, answer) => {

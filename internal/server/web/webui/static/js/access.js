@@ -1,13 +1,13 @@
 // Invitations, new ledgers, devices and recovery files. The server's side is page.go of the Go package hostapi.
 import { Key, askHost, enter } from '../aergo.js'
 import { readRecoveryFile, saveRecoveryFile } from './recovery.js'
-import { confirmSigning, element } from './sign.js'
+import { change, confirmSigning, element } from './sign.js'
 
 /**
  * @typedef {{ id: string, this: boolean, ledgers: string[] }} Device
- * @typedef {{ text?: string, link?: string, go?: string, devices?: Device[], needsRecovery?: boolean }} Answer
+ * @typedef {{ text?: string, link?: string, go?: string, devices?: Device[], needsRecovery?: boolean, adminOf?: string[], invitees?: object[] }} Answer
  * @typedef {Record<string, string>} Action
- * @typedef {{ title: string, fields: string[][] }} Summary
+ * @typedef {{ title: string, fields: string[][], warning?: string }} Summary
  */
 
 const { address, server } = document.documentElement.dataset
@@ -30,6 +30,51 @@ function invitationKey () {
   const [secret] = location.hash.slice(1).split('.')
   if (!/^[0-9a-f]{64}$/.test(secret)) throw new Error('The link is incomplete. Paste all of it, with the 64 digits after #.')
   return Key.ofSeed(secret)
+}
+
+/**
+ * Uses the invitation of the page. The key of an admin then also joins those that sign for the team.
+ * @param {Action} action
+ */
+async function join (action) {
+  const answer = await ask(action, await invitationKey())
+  try {
+    for (const place of answer.adminOf ?? []) await ask({ action: 'follow-admins', place })
+  } catch (error) {
+    throw new Error(`You have joined, but this browser cannot sign for the team yet: ${messageOf(error)} Go on at ${location.origin}${answer.go}`, { cause: error })
+  }
+  return answer
+}
+
+/**
+ * Invites a person. An editor or admin also gets the right to write the team's tables.
+ * @param {Action} action
+ * @param {Summary} summary
+ */
+async function invite (action, summary) {
+  const edits = action.role === 'editor' || action.role === 'admin'
+  const fields = edits ? [...summary.fields, ['Also edits', "The team's tables. The first editor makes your own imported tables the team's too."]] : summary.fields
+  const warning = action.same && `The link gives back the account of ${action.name}, with its rows and roles. Its present devices stop signing at once.`
+  const answer = await confirmAndAsk(action, { ...summary, fields, warning })
+  return edits ? { ...answer, text: `${await updateTeam(answer.invitees)} ${answer.text}`.trim() } : answer
+}
+
+/**
+ * Updates who edits the team's tables, and returns what to tell. A failure must not hide the link of the invitation.
+ * @param {object[]} [invited]
+ */
+async function updateTeam (invited) {
+  try {
+    const { text, warning = '' } = await change('update-team', { invited }, async () => {})
+    return `${text} ${warning}`.trim()
+  } catch (error) {
+    return `The person cannot write the team's tables yet: ${messageOf(error)} After they have joined, choose “Update the team”.`
+  }
+}
+
+/** @param {unknown} error */
+function messageOf (error) {
+  return error instanceof Error ? error.message : String(error)
 }
 
 /**
@@ -71,7 +116,9 @@ async function run (form, summary) {
   const action = { action: form.dataset.host ?? '', place: form.dataset.place ?? '', ...Object.fromEntries(data) }
   switch (action.action) {
     case 'join': // its page is the summary
-      return ask(action, await invitationKey())
+      return join(action)
+    case 'invite':
+      return invite(action, summary)
     case 'create':
       return createLedger(action, summary)
     case 'recover':
@@ -85,6 +132,15 @@ async function run (form, summary) {
       await ask(action)
       return { go: location.pathname }
   }
+  return confirmAndAsk(action, summary)
+}
+
+/**
+ * Runs an action that may answer with a link.
+ * @param {Action} action
+ * @param {Summary} summary
+ */
+async function confirmAndAsk (action, summary) {
   await confirmSigning(summary)
   const secret = randomSecret() // of a one-time key, which only the fragment of the link will have
   const answer = await ask(action, browser, await Key.ofSeed(secret))

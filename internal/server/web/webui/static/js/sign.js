@@ -39,12 +39,13 @@ export async function confirmSigning ({ title, fields = [], warning }) {
  * Makes a change of the Go package webui/edit, after the person has confirmed it. Throws Refused or Cancelled.
  * @param {string} name
  * @param {object} input
+ * @param {(summary: Summary) => Promise<void>} confirm replaces the dialog for a step of something that the person has confirmed already
  * @returns {Promise<Result>}
  */
-export async function change (name, input) {
+export async function change (name, input, confirm = confirmSigning) {
   const key = await Key.ofBrowser()
   const { summary, digest } = await exchange(key, name, { input })
-  await confirmSigning(summary)
+  await confirm(summary)
   const { result } = await exchange(key, name, { input, confirmed: digest })
   return result
 }
