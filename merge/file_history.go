@@ -111,6 +111,13 @@ func (h lineHistory) HasReceived(key []byte) (hasReceived bool, err error) {
 				hasReceived = isRename || write.restores()
 				return false, err
 			}
+			if write.header.Kind != sqlcontract.KindPatch || len(b.Parents) < 2 {
+				continue
+			}
+			// A patch puts a chosen row in the place of another one without deleting that.
+			if hasReceived, err = h.line.haveOtherOrigins(h.base, b.Parents[1], key); err != nil || hasReceived {
+				return false, err
+			}
 		}
 		return true, nil
 	})

@@ -87,12 +87,13 @@ func (j *judge) redone(e *step, r rowStates, atHead []any) []any {
 // HasOvertaken tells whether the target has an edit among the candidates that changes a row of an earlier one, which is among the picks.
 // Only a merge keeps the order of the two.
 func (p *Past) HasOvertaken(candidates []Candidate, picks []Pick) (bool, error) {
-	if len(picks) == len(candidates) {
-		return false, nil
+	isRestatedDeploy, err := p.restatedDeploys(candidates)
+	if err != nil || len(picks) == len(candidates) && len(isRestatedDeploy) == 0 {
+		return false, err
 	}
 	isPicked := make(map[objectstore.Hash]bool, len(picks))
 	for _, pick := range picks {
-		isPicked[pick.Transaction.ID()] = true
+		isPicked[pick.Transaction.ID()] = !isRestatedDeploy[pick.Transaction.ID()]
 	}
 
 	rows, arriving := sourceRows{Past: p}, map[string]bool{}
@@ -110,7 +111,7 @@ func (p *Past) HasOvertaken(candidates []Candidate, picks []Pick) (bool, error) 
 		}
 
 		overlaps := slices.ContainsFunc(changes, func(change sqlcontract.RowChange) bool { return arriving[string(change.Key)] })
-		if !c.edits || !overlaps {
+		if isEdit := c.edits || isRestatedDeploy[c.Transaction.ID()]; !isEdit || !overlaps {
 			continue
 		}
 		if has, err := p.hasRun(c.Transaction.ID()); err != nil || has {
@@ -118,4 +119,27 @@ func (p *Past) HasOvertaken(candidates []Candidate, picks []Pick) (bool, error) 
 		}
 	}
 	return false, nil
+}
+
+// restatedDeploys returns the ids of the deploys among the candidates that the target has restated. Those of a tracked file can change rows.
+func (p *Past) restatedDeploys(candidates []Candidate) (map[objectstore.Hash]bool, error) {
+	ids := map[objectstore.Hash]bool{}
+	for _, c := range candidates {
+		header, err := sqlcontract.DecodeHeader(c.Transaction.Data)
+		if err != nil {
+			return nil, err
+		}
+		if header.Kind != sqlcontract.KindDeploy {
+			continue
+		}
+
+		isRestated, err := p.HasRestated(c.Transaction.ID())
+		if err != nil {
+			return nil, err
+		}
+		if isRestated {
+			ids[c.Transaction.ID()] = true
+		}
+	}
+	return ids, nil
 }

@@ -17,6 +17,7 @@ type entry struct {
 	isEditedLater bool  // one side has deleted it, and the other one has written it apart from a migration
 	isUnmatched   bool  // one side lacks it, although it has the commit that has inserted it
 	isChosen      bool  // a conflict was about it
+	mayBeDeleted  bool  // the conflict about its deletion is open
 	number        int64 // in the result, if its table has numbers
 }
 

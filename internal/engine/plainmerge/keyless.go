@@ -110,9 +110,9 @@ func (t *table) isDisputedElsewhere(old row, added []row, side int) bool {
 	return slices.ContainsFunc(added, func(new row) bool { return t.resemblance(old, new) > inPlace })
 }
 
-// isChangedBy tells whether a side has no row, or another content, under the key of a row of the base.
+// isChangedBy tells whether a side has no row, or other cells, under the key of a row of the base.
 func (t *table) isChangedBy(side int, all [3]row) bool {
-	return all[side] == nil || !sameCells(t.content(all[base]), t.content(all[side]))
+	return !t.sameCells(all[base], all[side])
 }
 
 // storedUnder returns the rows that the three versions have under a number.

@@ -7,11 +7,13 @@ import (
 )
 
 // After a cherry-pick or a rebase, both sides can have a migration that the base lacks. If one of them has renamed or dropped its columns since,
-// a comparison with the base would take the other side's columns for additions of its own. So the migration is applied to the base first.
+// a comparison with the base would take the other side's columns for additions of its own. It would also take the backfill for an edit of each row.
+// So the migration is applied to the base first.
 
 // baseWithSharedMigrations returns the base with each commit that has given both sides the same new columns or tables.
 func baseWithSharedMigrations(in Input) (plaindb.Version, error) {
-	if !in.SharesCommits || in.Ours.Source == in.Theirs.Source {
+	hasOneSchema := in.Ours.Source == in.Base.Source && in.Theirs.Source == in.Base.Source
+	if !in.SharesCommits || hasOneSchema {
 		return in.Base, nil
 	}
 	migrations, err := sharedMigrations(in)

@@ -150,8 +150,10 @@ func (m *merger) decideDeletion(t *table, e *entry) error {
 	if err != nil {
 		return err
 	}
+	open := len(m.Conflicts)
 	e.isChosen = true
 	e.stays = e.rows[m.sideFor(conflict)] != nil
+	e.mayBeDeleted = len(m.Conflicts) > open
 	return nil
 }
 
@@ -209,7 +211,11 @@ func (m *merger) resolveCollisions(t *table) error {
 
 		comesBack := isHidden && e.rows[base] != nil && e.rows[ours] == nil // the question about its deletion is the only one
 		moved := e
-		if !isFree && !comesBack {
+		switch {
+		case isFree, comesBack:
+		case isHidden && owner.mayBeDeleted: // that choice comes first, because it may leave only one row
+			m.FollowsRows = true
+		default:
 			var err error
 			if moved, err = m.chooseBetween(t, owner, e); err != nil {
 				return err

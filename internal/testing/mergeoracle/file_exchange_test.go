@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -158,14 +157,11 @@ func (e *fileExchange) choose(c repo.Conflict) request.Choice {
 	}
 	e.note("aergo resolve '%s' --%s", strings.TrimSuffix(databaseName+"."+c.Table+"["+text(c.Key[0])+"]."+c.Column, "."), side)
 
-	if c.CanKeepBoth() && side != merge.Both { // a row that the chosen side has under another number stays
-		hasToken := e.tokensOf(side)
-		isShared := func(token string) bool { return hasToken[token] }
-		if side == merge.Ours {
-			there = slices.DeleteFunc(there, isShared)
-		} else {
-			here = slices.DeleteFunc(here, isShared)
-		}
+	switch { // a row that the chosen side has under another number stays
+	case c.CanKeepBoth() && side == merge.Ours && e.target.file.hasRowWith(there):
+		there = nil
+	case c.CanKeepBoth() && side == merge.Theirs && e.state[e.source].file.hasRowWith(here):
+		here = nil
 	}
 
 	switch side {
@@ -192,13 +188,12 @@ func (e *fileExchange) choose(c repo.Conflict) request.Choice {
 	return choiceAbout(c, side)
 }
 
-// tokensOf returns the values in the file of a side.
-func (e *fileExchange) tokensOf(side merge.Side) map[string]bool {
-	file := e.target.file
-	if side == merge.Theirs {
-		file = e.state[e.source].file
-	}
-	return slicesx.Set(slices.Collect(maps.Values(file.values)))
+// hasRowWith reports whether a file has a row whose tag is among some tokens.
+func (f fileContent) hasRowWith(tokens []string) bool {
+	return slices.ContainsFunc(tokens, func(token string) bool {
+		_, hasRow := f.numbers[token]
+		return hasRow
+	})
 }
 
 func tokensIn(cells []any) []string {
@@ -270,7 +265,12 @@ func (e *fileExchange) mayUndoChoices() bool {
 // hasRenamedEmptyColumn reports whether a column that a file has twice was renamed without a value. A commit shows that as a drop and an addition.
 func (e *fileExchange) hasRenamedEmptyColumn(twice spot) bool {
 	hasValue := func(a *assertion) bool { return a.row != "" && a.heading() == twice }
-	return twice.row == "" && !slices.ContainsFunc(e.written, hasValue)
+	givesValue := func(i *intention) bool { return slices.ContainsFunc(i.asserts, hasValue) }
+	renamesEmpty := func(i *intention) bool {
+		isRename := i.valueOf(twice) != "" && slices.ContainsFunc(i.retracts, func(r *retraction) bool { return r.of.spot == twice })
+		return isRename && !slices.ContainsFunc(i.saw, givesValue)
+	}
+	return twice.row == "" && slices.ContainsFunc(e.target.known.with(e.brought...), renamesEmpty)
 }
 
 // checkResult lets sqlite3 judge the merged file, and compares it with the intentions and the choices.
