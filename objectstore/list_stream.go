@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
@@ -184,13 +185,11 @@ func (b *ListBuffer) Write(p []byte) (int, error) {
 }
 
 func (b *ListBuffer) createFile() {
-	f, err := os.CreateTemp("", "aergo-list")
+	file, err := tempdir.File()
 	if err != nil {
 		return // without a folder for temporary files, the list stays in memory
 	}
-	if b.file = f; os.Remove(f.Name()) != nil { // Windows does not remove an open file
-		runtime.AddCleanup(b, func(f *os.File) { _, _ = f.Close(), os.Remove(f.Name()) }, f)
-	}
+	b.file = file
 }
 
 // List returns the list that was written. Like DecodeList, it accepts only the exact form.

@@ -9,11 +9,11 @@ import (
 	"io"
 	"io/fs"
 	"math"
-	"os"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/gc"
 )
@@ -98,12 +98,12 @@ func (r *Repository) verifyArchive(ctx context.Context, cut gc.Cut, at ArchivePl
 	}
 	from := ReadBundle(file)
 	defer from.Close()
-	dir, err := os.MkdirTemp("", "aergo-archive-")
+	dir, err := tempdir.New("archive")
 	if err != nil {
 		return 0, fault.MarkOS(err)
 	}
-	defer os.RemoveAll(dir)
-	clone, did, err := Clone(ctx, dir, r.ledger.ID(), from, FetchOptions{Execute: math.MaxInt, NoFiles: true, Unpublished: keyless}, Options{Now: r.clock})
+	defer dir.Remove()
+	clone, did, err := Clone(ctx, dir.Path, r.ledger.ID(), from, FetchOptions{Execute: math.MaxInt, NoFiles: true, Unpublished: keyless}, Options{Now: r.clock})
 	if err != nil {
 		return 0, err
 	}

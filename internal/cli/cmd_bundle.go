@@ -5,12 +5,12 @@ import (
 	"io"
 	"io/fs"
 	"math"
-	"os"
 	"path/filepath"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
@@ -140,13 +140,13 @@ func bundleVerify(a *app, c *ucli.Context) error {
 		return err
 	}
 	defer from.Close()
-	dir, err := os.MkdirTemp("", "aergo-verify-")
+	dir, err := tempdir.New("verify")
 	if err != nil {
 		return fault.MarkOS(err)
 	}
-	defer os.RemoveAll(dir)
+	defer dir.Remove()
 	bar := a.Progress("blocks", -1)
-	r, did, err := repo.Clone(a.ctx, filepath.Join(dir, "clone"), ledger, from, repo.FetchOptions{Execute: math.MaxInt, Unpublished: c.Bool("unpublished"), Progress: func(_ string, done, total int) { bar.Set(done, total) }}, repo.Options{})
+	r, did, err := repo.Clone(a.ctx, filepath.Join(dir.Path, "clone"), ledger, from, repo.FetchOptions{Execute: math.MaxInt, Unpublished: c.Bool("unpublished"), Progress: func(_ string, done, total int) { bar.Set(done, total) }}, repo.Options{})
 	bar.End()
 	if err != nil {
 		return err

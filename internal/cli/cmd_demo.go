@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
@@ -62,12 +63,12 @@ func demoCommand(a *app) *cmdline.Command {
 func runDemo(a *app, c *ucli.Context) error {
 	dir := a.path(c.String("keep"))
 	if dir == "" || !c.IsSet("keep") {
-		tmp, err := os.MkdirTemp("", "aergo-demo-")
+		tmp, err := tempdir.New("demo")
 		if err != nil {
 			return fmt.Errorf("making a folder for the demo: %w", err)
 		}
-		defer func() { _ = os.RemoveAll(tmp) }()
-		dir = tmp
+		defer tmp.Remove()
+		dir = tmp.Path
 	} else if err := newFolder(dir); err != nil {
 		return err
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
@@ -69,12 +69,15 @@ func gitGate(a *app, r *repo.Repository) (g *gitbridge.Projection, done func() e
 	if !a.cmd.Bool("read-only") {
 		return gitbridge.Use(r)
 	}
-	dir, err := os.MkdirTemp("", "aergo-git-")
+	dir, err := tempdir.New("git")
 	if err != nil {
 		return nil, nil, fault.MarkOS(err)
 	}
-	g, err = gitbridge.Open(r.Ledger(), dir)
-	return g, func() error { return errors.Join(g.Close(), os.RemoveAll(dir)) }, err
+	g, err = gitbridge.Open(r.Ledger(), dir.Path)
+	if err != nil {
+		return nil, nil, errors.Join(err, dir.Remove())
+	}
+	return g, func() error { return errors.Join(g.Close(), dir.Remove()) }, nil
 }
 
 func gitExport(a *app, c *ucli.Context) (err error) {
@@ -209,13 +212,13 @@ func gitVerify(a *app, c *ucli.Context) error {
 		return err
 	}
 	defer from.Close()
-	dir, err := os.MkdirTemp("", "aergo-verify-")
+	dir, err := tempdir.New("verify")
 	if err != nil {
 		return fault.MarkOS(err)
 	}
-	defer os.RemoveAll(dir)
+	defer dir.Remove()
 	bar := a.Progress("blocks", -1)
-	r, did, err := repo.Clone(a.ctx, filepath.Join(dir, "ledger"), id, from, repo.FetchOptions{Progress: func(_ string, done, total int) { bar.Set(done, total) }}, repo.Options{})
+	r, did, err := repo.Clone(a.ctx, filepath.Join(dir.Path, "ledger"), id, from, repo.FetchOptions{Progress: func(_ string, done, total int) { bar.Set(done, total) }}, repo.Options{})
 	bar.End()
 	if err != nil {
 		return err
@@ -226,7 +229,7 @@ func gitVerify(a *app, c *ucli.Context) error {
 			return b.Refused
 		}
 	}
-	if err := from.Check(a.ctx, r, filepath.Join(dir, "git")); err != nil {
+	if err := from.Check(a.ctx, r, filepath.Join(dir.Path, "git")); err != nil {
 		return err
 	}
 	a.Done("Every commit matches its block: %s, %s; all signatures and rights are valid.  id %s", human.Plural(did.Blocks, "block"), human.Plural(did.Transactions, "transaction"), jsonview.ID(r.Ledger().ID()))

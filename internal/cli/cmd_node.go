@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
@@ -137,12 +138,12 @@ func atHub(a *app, key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Tab
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "aergo-hub")
+	dir, err := tempdir.New("hub")
 	if err != nil {
 		return fault.MarkOS(err)
 	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	hub, err := horde.OpenHub(a.ctx, dir, &sync.Client{Address: at, Key: key}, repo.Options{})
+	defer dir.Remove()
+	hub, err := horde.OpenHub(a.ctx, dir.Path, &sync.Client{Address: at, Key: key}, repo.Options{})
 	if err != nil {
 		return a.stranger(key, role, err)
 	}

@@ -3,12 +3,12 @@ package cli
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/peers/witness"
@@ -54,17 +54,17 @@ func checkRecords(a *app, check *witness.Check, given string) error {
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "aergo-")
+	dir, err := tempdir.New("witness")
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.RemoveAll(dir) }()
+	defer dir.Remove()
 	from, _, id, err := a.source(given, key)
 	if err != nil {
 		return fmt.Errorf("reading the witness: %w", err)
 	}
 	defer from.Close()
-	w, did, err := repo.Clone(a.ctx, filepath.Join(dir, "witness"), id, from, repo.FetchOptions{Branches: []string{stamp.WitnessBranch}}, repo.Options{})
+	w, did, err := repo.Clone(a.ctx, filepath.Join(dir.Path, "witness"), id, from, repo.FetchOptions{Branches: []string{stamp.WitnessBranch}}, repo.Options{})
 	if w != nil {
 		defer func() { _ = w.Close() }() // the clone is deleted
 	}

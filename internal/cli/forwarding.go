@@ -14,6 +14,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/control"
@@ -146,12 +147,12 @@ func (a *app) standIn(dir string, key crypto.Signer) (path string, done func(), 
 	if err != nil {
 		return "", nil, err
 	}
-	tmp, err := os.MkdirTemp("", "aergo-")
+	tmp, err := tempdir.New("clone")
 	if err != nil {
 		return "", nil, err
 	}
-	done = func() { _ = os.RemoveAll(tmp) }
-	r, did, err := repo.Clone(a.ctx, filepath.Join(tmp, filepath.Base(dir)), objectstore.Hash{}, from, repo.FetchOptions{}, repo.Options{})
+	done = func() { _ = tmp.Remove() }
+	r, did, err := repo.Clone(a.ctx, filepath.Join(tmp.Path, filepath.Base(dir)), objectstore.Hash{}, from, repo.FetchOptions{}, repo.Options{})
 	if err == nil {
 		err = errors.Join(did.Err(), r.Close())
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/cli/importview"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -34,7 +34,7 @@ func ReadTable(ctx context.Context, in io.Reader, o Options) (_ *Batch, err erro
 	b := &Batch{}
 	file, ok := in.(io.ReadSeeker)
 	if !ok || !o.Rereadable {
-		if b.spool, err = os.CreateTemp("", "aergo-batch"); err != nil {
+		if b.spool, err = tempdir.File(); err != nil {
 			return nil, err
 		}
 		file = b.spool

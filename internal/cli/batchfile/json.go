@@ -4,7 +4,6 @@ package batchfile
 import (
 	"bufio"
 	"bytes"
-	"errors"
 	"io"
 	"os"
 	"slices"
@@ -58,7 +57,7 @@ func (b *Batch) Close() error {
 	if b.spool == nil {
 		return nil
 	}
-	return errors.Join(b.spool.Close(), os.Remove(b.spool.Name()))
+	return b.spool.Close()
 }
 
 // ReadJSON reads a file with such a JSON object on each line. JSON is in Unicode, so no other encoding is inferred.

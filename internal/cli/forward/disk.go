@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 )
@@ -235,12 +236,12 @@ func copyFile(from Disk, source string, to Disk, target string) error {
 
 // inTempDir lets a function write a file of the same name in a temporary folder.
 func (d Disk) inTempDir(name string, write func(path string) error) (path string, done func(), err error) {
-	dir, err := os.MkdirTemp("", "aergo-")
+	dir, err := tempdir.New("file")
 	if err != nil {
 		return "", nil, err
 	}
-	done = func() { _ = os.RemoveAll(dir) }
-	path = filepath.Join(dir, filepath.Base(name))
+	done = func() { _ = dir.Remove() }
+	path = filepath.Join(dir.Path, filepath.Base(name))
 	if err := write(path); err != nil {
 		done()
 		return "", nil, err

@@ -19,7 +19,7 @@ import (
 const module = "github.com/aergo-git/aergo-git/"
 
 // allowed lists, for each package, the packages of ours that it may import.
-// decimal, internal/base/activity, internal/base/fault, internal/base/atomicfile, internal/base/gcpace, internal/base/health, internal/base/jsontext, internal/base/lazyregexp, internal/base/memo and internal/base/slicesx are open to all. A package that is not listed fails the test:
+// decimal, internal/base/activity, internal/base/fault, internal/base/atomicfile, internal/base/gcpace, internal/base/health, internal/base/jsontext, internal/base/lazyregexp, internal/base/memo, internal/base/slicesx and internal/base/tempdir are open to all. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
 	"decimal":                             "",
@@ -40,6 +40,7 @@ var allowed = map[string]string{
 	"internal/base/retry":                 "",
 	"internal/base/slicesx":               "",
 	"internal/base/jsontext":              "",
+	"internal/base/tempdir":               "",
 	"internal/base/lazyregexp":            "",
 	"internal/testing/mergeoracle":        "",
 	"internal/testing/released":           "",
@@ -235,7 +236,7 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no import rule yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"decimal": true, "internal/base/activity": true, "internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/gcpace": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/lazyregexp": true, "internal/base/memo": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
+		may := map[string]bool{"decimal": true, "internal/base/activity": true, "internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/gcpace": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/lazyregexp": true, "internal/base/memo": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true, "internal/base/tempdir": true}
 		for _, p := range strings.Fields(rule) {
 			may[p] = true
 		}

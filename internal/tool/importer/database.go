@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
@@ -25,8 +26,8 @@ const (
 type sqliteSource struct {
 	conn *sqlite.Conn
 	name string
-	temp string   // folder of the copy, or ""
-	only []string // imports these tables; empty: all
+	temp *tempdir.Dir // folder of the copy, or nil
+	only []string     // imports these tables; empty: all
 
 	lacks []string // what the file has, and the database that was made from it lacks
 	shows string   // what shows the SQL of the file
@@ -36,7 +37,7 @@ func (s *sqliteSource) close() (err error) {
 	if s.conn != nil {
 		err = s.conn.Close()
 	}
-	return errors.Join(err, os.RemoveAll(s.temp))
+	return errors.Join(err, s.temp.Remove())
 }
 
 // SideFiles has the endings of the files beside a SQLite database that decide its rows.
@@ -77,10 +78,10 @@ func openDatabase(ctx context.Context, path string, o Options) (_ source, err er
 		}
 	}()
 	if head[18] == 2 || head[19] == 2 { // it has a write-ahead log
-		if s.temp, err = os.MkdirTemp("", "aergo-import"); err != nil {
+		if s.temp, err = tempdir.New("import"); err != nil {
 			return nil, err
 		}
-		copied := filepath.Join(s.temp, "db")
+		copied := filepath.Join(s.temp.Path, "db")
 		if err = copyFile(ctx, path, copied); err == nil {
 			err = copyFile(ctx, path+"-wal", copied+"-wal")
 		}
@@ -89,7 +90,7 @@ func openDatabase(ctx context.Context, path string, o Options) (_ source, err er
 		}
 		path = copied
 	}
-	if s.conn, err = sqlite.Open(path, sqlite.Options{ReadOnly: s.temp == "", NoPreupdate: true, CacheKiB: 16 << 10}); err != nil {
+	if s.conn, err = sqlite.Open(path, sqlite.Options{ReadOnly: s.temp == nil, NoPreupdate: true, CacheKiB: 16 << 10}); err != nil {
 		return nil, s.broken(err)
 	}
 	s.conn.Limit(sqlite.LimitLength, limitsOf(o.Dialect).read)

@@ -20,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -74,10 +75,10 @@ func openDump(ctx context.Context, path string, dolt bool, o Options) (_ source,
 	if err = s.pass(ctx, file, dolt); err != nil {
 		return nil, err
 	}
-	if s.temp, err = os.MkdirTemp("", "aergo-import"); err != nil {
+	if s.temp, err = tempdir.New("import"); err != nil {
 		return nil, err
 	}
-	if s.conn, err = sqlite.Open(filepath.Join(s.temp, "db"), sqlite.Options{NoPreupdate: true, CacheKiB: 16 << 10}); err != nil {
+	if s.conn, err = sqlite.Open(filepath.Join(s.temp.Path, "db"), sqlite.Options{NoPreupdate: true, CacheKiB: 16 << 10}); err != nil {
 		return nil, err
 	}
 	s.conn.SetProgress(100, func() bool { return ctx.Err() != nil })

@@ -59,7 +59,7 @@ func (s *dumpSource) tryRules(ctx context.Context, t *Table, rules []rule) (err 
 		return errBroken
 	}
 
-	path := filepath.Join(s.temp, "trial")
+	path := filepath.Join(s.temp.Path, "trial")
 	db, err := sqlite.Open(path, sqlite.Options{NoPreupdate: true, CacheKiB: 16 << 10})
 	if err != nil {
 		return err

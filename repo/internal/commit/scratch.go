@@ -1,7 +1,6 @@
 package commit
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -25,6 +25,7 @@ type Scratch struct {
 
 	mu     sync.Mutex   // taken after Pipeline.mu
 	dir    string       // "" until it is needed
+	temp   *tempdir.Dir // is dir if that is not among the working trees, and otherwise nil
 	idle   []*workspace // the least recently used first
 	shared map[any]io.Closer
 	era    int // counts the calls of clear
@@ -50,13 +51,17 @@ func (s *Scratch) prepare() error {
 }
 
 // newDir makes a folder. The caller holds mu.
-func (s *Scratch) newDir() (_ string, err error) {
+func (s *Scratch) newDir() (string, error) {
 	if config := s.p.config; s.dir == "" && (config.TreeDir == "" || config.TempTrees) {
-		s.dir, err = os.MkdirTemp("", "aergo-")
+		temp, err := tempdir.New("transactions")
+		if err != nil {
+			return "", err
+		}
+		s.temp, s.dir = temp, temp.Path
 	} else if s.dir == "" {
 		s.dir = filepath.Join(config.TreeDir, scratchDir)
 	}
-	if err := cmp.Or(err, os.MkdirAll(s.dir, 0o700)); err != nil {
+	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return "", err
 	}
 	return os.MkdirTemp(s.dir, "")
@@ -174,7 +179,8 @@ func (s *Scratch) clear() (err error) {
 		err = errors.Join(err, object.Close())
 	}
 	_ = os.RemoveAll(s.dir) // on Windows a session may still have a file open, which the next process deletes
-	s.dir, s.idle, s.era = "", nil, s.era+1
+	_ = s.temp.Remove()     // likewise
+	s.dir, s.temp, s.idle, s.era = "", nil, nil, s.era+1
 	clear(s.shared)
 	return err
 }
