@@ -6,8 +6,6 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -38,32 +36,12 @@ func (s bftAdapter) Changed() <-chan struct{} { return s.r.changed.Next() }
 func (s bftAdapter) Update(change func(objectstore.Batch) error) error {
 	return s.r.pipeline.Update(change)
 }
-func (s bftAdapter) Place() (string, error) { return s.r.votesFolderIdentity() }
+func (s bftAdapter) Place() (string, error)               { return s.r.placeOfVote() }
+func (s bftAdapter) OwnsVotes(place string) (bool, error) { return s.r.ownsVotes(place) }
 
 func (s bftAdapter) Approve(a dd.SignedApproval, id objectstore.Hash) error {
 	_, err := s.r.storeApproval(a, id)
 	return err
-}
-
-func (r *Repository) votesDir() string { return filepath.Join(r.dir, metaDir, "votes") }
-
-// votesFolderIdentity identifies the repository's folder with commit.FolderIdentity.
-func (r *Repository) votesFolderIdentity() (string, error) {
-	if r.dir == "" {
-		return "", nil
-	}
-	if err := r.beforeSigning(); err != nil {
-		return "", err
-	}
-	dir := r.votesDir()
-	here, err := commit.FolderIdentity(dir)
-	if !errors.Is(err, os.ErrNotExist) {
-		return here, err
-	}
-	if err := commit.MarkFolder(dir); err != nil {
-		return "", fmt.Errorf("marking the folder of a validator: %w", err)
-	}
-	return commit.FolderIdentity(dir)
 }
 
 // proposer returns the signer of a block in a round.

@@ -21,7 +21,8 @@ import (
 func (r *Repository) startDirectoryValidator(ctx context.Context, running *sync.WaitGroup, head dd.State, by validator.Config) error {
 	run, err := r.ddValidators.Join(head, directory.Config{
 		Account: by.Account, Send: by.Send, Log: by.Log, Now: r.ledger.Now, RoundTime: validator.RoundTime,
-		Directory: r.ledger.DD(), Store: r.ledger.Store(), Accept: r.replica().AcceptDirectory, Changed: r.reconfigured.Next, Place: r.votesFolderIdentity,
+		Directory: r.ledger.DD(), Store: r.ledger.Store(), Accept: r.replica().AcceptDirectory, Changed: r.reconfigured.Next,
+		Place: r.placeOfVote, OwnsVotes: r.ownsVotes,
 		Sign: func(ballot objectstore.Hash) ([]byte, error) { return r.signDirectoryBallot(by, ballot) },
 	})
 	if run == nil {

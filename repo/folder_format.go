@@ -34,7 +34,7 @@ func (r *Repository) checkFormat() error {
 // markFormat marks the folder if its ledger has left engine 1. Call it before another program can open the store. If the process
 // dies first, version 1 still refuses every block of engine 2 as newer.
 func (r *Repository) markFormat() error {
-	if r.stamp.dir == "" || r.ledger.DD() == nil { // the store is in memory or read-only, or has no ledger
+	if r.stamp.Dir == "" || r.ledger.DD() == nil { // the store is in memory or read-only, or has no ledger
 		return nil
 	}
 	if _, err := os.Stat(formatFile(r.dir)); err == nil {

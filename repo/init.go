@@ -71,7 +71,7 @@ func (r *Repository) createStore(on vfs.FS, o Options) error {
 	}
 	err := r.checkEmpty()
 	if err == nil {
-		err = r.stamp.create()
+		err = r.stamp.Create()
 	}
 	if err == nil || on != nil && errors.Is(err, errLeftOver) {
 		return nil
@@ -91,7 +91,7 @@ func (r *Repository) createStore(on vfs.FS, o Options) error {
 	if err := r.openStore(on, o); err != nil {
 		return err
 	}
-	if err := r.stamp.create(); err != nil {
+	if err := r.stamp.Create(); err != nil {
 		return errors.Join(err, r.ledger.Store().Close())
 	}
 	return nil

@@ -84,10 +84,18 @@ func (n *node) reportAbstention(abstains bool) {
 
 // load reads the saved votes. It marks them as lost if the folder is a copy, or has none although the account may have voted.
 func (n *node) load() (votes, error) {
-	v, found, err1 := readVotes(n.Store, n.Account)
-	here, err2 := n.Place()
-	head, err3 := n.Directory.Head()
-	if err := errors.Join(err1, err2, err3); err != nil || found && v.Place == here {
+	v, found, err := readVotes(n.Store, n.Account)
+	if err != nil {
+		return v, err
+	}
+	if found {
+		if owns, err := n.OwnsVotes(v.Place); owns || err != nil {
+			return v, err
+		}
+	}
+
+	head, err := n.Directory.Head()
+	if err != nil {
 		return v, err
 	}
 	parent, err := n.Directory.At(head.Block().Parent)

@@ -20,9 +20,10 @@ type Config struct {
 
 	Directory *dd.Directory
 	Store     *objectstore.DB
-	Accept    func([]dd.SealedBlock) error // verifies blocks, and adds them to the directory
-	Changed   func() <-chan struct{}       // the channel is closed when the directory changes next
-	Place     func() (string, error)       // identifies the replica's folder; a copy has another place
+	Accept    func([]dd.SealedBlock) error     // verifies blocks, and adds them to the directory
+	Changed   func() <-chan struct{}           // the channel is closed when the directory changes next
+	Place     func() (string, error)           // returns what to save with a vote
+	OwnsVotes func(place string) (bool, error) // is false for votes that came with a copy or a restored backup
 
 	// Send passes a message to another validator, which gives it to Receive. It may lose messages, and must not block.
 	Send      func(to object.Account, message []byte)

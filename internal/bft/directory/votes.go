@@ -65,7 +65,7 @@ func writeVotes(refs object.Refs, b object.Batch, a object.Account, v votes) err
 	return b.SetRef(refVotes+string(a), old, data)
 }
 
-// Restore declares that this replica has all votes of its validator, although its folder was moved or copied. place is Config.Place.
+// Restore declares that this replica has all votes of its validator, although its folder was copied or restored. place is Config.Place.
 func Restore(head dd.State, refs object.Refs, b object.Batch, place func() (string, error)) error {
 	for _, a := range head.Validators() { // the replica does not know with which key it is served
 		v, _, err := readVotes(refs, a)

@@ -30,8 +30,10 @@ type Repository interface {
 	Update(func(objectstore.Batch) error) error
 	// Approve verifies an approval and stores it. id is that of its request.
 	Approve(a dd.SignedApproval, id objectstore.Hash) error
-	// Place identifies the repository's folder. A copy of the folder has another place.
+	// Place returns what to save with a vote, so that OwnsVotes can recognise it.
 	Place() (string, error)
+	// OwnsVotes reports whether votes with a place were saved in this folder. It is false in a copy or a restored backup.
+	OwnsVotes(place string) (bool, error)
 
 	// Run runs calls for up to a quarter of a round, and stores their block. With a nil block context it only tries them on the head.
 	Run(ctx context.Context, bc *BlockContext, calls []sqlcontract.Transaction) (RunResult, error)

@@ -39,7 +39,7 @@ func (n *node) loadState(head branch.Block) (simplex.State, error) {
 		return m.State, err
 	} else if err := wire.UnmarshalLimit(data, &m, objectstore.MaxRefValue); err != nil {
 		return m.State, fmt.Errorf("the saved votes of this validator: %w", err)
-	} else if here, err := n.repo.Place(); err != nil || here == m.Place {
+	} else if owns, err := n.repo.OwnsVotes(m.Place); err != nil || owns {
 		return m.State, err
 	}
 	m.State.Lost = n.lostNow()
@@ -59,7 +59,7 @@ func (n *node) initState(head branch.Block) error {
 	return n.saveState(state)
 }
 
-// Restore declares that this replica has all of the validator's ballots on a branch, although its folder was moved or copied.
+// Restore declares that this replica has all of the validator's ballots on a branch, although its folder was copied or restored.
 // place is Repository.Place.
 func Restore(l *ledger.Ledger, b objectstore.Batch, id branch.ID, place func() (string, error)) error {
 	var m persistentState

@@ -58,11 +58,11 @@
 //
 // A repository's folder .aergo holds:
 //
-//	db/         Pebble: objects, refs and the index. db/PLACE detects a restored backup (repo/folder_stamp.go).
+//	db/         Pebble: objects, refs and the index. db/PLACE detects a restored backup (package folderstamp).
 //	files/      the chunks of stored files (package files)
 //	work/       this package's working trees: a few folders for all branches, one SQLite file per contract. A cache.
 //	git/        Git commits that a server has derived from the ledger. A cache.
-//	votes/      identifies the folder in which a validator has voted
+//	votes/      binds a validator's saved votes to this folder (package folderstamp)
 //	machine     the server key; registrar is the key that enrolls users
 //	store       the address of the ledger's bucket
 //	failures    errors of background work (package gc)

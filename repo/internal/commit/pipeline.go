@@ -3,12 +3,12 @@ package commit
 import (
 	"errors"
 	"io"
-	"os"
 	"sync"
 	"sync/atomic"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -50,9 +50,10 @@ type Pipeline struct {
 
 	mu         sync.Mutex // guards the following fields, and some of each lane
 	lanes      map[branch.ID]*lane
-	trees      []*lane // the lanes with a working tree, most recently used first
-	treeDir    string  // with Config.TempTrees, it is empty until the first tree is opened
-	treesReady bool    // this process has checked treeDir
+	trees      []*lane      // the lanes with a working tree, most recently used first
+	treeDir    string       // with Config.TempTrees, it is empty until the first tree is opened
+	tempTrees  *tempdir.Dir // is treeDir with Config.TempTrees, and otherwise nil
+	treesReady bool         // this process has checked treeDir
 
 	scratch Scratch
 }
@@ -76,9 +77,7 @@ func (p *Pipeline) Close() error {
 	for _, l := range p.trees {
 		errs = append(errs, l.closeTree())
 	}
-	if p.config.TempTrees && p.treeDir != "" {
-		errs = append(errs, os.RemoveAll(p.treeDir))
-	}
+	errs = append(errs, p.tempTrees.Remove())
 	return errors.Join(errs...)
 }
 

@@ -8,28 +8,17 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/folderstamp"
 )
 
 // Working trees answer queries and compute the rows of transactions, so a false row in one would be shown and signed. Therefore
 // this program builds the trees itself from the state, and never opens files that another program may have made. It rebuilds all
 // trees after a verification, and if their folder was copied or replaced.
-const (
-	identityFile = "place"  // has the FolderIdentity of the folder at the time when this program made it
-	markFile     = "mark"   // is empty; in a copy of the folder it is another file with another time
-	branchFile   = "branch" // in the subfolder of each tree, names the tree's branch
-)
 
-// maxIdentity is the maximum size of identityFile.
-const maxIdentity = 64 << 10
-
-// MarkFolder makes a folder whose FolderIdentity no copy of it has.
-func MarkFolder(dir string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(dir, markFile), nil, 0o600)
-}
+// branchFile, in the subfolder of each tree, names the tree's branch.
+const branchFile = "branch"
 
 // TreeDir returns the folder of the working trees, or "" if there is none.
 func (p *Pipeline) TreeDir() string {
@@ -76,16 +65,19 @@ func (p *Pipeline) PruneTrees(live map[branch.ID]bool, dryRun bool) (n int, err 
 
 // prepareTreeDir checks, before the first working tree is opened, that their folder is not a copy. Otherwise it removes all
 // working trees. The caller holds mu.
-func (p *Pipeline) prepareTreeDir(slow func(why string)) (err error) {
+func (p *Pipeline) prepareTreeDir(slow func(why string)) error {
 	if p.treesReady || p.config.TreeDir == "" {
 		return nil
 	}
 	if p.config.TempTrees {
-		p.treeDir, err = os.MkdirTemp("", "aergo-")
-		p.treesReady = err == nil
-		return err
+		temp, err := tempdir.New("trees")
+		if err != nil {
+			return err
+		}
+		p.tempTrees, p.treeDir, p.treesReady = temp, temp.Path, true
+		return nil
 	}
-	if identity, err := FolderIdentity(p.treeDir); err == nil && identity == p.recordedIdentity() {
+	if folderstamp.IsOwnCache(p.treeDir) {
 		p.treesReady = true
 		p.findTrees()
 		return nil
@@ -97,16 +89,6 @@ func (p *Pipeline) prepareTreeDir(slow func(why string)) (err error) {
 	return err
 }
 
-// recordedIdentity returns the content of identityFile, or "" if it cannot be read.
-func (p *Pipeline) recordedIdentity() string {
-	path := filepath.Join(p.treeDir, identityFile)
-	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() || info.Size() > maxIdentity {
-		return ""
-	}
-	text, _ := os.ReadFile(path) // after an error the identity is unknown
-	return string(text)
-}
-
 // resetTreesLocked is ResetTrees for a caller that holds mu. No tree is borrowed.
 func (p *Pipeline) resetTreesLocked() (files int, err error) {
 	for _, l := range p.trees {
@@ -116,17 +98,10 @@ func (p *Pipeline) resetTreesLocked() (files int, err error) {
 	p.trees = nil
 	_ = p.scratch.clear()                                          // it is removed, too
 	old, _ := filepath.Glob(filepath.Join(p.treeDir, "*", "*.db")) // there may be none
-	if err = os.RemoveAll(p.treeDir); err == nil {                 // removes only the link if the folder is a link
-		err = MarkFolder(p.treeDir)
-	}
-	if err != nil {
+	if err := os.RemoveAll(p.treeDir); err != nil {                // removes only the link if the folder is a link
 		return len(old), fmt.Errorf("removing the working trees: %w", err)
 	}
-	identity, err := FolderIdentity(p.treeDir)
-	if err == nil {
-		err = os.WriteFile(filepath.Join(p.treeDir, identityFile), []byte(identity), 0o600)
-	}
-	if err != nil {
+	if err := folderstamp.MarkCache(p.treeDir); err != nil {
 		return len(old), fmt.Errorf("making the folder of the working trees: %w", err)
 	}
 	p.treesReady = true
