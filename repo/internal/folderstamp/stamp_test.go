@@ -102,7 +102,7 @@ func (v *validator) wantCopy(folder string) {
 const asRelease11 = "rm L/votes/place L/votes/tally-*"
 
 // awaitTick lets the coarse clock of the file system advance.
-const awaitTick = "sleep 0.02; "
+const awaitTick = `touch before; until touch after; [ -n "$(find after -newer before)" ]; do sleep 0.01; done; `
 
 func TestAdministrationIsHarmless(t *testing.T) {
 	for name, line := range map[string]string{
