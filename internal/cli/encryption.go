@@ -88,8 +88,8 @@ func (a *app) openBundleFile(path string) (repo.Source, error) {
 
 // readBundle reads a bundle that may be encrypted.
 func (a *app) readBundle(file io.ReadSeekCloser) (repo.Source, error) {
-	start, err := io.ReadAll(io.LimitReader(file, int64(len(agefile.Magic))))
-	if err == nil && string(start) == agefile.Magic { // after an error, reading the bundle reports it
+	isEncrypted, err := agefile.IsEncrypted(file)
+	if err == nil && isEncrypted { // after an error, reading the bundle reports it
 		if file, err = decrypt(file, a.decrypter()); err != nil {
 			return nil, err
 		}
@@ -131,7 +131,7 @@ func (d *decryptedFile) Seek(offset int64, whence int) (int64, error) {
 	if _, err := d.file.Seek(0, io.SeekStart); err != nil {
 		return 0, fault.New(fault.FileAccess, "", "the bundle cannot be read: %w", err)
 	}
-	plain, err := age.Decrypt(d.file, d)
+	plain, err := agefile.Open(d.file, d)
 	if err == nil {
 		d.plain = bufio.NewReader(plain)
 		_, err = d.plain.Peek(1) // otherwise damage at the start would read as "not a bundle"

@@ -1,17 +1,50 @@
 package agefile
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"io"
 
 	"filippo.io/age"
+	"filippo.io/age/armor"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
-// Magic begins every age file.
-const Magic = "age-encryption.org/"
+const (
+	// magic begins every age file that is not armored.
+	magic = "age-encryption.org/"
+	// startSize is enough to recognize a file. The library allows 1 KiB of white space before the armor.
+	startSize = 1024 + len(armor.Header)
+)
+
+// IsEncrypted reads the start of a file, and reports whether it is an age file, binary or armored.
+func IsEncrypted(file io.Reader) (bool, error) {
+	start, err := io.ReadAll(io.LimitReader(file, int64(startSize)))
+	if err != nil {
+		return false, err
+	}
+	return bytes.HasPrefix(start, []byte(magic)) || isArmored(start), nil
+}
+
+func isArmored(start []byte) bool {
+	return bytes.HasPrefix(bytes.TrimSpace(start), []byte(armor.Header))
+}
+
+// Open returns the contents of a file, which may be armored, as age -a writes it.
+func Open(file io.Reader, identity age.Identity) (io.Reader, error) {
+	buffered := bufio.NewReader(file)
+	start, err := buffered.Peek(startSize)
+	if err != nil && err != io.EOF {
+		return nil, err
+	}
+
+	if isArmored(start) {
+		return age.Decrypt(armor.NewReader(buffered), identity)
+	}
+	return age.Decrypt(buffered, identity)
+}
 
 // IsWrongKey reports whether decryption has failed because the key is not among the recipients.
 func IsWrongKey(err error) bool { return errors.Is(err, age.ErrIncorrectIdentity) }
@@ -52,7 +85,7 @@ func Encrypt(data []byte, recipients []string) ([]byte, error) {
 
 // Decrypt returns the contents of a file in memory.
 func Decrypt(file []byte, identity age.Identity) ([]byte, error) {
-	plain, err := age.Decrypt(bytes.NewReader(file), identity)
+	plain, err := Open(bytes.NewReader(file), identity)
 	if err != nil {
 		return nil, err
 	}

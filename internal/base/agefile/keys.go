@@ -8,11 +8,15 @@ import (
 	"bytes"
 	"crypto"
 	"crypto/ed25519"
+	"crypto/rsa"
+	"errors"
+	"fmt"
 	"strings"
 	"sync"
 
 	"filippo.io/age"
 	"filippo.io/age/agessh"
+	"golang.org/x/crypto/ssh"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
@@ -35,6 +39,12 @@ func parseRecipient(line string) (r age.Recipient, err error) {
 		return nil, fault.New(fault.InvalidValue, "Use a public key that begins with ssh-ed25519, ssh-rsa or age1. Hardware keys and age plugins are not supported.", "nothing can be encrypted for this key: %w", err)
 	}
 	return r, nil
+}
+
+// IsPublicKey reports whether a text is an SSH public key of any type, or has the form of an age recipient. Encrypt may still refuse it.
+func IsPublicKey(text string) bool {
+	_, _, _, _, err := ssh.ParseAuthorizedKey([]byte(text))
+	return err == nil || strings.HasPrefix(text, "age1")
 }
 
 // SameRecipient reports whether two lines have the same key. The comment of an SSH key does not count.
@@ -63,6 +73,32 @@ func ParseIdentities(file []byte) ([]age.Identity, error) {
 	return age.ParseIdentities(bytes.NewReader(file))
 }
 
+// IsLockedRSA reports whether a file is an RSA private key with a passphrase, in the format of OpenSSH or of ssh-keygen -m PEM.
+func IsLockedRSA(file []byte) bool {
+	_, err := ssh.ParseRawPrivateKey(file)
+	locked, ok := errors.AsType[*ssh.PassphraseMissingError](err)
+	if !ok {
+		return false
+	}
+	if locked.PublicKey == nil { // the PEM format hides it
+		return bytes.Contains(file, []byte("BEGIN RSA PRIVATE KEY"))
+	}
+	return locked.PublicKey.Type() == ssh.KeyAlgoRSA
+}
+
+// UnlockRSA returns the identity in a file for which IsLockedRSA is true.
+func UnlockRSA(file, passphrase []byte) (age.Identity, error) {
+	key, err := ssh.ParseRawPrivateKeyWithPassphrase(file, passphrase)
+	if err != nil {
+		return nil, err
+	}
+	private, ok := key.(*rsa.PrivateKey)
+	if !ok {
+		return nil, fmt.Errorf("it is a %T, and not an RSA key", key)
+	}
+	return agessh.NewRSAIdentity(private)
+}
+
 // IdentityFunc is an age.Identity that a function implements.
 type IdentityFunc func([]*age.Stanza) (fileKey []byte, err error)
 
@@ -73,6 +109,10 @@ func (f IdentityFunc) Unwrap(stanzas []*age.Stanza) ([]byte, error) { return f(s
 func Lazy(load func() ([]age.Identity, error)) age.Identity {
 	load = sync.OnceValues(load)
 	return IdentityFunc(func(stanzas []*age.Stanza) ([]byte, error) {
+		if len(stanzas) == 1 && stanzas[0].Type == "scrypt" {
+			return nil, fault.New(fault.CannotDecrypt, "Decrypt it first: age -d -o PLAIN FILE", "the file is encrypted with a passphrase, and not for a key")
+		}
+
 		identities, err := load()
 		if err != nil {
 			return nil, err

@@ -183,6 +183,9 @@ func (n *clientSession) publicKeys(which, name string) ([]keyring.Key, error) {
 	case "line":
 		line, err := n.Keys.PublicLine(name)
 		return []keyring.Key{{Line: line}}, err
+	case "recipientline":
+		line, err := n.Keys.RecipientLine(name)
+		return []keyring.Key{{Line: line}}, err
 	case "recipient":
 		line, err := n.Keys.OwnRecipient(name)
 		return []keyring.Key{{Line: line}}, err

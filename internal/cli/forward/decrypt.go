@@ -17,6 +17,11 @@ func (r remoteKeys) OwnRecipient(name string) (string, error) {
 	return k.Line, err
 }
 
+func (r remoteKeys) RecipientLine(given string) (string, error) {
+	k, err := r.one("recipientline", given)
+	return k.Line, err
+}
+
 // Identity sends the header of an age file to the client, which returns the key of that one file.
 func (r remoteKeys) Identity(name string) age.Identity {
 	return agefile.IdentityFunc(func(stanzas []*age.Stanza) ([]byte, error) {

@@ -48,12 +48,55 @@ func (f *Local) identities(name string) ([]age.Identity, error) {
 	if identities, err := agefile.ParseIdentities(data); err == nil {
 		return identities, nil
 	}
-	key, err := keys.Load(path, f.Passphrase("Passphrase of key "+name+": "))
+
+	passphrase := f.Passphrase("Passphrase of key " + name + ": ")
+	if agefile.IsLockedRSA(data) {
+		return unlockRSA(data, passphrase)
+	}
+	key, err := keys.Load(path, passphrase)
 	if err != nil {
 		return nil, err
 	}
 	identity, err := agefile.IdentityOf(key)
 	return []age.Identity{identity}, err
+}
+
+// unlockRSA reads a key that decrypts, but that package keys refuses because it cannot sign for an account.
+func unlockRSA(file []byte, passphrase func() ([]byte, error)) ([]age.Identity, error) {
+	if passphrase == nil {
+		return nil, errors.New("it has a passphrase, but there is no terminal to ask for it")
+	}
+	phrase, err := passphrase()
+	if err != nil {
+		return nil, err
+	}
+	identity, err := agefile.UnlockRSA(file, phrase)
+	if err != nil {
+		return nil, err
+	}
+	return []age.Identity{identity}, nil
+}
+
+// RecipientLine implements Keyring.
+func (f *Local) RecipientLine(given string) (string, error) {
+	// If there is no such file, the text is a key itself, or PublicLine reports what is missing.
+	if text, err := f.readPublicFile(given); err == nil && agefile.IsPublicKey(text) {
+		return text, nil
+	}
+	if agefile.IsPublicKey(given) {
+		return given, nil
+	}
+	return f.PublicLine(given)
+}
+
+// readPublicFile returns the text of a .pub file, whatever the type of its key.
+func (f *Local) readPublicFile(given string) (string, error) {
+	path, err := f.pathWithoutPub(given)
+	if err != nil {
+		return "", err
+	}
+	text, err := os.ReadFile(path + ".pub")
+	return strings.TrimSpace(string(text)), err
 }
 
 // OwnRecipient implements Keyring.
@@ -68,16 +111,14 @@ func (f *Local) OwnRecipient(name string) (string, error) {
 	return key.Line, nil
 }
 
-// Recipients returns the public keys for which to encrypt. Each is given as for Keyring.PublicLine, or as an age recipient.
+// Recipients returns the public keys for which to encrypt. Each is given as for Keyring.RecipientLine.
 func Recipients(r Keyring, given []string) (lines []string, err error) {
 	for _, line := range given {
 		if strings.HasPrefix(line, "AGE-SECRET-KEY-") {
 			return nil, fault.New(fault.InvalidValue, "age-keygen -y prints its public key.", "a recipient must be a public key, but this is a private one")
 		}
-		if !strings.HasPrefix(line, "age1") {
-			if line, err = r.PublicLine(line); err != nil {
-				return nil, err
-			}
+		if line, err = r.RecipientLine(line); err != nil {
+			return nil, err
 		}
 		lines = append(lines, strings.TrimSpace(line))
 	}

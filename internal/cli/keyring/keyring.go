@@ -19,6 +19,8 @@ type Keyring interface {
 	Find(name string) (Key, error)
 	// PublicLine returns a public key as OpenSSH writes it. given may also be an account, a .pub file, or such a line.
 	PublicLine(given string) (string, error)
+	// RecipientLine is PublicLine for encryption. It also takes keys that cannot sign: those of RSA and of age.
+	RecipientLine(given string) (string, error)
 	Open(name string) (crypto.Signer, error)
 	// OwnRecipient returns the public line of a key, if the user can decrypt with it. Identity decrypts, also with a key of age-keygen.
 	OwnRecipient(name string) (string, error)

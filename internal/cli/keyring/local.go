@@ -268,14 +268,9 @@ func (f *Local) PublicLine(given string) (string, error) {
 		k, err := f.Find(given)
 		return k.Line, err
 	}
-	path, err := f.File(strings.TrimSuffix(given, ".pub"))
+	path, err := f.pathWithoutPub(given)
 	if err != nil {
 		return "", err
-	}
-	if strings.HasSuffix(given, ".pub") {
-		if _, err := os.Stat(path + ".pub"); err != nil {
-			path = f.Path(strings.TrimSuffix(given, ".pub"))
-		}
 	}
 	k, err := ReadPublic(path)
 	switch {
@@ -288,6 +283,19 @@ func (f *Local) PublicLine(given string) (string, error) {
 		err = fault.New(fault.InvalidValue, "A public key is one line, as aergo key show NAME --public prints it and ssh-keygen writes it.", "%s is not a public key: %w", given, err)
 	}
 	return k.Line, err
+}
+
+// pathWithoutPub returns the path of a key that is given by its name, its file or its .pub file.
+func (f *Local) pathWithoutPub(given string) (string, error) {
+	name, isPublicFile := strings.CutSuffix(given, ".pub")
+	path, err := f.File(name)
+	if err != nil || !isPublicFile {
+		return path, err
+	}
+	if _, err := os.Stat(path + ".pub"); err != nil {
+		return f.Path(name), nil
+	}
+	return path, nil
 }
 
 // Choices lists the flags that name the user's keys. It returns "" if the user has no key.
