@@ -20,9 +20,12 @@ func (s Stamp) verifyToken(roots *x509.CertPool) (said testimony, err error) {
 	if len(token.SignerInfos) != 1 { // RFC 3161, section 2.4.2
 		return said, errors.New("a token must have exactly one signature")
 	}
-	signer, err1 := token.SigningCertificate(&token.SignerInfos[0])
-	info, err2 := token.Info()
-	if err := cmp.Or(err1, err2); err != nil {
+	signer, verifySigner, err := signerOf(token)
+	if err != nil {
+		return said, err
+	}
+	info, err := token.Info()
+	if err != nil {
 		return said, err
 	}
 	said.witness = cmp.Or(signer.Subject.CommonName, signer.Subject.String())
@@ -34,6 +37,20 @@ func (s Stamp) verifyToken(roots *x509.CertPool) (said testimony, err error) {
 	if roots == nil {
 		return said, errors.New("no root certificates were given")
 	}
-	_, err = token.Verify(context.Background(), x509.VerifyOptions{Roots: roots, CurrentTime: at.Value})
-	return said, err
+	return said, verifySigner(x509.VerifyOptions{Roots: roots, CurrentTime: at.Value})
+}
+
+// signerOf returns the certificate that the only signature of a token names, and a function that verifies both.
+func signerOf(token *tspclient.SignedToken) (*x509.Certificate, func(x509.VerifyOptions) error, error) {
+	if usesOriginalAttribute(token) {
+		signer, err := findOriginalSigner(token)
+		return signer.certificate, signer.verify, err
+	}
+
+	certificate, err := token.SigningCertificate(&token.SignerInfos[0])
+	verify := func(options x509.VerifyOptions) error {
+		_, err := token.Verify(context.Background(), options)
+		return err
+	}
+	return certificate, verify, err
 }

@@ -37,6 +37,14 @@ ess_cert_id_alg = sha256
 digests = sha256
 default_policy = 1.2.3.4
 accuracy = secs:1, millisecs:500
+[original]
+serial = serial
+signer_cert = stamping.pem
+signer_key = stamping.key
+signer_digest = sha256
+ess_cert_id_alg = sha1
+digests = sha256
+default_policy = 1.2.3.4
 `
 
 // Authority has its files in a folder: root.pem, and under it stamping.pem and serving.pem, each with a .key. Only the first of these

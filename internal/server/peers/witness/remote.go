@@ -1,18 +1,12 @@
 package witness
 
 import (
-	"context"
-	"crypto"
 	"crypto/x509"
-	"errors"
 	"net/http"
 	"net/url"
 	"time"
 
-	"github.com/notaryproject/tspclient-go"
-
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/ledger/stamp"
 )
 
 // timeout is how long a witness may take for one request.
@@ -41,7 +35,7 @@ func (at Remote) Open(via *http.Transport) (Witness, error) {
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(at.Roots)) // without any, no token is accepted
-	return authority(c, u, roots)
+	return authority(c, u, roots), nil
 }
 
 // connection sends requests with the credentials of a Remote.
@@ -61,26 +55,6 @@ func (c connection) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func (c connection) client() *http.Client {
 	return &http.Client{Transport: c, Timeout: timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-}
-
-// authority returns a time-stamp authority. The library checks that a response has the nonce and the imprint of its request.
-func authority(c connection, u *url.URL, roots *x509.CertPool) (Witness, error) {
-	client, err := tspclient.NewHTTPTimestamper(c.client(), u.String())
-	fill := func(ctx context.Context, s *stamp.Stamp) error {
-		request, err := tspclient.NewRequest(tspclient.RequestOptions{Content: s.Message(), HashAlgorithm: crypto.SHA256})
-		if err != nil {
-			return err
-		}
-		response, err := client.Timestamp(ctx, request)
-		if _, invalid := errors.AsType[*tspclient.InvalidResponseError](err); invalid {
-			return fault.New(fault.InvalidStamp, "", "the response of %s is no valid stamp: %.300q", u.Host, err.Error())
-		} else if err != nil {
-			return noStamp(u.Host, err)
-		}
-		s.Token = response.TimestampToken.FullBytes
-		return nil
-	}
-	return Witness{u.Host, stamp.Stamp{Source: u.Host}, stamp.Trust{Roots: roots}, fill}, err
 }
 
 func noStamp(name string, err error) error {
