@@ -76,7 +76,10 @@ func (m *team) reads(want, where string, args ...string) {
 	}
 }
 
-const joinForm = "form[data-host=join]"
+const (
+	joinForm        = "form[data-host=join]"
+	declineRecovery = "#recovery form button.quiet"
+)
 
 func TestATeamFinishesItsFirstMergeRequest(t *testing.T) {
 	ann := newBrowser(t)
@@ -144,7 +147,7 @@ func TestAHostInTheBrowser(t *testing.T) {
 		return must(chromedp.Run(ann.ctx, textOf("output code")))
 	}
 	ann.does("ann opens the link", chromedp.Navigate(first), sees("#invitation", "first admin"))
-	ann.does("she joins", types(joinForm+" [name=name]", "ann"), presses(joinForm))
+	ann.does("she joins", types(joinForm+" [name=name]", "ann"), presses(joinForm), clicks(declineRecovery))
 	fills("create", "shop")
 	ann.savesRecoveryFile()
 	ann.does("she has a ledger", sees(".title", "It belongs to ann"), clicks(`nav a[href$="people"]`))

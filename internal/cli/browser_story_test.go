@@ -17,11 +17,11 @@ func TestStoryOnAHostByKeyboard(t *testing.T) {
 	const create = "form[data-host=create]"
 
 	ann.arrives("ann opens her invitation", chromedp.Navigate(link), sees("#invitation", "first admin"))
-	ann.arrives("she joins", ann.fills(joinForm+" [name=name]", "ann"), ann.uses(joinForm+" button:enabled"), sees("#account", "ann"))
-	ann.does("markup is no name", ann.fills(create+" [name=name]", markup), ann.uses(create+" button:enabled"), sees("output.no", markup))
-	ann.does("she creates a ledger", ann.fills(create+" [name=name]", "shop"), ann.signs(create, "shop", "recovery file"))
+	ann.does("she joins", ann.fills(joinForm+" [name=name]", "ann"), ann.uses(joinForm+" button:enabled"))
 	recovery := ann.savesRecoveryFile()
-	ann.arrives("she has a ledger", sees(".title", "It belongs to ann"), sees(".empty a", "CSV"))
+	ann.arrives("she is in", sees("#account", "ann"))
+	ann.does("markup is no name", ann.fills(create+" [name=name]", markup), ann.uses(create+" button:enabled"), sees("output.no", markup))
+	ann.arrives("she creates a ledger", ann.fills(create+" [name=name]", "shop"), ann.signs(create, "shop"), sees(".title", "It belongs to ann"), sees(".empty a", "CSV"))
 
 	ann.recovers(m.host+"/ann/shop/", recovery)
 	ann.arrives("the host knows her again", sees("#account", "ann"))
@@ -62,7 +62,12 @@ func changesTogether(m *team, owner, writer browserUser, ledger, recovery string
 	m.Helper()
 	owner.importsPrices()
 	invitation := owner.invites("ben")
-	writer.does("ben joins", chromedp.Navigate(invitation), sees("#invitation", "as ben, to be writer"), writer.uses(joinForm+" button:enabled"), sees("#account", "ben"))
+	writer.does("ben joins, and asks the browser to keep his key", chromedp.Navigate(invitation), sees("#invitation", "as ben, to be writer"),
+		until(`!!(navigator.storage.persist = async () => window.asked = true)`), writer.uses(joinForm+" button:enabled"), until(`window.asked === true`))
+	bensFile := writer.savesRecoveryFile()
+	writer.does("he is in", sees("#account", "ben"))
+	writer.does("his browser evicts the key, and the file lets him in", writer.clearsProfile(), chromedp.Navigate(m.host+"/-/recover"),
+		writer.picks(bensFile), writer.signs(recoverForm, "shop"), sees("#account", "ben"), chromedp.Navigate(ledger+"/"))
 	writer.createsBranch()
 	writer.editsPrice()
 	writer.asksForReview()

@@ -21,9 +21,9 @@ func picksOption(selector, value string) step {
 	return reaches(selector, fmt.Sprintf(`e.value = %q; e.dispatchEvent(new Event("change", {bubbles: true}))`, value))
 }
 
-func (u browserUser) joins(link string) {
+func (u browserUser) joins(link string, then ...step) {
 	u.Helper()
-	u.does("the browser joins", chromedp.Navigate(link), presses(joinForm), finds("#account"))
+	u.does("the browser joins", chromedp.Navigate(link), presses(joinForm), inOrder(then...), finds("#account"))
 }
 
 // invitesAs sends the form of the page People, and returns the link. The steps fill in more of the form.
@@ -60,14 +60,16 @@ func TestTeamTablesInBrowsers(t *testing.T) {
 	m.runs("dan", "clone", joinLink.FindString(m.runs("ann/shop", "invite", "dan", "--role", "editor")))
 	m.runs("eve", "clone", joinLink.FindString(m.runs("ann/shop", "invite", "eve", "--role", "writer")))
 
-	cat.joins(joinLink.FindString(m.runs("ann/shop", "invite", "cat", "--role", "admin")))
+	cat.does("an admin joins", chromedp.Navigate(joinLink.FindString(m.runs("ann/shop", "invite", "cat", "--role", "admin"))), presses(joinForm))
+	cat.savesRecoveryFile()
+	cat.does("she is in", finds("#account"))
 	cat.imports(shop, "item", "sku,price\ntea,400\n", "1 row")
 	cat.does("she signs for the team", finds(teamNotice+"[hidden]"))
 	m.runs("dan/shop", "pull")
 	m.reads("cat for the-team", "dan/shop", "log")
 	m.runs("dan/shop", "sql", "UPDATE stock.item SET price = 410")
 
-	ben.joins(cat.invitesAs(shop, "ben", "editor"))
+	ben.joins(cat.invitesAs(shop, "ben", "editor"), clicks(declineRecovery))
 	ben.setsPrice(shop, "420")
 	cat.imports(shop, "item", "sku,price,origin\nurn,900,Oslo\n", "1 row") // a new column
 
@@ -102,9 +104,9 @@ func TestPeopleComeAndGoInBrowsers(t *testing.T) {
 	ann, shop := browser.user(m.host, false), m.host+"/ann/shop"
 	m.keepsDeletedLedgers()
 	const create, remove, erase = "form[data-host=create]", "form[data-host=remove]", "form[data-host=delete]"
-	ann.does("she joins", chromedp.Navigate(first), types(joinForm+" [name=name]", "ann"), presses(joinForm), types(create+" [name=name]", "shop"), submits(create))
+	ann.does("she joins", chromedp.Navigate(first), types(joinForm+" [name=name]", "ann"), presses(joinForm))
 	ann.savesRecoveryFile()
-	ann.does("she has a ledger", sees(".title", "It belongs to ann"))
+	ann.does("she creates a ledger", types(create+" [name=name]", "shop"), submits(create), sees(".title", "It belongs to ann"))
 	ann.imports(shop, "item", "sku,price\ntea,400\n", "1 row")
 
 	m.runs("ben", "clone", ann.invitesAs(shop, "ben", "editor"))

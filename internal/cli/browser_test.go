@@ -267,7 +267,7 @@ func TestBrowser(t *testing.T) {
 		submits(add, "shop.add_item", "new/items", markup), sees("output", "as a proposal"))
 	owner.does("the owner turns on merge requests", enablesScripts(), chromedp.Navigate(host+"/shop/branches"), submits("form[data-change=enable-merge-requests]"), finds(`nav a[href$="merge-requests"]`))
 	link := owner.user(host, false).invites("ben")
-	stranger.does("the server's own key lets ben in", enablesScripts(), chromedp.Navigate(link), presses(joinForm), sees("#account", "ben"))
+	stranger.does("the server's own key lets ben in", enablesScripts(), chromedp.Navigate(link), presses(joinForm), clicks(declineRecovery), sees("#account", "ben"))
 }
 
 // sold returns the id of the only call of a block.

@@ -1,11 +1,11 @@
 // Invitations, new ledgers, devices and recovery files. The server's side is page.go of the Go package hostapi.
 import { Key, askHost, enter } from '../aergo.js'
-import { readRecoveryFile, saveRecoveryFile } from './recovery.js'
-import { change, confirmSigning, element } from './sign.js'
+import { UnusedFile, askToKeepKey, readRecoveryFile, saveRecoveryFile } from './recovery.js'
+import { Cancelled, change, confirmSigning, element } from './sign.js'
 
 /**
  * @typedef {{ id: string, this: boolean, ledgers: string[] }} Device
- * @typedef {{ text?: string, link?: string, go?: string, devices?: Device[], needsRecovery?: boolean, adminOf?: string[], invitees?: object[] }} Answer
+ * @typedef {{ text?: string, link?: string, go?: string, warning?: string, devices?: Device[], needsRecovery?: boolean, adminOf?: string[], invitees?: object[] }} Answer
  * @typedef {Record<string, string>} Action
  * @typedef {{ title: string, fields: string[][], warning?: string }} Summary
  */
@@ -38,12 +38,35 @@ function invitationKey () {
  */
 async function join (action) {
   const answer = await ask(action, await invitationKey())
+  askToKeepKey()
   try {
     for (const place of answer.adminOf ?? []) await ask({ action: 'follow-admins', place })
   } catch (error) {
     throw new Error(`You have joined, but this browser cannot sign for the team yet: ${messageOf(error)} Go on at ${location.origin}${answer.go}`, { cause: error })
   }
-  return answer
+  return { ...answer, warning: await offerRecoveryFile() }
+}
+
+/** Offers a recovery file if some ledger has no other key of the person. Returns what they must read before they go on, if anything. */
+async function offerRecoveryFile () {
+  const later = '“Devices and recovery”, in the menu under your name, makes one later.'
+  try {
+    const { devices = [] } = await ask({ action: 'devices' })
+    if (!hasSecondKeyEverywhere(devices)) await addRecoveryFile('Not now')
+  } catch (error) {
+    if (error instanceof UnusedFile) return `You have joined without a recovery file, and the downloaded file opens nothing. ${later}`
+    if (!(error instanceof Cancelled)) return `You have joined, but have no working recovery file: ${messageOf(error)} ${later}`
+  }
+}
+
+/**
+ * The first admin of a host has no ledger yet, and so no list of devices.
+ * @param {Device[]} devices
+ */
+function hasSecondKeyEverywhere (devices) {
+  const own = devices.find(device => device.this)
+  const covered = devices.filter(device => device !== own).flatMap(device => device.ledgers)
+  return own?.ledgers.every(place => covered.includes(place)) ?? false
 }
 
 /**
@@ -89,8 +112,8 @@ async function createLedger (action, { title, fields }) {
   return ask(action)
 }
 
-async function addRecoveryFile () {
-  await ask({ action: 'add-device' }, browser, await saveRecoveryFile(randomSecret()))
+async function addRecoveryFile (decline = 'Cancel') {
+  await ask({ action: 'add-device' }, browser, await saveRecoveryFile(randomSecret(), decline))
 }
 
 /**
@@ -155,14 +178,15 @@ async function confirmAndAsk (action, summary) {
  */
 export async function sendAccessForm (form, fields, output) {
   const { place, title } = form.dataset
-  const { text, link, go } = await run(form, {
+  const { text, link, go, warning } = await run(form, {
     title: title ?? form.querySelector('legend, button')?.textContent ?? '',
     fields: place && !address ? [['Ledger', place], ...fields] : fields
   })
   if (go) {
     await enter(browser, server)
     localStorage.removeItem('logged-out')
-    return location.replace(go)
+    if (!warning) return location.replace(go)
+    return output.replaceChildren(warning, ' ', element('a', { href: go }, 'Continue'))
   }
   Object.assign(output, { className: 'yes', textContent: '✓ ' + text })
   if (link) output.append(element('code', {}, link), copyButton(link))
