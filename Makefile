@@ -67,6 +67,14 @@ judges: engines languages evm ## PostgreSQL's tools, rclone, litmus, LibreOffice
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestBehindNginx|TestDocs/use-the-http-api' -v ./internal/cli
 	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/server/postgres/pgwire ./internal/server/auth/sso ./internal/server/hook/stdwebhook ./internal/server/web/webdav ./internal/tool/importer
 
+.PHONY: logins
+OIDC_PROVIDER = bin/oidc-provider-9.16.1
+$(OIDC_PROVIDER)/node_modules:
+	npm install --silent --ignore-scripts --no-audit --no-fund --prefix $(OIDC_PROVIDER) oidc-provider@9.16.1
+
+logins: $(OIDC_PROVIDER)/node_modules ## Chromium and aergo login at the certified oidc-provider, with and without its optional parts; needs npm
+	AERGO_OIDC_PROVIDER=1 AERGO_REQUIRE_JUDGES=1 NODE_PATH=$(CURDIR)/$< go test -vet=off -count=1 -run TestLoginsAtACertifiedProvider -v ./internal/cli
+
 # It needs Debian's python3-django, python3-psycopg2 and alembic, Gitea, and the npm packages knex and pg in NODE_PATH.
 applications: ## unmodified applications run on working copies, the Go driver and the SQL port; says which program is missing
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run TestApplication -v ./internal/cli ./internal/server/postgres/pgwire ./internal/server/postgres/pgcatalog

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -48,20 +49,9 @@ func runLogin(a *app, c *ucli.Context) error {
 	if _, err := asksDoor(a, server, "begin", map[string]bool{"terminal": true}, &step); err != nil {
 		return err
 	}
-	answer := sso.Response{State: step.State}
-	if step.Password {
-		if answer.User = c.String("user"); answer.User == "" {
-			return fault.New(fault.InvalidArgument, "aergo login "+c.Args().First()+" --user NAME", "the server needs the user name and password of your SSO account")
-		}
-		if answer.Password, err = loginPassword(a, answer.User); err != nil {
-			return err
-		}
-	} else {
-		a.Say("Open %s", step.URL)
-		a.Say("  and enter the code %s", step.Code)
-		if err := a.Out.Flush(); err != nil {
-			return err
-		}
+	answer, err := followLoginStep(a, c, step)
+	if err != nil {
+		return err
 	}
 	var w sso.Identity
 	for waits := true; waits; {
@@ -70,13 +60,42 @@ func runLogin(a *app, c *ucli.Context) error {
 		}
 	}
 	a.Done("You are %s in this ledger: %s.", w.Name, strings.Join(w.Roles, ", "))
+	if !w.Until.IsZero() {
+		a.Say("  The identity provider gives no refresh token, so these roles last until %s UTC. Then log in again.", w.Until.UTC().Format(time.DateTime))
+	}
 	a.Next("aergo clone %s", c.Args().First())
 	return a.document(w)
 }
 
-// loginPassword reads a password from the terminal, or the first line of the input.
-func loginPassword(a *app, user string) (string, error) {
-	if ask := a.hidden("Password of " + user + ": "); ask != nil {
+// followLoginStep tells the user what to do, and asks for what the server needs.
+func followLoginStep(a *app, c *ucli.Context, step sso.Step) (answer sso.Response, err error) {
+	answer.State = step.State
+	if step.Password {
+		if answer.User = c.String("user"); answer.User == "" {
+			return answer, fault.New(fault.InvalidArgument, "aergo login "+c.Args().First()+" --user NAME", "the server needs the user name and password of your SSO account")
+		}
+		answer.Password, err = readLoginSecret(a, "Password of "+answer.User+": ")
+		return answer, err
+	}
+
+	a.Say("Open %s", step.URL)
+	if !step.Paste {
+		a.Say("  and enter the code %s", step.Code)
+		return answer, a.Out.Flush()
+	}
+
+	a.Say("  and paste the code that the browser shows after the login.")
+	if err := a.Out.Flush(); err != nil {
+		return answer, err
+	}
+	code, err := readLoginSecret(a, "Code: ")
+	answer.Code = strings.TrimSpace(code)
+	return answer, err
+}
+
+// readLoginSecret reads a password or a code from the terminal, or the first line of the input.
+func readLoginSecret(a *app, prompt string) (string, error) {
+	if ask := a.hidden(prompt); ask != nil {
 		text, err := ask()
 		return string(text), err
 	}

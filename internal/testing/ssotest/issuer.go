@@ -50,6 +50,8 @@ type Company struct {
 	InUserInfo bool
 	// Plain leaves out the ID token for a refresh token.
 	Plain bool
+	// NeedsConsent gives a refresh token for a code only after prompt=consent. NoRefresh never gives one.
+	NeedsConsent, NoRefresh bool
 
 	mu   sync.Mutex
 	keys map[string]crypto.Signer
@@ -61,6 +63,7 @@ type grant struct {
 	kind                    string
 	who                     *Person
 	nonce, challenge, sends string
+	consented               bool
 }
 
 // New returns a company whose next login is for Chris, a member of the given groups.
@@ -110,7 +113,7 @@ func (c *Company) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if c.Here == nil {
 			q.Set("error", "access_denied")
 		} else {
-			q.Set("code", c.grant(grant{"authorization_code", c.Here, r.FormValue("nonce"), r.FormValue("code_challenge"), back.String()}))
+			q.Set("code", c.grant(grant{"authorization_code", c.Here, r.FormValue("nonce"), r.FormValue("code_challenge"), back.String(), r.FormValue("prompt") == "consent"}))
 		}
 		back.RawQuery = q.Encode()
 		http.Redirect(w, r, back.String(), http.StatusFound)
@@ -180,6 +183,10 @@ func (c *Company) token(r *http.Request, answer func(int, any), no func(string))
 	out := map[string]any{"token_type": "Bearer", "expires_in": 60, "access_token": c.grant(grant{kind: "access", who: g.who}), "refresh_token": c.grant(grant{kind: "refresh_token", who: g.who}), "id_token": id}
 	if c.Plain && kind == "refresh_token" {
 		delete(out, "id_token")
+	}
+	lacksConsent := c.NeedsConsent && kind == "authorization_code" && !g.consented
+	if c.NoRefresh || lacksConsent {
+		delete(out, "refresh_token")
 	}
 	answer(http.StatusOK, out)
 }

@@ -14,6 +14,6 @@
 //   - A login ends with the key with which it began.
 //   - A user is an issuer and a subject, never a name, which others can get later.
 //   - A definite response of the identity provider revokes at the next check. Missing or unclear responses revoke after
-//     maxSilence.
+//     maxSilence. So does a login without a refresh token, about which nobody can be asked.
 //   - A Provider revokes only roles that it granted.
 package sso

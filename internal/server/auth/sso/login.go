@@ -53,7 +53,14 @@ type Step struct {
 	Code     string `json:"code,omitempty"`     // the code to type there; only for a terminal
 	State    string `json:"state,omitempty"`    // must be returned in the Response
 	Password bool   `json:"password,omitempty"` // the user sends name and password to this server instead
+	Paste    bool   `json:"paste,omitempty"`    // the browser will show the code for the Response; only for a terminal
 }
+
+// NextStep is the error of a login that needs one more Step.
+type NextStep struct{ Step }
+
+// Error implements error.
+func (NextStep) Error() string { return "the login needs another step" }
 
 // Response is the result of a Step.
 type Response struct {
@@ -70,18 +77,22 @@ type userRecord struct {
 	Account objectstore.Account `json:"account"`
 	Refresh string              `json:"refresh,omitempty"` // the issuer's refresh token
 	Public  bool                `json:"public,omitempty"`  // Refresh is renewed without the client secret
+	Lease   lease               `json:"lease,omitzero"`    // only if the login gave no refresh token
 	// Answered is when the identity provider last told the user's groups.
 	Answered time.Time `json:"answered,omitzero"`
 
-	name   string // display name; not unique
-	groups []string
-	claims []string // names of the claims that an issuer has sent
+	name      string // display name; not unique
+	groups    []string
+	claims    []string // names of the claims that an issuer has sent
+	nameError error    // why the name is missing, which does not stop a login
 }
 
 // Identity tells a user's identity in the ledger after a login.
 type Identity struct {
 	Name  string   `json:"name"`
 	Roles []string `json:"roles"`
+	// Until is when the user has to log in again, because the issuer gives no refresh token. Otherwise it is zero.
+	Until time.Time `json:"until,omitzero"`
 }
 
 // Options configure a Provider.
@@ -163,11 +174,14 @@ func (d *Provider) Begin(ctx context.Context, key []byte, terminal bool) (Step, 
 }
 
 // End completes a login: it gives the key an account and the roles of the user's groups. It fails with ErrPending if the user
-// has not logged in yet.
+// has not logged in yet, and with a NextStep if the user has to visit the identity provider once more.
 func (d *Provider) End(ctx context.Context, key []byte, a Response) (Identity, error) {
 	p, err := d.end(ctx, key, a)
 	if err != nil {
 		return Identity{}, err
+	}
+	if p.nameError != nil {
+		d.Log.Warn("the identity provider does not tell the name of a user", "error", p.nameError)
 	}
 	if len(d.rolesOf(p.groups)) == 0 {
 		return Identity{}, noRights(p)
@@ -180,6 +194,15 @@ func (d *Provider) End(ctx context.Context, key []byte, a Response) (Identity, e
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.enroll(key, p)
+}
+
+// HasExpired reports whether the roles of an account have ended, and return only with another login.
+func (d *Provider) HasExpired(account objectstore.Account) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.Issuer != "" && slices.ContainsFunc(d.users, func(p userRecord) bool {
+		return p.Account == account && p.Refresh == "" && !p.Lease.isValid()
+	})
 }
 
 func refused(next, what string, args ...any) error {
@@ -243,7 +266,10 @@ func (d *Provider) enroll(key []byte, p userRecord) (w Identity, err error) {
 	if err := d.applyRoles(p, list); err != nil {
 		return w, err
 	}
-	w = Identity{Name: name}
+	if !p.Lease.Until.IsZero() {
+		d.Log.Warn("the identity provider gives no refresh token, so the roles of a login will end; allow the scope offline_access there", "user", name, "until", p.Lease.Until)
+	}
+	w = Identity{Name: name, Until: p.Lease.Until}
 	for _, g := range d.rolesOf(p.groups) {
 		w.Roles = append(w.Roles, fmt.Sprintf("%s of %s", g.Role, g.Pattern))
 	}

@@ -89,6 +89,12 @@ func (o *office) visits(key string) (Response, error) {
 	if err != nil {
 		return Response{}, err
 	}
+	return o.follows(step), nil
+}
+
+// follows sends a browser to the address of a step.
+func (o *office) follows(step Step) Response {
+	o.Helper()
 	browser := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	r, err := browser.Get(step.URL)
 	o.must(err)
@@ -98,7 +104,7 @@ func (o *office) visits(key string) (Response, error) {
 	if !strings.HasPrefix(back.String(), "http://localhost:7070/-/login?") || back.Query().Get("state") != step.State {
 		o.Errorf("the browser comes back to %s", back)
 	}
-	return Response{State: step.State, Code: back.Query().Get("code")}, nil
+	return Response{State: step.State, Code: back.Query().Get("code")}
 }
 
 // logs lets a device log in with a browser.

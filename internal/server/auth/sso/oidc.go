@@ -7,14 +7,12 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
@@ -22,7 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
-// oidcBackend is the backend for OpenID Connect. It identifies a user at login, and later by a refresh token.
+// oidcBackend is the backend for OpenID Connect. It identifies a user at login, and later by a refresh token if it gets one.
 type oidcBackend struct {
 	Config
 	secret      string
@@ -47,23 +45,33 @@ func (i *oidcBackend) mac(key []byte, state, what string) string {
 	return base64.RawURLEncoding.EncodeToString(h.Sum(nil))
 }
 
-// connect discovers the issuer's endpoints.
-func (i *oidcBackend) connect(ctx context.Context) (context.Context, *oidc.Provider, oauth2.Config, error) {
+// issuer is what discovery has told about the identity provider.
+type issuer struct {
+	*oidc.Provider
+	client oauth2.Config
+}
+
+// connect discovers the issuer's endpoints. The returned context has the HTTP client for them.
+func (i *oidcBackend) connect(ctx context.Context) (context.Context, issuer, error) {
 	ctx = oidc.ClientContext(ctx, i.http)
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if i.provider == nil {
 		p, err := oidc.NewProvider(ctx, i.Issuer)
 		if err != nil {
-			return ctx, nil, oauth2.Config{}, i.wrapError(err)
+			return ctx, issuer{}, i.wrapError(err)
 		}
 		i.provider = p
 	}
+
 	var knows struct {
 		Scopes []string `json:"scopes_supported"`
 	}
 	if err := i.provider.Claims(&knows); err != nil {
-		return ctx, nil, oauth2.Config{}, i.wrapError(err)
+		return ctx, issuer{}, i.wrapError(err)
+	}
+	if knows.Scopes == nil { // the list is optional, and these two are standard
+		knows.Scopes = []string{"profile", oidc.ScopeOfflineAccess}
 	}
 	scopes := append([]string{oidc.ScopeOpenID}, i.Scopes...)
 	for _, s := range []string{"profile", "groups", oidc.ScopeOfflineAccess} {
@@ -71,7 +79,9 @@ func (i *oidcBackend) connect(ctx context.Context) (context.Context, *oidc.Provi
 			scopes = append(scopes, s)
 		}
 	}
-	return ctx, i.provider, oauth2.Config{ClientID: i.Client, ClientSecret: i.secret, Endpoint: i.provider.Endpoint(), RedirectURL: i.redirectURL, Scopes: scopes}, nil
+
+	client := oauth2.Config{ClientID: i.Client, ClientSecret: i.secret, Endpoint: i.provider.Endpoint(), RedirectURL: i.redirectURL, Scopes: scopes}
+	return ctx, issuer{i.provider, client}, nil
 }
 
 func (i *oidcBackend) wrapError(err error) error {
@@ -79,88 +89,71 @@ func (i *oidcBackend) wrapError(err error) error {
 }
 
 func (i *oidcBackend) begin(ctx context.Context, key []byte, terminal bool) (Step, error) {
-	ctx, _, config, err := i.connect(ctx)
+	ctx, at, err := i.connect(ctx)
 	if err != nil {
 		return Step{}, err
 	}
 	if !terminal {
-		state := rand.Text()
-		to := config.AuthCodeURL(state, oidc.Nonce(i.mac(key, state, "nonce")), oauth2.S256ChallengeOption(i.mac(key, state, "verifier")))
-		return Step{URL: to, State: state}, nil
+		return i.beginCodeFlow(at, key, inBrowser), nil
 	}
-	var as []oauth2.AuthCodeOption
-	if i.secret != "" {
-		as = append(as, oauth2.SetAuthURLParam("client_secret", i.secret))
+
+	step, err := i.beginDeviceFlow(ctx, at, key)
+	if errors.Is(err, errNoDeviceFlow) {
+		return i.beginCodeFlow(at, key, forTerminal), nil
 	}
-	device, err := config.DeviceAuth(ctx, as...)
-	if err != nil {
-		return Step{}, i.wrapError(err)
-	}
-	waits := deviceState{Code: device.DeviceCode, Every: device.Interval}
-	waits.Proof = i.mac(key, waits.Code, "device")
-	state, err := json.Marshal(waits)
-	step := Step{URL: device.VerificationURIComplete, Code: device.UserCode, State: string(state)}
-	step.URL = cmp.Or(step.URL, device.VerificationURI)
 	return step, err
 }
 
-// deviceState is the state of a login from a terminal.
-type deviceState struct {
-	Code  string `json:"code"`
-	Every int64  `json:"every"` // polling interval in seconds
-	Proof string `json:"proof"`
-}
-
-// deviceWait is how long a terminal waits for one answer. Then it asks again.
-const deviceWait = 20 * time.Second
-
-func (i *oidcBackend) end(ctx context.Context, key []byte, a Response) (p userRecord, err error) {
-	ctx, provider, config, err := i.connect(ctx)
+func (i *oidcBackend) end(ctx context.Context, key []byte, a Response) (userRecord, error) {
+	ctx, at, err := i.connect(ctx)
 	if err != nil {
-		return p, err
+		return userRecord{}, err
 	}
+
 	var t *oauth2.Token
+	isDeviceFlow := a.Code == ""
 	nonce := ""
-	if a.Code != "" {
-		nonce = i.mac(key, a.State, "nonce")
-		t, err = config.Exchange(ctx, a.Code, oauth2.VerifierOption(i.mac(key, a.State, "verifier")))
+	if isDeviceFlow {
+		t, err = i.endDeviceFlow(ctx, at, key, a.State)
 	} else {
-		var d deviceState
-		if json.Unmarshal([]byte(a.State), &d) != nil || !hmac.Equal([]byte(d.Proof), []byte(i.mac(key, d.Code, "device"))) {
-			return p, refused("Log in again.", "this login did not begin with this key, or the server has started again since")
-		}
-		wait, cancel := context.WithTimeout(ctx, deviceWait)
-		defer cancel()
-		t, _, err = asEitherClient(config, false, func(c oauth2.Config) (*oauth2.Token, error) {
-			return c.DeviceAccessToken(wait, &oauth2.DeviceAuthResponse{DeviceCode: d.Code, Interval: d.Every})
-		})
-		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-			return p, ErrPending
-		}
-	}
-	if no := (*oauth2.RetrieveError)(nil); errors.As(err, &no) && no.ErrorCode != "" && no.ErrorCode != "invalid_client" {
-		return p, refused("Log in again.", "the identity provider refuses this login: %s", no.ErrorCode)
+		nonce = i.mac(key, a.State, "nonce")
+		t, err = i.endCodeFlow(ctx, at, key, a)
 	}
 	if err != nil {
-		return p, i.wrapError(err)
+		return userRecord{}, err
 	}
-	if t.RefreshToken == "" { // without it, the server could not notice that the user has left
-		return p, refused("Its admin has to allow the scope offline_access for "+i.Client+".", "the identity provider gives no refresh token")
-	}
-	p.Issuer, p.Refresh, p.Public = i.Issuer, t.RefreshToken, a.Code == ""
-	is, err := i.read(ctx, provider, t, &p)
-	if err == nil && (is == nil || is.Nonce != nonce) {
-		err = errors.New("the response belongs to another login")
-	}
+
+	p := userRecord{Issuer: i.Issuer, Refresh: t.RefreshToken, Public: isDeviceFlow}
+	is, err := i.read(ctx, at.Provider, t, &p)
 	if err != nil {
-		return p, i.wrapError(err)
+		return userRecord{}, i.wrapError(err)
+	}
+	if is == nil || is.Nonce != nonce {
+		return userRecord{}, i.wrapError(errors.New("the response belongs to another login"))
+	}
+	if p.Refresh == "" {
+		p.Lease = newLease(p.groups)
 	}
 	return p, nil
+}
+
+// loginError explains why the issuer has not granted a request during a login.
+func (i *oidcBackend) loginError(err error) error {
+	no, ok := errors.AsType[*oauth2.RetrieveError](err)
+	switch {
+	case !ok || no.ErrorCode == "":
+		return i.wrapError(err)
+	case no.ErrorCode == "invalid_client" || no.ErrorCode == "unauthorized_client":
+		return refused("The person who runs the server checks client and secret in .aergo/login.toml. The provider must allow the client to use client_secret_basic, client_secret_post or none.",
+			"the identity provider refuses this server: %s", no.ErrorCode)
+	}
+	return refused("Log in again.", "the identity provider refuses this login: %s", no.ErrorCode)
 }
 
 // read gets a user's identity and groups from the ID token, or else from the UserInfo endpoint. For a known user the subject
 // must not change. The returned ID token is nil if the issuer sends none, as some do for a refresh token.
 func (i *oidcBackend) read(ctx context.Context, provider *oidc.Provider, t *oauth2.Token, p *userRecord) (is *oidc.IDToken, err error) {
+	isLogin := p.Subject == ""
 	var says claims
 	if raw, ok := t.Extra("id_token").(string); ok {
 		if is, err = provider.VerifierContext(ctx, &oidc.Config{ClientID: i.Client}).Verify(ctx, raw); err != nil {
@@ -177,21 +170,15 @@ func (i *oidcBackend) read(ctx context.Context, provider *oidc.Provider, t *oaut
 	if _, err := says.standard(i.Config); err != nil {
 		return nil, refusal{err}
 	}
-	if says.get(i.GroupsClaim) == nil && provider.UserInfoEndpoint() != "" {
-		info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(t))
-		if err != nil {
-			var status int
-			if _, e := fmt.Sscanf(err.Error(), "%d ", &status); e == nil && isDenial(status) { // the library gives the status only as text
-				err = refusal{err}
-			}
+	hasUserInfo := provider.UserInfoEndpoint() != ""
+	if hasUserInfo && says.get(i.GroupsClaim) == nil {
+		if err := addUserInfo(ctx, provider, t, p.Subject, &says); err != nil {
 			return nil, err
 		}
-		if info.Subject != p.Subject {
-			return nil, errors.New("its response is about another user")
-		}
-		if err := info.Claims(&says); err != nil {
-			return nil, refusal{err}
-		}
+	} else if hasUserInfo && isLogin && !says.hasName(i.NameClaim) { // an ID token need not have the claims of the scope profile
+		var profile claims
+		p.nameError = addUserInfo(ctx, provider, t, p.Subject, &profile)
+		p.name = profile.userName(i.NameClaim)
 	}
 	if says.get(i.GroupsClaim) == nil && is == nil { // at login, the groups came from an ID token
 		return nil, refusal{errors.New("it does not report the user's groups")}
@@ -200,6 +187,25 @@ func (i *oidcBackend) read(ctx context.Context, provider *oidc.Provider, t *oaut
 	if err != nil {
 		return nil, refusal{err}
 	}
-	p.name, p.groups, p.claims = user.Name, user.Groups, slices.Sorted(maps.Keys(says))
+	p.name, p.groups, p.claims = cmp.Or(p.name, user.Name), user.Groups, slices.Sorted(maps.Keys(says))
 	return is, nil
+}
+
+// addUserInfo adds the claims of the UserInfo endpoint about a subject.
+func addUserInfo(ctx context.Context, provider *oidc.Provider, t *oauth2.Token, subject string, to *claims) error {
+	info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(t))
+	if err != nil {
+		var status int
+		if _, e := fmt.Sscanf(err.Error(), "%d ", &status); e == nil && isDenial(status) { // the library gives the status only as text
+			return refusal{err}
+		}
+		return err
+	}
+	if info.Subject != subject {
+		return errors.New("its response is about another user")
+	}
+	if err := info.Claims(to); err != nil {
+		return refusal{err}
+	}
+	return nil
 }

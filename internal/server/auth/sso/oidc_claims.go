@@ -67,3 +67,11 @@ func (c claims) userName(preferred string) string {
 	}
 	return ""
 }
+
+// hasName reports whether the preferred claim is present or, if there is none, one of nameClaims.
+func (c claims) hasName(preferred string) bool {
+	if preferred != "" {
+		return c.get(preferred) != nil
+	}
+	return c.userName("") != ""
+}

@@ -66,7 +66,11 @@ func (p *Pages) logins(mux *http.ServeMux) {
 		if err := body.Decode(&in); err != nil {
 			return nil, badLogin(err)
 		}
-		return p.Login.End(ctx, key, in)
+		who, err := p.Login.End(ctx, key, in)
+		if next, ok := errors.AsType[sso.NextStep](err); ok {
+			return next.Step, nil
+		}
+		return who, err
 	}))
 	mux.HandleFunc("GET /-/login", func(w http.ResponseWriter, r *http.Request) { // the identity provider sends browsers back to it
 		securityHeaders(w.Header())

@@ -1,6 +1,8 @@
 // The key of this browser. Pages read without it; it signs what the visitor sends.
 import { Key, connect, enter } from './aergo.js'
 import { loadAccessPage, sendAccessForm } from './js/access.js'
+import { finishLogin, loginStep } from './js/login.js'
+import { askToKeepKey } from './js/recovery.js'
 import { Cancelled, change, confirmSigning, element } from './js/sign.js'
 
 const server = document.documentElement.dataset.server
@@ -11,6 +13,7 @@ for (const e of document.querySelectorAll('[data-key]')) e.textContent = key.lin
 for (const e of document.querySelectorAll('[data-device]')) e.hidden = e.dataset.device === key.account || e.dataset.keys?.includes(key.line + ';')
 const isKnownDevice = !document.querySelector('[data-device]:not([hidden])')
 for (const e of document.querySelectorAll('[data-team-keys]')) e.hidden = !isKnownDevice || e.dataset.teamKeys.includes(key.line + ';')
+if (isKnownDevice && document.querySelector('#account')) askToKeepKey()
 
 // told says what went wrong, such as clocks that differ.
 function told (e) { return e.what ? `${e.what}. ${e.next ?? ''}` : e.message }
@@ -27,12 +30,6 @@ async function goIn (refusal = '') {
 }
 
 // Who has an account of the company logs in there. That gives the key of this browser its rights.
-async function loginStep (step, what) {
-  const answer = await fetch('/-/login/' + step, { method: 'POST', body: JSON.stringify(what) })
-  const is = await answer.json()
-  if (!answer.ok) throw is
-  return is
-}
 for (const door of document.querySelectorAll('[data-login]')) {
   const [button, form, output] = ['button', 'form', 'output'].map(e => door.querySelector(e))
   const tries = what => async event => {
@@ -60,14 +57,9 @@ for (const door of document.querySelectorAll('[data-login]')) {
 
 // The company has sent the browser back.
 if (document.body.id === 'back') {
-  const said = new URLSearchParams(location.search)
   const to = document.querySelector('#to').href = sessionStorage.getItem('login') ?? '/'
-  history.replaceState(null, '', location.pathname)
   try {
-    if (!said.get('code')) throw new Error('The company did not let you in.')
-    await enter(key, server)
-    await loginStep('end', { state: said.get('state'), code: said.get('code') })
-    location.replace(to)
+    await finishLogin(document.querySelector('#refused'), to)
   } catch (e) {
     document.querySelector('#refused').textContent = '✗ ' + told(e)
   }
