@@ -122,7 +122,7 @@ type volume struct {
 
 // rewriteKey is the index key of a volume that has erased or damaged bytes.
 func (s *Store) rewriteKey(volume uint32) []byte {
-	return binary.BigEndian.AppendUint32(s.key("rewrite/"), volume)
+	return binary.BigEndian.AppendUint32(s.key(rewritePrefix), volume)
 }
 
 // parts returns the ids of the given files and of their chunks.

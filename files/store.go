@@ -58,6 +58,8 @@ const (
 	chunkKey  = "chunk/"
 	volumeKey = "volume/"
 	placeSize = 4*4 + 1
+
+	rewritePrefix = "rewrite/" // see rewriteKey
 )
 
 // New returns the store in a folder, which is made when something is written. db has the index. A nil

@@ -100,6 +100,38 @@ func (p filePlace) Create(write func(io.Writer) error) error {
 	return nil
 }
 
+// partialSuffix ends the name of a file until createWhole has finished it.
+const partialSuffix = ".partial"
+
+// createWhole is Create, but the file gets its name only when it is complete. It replaces what a killed command has left.
+func (p filePlace) createWhole(write func(io.Writer) error) error {
+	disk, path := p.env.disk, p.env.path(p.given)
+	if _, err := disk.Lstat(path); err == nil {
+		return fs.ErrExist
+	}
+	if left, err := disk.Lstat(path + partialSuffix); err == nil && left.Mode().IsRegular() {
+		if err := disk.RemoveAll(path + partialSuffix); err != nil {
+			return fault.New(fault.FileAccess, "", "the bundle cannot be written: %w", err)
+		}
+	}
+
+	var out countingWriter
+	partial := filePlace{p.env, p.given + partialSuffix, p.absolute + partialSuffix}
+	err := partial.Create(func(to io.Writer) error {
+		out.to = to
+		return write(&out)
+	})
+	if err != nil {
+		return err
+	}
+
+	written, err := disk.Lstat(path + partialSuffix)
+	if err != nil || written.Size() != out.bytes {
+		return fault.New(fault.OutputExists, "Choose another name.", "another command has replaced %s meanwhile", partial.given)
+	}
+	return disk.Move(path+partialSuffix, path)
+}
+
 // syncExisting syncs a file if it may be one that Create has written.
 func (p filePlace) syncExisting(path string) error {
 	if info, err := p.env.disk.Stat(path); err == nil && info.Mode().IsRegular() {

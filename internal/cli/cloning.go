@@ -44,6 +44,13 @@ func (a *app) clone(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
+	if c.Args().First() == "-" {
+		host, err := a.hostBackupOnStdin()
+		if err != nil {
+			return err
+		}
+		return a.restoreHost(c, host, c.Args().Get(1))
+	}
 	source, err := a.cloneSource(c.Args().First())
 	if err != nil {
 		return err
@@ -76,6 +83,9 @@ func (a *app) clone(c *ucli.Context) error {
 		if given = strings.TrimSuffix(path.Base(filepath.ToSlash(at)), ".bundle"); a.disk.Same(a.path(given), at) || given == "." || given == "/" {
 			return fault.New(fault.InvalidArgument, "aergo clone SOURCE DIR", "the clone needs a folder name, because none can be derived from the source")
 		}
+	}
+	if host, isHost := from.(hostBackup); isHost {
+		return a.restoreHost(c, host, given)
 	}
 	if is, err := serves(a.path(given)); err != nil {
 		return err

@@ -73,12 +73,15 @@ This also repairs a branch that has a revoked signature (AG0509). The branch goe
 valid block, and the later calls of other accounts run again.`,
 		},
 		{
-			Name: "restore", Usage: "resume a branch from its local head, as after restoring a backup", ArgsUsage: "[NAME]", Action: a.action(restoreHead),
+			Name: "restore", Usage: "resume a branch from its local head, as after restoring a backup", ArgsUsage: "[NAME]",
+			Action: a.orInHost(a.action(restoreHead), withStore(resumeHost)), ActsOnServer: true,
 			Flags:     []ucli.Flag{&ucli.BoolFlag{Name: "all", Usage: "resume all branches, as after moving the folder to another disk"}},
 			Completes: cmdline.Branch,
 			Description: `A ledger restored from a backup refuses to create blocks (AG0557). This command allows new blocks
 again, on the branch and in the ledger's record of rights. Use the command only if no other replica
-has newer blocks. It also resets a branch head that another program has moved (AG0556).`,
+has newer blocks. It also resets a branch head that another program has moved (AG0556).
+
+In the folder of a host, --all resumes all its ledgers.`,
 		},
 	}
 }

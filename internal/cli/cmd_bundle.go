@@ -21,10 +21,11 @@ import (
 
 func bundleCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "bundle", Usage: "write a ledger to one file, for backup or offline transfer", Category: "trust",
+		Name: "bundle", Usage: "write a ledger or a host to one file, for backup or offline transfer", Category: "trust",
 		Subcommands: []*cmdline.Command{
 			{
-				Name: "create", Usage: "write a file that aergo clone and aergo fetch read", ArgsUsage: "FILE", Action: a.inRepo(bundleCreate),
+				Name: "create", Usage: "write a file that aergo clone and aergo fetch read", ArgsUsage: "FILE",
+				Action: a.orInHost(a.inRepo(bundleCreate), backUpHost), ActsOnServer: true,
 				Flags: append([]ucli.Flag{
 					&ucli.StringFlag{Name: "since", Usage: "leave out block `REV` and all before it"},
 					&ucli.StringSliceFlag{Name: "branch", Aliases: []string{"b"}, Usage: "only branch `B`, or all under eu/*"},
@@ -32,21 +33,25 @@ func bundleCommand(a *app) *cmdline.Command {
 					noKeyFlag(),
 				}, flags.Encrypt()...),
 				Rights: func(c *ucli.Context) forward.Rights {
-					return forward.Rights{Files: map[string]forward.Access{c.Args().First(): forward.Write}}
+					file := c.Args().First()
+					return forward.Rights{Files: map[string]forward.Access{file: forward.Write, file + partialSuffix: forward.Write}}
 				},
 				Description: `A bundle is a ledger in one file. It contains what your key may read, but no keys, local tokens,
 hooks or settings. FILE - means standard output, and s3://BUCKET/NAME.bundle a bucket. If the key is
 lost, the bundle has all branches. To restore a bundle: aergo clone FILE DIR
 
 With --encrypt or --recipient, the bundle is an age file. aergo clone, fetch and bundle verify decrypt
-it with your key, or with the key that --decrypt-with names.`,
+it with your key, or with the key that --decrypt-with names.
+
+In the folder of a host, the file is a backup of the whole host, which may keep running: all
+ledgers, and also its keys, tokens, invitations, approvals, hooks and settings.`,
 			},
 			{
 				Name: "verify", Usage: "verify a whole ledger in a file, without keeping it", ArgsUsage: "FILE", Action: a.action(bundleVerify),
 				Flags:       append([]ucli.Flag{&ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}, flags.Unpublished(), flags.DecryptWith()}, gapFlags()...),
 				RunsLocally: cmdline.Always,
 				Description: `Replays every transaction in a bundle (a ledger in one file). A bundle made with --since lacks the
-older blocks; verify it with aergo fetch FILE.`,
+older blocks; verify it with aergo fetch FILE. In the backup of a host, it checks every ledger.`,
 			},
 		},
 	}
@@ -61,6 +66,12 @@ type countingWriter struct {
 func (w *countingWriter) Write(p []byte) (int, error) {
 	w.bytes += int64(len(p))
 	return w.to.Write(p)
+}
+
+var errBundleOnTerminal = fault.New(fault.InvalidArgument, "aergo bundle create FILE", "a bundle is binary data and cannot be printed on a terminal")
+
+func bundleExistsError(given string) error {
+	return fault.New(fault.OutputExists, "Choose another name, or move the file away.", "%s exists already, and is not overwritten", given)
 }
 
 func bundleCreate(a *app, c *ucli.Context, r *repo.Repository) error {
@@ -92,7 +103,7 @@ func bundleCreate(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	if c.Args().First() == "-" {
 		if a.OutTerminal {
-			return fault.New(fault.InvalidArgument, "aergo bundle create FILE", "a bundle is binary data and cannot be printed on a terminal")
+			return errBundleOnTerminal
 		}
 		return write(a.Out)
 	}
@@ -101,7 +112,7 @@ func bundleCreate(a *app, c *ucli.Context, r *repo.Repository) error {
 		err = to.Create(write)
 	}
 	if errors.Is(err, fs.ErrExist) {
-		return fault.New(fault.OutputExists, "Choose another name, or move the file away.", "%s exists already, and is not overwritten", c.Args().First())
+		return bundleExistsError(c.Args().First())
 	} else if err != nil {
 		return err
 	}
@@ -135,11 +146,21 @@ func bundleVerify(a *app, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
+	if c.Args().First() == "-" {
+		host, err := a.hostBackupOnStdin()
+		if err != nil {
+			return err
+		}
+		return a.verifyHostBackup(c, host)
+	}
 	from, err := a.openBundle(c.Args().First())
 	if err != nil {
 		return err
 	}
 	defer from.Close()
+	if host, isHost := from.(hostBackup); isHost {
+		return a.verifyHostBackup(c, host)
+	}
 	dir, err := os.MkdirTemp("", "aergo-verify-")
 	if err != nil {
 		return fault.MarkOS(err)

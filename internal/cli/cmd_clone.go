@@ -25,6 +25,8 @@ id is refused later.
 SOURCE can be the link of an invitation to a ledger, which is then accepted as by aergo join. If you
 have joined only one host, OWNER/NAME is enough.
 
+If SOURCE is the backup of a host, or - for one on standard input, DIR becomes that host.
+
 You need not trust the source: aergo clone verifies every signature, permission and state. The first
 50,000 transactions are also replayed. --verify full replays all, and --verify state none.
 

@@ -23,9 +23,10 @@ import (
 func statusCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "status", Usage: "show the current branch and what to do next", Category: "work",
-		Action:      a.inRepo(statusOf),
-		Everyday:    8,
-		Description: `It compares the branch with the remote as that was at the last fetch or push, and uses no network.`,
+		Action:   a.orInHost(a.inRepo(statusOf), withStore(hostStatus)),
+		Everyday: 8, ActsOnServer: true,
+		Description: `It compares the branch with the remote as that was at the last fetch or push, and uses no network.
+In the folder of a host, it names each ledger that cannot take writes.`,
 	}
 }
 

@@ -31,8 +31,8 @@ func verifyCommand(a *app) *cmdline.Command {
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "report on branch `B`, not the current one"},
 			&ucli.StringFlag{Name: "check", Usage: "recompute the report in `FILE`, and compare"},
 		}, append(gapFlags(), verifyStampFlags()...)...),
-		Action:   a.action(runVerify),
-		Everyday: 16,
+		Action:   a.orInHost(a.action(runVerify), withStore(verifyHost)),
+		Everyday: 16, ActsOnServer: true,
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{TextNamespace: sign.FileNamespace, LogsIn: c.String("witness") != ""}
 		},
@@ -41,7 +41,8 @@ func verifyCommand(a *app) *cmdline.Command {
 				"unexpected argument %q: verify checks the ledger of the current folder", c.Args().First())
 		},
 		Description: `Verifies every block's signature, rights and content, and recomputes every state from the changed
-rows. With --report FILE, your signature of the report goes to FILE.sig.
+rows. With --report FILE, your signature of the report goes to FILE.sig. In the folder of a host,
+it verifies all ledgers.
 
 A report in FILE.html or FILE.xlsx covers a period of one branch, with old and new values, and
 --check recomputes it in any clone. Any other name gives a text about the whole replica.
@@ -60,8 +61,8 @@ type verifyJSON struct {
 }
 
 func runVerify(a *app, c *ucli.Context) error {
-	if !c.Bool("full") && (c.Bool("accept-erased") || c.Bool("accept-archived")) {
-		return fault.New(fault.InvalidArgument, "Add --full.", "only a full verification has gaps to accept")
+	if err := checkGapFlags(c); err != nil {
+		return err
 	}
 	selection := auditreport.Selection{Branch: c.String("branch"), Since: c.String("since"), Until: c.String("until")}
 	if selection != (auditreport.Selection{}) && auditreport.FormatOf(c.String("report")) == nil {

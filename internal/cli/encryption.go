@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"strings"
 
 	"filippo.io/age"
 	ucli "github.com/urfave/cli/v2"
@@ -12,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/agefile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/server/host/backup"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -86,15 +88,26 @@ func (a *app) openBundleFile(path string) (repo.Source, error) {
 	return a.readBundle(file)
 }
 
-// readBundle reads a bundle that may be encrypted.
-func (a *app) readBundle(file io.ReadSeekCloser) (repo.Source, error) {
-	start, err := io.ReadAll(io.LimitReader(file, int64(len(agefile.Magic))))
-	if err == nil && string(start) == agefile.Magic { // after an error, reading the bundle reports it
-		if file, err = decrypt(file, a.decrypter()); err != nil {
+// readBundle reads a bundle that may be encrypted. For the backup of a host, it returns a hostBackup.
+func (a *app) readBundle(file io.ReadSeekCloser) (_ repo.Source, err error) {
+	start := startOf(file)
+	if strings.HasPrefix(start, agefile.Magic) {
+		file, err = decrypt(file, a.decrypter())
+		if err != nil {
 			return nil, err
 		}
+		start = startOf(file)
+	}
+	if strings.HasPrefix(start, backup.Magic) {
+		return hostBackup{io.MultiReader(strings.NewReader(start), file), file}, nil
 	}
 	return repo.ReadBundle(file), nil
+}
+
+// startOf reads enough of a file to tell its format.
+func startOf(file io.Reader) string {
+	start, _ := io.ReadAll(io.LimitReader(file, int64(max(len(agefile.Magic), len(backup.Magic))))) // reading the bundle reports the error
+	return string(start)
 }
 
 // decryptedFile is the plaintext of an age file.

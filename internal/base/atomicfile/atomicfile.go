@@ -28,13 +28,26 @@ func Read(path string) ([]byte, error) { return robustio.ReadFile(path) }
 
 // Create is like Replace, but fails with fs.ErrExist if the file exists.
 func Create(path string, data []byte, mode fs.FileMode) error {
-	return write(path, data, mode, func(from, to string) error {
-		err := os.Link(from, to)
-		if _, missing := os.Lstat(to); err != nil && errors.Is(missing, fs.ErrNotExist) { // the file system has no hard links
-			return os.Rename(from, to)
-		}
+	return write(path, data, mode, linkOrRename)
+}
+
+// Move gives a finished file its name, and waits for the disk. It fails with fs.ErrExist if that name exists.
+func Move(from, to string) error {
+	if err := linkOrRename(from, to); err != nil {
 		return err
-	})
+	}
+	if err := os.Remove(from); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return SyncFolder(filepath.Dir(to))
+}
+
+func linkOrRename(from, to string) error {
+	err := os.Link(from, to)
+	if _, missing := os.Lstat(to); err != nil && errors.Is(missing, fs.ErrNotExist) { // the file system has no hard links
+		return os.Rename(from, to)
+	}
+	return err
 }
 
 func write(path string, data []byte, mode fs.FileMode, move func(from, to string) error) error {

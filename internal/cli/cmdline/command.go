@@ -33,7 +33,7 @@ type Command struct {
 	RunsLocally func(*ucli.Context) bool
 	// Rights says what a daemon that runs the command may ask of the user's process. It may be nil.
 	Rights func(*ucli.Context) forward.Rights
-	// ActsOnServer says that it needs no ledger, so it is also forwarded from the folder of a host.
+	// ActsOnServer says that it also works in the folder of a host, so it is forwarded from there too.
 	ActsOnServer bool
 	// OutlivesInterrupt says that on a terminal an interrupt only ends its current step.
 	OutlivesInterrupt bool

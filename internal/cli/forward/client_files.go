@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/control"
@@ -23,7 +24,7 @@ func needs(m control.Message) Access {
 	switch flag := int(m.N); {
 	case m.Do == "readdir", m.Do == "open" && flag == os.O_RDONLY:
 		return Read
-	case m.Do == "mkdir", m.Do == "open" && flag&onlyNew == onlyNew:
+	case m.Do == "mkdir", m.Do == "move", m.Do == "open" && flag&onlyNew == onlyNew:
 		return Create
 	case m.Do == "remove", m.Do == "open":
 		return toWrite(m.Name)
@@ -87,6 +88,12 @@ func (n *clientSession) serveFile(m control.Message) (answer control.Message, er
 		}
 	case "open":
 		answer.N, err = n.open(m)
+	case "move":
+		from := string(m.Data)
+		if !n.may(from, Everything) {
+			return answer, notNamed(from)
+		}
+		err = atomicfile.Move(from, m.Name)
 	case "mkdir":
 		err = os.Mkdir(m.Name, fs.FileMode(m.M))
 	default:

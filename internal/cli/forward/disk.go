@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
@@ -134,6 +135,15 @@ func (d Disk) Mkdir(name string, mode fs.FileMode) error {
 		return os.Mkdir(name, mode)
 	}
 	_, err := d.link.Ask(control.Message{Do: "mkdir", Name: name, M: int64(mode)})
+	return err
+}
+
+// Move gives a file another name, unless that name exists.
+func (d Disk) Move(from, to string) error {
+	if d.link == nil {
+		return atomicfile.Move(from, to)
+	}
+	_, err := d.link.Ask(control.Message{Do: "move", Name: to, Data: []byte(from)})
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/host/horde"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -42,6 +43,8 @@ type Target struct {
 	Repository *repo.Repository
 	Err        error // why the repository cannot be opened, or nil
 	Embedded   bool  // see Config
+
+	Host *tenant.Host // nil unless the server has many ledgers
 
 	CloneAddress string // for aergo clone; empty on a host, or if the server does not listen
 	SQLAddress   string // HOST:PORT, or empty

@@ -10,6 +10,7 @@ import (
 	gosync "sync"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
@@ -174,6 +175,10 @@ func (m hostService) target(s *server, dir string) (t Target, done func()) {
 	}
 	if t.Problems = m.problemsAt(s, m.Place(dir)); m.hooksDirty != nil {
 		t.HooksChanged = m.hooksChanged
+	}
+	t.Host = m.Host
+	if m.Place(dir) == "" { // the command is about the whole host
+		t.Problems = health.Of(errors.Join(s.health.Err(), m.Health.Err()))
 	}
 	return t, done
 }

@@ -58,6 +58,9 @@ func InitNode(root string, store int64) (HostSettings, error) {
 }
 
 func initHost(root, text string) (set HostSettings, err error) {
+	if err := tenant.CheckRestored(root); err != nil {
+		return set, err
+	}
 	file := SettingsFile(root)
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return set, fault.New(fault.FileAccess, "", "the folder of the host cannot be made: %w", err)

@@ -21,8 +21,10 @@ type Admin struct {
 	Account objectstore.Account `json:"account"` // counts until their organisation exists, which knows their devices
 }
 
-func (h *Host) admin() (a Admin, err error) {
-	data, err := h.Records.Get(adminRecord)
+func (h *Host) admin() (Admin, error) { return h.Records.admin() }
+
+func (r Records) admin() (a Admin, err error) {
+	data, err := r.Get(adminRecord)
 	if data != nil {
 		err = json.Unmarshal(data, &a)
 	}

@@ -19,6 +19,9 @@ type Records struct{ s *store }
 // recordsPrefix begins the names of records in a shared store.
 const recordsPrefix = "records/"
 
+// recordsFolder has the records of a host without a store, in the folder with the ledgers.
+var recordsFolder = filepath.Join(".aergo", "records")
+
 // FolderRecords returns the records in a folder.
 func FolderRecords(dir string) Records {
 	return Records{&store{address: dir, bucket: bucket.Folder(dir)}}
@@ -26,7 +29,7 @@ func FolderRecords(dir string) Records {
 
 // openRecords opens the records of a host. When the host gets a store, it moves them there.
 func openRecords(root string, shared *store) (Records, error) {
-	dir := filepath.Join(root, ".aergo", "records")
+	dir := filepath.Join(root, recordsFolder)
 	local := FolderRecords(dir)
 	if err := os.MkdirAll(dir, 0o700); err != nil || shared == nil {
 		return local, err

@@ -1,0 +1,143 @@
+package cli
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/host/backup"
+	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+)
+
+// backupJSON describes the backup of a host.
+type backupJSON struct {
+	File    string          `json:"file,omitempty"`
+	Bytes   int64           `json:"bytes,omitempty"`
+	Host    string          `json:"host,omitempty"` // the folder of a restored host
+	Created time.Time       `json:"created"`
+	Ledgers []*ledgerResult `json:"ledgers"`
+	Omitted []string        `json:"omitted,omitempty"`
+}
+
+func backupOf(report backup.Report) backupJSON {
+	j := backupJSON{Created: report.Created, Ledgers: []*ledgerResult{}, Omitted: report.Omitted}
+	for _, l := range report.Ledgers {
+		result := &ledgerResult{Place: l.Place, Deleted: l.Deleted, Ledger: jsonview.ID(l.ID), Store: l.Store, Aside: l.Aside}
+		result.fail(l.Err)
+		j.Ledgers = append(j.Ledgers, result)
+	}
+	return j
+}
+
+// backUpHost is aergo bundle create in the folder of a host.
+func backUpHost(a *app, c *ucli.Context, f tenant.Folder) error {
+	if err := refuseOtherFlags(c, "the backup of a host is always complete", "encrypt", "recipient", "no-key"); err != nil {
+		return err
+	}
+	if err := backup.CheckHost(f); err != nil {
+		return err
+	}
+	recipients, err := a.recipients(c)
+	if err != nil {
+		return err
+	}
+
+	var report backup.Report
+	write := encrypting(func(to io.Writer) (err error) {
+		report, err = backup.Write(a.ctx, to, f)
+		return err
+	}, recipients)
+	given := c.Args().First()
+	size, err := a.writeBackup(given, f.Root, write)
+	if err != nil {
+		return err
+	}
+
+	j := backupOf(report)
+	j.File, j.Bytes = given, size
+	j.Omitted = slices.DeleteFunc(j.Omitted, func(file string) bool { return a.isOutput(file, given) })
+	for _, file := range j.Omitted {
+		a.Note("Not in the backup: %s", human.Clean(file))
+	}
+	incomplete := failedLedgers(j.Ledgers, "could not be backed up in full, and the backup has all the rest")
+	if given == "-" {
+		if recipients == nil {
+			a.Note("%s", secretsWarning)
+		}
+		return incomplete
+	}
+
+	a.Done("%s written, %d KB: the host with %s.", given, (size+999)/1000, countLedgers(j.Ledgers))
+	a.sayEncrypted(recipients)
+	if recipients == nil {
+		a.Say("  %s", secretsWarning)
+	}
+	if err := a.document(j); err != nil {
+		return err
+	}
+	if incomplete != nil {
+		return incomplete
+	}
+	a.Next("aergo bundle verify %s", human.ShellWord(given))
+	return nil
+}
+
+const secretsWarning = "The backup is not encrypted, and has all data, the host's keys and the secrets of tokens and hooks. To encrypt it: --recipient KEY"
+
+// writeBackup writes the backup of the host in root to the place that the user has named, and returns its size.
+func (a *app) writeBackup(given, root string, write func(io.Writer) error) (size int64, err error) {
+	var out countingWriter
+	counted := func(to io.Writer) error {
+		out.to = to
+		return write(&out)
+	}
+	if given == "-" {
+		if a.OutTerminal {
+			return 0, errBundleOnTerminal
+		}
+		err := counted(a.Out)
+		return out.bytes, err
+	}
+
+	place, err := a.bundlePlaceAt(given)
+	if err != nil {
+		return 0, err
+	}
+	if file, isFile := place.(filePlace); isFile {
+		if isBackedUp(root, file.absolute) {
+			return 0, fault.New(fault.InvalidArgument, "Name a file on another disk.", "%s would be part of its own backup", given)
+		}
+		err = file.createWhole(counted)
+	} else {
+		err = place.Create(counted)
+	}
+	if errors.Is(err, fs.ErrExist) {
+		return 0, bundleExistsError(given)
+	}
+	return out.bytes, err
+}
+
+// isBackedUp reports whether a file is in a folder that the backup of a host copies.
+func isBackedUp(root, file string) bool {
+	for dir := filepath.Dir(file); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		below, err := filepath.Rel(root, dir)
+		if err == nil && (below == ".aergo" || tenant.IsPlace(filepath.ToSlash(below))) {
+			return true
+		}
+	}
+	return false
+}
+
+// isOutput reports whether a file is the one to which the backup was written.
+func (a *app) isOutput(file, given string) bool {
+	output, err := filepath.Abs(a.absolutePath(given))
+	return err == nil && file == output+partialSuffix
+}
