@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 )
 
@@ -19,14 +20,21 @@ func MachineKey(dir string) (crypto.Signer, error) { return folderKey(dir, "mach
 // if there is none. An admin gives its account the role registrar.
 func RegistrarKey(dir string) (crypto.Signer, error) { return folderKey(dir, "registrar") }
 
+// folderKey returns a key of a folder, and creates it if there is none. Of several callers that create it at once, all get the
+// key of the first.
 func folderKey(dir, name string) (crypto.Signer, error) {
 	path := filepath.Join(dir, metaDir, name)
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		key, err := keys.New(nil)
-		if err == nil {
-			err = keys.Save(path, key, name, nil)
-		}
-		return key, err
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		return keys.Load(path, nil)
 	}
-	return keys.Load(path, nil)
+
+	key, err := keys.New(nil)
+	if err != nil {
+		return nil, err
+	}
+	err = keys.Save(path, key, name, nil)
+	if fault.Is(err, fault.AlreadyExists) {
+		return keys.Load(path, nil)
+	}
+	return key, err
 }
