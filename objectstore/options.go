@@ -181,6 +181,8 @@ func pebbleOptions(o Options, fs vfs.FS, health *health) *pebble.Options {
 // health collects the errors that Pebble reports about itself. Pebble would log them, and
 // end the process on a fatal one. We keep the error and refuse further work.
 type health struct {
+	damaged atomic.Pointer[CorruptError] // see DB.Damage
+
 	// fatal is the first error after which the state is unknown. It is never cleared.
 	fatal atomic.Pointer[error]
 	// background is the last error of a flush or compaction; a success clears it.
@@ -256,9 +258,12 @@ func listenerOf(h *health) *pebble.EventListener {
 		BackgroundError: func(error) {},
 		// The read that finds damage returns the error. One damaged file must not stop
 		// reads of other files.
-		DataCorruption: func(pebble.DataCorruptionInfo) {},
-		FlushEnd:       func(i pebble.FlushInfo) { note(i.Err) },
-		CompactionEnd:  func(i pebble.CompactionInfo) { note(i.Err) },
+		DataCorruption: func(i pebble.DataCorruptionInfo) {
+			text, _, _ := strings.Cut(i.Details.Error(), "\n") // the other lines are internals of Pebble
+			h.noteDamage(i.Path, errors.New(text))
+		},
+		FlushEnd:      func(i pebble.FlushInfo) { note(i.Err) },
+		CompactionEnd: func(i pebble.CompactionInfo) { note(i.Err) },
 	}
 }
 

@@ -90,6 +90,9 @@ func (s Node) CannotSign(accounts ...objectstore.Account) error {
 	return nil
 }
 
+// restoredCause explains a staleError to somebody who has not asked for a block.
+const restoredCause = "this folder was restored from a backup, or copied: %w"
+
 func (r *Repository) signingObstacle(accounts []objectstore.Account) error {
 	l, otherSQLite := r.ledger, sqlcontract.CheckSQLite()
 	marked, err := marks.AnyRestored(l.Store())
@@ -109,7 +112,6 @@ func (r *Repository) signingObstacle(accounts []objectstore.Account) error {
 	if err != nil {
 		return err
 	}
-	const cause = "this folder was restored from a backup, or copied: %w"
 	for _, rec := range records {
 		validators, err := validatorset.Producers(l, rec.ID)
 		if err != nil {
@@ -123,11 +125,11 @@ func (r *Repository) signingObstacle(accounts []objectstore.Account) error {
 		if is, err := marks.Restored(l.Store(), rec.ID); err != nil {
 			return err
 		} else if is && produces {
-			return fmt.Errorf(cause, r.staleBranchError(rec))
+			return fmt.Errorf(restoredCause, r.staleBranchError(rec))
 		}
 	}
 	if is, err := marks.Restored(l.Store(), l.ID()); err != nil || !is || !slices.Contains(accounts, state.Producer()) {
 		return err
 	}
-	return fmt.Errorf(cause, staleError("the directory", l.Current(), state.Block().Number, state.Block().ID))
+	return fmt.Errorf(restoredCause, staleError("the directory", l.Current(), state.Block().Number, state.Block().ID))
 }

@@ -7,6 +7,7 @@ import (
 	"runtime"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/server/auth/sso"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -77,7 +78,7 @@ func (a *app) announceLedger(config daemon.Config, s daemon.Started, doing strin
 
 // announce prints what is served, and how clients connect.
 func (a *app) announce(config daemon.Config, s daemon.Started, format string, args ...any) error {
-	j := servingJSON{Clone: s.CloneAddress, Join: s.GossipAddress, Admin: s.AdminLink}
+	j := servingJSON{Clone: s.CloneAddress, Join: s.GossipAddress, Admin: s.AdminLink, Problems: withoutPasswords(s.Unwritable)}
 	if !s.Ledger.IsZero() {
 		j.Ledger = jsonview.ID(s.Ledger)
 	}
@@ -101,6 +102,7 @@ func (a *app) announce(config daemon.Config, s daemon.Started, format string, ar
 		a.Say("  This host is new. To become its first admin, open this link in a browser, or run with --name NAME:")
 		a.Say("  aergo join %s", j.Admin)
 	}
+	a.announceUnwritable(j.Problems, s.IsExamining)
 	if j.Join != "" {
 		a.Say("  On your other servers: aergo serve --join %s --gossip-key %s", j.Join, config.Settings.Serve.GossipKey)
 	}
@@ -112,6 +114,8 @@ type servingJSON struct {
 	Clone  string `json:"clone,omitempty"` // the address for aergo clone
 	Join   string `json:"join,omitempty"`  // the address for --join of the user's other machines
 	Admin  string `json:"link,omitempty"`  // the invitation for the first admin of a new host
+
+	Problems []health.Problem `json:"problems,omitempty"` // the ledgers of a host that cannot take writes
 }
 
 // openBrowser opens a URL in the user's browser, if there is one.

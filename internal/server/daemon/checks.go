@@ -2,7 +2,9 @@ package daemon
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/health"
 )
@@ -11,6 +13,8 @@ import (
 type checks struct {
 	healthy func() error // the ledger or host is usable, and no background work fails
 	ready   func() error // a write can succeed
+
+	unwritable func() []health.Problem // the ledgers that a response names; nil: none
 }
 
 // checksOf returns the checks of a server. They log when their result changes.
@@ -26,15 +30,26 @@ func (s *server) checksOf(what service) checks {
 	}
 }
 
+// naming returns checks for the metrics port. That port is private, so its responses can name the ledgers that take no writes.
+func (c checks) naming(unwritable func() []health.Problem) checks {
+	c.unwritable = unwritable
+	return c
+}
+
 // mount adds the routes of the checks. Anybody may ask, so the reason of a failure is only in the log.
 func (c checks) mount(mux *http.ServeMux) {
 	answer := func(check func() error, failure string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
+			lines := []string{"ok"}
+			if c.unwritable != nil {
+				lines = append(lines, unwritableLines(c.unwritable())...)
+			}
 			if check() != nil {
-				http.Error(w, failure, http.StatusServiceUnavailable)
+				lines[0] = failure
+				http.Error(w, strings.Join(lines, "\n"), http.StatusServiceUnavailable)
 				return
 			}
-			_, _ = w.Write([]byte("ok\n"))
+			_, _ = fmt.Fprintln(w, strings.Join(lines, "\n")) // fails only if the client has disconnected
 		}
 	}
 	mux.Handle("GET /healthz", answer(c.healthy, "not healthy"))

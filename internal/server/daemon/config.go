@@ -65,6 +65,9 @@ type Started struct {
 
 	AdminLink string // on a new host: the link for its first admin
 
+	Unwritable  []health.Problem // on a host: the ledgers that cannot take writes
+	IsExamining bool             // the host has not examined all ledgers yet, so Unwritable may lack some
+
 	GossipAddress string // for --join, or empty
 	NewGossipKey  bool   // the server has just made the file of the gossip key
 

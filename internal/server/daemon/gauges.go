@@ -23,7 +23,7 @@ const maxBranches = 20
 // gauges receives the state of a server during a scrape.
 type gauges chan<- prometheus.Metric
 
-// set reports a gauge. label is empty, or a name and a value.
+// set reports a gauge. label has the names of its labels, and then their values.
 func (g gauges) set(name, help string, value float64, label ...string) {
 	names, values := label[:len(label)/2], label[len(label)/2:]
 	g <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, names, nil), prometheus.GaugeValue, value, values...)
@@ -111,9 +111,6 @@ func (g gauges) backlog(what service) (err error) {
 	g.set("aergo_store_pending_commits", "Commits that have not reached the bucket yet.", float64(unsent))
 	return err
 }
-
-// measure adds nothing on a host, where a label for each ledger would have no bound.
-func (hostService) measure(*server, gauges) error { return nil }
 
 func (o ledgerService) measure(s *server, g gauges) error {
 	replicas, err1 := compareLinks(o.Ledger(), o.follower, s.replication, func(a objectstore.Account) string { return string(a) })

@@ -25,6 +25,9 @@ func (o ledgerService) healthy() error {
 	return err
 }
 
+// unwritable returns nothing, because readiness says all about a single ledger.
+func (ledgerService) unwritable() []health.Problem { return nil }
+
 // watchHealth keeps the problems of the repository, of its logins and of following on the server's board, until ctx ends.
 func (o ledgerService) watchHealth(ctx context.Context, s *server) {
 	signers := o.signers()

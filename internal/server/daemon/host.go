@@ -27,25 +27,17 @@ import (
 
 // ServeHost serves all ledgers in the folder root until ctx ends.
 func ServeHost(ctx context.Context, c Config, root string, set tenant.Settings) error {
-	for s := newServer(root, c); ; {
-		err := s.start(ctx, func() (service, error) {
-			h, err := tenant.Open(root, set, s.Log)
-			if err != nil {
-				return nil, err
-			}
-			if err := h.UseProducerKey(); err != nil {
-				return nil, errors.Join(err, h.Close())
-			}
-			return hostService{h, hostapi.New(h), root, set, make(chan struct{}, 1)}, nil
-		})
-		if !errors.Is(err, errStuck) {
-			return err
+	s := newServer(root, c)
+	return s.start(ctx, func() (service, error) {
+		h, err := tenant.Open(root, set, s.Log)
+		if err != nil {
+			return nil, err
 		}
-		s.Log.Warn("opening the index again", "error", err)
-		if now, err := readHost(root); err == nil {
-			set = now.Tenants
+		if err := h.UseProducerKey(); err != nil {
+			return nil, errors.Join(err, h.Close())
 		}
-	}
+		return hostService{h, hostapi.New(h), root, set, make(chan struct{}, 1)}, nil
+	})
 }
 
 // hostService is a host of many ledgers.
@@ -137,13 +129,9 @@ func (m hostService) work(ctx context.Context, s *server) {
 }
 
 // reload reads the settings again and again, so that the host can accept a new owner without a restart. It keeps the old settings while the file
-// is invalid. It ends the run with errStuck after a failed write to the index.
+// is invalid.
 func (m hostService) reload(ctx context.Context, s *server) {
 	for notify.Sleep(ctx, time.Second) {
-		if m.Stuck() {
-			s.failed <- errStuck
-			return
-		}
 		set, err := readHost(m.root)
 		switch {
 		case err != nil:
@@ -158,6 +146,7 @@ func (m hostService) reload(ctx context.Context, s *server) {
 }
 
 func (m hostService) describe(s *server, started *Started) error {
+	started.Unwritable, started.IsExamining = m.problemsAtStart()
 	if started.Place = "OWNER/NAME"; s.web == nil {
 		return nil
 	}

@@ -3,8 +3,6 @@ package daemon
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
 	"path/filepath"
@@ -18,6 +16,8 @@ import (
 
 // hooksEvery is how often a host looks for ledgers with hooks that somebody has copied into its folder.
 const hooksEvery = 30 * time.Second
+
+const startHooksTask = "starting the hooks"
 
 func (m hostService) hooksChanged() {
 	select {
@@ -51,7 +51,7 @@ func (m hostService) runHooks(ctx context.Context, log *slog.Logger) {
 		end  func()
 		over context.Context // ends when the runner has stopped
 	}
-	running := map[string]started{}
+	running, unstarted := map[string]started{}, map[string]bool{}
 	for {
 		wanted := map[string]bool{}
 		for _, dir := range hook.Below(m.root) {
@@ -68,7 +68,12 @@ func (m hostService) runHooks(ctx context.Context, log *slog.Logger) {
 		if ctx.Err() != nil {
 			return
 		}
-		var unstarted error
+		for place := range unstarted {
+			if !wanted[place] {
+				m.Health.ReportIn(place, startHooksTask, nil)
+				delete(unstarted, place)
+			}
+		}
 		for _, place := range slices.Sorted(maps.Keys(wanted)) {
 			if running[place].end != nil {
 				continue
@@ -83,14 +88,15 @@ func (m hostService) runHooks(ctx context.Context, log *slog.Logger) {
 				runner.Ledger = hostedHooks{runner.Ledger, m, place}
 				return func(ctx context.Context) { runner.Run(ctx); stopped(); m.hooksChanged() }, err
 			})
+			m.Health.ReportIn(place, startHooksTask, err)
 			if err != nil {
 				stopped()
-				unstarted = errors.Join(unstarted, fmt.Errorf("%s: %w", place, err))
+				unstarted[place] = true
 				continue
 			}
+			delete(unstarted, place)
 			running[place] = started{runner, end, over}
 		}
-		m.Health.Report("starting the hooks", unstarted)
 		select {
 		case <-m.hooksDirty:
 		case <-time.After(hooksEvery):

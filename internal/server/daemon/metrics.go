@@ -108,7 +108,7 @@ func (s *server) serveMetrics(what service) (stop func(), err error) {
 	mux, state := http.NewServeMux(), prometheus.NewRegistry()
 	state.MustRegister(stateCollector{s, what})
 	mux.Handle("GET /metrics", promhttp.HandlerFor(prometheus.Gatherers{s.metrics.registry, state}, promhttp.HandlerOpts{}))
-	s.checks.mount(mux)
+	s.checks.naming(what.unwritable).mount(mux)
 	metrics := &http.Server{Handler: mux, ReadTimeout: headerWait, WriteTimeout: shutdownTimeout, IdleTimeout: idleWait}
 	var running gosync.WaitGroup
 	running.Go(func() { _ = metrics.Serve(l) }) // until Shutdown

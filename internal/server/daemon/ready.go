@@ -9,22 +9,18 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
-
-// minFree is the free disk space below which a server is not ready, in bytes. A store needs as much to open for writing.
-const minFree = 2 << 20
 
 // ready returns the reason why a write cannot succeed on this server now, or nil.
 func (s *server) ready(what service) error {
 	if s.ending.Err() != nil {
 		return errors.New("the server is ending")
 	}
-	if disk, err := s.disk(); err == nil && disk.AvailBytes < minFree { // some file systems do not tell
-		return fmt.Errorf("the disk of %s is full", s.dir)
+	if err := objectstore.CheckRoom(metadir.Path(s.dir, "")); err != nil {
+		return err
 	}
 	return what.ready(s)
 }
@@ -33,8 +29,7 @@ func (s *server) disk() (vfs.DiskUsage, error) {
 	return vfs.Default.GetDiskUsage(metadir.Path(s.dir, ""))
 }
 
-// ready leaves single ledgers out, so that no customer can take a host from its load balancer.
-func (m hostService) ready(*server) error { return m.Writable() }
+func (m hostService) ready(*server) error { return m.Ready() }
 
 // ready checks that this server can make the next block of main, alone or with a quorum, or can forward a call.
 func (o ledgerService) ready(s *server) error {
@@ -65,13 +60,8 @@ func writable(r *repo.Repository) error {
 	if store.Stuck() {
 		return errStuck
 	}
-	for _, p := range health.Of(store.Failed()) {
-		if p.Task != health.ReadingStore && p.Task != health.WritingStore {
-			continue
-		}
-		if bucket, err := store.BucketStatus(); err != nil || !bucket.Behind {
-			return errors.Join(p, err)
-		}
+	if err := store.WriteFailure(); err != nil {
+		return err
 	}
 	return store.Writable()
 }

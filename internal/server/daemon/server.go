@@ -72,7 +72,8 @@ type service interface {
 type monitored interface {
 	healthy() error
 	ready(*server) error
-	failed() error // joins the problems that are not on the server's board
+	unwritable() []health.Problem // the ledgers of a host that cannot take writes
+	failed() error                // joins the problems that are not on the server's board
 	eachOpen(func(*repo.Repository))
 	measure(*server, gauges) error // reports the metrics of its own kind
 	accountOf(key []byte) string

@@ -24,7 +24,9 @@ func (s *Service) List(owner string, key []byte) (hosting.Listing, error) {
 		list.Visitor = session.View.Ledger().Called(session.Account)
 		return nil
 	})
-	if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // the quota or ban of one ledger must not hide the others
+	isRefusal := fault.Of(err) != nil && !fault.IsLocalFailure(err)
+	isDamage := err != nil && s.host != nil && s.host.IsDamaged(list.Ledgers[i].Place)
+	if isRefusal || isDamage { // the quota, ban or damage of one ledger must not hide the others
 		list.Visitor, err = "Account", nil
 	}
 	return list, err

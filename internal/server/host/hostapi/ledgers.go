@@ -188,8 +188,13 @@ func (c caller) managed(asked string, owner bool) (string, error) {
 	if err := cmp.Or(err, tenant.CheckPlace(asked)); err != nil {
 		return "", err
 	}
+	if owner && hosting.IsOrg(place) {
+		if may, err := c.host.MayDeleteOrg(hosting.OwnerOf(place), c.key); may || err != nil {
+			return place, err
+		}
+	}
 	above, err := c.host.Administers(hosting.OwnerOf(place), c.key)
-	if err != nil {
+	if err != nil && !c.host.IsDamaged(hosting.OrgOf(hosting.OwnerOf(place))) { // otherwise only the ledger's own admins count
 		return "", err
 	}
 	var admin, owns bool
@@ -201,6 +206,7 @@ func (c caller) managed(asked string, owner bool) (string, error) {
 	}
 
 	exists, err := c.host.Exists(place)
+	exists = exists || c.host.IsDamaged(place) // a rebuilt index lacks it
 	switch {
 	case err != nil:
 		return "", err

@@ -197,7 +197,8 @@ func (c *Client) each(ctx context.Context, list []Ledger, fn func(*Directory) er
 		} else {
 			d, err = c.Directory(ctx, l.Place, objectstore.Hash{})
 		}
-		if err != nil && !IsOrg(l.Place) && !isPassing(err) {
+		isSkippable := !IsOrg(l.Place) || fault.Is(err, fault.LocalFailure) // an organisation only if the host cannot read it
+		if err != nil && isSkippable && !isPassing(err) {
 			c.Skipped = append(c.Skipped, SkippedLedger{l.Place, err})
 			continue
 		}

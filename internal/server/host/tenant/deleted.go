@@ -61,7 +61,7 @@ func (k keptLedger) records() string    { return filepath.Join(k.dir, "records")
 // say so, and is otherwise Purge.
 func (h *Host) Delete(place string) (hosting.Deleted, error) {
 	retention := h.retention()
-	if retention.KeepDays == 0 {
+	if retention.KeepDays == 0 || !h.hasFolder(place) {
 		return hosting.Deleted{Place: place}, h.Purge(place)
 	}
 	if err := retention.check(h.store != nil); err != nil {
@@ -110,7 +110,7 @@ func (h *Host) keep(k keptLedger) (err error) {
 		return err
 	}
 	h.setKept(append(h.keptLedgers(), k))
-	return errors.Join(h.forget(k.Place), h.Records.s.removeAll(RecordsOf(k.Place)))
+	return errors.Join(h.forget(k.Place), h.Records.s.removeAll(RecordsOf(k.Place)), h.noteLostOrg(k.Place))
 }
 
 // Restore brings back the ledger that was deleted last at a place, with its tokens.

@@ -92,13 +92,20 @@ type Host struct {
 
 	log   *slog.Logger
 	root  string
-	index index
+	index *index
 	store *store // nil: only this disk has the ledgers
 
-	scans sync.Mutex // held by scan
+	scans      sync.Mutex    // held while a scan updates the index
+	scanWanted chan struct{} // see askForScan
+
+	conditions   conditions
+	examinations sync.Mutex    // held by examineClosed
+	examined     chan struct{} // see Examined
+	markExamined func()        // closes it once
 
 	mu            sync.Mutex // guards the following fields
 	settings      Settings
+	producer      producer
 	open          map[string]*openRepo
 	creating      map[string]bool             // places where a ledger is being created
 	stamps        map[string]string           // of the entries in the index
@@ -121,6 +128,11 @@ type openRepo struct {
 	r      *repo.Repository
 	err    error
 	loaded atomic.Bool // r is open
+
+	closeMu   sync.RWMutex // held for reading by eachLoaded, and for writing while loaded is cleared
+	examineMu sync.Mutex   // held from finding its condition until that is recorded
+
+	isReserved bool // it only holds the place, see reserveIfIdle
 
 	retiring chan struct{} // closed when it is retired, so that users who stay can leave
 
@@ -152,13 +164,20 @@ func Open(root string, set Settings, log *slog.Logger) (*Host, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the host's records: %w", err)
 	}
-	db, err := objectstore.Open(filepath.Join(root, indexFolder), objectstore.Options{})
+	producer, err := readProducer(root, records)
 	if err != nil {
-		return nil, fmt.Errorf("opening the host's index: %w", err)
+		return nil, fmt.Errorf("opening the host's records: %w", err)
 	}
-	h := &Host{Records: records, Health: &health.Board{Log: log}, log: log, settings: set, root: root, index: index{db}, store: shared, open: map[string]*openRepo{}, creating: map[string]bool{}, stamps: map[string]string{}, usage: map[string]*ownerUsage{}, changeSignals: map[string]chan struct{}{}, places: map[string][]string{}, published: map[string]publishedReaders{}, end: make(chan struct{})}
+	index, err := openIndex(filepath.Join(root, indexFolder))
+	if err != nil {
+		return nil, err
+	}
+	h := &Host{Records: records, Health: &health.Board{Log: log}, log: log, settings: set, root: root, index: index, store: shared, open: map[string]*openRepo{}, creating: map[string]bool{}, stamps: map[string]string{}, usage: map[string]*ownerUsage{}, changeSignals: map[string]chan struct{}{}, places: map[string][]string{}, published: map[string]publishedReaders{}, end: make(chan struct{})}
+	h.producer, h.conditions = producer, conditions{board: h.Health, byPlace: map[string]condition{}}
+	h.scanWanted, h.examined = make(chan struct{}, 1), make(chan struct{})
+	h.markExamined = sync.OnceFunc(func() { close(h.examined) })
 	if err := h.index.each(func(place string, e entry) { h.entryChanged(place, entry{}, e) }); err != nil {
-		return nil, errors.Join(err, db.Close())
+		return nil, errors.Join(err, index.close())
 	}
 	h.Health.Report(deletedTask, h.scanDeleted(time.Now()))
 	h.ended.Go(h.watchHealth)
@@ -169,6 +188,7 @@ func Open(root string, set Settings, log *slog.Logger) (*Host, error) {
 			select {
 			case now := <-tick.C:
 				h.Health.Report(deletedTask, h.scanDeleted(now))
+			case <-h.scanWanted:
 			case <-h.end:
 				tick.Stop()
 				return
@@ -191,11 +211,8 @@ func (h *Host) Close() error {
 	h.ended.Wait()
 	h.closeIdle(time.Now().Add(time.Hour))
 	h.closing.Wait()
-	return h.index.db.Close()
+	return h.index.close()
 }
-
-// Stuck reports whether the host has to be opened again, because a write to its index has failed.
-func (h *Host) Stuck() bool { return h.index.db.Stuck() }
 
 // placePart matches each of the two parts of a place. It allows only lower case and no dot at the end, so that names mean the same on all file systems.
 var placePart = lazyregexp.New(`^[a-z0-9]([a-z0-9._-]{0,98}[a-z0-9_-])?$`)
@@ -303,6 +320,11 @@ func isLogReplaced(err error) bool {
 func (h *Host) retire(is *openRepo) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.retireLocked(is)
+}
+
+// retireLocked is retire for a caller that holds mu.
+func (h *Host) retireLocked(is *openRepo) {
 	if !is.retired {
 		is.retired, is.closed = true, make(chan struct{})
 		close(is.retiring)
@@ -324,10 +346,12 @@ func (h *Host) acquire(place string) (*openRepo, error) {
 		case len(h.open) < MostOpen || h.leastUsed() == nil:
 			is = &openRepo{place: place, users: 1, retiring: make(chan struct{})}
 			is.load = sync.OnceFunc(func() {
-				if is.r, is.err = h.openAt(place); is.err == nil {
-					mergerequest.EnforceRefusals(is.r)
-					is.loaded.Store(true)
+				if is.r, is.err = h.openAt(place); is.err != nil {
+					h.noteOpenFailure(place, is.err)
+					return
 				}
+				mergerequest.EnforceRefusals(is.r)
+				is.loaded.Store(true)
 			})
 			h.open[place] = is
 			return is, nil
@@ -356,8 +380,11 @@ func (h *Host) openAt(place string) (*repo.Repository, error) {
 	if ok && h.store != nil {
 		return h.openShared(place)
 	}
-	if !ok || stampOf(h.dir(place)) == "" {
+	if !ok {
 		return nil, answers.Denied()
+	}
+	if stampOf(h.dir(place)) == "" {
+		return nil, h.absenceAt(place)
 	}
 	return repo.Open(h.dir(place), repo.Options{Bucket: bucket.Open})
 }
@@ -415,7 +442,15 @@ func (h *Host) closeIdle(since time.Time) {
 
 // closeRepo closes a repository that nobody uses. closed has been set.
 func (h *Host) closeRepo(is *openRepo) {
+	if is.retired {
+		defer h.askForScan() // it finds out whether the ledger can be opened again
+	}
 	defer h.release(is)
+	is.closeMu.Lock()
+	is.loaded.Store(false)
+	is.closeMu.Unlock()
+	h.examineLoaded(is)
+
 	err := is.r.Close()
 	if err == nil && !is.retired {
 		err = h.restamp(is.place)

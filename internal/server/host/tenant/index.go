@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
@@ -15,7 +16,77 @@ import (
 )
 
 // index records which keys may read which ledger. It is derived from the repositories, and is rebuilt if it is missing.
-type index struct{ db *objectstore.DB }
+// It is safe for concurrent use.
+type index struct {
+	dir string
+
+	mu  sync.RWMutex // held for reading during each use of db, and for writing while it is replaced
+	db  *objectstore.DB
+	err error // why db could not be opened again; it is closed then
+}
+
+func openIndex(dir string) (*index, error) {
+	db, err := objectstore.Open(dir, objectstore.Options{})
+	if err != nil {
+		return nil, fmt.Errorf("opening the host's index: %w", err)
+	}
+	return &index{dir: dir, db: db}, nil
+}
+
+// use runs fn on the index's store. fn must not call another method of the index.
+func (x *index) use(fn func(*objectstore.DB) error) error {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	if x.err != nil {
+		return x.err
+	}
+	return fn(x.db)
+}
+
+// isStuck reports whether the index has to be opened again: a write has failed, or its full disk has room now.
+func (x *index) isStuck() bool {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	return x.err != nil || x.db.Stuck()
+}
+
+// reopen opens a stuck index again, for reading only if the disk is full.
+func (x *index) reopen() error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.err == nil && !x.db.Stuck() { // another caller was first
+		return nil
+	}
+	if x.err == nil {
+		_ = x.db.Close() // it repeats the failure that the writer has got
+	}
+
+	fresh, err := openIndex(x.dir)
+	if x.err = err; err == nil {
+		x.db = fresh.db
+	}
+	return err
+}
+
+func (x *index) writable() error {
+	return x.use(func(db *objectstore.DB) error { return errors.Join(db.Writable(), db.WriteFailure()) })
+}
+
+func (x *index) close() error { return x.use((*objectstore.DB).Close) }
+
+// read returns the value of a key, or objectstore.ErrNotFound.
+func (x *index) read(key []byte) (value []byte, err error) {
+	err = x.use(func(db *objectstore.DB) (err error) {
+		value, err = db.Index(key)
+		return err
+	})
+	return value, err
+}
+
+// scan calls fn for the keys with a prefix, in order.
+func (x *index) scan(prefix []byte, fn func(key, value []byte) error) error {
+	return x.use(func(db *objectstore.DB) error { return db.ScanIndex(prefix, fn) })
+}
 
 // entry is what the index knows of a ledger.
 type entry struct {
@@ -43,19 +114,19 @@ func accountOf(key []byte) objectstore.Account {
 }
 
 // readers tells whether the holder of a key may read a ledger, and whether everybody may. It always does both lookups.
-func (x index) readers(place string, key []byte) (he, all bool, err error) {
-	he, err1 := objectstore.Exists(x.db.Index(readerKey(place, accountOf(key))))
-	all, err2 := objectstore.Exists(x.db.Index(readerKey(place, "")))
+func (x *index) readers(place string, key []byte) (he, all bool, err error) {
+	he, err1 := objectstore.Exists(x.read(readerKey(place, accountOf(key))))
+	all, err2 := objectstore.Exists(x.read(readerKey(place, "")))
 	return he && key != nil, all, cmp.Or(err2, err1)
 }
 
 // takesStrangers tells whether a ledger has a contract that anybody may call.
-func (x index) takesStrangers(place string) (bool, error) {
-	return objectstore.Exists(x.db.Index(readerKey(place, dd.Strangers)))
+func (x *index) takesStrangers(place string) (bool, error) {
+	return objectstore.Exists(x.read(readerKey(place, dd.Strangers)))
 }
 
-func (x index) get(place string) (e entry, known bool, err error) {
-	data, err := x.db.Index(placeKey(place))
+func (x *index) get(place string) (e entry, known bool, err error) {
+	data, err := x.read(placeKey(place))
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return e, false, nil
 	}
@@ -66,12 +137,21 @@ func (x index) get(place string) (e entry, known bool, err error) {
 }
 
 // put replaces the entry of a ledger; nil removes it.
-func (x index) put(place string, e *entry) error {
+func (x *index) put(place string, e *entry) error {
+	if x.isStuck() {
+		if err := x.reopen(); err != nil {
+			return err
+		}
+	}
 	old, _, err := x.get(place)
 	if err != nil {
 		return err
 	}
-	b := x.db.NewBatch()
+	return x.use(func(db *objectstore.DB) error { return replaceEntry(db, place, old, e) })
+}
+
+func replaceEntry(db *objectstore.DB, place string, old entry, e *entry) (err error) {
+	b := db.NewBatch()
 	defer b.Close()
 	var now []objectstore.Account
 	var data []byte
@@ -95,8 +175,8 @@ func (x index) put(place string, e *entry) error {
 	return b.Commit()
 }
 
-func (x index) each(fn func(place string, e entry)) error {
-	return x.db.ScanIndex(placeKey(""), func(key, value []byte) error {
+func (x *index) each(fn func(place string, e entry)) error {
+	return x.scan(placeKey(""), func(key, value []byte) error {
 		var e entry
 		if err := wire.Unmarshal(value, &e); err != nil {
 			return fmt.Errorf("the index of the host is damaged. Delete its folder, and it is rebuilt: %w", err)

@@ -288,7 +288,11 @@ func (l *lease) end() {
 // mayCreate tells whether the holder of key may create a ledger at a place by a push. They must administer its owner: for other places the answer
 // would reveal which are taken.
 func (h *Host) mayCreate(place string, key []byte) (bool, error) {
-	if is, err := h.Administers(hosting.OwnerOf(place), key); !is || !IsPlace(place) || hosting.IsOrg(place) || !h.isEmpty(place) {
+	is, err := h.Administers(hosting.OwnerOf(place), key)
+	if err != nil && h.IsDamaged(hosting.OrgOf(hosting.OwnerOf(place))) && !h.isEmpty(place) { // the ledger itself decides
+		return false, nil
+	}
+	if !is || !IsPlace(place) || hosting.IsOrg(place) || !h.isEmpty(place) {
 		return false, err
 	}
 	now, err := h.Current(place)
@@ -310,7 +314,8 @@ func (h *Host) isEmpty(place string) bool {
 	e, _, err := h.index.get(place)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return err == nil && e.Directory.IsZero() && h.open[place] == nil
+	isUsed := h.open[place] != nil && !h.open[place].isReserved
+	return err == nil && e.Directory.IsZero() && !isUsed
 }
 
 // create makes a ledger from the first blocks that somebody pushes to a place.
@@ -338,9 +343,11 @@ func (l *lease) create(ctx context.Context, from *answers.Reader) ([]answers.Ver
 		return nil, err
 	}
 	from.Limit(l.beforeWrite)
+	h.awaitReservation(l.place)
 	verdicts, err := repo.Take(ctx, h.dir(l.place), from)
 	if stamp := stampOf(h.dir(l.place)); stamp != "" { // the bytes of an interrupted push count too
 		err = errors.Join(err, h.indexClosed(l.place, stamp))
+		h.conditions.set(l.place, condition{})
 	}
 	if err != nil || h.store == nil {
 		return verdicts, err

@@ -168,5 +168,27 @@ func (h *Host) withExclusive(place string) (done func(), err error) {
 	}
 }
 
+// reserveIfIdle makes requests for a place wait until done is called, unless its ledger is open or being created.
+func (h *Host) reserveIfIdle(place string) (done func(), isIdle bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.open[place] != nil || h.creating[place] {
+		return nil, false
+	}
+	reserved := &openRepo{place: place, isReserved: true, closed: make(chan struct{})}
+	h.open[place] = reserved
+	return func() { h.release(reserved) }, true
+}
+
+// awaitReservation waits until a reservation of reserveIfIdle has ended. No new one begins while a ledger is being created.
+func (h *Host) awaitReservation(place string) {
+	h.mu.Lock()
+	is := h.open[place]
+	h.mu.Unlock()
+	if is != nil && is.isReserved {
+		<-is.closed
+	}
+}
+
 // Size returns the bytes in the folder of a place.
 func (h *Host) Size(place string) int64 { return SizeOf(h.dir(place)) }

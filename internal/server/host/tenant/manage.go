@@ -210,11 +210,14 @@ func (h *Host) Purge(place string) error {
 				return err
 			}
 		}
-		err := h.removeFolder(h.dir(place))
+		var err error
+		if h.hasFolder(place) {
+			err = h.removeFolder(h.dir(place))
+		}
 		if err != nil && h.store == nil && stampOf(h.dir(place)) != "" { // a ledger that is still there keeps its records
 			return err
 		}
-		return errors.Join(err, h.forget(place), h.Records.s.removeAll(RecordsOf(place)))
+		return errors.Join(err, h.forget(place), h.Records.s.removeAll(RecordsOf(place)), h.noteLostOrg(place))
 	})
 }
 
@@ -246,7 +249,8 @@ func (h *Host) closedForDeletion(place string, fn func(entry) error) error {
 	if err == nil {
 		return h.closeFor(is, fn)
 	}
-	if errors.Is(err, answers.Denied()) || fault.Is(err, fault.LedgerLocked) {
+	hasLostFolder := h.store == nil && IsPlace(place) && h.isIndexed(place)
+	if errors.Is(err, answers.Denied()) && !hasLostFolder || hasCode(err, fault.LedgerLocked) {
 		return err
 	}
 
@@ -261,6 +265,13 @@ func (h *Host) closedForDeletion(place string, fn func(entry) error) error {
 		return err
 	}
 	return fn(e)
+}
+
+func (h *Host) isIndexed(place string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	_, isKnown := h.stamps[place]
+	return isKnown
 }
 
 // closeFor ends the caller's use of a repository, and runs fn once the repository is closed. The caller holds scans.

@@ -78,6 +78,9 @@ func (h *Host) MayFound(owner string, key []byte) (bool, error) {
 	if _, owns, err := h.RoleIn(hosting.OrgOf(admin.Name), key); !owns {
 		return false, err
 	}
+	if isLost, err := h.hasLostOrg(owner); isLost || err != nil {
+		return isLost, err
+	}
 	places, err := h.Places(owner)
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -152,7 +155,7 @@ func (h *Host) Places(owner string) (list []string, err error) {
 		list, err = h.store.list(placesPrefix + prefix)
 		return slicesx.Map(list, func(rest string) string { return prefix + rest }), err
 	}
-	err = h.index.db.ScanIndex(placeKey(prefix), func(key, _ []byte) error {
+	err = h.index.scan(placeKey(prefix), func(key, _ []byte) error {
 		list = append(list, string(key[1:]))
 		return nil
 	})
@@ -187,9 +190,11 @@ func (h *Host) List(owner string, key []byte) (list hosting.Listing, err error) 
 		if owner != "" && name != owner {
 			continue
 		}
-		if is, err := h.Administers(name, key); err != nil {
+		is, err := h.Administers(name, key)
+		if err != nil && !h.IsDamaged(hosting.OrgOf(name)) { // a damaged organisation has no admins, and hides no ledger
 			return list, err
-		} else if is {
+		}
+		if is {
 			list.Owners = append(list.Owners, name)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
@@ -21,7 +22,7 @@ const recordsPrefix = "records/"
 
 // FolderRecords returns the records in a folder.
 func FolderRecords(dir string) Records {
-	return Records{&store{address: dir, bucket: bucket.Folder(dir)}}
+	return Records{&store{address: dir, bucket: bucket.Folder(dir), isLocal: true}}
 }
 
 // openRecords opens the records of a host. When the host gets a store, it moves them there.
@@ -118,16 +119,47 @@ func (h *Host) UseProducerKey() error {
 			err = keys.Save(path, key, "host", nil)
 		}
 	}
-	won := false
-	if key != nil && err == nil {
-		won, err = h.Records.Claim(producerRecord, []byte(keys.Account(key)))
+	if err != nil {
+		return err
 	}
-	if won {
-		h.mu.Lock() // the health check runs already
+	if named == nil { // only the first start writes, so later ones work on a full disk
+		if _, err := h.Records.Claim(producerRecord, []byte(keys.Account(key))); err != nil {
+			return err
+		}
+	}
+
+	producer, err := readProducer(h.root, h.Records)
+	if err != nil {
+		return err
+	}
+	h.mu.Lock() // the health check runs already
+	defer h.mu.Unlock()
+	if h.producer = producer; producer.hasKey {
 		h.Key = key
-		h.mu.Unlock()
-	} else if err == nil {
+	} else {
 		h.log.Warn("this host makes no blocks, because it lacks the producer key. Copy the file from another host or from a backup", "file", path)
 	}
-	return err
+	return nil
+}
+
+// producer is the account that ledgers appoint so that the host makes their blocks.
+type producer struct {
+	account objectstore.Account // empty before the first UseProducerKey, and on a node
+	hasKey  bool                // ProducerFile has its key
+}
+
+func readProducer(root string, records Records) (producer, error) {
+	named, err := records.Get(producerRecord)
+	if err != nil || named == nil {
+		return producer{}, err
+	}
+	p := producer{account: objectstore.Account(named)}
+	key, err := keys.Load(filepath.Join(root, ProducerFile), nil)
+	p.hasKey = err == nil && keys.Account(key) == p.account // UseProducerKey reports a file that cannot be read
+	return p, nil
+}
+
+func (h *Host) missingKeyError() error {
+	return fault.New(fault.NotHosted, "Copy the file from another host or from a backup, and start the host again.",
+		"%s does not have the key that the ledger has appointed to make its blocks", filepath.Join(h.root, ProducerFile))
 }

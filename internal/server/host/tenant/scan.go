@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
+	answers "github.com/aergo-git/aergo-git/sync"
 )
 
 // SizeOf returns the bytes of the files below a folder.
@@ -31,8 +32,11 @@ func SizeOf(dir string) (total int64) {
 const maxAsked = 10
 
 // scan finds ledgers that were created, changed or removed while the host did not have them open. With a store, it
-// deletes the folders of ledgers that were not used since the given time.
-func (h *Host) scan(since time.Time) {
+// deletes the folders of ledgers that were not used since the given time. Then it examines the closed ledgers.
+func (h *Host) scan(since time.Time) { h.examineClosed(h.scanFolders(since)) }
+
+// scanFolders brings the index up to date with the host's folder, and returns the places that have a folder.
+func (h *Host) scanFolders(since time.Time) (places []string) {
 	h.scans.Lock()
 	defer h.scans.Unlock()
 	found := &health.Board{}
@@ -64,18 +68,19 @@ func (h *Host) scan(since time.Time) {
 			}
 			select {
 			case <-h.end:
-				return
+				return nil
 			default:
 			}
+			places = append(places, place)
 			var failed error
 			if there[place], failed = h.scanPlace(place, since); !fault.Is(failed, fault.LedgerLocked) { // AG0901: a command has it open
-				found.ReportIn(place, openTask, failed)
+				found.ReportIn(place, indexTask, failed)
 			}
 		}
 	}
 	if err != nil { // perhaps too many files are open
 		found.Report(scanTask, err)
-		return
+		return places
 	}
 	gone := map[string]string{}
 	h.mu.Lock()
@@ -103,8 +108,11 @@ func (h *Host) scan(since time.Time) {
 		}
 		if err := h.forget(place); err != nil {
 			found.ReportIn(place, indexTask, err)
+		} else if h.store == nil {
+			h.log.Warn("the folder of a ledger is gone, so the host no longer serves it", "place", place)
 		}
 	}
+	return places
 }
 
 // scanPlace reads a repository if it has changed, and brings the index up to date. It returns false if there is
@@ -126,19 +134,27 @@ func (h *Host) scanPlace(place string, since time.Time) (bool, error) {
 	h.mu.Lock()
 	same := h.stamps[place] == stamp || h.open[place] != nil || h.creating[place]
 	h.mu.Unlock()
-	if same || stamp == "" {
-		return stamp != "", nil
+	if stamp == "" {
+		return !errors.Is(h.absenceAt(place), answers.Denied()), nil
+	}
+	if same {
+		return true, nil
 	}
 	return true, h.indexClosed(place, stamp)
 }
 
-// indexClosed writes the entry of a ledger that is not open.
-func (h *Host) indexClosed(place, stamp string) error {
+// openReadOnly opens a ledger that the host does not have open. wait is repo.Options.Wait.
+func (h *Host) openReadOnly(place string, wait time.Duration) (*repo.Repository, error) {
 	open := bucket.Open
 	if h.store != nil {
 		open = h.store.open
 	}
-	r, err := repo.Open(h.dir(place), repo.Options{ReadOnly: true, Bucket: open})
+	return repo.Open(h.dir(place), repo.Options{ReadOnly: true, Bucket: open, Wait: wait})
+}
+
+// indexClosed writes the entry of a ledger that is not open.
+func (h *Host) indexClosed(place, stamp string) error {
+	r, err := h.openReadOnly(place, 0)
 	if err != nil {
 		return err
 	}
@@ -146,6 +162,7 @@ func (h *Host) indexClosed(place, stamp string) error {
 }
 
 func (h *Host) forget(place string) error {
+	h.conditions.drop(place)
 	e, known, err := h.index.get(place)
 	if err != nil || !known {
 		return err

@@ -287,17 +287,11 @@ func (h *Host) maintainCache(place string, since time.Time) (there bool, err err
 	if err != nil || info.ModTime().After(since) || !onlyCache(dir) {
 		return true, err
 	}
-	gone := &openRepo{place: place, closed: make(chan struct{})}
-	h.mu.Lock()
-	idle := h.open[place] == nil && !h.creating[place]
-	if idle {
-		h.open[place] = gone // requests wait
-	}
-	h.mu.Unlock()
-	if !idle {
+	done, isIdle := h.reserveIfIdle(place)
+	if !isIdle {
 		return true, nil
 	}
-	defer h.release(gone)
+	defer done()
 	log, err := h.store.logOf(place)
 	if err != nil {
 		return true, err

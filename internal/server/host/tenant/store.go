@@ -55,6 +55,7 @@ type store struct {
 	key     crypto.Signer // lets a host write a ledger's log
 	public  string        // of key, in hex
 	secret  []byte        // seals the tokens of clients
+	isLocal bool          // the bucket is a folder with the records of one host
 
 	encrypted bool         // the ledgers are, but not the other objects
 	identity  age.Identity // of key
@@ -123,7 +124,11 @@ func (s *store) failure(err error) error {
 	if err == nil || errors.Is(err, objectstore.ErrNotFound) || errors.Is(err, objectstore.ErrExists) {
 		return err
 	}
-	return fault.Mark(fmt.Errorf("%s cannot be used: %w", s.address, err), fault.StoreUnreachable, "Check the address, the network and the credentials.")
+	err = fmt.Errorf("%s cannot be used: %w", s.address, err)
+	if s.isLocal || fault.DiskFull(err) {
+		return fault.MarkOS(err)
+	}
+	return fault.Mark(err, fault.StoreUnreachable, "Check the address, the network and the credentials.")
 }
 
 func (s *store) get(name string) (data []byte, err error) {
