@@ -3,8 +3,8 @@ package cli
 import (
 	"bufio"
 	"context"
+	"errors"
 	"io"
-	"os"
 	"path/filepath"
 
 	ucli "github.com/urfave/cli/v2"
@@ -12,11 +12,13 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/agefile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/server/host/backup"
 	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -109,14 +111,14 @@ func (a *app) verifyHostBackup(c *ucli.Context, from hostBackup) error {
 	if err := refuseFlags(c, "this is the backup of a whole host", "ledger", "unpublished"); err != nil {
 		return err
 	}
-	scratch, err := os.MkdirTemp("", "aergo-verify-")
+	scratch, err := tempdir.New("verify")
 	if err != nil {
 		return fault.MarkOS(err)
 	}
-	defer os.RemoveAll(scratch)
+	defer scratch.Remove()
 
 	executed := 0
-	report, err := backup.Check(a.ctx, from, scratch, func(r *repo.Repository) error {
+	report, err := backup.Check(a.ctx, from, scratch.Path, func(r *repo.Repository) error {
 		found, err := a.verifyAcceptingGaps(c, r, true)
 		executed += found.Executed
 		return err
@@ -144,7 +146,6 @@ func resumeHost(a *app, c *ucli.Context, f tenant.Folder) error {
 	if err := refuseFlags(c, "the command writes to each ledger", "read-only"); err != nil {
 		return err
 	}
-	defer f.Freeze()()
 	ledgers, err := ledgersOf(f)
 	if err != nil {
 		return err
@@ -173,7 +174,9 @@ func resumeBranches(r *repo.Repository) error {
 		return err
 	}
 	for _, rec := range records {
-		if _, _, err := r.RestoreHead(string(rec.Name)); err != nil {
+		_, _, err := r.RestoreHead(string(rec.Name))
+		_, hasMadeBlock := errors.AsType[*objectstore.ConflictError](err) // so the branch continues already
+		if err != nil && !hasMadeBlock {
 			return err
 		}
 	}

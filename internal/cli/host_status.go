@@ -11,7 +11,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/repo"
 )
 
 type hostStatusJSON struct {
@@ -81,22 +80,28 @@ const writingTask = "taking writes"
 
 // hostProblems returns the ledgers that cannot take writes, and the other work that fails in a running host.
 func hostProblems(a *app, f tenant.Folder) ([]health.Problem, error) {
-	unwritable, err := f.Problems(a.ctx, repo.Options{Untouched: a.cmd.Bool("read-only")})
+	unwritable, err := f.Problems(a.ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	list, isNamed := []health.Problem{}, map[string]bool{}
 	for _, l := range unwritable {
-		for _, p := range health.Of(l.Err) {
-			p.Ledger, p.Task = l.Place, writingTask
-			list = append(list, p)
-		}
-		isNamed[l.Place] = true
+		p := health.Failure(writingTask, l.Err)
+		p.Ledger, isNamed[l.Place] = l.Place, true
+		list = append(list, p)
 	}
-	if a.forwarded != nil {
-		others := slices.Clone(a.forwarded.Problems)
+	if f.Host != nil {
+		others := health.Of(f.Host.Health.Err())
 		list = append(list, slices.DeleteFunc(others, func(p health.Problem) bool { return isNamed[p.Ledger] })...)
+	}
+	if a.forwarded != nil { // it also has the problems of the server's ports and settings
+		for _, p := range a.forwarded.Problems {
+			isListed := slices.ContainsFunc(list, func(q health.Problem) bool { return q.Ledger == "" && q.Task == p.Task })
+			if p.Ledger == "" && !isListed {
+				list = append(list, p)
+			}
+		}
 	}
 	for i := range list {
 		list[i].What = human.WithoutPasswords(list[i].What)

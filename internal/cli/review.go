@@ -63,7 +63,12 @@ func (e reviewer) book(onlyReads bool) (*mergerequest.Book, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	return mergerequest.Open(e.Repo)
+	book, err := mergerequest.Open(e.Repo)
+	if err != nil {
+		return nil, err
+	}
+	book.Approvals = e.approvalsOfProducer
+	return book, nil
 }
 
 // produces reports whether the user is known to make the blocks of the merge requests.

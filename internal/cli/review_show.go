@@ -89,6 +89,9 @@ func (e reviewer) review(r mergerequest.Report) error {
 	for _, c := range r.Contracts {
 		e.Say("%s", strings.TrimRight(human.CleanLines(c.Diff), "\n"))
 	}
+	if len(r.Review.Lapsed) > 0 {
+		e.Say("The approval of %s no longer counts: their key or role has changed, or the server has lost it.", e.Approvers(r.Review.Lapsed))
+	}
 	if err := e.Preview(r.Review.Preview, r.Source[:7], repo.MergeOptions{Into: r.Into}); err != nil {
 		return err
 	}

@@ -99,7 +99,11 @@ func (a *app) announce(config daemon.Config, s daemon.Started, format string, ar
 		}
 	}
 	if j.Admin != "" {
-		a.Say("  This host is new. To become its first admin, open this link in a browser, or run with --name NAME:")
+		purpose := "This host is new. To become its first admin"
+		if s.ReplacesAdmin {
+			purpose = "To replace the first admin of this host"
+		}
+		a.Say("  %s, open this link in a browser, or run with --name NAME:", purpose)
 		a.Say("  aergo join %s", j.Admin)
 	}
 	a.announceUnwritable(j.Problems, s.IsExamining)

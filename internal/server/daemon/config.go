@@ -26,6 +26,8 @@ type Config struct {
 	Version  string // of the program, for the other members of the gossip
 	// Embedded says that a program serves the repository, and uses it itself, too.
 	Embedded bool
+	// NewAdmin makes a host announce a link whose user replaces its first admin.
+	NewAdmin bool
 	// Build identifies the program. The socket refuses commands of another build, unless Build is empty.
 	Build string
 	// RunCommand runs a command line that has arrived at the socket, and returns its exit status.
@@ -66,7 +68,8 @@ type Started struct {
 	SQLAddress   string           // HOST:PORT, or empty
 	SelfSigned   bool             // the server has made its own certificate
 
-	AdminLink string // on a new host: the link for its first admin
+	AdminLink     string // on a new host: the link for its first admin
+	ReplacesAdmin bool   // the host has that link because of Config.NewAdmin
 
 	Unwritable  []health.Problem // on a host: the ledgers that cannot take writes
 	IsExamining bool             // the host has not examined all ledgers yet, so Unwritable may lack some

@@ -10,7 +10,6 @@ import (
 	gosync "sync"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
@@ -151,7 +150,12 @@ func (m hostService) describe(s *server, started *Started) error {
 	if started.Place = "OWNER/NAME"; s.web == nil {
 		return nil
 	}
-	once, err := m.api.InviteFirstAdmin()
+	invite := m.api.InviteFirstAdmin
+	if s.NewAdmin {
+		invite, started.ReplacesAdmin = m.api.InviteNewAdmin, true
+		s.NewAdmin = false // the server may start again, and the link must stay valid
+	}
+	once, err := invite()
 	if once != nil {
 		started.AdminLink = hosting.Link{Host: sync.Address{URL: s.url(), Server: s.pin()}, Owner: hosting.FirstOwner, Key: once}.String()
 	}
@@ -166,9 +170,6 @@ func (m hostService) target(s *server, dir string) (t Target, done func()) {
 		t.HooksChanged = m.hooksChanged
 	}
 	t.Host = m.Host
-	if m.Place(dir) == "" { // the command is about the whole host
-		t.Problems = health.Of(errors.Join(s.health.Err(), m.Health.Err()))
-	}
 	return t, done
 }
 

@@ -3,7 +3,6 @@ package hostapi
 import (
 	"bytes"
 	"cmp"
-	"crypto/ed25519"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -18,8 +17,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
-	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -31,6 +28,8 @@ const maxInvitations = 200
 type stored struct {
 	hosting.SignedInvitation
 	Sender []byte `json:"sender"`
+	// ReplacesAdmin is set in a link for the first admin that also works on a host that has one.
+	ReplacesAdmin bool `json:"replaces_admin,omitempty"`
 
 	hosting.Invitation `json:"-"`
 	record             string
@@ -91,25 +90,6 @@ func (s *Service) invitationsTo(place string) ([]stored, error) {
 	return list, err
 }
 
-// InviteFirstAdmin returns the one-time key for the first admin of a new host, or nil if the host is not new.
-func (s *Service) InviteFirstAdmin() (ed25519.PrivateKey, error) {
-	if _, err := s.invitations(hosting.FirstOwner); err != nil { // it deletes the old ones
-		return nil, err
-	}
-	if isNew, err := s.host.IsNew(); !isNew {
-		return nil, err
-	}
-	_, once, err := ed25519.GenerateKey(nil)
-	if err != nil {
-		return nil, err
-	}
-	signed, err := hosting.Invitation{Owner: hosting.FirstOwner, Invited: hosting.Invited{Role: dd.Admin, Expires: time.Now().Add(hosting.DefaultLife)}}.Sign(once)
-	if err != nil {
-		return nil, err
-	}
-	return once, s.store(hosting.FirstOwner, stored{SignedInvitation: signed})
-}
-
 func (c caller) invite(signed hosting.SignedInvitation) error {
 	i, err := signed.Open(signed.Key, time.Now())
 	ofOwner := slices.ContainsFunc(i.Steps, func(s hosting.Step) bool { return hosting.OwnerOf(s.Place) == i.Owner })
@@ -165,11 +145,17 @@ func (c caller) uninvite(who hosting.Named) (found bool, err error) {
 
 // own returns the invitation whose one-time key the caller has.
 func (c caller) own(owner string) (stored, error) {
-	valid, err := c.ledgers.isOwner(owner)
-	if !valid || c.key == nil {
-		return stored{}, cmp.Or[error](err, hosting.ErrInvitation)
+	if !c.ledgers.isOwner(owner) || c.key == nil {
+		return stored{}, hosting.ErrInvitation
 	}
-	return c.read(invitationPrefix(owner) + hex.EncodeToString(c.key))
+	i, err := c.read(invitationPrefix(owner) + hex.EncodeToString(c.key))
+	if err != nil || owner != hosting.FirstOwner || c.host == nil {
+		return i, err
+	}
+	if err := c.checkAdminLink(i); err != nil {
+		return stored{}, err
+	}
+	return i, nil
 }
 
 func (c caller) invitation(owner string) (hosting.SignedInvitation, error) {
@@ -191,7 +177,7 @@ func (c caller) join(j hosting.Joining) error {
 	}
 	won := false
 	if j.Owner == hosting.FirstOwner {
-		won, err = c.host.ClaimAdmin(tenant.Admin{Name: j.Name, Account: keys.Account(keys.Public(j.Key))})
+		won, err = c.becomeAdmin(i, j)
 	} else {
 		won, err = c.records.Claim(claimOf(i.record), j.Key)
 	}

@@ -105,11 +105,8 @@ func after(state dd.State, ops []dd.SignedOperation) (_ dd.State, err error) {
 // hosted are the ledgers of a host.
 type hosted struct{ *tenant.Host }
 
-func (h hosted) isOwner(name string) (bool, error) {
-	if name == hosting.FirstOwner {
-		return h.IsNew()
-	}
-	return tenant.IsPlace(hosting.OrgOf(name)), nil
+func (hosted) isOwner(name string) bool {
+	return name == hosting.FirstOwner || tenant.IsPlace(hosting.OrgOf(name))
 }
 
 func (h hosted) checkProducer(place string, state dd.State) error {

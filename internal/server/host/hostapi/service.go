@@ -48,7 +48,7 @@ type ledgers interface {
 	Stay(place string, key []byte) (gateway.Ledger, error)
 	Write(place string, fn func(repo.Node) error) error
 	// isOwner reports whether a name can be the owner in the link of an invitation.
-	isOwner(name string) (bool, error)
+	isOwner(name string) bool
 	// checkProducer fails unless the server makes the blocks of a directory.
 	checkProducer(place string, state dd.State) error
 }
@@ -77,6 +77,7 @@ func New(h *tenant.Host) *Service {
 	handle(s, hosting.OpPutToken, void(caller.putToken))
 	handle(s, hosting.OpSQLPort, caller.sqlPort)
 	handle(s, hosting.OpCareful, caller.careful)
+	handle(s, hosting.OpApprovals, caller.approvals)
 	handle(s, hosting.OpHoldings, caller.holdings)
 	handle(s, hosting.OpOwnWork, caller.ownWork)
 	handle(s, hosting.OpWithdraw, void(caller.withdraw))

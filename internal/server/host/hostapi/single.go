@@ -48,7 +48,7 @@ type single struct {
 
 func (s single) Current(place string) (string, error) { return place, nil }
 
-func (s single) isOwner(name string) (bool, error) { return name == s.place, nil }
+func (s single) isOwner(name string) bool { return name == s.place }
 
 // isMember reports whether a key signs for an account that has a role.
 func (s single) isMember(key []byte) (bool, error) {

@@ -14,8 +14,9 @@ import (
 type Report struct {
 	Request
 	Merge     *jsonview.Merge  `json:"merge,omitempty"`
-	Problem   *jsonview.Error  `json:"problem,omitempty"` // why it cannot be merged now
-	Waiting   *jsonview.Error  `json:"waiting,omitempty"` // changes of colleagues that must arrive before the merge
+	Problem   *jsonview.Error  `json:"problem,omitempty"`          // why it cannot be merged now
+	Waiting   *jsonview.Error  `json:"waiting,omitempty"`          // changes of colleagues that must arrive before the merge
+	Lapsed    []string         `json:"lapsed_approvals,omitempty"` // see Review.Lapsed
 	Contracts []ContractChange `json:"contracts,omitempty"`
 	Tests     []TestResult     `json:"tests,omitempty"`
 	Outcome   *OutcomeRecord   `json:"outcome,omitempty"`
@@ -49,6 +50,7 @@ func (b *Book) Report(ctx context.Context, number int64, run Tester) (r Report, 
 		return r, err
 	}
 	r.Waiting = jsonview.Problem(r.Review.Waiting)
+	r.Lapsed = jsonview.Accounts(r.Review.Lapsed)
 	r.Merge = new(jsonview.PreviewOf(r.Review.Preview))
 	if r.Contracts, err = b.contractChanges(r.Request); err == nil {
 		r.Tests, err = b.tests(ctx, r.Request, run)

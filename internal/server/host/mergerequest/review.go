@@ -24,6 +24,7 @@ type Review struct {
 
 	Approved []objectstore.Account
 	Void     []objectstore.Account // have approved an earlier block, or other rows
+	Lapsed   []objectstore.Account // have approved these rows, but the producer does not count that
 	Needed   int                   // approvals that the target's protection demands
 
 	isRequired bool // the target requires review
@@ -60,6 +61,12 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 			v.Void = append(v.Void, e.Author)
 		}
 	}
+	v.Lapsed, err = b.lapsed(q, v.Preview.Source, v.Approved)
+	if err != nil {
+		return v, err
+	}
+	v.Approved = without(v.Approved, v.Lapsed)
+
 	state, err := b.l.DD().Head()
 	if err != nil {
 		return v, err

@@ -128,7 +128,9 @@ func (h *Host) Restore(place string) error {
 }
 
 func (h *Host) moveBack(place string) error {
-	h.scans.Lock()
+	if err := h.lockToMove(); err != nil {
+		return err
+	}
 	defer h.scans.Unlock()
 	candidates, err := h.keptAt(place)
 	if err != nil {
@@ -191,7 +193,9 @@ func (h *Host) restoreRecords(k keptLedger) error {
 
 // PurgeDeleted deletes for good all deleted ledgers that had a place.
 func (h *Host) PurgeDeleted(place string) error {
-	h.scans.Lock()
+	if err := h.lockToMove(); err != nil {
+		return err
+	}
 	defer h.scans.Unlock()
 	list, err := h.keptAt(place)
 	if err != nil {
@@ -231,7 +235,7 @@ func (h *Host) scanDeleted(now time.Time) (failed error) {
 		switch {
 		case err != nil:
 			failed = errors.Join(failed, err)
-		case isWhole && now.Before(k.Until):
+		case isWhole && (now.Before(k.Until) || h.freezes.count > 0):
 			kept = append(kept, k)
 		default:
 			failed = errors.Join(failed, h.removeFolder(dir))

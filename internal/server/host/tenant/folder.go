@@ -63,15 +63,6 @@ func MarkFolder(root string) error { return os.MkdirAll(filepath.Join(root, inde
 // Dir returns the folder of a place, or of a path that Deleted has returned.
 func (f Folder) Dir(place string) string { return filepath.Join(f.Root, filepath.FromSlash(place)) }
 
-// Freeze keeps all ledgers at their places until thaw is called. Renames and deletions wait meanwhile, and all other work goes on.
-func (f Folder) Freeze() (thaw func()) {
-	if f.Host == nil {
-		return func() {}
-	}
-	f.Host.scans.Lock()
-	return f.Host.scans.Unlock
-}
-
 // Places returns the places of the ledgers in order. It reads the folder and not the index, so it includes ledgers that cannot be opened.
 func (f Folder) Places() (places []string, err error) {
 	if f.Store != "" {

@@ -1,38 +1,39 @@
 package tenant
 
 import (
+	"cmp"
 	"context"
-	"errors"
 
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// FolderProblem says why a ledger cannot take writes.
-type FolderProblem struct {
-	Place string
-	Err   error
-}
+// Problems is Host.Problems. For a stopped host, it returns what the host would find when it starts, and changes nothing.
+func (f Folder) Problems(ctx context.Context) (list []LedgerProblem, err error) {
+	if f.Host != nil {
+		return f.Host.Problems(), nil
+	}
 
-// Problems returns the ledgers that cannot take writes. If the host is stopped, it opens each one with the options.
-func (f Folder) Problems(ctx context.Context, o repo.Options) (list []FolderProblem, err error) {
 	places, err := f.Places()
 	if err != nil {
 		return nil, err
 	}
-	producer, err := f.records().Get(producerRecord)
+	stopped := &Host{root: f.Root, Records: f.records()} // checkWrites needs no index
+	stopped.producer, err = readProducer(f.Root, stopped.Records)
 	if err != nil {
 		return nil, err
 	}
+
+	diskErr := objectstore.CheckRoom(f.Root)
 	for _, place := range places {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		err := f.Use(place, o, func(r *repo.Repository) error {
-			return errors.Join(r.Node(nil).CannotSign(objectstore.Account(producer)))
+		obstacle := f.openHere(place, repo.Options{ReadOnly: true}, func(r *repo.Repository) error {
+			return stopped.checkWrites(place, r, false).err
 		})
-		if err != nil {
-			list = append(list, FolderProblem{place, err})
+		if obstacle != nil || diskErr != nil {
+			list = append(list, LedgerProblem{place, cmp.Or(obstacle, diskErr)})
 		}
 	}
 	return list, nil

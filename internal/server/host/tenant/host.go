@@ -103,6 +103,8 @@ type Host struct {
 	examined     chan struct{} // see Examined
 	markExamined func()        // closes it once
 
+	freezes freezes
+
 	mu            sync.Mutex // guards the following fields
 	settings      Settings
 	producer      producer

@@ -232,7 +232,9 @@ func (h *Host) removeFolder(dir string) error {
 
 // closed runs fn while the ledger at a place is closed. It asks the sessions that use the ledger to leave, and waits for them.
 func (h *Host) closed(place string, fn func(entry) error) error {
-	h.scans.Lock()
+	if err := h.lockToMove(); err != nil {
+		return err
+	}
 	defer h.scans.Unlock()
 	is, err := h.use(place)
 	if err != nil {
@@ -243,7 +245,9 @@ func (h *Host) closed(place string, fn func(entry) error) error {
 
 // closedForDeletion is closed, but also runs fn for a ledger that is too damaged to be opened.
 func (h *Host) closedForDeletion(place string, fn func(entry) error) error {
-	h.scans.Lock()
+	if err := h.lockToMove(); err != nil {
+		return err
+	}
 	defer h.scans.Unlock()
 	is, err := h.use(place)
 	if err == nil {

@@ -41,7 +41,7 @@ func (h *Host) IsNew() (bool, error) {
 
 // ClaimAdmin makes somebody the first admin, and reports false if the host is not new.
 func (h *Host) ClaimAdmin(a Admin) (bool, error) {
-	if err := cmp.Or(CheckPlace(hosting.OrgOf(a.Name)), dd.CheckIdentityName(a.Name)); err != nil {
+	if err := checkAdminName(a.Name); err != nil {
 		return false, err
 	}
 	data, err := json.Marshal(a)
@@ -49,6 +49,13 @@ func (h *Host) ClaimAdmin(a Admin) (bool, error) {
 		return false, cmp.Or(err, failed)
 	}
 	return h.Records.Claim(adminRecord, data)
+}
+
+func checkAdminName(name string) error {
+	if err := CheckPlace(hosting.OrgOf(name)); err != nil {
+		return err
+	}
+	return dd.CheckIdentityName(name)
 }
 
 // Administers reports whether the holder of a key may create and delete the ledgers of an owner: the settings list their account, or they are

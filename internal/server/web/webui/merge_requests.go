@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -66,6 +67,9 @@ func mergeRequestPage(v *visit) (page, error) {
 		return page{}, err
 	}
 	book.Careful = true
+	if key := v.served.Producer; key != nil {
+		book.Approvals = mergerequest.ApprovalsIfProducer(v.served.Repository.Ledger(), keys.Account(key))
+	}
 	report, err := book.Report(v, number, v.Test)
 	if err != nil {
 		return page{}, err
