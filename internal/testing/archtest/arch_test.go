@@ -134,7 +134,7 @@ var allowed = map[string]string{
 	"clients":                             "",
 	"internal/server/web/webdav":          "aergofs files branch internal/base/wire internal/server/gateway internal/base/fairshare internal/server/output/jsonview repo sync request ledger sqlcontract keys objectstore internal/base/portable",
 	"internal/server/host/tenant":         "internal/base/notify internal/base/agefile internal/server/host/hosting internal/server/host/mergerequest internal/server/gateway repo sync keys dd branch objectstore objectstore/bucket internal/base/fairshare internal/base/sign internal/base/wire",
-	"internal/server/host/backup":         "internal/server/host/tenant internal/server/hook repo objectstore",
+	"internal/server/host/backup":         "internal/server/host/tenant internal/server/hook repo keys objectstore",
 	"internal/server/host/mergerequest":   "internal/server/builtin aergofs internal/server/output/human internal/server/output/jsonview repo request ledger/change ledger dd branch objectstore merge internal/base/wire",
 	"internal/server/host/hosting":        "sqlcontract request branch internal/server/host/mergerequest internal/server/auth/token internal/server/output/human internal/server/output/jsonview repo sync ledger/change ledger keys dd objectstore internal/base/sign internal/base/wire",
 	"internal/server/host/hostapi":        "internal/server/host/mergerequest internal/server/host/tenant internal/server/host/hosting internal/server/gateway internal/server/auth/token internal/server/output/jsonview internal/base/fairshare repo request ledger sqlcontract sqlcontract/txformat sync keys dd objectstore internal/base/sign",

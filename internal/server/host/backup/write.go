@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -139,10 +140,41 @@ func (w *writer) writeContent(place string, l *Ledger) (end ledgerEnd, err error
 		if store != nil {
 			end.Store = store.Address
 		}
+		_ = w.publishHeads(r) // a ledger that cannot write needs its backup most, and the host reports that problem
 		end.DamagedParts, err = r.Node(nil).WriteSnapshot(w.ctx, w.records)
 		return err
 	})
 	return end, err
+}
+
+// publishHeads lets a running host sign its newest heads, as it does for a fetch. Clones get only signed heads, and a restored host signs none.
+func (w *writer) publishHeads(r *repo.Repository) error {
+	if w.folder.Host == nil || w.folder.Host.Key == nil {
+		return nil
+	}
+	node, account := r.Node(w.folder.Host.Key), keys.Account(w.folder.Host.Key)
+	isDue, err := node.MustPublish()
+	if !isDue {
+		return err
+	}
+	if err := node.CannotProduce(account); err != nil {
+		return err
+	}
+
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	registered, err := state.Branches()
+	if err != nil {
+		return err
+	}
+	for _, b := range registered {
+		if b.Producer == account && !b.Together() {
+			err = errors.Join(err, node.PublishHead(b.Name))
+		}
+	}
+	return err
 }
 
 // omitModulesOutside notes the modules that the hooks of a ledger run from other folders.
