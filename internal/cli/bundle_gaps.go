@@ -23,14 +23,6 @@ func gapFlags() []ucli.Flag {
 	}
 }
 
-// checkGapFlags fails if aergo verify has such a flag without --full.
-func checkGapFlags(c *ucli.Context) error {
-	if !c.Bool("full") && (c.Bool("accept-erased") || c.Bool("accept-archived")) {
-		return fault.New(fault.InvalidArgument, "Add --full.", "only a full verification has gaps to accept")
-	}
-	return nil
-}
-
 // acceptGaps fails if a full verification has other gaps than those that the flags accept.
 func (a *app) acceptGaps(c *ucli.Context, l *ledger.Ledger, report audit.Report) (audit.Accepted, error) {
 	gaps := audit.Gaps{Erased: c.Bool("accept-erased"), Archived: c.Bool("accept-archived")}

@@ -163,6 +163,14 @@ func runVerify(a *app, c *ucli.Context) error {
 	return failed
 }
 
+// checkGapFlags fails for a flag of gapFlags without --full.
+func checkGapFlags(c *ucli.Context) error {
+	if !c.Bool("full") && (c.Bool("accept-erased") || c.Bool("accept-archived")) {
+		return fault.New(fault.InvalidArgument, "Add --full.", "only a full verification has gaps to accept")
+	}
+	return nil
+}
+
 // otherLedgerError is the error for a folder that does not hold the ledger of --ledger.
 func otherLedgerError(r *repo.Repository, expected fmt.Stringer) error {
 	return fault.New(fault.BadSignature, "aergo status shows the ledger of this folder.", "this folder holds ledger %s, not %s, the ledger that you asked for", r.Ledger().ID(), expected)
