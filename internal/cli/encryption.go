@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"io"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/agefile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/server/host/backup"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -86,15 +88,26 @@ func (a *app) openBundleFile(path string) (repo.Source, error) {
 	return a.readBundle(file)
 }
 
-// readBundle reads a bundle that may be encrypted.
-func (a *app) readBundle(file io.ReadSeekCloser) (repo.Source, error) {
-	isEncrypted, err := agefile.IsEncrypted(file)
-	if err == nil && isEncrypted { // after an error, reading the bundle reports it
-		if file, err = decrypt(file, a.decrypter()); err != nil {
+// readBundle reads a bundle that may be encrypted. For the backup of a host, it returns a hostBackup.
+func (a *app) readBundle(file io.ReadSeekCloser) (_ repo.Source, err error) {
+	start := startOf(file)
+	if agefile.IsEncrypted(start) {
+		file, err = decrypt(file, a.decrypter())
+		if err != nil {
 			return nil, err
 		}
+		start = startOf(file)
+	}
+	if bytes.HasPrefix(start, []byte(backup.Magic)) {
+		return hostBackup{io.MultiReader(bytes.NewReader(start), file), file}, nil
 	}
 	return repo.ReadBundle(file), nil
+}
+
+// startOf reads enough of a file to tell its format.
+func startOf(file io.Reader) []byte {
+	start, _ := io.ReadAll(io.LimitReader(file, int64(max(agefile.StartSize, len(backup.Magic))))) // reading the bundle reports the error
+	return start
 }
 
 // decryptedFile is the plaintext of an age file.

@@ -15,17 +15,13 @@ import (
 const (
 	// magic begins every age file that is not armored.
 	magic = "age-encryption.org/"
-	// startSize is enough to recognize a file. The library allows 1 KiB of white space before the armor.
-	startSize = 1024 + len(armor.Header)
+	// StartSize is enough to recognize a file. The library allows 1 KiB of white space before the armor.
+	StartSize = 1024 + len(armor.Header)
 )
 
-// IsEncrypted reads the start of a file, and reports whether it is an age file, binary or armored.
-func IsEncrypted(file io.Reader) (bool, error) {
-	start, err := io.ReadAll(io.LimitReader(file, int64(startSize)))
-	if err != nil {
-		return false, err
-	}
-	return bytes.HasPrefix(start, []byte(magic)) || isArmored(start), nil
+// IsEncrypted reports whether the first StartSize bytes of a file are those of an age file, binary or armored.
+func IsEncrypted(start []byte) bool {
+	return bytes.HasPrefix(start, []byte(magic)) || isArmored(start)
 }
 
 func isArmored(start []byte) bool {
@@ -35,7 +31,7 @@ func isArmored(start []byte) bool {
 // Open returns the contents of a file, which may be armored, as age -a writes it.
 func Open(file io.Reader, identity age.Identity) (io.Reader, error) {
 	buffered := bufio.NewReader(file)
-	start, err := buffered.Peek(startSize)
+	start, err := buffered.Peek(StartSize)
 	if err != nil && err != io.EOF {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/host/horde"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -25,6 +26,8 @@ type Config struct {
 	Version  string // of the program, for the other members of the gossip
 	// Embedded says that a program serves the repository, and uses it itself, too.
 	Embedded bool
+	// NewAdmin makes a host announce a link whose user replaces its first admin.
+	NewAdmin bool
 	// Build identifies the program. The socket refuses commands of another build, unless Build is empty.
 	Build string
 	// RunCommand runs a command line that has arrived at the socket, and returns its exit status.
@@ -42,6 +45,8 @@ type Target struct {
 	Repository *repo.Repository
 	Err        error // why the repository cannot be opened, or nil
 	Embedded   bool  // see Config
+
+	Host *tenant.Host // nil unless the server has many ledgers
 
 	CloneAddress string // for aergo clone; empty on a host, or if the server does not listen
 	SQLAddress   string // HOST:PORT, or empty
@@ -63,7 +68,11 @@ type Started struct {
 	SQLAddress   string           // HOST:PORT, or empty
 	SelfSigned   bool             // the server has made its own certificate
 
-	AdminLink string // on a new host: the link for its first admin
+	AdminLink     string // on a new host: the link for its first admin
+	ReplacesAdmin bool   // the host has that link because of Config.NewAdmin
+
+	Unwritable  []health.Problem // on a host: the ledgers that cannot take writes
+	IsExamining bool             // the host has not examined all ledgers yet, so Unwritable may lack some
 
 	GossipAddress string // for --join, or empty
 	NewGossipKey  bool   // the server has just made the file of the gossip key

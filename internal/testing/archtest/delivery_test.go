@@ -10,7 +10,7 @@ import (
 // ask because they answer the requests of others, and isOnlyHere asks whether a request has arrived already.
 func TestOnlyDeliverAsksWhoMakesTheBlocks(t *testing.T) {
 	askers := map[string][]string{
-		"validates":         {"destination", "checkAndRun", "mayQueue", "answerIfValidating", "awaitMergeIfValidating", "isOnlyHere"},
+		"validates":         {"destination", "validatesTransactions", "checkAndRun", "mayQueue", "answerIfValidating", "awaitMergeIfValidating", "isOnlyHere"},
 		"producesAlone":     {"destination"},
 		"remoteDestination": {"destination", "deliverToDirectory"},
 		"Hosted":            {"remoteDestination"},

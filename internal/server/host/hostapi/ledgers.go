@@ -105,11 +105,8 @@ func after(state dd.State, ops []dd.SignedOperation) (_ dd.State, err error) {
 // hosted are the ledgers of a host.
 type hosted struct{ *tenant.Host }
 
-func (h hosted) isOwner(name string) (bool, error) {
-	if name == hosting.FirstOwner {
-		return h.IsNew()
-	}
-	return tenant.IsPlace(hosting.OrgOf(name)), nil
+func (hosted) isOwner(name string) bool {
+	return name == hosting.FirstOwner || tenant.IsPlace(hosting.OrgOf(name))
 }
 
 func (h hosted) checkProducer(place string, state dd.State) error {
@@ -188,8 +185,13 @@ func (c caller) managed(asked string, owner bool) (string, error) {
 	if err := cmp.Or(err, tenant.CheckPlace(asked)); err != nil {
 		return "", err
 	}
+	if owner && hosting.IsOrg(place) {
+		if may, err := c.host.MayDeleteOrg(hosting.OwnerOf(place), c.key); may || err != nil {
+			return place, err
+		}
+	}
 	above, err := c.host.Administers(hosting.OwnerOf(place), c.key)
-	if err != nil {
+	if err != nil && !c.host.IsDamaged(hosting.OrgOf(hosting.OwnerOf(place))) { // otherwise only the ledger's own admins count
 		return "", err
 	}
 	var admin, owns bool
@@ -201,6 +203,7 @@ func (c caller) managed(asked string, owner bool) (string, error) {
 	}
 
 	exists, err := c.host.Exists(place)
+	exists = exists || c.host.IsDamaged(place) // a rebuilt index lacks it
 	switch {
 	case err != nil:
 		return "", err

@@ -61,7 +61,7 @@ func (k keptLedger) records() string    { return filepath.Join(k.dir, "records")
 // say so, and is otherwise Purge.
 func (h *Host) Delete(place string) (hosting.Deleted, error) {
 	retention := h.retention()
-	if retention.KeepDays == 0 {
+	if retention.KeepDays == 0 || !h.hasFolder(place) {
 		return hosting.Deleted{Place: place}, h.Purge(place)
 	}
 	if err := retention.check(h.store != nil); err != nil {
@@ -110,7 +110,7 @@ func (h *Host) keep(k keptLedger) (err error) {
 		return err
 	}
 	h.setKept(append(h.keptLedgers(), k))
-	return errors.Join(h.forget(k.Place), h.Records.s.removeAll(RecordsOf(k.Place)))
+	return errors.Join(h.forget(k.Place), h.Records.s.removeAll(RecordsOf(k.Place)), h.noteLostOrg(k.Place))
 }
 
 // Restore brings back the ledger that was deleted last at a place, with its tokens.
@@ -128,7 +128,9 @@ func (h *Host) Restore(place string) error {
 }
 
 func (h *Host) moveBack(place string) error {
-	h.scans.Lock()
+	if err := h.lockToMove(); err != nil {
+		return err
+	}
 	defer h.scans.Unlock()
 	candidates, err := h.keptAt(place)
 	if err != nil {
@@ -191,7 +193,9 @@ func (h *Host) restoreRecords(k keptLedger) error {
 
 // PurgeDeleted deletes for good all deleted ledgers that had a place.
 func (h *Host) PurgeDeleted(place string) error {
-	h.scans.Lock()
+	if err := h.lockToMove(); err != nil {
+		return err
+	}
 	defer h.scans.Unlock()
 	list, err := h.keptAt(place)
 	if err != nil {
@@ -231,7 +235,7 @@ func (h *Host) scanDeleted(now time.Time) (failed error) {
 		switch {
 		case err != nil:
 			failed = errors.Join(failed, err)
-		case isWhole && now.Before(k.Until):
+		case isWhole && (now.Before(k.Until) || h.freezes.count > 0):
 			kept = append(kept, k)
 		default:
 			failed = errors.Join(failed, h.removeFolder(dir))

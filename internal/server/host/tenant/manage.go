@@ -210,11 +210,14 @@ func (h *Host) Purge(place string) error {
 				return err
 			}
 		}
-		err := h.removeFolder(h.dir(place))
+		var err error
+		if h.hasFolder(place) {
+			err = h.removeFolder(h.dir(place))
+		}
 		if err != nil && h.store == nil && stampOf(h.dir(place)) != "" { // a ledger that is still there keeps its records
 			return err
 		}
-		return errors.Join(err, h.forget(place), h.Records.s.removeAll(RecordsOf(place)))
+		return errors.Join(err, h.forget(place), h.Records.s.removeAll(RecordsOf(place)), h.noteLostOrg(place))
 	})
 }
 
@@ -229,7 +232,9 @@ func (h *Host) removeFolder(dir string) error {
 
 // closed runs fn while the ledger at a place is closed. It asks the sessions that use the ledger to leave, and waits for them.
 func (h *Host) closed(place string, fn func(entry) error) error {
-	h.scans.Lock()
+	if err := h.lockToMove(); err != nil {
+		return err
+	}
 	defer h.scans.Unlock()
 	is, err := h.use(place)
 	if err != nil {
@@ -240,13 +245,16 @@ func (h *Host) closed(place string, fn func(entry) error) error {
 
 // closedForDeletion is closed, but also runs fn for a ledger that is too damaged to be opened.
 func (h *Host) closedForDeletion(place string, fn func(entry) error) error {
-	h.scans.Lock()
+	if err := h.lockToMove(); err != nil {
+		return err
+	}
 	defer h.scans.Unlock()
 	is, err := h.use(place)
 	if err == nil {
 		return h.closeFor(is, fn)
 	}
-	if errors.Is(err, answers.Denied()) || fault.Is(err, fault.LedgerLocked) {
+	hasLostFolder := h.store == nil && IsPlace(place) && h.isIndexed(place)
+	if errors.Is(err, answers.Denied()) && !hasLostFolder || hasCode(err, fault.LedgerLocked) {
 		return err
 	}
 
@@ -261,6 +269,13 @@ func (h *Host) closedForDeletion(place string, fn func(entry) error) error {
 		return err
 	}
 	return fn(e)
+}
+
+func (h *Host) isIndexed(place string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	_, isKnown := h.stamps[place]
+	return isKnown
 }
 
 // closeFor ends the caller's use of a repository, and runs fn once the repository is closed. The caller holds scans.
