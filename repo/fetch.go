@@ -25,6 +25,8 @@ type Source = replicate.Source
 //	Remote             identifies the source; the replica remembers the names of branches for each, and follows their changes
 //	Prune              delete the branches that this source had and has no longer, unless they have unpublished work
 //	Unpublished        accept the unpublished heads of a bundle that was written without a key
+//	GiveBack           the source is the origin; if it is a host that lacks blocks which it has signed, it gets them back
+//	FollowHost         accept the history of a host that has lost blocks and continues without them; their calls are stored as requests
 //	Progress           is called with the received and the total blocks of a branch
 //	FileProgress       is called with the size of each received part of a file
 type FetchOptions = replicate.FetchOptions
@@ -44,6 +46,10 @@ type FetchedBranch = replicate.FetchedBranch
 // an earlier block. Their successful Calls are stored as requests, and Push sends them to the new producer; Lost counts those that
 // cannot run again. The blocks stay in the store until Collect removes them.
 type DroppedBlocks = replicate.Left
+
+// GivenBack is what a fetch has returned to a host that was restored from a backup: the changes of the Directory and the Branches,
+// or the reason why it could return nothing (Err).
+type GivenBack = replicate.GivenBack
 
 // Taken is the result of receiving a directory: its newest block Before and afterwards (Block, Number), whether the
 // old one was dropped (Left), the Renamed and Deleted branches, and new evidence of equivocation (Fork, Contested).

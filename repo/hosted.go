@@ -77,6 +77,16 @@ func (s Node) BeginProducing(ctx context.Context) error {
 	return s.runStored(ctx, s.key)
 }
 
+// TakeBackDirectory verifies and stores the blocks of a chain that continue the directory, as a host does that has lost them. It
+// reports false if there are none, or if one may refer to blocks of a branch. Such a directory must come with the branches, in a push.
+func (s Node) TakeBackDirectory(ctx context.Context, chain []dd.SealedBlock) (isTaken bool, err error) {
+	if err := s.admitWrite(ctx); err != nil {
+		return false, err
+	}
+
+	return s.replica().TakeBackDirectory(chain)
+}
+
 // MustPublish reports whether the node would have to sign a head statement, and so to write, before it answers a fetch.
 func (s Node) MustPublish() (bool, error) {
 	_, own, err := s.produced()

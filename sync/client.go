@@ -36,6 +36,9 @@ type Client struct {
 	http     *http.Client
 	token    string
 	endorsed bool // the peer is recognized by its host name
+
+	ledger   objectstore.Hash // of the last Fetch
+	location string           // see Location
 }
 
 // pin returns the key that the server's certificate must have, or zero if an authority vouches for it. The caller holds mu.
@@ -112,6 +115,7 @@ func (c *Client) Fetch(ctx context.Context, q Request) (Answer, error) {
 	if err != nil {
 		return Answer{}, err
 	}
+	c.noteLedger(q.Ledger)
 	return c.ask(ctx, "fetch", bytesOf(body), pace{left: firstWait, pause: frameWait})
 }
 
@@ -259,11 +263,13 @@ func (c *Client) post(ctx context.Context, to, token string, b body, p pace) (An
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
+	c.nameLedger(r)
 	resp, err := c.client().Do(r)
 	if err != nil {
 		defer end()
 		return Answer{}, 0, c.cut(ctx, err)
 	}
+	c.noteLocation(resp)
 	if err := c.proxyError(resp); err != nil {
 		_ = resp.Body.Close()
 		end()

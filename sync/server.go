@@ -254,6 +254,7 @@ type asked struct {
 // open finds the ledger.
 func (a *asked) open() bool {
 	a.repository, a.found = a.h.Find(a.place, a.key)
+	a.expectLedger()
 	return a.repository != nil
 }
 
@@ -393,6 +394,10 @@ func (h *Server) fetch(w http.ResponseWriter, a *asked) {
 	}
 	if bad != nil || !q.Ledger.IsZero() && q.Ledger != what.Directories[0].Ledger() {
 		h.refuse(w, http.StatusNotFound, denied)
+		return
+	}
+	if err := a.tellLocation(w); err != nil {
+		h.fails(w, a, err)
 		return
 	}
 	_ = a.conn.Flush() // send the HTTP header now, because reading a long history takes time

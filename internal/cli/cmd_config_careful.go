@@ -79,7 +79,7 @@ func carefulOnHost(a *app, wanted *bool) (isCareful bool, err error) {
 	}
 
 	err = a.withHost(at, func(s hostSession) (err error) {
-		isCareful, err = hosting.OpCareful.Do(a.ctx, s.Client, hosting.Switch{Place: at.Path(), To: wanted})
+		isCareful, err = hosting.OpCareful.Do(a.ctx, s.Client, hosting.Switch{Place: s.Path(), To: wanted})
 		return err
 	})
 	if err != nil || wanted == nil || forward.IsServed(a.repoDir()) {

@@ -80,7 +80,12 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	defer to.Close()
 	o := repo.PushOptions{FetchOptions: repo.FetchOptions{Remote: remoteID(address)}, Branches: names, Careful: c.Bool("careful"), Confirm: a.confirmPush}
+	o.GiveBack = a.isOrigin(given)
+	defer a.noteLocation(to, address)
 	did, plans, err := r.PushWork(a.ctx, key, to, o)
+	if err == nil && o.GiveBack {
+		defer a.recoverHost(did.Fetched)
+	}
 	if len(did.Sent)+len(did.Answers) == 0 {
 		err = a.unlisted(r, key, given, err)
 	}

@@ -74,6 +74,7 @@ func hostedDatabase(a *app, on string) (d sqlDatabase, err error) {
 	}
 	port := 0
 	err = a.withHost(at, func(s hostSession) (err error) {
+		at = s.hostPlace
 		port, err = hosting.OpSQLPort.Do(a.ctx, s.Client, at.Path())
 		return err
 	})

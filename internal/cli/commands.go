@@ -25,6 +25,7 @@ func (a *app) commands() []*cmdline.Command {
 		fetchCommand(a),
 		pullCommand(a),
 		pushCommand(a),
+		rejoinCommand(a),
 		followCommand(a),
 		syncCommand(a),
 		remoteCommand(a),

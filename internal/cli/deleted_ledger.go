@@ -49,11 +49,16 @@ func (a *app) withRestoreAdvice(refusal error, given string) error {
 	return fault.New(fault.PermissionDenied, advice, "%w", refusal)
 }
 
-// withOriginRestoreAdvice is withRestoreAdvice for the error of a command in a clone whose host has not found the ledger.
-func (a *app) withOriginRestoreAdvice(err error) error {
+// isDeniedByHost reports whether the error of a command in a clone says that its host has not found the ledger.
+func (a *app) isDeniedByHost(err error) bool {
 	isNotFound := err != nil && strings.Contains(err.Error(), sync.Denied().Error())
-	if !isNotFound || a.repo == nil || !a.hosted() {
+	return isNotFound && a.repo != nil && a.hosted()
+}
+
+// withOriginRestoreAdvice is withRestoreAdvice for such an error. If the ledger was not deleted, the host may have lost it.
+func (a *app) withOriginRestoreAdvice(err error) error {
+	if !a.isDeniedByHost(err) {
 		return err
 	}
-	return a.withRestoreAdvice(err, "")
+	return a.withRestoreAdvice(a.withBackupAdvice(err), "")
 }

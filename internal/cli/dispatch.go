@@ -2,9 +2,11 @@ package cli
 
 import (
 	"errors"
+	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
@@ -44,6 +46,12 @@ func (a *app) dispatch(c *ucli.Context) error {
 			a.updateTeamAfter(command)
 			err = a.followValidators()
 			a.nextPushChange()
+		}
+		if a.isDeniedByHost(err) && a.giveBackMembership() {
+			if slices.Contains([]string{"fetch", "pull", "push"}, name) {
+				continue
+			}
+			return fault.New(fault.PermissionDenied, "It knows you again, so repeat the command.", "the host had lost your membership")
 		}
 		if !errors.Is(err, errServed) {
 			return a.withOriginRestoreAdvice(err)

@@ -76,6 +76,8 @@ func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions,
 	}
 	defer from.Close()
 	o.Remote, o.Prune = remoteID(address), c.Bool("prune")
+	o.GiveBack = a.isOrigin(given)
+	defer a.noteLocation(from, address)
 	bar := a.Progress("blocks", -1)
 	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
 	var filesEnd func()
@@ -92,6 +94,9 @@ func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions,
 	}
 	if err == nil {
 		a.sayStranded(keptIn(r))
+	}
+	if err == nil && o.GiveBack {
+		a.recoverHost(did)
 	}
 	return did, err
 }
@@ -188,6 +193,7 @@ func (a *app) sayFetched(did repo.Fetched) {
 		}
 	}
 	a.sayRejected(did)
+	a.sayGivenBack(did)
 	a.sayContributions(did)
 	others := did.Requests - len(did.Contributions)
 	if others > 0 && a.hosted() {

@@ -27,6 +27,8 @@ type hostPlace struct {
 	Host        sync.Address // without a path
 	Owner, Name string
 	Ledger      objectstore.Hash // zero if the user does not know it
+
+	isOrigin bool // the user means the ledger of the current folder, whatever its name is now
 }
 
 // hostPlaceAt splits an address. A path of more than two parts ends up in Name, which no host accepts.
@@ -75,7 +77,19 @@ func (p hostPlace) NeedLedger() error {
 // knownHosts is the file beside the user's keys that has the hosts which they have joined. The function returns the folder of the keys.
 type knownHosts func() (string, error)
 
-const hostsFile = ".hosts"
+const (
+	hostsFile    = ".hosts"
+	copiesFolder = ".directories"
+)
+
+// copies returns the folder with the directories that the user has seen on hosts. A user without a folder for keys has none.
+func (h knownHosts) copies() hosting.Copies {
+	dir, err := h()
+	if err != nil {
+		return ""
+	}
+	return hosting.Copies(filepath.Join(dir, copiesFolder))
+}
 
 func (h knownHosts) read() (list []hosting.Known, err error) {
 	dir, err := h()

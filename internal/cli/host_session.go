@@ -52,10 +52,15 @@ func (a *app) withHostAs(key crypto.Signer, at hostPlace, fn func(hostSession) e
 	client, before := &hosting.Client{Send: send, Key: key, Known: &known, Now: time.Now()}, known
 	before.Seen = maps.Clone(known.Seen)
 	_, _ = rand.Read(client.Seed[:]) // it never fails
-	err = fn(hostSession{client, at})
+	client.Copies = a.knownHosts().copies()
+	s := hostSession{client, at}
+	if err = a.followRename(&s); err == nil {
+		err = fn(s)
+	}
 	if err == nil {
 		a.noteSkipped(client.Skipped)
 	}
+	a.finishRecovery(s)
 	if !reflect.DeepEqual(known, before) {
 		err = errors.Join(err, a.knownHosts().put(known))
 	}
@@ -103,6 +108,8 @@ func (a *app) locateOnHost(given string) (hostPlace, error) {
 	at, cloned, err := a.knownHosts().Parse(origin)
 	if err == nil && (!cloned || at.Name == "") {
 		at, err = a.knownHosts().only()
+	} else {
+		at.isOrigin = true
 	}
 	if given == "" || err != nil {
 		return at, err

@@ -96,18 +96,25 @@ func (a *app) withOrigin(fn func(crypto.Signer, repo.Target, repo.FetchOptions) 
 	}
 	defer to.Close()
 	a.names = nil
-	return fn(key, to, repo.FetchOptions{Remote: remoteID(address)})
+	defer a.noteLocation(to, address)
+	return fn(key, to, repo.FetchOptions{Remote: remoteID(address), GiveBack: true})
 }
 
 // origin describes the origin to the library. It has no connection unless the origin is a server.
 func (a *app) origin() repo.Origin {
-	o := repo.Origin{Always: a.atOnce || a.cmd.Bool("final"), Admit: a.deniedByHost, Fetched: a.sayRejected}
+	o := repo.Origin{Always: a.atOnce || a.cmd.Bool("final"), Admit: a.deniedByHost, Fetched: a.sayRefreshed}
 	if a.hasServer() {
 		o.Use = func(fn func(repo.Target, repo.FetchOptions) error) error {
 			return a.withOrigin(func(_ crypto.Signer, to repo.Target, options repo.FetchOptions) error { return fn(to, options) })
 		}
 	}
 	return o
+}
+
+// sayRefreshed prints what the user must know of a fetch that a command makes before its own work.
+func (a *app) sayRefreshed(did repo.Fetched) {
+	a.sayRejected(did)
+	a.sayGivenBack(did)
 }
 
 // sending returns the view through which the command's changes reach their producer. That is r if nothing leads to another one.
@@ -143,7 +150,11 @@ func (a *app) deliver(branches []string, list ...request.Status) ([]repo.Answer,
 		return nil, err
 	}
 	requests := slicesx.Map(list, func(st request.Status) request.Request { return st.Request })
-	return a.repo.Via(a.watchedOrigin(a.origin())).Deliver(a.ctx, key, branches, requests...)
+	answers, err := a.repo.Via(a.watchedOrigin(a.origin())).Deliver(a.ctx, key, branches, requests...)
+	if err != nil {
+		return answers, err
+	}
+	return answers, a.keepApprovals(requests)
 }
 
 // watchedOrigin notes that the command's change needs a push, unless it goes through an origin.

@@ -34,6 +34,7 @@ func (a *app) publishAt(r *repo.Repository, at hostPlace) (hostPlace, error) {
 	if i := slices.IndexFunc(remotes, func(r daemon.Remote) bool { return r.Name == defaultRemote }); i >= 0 {
 		if remoteID(remotes[i].Address) != remoteID(origin.Address) {
 			a.Note("The remote origin was %s, and is now the host.", human.Clean(remotes[i].Address))
+			a.tellFormerHost(remotes[i].Address, at)
 		}
 		remotes = slices.Delete(remotes, i, i+1)
 	}

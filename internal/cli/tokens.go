@@ -37,7 +37,7 @@ func (a *app) withTokens(action func(*app, *ucli.Context, *repo.Repository, toke
 		if err := a.refresh(); err != nil {
 			return err
 		}
-		return a.withHost(at, func(s hostSession) error { return action(a, c, r, s.Tokens(a.ctx, at.Path())) })
+		return a.withHost(at, func(s hostSession) error { return action(a, c, r, s.Tokens(a.ctx, s.Path())) })
 	})
 }
 

@@ -44,18 +44,15 @@ func Guard(state dd.State, b branch.Header, rec branch.MergeRecord) error {
 		}
 		return nil
 	}
-	seen, err := rec.Reviews()
+	approvals, err := ApprovalsIn(state.Ledger(), b.Branch, rec)
 	if err != nil {
 		return err
 	}
-	for i, a := range rec.Approvals {
-		if a.Account == asks {
+	for _, a := range approvals {
+		if a.Approval.Account == asks {
 			return fmt.Errorf("its merge record has an approval by %s, which is not valid because the same account makes the merge", asks)
 		}
-		err := dd.VerifyApproval(state, dd.SignedApproval{Seal: a.Seal, Approval: dd.Approval{
-			Version: 1, Ledger: state.Ledger(), Branch: b.Branch, Source: rec.AskedFor(), Account: a.Account, Created: a.Created,
-			Target: seen[i].Target, Request: seen[i].Request, Effect: seen[i].Effect}})
-		if err != nil {
+		if err := dd.VerifyApproval(state, a); err != nil {
 			return err
 		}
 	}
@@ -63,6 +60,21 @@ func Guard(state dd.State, b branch.Header, rec branch.MergeRecord) error {
 		return fault.New(fault.ApprovalsMissing, "", "a merge into branch %s needs %d approvals, but its merge record has %d, so the merge is not valid", known.Name, need, n)
 	}
 	return nil
+}
+
+// ApprovalsIn returns the approvals in the record of a merge into a branch, as they were signed. It does not verify them.
+func ApprovalsIn(ledgerID objectstore.Hash, into branch.ID, rec branch.MergeRecord) ([]dd.SignedApproval, error) {
+	seen, err := rec.Reviews()
+	if err != nil {
+		return nil, err
+	}
+	var list []dd.SignedApproval
+	for i, a := range rec.Approvals {
+		list = append(list, dd.SignedApproval{Seal: a.Seal, Approval: dd.Approval{
+			Version: 1, Ledger: ledgerID, Branch: into, Source: rec.AskedFor(), Account: a.Account, Created: a.Created,
+			Target: seen[i].Target, Request: seen[i].Request, Effect: seen[i].Effect}})
+	}
+	return list, nil
 }
 
 // AskedBy returns the account that decided about a merge or cherry-pick. This is the producer. If the producer is a machine or

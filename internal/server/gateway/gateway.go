@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
 )
 
 // Options tell a Gateway which ledgers it serves, and how clients identify themselves.
@@ -43,6 +44,20 @@ type Ledger struct {
 	Publish func() error          // prepares the signing of heads
 	Closing <-chan struct{}       // a long session must end when it is closed
 	Done    func()                // releases the ledger; it is called by the same goroutine as Find, also if Find fails
+
+	// Location returns where the ledger is now, see [sync.Client.Location].
+	Location func() (string, error)
+}
+
+// LocationHeader has the result of MovedTo in an HTTP response.
+const LocationHeader = sync.LocationHeader
+
+// MovedTo returns the place or the address that the ledger has now, or "" if the client has asked for that.
+func (l Ledger) MovedTo() (string, error) {
+	if l.Location == nil {
+		return "", nil
+	}
+	return l.Location()
 }
 
 func (l Ledger) connected() bool { return l.Connected != nil && l.Connected() }

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -195,6 +196,15 @@ func (in *receiver) compareHeads(rec branch.Record, ours objectstore.Hash, h syn
 	if ours.IsZero() || ours == h.Block {
 		return nil, true, nil
 	}
+	followsHost, err := in.followsHostOn(rec.ID)
+	if err != nil {
+		return nil, false, err
+	}
+	if followsHost {
+		given, err = in.lostByHost(ours, h.Block)
+		return given, err == nil, err
+	}
+
 	e, err := in.epochOf(rec.ID)
 	if err != nil {
 		return nil, false, err
@@ -323,6 +333,9 @@ func (in *receiver) requestsIn(id branch.ID, b branch.Block) (list []request.Req
 			return nil, 0, err
 		}
 		made = append(made, q)
+		if list, err = approvalsIn(b, record); err != nil {
+			return nil, 0, err
+		}
 	} else {
 		txs, receipts, err := in.ledger.Bodies(b)
 		if err != nil {
@@ -361,6 +374,23 @@ func (in *receiver) requestsIn(id branch.ID, b branch.Block) (list []request.Req
 		}
 	}
 	return list, lost, nil
+}
+
+// approvalsIn returns the approvals in the record of a merge as requests. The merge cannot run again without them.
+func approvalsIn(b branch.Block, record branch.MergeRecord) ([]request.Request, error) {
+	approvals, err := audit.ApprovalsIn(b.Ledger, b.Branch, record)
+	if err != nil {
+		return nil, err
+	}
+	var list []request.Request
+	for _, a := range approvals {
+		q, err := request.OfApproval(a)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, q)
+	}
+	return list, nil
 }
 
 // requestOf returns the request in the record of a merge. That of a merge by cell is the patch, with its arguments.

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
@@ -52,6 +53,12 @@ type FetchOptions struct {
 	// without a key can have such heads.
 	Unpublished bool
 
+	// GiveBack says that the source is the origin of this replica. If it is a host that lacks blocks which it has signed, it gets them back.
+	GiveBack bool
+	// FollowHost accepts the history of a host that has lost blocks and continues without them. The branches drop these blocks, and
+	// their calls are stored as requests.
+	FollowHost bool
+
 	batchSize      int                                        // number of bytes that are saved together; 0 means receiveBatch
 	admitBranch    func(h sync.Head) error                    // decides whether a branch is fetched; nil means all branches
 	pusher         objectstore.Account                        // the pushing account; its own new branches may be empty
@@ -66,7 +73,26 @@ type FetchOptions struct {
 func (r *Replica) Fetch(ctx context.Context, from Source, o FetchOptions) (did Fetched, err error) {
 	defer r.hooks.EraseAfter(&err)
 	o.setSource(from)
+	origin, isTarget := from.(Target)
+	if !o.GiveBack || !isTarget {
+		return r.fetchUntilStored(ctx, from, o)
+	}
 
+	o.probeDirectory = true
+	had, err := tracking.ReadHeads(r.ledger.Store(), o.Remote)
+	if err != nil {
+		return did, err
+	}
+	did, err = r.fetchUntilStored(ctx, from, o)
+	if err != nil || !did.findsHostBehind() {
+		return did, err
+	}
+	err = r.giveBack(ctx, origin, had, &did, o)
+	return did, err
+}
+
+// fetchUntilStored fetches again if another fetch has overtaken this one.
+func (r *Replica) fetchUntilStored(ctx context.Context, from Source, o FetchOptions) (did Fetched, err error) {
 	did, err = r.fetchOnce(ctx, from, o)
 	isPush := o.admitBranch != nil // its stream cannot be read again
 	for attempts := 1; wasOvertaken(err) && !isPush && attempts < maxFetchAttempts; attempts++ {
@@ -100,14 +126,7 @@ func (r *Replica) fetchOnce(ctx context.Context, from Source, o FetchOptions) (d
 	}
 	defer answer.Close()
 	did.Stale = staleness(ctx, from)
-	err = r.receive(ctx, answer.Reader, &did, o, r.ledger.ID(), func(list []chain) error {
-		if len(list[0].blocks)+len(list[0].other) == 0 {
-			return nil
-		}
-		defer r.pipeline.Exclusive()()
-		_, err := r.importChains(&did.Directory, list[0].blocks, list[0].other, r.ledger.Now().UnixMilli())
-		return err
-	})
+	err = r.receive(ctx, answer.Reader, &did, o, r.ledger.ID(), func(list []chain) error { return r.takeChain(list[0], &did, o) })
 	if err == nil {
 		err = r.trackFetched(from, o, did.Branches)
 	}
@@ -127,7 +146,9 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 	if got := list[0].ledger; !ledger.IsZero() && got != ledger {
 		return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got from a source you trust.", "this replica is of ledger %s, not %s", got, ledger)
 	}
-	if err := take(list); err != nil {
+	if err := take(list); did.HostWentBack {
+		return err
+	} else if err != nil {
 		return BlamePeer(ctx, err)
 	}
 	var e error
@@ -137,6 +158,12 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 		e = r.receiveBranches(ctx, did, next, from, o)
 	}
 	if e == nil && o.admitBranch == nil { // in a push, requests are sent separately from blocks
+		if err := r.noteHostHistory(from, did); err != nil {
+			return err
+		}
+		if o.GiveBack && did.findsHostBehind() { // the host has lost branches, and not deleted them
+			o.Prune = false
+		}
 		if err := r.refuseStranded(from, did, o); err != nil {
 			return err
 		}

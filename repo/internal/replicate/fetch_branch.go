@@ -35,6 +35,7 @@ func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, f
 		in.batchSize = o.batchSize
 	}
 	in.contract, in.headersOnly, in.folder, in.bundle = o.Contract, o.Headers, o.folder || o.Unpublished, o.bundle
+	in.followsHost = o.FollowHost
 	in.audit.NeedsEVM = o.pusher != ""                      // else one Solidity call in a push would hide a forged receipt
 	if in.partial, err = r.ledger.Unindexed(); err != nil { // only a shallow clone takes new blocks without their lists
 		in.close()
@@ -243,8 +244,12 @@ func (r *Replica) moveHead(in *receiver, h sync.Head, is *FetchedBranch) error {
 	if err := in.checkRowsKept(rec, is.Before, h.Block); err != nil {
 		return err
 	}
+	isOvertaken, err := in.isOvertakenStatement(rec, h)
+	if err != nil {
+		return err
+	}
 	begin := h.Begin
-	if len(h.Statement) > 0 {
+	if len(h.Statement) > 0 && !isOvertaken {
 		st, contested, err := r.receiveStatement(in, rec, h)
 		if err != nil || contested != nil {
 			is.Refused = contested // the evidence is kept

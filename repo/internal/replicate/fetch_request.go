@@ -39,6 +39,9 @@ func (r *Replica) fetchRequest(o FetchOptions) (q sync.Request, err error) {
 			break
 		}
 	}
+	if o.FollowHost { // the answer must show where the host's chain ends
+		q.Directory = nil
+	}
 	if err := r.ledger.Store().Refs(refArrived, func(_ string, ids []byte) error {
 		for ; len(ids) >= objectstore.HashSize && len(q.Blocks) < sync.MaxKnown/2; ids = ids[objectstore.HashSize:] {
 			id := objectstore.Hash(ids[:objectstore.HashSize])

@@ -69,6 +69,14 @@ type Fetched struct {
 	// Rejected has the requests that waited here, and whose rejection has arrived.
 	Rejected []request.Status
 
+	// HostWentBack says that the ledger's host contradicts what it has signed before, as it may after a restore. See FetchOptions.FollowHost.
+	HostWentBack bool
+	// GivenBack is nil unless the host lacked its own blocks. See FetchOptions.GiveBack.
+	GivenBack *GivenBack
+
+	hostLacks          []branch.ID // the host's own branches on which it is behind
+	hostLacksDirectory bool        // valid only with FetchOptions.probeDirectory
+
 	rejectedThere   []objectstore.Hash // the stored requests whose rejection the source has
 	commonDirectory objectstore.Hash   // a directory block of this replica that the source has; set only with FetchOptions.probeDirectory
 }
@@ -92,6 +100,8 @@ type FetchedBranch struct {
 	descriptor  string
 	notAdmitted bool   // FetchOptions.admitBranch has refused the branch
 	remoteName  string // name in the other replica
+
+	contradictsHost bool // the host makes the blocks, and has another history than this replica
 }
 
 // SourceHead returns the head that the branch has at the source.

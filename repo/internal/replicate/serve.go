@@ -395,6 +395,11 @@ func (s Server) mayPush(account objectstore.Account, h sync.Head) error {
 			return err
 		}
 	}
+	if !registered && !own {
+		if own, err = s.takesBackDraft(h); err != nil {
+			return err
+		}
+	}
 	if !registered && own {
 		return s.checkDraftLimit(state, d.Creator, id)
 	}

@@ -84,7 +84,7 @@ func (s *Service) invitations(owner string) (list []stored, err error) {
 func (s *Service) invitationsTo(place string) ([]stored, error) {
 	list, err := s.invitations(hosting.OwnerOf(place))
 	list = slices.DeleteFunc(list, func(i stored) bool {
-		now, failed := s.ledgers.Current(i.Steps[0].Place)
+		now, failed := s.placeOfStep(i.Steps[0])
 		err = cmp.Or(err, failed)
 		return i.Role == "" || now != place
 	})
@@ -207,7 +207,7 @@ func (c caller) join(j hosting.Joining) error {
 // eachStep calls apply with the operations that each ledger of an invitation still needs.
 func (c caller) eachStep(i stored, j hosting.Joining, apply func(repo.Node, ...dd.SignedOperation) error) error {
 	for n, step := range i.Steps {
-		place, err := c.ledgers.Current(step.Place)
+		place, err := c.placeOfStep(step)
 		if err != nil {
 			return err
 		}

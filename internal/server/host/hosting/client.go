@@ -21,6 +21,10 @@ type Client struct {
 	Key  crypto.Signer
 	// Known is what the person remembers of the host, and the client adds to it. If it is nil, the client believes the host, as its pages must.
 	Known *Known
+	// Copies has the directories that the person has seen. If it is empty, the client keeps none.
+	Copies Copies
+	// Recovered says in sentences what the client has given back to a host that was restored, or has repeated there.
+	Recovered []string
 	// Seed is random for each command. With the same seed and time, a method asks for the same signatures again, so a browser can supply them
 	// one request at a time.
 	Seed [32]byte
@@ -57,6 +61,8 @@ type Known struct {
 	Home   string         `json:"home,omitempty"`   // the first organisation that the person has joined
 	Name   string         `json:"name,omitempty"`   // of the person there
 	Seen   map[string]Pin `json:"seen,omitempty"`   // by place
+
+	Retired []string `json:"retired,omitempty"` // see retire
 }
 
 // Pin identifies a ledger. For an organisation it also has the newest directory block that was seen, so that the host cannot undo a removal.
@@ -83,32 +89,61 @@ type Directory struct {
 	Me       objectstore.Account // for which the client's key signs
 
 	c      *Client
+	file   []byte     // as the host has sent it
 	blocks []dd.Block // the newest first
 	sent   dd.State   // before the changes
 	signed []dd.SignedOperation
 }
 
-// Directory reads and verifies the directory of a ledger. Unless id is zero, the ledger must have it.
+// Directory reads and verifies the directory of a ledger. Unless id is zero, the ledger must have it. If the host has lost changes that the
+// client has seen, it gets them back. If that is not possible and the client could repeat them, Directory fails; see [Client.Losses].
 func (c *Client) Directory(ctx context.Context, place string, id objectstore.Hash) (*Directory, error) {
+	d, loss, err := c.compare(ctx, place, id, nil)
+	if err != nil || loss == nil {
+		return d, err
+	}
+	if loss.needsClient() {
+		return nil, loss.refusal()
+	}
+	if loss.isPinned { // Org refuses it
+		return d, nil
+	}
+	return d, c.Copies.put(d)
+}
+
+// read is Directory without a comparison with what the client has seen.
+func (c *Client) read(ctx context.Context, place string, id objectstore.Hash) (*Directory, error) {
 	data, err := OpDirectory.Do(ctx, c, place)
 	if err != nil {
 		return nil, err
 	}
-	d := &Directory{Place: place, c: c}
-	file, err := dd.DecodeDirectoryFile(data)
-	if err == nil {
-		d.State, err = dd.DirectoryOf(file.Genesis, file.Directory, func(s dd.State) { d.blocks = append(d.blocks, s.Block()) })
-	}
+	d, err := c.decode(place, data)
 	if err == nil && !id.IsZero() && d.Ledger() != id {
 		err = fmt.Errorf("it belongs to ledger %s, not %s", d.Ledger().Short(), id.Short())
 	}
 	if err != nil {
 		return nil, fault.New(fault.VerificationFailed, "Nothing was signed. Do not trust this host.", "the directory of %s is not valid: %v", place, err)
 	}
-	slices.Reverse(d.blocks)
-	d.sent = d.State
 	d.Me, _, err = d.Signer(nil, c.Key)
 	return d, err
+}
+
+// decode verifies the file of a directory.
+func (c *Client) decode(place string, data []byte) (*Directory, error) {
+	file, err := dd.DecodeDirectoryFile(data)
+	if err != nil {
+		return nil, err
+	}
+	d := &Directory{Place: place, c: c, file: data}
+	d.State, err = dd.DirectoryOf(file.Genesis, file.Directory, func(s dd.State) { d.blocks = append(d.blocks, s.Block()) })
+	slices.Reverse(d.blocks)
+	d.sent = d.State
+	return d, err
+}
+
+// hasBlock reports whether the directory has a block, whose id is given in hex.
+func (d *Directory) hasBlock(id string) bool {
+	return slices.ContainsFunc(d.blocks, func(b dd.Block) bool { return b.ID.String() == id })
 }
 
 // sign adds changes with a message. It leaves out those that would change nothing.
@@ -134,8 +169,20 @@ func (d *Directory) sign(message string, list ...dd.Change) error {
 // blockOperations is how many changes are sent for one directory block. So many of the largest descriptors fit.
 const blockOperations = 64
 
-// send lets the host apply the signed changes, together with those that they need for the keys of the team's accounts.
+// send is apply, after which the client remembers the new state.
 func (d *Directory) send(ctx context.Context) error {
+	before := d.sent.Root()
+	if err := d.apply(ctx); err != nil {
+		return err
+	}
+	if d.Root() == before {
+		return nil
+	}
+	return d.c.remember(ctx, d.Place)
+}
+
+// apply lets the host apply the signed changes, together with those that they need for the keys of the team's accounts.
+func (d *Directory) apply(ctx context.Context) error {
 	if err := d.followAdmins(); err != nil {
 		return err
 	}
@@ -144,11 +191,24 @@ func (d *Directory) send(ctx context.Context) error {
 			return err
 		}
 	}
-	sent := len(d.signed) > 0
-	if d.sent, d.signed = d.State, nil; !sent || !IsOrg(d.Place) {
+	d.sent, d.signed = d.State, nil
+	return nil
+}
+
+// remember reads a directory that the client has changed, so that it knows the new block, unless the client has left.
+func (c *Client) remember(ctx context.Context, place string) error {
+	if IsOrg(place) {
+		_, err := c.memberOf(ctx, OwnerOf(place))
+		return err
+	}
+	if c.Copies == "" {
 		return nil
 	}
-	_, err := d.c.memberOf(ctx, OwnerOf(d.Place)) // to remember its new block, unless the client has left
+	_, err := c.Directory(ctx, place, objectstore.Hash{})
+	isUnreadable := fault.Is(err, fault.PermissionDenied) || fault.Is(err, fault.Restricted) || fault.Is(err, fault.TooManyRequests)
+	if isUnreadable { // the change has taken effect all the same
+		return nil
+	}
 	return err
 }
 

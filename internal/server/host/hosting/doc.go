@@ -26,4 +26,9 @@
 // [Client.Access] knows all that a person has, and [Client.Remove] ends it. An account that owns contracts or a ledger is handed to the team
 // (see [dd.State.HandToTeam]). It is then no person any more: it is not listed, and nobody gets it back. Each change that the client sends also
 // keeps the keys of these accounts equal to those of the admins, in the same directory block.
+//
+// # A restored host
+//
+// A client keeps the directories that it has seen ([Copies]). A host that lacks their newest blocks gets them back. If it has made others in
+// their place, [Client.Losses] says what is lost, and [Client.Rejoin] signs it again.
 package hosting

@@ -5,12 +5,14 @@ import (
 	"context"
 	"crypto"
 	"errors"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Joining replaces the one-time key of an invitation by the joiner's own.
@@ -51,19 +53,40 @@ func (c *Client) Join(ctx context.Context, i Invitation, once crypto.Signer, nam
 	if err == nil {
 		_, err = OpJoin.Do(ctx, &Client{Send: c.Send, Key: once}, j)
 	}
-	if err != nil || c.Known == nil {
+	if err != nil {
 		return i, err
 	}
-	for place, pin := range pins {
-		c.Known.Remember(place, pin)
+	asked := i.Steps
+	i.Steps = c.locateSteps(ctx, asked)
+	if c.Known == nil {
+		return i, nil
+	}
+	for n, s := range i.Steps {
+		c.Known.Remember(s.Place, pins[asked[n].Place])
 	}
 	if c.Known.Home == "" || j.Owner == FirstOwner {
 		c.Known.Home, c.Known.Name = i.Owner, i.Name
 	}
 	if j.Owner == FirstOwner {
 		_, err = c.founder(ctx, name)
+		return i, err
 	}
-	return i, err
+	return i, c.rememberJoined(ctx, i)
+}
+
+// rememberJoined keeps the directory of the organisation that the client has joined. Until an admin reads it, nobody else has a copy
+// with the new member.
+func (c *Client) rememberJoined(ctx context.Context, i Invitation) error {
+	org := OrgOf(i.Owner)
+	if c.Copies == "" || !slices.ContainsFunc(i.Steps, func(s Step) bool { return s.Place == org }) {
+		return nil
+	}
+	_, err := c.Directory(ctx, org, objectstore.Hash{})
+	if err != nil && !fault.IsLocalFailure(err) { // the invitation is used, so the person must learn that they have joined
+		c.Skipped = append(c.Skipped, SkippedLedger{org, err})
+		return nil
+	}
+	return err
 }
 
 // replaceKey signs, with the one-time key, that the client's key takes its place. The client cannot read the directory yet, so the operation takes

@@ -36,13 +36,16 @@ func (c *Client) Org(ctx context.Context, owner string) (*Directory, error) {
 	}
 	pin, known := c.Known.Seen[d.Place]
 	if known {
-		known = pin.Ledger == d.Ledger().String() && slices.ContainsFunc(d.blocks, func(b dd.Block) bool { return b.ID.String() == pin.Directory })
+		known = pin.Ledger == d.Ledger().String() && d.hasBlock(pin.Directory)
 	} else if known, err = c.founded(ctx, d); err != nil {
 		return nil, err
 	}
 	if !known {
-		return nil, fault.New(fault.VerificationFailed, "Nothing was signed. If the host was restored from a backup, check who is in the organisation, and join it again with a new link: aergo device add",
-			"the host shows people and teams of %s that are older or other than those that you know", owner)
+		next := "Nothing was signed. If the organisation was made again, ask one of its admins for a new invitation."
+		if pin.Ledger == d.Ledger().String() {
+			next = "Nothing was signed. " + c.rejoinAdvice()
+		}
+		return nil, fault.New(fault.VerificationFailed, next, "the host shows people and teams of %s that are older or other than those that you know", owner)
 	}
 	c.Known.Remember(d.Place, Pin{d.Ledger().String(), d.Block().ID.String()})
 	return d, nil

@@ -73,6 +73,11 @@ const (
 	OpSQLPort   Operation[string, int]           = "sql-port" // for PostgreSQL's protocol, or 0
 	OpCareful   Operation[Switch, bool]          = "careful"  // returns whether the host makes only careful merges in the ledger
 
+	OpLocate    Operation[Identified, string]         = "locate" // returns the place that the ledger has now
+	OpMoved     Operation[Moved, None]                = "moved"
+	OpGiveBack  Operation[[]byte, bool]               = "give-back" // the file of a directory; returns whether the host has taken blocks of it
+	OpApprovals Operation[string, []objectstore.Hash] = "approvals" // returns the sources of the merges that the caller has approved
+
 	OpHoldings      Operation[Holder, Holdings]            = "holdings"
 	OpOwnWork       Operation[string, Work]                = "own-work"
 	OpWithdraw      Operation[Withdrawal, None]            = "withdraw"
@@ -140,6 +145,18 @@ type NewLedger struct {
 type Named struct {
 	Place string `json:"place"`
 	Name  string `json:"name"`
+}
+
+// Identified is a ledger with the place at which the client knows it.
+type Identified struct {
+	Place  string           `json:"place"`
+	Ledger objectstore.Hash `json:"ledger"`
+}
+
+// Moved has the address of a ledger on the host that makes its blocks now.
+type Moved struct {
+	Place   string `json:"place"`
+	Address string `json:"address"`
 }
 
 // Switch reads a setting of a ledger. An admin changes it by giving To.

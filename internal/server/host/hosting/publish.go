@@ -8,7 +8,6 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -37,7 +36,7 @@ func (c *Client) Publish(ctx context.Context, r *repo.Repository, place string, 
 		return fault.New(fault.NotDirectoryProducer, "Take the production back first: aergo publish --revoke for a host, or aergo serve --revoke for a server of your own.",
 			"only the account that makes the blocks of a ledger can hand them to a host, and that is %s", l.Called(state.Producer()))
 	}
-	if _, err := c.Directory(ctx, place, l.ID()); fault.Is(err, fault.VerificationFailed) {
+	if _, err := c.read(ctx, place, l.ID()); fault.Is(err, fault.VerificationFailed) {
 		return fault.New(fault.AlreadyExists, "Choose another name.", "the host has another ledger at %s", place)
 	}
 	if err := push(); err != nil { // first, so that a refusal leaves the ledger as it was
@@ -102,26 +101,4 @@ func (c *Client) handOver(l *ledger.Ledger, me Person, host []byte, apply func([
 		return err
 	}
 	return apply(list)
-}
-
-// Tokens returns the store of a ledger's tokens on the host.
-func (c *Client) Tokens(ctx context.Context, place string) token.Store {
-	return hostedTokens{ctx, c, place}
-}
-
-type hostedTokens struct {
-	ctx   context.Context
-	c     *Client
-	place string
-}
-
-func (h hostedTokens) Load() ([]token.Token, error) { return OpTokens.Do(h.ctx, h.c, h.place) }
-
-func (h hostedTokens) Save(list []token.Token, changed string) error {
-	change := TokenChange{Named: Named{h.place, changed}}
-	if i := slices.IndexFunc(list, func(t token.Token) bool { return t.Name == changed }); i >= 0 {
-		change.Token = &list[i]
-	}
-	_, err := OpPutToken.Do(h.ctx, h.c, change)
-	return err
 }

@@ -34,7 +34,7 @@ func (h *Host) Read(place string, key []byte) (gateway.Ledger, error) {
 }
 
 func (l *lease) ledger(key []byte) (served gateway.Ledger, err error) {
-	served = gateway.Ledger{Producer: l.h.Key, Upload: l.beforeWrite, Charge: l.renew, Publish: l.beforePublish, Done: l.end}
+	served = gateway.Ledger{Producer: l.h.Key, Upload: l.beforeWrite, Charge: l.renew, Publish: l.beforePublish, Location: l.Location, Done: l.end}
 	if served.Repository, err = l.open(key); err == nil {
 		served.Closing = l.opened.retiring
 	}
@@ -68,6 +68,7 @@ func (l *lease) beforePublish() error {
 type lease struct {
 	h        *Host
 	place    string
+	renamed  bool                // the client has asked for an earlier place of the ledger
 	client   objectstore.Account // the client; empty if the ledger does not know the key
 	received int64               // bytes received
 	opened   *openRepo           // nil: the repository was not opened
@@ -202,7 +203,7 @@ func (l *lease) open(key []byte) (*repo.Repository, error) {
 	if err != nil || now == l.place {
 		return nil, cmp.Or(err, denied)
 	}
-	l.place = now
+	l.place, l.renamed = now, true
 	return l.openHere(key)
 }
 

@@ -94,6 +94,7 @@ const (
 	adminRecord    = "admin"     // the name and the first account of the host's first admin
 	producesPrefix = "produces/" // + id of a ledger: the one place at which the host makes its blocks
 	renamedPrefix  = "renamed/"  // + place: the place that its ledger has now
+	movedName      = "moved"     // below RecordsOf: the address of the ledger on the host that makes its blocks now
 	archivedName   = "archived"  // below RecordsOf
 )
 

@@ -182,6 +182,9 @@ func (s *Server) serveUser(ctx context.Context, end func(), c *session, start *p
 		defer c.Close()
 		err = c.work(ctx, func() error { return c.applyStartup(start.Parameters) })
 	}
+	if err == nil {
+		err = c.noteLocation(l)
+	}
 	if err != nil {
 		defer c.Activity.Login(user, activity.Refused) // with the code of the error
 		return c.endWith(err)

@@ -107,6 +107,15 @@ func (c *session) open(l gateway.Ledger, database string) error {
 	return err
 }
 
+// noteLocation tells the client if the ledger was renamed, or has moved to another host.
+func (c *session) noteLocation(l gateway.Ledger) error {
+	location, err := l.MovedTo()
+	if location != "" {
+		c.Notice("NOTICE", "00000", "this ledger is now at "+location)
+	}
+	return err
+}
+
 // startupOption matches one setting in the parameter "options": -c name=value or --name=value. A backslash escapes a space.
 var startupOption = lazyregexp.New(`^\s*(?:-c\s*|--)([\w.-]+)=((?:\\.|[^\s\\])*)`)
 

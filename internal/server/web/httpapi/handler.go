@@ -41,6 +41,9 @@ func Handler(g *gateway.Gateway) http.Handler {
 		if c.Session != nil {
 			defer c.Close()
 		}
+		if err == nil {
+			err = c.tellLocation(w)
+		}
 		switch {
 		case doc.serve(w, r, c, rest, err):
 		case err != nil:
@@ -143,6 +146,18 @@ func (c *call) authenticate(r *http.Request) (rest string, err error) {
 	}
 	c.view = c.View
 	return rest, nil
+}
+
+// tellLocation sets a header if the ledger was renamed, or has moved to another host.
+func (c *call) tellLocation(w http.ResponseWriter) error {
+	if c.Hidden {
+		return nil
+	}
+	location, err := c.MovedTo()
+	if location != "" {
+		w.Header().Set(gateway.LocationHeader, location)
+	}
+	return err
 }
 
 // orderKey is the metadata key for the position of an operation.

@@ -58,6 +58,9 @@ func (v *visit) Hosted() (string, error) {
 	return strings.TrimPrefix(v.Place, "/"), nil
 }
 
+// MovedTo returns the place or the address that the ledger has now, or "" if the visitor has used that.
+func (v *visit) MovedTo() (string, error) { return v.served.MovedTo() }
+
 // InvitesTo returns the place of the ledger if this server keeps invitations to it, and otherwise "".
 func (v *visit) InvitesTo() (string, error) {
 	if v.Host != nil {

@@ -1,0 +1,133 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// A host that was restored from a backup gets back what it lacks in the course of ordinary commands. What it cannot take is left for
+// aergo rejoin.
+
+// hostRecovery is what a command has done about a host that was restored, or on which its ledger has another place.
+type hostRecovery struct {
+	hasComparedAll     bool // the directories that the user has seen were compared with the host's
+	hasTriedMembership bool // see giveBackMembership
+	hasNotedLocation   bool
+}
+
+// isOrigin reports whether an address is that of the origin. No other server gets blocks that the user has not pushed to it.
+func (a *app) isOrigin(address string) bool {
+	origin, err := a.remoteOr("")
+	return err == nil && remoteID(origin) == remoteID(address)
+}
+
+// warnOfHost prints a line about a restored host, also with --quiet.
+func (a *app) warnOfHost(format string, args ...any) {
+	if !a.JSON {
+		fmt.Fprintln(a.Err, human.CleanLines(fmt.Sprintf(format, args...)))
+	}
+}
+
+// sayGivenBack prints what a fetch has returned to the host.
+func (a *app) sayGivenBack(did repo.Fetched) {
+	given := did.GivenBack
+	if given == nil {
+		return
+	}
+	if given.Err != nil {
+		a.warnOfHost("! The host lacks blocks that it has signed, and this replica cannot give them back: %v", given.Err)
+		a.warnOfHost("  Ask a member with a complete clone to run: aergo pull")
+		return
+	}
+
+	a.warnOfHost("The host has lost blocks that it had signed, as after a restore from a backup. This replica gives them back:")
+	for _, e := range given.Directory {
+		a.warnOfHost("  %s", e.Text(a.Who))
+	}
+	for _, b := range given.Branches {
+		if b.Err == nil {
+			a.warnOfHost("  branch %s up to block %s", b.Name, b.Head.Short())
+		} else {
+			a.warnOfHost("! Branch %s was not taken: %v", b.Name, b.Err)
+		}
+	}
+}
+
+// recoverHost follows a pull or push. The host gets the user's approvals that it has lost, and after a loss of blocks also the
+// directories of the user's other ledgers and organisations.
+func (a *app) recoverHost(did repo.Fetched) {
+	if !a.direct() || did.HostWentBack {
+		return
+	}
+	if err := a.resendApprovals(); err != nil {
+		a.warnOfHost("! Your approvals could not be compared with the host's: %v", err)
+	}
+	if did.GivenBack == nil || did.GivenBack.Err != nil {
+		return
+	}
+	if err := a.withOwnHost(a.compareAll); err != nil {
+		a.warnOfHost("! The host may lack more: %v\n  To find out: aergo rejoin", err)
+	}
+}
+
+// finishRecovery prints what a session has given back. A host that has lost one thing has probably lost others too.
+func (a *app) finishRecovery(s hostSession) {
+	var err error
+	if len(s.Recovered) > 0 {
+		err = a.compareAll(s)
+	}
+	for _, line := range s.Recovered {
+		a.warnOfHost("%s", line)
+	}
+	if err != nil {
+		a.warnOfHost("! The host may lack more: %v\n  To find out: aergo rejoin", err)
+	}
+}
+
+// compareAll gives the host what it can take of all directories that the user has seen, and names the others.
+func (a *app) compareAll(s hostSession) error {
+	if a.recovery.hasComparedAll {
+		return nil
+	}
+	a.recovery.hasComparedAll = true
+	losses, _, err := s.Losses(a.ctx, nil)
+	for _, loss := range losses {
+		s.Recovered = append(s.Recovered, fmt.Sprintf("! The host lacks changes of %s that you have seen. To list and repeat them: aergo rejoin --on %s", loss.Name(), s.Host.URL))
+	}
+	return err
+}
+
+// giveBackMembership sends the directory of this clone to a host that has denied the user access, and reports whether the host lacked it.
+// If that fails, the denial remains the command's error.
+func (a *app) giveBackMembership() (isTaken bool) {
+	if a.recovery.hasTriedMembership || a.forwarded != nil {
+		return false
+	}
+	a.recovery.hasTriedMembership = true
+	file, err := a.repo.Ledger().ExportDirectory(a.account())
+	if err != nil {
+		return false
+	}
+
+	err = a.withOwnHost(func(s hostSession) (err error) {
+		isTaken, err = s.GiveBackMembership(a.ctx, s.Path(), file)
+		return err
+	})
+	return isTaken && err == nil
+}
+
+// withBackupAdvice adds to the denial of a host what to do if it was restored from a backup that lacks the ledger or the user.
+func (a *app) withBackupAdvice(denial error) error {
+	f := fault.Of(denial)
+	if f == nil {
+		return denial
+	}
+	advice := "If the host was restored from a backup that lacks you, ask an admin to invite you again. If it lacks the ledger, ask its owner to publish it again. Then: aergo pull"
+	if a.signsFor(a.repo.Ledger().Owner()) {
+		advice = "If the host was restored from a backup that lacks this ledger: aergo publish origin"
+	}
+	return fault.New(f.ID, f.Next+"\n"+advice, "%w", denial)
+}

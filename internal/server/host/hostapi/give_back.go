@@ -1,0 +1,69 @@
+package hostapi
+
+import (
+	"errors"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// giveBack takes directory blocks that the host has signed and lost. The caller may have joined in these very blocks, so the file itself
+// must show that they are a member. The response does not tell why nothing was taken.
+func (c caller) giveBack(data []byte) (isTaken bool, err error) {
+	if c.key == nil || c.host.Key == nil {
+		return false, nil
+	}
+	file, state, err := verifyDirectoryFile(data)
+	if err != nil {
+		return false, fault.New(fault.InvalidRequest, "", "the directory is not valid: %v", err)
+	}
+	account, isPresent, err := hosting.SignsFor(state, c.key)
+	if err != nil {
+		return false, err
+	}
+	isMember, err := state.IsMember(account)
+	if err != nil || !isMember || !isPresent || state.Block().Producer != keys.Account(c.host.Key) {
+		return false, err
+	}
+
+	place, err := c.host.ProducedAt(state.Ledger())
+	if err != nil || place == "" {
+		return false, err
+	}
+	err = c.host.Write(place, func(n repo.Node) (err error) {
+		isTaken, err = n.TakeBackDirectory(c.ctx, file.Directory)
+		return err
+	})
+	if errors.Is(err, sync.Denied()) { // the ledger was deleted
+		return false, nil
+	}
+	return isTaken, err
+}
+
+func verifyDirectoryFile(data []byte) (dd.File, dd.State, error) {
+	file, err := dd.DecodeDirectoryFile(data)
+	if err != nil {
+		return file, dd.State{}, err
+	}
+	state, err := dd.DirectoryOf(file.Genesis, file.Directory, nil)
+	return file, state, err
+}
+
+// approvals returns the sources of the open merges for which the host has an approval of the caller.
+func (c caller) approvals(place string) (sources []objectstore.Hash, err error) {
+	err = c.member(place, func(_ string, s *gateway.Session) error {
+		list, err := request.ApprovalsBy(s.Repository.Ledger(), s.Account)
+		for _, a := range list {
+			sources = append(sources, a.Source)
+		}
+		return err
+	})
+	return sources, err
+}
