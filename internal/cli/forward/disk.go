@@ -11,7 +11,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 )
@@ -137,6 +139,15 @@ func (d Disk) Mkdir(name string, mode fs.FileMode) error {
 	return err
 }
 
+// Move gives a file another name, unless that name exists.
+func (d Disk) Move(from, to string) error {
+	if d.link == nil {
+		return atomicfile.Move(from, to)
+	}
+	_, err := d.link.Ask(control.Message{Do: "move", Name: to, Data: []byte(from)})
+	return err
+}
+
 // RemoveAll removes a file, or a folder with all that is in it.
 func (d Disk) RemoveAll(name string) error {
 	if d.link == nil {
@@ -235,12 +246,12 @@ func copyFile(from Disk, source string, to Disk, target string) error {
 
 // inTempDir lets a function write a file of the same name in a temporary folder.
 func (d Disk) inTempDir(name string, write func(path string) error) (path string, done func(), err error) {
-	dir, err := os.MkdirTemp("", "aergo-")
+	dir, err := tempdir.New("file")
 	if err != nil {
 		return "", nil, err
 	}
-	done = func() { _ = os.RemoveAll(dir) }
-	path = filepath.Join(dir, filepath.Base(name))
+	done = func() { _ = dir.Remove() }
+	path = filepath.Join(dir.Path, filepath.Base(name))
 	if err := write(path); err != nil {
 		done()
 		return "", nil, err

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/host/horde"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -43,6 +44,8 @@ type Target struct {
 	Err        error // why the repository cannot be opened, or nil
 	Embedded   bool  // see Config
 
+	Host *tenant.Host // nil unless the server has many ledgers
+
 	CloneAddress string // for aergo clone; empty on a host, or if the server does not listen
 	SQLAddress   string // HOST:PORT, or empty
 	Curl         string // the end of a command line with which curl reaches the API, or empty
@@ -64,6 +67,9 @@ type Started struct {
 	SelfSigned   bool             // the server has made its own certificate
 
 	AdminLink string // on a new host: the link for its first admin
+
+	Unwritable  []health.Problem // on a host: the ledgers that cannot take writes
+	IsExamining bool             // the host has not examined all ledgers yet, so Unwritable may lack some
 
 	GossipAddress string // for --join, or empty
 	NewGossipKey  bool   // the server has just made the file of the gossip key

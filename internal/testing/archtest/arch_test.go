@@ -19,7 +19,7 @@ import (
 const module = "github.com/aergo-git/aergo-git/"
 
 // allowed lists, for each package, the packages of ours that it may import.
-// decimal, internal/base/activity, internal/base/fault, internal/base/atomicfile, internal/base/gcpace, internal/base/health, internal/base/jsontext, internal/base/lazyregexp, internal/base/memo and internal/base/slicesx are open to all. A package that is not listed fails the test:
+// decimal, internal/base/activity, internal/base/fault, internal/base/atomicfile, internal/base/gcpace, internal/base/health, internal/base/jsontext, internal/base/lazyregexp, internal/base/memo, internal/base/slicesx and internal/base/tempdir are open to all. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
 	"decimal":                             "",
@@ -40,6 +40,7 @@ var allowed = map[string]string{
 	"internal/base/retry":                 "",
 	"internal/base/slicesx":               "",
 	"internal/base/jsontext":              "",
+	"internal/base/tempdir":               "",
 	"internal/base/lazyregexp":            "",
 	"internal/testing/mergeoracle":        "",
 	"internal/testing/released":           "",
@@ -133,6 +134,7 @@ var allowed = map[string]string{
 	"clients":                             "",
 	"internal/server/web/webdav":          "aergofs files branch internal/base/wire internal/server/gateway internal/base/fairshare internal/server/output/jsonview repo sync request ledger sqlcontract keys objectstore internal/base/portable",
 	"internal/server/host/tenant":         "internal/base/agefile internal/server/host/hosting internal/server/host/mergerequest internal/server/gateway repo sync keys dd branch objectstore objectstore/bucket internal/base/fairshare internal/base/sign internal/base/wire",
+	"internal/server/host/backup":         "internal/server/host/tenant internal/server/hook repo ledger/audit files objectstore",
 	"internal/server/host/mergerequest":   "internal/server/builtin aergofs internal/server/output/human internal/server/output/jsonview repo request ledger/change ledger dd branch objectstore merge internal/base/wire",
 	"internal/server/host/hosting":        "sqlcontract request branch internal/server/host/mergerequest internal/server/auth/token internal/server/output/human internal/server/output/jsonview repo sync ledger/change ledger keys dd objectstore internal/base/sign internal/base/wire",
 	"internal/server/host/hostapi":        "internal/server/host/tenant internal/server/host/hosting internal/server/gateway internal/server/auth/token internal/server/output/jsonview internal/base/fairshare repo request ledger sqlcontract sqlcontract/txformat sync keys dd objectstore internal/base/sign",
@@ -235,7 +237,7 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no import rule yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"decimal": true, "internal/base/activity": true, "internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/gcpace": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/lazyregexp": true, "internal/base/memo": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
+		may := map[string]bool{"decimal": true, "internal/base/activity": true, "internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/gcpace": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/lazyregexp": true, "internal/base/memo": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true, "internal/base/tempdir": true}
 		for _, p := range strings.Fields(rule) {
 			may[p] = true
 		}
