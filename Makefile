@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer container needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: frontend frontend-bundles frontend-check build quick test race race-short served processes limits spreadsheet judges applications regression evm languages starlark modules engines released released-stories released-replication freeze other-sqlite kills drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
+.PHONY: frontend frontend-bundles frontend-check build quick test race race-short served processes limits spreadsheet judges applications regression evm languages starlark modules engines released released-stories released-replication freeze other-sqlite kills drill restore-drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -166,7 +166,10 @@ kills: ## the machine that writes to an S3 engine is killed and replaced, KILLS 
 	AERGO_KILLS=$(KILLS) go test -count=1 -timeout 6h -run 'TestKilledMachinesAreReplaced' -v ./repo
 
 # It needs minio, nginx, slapd, prometheus, promtool and openssl, and root on Linux, to mount a small tmpfs.
-drill: build ## four validators under load meet the failures of the runbook, and promtool fires each alert; some minutes
+restore-drill: build ## restores an older backup of a host under clients that went on working, and prints the commands and the lost writes
+	AERGO=bin/aergo bash internal/testing/drill/restore.sh
+
+drill: restore-drill ## also: four validators under load meet the failures of the runbook, and promtool fires each alert; some minutes
 	AERGO_REQUIRE_JUDGES=1 AERGO_DRILL=$(CURDIR)/bin/aergo go test -count=1 -timeout 30m -v ./internal/testing/drill
 
 # Go shrinks each new input for a minute unless told otherwise, and that minute

@@ -71,13 +71,20 @@ func runRejoin(a *app, c *ucli.Context) error {
 		j.host = s
 		return j.run()
 	})
-	if err == nil && isClone && denial == nil {
-		err = a.resendApprovals()
-	}
 	if err != nil {
 		return err
 	}
-	return errors.Join(denial, j.finish(denial == nil))
+	if !isClone || denial != nil {
+		return errors.Join(denial, j.finish(denial == nil))
+	}
+
+	if err := j.restoreSources(); err != nil {
+		return err
+	}
+	if err := a.resendApprovals(); err != nil {
+		return err
+	}
+	return j.finish(true)
 }
 
 // cloneOn returns the place of the current folder's ledger, if that is a clone of a ledger whose blocks a host makes.

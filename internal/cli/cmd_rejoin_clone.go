@@ -2,24 +2,23 @@ package cli
 
 import (
 	"crypto"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // followInClone gives the clone the history of the host, repeats the transactions of the blocks that it drops, and names the others.
 func (j *rejoining) followInClone() error {
-	l := j.repo.Ledger()
-	before, err := request.Kept(l)
+	again, err := j.beginResending()
 	if err != nil {
 		return err
 	}
@@ -28,15 +27,7 @@ func (j *rejoining) followInClone() error {
 		j.sayFetched(did)
 		return err
 	}
-	kept, err := request.Kept(l)
-	if err != nil {
-		return err
-	}
-
-	waited := slicesx.Set(slicesx.Map(before, func(st request.Status) objectstore.Hash { return st.ID }))
-	dropped := slices.DeleteFunc(kept, func(st request.Status) bool { return waited[st.ID] })
-	reasons := map[objectstore.Hash]error{}
-	if err := j.repeatRequests(dropped, reasons); err != nil {
+	if err := again.resend(did); err != nil {
 		return fmt.Errorf("the clone follows the host, but its lost transactions still wait for aergo push: %w", err)
 	}
 
@@ -44,71 +35,65 @@ func (j *rejoining) followInClone() error {
 		if b.Left == nil {
 			continue
 		}
-		if err := j.accountFor(b, reasons); err != nil {
+		if err := j.accountFor(b, again.reasons); err != nil {
 			return err
 		}
 	}
 	return did.Err()
 }
 
-// repeatRequests runs the requests of dropped blocks on the user's own branches, and sends those of registered ones to the host. It
-// notes in reasons why one has not taken effect.
-func (j *rejoining) repeatRequests(list []request.Status, reasons map[objectstore.Hash]error) error {
-	var forHost []request.Request
-	for _, st := range list {
-		b, err := j.repo.Ledger().Branch(st.Branch)
-		if err != nil {
-			return err
-		}
-		switch {
-		case b.Registered:
-			forHost = append(forHost, st.Request)
-		case produces(j.repo, j.account(), b.Name):
-			err = j.runHere(st.Request, reasons)
-		default: // the creator of the branch has its calls too
-			err = j.repo.Drop(st.ID)
-		}
-		if err != nil {
-			return err
-		}
-	}
-
-	return j.withOrigin(func(key crypto.Signer, to repo.Target, o repo.FetchOptions) error {
-		for _, part := range withMergesApart(forHost) {
-			did, err := j.repo.PushRequests(j.ctx, key, to, nil, o, part...)
-			if err != nil {
-				return err
-			}
-			noteReasons(part, did.Answers, reasons)
-		}
-		return nil
-	})
-}
-
-func (j *rejoining) runHere(q request.Request, reasons map[objectstore.Hash]error) error {
-	answers, err := j.repo.Run(j.ctx, j.host.Key, q)
+// restoreSources pushes the branches of the user's open merge requests that the host lacks, and says who must push the others.
+func (j *rejoining) restoreSources() error {
+	open, err := j.mergeRequests()
 	if err != nil {
 		return err
 	}
-	noteReasons([]request.Request{q}, answers, reasons)
-	return j.repo.Drop(q.ID())
-}
+	open = slices.DeleteFunc(open, func(q mergerequest.Request) bool { return !q.IsOpen() })
+	if len(open) == 0 {
+		return nil
+	}
+	has, err := j.fetchOrigin(false)
+	if err != nil {
+		return err
+	}
 
-// withMergesApart splits a list so that each merge is alone. If the host refuses the source of a merge, the whole push fails.
-func withMergesApart(list []request.Request) (parts [][]request.Request) {
-	for i, q := range list {
-		if i == 0 || q.Kind == request.Merge || list[i-1].Kind == request.Merge {
-			parts = append(parts, nil)
+	for _, q := range open {
+		if slices.ContainsFunc(has.Branches, func(b repo.FetchedBranch) bool { return b.Name == q.From }) {
+			continue
 		}
-		parts[len(parts)-1] = append(parts[len(parts)-1], q)
+		if !produces(j.repo, j.account(), q.From) {
+			j.Say("  The host lacks the branch of merge request %d until %s runs: aergo rejoin", q.Number, j.Who(q.Author))
+			continue
+		}
+		if err := j.pushBranch(q.From); err != nil {
+			j.result.Lost = append(j.result.Lost, fmt.Sprintf("the branch of merge request %d: %v", q.Number, err))
+			continue
+		}
+		j.Say("  The host has the branch of merge request %d again.", q.Number)
 	}
-	return parts
+	return nil
 }
 
-func noteReasons(sent []request.Request, answers []repo.Answer, reasons map[objectstore.Hash]error) {
-	for i, answer := range answers {
-		reasons[sent[i].ID()] = repo.Pushed{Answers: []repo.Answer{answer}}.Err()
+// mergeRequests returns those of the clone, or none if the user cannot read them.
+func (j *rejoining) mergeRequests() ([]mergerequest.Request, error) {
+	book, err := mergerequest.Open(j.repo)
+	if errors.Is(err, mergerequest.ErrNoBook) {
+		return nil, nil
 	}
+	if err != nil {
+		return nil, err
+	}
+	return book.List(j.ctx)
+}
+
+func (j *rejoining) pushBranch(name string) error {
+	return j.withOrigin(func(key crypto.Signer, to repo.Target, o repo.FetchOptions) error {
+		did, err := j.repo.PushRequests(j.ctx, key, to, []string{name}, o)
+		if err != nil {
+			return err
+		}
+		return did.Err()
+	})
 }
 
 // accountFor says what has become of the blocks that a branch has dropped.
@@ -126,13 +111,11 @@ func (j *rejoining) accountFor(fetched repo.FetchedBranch, reasons map[objectsto
 	}
 
 	repeated := 0
-	for block, err := range l.History().Walk(true, left.Head) {
-		if err != nil {
-			return err
-		}
-		if uint64(block.Number) < left.From {
-			break
-		}
+	blocks, err := droppedBlocks(l, left)
+	if err != nil {
+		return err
+	}
+	for _, block := range blocks {
 		n, lost, err := j.compareBlock(b, block, reasons)
 		if err != nil {
 			return err
@@ -144,11 +127,27 @@ func (j *rejoining) accountFor(fetched repo.FetchedBranch, reasons map[objectsto
 	}
 
 	j.result.Resent += repeated
-	j.Say("  Branch %s has dropped its blocks #%d to #%d, and has %s of them again.", name, left.From, left.To, human.Plural(repeated, "change"))
+	j.Say("  Branch %s has dropped %s, and has %s of them again.", name, human.Plural(len(blocks), "block"), human.Plural(repeated, "change"))
 	if !b.Registered {
 		j.Say("  If it has a merge request, update that: aergo request open %s", human.ShellWord(name))
 	}
 	return nil
+}
+
+// droppedBlocks returns the blocks that a branch has dropped, oldest first.
+func droppedBlocks(l *ledger.Ledger, left *repo.DroppedBlocks) ([]branch.Block, error) {
+	var blocks []branch.Block
+	for block, err := range l.History().Walk(true, left.Head) {
+		if err != nil {
+			return nil, err
+		}
+		if uint64(block.Number) < left.From {
+			break
+		}
+		blocks = append(blocks, block)
+	}
+	slices.Reverse(blocks)
+	return blocks, nil
 }
 
 // compareBlock counts the changes of a dropped block that a branch has again, and describes the others.

@@ -48,7 +48,7 @@ func (a *app) dispatch(c *ucli.Context) error {
 			a.nextPushChange()
 		}
 		if a.isDeniedByHost(err) && a.giveBackMembership() {
-			if slices.Contains([]string{"fetch", "pull", "push"}, name) {
+			if slices.Contains([]string{"fetch", "pull", "push"}, a.invocation.Name()) {
 				continue
 			}
 			return fault.New(fault.PermissionDenied, "It knows you again, so repeat the command.", "the host had lost your membership")

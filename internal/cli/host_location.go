@@ -29,6 +29,9 @@ func (a *app) noteLocation(from repo.Source, address string) {
 		now, what = at.Address().String(), "was renamed to "+now
 	}
 	a.Note("This ledger %s. To use its new address: aergo remote set-url origin %s", human.Clean(what), human.ShellWord(human.Clean(now)))
+	if strings.Contains(server.Location(), "://") {
+		a.Note("  Then: aergo pull")
+	}
 }
 
 // followRename gives a session about the ledger of the current folder that ledger's present name. If the user has typed a name that

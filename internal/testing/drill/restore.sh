@@ -117,7 +117,7 @@ before_the_backup() {
   LATE=$(link out)
   write boss/shop before-the-backup
   write_with_token "$TILL" token-before-the-backup
-  back_up
+  as operator/root bundle create ../backup.bundle
 }
 
 after_the_backup() {
@@ -140,20 +140,13 @@ after_the_backup() {
   write_with_token "$TILL" seen-by-no-clone
 }
 
-back_up() {
-  stop
-  tar -C operator/root -cf backup.tar .
-  start root "${HOST##*:}"
-}
-
 restore() {
   stop
   rm -rf operator/root
-  mkdir operator/new
-  tar -C operator/new -xf backup.tar
+  step operator clone backup.bundle new
   start new "${HOST##*:}"
 }
-confirm() { for l in operator/new/*/*; do step $l branch restore --all; done; }
+confirm() { step operator/new branch restore --all; }
 
 waiting() {
   refused ann/shop call notes.put id=1 body=too-early

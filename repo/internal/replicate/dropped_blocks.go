@@ -333,7 +333,7 @@ func (in *receiver) requestsIn(id branch.ID, b branch.Block) (list []request.Req
 			return nil, 0, err
 		}
 		made = append(made, q)
-		if list, err = approvalsIn(b, record); err != nil {
+		if list, err = in.approvalsIn(b, record); err != nil {
 			return nil, 0, err
 		}
 	} else {
@@ -376,8 +376,8 @@ func (in *receiver) requestsIn(id branch.ID, b branch.Block) (list []request.Req
 	return list, lost, nil
 }
 
-// approvalsIn returns the approvals in the record of a merge as requests. The merge cannot run again without them.
-func approvalsIn(b branch.Block, record branch.MergeRecord) ([]request.Request, error) {
+// approvalsIn returns requests for the approvals in the record of a merge that are still valid. The merge cannot run again without them.
+func (in *receiver) approvalsIn(b branch.Block, record branch.MergeRecord) ([]request.Request, error) {
 	approvals, err := audit.ApprovalsIn(b.Ledger, b.Branch, record)
 	if err != nil {
 		return nil, err
@@ -388,7 +388,13 @@ func approvalsIn(b branch.Block, record branch.MergeRecord) ([]request.Request, 
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, q)
+		st, err := request.Look(in.ledger, q)
+		if err != nil {
+			return nil, err
+		}
+		if st.Ready {
+			list = append(list, q)
+		}
 	}
 	return list, nil
 }

@@ -40,7 +40,7 @@ func (h *hostedTokens) Load() ([]token.Token, error) {
 		if err := h.stop(&list[i]); err != nil {
 			return nil, err
 		}
-		h.c.recovered("The host accepted an old secret of the token %s of %s, and no longer does. If you still need the token: aergo token new %[1]s", t.Name, h.place)
+		h.c.recovered("The host accepted an old secret of the token %s of %s, and no longer does. If you still need the token: aergo token edit %[1]s --new-secret", t.Name, h.place)
 	}
 	h.loaded = list
 	return list, nil

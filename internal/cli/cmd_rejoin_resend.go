@@ -1,0 +1,226 @@
+package cli
+
+import (
+	"cmp"
+	"crypto"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A resending repeats the requests that a clone gets from the blocks which it drops when it follows its host.
+type resending struct {
+	*rejoining
+	waited   map[objectstore.Hash]bool  // the requests that the clone had before
+	numbered []mergerequest.Request     // the merge requests of the lost history
+	reasons  map[objectstore.Hash]error // why a request has not taken effect
+}
+
+// beginResending notes what the clone has before it follows the host.
+func (j *rejoining) beginResending() (*resending, error) {
+	r := &resending{rejoining: j, waited: map[objectstore.Hash]bool{}, reasons: map[objectstore.Hash]error{}}
+	kept, err := request.Kept(j.repo.Ledger())
+	if err != nil {
+		return nil, err
+	}
+	for _, st := range kept {
+		r.waited[st.ID] = true
+	}
+	r.numbered, err = j.mergeRequests()
+	return r, err
+}
+
+// resend runs the requests for the user's own branches here, and sends those for registered branches to the host.
+func (r *resending) resend(did repo.Fetched) error {
+	list, err := r.droppedRequests(did)
+	if err != nil {
+		return err
+	}
+
+	return r.withOrigin(func(key crypto.Signer, to repo.Target, o repo.FetchOptions) error {
+		push := func(list ...request.Request) ([]repo.Answer, error) {
+			did, err := r.repo.PushRequests(r.ctx, key, to, nil, o, list...)
+			if err == nil && len(did.Answers) == 0 { // the source of a merge was refused
+				err = did.Err()
+			}
+			return did.Answers, err
+		}
+		for len(list) > 0 {
+			n := stepLength(list)
+			if err := r.repeatStep(list[:n], push); err != nil {
+				return err
+			}
+			list = list[n:]
+		}
+		return nil
+	})
+}
+
+// droppedRequests returns the new requests of the clone in the order in which they were signed, and then in that of their blocks.
+func (r *resending) droppedRequests(did repo.Fetched) ([]request.Status, error) {
+	l := r.repo.Ledger()
+	position := map[objectstore.Hash]int{}
+	for _, b := range did.Branches {
+		if b.Left == nil || b.Left.Unread > 0 {
+			continue
+		}
+		blocks, err := droppedBlocks(l, b.Left)
+		if err != nil {
+			return nil, err
+		}
+		for _, block := range blocks {
+			bodies, _, err := l.Bodies(block)
+			if err != nil {
+				return nil, err
+			}
+			for _, t := range bodies {
+				position[t.Id] = len(position)
+			}
+		}
+	}
+
+	kept, err := request.Kept(l)
+	if err != nil {
+		return nil, err
+	}
+	kept = slices.DeleteFunc(kept, func(st request.Status) bool { return r.waited[st.ID] })
+	slices.SortStableFunc(kept, func(a, b request.Status) int {
+		return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(position[a.ID], position[b.ID]))
+	})
+	return kept, nil
+}
+
+// stepLength returns how many requests at the beginning of a list are sent together: the parts of one SQL transaction, or calls of
+// actions on one branch. All else goes alone, because it may depend on the outcome of the requests before it.
+func stepLength(list []request.Status) int {
+	first := list[0]
+	belongs := func(st request.Status) bool {
+		if st.Request.Kind != request.Transaction || st.Branch != first.Branch || st.Branch == branch.MergeRequests {
+			return false
+		}
+		if isEdit(first) { // the parts share their signer and their time
+			return isEdit(st) && st.Account == first.Account && st.Created.Equal(first.Created)
+		}
+		return !isEdit(st)
+	}
+	n := 0
+	for n < len(list) && belongs(list[n]) {
+		n++
+	}
+	return max(n, 1)
+}
+
+func isEdit(st request.Status) bool {
+	if st.Request.Kind != request.Transaction {
+		return false
+	}
+	header, err := sqlcontract.DecodeHeader(st.Request.Data)
+	return err == nil && merge.MayBeEdit(header)
+}
+
+// repeatStep repeats requests, and notes why one was refused. It fails only if the next step could not be repeated either.
+func (r *resending) repeatStep(step []request.Status, push func(...request.Request) ([]repo.Answer, error)) error {
+	list, err := r.requestsOf(step)
+	var answers []repo.Answer
+	if err == nil {
+		answers, err = r.deliverStep(step[0].Branch, list, push)
+	}
+	isPassing := fault.Is(err, fault.Unreachable) || fault.Is(err, fault.TooManyRequests) || fault.Is(err, fault.RestoredFolder)
+	if err != nil && (isPassing || r.isOwnFailure(err)) {
+		return err
+	}
+
+	for i, st := range step {
+		r.reasons[st.ID] = err
+		if err == nil && len(answers) > 0 {
+			answer := answers[min(i, len(answers)-1)] // a unit has one for all its parts
+			r.reasons[st.ID] = repo.Pushed{Answers: []repo.Answer{answer}}.Err()
+		}
+	}
+	return r.dropAll(step)
+}
+
+func (r *resending) dropAll(step []request.Status) error {
+	for _, st := range step {
+		if err := r.repo.Drop(st.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// requestsOf returns the requests to send for a step. The parts of a SQL transaction become a unit, so that all run or none.
+func (r *resending) requestsOf(step []request.Status) ([]request.Request, error) {
+	if err := r.checkNumber(step[0]); err != nil {
+		return nil, err
+	}
+	var list []request.Request
+	var members []sqlcontract.Transaction
+	for _, st := range step {
+		list, members = append(list, st.Request), append(members, st.Transaction())
+	}
+	if len(step) == 1 || !isEdit(step[0]) {
+		return list, nil
+	}
+
+	unit, err := request.OfUnit(members)
+	if err != nil {
+		return nil, err
+	}
+	return []request.Request{unit}, r.dropAll(step) // the unit has the id of its last part
+}
+
+func (r *resending) deliverStep(branchName string, list []request.Request, push func(...request.Request) ([]repo.Answer, error)) ([]repo.Answer, error) {
+	b, err := r.repo.Ledger().Branch(branchName)
+	if err != nil {
+		return nil, err
+	}
+	if b.Registered {
+		return push(list...)
+	}
+	if produces(r.repo, r.account(), b.Name) {
+		return r.repo.Run(r.ctx, r.host.Key, list...)
+	}
+	return nil, nil // the creator of the branch has its calls too
+}
+
+// checkNumber fails if a call names a merge request by a number that another one has on the host.
+func (r *resending) checkNumber(st request.Status) error {
+	if st.Branch != branch.MergeRequests || st.Request.Kind != request.Transaction {
+		return nil
+	}
+	t, err := r.repo.Ledger().Verifier().Verify(st.Transaction())
+	if err != nil {
+		return err
+	}
+	number, isNumbered := t.Arguments()["number"].(int64)
+	if !isNumbered {
+		return nil
+	}
+	present, err := r.mergeRequests()
+	if err != nil {
+		return err
+	}
+
+	if opening(r.numbered, number) != opening(present, number) {
+		return fault.New(fault.NoSuchRequest, "", "the merge request has another number now, or was not opened again")
+	}
+	return nil
+}
+
+// opening identifies the merge request with a number by its author and its first source. It is empty if there is none.
+func opening(list []mergerequest.Request, number int64) string {
+	for _, q := range list {
+		if q.Number == number && len(q.Entries) > 0 {
+			return string(q.Author) + " " + q.Entries[0].Source
+		}
+	}
+	return ""
+}
