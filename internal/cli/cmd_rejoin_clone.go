@@ -110,11 +110,18 @@ func (j *rejoining) accountFor(fetched repo.FetchedBranch, reasons map[objectsto
 		return nil
 	}
 
-	repeated := 0
 	blocks, err := droppedBlocks(l, left)
 	if err != nil {
 		return err
 	}
+	if !b.Registered { // it may have begun at blocks that its upstream has dropped too
+		blocks = slices.DeleteFunc(blocks, func(block branch.Block) bool { return block.Branch != b.ID })
+	}
+	if len(blocks) == 0 {
+		return nil
+	}
+
+	repeated := 0
 	for _, block := range blocks {
 		n, lost, err := j.compareBlock(b, block, reasons)
 		if err != nil {
@@ -158,7 +165,7 @@ func (j *rejoining) compareBlock(b ledger.Branch, block branch.Block, reasons ma
 		if err != nil || isMerged {
 			return 1, nil, err
 		}
-		return 0, []string{"the merge of block " + block.Parents[1].Short()}, nil
+		return 0, []string{"the merge of block " + block.Parents[1].Short() + ". The clone of its author may still bring it back"}, nil
 	}
 	bodies, receipts, err := l.Bodies(block)
 	if fault.Is(err, branch.ShallowCode) {

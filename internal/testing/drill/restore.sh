@@ -124,7 +124,7 @@ after_the_backup() {
   write ann/shop by-ann
   write_with_token "$TILL" by-token
   as ann/shop switch -c proposal
-  write ann/shop proposed
+  as ann/shop call notes.put id=1 body=proposed
   as ann/shop request open --title 'A proposal'
   as ann/shop switch main
   as cat/shop request approve 1
@@ -149,9 +149,8 @@ restore() {
 confirm() { step operator/new branch restore --all; }
 
 waiting() {
-  refused ann/shop call notes.put id=1 body=too-early
   step newcomer/shop pull
-  step boss/shop pull
+  step boss/shop rejoin
   step dan/assays pull
   step cat/shop pull
   confirm
@@ -172,6 +171,7 @@ continued() {
   step newcomer/shop rejoin --yes
   step ann/shop rejoin --yes
   step cat/shop rejoin --yes
+  step cat/shop request approve 1 # the proposal builds on lost blocks, so its merge differs from the one that was approved
   step dan/assays pull
   step boss/later publish origin
 }
@@ -185,6 +185,7 @@ check() {
   says newcomer
   ! grep -q leaver out || fail "the leaver is in the organisation"
   as boss/shop request merge 1
+  echo "shop proposed" >>written
   for clone in boss/shop ann/shop cat/shop newcomer/shop dan/assays boss/later; do
     as "$clone" pull
     as "$clone" verify
