@@ -213,7 +213,7 @@ func (j *rejoining) finish(isComplete bool) error {
 	}
 	if len(j.result.Lost) > 0 {
 		return fault.New(fault.StateConflict, "Make these changes again if they are still needed.",
-			"you follow the host again, but it still lacks:\n  %s", strings.Join(j.result.Lost, "\n  "))
+			"you follow the host again, but not everything is restored:\n  %s", strings.Join(j.result.Lost, "\n  "))
 	}
 	if err := j.host.SkippedError(); err != nil || !isComplete {
 		return err

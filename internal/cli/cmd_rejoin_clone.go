@@ -39,7 +39,21 @@ func (j *rejoining) followInClone() error {
 			return err
 		}
 	}
-	return did.Err()
+	return j.fetchRefused(did)
+}
+
+// fetchRefused fetches the branches again that could not move before they had dropped their blocks, and names those that still cannot.
+func (j *rejoining) fetchRefused(first repo.Fetched) error {
+	if first.Err() == nil {
+		return nil
+	}
+	did, err := j.fetchOrigin(false)
+	for _, b := range did.Branches {
+		if b.Refused != nil {
+			j.result.Lost = append(j.result.Lost, fmt.Sprintf("branch %s did not follow the host: %v", b.Name, b.Refused))
+		}
+	}
+	return err
 }
 
 // restoreSources pushes the branches of the user's open merge requests that the host lacks, and says who must push the others.

@@ -104,27 +104,33 @@ func (a *app) resendApprovals() error {
 	if err != nil || len(open) == 0 {
 		return err
 	}
-	var stored []objectstore.Hash
-	err = a.withOwnHost(func(s hostSession) (err error) {
-		stored, err = hosting.OpApprovals.Do(a.ctx, s.Client, s.Path())
-		return err
+	var lacking []request.Status
+	err = a.withOwnHost(func(s hostSession) error {
+		for _, st := range open {
+			counted, err := hosting.OpApprovals.Do(a.ctx, s.Client, hosting.Merging{Place: s.Path(), Into: st.Branch, Source: st.Approval().Approval.Source})
+			if err != nil {
+				return err
+			}
+			if !slices.Contains(counted, st.Account) {
+				lacking = append(lacking, st)
+			}
+		}
+		return nil
 	})
-	if isOlderHost := fault.Is(err, fault.InvalidArgument); isOlderHost {
+	cannotTell := fault.Is(err, fault.InvalidArgument) || fault.Is(err, fault.NoSuchBranch) // it is older, or shows the user no merge requests
+	if cannotTell {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 
-	for _, st := range open {
-		source := st.Approval().Approval.Source
-		if slices.Contains(stored, source) {
-			continue
-		}
+	for _, st := range lacking {
+		source := st.Approval().Approval.Source.Short()
 		if _, err := a.deliver(nil, st); err != nil {
-			return fmt.Errorf("the host lacks your approval of block %s: %w", source.Short(), err)
+			return fmt.Errorf("the host lacks your approval of block %s: %w", source, err)
 		}
-		a.warnOfHost("The host had lost your approval of block %s, and has it back.", source.Short())
+		a.warnOfHost("The host had lost your approval of block %s, and has it back.", source)
 	}
 	return nil
 }

@@ -5,12 +5,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -54,16 +51,4 @@ func verifyDirectoryFile(data []byte) (dd.File, dd.State, error) {
 	}
 	state, err := dd.DirectoryOf(file.Genesis, file.Directory, nil)
 	return file, state, err
-}
-
-// approvals returns the sources of the open merges for which the host has an approval of the caller.
-func (c caller) approvals(place string) (sources []objectstore.Hash, err error) {
-	err = c.member(place, func(_ string, s *gateway.Session) error {
-		list, err := request.ApprovalsBy(s.Repository.Ledger(), s.Account)
-		for _, a := range list {
-			sources = append(sources, a.Source)
-		}
-		return err
-	})
-	return sources, err
 }

@@ -48,7 +48,7 @@ type ledgers interface {
 	Stay(place string, key []byte) (gateway.Ledger, error)
 	Write(place string, fn func(repo.Node) error) error
 	// isOwner reports whether a name can be the owner in the link of an invitation.
-	isOwner(name string) (bool, error)
+	isOwner(name string) bool
 	// checkProducer fails unless the server makes the blocks of a directory.
 	checkProducer(place string, state dd.State) error
 }

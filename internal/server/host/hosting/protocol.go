@@ -73,10 +73,9 @@ const (
 	OpSQLPort   Operation[string, int]           = "sql-port" // for PostgreSQL's protocol, or 0
 	OpCareful   Operation[Switch, bool]          = "careful"  // returns whether the host makes only careful merges in the ledger
 
-	OpLocate    Operation[Identified, string]         = "locate" // returns the place that the ledger has now
-	OpMoved     Operation[Moved, None]                = "moved"
-	OpGiveBack  Operation[[]byte, bool]               = "give-back" // the file of a directory; returns whether the host has taken blocks of it
-	OpApprovals Operation[string, []objectstore.Hash] = "approvals" // returns the sources of the merges that the caller has approved
+	OpLocate   Operation[Identified, string] = "locate" // returns the place that the ledger has now
+	OpMoved    Operation[Moved, None]        = "moved"
+	OpGiveBack Operation[[]byte, bool]       = "give-back" // the file of a directory; returns whether the host has taken blocks of it
 
 	OpHoldings      Operation[Holder, Holdings]            = "holdings"
 	OpOwnWork       Operation[string, Work]                = "own-work"
