@@ -2,11 +2,13 @@ package hostapi
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -34,6 +36,11 @@ func (c caller) giveBack(data []byte) (isTaken bool, err error) {
 	if err != nil || place == "" {
 		return false, err
 	}
+	head, err := c.host.DirectoryHead(place) // a former member must not make the host open the ledger, or take its write lease
+	if err != nil || !continues(file, head) {
+		return false, err
+	}
+
 	err = c.host.Write(place, func(n repo.Node) (err error) {
 		isTaken, err = n.TakeBackDirectory(c.ctx, file.Directory)
 		return err
@@ -42,6 +49,13 @@ func (c caller) giveBack(data []byte) (isTaken bool, err error) {
 		return false, nil
 	}
 	return isTaken, err
+}
+
+// continues reports whether a file has a directory block, and others after it.
+func continues(file dd.File, block objectstore.Hash) bool {
+	return slices.ContainsFunc(file.Directory[:len(file.Directory)-1], func(b dd.SealedBlock) bool {
+		return objectstore.Sum(objectstore.KindDirectoryBlock, b.Data) == block
+	})
 }
 
 func verifyDirectoryFile(data []byte) (dd.File, dd.State, error) {

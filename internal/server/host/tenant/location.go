@@ -45,6 +45,12 @@ func (h *Host) ProducedAt(id objectstore.Hash) (string, error) {
 	return string(place), err
 }
 
+// DirectoryHead returns the newest directory block of the ledger at a place as the index has it, or zero. It opens no ledger.
+func (h *Host) DirectoryHead(place string) (objectstore.Hash, error) {
+	e, _, err := h.index.get(place)
+	return e.Directory, err
+}
+
 // NoteMoved records the address that the ledger at a place has on another host.
 func (h *Host) NoteMoved(place, address string) error {
 	return h.Records.replace(RecordsOf(place)+movedName, address)
