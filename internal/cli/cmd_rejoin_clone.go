@@ -1,0 +1,241 @@
+package cli
+
+import (
+	"crypto"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// followInClone gives the clone the history of the host, repeats the transactions of the blocks that it drops, and names the others.
+func (j *rejoining) followInClone() error {
+	again, err := j.beginResending()
+	if err != nil {
+		return err
+	}
+	did, err := j.fetchOrigin(true)
+	if err != nil {
+		j.sayFetched(did)
+		return err
+	}
+	if err := again.resend(did); err != nil {
+		return fmt.Errorf("the clone follows the host, but its lost transactions still wait for aergo push: %w", err)
+	}
+
+	for _, b := range did.Branches {
+		if b.Left == nil {
+			continue
+		}
+		if err := j.accountFor(b, again.reasons); err != nil {
+			return err
+		}
+	}
+	return j.fetchRefused(did)
+}
+
+// fetchRefused fetches the branches again that could not move before they had dropped their blocks, and names those that still cannot.
+func (j *rejoining) fetchRefused(first repo.Fetched) error {
+	if first.Err() == nil {
+		return nil
+	}
+	did, err := j.fetchOrigin(false)
+	for _, b := range did.Branches {
+		if b.Refused != nil {
+			j.result.Lost = append(j.result.Lost, fmt.Sprintf("branch %s did not follow the host: %v", b.Name, b.Refused))
+		}
+	}
+	return err
+}
+
+// restoreSources pushes the branches of the user's open merge requests that the host lacks, and says who must push the others.
+func (j *rejoining) restoreSources() error {
+	open, err := j.mergeRequests()
+	if err != nil {
+		return err
+	}
+	open = slices.DeleteFunc(open, func(q mergerequest.Request) bool { return !q.IsOpen() })
+	if len(open) == 0 {
+		return nil
+	}
+	has, err := j.fetchOrigin(false)
+	if err != nil {
+		return err
+	}
+
+	for _, q := range open {
+		if slices.ContainsFunc(has.Branches, func(b repo.FetchedBranch) bool { return b.Name == q.From }) {
+			continue
+		}
+		if !produces(j.repo, j.account(), q.From) {
+			j.Say("  The host lacks the branch of merge request %d until %s runs: aergo rejoin", q.Number, j.Who(q.Author))
+			continue
+		}
+		if err := j.pushBranch(q.From); err != nil {
+			j.result.Lost = append(j.result.Lost, fmt.Sprintf("the branch of merge request %d: %v", q.Number, err))
+			continue
+		}
+		j.Say("  The host has the branch of merge request %d again.", q.Number)
+	}
+	return nil
+}
+
+// mergeRequests returns those of the clone, or none if the user cannot read them.
+func (j *rejoining) mergeRequests() ([]mergerequest.Request, error) {
+	book, err := mergerequest.Open(j.repo)
+	if errors.Is(err, mergerequest.ErrNoBook) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return book.List(j.ctx)
+}
+
+func (j *rejoining) pushBranch(name string) error {
+	return j.withOrigin(func(key crypto.Signer, to repo.Target, o repo.FetchOptions) error {
+		did, err := j.repo.PushRequests(j.ctx, key, to, []string{name}, o)
+		if err != nil {
+			return err
+		}
+		return did.Err()
+	})
+}
+
+// accountFor says what has become of the blocks that a branch has dropped.
+func (j *rejoining) accountFor(fetched repo.FetchedBranch, reasons map[objectstore.Hash]error) error {
+	l := j.repo.Ledger()
+	b, err := l.Branch(fetched.Name)
+	if err != nil {
+		return err
+	}
+	name, left := human.Clean(b.Name), fetched.Left
+	isOwn := produces(j.repo, j.account(), b.Name)
+	if !b.Registered && !isOwn {
+		j.Say("  Branch %s has dropped blocks that built on the lost history. Its creator has their calls. To read them: aergo log %s", name, left.Head.Short())
+		return nil
+	}
+
+	blocks, err := droppedBlocks(l, left)
+	if err != nil {
+		return err
+	}
+	if !b.Registered { // it may have begun at blocks that its upstream has dropped too
+		blocks = slices.DeleteFunc(blocks, func(block branch.Block) bool { return block.Branch != b.ID })
+	}
+	if len(blocks) == 0 {
+		return nil
+	}
+
+	repeated := 0
+	for _, block := range blocks {
+		n, lost, err := j.compareBlock(b, block, reasons)
+		if err != nil {
+			return err
+		}
+		repeated += n
+		for _, text := range lost {
+			j.result.Lost = append(j.result.Lost, fmt.Sprintf("%s, block %s: %s", b.Name, block.ID.Short(), text))
+		}
+	}
+
+	j.result.Resent += repeated
+	j.Say("  Branch %s has dropped %s, and has %s of them again.", name, human.Plural(len(blocks), "block"), human.Plural(repeated, "change"))
+	if !b.Registered {
+		j.Say("  If it has a merge request, update that: aergo request open %s", human.ShellWord(name))
+	}
+	return nil
+}
+
+// droppedBlocks returns the blocks that a branch has dropped, oldest first.
+func droppedBlocks(l *ledger.Ledger, left *repo.DroppedBlocks) ([]branch.Block, error) {
+	var blocks []branch.Block
+	for block, err := range l.History().Walk(true, left.Head) {
+		if err != nil {
+			return nil, err
+		}
+		if uint64(block.Number) < left.From {
+			break
+		}
+		blocks = append(blocks, block)
+	}
+	slices.Reverse(blocks)
+	return blocks, nil
+}
+
+// compareBlock counts the changes of a dropped block that a branch has again, and describes the others.
+func (j *rejoining) compareBlock(b ledger.Branch, block branch.Block, reasons map[objectstore.Hash]error) (repeated int, lost []string, err error) {
+	l := j.repo.Ledger()
+	if len(block.Parents) > 1 {
+		isMerged, err := l.History().IsAncestor(block.Parents[1], b.Head)
+		if err != nil || isMerged {
+			return 1, nil, err
+		}
+		return 0, []string{"the merge of block " + block.Parents[1].Short() + ". The clone of its author may still bring it back"}, nil
+	}
+	bodies, receipts, err := l.Bodies(block)
+	if fault.Is(err, branch.ShallowCode) {
+		return 0, []string{"its transactions, which this shallow clone does not have"}, nil
+	}
+	if err != nil {
+		return 0, nil, err
+	}
+
+	for i, t := range bodies {
+		if receipts[i].Status != sqlcontract.StatusOK {
+			continue
+		}
+		hasSucceeded, err := hasSucceededOn(l, t.Id, b)
+		if err != nil {
+			return 0, nil, err
+		}
+		if hasSucceeded {
+			repeated++
+			continue
+		}
+		text := ledger.Summary(nil, t, receipts[i]).Text + " by " + j.Who(t.Header.Account)
+		if why := reasons[t.Id]; why != nil {
+			text += ": " + why.Error()
+		}
+		lost = append(lost, text)
+	}
+	return repeated, lost, nil
+}
+
+// hasSucceededOn reports whether a block of a branch has run a transaction without an error.
+func hasSucceededOn(l *ledger.Ledger, id objectstore.Hash, b ledger.Branch) (bool, error) {
+	blocks, err := l.BlocksOf(id)
+	if err != nil {
+		return false, err
+	}
+	for _, blockID := range blocks {
+		isOnBranch, err := ledger.Before(l.History(), blockID, b.Head)
+		if err != nil {
+			return false, err
+		}
+		if !isOnBranch {
+			continue
+		}
+		block, err := l.History().Read(blockID)
+		if err != nil {
+			return false, err
+		}
+		bodies, receipts, err := l.Bodies(block)
+		if err != nil {
+			return false, err
+		}
+		i := slices.IndexFunc(bodies, func(t ledger.Body) bool { return t.Id == id })
+		if i >= 0 && receipts[i].Status == sqlcontract.StatusOK {
+			return true, nil
+		}
+	}
+	return false, nil
+}
