@@ -17,6 +17,13 @@ groups:
         annotations:
           summary: Writes cannot succeed on this server.
           runbook: docs/how-to/operate-a-server.md#writes-fail
+      - alert: AergoLedgerUnwritable
+        expr: aergo_host_unwritable_ledgers > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A ledger of this host cannot take writes.
+          runbook: docs/how-to/operate-a-server.md#a-hosted-ledger-takes-no-writes
       - alert: AergoValidatorMissing
         expr: aergo_validators_voting < aergo_validators
         for: 30s

@@ -16,6 +16,12 @@ tests:
       - {eval_time: 20m, expr: 'count(ALERTS{alertname="AergoNotReady", alertstate="firing"})', exp_samples: [{labels: '{}', value: 1}]}
   - interval: 1m
     input_series:
+      - {series: 'aergo_host_unwritable_ledgers', values: 0x9 1x30}
+    promql_expr_test:
+      - {eval_time: 9m, expr: ALERTS, exp_samples: []}
+      - {eval_time: 20m, expr: 'count(ALERTS{alertname="AergoLedgerUnwritable", alertstate="firing"})', exp_samples: [{labels: '{}', value: 1}]}
+  - interval: 1m
+    input_series:
       - {series: 'aergo_validators_voting', values: 4x9 3x30}
       - {series: 'aergo_validators', values: 4x40}
     promql_expr_test:

@@ -57,6 +57,9 @@ func TestMetricsFollowTheServer(t *testing.T) {
 
 	metrics, reference := s.monitor("/metrics"), s.read("docs/reference/health.md")
 	for _, m := range regexp.MustCompile(`(aergo_\w+)(?:\{(\w+="\w+"))?`).FindAllStringSubmatch(s.read("examples/monitoring/alerts.yml")+reference, -1) {
+		if strings.HasPrefix(m[1], "aergo_host_") { // see host_health.txtar
+			continue
+		}
 		if !regexp.MustCompile(`(?m)^` + m[1] + `(_count)?\b.*` + m[2]).MatchString(metrics) {
 			t.Errorf("an alert or the reference uses %s, which the server lacks", m[0])
 		}

@@ -299,6 +299,9 @@ func (h *Host) filesStampOf(place string) filesStamp {
 			return filesStamp{}
 		}
 		for _, e := range entries {
+			if e.Name() == "LOCK" { // each opening touches it
+				continue
+			}
 			info, err := e.Info()
 			if err != nil {
 				return filesStamp{}

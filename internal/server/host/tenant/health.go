@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	answers "github.com/aergo-git/aergo-git/sync"
 )
 
 // The background tasks of a host.
@@ -118,6 +119,23 @@ func (h *Host) Writable() error {
 	defer cancel()
 	_, err := h.store.retrying().Get(ctx, hostsName)
 	return h.store.failure(err)
+}
+
+// checkOpenedWithRoom fails if a ledger is open for reading only because its disk is full. A write would fail later with a local
+// error, of which the client learns nothing.
+func (h *Host) checkOpenedWithRoom(is *openRepo) error {
+	isReadOnly := hasCode(is.r.Ledger().Store().Writable(), fault.DiskUnwritable)
+	if isReadOnly && objectstore.CheckRoom(h.dir(is.place)) != nil {
+		return diskFullError()
+	}
+	return nil
+}
+
+// diskFullError refuses a write in the way of a full quota.
+func diskFullError() error {
+	why := fault.New(fault.TooManyRequests, "Tell the person who runs the host, and try again when it has room. Reading still works.",
+		"the disk of the host is full")
+	return &answers.Busy{After: time.Hour, Why: why}
 }
 
 // Healthy returns an error if the host or one of its ledgers cannot write, or if background work fails.

@@ -189,6 +189,9 @@ func (l *lease) beforeWrite(n int) error {
 		return err
 	}
 	l.wrote = true
+	if err := l.h.checkOpenedWithRoom(l.opened); err != nil {
+		return err
+	}
 	return l.h.acquireWriteLease(l.opened)
 }
 
@@ -333,6 +336,9 @@ func (l *lease) create(ctx context.Context, from *answers.Reader) ([]answers.Ver
 		defer h.mu.Unlock()
 		delete(h.creating, l.place)
 	}()
+	if objectstore.CheckRoom(h.root) != nil {
+		return nil, diskFullError()
+	}
 	if err := h.checkLedgerQuota(l.place); err != nil {
 		return nil, err
 	}

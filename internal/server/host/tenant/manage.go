@@ -28,6 +28,9 @@ func (h *Host) Write(place string, fn func(repo.Node) error) error {
 		return err
 	}
 	defer h.unref(is)
+	if err := h.checkOpenedWithRoom(is); err != nil {
+		return err
+	}
 	err = gateway.Unfenced(func() error {
 		if err := h.acquireWriteLease(is); err != nil {
 			return err
