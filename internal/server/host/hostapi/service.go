@@ -120,6 +120,9 @@ func (c caller) run(operation string, request []byte) ([]byte, error) {
 		return nil, fault.New(fault.InvalidArgument, "The host may run an older version.", "the host has no operation %q", operation)
 	}
 	out, err := fn(c, request)
+	if c.host != nil && fault.DiskFull(err) && c.host.Writable() != nil { // the log names the full disk already
+		return nil, tenant.DiskFullError()
+	}
 	if err != nil {
 		return nil, err
 	}

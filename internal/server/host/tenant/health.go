@@ -121,18 +121,17 @@ func (h *Host) Writable() error {
 	return h.store.failure(err)
 }
 
-// checkOpenedWithRoom fails if a ledger is open for reading only because its disk is full. A write would fail later with a local
-// error, of which the client learns nothing.
-func (h *Host) checkOpenedWithRoom(is *openRepo) error {
-	isReadOnly := hasCode(is.r.Ledger().Store().Writable(), fault.DiskUnwritable)
-	if isReadOnly && objectstore.CheckRoom(h.dir(is.place)) != nil {
-		return diskFullError()
+// checkRoom refuses a write if the disk of a ledger is full. The write would fail later with a local error, of which the client
+// learns nothing.
+func (h *Host) checkRoom(place string) error {
+	if objectstore.CheckRoom(h.dir(place)) != nil {
+		return DiskFullError()
 	}
 	return nil
 }
 
-// diskFullError refuses a write in the way of a full quota.
-func diskFullError() error {
+// DiskFullError is what a client learns of a full disk. It is refused in the way of a full quota.
+func DiskFullError() error {
 	why := fault.New(fault.TooManyRequests, "Tell the person who runs the host, and try again when it has room. Reading still works.",
 		"the disk of the host is full")
 	return &answers.Busy{After: time.Hour, Why: why}

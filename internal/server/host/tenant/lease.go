@@ -188,10 +188,10 @@ func (l *lease) beforeWrite(n int) error {
 	if err := l.h.checkNotArchived(l.place); err != nil {
 		return err
 	}
-	l.wrote = true
-	if err := l.h.checkOpenedWithRoom(l.opened); err != nil {
+	if err := l.h.checkRoom(l.place); err != nil {
 		return err
 	}
+	l.wrote = true
 	return l.h.acquireWriteLease(l.opened)
 }
 
@@ -337,7 +337,7 @@ func (l *lease) create(ctx context.Context, from *answers.Reader) ([]answers.Ver
 		delete(h.creating, l.place)
 	}()
 	if objectstore.CheckRoom(h.root) != nil {
-		return nil, diskFullError()
+		return nil, DiskFullError()
 	}
 	if err := h.checkLedgerQuota(l.place); err != nil {
 		return nil, err

@@ -28,8 +28,10 @@ func (h *Host) Write(place string, fn func(repo.Node) error) error {
 		return err
 	}
 	defer h.unref(is)
-	if err := h.checkOpenedWithRoom(is); err != nil {
-		return err
+	if isReadOnly := is.r.Ledger().Store().Writable() != nil; isReadOnly { // otherwise a revocation may use the last free bytes
+		if err := h.checkRoom(place); err != nil {
+			return err
+		}
 	}
 	err = gateway.Unfenced(func() error {
 		if err := h.acquireWriteLease(is); err != nil {
