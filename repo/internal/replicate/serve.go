@@ -294,9 +294,10 @@ func (s Server) head(state dd.State, rec branch.Record) (h sync.Head, err error)
 		done := s.pipeline.Exclusive()
 		newer, its, err := s.hooks.PublishHead(s.key, rec, s.audience)
 		done()
+		needsNoStatement := s.unpublished && isDiskUnwritable(err)
 		if err == nil {
 			st, seal, known = newer, its, true
-		} else if fault.Of(err) == nil { // a denial only means that another account is the producer
+		} else if fault.Of(err) == nil && !needsNoStatement { // a denial only means that another account is the producer
 			return h, err
 		}
 	}
@@ -310,6 +311,11 @@ func (s Server) head(state dd.State, rec branch.Record) (h sync.Head, err error)
 	h.Block, h.Begin, h.Seal = st.Block, st.Begin, seal
 	h.GitTag, err = gitTag(l, rec.ID)
 	return h, err
+}
+
+func isDiskUnwritable(err error) bool {
+	f := fault.Shown(err)
+	return f != nil && f.ID == fault.DiskUnwritable
 }
 
 // certifiedHead returns the head of a branch with the certificate for that head, although the producers may move both meanwhile.

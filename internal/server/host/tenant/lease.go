@@ -86,7 +86,14 @@ func (l *lease) Readable(key []byte) (answers.Readable, error) {
 	if err != nil {
 		return answers.Readable{}, err
 	}
-	return r.Node(l.h.Key).Readable(key)
+
+	node := r.Node(l.h.Key)
+	// A head statement that is not stored could be contradicted later. So on a full disk, clients get the signed blocks without one.
+	isReadOnly := hasCode(r.Ledger().Store().Writable(), fault.DiskUnwritable)
+	if isReadOnly || l.h.checkRoom(l.place) != nil {
+		node = node.Unpublished()
+	}
+	return node.Readable(key)
 }
 
 // Judge implements sync.Repository.

@@ -222,7 +222,11 @@ func (h *Host) Purge(place string) error {
 		if err != nil && h.store == nil && stampOf(h.dir(place)) != "" { // a ledger that is still there keeps its records
 			return err
 		}
-		return errors.Join(err, h.forget(place), h.Records.s.removeAll(RecordsOf(place)), h.noteLostOrg(place))
+		unlisted := h.forget(place)
+		if hasCode(unlisted, fault.DiskUnwritable) { // the ledger is gone, and a scan repeats this when the disk has room
+			unlisted = nil
+		}
+		return errors.Join(err, unlisted, h.Records.s.removeAll(RecordsOf(place)), h.noteLostOrg(place))
 	})
 }
 
