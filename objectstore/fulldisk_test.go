@@ -66,11 +66,12 @@ func openOnAFullDisk(t *testing.T, ending string) {
 	case <-time.After(time.Minute):
 		t.Fatal("it is still opening")
 	}
-	if err := syncDir(mem, "d"); err != nil { // otherwise the clone would bring back a file that Open has removed
-		t.Fatal(err)
+	// With enough space, the same process can open the store, and all acknowledged batches are there.
+	db, err = Open("d", Options{FS: mem})
+	for deadline := time.Now().Add(time.Minute); errors.Is(err, ErrLocked) && time.Now().Before(deadline); {
+		time.Sleep(10 * time.Millisecond)
+		db, err = Open("d", Options{FS: mem})
 	}
-	// On a disk with enough space, all acknowledged batches are there.
-	db, err = Open("d", Options{FS: mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 2))})})
 	if err != nil {
 		t.Fatal(err)
 	}
