@@ -48,7 +48,7 @@ func (s Node) Brief() Node {
 }
 
 // Unpublished returns a node that also sends unpublished heads, as OpenFolder does. It serves a local
-// process that may read the folder, but cannot open it while this process has it open.
+// process that may read the folder, but cannot open it while this process has it open. It also serves on a full disk.
 func (s Node) Unpublished() Node {
 	s.unpublished = true
 	return s

@@ -8,6 +8,8 @@
 // With a shared object store, several hosts serve the same ledgers, and their folders are caches. A host reads the log of a
 // ledger before each response, and acquires the ledger's write lease when a client writes.
 //
+// A host knows which of its ledgers cannot take writes, open or not; see [Host.Problems]. One such ledger stops no other.
+//
 // A host without a store can keep deleted ledgers for some days, so that their admins can restore them.
 //
 // The host has no key of any person. It makes the blocks of the ledgers that have appointed its key, and only stores and relays the others.
