@@ -3,7 +3,9 @@ package objectstore
 import (
 	"errors"
 	"fmt"
+	"strings"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -43,6 +45,21 @@ func (db *DB) WriteFailure() error {
 
 // Damage returns the first damaged file that a read or a compaction has met since the store was opened, or nil.
 func (db *DB) Damage() *CorruptError { return db.health.damaged.Load() }
+
+// noteBlobDamage records the damage that a failed read has met in a blob file. Pebble sends no event for it, and names the file only
+// in the error's text.
+func (db *DB) noteBlobDamage(err error) {
+	if errors.Is(err, pebble.ErrNotFound) || !pebble.IsCorruptionError(err) || db.witness == nil {
+		return
+	}
+	text, _, _ := strings.Cut(err.Error(), "\n") // the other lines are internals of Pebble
+	var number uint64
+	var file string
+	if _, err := fmt.Sscanf(text, "pebble: file %d:", &number); err == nil {
+		file = db.witness.fs.PathJoin(db.witness.dir, fmt.Sprintf("%06d.blob", number))
+	}
+	db.health.noteDamage(file, errors.New(text))
+}
 
 // noteDamage records a damaged file for DB.Damage.
 func (h *health) noteDamage(file string, cause error) {

@@ -69,6 +69,7 @@ func (db *DB) load(key []byte) ([]byte, error) {
 	fitCache()
 	v, closer, err := pebbleReader(db).Get(key)
 	if err != nil {
+		db.noteBlobDamage(err)
 		return nil, err
 	}
 	own := make([]byte, len(v))
@@ -76,6 +77,7 @@ func (db *DB) load(key []byte) ([]byte, error) {
 	// Pebble reads values in blob files late. If that fails, it returns an empty value
 	// without an error, and only Close reports the failure.
 	if err := closer.Close(); err != nil {
+		db.noteBlobDamage(err)
 		return nil, err
 	}
 	return own, nil

@@ -34,6 +34,8 @@ const (
 	checkTimeout = 3 * time.Second
 	// recoverEvery is how often a host looks whether its disk has room again.
 	recoverEvery = time.Second
+	// retryEvery is how often the failed background work of an open ledger is repeated.
+	retryEvery = time.Minute
 	// maxNamed is how many problems the error of Healthy describes. The log has a line for each.
 	maxNamed = 5
 )
@@ -159,8 +161,23 @@ func (h *Host) watchHealth() {
 			h.reopenStuck()
 		}
 	})
+	h.ended.Go(func() {
+		for notify.Sleep(ctx, recoverEvery) {
+			h.eachLoaded(retryFailedWork)
+		}
+	})
 	<-h.end
 	cancel()
+}
+
+// retryFailedWork repeats a ledger's failed background work soon after it was opened, since that may follow a full disk, and then
+// every retryEvery.
+func retryFailedWork(is *openRepo) {
+	if time.Since(is.retried) < retryEvery {
+		return
+	}
+	is.retried = time.Now()
+	is.r.Node(nil).RetryFailed()
 }
 
 // failed examines the open ledgers, and joins the failures of their background work and of the last scan.

@@ -132,6 +132,8 @@ type openRepo struct {
 	closeMu   sync.RWMutex // held for reading by eachLoaded, and for writing while loaded is cleared
 	examineMu sync.Mutex   // held from finding its condition until that is recorded
 
+	retried time.Time // only retryFailedWork uses it
+
 	isReserved bool // it only holds the place, see reserveIfIdle
 
 	retiring chan struct{} // closed when it is retired, so that users who stay can leave
