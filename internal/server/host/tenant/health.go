@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	answers "github.com/aergo-git/aergo-git/sync"
 )
 
 // The background tasks of a host.
@@ -33,6 +34,8 @@ const (
 	checkTimeout = 3 * time.Second
 	// recoverEvery is how often a host looks whether its disk has room again.
 	recoverEvery = time.Second
+	// retryEvery is how often the failed background work of an open ledger is repeated.
+	retryEvery = time.Minute
 	// maxNamed is how many problems the error of Healthy describes. The log has a line for each.
 	maxNamed = 5
 )
@@ -120,6 +123,22 @@ func (h *Host) Writable() error {
 	return h.store.failure(err)
 }
 
+// checkRoom refuses a write if the disk of a ledger is full. The write would fail later with a local error, of which the client
+// learns nothing.
+func (h *Host) checkRoom(place string) error {
+	if objectstore.CheckRoom(h.dir(place)) != nil {
+		return DiskFullError()
+	}
+	return nil
+}
+
+// DiskFullError is what a client learns of a full disk. It is refused in the way of a full quota.
+func DiskFullError() error {
+	why := fault.New(fault.TooManyRequests, "Tell the person who runs the host, and try again when it has room. Reading still works.",
+		"the disk of the host is full")
+	return &answers.Busy{After: time.Hour, Why: why}
+}
+
 // Healthy returns an error if the host or one of its ledgers cannot write, or if background work fails.
 func (h *Host) Healthy() error {
 	errs := []error{h.Writable()}
@@ -142,8 +161,23 @@ func (h *Host) watchHealth() {
 			h.reopenStuck()
 		}
 	})
+	h.ended.Go(func() {
+		for notify.Sleep(ctx, recoverEvery) {
+			h.eachLoaded(retryFailedWork)
+		}
+	})
 	<-h.end
 	cancel()
+}
+
+// retryFailedWork repeats a ledger's failed background work soon after it was opened, since that may follow a full disk, and then
+// every retryEvery.
+func retryFailedWork(is *openRepo) {
+	if time.Since(is.retried) < retryEvery {
+		return
+	}
+	is.retried = time.Now()
+	is.r.Node(nil).RetryFailed()
 }
 
 // failed examines the open ledgers, and joins the failures of their background work and of the last scan.

@@ -87,7 +87,14 @@ func (l *lease) Readable(key []byte) (answers.Readable, error) {
 	if err != nil {
 		return answers.Readable{}, err
 	}
-	return r.Node(l.h.Key).Readable(key)
+
+	node := r.Node(l.h.Key)
+	// A head statement that is not stored could be contradicted later. So on a full disk, clients get the signed blocks without one.
+	isReadOnly := hasCode(r.Ledger().Store().Writable(), fault.DiskUnwritable)
+	if isReadOnly || l.h.checkRoom(l.place) != nil {
+		node = node.Unpublished()
+	}
+	return node.Readable(key)
 }
 
 // Judge implements sync.Repository.
@@ -187,6 +194,9 @@ func (l *lease) beforeWrite(n int) error {
 		return nil
 	}
 	if err := l.h.checkNotArchived(l.place); err != nil {
+		return err
+	}
+	if err := l.h.checkRoom(l.place); err != nil {
 		return err
 	}
 	l.wrote = true
@@ -334,6 +344,9 @@ func (l *lease) create(ctx context.Context, from *answers.Reader) ([]answers.Ver
 		defer h.mu.Unlock()
 		delete(h.creating, l.place)
 	}()
+	if objectstore.CheckRoom(h.root) != nil {
+		return nil, DiskFullError()
+	}
 	if err := h.checkLedgerQuota(l.place); err != nil {
 		return nil, err
 	}
