@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/folderstamp"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
 )
 
@@ -112,7 +113,6 @@ func (r *Repository) isUnmarkedCopy() (bool, error) {
 		return false, err
 	}
 
-	stamp := folderStamp{dir: r.metaPath("db")}
-	recorded, valid, err := stamp.read()
-	return recorded && !valid, err
+	stamp := folderstamp.Stamp{Dir: r.metaPath("db")}
+	return stamp.IsCopy()
 }

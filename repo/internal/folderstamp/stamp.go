@@ -55,6 +55,12 @@ func (s *Stamp) Create() error {
 	return s.replace(finding{})
 }
 
+// IsCopy reports whether Check would find a copy. It changes nothing.
+func (s *Stamp) IsCopy() (bool, error) {
+	found, err := s.examine()
+	return found.recorded && found.valid == "", err
+}
+
 // Check calls mark if the folder was restored or copied, and stamps a folder that has no valid stamp.
 func (s *Stamp) Check(mark func() error) error {
 	s.mu.Lock()
