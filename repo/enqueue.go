@@ -20,7 +20,7 @@ import (
 
 // enqueue queues transactions for the group commit of the signer's branch, and waits until they are durable. It fills in the
 // block and the function Run of s, for which it calls run.
-func (r *Repository) enqueue(by signer, s commit.Submission, run func(d *draft, i int) error) (stored int, err error) {
+func (r *Repository) enqueue(ctx context.Context, by signer, s commit.Submission, run func(d *draft, i int) error) (stored int, err error) {
 	state, err := r.ledger.DD().Head()
 	if err == nil {
 		s.Account, err = state.ShareOf(s.Account, by.record.ID)
@@ -31,6 +31,8 @@ func (r *Repository) enqueue(by signer, s commit.Submission, run func(d *draft, 
 	s.Block, s.WantsPromises = by.spec(commit.Ordinary), r.onPromise != nil
 	s.Run = func(b *commit.Builder, i int) error {
 		b.Session().Observe(r.observed()) // the block may be shared with other views of the repository
+		b.Session().ChargeTo(ctx)
+		defer b.Session().ChargeTo(context.Background())
 		return run(by.draftOf(b), i)
 	}
 	return r.pipeline.Submit(s)
@@ -41,7 +43,7 @@ func (r *Repository) enqueue(by signer, s commit.Submission, run func(d *draft, 
 func (r *Repository) enqueueOwn(ctx context.Context, by signer, called string, maxChanges uint64, run func(*draft) (outcome, error)) (Result, error) {
 	var out outcome
 	s := commit.Submission{Account: by.account, Len: 1, Contract: called, Stored: func(_ int, block objectstore.Hash) { out.setBlock(block) }}
-	_, err := r.enqueue(by, s, func(d *draft, _ int) (err error) {
+	_, err := r.enqueue(ctx, by, s, func(d *draft, _ int) (err error) {
 		if why := ctx.Err(); why != nil {
 			out = notAdmitted(why)
 			return nil

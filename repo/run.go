@@ -236,7 +236,7 @@ func (r *Repository) submit(ctx context.Context, producer crypto.Signer, b batch
 		s.Verified(0, *b.own, nil)
 	}
 	deferred := make([]deferredChanges, len(txs))
-	stored, err := r.enqueue(by, s, func(d *draft, i int) error {
+	stored, err := r.enqueue(ctx, by, s, func(d *draft, i int) error {
 		a := &answers[i]
 		if a.Err != nil {
 			return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
@@ -44,6 +45,7 @@ type Transaction struct {
 	unsigned string              // a query that no replay could check
 	last     sqlcontract.Receipt // of its last write
 	deferred bool
+	bytes    int // of the rows and statements that it keeps, see charge
 
 	recordsMigration bool // it has inserted into one of migrationTables
 }
@@ -70,6 +72,8 @@ type begun struct {
 	claim *rowClaim // nil unless all its statements have updated one row each
 	used  []string  // the contracts that it has read or written
 	on    *openedOn // nil until its first statement
+
+	memory membudget.Hold
 }
 
 // Begin begins a transaction on a branch (empty: the one that is current now) for an account.
@@ -111,6 +115,7 @@ func (t *Transaction) Rollback() {
 		t.begun = &begun{}
 	}
 	t.ended.Store(true)
+	t.releaseMemory()
 	t.release()
 }
 
@@ -236,7 +241,10 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 	if called != nil && t.onlyReturns(r, called) {
 		return t.callReadOnly(ctx, r, called, args)
 	}
-	s, refused := t.prepare(r, sql, args)
+	s, refused := t.prepare(ctx, r, sql, args)
+	if fault.IsLocalFailure(refused) {
+		return nil, refused
+	}
 	if refused == nil && s.Writes {
 		return t.write(ctx, r, s)
 	}
@@ -253,6 +261,9 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 	}
 	if rows.Present() {
 		replayable := refused == nil && t.readsOpenTables(r, s)
+		if err := t.charge(ctx, t.open.textBytes(s.Text, s.Args)); err != nil {
+			return nil, errors.Join(err, rows.Close())
+		}
 		if err := t.noteRead(sql, s, replayable); err != nil {
 			return nil, errors.Join(err, rows.Close())
 		}
@@ -316,15 +327,15 @@ type statement struct {
 	restricted bool // read rules hide a part of its contract, so its row changes must not be signed
 }
 
-func (t *Transaction) prepare(r *Repository, sql string, args []any) (s statement, err error) {
+func (t *Transaction) prepare(ctx context.Context, r *Repository, sql string, args []any) (s statement, err error) {
 	if t.writes() {
 		err = t.inWorkspace(r, func(w *sqlcontract.Workspace) (err error) {
-			s.Typed, s.once, err = w.Typed(sql, args...)
+			s.Typed, s.once, err = w.TypedContext(ctx, sql, args...)
 			return err
 		})
 		return s, err
 	}
-	s.Typed, s.once, err = r.ledger.Engine().TypedOnce(t.state, t.engine, sql, args...)
+	s.Typed, s.once, err = r.ledger.Engine().TypedOnceContext(ctx, t.state, t.engine, sql, args...)
 	return s, err
 }
 
@@ -355,7 +366,7 @@ func (t *Transaction) runReadOnly(ctx context.Context, r *Repository, c Call) (r
 		return receipt, err
 	}
 	err = t.inWorkspace(r, func(w *sqlcontract.Workspace) (err error) {
-		receipt, err = w.CallReadOnly(sqlcontract.ReadCall{Contract: c.Contract, Action: c.Action, Args: c.Args, Account: t.who})
+		receipt, err = w.CallReadOnly(sqlcontract.ReadCall{Contract: c.Contract, Action: c.Action, Args: c.Args, Account: t.who, Client: ctx})
 		return cmp.Or(err, receiptError(receipt))
 	})
 	return receipt, err

@@ -194,6 +194,9 @@ func (t *Transaction) run(ctx context.Context, r *Repository, step sqlcontract.I
 	if err != nil {
 		return e, err
 	}
+	if err := t.charge(ctx, e.Size+t.open.textBytes(step.Action, step.Args)); err != nil {
+		return e, err
+	}
 	for _, name := range e.Used { // a CALL may reach other contracts
 		if t.engine > 1 && !slices.Contains(t.used, name) {
 			t.used = append(t.used, name)

@@ -31,7 +31,7 @@ func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any)
 	if err != nil {
 		return Call{}, err
 	}
-	t, err := r.ledger.Engine().Typed(state, sql, 0, args...)
+	t, err := r.ledger.Engine().TypedContext(ctx, state, sql, 0, args...)
 	if err == nil && r.reader != nil {
 		t.Text, err = r.ledger.GuardStatements(*r.reader, t.Contract, t.Text)
 	}

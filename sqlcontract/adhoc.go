@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"context"
 	"errors"
 	"slices"
 
@@ -16,7 +17,12 @@ import (
 // contract's version: the columns of an INSERT and of a star. So a merge into another version runs the same statement or
 // excludes it. args bind the parameters as in a query. Parameters are numbered after the given number of earlier ones.
 func (e *Engine) Typed(state objectstore.Hash, sql string, after int, args ...any) (Typed, error) {
-	c := e.catalogAt(state)
+	return e.TypedContext(context.Background(), state, sql, after, args...)
+}
+
+// TypedContext is Typed, but the end of ctx stops the compiler.
+func (e *Engine) TypedContext(ctx context.Context, state objectstore.Hash, sql string, after int, args ...any) (Typed, error) {
+	c := clientCatalog{e.catalogAt(state), ctx}
 	if after == 0 {
 		if t, err := e.rewritten.Rewrite(c, false, sql, args); !errors.Is(err, adhoc.ErrNotDeterministic) {
 			return t, err
@@ -102,10 +108,15 @@ func MayRunOnce(err error) bool {
 // TypedOnce is Typed for a statement of a Workspace. From engine 2 on it may have functions whose results differ between replicas. Then once is set, and only
 // its changes can be signed.
 func (e *Engine) TypedOnce(state objectstore.Hash, engine uint64, sql string, args ...any) (t Typed, once bool, err error) {
-	return e.catalogAt(state).typed(engine, sql, args)
+	return e.TypedOnceContext(context.Background(), state, engine, sql, args...)
 }
 
-func (c catalog) typed(engine uint64, sql string, args []any) (t Typed, once bool, err error) {
+// TypedOnceContext is TypedOnce, but the end of ctx stops the compiler.
+func (e *Engine) TypedOnceContext(ctx context.Context, state objectstore.Hash, engine uint64, sql string, args ...any) (t Typed, once bool, err error) {
+	return clientCatalog{e.catalogAt(state), ctx}.typed(engine, sql, args)
+}
+
+func (c clientCatalog) typed(engine uint64, sql string, args []any) (t Typed, once bool, err error) {
 	cache := &c.engine.rewritten
 	if t, err = cache.Rewrite(c, false, sql, args); engine < 2 && errors.Is(err, adhoc.ErrNotDeterministic) {
 		t, err = adhoc.Rewrite(c, sql, 0, args)

@@ -82,7 +82,17 @@ func (c catalog) Compile(name, source string) (*Contract, error) {
 
 // CompileAdhoc compiles ad-hoc statements with the engine's cache.
 func (c catalog) CompileAdhoc(contract *Contract, text string, args map[string]any) (*Contract, error) {
-	return c.engine.compileAdhoc(contract, text, args, compiler.WorkLimit(ir.LimitsOf(contract)))
+	return clientCatalog{c, context.Background()}.CompileAdhoc(contract, text, args)
+}
+
+// clientCatalog is the catalog for the statement of a client, whose context can stop the compiler.
+type clientCatalog struct {
+	catalog
+	ctx context.Context
+}
+
+func (c clientCatalog) CompileAdhoc(contract *Contract, text string, args map[string]any) (*Contract, error) {
+	return c.engine.compileAdhoc(c.ctx, contract, text, args, compiler.WorkLimit(ir.LimitsOf(contract)))
 }
 
 // withoutPlain is the catalog for statements that edit the source of a contract. They fail if they name a plain database.

@@ -2,6 +2,7 @@ package sqlcontract
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"slices"
 
@@ -18,8 +19,11 @@ import (
 // transaction: a producer refuses it, and a merge excludes it.
 var staleResult = fail(fault.SerializationFailure, "")
 
-// maxAdhoc bounds the compiled texts that an engine and a database keep.
+// maxAdhoc bounds the compiled texts that an engine and a database keep, by their adhocWeight.
 const maxAdhoc = 256
+
+// adhocWeight counts a long text as several. Its compiled form takes about a hundred times its length.
+func adhocWeight(text string) int { return 1 + len(text)/longStatement }
 
 type adhocKey struct {
 	codeKey
@@ -29,7 +33,7 @@ type adhocKey struct {
 
 // CompileAdhoc gives the contract with the statements as one more action, whose parameters have no types. It
 // stops when the work is more than most.
-func (e *Engine) compileAdhoc(c *Contract, text string, args map[string]any, most uint64) (*Contract, error) {
+func (e *Engine) compileAdhoc(ctx context.Context, c *Contract, text string, args map[string]any, most uint64) (*Contract, error) {
 	key := adhocKey{codeKey{c.Name, c.Code}, text, compiler.Signature(c, args), ir.CompilationOf(c).Once}
 	e.mu.Lock()
 	with := e.adhoc[key]
@@ -37,15 +41,17 @@ func (e *Engine) compileAdhoc(c *Contract, text string, args map[string]any, mos
 	if with != nil {
 		return with, nil
 	}
-	with, err := compiler.CompileAdhoc(c, text, args, most)
+	with, err := compiler.CompileAdhoc(ctx, c, text, args, most)
 	if err != nil {
 		return nil, err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if len(e.adhoc) >= maxAdhoc {
+	if e.adhocWeight >= maxAdhoc {
 		clear(e.adhoc)
+		e.adhocWeight = 0
 	}
+	e.adhocWeight += adhocWeight(text)
 	e.adhoc[key] = with
 	return with, nil
 }
@@ -74,7 +80,7 @@ func (r *run) compileAdhoc(text string) error {
 	if r.meter.addWork(uint64(len(d.contract.Schema)) * gasObject); r.meter.over() {
 		return fail(fault.OutOfGas, "")
 	}
-	with, err := r.s.tree.engine.compileAdhoc(d.contract, text, r.args, (r.meter.limit-r.meter.used)/gasUnit)
+	with, err := r.s.tree.engine.compileAdhoc(context.Background(), d.contract, text, r.args, (r.meter.limit-r.meter.used)/gasUnit)
 	if err := r.compiled(with, err); err != nil {
 		return err
 	}

@@ -85,6 +85,8 @@ type ReadCall struct {
 	Block    Block  // values of @height, @time and @created, and the state to read (Parent)
 	GasLimit uint64 // zero: DefaultGas
 	Observe  Observer
+	// Client may be the context of a server's client, against whose memory budget the call then counts.
+	Client context.Context
 }
 
 // CallReadOnly runs a READONLY action on the committed state without a transaction; @txid is all
@@ -118,7 +120,9 @@ func (t *Tree) CallReadOnly(c ReadCall) (Receipt, error) {
 	for {
 		r = &run{tree: t, args: c.Args, account: c.Account, block: c.Block, ledger: t.ledger, created: c.Block.Time,
 			meter: m, trace: trace, activation: activation{caller: string(c.Account), vars: map[string]any{}}}
+		r.readMemory.chargeUntilDone(c.Client)
 		err = r.call(d, c.Action, nil)
+		r.readMemory.release()
 		if f := r.meter.undecided(err); f != nil {
 			err = f
 		}

@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"context"
 	"errors"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -65,7 +66,7 @@ func DecodeReceipt(l objectstore.Leaf) (Receipt, error) {
 // the compiler's error, so ExplainCall compiles them again to name the cause.
 func ExplainCall(c *Contract, r Receipt, action string) string {
 	if r.Code == fault.DeployDoesNotCompile && IsTyped(action) {
-		_, err := compiler.CompileAdhoc(c, action, nil, compiler.WorkLimit(c.Dialect))
+		_, err := compiler.CompileAdhoc(context.Background(), c, action, nil, compiler.WorkLimit(c.Dialect))
 		if place, ok := errors.AsType[*aergosql.Place](err); ok && fault.Is(err, r.Text) {
 			return "its statements do not fit contract " + c.Name + ": " + place.What
 		}

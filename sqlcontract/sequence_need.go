@@ -2,6 +2,7 @@ package sqlcontract
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"sync"
 
@@ -48,7 +49,7 @@ func (e *Engine) drawsOf(c *Contract, q Request) *analysis.Draws {
 	}
 	if IsTyped(action) {
 		var err error
-		if c, err = e.compileAdhoc(c, action, q.Args, cmp.Or(q.GasLimit, DefaultGas)); err != nil {
+		if c, err = e.compileAdhoc(context.Background(), c, action, q.Args, cmp.Or(q.GasLimit, DefaultGas)); err != nil {
 			return &analysis.Draws{}
 		}
 	}

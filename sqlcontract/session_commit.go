@@ -161,6 +161,7 @@ func (s *Session) returnFiles() {
 		db.limitRows(maxLongRow)
 	}
 	s.ended = true
+	s.memory.release()
 	s.touched, s.began, s.contracts, s.overlay, s.base = nil, nil, nil, changeset.Overlay{}, nil
 }
 

@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"sync/atomic"
@@ -13,7 +14,8 @@ type LongCall struct {
 	tx       VerifiedTransaction
 	timeout  time.Duration
 	observer Observer
-	checked  bool // it came from RunIf, whose check needs written
+	client   context.Context // see Session.ChargeTo; may be nil
+	checked  bool            // it came from RunIf, whose check needs written
 
 	fork     *fork // nil unless it is started
 	written  []RowChange
@@ -62,7 +64,7 @@ func (s *Session) executeOrYield(tx VerifiedTransaction, accept func([]RowChange
 	s.long.candidate, s.long.readBlock = s.long.wanted != nil, false
 	done, f, err := s.execute(tx, accept)
 	if s.long.yielded && err == nil {
-		f, err = nil, &LongCall{tx: tx, timeout: s.timeout, observer: s.observer, checked: accept != nil}
+		f, err = nil, &LongCall{tx: tx, timeout: s.timeout, observer: s.observer, client: s.memory.ctx, checked: accept != nil}
 		s.observer.discard(tx)
 	}
 	s.long.candidate, s.long.yielded = false, false
@@ -118,6 +120,7 @@ func (s *Session) Start(c *LongCall, finished func()) bool {
 	}
 	f, footprint := s.newFork(), s.footprint(&c.tx.header)
 	f.s.timeout, f.s.observer, f.s.long.running = c.timeout, c.observer, c
+	f.s.memory.chargeUntilDone(c.client)
 	c.fork, c.finished, s.long.beside = f, make(chan struct{}), true
 	c.closing.Store(false)
 	s.tree.mu.Lock()

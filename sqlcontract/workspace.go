@@ -155,7 +155,12 @@ func (w *Workspace) catalog() catalog { return catalog{engine: w.tree.engine, st
 
 // Typed is Engine.TypedOnce in the workspace.
 func (w *Workspace) Typed(sql string, args ...any) (t Typed, once bool, err error) {
-	return w.catalog().typed(w.block.Engine, sql, args)
+	return w.TypedContext(context.Background(), sql, args...)
+}
+
+// TypedContext is Typed, but the end of ctx stops the compiler.
+func (w *Workspace) TypedContext(ctx context.Context, sql string, args ...any) (t Typed, once bool, err error) {
+	return clientCatalog{w.catalog(), ctx}.typed(w.block.Engine, sql, args)
 }
 
 // CallReadOnly is Tree.CallReadOnly in the workspace.
@@ -230,7 +235,9 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 	}
 	s.open = &openStep{Input: step, ctx: ctx}
 	s.tried, s.more, s.effort, s.tally, s.libraries = &e.Answer, step.Kind == KindCall, 0, tally{}, libraries{}
+	s.memory.charge(ctx)
 	done, f, err := s.execute(tx, nil)
+	s.memory.release() // the caller counts what the transaction keeps
 	if s.broken = cmp.Or(ctx.Err(), err); s.broken != nil {
 		return e, cmp.Or(w.rollback(), s.broken)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -267,7 +268,8 @@ func (a *asked) close() {
 
 // stream is the body of a request that may be long. The caller has to close it.
 func (a *asked) stream() *incoming {
-	return &incoming{Reader: bufio.NewReaderSize(&paced{a.Body, pace{left: frameWait, pause: frameWait}, deadlines(a.conn), endless(a.conn)}, MaxFrame), h: a.h, from: fairshare.Sender(a.Request)}
+	return &incoming{Reader: bufio.NewReaderSize(&paced{a.Body, pace{left: frameWait, pause: frameWait}, deadlines(a.conn), endless(a.conn)}, MaxFrame), h: a.h, from: fairshare.Sender(a.Request),
+		budget: membudget.HoldFor(a.Context())}
 }
 
 // Key returns the key whose holder has sent a request with a token of this server, or nil if the request
@@ -291,6 +293,8 @@ type incoming struct {
 	h    *Server
 	from string // address
 	held int
+
+	budget membudget.Hold
 }
 
 func (i *incoming) hold(bytes int) error {
@@ -301,6 +305,9 @@ func (i *incoming) hold(bytes int) error {
 	if more == 0 {
 		return nil
 	}
+	if err := i.budget.Resize(bytes * membudget.PerByte); err != nil {
+		return err
+	}
 	if !i.h.room.Hold(i.from, more) {
 		return fault.New(fault.TooManyRequests, "Try again in a moment.", "the server has too little free memory for your request")
 	}
@@ -308,7 +315,10 @@ func (i *incoming) hold(bytes int) error {
 	return nil
 }
 
-func (i *incoming) close() { _ = i.hold(0) } // releasing memory cannot fail
+func (i *incoming) close() {
+	_ = i.hold(0) // releasing memory cannot fail
+	i.budget.Release()
+}
 
 // ends expects the end of a stream. If more data or no EOF arrives, it lets the deadline expire, which closes the connection.
 func (a *asked) ends(from *incoming) {
@@ -368,6 +378,10 @@ func (h *Server) may(w http.ResponseWriter, a *asked, err error) bool {
 
 // fails tells a client why its request failed. Only the log gets the details of an error of this machine.
 func (h *Server) fails(w http.ResponseWriter, a *asked, err error) {
+	if fault.IsOverBudget(err) {
+		h.refuse(w, http.StatusServiceUnavailable, fault.Public(err))
+		return
+	}
 	if f := fault.Public(err); f != nil {
 		h.refuse(w, http.StatusBadRequest, f)
 		return
@@ -432,6 +446,10 @@ func (h *Server) push(w http.ResponseWriter, a *asked) {
 		h.refuse(w, http.StatusTooManyRequests, fault.Of(err))
 		return
 	}
+	if fault.IsOverBudget(err) {
+		h.fails(w, a, err)
+		return
+	}
 	if err != nil {
 		h.refuse(w, http.StatusBadRequest, fault.New(fault.ProtocolViolation, "Try again.", "the requests did not arrive completely"))
 		return
@@ -447,7 +465,7 @@ func (h *Server) push(w http.ResponseWriter, a *asked) {
 		_ = a.conn.Flush() // without a flush the verdicts only arrive later
 		return nil
 	})
-	if fault.Is(err, fault.Fenced) || fault.Is(err, fault.RestoredFolder) { // in place of the next verdict
+	if fault.Is(err, fault.Fenced) || fault.Is(err, fault.RestoredFolder) || fault.IsOverBudget(err) { // in place of the next verdict
 		err = refuse(w, fault.Public(err))
 	} else if err == nil {
 		err = write(w, kindEnd)

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
@@ -77,17 +75,14 @@ replace those of earlier runs.`,
 	}
 }
 
-var sizeForm = regexp.MustCompile(`^([1-9]\d{0,5}) ?([MGT])B?$`)
-
 // parseSize reads a flag with a size such as 200GB.
 func parseSize(c *ucli.Context, flag string) (int64, error) {
 	text := c.String(flag)
-	m := sizeForm.FindStringSubmatch(strings.ToUpper(text))
-	if m == nil {
+	bytes, valid := human.ParseSize(text)
+	if !valid {
 		return 0, fault.New(fault.InvalidFlagValue, "--"+flag+" 200GB", "--%s takes a size in MB, GB or TB, not %q", flag, text)
 	}
-	n, err := strconv.ParseInt(m[1], 10, 64)
-	return n * map[string]int64{"M": 1e6, "G": 1e9, "T": 1e12}[m[2]], err
+	return bytes, nil
 }
 
 // nodeJoin serves the current folder as a node until an interrupt.

@@ -24,6 +24,8 @@ func serveCommand(a *app) *cmdline.Command {
 			&ucli.StringFlag{Name: "tls-key", Usage: "`FILE` with the private key of --tls-cert"},
 			&ucli.StringFlag{Name: "sql", Usage: "accept psql and other PostgreSQL clients at `ADDR`, such as localhost:5432"},
 			&ucli.StringFlag{Name: "sql-connections", Usage: "accept up to `N` SQL connections (default 200); one client gets at most half"},
+			&ucli.StringFlag{Name: "memory", Usage: "let the work of all clients hold `SIZE` of memory, such as 2GB (default: half of what the process may use)"},
+			&ucli.StringFlag{Name: "owner-memory", Usage: "let the work on one owner's ledgers hold `SIZE` of that (default with --root: half of what the others leave)"},
 			&ucli.StringFlag{Name: "metrics", Usage: "show metrics for Prometheus at http://`ADDR`/metrics"},
 			&ucli.StringFlag{Name: "gossip-key", Usage: "discover your other servers, which share the gossip keys in `FILE`; the first server creates the file"},
 			&ucli.StringSliceFlag{Name: "join", Usage: "discover your other servers through the one at `HOST`; may be repeated"},

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fairshare"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 )
 
 // State is what a session is doing, in the words of pg_stat_activity.
@@ -45,6 +48,8 @@ type Info struct {
 type Session struct {
 	tracker               *Tracker
 	interrupt, disconnect func()
+	memory                *membudget.Account
+	pacer                 fairshare.Pacer
 
 	mu      sync.Mutex // guards the following fields, but for info.ID and info.Protocol, which never change
 	info    Info
@@ -55,8 +60,12 @@ type Session struct {
 
 type contextKey struct{}
 
-// With returns a context in which From finds s.
+// With returns a context in which From finds s. Its work counts against the session's shares of memory and processors.
 func With(ctx context.Context, s *Session) context.Context {
+	if s != nil {
+		ctx = membudget.With(ctx, s.memory)
+		ctx = fairshare.WithPacer(ctx, &s.pacer)
+	}
 	return context.WithValue(ctx, contextKey{}, s)
 }
 
@@ -64,6 +73,22 @@ func With(ctx context.Context, s *Session) context.Context {
 func From(ctx context.Context) *Session {
 	s, _ := ctx.Value(contextKey{}).(*Session)
 	return s
+}
+
+// Memory returns what the session holds of the server's memory budget. It is nil if the session has no limit.
+func (s *Session) Memory() *membudget.Account {
+	if s == nil {
+		return nil
+	}
+	return s.memory
+}
+
+// UseShares says whose shares the session uses. pause is [fairshare.Pacer.Wait].
+func (s *Session) UseShares(owner membudget.Owner, pause func(context.Context)) {
+	if s != nil {
+		s.memory.SetOwner(owner)
+		s.pacer.Wait = pause
+	}
 }
 
 func (s *Session) locked(fn func()) {

@@ -19,6 +19,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 )
 
@@ -69,6 +70,8 @@ type Options struct {
 	Counters Counters
 	// AccountOf names the account of a public key.
 	AccountOf func(key []byte) string
+	// Memory is the budget of all sessions but commands, which come from the server's own user.
+	Memory *membudget.Budget
 }
 
 // Tracker has the open sessions of a server. It is safe for concurrent use.
@@ -97,6 +100,10 @@ func (t *Tracker) Open(info Info, interrupt, disconnect func()) *Session {
 	info.Began = time.Now()
 	info.State, info.Since = Active, info.Began
 	s := &Session{tracker: t, interrupt: interrupt, disconnect: disconnect, info: info}
+	if info.Protocol != Command {
+		s.memory = t.Memory.Open()
+	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for s.info.ID == 0 || t.sessions[s.info.ID] != nil {
@@ -109,6 +116,7 @@ func (t *Tracker) Open(info Info, interrupt, disconnect func()) *Session {
 // Close removes the session from its tracker.
 func (s *Session) Close() {
 	s.End()
+	s.memory.Close()
 	s.tracker.mu.Lock()
 	defer s.tracker.mu.Unlock()
 	delete(s.tracker.sessions, s.info.ID)

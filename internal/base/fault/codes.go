@@ -302,5 +302,6 @@ const (
 	WrongPebble                = "AG0943"
 	Undecided                  = "AG0944"
 	HookFailed                 = "AG0950"
+	OverMemoryBudget           = "AG0960"
 	Bug                        = "AG0999"
 )

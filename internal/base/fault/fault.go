@@ -80,9 +80,11 @@ func Of(err error) *Error {
 }
 
 // Public is Of for a server that answers a client. An error of the server's machine (AG09…) names its folders and its store, so
-// only the log gets it. The client learns only that it writes to the wrong server.
+// only the log gets it. The client learns only that it writes to the wrong server, or exceeds the memory budget.
 func Public(err error) *Error {
 	switch f := Of(err); {
+	case IsOverBudget(err):
+		return Shown(findLocalError(err))
 	case Is(err, Fenced):
 		return New(f.ID, "Write to the server that writes the ledger.", "this server only reads: another machine writes the ledger. Nothing was written")
 	case Local(err):
@@ -95,6 +97,12 @@ func Public(err error) *Error {
 // Local reports whether err is a fault of this machine (AG09…). Like a local failure, it is no verdict on a request or a block.
 func Local(err error) bool {
 	return Of(err).Class() == ClassLocal
+}
+
+// IsOverBudget reports whether a server has refused work for its memory budget. That is a local failure.
+func IsOverBudget(err error) bool {
+	t := findLocalError(err)
+	return t != nil && t.id == OverMemoryBudget
 }
 
 // Is reports whether err carries the given code.

@@ -101,6 +101,7 @@ var statuses = map[error]Status{
 	Code(Unauthenticated):               {HTTP: http.StatusUnauthorized},
 	Code(OutcomeUnknown):                {SQLState: "40003"},
 	Code(ProducerNotConnected):          {SQLState: "57P03"},
+	Code(OverMemoryBudget):              {SQLState: "53200"},
 	Code(Bug):                           {Exit: 70},
 }
 

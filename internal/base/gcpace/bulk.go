@@ -1,7 +1,6 @@
 package gcpace
 
 import (
-	"math"
 	"runtime/debug"
 	"runtime/metrics"
 	"sync"
@@ -45,8 +44,8 @@ func Bulk() {
 	}
 }
 
-// InBulk reports whether caches should be small, see Bulk.
-func InBulk() bool { return bulk.running.Load() }
+// InBulk reports whether caches should be small, see Bulk and SetCeiling.
+func InBulk() bool { return bulk.running.Load() || smallCaches.Load() }
 
 // limitMemory sets the runtime's soft limit, and reports whether the bulk work goes on. A fixed limit would make the collector run
 // all the time once the live heap reaches it.
@@ -54,13 +53,13 @@ func limitMemory() bool {
 	bulk.mu.Lock()
 	defer bulk.mu.Unlock()
 	if time.Now().After(bulk.until) {
-		debug.SetMemoryLimit(math.MaxInt64)
+		debug.SetMemoryLimit(ceiling)
 		bulk.running.Store(false)
 		return false
 	}
 	used := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
 	metrics.Read(used)
 	live := int64(used[0].Value.Uint64() + used[1].Value.Uint64())
-	debug.SetMemoryLimit(max(bulkMemory, live+live/16+bulkRoom))
+	debug.SetMemoryLimit(min(max(bulkMemory, live+live/16+bulkRoom), ceiling))
 	return true
 }

@@ -52,7 +52,29 @@ func Lex(src string) []Token { return LexDialect(src, 2) }
 
 // LexDialect is Lex for a given dialect. Dialect 1 has exactly SQLite's tokens.
 func LexDialect(src string, dialect int) []Token {
-	return slices.AppendSeq(make([]Token, 0, len(src)/4+1), scan(src, dialect > 1))
+	return slices.AppendSeq(make([]Token, 0, capacityFor(src)), scan(src, dialect > 1))
+}
+
+// capacityFor estimates the number of tokens of a text. It counts those of a long one, which may have one token or millions.
+func capacityFor(src string) (tokens int) {
+	const long = 16 << 10
+	if len(src) < long {
+		return len(src)/4 + 1
+	}
+	for range Scan(src) {
+		tokens++
+	}
+	return tokens
+}
+
+// CountTokens returns the length of the result of Split, without allocating it.
+func CountTokens(src string) (tokens int) {
+	for t := range Scan(src) {
+		if t.Kind != Space {
+			tokens++
+		}
+	}
+	return tokens
 }
 
 // Scan yields the tokens of Lex, for a caller that keeps few of them.

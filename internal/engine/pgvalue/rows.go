@@ -111,6 +111,9 @@ func (a *collector) Add(args []any) error {
 	return nil
 }
 
+// Size returns the memory of the state, which counts against the budget of a client.
+func (a *collector) Size() int { return cap(a.data) }
+
 // Remove implements [sqlite.Aggregate]. Rows leave a frame in the order in which they have entered it.
 func (a *collector) Remove([]any) error {
 	_, a.data, _ = cutCollected(a.data)

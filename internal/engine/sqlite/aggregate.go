@@ -15,6 +15,11 @@ type Aggregate = interface {
 	Value() (any, error)     // returns the result for the present rows, and may be called many times
 }
 
+// sizedAggregate is an Aggregate whose state grows with its rows.
+type sizedAggregate interface {
+	Size() int // in bytes
+}
+
 // aggregate is the user data of an aggregate function. SQLite holds its address.
 type aggregate struct {
 	c      *Conn
@@ -72,6 +77,9 @@ func withState(tls *libc.TLS, ctx uintptr, last bool, fn func(Aggregate, Result)
 	}
 	if last {
 		delete(a.states, key)
+	}
+	if sized, is := state.(sizedAggregate); is && a.c.charge != nil {
+		defer a.c.charge.noteAggregate(sized, sized.Size(), last)
 	}
 	if err := fn(state, r); err != nil && last {
 		a.c.finalFailure = err

@@ -44,6 +44,9 @@ type Conn struct {
 	vfs    uintptr // a countingVFS, or 0
 	space  space
 
+	charge              *charge // nil unless it works for a client, see Charge
+	preparing, stepping bool    // SQLite is compiling or running a statement
+
 	// failure is the error or panic of a callback.
 	// Invariant: nil between calls; the method that called SQLite takes it.
 	failure error
@@ -134,8 +137,7 @@ func (c *Conn) open(path string, o Options) error {
 		}
 	}
 	// Plans must not depend on sampled content.
-	sqlite3.Xsqlite3_test_control(c.tls, sqlite3.SQLITE_TESTCTRL_OPTIMIZATIONS,
-		libc.VaList(c.out, c.db, int32(optimizerStat4)))
+	c.disableOptimizations(optimizerStat4)
 	if !o.NoPreupdate {
 		c.hooked = true
 		c.change.c = c
@@ -166,6 +168,27 @@ func (c *Conn) open(path string, o Options) error {
 // (SQLITE_Stat4 in sqliteInt.h).
 const optimizerStat4 = 0x00000800
 
+// optimizerFactorOutConstants is the bit for computing each constant once, before a statement's loops (SQLITE_FactorOutConst).
+const optimizerFactorOutConstants = 0x00000008
+
+// longQuery is the length in bytes from which PrepareQuery avoids quadratic time. A shorter text needs some milliseconds at most.
+const longQuery = 16 << 10
+
+// PrepareQuery is Prepare for a statement that pays no gas. SQLite compares each constant with all earlier ones, to compute equal ones once,
+// and that takes quadratic time. So a long statement does without it, and has the same results but other steps.
+func (c *Conn) PrepareQuery(sql string) (*Stmt, string, error) {
+	if c.closed || len(sql) < longQuery {
+		return c.Prepare(sql)
+	}
+	c.disableOptimizations(optimizerStat4 | optimizerFactorOutConstants)
+	defer c.disableOptimizations(optimizerStat4)
+	return c.Prepare(sql)
+}
+
+func (c *Conn) disableOptimizations(mask int32) {
+	sqlite3.Xsqlite3_test_control(c.tls, sqlite3.SQLITE_TESTCTRL_OPTIMIZATIONS, libc.VaList(c.out, c.db, mask))
+}
+
 // config sets one boolean SQLITE_DBCONFIG and checks the result.
 func (c *Conn) config(op, value int32) error {
 	va := libc.VaList(c.out, value, c.out+32)
@@ -185,6 +208,7 @@ func (c *Conn) Close() error {
 		return nil
 	}
 	c.closed = true
+	c.Discharge()
 	for c.stmts != nil {
 		c.stmts.finalize()
 	}
@@ -313,6 +337,9 @@ func progressCallback(_ *libc.TLS, user uintptr) (stop int32) {
 	defer c.caught("progress handler", &stop, 1)
 	if compiling := deref[sqlite3.Tsqlite3](c.db).FpParse != 0; compiling != c.compiling {
 		return 0
+	}
+	if c.charge != nil && c.charge.progress() {
+		return 1
 	}
 	if c.progress != nil && c.progress() {
 		return 1

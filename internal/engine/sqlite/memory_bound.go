@@ -84,21 +84,33 @@ func resize(tls *libc.TLS, from, to int32) bool {
 }
 
 func boundedMalloc(tls *libc.TLS, n int32) uintptr {
-	if !resize(tls, 0, n) {
+	if !resize(tls, 0, n) || !chargeAllocation(tls, 0, n) {
 		return 0
 	}
-	return heap.malloc(tls, n)
+	p := heap.malloc(tls, n)
+	if p != 0 {
+		heapInUse.Add(int64(footprint(heap.size(tls, p))))
+	}
+	return p
 }
 
 func boundedRealloc(tls *libc.TLS, p uintptr, n int32) uintptr {
-	if !resize(tls, heap.size(tls, p), n) {
+	before := heap.size(tls, p)
+	if !resize(tls, before, n) || !chargeAllocation(tls, before, n) {
 		return 0
 	}
-	return heap.realloc(tls, p, n)
+	p = heap.realloc(tls, p, n)
+	if p != 0 {
+		heapInUse.Add(int64(footprint(heap.size(tls, p)) - footprint(before)))
+	}
+	return p
 }
 
 func boundedFree(tls *libc.TLS, p uintptr) {
-	resize(tls, heap.size(tls, p), 0)
+	size := heap.size(tls, p)
+	resize(tls, size, 0)
+	chargeAllocation(tls, size, 0)
+	heapInUse.Add(-int64(footprint(size)))
 	heap.free(tls, p)
 }
 

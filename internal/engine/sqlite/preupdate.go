@@ -43,6 +43,31 @@ func (ch *Change) New(i int) any {
 	return ch.value(rc)
 }
 
+// Size estimates the bytes of the old and the new row, without copying them.
+func (ch *Change) Size() (bytes int) {
+	const perValue = 16
+	c := ch.c
+	add := func(read func(*libc.TLS, uintptr, int32, uintptr) int32) {
+		for i := range sqlite3.Xsqlite3_preupdate_count(c.tls, c.db) {
+			bytes += perValue
+			if read(c.tls, c.db, i, c.out) != sqlite3.SQLITE_OK {
+				continue // a virtual column has no value
+			}
+			v := *deref[uintptr](c.out)
+			if kind := sqlite3.Xsqlite3_value_type(c.tls, v); kind == sqlite3.SQLITE_TEXT || kind == sqlite3.SQLITE_BLOB {
+				bytes += int(sqlite3.Xsqlite3_value_bytes(c.tls, v))
+			}
+		}
+	}
+	if ch.Op != Insert {
+		add(sqlite3.Xsqlite3_preupdate_old)
+	}
+	if ch.Op != Delete {
+		add(sqlite3.Xsqlite3_preupdate_new)
+	}
+	return bytes
+}
+
 func (ch *Change) value(rc int32) any {
 	if rc != sqlite3.SQLITE_OK {
 		// A row change that could not be read must fail the statement.

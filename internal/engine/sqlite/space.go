@@ -35,7 +35,7 @@ type space struct {
 	limit int64 // Invariant: it does not change while used is positive.
 }
 
-// spaceError is the reason why a temporary file may not grow.
+// spaceError is the reason why a statement gets no more temporary disk space or memory.
 type spaceError struct{ error }
 
 // temporaryLimit returns the limit of one connection, in bytes.

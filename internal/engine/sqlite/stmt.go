@@ -56,7 +56,10 @@ func (c *Conn) prepare(sql string, flags uint32) (*Stmt, string, error) {
 	}
 	defer c.free(z)
 	// With the NUL in the length, SQLite does not copy the text.
+	outer := c.preparing
+	c.preparing = true
 	rc := sqlite3.Xsqlite3_prepare_v3(c.tls, c.db, z, int32(len(sql)+1), flags, c.out, c.out+8)
+	c.preparing = outer
 	h, tail := *deref[uintptr](c.out), *deref[uintptr](c.out + 8)
 	if rc == sqlite3.SQLITE_OK && c.failure != nil {
 		sqlite3.Xsqlite3_finalize(c.tls, h)
@@ -88,7 +91,13 @@ func (s *Stmt) Step() (row bool, err error) {
 		return false, errFinalized()
 	}
 	c := s.c
+	outer := c.stepping
+	c.stepping = true
 	rc := s.step()
+	c.stepping = outer
+	if c.charge != nil {
+		c.charge.noteStep(s, rc == sqlite3.SQLITE_ROW)
+	}
 	if c.failure != nil && (rc == sqlite3.SQLITE_ROW || rc == sqlite3.SQLITE_DONE) {
 		rc = sqlite3.SQLITE_ABORT // SQLite ignored the error of a callback
 	}

@@ -13,6 +13,9 @@ type Env struct {
 	// it can have any basic type.
 	Param func(written string, number int) Type
 
+	// Cancelled is asked now and then, unless it is nil. Once it returns true, the result of Bind is of no use.
+	Cancelled func() bool
+
 	// Replayed marks SQL that decides a hash. Its numbers with a fraction are exact, its clock is the transaction's, and the
 	// result must not depend on SQLite's plan: the binder supplies the order of rows or refuses.
 	Replayed bool
@@ -187,13 +190,14 @@ type binder struct {
 type work struct {
 	depth, steps int
 	exhausted    bool
+	cancelled    func() bool             // see Env
 	views        map[[3]string]*relation // by schema, name and revision
 
 	extended, scans, speculative bool // see Bound
 }
 
 func newBinder(p *parser, env Env, exact *fractions) *binder {
-	b := &binder{work: &work{}, Env: env, sql: p.sql, exact: exact, outlining: p.outline != nil}
+	b := &binder{work: &work{cancelled: env.Cancelled}, Env: env, sql: p.sql, exact: exact, outlining: p.outline != nil}
 	if !env.Migrates { // there, a table without old. is the new one
 		b.search = p.qualifiers()
 	}
@@ -239,7 +243,7 @@ func (b *binder) failure() error {
 // spend counts steps of work, and tells whether the work may go on.
 func (w *work) spend(steps int) bool {
 	w.steps += steps
-	w.exhausted = w.exhausted || w.steps > maxSteps || w.depth > maxDepth
+	w.exhausted = w.exhausted || w.steps > maxSteps || w.depth > maxDepth || w.cancelled != nil && w.cancelled()
 	return !w.exhausted
 }
 

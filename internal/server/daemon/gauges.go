@@ -49,6 +49,7 @@ func (c stateCollector) Collect(to chan<- prometheus.Metric) {
 		g.set("aergo_disk_size_bytes", "Size of that disk.", float64(disk.TotalBytes))
 	}
 	g.sessions(c.activity.List())
+	g.memory(c.memory)
 	c.health.Report("reading the metrics", errors.Join(g.backlog(c.what), c.what.measure(c.server, g)))
 	g.problems(health.Of(errors.Join(c.health.Err(), c.what.failed())))
 }

@@ -27,7 +27,9 @@ import (
 
 // ServeHost serves all ledgers in the folder root until ctx ends.
 func ServeHost(ctx context.Context, c Config, root string, set tenant.Settings) error {
-	for s := newServer(root, c); ; {
+	s := newServer(root, c)
+	s.manyOwners = true
+	for {
 		err := s.start(ctx, func() (service, error) {
 			h, err := tenant.Open(root, set, s.Log)
 			if err != nil {

@@ -25,6 +25,7 @@ func ServeNode(ctx context.Context, c Config, root string, set tenant.Settings, 
 		return err
 	}
 	s := newServer(root, c)
+	s.manyOwners = true
 	return s.start(ctx, func() (service, error) {
 		hub, err := horde.OpenHub(ctx, metadir.Path(root, "hub"), &sync.Client{Address: at, Key: key}, repo.Options{})
 		if fault.Is(err, fault.PermissionDenied) {

@@ -42,7 +42,7 @@ func (s *server) routes(copies *sync.Server, pages webui.Options, follows *Follo
 	mux.Handle(sync.NamesPath, s.serveNames(g))
 	mux.Handle(webdav.Prefix, webdav.NewServer(g, s.pages.Visitor)) // so pages can show files
 	mux.HandleFunc("OPTIONS /{$}", webdav.Announce)
-	replication := g.LimitReplication(copies)
+	replication := s.chargeReplication(g.LimitReplication(copies))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		if gitbridge.Is(r) {
 			s.git.ServeHTTP(w, r)

@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
@@ -38,6 +39,8 @@ type server struct {
 	metrics     *metrics
 	checks      checks
 	activity    *activity.Tracker
+	memory      *membudget.Budget // nil: no limit
+	manyOwners  bool              // it is a host or a node
 	health      *health.Board     // the problems of background work
 	dir         string            // the served folder
 	cert        *x509.Certificate // certificate that clients recognize by its key; nil if a known authority has signed the certificate, or a proxy has it
@@ -88,6 +91,9 @@ func newServer(dir string, c Config) *server {
 
 // start opens the ports, then calls open, and serves until ctx ends.
 func (s *server) start(ctx context.Context, open func() (service, error)) (err error) {
+	if s.memory, err = s.newBudget(); err != nil {
+		return err
+	}
 	if at := s.Settings.Serve.SQL; at != "" {
 		if _, err := s.Settings.sqlConnections(); err != nil {
 			return err
@@ -128,7 +134,7 @@ func (s *server) run(ctx context.Context, what service, socket *control.Socket) 
 	ending, end := context.WithCancel(ctx)
 	defer end()
 	s.ending, s.failed = ending, make(chan error, 3)
-	s.checks, s.activity = s.checksOf(what), activity.New(activity.Options{Log: s.Log, Counters: s.metrics, AccountOf: what.accountOf})
+	s.checks, s.activity = s.checksOf(what), activity.New(activity.Options{Log: s.Log, Counters: s.metrics, AccountOf: what.accountOf, Memory: s.memory})
 	admit := what.gateway(s)
 	admit.Certificate, admit.Ending, admit.Failed, admit.Activity = s.cert, ending.Done(), s.logFailure, s.activity
 	s.gateway = gateway.New(admit)
@@ -148,6 +154,7 @@ func (s *server) run(ctx context.Context, what service, socket *control.Socket) 
 	var work, commands gosync.WaitGroup
 	if err == nil {
 		work.Go(func() { what.work(working, s) })
+		work.Go(func() { s.watchMemory(working) })
 		commands.Go(func() { s.serveCommands(running, what, socket) })
 		select {
 		case <-ctx.Done():

@@ -25,6 +25,8 @@ type Settings struct {
 		Key         string `toml:"tls-key" json:"tls-key"`
 		SQL         string `toml:"sql" json:"sql"`
 		Connections string `toml:"sql-connections" json:"sql-connections"`
+		Memory      string `toml:"memory" json:"memory"`
+		OwnerMemory string `toml:"owner-memory" json:"owner-memory"`
 		Metrics     string `toml:"metrics" json:"metrics"`
 		GossipKey   string `toml:"gossip-key" json:"gossip-key"`
 		Join        string `toml:"join" json:"join"`
@@ -48,6 +50,8 @@ func (s *Settings) List() []Setting {
 		{"tls-key", &s.Serve.Key, "private key of tls-cert"},
 		{"sql", &s.Serve.SQL, "address to listen on for psql, dashboards and other tools for PostgreSQL"},
 		{"sql-connections", &s.Serve.Connections, "how many SQL connections the server accepts"},
+		{"memory", &s.Serve.Memory, "memory budget for the work of all clients, such as 2GB"},
+		{"owner-memory", &s.Serve.OwnerMemory, "the part of that budget that the ledgers of one owner may use"},
 		{"metrics", &s.Serve.Metrics, "where Prometheus finds /metrics"},
 		{"gossip-key", &s.Serve.GossipKey, "file of gossip keys; servers that share a key discover each other"},
 		{"join", &s.Serve.Join, "servers to contact first for gossip: HOST,HOST"},

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"context"
 	"crypto"
 	"crypto/x509"
 	"net/http"
@@ -38,6 +39,8 @@ type Ledger struct {
 	Connected func() bool
 
 	// These fields are set only by a host, which closes idle ledgers.
+	Tenant  string                // the owner whose share of the memory budget the clients use
+	Pause   func(context.Context) // see fairshare.Pacer
 	Upload  func(bytes int) error // prepares a write and counts its bytes; fails if the quota is exceeded
 	Charge  func() error          // counts one more request of a long session, and fails if the quota is used up
 	Publish func() error          // prepares the signing of heads

@@ -5,6 +5,7 @@ import (
 	"cmp"
 
 	"github.com/aergo-git/aergo-git/internal/base/activity"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -95,6 +96,8 @@ func (s *Session) identify() (err error) {
 	if err != nil {
 		return err
 	}
+	s.Client.Activity.UseShares(membudget.Owner{Name: s.Tenant, Member: s.Member}, s.Pause)
+
 	err = ledger.MayRead(state, s.Account, nil)
 	if ledger.IsDenial(err) {
 		s.Hidden, s.CallsOnly = !s.calls, s.calls

@@ -50,6 +50,7 @@ func (s *Session) Reset() {
 	}
 	if s.tx != nil {
 		s.tx.Rollback()
+		s.tx.readMemory.Release()
 	}
 	s.tx, s.access = nil, Unspecified
 }

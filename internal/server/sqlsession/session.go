@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession/plainsql"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -106,6 +108,13 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 	if t.Caller != nil {
 		return s.runAsCaller(ctx, t, st, args)
 	}
+	if st.Kind != Query { // a query counts for itself while its rows are open
+		hold := membudget.HoldFor(ctx)
+		defer hold.Release()
+		if err := hold.Await(ctx, compileMemory(st.Text)); err != nil {
+			return Result{}, err
+		}
+	}
 	args, err = s.convertTimes(t.Repository, s.Revision(t), st, args)
 	if err = cmp.Or(err, s.admit(ctx, t, st)); err != nil {
 		return Result{}, err
@@ -128,6 +137,9 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 	}
 	return res, err
 }
+
+// compileMemory estimates the memory for compiling a write. It is bound once to move its values into parameters, and once more to run.
+func compileMemory(sql string) int { return 2 * aergosql.CountTokens(sql) * membudget.PerBoundToken }
 
 // admit checks the right to change tables. Before any other statement it applies such changes, and takes the locks that the client has asked for.
 func (s *Session) admit(ctx context.Context, t Target, st Statement) error {
@@ -203,6 +215,9 @@ func (s *Session) query(ctx context.Context, t Target, st Statement, args []any)
 		s.tx.used = true
 	}
 	if s.tx != nil && (s.tx.writes > 0 || s.mayWrite(t) == nil) { // COMMIT must check the answer
+		if err := s.tx.reserveRead(ctx, st.Text, args); err != nil {
+			return Result{}, err
+		}
 		res.Rows, err = s.tx.Query(ctx, t.Repository, st.Text, args...)
 		if err == nil && len(s.tx.savepoints) > 0 {
 			s.tx.reads = append(s.tx.reads, read{st.Text, args})
@@ -251,7 +266,7 @@ func (s *Session) writeCall(ctx context.Context, t Target, st Statement, args []
 	if err != nil {
 		return Result{}, err
 	}
-	types, err := returnedTypes(t.Repository, s.Revision(t), st, args)
+	types, err := returnedTypes(ctx, t.Repository, s.Revision(t), st, args)
 	if err != nil {
 		return Result{}, err
 	}
@@ -367,7 +382,7 @@ func (s *Session) addEach(ctx context.Context, t Target, script string) (res Res
 }
 
 // returnedTypes returns the types of the columns that a write returns, which its receipt does not have.
-func returnedTypes(r *repo.Repository, revision string, st Statement, args []any) ([]string, error) {
+func returnedTypes(ctx context.Context, r *repo.Repository, revision string, st Statement, args []any) ([]string, error) {
 	if text := strings.ToUpper(st.Text); !strings.Contains(text, "RETURNING") && !strings.Contains(text, "SELECT") {
 		return nil, nil
 	}
@@ -375,7 +390,7 @@ func returnedTypes(r *repo.Repository, revision string, st Statement, args []any
 	if err != nil {
 		return nil, err
 	}
-	typed, err := r.Ledger().Engine().Typed(state, st.Text, 0, args...)
+	typed, err := r.Ledger().Engine().TypedContext(ctx, state, st.Text, 0, args...)
 	return typed.Types, err
 }
 

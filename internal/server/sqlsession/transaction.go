@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -19,7 +20,8 @@ type transaction struct {
 	locks      bool // its queries lock as writes do
 	plain      bool // SQLite has taken it over, see Session.plain
 	savepoints []savepoint
-	reads      []read // the queries since the first savepoint
+	reads      []read         // the queries since the first savepoint
+	readMemory membudget.Hold // of reads
 }
 
 // progress is the part of a transaction that ROLLBACK TO restores.
@@ -63,11 +65,29 @@ func (s *Session) Savepoints() int {
 func (s *Session) Fail() {
 	if s.tx != nil && !s.tx.implicit {
 		if s.tx.failed = true; len(s.tx.savepoints) == 0 { // it can never commit
-			s.tx.Rollback()
+			s.tx.discard()
 		}
 		return
 	}
 	s.Reset()
+}
+
+// discard rolls the transaction back, and drops its changes, since the client may take long to end it.
+func (tx *transaction) discard() {
+	tx.Rollback()
+	tx.Transaction = repo.Transaction{Branch: tx.Branch, Block: tx.Block}
+	tx.Rollback()
+}
+
+// reserveRead counts the memory for one more entry of reads, if the transaction keeps them.
+func (tx *transaction) reserveRead(ctx context.Context, text string, args []any) error {
+	if len(tx.savepoints) == 0 {
+		return nil
+	}
+	if tx.readMemory.Account() == nil {
+		tx.readMemory = membudget.HoldFor(ctx)
+	}
+	return tx.readMemory.Grow(len(text) + membudget.OfValues(args))
 }
 
 // Err returns the error that statements get in a failed transaction, or nil.
@@ -276,6 +296,7 @@ func (tx *transaction) savepoint(ctx context.Context, r *repo.Repository, st Sta
 		case st.Kind == Release:
 			if tx.savepoints = tx.savepoints[:i]; i == 0 {
 				tx.reads = nil
+				tx.readMemory.Release()
 			}
 		default:
 			tx.progress, tx.failed, tx.savepoints = saved.progress, false, tx.savepoints[:i+1]

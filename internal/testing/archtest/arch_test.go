@@ -19,7 +19,7 @@ import (
 const module = "github.com/aergo-git/aergo-git/"
 
 // allowed lists, for each package, the packages of ours that it may import.
-// decimal, internal/base/activity, internal/base/fault, internal/base/atomicfile, internal/base/gcpace, internal/base/health, internal/base/jsontext, internal/base/lazyregexp, internal/base/memo and internal/base/slicesx are open to all. A package that is not listed fails the test:
+// decimal, internal/base/activity, internal/base/fault, internal/base/atomicfile, internal/base/gcpace, internal/base/health, internal/base/jsontext, internal/base/lazyregexp, internal/base/membudget, internal/base/memo and internal/base/slicesx are open to all. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
 	"decimal":                             "",
@@ -31,8 +31,9 @@ var allowed = map[string]string{
 	"internal/base/gcpace":                "",
 	"internal/base/gcpace/delay":          "internal/base/gcpace",
 	"internal/base/health":                "",
+	"internal/base/membudget":             "internal/base/fairshare",
 	"internal/testing/drill":              "",
-	"internal/base/activity":              "",
+	"internal/base/activity":              "internal/base/fairshare",
 	"internal/base/goarg":                 "",
 	"internal/base/memo":                  "",
 	"internal/base/portable":              "",
@@ -56,7 +57,7 @@ var allowed = map[string]string{
 	"objectstore/storetest":               "objectstore internal/testing/tier",
 	"internal/base/tracking":              "objectstore/object",
 	"internal/base/prolly":                "objectstore/object internal/base/wire",
-	"internal/engine/sqlite":              "",
+	"internal/engine/sqlite":              "internal/base/fairshare",
 	"internal/engine/wasm":                "",
 	"internal/engine/sqlvalue":            "",
 	"internal/engine/affinity":            "",
@@ -153,10 +154,10 @@ var allowed = map[string]string{
 	"internal/engine/sqltext":             "internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/server/postgres/advisory":   "internal/engine/pgvalue",
 	"internal/server/postgres/pgcatalog":  "internal/engine/aergosql internal/engine/pgvalue internal/engine/sqlfunc internal/engine/sqlite internal/engine/sqltype internal/engine/sqlvalue internal/server/postgres/pgschema internal/server/postgres/pgsql sqlcontract",
-	"internal/server/postgres/pgclient":   "branch internal/base/txlock internal/engine/pgvalue internal/engine/sqlvalue internal/server/gateway internal/server/gateway/preview internal/server/sqlsession internal/server/auth/token keys ledger objectstore repo sqlcontract",
+	"internal/server/postgres/pgclient":   "internal/base/fairshare internal/engine/aergosql branch internal/base/txlock internal/engine/pgvalue internal/engine/sqlvalue internal/server/gateway internal/server/gateway/preview internal/server/sqlsession internal/server/auth/token keys ledger objectstore repo sqlcontract",
 	"internal/server/postgres/pgcopy":     "internal/engine/pgvalue internal/server/postgres/pgsql",
 	"internal/server/postgres/pgschema":   "internal/engine/aergosql internal/engine/pgvalue internal/engine/sqltext internal/engine/sqltype internal/engine/sqlvalue internal/server/postgres/pgclient internal/server/postgres/pgsql internal/server/sqlsession objectstore repo sqlcontract",
-	"internal/server/postgres/pgsession":  "branch internal/base/txlock internal/engine/aergosql internal/engine/pgvalue internal/engine/sqlite internal/engine/sqltype internal/engine/sqlvalue internal/server/postgres/advisory internal/server/postgres/pgcatalog internal/server/postgres/pgclient internal/server/postgres/pgcopy internal/server/postgres/pgschema internal/server/postgres/pgsetting internal/server/postgres/pgsql internal/server/sqlsession ledger objectstore repo sqlcontract",
+	"internal/server/postgres/pgsession":  "internal/base/fairshare branch internal/base/txlock internal/engine/aergosql internal/engine/pgvalue internal/engine/sqlite internal/engine/sqltype internal/engine/sqlvalue internal/server/postgres/advisory internal/server/postgres/pgcatalog internal/server/postgres/pgclient internal/server/postgres/pgcopy internal/server/postgres/pgschema internal/server/postgres/pgsetting internal/server/postgres/pgsql internal/server/sqlsession ledger objectstore repo sqlcontract",
 	"internal/server/postgres/pgsetting":  "internal/base/wire internal/engine/pgvalue internal/engine/sqltype internal/engine/sqlvalue internal/server/sqlsession",
 	"internal/server/postgres/pgsql":      "internal/engine/aergosql internal/engine/pgvalue internal/engine/sqltype internal/engine/sqlvalue",
 	"internal/server/postgres/pgsqlite":   "internal/base/compatmode internal/server/postgres/pgsetting internal/engine/aergosql internal/engine/pgvalue internal/engine/plaindb internal/engine/sqlfunc internal/engine/sqlite internal/engine/sqltype internal/engine/sqlvalue internal/server/output/jsonview internal/server/postgres/pgclient internal/server/sqlsession sqlcontract internal/server/postgres/pgcatalog internal/server/postgres/pgcopy internal/server/postgres/pgschema",
@@ -235,7 +236,7 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no import rule yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"decimal": true, "internal/base/activity": true, "internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/gcpace": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/lazyregexp": true, "internal/base/memo": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
+		may := map[string]bool{"decimal": true, "internal/base/activity": true, "internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/gcpace": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/lazyregexp": true, "internal/base/membudget": true, "internal/base/memo": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
 		for _, p := range strings.Fields(rule) {
 			may[p] = true
 		}

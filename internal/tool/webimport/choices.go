@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -62,6 +63,11 @@ func (c choices) options(ctx context.Context, s *gateway.Session, fileName strin
 
 // prepare reads an upload, and plans its import. If only the plan fails, it returns the file with the error.
 func (s *server) prepare(ctx context.Context, session *gateway.Session, u upload, in choices) (*importer.File, error) {
+	parsed := membudget.HoldFor(ctx) // until the request ends, since the caller goes on with the file
+	if err := parsed.Await(ctx, int(max(unpackedSize(u.data), uint64(len(u.data))))*memoryPerByte); err != nil {
+		return nil, err
+	}
+
 	select {
 	case s.readers <- struct{}{}:
 		defer func() { <-s.readers }()

@@ -4,8 +4,9 @@ import "time"
 
 const (
 	// A workbook takes about ten times its unpacked size in memory, so few files are parsed at once.
-	maxUnpacked = 40 << 20
-	maxReaders  = 2
+	maxUnpacked   = 40 << 20
+	maxReaders    = 2
+	memoryPerByte = 10
 
 	// The oldest uploads make room for a new one. A page sends its file again if the server has dropped it.
 	maxUploads   = 256

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
@@ -41,32 +42,41 @@ func readUpload(r *http.Request) (upload, error) {
 	if r.ContentLength > edit.MaxImportBytes {
 		return upload{}, tooLarge
 	}
+	body := membudget.HoldFor(r.Context())
+	defer body.Release()
+	if err := body.Await(r.Context(), 2*bodySize(r)); err != nil { // the buffer grows by copying
+		return upload{}, err
+	}
 	data, err := io.ReadAll(io.LimitReader(r.Body, edit.MaxImportBytes+1))
 	switch {
 	case err != nil:
 		return upload{}, fault.New(fault.InvalidArgument, "Check your connection, and choose the file again.", "only a part of %s has arrived", name)
 	case len(data) > edit.MaxImportBytes:
 		return upload{}, tooLarge
-	case unpacksTooLarge(data):
+	case unpackedSize(data) > maxUnpacked:
 		return upload{}, fault.New(fault.ImportRefused, nextForLarge, "%s is compressed, and its contents are larger than %s", name, human.Size(maxUnpacked))
 	}
 	return upload{name: name, data: data}, nil
 }
 
-// unpacksTooLarge adds the sizes that a workbook declares. Package zip never reads more than these.
-func unpacksTooLarge(data []byte) bool {
+// bodySize returns the most bytes that the file of a request can have.
+func bodySize(r *http.Request) int {
+	if r.ContentLength < 0 {
+		return edit.MaxImportBytes
+	}
+	return int(r.ContentLength)
+}
+
+// unpackedSize adds the sizes that a workbook declares, as far as they matter for maxUnpacked. Package zip never reads more than these.
+func unpackedSize(data []byte) (size uint64) {
 	archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
-		return false // it is no workbook, or the importer will report the damage
+		return 0 // it is no workbook, or the importer will report the damage
 	}
-	room := uint64(maxUnpacked)
 	for _, f := range archive.File {
-		if f.UncompressedSize64 > room {
-			return true
-		}
-		room -= f.UncompressedSize64
+		size += min(f.UncompressedSize64, maxUnpacked+1)
 	}
-	return false
+	return size
 }
 
 // uploads keeps recent uploads. It is safe for concurrent use.

@@ -1,6 +1,7 @@
 package compiler
 
 import (
+	"context"
 	"encoding/binary"
 	"maps"
 	"slices"
@@ -17,7 +18,8 @@ import (
 // CompileAdhoc returns a copy of a contract that has ad-hoc statements as one more action. The action's name is their text, and
 // its parameters have no declared types. In dialect 2 the binder takes their types from args, so the result holds for all arguments
 // with the same [Signature]. Compiling stops when its work exceeds limit or [WorkLimit].
-func CompileAdhoc(c *ir.Contract, text string, args map[string]any, limit uint64) (with *ir.Contract, err error) {
+// The end of ctx and the memory budget of its client stop it with a local failure.
+func CompileAdhoc(ctx context.Context, c *ir.Contract, text string, args map[string]any, limit uint64) (with *ir.Contract, err error) {
 	s, err := aergosql.NewSourceIn(AdhocDialect(c, text), "statement", text)
 	if err != nil {
 		return nil, err
@@ -45,11 +47,16 @@ func CompileAdhoc(c *ir.Contract, text string, args map[string]any, limit uint64
 	if err := cc.openSchema(); err != nil {
 		return nil, err
 	}
+	cc.conn.Charge(ctx)
 	given := variables{}
 	for _, name := range names {
 		given[":"+name] = ir.ParameterType(args[name])
 	}
-	if err := cc.prepareAll(p.pending, given); err != nil {
+	err = cc.prepareAll(p.pending, given)
+	if stopped := cc.conn.Stopped(); stopped != nil { // err would blame the statement
+		return nil, stopped
+	}
+	if err != nil {
 		return nil, err
 	}
 	if err := cc.callsOf(a); err != nil {

@@ -90,7 +90,7 @@ type outcome struct {
 
 // run runs statements as bob, on a database with a hidden value.
 func run(t testing.TB, c *ir.Contract, text string, hidden int) outcome {
-	with, err := compiler.CompileAdhoc(c, text, nil, compiler.MaxWork)
+	with, err := compiler.CompileAdhoc(t.Context(), c, text, nil, compiler.MaxWork)
 	if err != nil {
 		return outcome{err.Error(), true}
 	}

@@ -79,17 +79,22 @@ func (o *opening) bind(functions []TableFunction, args []any) error {
 	}
 
 	schema := &querySchema{opening: o, functions: functions}
-	o.bound, o.refusal = sqltype.Bind(o.sql, sqltype.Env{Schema: schema, Param: func(written string, number int) sqltype.Type {
+	o.bound, o.refusal = sqltype.Bind(o.sql, sqltype.Env{Schema: schema, Cancelled: o.cancelled, Param: func(written string, number int) sqltype.Type {
 		return argumentType(argumentFor(args, written, number))
 	}})
 	if schema.err != nil {
 		return schema.err
+	}
+	if err := o.ctx.Err(); err != nil {
+		return err
 	}
 	if !o.bound.Extended {
 		return nil
 	}
 	return o.conn.defineHost()
 }
+
+func (o *opening) cancelled() bool { return o.ctx.Err() != nil }
 
 // argumentType returns the type that the binder assumes for an argument.
 func argumentType(v any) sqltype.Type {

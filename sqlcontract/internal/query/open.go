@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
@@ -47,13 +48,7 @@ func (e States) Open(ctx context.Context, now func() *Stored, past Past, sql str
 		err = with(func(on Source) error { return o.repeat(o.restrict(on), contract, key, args) })
 	}
 	if err == nil && o.prepared == nil {
-		if past.Load != nil {
-			past = past.Load()
-		}
-		if err = o.tablesAsOf(e, now, past); err == nil {
-			err = with(func(on Source) error { return o.open(o.restrict(on), past.Functions, args) })
-		}
-		if err == nil {
+		if err = o.openAnew(e, now, past, args, with); err == nil {
 			o.keep(key)
 		}
 	}
@@ -62,6 +57,22 @@ func (e States) Open(ctx context.Context, now func() *Stored, past Past, sql str
 		return nil, errors.Join(err, o.Close())
 	}
 	return &o.Rows, nil
+}
+
+// openAnew opens a query for which no reader has a prepared statement.
+func (o *opening) openAnew(e States, now func() *Stored, past Past, args []any, with func(open func(Source) error) error) error {
+	o.memory = membudget.HoldFor(o.ctx)
+	if err := o.memory.Await(o.ctx, aergosql.CountTokens(o.original)*membudget.PerBoundToken+len(o.original)); err != nil {
+		return err
+	}
+
+	if past.Load != nil {
+		past = past.Load()
+	}
+	if err := o.tablesAsOf(e, now, past); err != nil {
+		return err
+	}
+	return with(func(on Source) error { return o.open(o.restrict(on), past.Functions, args) })
 }
 
 // connect gives the query its connection: one that has read the first of these contracts before, or a new one.
@@ -102,6 +113,7 @@ func (o *opening) use(r *reader) {
 		o.attached, o.contracts = []string{r.contract.Name}, []string{r.contract.Name}
 	}
 	r.Limit(sqlite.LimitLength, maxQueryValue)
+	r.Charge(o.ctx)
 }
 
 // show makes the virtual tables of the connection read the queried state.
@@ -266,13 +278,16 @@ func (o *opening) allow(a sqlite.Action, object, schema string) sqlite.Verdict {
 func (o *opening) read(sql string) (*sqlite.Stmt, string, error) {
 	o.guarded = true
 	defer func() { o.guarded = false }()
-	return o.conn.Prepare(sql)
+	return o.conn.PrepareQuery(sql)
 }
 
 // prepare prepares the query. If the query names a table without its contract, it attaches the contract and tries again.
 func (o *opening) prepare() error {
 	for {
 		st, tail, err := o.read(o.bound.SQL)
+		if stopped := o.conn.Stopped(); stopped != nil && err != nil {
+			return stopped
+		}
 		if table, ok := missingTable(err); ok {
 			name, err := ContractOfTable(o.on, table)
 			if err == nil && slices.Contains(o.attached, name) {

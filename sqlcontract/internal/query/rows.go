@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
@@ -29,6 +30,7 @@ type Rows struct {
 	held    [][]any // rows of an Answer, after the current one
 	stream  Stream  // has the rows after those, or nil
 	changed int
+	memory  membudget.Hold // for its text and its types
 }
 
 // Result gives the answer as the rows of a query.
@@ -131,6 +133,7 @@ func (r *Rows) Err() error { return r.err }
 
 // Close frees the query. It may be called at any time and more than once.
 func (r *Rows) Close() error {
+	r.memory.Release()
 	if stream := r.stream; stream != nil {
 		r.stream = nil
 		return stream.Close()
@@ -140,7 +143,9 @@ func (r *Rows) Close() error {
 	if conn == nil {
 		return nil
 	}
-	if r.home == nil || conn.release() != nil {
+	stopped := conn.Stopped() != nil
+	conn.Discharge()
+	if r.home == nil || stopped || conn.release() != nil {
 		return conn.Close()
 	}
 	return r.home.put(conn)

@@ -12,3 +12,6 @@ func threadTime() time.Duration {
 	_ = unix.Getrusage(unix.RUSAGE_THREAD, &u) // zero is fine
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
+
+// threadID identifies the calling thread.
+func threadID() int64 { return int64(unix.Gettid()) }

@@ -96,6 +96,7 @@ type Host struct {
 	store *store // nil: only this disk has the ledgers
 
 	scans sync.Mutex // held by scan
+	pacer pacer
 
 	mu            sync.Mutex // guards the following fields
 	settings      Settings

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"runtime"
+	"sync/atomic"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -36,7 +37,8 @@ func (h *Host) Read(place string, key []byte) (gateway.Ledger, error) {
 func (l *lease) ledger(key []byte) (served gateway.Ledger, err error) {
 	served = gateway.Ledger{Producer: l.h.Key, Upload: l.beforeWrite, Charge: l.renew, Publish: l.beforePublish, Done: l.end}
 	if served.Repository, err = l.open(key); err == nil {
-		served.Closing = l.opened.retiring
+		served.Closing, served.Pause = l.opened.retiring, l.pause
+		served.Tenant, _, _ = split(l.place)
 	}
 	return served, err
 }
@@ -73,8 +75,10 @@ type lease struct {
 	opened   *openRepo           // nil: the repository was not opened
 	wrote    bool                // the request has begun to write
 
-	begun bool // the request is counted
-	began time.Duration
+	begun  bool // the request is counted
+	began  time.Duration
+	thread atomic.Int64  // that the request has locked, or 0
+	paced  time.Duration // the thread's time at its last pause
 }
 
 // Readable implements sync.Repository.
@@ -270,6 +274,8 @@ func (l *lease) begin() error {
 	}
 	runtime.LockOSThread()
 	l.begun, l.began = true, threadTime()
+	l.paced = l.began
+	l.thread.Store(threadID())
 	return nil
 }
 
@@ -278,6 +284,7 @@ func (l *lease) end() {
 		return
 	}
 	l.h.chargeCPU(l.place, l.client, threadTime()-l.began)
+	l.thread.Store(0)
 	runtime.UnlockOSThread()
 	if l.opened != nil {
 		l.h.unref(l.opened)

@@ -72,6 +72,8 @@ func (h *Host) charge(place string, who objectstore.Account) *answers.Busy {
 	if !h.checkQuota(place, who, int64(own.requests), int64(u.requests), int64(h.settings.Quota.Requests)) || !h.checkQuota(place, who, int64(own.cpu), int64(u.cpu), int64(h.settings.Quota.CPU)*int64(time.Second)) {
 		return &answers.Busy{After: u.since.Add(time.Minute).Sub(now), Why: fault.New(fault.TooManyRequests, "The host limits the load on the ledgers of each owner. Try again in a minute.", "you have used up your share of this owner's quota for one minute; the quota is %d requests and %v of CPU time", own.requests, own.cpu.Round(time.Millisecond))}
 	}
+	folder, _, _ := split(place)
+	h.pacer.noteRequest(folder, now)
 	u.requests++
 	own.requests++
 	u.by[who] = own

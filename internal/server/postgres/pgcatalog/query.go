@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -119,13 +121,24 @@ func (r *result) start(s *pgsql.Statement, args []any) error {
 			return err
 		}
 	}
-	bound, err := sqltype.Bind(s.SQL, sqltype.Env{Schema: r.conn, Param: func(_ string, n int) sqltype.Type { return typeOfArgument(args[n-1]) }})
+	ctx, tokens := r.conn.ctx, aergosql.CountTokens(s.SQL)
+	binding := membudget.HoldFor(ctx)
+	defer binding.Release()
+	if err := binding.Await(ctx, tokens*membudget.PerBoundToken); err != nil {
+		return err
+	}
+	cancelled := func() bool { return ctx.Err() != nil }
+	bound, err := sqltype.Bind(s.SQL, sqltype.Env{Schema: r.conn, Cancelled: cancelled, Param: func(_ string, n int) sqltype.Type { return typeOfArgument(args[n-1]) }})
+	if cancelled() {
+		return ctx.Err()
+	}
 	if err != nil {
 		return err
 	}
 	r.conn.Limit(sqlite.LimitLength, maxValue)
 	bounded := r.conn.BoundMemory(maxMemory, errMemory)
-	if r.statement, _, err = r.conn.Prepare(bound.SQL); err != nil {
+	r.conn.Charge(ctx)
+	if r.statement, _, err = r.conn.PrepareQuery(bound.SQL); err != nil {
 		return err
 	} else if !bounded {
 		r.conn.Limit(sqlite.LimitLength, min(maxValue, maxMemory/max(1, r.statement.Registers())))
@@ -175,6 +188,9 @@ func (r *result) Next() ([]any, error) {
 
 // explain returns the cause of an error of SQLite.
 func (r *result) explain(err error) error {
+	if stopped := r.conn.Stopped(); stopped != nil && err != nil {
+		return stopped
+	}
 	if e, is := errors.AsType[*sqlite.Error](err); is {
 		return cmp.Or(e.Err, r.conn.ctx.Err(), err)
 	}
@@ -186,6 +202,7 @@ func (r *result) Close() (err error) {
 	if r.conn = nil; conn == nil {
 		return nil
 	}
+	conn.Discharge()
 	if delete(c.open, r); c.idle != nil || len(conn.modules) > maxModules {
 		return conn.Close()
 	}

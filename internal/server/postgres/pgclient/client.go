@@ -65,6 +65,7 @@ type Client struct {
 
 	caller   *gateway.Caller // nil unless the user may only call on the branch
 	watch    watch
+	memory   memory
 	prepared map[string]*Prepared
 	cursors  []*Cursor
 	has      *Contracts
@@ -87,6 +88,7 @@ func (c *Client) Open(l gateway.Ledger, database string) error {
 		database = ""
 	}
 	c.prepared = map[string]*Prepared{}
+	c.memory = memory{work: c.Activity.Memory().Hold(), prepared: c.Activity.Memory().Hold()}
 	if c.caller, err = c.Gate.Caller(database); err != nil {
 		return err
 	} else if c.caller != nil {

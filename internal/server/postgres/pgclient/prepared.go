@@ -1,6 +1,11 @@
 package pgclient
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+)
 
 // maxPrepared is the size of all named prepared statements of a session, in bytes.
 const maxPrepared = 8 << 20
@@ -9,6 +14,7 @@ const maxPrepared = 8 << 20
 type Prepared struct {
 	Statement // nil if it is empty
 	Signature
+	Memory int // an estimate in bytes
 
 	size      int
 	announced bool     // columns is set
@@ -35,6 +41,12 @@ func (c *Client) Prepare(name string, st Statement, size int, declared []uint32)
 		if p.Signature, err = st.Prepare(declared); err != nil {
 			return err
 		}
+		p.Memory = p.size + aergosql.CountTokens(st.String())*membudget.PerParsedToken
+	}
+
+	c.forget(name)
+	if err := c.memory.prepared.Grow(p.Memory); err != nil {
+		return err
 	}
 	c.prepared[name] = p
 	return nil
@@ -51,12 +63,22 @@ func (c *Client) Prepared(name string) (*Prepared, error) {
 // Deallocate forgets a prepared statement.
 func (c *Client) Deallocate(name string) error {
 	_, err := c.Prepared(name)
-	delete(c.prepared, name)
+	c.forget(name)
 	return err
 }
 
+func (c *Client) forget(name string) {
+	if p := c.prepared[name]; p != nil {
+		c.memory.prepared.Shrink(c.memory.prepared.Size() - p.Memory)
+		delete(c.prepared, name)
+	}
+}
+
 // DeallocateAll forgets all prepared statements.
-func (c *Client) DeallocateAll() { clear(c.prepared) }
+func (c *Client) DeallocateAll() {
+	clear(c.prepared)
+	c.memory.prepared.Release()
+}
 
 // errOtherColumns has PostgreSQL's words, by which drivers know that they must prepare the statement again.
 var errOtherColumns = NewError("0A000", "cached plan must not change result type", "Prepare the statement again.")

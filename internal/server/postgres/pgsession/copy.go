@@ -9,7 +9,9 @@ import (
 
 	"github.com/sqlc-dev/oliphant/ast"
 
+	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
@@ -112,7 +114,9 @@ func (s *session) copyFrom(n *ast.CopyStmt, l *loader) (*pgclient.Result, error)
 	if s.refersToItself(l.table) {
 		scale = selfReferenceScale
 	}
-	in := f.NewReader(s.client.Peer.CopyIn(len(l.columns), valueFormat(f)))
+	l.data = batchReader{Reader: s.client.Peer.CopyIn(len(l.columns), valueFormat(f)), memory: membudget.HoldFor(s.client.Context())}
+	defer l.data.memory.Release()
+	in := f.NewReader(&l.data)
 	for {
 		fields, err := in.Read()
 		if err == io.EOF {
@@ -156,11 +160,26 @@ type loader struct {
 	table   *pgsql.Relation
 	columns []pgsql.Column
 	insert  string // the statement up to its rows
+	data    batchReader
 
 	query   *query // of the last batch
 	cells   []any
 	size    int
 	written int
+}
+
+// batchReader counts the data of the current batch against the client's memory budget.
+type batchReader struct {
+	io.Reader
+	memory membudget.Hold
+}
+
+func (r *batchReader) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if refusal := r.memory.Grow(n * membudget.PerByte); refusal != nil {
+		return 0, refusal
+	}
+	return n, err
 }
 
 func (l *loader) add(fields [][]byte, format int16) error {
@@ -185,7 +204,9 @@ func (l *loader) flush() (err error) {
 	}
 	_, written, err := l.session.run(l.query, l.cells)
 	l.cells, l.size, l.written = l.cells[:0], 0, l.written+written
+	l.data.memory.Release()
 	l.session.client.Progress()
+	fairshare.Pause(l.session.client.Context())
 	return err
 }
 

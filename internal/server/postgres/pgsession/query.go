@@ -7,6 +7,7 @@ import (
 
 	"github.com/sqlc-dev/oliphant/ast"
 
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
@@ -55,7 +56,7 @@ func (s *session) translate(q *query) error {
 	if filled, err := s.fill(q, now); filled || err != nil {
 		return err
 	} else if q.unparsed {
-		list, err := pgsql.Parse(q.Text)
+		list, err := pgsql.ParseFor(q.Text, s.client.Spend)
 		if err != nil {
 			return err
 		}
@@ -128,7 +129,7 @@ func (s *session) run(q *query, cells []any) (a *pgclient.Result, written int, e
 		a, written, err = s.start(q, cells)
 	}
 	if err == nil && (effects || t.Distinct > 0) {
-		a, err = finish(a, t)
+		a, err = s.finish(a, t)
 	}
 	if err == nil && effects {
 		err = s.sequences.After()
@@ -168,8 +169,8 @@ func (s *session) start(q *query, cells []any) (a *pgclient.Result, written int,
 }
 
 // finish runs a statement to its end, and checks [pgsql.Statement.Distinct].
-func finish(a *pgclient.Result, t *pgsql.Statement) (*pgclient.Result, error) {
-	rows, err := collect(a)
+func (s *session) finish(a *pgclient.Result, t *pgsql.Statement) (*pgclient.Result, error) {
+	rows, err := s.collect(a)
 	seen := map[string]bool{}
 	for i := 0; t.Distinct > 0 && i < len(rows); i++ {
 		key := fmt.Sprintf("%q", slicesx.Map(rows[i][len(t.Columns):], func(v any) string { return fmt.Sprint(v) }))
@@ -190,26 +191,18 @@ func finish(a *pgclient.Result, t *pgsql.Statement) (*pgclient.Result, error) {
 const maxCollected = 64 << 20
 
 // collect reads and closes a result.
-func collect(a *pgclient.Result) (rows [][]any, err error) {
+func (s *session) collect(a *pgclient.Result) (rows [][]any, err error) {
 	defer a.Close()
 	for size := 0; size <= maxCollected; {
 		row, err := a.Next()
 		if row == nil || err != nil {
 			return rows, err
 		}
-		rows, size = append(rows, row), size+slicesx.Sum(row, sizeOf)
+		bytes := membudget.OfValues(row)
+		if err := s.client.Spend(bytes); err != nil {
+			return nil, err
+		}
+		rows, size = append(rows, row), size+bytes
 	}
 	return nil, pgvalue.Errorf("54000", "a statement with side effects can return at most %d bytes", maxCollected)
-}
-
-// sizeOf estimates the memory of a value.
-func sizeOf(v any) int {
-	const overhead = 32
-	switch v := v.(type) {
-	case string:
-		return overhead + len(v)
-	case []byte:
-		return overhead + len(v)
-	}
-	return overhead
 }

@@ -65,7 +65,7 @@ func (s *session) parse(script string) ([]pgclient.Statement, error) {
 		p := pgsql.Parsed{Node: known.outline, Text: script}
 		return []pgclient.Statement{&statement{Parsed: p, session: s, query: &query{Parsed: p, shape: shape, unparsed: true}}}, nil
 	}
-	parsed, err := pgsql.Parse(script)
+	parsed, err := pgsql.ParseFor(script, s.client.Spend)
 	list := make([]pgclient.Statement, len(parsed))
 	for i, p := range parsed {
 		st := s.statementOf(p)

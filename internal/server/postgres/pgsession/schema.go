@@ -63,7 +63,7 @@ func (s *session) Run(sql string, args ...any) (rows [][]any, written int, err e
 	a, err := c.ResultOf("", nil, res)
 	if err != nil {
 		return nil, 0, err
-	} else if rows, err = collect(a); err == nil {
+	} else if rows, err = s.collect(a); err == nil {
 		written, err = res.RowsAffected()
 	}
 	return rows, written, err
@@ -76,7 +76,7 @@ func (s *session) Exec(p pgsql.Parsed) (rows [][]any, written int, err error) {
 	}
 	a, written, err := s.run(q, nil)
 	if err == nil {
-		rows, err = collect(a)
+		rows, err = s.collect(a)
 	}
 	return rows, written, err
 }

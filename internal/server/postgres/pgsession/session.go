@@ -15,8 +15,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -101,21 +99,8 @@ func (s *session) Ended(committed bool) {
 // maxTokens bounds the memory of a syntax tree.
 const maxTokens = 2 << 20
 
-// mostTokens counts words and signs. It also counts those in quotes, because only the scanner knows where they end.
-func mostTokens(script string) (n int) {
-	inWord := false
-	for _, b := range []byte(script) {
-		isLetter := b >= utf8.RuneSelf || unicode.IsLetter(rune(b)) || unicode.IsDigit(rune(b))
-		if b > ' ' && !(inWord && isLetter) {
-			n++
-		}
-		inWord = isLetter
-	}
-	return n
-}
-
 func (s *session) Split(script string) ([]pgclient.Statement, error) {
-	if len(script) > maxTokens && mostTokens(script) > maxTokens {
+	if len(script) > maxTokens && pgsql.MostTokens(script) > maxTokens {
 		return nil, pgclient.NewError("54000", fmt.Sprintf("a message can have at most %d words and signs of SQL", maxTokens), "Pass long values as parameters, and many rows with COPY.")
 	}
 	s.forget()

@@ -91,7 +91,7 @@ func (s *session) fetch(n *ast.FetchStmt) (*pgclient.Result, error) {
 }
 
 func (s *session) prepare(text string) error {
-	own, err := pgsql.Parse(strings.Clone(text)) // a part of the message would keep all of it in memory
+	own, err := pgsql.ParseFor(strings.Clone(text), s.client.Spend) // a part of the message would keep all of it in memory
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sqlc-dev/oliphant/ast"
 
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
@@ -47,6 +48,7 @@ func (t *translator) node(typ pgvalue.Sized, sql string, args ...*expr) *expr {
 	if t.budget -= len(sql) + len(args); t.budget < 0 {
 		check(errTooComplex)
 	}
+	t.charge(len(sql) + membudget.PerParsedToken)
 	return &expr{Sized: typ, sql: sql, args: args, volatile: slices.ContainsFunc(args, func(e *expr) bool { return e.volatile })}
 }
 

@@ -11,6 +11,9 @@ import (
 
 // from translates the entries of a FROM clause, and adds them to the scope.
 func (t *translator) from(list []*ast.Node, in *scope) (entries []string) {
+	if len(list) > maxChain { // each is compared with all before it, and SQLite joins far fewer
+		check(errTooComplex)
+	}
 	for i, n := range list {
 		s := t.source(n, in)
 		if in.add(s); i > 0 && keepsRight(n.GetJoinExpr()) { // in SQLite a comma is a join like the others

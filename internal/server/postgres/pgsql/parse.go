@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/sqlc-dev/oliphant"
@@ -13,6 +14,7 @@ import (
 	"github.com/sqlc-dev/oliphant/parser"
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 )
@@ -22,18 +24,30 @@ type Parsed struct {
 	*ast.Node
 	Text string
 
-	revisions map[int32]string // after AS OF, by the offset of the table's name
+	revisions map[int32]string      // after AS OF, by the offset of the table's name
+	spend     func(bytes int) error // see ParseFor; may be nil
 }
 
 // Parse reads the statements of a script. Besides PostgreSQL's grammar it takes AS OF 'revision' after a table.
 func Parse(script string) ([]Parsed, error) {
+	return ParseFor(script, func(int) error { return nil })
+}
+
+// ParseFor is Parse for a client. spend is told of the memory that parsing and translating need, and its error stops them.
+func ParseFor(script string, spend func(bytes int) error) ([]Parsed, error) {
 	if !utf8.ValidString(script) || strings.Contains(script, "\x00") {
 		return nil, pgvalue.Errorf("22021", `invalid byte sequence for encoding "UTF8"`)
+	}
+	if err := spend(MostTokens(script) * membudget.PerScannedToken); err != nil {
+		return nil, err
 	}
 	scanned, err := oliphant.Scan(script)
 	if err != nil {
 		return nil, syntaxError(script, err)
 	} else if err := checkTokens(script, scanned.Tokens); err != nil {
+		return nil, err
+	}
+	if err := spend(len(scanned.Tokens) * membudget.PerParsedToken); err != nil {
 		return nil, err
 	}
 	standard, revisions := cutRevisions(script, scanned.Tokens)
@@ -46,7 +60,7 @@ func Parse(script string) ([]Parsed, error) {
 	list, offsets := make([]Parsed, len(tree.Stmts)), slices.Sorted(maps.Keys(revisions))
 	for i, s := range tree.Stmts {
 		end := s.StmtLocation + cmp.Or(s.StmtLen, int32(len(script))-s.StmtLocation)
-		list[i] = Parsed{s.Stmt, script[s.StmtLocation:end], map[int32]string{}}
+		list[i] = Parsed{s.Stmt, script[s.StmtLocation:end], map[int32]string{}, spend}
 		for ; len(offsets) > 0 && offsets[0] < end; offsets = offsets[1:] {
 			if list[i].revisions[offsets[0]] = revisions[offsets[0]]; !list[i].HasData() && s.Stmt.GetDeclareCursorStmt() == nil && s.Stmt.GetCopyStmt().GetQuery() == nil {
 				return nil, errMisplacedAsOf
@@ -54,6 +68,19 @@ func Parse(script string) ([]Parsed, error) {
 		}
 	}
 	return list, nil
+}
+
+// MostTokens counts words and signs. It also counts those in quotes, because only the scanner knows where they end.
+func MostTokens(script string) (n int) {
+	inWord := false
+	for _, b := range []byte(script) {
+		isLetter := b >= utf8.RuneSelf || unicode.IsLetter(rune(b)) || unicode.IsDigit(rune(b))
+		if b > ' ' && !(inWord && isLetter) {
+			n++
+		}
+		inWord = isLetter
+	}
+	return n
 }
 
 // Part returns a statement inside this one, such as the query of a cursor.

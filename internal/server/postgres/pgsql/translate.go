@@ -96,7 +96,8 @@ type translator struct {
 	effects    int                     // counts the calls with effects
 	folding    error                   // the first from computing a constant; it fails the statement even if there are no rows
 	depth      int
-	budget     int // of bytes that expressions may still have
+	budget     int                   // of bytes that expressions may still have
+	spend      func(bytes int) error // see Parsed
 }
 
 type failure struct{ error }
@@ -152,7 +153,15 @@ func (t *translator) enter() func() {
 	if t.depth++; t.depth > maxDepth {
 		check(errTooComplex)
 	}
+	t.charge(0)
 	return func() { t.depth-- }
+}
+
+// charge counts memory of the translation, and stops it if the client has cancelled the statement or has no more memory.
+func (t *translator) charge(bytes int) {
+	if t.spend != nil {
+		check(t.spend(bytes))
+	}
 }
 
 // HasData reports whether a statement is one for Translate.
@@ -167,7 +176,7 @@ func Translate(c Catalog, p Parsed, declared []*pgvalue.Type) (s *Statement, err
 }
 
 func (t *translator) translate(p Parsed, declared []*pgvalue.Type) *Statement {
-	t.Params, t.revisions = slices.Clone(declared), p.revisions
+	t.Params, t.revisions, t.spend = slices.Clone(declared), p.revisions, p.spend
 	t.numberArguments(t.statement(p.Node))
 	if t.pasts < len(t.revisions) {
 		check(errMisplacedAsOf)

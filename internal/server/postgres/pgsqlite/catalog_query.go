@@ -47,9 +47,11 @@ func (c *session) queryCatalog(w wordList, args []any) (*pgclient.Result, error)
 	if err != nil {
 		return nil, err
 	}
+	c.catalog.Charge(c.Context())
+	defer c.catalog.Discharge()
 	st, columns, err := c.prepareCatalogQuery(w, t)
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(c.catalog.Stopped(), err)
 	}
 	defer func() { _ = st.Finalize() }()
 	if err := st.BindAll(t.args[:min(len(t.args), st.ParamCount())]...); err != nil {
@@ -67,7 +69,7 @@ func (c *session) queryCatalog(w wordList, args []any) (*pgclient.Result, error)
 	for {
 		row, err := read()
 		if err != nil {
-			return nil, pgclient.NewError("0A000", "this catalog query is not supported: "+err.Error(), "")
+			return nil, cmp.Or(c.catalog.Stopped(), pgclient.NewError("0A000", "this catalog query is not supported: "+err.Error(), ""))
 		}
 		if row == nil {
 			break

@@ -15,7 +15,9 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/compatmode"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsetting"
@@ -69,6 +71,9 @@ const maxScript = 1 << 20
 func (c *session) Split(script string) ([]pgclient.Statement, error) {
 	if len(script) > maxScript {
 		return nil, pgclient.NewError("54000", fmt.Sprintf("a statement can have at most %d bytes, without its parameters", maxScript), "Split the statement, or load the rows into a new contract: aergo import FILE")
+	}
+	if err := c.Spend(aergosql.CountTokens(script) * membudget.PerParsedToken); err != nil {
+		return nil, err
 	}
 	return slicesx.Map(split(script), func(text string) pgclient.Statement { return &statement{session: c, text: text} }), nil
 }

@@ -82,6 +82,8 @@ func (r *copyIn) next() error {
 	switch m := m.(type) {
 	case *pgproto3.CopyData:
 		r.data = m.Data
+	case *refusedMessage:
+		return m.err
 	case *pgproto3.CopyDone:
 		return cmp.Or(c.admit(), io.EOF) // the data may have taken a long time
 	case *pgproto3.CopyFail:

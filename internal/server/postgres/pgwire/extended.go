@@ -20,6 +20,9 @@ type portal struct {
 	executed         bool // an Execute has come
 }
 
+// memory estimates the bytes that the portal keeps. Its statement stays in memory even if the client deallocates it.
+func (p *portal) memory() int { return p.size + p.st.Memory }
+
 // extended answers a message of the extended protocol.
 func (c *session) extended(m pgproto3.FrontendMessage) error {
 	switch m := m.(type) {
@@ -95,8 +98,12 @@ func (c *session) bind(m *pgproto3.Bind) error {
 	if c.closePortal(m.DestinationPortal); len(c.portals) > pgclient.MaxOpen || len(c.portals) == pgclient.MaxOpen && st.OnlyReads { // one more for the statement that closes the others
 		return pgclient.ErrTooManyOpen
 	}
+	if err := c.portalMemory.Grow(p.memory()); err != nil {
+		return err
+	}
 	if st.OnlyReads {
 		if err := c.start(p); err != nil {
+			c.portalMemory.Shrink(c.portalMemory.Size() - p.memory())
 			return err
 		}
 	}
@@ -183,9 +190,14 @@ func (c *session) executePortal(m *pgproto3.Execute) error {
 }
 
 func (c *session) closePortal(name string) {
-	if p := c.portals[name]; p != nil && p.Result != nil {
+	p := c.portals[name]
+	if p == nil {
+		return
+	}
+	if p.Result != nil {
 		p.Close()
 	}
+	c.portalMemory.Shrink(c.portalMemory.Size() - p.memory())
 	delete(c.portals, name)
 }
 

@@ -24,6 +24,7 @@ import (
 	"github.com/xdg-go/scram"
 
 	"github.com/aergo-git/aergo-git/internal/base/activity"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
@@ -136,6 +137,8 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 	c.Activity = s.Gateway.Activity.Open(activity.Info{Protocol: activity.SQL, From: c.address}, c.Interrupt, end)
 	c.Process = uint32(c.Activity.Info().ID)
 	defer c.Activity.Close()
+	ctx = activity.With(ctx, c.Activity)
+	c.messageMemory, c.portalMemory = membudget.HoldFor(ctx), membudget.HoldFor(ctx)
 	start, err := c.begin()
 	if start == nil || err != nil {
 		return err
@@ -168,7 +171,7 @@ func (s *Server) serveUser(ctx context.Context, end func(), c *session, start *p
 		return err
 	}
 	defer leave()
-	c.SetMaxBodyLen(maxMessage)
+	c.limitMessages(maxMessage)
 	l := s.Ledger
 	if hosted != nil {
 		l, err = hosted.Open()

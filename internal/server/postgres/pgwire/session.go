@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
 )
 
@@ -26,8 +27,14 @@ type session struct {
 	findUser func(name string) (User, bool, error) // of the server, or of its ledger on a host
 	conn     net.Conn
 	address  string // of the client, as the gateway counts its slots
+	in       *bufio.Reader
 	out      *bufio.Writer
 	key      [4]byte // with it, another connection can cancel a query
+
+	message       io.LimitedReader // the part of the current message that the Backend has not read
+	maxBody       int
+	messageMemory membudget.Hold // see Receive
+	portalMemory  membudget.Hold
 
 	unread   []pgproto3.FrontendMessage // messages that were received ahead, see lookAhead
 	portals  map[string]*portal
@@ -45,6 +52,7 @@ func (s *Server) newSession(conn net.Conn) *session {
 // work runs fn within the limits of a statement, when the client's address has a free slot.
 func (c *session) work(ctx context.Context, fn func() error) error {
 	return c.Watch(ctx, func() (err error) {
+		fairshare.Pause(c.Context())
 		if c.Gate.Slot, err = c.server.Gateway.Acquire(c.Context(), c.address); err != nil {
 			return err
 		}
@@ -56,8 +64,9 @@ func (c *session) work(ctx context.Context, fn func() error) error {
 // attach begins the protocol on a connection.
 func (c *session) attach(conn net.Conn) {
 	c.conn, c.out = conn, bufio.NewWriterSize(&deadlineConn{Conn: conn}, 128<<10)
-	c.Backend = pgproto3.NewBackend(conn, c.out)
-	c.SetMaxBodyLen(maxLogin)
+	c.in = bufio.NewReaderSize(conn, 8<<10)
+	c.message = io.LimitedReader{R: c.in}
+	c.limitMessages(maxLogin)
 }
 
 // deadlineConn is a connection whose writes fail if the client does not read in time.
@@ -122,7 +131,7 @@ func (c *session) receive() (pgproto3.FrontendMessage, error) {
 		err = c.refuse("54000", fmt.Sprintf("a message can have at most %d bytes", maxMessage), "")
 		// A client reads the error only after it has sent the whole message.
 		_ = c.conn.SetReadDeadline(time.Now().Add(discardTimeout))
-		_, _ = io.CopyN(io.Discard, c.conn, int64(long.ActualBodyLen))
+		_, _ = io.CopyN(io.Discard, c.in, int64(long.ActualBodyLen))
 	}
 	return m, err
 }
@@ -193,6 +202,7 @@ func (c *session) run(ctx context.Context) error {
 	}
 	skip := false // after an error, until Sync
 	for {
+		c.releaseMessages()
 		m, err := c.nextMessage()
 		if err != nil {
 			return err
@@ -218,6 +228,10 @@ func (c *session) run(ctx context.Context) error {
 				return err
 			}
 		case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail: // of a COPY that has failed
+		case *refusedMessage:
+			if m.simple || !skip && !m.ofCopy {
+				done, err = m.simple, m.err
+			}
 		case *pgproto3.FunctionCall:
 			done, err = true, pgclient.NewError("0A000", "the fast-path interface for function calls is not supported", "")
 		default:

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/repo"
@@ -96,7 +97,7 @@ func (c *Conn) attach(t Target) (err error) {
 		return cmp.Or(err, failed)
 	}
 	conn.Limit(sqlite.LimitLength, maxValue)
-	conn.SetProgress(10_000, func() bool { return c.ctx != nil && c.ctx.Err() != nil })
+	conn.SetProgress(10_000, func() bool { return c.refusedRows != nil || c.ctx != nil && c.ctx.Err() != nil })
 	conn.SetAuthorizer(c.authorize)
 	if !c.AsMain {
 		err = conn.SetName(c.Name)
@@ -116,6 +117,7 @@ func (c *Conn) Run(ctx context.Context, t Target, sql string, args ...any) (res 
 		return res, err
 	}
 	c.ctx = ctx
+	c.conn.Charge(ctx)
 	c.owner.Busy()
 	defer c.owner.Rest()
 	defer func() { c.ctx = nil }()
@@ -165,6 +167,12 @@ func (c *Conn) run(t Target, s *statement) (res Result, err error) {
 		c.noteSchema(s.tables...)
 	}
 	res, err = c.step(s)
+	if c.refusedRows != nil {
+		res, err = Result{}, errors.Join(c.refusedRows, s.Reset())
+	}
+	if fault.IsOverBudget(err) { // the statement may have left a part of its changes
+		err = errors.Join(err, c.conn.Rollback())
+	}
 	if c.open && !c.conn.InTransaction() { // by OR ROLLBACK, an interrupt or a full disk
 		c.abort(fault.New(fault.TransactionAborted, "ROLLBACK;", "an earlier error has rolled the transaction back"))
 	}
@@ -188,6 +196,8 @@ func keepsRows(err error) bool {
 // step runs a statement to its end. Only the last query of a script stops at its first row.
 func (c *Conn) step(s *statement) (res Result, err error) {
 	var answer sqlcontract.Answer
+	returned := membudget.HoldFor(c.ctx)
+	defer returned.Release()
 	for size := 0; !s.streaming; {
 		row, err := s.Step()
 		if err != nil {
@@ -200,6 +210,10 @@ func (c *Conn) step(s *statement) (res Result, err error) {
 		answer.Rows, s.streaming = append(answer.Rows, s.Row()), !s.writes
 		for i := range s.ColumnCount() {
 			size += cellSize + len(s.ColumnView(i))
+		}
+		if err := returned.Resize(size); err != nil {
+			s.streaming = false
+			return res, errors.Join(err, s.Reset())
 		}
 		if size > maxReturned { // SQLite has made all changes already
 			return res, errors.Join(fault.New(fault.TransactionLimit, "Return fewer rows.", "the statement returns more than %d MiB", maxReturned>>20), s.Reset(), c.conn.Rollback())
@@ -240,6 +254,7 @@ func (r *stream) Next() ([]any, error) {
 		return nil, err
 	}
 	r.c.ctx = r.ctx
+	r.c.conn.Charge(r.ctx)
 	defer func() { r.c.ctx = nil }()
 	r.c.owner.Busy()
 	defer r.c.owner.Rest()

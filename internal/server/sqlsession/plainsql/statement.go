@@ -54,7 +54,7 @@ func (c *Conn) prepare(sql string) (*statement, error) {
 	_, n := aergosql.Next(text)
 	s := &statement{conn: c.conn, sql: sql, tail: tail, verb: aergosql.Fold(text[:n])}
 	c.preparing, c.refusal = s, nil
-	st, rest, err := c.conn.Prepare(text)
+	st, rest, err := c.conn.PrepareQuery(text)
 	if c.preparing = nil; err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -26,6 +27,9 @@ type transaction struct {
 	lock    txlock.Key
 	base    objectstore.Hash // the state at its first write
 	written *plaindb.Written // nil until then
+
+	rowMemory   membudget.Hold // for the changed rows, which the commit reads into memory
+	refusedRows error          // why rowMemory could not grow
 }
 
 // InTransaction reports whether the client has begun a transaction and not ended it.
@@ -38,6 +42,13 @@ func (c *Conn) InTransaction() bool {
 func (c *Conn) changed(ch *sqlite.Change) {
 	if c.written != nil && ch.DB != "temp" {
 		c.written.Row(ch)
+		c.chargeRow(ch)
+	}
+}
+
+func (c *Conn) chargeRow(ch *sqlite.Change) {
+	if c.rowMemory.Account() != nil && c.refusedRows == nil {
+		c.refusedRows = c.rowMemory.Grow(ch.Size() * membudget.PerByte)
 	}
 }
 
@@ -108,6 +119,7 @@ func (c *Conn) beginWrite(t Target) error {
 	}
 	if err == nil {
 		f.writer, c.base, c.written = c, f.version.Rows.Root(), plaindb.NewWritten(f.version.Schema)
+		c.rowMemory = membudget.HoldFor(c.ctx)
 	}
 	return err
 }
@@ -170,6 +182,7 @@ func (c *Conn) end() error {
 		c.file.mu.Unlock()
 	}
 	c.owner.Release()
+	c.rowMemory.Release()
 	c.transaction = transaction{owner: c.owner}
 	return err
 }

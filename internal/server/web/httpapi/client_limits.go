@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -69,6 +70,8 @@ func limitClient(ctx huma.Context, next func(huma.Context)) {
 			b.limit = maxJSON
 		}
 		b.discards = c.Member && r.Header.Get("Expect") == ""
+		b.budget = membudget.HoldFor(ctx.Context())
+		defer b.budget.Release()
 		defer func() { c.memory.Hold(c.sender, -b.held) }()
 		r.Body = b
 	}
@@ -83,7 +86,7 @@ func busy(why string) error {
 	return &sync.Busy{Why: fault.New(fault.TooManyRequests, "Try again in a moment.", "%s", why), After: time.Second}
 }
 
-// limitedBody is a request body. It counts against the shared memory limit until the response is sent.
+// limitedBody is a request body. It counts against the limit of its address and the server's memory budget until the response is sent.
 type limitedBody struct {
 	io.ReadCloser
 	c         *call
@@ -92,6 +95,7 @@ type limitedBody struct {
 	limit     int64       // bytes
 	came      int64       // bytes
 	held      int         // bytes of memory
+	budget    membudget.Hold
 	refused   bool
 	discards  bool // see Close
 
@@ -135,7 +139,11 @@ func (b *limitedBody) Read(p []byte) (n int, err error) {
 		refused = b.c.problem(busy("the server has too little free memory for your request"))
 	default:
 		b.held += memory
-		return n, err
+		overBudget := b.budget.Resize(b.held)
+		if overBudget == nil {
+			return n, err
+		}
+		refused = b.c.problem(overBudget)
 	}
 	b.refused = true
 	if !b.c.Hidden { // the headers would reveal that the ledger exists

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -39,6 +40,9 @@ func (v *visit) queryCSV(t Table, rows *sqlcontract.Rows) (string, error) {
 		}
 		if text.WriteString(textLine(row)); text.Len() > maxPageBytes {
 			return "", fault.New(fault.TooManyRequests, "The API has no such limit: /api/v1"+v.Place+"/query?format=csv&sql=…", "this download would have more than %d MB", maxPageBytes>>20)
+		}
+		if err := v.memory.Resize(text.Len() * membudget.PerByte); err != nil {
+			return "", err
 		}
 	}
 	return text.String(), rows.Err()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/clients"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/server/auth/sso"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
@@ -73,6 +74,8 @@ type visit struct {
 	names map[string]bool           // see isName
 	units map[string]aergosql.Units // by contract; see Amount
 	bytes int                       // see chargeBytes
+
+	memory membudget.Hold // for the values of the page, until the request ends
 
 	access *sqlcontract.Access // nil unless the visitor is restricted
 	reader string              // identifies the visitor and the read rules in the keys of caches
@@ -250,7 +253,7 @@ func cached(next http.Handler) http.Handler {
 // visit starts a visit to a ledger. place and rest are the parts of the escaped path.
 func (p *Pages) visit(ctx context.Context, s *gateway.Session, place, rest string) (v *visit, err error) {
 	v = &visit{
-		Context: ctx, Ledger: s.View.Ledger(), repo: s.View, served: s.Ledger, Options: p.Options, caches: p.caches,
+		Context: ctx, Ledger: s.View.Ledger(), repo: s.View, served: s.Ledger, Options: p.Options, caches: p.caches, memory: membudget.HoldFor(ctx),
 		Place: "/" + place, Account: s.Account, Address: p.Clone(place, s.View.Ledger().ID()),
 	}
 	rules, err := s.RulesAt()

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/host/horde"
@@ -37,7 +38,7 @@ func (v *visit) chargeBytes(values ...[]any) error {
 	if v.bytes > maxPageBytes {
 		return fault.New(fault.TooManyRequests, "Ask for fewer or shorter rows. The command aergo query gives all rows.", "this page would have more than %d MB", maxPageBytes>>20)
 	}
-	return nil
+	return v.memory.Resize(v.bytes * membudget.PerByte)
 }
 
 // hasRoomFor is chargeBytes for a list that can end early.

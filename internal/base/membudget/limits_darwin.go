@@ -1,0 +1,12 @@
+package membudget
+
+import "golang.org/x/sys/unix"
+
+// systemLimit returns the machine's memory.
+func systemLimit(int64) int64 {
+	bytes, err := unix.SysctlUint64("hw.memsize")
+	if err != nil {
+		return unlimited
+	}
+	return int64(bytes)
+}
