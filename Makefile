@@ -169,6 +169,11 @@ kills: ## the machine that writes to an S3 engine is killed and replaced, KILLS 
 drill: build ## four validators under load meet the failures of the runbook, and promtool fires each alert; some minutes
 	AERGO_REQUIRE_JUDGES=1 AERGO_DRILL=$(CURDIR)/bin/aergo go test -count=1 -timeout 30m -v ./internal/testing/drill
 
+.PHONY: overload
+OVERLOAD ?= 1m
+overload: build ## one owner overloads a host that has 1 GB, for OVERLOAD; prints the p99 of another owner's calls; Linux
+	AERGO_OVERLOAD=$(CURDIR)/bin/aergo AERGO_OVERLOAD_TIME=$(OVERLOAD) go test -count=1 -timeout 1h -v ./internal/testing/overload
+
 # Go shrinks each new input for a minute unless told otherwise, and that minute
 # counts as fuzzing.
 FUZZTIME ?= 10s

@@ -46,6 +46,8 @@ type Conn struct {
 
 	charge              *charge // nil unless it works for a client, see Charge
 	preparing, stepping bool    // SQLite is compiling or running a statement
+	inExec              bool    // that statement may be a ROLLBACK, which no charge must stop
+	longQuery           bool    // see PrepareQuery
 
 	// failure is the error or panic of a callback.
 	// Invariant: nil between calls; the method that called SQLite takes it.
@@ -137,7 +139,8 @@ func (c *Conn) open(path string, o Options) error {
 		}
 	}
 	// Plans must not depend on sampled content.
-	c.disableOptimizations(optimizerStat4)
+	sqlite3.Xsqlite3_test_control(c.tls, sqlite3.SQLITE_TESTCTRL_OPTIMIZATIONS,
+		libc.VaList(c.out, c.db, int32(optimizerStat4)))
 	if !o.NoPreupdate {
 		c.hooked = true
 		c.change.c = c
@@ -167,27 +170,6 @@ func (c *Conn) open(path string, o Options) error {
 // optimizerStat4 is the bit of SQLITE_TESTCTRL_OPTIMIZATIONS for plans by sampled content
 // (SQLITE_Stat4 in sqliteInt.h).
 const optimizerStat4 = 0x00000800
-
-// optimizerFactorOutConstants is the bit for computing each constant once, before a statement's loops (SQLITE_FactorOutConst).
-const optimizerFactorOutConstants = 0x00000008
-
-// longQuery is the length in bytes from which PrepareQuery avoids quadratic time. A shorter text needs some milliseconds at most.
-const longQuery = 16 << 10
-
-// PrepareQuery is Prepare for a statement that pays no gas. SQLite compares each constant with all earlier ones, to compute equal ones once,
-// and that takes quadratic time. So a long statement does without it, and has the same results but other steps.
-func (c *Conn) PrepareQuery(sql string) (*Stmt, string, error) {
-	if c.closed || len(sql) < longQuery {
-		return c.Prepare(sql)
-	}
-	c.disableOptimizations(optimizerStat4 | optimizerFactorOutConstants)
-	defer c.disableOptimizations(optimizerStat4)
-	return c.Prepare(sql)
-}
-
-func (c *Conn) disableOptimizations(mask int32) {
-	sqlite3.Xsqlite3_test_control(c.tls, sqlite3.SQLITE_TESTCTRL_OPTIMIZATIONS, libc.VaList(c.out, c.db, mask))
-}
 
 // config sets one boolean SQLITE_DBCONFIG and checks the result.
 func (c *Conn) config(op, value int32) error {
@@ -232,6 +214,10 @@ func (c *Conn) Close() error {
 // Exec runs all statements of sql and ignores their rows. It stops at the first error, whose
 // Offset counts from the start of sql.
 func (c *Conn) Exec(sql string) error {
+	outer := c.inExec
+	c.inExec = true
+	defer func() { c.inExec = outer }()
+
 	for rest := sql; rest != ""; {
 		s, tail, err := c.prepare(rest, 0)
 		if err == nil && s != nil {
@@ -335,10 +321,14 @@ func (c *Conn) setProgress(everyVMSteps int, fn func() (stop bool), compiling bo
 func progressCallback(_ *libc.TLS, user uintptr) (stop int32) {
 	c := deref[Conn](user)
 	defer c.caught("progress handler", &stop, 1)
-	if compiling := deref[sqlite3.Tsqlite3](c.db).FpParse != 0; compiling != c.compiling {
+	parser := deref[sqlite3.Tsqlite3](c.db).FpParse
+	if parser != 0 && c.longQuery {
+		stopFactoring(parser)
+	}
+	if compiling := parser != 0; compiling != c.compiling {
 		return 0
 	}
-	if c.charge != nil && c.charge.progress() {
+	if c.charge != nil && !c.inExec && c.charge.progress() {
 		return 1
 	}
 	if c.progress != nil && c.progress() {

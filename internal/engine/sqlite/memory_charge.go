@@ -58,7 +58,7 @@ type charge struct {
 
 // Charge counts the connection's memory against the budget of ctx, from now until Discharge. A statement that exceeds the budget fails with its
 // refusal. The end of ctx stops the compiling of statements, and long ones pause for other clients, see [fairshare.Pause]. Calling Charge
-// again for the same client keeps the count.
+// again for the same client keeps the count. Exec is for the caller's own statements, and is never stopped.
 func (c *Conn) Charge(ctx context.Context) { c.startCharge(ctx, false) }
 
 // ChargeValues is Charge for a connection whose cache serves other clients, too. Only large allocations count, and statements do not pause.
@@ -109,16 +109,17 @@ func chargeAllocation(tls *libc.TLS, from, to int32) bool {
 }
 
 func (h *charge) resize(from, to int32) bool {
-	c, grows := h.conn, to > from
-	if grows && c.preparing && h.ctx.Err() != nil {
+	c := h.conn
+	undoing := c.failure != nil && to <= largeAllocation // SQLite needs some memory to roll a failed statement back
+	canReport := c.preparing || c.stepping && !undoing
+	mayFail := to > from && canReport && !c.inExec
+	if mayFail && c.preparing && h.ctx.Err() != nil {
 		h.stop(h.ctx.Err())
 		return false
 	}
 
 	allocated := max(0, h.allocated+h.cost(to)-h.cost(from)) // it may free what it had before Charge
 	err := h.hold.Resize(allocated + h.row)
-	undoing := c.failure != nil && to <= largeAllocation // SQLite needs some memory to roll a failed statement back
-	mayFail := c.preparing || c.stepping && !undoing     // other calls cannot report a failure
 	if err != nil && allocated > h.allocated && mayFail {
 		h.stop(err)
 		return false

@@ -95,7 +95,7 @@ func (s *Stmt) Step() (row bool, err error) {
 	c.stepping = true
 	rc := s.step()
 	c.stepping = outer
-	if c.charge != nil {
+	if c.charge != nil && !c.inExec {
 		c.charge.noteStep(s, rc == sqlite3.SQLITE_ROW)
 	}
 	if c.failure != nil && (rc == sqlite3.SQLITE_ROW || rc == sqlite3.SQLITE_DONE) {

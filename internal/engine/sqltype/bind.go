@@ -115,7 +115,7 @@ func bind(sql string, env Env, parse func(*parser) func(*binder) *relation) (Bou
 	var result *relation
 	untilExact(func(exact *fractions) {
 		p := newParser(sql)
-		p.numbers = map[string]int{}
+		p.numbers, p.cancelled = map[string]int{}, env.Cancelled
 		b = newBinder(p, env, exact)
 		run := parse(p)
 		if p.end(); p.failed {

@@ -23,7 +23,8 @@ type parser struct {
 	numbers map[string]int
 	highest int // number of a parameter
 
-	outline *outline
+	outline   *outline
+	cancelled func() bool // see Env
 }
 
 func newParser(sql string) *parser { return &parser{sql: sql, tokens: aergosql.Split(sql)} }
@@ -70,7 +71,7 @@ func (p *parser) end() {
 
 // enter counts a level of nesting, which the caller ends with leave. It returns false after a failure.
 func (p *parser) enter() bool {
-	if p.depth++; p.depth > maxDepth {
+	if p.depth++; p.depth > maxDepth || p.cancelled != nil && p.cancelled() {
 		p.refuse(0, TooComplex, errTooComplex.What, errTooComplex.Advice)
 	}
 	return !p.failed

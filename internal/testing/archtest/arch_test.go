@@ -42,6 +42,7 @@ var allowed = map[string]string{
 	"internal/base/slicesx":               "",
 	"internal/base/jsontext":              "",
 	"internal/base/lazyregexp":            "",
+	"internal/testing/overload":           "",
 	"internal/testing/mergeoracle":        "",
 	"internal/testing/released":           "",
 	"internal/testing/seed":               "",

@@ -45,7 +45,7 @@ func (s contractSchema) Routine(_, name string) *sqltype.Routine {
 
 // env returns the conditions under which the contract's SQL is bound.
 func (c *compiler) env(site string) sqltype.Env {
-	return sqltype.Env{Schema: contractSchema{c.contract, c.old}, Replayed: true, Once: c.auth.Once, Migrates: c.old != nil, Site: site}
+	return sqltype.Env{Schema: contractSchema{c.contract, c.old}, Replayed: true, Once: c.auth.Once, Migrates: c.old != nil, Site: site, Cancelled: c.cancelled}
 }
 
 // noteUses moves the places of names into the source, and adds them to the contract's list.

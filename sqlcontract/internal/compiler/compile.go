@@ -91,6 +91,8 @@ type compiler struct {
 	workLimit uint64 // limit of work; 0: WorkLimit
 	longest   int    // bytes of the longest literal in the schema
 
+	cancelled func() bool // see sqltype.Env; may be nil
+
 	old *ir.Contract // previous version, when preparing a MIGRATION; else nil
 
 	linting bool          // see options

@@ -1,6 +1,7 @@
 package compiler
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"maps"
@@ -48,12 +49,13 @@ func CompileAdhoc(ctx context.Context, c *ir.Contract, text string, args map[str
 		return nil, err
 	}
 	cc.conn.Charge(ctx)
+	cc.cancelled = func() bool { return ctx.Err() != nil }
 	given := variables{}
 	for _, name := range names {
 		given[":"+name] = ir.ParameterType(args[name])
 	}
 	err = cc.prepareAll(p.pending, given)
-	if stopped := cc.conn.Stopped(); stopped != nil { // err would blame the statement
+	if stopped := cmp.Or(ctx.Err(), cc.conn.Stopped()); stopped != nil { // err would blame the statement
 		return nil, stopped
 	}
 	if err != nil {

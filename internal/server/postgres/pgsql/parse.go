@@ -33,6 +33,9 @@ func Parse(script string) ([]Parsed, error) {
 	return ParseFor(script, func(int) error { return nil })
 }
 
+// parserMemory is what the parser allocates for each byte of a script, since it expects a token in every fourth one.
+const parserMemory = 14
+
 // ParseFor is Parse for a client. spend is told of the memory that parsing and translating need, and its error stops them.
 func ParseFor(script string, spend func(bytes int) error) ([]Parsed, error) {
 	if !utf8.ValidString(script) || strings.Contains(script, "\x00") {
@@ -47,7 +50,7 @@ func ParseFor(script string, spend func(bytes int) error) ([]Parsed, error) {
 	} else if err := checkTokens(script, scanned.Tokens); err != nil {
 		return nil, err
 	}
-	if err := spend(len(scanned.Tokens) * membudget.PerParsedToken); err != nil {
+	if err := spend(len(scanned.Tokens)*membudget.PerParsedToken + len(script)*parserMemory); err != nil {
 		return nil, err
 	}
 	standard, revisions := cutRevisions(script, scanned.Tokens)

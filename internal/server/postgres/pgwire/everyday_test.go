@@ -56,10 +56,14 @@ func applicationPort(t testing.TB) (*repo.Repository, string) {
 }
 
 func applicationPortOf(t testing.TB, key crypto.Signer) (*repo.Repository, string) {
+	return applicationPortBehind(t, gateway.New(gateway.Options{}), key)
+}
+
+func applicationPortBehind(t testing.TB, g *gateway.Gateway, key crypto.Signer) (*repo.Repository, string) {
 	r, listener := succeeds(repo.Init(t.TempDir(), key, repo.Options{})), succeeds(net.Listen("tcp", "localhost:0"))
 	user := pgwire.User{Login: succeeds(token.NewLogin("secret")), Key: key, May: token.Token{Calls: []string{token.All}}.May, Schema: "public"}
 	server := pgwire.New(pgwire.Options{
-		Gateway: gateway.New(gateway.Options{}), Ledger: gateway.Ledger{Repository: r, Producer: key}, Name: "ledger",
+		Gateway: g, Ledger: gateway.Ledger{Repository: r, Producer: key}, Name: "ledger",
 		Log: slog.New(slog.NewTextHandler(t.Output(), nil)), User: func(string) (pgwire.User, bool, error) { return user, true, nil },
 	})
 	ended := make(chan error)

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"path"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -49,11 +50,12 @@ func (s *Server) newSession(conn net.Conn) *session {
 	return c
 }
 
-// work runs fn within the limits of a statement, when the client's address has a free slot.
+// work runs fn within the limits of a statement, when the client's address has a free slot. On a host it has slots for each owner, since
+// the applications of several owners may share an address.
 func (c *session) work(ctx context.Context, fn func() error) error {
 	return c.Watch(ctx, func() (err error) {
 		fairshare.Pause(c.Context())
-		if c.Gate.Slot, err = c.server.Gateway.Acquire(c.Context(), c.address); err != nil {
+		if c.Gate.Slot, err = c.server.Gateway.Acquire(c.Context(), path.Join(c.address, c.Gate.Tenant)); err != nil {
 			return err
 		}
 		defer c.Gate.Slot.Release()

@@ -117,7 +117,7 @@ func (c *Conn) Run(ctx context.Context, t Target, sql string, args ...any) (res 
 		return res, err
 	}
 	c.ctx = ctx
-	c.conn.Charge(ctx)
+	defer c.charge(ctx)()
 	c.owner.Busy()
 	defer c.owner.Rest()
 	defer func() { c.ctx = nil }()
@@ -146,6 +146,13 @@ func (c *Conn) Run(ctx context.Context, t Target, sql string, args ...any) (res 
 			return res, c.explain(err)
 		}
 	}
+}
+
+// charge counts the memory of the connection against the client's budget. That goes on after end, because temporary tables stay in memory.
+func (c *Conn) charge(ctx context.Context) (end func()) {
+	conn := c.conn
+	conn.Charge(ctx)
+	return func() { conn.Charge(context.WithoutCancel(ctx)) }
 }
 
 // run runs a statement whose arguments are bound.
@@ -254,7 +261,7 @@ func (r *stream) Next() ([]any, error) {
 		return nil, err
 	}
 	r.c.ctx = r.ctx
-	r.c.conn.Charge(r.ctx)
+	defer r.c.charge(r.ctx)()
 	defer func() { r.c.ctx = nil }()
 	r.c.owner.Busy()
 	defer r.c.owner.Rest()
