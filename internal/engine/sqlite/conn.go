@@ -321,11 +321,7 @@ func (c *Conn) setProgress(everyVMSteps int, fn func() (stop bool), compiling bo
 func progressCallback(_ *libc.TLS, user uintptr) (stop int32) {
 	c := deref[Conn](user)
 	defer c.caught("progress handler", &stop, 1)
-	parser := deref[sqlite3.Tsqlite3](c.db).FpParse
-	if parser != 0 && c.longQuery {
-		stopFactoring(parser)
-	}
-	if compiling := parser != 0; compiling != c.compiling {
+	if compiling := deref[sqlite3.Tsqlite3](c.db).FpParse != 0; compiling != c.compiling {
 		return 0
 	}
 	if c.charge != nil && !c.inExec && c.charge.progress() {

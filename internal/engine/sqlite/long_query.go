@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"context"
 	"runtime"
 
 	sqlite3 "modernc.org/sqlite/lib"
@@ -19,19 +20,25 @@ const (
 // may have many rows.
 const longQuery = 128 << 10
 
-// PrepareQuery is Prepare in linear time, for a connection that has a progress handler. A long statement has the same results as with Prepare, but
-// other steps. So never use it for a statement that pays gas.
+// PrepareQuery is Prepare without that quadratic time. A long statement has the same results as with Prepare, but other steps. So never use it for
+// a statement that pays gas.
 func (c *Conn) PrepareQuery(sql string) (*Stmt, string, error) {
 	if c.closed || len(sql) < longQuery {
 		return c.Prepare(sql)
 	}
 
-	db := deref[sqlite3.Tsqlite3](c.db)
-	usual := db.FnProgressOps
-	db.FnProgressOps, c.longQuery = 1, knowsFactoringBit // SQLite calls the handler at the beginning of each SELECT
-	defer func() { db.FnProgressOps, c.longQuery = usual, false }()
+	if c.charge == nil { // only a charge learns of allocations, and no other callback comes early enough in every statement
+		c.addCharge(context.Background(), false)
+		defer c.Discharge()
+	}
+	c.longQuery = knowsFactoringBit
+	defer func() { c.longQuery = false }()
 	return c.Prepare(sql)
 }
 
-// stopFactoring clears the bit in a running parser, as SQLite itself does for parts of a statement.
-func stopFactoring(parser uintptr) { *deref[uint16](parser + factoringOffset) &^= factoringBit }
+// stopFactoring clears the bit in the running parser, as SQLite itself does for parts of a statement.
+func (c *Conn) stopFactoring() {
+	if parser := deref[sqlite3.Tsqlite3](c.db).FpParse; parser != 0 {
+		*deref[uint16](parser + factoringOffset) &^= factoringBit
+	}
+}

@@ -75,7 +75,11 @@ func (c *Conn) startCharge(ctx context.Context, onlyValues bool) {
 	if c.closed || account == nil && ctx.Done() == nil {
 		return
 	}
-	c.charge = &charge{conn: c, ctx: ctx, hold: account.Hold(), onlyValues: onlyValues}
+	c.addCharge(ctx, onlyValues)
+}
+
+func (c *Conn) addCharge(ctx context.Context, onlyValues bool) {
+	c.charge = &charge{conn: c, ctx: ctx, hold: membudget.HoldFor(ctx), onlyValues: onlyValues}
 	charges.Store(c.tls, c.charge)
 	chargedConns.Add(1)
 }
@@ -110,6 +114,10 @@ func chargeAllocation(tls *libc.TLS, from, to int32) bool {
 
 func (h *charge) resize(from, to int32) bool {
 	c := h.conn
+	if c.longQuery {
+		c.stopFactoring()
+	}
+
 	undoing := c.failure != nil && to <= largeAllocation // SQLite needs some memory to roll a failed statement back
 	canReport := c.preparing || c.stepping && !undoing
 	mayFail := to > from && canReport && !c.inExec

@@ -17,7 +17,6 @@ func openForClient(t *testing.T) *Conn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	c.SetProgress(1000, func() bool { return false })
 	return c
 }
 

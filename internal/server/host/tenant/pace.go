@@ -16,8 +16,8 @@ const (
 	paceSlice = 5 * time.Millisecond
 	// activeTime is how long an owner counts as active after a request.
 	activeTime = time.Second
-	// maxPause keeps a pause far below the timeouts of statements and locks.
-	maxPause = 3 * time.Second
+	// maxPause keeps a pause below the server's timeouts for statements and locks.
+	maxPause = 10 * time.Second
 )
 
 // pacer divides the processors among the owners. The zero value is ready, and it is safe for concurrent use.

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 )
 
@@ -41,7 +42,8 @@ func ParseFor(script string, spend func(bytes int) error) ([]Parsed, error) {
 	if !utf8.ValidString(script) || strings.Contains(script, "\x00") {
 		return nil, pgvalue.Errorf("22021", `invalid byte sequence for encoding "UTF8"`)
 	}
-	if err := spend(MostTokens(script) * membudget.PerScannedToken); err != nil {
+	likelyTokens := aergosql.CountTokens(script) // SQLite's count, so that a script that is too large is not scanned in vain
+	if err := spend(MostTokens(script)*membudget.PerScannedToken + likelyTokens*membudget.PerParsedToken + len(script)*parserMemory); err != nil {
 		return nil, err
 	}
 	scanned, err := oliphant.Scan(script)
@@ -50,7 +52,7 @@ func ParseFor(script string, spend func(bytes int) error) ([]Parsed, error) {
 	} else if err := checkTokens(script, scanned.Tokens); err != nil {
 		return nil, err
 	}
-	if err := spend(len(scanned.Tokens)*membudget.PerParsedToken + len(script)*parserMemory); err != nil {
+	if err := spend(max(0, len(scanned.Tokens)-likelyTokens) * membudget.PerParsedToken); err != nil {
 		return nil, err
 	}
 	standard, revisions := cutRevisions(script, scanned.Tokens)
