@@ -56,6 +56,8 @@ type Client struct {
 	Dialect Dialect
 	Log     *slog.Logger
 
+	Oversized Oversized
+
 	SQL       sqlsession.Session
 	ReadOnly  bool // READ ONLY is the default
 	More      bool // further statements may follow the running one before its batch ends
@@ -66,6 +68,7 @@ type Client struct {
 	caller   *gateway.Caller // nil unless the user may only call on the branch
 	watch    watch
 	memory   memory
+	turn     turn
 	prepared map[string]*Prepared
 	cursors  []*Cursor
 	has      *Contracts

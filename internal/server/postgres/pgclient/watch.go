@@ -107,8 +107,6 @@ func (w *watch) close() {
 	}
 }
 
-func (c *Client) yield(ctx context.Context) (resume func()) { return c.Gate.Slot.Yield(ctx) }
-
 // Interrupt ends the running statement, if there is one.
 func (c *Client) Interrupt() { c.watch.end(errCancelled) }
 

@@ -76,6 +76,7 @@ type Server struct {
 
 	connections *connections
 	shared      pgsession.Shared
+	oversized   pgclient.Oversized
 
 	mu       sync.Mutex
 	sessions map[uint32]*session // by process id, which is what cancels a query
@@ -87,7 +88,7 @@ func New(o Options) *Server {
 		o.TLS = o.TLS.Clone()
 		o.TLS.NextProtos = []string{"postgresql"}
 	}
-	return &Server{Options: o, sessions: map[uint32]*session{}, connections: newConnections(cmp.Or(o.Sessions, defaultSessions))}
+	return &Server{Options: o, sessions: map[uint32]*session{}, connections: newConnections(cmp.Or(o.Sessions, defaultSessions)), oversized: pgclient.NewOversized()}
 }
 
 // Serve answers the clients of a listener until ctx ends.

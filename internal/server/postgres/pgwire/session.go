@@ -45,22 +45,27 @@ type session struct {
 
 func (s *Server) newSession(conn net.Conn) *session {
 	c := &session{server: s, findUser: s.User, address: fairshare.Client(conn.RemoteAddr().String()), portals: map[string]*portal{}}
-	c.Peer, c.Log, c.LedgerName = c, s.Log, s.Name
+	c.Peer, c.Log, c.LedgerName, c.Oversized = c, s.Log, s.Name, s.oversized
 	c.attach(direct(conn))
 	return c
 }
 
-// work runs fn within the limits of a statement, when the client's address has a free slot. On a host it has slots for each owner, since
-// the applications of several owners may share an address.
+// work runs fn within the limits of a statement, and within its owner's share of the processors.
 func (c *session) work(ctx context.Context, fn func() error) error {
-	return c.Watch(ctx, func() (err error) {
+	return c.Watch(ctx, func() error {
 		fairshare.Pause(c.Context())
-		if c.Gate.Slot, err = c.server.Gateway.Acquire(c.Context(), path.Join(c.address, c.Gate.Tenant)); err != nil {
-			return err
-		}
-		defer c.Gate.Slot.Release()
-		return fn()
+		return c.InTurn(func() error { return c.inSlot(fn) })
 	})
+}
+
+// inSlot runs fn when the client's address has a free slot. On a host it has slots for each owner, since the applications of several owners may
+// share an address.
+func (c *session) inSlot(fn func() error) (err error) {
+	if c.Gate.Slot, err = c.server.Gateway.Acquire(c.Context(), path.Join(c.address, c.Gate.Tenant)); err != nil {
+		return err
+	}
+	defer c.Gate.Slot.Release()
+	return fn()
 }
 
 // attach begins the protocol on a connection.
