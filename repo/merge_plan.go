@@ -264,7 +264,7 @@ func (r *Repository) planWhole(ctx context.Context, by signer, res MergeResult, 
 		return res, err
 	}
 	defer d.Abort()
-	d.Session().ChargeTo(ctx)
+	d.ChargeTo(ctx)
 	d.Session().LiftLimits()
 	res.Target, res.head = d.Parent().ID, d.Head()
 

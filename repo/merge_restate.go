@@ -74,7 +74,7 @@ func (r *Repository) planRestating(ctx context.Context, by signer, first MergeRe
 		return res, merge.Script{}, err
 	}
 	defer d.Abort()
-	d.Session().ChargeTo(ctx)
+	d.ChargeTo(ctx)
 	res.Target, res.head = d.Parent().ID, d.Head()
 
 	if picks == nil {

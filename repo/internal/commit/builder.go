@@ -2,6 +2,7 @@ package commit
 
 import (
 	"cmp"
+	"context"
 	"crypto"
 	"errors"
 	"time"
@@ -66,6 +67,7 @@ type Builder struct {
 	lane   *lane
 	unlock func()
 	ended  bool
+	client context.Context // see ChargeTo; may be nil
 
 	directory objectstore.Hash // the directory block whose permissions hold
 	offer     uint64
@@ -220,6 +222,9 @@ func (b *Builder) open(at int64) error {
 	}
 	b.session, b.guard, b.rules = s, nil, ruleChanges{}
 	s.Observe(b.spec.Observer)
+	if b.client != nil {
+		s.ChargeTo(b.client)
+	}
 	return nil
 }
 
@@ -236,6 +241,12 @@ func (b *Builder) next(parent branch.Block, at time.Time) error {
 
 // Session executes the transactions of the block. Only the Builder seals, commits and rolls it back.
 func (b *Builder) Session() *sqlcontract.Session { return b.session }
+
+// ChargeTo is [sqlcontract.Session.ChargeTo] for a block of one client. It also holds after Restart and Continue.
+func (b *Builder) ChargeTo(ctx context.Context) {
+	b.client = ctx
+	b.session.ChargeTo(ctx)
+}
 
 // Parent returns the first parent of the block.
 func (b *Builder) Parent() branch.Block { return b.parent }
@@ -334,6 +345,9 @@ func (b *Builder) Continue(record *branch.MergeRecord) (*Builder, error) {
 		return nil, fault.New(fault.BranchChanged, "Run the command again.", "branch %s got another block meanwhile, so the block of this command was not stored", spec.Branch.Name)
 	}
 	next.writes = b.writes
+	if b.client != nil {
+		next.ChargeTo(b.client)
+	}
 	return next, nil
 }
 
