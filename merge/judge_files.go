@@ -59,7 +59,8 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 
 	departs := !isSame
 	if isOpen := len(merged.Conflicts)+len(merged.Obstacles) > 0; isOpen { // the replay may have combined what the merge would ask about
-		departs = merged.FollowsRows || j.hasRestated
+		skipsCommit := slices.ContainsFunc(f.steps, func(e *step) bool { return e.isKnown })
+		departs = merged.FollowsRows || j.hasRestated || skipsCommit && !isSame
 	}
 	switch {
 	case len(problems) > 0:

@@ -44,6 +44,11 @@ type Conn struct {
 	vfs    uintptr // a countingVFS, or 0
 	space  space
 
+	charge              *charge // nil unless it works for a client, see Charge
+	preparing, stepping bool    // SQLite is compiling or running a statement
+	inExec              bool    // that statement may be a ROLLBACK, which no charge must stop
+	longQuery           bool    // see PrepareQuery
+
 	// failure is the error or panic of a callback.
 	// Invariant: nil between calls; the method that called SQLite takes it.
 	failure error
@@ -185,6 +190,7 @@ func (c *Conn) Close() error {
 		return nil
 	}
 	c.closed = true
+	c.Discharge()
 	for c.stmts != nil {
 		c.stmts.finalize()
 	}
@@ -208,6 +214,10 @@ func (c *Conn) Close() error {
 // Exec runs all statements of sql and ignores their rows. It stops at the first error, whose
 // Offset counts from the start of sql.
 func (c *Conn) Exec(sql string) error {
+	outer := c.inExec
+	c.inExec = true
+	defer func() { c.inExec = outer }()
+
 	for rest := sql; rest != ""; {
 		s, tail, err := c.prepare(rest, 0)
 		if err == nil && s != nil {
@@ -313,6 +323,9 @@ func progressCallback(_ *libc.TLS, user uintptr) (stop int32) {
 	defer c.caught("progress handler", &stop, 1)
 	if compiling := deref[sqlite3.Tsqlite3](c.db).FpParse != 0; compiling != c.compiling {
 		return 0
+	}
+	if c.charge != nil && !c.inExec && c.charge.progress() {
+		return 1
 	}
 	if c.progress != nil && c.progress() {
 		return 1

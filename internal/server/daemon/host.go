@@ -28,6 +28,7 @@ import (
 // ServeHost serves all ledgers in the folder root until ctx ends.
 func ServeHost(ctx context.Context, c Config, root string, set tenant.Settings) error {
 	s := newServer(root, c)
+	s.manyOwners = true
 	return s.start(ctx, func() (service, error) {
 		h, err := tenant.Open(root, set, s.Log)
 		if err != nil {

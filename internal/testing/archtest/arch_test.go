@@ -18,8 +18,15 @@ import (
 
 const module = "github.com/aergo-git/aergo-git/"
 
+// openToAll has the packages that every other one may import.
+var openToAll = []string{
+	"decimal", "internal/base/activity", "internal/base/atomicfile", "internal/base/fault", "internal/base/gcpace", "internal/base/health",
+	"internal/base/jsontext", "internal/base/lazyregexp", "internal/base/membudget", "internal/base/memo", "internal/base/metadir",
+	"internal/base/notify", "internal/base/slicesx", "internal/base/tempdir",
+}
+
 // allowed lists, for each package, the packages of ours that it may import.
-// decimal, internal/base/activity, internal/base/fault, internal/base/atomicfile, internal/base/gcpace, internal/base/health, internal/base/jsontext, internal/base/lazyregexp, internal/base/memo, internal/base/slicesx and internal/base/tempdir are open to all. A package that is not listed fails the test:
+// Those of openToAll need no entry. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
 	"decimal":                             "",
@@ -31,8 +38,9 @@ var allowed = map[string]string{
 	"internal/base/gcpace":                "",
 	"internal/base/gcpace/delay":          "internal/base/gcpace",
 	"internal/base/health":                "",
+	"internal/base/membudget":             "internal/base/fairshare",
 	"internal/testing/drill":              "",
-	"internal/base/activity":              "",
+	"internal/base/activity":              "internal/base/fairshare",
 	"internal/base/goarg":                 "",
 	"internal/base/memo":                  "",
 	"internal/base/portable":              "",
@@ -42,6 +50,7 @@ var allowed = map[string]string{
 	"internal/base/jsontext":              "",
 	"internal/base/tempdir":               "",
 	"internal/base/lazyregexp":            "",
+	"internal/testing/overload":           "",
 	"internal/testing/mergeoracle":        "",
 	"internal/testing/released":           "",
 	"internal/testing/seed":               "",
@@ -57,7 +66,7 @@ var allowed = map[string]string{
 	"objectstore/storetest":               "objectstore internal/testing/tier",
 	"internal/base/tracking":              "objectstore/object",
 	"internal/base/prolly":                "objectstore/object internal/base/wire",
-	"internal/engine/sqlite":              "",
+	"internal/engine/sqlite":              "internal/base/fairshare",
 	"internal/engine/wasm":                "",
 	"internal/engine/sqlvalue":            "",
 	"internal/engine/affinity":            "",
@@ -155,10 +164,10 @@ var allowed = map[string]string{
 	"internal/engine/sqltext":             "internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/server/postgres/advisory":   "internal/engine/pgvalue",
 	"internal/server/postgres/pgcatalog":  "internal/engine/aergosql internal/engine/pgvalue internal/engine/sqlfunc internal/engine/sqlite internal/engine/sqltype internal/engine/sqlvalue internal/server/postgres/pgschema internal/server/postgres/pgsql sqlcontract",
-	"internal/server/postgres/pgclient":   "branch internal/base/txlock internal/engine/pgvalue internal/engine/sqlvalue internal/server/gateway internal/server/gateway/preview internal/server/sqlsession internal/server/auth/token keys ledger objectstore repo sqlcontract",
+	"internal/server/postgres/pgclient":   "internal/base/fairshare internal/engine/aergosql branch internal/base/txlock internal/engine/pgvalue internal/engine/sqlvalue internal/server/gateway internal/server/gateway/preview internal/server/sqlsession internal/server/auth/token keys ledger objectstore repo sqlcontract",
 	"internal/server/postgres/pgcopy":     "internal/engine/pgvalue internal/server/postgres/pgsql",
 	"internal/server/postgres/pgschema":   "internal/engine/aergosql internal/engine/pgvalue internal/engine/sqltext internal/engine/sqltype internal/engine/sqlvalue internal/server/postgres/pgclient internal/server/postgres/pgsql internal/server/sqlsession objectstore repo sqlcontract",
-	"internal/server/postgres/pgsession":  "branch internal/base/txlock internal/engine/aergosql internal/engine/pgvalue internal/engine/sqlite internal/engine/sqltype internal/engine/sqlvalue internal/server/postgres/advisory internal/server/postgres/pgcatalog internal/server/postgres/pgclient internal/server/postgres/pgcopy internal/server/postgres/pgschema internal/server/postgres/pgsetting internal/server/postgres/pgsql internal/server/sqlsession ledger objectstore repo sqlcontract",
+	"internal/server/postgres/pgsession":  "internal/base/fairshare branch internal/base/txlock internal/engine/aergosql internal/engine/pgvalue internal/engine/sqlite internal/engine/sqltype internal/engine/sqlvalue internal/server/postgres/advisory internal/server/postgres/pgcatalog internal/server/postgres/pgclient internal/server/postgres/pgcopy internal/server/postgres/pgschema internal/server/postgres/pgsetting internal/server/postgres/pgsql internal/server/sqlsession ledger objectstore repo sqlcontract",
 	"internal/server/postgres/pgsetting":  "internal/base/wire internal/engine/pgvalue internal/engine/sqltype internal/engine/sqlvalue internal/server/sqlsession",
 	"internal/server/postgres/pgsql":      "internal/engine/aergosql internal/engine/pgvalue internal/engine/sqltype internal/engine/sqlvalue",
 	"internal/server/postgres/pgsqlite":   "internal/base/compatmode internal/server/postgres/pgsetting internal/engine/aergosql internal/engine/pgvalue internal/engine/plaindb internal/engine/sqlfunc internal/engine/sqlite internal/engine/sqltype internal/engine/sqlvalue internal/server/output/jsonview internal/server/postgres/pgclient internal/server/sqlsession sqlcontract internal/server/postgres/pgcatalog internal/server/postgres/pgcopy internal/server/postgres/pgschema",
@@ -237,8 +246,8 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no import rule yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"decimal": true, "internal/base/activity": true, "internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/gcpace": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/lazyregexp": true, "internal/base/memo": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true, "internal/base/tempdir": true}
-		for _, p := range strings.Fields(rule) {
+		may := map[string]bool{}
+		for _, p := range append(strings.Fields(rule), openToAll...) {
 			may[p] = true
 		}
 		for _, f := range list {

@@ -104,6 +104,7 @@ type Host struct {
 	markExamined func()        // closes it once
 
 	freezes freezes
+	pacer   pacer
 
 	mu            sync.Mutex // guards the following fields
 	settings      Settings

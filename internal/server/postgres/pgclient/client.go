@@ -56,6 +56,8 @@ type Client struct {
 	Dialect Dialect
 	Log     *slog.Logger
 
+	Oversized Oversized
+
 	SQL       sqlsession.Session
 	ReadOnly  bool // READ ONLY is the default
 	More      bool // further statements may follow the running one before its batch ends
@@ -65,6 +67,8 @@ type Client struct {
 
 	caller   *gateway.Caller // nil unless the user may only call on the branch
 	watch    watch
+	memory   memory
+	turn     turn
 	prepared map[string]*Prepared
 	cursors  []*Cursor
 	has      *Contracts
@@ -87,6 +91,7 @@ func (c *Client) Open(l gateway.Ledger, database string) error {
 		database = ""
 	}
 	c.prepared = map[string]*Prepared{}
+	c.memory = memory{work: c.Activity.Memory().Hold(), prepared: c.Activity.Memory().Hold()}
 	if c.caller, err = c.Gate.Caller(database); err != nil {
 		return err
 	} else if c.caller != nil {

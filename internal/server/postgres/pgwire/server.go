@@ -24,6 +24,7 @@ import (
 	"github.com/xdg-go/scram"
 
 	"github.com/aergo-git/aergo-git/internal/base/activity"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
@@ -75,6 +76,7 @@ type Server struct {
 
 	connections *connections
 	shared      pgsession.Shared
+	oversized   pgclient.Oversized
 
 	mu       sync.Mutex
 	sessions map[uint32]*session // by process id, which is what cancels a query
@@ -86,7 +88,7 @@ func New(o Options) *Server {
 		o.TLS = o.TLS.Clone()
 		o.TLS.NextProtos = []string{"postgresql"}
 	}
-	return &Server{Options: o, sessions: map[uint32]*session{}, connections: newConnections(cmp.Or(o.Sessions, defaultSessions))}
+	return &Server{Options: o, sessions: map[uint32]*session{}, connections: newConnections(cmp.Or(o.Sessions, defaultSessions)), oversized: pgclient.NewOversized()}
 }
 
 // Serve answers the clients of a listener until ctx ends.
@@ -136,6 +138,8 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 	c.Activity = s.Gateway.Activity.Open(activity.Info{Protocol: activity.SQL, From: c.address}, c.Interrupt, end)
 	c.Process = uint32(c.Activity.Info().ID)
 	defer c.Activity.Close()
+	ctx = activity.With(ctx, c.Activity)
+	c.messageMemory, c.portalMemory = membudget.HoldFor(ctx), membudget.HoldFor(ctx)
 	start, err := c.begin()
 	if start == nil || err != nil {
 		return err
@@ -168,7 +172,7 @@ func (s *Server) serveUser(ctx context.Context, end func(), c *session, start *p
 		return err
 	}
 	defer leave()
-	c.SetMaxBodyLen(maxMessage)
+	c.limitMessages(maxMessage)
 	l := s.Ledger
 	if hosted != nil {
 		l, err = hosted.Open()
