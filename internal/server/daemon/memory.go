@@ -34,7 +34,7 @@ func (s *server) newBudget() (*membudget.Budget, error) {
 func sizeSetting(name, text string) (int64, error) {
 	bytes, valid := human.ParseSize(text)
 	if text != "" && !valid {
-		return 0, fault.New(fault.InvalidArgument, "aergo serve --"+name+" 2GB", "%s is %q, and must be a size in MB, GB or TB", name, text)
+		return 0, fault.New(fault.InvalidArgument, "Write a size such as 2GB.", "%s is %q, and must be a size in MB, GB or TB", name, text)
 	}
 	return bytes, nil
 }
