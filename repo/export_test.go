@@ -247,7 +247,7 @@ func (r *Repository) Queued(name string) int {
 func Overfill(r *Repository, key crypto.Signer) error {
 	by, err := r.signer(key, "")
 	if err == nil {
-		_, err = r.enqueue(by, commit.Submission{Len: commit.MaxQueued + 1}, nil)
+		_, err = r.enqueue(context.Background(), by, commit.Submission{Len: commit.MaxQueued + 1}, nil)
 	}
 	return err
 }
@@ -310,7 +310,7 @@ func FillQueue(t *testing.T, r *Repository, key crypto.Signer, account objectsto
 	running, ended := make(chan struct{}, commit.MaxQueued), make(chan error)
 	submit := func(n int) {
 		s := commit.Submission{Account: account, Len: n, Stored: func(int, objectstore.Hash) {}}
-		_, err := r.enqueue(by, s, func(*draft, int) error {
+		_, err := r.enqueue(context.Background(), by, s, func(*draft, int) error {
 			running <- struct{}{}
 			<-t.Context().Done()
 			return nil
