@@ -217,8 +217,7 @@ func (h *Host) checkSigning(place string, r *repo.Repository, wasFine bool) (isP
 		return true, h.missingKeyError()
 	}
 
-	obstacle := r.Node(nil).CannotProduce(producer.account)
-	if obstacle == nil {
+	if r.Node(nil).CannotProduce(producer.account) == nil {
 		return true, nil
 	}
 	producedAt, err := h.Records.Get(producesPrefix + r.Ledger().ID().String())
@@ -226,11 +225,12 @@ func (h *Host) checkSigning(place string, r *repo.Repository, wasFine bool) (isP
 		return true, err
 	}
 	isSecondCopy := producedAt != nil && string(producedAt) != place
-	isBeingPublished := producedAt == nil && wasFine // Produce comes after the push
+	_, isStarting := h.starting.Load(place)
+	isBeingPublished := wasFine && (producedAt == nil || isStarting) // Produce comes after the push
 	if isSecondCopy || isBeingPublished {
 		return false, nil
 	}
-	return true, obstacle
+	return true, r.Node(nil).CannotProduce(producer.account) // Produce may have ended meanwhile
 }
 
 // hasAppointed reports whether a ledger names an account as the producer of its directory or of a branch.

@@ -103,6 +103,8 @@ type Host struct {
 	examined     chan struct{} // see Examined
 	markExamined func()        // closes it once
 
+	starting sync.Map // has the places for which Produce is running
+
 	freezes freezes
 	pacer   pacer
 

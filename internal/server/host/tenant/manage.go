@@ -67,6 +67,9 @@ func takenError(place string) error {
 // Produce lets the host make the blocks of a ledger that has appointed it. Two replicas with one key would contradict each other, so the
 // host does that at one place only.
 func (h *Host) Produce(ctx context.Context, place string) error {
+	h.starting.Store(place, true)
+	defer h.starting.Delete(place)
+
 	return h.Write(place, func(n repo.Node) error {
 		name := producesPrefix + n.Ledger().ID().String()
 		won, err := h.Records.Claim(name, []byte(place))
