@@ -29,6 +29,9 @@ import (
 func ServeHost(ctx context.Context, c Config, root string, set tenant.Settings) error {
 	s := newServer(root, c)
 	s.manyOwners = true
+	if !s.Embedded {
+		addThreads()
+	}
 	return s.start(ctx, func() (service, error) {
 		h, err := tenant.Open(root, set, s.Log)
 		if err != nil {

@@ -59,8 +59,9 @@ func (p *pacer) pauseAfter(owner string, cpu time.Duration, now time.Time) time.
 	if began := now.Add(-cpu); from.Before(began) {
 		from = began
 	}
-	processors := time.Duration(max(1, runtime.GOMAXPROCS(0)/2))
-	pause := min(from.Add(cpu/processors).Sub(now), maxPause)
+	processors := min(runtime.GOMAXPROCS(0), runtime.NumCPU())
+	share := time.Duration(max(1, processors/2))
+	pause := min(from.Add(cpu/share).Sub(now), maxPause)
 	if p.busyUntil == nil {
 		p.busyUntil = map[string]time.Time{}
 	}
