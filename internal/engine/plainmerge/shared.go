@@ -230,10 +230,30 @@ func (t *table) predecessors(old, new map[string]row, isCopy bool) map[string]st
 	for end, r := range new {
 		isFree := from[end] == "" && old[end] != nil && !isTaken[end]
 		if isFree && (!mayMove || t.resemblance(old[end], r) > 0) {
-			from[end] = end
+			from[end], isTaken[end] = end, true
 		}
 	}
+	if t.hasNoKey() {
+		t.addMovedAndEdited(from, isTaken, old, new)
+	}
 	return from
+}
+
+// addMovedAndEdited adds the predecessors of the rows that one commit has both edited and moved to a lower rowid, as with a VACUUM.
+func (t *table) addMovedAndEdited(from map[string]string, isTaken map[string]bool, old, new map[string]row) {
+	removed := filter(slices.Sorted(maps.Keys(old)), func(end string) bool { return !isTaken[end] })
+	added := filter(slices.Sorted(maps.Keys(new)), func(end string) bool { return from[end] == "" })
+	if len(removed)*len(added) > maxComparisons {
+		return
+	}
+
+	for _, end := range added {
+		i := slices.IndexFunc(removed, func(was string) bool { return was > end && t.resemblance(old[was], new[end]) > 0 })
+		if i >= 0 {
+			from[end] = removed[i]
+			removed = slices.Delete(removed, i, i+1)
+		}
+	}
 }
 
 // rowsChangedBy returns the rows that a commit has changed, before and after it, by the ends of their state keys.

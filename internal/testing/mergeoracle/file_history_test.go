@@ -67,6 +67,7 @@ func TestRareHistoriesOfFiles(t *testing.T) {
 		"a row that a merge by cell has brought together with its deletion":   116018800718814,
 		"a picked backfill of a row that a choice has brought back":           31524570819774,
 		"a row that one branch has kept by choice, and two have deleted":      254798035013811,
+		"a row without a key that both sides have kept against one deletion":  174596265349814,
 		"a picked deletion with a choice, and of a row that arrives later":    213842543674106,
 		"a deleted and edited row, whose rowid another one has got":           152376279930178,
 		"a rebase of a new row onto its picked backfill":                      152376279931686,
