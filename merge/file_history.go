@@ -50,7 +50,7 @@ func (h lineHistory) HasInserted(key []byte) (bool, error) {
 	return h.line.haveOtherOrigins(h.base, insert.block, key)
 }
 
-// isRename tells whether an insertion only brings a row from the old name of its table: its deploy has deleted the same value.
+// isRename tells whether an insertion only brings a row from the old name of its table: its deploy has deleted a row with the same primary key.
 func (h lineHistory) isRename(insert rowWrite) (bool, error) {
 	if insert.header.Kind != sqlcontract.KindDeploy {
 		return false, nil
@@ -63,11 +63,11 @@ func (h lineHistory) isRename(insert rowWrite) (bool, error) {
 		h.deleted[insert.id] = map[string]bool{}
 		for _, c := range changes {
 			if len(c.New) == 0 {
-				h.deleted[insert.id][string(c.Old)] = true
+				h.deleted[insert.id][primaryKeyText(c.Key)] = true
 			}
 		}
 	}
-	return h.deleted[insert.id][string(insert.New)], nil
+	return h.deleted[insert.id][primaryKeyText(insert.Key)], nil
 }
 
 // hasDeclined tells whether the line has kept its own row under a key when it merged the row that the base has there.

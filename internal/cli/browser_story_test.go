@@ -62,11 +62,11 @@ func changesTogether(m *team, owner, writer browserUser, ledger, recovery string
 	m.Helper()
 	owner.importsPrices()
 	invitation := owner.invites("ben")
-	writer.does("ben joins, and asks the browser to keep his key", chromedp.Navigate(invitation), sees("#invitation", "as ben, to be writer"),
+	writer.does("ben joins, and asks the browser to keep the key", chromedp.Navigate(invitation), sees("#invitation", "as ben, to be writer"),
 		until(`!!(navigator.storage.persist = async () => window.asked = true)`), writer.uses(joinForm+" button:enabled"), until(`window.asked === true`))
 	bensFile := writer.savesRecoveryFile()
-	writer.does("he is in", sees("#account", "ben"))
-	writer.does("his browser evicts the key, and the file lets him in", writer.clearsProfile(), chromedp.Navigate(m.host+"/-/recover"),
+	writer.does("ben is in", sees("#account", "ben"))
+	writer.does("the browser evicts the key, and the file lets ben in", writer.clearsProfile(), chromedp.Navigate(m.host+"/-/recover"),
 		writer.picks(bensFile), writer.signs(recoverForm, "shop"), sees("#account", "ben"), chromedp.Navigate(ledger+"/"))
 	writer.createsBranch()
 	writer.editsPrice()

@@ -12,7 +12,9 @@ import (
 // pairRenumbered finds the rows of the base to which an earlier merge has given another number on a side. A row that takes the number of a
 // later one displaces that too, so it updates isKept.
 func (m *merger) pairRenumbered(t *table, side int, p *pairing, isKept map[int64]bool) error {
-	isGone := func(old row) bool { return !isKept[numberOf(old)] }
+	isGone := func(old row) bool { // while cells refer to a number, a merge gives it to another row in what looks like an edit
+		return !isKept[numberOf(old)] || t.areUnrelated(old, t.storedUnder(numberOf(old))[side])
+	}
 	if !slices.ContainsFunc(p.removed, isGone) {
 		return nil
 	}
@@ -32,7 +34,8 @@ func (m *merger) pairRenumbered(t *table, side int, p *pairing, isKept map[int64
 		if i >= 0 {
 			new := copies[numberOf(old)][i]
 			p.pair(old, new)
-			isKept[numberOf(new)], m.FollowsRows = false, true
+			isKept[numberOf(old)], isKept[numberOf(new)] = false, false
+			m.FollowsRows = true
 		}
 	}
 	return nil

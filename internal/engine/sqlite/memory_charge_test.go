@@ -78,7 +78,7 @@ func TestCancellationStopsTheCodeGenerator(t *testing.T) {
 
 func TestALongQueryHasNoRegisterForEachConstant(t *testing.T) {
 	if !knowsFactoringBit {
-		t.Skip("the parser of this SQLite has another layout")
+		t.Skip("this runs only with the SQLite version and on the processors that knowsFactoringBit names")
 	}
 	const constants = 5000
 	st, _, err := openForClient(t).PrepareQuery(manyConstants(constants))

@@ -267,7 +267,7 @@ func (e *editor) convertPrices(string) {
 
 	for i, a := range e.asserts { // whoever sees the result on one branch has seen that of the others
 		if at := slices.IndexFunc(e.written, func(earlier *assertion) bool { return *earlier == *a }); at >= 0 {
-			e.asserts[i] = e.written[at]
+			e.asserts[i], e.hasCopied = e.written[at], true
 		}
 	}
 }

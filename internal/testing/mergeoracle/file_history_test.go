@@ -67,6 +67,9 @@ func TestRareHistoriesOfFiles(t *testing.T) {
 		"a row that a merge by cell has brought together with its deletion":   116018800718814,
 		"a picked backfill of a row that a choice has brought back":           31524570819774,
 		"a row that one branch has kept by choice, and two have deleted":      254798035013811,
+		"a bill for a customer whom a rebase has renumbered in place":         65546919787540,
+		"a deletion of a row that a merge has renamed and edited at once":     65546919787927,
+		"a migration that runs again after a choice has given it up":          65546919788197,
 		"a row without a key that both sides have kept against one deletion":  174596265349814,
 		"a picked deletion with a choice, and of a row that arrives later":    213842543674106,
 		"a deleted and edited row, whose rowid another one has got":           152376279930178,
@@ -117,7 +120,7 @@ type fileHistory struct {
 	written    []*assertion
 	numbers    map[string][]string // all rowids that a row has had, by its tag
 	unchecked  map[spot]bool       // a choice that holds on one branch only was made about them
-	hasCopied  bool                // a cherry-pick, a rebase or a merge that left commits out has taken place
+	hasCopied  bool                // a cherry-pick, a rebase, a repeated migration or a merge that left commits out has taken place
 	hasEnded   bool                // the model cannot describe a branch
 
 	counts tally
