@@ -28,7 +28,7 @@ func (m *merger) pairRenumbered(t *table, side int, p *pairing, isKept map[int64
 			continue
 		}
 		i := slices.IndexFunc(copies[numberOf(old)], func(new row) bool {
-			isVacant := !isKept[numberOf(new)] || len(copies[numberOf(new)]) > 0
+			isVacant := !isKept[numberOf(new)] || isGone(t.storedUnder(numberOf(new))[base]) || len(copies[numberOf(new)]) > 0
 			return isVacant && numberOf(new) != numberOf(old) && !p.hasPartner(old, new)
 		})
 		if i >= 0 {

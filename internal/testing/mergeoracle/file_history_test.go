@@ -67,6 +67,7 @@ func TestRareHistoriesOfFiles(t *testing.T) {
 		"a row that a merge by cell has brought together with its deletion":   116018800718814,
 		"a picked backfill of a row that a choice has brought back":           31524570819774,
 		"a row that one branch has kept by choice, and two have deleted":      254798035013811,
+		"a picked deletion of a row that the source has renumbered in place":  207777171889105,
 		"a bill for a customer whom a rebase has renumbered in place":         65546919787540,
 		"a deletion of a row that a merge has renamed and edited at once":     65546919787927,
 		"a migration that runs again after a choice has given it up":          65546919788197,
