@@ -66,6 +66,28 @@ func Load(path string, passphrase func() ([]byte, error)) (crypto.Signer, error)
 	return undamaged(path, key)
 }
 
+// LoadOrCreate loads the unencrypted key in a file, or makes one and saves it there. Processes that call it at the same time get the
+// same key.
+func LoadOrCreate(path string) (crypto.Signer, error) {
+	key, err := Load(path, nil)
+	if !errors.Is(err, fs.ErrNotExist) {
+		return key, err
+	}
+
+	key, err = New(nil)
+	if err != nil {
+		return nil, err
+	}
+	err = Save(path, key, "", nil)
+	if fault.Is(err, fault.AlreadyExists) {
+		return Load(path, nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return key, nil
+}
+
 // undamaged checks that the two halves of a key belong together. A key file has no checksum, and after one flipped bit the key
 // would put invalid signatures into a ledger.
 func undamaged(path string, key ed25519.PrivateKey) (crypto.Signer, error) {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -54,6 +56,27 @@ func Clone(ctx context.Context, dir string, ledger objectstore.Hash, from Source
 		return nil, did, err
 	}
 	_ = r.markFormat() // a server may run long before Close, which repeats this and returns its error
+	return r, did, nil
+}
+
+// CloneInMemory is Clone for a replica in memory, as [InMemory] makes one.
+func CloneInMemory(ctx context.Context, ledger objectstore.Hash, from Source, f FetchOptions, o Options) (*Repository, Fetched, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, Fetched{}, err
+	}
+	r := &Repository{}
+	r.configure(o)
+	if err := r.openStore(vfs.NewMem(), o); err != nil {
+		return nil, Fetched{}, err
+	}
+
+	did, err := r.replica().Clone(ctx, ledger, from, f)
+	if err == nil {
+		err = r.replica().FinishClone(did, f.Branches)
+	}
+	if err != nil {
+		return nil, did, errors.Join(err, r.Close())
+	}
 	return r, did, nil
 }
 

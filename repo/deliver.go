@@ -8,6 +8,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -98,7 +100,19 @@ func (s signer) producesAlone() (bool, error) {
 		return false, err
 	}
 	hasValidators, err := validatorset.Active(l, s.record.ID) // they may not have handed the branch over yet
-	return !hasValidators, err
+	if err != nil || hasValidators {
+		return false, err
+	}
+	producesAtOrigin, err := s.r.producesAtOrigin(s.record.ID)
+	return !producesAtOrigin, err
+}
+
+// producesAtOrigin reports whether the origin makes the blocks of a branch, or of the directory, with a key that this clone has too.
+func (r *Repository) producesAtOrigin(id objectstore.Hash) (bool, error) {
+	if !r.origin.MayShareKey {
+		return false, nil
+	}
+	return marks.MayBeStale(r.ledger.Store(), id)
 }
 
 // mergeDestination is destination for a merge into the branch of another producer, who merges only for accounts with the right to.
@@ -176,7 +190,11 @@ func (r *Repository) courierFor(key crypto.Signer, q request.Request) (courier, 
 	if err != nil {
 		return courier{}, err
 	}
-	if producer != account && r.origin.Use != nil {
+	producesAtOrigin, err := r.producesAtOrigin(q.BranchID())
+	if err != nil {
+		return courier{}, err
+	}
+	if (producer != account || producesAtOrigin) && r.origin.Use != nil {
 		return courier{r: r, key: key, to: toOrigin}, nil
 	}
 
@@ -210,7 +228,8 @@ func (r *Repository) validatesTransactions(q request.Request) (bool, error) {
 func (r *Repository) deliverToDirectory(ctx context.Context, key crypto.Signer, list []request.Request) ([]Answer, error) {
 	carrier := courier{r: r, key: key, to: toOwnBlock}
 	answers, err := carrier.forward(ctx, nil, list...)
-	if !fault.Is(err, fault.NotDirectoryProducer) || !r.includePending {
+	isProducedElsewhere := fault.Is(err, fault.NotDirectoryProducer) || r.origin.MayShareKey && fault.Is(err, fault.RestoredFolder)
+	if !isProducedElsewhere || !r.includePending {
 		return answers, err
 	}
 

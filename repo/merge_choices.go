@@ -19,10 +19,12 @@ import (
 // conflicts of DELTA columns where a choice takes a side without GiveUp, see GivenUp.
 func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, lost []Conflict, err error) {
 	taken := map[int]request.Choice{}
+	index := indexConflicts(m.Conflicts)
 	for _, want := range slices.SortedStableFunc(slices.Values(more), func(a, b request.Choice) int { return specificity(b) - specificity(a) }) {
 		found := false
-		for i, c := range m.Conflicts {
-			if len(c.Unit) > 0 || !c.Resolvable() || !c.Matches(want) || want.Take == merge.Both && !c.CanKeepBoth() {
+		for _, i := range index.candidates(want) {
+			c := m.Conflicts[i]
+			if !c.Resolvable() || !c.Matches(want) || want.Take == merge.Both && !c.CanKeepBoth() {
 				continue
 			}
 			found = true
@@ -57,6 +59,55 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 	return withLater(nil, list), lost, nil
 }
 
+// conflictIndex finds the conflicts that a choice may match, so that a choice for each of many conflicts takes linear time.
+type conflictIndex struct {
+	units []Conflict
+	cells []int            // the positions of all other conflicts
+	byKey map[string][]int // the same, by the text of the row's key
+}
+
+func indexConflicts(conflicts []Conflict) conflictIndex {
+	index := conflictIndex{byKey: map[string][]int{}}
+	for i, c := range conflicts {
+		if len(c.Unit) > 0 {
+			index.units = append(index.units, c)
+			continue
+		}
+		key := strings.Join(choiceAt(c).Key, ",")
+		index.cells = append(index.cells, i)
+		index.byKey[key] = append(index.byKey[key], i)
+	}
+	return index
+}
+
+// candidates returns the positions of the conflicts about cells and rows, without those that have another key than the choice.
+func (index conflictIndex) candidates(want request.Choice) []int {
+	if want.Key == nil {
+		return index.cells
+	}
+	return index.byKey[strings.Join(want.Key, ",")]
+}
+
+// Choose returns the choice that settles this conflict with a side, or with merge.Value and a Go value. ok is false if there is none, as for
+// the side of a unit that could arrive only in part.
+func (c Conflict) Choose(take merge.Side, value any) (_ request.Choice, ok bool, err error) {
+	if len(c.Unit) == 0 {
+		choice := choiceAt(c)
+		choice.Take = take
+		if value != nil {
+			choice.Value, err = sqlcontract.Param{Name: c.Column, Type: c.typ}.Value(value)
+		}
+		return choice, c.Resolvable() && c.Matches(choice), err
+	}
+
+	accept, applies := c.unitChoice(request.Choice{Take: take})
+	choice := request.Choice{Transaction: c.Unit[0].Transaction.String(), Take: merge.Ours}
+	if accept {
+		choice.Take = merge.Theirs
+	}
+	return choice, applies, nil
+}
+
 // choices returns what a choice means for a conflict that it matches.
 func (c Conflict) choices(want request.Choice) (list []merge.Choice, err error) {
 	if c.Open() {
@@ -88,9 +139,10 @@ func (c Conflict) side(take merge.Side) merge.Side {
 // read, but no half or repeated work: that needs a choice with Transaction.
 func (m MergeResult) matchUnits(more []request.Choice) (units []merge.UnitChoice, others []request.Choice, err error) {
 	chosen := map[objectstore.Hash]bool{}
+	index := indexConflicts(m.Conflicts)
 	for _, want := range slices.SortedStableFunc(slices.Values(more), func(a, b request.Choice) int { return len(b.Transaction) - len(a.Transaction) }) {
 		found := false
-		for _, c := range m.Conflicts {
+		for _, c := range index.units {
 			accept, applies := c.unitChoice(want)
 			if applies && !chosen[c.Unit[0].Transaction] {
 				chosen[c.Unit[0].Transaction] = true
@@ -102,7 +154,7 @@ func (m MergeResult) matchUnits(more []request.Choice) (units []merge.UnitChoice
 			units, found = append(units, merge.UnitChoice{Transaction: id}), true
 		}
 
-		matchesCell := slices.ContainsFunc(m.Conflicts, func(c Conflict) bool { return len(c.Unit) == 0 && c.Matches(want) })
+		matchesCell := slices.ContainsFunc(index.candidates(want), func(i int) bool { return m.Conflicts[i].Matches(want) })
 		switch {
 		case want.Transaction != "" && !found:
 			return nil, nil, fault.New(fault.NoSuchConflict, "To list the open conflicts: aergo conflicts", "no open conflict is about %s", want)

@@ -2,6 +2,7 @@ package sync
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/rand"
@@ -28,6 +29,9 @@ type Client struct {
 	Peer bool
 	// Machine is the account of this machine's key, which Watch tells the server. It may be empty.
 	Machine objectstore.Account
+	// HTTP sends the requests, without following redirects. If it is nil, the Client has connections of its own. If Address has the key
+	// of the server, its Transport must be nil or an *http.Transport, of which the Client makes a copy that accepts only that key.
+	HTTP *http.Client
 
 	waits *pace          // shorter timeouts, for tests
 	roots *x509.CertPool // the known authorities; nil: those of this machine
@@ -78,25 +82,65 @@ func (p Pin) TLSConfig() *tls.Config {
 	return config
 }
 
-func (c *Client) client() *http.Client {
+func (c *Client) client() (*http.Client, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.http != nil {
-		return c.http
+		return c.http, nil
 	}
-	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.DisableCompression = true // the answers are mostly hashes and signatures, which cannot be compressed
-	t.TLSClientConfig = c.pin().TLSConfig()
-	t.TLSClientConfig.RootCAs = c.roots
-	c.http = &http.Client{Transport: t, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	return c.http
+
+	var client http.Client
+	if c.HTTP != nil {
+		client = *c.HTTP
+	}
+	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	if c.hasOwnTransport() {
+		base, canPin := cmp.Or(client.Transport, http.DefaultTransport).(*http.Transport)
+		if !canPin {
+			return nil, fault.New(fault.InvalidValue, "Use an *http.Transport, or an address without the key of the server.",
+				"the transport of the HTTP client cannot check the key of %s", c.Address.URL)
+		}
+		client.Transport = c.ownTransport(base)
+	}
+	c.http = &client
+	return c.http, nil
 }
 
-// Close closes the connections.
+// hasOwnTransport reports whether the connections are not those of Client.HTTP. The caller holds mu.
+func (c *Client) hasOwnTransport() bool { return c.HTTP == nil || c.pin() != (Pin{}) }
+
+// ownTransport returns a copy of a transport that checks the server as its address says. The caller holds mu.
+func (c *Client) ownTransport(base *http.Transport) *http.Transport {
+	t := base.Clone()
+	t.DisableCompression = true // the answers are mostly hashes and signatures, which cannot be compressed
+	t.DialTLSContext = nil      // it would skip the check
+	config := c.pin().TLSConfig()
+	config.RootCAs = c.roots
+	if given := t.TLSClientConfig; given != nil {
+		config.Certificates, config.GetClientCertificate = given.Certificates, given.GetClientCertificate
+	}
+	t.TLSClientConfig = config
+	return t
+}
+
+// do sends a request.
+func (c *Client) do(r *http.Request) (*http.Response, error) {
+	client, err := c.client()
+	if err != nil {
+		return nil, err
+	}
+	response, err := client.Do(r)
+	if err != nil {
+		return nil, c.cut(r.Context(), err)
+	}
+	return response, nil
+}
+
+// Close closes the connections, unless they are those of Client.HTTP.
 func (c *Client) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.http != nil {
+	if c.http != nil && c.hasOwnTransport() {
 		c.http.CloseIdleConnections()
 	}
 }
@@ -197,7 +241,7 @@ func (c *Client) greet(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	a, status, err := c.post(ctx, u.Scheme+"://"+u.Host+"/v1/session", "", bytesOf(body), pace{left: firstWait, pause: frameWait})
+	a, status, err := c.postGreeting(ctx, u, body)
 	if err != nil {
 		return "", err
 	}
@@ -222,6 +266,18 @@ func (c *Client) greet(ctx context.Context) (string, error) {
 	return c.token, nil
 }
 
+// postGreeting sends a greeting to the root of the server. If no ledger server responds there, the ledger's handler is mounted
+// below a path of another program, and takes the greeting itself.
+func (c *Client) postGreeting(ctx context.Context, ledger *url.URL, greeting []byte) (Answer, int, error) {
+	waits := pace{left: firstWait, pause: frameWait}
+	a, status, err := c.post(ctx, ledger.Scheme+"://"+ledger.Host+"/v1/session", "", bytesOf(greeting), waits)
+	if err != nil || !a.isForeign {
+		return a, status, err
+	}
+	a.Close()
+	return c.post(ctx, c.Address.URL+"/v1/session", "", bytesOf(greeting), waits)
+}
+
 // Do sends a request to another endpoint of the same server, authenticated with the key.
 func (c *Client) Do(r *http.Request) (*http.Response, error) {
 	token, err := c.greet(r.Context())
@@ -231,11 +287,7 @@ func (c *Client) Do(r *http.Request) (*http.Response, error) {
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
-	answer, err := c.client().Do(r)
-	if err != nil {
-		return nil, c.cut(r.Context(), err)
-	}
-	return answer, nil
+	return c.do(r)
 }
 
 // errSlow ends a request whose answer has stopped.
@@ -264,10 +316,10 @@ func (c *Client) post(ctx context.Context, to, token string, b body, p pace) (An
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
 	c.nameLedger(r)
-	resp, err := c.client().Do(r)
+	resp, err := c.do(r)
 	if err != nil {
-		defer end()
-		return Answer{}, 0, c.cut(ctx, err)
+		end()
+		return Answer{}, 0, err
 	}
 	c.noteLocation(resp)
 	if err := c.proxyError(resp); err != nil {
@@ -278,7 +330,9 @@ func (c *Client) post(ctx context.Context, to, token string, b body, p pace) (An
 	p.left = p.pause // the answer has begun
 	late.Stop()
 	from := &paced{resp.Body, p, func(left time.Duration) { late.Reset(left) }, func() { late.Stop() }}
-	return Answer{&Reader{Live: true, from: reading{from, func(err error) error { return c.cut(ctx, err) }}}, func() { _ = resp.Body.Close(); end() }}, resp.StatusCode, nil
+	reader := &Reader{Live: true, from: reading{from, func(err error) error { return c.cut(ctx, err) }}}
+	reader.isForeign = resp.Header.Get("Content-Type") != answerType
+	return Answer{reader, func() { _ = resp.Body.Close(); end() }}, resp.StatusCode, nil
 }
 
 // proxyError returns an error if a response is the error page of a proxy.

@@ -213,6 +213,8 @@ type Reader struct {
 	from  io.Reader
 	lists []wanted // lists that must be read before the next message
 	state bool     // a state must be read before the next message
+
+	isForeign bool // the HTTP response is not that of a ledger server
 }
 
 // NewReader reads an answer from a file or a pipe.

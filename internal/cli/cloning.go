@@ -14,11 +14,12 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
-	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -33,7 +34,7 @@ func (a *app) clone(c *ucli.Context) error {
 		}
 		return a.cloneStore(c)
 	}
-	o, err := flags.FetchOptions(c, quickExecute)
+	o, err := flags.FetchOptions(c, pull.ExecutedByClone)
 	if err != nil {
 		return err
 	}
@@ -92,7 +93,7 @@ func (a *app) clone(c *ucli.Context) error {
 	} else if is {
 		return fault.New(fault.AlreadyExists, "To update it: aergo -C "+human.ShellWord(given)+" fetch", "there is a ledger in %s already", given)
 	}
-	o.Remote = remoteID(address)
+	o.Remote = tracking.SourceOf(address)
 	bar := a.Progress("blocks", -1)
 	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
 	var filesEnd func()
@@ -104,7 +105,7 @@ func (a *app) clone(c *ucli.Context) error {
 		return a.cloneRefusal(key, source, err)
 	}
 	a.repo = r
-	if err := errors.Join(a.setRemotes([]daemon.Remote{{Name: defaultRemote, Address: address}}), remember()); err != nil {
+	if err := errors.Join(pull.SetRemotes(a.repo, []tracking.Remote{{Name: tracking.Origin, Address: address}}), remember()); err != nil {
 		return err
 	}
 	if key != nil {

@@ -12,9 +12,10 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -65,7 +66,7 @@ func dbCreate(a *app, c *ucli.Context) error {
 	} else if err == nil {
 		to := &sync.Client{Address: at, Key: key}
 		var did repo.Pushed
-		did, err = a.repo.Push(a.ctx, key, to, nil, repo.FetchOptions{Remote: remoteID(at.String())})
+		did, err = a.repo.Push(a.ctx, key, to, nil, repo.FetchOptions{Remote: tracking.SourceOf(at.String())})
 		to.Close()
 		if err = errors.Join(err, did.Err()); err != nil {
 			err = a.unlisted(a.repo, key, at.String(), err)
@@ -74,7 +75,7 @@ func dbCreate(a *app, c *ucli.Context) error {
 	if err != nil {
 		return errors.Join(err, a.close(), os.RemoveAll(dir))
 	}
-	if err := a.setRemotes([]daemon.Remote{{Name: defaultRemote, Address: at.String()}}); err != nil {
+	if err := pull.SetRemotes(a.repo, []tracking.Remote{{Name: tracking.Origin, Address: at.String()}}); err != nil {
 		return err
 	}
 	at.Ledger = a.repo.Ledger().ID()

@@ -9,9 +9,11 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -36,7 +38,7 @@ and is logged once. After aergo resolve it is sent automatically.`,
 
 // runFollow marks a copy as followed. The process that serves the repository does the syncing: a daemon, or else this command.
 func runFollow(a *app, c *ucli.Context, r *repo.Repository) error {
-	if !c.Bool("end") && cmp.Or(c.Args().First(), defaultRemote) == defaultRemote && a.hosted() {
+	if !c.Bool("end") && cmp.Or(c.Args().First(), tracking.Origin) == tracking.Origin && a.hosted() {
 		if err := a.refresh(); fault.Is(err, fault.PermissionDenied) { // the link retries and reports any other error
 			return err
 		}
@@ -74,13 +76,13 @@ func runFollow(a *app, c *ucli.Context, r *repo.Repository) error {
 }
 
 // sayFollowed changes whether a copy is followed. given is its name or its address; a new address gets the name of its host.
-func sayFollowed(a *app, given string, follow bool) (is daemon.Remote, err error) {
+func sayFollowed(a *app, given string, follow bool) (is tracking.Remote, err error) {
 	list, err := a.readRemotes()
 	if err != nil {
 		return is, err
 	}
-	given = cmp.Or(given, defaultRemote)
-	i := slices.IndexFunc(list, func(r daemon.Remote) bool { return r.Name == given || r.Address == given })
+	given = cmp.Or(given, tracking.Origin)
+	i := slices.IndexFunc(list, func(r tracking.Remote) bool { return r.Name == given || r.Address == given })
 	if i < 0 {
 		if !follow || !strings.Contains(given, "://") {
 			return is, fault.New(fault.NoRemote, "aergo remote lists the remotes. To follow another one: aergo follow ADDRESS", "there is no remote %s", human.Clean(given))
@@ -94,14 +96,14 @@ func sayFollowed(a *app, given string, follow bool) (is daemon.Remote, err error
 			return is, err
 		}
 		name := u.Hostname()
-		for n := 2; slices.ContainsFunc(list, func(r daemon.Remote) bool { return r.Name == name }); n++ {
+		for n := 2; slices.ContainsFunc(list, func(r tracking.Remote) bool { return r.Name == name }); n++ {
 			name = u.Hostname() + "-" + string(rune('0'+n%10))
 		}
-		i, list = len(list), append(list, daemon.Remote{Name: name, Address: at.String()})
+		i, list = len(list), append(list, tracking.Remote{Name: name, Address: at.String()})
 	}
 	if follow && !strings.Contains(list[i].Address, "://") {
 		return is, fault.New(fault.NoRemote, "Start a server for that replica: aergo serve. Then: aergo remote add "+list[i].Name+" ADDRESS", "only a server can be followed, and %s is a folder or a file", human.Clean(list[i].Address))
 	}
 	list[i].Followed = follow
-	return list[i], a.setRemotes(list)
+	return list[i], pull.SetRemotes(a.repo, list)
 }

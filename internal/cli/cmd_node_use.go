@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/horde"
 	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -92,7 +93,7 @@ func isClient(a *app, hub horde.Hub) error {
 	if err != nil || contract.Owner == account {
 		return err
 	}
-	if is, err := a.holdsRole(hub.Repository, "main", horde.Contract, "client", account); is || err != nil {
+	if is, err := roles.Holds(a.ctx, a.ahead(hub.Repository, "main"), "main", horde.Contract, "client", account); is || err != nil {
 		return err
 	}
 	return fault.New(fault.NodeNotAdmitted, "Send these commands to the owner of the hub:\naergo grant writer --to "+string(account)+" --branch main\naergo grant client --contract horde --to "+string(account), "you are not a client of this hub (the ledger that assigns ledgers to nodes)")

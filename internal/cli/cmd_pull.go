@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"slices"
 
 	ucli "github.com/urfave/cli/v2"
@@ -10,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -49,13 +49,15 @@ func runPull(a *app, c *ucli.Context) error {
 	var joined *repo.MergeResult
 	var contributed []repo.Answer
 	did, err := a.fetched(c, func(from repo.Source, o repo.FetchOptions, did *repo.Fetched) (err error) {
+		p := pull.Pull{Repository: flags.View(c, a.repo), Key: a.key, From: from, Options: o, Fetched: did}
 		if !c.Bool("ff-only") {
-			joined, err = reconcilePull(a, from, o, did)
+			joined, err = p.Reconcile(a.ctx, a.repo.Ledger().Current(), c.Bool("careful"))
 		}
 		if err != nil {
 			return err
 		}
-		contributed, err = a.runContributions(*did)
+		p.Repository = a.repo // --allow-changed does not speak for colleagues
+		contributed, err = p.RunContributions(a.ctx, a.account())
 		return err
 	})
 	records := a.sayContributed(contributed)
@@ -74,7 +76,7 @@ type pulled struct {
 	Contributions []jsonview.Answer `json:"contributions"`
 }
 
-// mergePulled is the second half of a pull. joined is the result of reconcilePull.
+// mergePulled is the second half of a pull. joined is the result of pull.Pull.Reconcile.
 func mergePulled(a *app, c *ucli.Context, did repo.Fetched, joined *repo.MergeResult) error {
 	l := a.repo.Ledger()
 	if joined != nil {
@@ -113,26 +115,4 @@ func noMerge(a *app) {
 	if a.message != "" {
 		a.Note("This pull makes no merge, so the message is not recorded.")
 	}
-}
-
-// reconcilePull joins the current branch with its other head, if the fetch has found that the two have diverged and the user makes its blocks.
-// Otherwise it returns nil.
-func reconcilePull(a *app, from repo.Source, o repo.FetchOptions, did *repo.Fetched) (*repo.MergeResult, error) {
-	i := slices.IndexFunc(did.Branches, func(b repo.FetchedBranch) bool {
-		return b.Name == a.repo.Ledger().Current() && fault.Is(b.Refused, fault.Diverged)
-	})
-	if i < 0 {
-		return nil, nil
-	}
-	key, err := a.key()
-	if err != nil {
-		return nil, err
-	}
-	b := &did.Branches[i]
-	m, err := flags.View(a.cmd, a.repo).ReconcileWith(a.ctx, key, from, *b, o, repo.MergeOptions{Careful: a.cmd.Bool("careful")})
-	if errors.Is(err, b.Refused) { // it is printed with the other branches
-		return nil, nil
-	}
-	b.Refused, b.Head = nil, b.SourceHead()
-	return &m, err
 }

@@ -12,11 +12,12 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
-	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -79,7 +80,7 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	defer to.Close()
-	o := repo.PushOptions{FetchOptions: repo.FetchOptions{Remote: remoteID(address)}, Branches: names, Careful: c.Bool("careful"), Confirm: a.confirmPush}
+	o := repo.PushOptions{FetchOptions: repo.FetchOptions{Remote: tracking.SourceOf(address)}, Branches: names, Careful: c.Bool("careful"), Confirm: a.confirmPush}
 	o.GiveBack = a.isOrigin(given)
 	defer a.noteLocation(to, address)
 	did, plans, err := r.PushWork(a.ctx, key, to, o)
@@ -130,7 +131,7 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	a.failRefused(fetched)
-	if e, _ := a.reviews(); len(did.Answers)+len(did.Sent) > 0 && cmp.Or(source, defaultRemote) == defaultRemote {
+	if e, _ := a.reviews(); len(did.Answers)+len(did.Sent) > 0 && cmp.Or(source, tracking.Origin) == tracking.Origin {
 		refused = cmp.Or(refused, e.CatchUp())
 	}
 	if len(did.Answers)+len(did.Sent) > 0 {
@@ -188,7 +189,7 @@ func upstreamBranches(a *app, c *ucli.Context, r *repo.Repository) ([]string, er
 	if err != nil {
 		return nil, err
 	}
-	if remote.Name != "" && remote.Name != defaultRemote {
+	if remote.Name != "" && remote.Name != tracking.Origin {
 		a.Note("A branch has no remote of its own, so name this one in later pushes, too: aergo push %s", remote.Name)
 	}
 
@@ -229,17 +230,14 @@ func storedAs(b repo.SentBranch) string {
 // sayUnsent says how to send the branches on which the server stays behind.
 func sayUnsent(a *app, source string, names []string) {
 	for _, name := range names {
-		a.Say("  Branch %s has newer blocks here, which another key made. To send them: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(source, defaultRemote)))
+		a.Say("  Branch %s has newer blocks here, which another key made. To send them: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(source, tracking.Origin)))
 	}
 }
 
 // rememberOrigin makes the server to which a push went the origin of a repository that has none.
 func rememberOrigin(a *app, address string) error {
-	list, err := a.readRemotes()
-	if err != nil || slices.ContainsFunc(list, func(r daemon.Remote) bool { return r.Name == defaultRemote || r.Address == address }) {
-		return err
-	}
-	if err := a.setRemotes(append(list, daemon.Remote{Name: defaultRemote, Address: address})); err != nil {
+	isAdded, err := pull.RememberOrigin(a.repo, address)
+	if err != nil || !isAdded {
 		return err
 	}
 	a.Say("  This server is now the remote named origin. To send later changes: aergo push")
@@ -272,6 +270,6 @@ func currentIfMissing(r *repo.Repository, has repo.Fetched) ([]string, error) {
 // sayOnlyHere says how to send branches to a server that lacks them.
 func sayOnlyHere(a *app, source string, names []string) {
 	for _, name := range names {
-		a.Say("Branch %s was not pushed, and is only in this replica. To send it: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(source, defaultRemote)))
+		a.Say("Branch %s was not pushed, and is only in this replica. To send it: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(source, tracking.Origin)))
 	}
 }

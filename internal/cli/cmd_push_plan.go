@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -83,7 +84,7 @@ func planPush(a *app, r *repo.Repository, key crypto.Signer, source string, name
 		return repo.PushPlan{}, err
 	}
 	defer to.Close()
-	plan, err := r.PlanPushTo(a.ctx, key, to, remoteID(address), names)
+	plan, err := r.PlanPushTo(a.ctx, key, to, tracking.SourceOf(address), names)
 	return plan, a.unlisted(r, key, given, err)
 }
 

@@ -6,10 +6,11 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
-	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -41,7 +42,7 @@ func listRemotes(a *app, c *ucli.Context, _ *repo.Repository) error {
 		}
 	}
 	a.Columns(lines)
-	return a.document(append([]daemon.Remote{}, list...))
+	return a.document(append([]tracking.Remote{}, list...))
 }
 
 func remoteSet(a *app, c *ucli.Context, _ *repo.Repository) error {
@@ -58,11 +59,11 @@ func remoteSet(a *app, c *ucli.Context, _ *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	now := daemon.Remote{Name: name, Address: address}
-	if i := slices.IndexFunc(list, func(r daemon.Remote) bool { return r.Name == name }); i >= 0 {
+	now := tracking.Remote{Name: name, Address: address}
+	if i := slices.IndexFunc(list, func(r tracking.Remote) bool { return r.Name == name }); i >= 0 {
 		now.Followed, list = list[i].Followed, slices.Delete(list, i, i+1) // the same copy at another place
 	}
-	if err := a.setRemotes(append(list, now)); err != nil {
+	if err := pull.SetRemotes(a.repo, append(list, now)); err != nil {
 		return err
 	}
 	a.Done("%s is %s", name, human.Clean(address))
@@ -86,9 +87,9 @@ func remoteRemove(a *app, c *ucli.Context, _ *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	left := slices.DeleteFunc(slices.Clone(list), func(r daemon.Remote) bool { return r.Name == c.Args().First() })
+	left := slices.DeleteFunc(slices.Clone(list), func(r tracking.Remote) bool { return r.Name == c.Args().First() })
 	if len(left) == len(list) {
 		return fault.New(fault.NoRemote, "aergo remote", "there is no remote %s", human.Clean(c.Args().First()))
 	}
-	return a.setRemotes(left)
+	return pull.SetRemotes(a.repo, left)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -145,7 +146,7 @@ func endContractRoles(a *app, r *repo.Repository, grants []hosting.ContractGrant
 			continue
 		}
 
-		_, err = a.sending(r).Call(a.ctx, key, roleCall("revoke", g.Branch, g.Contract, g.Role, g.Account))
+		_, err = a.sending(r).Call(a.ctx, key, roles.ContractCall("revoke", g.Branch, g.Contract, g.Role, g.Account))
 		if fault.Of(err) != nil {
 			a.Note("The role %s of the contract %s cannot be revoked: %s", g.Role, g.Contract, human.Clean(err.Error()))
 		} else if err != nil {

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
-	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -34,7 +33,7 @@ func statusOfRemote(a *app, r *repo.Repository, b ledger.Branch) (*remoteStatus,
 	if err != nil || len(remotes) == 0 {
 		return nil, err
 	}
-	remote := remotes[max(0, slices.IndexFunc(remotes, func(x daemon.Remote) bool { return x.Name == defaultRemote }))]
+	remote := remotes[max(0, slices.IndexFunc(remotes, func(x tracking.Remote) bool { return x.Name == tracking.Origin }))]
 
 	waiting, err := a.waiting(r, "")
 	if err != nil {
@@ -46,7 +45,7 @@ func statusOfRemote(a *app, r *repo.Repository, b ledger.Branch) (*remoteStatus,
 
 // compare counts the blocks that only one side has.
 func (s *remoteStatus) compare(l *ledger.Ledger, b ledger.Branch) error {
-	heads, err := tracking.ReadHeads(l.Store(), remoteID(s.Address))
+	heads, err := tracking.ReadHeads(l.Store(), tracking.SourceOf(s.Address))
 	if err != nil || len(heads) == 0 {
 		return err
 	}
@@ -79,7 +78,7 @@ func remoteLines(s *remoteStatus, status repo.Status) [][]string {
 		return nil
 	}
 	b, name := status.Branch, human.Clean(s.Name)
-	lines := [][]string{{"  remote", name + "  " + human.Clean(remoteID(s.Address))}}
+	lines := [][]string{{"  remote", name + "  " + human.Clean(tracking.SourceOf(s.Address))}}
 	isPrivateBranch := status.Origin != nil // its remote is usually another ledger
 	if !s.Compared && !isPrivateBranch {
 		lines[0][1] += "  not compared yet: aergo fetch " + name

@@ -13,6 +13,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -50,7 +51,7 @@ func replicaStates(a *app, r *repo.Repository) ([]jsonview.Copy, error) {
 	if err := cmp.Or(err1, err2); err != nil {
 		return nil, err
 	}
-	remotes = slices.DeleteFunc(remotes, func(r daemon.Remote) bool { return !strings.Contains(r.Address, "://") || server.Follower.Knows(r) })
+	remotes = slices.DeleteFunc(remotes, func(r tracking.Remote) bool { return !strings.Contains(r.Address, "://") || server.Follower.Knows(r) })
 	states := make([]sync.LinkState, len(remotes))
 	var asked gosync.WaitGroup
 	for i, remote := range remotes {
@@ -108,7 +109,7 @@ func runSync(a *app, _ *ucli.Context, r *repo.Repository) error {
 }
 
 // askOnce requests the state of a copy that is not followed.
-func askOnce(ctx context.Context, r daemon.Remote, key crypto.Signer) (s sync.LinkState) {
+func askOnce(ctx context.Context, r tracking.Remote, key crypto.Signer) (s sync.LinkState) {
 	at, err := sync.ParseAddress(r.Address)
 	if err != nil {
 		return sync.LinkState{Problem: err}

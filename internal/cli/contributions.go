@@ -7,46 +7,13 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// contributions returns the stored changes that wait for the creators of unregistered branches.
-func (a *app) contributions() ([]request.Contribution, error) {
-	state, err := a.repo.Ledger().DD().Head()
-	if err != nil {
-		return nil, err
-	}
-	return request.Contributions(a.repo.Ledger(), state)
-}
-
-// runContributions runs the changes that colleagues have sent to the user's branches. It needs a key only if there are any.
-func (a *app) runContributions(did repo.Fetched) ([]repo.Answer, error) {
-	if len(did.Contributions) == 0 {
-		return nil, nil
-	}
-	list, err := a.contributions()
-	if err != nil {
-		return nil, err
-	}
-	me := a.account()
-	list = slices.DeleteFunc(list, func(c request.Contribution) bool { return c.Draft.Creator != me })
-	hasDiverged := slices.ContainsFunc(list, func(c request.Contribution) bool {
-		return slices.ContainsFunc(did.Branches, func(b repo.FetchedBranch) bool { return b.Name == c.Branch && b.Refused != nil })
-	})
-	if len(list) == 0 || hasDiverged {
-		return nil, nil
-	}
-
-	key, err := a.key()
-	if err != nil {
-		return nil, err
-	}
-	return a.repo.RunContributions(a.ctx, key)
-}
-
-// sayContributed prints the results of runContributions, and returns their records. A colleague's refused change does not fail the command.
+// sayContributed prints the results of pull.Pull.RunContributions, and returns their records. A colleague's refused change does not fail the command.
 func (a *app) sayContributed(answers []repo.Answer) (records []jsonview.Answer) {
 	if len(answers) == 0 {
 		return nil
@@ -79,7 +46,7 @@ func (a *app) sayContributions(did repo.Fetched) {
 		return
 	}
 
-	list, err := a.contributions()
+	list, err := pull.Contributions(a.repo.Ledger())
 	if err != nil {
 		a.Note("The changes that wait for branches cannot be listed: %s", human.CleanLines(err.Error()))
 		return

@@ -3,13 +3,13 @@ package cli
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -75,7 +75,7 @@ func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions,
 		return did, err
 	}
 	defer from.Close()
-	o.Remote, o.Prune = remoteID(address), c.Bool("prune")
+	o.Remote, o.Prune = tracking.SourceOf(address), c.Bool("prune")
 	o.GiveBack = a.isOrigin(given)
 	defer a.noteLocation(from, address)
 	bar := a.Progress("blocks", -1)
@@ -99,12 +99,6 @@ func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions,
 		a.recoverHost(did)
 	}
 	return did, err
-}
-
-// remoteID identifies a source by its address, without the key that may follow.
-func remoteID(address string) string {
-	address, _, _ = strings.Cut(address, "#")
-	return strings.TrimSuffix(address, "/")
 }
 
 // failRefused sets the exit status if a branch could not move, and reports whether that is so. sayFetched prints the reasons.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -21,7 +22,7 @@ type hostRecovery struct {
 // isOrigin reports whether an address is that of the origin. No other server gets blocks that the user has not pushed to it.
 func (a *app) isOrigin(address string) bool {
 	origin, err := a.remoteOr("")
-	return err == nil && remoteID(origin) == remoteID(address)
+	return err == nil && tracking.SourceOf(origin) == tracking.SourceOf(address)
 }
 
 // warnOfHost prints a line about a restored host, also with --quiet.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
-	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
@@ -28,8 +28,8 @@ func (a *app) originAddress() (address string, inLedger bool, err error) {
 	if err != nil {
 		return "", false, nil //nolint:nilerr // the folder is in no ledger
 	}
-	list, err := daemon.ReadRemotes(dir)
-	return slicesx.Find(list, func(r daemon.Remote) bool { return r.Name == defaultRemote }).Address, true, err
+	list, err := tracking.ReadFile(dir)
+	return slicesx.Find(list, func(r tracking.Remote) bool { return r.Name == tracking.Origin }).Address, true, err
 }
 
 // hostedOrigin returns the address of the origin with the id of this ledger, so that a host cannot show another one in its place. If a daemon has
@@ -97,7 +97,7 @@ func (a *app) withOrigin(fn func(crypto.Signer, repo.Target, repo.FetchOptions) 
 	defer to.Close()
 	a.names = nil
 	defer a.noteLocation(to, address)
-	return fn(key, to, repo.FetchOptions{Remote: remoteID(address), GiveBack: true})
+	return fn(key, to, repo.FetchOptions{Remote: tracking.SourceOf(address), GiveBack: true})
 }
 
 // origin describes the origin to the library. It has no connection unless the origin is a server.

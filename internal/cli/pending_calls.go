@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -30,10 +31,10 @@ func (a *app) queues() bool { return a.sends() || a.sendBy() != "" }
 func (a *app) sendBy() (command string) {
 	list, _ := a.readRemotes() // after an error there is no remote to send to
 	for _, r := range list {
-		if (r.Followed || r.Name == defaultRemote) && strings.Contains(r.Address, "://") {
+		if (r.Followed || r.Name == tracking.Origin) && strings.Contains(r.Address, "://") {
 			return "aergo push"
 		}
-		if r.Name != defaultRemote {
+		if r.Name != tracking.Origin {
 			continue
 		}
 		if info, err := os.Stat(r.Address); err != nil || !info.IsDir() { // the bundle may be gone with its stick

@@ -10,10 +10,11 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
-	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -43,7 +44,7 @@ func initPrivate(a *app, c *ucli.Context, dir string, key crypto.Signer, o repo.
 	}
 	a.repo = r
 	if from.Path, err = filepath.Abs(from.Path); err == nil {
-		err = a.setRemotes([]daemon.Remote{{Name: defaultRemote, Address: from.Path}})
+		err = pull.SetRemotes(a.repo, []tracking.Remote{{Name: tracking.Origin, Address: from.Path}})
 	}
 	return r, &did, err
 }

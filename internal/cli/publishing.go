@@ -7,8 +7,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -20,25 +21,25 @@ func (a *app) publishAt(r *repo.Repository, at hostPlace) (hostPlace, error) {
 		return at, err
 	}
 	at.Ledger = r.Ledger().ID()
-	origin := daemon.Remote{Name: defaultRemote, Address: at.Address().String()}
+	origin := tracking.Remote{Name: tracking.Origin, Address: at.Address().String()}
 	err = a.withHost(at, func(s hostSession) error {
 		to := &sync.Client{Address: at.Address(), Key: s.Key}
 		defer to.Close()
 		return s.Publish(a.ctx, r, at.Path(), func() error {
-			return a.pushProducer(s.Key, to, repo.FetchOptions{Remote: remoteID(origin.Address)})
+			return a.pushProducer(s.Key, to, repo.FetchOptions{Remote: tracking.SourceOf(origin.Address)})
 		}, a.changeAll)
 	})
 	if err != nil {
 		return at, err
 	}
-	if i := slices.IndexFunc(remotes, func(r daemon.Remote) bool { return r.Name == defaultRemote }); i >= 0 {
-		if remoteID(remotes[i].Address) != remoteID(origin.Address) {
+	if i := slices.IndexFunc(remotes, func(r tracking.Remote) bool { return r.Name == tracking.Origin }); i >= 0 {
+		if tracking.SourceOf(remotes[i].Address) != tracking.SourceOf(origin.Address) {
 			a.Note("The remote origin was %s, and is now the host.", human.Clean(remotes[i].Address))
 			a.tellFormerHost(remotes[i].Address, at)
 		}
 		remotes = slices.Delete(remotes, i, i+1)
 	}
-	return at, a.setRemotes(append(remotes, origin))
+	return at, pull.SetRemotes(a.repo, append(remotes, origin))
 }
 
 // pushProducer pushes the directory, and the registered branches that the user produces. Until a change of the producer has arrived, the host

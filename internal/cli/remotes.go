@@ -5,7 +5,6 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
-	"maps"
 	"net/url"
 	"path"
 	"strings"
@@ -14,11 +13,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
-	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -54,48 +51,14 @@ func (a *app) unlisted(r *repo.Repository, key crypto.Signer, address string, er
 	return fault.New(fault.PermissionDenied, fmt.Sprintf("The host accepts new ledgers only from accounts that it lists, each in its own folder. If the host does not list you yet, send this line to the person who runs the host, for [accounts] in .aergo/config.toml:\n%s = %q", path.Base(path.Dir(at.Path)), keys.Account(key)), "%w", err)
 }
 
-// defaultRemote is the name of the copy from which a clone was made.
-const defaultRemote = "origin"
-
-func (a *app) readRemotes() (list []daemon.Remote, err error) {
-	return daemon.ReadRemotes(a.repo.Dir())
-}
-
-func (a *app) setRemotes(list []daemon.Remote) error {
-	if err := daemon.WriteRemotes(a.repo.Dir(), list); err != nil {
-		return err
-	}
-	return a.trackRemotes()
-}
-
-// trackRemotes copies the names of the remotes from their file to the store, where the revision REMOTE/BRANCH finds them. A store that
-// cannot be written gets them before its next fetch or push.
-func (a *app) trackRemotes() error {
-	list, err := a.readRemotes()
-	if err != nil {
-		return err
-	}
-	remotes := tracking.Remotes{}
-	for _, r := range list {
-		remotes[r.Name] = remoteID(r.Address)
-	}
-
-	store := a.repo.Ledger().Store()
-	stored, err := tracking.ReadRemotes(store)
-	if err != nil {
-		return err
-	}
-	isWritable := store.Writable() == nil
-	if maps.Equal(stored, remotes) || !isWritable {
-		return nil
-	}
-	return store.Update(func(b objectstore.Batch) error { return tracking.WriteRemotes(b, stored, remotes) })
+func (a *app) readRemotes() ([]tracking.Remote, error) {
+	return tracking.ReadFile(a.repo.Dir())
 }
 
 // remoteNamed returns the remote with a name, or an empty one.
-func (a *app) remoteNamed(name string) (daemon.Remote, error) {
+func (a *app) remoteNamed(name string) (tracking.Remote, error) {
 	list, err := a.readRemotes()
-	return slicesx.Find(list, func(r daemon.Remote) bool { return r.Name == name }), err
+	return slicesx.Find(list, func(r tracking.Remote) bool { return r.Name == name }), err
 }
 
 // remoteOr returns the address of a copy. given is the name of the copy or an address; empty means
@@ -105,13 +68,13 @@ func (a *app) remoteOr(given string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	name := cmp.Or(given, defaultRemote)
+	name := cmp.Or(given, tracking.Origin)
 	for _, r := range list {
 		if r.Name == name {
 			return r.Address, nil
 		}
 	}
-	if name == defaultRemote {
+	if name == tracking.Origin {
 		return "", noRemoteError(a.repo)
 	}
 	if a.isStore(given) {

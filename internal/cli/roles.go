@@ -10,16 +10,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
-
-// roleCall returns the call that grants or revokes a role of a contract.
-func roleCall(verb, branch, contract, role string, account objectstore.Account) repo.Call {
-	return repo.Call{Contract: ledger.RoleContract, Action: verb, Branch: branch, Args: map[string]any{"contract": contract, "role": role, "account": string(account)}}
-}
 
 // roleFlags returns the flags of grant and revoke. who is the name of the one that names the account.
 func roleFlags(who string) []ucli.Flag {
@@ -72,10 +68,10 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 }
 
 // changeContractRole grants or revokes a role of a contract, which uses the given roles.
-func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []string, account objectstore.Account) error {
+func (a *app) changeContractRole(c *ucli.Context, verb, who string, declared []string, account objectstore.Account) error {
 	r := a.repo
 	role, contract, name, branch := strings.ToLower(c.Args().First()), c.String("contract"), c.String(who), c.String("branch")
-	held, err := a.holdsRole(r, branch, contract, role, account)
+	held, err := roles.Holds(a.ctx, a.ahead(r, branch), branch, contract, role, account)
 	if err != nil {
 		return err
 	}
@@ -87,14 +83,14 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 		a.Say("%s the role %s of %s%s%s. Nothing to do.", a.WhoDoes(account, has), role, contract, already, a.onBranch(branch))
 		return a.document(jsonview.Result{Call: ledger.RoleContract + "." + verb, Status: sqlcontract.StatusOK.String(), Changes: []jsonview.Row{}})
 	}
-	if verb == "grant" && !slices.Contains(roles, role) {
+	if verb == "grant" && !slices.Contains(declared, role) {
 		hint := "It has no roles."
-		if len(roles) > 0 {
-			hint = "Its roles: " + strings.Join(roles, ", ")
+		if len(declared) > 0 {
+			hint = "Its roles: " + strings.Join(declared, ", ")
 		}
 		a.Note("Contract %s does not use the role %s. %s", contract, role, hint)
 	}
-	call := roleCall(verb, branch, contract, role, account)
+	call := roles.ContractCall(verb, branch, contract, role, account)
 	if a.request != nil {
 		return a.ask(r, call)
 	}
@@ -165,9 +161,9 @@ func (a *app) changeRoleOn(r *repo.Repository, verb, role, pattern string, accou
 		return err
 	}
 	grant := dd.Grant{Role: dd.Role(role), Pattern: pattern, Account: account}
-	changesFor, what := grantChanges, "now"
+	changesFor, what := roles.GrantChanges, "now"
 	if verb == "revoke" {
-		changesFor, what = revokeChanges, "no longer"
+		changesFor, what = roles.RevokeChanges, "no longer"
 	}
 	changes, err := changesFor(state, grant)
 	if err != nil {
@@ -212,13 +208,4 @@ func (a *app) holderOf(r *repo.Repository, branch, who string) (objectstore.Acco
 	}
 	return "", fault.New(fault.InvalidArgument, "If you mean the key, write its account: "+string(account)+". If you mean the contract: aergo call aergo_role.grant contract=… role=… account="+who,
 		"%s is both one of your keys and a contract", who)
-}
-
-func (a *app) holdsRole(r *repo.Repository, branch, contract, role string, account objectstore.Account) (bool, error) {
-	rows, err := a.ahead(r, branch).Query(a.ctx, branch, "SELECT 1 FROM aergo_role.role WHERE contract = ?1 AND role = ?2 AND account = ?3", contract, role, string(account))
-	if err != nil {
-		return false, err
-	}
-	defer rows.Close()
-	return rows.Next(), rows.Err()
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -25,7 +26,7 @@ func (a *app) teamsBehind(r *repo.Repository, role dd.Grant) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	held := slices.DeleteFunc(directGrants(role), func(g dd.Grant) bool { return !hasGrant(present, g) })
+	held := slices.DeleteFunc(directGrants(role), func(g dd.Grant) bool { return !roles.HasGrant(present, g) })
 	if len(held) == 0 {
 		return "", nil
 	}
@@ -66,7 +67,7 @@ func (a *app) detachFromTeams(state dd.State, role dd.Grant, changes []dd.Change
 	}
 	isMade := func(c dd.Change) bool {
 		g, isGrant := c.(dd.Grant)
-		return isGrant && hasGrant(present, g)
+		return isGrant && roles.HasGrant(present, g)
 	}
 	return slices.DeleteFunc(changes, isMade), a.refresh()
 }

@@ -11,14 +11,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
-
-// quickExecute is how many transactions a clone executes again, which takes about ten seconds.
-const quickExecute = 50_000
 
 // source opens the source of a copy. It also returns the address to store: an absolute path, or the
 // address of a server.
@@ -27,7 +25,7 @@ func (a *app) source(given string, key crypto.Signer) (from repo.Source, address
 		return nil, "", ledger, fault.New(fault.InvalidArgument, "To accept it: aergo join LINK", "this is the link of an invitation, not the address of a ledger")
 	}
 	if a.repo != nil { // an earlier release has written only the file of the remotes
-		if err := a.trackRemotes(); err != nil {
+		if err := pull.TrackRemotes(a.repo); err != nil {
 			return nil, "", ledger, err
 		}
 	}

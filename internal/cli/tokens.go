@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -89,7 +90,7 @@ func (a *app) missingRoles(r *repo.Repository, t token.Token, actions []tokenAct
 	for _, x := range actions {
 		has := x.Visibility == sqlcontract.Public
 		for _, role := range x.Roles {
-			held, err := a.holdsRole(r, "", x.contract, role, t.Account())
+			held, err := roles.Holds(a.ctx, a.ahead(r, ""), "", x.contract, role, t.Account())
 			if err != nil {
 				return err
 			}

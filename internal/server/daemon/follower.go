@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -49,9 +50,17 @@ type Follower struct {
 	unfollowed error // why the last refresh could not start all links
 }
 
+// wantedRemote is a replica that the server is to follow.
+type wantedRemote struct {
+	tracking.Remote
+	machine objectstore.Account // the account of its server, if that is known
+	member  bool                // one of the user's other machines, which perhaps lacks the ledger
+	chosen  bool                // the user has chosen to follow it, so it is no peer from the directory
+}
+
 // followedRemote is the link to one replica.
 type followedRemote struct {
-	Remote
+	wantedRemote
 	*sync.Link
 	logins *logins
 	end    context.CancelFunc
@@ -138,7 +147,7 @@ func (f *Follower) Refresh() {
 }
 
 // login prepares a connection that key authenticates. Blocks and heads are signed with f.Key in any case.
-func (f *Follower) login(r Remote, at sync.Address, key crypto.Signer) *login {
+func (f *Follower) login(r wantedRemote, at sync.Address, key crypto.Signer) *login {
 	client := &sync.Client{Address: at, Key: key, Peer: !r.chosen && !r.member, Machine: f.machine}
 	link := f.repo.Node(f.Key).Follow(client, func(did repo.Pushed) { f.logChanges(r.Name, did) })
 	return &login{link.Pair, client}
@@ -146,16 +155,15 @@ func (f *Follower) login(r Remote, at sync.Address, key crypto.Signer) *login {
 
 // wanted gives the replicas to follow by their addresses: those that the user chose, their other machines, and then some peers
 // of the directory.
-func (f *Follower) wanted() (map[string]Remote, error) {
-	list, err := ReadRemotes(f.repo.Dir())
+func (f *Follower) wanted() (map[string]wantedRemote, error) {
+	list, err := tracking.ReadFile(f.repo.Dir())
 	if err != nil {
 		return nil, err
 	}
-	wanted := map[string]Remote{}
+	wanted := map[string]wantedRemote{}
 	for _, r := range list {
 		if r.Followed {
-			r.chosen = true
-			wanted[r.Address] = r
+			wanted[r.Address] = wantedRemote{Remote: r, chosen: true}
 		}
 	}
 	own := []objectstore.Account{f.machine}
@@ -178,7 +186,8 @@ func (f *Follower) wanted() (map[string]Remote, error) {
 	for _, m := range living {
 		address := sync.Address{URL: m.URL + "/" + l.ID().String(), Ledger: l.ID(), Server: m.Pin}
 		if m.URL != "" && len(wanted) < maxPeers && !slices.Contains(banned, m.Account) {
-			wanted[address.String()] = Remote{Name: m.Name(), Address: address.String(), Followed: true, member: true, machine: m.Account}
+			remote := tracking.Remote{Name: m.Name(), Address: address.String(), Followed: true}
+			wanted[remote.Address] = wantedRemote{Remote: remote, member: true, machine: m.Account}
 		}
 	}
 	peers, err := l.Peers()
@@ -197,7 +206,8 @@ func (f *Follower) wanted() (map[string]Remote, error) {
 			continue
 		}
 		if len(wanted) < maxPeers {
-			wanted[address.String()] = Remote{Name: p.Name, Address: address.String(), Followed: true, machine: p.Account}
+			remote := tracking.Remote{Name: p.Name, Address: address.String(), Followed: true}
+			wanted[remote.Address] = wantedRemote{Remote: remote, machine: p.Account}
 		}
 	}
 	return wanted, nil

@@ -9,6 +9,7 @@ import (
 	gosync "sync"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/peers/gossip"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -54,7 +55,7 @@ func endpointOf(address string) string {
 }
 
 // Knows tells whether the server knows the state of a remote, so that nobody need ask it. f may be nil.
-func (f *Follower) Knows(r Remote) bool {
+func (f *Follower) Knows(r tracking.Remote) bool {
 	return machineAt(f.Members(), r.Address) != "" || slices.ContainsFunc(f.followed(), func(l *followedRemote) bool { return l.Address == r.Address })
 }
 
@@ -77,7 +78,7 @@ func (f *Follower) Probe(ctx context.Context, replicas []jsonview.Copy) {
 }
 
 // byMachine joins the links to and from each machine into one entry, and adds what gossip knows. The links to others come first.
-func byMachine(links []jsonview.Copy, members []gossip.Known, remotes []Remote) []jsonview.Copy {
+func byMachine(links []jsonview.Copy, members []gossip.Known, remotes []tracking.Remote) []jsonview.Copy {
 	all := []jsonview.Copy{}
 	find := func(machine string) int {
 		return slices.IndexFunc(all, func(c jsonview.Copy) bool { return machine != "" && c.Machine == machine })
@@ -102,7 +103,7 @@ func byMachine(links []jsonview.Copy, members []gossip.Known, remotes []Remote) 
 			c.Name, c.Address = m.Name(), m.URL
 			c.Gone, c.Connected, c.Follower, c.Since = true, false, false, &m.Gone
 		}
-		if r := slices.IndexFunc(remotes, func(r Remote) bool { return machineAt(members, r.Address) == m.Account }); r >= 0 {
+		if r := slices.IndexFunc(remotes, func(r tracking.Remote) bool { return machineAt(members, r.Address) == m.Account }); r >= 0 {
 			c.Name = remotes[r].Name
 		}
 	}

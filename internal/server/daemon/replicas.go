@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -17,9 +18,9 @@ import (
 func CompareReplicas(l *ledger.Ledger, follows *Follower, copies *sync.Server, who func(objectstore.Account) string) ([]jsonview.Copy, error) {
 	links, err := compareLinks(l, follows, copies, who)
 	members := follows.Members()
-	var remotes []Remote
+	var remotes []tracking.Remote
 	if err == nil && len(members) > 0 {
-		remotes, err = ReadRemotes(follows.repo.Dir())
+		remotes, err = tracking.ReadFile(follows.repo.Dir())
 	}
 	return byMachine(links, members, remotes), err
 }
@@ -47,7 +48,7 @@ func compareLinks(l *ledger.Ledger, follows *Follower, copies *sync.Server, who 
 		if account, err := l.AccountFor(keys.Public(f.Key)); f.Key != nil && err == nil {
 			name, signer = who(account), string(account)
 		}
-		c, err := CompareReplica(l, Remote{Name: name, Address: f.Address}, sync.LinkState{Connected: true, Since: f.Since, There: sync.News{Heads: f.Heads, Directory: f.Directory}})
+		c, err := CompareReplica(l, tracking.Remote{Name: name, Address: f.Address}, sync.LinkState{Connected: true, Since: f.Since, There: sync.News{Heads: f.Heads, Directory: f.Directory}})
 		if err != nil {
 			return nil, err
 		}
@@ -58,7 +59,7 @@ func compareLinks(l *ledger.Ledger, follows *Follower, copies *sync.Server, who 
 }
 
 // CompareReplica compares a replica with this one.
-func CompareReplica(l *ledger.Ledger, r Remote, s sync.LinkState) (jsonview.Copy, error) {
+func CompareReplica(l *ledger.Ledger, r tracking.Remote, s sync.LinkState) (jsonview.Copy, error) {
 	c := jsonview.Copy{Name: r.Name, Address: r.Address, Followed: r.Followed, Connected: s.Connected, Problem: jsonview.Problem(s.Problem), Branches: []jsonview.CopyBranch{}}
 	if !s.Since.IsZero() {
 		c.Since = &s.Since

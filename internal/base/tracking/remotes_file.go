@@ -1,4 +1,4 @@
-package daemon
+package tracking
 
 import (
 	"errors"
@@ -8,8 +8,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
-	"github.com/aergo-git/aergo-git/objectstore"
 )
+
+// Origin is the name of the remote from which a clone was made.
+const Origin = "origin"
 
 // Remote is another replica of the ledger. The file .aergo/remotes has one on each line: the name, a
 // space, the address. A star and a space before the name say that the replica is followed.
@@ -17,14 +19,16 @@ type Remote struct {
 	Name     string `json:"name"`
 	Address  string `json:"address"`
 	Followed bool   `json:"followed,omitempty"` // aergo follow keeps the two replicas in sync
-
-	machine objectstore.Account // not in the file: the account of its server, if that is known
-	member  bool                // not in the file: one of the user's other machines, which perhaps lacks the ledger
-	chosen  bool                // not in the file: the user has chosen to follow it, so it is no peer from the directory
 }
 
-// ReadRemotes returns the remotes of the repository in dir.
-func ReadRemotes(dir string) (list []Remote, err error) {
+// SourceOf identifies a source by its address, without the key that may follow.
+func SourceOf(address string) string {
+	address, _, _ = strings.Cut(address, "#")
+	return strings.TrimSuffix(address, "/")
+}
+
+// ReadFile returns the remotes of the repository in dir.
+func ReadFile(dir string) (list []Remote, err error) {
 	data, err := atomicfile.Read(metadir.Path(dir, "remotes"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -38,8 +42,8 @@ func ReadRemotes(dir string) (list []Remote, err error) {
 	return list, err
 }
 
-// WriteRemotes replaces the remotes of the repository in dir.
-func WriteRemotes(dir string, list []Remote) error {
+// WriteFile replaces the remotes of the repository in dir.
+func WriteFile(dir string, list []Remote) error {
 	text := ""
 	for _, r := range list {
 		if r.Followed {

@@ -1,0 +1,88 @@
+package aergo
+
+import (
+	"context"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
+)
+
+// Branch returns the DB of another branch. If there is none of that name, it creates one that begins with the rows of this DB. That
+// takes the same short time at any size. If writes of this DB wait in a clone, creating a branch calls [DB.Sync] first.
+func (db *DB) Branch(ctx context.Context, name string) (*DB, error) {
+	if err := db.admit(ctx); err != nil {
+		return nil, err
+	}
+	if name == "" {
+		return nil, fault.New(fault.InvalidRefName, "", "a branch needs a name")
+	}
+
+	_, err := db.repo.Ledger().Record(name)
+	if fault.Is(err, fault.NoSuchBranch) {
+		err = db.createBranch(ctx, name)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &DB{shared: db.shared, branch: name}, nil
+}
+
+func (db *DB) createBranch(ctx context.Context, name string) error {
+	end, err := db.beginWrite(ctx)
+	if err != nil {
+		return err
+	}
+	defer end()
+
+	if err := db.deliverWaiting(ctx, db.branch); err != nil {
+		return err
+	}
+	if _, err := db.repo.Ledger().Record(name); !fault.Is(err, fault.NoSuchBranch) { // another goroutine or the sync has made it
+		return err
+	}
+	_, err = db.repo.CreateBranch(name, db.branch, db.Key(), false)
+	return err
+}
+
+// Branches returns the names of all branches, in order.
+func (db *DB) Branches(ctx context.Context) ([]string, error) {
+	if err := db.admit(ctx); err != nil {
+		return nil, err
+	}
+	list, err := db.repo.Ledger().Branches()
+	if err != nil {
+		return nil, err
+	}
+	return slicesx.Map(list, func(b ledger.Branch) string { return b.Name }), nil
+}
+
+// DeleteBranch deletes a branch in this replica. It fails with [ErrConflict] if the branch has work that is not merged, unless force is set.
+func (db *DB) DeleteBranch(ctx context.Context, name string, force bool) error {
+	end, err := db.beginWrite(ctx)
+	if err != nil {
+		return err
+	}
+	defer end()
+
+	if name == "" {
+		return fault.New(fault.InvalidRefName, "", "a branch needs a name")
+	}
+	err = db.repo.DeleteBranch(name, force)
+	if fault.Is(err, fault.StateConflict) {
+		return fault.New(fault.StateConflict, "Merge the branch first, or set force to give up its work.", "%w", err)
+	}
+	if err != nil {
+		return err
+	}
+	return db.closePools(func(p poolName) bool { return p.branch == name })
+}
+
+// revision returns a revision that does not depend on the folder's current branch.
+func (db *DB) revision(given string) string {
+	if !ledger.CountsFromHead(given) {
+		return given
+	}
+	return db.branch + strings.TrimPrefix(given, "HEAD")
+}

@@ -1,0 +1,134 @@
+package aergo
+
+import (
+	"context"
+	"iter"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// A Change is one row that differs between two states.
+type Change struct {
+	Table string // such as "shop.item"
+	Key   Row    // the columns of the primary key
+	Old   Row    // nil if the row is new
+	New   Row    // nil if the row is deleted
+}
+
+// A Block is one step in the history of a branch.
+type Block struct {
+	ID      string // a revision, and the argument of DB.Changes with which to continue
+	Time    time.Time
+	Changes []Change
+	Events  []Event
+	// Missing says why Events may be incomplete, for example because values were erased. It is usually empty.
+	Missing []string
+}
+
+// An Event is what an action has announced with EMIT.
+type Event struct {
+	Name   string // such as "shop.sold"
+	Values Row
+	Signer string // the account that has called the action
+}
+
+// Diff returns the rows that differ between two revisions, table by table. Its time depends on the number of differences. After an
+// error it returns nothing more.
+func (db *DB) Diff(ctx context.Context, from, to string) iter.Seq2[Change, error] {
+	from, to = db.revision(from), db.revision(to)
+	return sequence(func(emit func(Change) error) error {
+		if err := db.admit(ctx); err != nil {
+			return err
+		}
+		present, err := db.repo.Present(ctx, from, to)
+		if err != nil {
+			return err
+		}
+
+		types := newColumnTypes(present.Ledger(), to, from)
+		return present.Ledger().Diff(ctx, from, to, func(d ledger.RowDiff) error {
+			if d.Internal {
+				return nil
+			}
+			change, err := types.change(d)
+			if err != nil {
+				return err
+			}
+			return emit(change)
+		})
+	})
+}
+
+// Changes returns the blocks of the DB's branch that follow the block with the id after, or all blocks if after is empty. Then it waits
+// for new ones, until you leave the loop, ctx ends or the DB is closed. The last two give an error. Writes that wait in a clone
+// appear after [DB.Sync].
+//
+// To see each change exactly once, store the id of a block together with what you make of it, and pass it after a restart.
+func (db *DB) Changes(ctx context.Context, after string) iter.Seq2[Block, error] {
+	return sequence(func(emit func(Block) error) error {
+		if err := db.admit(ctx); err != nil {
+			return err
+		}
+		var last objectstore.Hash
+		if after != "" {
+			var err error
+			if last, err = db.repo.Ledger().Resolve(db.revision(after)); err != nil {
+				return err
+			}
+		}
+
+		return db.repo.Watch(ctx, db.branch, last, func(u ledger.Update) error {
+			block, err := db.blockOf(u, last)
+			if err != nil {
+				return err
+			}
+			last = u.Block
+			return emit(block)
+		})
+	})
+}
+
+// blockOf converts an update that follows the block previous, which may be zero.
+func (db *DB) blockOf(u ledger.Update, previous objectstore.Hash) (Block, error) {
+	block := Block{ID: u.Block.String(), Time: u.Time, Missing: u.Missing}
+	revisions := []string{block.ID}
+	if !previous.IsZero() {
+		revisions = append(revisions, previous.String())
+	}
+
+	types := newColumnTypes(db.repo.Ledger(), revisions...)
+	for _, d := range u.Rows {
+		if d.Internal {
+			continue
+		}
+		change, err := types.change(d)
+		if err != nil {
+			return Block{}, err
+		}
+		block.Changes = append(block.Changes, change)
+	}
+	for _, e := range u.Events {
+		block.Events = append(block.Events, Event{Name: e.Contract + "." + e.Name, Values: e.Map(), Signer: string(e.Account)})
+	}
+	return block, nil
+}
+
+// sequence turns a function with a callback into an iterator, which ends with the function's error.
+func sequence[T any](each func(emit func(T) error) error) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		isStopped := false
+		err := each(func(item T) error {
+			if isStopped = !yield(item, nil); isStopped {
+				return fault.ErrEnough
+			}
+			return nil
+		})
+		if err != nil && !isStopped {
+			var none T
+			yield(none, err)
+		}
+	}
+}

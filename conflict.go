@@ -1,0 +1,221 @@
+package aergo
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/goarg"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// A Conflict is work of two sides that cannot both be kept. Ours is the DB whose method you have called. Theirs is the source of
+// the merge, or the remote. The usual conflict is a column of one row to which both sides have given a value:
+//
+//	func higherPrice(c aergo.Conflict) aergo.Choice {
+//		if c.Table != "shop.item" || c.Column != "price" {
+//			return aergo.Choice{} // undecided
+//		}
+//		return c.Set(max(c.Ours["price"].(int64), c.Theirs["price"].(int64)))
+//	}
+type Conflict struct {
+	Table  string // such as "shop.item"; empty if no single row is concerned
+	Key    Row    // the columns of the primary key
+	Column string // empty if the conflict is about the whole row or transaction
+
+	// Base is the row before the sides diverged, and Ours and Theirs are what they have made of it. Each is nil if the row does not exist
+	// there. If Column is set, they have only the key and that column.
+	Base, Ours, Theirs Row
+
+	// Reason is empty if the sides merely have different values. Otherwise it names the constraint that their rows break together, or
+	// says why a transaction cannot arrive as its author meant it. Taking the side that lacks such a transaction leaves all of it out.
+	Reason string
+}
+
+// A Choice resolves a [Conflict]. The zero Choice leaves it undecided, which stops the merge or the sync.
+type Choice struct {
+	take  merge.Side
+	value any
+	err   error // the value cannot be used
+}
+
+// TakeOurs keeps our side. As aergo.Conflict.TakeOurs, it is a resolver for all conflicts.
+func (Conflict) TakeOurs() Choice { return Choice{take: merge.Ours} }
+
+// TakeTheirs keeps their side. As aergo.Conflict.TakeTheirs, it is a resolver for all conflicts.
+func (Conflict) TakeTheirs() Choice { return Choice{take: merge.Theirs} }
+
+// Set gives the Column of the conflict a new value, which may be any argument of a SQL statement.
+func (Conflict) Set(value any) Choice {
+	copied, err := goarg.Copy(value)
+	return Choice{take: merge.Value, value: copied, err: err}
+}
+
+// String describes the conflict for a log.
+func (c Conflict) String() string {
+	switch {
+	case c.Reason != "":
+		return c.Reason
+	case c.Column != "":
+		return fmt.Sprintf("%s %v: %s is %v here and %v there", c.Table, c.Key, c.Column, c.Ours[c.Column], c.Theirs[c.Column])
+	}
+	return fmt.Sprintf("%s %v: the row is %v here and %v there", c.Table, c.Key, c.Ours, c.Theirs)
+}
+
+// A resolution settles the open conflicts of one branch with a resolver.
+type resolution struct {
+	db      *DB
+	branch  string
+	resolve func(Conflict) Choice // may be nil
+	// isMirrored says that the ledger calls Ours what the program calls Theirs.
+	isMirrored bool
+
+	asked     map[string]bool           // the conflicts for which a choice was made, so that one which returns ends the loop
+	leftOut   map[objectstore.Hash]bool // the transactions about which a choice was made
+	undecided []Conflict
+}
+
+func (db *DB) newResolution(branch string, resolve func(Conflict) Choice) *resolution {
+	return &resolution{db: db, branch: branch, resolve: resolve, asked: map[string]bool{}, leftOut: map[objectstore.Hash]bool{}}
+}
+
+// settle resolves the conflicts of a merge, and those that the choices uncover. It fails if one stays undecided.
+func (s *resolution) settle(ctx context.Context, open repo.MergeResult) (repo.MergeResult, error) {
+	for len(open.Conflicts) > 0 {
+		choices, err := s.choose(open)
+		if err != nil {
+			return open, err
+		}
+		next, err := s.db.sending().Settle(ctx, s.db.Key(), s.branch, choices...)
+		if err != nil && !hasStopped(next, err) {
+			return open, err
+		}
+		open = next
+	}
+	return open, nil
+}
+
+// hasStopped reports whether the error of a merge only says that it has conflicts.
+func hasStopped(res repo.MergeResult, err error) bool {
+	return len(res.Conflicts) > 0 && fault.Is(err, fault.ReplayDiffers)
+}
+
+// choose asks the resolver about each conflict.
+func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, err error) {
+	revisions := []string{s.branch}
+	if !open.OfPush && !open.Source.IsZero() {
+		revisions = append(revisions, open.Source.String())
+	}
+	types := newColumnTypes(s.db.repo.Ledger(), revisions...)
+
+	round := map[string]bool{}
+	for _, found := range open.Conflicts {
+		conflict, err := s.conflictOf(found, types)
+		if err != nil {
+			return nil, err
+		}
+		choice, isDecided, err := s.ask(found, conflict)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", conflict, err)
+		}
+
+		name := choice.String()
+		if !isDecided || s.asked[found.Kind+name] {
+			s.undecided = append(s.undecided, conflict)
+			continue
+		}
+		if !round[name] { // one row may break several constraints
+			choices = append(choices, choice)
+			s.asked[found.Kind+name], round[name] = true, true
+		}
+		for _, member := range found.Unit {
+			s.leftOut[member.Transaction] = true
+		}
+	}
+	if len(s.undecided) > 0 {
+		return nil, undecidedError(s.undecided)
+	}
+	return choices, nil
+}
+
+// ask returns the choice of the resolver. isDecided is false if it has made none that can settle the conflict.
+func (s *resolution) ask(found repo.Conflict, conflict Conflict) (_ request.Choice, isDecided bool, err error) {
+	if s.resolve == nil {
+		return request.Choice{}, false, nil
+	}
+	given := s.resolve(conflict)
+	if given.err != nil {
+		return request.Choice{}, false, fault.New(fault.InvalidValue, "", "the value of Conflict.Set cannot be used: %w", given.err)
+	}
+	if given.take == merge.Value && conflict.Column == "" {
+		return request.Choice{}, false, fault.New(fault.InvalidChoice, "Take a side.", "Conflict.Set needs a conflict with a Column")
+	}
+	if given.take == 0 {
+		return request.Choice{}, false, nil
+	}
+
+	if s.isMirrored {
+		given.take = otherSide(given.take)
+	}
+	return found.Choose(given.take, given.value)
+}
+
+func otherSide(side merge.Side) merge.Side {
+	switch side {
+	case merge.Ours:
+		return merge.Theirs
+	case merge.Theirs:
+		return merge.Ours
+	}
+	return side
+}
+
+// conflictOf converts a conflict. One about a transaction shows the first of its rows.
+func (s *resolution) conflictOf(found repo.Conflict, types columnTypes) (Conflict, error) {
+	conflict := Conflict{Column: found.Column, Reason: found.Text}
+	if len(found.Rows) > 0 {
+		found = found.Rows[0]
+	}
+	if found.Table == "" {
+		return conflict, nil
+	}
+	kinds, err := types.of(found.Contract, found.Table)
+	if err != nil {
+		return Conflict{}, err
+	}
+
+	columns := slices.Concat(found.KeyNames, found.Columns)
+	side := func(cells []any, exists bool) Row {
+		if !exists {
+			return nil
+		}
+		return rowOf(columns, slices.Concat(found.Key, cells), kinds)
+	}
+	conflict.Table = found.Contract + "." + found.Table
+	conflict.Key = rowOf(columns, found.Key, kinds)
+	conflict.Base = side(found.Base, found.InBase)
+	conflict.Ours = side(found.Ours, found.InOurs)
+	conflict.Theirs = side(found.Theirs, found.InTheirs)
+	if s.isMirrored {
+		conflict.Ours, conflict.Theirs = conflict.Theirs, conflict.Ours
+	}
+	return conflict, nil
+}
+
+// listedConflicts is the number of conflicts that an error names.
+const listedConflicts = 3
+
+func undecidedError(conflicts []Conflict) error {
+	lines := slicesx.Map(conflicts[:min(len(conflicts), listedConflicts)], Conflict.String)
+	if more := len(conflicts) - len(lines); more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+	next := "Pass a resolver to DB.Merge, or set Options.Resolve for DB.Sync. If the side that it takes cannot arrive, take the other one."
+	return fault.New(fault.OpenConflicts, next, "conflicts are not resolved: %s", strings.Join(lines, "; "))
+}

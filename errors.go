@@ -1,0 +1,68 @@
+package aergo
+
+import (
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// Each of these errors is a class of failures. Test for them with [errors.Is], also in the errors of database/sql.
+var (
+	ErrInvalid      = repo.ErrInvalid      // an argument or a query is not valid
+	ErrNotFound     = repo.ErrNotFound     // there is no such ledger, branch, revision or table
+	ErrSource       = repo.ErrSource       // a contract does not compile, or needs a MIGRATION
+	ErrRefused      = repo.ErrRefused      // a constraint or an action has refused a write
+	ErrDenied       = repo.ErrDenied       // the key lacks a right
+	ErrVerification = repo.ErrVerification // data is forged or damaged
+	ErrConflict     = repo.ErrConflict     // the operation conflicts with the state of the ledger
+	ErrNetwork      = repo.ErrNetwork      // the remote cannot be reached, or has not answered yet
+	ErrLocal        = repo.ErrLocal        // this machine has failed, for example its disk
+)
+
+// Each of these errors is one failure that programs often handle. It also matches its class.
+var (
+	ErrDuplicate     = repo.ErrDuplicate     // a row with this key exists already
+	ErrSerialization = repo.ErrSerialization // run the transaction again, as DB.Update does
+	ErrLocked        = repo.ErrLocked        // another process still has the folder open
+	ErrClosed        = repo.ErrClosed        // the DB is closed
+)
+
+// Hint returns what a program can do about an error of this package or of its database/sql handles, or "" if nothing is known.
+func Hint(err error) string {
+	f := fault.Shown(err)
+	switch {
+	case f == nil:
+		return ""
+	case !namesCommand(f.Next):
+		return f.Next
+	case adviceForPrograms[f.ID] != "":
+		return adviceForPrograms[f.ID]
+	}
+	return "Close the DB, and use the aergo command in its folder. " + f.Next
+}
+
+func namesCommand(advice string) bool {
+	return strings.Contains(advice, "aergo ") || strings.Contains(advice, " --")
+}
+
+// adviceForPrograms replaces the advice that names a command, by the code of the error.
+var adviceForPrograms = map[string]string{
+	fault.NoSuchBranch:        "DB.Branches lists the branches, DB.Branch creates one, and DB.Sync fetches those of the remote.",
+	fault.NoSuchRevision:      "DB.Branches lists the branches, and DB.Sync fetches those of the remote.",
+	fault.NoSuchTable:         "Call DB.Migrate, or DB.Sync in a clone, and name the table as contract.table.",
+	fault.NoSuchEntry:         "Check the name. DB.Migrate installs contracts, and DB.Sync fetches those of the remote.",
+	fault.NotDeployed:         "DB.Migrate installs a contract, and DB.Sync fetches those of the remote.",
+	fault.NoSuchAction:        "Check the name of the action. DB.Migrate installs a new version of its contract.",
+	fault.CallerNotAllowed:    "The owner can give your key a role with DB.Grant. Then call DB.Sync.",
+	fault.PermissionDenied:    "The owner can give your key a role with DB.Grant. Send them keys.PublicLine(key, name).",
+	fault.NotProducer:         "Another key makes the blocks of this branch. Write on a DB.Branch of your own, or open the DB with Options.Remote.",
+	fault.DeltaDiscarded:      "The column is a sum, so a side would lose the other one's part. Resolve it with Conflict.Set.",
+	fault.MigrationNeeded:     "Add a MIGRATION to the contract, which says what becomes of the stored rows.",
+	fault.NeededChangeMissing: "This write needs an earlier one that was refused. Remove it with DB.Discard, and write it again.",
+	fault.Expired:             "Remove the write with DB.Discard, and write it again.",
+	fault.MeaningChanged:      "The contract has changed since this write. If it waits in a clone, remove it with DB.Discard, and write it again.",
+	fault.Unreachable:         "Try again later. Writes that wait in a clone stay there until a DB.Sync succeeds.",
+	fault.Unauthenticated:     "Check Options.Remote. The server must pass the host name of that address to DB.Handler.",
+	fault.BlockWithheld:       "Call DB.Sync again.",
+}

@@ -1,0 +1,162 @@
+package aergo
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// A Role says what another key may do. Besides the constants, a role that a contract declares is written as "contract.role", such
+// as "shop.clerk". It is valid on the DB's branch, for a key that is also a Writer.
+type Role string
+
+// The roles in the whole ledger. Each includes the one before it.
+const (
+	// Reader may clone the ledger and read it.
+	Reader Role = "reader"
+	// Writer may also call the PUBLIC actions of contracts, and create branches.
+	Writer Role = "writer"
+	// Editor may also run INSERT, UPDATE and DELETE in plain databases, and in contracts that have only tables. A contract with actions
+	// decides by itself, as in "ROLE (clerk) MAY WRITE;".
+	Editor Role = "editor"
+)
+
+// Grant gives a role to the holder of a public key, which keys.PublicLine returns. publicKey may also be an account ("ag1…").
+// Call it at every start if you like: it writes nothing if the role is granted already. In a clone it needs the network.
+func (db *DB) Grant(ctx context.Context, publicKey string, role Role) error {
+	return db.changeRole(ctx, publicKey, role, true)
+}
+
+// Revoke takes back a role that [DB.Grant] has given. A former Editor is still a Writer. Clones keep what they have fetched.
+func (db *DB) Revoke(ctx context.Context, publicKey string, role Role) error {
+	return db.changeRole(ctx, publicKey, role, false)
+}
+
+func (db *DB) changeRole(ctx context.Context, publicKey string, role Role, grants bool) error {
+	end, err := db.beginWrite(ctx)
+	if err != nil {
+		return err
+	}
+	defer end()
+
+	account, err := db.accountOf(publicKey)
+	if err != nil {
+		return err
+	}
+	if contract, name, isOfContract := strings.Cut(string(role), "."); isOfContract {
+		return db.changeContractRole(ctx, contract, strings.ToLower(name), account, grants)
+	}
+	if !slices.Contains([]Role{Reader, Writer, Editor}, role) {
+		return fault.New(fault.InvalidValue, `Pass Reader, Writer, Editor, or a role of a contract, such as "shop.clerk".`, "there is no role %q", role)
+	}
+
+	changes, err := db.planRole(dd.Grant{Role: dd.Role(role), Pattern: "*", Account: account}, grants)
+	if err != nil {
+		return err
+	}
+	for _, change := range changes {
+		if err := db.changeDirectory(ctx, change); err != nil {
+			return err
+		}
+	}
+	_, err = db.sending().UpdateTeam(ctx, db.Key(), repo.TeamOptions{})
+	return err
+}
+
+func (db *DB) accountOf(publicKey string) (objectstore.Account, error) {
+	if _, _, err := sign.ParseAccount(publicKey); err == nil {
+		return objectstore.Account(publicKey), nil
+	}
+	key, _, err := sign.ParsePublicKey(publicKey)
+	if err != nil {
+		return "", fault.New(fault.InvalidValue, "Pass the result of keys.PublicLine.", "this is neither a public key nor an account: %w", err)
+	}
+	return db.repo.Ledger().AccountFor(keys.Public(key))
+}
+
+// planRole returns the changes of the directory that grant a role, or that revoke it for all branches on which it was granted.
+func (db *DB) planRole(grant dd.Grant, grants bool) ([]dd.Change, error) {
+	state, err := db.repo.Ledger().DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	if grants {
+		return roles.GrantChanges(state, grant)
+	}
+
+	held, err := state.RolesOf(grant.Account)
+	if err != nil {
+		return nil, err
+	}
+	if grant.Role == dd.Editor && roles.HasGrant(held, dd.EditorGrant(grant.Account)) {
+		return roles.RevokeChanges(state, grant)
+	}
+	var changes []dd.Change
+	for _, record := range held {
+		if record.Role != grant.Role {
+			continue
+		}
+		more, err := roles.RevokeChanges(state, record.Grant())
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, more...)
+	}
+	return changes, nil
+}
+
+// changeDirectory makes a change that the key can sign alone. It does nothing if the directory has it already.
+func (db *DB) changeDirectory(ctx context.Context, change dd.Change) error {
+	st, err := db.repo.Ask(ctx, db.Key(), repo.Change{Change: change}, "")
+	if fault.Is(err, fault.NoChange) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if !st.Ready {
+		return st.Whole(db.repo.Ledger())
+	}
+
+	answers, err := db.sending().Deliver(ctx, db.Key(), nil, st.Request)
+	if err == nil && answers[0].Waiting {
+		return fault.New(fault.OutcomeUnknown, "Call DB.Sync later.", "the change of the role waits for the replica that keeps the rights")
+	}
+	return err
+}
+
+func (db *DB) changeContractRole(ctx context.Context, contract, role string, account objectstore.Account, grants bool) error {
+	present, err := db.repo.Present(ctx, db.branch)
+	if err != nil {
+		return err
+	}
+	deployed, _, err := present.Ledger().Contract(db.branch, contract)
+	if err != nil {
+		return err
+	}
+	isHeld, err := roles.Holds(ctx, present, db.branch, contract, role, account)
+	if err != nil {
+		return err
+	}
+	if !isHeld && !slices.Contains(deployed.Roles(), role) {
+		return fault.New(fault.NoSuchEntry, "Declare it in the contract, as in: ROLE ("+role+") MAY WRITE;", "contract %s has no role %s", contract, role)
+	}
+	if isHeld == grants {
+		return nil
+	}
+
+	verb := "revoke"
+	if grants {
+		verb = "grant"
+	}
+	_, err = db.sending().Call(ctx, db.Key(), roles.ContractCall(verb, db.branch, contract, role, account))
+	return err
+}

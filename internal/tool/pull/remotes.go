@@ -1,0 +1,62 @@
+package pull
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// SetRemotes replaces the remotes of a repository.
+func SetRemotes(r *repo.Repository, list []tracking.Remote) error {
+	if err := tracking.WriteFile(r.Dir(), list); err != nil {
+		return err
+	}
+	return TrackRemotes(r)
+}
+
+// RememberOrigin makes an address the origin of a repository, unless that has an origin, or knows the address by another name.
+func RememberOrigin(r *repo.Repository, address string) (isAdded bool, err error) {
+	list, err := tracking.ReadFile(r.Dir())
+	if err != nil {
+		return false, err
+	}
+	isKnown := slices.ContainsFunc(list, func(known tracking.Remote) bool {
+		return known.Name == tracking.Origin || known.Address == address
+	})
+	if isKnown {
+		return false, nil
+	}
+
+	list = append(list, tracking.Remote{Name: tracking.Origin, Address: address})
+	if err := SetRemotes(r, list); err != nil {
+		return false, err
+	}
+	return true, nil
+}
+
+// TrackRemotes copies the names of the remotes from their file to the store, where the revision REMOTE/BRANCH finds them. A store that
+// cannot be written gets them before its next fetch or push.
+func TrackRemotes(r *repo.Repository) error {
+	list, err := tracking.ReadFile(r.Dir())
+	if err != nil {
+		return err
+	}
+	remotes := tracking.Remotes{}
+	for _, remote := range list {
+		remotes[remote.Name] = tracking.SourceOf(remote.Address)
+	}
+
+	store := r.Ledger().Store()
+	stored, err := tracking.ReadRemotes(store)
+	if err != nil {
+		return err
+	}
+	isWritable := store.Writable() == nil
+	if maps.Equal(stored, remotes) || !isWritable {
+		return nil
+	}
+	return store.Update(func(b objectstore.Batch) error { return tracking.WriteRemotes(b, stored, remotes) })
+}

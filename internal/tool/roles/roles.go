@@ -1,0 +1,76 @@
+// Package roles plans grants and revocations, for the command and for package aergo.
+package roles
+
+import (
+	"context"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// GrantChanges returns the changes that grant a role. Only the role editor needs several: the team's account, the role writer, and its own grant.
+func GrantChanges(state dd.State, g dd.Grant) ([]dd.Change, error) {
+	if g.Role != dd.Editor {
+		return []dd.Change{g}, nil
+	}
+	changes, err := state.MissingTeamAccount()
+	if err != nil {
+		return nil, err
+	}
+	roles, err := state.RolesOf(g.Account)
+	if err != nil {
+		return nil, err
+	}
+
+	writer := dd.Grant{Role: dd.Writer, Pattern: "*", Account: g.Account}
+	if !HasGrant(roles, writer) {
+		changes = append(changes, writer)
+	}
+	return append(changes, dd.EditorGrant(g.Account)), nil
+}
+
+// RevokeChanges returns the changes that revoke a role. A former editor is still a writer, and a former writer is no editor.
+func RevokeChanges(state dd.State, g dd.Grant) ([]dd.Change, error) {
+	editor := dd.EditorGrant(g.Account)
+	if g.Role == dd.Editor {
+		return []dd.Change{dd.Revoke(editor)}, nil
+	}
+	if g.Role != dd.Writer || g.Pattern != "*" {
+		return []dd.Change{dd.Revoke(g)}, nil
+	}
+
+	roles, err := state.RolesOf(g.Account)
+	if err != nil {
+		return nil, err
+	}
+	if HasGrant(roles, editor) {
+		return []dd.Change{dd.Revoke(editor), dd.Revoke(g)}, nil
+	}
+	return []dd.Change{dd.Revoke(g)}, nil
+}
+
+// HasGrant reports whether one of some roles comes from a grant.
+func HasGrant(roles []dd.RoleRecord, g dd.Grant) bool {
+	return slices.Contains(slicesx.Map(roles, dd.RoleRecord.Grant), g)
+}
+
+// ContractCall returns the call that grants or revokes a role of a contract. verb is grant or revoke.
+func ContractCall(verb, branch, contract, role string, account objectstore.Account) repo.Call {
+	args := map[string]any{"contract": contract, "role": role, "account": string(account)}
+	return repo.Call{Contract: ledger.RoleContract, Action: verb, Branch: branch, Args: args}
+}
+
+// Holds reports whether an account has a role of a contract on a branch.
+func Holds(ctx context.Context, r *repo.Repository, branch, contract, role string, account objectstore.Account) (bool, error) {
+	const query = "SELECT 1 FROM aergo_role.role WHERE contract = ?1 AND role = ?2 AND account = ?3"
+	rows, err := r.Query(ctx, branch, query, contract, role, string(account))
+	if err != nil {
+		return false, err
+	}
+	defer rows.Close()
+	return rows.Next(), rows.Err()
+}

@@ -1,0 +1,119 @@
+package aergo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// Merged is the result of [DB.Merge].
+type Merged struct {
+	// Block is the id of the branch's new head. It is empty if the branch is unchanged.
+	Block string
+	// Conflicts has the conflicts that the resolver has left undecided. Then nothing is merged.
+	Conflicts []Conflict
+	// Refused has the calls of actions that fail on this branch, such as a sale of goods that are sold here, too. All other work is merged.
+	Refused []Refusal
+}
+
+// A Refusal is a write that has not taken effect in a merge or a sync.
+type Refusal struct {
+	ID    string // of its transaction
+	Write string // such as "shop.sell(sku=tea, n=8)"
+	Err   error  // the reason, for errors.Is
+	// Waiting says that the write is still in this clone. Every Sync tries it again, until you remove it with DB.Discard.
+	Waiting bool
+}
+
+// Merge brings the work of the revision source into the DB's branch. It runs the source's transactions again, so all constraints
+// hold afterwards. It never overwrites a value that the source has not seen, and never splits a transaction. Instead it calls resolve,
+// which may be nil, and must not write to the ledger.
+//
+// If a conflict stays undecided, Merge fails with [ErrConflict] and changes nothing. If the call of an action fails on this branch,
+// the rest is merged, and the error is that call's, usually [ErrRefused]. In both cases the result has the details.
+//
+// In a clone, Merge first delivers the waiting writes of the two branches. A merge into a branch of the remote needs the network, and
+// the right to make that branch's blocks.
+func (db *DB) Merge(ctx context.Context, source string, resolve func(Conflict) Choice) (_ Merged, err error) {
+	end, err := db.beginWrite(ctx)
+	if err != nil {
+		return Merged{}, err
+	}
+	defer end()
+
+	source = db.revision(source)
+	if err := db.deliverWaiting(ctx, db.branch, source); err != nil {
+		return Merged{}, err
+	}
+	isOpen, err := db.hasOpenMerge()
+	if err != nil {
+		return Merged{}, err
+	}
+	if isOpen {
+		return Merged{}, fault.New(fault.OpenConflicts, "Finish the DB.Sync that has begun it, or give it up with AbortMerge of DB.Repository.",
+			"an earlier merge into %s still has open conflicts", db.branch)
+	}
+	defer func() { err = errors.Join(err, db.abortOpenMerge()) }()
+
+	o := repo.MergeOptions{Into: db.branch, Careful: true, Keep: true, Brief: true}
+	res, err := db.sending().Merge(ctx, db.Key(), source, o)
+	if err != nil && !hasStopped(res, err) {
+		return Merged{}, err
+	}
+	return db.newResolution(db.branch, resolve).complete(ctx, res)
+}
+
+// complete settles the conflicts of a merge, and returns its result.
+func (s *resolution) complete(ctx context.Context, res repo.MergeResult) (Merged, error) {
+	res, err := s.settle(ctx, res)
+	if err != nil {
+		return Merged{Conflicts: s.undecided}, err
+	}
+
+	var merged Merged
+	if !res.Block.IsZero() {
+		merged.Block = res.Block.String()
+	}
+	for _, v := range res.Verdicts {
+		isChosen := s.leftOut[v.Transaction]
+		if !v.Included && !v.CallSummary.Restated && !isChosen {
+			merged.Refused = append(merged.Refused, refusalOf(v.CallSummary, fault.New(v.Code, "", "%s", v.Reason)))
+		}
+	}
+	return merged, refusalsError(merged.Refused)
+}
+
+func (db *DB) hasOpenMerge() (bool, error) {
+	record, err := db.repo.Ledger().Record(db.branch)
+	if err != nil {
+		return false, err
+	}
+	_, _, isOpen, err := db.repo.Ledger().Opened(record.ID)
+	return isOpen, err
+}
+
+// abortOpenMerge leaves no merge open, so that the program can try again.
+func (db *DB) abortOpenMerge() error {
+	isOpen, err := db.hasOpenMerge()
+	if err != nil || !isOpen {
+		return err
+	}
+	return db.repo.AbortMerge(db.branch)
+}
+
+func refusalOf(call ledger.CallSummary, why error) Refusal {
+	return Refusal{ID: call.Transaction.String(), Write: call.Text, Err: why}
+}
+
+// refusalsError returns an error that matches the reason of each refusal, or nil.
+func refusalsError(refusals []Refusal) error {
+	var reasons []error
+	for _, r := range refusals {
+		reasons = append(reasons, fmt.Errorf("%s has not taken effect: %w", r.Write, r.Err))
+	}
+	return errors.Join(reasons...)
+}

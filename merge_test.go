@@ -1,0 +1,140 @@
+package aergo_test
+
+import (
+	"database/sql"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	aergo "github.com/aergo-git/aergo-git"
+	"github.com/aergo-git/aergo-git/decimal"
+)
+
+// diverged returns a shop and its branch trial, after a statement on each.
+func diverged(t *testing.T, ours, theirs string) *aergo.DB {
+	db := newShop(t)
+	exec(must(db.Branch(ctx, "trial")), theirs)
+	exec(db, ours)
+	return db
+}
+
+func TestAnUndecidedConflictChangesNothing(t *testing.T) {
+	db := diverged(t, "UPDATE shop.item SET price = 5 WHERE sku = 'tea'", "UPDATE shop.item SET price = 6")
+	before := headOf(db)
+
+	merged, err := db.Merge(ctx, "trial", nil)
+	wantError(t, err, aergo.ErrConflict)
+	if len(merged.Conflicts) != 1 || merged.Block != "" || headOf(db) != before {
+		t.Fatalf("merged %+v", merged)
+	}
+	c := merged.Conflicts[0]
+	got := fmt.Sprintln(c.Table, c.Key, c.Column, c.Base["price"], c.Ours["price"].(decimal.Decimal), c.Theirs["price"])
+	if got != "shop.item map[sku:tea] price 4.00 5.00 6.00\n" {
+		t.Error(got)
+	}
+
+	merged = must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
+	if merged.Block != headOf(db) {
+		t.Errorf("merged %+v", merged)
+	}
+	wantTea(t, db, "price", "5.00")
+	wantValue(t, db.SQL(), "6.00", "SELECT price FROM shop.item WHERE sku = 'rice'")
+	if again := must(db.Merge(ctx, "trial", nil)); again.Block != "" {
+		t.Errorf("the second merge: %+v", again)
+	}
+}
+
+func TestAResolverGetsAndSetsGoValues(t *testing.T) {
+	db := diverged(t, "UPDATE shop.item SET best_before = '2027-03-01' WHERE sku = 'tea'", "UPDATE shop.item SET best_before = '2027-02-01' WHERE sku = 'tea'")
+	must(db.Merge(ctx, "trial", func(c aergo.Conflict) aergo.Choice {
+		return c.Set(c.Theirs[c.Column].(time.Time).AddDate(0, 0, 1))
+	}))
+	wantTea(t, db, "CAST(best_before AS TEXT)", "2027-02-02")
+
+	db = diverged(t, "UPDATE shop.item SET stock = 1 WHERE sku = 'tea'", "UPDATE shop.item SET stock = 2 WHERE sku = 'tea'")
+	for _, bad := range []any{"many", -1, struct{}{}} {
+		if _, err := db.Merge(ctx, "trial", func(c aergo.Conflict) aergo.Choice { return c.Set(bad) }); err == nil {
+			t.Fatalf("the stock is %v", bad)
+		}
+	}
+	must(db.Merge(ctx, "trial", func(c aergo.Conflict) aergo.Choice { return c.Set(3) }))
+	wantTea(t, db, "stock", "3")
+}
+
+func TestEachSideOfEachKindOfConflict(t *testing.T) {
+	const summary = "SELECT group_concat(sku || ' ' || stock, ', ') FROM (SELECT * FROM shop.item ORDER BY sku)"
+	for _, c := range []struct{ ours, theirs, withOurs, withTheirs string }{
+		{"DELETE FROM shop.item WHERE sku = 'tea'", "UPDATE shop.item SET stock = 1 WHERE sku = 'tea'", "rice 10", "rice 10, tea 1"},
+		{"UPDATE shop.item SET stock = 1 WHERE sku = 'tea'", "DELETE FROM shop.item WHERE sku = 'tea'", "rice 10, tea 1", "rice 10"},
+		{"INSERT INTO shop.item VALUES ('oil', 1, 1, NULL)", "INSERT INTO shop.item VALUES ('oil', 1, 2, NULL)", "oil 1, rice 10, tea 10", "oil 2, rice 10, tea 10"},
+	} {
+		db := diverged(t, c.ours, c.theirs)
+		must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
+		wantValue(t, db.SQL(), c.withOurs, summary)
+
+		db = diverged(t, c.ours, c.theirs)
+		must(db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs))
+		wantValue(t, db.SQL(), c.withTheirs, summary)
+	}
+}
+
+func TestATransactionArrivesWholeOrNotAtAll(t *testing.T) {
+	db := newShop(t)
+	check(must(db.Branch(ctx, "trial")).Update(ctx, func(tx *sql.Tx) error {
+		must(tx.Exec("UPDATE shop.item SET stock = stock + 8 WHERE sku = 'rice'"))
+		return errorOf(tx.Exec("CALL shop.sell('tea', 8)"))
+	}))
+	exec(db, "CALL shop.sell('tea', 5)")
+
+	merged, err := db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs)
+	wantError(t, err, aergo.ErrConflict)
+	if len(merged.Conflicts) != 1 || merged.Conflicts[0].Reason == "" {
+		t.Fatalf("merged %+v", merged)
+	}
+	must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
+	wantValue(t, db.SQL(), "15", "SELECT sum(stock) FROM shop.item")
+}
+
+func TestAnExcludedCallIsAnError(t *testing.T) {
+	db := diverged(t, "CALL shop.sell('tea', 5)", "CALL shop.sell('tea', 8)")
+	exec(must(db.Branch(ctx, "trial")), "CALL shop.sell('tea', 1)")
+
+	merged, err := db.Merge(ctx, "trial", nil)
+	wantError(t, err, aergo.ErrRefused)
+	if len(merged.Refused) != 1 || merged.Refused[0].Write != "shop.sell(sku=tea, n=8)" || merged.Block == "" {
+		t.Fatalf("merged %+v", merged)
+	}
+	wantTea(t, db, "stock", "4")
+}
+
+func TestAResolverThatPanicsLeavesNoOpenMerge(t *testing.T) {
+	db := diverged(t, "UPDATE shop.item SET price = 5", "UPDATE shop.item SET price = 6")
+	func() {
+		defer func() { wantError(t, recover().(error), errors.ErrUnsupported) }()
+		must(db.Merge(ctx, "trial", func(aergo.Conflict) aergo.Choice { panic(errors.ErrUnsupported) }))
+	}()
+	must(db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs))
+	wantTea(t, db, "price", "6.00")
+}
+
+func TestBranchesAndDiff(t *testing.T) {
+	db := diverged(t, "CALL shop.sell('rice', 1)", "UPDATE shop.item SET best_before = '2028-01-01' WHERE sku = 'tea'")
+	var got []string
+	for c, err := range db.Diff(ctx, "~1", "trial") {
+		check(err)
+		got = append(got, fmt.Sprint(c.Table, c.Key, c.Old["best_before"].(time.Time).Year(), c.New["best_before"].(time.Time).Year()))
+	}
+	if fmt.Sprint(got) != "[shop.itemmap[sku:tea] 2027 2028]" {
+		t.Error(got)
+	}
+	for _, err := range db.Diff(ctx, "", "nothing") {
+		wantError(t, err, aergo.ErrNotFound)
+	}
+
+	wantError(t, db.DeleteBranch(ctx, "trial", false), aergo.ErrConflict)
+	check(db.DeleteBranch(ctx, "trial", true))
+	if names := must(db.Branches(ctx)); fmt.Sprint(names) != "[main]" {
+		t.Error(names)
+	}
+}

@@ -1,0 +1,180 @@
+package aergo
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/portable"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Migrate brings the contracts of the DB's branch to the .sql files in sources, such as an embed.FS. The file shop.sql is the contract
+// shop, and describes its whole schema, after the line "DIALECT 2;". To add a table or a column, edit the file. A change that would lose or
+// convert values needs a MIGRATION in the file.
+//
+// Call it at every start: if nothing differs, it writes nothing. All contracts change, or none. It fails with [ErrConflict] if a file
+// is an older version of its contract, so that an outdated program cannot undo a migration.
+func (db *DB) Migrate(ctx context.Context, sources fs.FS) error {
+	end, err := db.beginWrite(ctx)
+	if err != nil {
+		return err
+	}
+	defer end()
+
+	files, err := readContracts(sources)
+	if err != nil {
+		return err
+	}
+	present, err := db.repo.Present(ctx, db.branch)
+	if err != nil {
+		return err
+	}
+	var changed []contractFile
+	for _, file := range files {
+		differs, err := file.prepare(present, db.branch)
+		if err != nil {
+			return fmt.Errorf("%s: %w", file.path, err)
+		}
+		if !differs {
+			continue
+		}
+		plan, err := present.Plan(ctx, db.branch, file.name, file.source)
+		if err != nil {
+			return fmt.Errorf("%s: %w", file.path, err)
+		}
+		if err := plan.Forbidden(); err != nil { // unlike a refused deploy, it names the column and leaves no block
+			return fmt.Errorf("%s: %w", file.path, err)
+		}
+		changed = append(changed, file)
+	}
+	return db.deploy(ctx, usedFirst(changed))
+}
+
+// deploy deploys contracts as one unit.
+func (db *DB) deploy(ctx context.Context, files []contractFile) error {
+	deployAll := func(r *repo.Repository) error {
+		for _, file := range files {
+			o := repo.DeployOptions{Modules: file.modules, Replaces: &file.replaces, Brief: true}
+			if _, err := r.Deploy(ctx, db.Key(), db.branch, file.name, file.source, o); err != nil {
+				return fmt.Errorf("%s: %w", file.path, err)
+			}
+		}
+		return nil
+	}
+	if len(files) <= 1 {
+		return deployAll(db.repo)
+	}
+	_, err := db.repo.AsUnit(ctx, db.Key(), repo.UnitOptions{Branch: db.branch}, deployAll)
+	return err
+}
+
+// A contractFile is the source of a contract.
+type contractFile struct {
+	path, name, source string
+	modules            sqlcontract.Modules
+
+	uses     []sqlcontract.Use // set by prepare
+	replaces int64             // set by prepare: the deployed version, or 0
+}
+
+// readContracts reads the .sql files in all folders of a file system.
+func readContracts(sources fs.FS) (files []contractFile, err error) {
+	err = fs.WalkDir(sources, ".", func(at string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || path.Ext(at) != ".sql" {
+			return err
+		}
+		file, err := readContract(sources, at)
+		if err != nil {
+			return fmt.Errorf("%s: %w", at, err)
+		}
+		if i := slices.IndexFunc(files, func(other contractFile) bool { return other.name == file.name }); i >= 0 {
+			return fault.New(fault.InvalidValue, "Rename one of them.", "%s and %s are both the contract %s", files[i].path, at, file.name)
+		}
+		files = append(files, file)
+		return nil
+	})
+	if err == nil && len(files) == 0 {
+		err = fault.New(fault.InvalidValue, "Check the pattern of //go:embed.", "the sources have no .sql file")
+	}
+	return files, err
+}
+
+// readContract reads a source, with the WebAssembly modules that it names.
+func readContract(sources fs.FS, at string) (contractFile, error) {
+	text, err := fs.ReadFile(sources, at)
+	if err != nil {
+		return contractFile{}, err
+	}
+	file := contractFile{path: at, name: strings.TrimSuffix(path.Base(at), ".sql")}
+	readModule := func(name string) ([]byte, error) { return fs.ReadFile(sources, path.Join(path.Dir(at), name)) }
+	file.source, file.modules, err = sqlcontract.PinModules(file.name, portable.Source(string(text)), readModule)
+	return file, err
+}
+
+// prepare compares the file with its contract on a branch, and reports whether it must be deployed.
+func (f *contractFile) prepare(r *repo.Repository, branch string) (differs bool, err error) {
+	l := r.Ledger()
+	compiled, err := l.Engine().Compile(f.name, f.source)
+	if err != nil {
+		return false, err
+	}
+	f.uses = compiled.Uses
+
+	deployed, info, err := l.Contract(branch, f.name)
+	isNew := fault.Is(err, fault.NotDeployed)
+	if err != nil && !isNew {
+		return false, err
+	}
+	if isNew || importactions.IsShared(deployed.Source) { // the ledger adds the role editor to a file that has only tables
+		f.source, err = l.SourceToDeploy(sqlcontract.Draft{Contract: f.name, Source: f.source})
+		if err != nil {
+			return false, err
+		}
+	}
+	if isNew || deployed.Source == f.source {
+		return isNew, nil
+	}
+
+	f.replaces = int64(info.Version)
+	origin, err := r.Outdated(branch, f.name, f.source)
+	if err != nil {
+		return false, err
+	}
+	if origin.From != 0 {
+		return false, fault.New(fault.DeployOutdated, "Update the program, or add the newer changes to its file. To go back on purpose, call Deploy of DB.Repository.",
+			"the file was made from version %d of %s, but the ledger has version %d, whose changes it would undo", origin.From, f.name, origin.Version)
+	}
+	return true, nil
+}
+
+// usedFirst orders contracts so that each comes after those that it uses.
+func usedFirst(files []contractFile) (ordered []contractFile) {
+	unvisited := map[string]contractFile{}
+	for _, file := range files {
+		unvisited[file.name] = file
+	}
+
+	var visit func(name string)
+	visit = func(name string) {
+		file, isUnvisited := unvisited[name]
+		if !isUnvisited {
+			return
+		}
+		delete(unvisited, name)
+		for _, use := range file.uses {
+			visit(use.Contract)
+		}
+		ordered = append(ordered, file)
+	}
+	for _, file := range files {
+		visit(file.name)
+	}
+	return ordered
+}

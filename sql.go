@@ -1,0 +1,117 @@
+package aergo
+
+import (
+	"context"
+	"database/sql"
+	"database/sql/driver"
+	"errors"
+	"maps"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/sqldriver"
+)
+
+// SQL returns the database/sql handle for the tables of all contracts on the DB's branch. A table is named contract.table, and an action
+// runs as "CALL contract.action(?, ?)". Each statement or transaction is signed. In a clone, writes wait for [DB.Sync], and reads
+// include them.
+//
+// Every call returns the same handle, which Close closes. Package sqldriver describes its values and transactions.
+func (db *DB) SQL() *sql.DB { return db.poolOf(poolName{branch: db.branch}) }
+
+// Database is [DB.SQL] for a plain database: one with SQLite's own rules, as GORM and goose expect them. It needs no contract, and
+// its first write creates it. Each connection gets the pragmas, such as "foreign_keys = ON".
+func (db *DB) Database(name string, pragmas ...string) *sql.DB {
+	if name == "" {
+		return sql.OpenDB(refusing{fault.New(fault.InvalidValue, "For the tables of contracts, call DB.SQL.", "a database needs a name")})
+	}
+	return db.poolOf(poolName{branch: db.branch, database: name, pragmas: strings.Join(pragmas, ";")})
+}
+
+// maxAttempts is how often Update runs its function at most.
+const maxAttempts = 50
+
+// Update runs fn in a transaction of [DB.SQL], and commits it if fn returns nil. If the transaction collides with another one,
+// Update runs fn again, so fn should have no other effects.
+func (db *DB) Update(ctx context.Context, fn func(*sql.Tx) error) error {
+	for attempt := 1; ; attempt++ {
+		if err := db.admit(ctx); err != nil {
+			return err
+		}
+		err := db.updateOnce(ctx, fn)
+		hasCollided := errors.Is(err, ErrSerialization) || fault.Is(err, fault.Deadlock)
+		if !hasCollided || attempt == maxAttempts {
+			return err
+		}
+	}
+}
+
+func (db *DB) updateOnce(ctx context.Context, fn func(*sql.Tx) error) error {
+	tx, err := db.SQL().BeginTx(ctx, nil)
+	if err != nil {
+		return err
+	}
+	defer tx.Rollback() // also if fn panics
+
+	if err := fn(tx); err != nil {
+		return err
+	}
+	return tx.Commit()
+}
+
+// poolName identifies a database/sql handle.
+type poolName struct{ branch, database, pragmas string }
+
+// A pool is a database/sql handle, and its connector. A program that closes the handle gets a new one from the next call.
+type pool struct {
+	driver.Connector
+	handle *sql.DB
+	forget func()
+}
+
+// Close is called by sql.DB.Close.
+func (p *pool) Close() error {
+	p.forget()
+	return nil
+}
+
+func (s *shared) poolOf(name poolName) *sql.DB {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p := s.pools[name]; p != nil {
+		return p.handle
+	}
+
+	o := sqldriver.Options{Branch: name.branch, Key: s.options.Key, Database: name.database, Pragmas: name.pragmas}
+	o.Immediate = name.database != ""
+	p := &pool{Connector: sqldriver.Connector(s.repo, o)}
+	p.handle = sql.OpenDB(p)
+	p.forget = func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.pools, name)
+	}
+	s.pools[name] = p
+	return p.handle
+}
+
+// closePools closes the handles that a function selects.
+func (s *shared) closePools(selects func(poolName) bool) error {
+	s.mu.Lock()
+	selected := maps.Clone(s.pools)
+	s.mu.Unlock()
+	maps.DeleteFunc(selected, func(name poolName, _ *pool) bool { return !selects(name) })
+
+	var failures []error
+	for _, p := range selected {
+		failures = append(failures, p.handle.Close())
+	}
+	return errors.Join(failures...)
+}
+
+// refusing is a connector, and its driver, whose connections fail with an error.
+type refusing struct{ why error }
+
+func (r refusing) Connect(context.Context) (driver.Conn, error) { return nil, r.why }
+func (r refusing) Open(string) (driver.Conn, error)             { return nil, r.why }
+func (r refusing) Driver() driver.Driver                        { return r }
