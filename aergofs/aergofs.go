@@ -6,6 +6,9 @@
 //	call, err := aergofs.Put(r, "", aergofs.File{Path: "/deals/acme.pdf", Info: info}, aergofs.File{})
 //	res, err := r.Call(ctx, key, *call)
 //
+// Use it to keep documents or images beside the rows. To open the ledger, most programs start with package aergo, at
+// github.com/aergo-git/aergo-git.
+//
 // Each function reads through the given repository, so views from As and Ahead apply here, too.
 package aergofs
 

@@ -1,6 +1,9 @@
 // Package branch is history: blocks, their graph, and the heads of branches. No other
 // package moves a head.
 //
+// It is for tools that inspect or check the blocks themselves. An application creates and merges branches with package aergo, at
+// github.com/aergo-git/aergo-git.
+//
 // A block is a signed Header. Its id is Sum(KindBlock, canonical CBOR of the header), so
 // the id covers neither the signatures (the seal) nor, except by their hashes, the
 // bodies. The bodies are three lists of opaque leaves: transactions, receipts, changes. A

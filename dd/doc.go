@@ -2,6 +2,9 @@
 // in a ledger, which branches it has, and what its tags name. All other trust rests on
 // it.
 //
+// It is for tools that administer identities, roles and producers. Most programs grant rights with package aergo, at
+// github.com/aergo-git/aergo-git.
+//
 // # Which function first
 //
 // Create begins a ledger, Adopt copies one from a peer, and Open opens the one in a

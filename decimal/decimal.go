@@ -1,5 +1,8 @@
 // Package decimal has the exact numbers that a DECIMAL column holds.
 //
+// Use it to compute with amounts without rounding errors. The rows that hold them come from package aergo, at
+// github.com/aergo-git/aergo-git, where most programs start.
+//
 // A [Decimal] keeps its scale, which is the number of digits after the point: 12.50 prints as 12.50. Arithmetic gives the results
 // of PostgreSQL's numeric. There is no NaN, no infinity and no negative zero.
 //

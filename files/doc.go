@@ -1,5 +1,8 @@
 // Package files keeps files of any size beside the tables of a ledger.
 //
+// It is for programs that stream or verify the bytes of stored files; package aergofs gives them paths. Most programs start with
+// package aergo, at github.com/aergo-git/aergo-git.
+//
 // A file is cut into content-defined chunks, so two versions share the chunks that did not change. The name of a file is a hash
 // that covers all of its bytes:
 //

@@ -1,6 +1,9 @@
 // Package ledger reads one ledger: its blocks with their contents, its branches and tags, its directory, and who may do what at
 // a block.
 //
+// It is for programs that need single blocks, transactions or rights, such as an explorer. For queries and diffs, most programs
+// start with package aergo, at github.com/aergo-git/aergo-git.
+//
 //	r, err := repo.Open("books", repo.Options{})
 //	l := r.Ledger()
 //	err = l.Log(ctx, "main", false, 10, func(e ledger.Entry) error { … })

@@ -1,5 +1,8 @@
 // Package merge computes merges, cherry-picks and reverts. It never moves a head.
 //
+// It is for tools that study a merge without making it, and it defines the conflicts. To merge a branch, most programs use package
+// aergo, at github.com/aergo-git/aergo-git.
+//
 // # Automatic merge
 //
 // An automatic merge replays transactions. [Candidates] lists the transactions that the

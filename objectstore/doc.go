@@ -1,6 +1,9 @@
 // Package objectstore keeps a repository's bytes: immutable objects named by
 // their hash, and small mutable refs beside them, in one Pebble database.
 //
+// Most programs need only its types Hash and Account, and start with package aergo, at github.com/aergo-git/aergo-git. The rest is
+// for storage tools and drivers of buckets.
+//
 // Open a [DB], read with Get and Ref, and write through a [Batch]:
 //
 //	db, err := objectstore.Open(dir, objectstore.Options{})

@@ -1,5 +1,8 @@
 // Package repo embeds a ledger in a Go program: signed blocks, SQL contracts, branches, merges and proofs, in one folder.
 //
+// Most programs start with package aergo, at github.com/aergo-git/aergo-git, which is a small front for this one. Use repo for
+// what that lacks, such as several keys on one ledger, bulk loads, reverts and administration.
+//
 //	key, err := keys.Load("owner.key", nil) // the same key at each start; see keys.New and keys.Save
 //	r, err := repo.OpenOrInit("books", key, repo.Options{})
 //	defer r.Close()

@@ -1,6 +1,9 @@
 // Package request defines requests to a ledger, with their signatures so far: a call, a deploy, a unit of them, a merge
 // or its approval, or a change of the directory. All have one form, a line of text. Look tells who still has to sign a
 // request, whether it is complete, and why it could not run. Package repo makes, signs, stores and runs requests.
+//
+// It is for programs that collect several signatures, or carry signed work by their own means. Most programs let package aergo, at
+// github.com/aergo-git/aergo-git, sign and deliver their writes.
 package request
 
 import (

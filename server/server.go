@@ -1,5 +1,8 @@
 // Package server serves a ledger from your own program, as aergo serve does.
 //
+// Use it if your process must also be the complete daemon, with the web pages and the SQL port. It links the whole command, so
+// most programs start with package aergo, at github.com/aergo-git/aergo-git, which has an HTTP handler.
+//
 //	r, err := repo.OpenOrInit("books", key, repo.Options{})
 //	defer r.Close()
 //	err = server.Serve(ctx, r, server.Options{Key: key, Listen: ":7070", SQL: "localhost:5432"})

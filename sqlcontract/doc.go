@@ -1,6 +1,9 @@
 // Package sqlcontract compiles contracts in AERGOSQL and executes transactions on them. From a
 // state and transactions it computes row changes, receipts and the next state.
 //
+// It is for tools that compile or inspect contracts, and it defines receipts and rows. To deploy and call a contract, most
+// programs use package aergo, at github.com/aergo-git/aergo-git.
+//
 // # Use
 //
 //	engine := sqlcontract.NewEngine(store)                 // one per repository

@@ -2,6 +2,9 @@
 // name "aergo". With a key it also writes: each statement is signed and gets a block, as
 // repo.Repository.Exec says.
 //
+// Import it if a framework wants a driver name and a data source, or if you have a repo.Repository. Most programs get their
+// *sql.DB from package aergo, at github.com/aergo-git/aergo-git.
+//
 //	import _ "github.com/aergo-git/aergo-git/sqldriver"
 //
 //	db, err := sql.Open("aergo", "/path/to/ledger?branch=eu")

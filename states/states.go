@@ -1,6 +1,9 @@
 // Package states gives the states of a ledger's blocks. It is the one place that knows which states
 // are stored.
 //
+// Only tools that manage a ledger's storage need it. To query an earlier state, start with package aergo, at
+// github.com/aergo-git/aergo-git.
+//
 // A block is its record: header, seal, transactions, receipts and changes. The record is always
 // stored. The nodes of the block's state are a cache: if one is missing or damaged, the state is
 // made again from the nearest earlier state, by the changes of the blocks between. No hash depends

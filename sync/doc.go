@@ -1,5 +1,8 @@
 // Package sync carries ledgers between machines that do not trust each other.
 //
+// It is for programs that choose the transport, or serve the protocol themselves. To clone and synchronize, most programs use
+// package aergo, at github.com/aergo-git/aergo-git.
+//
 // A [Client] asks a server ([Handler]) for what it lacks of a ledger. The answer is a stream of
 // messages, the same over HTTPS, from a folder on the same machine ([Local]) and in a file:
 //

@@ -1,5 +1,8 @@
 // Package audit checks a ledger and trusts only the ledger id, not the store, its index or an earlier result.
 //
+// It is for auditors, and for jobs that check a replica or a backup. Programs that read and write rows start with package aergo,
+// at github.com/aergo-git/aergo-git.
+//
 //	report, err := audit.Verify(ctx, r.Ledger(), audit.Options{Full: true})
 //
 // It checks the directory's chain, then every block that a branch or a tag reaches, parents first: signatures, rights, links,

@@ -1,6 +1,9 @@
 // Package stamp verifies stamps. A stamp is the word of an outside witness that a block, and with it all of its history, existed no
 // later than some time. The witness is a time-stamp authority (RFC 3161) or another ledger.
 //
+// It is for those who must check when a record existed. Programs that keep the records start with package aergo, at
+// github.com/aergo-git/aergo-git.
+//
 //	s, err := stamp.Decode(data)
 //	found := s.Verify(stamp.Trust{Roots: roots}, nil)
 //	fmt.Println(found) // existed no later than 2026-03-31 22:00:01 UTC, says Example TSA

@@ -1,5 +1,8 @@
 // Package stampbook reads the stamps that a ledger has stored.
 //
+// It is for audit tools that collect stamps for package stamp to verify. Other programs start with package aergo, at
+// github.com/aergo-git/aergo-git.
+//
 // They are rows of the contract stamps on the stamped branch. So they travel wherever its state does, and programs that know no
 // stamps carry them too. Any writer can add a row: this package returns only stamps of blocks in the branch's history, and leaves it
 // to the caller to verify them.

@@ -1,6 +1,9 @@
 // Package bucket has the places where a ledger can be kept beyond this machine: a bucket of an S3-compatible engine, or
 // a folder, for example one on a file server.
 //
+// Use it in a program that makes backups or archives. The ledger itself is opened with package aergo, at
+// github.com/aergo-git/aergo-git, where most programs start.
+//
 //	b, err := bucket.Open("s3://backup/books")
 //	err = bucket.Check(ctx, b) // does the engine keep its word?
 //

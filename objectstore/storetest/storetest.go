@@ -1,4 +1,7 @@
 // Package storetest checks drivers of objectstore.Bucket, and has a bucket in memory and one that fails, for tests.
+//
+// You need it if you write such a driver. To test an application, open a ledger in memory with package aergo, at
+// github.com/aergo-git/aergo-git.
 package storetest
 
 import (

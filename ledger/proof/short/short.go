@@ -3,6 +3,9 @@
 //
 //	report, err := short.Verify(file, short.Options{Ledger: &id, Now: time.Now()})
 //
+// It is for verifiers that must stay small. A program that holds the ledger starts with package aergo, at
+// github.com/aergo-git/aergo-git.
+//
 // A valid proof may be about anything. So compare Report.Branch, and Row or Call, with what you have asked for, and read Notices.
 //
 // Package proof also verifies full proofs and rows of engine 1, which need the SQL compiler. docs/formats/proof.md describes the
