@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/workcopy"
 )
 
 func checkoutCommand(a *app) *cmdline.Command {
@@ -77,34 +78,40 @@ func checkoutBranch(a *app, c *ucli.Context, args []string, create bool) error {
 
 func checkoutDatabase(a *app, c *ucli.Context) error {
 	name, given := c.Args().Get(0), c.Args().Get(1)
-	return a.withWorkingCopies(a.open, func(r *repo.Repository, s *workingcopy.Set) error {
-		path, own := a.workingCopyPath(given), s.Named(name)
-		if given == "" && own == nil {
-			return fault.New(fault.InvalidArgument, "aergo checkout "+name+" FILE", "%s has no working copy yet, so it needs a file", name)
-		} else if given == "" {
-			path, given = own.File(), own.Path
-		}
-		at := c.String("at")
-		if a.waitsBesideCopy(at, name, own) {
-			if err := a.deliverFirst(r, at); err != nil {
-				return err
-			}
-		}
-		if c.Bool("read-only") {
-			if _, err := a.output(path); err != nil || s.At(path) != nil {
-				return cmp.Or(err, r.Ledger().Store().Writable())
-			}
-			at = cmp.Or(at, r.Ledger().Current()) // then the file does not become a working copy
-		}
-		tracked, err := s.Checkout(name, path, at, c.Bool("force"))
+	o := workcopy.CheckoutOptions{At: c.String("at"), Force: c.Bool("force")}
+	path := ""
+	if given != "" {
+		path = a.workingCopyPath(given)
+	}
+	err := a.withWorkingCopies(a.open, func(r *repo.Repository, s *workingcopy.Set) error {
+		file, err := s.PathFor(name, path)
 		if err != nil {
 			return err
 		}
-		if tracked {
-			a.Done("%s has %s, and is its working copy.", human.Clean(given), name)
-		} else {
-			a.Done("%s has %s. It is no working copy, so aergo commit does not look at it.", human.Clean(given), name)
+		if given == "" {
+			given = s.Named(name).Path
 		}
-		return a.document(copyJSON{name, path, tracked})
+		if !c.Bool("read-only") {
+			return nil
+		}
+		if _, err := a.output(file); err != nil || s.At(file) != nil {
+			return cmp.Or(err, r.Ledger().Store().Writable())
+		}
+		o.At = cmp.Or(o.At, r.Ledger().Current()) // then the file does not become a working copy
+		return nil
 	})
+	if err != nil {
+		return err
+	}
+
+	done, err := workcopy.Checkout(a.ctx, a.copyUser(a.repo), name, path, o)
+	if err != nil {
+		return err
+	}
+	if done.Tracked {
+		a.Done("%s has %s, and is its working copy.", human.Clean(given), name)
+	} else {
+		a.Done("%s has %s. It is no working copy, so aergo commit does not look at it.", human.Clean(given), name)
+	}
+	return a.document(copyJSON{name, done.Path, done.Tracked})
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/workcopy"
 )
 
 func commitCommand(a *app) *cmdline.Command {
@@ -45,8 +46,8 @@ func runCommit(a *app, c *ucli.Context) error {
 		return cmp.Or[error](err, fault.New(fault.UnknownCommand, "aergo call CONTRACT.ACTION NAME=VALUE",
 			"there is nothing to commit: each call is stored in a block at once, and aergo track has not been given a SQLite file"))
 	}
-	take, err := chosenTake(c)
-	if err != nil {
+	take := workcopy.CommitOptions{TakeBranch: c.Bool("ours"), TakeFile: c.Bool("theirs"), KeepBoth: c.Bool("both")}
+	if _, err := workingcopy.TakeOf(take.TakeBranch, take.TakeFile, take.KeepBoth); err != nil { // once, and not for each file
 		return err
 	}
 	if c.Bool("watch") {
@@ -61,32 +62,14 @@ func runCommit(a *app, c *ucli.Context) error {
 	return a.document(unchangedFile)
 }
 
-// chosenTake returns how the flags settle conflicts.
-func chosenTake(c *ucli.Context) (take workingcopy.Take, err error) {
-	if c.Bool("ours") && c.Bool("theirs") {
-		return 0, fault.New(fault.InvalidChoice, "aergo commit --theirs", "--ours and --theirs cannot be used together")
-	}
-	for name, choice := range map[string]workingcopy.Take{"ours": workingcopy.TakeBranch, "theirs": workingcopy.TakeFile, "both": workingcopy.TakeBoth} {
-		if c.Bool(name) {
-			take |= choice
-		}
-	}
-	return take, nil
-}
-
-func commitAll(a *app, take workingcopy.Take) (signed bool, err error) {
+func commitAll(a *app, take workcopy.CommitOptions) (signed bool, err error) {
 	if _, err := a.openCurrent(); err != nil {
 		return false, err
 	}
-	err = a.eachWorkingCopy(func(r *repo.Repository, file *workingcopy.Copy) error {
-		submit := a.commitCopy(r, &signed)
-		if err := file.Commit(submit, take); !errors.Is(err, workingcopy.ErrCommitsWait) {
-			return a.withEditAdvice(err, file.Name)
-		}
-		if err := a.planWaitingCommits(r, file); err != nil {
-			return err
-		}
-		return file.Commit(submit, take)
+	err = a.eachTrackedDatabase(func(r *repo.Repository, name, _ string) error {
+		done, err := workcopy.Commit(a.ctx, a.copyUser(r), name, take)
+		signed = signed || done.Changed
+		return a.withEditAdvice(err, name)
 	})
 	return signed, err
 }
@@ -98,7 +81,7 @@ const (
 )
 
 // watchAndCommit commits until the command is interrupted. In between the ledger is closed, for at least as long as the last commit took.
-func watchAndCommit(a *app, take workingcopy.Take) error {
+func watchAndCommit(a *app, take workcopy.CommitOptions) error {
 	a.Note("Committing each change. To stop: Ctrl-C")
 	for seen, told := "", ""; ; {
 		began := time.Now()

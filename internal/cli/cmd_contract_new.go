@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
+	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
 
@@ -52,8 +53,8 @@ are locked). The deployer gets the remainder.`,
 
 func contractNew(a *app, c *ucli.Context) error {
 	name := c.Args().First()
-	if !validContractName.MatchString(name) || strings.HasPrefix(name, "aergo_") || strings.HasSuffix(name, "_test") {
-		return fault.New(fault.InvalidArgument, "aergo contract new shop", "%q cannot be the name of a contract: use lower-case letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", name)
+	if err := importer.CheckContractName(name, "aergo contract new shop"); err != nil {
+		return err
 	}
 	template := c.String("template")
 	switch {

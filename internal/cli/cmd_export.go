@@ -1,20 +1,15 @@
 package cli
 
 import (
-	"errors"
 	"io"
-	"path/filepath"
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
-	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/export"
-	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/sqlcontract"
+	"github.com/aergo-git/aergo-git/tables"
 )
 
 type exportJSON struct {
@@ -44,16 +39,13 @@ CSV is raw: a spreadsheet may run a text such as =1+1 as a formula. For a spread
 	}
 }
 
-func runExport(a *app, c *ucli.Context) (err error) {
+func runExport(a *app, c *ucli.Context) error {
 	name := c.Args().First()
-	path, err := a.output(name)
-	if err != nil {
+	if _, err := a.output(name); err != nil {
 		return err
 	}
-	if _, err := a.disk.Lstat(path); err == nil {
-		return fault.New(fault.OutputExists, "Choose another name, or move the existing file away.", "%s exists already", name)
-	}
-	format, err := export.FormatOf(name)
+	disk := exportDisk{a}
+	format, err := export.FormatOfNew(disk, name)
 	if err != nil {
 		return err
 	}
@@ -61,58 +53,64 @@ func runExport(a *app, c *ucli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	at := c.String("at")
-	id, err := r.Ledger().Resolve(at)
-	if err != nil {
-		return err
-	}
-	block, err := r.Ledger().Block(id.String())
-	if err != nil {
-		return err
-	}
-	list, err := sayExported(a, r, at, c.String("contract"))
-	if err != nil {
-		return err
-	}
-	where, done := name, export.Result{}
-	if format == export.Folder {
-		where, err = "CSV files in the folder "+name, a.disk.Mkdir(path, 0o755)
-	}
-	if err == nil {
-		done, err = export.Run(a.ctx, export.Job{
-			Repo: r, At: id.String(), Contracts: list, Only: c.StringSlice("table"), Format: format,
-			Create: func(name string) (io.WriteCloser, error) { return a.disk.Create(filepath.Join(path, name)) },
-			Make:   func(write func(path string) error) error { return a.disk.Make(path, write) },
-			Erased: func(rows *sqlcontract.Rows, table string) { a.WarnErased(rows, "The export of "+table) },
-		})
-	}
-	if err != nil {
-		if failed := a.disk.RemoveAll(path); failed != nil { // remove an incomplete export, which would look complete
-			return errors.Join(err, failed)
+	o := tables.ExportOptions{Database: c.String("contract"), Tables: c.StringSlice("table"), At: c.String("at")}
+	if o.Database != "" {
+		if _, err := a.contract(r, o.At, o.Database); err != nil { // its error suggests a similar name
+			return err
 		}
-		if fault.Of(err) == nil {
-			return fault.New(fault.FileAccess, "", "%s cannot be written: %w", name, err)
-		}
+	}
+
+	done, err := tables.Export(a.ctx, exportDB{a.onCurrentBranch(r), disk}, name, o)
+	if err != nil {
 		return err
 	}
-	j, total := exportJSON{File: name, Block: id.String(), Number: block.Number, Tables: done.Tables}, 0
+	return sayExported(a, name, format, done)
+}
+
+func sayExported(a *app, name string, format export.Format, done tables.Exported) error {
+	j := exportJSON{File: name, Block: done.Block.String(), Number: done.Number, Tables: []export.Written{}}
+	total := 0
 	for _, t := range done.Tables {
+		j.Tables = append(j.Tables, export.Written{Table: t.Name, Rows: t.Rows})
 		total += t.Rows
+		if t.Erased {
+			a.WarnOfErasedRow("The export of " + t.Name)
+		}
 	}
 	for _, note := range done.Notes {
 		a.Note("%s", human.Clean(note))
 	}
-	a.Done("%s with %s exported to %s, as of block %s (number %d).", human.Plural(len(j.Tables), "table"), human.Plural(total, "row"), where, id.Short(), block.Number)
+
+	where := name
+	if format == export.Folder {
+		where = "CSV files in the folder " + name
+	}
+	a.Done("%s with %s exported to %s, as of block %s (number %d).", human.Plural(len(j.Tables), "table"), human.Plural(total, "row"), where, done.Block.Short(), done.Number)
 	return a.document(j)
 }
 
-func sayExported(a *app, r *repo.Repository, at, only string) (list []*sqlcontract.Contract, err error) {
-	if only != "" {
-		c, err := a.contract(r, at, only)
-		return []*sqlcontract.Contract{c}, err
-	}
-	if list, err = shell.DeployedContracts(r, at); err == nil && len(list) == 0 {
-		return nil, fault.New(fault.NoSuchTable, "aergo log", "there are no tables to export, because no contract is deployed")
-	}
-	return list, err
+// exportDB makes tables.Export write to the disk of the command.
+type exportDB struct {
+	commandDB
+	export.Disk
 }
+
+// exportDisk implements export.Disk for paths as the command line has them.
+type exportDisk struct{ a *app }
+
+func (d exportDisk) Exists(name string) bool {
+	_, err := d.a.disk.Lstat(d.a.path(name)) // writing meets any other error again
+	return err == nil
+}
+
+func (d exportDisk) Mkdir(name string) error { return d.a.disk.Mkdir(d.a.path(name), 0o755) }
+
+func (d exportDisk) Create(name string) (io.WriteCloser, error) {
+	return d.a.disk.Create(d.a.path(name))
+}
+
+func (d exportDisk) Make(name string, write func(path string) error) error {
+	return d.a.disk.Make(d.a.path(name), write)
+}
+
+func (d exportDisk) RemoveAll(name string) error { return d.a.disk.RemoveAll(d.a.path(name)) }

@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/tables"
 )
 
 func importCommand(a *app) *cmdline.Command {
@@ -65,7 +66,11 @@ wider columns are offered as a change of the schema. To edit the generated contr
 
 func runImport(a *app, c *ucli.Context) error {
 	name := c.Args().First()
-	o, err := importOptions(c)
+	choices, err := importChoices(c)
+	if err != nil {
+		return err
+	}
+	reading, err := choices.Options(name)
 	if err != nil {
 		return err
 	}
@@ -74,6 +79,50 @@ func runImport(a *app, c *ucli.Context) error {
 		return err
 	}
 	defer done()
+
+	if c.Bool("draft") {
+		return runDraft(a, c, path, reading)
+	}
+	return importLoad(a, c, path, choices)
+}
+
+// importChoices returns what the flags say about the file.
+func importChoices(c *ucli.Context) (choices importer.Choices, err error) {
+	choices = importer.Choices{Contract: c.String("as"), Tables: c.StringSlice("table"), Types: c.StringSlice("type")}
+	if k := c.String("primary-key"); k != "" {
+		choices.Key = strings.Split(k, ",")
+	}
+	choices.Format, err = flags.TableFormat(c)
+	return choices, err
+}
+
+// importMode returns what the flags say about the rows that a table has.
+func importMode(c *ucli.Context) (mode tables.Mode, err error) {
+	names := []string{tables.Skip: "skip", tables.Update: "update", tables.Append: "append", tables.Replace: "replace"}
+	for other := tables.Skip; other <= tables.Replace; other++ {
+		if c.Bool(names[other]) && mode != tables.Refuse {
+			return mode, fault.New(fault.UnknownFlag, "", "--%s and --%s cannot be used together", names[mode], names[other])
+		} else if c.Bool(names[other]) {
+			mode = other
+		}
+	}
+	return mode, nil
+}
+
+// readImport reads a file with a progress bar, and asks about what is ambiguous.
+func (a *app) readImport(o importer.Options, open importer.Opener) (file *importer.File, err error) {
+	err = a.untilClear(&o.Format, func() (err error) {
+		bar := a.Progress("rows read", -1)
+		defer bar.End()
+		o.Progress = func(rows int64) { bar.Set(int(rows), -1) }
+		file, err = open(o)
+		return err
+	})
+	return file, err
+}
+
+// runDraft drafts a new contract for a file. That needs no ledger, but one that exists decides the dialect.
+func runDraft(a *app, c *ucli.Context, path string, o importer.Options) error {
 	r, err := a.openCurrent()
 	if err == nil {
 		r, err = a.present(r, c.String("branch"))
@@ -81,60 +130,17 @@ func runImport(a *app, c *ucli.Context) error {
 	if err == nil {
 		err = o.Target(a.ctx, r, c.String("branch"), path)
 	}
-	if err != nil && !(c.Bool("draft") && fault.Is(err, fault.NoLedger)) { // a draft needs no ledger
+	if err != nil && !fault.Is(err, fault.NoLedger) {
 		return err
 	}
-	if c.Bool("draft") {
-		o.Deployed = nil
-	}
-	var file *importer.File
-	err = a.untilClear(&o.Format, func() (err error) {
-		bar := a.Progress("rows read", -1)
-		defer bar.End()
-		o.Progress = func(rows int64) { bar.Set(int(rows), -1) }
-		file, err = importer.Open(a.ctx, path, o)
-		return err
-	})
+
+	o.Deployed = nil
+	file, err := a.readImport(o, func(o importer.Options) (*importer.File, error) { return importer.Open(a.ctx, path, o) })
 	if err != nil {
 		return err
 	}
 	defer func() { _ = file.Close() }()
-	if c.Bool("draft") {
-		return importDraft(a, file, importview.ReportOf(name, file.Draft), c.String("output"))
-	}
-	return importLoad(a, c, r, file)
-}
-
-func importOptions(c *ucli.Context) (o importer.Options, err error) {
-	if as := c.String("as"); as != "" && (!validContractName.MatchString(as) || strings.HasPrefix(as, "aergo_") || strings.HasSuffix(as, "_test")) {
-		return o, fault.New(fault.InvalidArgument, "aergo import "+c.Args().First()+" --as shop", "%q cannot be the name of a contract: use lower-case letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", as)
-	}
-	o = importer.Options{Contract: c.String("as"), Tables: c.StringSlice("table"), AddTables: c.IsSet("table")}
-	if k := c.String("primary-key"); k != "" {
-		o.Key = strings.Split(k, ",")
-	}
-	for _, text := range c.StringSlice("type") {
-		t, err := importer.ParseType(text)
-		if err != nil {
-			return o, err
-		}
-		o.Types = append(o.Types, t)
-	}
-	o.Format, err = flags.TableFormat(c)
-	return o, err
-}
-
-// importMode returns what the flags say about the rows that a table has.
-func importMode(c *ucli.Context) (mode importer.Other, err error) {
-	names := []string{importer.Skip: "skip", importer.Update: "update", importer.Append: "append", importer.Replace: "replace"}
-	for other := importer.Skip; other <= importer.Replace; other++ {
-		if c.Bool(names[other]) && mode != importer.Refuse {
-			return mode, fault.New(fault.UnknownFlag, "", "--%s and --%s cannot be used together", names[mode], names[other])
-		} else if c.Bool(names[other]) {
-			mode = other
-		}
-	}
-	return mode, nil
+	return importDraft(a, file, importview.ReportOf(c.Args().First(), file.Draft), c.String("output"))
 }
 
 // importDraft prints the contract, or writes it.
@@ -182,51 +188,38 @@ func writeDraft(a *app, file *importer.File, output string) ([]string, error) {
 	return []string{output}, nil
 }
 
-// importLoad shows what the import will do. After a confirmation it deploys the draft if necessary, and loads the rows.
-func importLoad(a *app, c *ucli.Context, r *repo.Repository, file *importer.File) (err error) {
-	o := importer.LoadOptions{Branch: cmp.Or(c.String("branch"), r.Ledger().Current()), InParts: c.Bool("in-parts"), AllOrNothing: c.Bool("all-or-nothing")}
-	if o.InParts && o.AllOrNothing {
-		return fault.New(fault.InvalidArgument, "Leave one of them out.", "--in-parts and --all-or-nothing cannot be used together")
-	}
-	if o.Other, err = importMode(c); err != nil {
-		return err
-	}
-	j, err := importPlan(a, c, r, file, o)
+// importLoad shows what the import will do, and runs it after a confirmation.
+func importLoad(a *app, c *ucli.Context, path string, choices importer.Choices) error {
+	r, err := a.openCurrent()
 	if err != nil {
 		return err
 	}
-	if c.Bool("dry-run") {
+	if c.Bool("in-parts") && c.Bool("all-or-nothing") {
+		return fault.New(fault.InvalidArgument, "Leave one of them out.", "--in-parts and --all-or-nothing cannot be used together")
+	}
+	mode, err := importMode(c)
+	if err != nil {
+		return err
+	}
+
+	user := &importUser{commandDB: commandDB{a: a, r: a.sending(r), branch: cmp.Or(c.String("branch"), r.Ledger().Current())}, mode: mode}
+	_, err = tables.Import(a.ctx, user, path, tables.ImportOptions{
+		Database: choices.Contract, Tables: choices.Tables, PrimaryKey: choices.Key, Types: choices.Types, Format: tables.Format(choices.Format),
+		Mode: mode, Resumable: !c.Bool("all-or-nothing"), InParts: c.Bool("in-parts"),
+	})
+	if errors.Is(err, errDryRun) {
 		a.Say("Dry run: nothing was imported.")
-		return a.document(j)
+		return a.document(user.report)
 	}
-	if err := a.confirm("Import?", "Repeat the command with --yes."); err != nil {
+	if err != nil {
 		return err
 	}
-	if o.Key, err = a.key(); err != nil {
-		return err
-	}
-	// The heap of a load is mostly large buffers without pointers, so more collections cost little and save a third of the memory.
-	defer gcpace.Set(40)()
-	total := int(file.Rows())
-	bar := a.Progress("rows", total)
-	o.Progress = func(rows int64) { bar.Set(int(rows), total) }
-	j.Loaded, err = file.Load(a.ctx, a.sending(r), o)
-	if j.Rows == 0 {
-		err = a.withEditAdvice(err, file.Draft.Contract)
-	}
-	if fault.Is(err, fault.ContractOwnerChanged) {
-		a.adviseProposal(fault.Of(err), o.Branch, file.Draft.Contract)
-	}
-	if fault.Is(err, fault.UnitTooLarge) {
-		err = fault.New(fault.UnitTooLarge, "To load the rows in parts, which others see as they arrive, add --in-parts.", "%s", fault.Of(err).What)
-	}
-	if bar.End(); j.Rows > 0 && err != nil && o.Other == importer.Append {
-		a.Note("%s of %d are loaded. With --append, the same command would store them again.", human.Plural(int(j.Rows), "row"), total)
-	} else if j.Rows > 0 && errors.Is(err, context.Canceled) {
-		a.Note("%s of %d are loaded. Run the same command again to load the rest.", human.Plural(int(j.Rows), "row"), total)
-	}
-	head, unknown := a.repo.Ledger().Resolve(o.Branch)
-	if err = cmp.Or(err, unknown); err != nil {
+	return sayImported(a, user.report)
+}
+
+func sayImported(a *app, j importview.Report) error {
+	head, err := a.repo.Ledger().Resolve(j.Branch)
+	if err != nil {
 		return err
 	}
 	if j.Status, j.Head = "imported", jsonview.ID(head); j.Calls == 0 && j.Deployed == 0 {
@@ -235,7 +228,7 @@ func importLoad(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 	if j.Forgotten != nil {
 		a.Note("The flags are not remembered for the next file: %s", human.CleanLines(j.Forgotten.Error()))
 	}
-	if a.Done("%s.", j.Result(a.onBranch(o.Branch))); j.Waits {
+	if a.Done("%s.", j.Result(a.onBranch(j.Branch))); j.Waits {
 		a.nextPush()
 	} else if j.Status == "imported" {
 		a.Next("aergo query %s · aergo contract show %s", human.ShellWord("SELECT * FROM "+aergosql.Name(j.Contract)+"."+aergosql.Name(j.Tables[0].Table)+" LIMIT 10"), j.Contract)
@@ -243,20 +236,76 @@ func importLoad(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 	return a.document(j)
 }
 
-// importPlan shows what will be deployed and loaded.
-func importPlan(a *app, c *ucli.Context, r *repo.Repository, file *importer.File, o importer.LoadOptions) (j importview.Report, err error) {
-	active, err := file.Prepare(a.ctx, r, o)
-	if err != nil {
-		return j, err
+// errDryRun ends an import after its plan.
+var errDryRun = errors.New("dry run")
+
+// importUser asks the questions of tables.Import, and shows its plan and its progress.
+type importUser struct {
+	commandDB
+	mode   tables.Mode
+	rows   int // of the file
+	report importview.Report
+}
+
+var _ importer.User = (*importUser)(nil)
+
+func (u *importUser) Read(o importer.Options, open importer.Opener) (*importer.File, error) {
+	return u.a.readImport(o, open)
+}
+
+func (u *importUser) Confirm(present *repo.Repository, file *importer.File, active string) (err error) {
+	a := u.a
+	u.rows = int(file.Rows())
+	if u.report, err = importPlan(a, a.cmd, present, file, u.branch, active); err != nil {
+		return err
 	}
+	if a.cmd.Bool("dry-run") {
+		return errDryRun
+	}
+	if err := a.confirm("Import?", "Repeat the command with --yes."); err != nil {
+		return err
+	}
+	u.key, err = a.key()
+	return err
+}
+
+func (u *importUser) Load(load importer.Loader) (importer.Loaded, error) {
+	// The heap of a load is mostly large buffers without pointers, so more collections cost little and save a third of the memory.
+	defer gcpace.Set(40)()
+	a := u.a
+	bar := a.Progress("rows", u.rows)
+	loaded, err := load(func(rows int64) { bar.Set(int(rows), u.rows) })
+	bar.End()
+	u.report.Loaded = loaded
+
+	if loaded.Rows == 0 {
+		err = a.withEditAdvice(err, u.report.Contract)
+	}
+	if fault.Is(err, fault.ContractOwnerChanged) {
+		a.adviseProposal(fault.Of(err), u.branch, u.report.Contract)
+	}
+	if fault.Is(err, fault.UnitTooLarge) {
+		err = fault.New(fault.UnitTooLarge, "To load the rows in parts, which others see as they arrive, add --in-parts.", "%s", fault.Of(err).What)
+	}
+
+	if loaded.Rows > 0 && err != nil && u.mode == tables.Append {
+		a.Note("%s of %d are loaded. With --append, the same command would store them again.", human.Plural(int(loaded.Rows), "row"), u.rows)
+	} else if loaded.Rows > 0 && errors.Is(err, context.Canceled) {
+		a.Note("%s of %d are loaded. Run the same command again to load the rest.", human.Plural(int(loaded.Rows), "row"), u.rows)
+	}
+	return loaded, err
+}
+
+// importPlan shows what will be deployed and loaded. active is the source of the deployed contract, or "".
+func importPlan(a *app, c *ucli.Context, r *repo.Repository, file *importer.File, branch, active string) (j importview.Report, err error) {
 	j = importview.ReportOf(c.Args().First(), file.Draft)
-	j.Status, j.Branch = "planned", o.Branch
+	j.Status, j.Branch = "planned", branch
 	if j.Files, err = writeDraft(a, file, c.String("output")); err != nil {
 		return j, err
 	}
 	text := "Contract " + j.Contract + " is deployed already and matches the file."
 	if active == "" {
-		plan, err := r.Plan(a.ctx, o.Branch, j.Contract, file.Draft.Source())
+		plan, err := r.Plan(a.ctx, branch, j.Contract, file.Draft.Source())
 		if err != nil {
 			return j, err
 		}

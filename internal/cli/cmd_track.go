@@ -2,8 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"path/filepath"
-	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -12,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/workcopy"
 )
 
 func trackCommand(a *app) *cmdline.Command {
@@ -33,43 +32,56 @@ func runTrack(a *app, c *ucli.Context) error {
 	if c.Bool("stop") && (c.IsSet("as") || c.IsSet("force")) {
 		return fault.New(fault.InvalidArgument, "aergo track --stop NAME", "--stop takes no other flag")
 	} else if c.Bool("stop") {
-		return a.withWorkingCopies(a.open, func(_ *repo.Repository, s *workingcopy.Set) error { return stopTracking(a, s, given) })
+		return stopTracking(a, given)
 	}
-	name := cmp.Or(c.String("as"), strings.TrimSuffix(filepath.Base(given), filepath.Ext(given)))
-	return a.withWorkingCopies(a.openCurrent, func(r *repo.Repository, s *workingcopy.Set) error {
-		if known := s.At(a.workingCopyPath(given)); known != nil && !c.IsSet("as") {
-			name = known.Name
-		}
-		return a.extended(func() (any, error) {
-			_, _, missing := r.Ledger().Contract("", name) // Track reports any other error
-			isNew := fault.Is(missing, fault.NotDeployed)
 
-			signed := false
-			err := s.Track(name, a.workingCopyPath(given), c.Bool("force"), a.commitCopy(r, &signed))
-			if fault.Is(err, fault.InvalidSchema) && !c.IsSet("as") {
-				return nil, fault.New(fault.InvalidSchema, "Choose a name: aergo track "+human.ShellWord(given)+" --as NAME", "%w", err)
-			} else if err != nil {
+	path, name := a.workingCopyPath(given), c.String("as")
+	err := a.withWorkingCopies(a.openCurrent, func(_ *repo.Repository, s *workingcopy.Set) error {
+		name = cmp.Or(name, s.NameFor(path))
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	r := a.repo
+	return a.extended(func() (any, error) {
+		_, _, missing := r.Ledger().Contract("", name) // Track reports any other error
+		isNew := fault.Is(missing, fault.NotDeployed)
+
+		done, err := workcopy.Track(a.ctx, a.copyUser(r), path, workcopy.TrackOptions{Database: name, Force: c.Bool("force")})
+		if fault.Is(err, fault.InvalidSchema) && !c.IsSet("as") {
+			return nil, fault.New(fault.InvalidSchema, "Choose a name: aergo track "+human.ShellWord(given)+" --as NAME", "%w", err)
+		} else if err != nil {
+			return nil, err
+		}
+		if isNew {
+			if err := a.noteOwnTables(r.Ledger(), name); err != nil {
 				return nil, err
 			}
-			if isNew {
-				if err := a.noteOwnTables(r.Ledger(), name); err != nil {
-					return nil, err
-				}
-			}
-			a.Done("%s is the working copy of the plain database %s.", human.Clean(given), name)
-			if a.Next("let the application write it, then: aergo commit -m TEXT"); !signed {
-				err = a.document(unchangedFile)
-			}
-			return copyJSON{name, a.workingCopyPath(given), true}, err
-		})
+		}
+		a.Done("%s is the working copy of the plain database %s.", human.Clean(given), name)
+		if a.Next("let the application write it, then: aergo commit -m TEXT"); !done.Changed {
+			err = a.document(unchangedFile)
+		}
+		return copyJSON{name, path, true}, err
 	})
 }
 
-func stopTracking(a *app, s *workingcopy.Set, name string) error {
-	c := cmp.Or(s.Named(name), s.At(a.workingCopyPath(name)))
-	if c == nil {
-		return fault.New(fault.NoSuchEntry, "To list them: aergo status", "there is no working copy of a database %s", human.Clean(name))
-	} else if err := s.Forget(c); err != nil {
+// stopTracking forgets a working copy, which an argument names by its database or its file.
+func stopTracking(a *app, given string) error {
+	var c *workingcopy.Copy
+	err := a.withWorkingCopies(a.open, func(_ *repo.Repository, s *workingcopy.Set) error {
+		if c = cmp.Or(s.Named(given), s.At(a.workingCopyPath(given))); c == nil {
+			return workingcopy.NoCopyError(given)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	if err := workcopy.Untrack(a.ctx, a.copyUser(a.repo), c.Name); err != nil {
 		return err
 	}
 	a.Done("%s is no longer the working copy of %s.", human.Clean(c.Path), c.Name)

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -103,24 +104,7 @@ func (a *app) waitingTransactions(branch string) ([]sqlcontract.Transaction, err
 	if !a.queues() {
 		return nil, nil
 	}
-	l := a.realLedger()
-	rec, err := l.Record(branch)
-	if err != nil {
-		return nil, err
-	}
-	list, err := request.Waiting(l, rec.ID)
-	if len(list) == 0 || err != nil {
-		return nil, err
-	}
-	state, err := l.DD().Head()
-	if err != nil || l.MayProduce(state, a.account(), rec) == nil {
-		return nil, err
-	}
-	own, err := request.For(l, a.account())
-	if err != nil || slices.ContainsFunc(own, func(st request.Status) bool { return st.Branch == string(rec.Name) }) {
-		return nil, err
-	}
-	return list, nil
+	return workingcopy.Waiting(a.realLedger(), branch, a.account())
 }
 
 // onTheWay says how the calls that wait here, up to the last one, reach their producer, or returns "" if the user has to push them.

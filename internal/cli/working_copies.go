@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"path/filepath"
-	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -13,7 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/sqlcontract"
+	"github.com/aergo-git/aergo-git/workcopy"
 )
 
 // isPlainDatabase reports whether the current branch has a plain database with a name.
@@ -23,18 +22,6 @@ func isPlainDatabase(r *repo.Repository, name string) bool {
 }
 
 var unchangedFile = map[string]string{"status": "unchanged"}
-
-// commitCopy returns a function that signs a commit, and notes that.
-func (a *app) commitCopy(r *repo.Repository, signed *bool) workingcopy.Submit {
-	return func(call repo.Call) (repo.Result, error) {
-		*signed = true
-		res, err := a.submitOrAsk(r, call)
-		if fault.Is(err, fault.ContractOwnerChanged) {
-			a.adviseProposal(fault.Of(err), call.Branch, call.Contract)
-		}
-		return res, err
-	}
-}
 
 type copyJSON struct {
 	Database string `json:"database"`
@@ -65,11 +52,8 @@ func (a *app) withWorkingCopies(open func() (*repo.Repository, error), fn func(*
 	if err != nil {
 		return err
 	}
-	var queue workingcopy.Queue
-	if a.queues() {
-		queue = func() []sqlcontract.Transaction { return a.waitingAt("") }
-	}
-	return workingcopy.With(a.ctx, r, copyUser{a}, queue, func(s *workingcopy.Set) error { return fn(r, s) })
+	user := a.copyUser(r)
+	return workingcopy.With(a.ctx, r, user.branch, user, user.Queue(""), func(s *workingcopy.Set) error { return fn(r, s) })
 }
 
 // changingCopyList refuses --read-only for an action that changes the list of working copies.
@@ -93,6 +77,20 @@ func (a *app) eachWorkingCopy(fn func(*repo.Repository, *workingcopy.Copy) error
 		}
 		return failed
 	})
+}
+
+// eachTrackedDatabase is eachWorkingCopy for a function that calls package workcopy, which locks the working copies itself. path is
+// that of the file, as messages show it.
+func (a *app) eachTrackedDatabase(fn func(r *repo.Repository, name, path string) error) error {
+	var calls []func() error
+	failed := a.eachWorkingCopy(func(r *repo.Repository, c *workingcopy.Copy) error {
+		calls = append(calls, func() error { return fn(r, c.Name, c.Path) })
+		return nil
+	})
+	for _, call := range calls {
+		failed = errors.Join(failed, call())
+	}
+	return failed
 }
 
 // guardWorkingCopies fails if a working copy cannot follow a switch to a revision.
@@ -123,7 +121,7 @@ func (a *app) runWithCopies(command *cmdline.Command, c *ucli.Context) error {
 		return failure
 	}
 	// A command that fails may have moved the branch all the same. Its own error comes first.
-	followed := a.eachWorkingCopy(a.updateCopy)
+	followed := a.eachTrackedDatabase(a.updateCopy)
 	return cmp.Or(failure, followed)
 }
 
@@ -148,22 +146,16 @@ func (a *app) checkCopiesCanFollow(rule cmdline.CopyRule, c *ucli.Context) error
 }
 
 // updateCopy brings a working copy to the current branch, unless it is in use or has changes.
-func (a *app) updateCopy(r *repo.Repository, file *workingcopy.Copy) error {
-	if a.waitsBesideCopy("", file.Name, file) {
-		if err := a.deliverFirst(r, ""); fault.Is(err, fault.StateConflict) {
-			a.Note("The working copy was not updated, because changes of %s wait for a push.", file.Name)
-			return nil
-		} else if err != nil {
-			return err
-		}
+func (a *app) updateCopy(r *repo.Repository, name, path string) error {
+	user := a.copyUser(r)
+	user.leavesWaiting = a.invocation.Command().Name != "pull"
+	done, err := workcopy.Update(a.ctx, user, name)
+	if user.undelivered && fault.Is(err, fault.StateConflict) {
+		a.Note("The working copy was not updated, because changes of %s wait for a push.", name)
+		return nil
 	}
-
-	written, err := file.Follow()
-	if errors.Is(err, workingcopy.ErrCommitsWait) && a.invocation.Command().Name == "pull" {
-		if err := a.planWaitingCommits(r, file); err != nil {
-			return err
-		}
-		written, err = file.Follow()
+	if errors.Is(err, workingcopy.ErrCannotFollow) { // aergo status shows why
+		return nil
 	}
 	if errors.Is(err, workingcopy.ErrCommitsWait) && a.hasOpenConflicts() { // the command has said what to do
 		return nil
@@ -173,11 +165,11 @@ func (a *app) updateCopy(r *repo.Repository, file *workingcopy.Copy) error {
 		return nil
 	}
 	if _, is := errors.AsType[workingcopy.ComputedDifferently](err); is {
-		copyUser{a}.Warn(fault.Of(err).What + ".\n" + fault.Of(err).Next)
+		user.Warn(fault.Of(err).What + ".\n" + fault.Of(err).Next)
 		return nil
 	}
-	if written && err == nil {
-		a.Note("Updated %s.", human.Clean(file.Path))
+	if done.Changed {
+		a.Note("Updated %s.", human.Clean(path))
 	}
 	return err
 }
@@ -204,33 +196,6 @@ func (a *app) planWaitingCommits(r *repo.Repository, file *workingcopy.Copy) err
 	}
 	next := "To see the rows and the ways out: aergo conflicts\nTo correct the file instead, first make its commits uncommitted changes again: aergo merge --abort && " + takeBack
 	return fault.New(fault.ReplayDiffers, next, "the waiting commits of %s have %s with the branch", file.Path, human.Plural(len(plan.Conflicts), "conflict"))
-}
-
-// waitsBesideCopy reports whether the waiting work of a revision may change a plain database by other means than the commits of its working
-// copy, which may be nil. Such work is pushed before the file gets it.
-func (a *app) waitsBesideCopy(rev, name string, file *workingcopy.Copy) bool {
-	for _, t := range slices.Backward(a.waitingAt(rev)) {
-		if file != nil && file.HasCommit(t.ID()) {
-			return false
-		}
-		if changesContract(t, name) {
-			return true
-		}
-	}
-	return false
-}
-
-// changesContract reports whether a transaction is for a contract, or reverts rows of it. One that cannot be read changes nothing.
-func changesContract(t sqlcontract.Transaction, name string) bool {
-	h, args, err := t.Read()
-	if err != nil || !h.IsRevert() {
-		return err == nil && h.Contract == name
-	}
-	rows, err := sqlcontract.PatchOf(args)
-	return err == nil && slices.ContainsFunc(rows, func(row sqlcontract.PatchRow) bool {
-		contract, _, _, _ := sqlcontract.RowKey(row.Key)
-		return contract == name
-	})
 }
 
 // mergeLeaves reports whether the merge of a source is known to leave a database as it is.

@@ -30,19 +30,8 @@ type workingCopyStatus struct {
 // workingCopyStatuses compares the working copies with their bases.
 func workingCopyStatuses(a *app) (list []workingCopyStatus, err error) {
 	return list, a.eachWorkingCopy(func(_ *repo.Repository, c *workingcopy.Copy) (err error) {
-		s := workingCopyStatus{Database: c.Name, File: c.Path, Rows: map[string]int{}}
-		internal := map[string]int{}
-		s.Status, err = c.Changes(func(r plaindb.RowChange) error {
-			if t := r.Table(); t.Internal {
-				internal[t.Name]++
-			} else {
-				s.Rows[t.Name]++
-			}
-			return nil
-		})
-		if len(s.Rows) == 0 {
-			s.Rows = internal
-		}
+		s := workingCopyStatus{Database: c.Name, File: c.Path}
+		s.Status, s.Rows, err = c.CountChanges()
 		if f := fault.Of(err); f != nil {
 			s.Problem, err = f.What, nil
 		}

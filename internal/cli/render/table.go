@@ -319,7 +319,12 @@ func (p *Printer) PrintQuery(rows *sqlcontract.Rows) (err error) {
 // WarnErased says so on standard error if a query has read an erased row, also with --quiet and --json. what is the sentence's subject.
 func (p *Printer) WarnErased(rows *sqlcontract.Rows, what string) {
 	if rows.SawErased() {
-		_ = p.Out.Flush() // the command's last flush reports an error
-		fmt.Fprintf(p.Err, "! %s has read an erased row. Its texts are (erased), and its other values NULL.\n", what)
+		p.WarnOfErasedRow(what)
 	}
+}
+
+// WarnOfErasedRow prints the warning of WarnErased.
+func (p *Printer) WarnOfErasedRow(what string) {
+	_ = p.Out.Flush() // the command's last flush reports an error
+	fmt.Fprintf(p.Err, "! %s has read an erased row. Its texts are (erased), and its other values NULL.\n", what)
 }

@@ -159,7 +159,9 @@ var allowed = map[string]string{
 	"internal/engine/plaindb":             "internal/base/prolly internal/base/wire internal/engine/aergosql internal/engine/rowset internal/engine/sqlite internal/engine/affinity",
 	"internal/engine/rowset":              "internal/base/wire",
 	"internal/server/sqlsession/plainsql": "internal/base/txlock internal/engine/aergosql internal/engine/plaindb internal/engine/sqlite objectstore repo sqlcontract",
-	"internal/tool/workingcopy":           "internal/base/prolly internal/base/txlock internal/engine/plaindb internal/engine/plainmerge internal/engine/rowset internal/engine/sqlite internal/server/output/human branch merge objectstore repo request sqlcontract",
+	"internal/tool/workingcopy":           "internal/base/prolly internal/base/txlock internal/engine/plaindb internal/engine/plainmerge internal/engine/rowset internal/engine/sqlite internal/server/output/human branch ledger merge objectstore repo request sqlcontract",
+	"workcopy":                            "internal/tool/workingcopy objectstore repo sqlcontract",
+	"tables":                              "internal/tool/export internal/tool/importer internal/tool/tablefile branch ledger objectstore repo sqlcontract",
 	"internal/engine/pgvalue":             "internal/engine/aergosql internal/engine/sqlite internal/engine/sqlvalue",
 	"internal/engine/sqltext":             "internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/server/postgres/advisory":   "internal/engine/pgvalue",
@@ -332,7 +334,7 @@ func TestErrorCodesAreNamed(t *testing.T) {
 // TestExportedSignaturesNameNoInternalType holds that a program outside this
 // module can name every type that the public packages hand out.
 func TestExportedSignaturesNameNoInternalType(t *testing.T) {
-	public := []string{"decimal", "objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/proof/short", "ledger/history", "ledger/change", "sync", "request", "repo", "aergofs", "sqldriver", "server"}
+	public := []string{"decimal", "objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/proof/short", "ledger/history", "ledger/change", "sync", "request", "repo", "aergofs", "tables", "workcopy", "sqldriver", "server"}
 	all := files(t)
 	for _, pkg := range public {
 		for _, f := range all[pkg] {

@@ -218,7 +218,7 @@ func (h *fileHistory) checkOut(branch string) error {
 		return err
 	}
 	h.checkedOut = branch
-	return workingcopy.With(h.ctx, h.repo, scriptUser{h.driver}, nil, func(s *workingcopy.Set) error {
+	return workingcopy.With(h.ctx, h.repo, h.repo.Ledger().Current(), scriptUser{h.driver}, nil, func(s *workingcopy.Set) error {
 		_, err := s.Named(databaseName).Follow()
 		return err
 	})
@@ -250,7 +250,7 @@ func (h *fileHistory) commit(e *editor) error {
 
 func (h *fileHistory) commitFile() error {
 	submit := func(call repo.Call) (repo.Result, error) { return h.repo.Call(h.ctx, h.key, call) }
-	err := workingcopy.With(h.ctx, h.repo, scriptUser{h.driver}, nil, func(s *workingcopy.Set) error {
+	err := workingcopy.With(h.ctx, h.repo, h.repo.Ledger().Current(), scriptUser{h.driver}, nil, func(s *workingcopy.Set) error {
 		return s.Track(databaseName, filepath.Join(h.app.dir, fileName), false, submit)
 	})
 	if err != nil {
@@ -294,5 +294,5 @@ func (h *fileHistory) wasWritten(s spot, value string) bool {
 // A scriptUser is the workingcopy.User of a script, which is never asked.
 type scriptUser struct{ *driver }
 
-func (u scriptUser) Warn(text string)   { u.note("# warning: %q", text) }
-func (scriptUser) Confirm(string) error { return nil }
+func (u scriptUser) Warn(text string)               { u.note("# warning: %q", text) }
+func (scriptUser) ConfirmEmptied(_, _ string) error { return nil }

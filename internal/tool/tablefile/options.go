@@ -75,6 +75,25 @@ func (f *Format) Set(flag, value string) error {
 	return nil
 }
 
+// Checked returns the format as Set would have made it. It fails if a field has a value that no flag can give it.
+func (f Format) Checked() (Format, error) {
+	flags := f.Flags()
+	if f.Separator != 0 {
+		flags = append(flags, [2]string{"separator", string([]byte{f.Separator})})
+	}
+	if f.DecimalMark != 0 {
+		flags = append(flags, [2]string{"decimal-mark", string([]byte{f.DecimalMark})})
+	}
+
+	var checked Format
+	for _, flag := range flags {
+		if err := checked.Set(flag[0], flag[1]); err != nil {
+			return Format{}, err
+		}
+	}
+	return checked, nil
+}
+
 // Flags returns the flags and values with which Set gives f, but for the separator.
 func (f Format) Flags() (list [][2]string) {
 	header := ""

@@ -53,7 +53,7 @@ func (c *Copy) checkCommit(conn *sqlite.Conn, changes *plaindb.Comparison) error
 	if err != nil || !emptied {
 		return err
 	}
-	return c.set.User.Confirm(fmt.Sprintf("%s has become empty. Commit that, and delete all of %s on this branch?", c.Path, c.Name))
+	return c.set.User.ConfirmEmptied(c.Path, c.Name)
 }
 
 func (c *Copy) uncommittable(m plaindb.Mismatch) error {

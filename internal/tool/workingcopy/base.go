@@ -193,10 +193,10 @@ func lineageOf(db repo.Plain, commit string) ([]objectstore.Hash, error) {
 	return lineage, nil
 }
 
-// HasCommit reports whether a transaction is one of the file's commits after its base, or has replaced one. After an error it reports false,
+// hasCommit reports whether a transaction is one of the file's commits after its base, or has replaced one. After an error it reports false,
 // and the next use of the working copy meets that error again.
-func (c *Copy) HasCommit(transaction objectstore.Hash) bool {
-	db, err := c.set.r.Plain("", c.Name)
+func (c *Copy) hasCommit(transaction objectstore.Hash) bool {
+	db, err := c.set.r.Plain(c.set.branch, c.Name)
 	if err != nil {
 		return false
 	}
@@ -212,7 +212,7 @@ func (c *Copy) fits(t target) bool {
 	return !t.needsPlan && !slices.ContainsFunc(c.waiting, isMissing)
 }
 
-// compareWithPresent finds the base, and reports whether the present of the current branch has it.
+// compareWithPresent finds the base, and reports whether the present of the set's branch has it.
 func (c *Copy) compareWithPresent() (t target, current bool, err error) {
 	if err := c.findBase(); err != nil {
 		return t, false, err

@@ -28,6 +28,19 @@ const (
 	TakeBoth // of two rows with one number; it comes before the other choices
 )
 
+// TakeOf combines choices.
+func TakeOf(branch, file, both bool) (take Take, err error) {
+	if branch && file {
+		return 0, fault.New(fault.InvalidChoice, "aergo commit --theirs", "--ours and --theirs cannot be used together")
+	}
+	for choice, isChosen := range map[Take]bool{TakeBranch: branch, TakeFile: file, TakeBoth: both} {
+		if isChosen {
+			take |= choice
+		}
+	}
+	return take, nil
+}
+
 // choose is plainmerge.Input.Choose.
 func (take Take) choose(c plainmerge.Conflict) plainmerge.Choice {
 	switch {

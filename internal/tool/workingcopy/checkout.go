@@ -62,10 +62,27 @@ func (c *Copy) TakeBackCommand() string {
 	return strings.Join(commands, " && ")
 }
 
-// Follow brings the file to the present of the current branch, and reports whether it has changed. It leaves the file alone if the branch lacks its database.
+// ErrCannotFollow is the cause of an error if a file is missing, or if the branch lacks its database.
+var ErrCannotFollow = errors.New("the working copy cannot follow the branch")
+
+func cannotFollow(why *fault.Error) error {
+	why.Err = ErrCannotFollow
+	return why
+}
+
+// Follow is Update, but leaves a file alone that cannot follow.
 func (c *Copy) Follow() (written bool, err error) {
-	if !exists(c.File()) {
+	written, err = c.Update()
+	if errors.Is(err, ErrCannotFollow) {
 		return false, nil
+	}
+	return written, err
+}
+
+// Update brings the file to the present of the set's branch, and reports whether it has changed.
+func (c *Copy) Update() (written bool, err error) {
+	if !exists(c.File()) {
+		return false, cannotFollow(c.missingError())
 	}
 	before := c.record
 	head, current, err := c.compareWithPresent()
@@ -79,7 +96,7 @@ func (c *Copy) Follow() (written bool, err error) {
 	}
 	switch {
 	case head.Source == "":
-		return false, nil
+		return false, cannotFollow(fault.New(fault.NotDeployed, "To add it: aergo track "+c.word(), "branch %s lacks the plain database %s", c.set.branch, c.Name))
 	case !current && !c.fits(head):
 		return false, c.waitingError()
 	case !current:

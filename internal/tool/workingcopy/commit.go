@@ -52,6 +52,23 @@ func (c *Copy) Changes(fn func(plaindb.RowChange) error) (s Status, err error) {
 	return s, err
 }
 
+// CountChanges returns the number of uncommitted rows by table. It lists internal tables only if no other has any.
+func (c *Copy) CountChanges() (Status, map[string]int, error) {
+	rows, internal := map[string]int{}, map[string]int{}
+	status, err := c.Changes(func(r plaindb.RowChange) error {
+		if t := r.Table(); t.Internal {
+			internal[t.Name]++
+		} else {
+			rows[t.Name]++
+		}
+		return nil
+	})
+	if len(rows) == 0 {
+		rows = internal
+	}
+	return status, rows, err
+}
+
 // checkClean fails if the file differs from its base in more than its statistics.
 func (c *Copy) checkClean(conn *sqlite.Conn) error {
 	dirty := fault.New(fault.UncommittedChanges, fmt.Sprintf("Commit them: aergo commit -m TEXT. To discard them: aergo checkout %s %s --force", c.Name, c.word()), "%s has uncommitted changes", c.Path)
@@ -69,7 +86,7 @@ func (c *Copy) checkClean(conn *sqlite.Conn) error {
 // commitAttempts bounds how often a commit begins again, because the branch has moved while the file was read.
 const commitAttempts = 3
 
-// Commit signs what has changed in the file, for the current branch. It does not call submit if that is nothing. If the branch has changed
+// Commit signs what has changed in the file, for the set's branch. It does not call submit if that is nothing. If the branch has changed
 // since the base, it signs the merged changes, and take settles their conflicts. It writes no row to the file.
 func (c *Copy) Commit(submit Submit, take Take) error {
 	if !exists(c.File()) {
@@ -233,6 +250,8 @@ func checkOpens(path string) error {
 }
 
 // MissingError says that the file does not exist.
-func (c *Copy) MissingError() error {
+func (c *Copy) MissingError() error { return c.missingError() }
+
+func (c *Copy) missingError() *fault.Error {
 	return fault.New(fault.FileAccess, fmt.Sprintf("To write it again: aergo checkout %s %s. To forget it: aergo track --stop %[1]s", c.Name, c.word()), "%s, the working copy of %s, is missing", c.Path, c.Name)
 }

@@ -1,4 +1,5 @@
-// Package workingcopy ties ordinary SQLite files to plain databases, as Git ties a working tree to a branch.
+// Package workingcopy ties ordinary SQLite files to plain databases, as Git ties a working tree to a branch. Package workcopy is its
+// public face.
 //
 // The file .aergo/tracked.json says for each working copy which version it had when it was last committed or written: its base. What differs from the base
 // is uncommitted. If a merge has changed a commit on its way to the branch, no block has the base, so the record has it as a block and patches.
@@ -10,6 +11,7 @@
 //	base.go      works out the base from what has become of the commits
 //	patch.go     the changes of a commit, as the file has made them
 //	target.go    a database at a revision, and after the work that waits for a push
+//	waiting.go   the work that waits for a push
 //	commit.go    finds and signs the changes of a file
 //	behind.go    merges them into a branch that has changed since the base
 //	checkout.go  writes a version to a file
@@ -25,6 +27,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
@@ -37,7 +40,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 const recordFile = "tracked.json"
@@ -97,13 +99,12 @@ type Set struct {
 	Copies []*Copy
 	User   User
 
-	ctx   context.Context
-	r     *repo.Repository
-	queue Queue
+	ctx    context.Context
+	r      *repo.Repository
+	dir    string // of the repository, absolute
+	branch string // which commits go to, and files follow
+	queue  Queue  // of that branch
 }
-
-// A Queue returns the transactions that wait for the producer of the current branch. It is nil in a replica in which none can wait.
-type Queue func() []sqlcontract.Transaction
 
 // Copy is a working copy.
 type Copy struct {
@@ -114,9 +115,16 @@ type Copy struct {
 	waiting []objectstore.Hash // the requests that have commits of the base
 }
 
-// With runs fn on the working copies. Meanwhile no other command of this process uses them.
-func With(ctx context.Context, r *repo.Repository, user User, queue Queue, fn func(*Set) error) error {
-	db, err := r.Plain("", "")
+// With runs fn on the working copies, for a branch. Meanwhile no other command of this process uses them.
+func With(ctx context.Context, r *repo.Repository, branch string, user User, queue Queue, fn func(*Set) error) error {
+	if r.Dir() == "" {
+		return fault.New(fault.InvalidArgument, "Open the ledger in a folder.", "a ledger in memory cannot have working copies")
+	}
+	dir, err := filepath.Abs(r.Dir())
+	if err != nil {
+		return err
+	}
+	db, err := r.Plain(branch, "")
 	if err != nil {
 		return err
 	}
@@ -127,11 +135,11 @@ func With(ctx context.Context, r *repo.Repository, user User, queue Queue, fn fu
 	if err := owner.Lock(ctx, txlock.Key{Contract: "the working copies"}, txlock.Write); err != nil {
 		return err
 	}
-	list, err := readRecords(r.Dir())
+	list, err := readRecords(dir)
 	if err != nil {
 		return err
 	}
-	s := &Set{User: user, ctx: ctx, r: r, queue: queue}
+	s := &Set{User: user, ctx: ctx, r: r, dir: dir, branch: branch, queue: queue}
 	s.Copies = slicesx.Map(list, func(x record) *Copy { return &Copy{record: x, set: s} })
 	return fn(s)
 }
@@ -141,12 +149,37 @@ func (s *Set) save() error {
 	if err != nil {
 		return err
 	}
-	return fault.MarkOS(atomicfile.Replace(metadir.Path(s.r.Dir(), recordFile), data, 0o600))
+	return fault.MarkOS(atomicfile.Replace(metadir.Path(s.dir, recordFile), data, 0o600))
 }
 
 // Named returns the working copy of a database, or nil.
 func (s *Set) Named(name string) *Copy {
 	return slicesx.Find(s.Copies, func(c *Copy) bool { return c.Name == name })
+}
+
+// NoCopyError says that a database has no working copy.
+func NoCopyError(name string) error {
+	return fault.New(fault.NoSuchEntry, "To list them: aergo status", "there is no working copy of a database %s", human.Clean(name))
+}
+
+// NameFor returns the database of a tracked file, or else the name of the file without its ending.
+func (s *Set) NameFor(path string) string {
+	if known := s.At(path); known != nil {
+		return known.Name
+	}
+	return strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
+}
+
+// PathFor returns the absolute path of a checkout. An empty one stands for the working copy of the database.
+func (s *Set) PathFor(name, path string) (string, error) {
+	if path != "" {
+		return filepath.Abs(path)
+	}
+	own := s.Named(name)
+	if own == nil {
+		return "", fault.New(fault.InvalidArgument, "aergo checkout "+name+" FILE", "%s has no working copy yet, so it needs a file", name)
+	}
+	return own.File(), nil
 }
 
 // At returns the working copy in a file, or nil.
@@ -160,7 +193,7 @@ func (s *Set) At(path string) *Copy {
 
 // newCopy returns a working copy that is not in the set yet. path is absolute.
 func (s *Set) newCopy(name, path string) *Copy {
-	if inside, err := filepath.Rel(s.r.Dir(), path); err == nil && filepath.IsLocal(inside) {
+	if inside, err := filepath.Rel(s.dir, path); err == nil && filepath.IsLocal(inside) {
 		path = inside
 	}
 	c := &Copy{record: record{Name: name, Path: path}, set: s}
@@ -186,6 +219,6 @@ func (s *Set) Forget(c *Copy) error {
 }
 
 // File returns the absolute path.
-func (c *Copy) File() string { return c.pathIn(c.set.r.Dir()) }
+func (c *Copy) File() string { return c.pathIn(c.set.dir) }
 
 func (c *Copy) word() string { return human.ShellWord(c.File()) }

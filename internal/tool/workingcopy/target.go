@@ -1,6 +1,7 @@
 package workingcopy
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -12,7 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// target is a database at a revision, or in the present of the current branch.
+// target is a database at a revision, or in the present of the set's branch.
 type target struct {
 	repo.Plain
 	plaindb.Version
@@ -25,7 +26,7 @@ type target struct {
 }
 
 func (s *Set) target(revision, name string) (t target, err error) {
-	if t.Plain, err = s.r.Plain(revision, name); err != nil {
+	if t.Plain, err = s.r.Plain(cmp.Or(revision, s.branch), name); err != nil {
 		return t, err
 	}
 	head, err := t.Head()
@@ -38,7 +39,7 @@ func (s *Set) target(revision, name string) (t target, err error) {
 	return t, err
 }
 
-// present returns a database at the head of the current branch, and after the work that waits for a push.
+// present returns a database at the head of the set's branch, and after the work that waits for a push.
 func (s *Set) present(name string) (target, error) {
 	t, err := s.target("", name)
 	if err != nil {
@@ -78,7 +79,11 @@ func (s *Set) waitingAuthor(name string) (objectstore.Account, error) {
 	if s.queue == nil {
 		return "", nil
 	}
-	for _, t := range slices.Backward(s.queue()) {
+	waiting, err := s.queue()
+	if err != nil {
+		return "", err
+	}
+	for _, t := range slices.Backward(waiting) {
 		h, err := sqlcontract.DecodeHeader(t.Data)
 		if err != nil {
 			return "", err

@@ -1,9 +1,25 @@
 package workingcopy
 
+import "github.com/aergo-git/aergo-git/repo"
+
 // User is whoever has given the command.
 type User interface {
 	// Warn shows a text of one or more lines.
 	Warn(text string)
-	// Confirm fails if the user answers no. A script is not asked.
-	Confirm(question string) error
+	// ConfirmEmptied fails unless a file that has become empty may be committed.
+	ConfirmEmptied(path, database string) error
+}
+
+// Session has the steps that a command and a Go program take differently. If the DB that package workcopy is given is also a Session,
+// that takes them. So the command can print, ask, and use its remotes.
+type Session interface {
+	User
+	// Queue returns the queue of a revision.
+	Queue(revision string) Queue
+	// Submit is the function Submit.
+	Submit(repo.Call) (repo.Result, error)
+	// Deliver gets the waiting work of a revision into a block, or fails. The revision is empty for the branch of the set.
+	Deliver(revision, database string) error
+	// PlanWork merges the waiting work with the newest head, as a push would. It fails if that opens conflicts.
+	PlanWork(*Copy) error
 }

@@ -1,0 +1,70 @@
+package workingcopy
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A Queue returns the transactions that wait for the producer of a branch. It is nil in a replica in which none can wait.
+type Queue func() ([]sqlcontract.Transaction, error)
+
+// Waiting returns the transactions that wait here for another machine to run them on a branch. There are none if the account runs the
+// requests of that branch itself.
+func Waiting(l *ledger.Ledger, branch string, account objectstore.Account) ([]sqlcontract.Transaction, error) {
+	rec, err := l.Record(branch)
+	if err != nil {
+		return nil, err
+	}
+	list, err := request.Waiting(l, rec.ID)
+	if len(list) == 0 || err != nil {
+		return nil, err
+	}
+	state, err := l.DD().Head()
+	if err != nil || l.MayProduce(state, account, rec) == nil {
+		return nil, err
+	}
+	own, err := request.For(l, account)
+	if err != nil || slices.ContainsFunc(own, func(st request.Status) bool { return st.Branch == string(rec.Name) }) {
+		return nil, err
+	}
+	return list, nil
+}
+
+// WaitsBesideCopy reports whether waiting work may change a plain database by other means than the commits of its working copy.
+func (s *Set) WaitsBesideCopy(queue Queue, name string) (bool, error) {
+	if queue == nil {
+		return false, nil
+	}
+	waiting, err := queue()
+	if err != nil {
+		return false, err
+	}
+
+	file := s.Named(name)
+	for _, t := range slices.Backward(waiting) {
+		if file != nil && file.hasCommit(t.ID()) {
+			return false, nil
+		}
+		if changesContract(t, name) {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// changesContract reports whether a transaction is for a contract, or reverts rows of it. One that cannot be read changes nothing.
+func changesContract(t sqlcontract.Transaction, name string) bool {
+	h, args, err := t.Read()
+	if err != nil || !h.IsRevert() {
+		return err == nil && h.Contract == name
+	}
+	rows, err := sqlcontract.PatchOf(args)
+	return err == nil && slices.ContainsFunc(rows, func(row sqlcontract.PatchRow) bool {
+		contract, _, _, _ := sqlcontract.RowKey(row.Key)
+		return contract == name
+	})
+}

@@ -1,0 +1,198 @@
+package tables
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"path/filepath"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/tool/export"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// ExportOptions say what to export. The zero value means all tables, at the head of the branch.
+type ExportOptions struct {
+	Database string   // only the tables of this contract or plain database (--contract)
+	Tables   []string // only these, each as TABLE or DATABASE.TABLE (--table)
+	At       string   // a revision: a branch, a tag or a block (--at); HEAD is the head of the DB's branch
+}
+
+// Exported says what an export has written. All of it is the state after one block.
+type Exported struct {
+	Block  objectstore.Hash // provisional if it includes work that waits for a sync
+	Number uint64           // of that block
+	Tables []ExportedTable  // in the order in which they were written
+	Notes  []string         // what the format could not express, such as a trigger
+}
+
+// ExportedTable is one table of an export.
+type ExportedTable struct {
+	Name   string // DATABASE.TABLE
+	Rows   int
+	Erased bool // it has an erased row, whose texts are "(erased)" and whose other values are NULL
+}
+
+// Export writes a new file or folder. It overwrites nothing, and leaves nothing behind after an error. The ending of path chooses
+// the format:
+//
+//   - .csv and .jsonl hold one table.
+//   - .xlsx has a sheet for each table.
+//   - .sqlite and .db also have the constraints, indexes, views and triggers.
+//   - .sql is a script for PostgreSQL.
+//   - A name without the ending of a file format is a folder with one CSV file for each table.
+//
+// A value that the format cannot hold is an error. To write a plain database as a SQLite file, use package workcopy.
+func Export(ctx context.Context, db DB, path string, o ExportOptions) (Exported, error) {
+	disk, isCommand := db.(export.Disk)
+	if !isCommand {
+		disk = export.LocalDisk{}
+	}
+	format, err := export.FormatOfNew(disk, path)
+	if err != nil {
+		return Exported{}, err
+	}
+	job, done, err := o.job(ctx, db)
+	if err != nil {
+		return Exported{}, err
+	}
+
+	hasCreated := false
+	job.Format = format
+	job.Create = func(name string) (io.WriteCloser, error) {
+		file, err := disk.Create(filepath.Join(path, name))
+		hasCreated = hasCreated || err == nil
+		return file, err
+	}
+	job.Make = func(write func(path string) error) error {
+		hasCreated = true
+		return disk.Make(path, write)
+	}
+	if format == export.Folder {
+		if err := disk.Mkdir(path); err != nil {
+			return Exported{}, writeError(path, err)
+		}
+		hasCreated = true
+	}
+
+	done, err = run(ctx, job, done)
+	if err != nil && hasCreated { // an incomplete export would look complete
+		if failed := disk.RemoveAll(path); failed != nil {
+			return Exported{}, errors.Join(err, failed)
+		}
+	}
+	return done, writeError(path, err)
+}
+
+// ExportTo is Export for a writer, such as an HTTP response. The ending of name chooses the format: .csv, .jsonl, .xlsx or .sql.
+// After an error, the writer may have got a part of the export.
+func ExportTo(ctx context.Context, db DB, name string, to io.Writer, o ExportOptions) (Exported, error) {
+	format, err := export.FormatOf(name)
+	if err != nil {
+		return Exported{}, err
+	}
+	if format == export.Folder || format == export.SQLite {
+		return Exported{}, fault.New(fault.InvalidArgument, "For a SQLite file or a folder, call Export.", "a writer can get .csv, .jsonl, .xlsx or .sql, but not %q", name)
+	}
+	job, done, err := o.job(ctx, db)
+	if err != nil {
+		return Exported{}, err
+	}
+
+	job.Format = format
+	job.Create = func(string) (io.WriteCloser, error) { return unclosed{to}, nil }
+	return run(ctx, job, done)
+}
+
+// unclosed is a writer that its owner closes.
+type unclosed struct{ io.Writer }
+
+func (unclosed) Close() error { return nil }
+
+// job fixes the block of an export, and finds its contracts.
+func (o ExportOptions) job(ctx context.Context, db DB) (export.Job, Exported, error) {
+	branch := db.BranchName()
+	revision, back := cmp.Or(o.At, branch), ""
+	if ledger.CountsFromHead(revision) { // the ledger would count from its current branch
+		revision, back = branch, strings.TrimPrefix(revision, "HEAD")
+	}
+	r, err := presentAt(ctx, db.Repository(), revision)
+	if err != nil {
+		return export.Job{}, Exported{}, err
+	}
+	l := r.Ledger()
+	if back != "" && branch == l.Current() { // then an error names the revision as it was given
+		revision, back = o.At, ""
+	}
+
+	id, err := l.Resolve(revision)
+	if err == nil && back != "" {
+		id, err = l.Resolve(id.String() + back)
+	}
+	if err != nil {
+		return export.Job{}, Exported{}, err
+	}
+	block, err := l.Block(id.String())
+	if err != nil {
+		return export.Job{}, Exported{}, err
+	}
+	contracts, err := contractsAt(l, id.String(), o.Database)
+	if err != nil {
+		return export.Job{}, Exported{}, err
+	}
+	return export.Job{Repo: r, At: id.String(), Contracts: contracts, Only: o.Tables}, Exported{Block: id, Number: block.Number}, nil
+}
+
+// contractsAt returns the contract with a name, or all contracts if the name is empty.
+func contractsAt(l *ledger.Ledger, block, only string) ([]*sqlcontract.Contract, error) {
+	names := []string{only}
+	if only == "" {
+		deployed, err := l.Contracts(block)
+		if err != nil {
+			return nil, err
+		}
+		names = slicesx.Map(deployed, func(c ledger.ContractInfo) string { return c.Name })
+	}
+	if len(names) == 0 {
+		return nil, fault.New(fault.NoSuchTable, "aergo log", "there are no tables to export, because no contract is deployed")
+	}
+
+	var contracts []*sqlcontract.Contract
+	for _, name := range names {
+		c, _, err := l.Contract(block, name)
+		if err != nil {
+			return nil, err
+		}
+		contracts = append(contracts, c)
+	}
+	return contracts, nil
+}
+
+// run writes an export, and adds its tables and notes to done.
+func run(ctx context.Context, job export.Job, done Exported) (Exported, error) {
+	hasErasedRow := map[string]bool{}
+	job.Erased = func(_ *sqlcontract.Rows, table string) { hasErasedRow[table] = true }
+	result, err := export.Run(ctx, job)
+	if err != nil {
+		return Exported{}, err
+	}
+
+	done.Notes = result.Notes
+	for _, t := range result.Tables {
+		done.Tables = append(done.Tables, ExportedTable{Name: t.Table, Rows: t.Rows, Erased: hasErasedRow[t.Table]})
+	}
+	return done, nil
+}
+
+// writeError gives a code to an error of the disk.
+func writeError(path string, err error) error {
+	if err == nil || fault.Of(err) != nil {
+		return err
+	}
+	return fault.New(fault.FileAccess, "", "%s cannot be written: %w", path, err)
+}

@@ -1,0 +1,131 @@
+package tables
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/tool/importer"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// Imported says what an import has done.
+type Imported struct {
+	Database string   // the contract that has the tables
+	Tables   []string // their names in it
+
+	Added     int64 // rows that are new
+	Updated   int64 // stored rows that got the values of the file
+	Deleted   int64 // stored rows that the file lacks, with Replace
+	Unchanged int64 // rows that were stored already, with the same values
+	Skipped   int64 // rows that Skip has left out, or that an edited action of the contract did not store
+
+	Deployed bool     // the import has created the database, or a new version of it
+	Waiting  bool     // the import is stored in this clone, and the next sync delivers it
+	Notes    []string // what the import has changed or left out, such as a renamed column or a line of totals
+}
+
+// Import loads a file: CSV, xlsx, JSON, JSON Lines, a SQLite database, or the plain output of pg_dump or dolt dump. If the
+// database does not exist, Import generates and deploys it. Otherwise it adds and widens columns as the file needs.
+//
+// An import never rounds a value, and repeating it changes nothing. It takes effect as a whole or not at all, and other writers of
+// the branch wait meanwhile. With Resumable or InParts, the result of a failed import counts the rows that stay.
+func Import(ctx context.Context, db DB, path string, o ImportOptions) (Imported, error) {
+	return importWith(ctx, db, path, o, func(reading importer.Options) (*importer.File, error) {
+		return importer.Open(ctx, path, reading)
+	})
+}
+
+// ImportFrom is Import for CSV, xlsx or JSON from a reader, such as an upload. It holds all bytes in memory, so limit a reader that
+// you do not trust. name stands for the name of the file.
+func ImportFrom(ctx context.Context, db DB, name string, from io.Reader, o ImportOptions) (Imported, error) {
+	if err := ctx.Err(); err != nil {
+		return Imported{}, err
+	}
+	data, err := io.ReadAll(from)
+	if err != nil {
+		return Imported{}, fmt.Errorf("reading %s: %w", name, err)
+	}
+	return importWith(ctx, db, name, o, func(reading importer.Options) (*importer.File, error) {
+		return importer.Read(ctx, name, data, reading)
+	})
+}
+
+func importWith(ctx context.Context, db DB, name string, o ImportOptions, open importer.Opener) (Imported, error) {
+	r, branch := db.Repository(), db.BranchName()
+	if o.Message != "" {
+		r = r.WithMessage(o.Message)
+	}
+	user, isCommand := db.(importer.User)
+	if !isCommand {
+		user = program{db}
+	}
+
+	reading, err := o.reading(name)
+	if err != nil {
+		return Imported{}, err
+	}
+	present, err := presentAt(ctx, r, branch)
+	if err != nil {
+		return Imported{}, err
+	}
+	if err := reading.Target(ctx, present, branch, name); err != nil {
+		return Imported{}, err
+	}
+	file, err := user.Read(reading, open)
+	if err != nil {
+		return Imported{}, err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+
+	loading := importer.LoadOptions{Branch: branch, Other: importer.Other(o.Mode), InParts: o.InParts, AllOrNothing: !o.Resumable}
+	active, err := file.Prepare(ctx, present, loading)
+	if err != nil {
+		return Imported{}, err
+	}
+	if err := user.Confirm(present, file, active); err != nil {
+		return Imported{}, err
+	}
+
+	loading.Key = db.Key()
+	loaded, err := user.Load(func(progress func(rows int64)) (importer.Loaded, error) {
+		loading.Progress = progress
+		return file.Load(ctx, r, loading)
+	})
+	return importedOf(file.Draft, loaded), err
+}
+
+func importedOf(draft *importer.Draft, loaded importer.Loaded) Imported {
+	done := Imported{
+		Database: draft.Contract, Deployed: loaded.Deployed > 0, Waiting: loaded.Waits,
+		Added: loaded.Rows, Updated: loaded.Updated, Deleted: loaded.Deleted, Unchanged: loaded.Repeated, Skipped: loaded.Skipped + loaded.Ignored,
+	}
+	for _, t := range draft.Tables {
+		done.Tables = append(done.Tables, t.Name)
+		for _, line := range t.LeftOut() {
+			done.Notes = append(done.Notes, t.Name+": "+line.Describe(t.Unit()))
+		}
+	}
+	for _, note := range draft.Notes {
+		done.Notes = append(done.Notes, note.String())
+	}
+	if loaded.Forgotten != nil {
+		done.Notes = append(done.Notes, "the format is not remembered for the next file: "+loaded.Forgotten.Error())
+	}
+	return done
+}
+
+// program is the importer.User of a Go program, which is asked nothing and shown nothing.
+type program struct{ db DB }
+
+func (program) Read(o importer.Options, open importer.Opener) (*importer.File, error) { return open(o) }
+
+func (p program) Confirm(*repo.Repository, *importer.File, string) error {
+	if p.db.Key() == nil {
+		return fault.New(fault.ReadOnlyQuery, "Open the ledger with a key.", "nothing was imported, because there is no key to sign with")
+	}
+	return nil
+}
+
+func (program) Load(load importer.Loader) (importer.Loaded, error) { return load(nil) }

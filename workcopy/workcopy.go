@@ -1,0 +1,164 @@
+package workcopy
+
+import (
+	"context"
+	"crypto"
+	"errors"
+	"path/filepath"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// DB is a branch of an open ledger, with the key that signs. The *DB of package aergo is one.
+type DB interface {
+	// Repository returns the ledger. In a clone it must be a view of Ahead, so that commits can wait for a sync.
+	Repository() *repo.Repository
+	// Key returns the key, or nil if the DB only reads.
+	Key() crypto.Signer
+	// BranchName returns the branch, which need not be the current one of the folder.
+	BranchName() string
+}
+
+// Each of these errors stands for one code, and also matches repo.ErrConflict. Test for them with [errors.Is].
+var (
+	// ErrUncommitted says that a file has changes which the call would lose, or commits that must be synced first.
+	ErrUncommitted error = fault.Code(fault.UncommittedChanges)
+	// ErrInUse says that a file cannot be written, because a connection has it open.
+	ErrInUse error = fault.Code(fault.FileInUse)
+)
+
+// Result says what a call has done with a file.
+type Result struct {
+	Database string
+	Path     string   // absolute
+	Tracked  bool     // the file is the working copy of the database
+	Changed  bool     // Track or Commit has signed changes, or Update has written some; always true after Checkout
+	Waiting  bool     // the commit is stored in this clone, and the next sync delivers it
+	Warnings []string // about values that the application's SQLite may compute differently
+}
+
+// TrackOptions say how to store a file.
+type TrackOptions struct {
+	Database string // the name of the plain database (--as); the default is the name of the file without its ending
+	Force    bool   // if the database exists with other content, make it equal to the file (--force)
+	Message  string // signed with the first commit
+}
+
+// Track stores a SQLite file as a new plain database, and makes the file its working copy. If the database exists, the file must be
+// equal to it. If the file is tracked already, Track commits it, so a program may call Track at each start.
+func Track(ctx context.Context, db DB, path string, o TrackOptions) (Result, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return Result{}, err
+	}
+	return run(ctx, db, &program{message: o.Message}, func(op *operation) error {
+		name := o.Database
+		if name == "" {
+			name = op.set.NameFor(path)
+		}
+		op.result = Result{Database: name, Path: path, Tracked: true}
+		return op.set.Track(name, path, o.Force, op.submit)
+	})
+}
+
+// Untrack forgets the working copy of a database. The file and the database stay.
+func Untrack(ctx context.Context, db DB, database string) error {
+	_, err := runOnCopy(ctx, db, &program{}, database, func(op *operation, file *workingcopy.Copy) error { return op.set.Forget(file) })
+	return err
+}
+
+// CommitOptions say how to commit. Conflicts arise only if the branch has changed since the file was written. Unless a field settles
+// them, they stop the commit with repo.ErrConflict.
+type CommitOptions struct {
+	Message    string // signed with the commit
+	TakeFile   bool   // in a conflict, take the values of the file (--theirs)
+	TakeBranch bool   // in a conflict, take the values of the branch (--ours)
+	KeepBoth   bool   // keep two new rows that have one number, and renumber that of the file (--both)
+	AllowEmpty bool   // commit a file that has become empty, which deletes the whole database on the branch
+}
+
+// Commit signs the rows and the schema that have changed in the working copy of a database. If the branch has changed meanwhile, it
+// signs the merged changes. It writes no row to the file: [Update] does that.
+func Commit(ctx context.Context, db DB, database string, o CommitOptions) (Result, error) {
+	take, err := workingcopy.TakeOf(o.TakeBranch, o.TakeFile, o.KeepBoth)
+	if err != nil {
+		return Result{}, err
+	}
+	return runOnCopy(ctx, db, &program{message: o.Message, allowsEmpty: o.AllowEmpty}, database, func(op *operation, file *workingcopy.Copy) error {
+		return op.withPlan(file, func() error { return file.Commit(op.submit, take) })
+	})
+}
+
+// Update brings the working copy of a database to the head of the branch, for example after a merge or a sync. If that needs a write,
+// it fails with [ErrUncommitted] or [ErrInUse] rather than disturb the application. It also fails if the file is missing, or if the
+// branch lacks the database.
+func Update(ctx context.Context, db DB, database string) (Result, error) {
+	return runOnCopy(ctx, db, &program{}, database, func(op *operation, file *workingcopy.Copy) error {
+		if err := op.deliverOtherWork("", database); err != nil {
+			return err
+		}
+		return op.withPlan(file, func() (err error) {
+			op.result.Changed, err = file.Update()
+			return err
+		})
+	})
+}
+
+// CheckoutOptions say what to write.
+type CheckoutOptions struct {
+	// At is a branch, a tag or a block (--at). The default is the head of the DB's branch. With At, a new file is no working copy.
+	At string
+	// Force discards the uncommitted changes of the working copy, and writes values that the application's SQLite computes
+	// differently (--force).
+	Force bool
+}
+
+// Checkout writes a plain database to a SQLite file, which becomes its working copy if it has none. An empty path means the working
+// copy. Checkout overwrites no other file.
+func Checkout(ctx context.Context, db DB, database, path string, o CheckoutOptions) (Result, error) {
+	return run(ctx, db, &program{}, func(op *operation) error {
+		path, err := op.set.PathFor(database, path)
+		if err != nil {
+			return err
+		}
+		if err := op.deliverOtherWork(o.At, database); err != nil {
+			return err
+		}
+		tracked, err := op.set.Checkout(database, path, o.At, o.Force)
+		op.result = Result{Database: database, Path: path, Tracked: tracked, Changed: true}
+		return err
+	})
+}
+
+// File is a working copy, compared with the version that it had at its last commit or update.
+type File struct {
+	Database string
+	Path     string         // absolute
+	Missing  bool           // the file does not exist; Checkout writes it again
+	Behind   bool           // the branch has another version, which Update brings
+	Rows     map[string]int // the number of uncommitted rows, by table
+	Schema   []string       // the tables, indexes, views and triggers whose definitions have uncommitted changes
+}
+
+// Status compares each working copy of the folder. If some cannot be compared, it returns the others with the errors.
+func Status(ctx context.Context, db DB) ([]File, error) {
+	var files []File
+	_, err := run(ctx, db, &program{}, func(op *operation) (failed error) {
+		for _, c := range op.set.Copies {
+			status, rows, err := c.CountChanges()
+			if err != nil {
+				failed = errors.Join(failed, err)
+				continue
+			}
+			file := File{Database: c.Name, Path: c.File(), Missing: status.Missing, Behind: status.Behind, Rows: rows}
+			for _, change := range status.Schema {
+				file.Schema = append(file.Schema, change.Name)
+			}
+			files = append(files, file)
+		}
+		return failed
+	})
+	return files, err
+}
