@@ -14,6 +14,9 @@
 // [Commit] and [Status] read a snapshot, so the application may go on writing. To write the file, Update and [Checkout] need it for
 // themselves: close your connections first. They overwrite no uncommitted change, unless you set Force.
 //
+// If the application runs in your process, its driver must be modernc.org/sqlite, or its connections must be closed during every
+// call. Two copies of SQLite in one process cancel each other's POSIX locks, which can corrupt the file.
+//
 // No call uses the network. In a clone, a commit waits for the next sync. The ledger needs engine 2, and a folder for the list of
 // files, so one in memory is refused.
 //

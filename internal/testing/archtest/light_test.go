@@ -26,3 +26,26 @@ func TestTheShortVerifierLinksNoDatabase(t *testing.T) {
 	}
 	visit("ledger/proof/short", "short")
 }
+
+// TestTheFilePackagesLinkNoServer follows all imports of the packages that programs use to import, export and track files.
+func TestTheFilePackagesLinkNoServer(t *testing.T) {
+	all, seen := files(t), map[string]bool{}
+	var visit func(pkg, way string)
+	visit = func(pkg, way string) {
+		seen[pkg] = true
+		for _, heavy := range []string{"internal/cli", "internal/server/daemon", "internal/server/web"} {
+			if strings.HasPrefix(pkg, heavy) {
+				t.Errorf("%s links the command or the server", way)
+			}
+		}
+		for _, f := range all[pkg] {
+			for _, imp := range f.Imports {
+				if path, ours := strings.CutPrefix(strings.Trim(imp.Path.Value, `"`), module); ours && !seen[path] {
+					visit(path, way+" -> "+path)
+				}
+			}
+		}
+	}
+	visit("tables", "tables")
+	visit("workcopy", "workcopy")
+}
