@@ -49,6 +49,7 @@ func namesCommand(advice string) bool {
 // adviceForPrograms replaces the advice that names a command, by the code of the error.
 var adviceForPrograms = map[string]string{
 	fault.NoSuchBranch:        "DB.Branches lists the branches, DB.Branch creates one, and DB.Sync fetches those of the remote.",
+	fault.NoSuchObject:        "Check the name. DB.Branches lists the branches, and DB.Sync fetches new ones from the remote.",
 	fault.NoSuchRevision:      "DB.Branches lists the branches, and DB.Sync fetches those of the remote.",
 	fault.NoSuchTable:         "Call DB.Migrate, or DB.Sync in a clone, and name the table as contract.table.",
 	fault.NoSuchEntry:         "Check the name. DB.Migrate installs contracts, and DB.Sync fetches those of the remote.",

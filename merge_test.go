@@ -4,6 +4,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -83,9 +84,9 @@ func TestATransactionArrivesWholeOrNotAtAll(t *testing.T) {
 	db := newShop(t)
 	check(must(db.Branch(ctx, "trial")).Update(ctx, func(tx *sql.Tx) error {
 		must(tx.Exec("UPDATE shop.item SET stock = stock + 8 WHERE sku = 'rice'"))
-		return errorOf(tx.Exec("CALL shop.sell('tea', 8)"))
+		return errorOf(tx.Exec("UPDATE shop.item SET stock = 2 WHERE sku = 'tea'"))
 	}))
-	exec(db, "CALL shop.sell('tea', 5)")
+	check(db.Migrate(ctx, files("shop.sql", strings.Replace(shopSource, ">= 0", ">= 5", 1))))
 
 	merged, err := db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs)
 	wantError(t, err, aergo.ErrConflict)
@@ -93,7 +94,7 @@ func TestATransactionArrivesWholeOrNotAtAll(t *testing.T) {
 		t.Fatalf("merged %+v", merged)
 	}
 	must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
-	wantValue(t, db.SQL(), "15", "SELECT sum(stock) FROM shop.item")
+	wantValue(t, db.SQL(), "20", "SELECT sum(stock) FROM shop.item")
 }
 
 func TestAnExcludedCallIsAnError(t *testing.T) {

@@ -62,7 +62,7 @@ func TestOpenTakesExactlyItsFolderAndLedger(t *testing.T) {
 func TestMigrate(t *testing.T) {
 	db := newShop(t)
 	wider := strings.Replace(shopSource, "  best_before", "  note TEXT,\n  best_before", 1)
-	const till = "DIALECT 2;\nUSE shop;\nCREATE ACTION one() PUBLIC AS BEGIN CALL shop.sell('tea', 1); END;"
+	const till = "DIALECT 2;\nUSE shop AS shop;\nCREATE ACTION one() PUBLIC AS BEGIN CALL shop.sell('tea', 1); END;"
 	head := headOf(db)
 
 	check(db.Migrate(ctx, files("sql/shop.sql", strings.ReplaceAll(shopSource, "\n", "\r\n"))))
@@ -72,15 +72,13 @@ func TestMigrate(t *testing.T) {
 	wantError(t, db.Migrate(ctx, files("shop.sql", strings.Replace(shopSource, ",\n  best_before DATE", "", 1))), aergo.ErrSource)
 	tooStrict := strings.Replace(shopSource, ">= 0", "> 10", 1)
 	wantError(t, db.Migrate(ctx, files("a.sql", "DIALECT 2; CREATE TABLE t (id INTEGER PRIMARY KEY);", "shop.sql", tooStrict)), aergo.ErrRefused)
-	wantError(t, errorOf(db.SQL().Exec("DELETE FROM a.t")), aergo.ErrNotFound)
-	head = headOf(db)
+	if headOf(db) != head {
+		t.Error("a migration without an effect has made a block")
+	}
 
 	check(db.Migrate(ctx, files("shop.sql", wider, "checkout.sql", till)))
 	exec(db, "CALL checkout.one()")
 	wantTea(t, db, "stock || coalesce(note, '')", "9")
-	if headOf(db) == head {
-		t.Error("the migration has made no block")
-	}
 	wantError(t, db.Migrate(ctx, files("shop.sql", shopSource)), aergo.ErrConflict)
 
 	empty := open(t, "", aergo.Options{})

@@ -15,22 +15,23 @@ import (
 
 // The revert of commits of a plain database is a merge: its base is the version after the commits, and theirs is the version before them.
 
-// A FileRevert is a plain database without the changes of some commits.
-type FileRevert struct {
-	plainmerge.Result
-	Before, After, Present plaindb.Version
-	ConflictRows           []Row // a row for each of Conflicts
-}
-
 // RevertFile reverts the changes of a plain database in the blocks after since up to last, on the guard's target. If position is not -1, it
-// reverts only that transaction of last.
-func (g *Guard) RevertFile(name string, since, last branch.Block, position int) (r FileRevert, err error) {
+// reverts only that transaction of last. It returns a row for each conflict.
+//
+// It is a step of repo.Repository.Revert, which programs call instead. As with errors.As, result must point to a variable for the result,
+// whose type is not public.
+func (g *Guard) RevertFile(name string, since, last branch.Block, position int, result any) (conflicts []Row, err error) {
+	r, isRevert := result.(*plainmerge.Revert)
+	if !isRevert {
+		return nil, fault.New(fault.InvalidValue, "Call Repository.Revert.", "a %T cannot take the revert of a plain database", result)
+	}
+
 	j := newJudge(g.past, g, Terms{})
 	if r.Present, err = j.versionAt(j.Target, name); err != nil {
-		return r, err
+		return nil, err
 	}
 	if r.Before, r.After, err = j.versionsAround(name, since, last, position); err != nil {
-		return r, err
+		return nil, err
 	}
 
 	later := laterHistory{judge: &j, head: j.Target, base: last.ID}
@@ -38,7 +39,7 @@ func (g *Guard) RevertFile(name string, since, last branch.Block, position int) 
 	if position >= 0 {
 		later.base, earlier = since.ID, plainmerge.NoHistory{}
 		if later.seen, err = readBlock(j.History, last); err != nil {
-			return r, err
+			return nil, err
 		}
 		later.seen = later.seen[:position+1]
 	}
@@ -50,19 +51,19 @@ func (g *Guard) RevertFile(name string, since, last branch.Block, position int) 
 		Compile: j.Engine.CompilePlain,
 	})
 	if err != nil || len(r.Conflicts) == 0 {
-		return r, err
+		return nil, err
 	}
 
 	contract, err := j.Engine.Compile(name, r.Source)
 	if err != nil {
-		return r, err
+		return nil, err
 	}
 	for _, c := range r.Conflicts {
 		row, conflict := fileConflict(contract, c)
 		row.Conflicts = []Conflict{conflict}
-		r.ConflictRows = append(r.ConflictRows, row)
+		conflicts = append(conflicts, row)
 	}
-	return r, nil
+	return conflicts, nil
 }
 
 // versionsAround returns a plain database before and after what RevertFile reverts.

@@ -47,10 +47,6 @@ type FetchedBranch = replicate.FetchedBranch
 // cannot run again. The blocks stay in the store until Collect removes them.
 type DroppedBlocks = replicate.Left
 
-// GivenBack is what a fetch has returned to a host that was restored from a backup: the changes of the Directory and the Branches,
-// or the reason why it could return nothing (Err).
-type GivenBack = replicate.GivenBack
-
 // Taken is the result of receiving a directory: its newest block Before and afterwards (Block, Number), whether the
 // old one was dropped (Left), the Renamed and Deleted branches, and new evidence of equivocation (Fork, Contested).
 type Taken = replicate.Taken

@@ -46,10 +46,20 @@ func PlanDeploy(old, new *Contract, from int) (Plan, error) {
 }
 
 // SchemaChange is one difference between two versions of a contract or of a plain database.
-type SchemaChange = deployplan.SchemaChange
+type SchemaChange struct {
+	Contract string
+	Table    string // the table that it concerns, or "" for another part
+	Sign     string // + added, - removed, ~ changed
+	What     string // for people: "column item.note", "column item.price, INTEGER becomes TEXT"
+}
 
 // CompareSchemas lists what differs between any two versions of a contract or of a plain database: tables, columns and all other
 // parts. Pass nil for a side that does not have the contract. Unlike PlanDeploy, it does not judge the changes.
 func CompareSchemas(old, new *Contract) ([]SchemaChange, error) {
-	return deployplan.Differences(old, new)
+	differences, err := deployplan.Differences(old, new)
+	var changes []SchemaChange
+	for _, d := range differences {
+		changes = append(changes, SchemaChange(d))
+	}
+	return changes, err
 }

@@ -21,7 +21,7 @@ import (
 
 // TestGuideIsThisTest holds that TestGuide has the lines of Go of the guide, in their order.
 func TestGuideIsThisTest(t *testing.T) {
-	page, err1 := os.ReadFile("../../docs/how-to/embed.md")
+	page, err1 := os.ReadFile("../../docs/how-to/embed-repo.md")
 	test, err2 := os.ReadFile("guide_test.go")
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllSubmatch(page, -1)
 	if err := errors.Join(err1, err2); err != nil || len(blocks) == 0 {

@@ -15,7 +15,8 @@ import (
 
 // playedElsewhere are the guides that TestDocs does not play, and what does.
 var playedElsewhere = map[string]string{
-	"embed.md":       "examples/embed/guide_test.go",
+	"embed.md":       "guide_test.go",
+	"embed-repo.md":  "examples/embed/guide_test.go",
 	"embed-files.md": "the examples of the packages tables and workcopy",
 	"install.md":     "the test of a release",
 }

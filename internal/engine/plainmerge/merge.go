@@ -120,6 +120,12 @@ func (c Conflict) Lossless() Choice {
 // WholeRow is the Column of a conflict that is about a row.
 const WholeRow = -1
 
+// A Revert is a database without the changes of some commits: the merge of Present and Before, whose base is After.
+type Revert struct {
+	Result
+	Before, After, Present plaindb.Version
+}
+
 // Result is a merged version.
 type Result struct {
 	plaindb.Version

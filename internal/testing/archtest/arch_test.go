@@ -29,6 +29,9 @@ var openToAll = []string{
 // Those of openToAll need no entry. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
+	".":                                   "branch dd keys ledger ledger/proof merge objectstore repo request sqlcontract sqldriver sync internal/base/goarg internal/base/portable internal/base/sign internal/base/tracking internal/engine/importactions internal/engine/sqlvalue internal/server/host/mergerequest internal/tool/pull internal/tool/roles",
+	"internal/tool/pull":                  "internal/base/tracking ledger objectstore repo request",
+	"internal/tool/roles":                 "dd ledger objectstore repo",
 	"decimal":                             "",
 	"internal/base/metadir":               "",
 	"internal/base/fault":                 "",
@@ -103,7 +106,7 @@ var allowed = map[string]string{
 	"request":                             "ledger merge sqlcontract dd branch objectstore internal/base/fairshare internal/base/sign internal/base/wire",
 	"internal/bft/directory":              "internal/bft/simplex internal/base/notify dd objectstore objectstore/object internal/base/wire",
 	"internal/bft/validator":              "internal/bft/quorum internal/bft/validatorset internal/bft/simplex internal/engine/evm internal/base/fairshare internal/base/notify sync request ledger/audit ledger sqlcontract dd branch objectstore internal/base/wire",
-	"repo":                                "internal/base/tracking internal/base/goarg internal/base/compatmode internal/bft/directory internal/base/agefile internal/base/retry internal/bft/quorum internal/base/format0 files internal/bft/validator internal/engine/evm internal/bft/validatorset internal/base/notify internal/base/fairshare sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/engine/aergosql internal/base/wire internal/engine/sqlvalue internal/base/txlock internal/engine/plaindb internal/engine/rowset internal/engine/sqlite internal/engine/sqltext internal/engine/sqltype internal/engine/definitions",
+	"repo":                                "internal/engine/plainmerge internal/base/tracking internal/base/goarg internal/base/compatmode internal/bft/directory internal/base/agefile internal/base/retry internal/bft/quorum internal/base/format0 files internal/bft/validator internal/engine/evm internal/bft/validatorset internal/base/notify internal/base/fairshare sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/engine/aergosql internal/base/wire internal/engine/sqlvalue internal/base/txlock internal/engine/plaindb internal/engine/rowset internal/engine/sqlite internal/engine/sqltext internal/engine/sqltype internal/engine/definitions",
 	"aergofs":                             "repo request ledger files sqlcontract internal/engine/aergosql",
 	"internal/tool/bridge":                "repo sync ledger/proof ledger sqlcontract objectstore internal/engine/definitions",
 	"internal/tool/contracttest":          "internal/server/gateway/preview internal/bft/lightclient internal/base/prolly internal/base/sign internal/base/wire branch repo keys dd sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue internal/engine/sqltext",
@@ -149,7 +152,7 @@ var allowed = map[string]string{
 	"internal/server/host/hostapi":        "internal/server/host/mergerequest internal/server/host/tenant internal/server/host/hosting internal/server/gateway internal/server/auth/token internal/server/output/jsonview internal/base/fairshare repo request ledger sqlcontract sqlcontract/txformat sync keys dd objectstore internal/base/sign",
 	"internal/server/host/horde":          "internal/server/host/tenant internal/server/hook internal/server/auth/token internal/base/sign repo sync ledger/change ledger sqlcontract keys dd branch objectstore",
 	"internal/server/output/human":        "internal/server/output/jsonview ledger merge sqlcontract objectstore internal/engine/sqlvalue",
-	"internal/server/daemon":              "*",
+	"internal/server/daemon":              "internal/base/tracking *",
 	"internal/server/auth/tlscert":        "",
 	"server":                              "internal/cli internal/tool/webimport internal/tool/contracttest internal/server/daemon internal/server/hook repo",
 	"internal/cli":                        "*",
@@ -334,14 +337,16 @@ func TestErrorCodesAreNamed(t *testing.T) {
 // TestExportedSignaturesNameNoInternalType holds that a program outside this
 // module can name every type that the public packages hand out.
 func TestExportedSignaturesNameNoInternalType(t *testing.T) {
-	public := []string{"decimal", "objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/proof/short", "ledger/history", "ledger/change", "sync", "request", "repo", "aergofs", "tables", "workcopy", "sqldriver", "server"}
-	all := files(t)
-	for _, pkg := range public {
-		for _, f := range all[pkg] {
+	released := releasedNames(t)
+	for pkg, list := range files(t) {
+		if strings.Contains(pkg, "internal/") || list[0].Name.Name == "main" {
+			continue
+		}
+		for _, f := range list {
 			internal := map[string]string{}
 			for _, imp := range f.Imports {
 				path, _ := strconv.Unquote(imp.Path.Value)
-				if rest, ok := strings.CutPrefix(path, module+"internal/"); ok {
+				if rest, ok := strings.CutPrefix(path, module); ok && strings.Contains(rest, "internal/") {
 					name := filepath.Base(rest)
 					if imp.Name != nil {
 						name = imp.Name.Name
@@ -368,7 +373,10 @@ func TestExportedSignaturesNameNoInternalType(t *testing.T) {
 				case *ast.GenDecl:
 					for _, s := range d.Specs {
 						ts, ok := s.(*ast.TypeSpec)
-						if !ok || !ts.Name.IsExported() || ts.Assign.IsValid() { // an alias is the public name of its type
+						if !ok || !ts.Name.IsExported() {
+							continue
+						}
+						if isAlias := ts.Assign.IsValid(); isAlias && released[pkg+"."+ts.Name.Name] { // go doc cannot show the members of an alias
 							continue
 						}
 						if st, ok := ts.Type.(*ast.StructType); ok {
@@ -389,11 +397,23 @@ func TestExportedSignaturesNameNoInternalType(t *testing.T) {
 	}
 }
 
-// excused are fields whose internal type behaves as the plain map it is, and what
+// releasedNames returns the types of the last release, each as PACKAGE.NAME.
+func releasedNames(t *testing.T) map[string]bool {
+	list, err := os.ReadFile("../../../testdata/releases/1.1/names.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	names := map[string]bool{}
+	for _, match := range regexp.MustCompile(`XXX`).FindAllStringSubmatch(string(list), -1) {
+		names[match[1]+"."+match[2]] = true
+	}
+	return names
+}
+
+// excused has released names, and must not grow. They are fields whose internal type behaves as the plain map it is, and what
 // only the packages beside use.
 var excused = map[string]bool{"Header.Extensions": true, "Genesis.Extensions": true, "Nodes": true, "MayChoose": true, "PresentKeys": true, "Error": true,
-	"Plain.*": true, "Engine.Plain": true, "CompilePlain": true, "CopyPlain": true, "Workspace.*": true, "Effect.Log": true, "EncodeRowChanges": true, "Transaction.Lock": true,
-	"FileRevert.Before": true, "FileRevert.After": true, "FileRevert.Present": true}
+	"Plain.*": true, "Engine.Plain": true, "CompilePlain": true, "CopyPlain": true, "Workspace.*": true, "Effect.Log": true, "EncodeRowChanges": true, "Transaction.Lock": true}
 
 func receiverOf(d *ast.FuncDecl) (name string) {
 	if d.Recv == nil {

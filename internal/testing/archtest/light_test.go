@@ -27,8 +27,8 @@ func TestTheShortVerifierLinksNoDatabase(t *testing.T) {
 	visit("ledger/proof/short", "short")
 }
 
-// TestTheFilePackagesLinkNoServer follows all imports of the packages that programs use to import, export and track files.
-func TestTheFilePackagesLinkNoServer(t *testing.T) {
+// TestTheLibraryLinksNoServer follows all imports of package aergo, and of the packages that import, export and track files.
+func TestTheLibraryLinksNoServer(t *testing.T) {
 	all, seen := files(t), map[string]bool{}
 	var visit func(pkg, way string)
 	visit = func(pkg, way string) {
@@ -46,6 +46,7 @@ func TestTheFilePackagesLinkNoServer(t *testing.T) {
 			}
 		}
 	}
+	visit(".", "aergo")
 	visit("tables", "tables")
 	visit("workcopy", "workcopy")
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -55,13 +56,20 @@ func (r *reverter) fileOfRow(contract string, key []any) (*file, error) {
 	return f, nil
 }
 
+// A fileRevert is the revert of a plain database as a merge makes it.
+type fileRevert struct {
+	plainmerge.Revert
+	conflictRows []merge.Row // a row for each of Conflicts
+}
+
 // addFile adds the revert of a plain database to the plan: as a patch, as a commit, or as conflicts.
 func (r *reverter) addFile(ctx context.Context, f *file) error {
 	p, err := r.patchOf(ctx, f)
 	if err != nil {
 		return err
 	}
-	merged, err := r.guard.RevertFile(f.name, r.Since, r.Last, r.Position)
+	var merged fileRevert
+	merged.conflictRows, err = r.guard.RevertFile(f.name, r.Since, r.Last, r.Position, &merged.Revert)
 	if errors.Is(err, wire.ErrErased) && p != nil { // nobody can compare an erased row
 		return r.addAll(ctx, p.tables)
 	}
@@ -162,7 +170,7 @@ func (r *reverter) readPatch(ctx context.Context, f *file) (*patch, error) {
 }
 
 // addConflicting adds the conflicts of a patch, unless the merge knows better.
-func (r *reverter) addConflicting(ctx context.Context, p *patch, merged merge.FileRevert) error {
+func (r *reverter) addConflicting(ctx context.Context, p *patch, merged fileRevert) error {
 	knowsBetter := merged.FollowsRows || merged.Combines || !p.meetsEdit
 	if !knowsBetter {
 		return r.addAll(ctx, p.tables)
@@ -182,7 +190,7 @@ func (r *reverter) addConflicting(ctx context.Context, p *patch, merged merge.Fi
 }
 
 // addApplicable adds a patch without conflicts, unless it would change other rows than the merge does, or only the merge gives a sound file.
-func (r *reverter) addApplicable(ctx context.Context, p *patch, merged merge.FileRevert) error {
+func (r *reverter) addApplicable(ctx context.Context, p *patch, merged fileRevert) error {
 	if merged.Rows == merged.Before.Rows { // the file has not changed since, so it gets an earlier version
 		return r.addAll(ctx, p.tables)
 	}
@@ -213,13 +221,13 @@ func (r *reverter) addApplicable(ctx context.Context, p *patch, merged merge.Fil
 }
 
 // objectionsTo returns what the merge has found wrong with its result, apart from conflicts.
-func objectionsTo(merged merge.FileRevert) []string {
+func objectionsTo(merged fileRevert) []string {
 	return slices.Concat(merged.Obstacles, merged.Problems, merged.Orphans)
 }
 
 // isRevertedAlready tells whether a merge would only insert rows without a key that the file has got since. They are those of an earlier revert.
 // It is also true if the merge changes nothing.
-func isRevertedAlready(merged merge.FileRevert) (bool, error) {
+func isRevertedAlready(merged fileRevert) (bool, error) {
 	if merged.Source != merged.Present.Source {
 		return false, nil
 	}
@@ -235,7 +243,7 @@ func isRevertedAlready(merged merge.FileRevert) (bool, error) {
 }
 
 // repeatsRows is isRevertedAlready for one table.
-func repeatsRows(merged merge.FileRevert, t *plaindb.Table) (bool, error) {
+func repeatsRows(merged fileRevert, t *plaindb.Table) (bool, error) {
 	end := wire.KeyPrefixEnd(t.Prefix)
 	if isSame, err := prolly.Same(merged.Present.Rows, merged.Rows, t.Prefix, end); err != nil || isSame {
 		return isSame, err
@@ -264,13 +272,13 @@ func repeatsRows(merged merge.FileRevert, t *plaindb.Table) (bool, error) {
 }
 
 // addMerged adds the conflicts of a merge, or the commit that leads to its result.
-func (r *reverter) addMerged(merged merge.FileRevert) error {
+func (r *reverter) addMerged(merged fileRevert) error {
 	if objections := objectionsTo(merged); len(objections) > 0 {
 		return r.refusal(merged, objections)
 	}
 	if len(merged.Conflicts) > 0 {
-		room := min(len(merged.ConflictRows), r.listed-len(r.Conflicts))
-		r.Conflicts = append(r.Conflicts, merged.ConflictRows[:room]...)
+		room := min(len(merged.conflictRows), r.listed-len(r.Conflicts))
+		r.Conflicts = append(r.Conflicts, merged.conflictRows[:room]...)
 		return nil
 	}
 
@@ -291,7 +299,7 @@ func (r *reverter) addMerged(merged merge.FileRevert) error {
 	return r.addCommit(merged.Present, merged.Version, fmt.Sprintf("Revert %s in %s", r.Range, merged.Name))
 }
 
-func (r *reverter) refusal(merged merge.FileRevert, causes []string) error {
+func (r *reverter) refusal(merged fileRevert, causes []string) error {
 	return fault.New(fault.RevertSchemaChanged, "Revert the later commits first, or change the file yourself and run: aergo commit",
 		"nothing was reverted, because the revert does not fit the later commits of %s: %s", merged.Name, strings.Join(causes, "; "))
 }

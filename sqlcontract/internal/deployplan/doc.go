@@ -10,6 +10,6 @@
 //   - Compare, BrokenCalls and [Plan.KeepInvariants] decide receipts. What they forbid, and the texts of [BrokenCall.ReceiptText]
 //     and [ProtectionFailure], cannot change for a released engine. The other texts are for people and may change.
 //   - A plan changes no state.
-//   - Package sqlcontract releases [Plan], [PlanEntry], [PlanClass] and [SchemaChange] through aliases, so their names and
+//   - Package sqlcontract releases [Plan], [PlanEntry] and [PlanClass] through aliases, so their names and
 //     exported members are public API.
 package deployplan
