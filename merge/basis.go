@@ -147,20 +147,17 @@ func (g *Guard) basisFor(s *sqlcontract.Session, q sqlcontract.Request, try tria
 	if b.Versions, err = s.Versions(q.Contract); err != nil {
 		return b, err
 	}
-	if b.Seen, err = g.past.History.Number(g.past.Target); err != nil {
+	if b.Seen, err = g.Seen(); err != nil {
 		return b, err
 	}
-	if err := g.index(s); err != nil || len(g.inserted) == 0 && !sqlcontract.IsTyped(q.Action) && q.Reservation.Seed.IsZero() {
+	if err := g.index(s); err != nil || !g.hasWaitingInsertions() && !sqlcontract.IsTyped(q.Action) && q.Reservation.Seed.IsZero() {
 		return b, err
 	}
 	written, err := try()
 	if err != nil {
 		return b, err
 	}
-	b.Rows, err = g.newRows(b.Versions, sqlcontract.Header{Contract: q.Contract, Action: q.Action}, q.Reservation, q.Args, written, func(key string) (insertion, bool, error) {
-		in, ok := g.inserted[key]
-		return in, ok, nil
-	})
+	b.Rows, err = g.newRows(b.Versions, sqlcontract.Header{Contract: q.Contract, Action: q.Action}, q.Reservation, q.Args, written, g.waitingInsertion)
 	b.Rows = Signable(b.Rows)
 	return b, err
 }

@@ -48,6 +48,7 @@ type Guard struct {
 	effects   map[objectstore.Hash]map[string]tableEffect // cache of effectOf
 
 	waiting *waitingWork // nil until Prepare needs it
+	backlog *Backlog     // see Follow; it may be nil
 
 	// isReused, which a plan sets, tells whether the target has given the key of a deleted row to another one, although it did not generate it.
 	isReused     func(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error)

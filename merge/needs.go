@@ -27,13 +27,10 @@ func (g *Guard) Prepare(s *sqlcontract.Session, q *sqlcontract.Request, earlier 
 
 	const withRowChanges = 2 // the version of a header from which it can have them
 	h := sqlcontract.Header{Version: withRowChanges, Kind: q.Kind, Account: q.Account, Contract: q.Contract, Action: q.Action, GasLimit: q.GasLimit, Price: q.Price}
-	if earlier == 0 || !MayBeEdit(h) {
+	if earlier == 0 && g.backlog == nil || !MayBeEdit(h) {
 		return nil
 	}
-	if g.waiting == nil || g.waiting.account != q.Account {
-		g.waiting = newWaitingWork(q.Account)
-	}
-	if err := g.waiting.readUpTo(s, earlier); err != nil {
+	if err := g.readWaiting(s, q.Account, earlier); err != nil {
 		return err
 	}
 
@@ -55,6 +52,18 @@ func (g *Guard) Prepare(s *sqlcontract.Session, q *sqlcontract.Request, earlier 
 	}
 	q.Needs = needed.newest(sqlcontract.MaxNeeds)
 	return nil
+}
+
+// readWaiting brings g.waiting up to the transactions of the backlog, or else up to the first so many of the session.
+func (g *Guard) readWaiting(s *sqlcontract.Session, account objectstore.Account, earlier int) (err error) {
+	if g.backlog != nil {
+		g.waiting, err = g.backlog.workOf(s, account)
+		return err
+	}
+	if g.waiting == nil || g.waiting.account != account {
+		g.waiting = newWaitingWork(account)
+	}
+	return g.waiting.readUpTo(s, earlier)
 }
 
 type stepSet map[*step]bool
@@ -131,25 +140,32 @@ func (w *waitingWork) stepOf(h sqlcontract.Header) *step {
 
 // readUpTo adds the transactions of a session before a position.
 func (w *waitingWork) readUpTo(s *sqlcontract.Session, end int) error {
-	for ; w.read < end; w.read++ {
+	for w.read < end {
 		h, err := sqlcontract.DecodeHeader(s.Transaction(w.read).Data)
 		if err != nil {
 			return err
 		}
-		if h.Account != w.account {
-			continue
-		}
-
-		e := w.stepOf(h)
-		e.index, w.lastSteps[h.Contract] = w.read, e
-		if h.Kind == sqlcontract.KindDeploy { // the basis of a call names the versions that it needs
-			continue
-		}
-		if err := eachEditedRow(s, s.Changes(w.read), func(c sourceChange) { w.add(e, c) }); err != nil {
+		if err := w.readNext(s, ranTransaction{h, s.Changes(w.read)}); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// readNext adds the next transaction. s has its contracts.
+func (w *waitingWork) readNext(s *sqlcontract.Session, t ranTransaction) error {
+	index := w.read
+	w.read++
+	if t.header.Account != w.account {
+		return nil
+	}
+
+	e := w.stepOf(t.header)
+	e.index, w.lastSteps[t.header.Contract] = index, e
+	if t.header.Kind == sqlcontract.KindDeploy { // the basis of a call names the versions that it needs
+		return nil
+	}
+	return eachEditedRow(s, t.changes, func(c sourceChange) { w.add(e, c) })
 }
 
 func (w *waitingWork) add(e *step, c sourceChange) {

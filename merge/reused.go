@@ -53,6 +53,9 @@ func (g *Guard) unseen(from viewpoint, key string) (u unseenChanges, err error) 
 
 // unseenInBlocks is unseen for the blocks before the session. It returns nil if none of them has changed the row.
 func (g *Guard) unseenInBlocks(from viewpoint, key string) (*unseenChanges, error) {
+	if g.backlog != nil && from == (viewpoint{number: branch.Number(g.backlog.seen)}) {
+		return g.backlog.changesOf(key), nil
+	}
 	if from.block.IsZero() {
 		if top, err := g.past.History.Number(g.past.Target); err != nil || branch.Number(top) <= from.number {
 			return nil, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/batchrepr"
@@ -18,6 +19,22 @@ type over struct {
 	batch opaque            // an indexed batch: it also reads from the store below
 	refs  map[string][]byte // value of each written ref in the store below; nil if the ref did not exist
 	long  []pendingList
+
+	// mu lets other goroutines read while a batch is committed. It guards the content of batch, and long. It is taken after DB.commit.
+	mu sync.RWMutex
+}
+
+// beginRead keeps commits out until endRead. o may be nil.
+func (o *over) beginRead() {
+	if o != nil {
+		o.mu.RLock()
+	}
+}
+
+func (o *over) endRead() {
+	if o != nil {
+		o.mu.RUnlock()
+	}
 }
 
 // find returns an unsaved long list, or the zero value. o may be nil.
@@ -25,12 +42,15 @@ func (o *over) find(h Hash) pendingList {
 	if o == nil {
 		return pendingList{}
 	}
+	o.beginRead()
+	defer o.endRead()
 	return slicesx.Find(o.long, func(l pendingList) bool { return l.root == h })
 }
 
 // Over returns a store that reads from db, but keeps all writes in memory until Save writes them to
 // db in one batch. So you can verify received data as if it were stored, and store only valid data.
-// Only one goroutine may write. Close the store before db; this drops unsaved writes.
+// Only one goroutine may write. Others may read meanwhile, except during Save and the function of Mark.
+// Close the store before db; this drops unsaved writes.
 func (db *DB) Over() *DB {
 	db.commit.Lock()
 	defer db.commit.Unlock()
@@ -45,6 +65,8 @@ func (db *DB) above() *DB {
 
 // hold adds a committed batch to the unsaved writes.
 func (o *over) hold(b *batch) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	for name, m := range b.refs {
 		if _, known := o.refs[name]; !known {
 			o.refs[name] = m.old

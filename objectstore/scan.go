@@ -67,6 +67,8 @@ func (db *DB) get(key []byte) ([]byte, error) {
 // load is get in Pebble.
 func (db *DB) load(key []byte) ([]byte, error) {
 	fitCache()
+	db.over.beginRead()
+	defer db.over.endRead()
 	v, closer, err := pebbleReader(db).Get(key)
 	if err != nil {
 		db.noteBlobDamage(err)
@@ -119,14 +121,35 @@ func (db *DB) scan(space byte, prefix string, fn func(key, value []byte) error) 
 	return nil // the deferred Close returns an error of the iterator
 }
 
+// An iterator is one of Pebble that moves only between the commits to a store from Over. It does not see those after its creation.
+type iterator struct {
+	*pebble.Iterator
+	over *over // may be nil
+}
+
+func (i iterator) First() bool {
+	i.over.beginRead()
+	defer i.over.endRead()
+	return i.Iterator.First()
+}
+
+func (i iterator) Next() bool {
+	i.over.beginRead()
+	defer i.over.endRead()
+	return i.Iterator.Next()
+}
+
 // iterate opens an iterator. The caller ends it with done, for which Close waits.
-func iterate(db *DB, from, to []byte) (iter *pebble.Iterator, done func() error, err error) {
+func iterate(db *DB, from, to []byte) (iter iterator, done func() error, err error) {
 	if err := db.begin(); err != nil {
-		return nil, nil, err
+		return iter, nil, err
 	}
-	if iter, err = pebbleReader(db).NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to}); err != nil {
+	iter.over = db.over
+	db.over.beginRead()
+	defer db.over.endRead()
+	if iter.Iterator, err = pebbleReader(db).NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to}); err != nil {
 		db.end()
-		return nil, nil, fmt.Errorf("read store: %w", damage(Hash{}, err))
+		return iter, nil, fmt.Errorf("read store: %w", damage(Hash{}, err))
 	}
 	return iter, func() error { defer db.end(); return damage(Hash{}, iter.Close()) }, nil
 }

@@ -16,6 +16,7 @@ type smallValues struct {
 	values   map[string][]byte   // by key; nil: absent
 	listings map[string]*listing // by prefix
 	writes   int                 // how often a batch began or ended; odd while one is written
+	log      refLog
 }
 
 const (
@@ -133,6 +134,7 @@ func (s *smallValues) write(set []smallValue) (done func(stored bool)) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.writes++
+		s.log.add(set)
 		if !stored {
 			clear(s.values)
 			return

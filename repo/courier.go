@@ -98,13 +98,31 @@ func (r *Repository) hasOwnWaiting(key crypto.Signer) (bool, error) {
 	return false, nil
 }
 
-// try runs fn in a draft that is never stored, on the rows that the requests will find. The draft signs for by.
-func (c courier) try(ctx context.Context, by signer, fn func(*draft) error) (err error) {
+// takeWritersTurn waits until no other change is between its trial and the store. Otherwise two changes could both succeed in their trials, although
+// only the first one can. The turn is taken after the locks of transactions. A change that gets the producer's answer needs none.
+func (c courier) takeWritersTurn(ctx context.Context) (end func(), err error) {
+	if c.to != toWaiting || c.r.await != nil {
+		return func() {}, nil
+	}
+	return takeTurn(ctx, c.r.outbox.writersTurn)
+}
+
+// try runs fn in a draft that is never stored, on the rows that the requests will find. The draft signs for by. isUnit tells that fn makes one unit,
+// whose members record no needs of each other.
+func (c courier) try(ctx context.Context, by signer, isUnit bool, fn func(*draft) error) (err error) {
 	name := string(by.record.Name)
 	if by.state, err = c.r.presentState(ctx, by.record); err != nil {
 		return err
 	}
-	asSigner := func(d *draft) error { return fn(&draft{signer: by, Builder: d.Builder}) }
+	asSigner := func(d *draft) error {
+		if d.r.isProvisional() {
+			by.r = by.r.over(d.r.ledger)
+		}
+		return fn(&draft{signer: by, Builder: d.Builder})
+	}
+	if c.queues() && isUnit {
+		return c.r.afterPending(ctx, name, asSigner)
+	}
 	if c.queues() {
 		_, err := c.r.runPending(ctx, name, asSigner)
 		return err
@@ -203,7 +221,7 @@ func (r *Repository) keepParcels(parcels []*parcel, list []request.Request) erro
 		if len(list) > 1 {
 			return request.KeepTogether(r.ledger, b, list)
 		}
-		if _, err := request.Keep(r.ledger, b, list[0]); err != nil {
+		if _, err := r.tally.Keep(r.ledger, b, list[0]); err != nil {
 			return err
 		}
 		if !parcels[0].admitted() {

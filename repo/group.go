@@ -146,8 +146,14 @@ func (s signer) callGroup(ctx context.Context, c Call) (res Result, err error) {
 
 // requestGroup signs and tries a group, and hands it to a courier as one unit.
 func (s signer) requestGroup(ctx context.Context, to courier, c Call) (Result, error) {
+	endTurn, err := to.takeWritersTurn(ctx)
+	if err != nil {
+		return Result{}, err
+	}
+	defer endTurn()
+
 	g := &group{call: c, isTrial: true, queues: to.queues()}
-	err := to.try(ctx, s, func(d *draft) error {
+	err = to.try(ctx, s, true, func(d *draft) error {
 		g.draft, g.signed, g.grants, g.result = d, nil, nil, Result{}
 		d.Session().LiftLimits()
 		if err := c.unchanged(d.state); err != nil {
@@ -268,6 +274,11 @@ func (g *group) run(member Call) (outcome, error) {
 // prepareMember prepares a member for its signature. Only the last one is announced, when all have succeeded.
 func (g *group) prepareMember(member Call) (preparedCall, error) {
 	member.Message = cmp.Or(g.call.Message, member.Message)
+	if g.queues {
+		if err := g.r.placeLast(g.record.ID, &member.created); err != nil {
+			return preparedCall{}, err
+		}
+	}
 	var how preparation
 	if member.drawsKeys {
 		contract, _, _, err := g.Session().Contract(member.Contract)
@@ -306,7 +317,11 @@ func (g *group) fitDeploy(p *preparedCall, member Call) error {
 		return err
 	}
 	if g.queues && p.request.Basis != nil {
-		p.request.Basis.Seen = uint64(g.Parent().Number)
+		seen, err := g.Guard().Seen()
+		if err != nil {
+			return err
+		}
+		p.request.Basis.Seen = seen
 	}
 	if member.checkActive != nil {
 		return member.checkActive(p.request.Replaces)

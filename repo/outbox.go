@@ -12,17 +12,28 @@ import (
 type outbox struct {
 	// turn is full from the plan of waiting work until that is sent. Otherwise one sender could restate an edit that another is sending.
 	turn chan struct{}
+	// writersTurn is full from the trial of a change that will wait until that is stored.
+	writersTurn chan struct{}
 
 	mu      sync.Mutex                // guards the following fields; it is taken after the turn
 	awaited map[objectstore.Hash]bool // the requests whose authors wait for the producer's answer now
 	held    map[objectstore.Hash]bool // the requests that the last plan of a link has kept here
 }
 
+func newOutbox() outbox {
+	return outbox{turn: make(chan struct{}, 1), writersTurn: make(chan struct{}, 1)}
+}
+
 // takeTurn waits until nobody else plans or sends waiting work.
 func (o *outbox) takeTurn(ctx context.Context) (release func(), err error) {
+	return takeTurn(ctx, o.turn)
+}
+
+// takeTurn fills a channel that has room for one value, until release is called.
+func takeTurn(ctx context.Context, turn chan struct{}) (release func(), err error) {
 	select {
-	case o.turn <- struct{}{}:
-		return func() { <-o.turn }, nil
+	case turn <- struct{}{}:
+		return func() { <-turn }, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

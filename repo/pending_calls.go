@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto"
 	"errors"
+	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -46,6 +47,12 @@ func (r *Repository) CallAhead(ctx context.Context, key crypto.Signer, what Requ
 
 // queueTransaction signs a call or a deploy, tries it after the transactions that wait here, and hands it to a courier if it succeeds.
 func (r *Repository) queueTransaction(ctx context.Context, to courier, what RequestBody) (st request.Status, res Result, err error) {
+	endTurn, err := to.takeWritersTurn(ctx)
+	if err != nil {
+		return st, res, err
+	}
+	defer endTurn()
+
 	if st, err = r.Ask(ctx, to.key, what, ""); err != nil {
 		return st, res, err
 	}
@@ -76,11 +83,27 @@ func (r *Repository) queueTransaction(ctx context.Context, to courier, what Requ
 	return st, p.result, p.why
 }
 
+// placeLast clears the time of a new transaction, so that it gets the present one, if a younger one waits already. Waiting work runs in the order of its
+// times, but an SQL transaction has the time of its BEGIN, and may have read what has been committed since.
+func (r *Repository) placeLast(on branch.ID, created *time.Time) error {
+	if !r.includePending || created.IsZero() {
+		return nil
+	}
+	waiting, err := r.queued(on)
+	if err != nil {
+		return err
+	}
+	if len(waiting.Steps) > 0 && created.UnixMilli() < waiting.Newest {
+		*created = time.Time{}
+	}
+	return nil
+}
+
 // tryAfterPending returns the outcome that a signed call would have after the transactions that wait for the producer of a branch.
 func (r *Repository) tryAfterPending(ctx context.Context, name string, call Call, t sqlcontract.VerifiedTransaction) (out outcome, err error) {
 	h := t.Header()
 	call.Args = t.Arguments() // as the types of SQL
-	_, err = r.runPending(ctx, name, func(d *draft) (err error) {
+	err = r.afterPending(ctx, name, func(d *draft) (err error) {
 		if out, err = d.runCall(call, h.Account, h.Salt, signedAlready(t)); err != nil {
 			return err
 		}
@@ -89,7 +112,46 @@ func (r *Repository) tryAfterPending(ctx context.Context, name string, call Call
 		}
 		return out.deferred.addTo(&out.result)
 	})
+	if err != nil || !out.result.Repeated || out.result.Block.IsZero() {
+		return out, err
+	}
+
+	_, err = r.live().ledger.History().Read(out.result.Block)
+	if errors.Is(err, objectstore.ErrNotFound) { // the first call waits too
+		out.result.Block, err = objectstore.Hash{}, nil
+	}
 	return out, err
+}
+
+// afterPending runs try in a block that it discards, on the state after the waiting transactions of a branch. Its session may lack them, so try
+// must prepare new transactions only with the draft's guard, and without needs of each other.
+func (r *Repository) afterPending(ctx context.Context, name string, try func(*draft) error) error {
+	d, err := r.live().beginOnPresent(ctx, name)
+	if err != nil {
+		return err
+	}
+	if d == nil {
+		_, err := r.runPending(ctx, name, try)
+		return err
+	}
+
+	defer d.Abort()
+	d.ignoresNeeds = true
+	d.Session().LiftLimits()
+	return try(d)
+}
+
+// beginOnPresent starts a preview on the provisional blocks of a branch. It returns nil if there are none, or if they leave out a transaction,
+// which a later one may need or repeat.
+func (r *Repository) beginOnPresent(ctx context.Context, name string) (*draft, error) {
+	if !r.includePending {
+		return nil, nil
+	}
+	work, err := r.waitingWork([]string{name})
+	if err != nil || len(work) == 0 {
+		return nil, err
+	}
+	return r.presents.beginAfter(ctx, r, work[0])
 }
 
 // Waiting returns the transactions that wait here for the producer of a branch (empty: the current

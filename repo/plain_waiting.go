@@ -5,6 +5,7 @@ import (
 	"crypto"
 	"errors"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -22,6 +23,19 @@ func (p Plain) Present(ctx context.Context) (Plain, error) {
 	}
 	p.r = present
 	return p, nil
+}
+
+// PresentHead is Head after the transactions that wait for the producer of its branch, if the repository is a view of Ahead.
+func (p Plain) PresentHead() (branch.Block, error) {
+	if !p.isBranch || !p.r.includePending {
+		return p.Head()
+	}
+	present, err := p.r.Present(context.Background(), p.revision)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	p.r = present
+	return p.Head()
 }
 
 // HasRun reports whether its branch has a transaction.

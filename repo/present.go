@@ -5,14 +5,13 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/request"
@@ -26,7 +25,7 @@ import (
 // in provisional blocks, so HEAD and the name of a branch include them, and main~0 names the last real block. An empty revision means the
 // current branch. Only a view of Ahead has such a present; otherwise, and if nothing waits, Present returns r.
 //
-// The result does not follow later changes. It takes the changes that can wait, such as calls, deploys and reverts, and refuses other writes.
+// The result need not follow later changes, so call Present again for each read. It takes the changes that can wait, such as calls, deploys and reverts, and refuses other writes.
 func (r *Repository) Present(ctx context.Context, revisions ...string) (*Repository, error) {
 	r = r.live()
 	if err := r.checkOpen(); err != nil {
@@ -44,6 +43,18 @@ func (r *Repository) Present(ctx context.Context, revisions ...string) (*Reposit
 		return nil, err
 	}
 	return r.over(l), nil
+}
+
+// PresentForStatement is Present for one statement of a [Transaction]. If that waits for a lock, the result moves on to the work that the
+// holder of the lock has committed. So it is not safe for concurrent use.
+func (r *Repository) PresentForStatement(ctx context.Context, revision string) (*Repository, error) {
+	present, err := r.Present(ctx, revision)
+	if err != nil || !r.includePending {
+		return present, err
+	}
+	v := present.over(present.ledger)
+	v.isForStatement = true
+	return v, nil
 }
 
 // presentFor is Present for a method that reads. A view of Present stays as it is.
@@ -67,7 +78,7 @@ func (r *Repository) isProvisional() bool { return r.ledger.Real() != r.ledger }
 
 // live returns the view from which Present has made r, or else r. It has the settings of r.
 func (r *Repository) live() *Repository {
-	if !r.isProvisional() {
+	if !r.isProvisional() && !r.isForStatement {
 		return r
 	}
 	v := r.view()
@@ -91,8 +102,7 @@ func (r *Repository) presentState(ctx context.Context, rec branch.Record) (objec
 // branchWork is the work that waits for the producer of a branch.
 type branchWork struct {
 	record branch.Record
-	head   objectstore.Hash
-	steps  []request.Step
+	request.Queued
 }
 
 // waitingWork returns the work of the branches whose present some revisions mean.
@@ -103,18 +113,13 @@ func (r *Repository) waitingWork(revisions []string) ([]branchWork, error) {
 		if !isBranch || slices.ContainsFunc(work, func(w branchWork) bool { return w.record.ID == rec.ID }) {
 			continue
 		}
-		steps, err := request.WaitingSteps(r.ledger, rec.ID)
+		queued, err := r.queued(rec.ID)
 		if err != nil {
 			return nil, err
 		}
-		if len(steps) == 0 {
-			continue
+		if len(queued.Steps) > 0 {
+			work = append(work, branchWork{rec, queued})
 		}
-		head, err := branch.Head(r.ledger.Store(), rec.ID)
-		if err != nil {
-			return nil, err
-		}
-		work = append(work, branchWork{rec, head, steps})
 	}
 	return work, nil
 }
@@ -128,71 +133,17 @@ func (r *Repository) branchMeantBy(rev string) (branch.Record, bool) {
 	return rec, err == nil
 }
 
-// presentCache keeps the last ledger with provisional blocks.
-type presentCache struct {
-	mu     sync.Mutex
-	of     string // see fingerprint
-	ledger *ledger.Ledger
-	blocks provisionalBlocks
-}
-
-// ledgerWith returns the ledger of r with the provisional blocks of some work.
-func (c *presentCache) ledgerWith(ctx context.Context, r *Repository, work []branchWork) (*ledger.Ledger, error) {
-	state, err := r.ledger.DD().Head()
-	if err != nil {
-		return nil, err
-	}
-	of := fingerprint(state.Block().ID, work)
-
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.of == of && c.blocks.areWhole() {
-		return c.ledger, nil
-	}
-
-	blocks := r.newProvisionalBlocks()
-	for _, w := range work {
-		if err := blocks.extend(ctx, w); err != nil {
-			blocks.release()
-			return nil, err
-		}
-	}
-	c.blocks.release()
-	c.of, c.ledger, c.blocks = of, blocks.r.ledger, blocks
-	return c.ledger, nil
-}
-
-// fingerprint identifies all that decides the provisional blocks of some work.
-func fingerprint(directory objectstore.Hash, work []branchWork) string {
-	var text strings.Builder
-	text.Write(directory[:])
-	for _, w := range work {
-		text.Write(w.record.ID[:])
-		text.Write(w.head[:])
-		for _, step := range w.steps {
-			for _, t := range step.Transactions {
-				id := t.ID()
-				text.Write(id[:])
-			}
-		}
-	}
-	return text.String()
-}
-
 // provisionalBlocks are blocks in the memory of one view.
 type provisionalBlocks struct {
 	r     *Repository // the view
-	heads []branch.Block
 	unpin []func()
+
+	backlog *merge.Backlog // gets the transactions of each block; it may be nil
+	omits   bool           // a transaction has not succeeded
 }
 
 func (r *Repository) newProvisionalBlocks() provisionalBlocks {
 	return provisionalBlocks{r: r.over(r.ledger.Provisional())}
-}
-
-// areWhole reports whether the states of the blocks are still in memory. An erasure drops them.
-func (p *provisionalBlocks) areWhole() bool {
-	return !slices.ContainsFunc(p.heads, func(b branch.Block) bool { return p.r.ledger.States().Ready(b) != nil })
 }
 
 // release lets the states of the blocks leave the memory.
@@ -204,16 +155,6 @@ func (p *provisionalBlocks) release() {
 
 // separateSteps is the number of the newest steps that get provisional blocks of their own. Older ones share theirs, which is faster.
 const separateSteps = 100
-
-// extend makes the blocks of some work, and moves the head of its branch in the view.
-func (p *provisionalBlocks) extend(ctx context.Context, w branchWork) error {
-	last, err := p.run(ctx, w.record, w.head, w.steps)
-	if err != nil || last.ID == w.head {
-		return err
-	}
-	p.heads = append(p.heads, last)
-	return p.setHead(w.record.ID, last.ID)
-}
 
 // setHead makes a block the head of a branch in the view, even if a fetch has moved the real head since the block's parent was read.
 func (p *provisionalBlocks) setHead(id branch.ID, block objectstore.Hash) error {
@@ -273,6 +214,7 @@ func (p *provisionalBlocks) runStep(rec branch.Record, parent branch.Block, step
 			valid = append(valid, t)
 		}
 	}
+	p.omits = p.omits || len(valid) < len(verified)
 	if step.IsUnit && len(valid) < len(verified) {
 		return parent, nil
 	}
@@ -280,6 +222,7 @@ func (p *provisionalBlocks) runStep(rec branch.Record, parent branch.Block, step
 	last := parent
 	for len(valid) > 0 {
 		next, ran, refused, err := p.runBlock(rec, last, valid)
+		p.omits = p.omits || refused
 		if err != nil || refused && step.IsUnit {
 			return parent, err
 		}
@@ -299,6 +242,7 @@ func (p *provisionalBlocks) runBlock(rec branch.Record, parent branch.Block, lis
 	d.ignoresNeeds = true
 	d.Session().Observe(nil)
 	d.Session().OmitFailed()
+	d.Guard().Follow(p.backlog)
 
 	ran, err = d.RunAll(0, len(list), func(i int) error {
 		receipt, err := d.runSigned(list[i])
@@ -313,6 +257,11 @@ func (p *provisionalBlocks) runBlock(rec branch.Record, parent branch.Block, lis
 		return parent, ran, refused, err
 	}
 
+	if p.backlog != nil {
+		if err := p.backlog.Add(d.Session()); err != nil {
+			return parent, ran, refused, err
+		}
+	}
 	last, unpin, err := d.FinishProvisional()
 	if err != nil {
 		return parent, ran, refused, err

@@ -12,7 +12,6 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -151,16 +150,16 @@ func (r *Repository) addBasis(ctx context.Context, s dd.State, by signer, q *sql
 
 // prepareBehindWaiting calls merge.Guard.Prepare after the transactions that wait here, unless that could find nothing.
 func (r *Repository) prepareBehindWaiting(ctx context.Context, by signer, q *sqlcontract.Request) (isPrepared bool, err error) {
-	waiting, err := request.Waiting(r.ledger, by.record.ID)
+	waiting, err := r.queued(by.record.ID)
 	if err != nil {
 		return false, err
 	}
 	mayNumberRows := q.Kind == sqlcontract.KindCall && (sqlcontract.IsTyped(q.Action) || !q.Reservation.Seed.IsZero())
-	if len(waiting) == 0 && !mayNumberRows {
+	if len(waiting.Steps) == 0 && !mayNumberRows {
 		return false, nil
 	}
 
-	_, err = r.runPending(ctx, string(by.record.Name), func(d *draft) error {
+	err = r.afterPending(ctx, string(by.record.Name), func(d *draft) error {
 		return d.Guard().Prepare(d.Session(), q, d.Session().Len())
 	})
 	if fault.Is(err, branch.ShallowCode) { // without the rows, the sender has not seen any results either

@@ -178,6 +178,10 @@ func (r *Repository) askTransaction(ctx context.Context, s dd.State, as objectst
 		return request.Request{}, err
 	}
 
+	if err := r.placeLast(rec.ID, &q.Created); err != nil {
+		return request.Request{}, err
+	}
+
 	p, err := by.prepareRequest(ctx, q, commitOf{})
 	if err != nil {
 		return request.Request{}, err

@@ -94,7 +94,7 @@ func (p *preparedCall) reserveAhead(ctx context.Context) error {
 
 // reserveAfterPending counts the keys in a trial, and reserves them. If the call cannot be tried here, its keys come from its seed.
 func (p *preparedCall) reserveAfterPending(ctx context.Context) error {
-	_, err := p.by.r.runPending(ctx, string(p.by.record.Name), func(d *draft) error { return p.by.reserve(&p.request, p.needs, d) })
+	err := p.by.r.afterPending(ctx, string(p.by.record.Name), func(d *draft) error { return p.by.reserve(&p.request, p.needs, d) })
 	if fault.Is(err, branch.ShallowCode) || fault.Is(err, fault.MergeBlockFull) {
 		return nil
 	}

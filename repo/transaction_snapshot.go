@@ -2,6 +2,7 @@ package repo
 
 import (
 	"cmp"
+	"context"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -34,8 +35,15 @@ type reading struct {
 }
 
 // advance moves to the head of the branch. Without Refresh it stays if that would change what the transaction has seen.
-func (t *Transaction) advance(r *Repository) error {
-	head, err := r.ledger.History().ReadHead(r.ledger.Store(), t.on.record.ID)
+func (t *Transaction) advance(r *Repository) (err error) {
+	present := r
+	if r.isForStatement {
+		if present, err = r.Present(context.Background(), t.Branch); err != nil {
+			return err
+		}
+	}
+
+	head, err := present.ledger.History().ReadHead(present.ledger.Store(), t.on.record.ID)
 	if err == nil {
 		err = r.checkUnchanged(t.state, head.State, t.used)
 	}
@@ -46,6 +54,9 @@ func (t *Transaction) advance(r *Repository) error {
 	}
 	if err == nil {
 		t.Block, t.stateAt, t.state = head.ID, head.ID, head.State
+		if r.isForStatement {
+			r.ledger = present.ledger
+		}
 	} else if !fault.Is(err, fault.SerializationFailure) {
 		return err
 	}

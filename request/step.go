@@ -19,28 +19,8 @@ type Step struct {
 // WaitingSteps returns the transactions of Waiting in the same order, grouped into steps. If another request lies between the
 // transactions of one KeepTogether, they form a step before it and a step after it.
 func WaitingSteps(l *ledger.Ledger, branch objectstore.Hash) ([]Step, error) {
-	stored, err := waitingRequests(l, branch)
-	if err != nil {
-		return nil, err
-	}
-	notes, err := stepNotes(l)
-	if err != nil {
-		return nil, err
-	}
-
-	var steps []Step
-	previous := ""
-	for _, s := range stored {
-		note := notes[s.ID.String()]
-		if note != "" && note == previous {
-			last := &steps[len(steps)-1]
-			last.ID, last.Transactions = s.ID, append(last.Transactions, s.Transactions...)
-		} else {
-			steps = append(steps, s)
-		}
-		previous = note
-	}
-	return steps, nil
+	queued, err := new(Queue).Read(l, branch)
+	return queued.Steps, err
 }
 
 // stepNotes returns the notes of KeepTogether by the ids of their requests.
@@ -89,7 +69,7 @@ func Replace(l *ledger.Ledger, b objectstore.Batch, old []objectstore.Hash, with
 		replaced[id] = data
 	}
 	if more := len(with) - len(replaced); more > 0 {
-		if err := room(l, more); err != nil {
+		if err := new(Tally).checkRoom(l, more); err != nil {
 			return err
 		}
 	}

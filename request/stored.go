@@ -113,7 +113,7 @@ func Changes(l *ledger.Ledger) (list []dd.Proposal, err error) {
 
 // Keep stores a request. If the request is stored already, Keep adds the new signatures.
 func Keep(l *ledger.Ledger, b objectstore.Batch, r Request) (Status, error) {
-	return keep(l, b, r, func() error { return room(l, 1) })
+	return new(Tally).Keep(l, b, r)
 }
 
 // keep stores a request. If the request is new here, it calls mayAdd first.
@@ -232,7 +232,7 @@ func Settle(l *ledger.Ledger, b objectstore.Batch) error {
 
 // KeepNew stores new requests that have all signatures.
 func KeepNew(l *ledger.Ledger, b objectstore.Batch, list []Request) error {
-	if err := room(l, len(list)); err != nil {
+	if err := new(Tally).checkRoom(l, len(list)); err != nil {
 		return err
 	}
 	return put(b, list)
@@ -273,16 +273,6 @@ func putOver(b objectstore.Batch, r Request, old []byte) error {
 		return fault.New(fault.RequestNotStorable, "Make the call with shorter arguments.", "request %s is too large to be stored", r.ID().Short())
 	}
 	return b.SetRef(refRequest+r.ID().String(), old, data)
-}
-
-// room fails if the repository cannot store this many more requests.
-func room(l *ledger.Ledger, more int) error {
-	n, size := 0, 0
-	err := l.Store().Refs(refRequest, func(_ string, data []byte) error { n++; size += len(data); return nil })
-	if err == nil && (n+more > MaxKept || size >= maxKeptSize) {
-		err = fault.New(fault.InvalidRequest, "To list the requests: aergo request. To delete one: aergo request drop ID", "this replica has %d waiting requests, which is the limit", n)
-	}
-	return err
 }
 
 // NoteSent notes that a server keeps a stored request for its producer. Drop deletes the note with the request.

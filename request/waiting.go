@@ -17,16 +17,8 @@ import (
 // follow each other, at the place of the oldest one. Waiting does not verify signatures, so that the caller can verify many
 // transactions together.
 func Waiting(l *ledger.Ledger, branch objectstore.Hash) (list []sqlcontract.Transaction, err error) {
-	steps, err := waitingRequests(l, branch)
+	steps, err := WaitingSteps(l, branch)
 	return transactionsOf(steps), err
-}
-
-// waitingRequests is Backlog.Requests for a reader of the ledger.
-func waitingRequests(l *ledger.Ledger, branch objectstore.Hash) ([]Step, error) {
-	if err := l.CheckUnrestricted("read the calls that wait"); err != nil {
-		return nil, err
-	}
-	return new(Backlog).Requests(l, branch, objectstore.Hash{})
 }
 
 func transactionsOf(steps []Step) (list []sqlcontract.Transaction) {
@@ -49,7 +41,13 @@ type waiting struct {
 	created int64
 	salt    objectstore.Hash
 	stored  []byte // nil if the request has to be checked each time
+	note    string // of KeepTogether; only a Queue sets it
 }
+
+// continues reports whether a request belongs to the step of the one before it.
+func (w *waiting) continues(previous *waiting) bool { return w.note != "" && w.note == previous.note }
+
+func compareWaiting(a, b *waiting) int { return compareAge(a.created, b.created, a.salt, b.salt) }
 
 // Advance notes that the head has moved, and that the requests which ran in the new blocks are deleted. So the others still wait.
 func (b *Backlog) Advance(from, to objectstore.Hash) {
@@ -68,6 +66,16 @@ func (b *Backlog) Waiting(l *ledger.Ledger, branch, head objectstore.Hash) (list
 
 // Requests is Waiting with a step for each request: a single transaction or a unit. The caller must not change their transactions.
 func (b *Backlog) Requests(l *ledger.Ledger, branch, head objectstore.Hash) (list []Step, err error) {
+	found, err := b.list(l, branch, head)
+	list = slices.Grow(list, len(found))
+	for _, w := range found {
+		list = append(list, w.Step)
+	}
+	return list, err
+}
+
+// list returns the waiting requests, the oldest first.
+func (b *Backlog) list(l *ledger.Ledger, branch, head objectstore.Hash) ([]*waiting, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	state, err := l.DD().Head()
@@ -90,14 +98,8 @@ func (b *Backlog) Requests(l *ledger.Ledger, branch, head objectstore.Hash) (lis
 		}
 		return err
 	})
-	slices.SortStableFunc(found, func(a, b *waiting) int {
-		return compareAge(a.created, b.created, a.salt, b.salt)
-	})
-	list = slices.Grow(list, len(found))
-	for _, w := range found {
-		list = append(list, w.Step)
-	}
-	return list, err
+	slices.SortStableFunc(found, compareWaiting)
+	return found, err
 }
 
 // compareAge orders two transactions by their creation, the older one first. Within a millisecond, salts increase.
@@ -133,12 +135,12 @@ func readWaiting(l *ledger.Ledger, state dd.State, branch objectstore.Hash, data
 		if err != nil || !st.Ready {
 			return nil, err
 		}
-		return &waiting{stepOf(st.Transaction()), h.Created, h.Salt, nil}, nil
+		return &waiting{Step: stepOf(st.Transaction()), created: h.Created, salt: h.Salt}, nil
 	}
 	if ran, err := l.Ran(t.ID(), branch); err != nil || ran {
 		return nil, err
 	}
-	return &waiting{stepOf(t), h.Created, h.Salt, data}, nil
+	return &waiting{Step: stepOf(t), created: h.Created, salt: h.Salt, stored: data}, nil
 }
 
 func stepOf(t sqlcontract.Transaction) Step {
@@ -164,5 +166,5 @@ func readWaitingUnit(l *ledger.Ledger, state dd.State, branch objectstore.Hash, 
 	if err != nil || by != unit.oldest.By { // the account has changed its keys; this must not block other calls
 		return nil, err
 	}
-	return &waiting{step, unit.oldest.Created, unit.oldest.Salt, data}, nil
+	return &waiting{Step: step, created: unit.oldest.Created, salt: unit.oldest.Salt, stored: data}, nil
 }

@@ -99,7 +99,7 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 		return Result{}, fault.New(fault.ArgumentMismatch, "", "only a query, INSERT, UPDATE, DELETE or CALL takes arguments, but this statement got %d", len(args))
 	}
 	var err error
-	if t.Repository, err = t.Repository.Present(ctx, t.Revision); err != nil {
+	if t.Repository, err = t.Repository.PresentForStatement(ctx, t.Revision); err != nil {
 		return Result{}, err
 	}
 	if st.Kind > Schema {

@@ -73,7 +73,7 @@ const maxValue = 64 << 20
 // attach connects to the database of a target. A transaction stays on its file, even if the repository was opened again meanwhile.
 func (c *Conn) attach(t Target) (err error) {
 	if engine := t.Repository.Ledger().Engine(); !c.open || engine != c.db.engine {
-		c.db = database{engine: engine, name: c.Name}
+		c.db = database{engine: engine, pin: t.Repository.Ledger().States().Pin, name: c.Name}
 		if c.db.Plain, err = t.Repository.Plain(t.Revision, c.Name); err != nil {
 			return err
 		}

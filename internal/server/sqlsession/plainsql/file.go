@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -23,6 +24,7 @@ type file struct {
 	mu      sync.Mutex
 	conn    *sqlite.Conn    // applies what others have committed to the ledger; nil when the repository has closed the file
 	version plaindb.Version // what SQLite has committed
+	unpin   func()          // of the state of version; it may be nil
 	writer  *Conn           // is in a write transaction, or nil
 }
 
@@ -43,11 +45,12 @@ func (f *file) connect(o sqlite.Options) (*sqlite.Conn, error) {
 type database struct {
 	repo.Plain
 	engine *sqlcontract.Engine
+	pin    func(state objectstore.Hash) (unpin func())
 	name   string
 }
 
 func (d database) head() (plaindb.Version, error) {
-	head, err := d.Head()
+	head, err := d.PresentHead()
 	if err != nil {
 		return plaindb.Version{}, err
 	}
@@ -82,12 +85,26 @@ func (f *file) Close() error {
 	defer f.mu.Unlock()
 	conn := f.conn
 	f.conn = nil
+	if f.unpin != nil {
+		f.unpin()
+		f.unpin = nil
+	}
 	return conn.Close()
+}
+
+// setVersion notes what SQLite has committed. It keeps that state in memory, because the state of a provisional block cannot be computed again
+// after a push. The caller holds mu.
+func (f *file) setVersion(d database, v plaindb.Version) {
+	unpin := d.pin(v.Rows.Root())
+	if f.unpin != nil {
+		f.unpin()
+	}
+	f.version, f.unpin = v, unpin
 }
 
 // follow brings the file to the head of its branch, unless a transaction writes it. The caller holds mu.
 func (f *file) follow(d database) error {
-	block, err := d.Head()
+	block, err := d.PresentHead()
 	if err != nil || f.writer != nil || f.conn == nil || block.State == f.version.Rows.Root() {
 		return err
 	}
@@ -102,7 +119,7 @@ func (f *file) follow(d database) error {
 	if !same {
 		return f.update(d, head)
 	}
-	f.version = head
+	f.setVersion(d, head)
 	return nil
 }
 
@@ -124,6 +141,6 @@ func (f *file) update(d database, to plaindb.Version) error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("reading plain database %s: %w", d.name, err), f.conn.Rollback(), f.conn.ForgetSchema())
 	}
-	f.version = to
+	f.setVersion(d, to)
 	return nil
 }

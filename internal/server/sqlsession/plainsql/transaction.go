@@ -66,7 +66,7 @@ func (c *Conn) follow() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if w := f.writer; w != nil {
-		head, err := c.db.Head()
+		head, err := c.db.PresentHead()
 		if err != nil || head.State == f.version.Rows.Root() || !w.mu.TryLock() {
 			return err
 		}
@@ -270,7 +270,7 @@ func (c *Conn) commit(t Target) (submitted bool, err error) {
 		return false, &sqlite.Error{Code: sqlite.CodeConstraintForeignKey, Message: "FOREIGN KEY constraint failed", Offset: -1}
 	}
 	changes, err1 := c.compare()
-	head, err2 := c.db.Head()
+	head, err2 := c.db.PresentHead()
 	if err := cmp.Or(err1, err2); err != nil {
 		return false, err
 	}
@@ -289,7 +289,7 @@ func (c *Conn) commit(t Target) (submitted bool, err error) {
 	// The ledger has the transaction. If the file fails to take it now, it follows the ledger later, and reports the error then.
 	if next, _, err := c.db.After(changes.Old, call.Args, res.Block); err == nil && c.conn.Exec("COMMIT") == nil {
 		c.file.mu.Lock()
-		c.file.version = next
+		c.file.setVersion(c.db, next)
 		c.file.mu.Unlock()
 	}
 	return true, nil

@@ -1,0 +1,144 @@
+package repo
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// This file keeps the cost of a write that waits independent of the number of those before it. The write is tried on the last provisional block,
+// and then gets the next one. All blocks are made again only after another kind of change, such as a fetch or a dropped request.
+
+// queued returns the steps that wait for the producer of a branch.
+func (r *Repository) queued(id branch.ID) (request.Queued, error) {
+	queue, isKnown := r.presents.queues.Load(id)
+	if !isKnown {
+		queue, _ = r.presents.queues.LoadOrStore(id, new(request.Queue))
+	}
+	return queue.(*request.Queue).Read(r.ledger.Real(), id)
+}
+
+// presentCache keeps the last ledger with provisional blocks.
+type presentCache struct {
+	queues sync.Map // a *request.Queue for each branch.ID
+
+	mu       sync.Mutex // guards the following fields; it is taken before a preview begins
+	ledger   *ledger.Ledger
+	branches []*provisionalBranch
+}
+
+// A provisionalBranch has the blocks of the first steps that wait for one branch. Only who has a preview open may use its backlog.
+type provisionalBranch struct {
+	provisionalBlocks
+	id      branch.ID
+	version int // see request.Queued
+	steps   int
+	last    branch.Block
+}
+
+// ledgerWith returns the ledger of r with the provisional blocks of some work.
+func (c *presentCache) ledgerWith(ctx context.Context, r *Repository, work []branchWork) (*ledger.Ledger, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	err := c.update(ctx, r, work)
+	return c.ledger, err
+}
+
+// beginAfter starts a preview on the provisional blocks of some work. It returns nil if they leave out a transaction.
+func (c *presentCache) beginAfter(ctx context.Context, r *Repository, work branchWork) (*draft, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := c.update(ctx, r, []branchWork{work}); err != nil {
+		return nil, err
+	}
+	blocks := c.branches[0]
+	if blocks.omits {
+		return nil, nil
+	}
+
+	view := r.over(c.ledger)
+	by, err := view.previewSigner(string(work.record.Name))
+	if err != nil {
+		return nil, err
+	}
+	d, err := view.beginOnto(by, r.ledger.Now(), commit.Ordinary, blocks.last.ID)
+	if err != nil {
+		return nil, err
+	}
+	d.Guard().Follow(blocks.backlog)
+	return d, nil
+}
+
+// update makes the blocks of some work that are missing. The caller holds mu.
+func (c *presentCache) update(ctx context.Context, r *Repository, work []branchWork) error {
+	if !slices.EqualFunc(c.branches, work, (*provisionalBranch).leadsTo) {
+		if err := c.restart(r, work); err != nil {
+			c.clear()
+			return err
+		}
+	}
+
+	// Only new blocks on the real head can take long. Giving up a later one would cost all earlier ones.
+	if c.branches[0].steps > 0 {
+		ctx = context.WithoutCancel(ctx)
+	}
+	for i, w := range work {
+		if err := c.branches[i].extend(ctx, w); err != nil {
+			c.clear()
+			return err
+		}
+	}
+	return nil
+}
+
+// restart replaces the ledger by one without provisional blocks.
+func (c *presentCache) restart(r *Repository, work []branchWork) error {
+	c.clear()
+	view := r.newProvisionalBlocks().r
+	for _, w := range work {
+		head, err := r.ledger.History().Read(w.Head)
+		if err != nil {
+			return err
+		}
+		blocks := provisionalBlocks{r: view, backlog: merge.NewBacklog(uint64(head.Number))}
+		c.branches = append(c.branches, &provisionalBranch{provisionalBlocks: blocks, id: w.record.ID, version: w.Version, last: head})
+	}
+	c.ledger = view.ledger
+	return nil
+}
+
+func (c *presentCache) clear() {
+	for _, b := range c.branches {
+		b.release()
+	}
+	c.ledger, c.branches = nil, nil
+}
+
+// leadsTo reports whether the blocks are the first ones of some work, or those of later work. An erasure drops their states.
+func (b *provisionalBranch) leadsTo(w branchWork) bool {
+	return b.id == w.record.ID && b.version >= w.Version && b.r.ledger.States().Ready(b.last) == nil
+}
+
+// extend makes the blocks of the new steps of some work, and moves the head of its branch in the view.
+func (b *provisionalBranch) extend(ctx context.Context, w branchWork) error {
+	if w.Version != b.version || len(w.Steps) <= b.steps {
+		return nil
+	}
+	last, err := b.run(ctx, w.record, b.last.ID, w.Steps[b.steps:])
+	if err != nil {
+		return err
+	}
+
+	b.steps = len(w.Steps)
+	if last.ID == b.last.ID {
+		return nil
+	}
+	b.last = last
+	return b.setHead(b.id, last.ID)
+}
