@@ -83,18 +83,26 @@ func (r *Repository) queueTransaction(ctx context.Context, to courier, what Requ
 	return st, p.result, p.why
 }
 
-// placeLast clears the time of a new transaction, so that it gets the present one, if a younger one waits already. Waiting work runs in the order of its
-// times, but an SQL transaction has the time of its BEGIN, and may have read what has been committed since.
+// maxPostponed is how far placeLast moves a time. Work from further in the future has come from a wrong clock.
+const maxPostponed = time.Hour
+
+// placeLast gives a new transaction a later time than those that wait, because these run in the order of their times. Otherwise one of the same
+// millisecond could overtake them, and so could an SQL transaction, which has the time of its BEGIN. A zero time means now.
 func (r *Repository) placeLast(on branch.ID, created *time.Time) error {
-	if !r.includePending || created.IsZero() {
+	if !r.includePending {
 		return nil
 	}
 	waiting, err := r.queued(on)
-	if err != nil {
+	if err != nil || len(waiting.Steps) == 0 {
 		return err
 	}
-	if len(waiting.Steps) > 0 && created.UnixMilli() < waiting.Newest {
-		*created = time.Time{}
+
+	if created.IsZero() {
+		*created = r.ledger.Now()
+	}
+	next := time.UnixMilli(waiting.Newest + 1)
+	if created.Before(next) && next.Sub(*created) <= maxPostponed {
+		*created = next
 	}
 	return nil
 }

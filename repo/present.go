@@ -117,9 +117,15 @@ func (r *Repository) waitingWork(revisions []string) ([]branchWork, error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(queued.Steps) > 0 {
-			work = append(work, branchWork{rec, queued})
+		if len(queued.Steps) == 0 {
+			continue
 		}
+
+		w := branchWork{rec, queued}
+		if err := r.checkNotExpired(w); err != nil {
+			return nil, err
+		}
+		work = append(work, w)
 	}
 	return work, nil
 }

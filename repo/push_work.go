@@ -122,7 +122,11 @@ func (r *Repository) planOwnWork(ctx context.Context, key crypto.Signer, ready [
 	if ready, push.failing, err = r.withoutStranded(ready); err != nil {
 		return push, err
 	}
-	push.failing = append(unreviewed, push.failing...)
+	expired, err := r.expiredWork(key)
+	if err != nil {
+		return push, err
+	}
+	push.failing = slices.Concat(expired, unreviewed, push.failing)
 	signers, err := r.signersOfWork(key, ready)
 	if err != nil {
 		return push, err

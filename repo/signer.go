@@ -164,6 +164,9 @@ func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
 	if s.stranger && q.Kind == sqlcontract.KindCall && q.Expiry.IsZero() {
 		q.Expiry = q.Created.Add(ledger.StrangerLife)
 	}
+	if err := s.extendLife(&q); err != nil {
+		return q, err
+	}
 	err := s.r.ledger.Engine().Complete(s.state, &q)
 	if err == nil {
 		err = s.markProposal(&q)

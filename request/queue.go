@@ -31,6 +31,7 @@ type Queued struct {
 	Head   objectstore.Hash // of the branch
 	Steps  []Step
 	Newest int64 // when the last request was created, in ms since 1970
+	Expiry int64 // the earliest one
 	// Version increases with each change of the head, the directory or the steps, except for new steps at the end.
 	Version int
 }
@@ -174,6 +175,9 @@ func (q *Queue) add(list []*waiting) {
 			step.ID, step.Transactions = w.ID, append(step.Transactions, w.Transactions...)
 		} else {
 			q.now.Steps = append(q.now.Steps, w.Step)
+		}
+		if q.last == nil || w.expiry < q.now.Expiry {
+			q.now.Expiry = w.expiry
 		}
 		q.known[refRequest+w.ID.String()], q.last, q.now.Newest = w, w, w.created
 		q.isTimed = q.isTimed || w.stored == nil

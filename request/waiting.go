@@ -39,6 +39,7 @@ type Backlog struct {
 type waiting struct {
 	Step
 	created int64
+	expiry  int64
 	salt    objectstore.Hash
 	stored  []byte // nil if the request has to be checked each time
 	note    string // of KeepTogether; only a Queue sets it
@@ -135,12 +136,12 @@ func readWaiting(l *ledger.Ledger, state dd.State, branch objectstore.Hash, data
 		if err != nil || !st.Ready {
 			return nil, err
 		}
-		return &waiting{Step: stepOf(st.Transaction()), created: h.Created, salt: h.Salt}, nil
+		return &waiting{Step: stepOf(st.Transaction()), created: h.Created, expiry: h.Expiry, salt: h.Salt}, nil
 	}
 	if ran, err := l.Ran(t.ID(), branch); err != nil || ran {
 		return nil, err
 	}
-	return &waiting{Step: stepOf(t), created: h.Created, salt: h.Salt, stored: data}, nil
+	return &waiting{Step: stepOf(t), created: h.Created, expiry: h.Expiry, salt: h.Salt, stored: data}, nil
 }
 
 func stepOf(t sqlcontract.Transaction) Step {
@@ -166,5 +167,5 @@ func readWaitingUnit(l *ledger.Ledger, state dd.State, branch objectstore.Hash, 
 	if err != nil || by != unit.oldest.By { // the account has changed its keys; this must not block other calls
 		return nil, err
 	}
-	return &waiting{Step: step, created: unit.oldest.Created, salt: unit.oldest.Salt, stored: data}, nil
+	return &waiting{Step: step, created: unit.oldest.Created, expiry: unit.expiry, salt: unit.oldest.Salt, stored: data}, nil
 }

@@ -14,6 +14,12 @@
 //
 // Such a DB has the tables of all contracts. With Options.Database it is one ordinary SQLite database instead: see "Plain databases".
 //
+// # Offline
+//
+// In a clone, give Connector the view [repo.Repository.Offline]. Writes then need no network: they are tried and stored, reads include them, and
+// [repo.Repository.PushWork] sends them. Each replica generates the keys of identity columns and of AUTOINCREMENT in a range of its own, so
+// they stay the same after the push. An INTEGER PRIMARY KEY without AUTOINCREMENT can get the same number in two replicas.
+//
 // # Data source
 //
 // The data source is the path of the folder with .aergo, or of an existing folder below it. After a

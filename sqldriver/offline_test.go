@@ -13,10 +13,12 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqldriver"
 	ledgersync "github.com/aergo-git/aergo-git/sync"
 )
@@ -67,7 +69,7 @@ func newVan(t *testing.T) *van {
 	v.clone, _, err = repo.Clone(t.Context(), t.TempDir(), objectstore.Hash{}, v.peer, repo.FetchOptions{}, o)
 	v.ok(err)
 	t.Cleanup(func() { v.ok(v.clone.Close()) })
-	_, err = v.clone.Ahead().Deploy(t.Context(), v.key, "main", "depot", depot)
+	_, err = v.clone.Offline().Deploy(t.Context(), v.key, "main", "depot", depot)
 	v.ok(err)
 	v.exec(v.open(""), "INSERT INTO depot.total VALUES (1, 0)")
 	v.exec(v.open("site"), "CREATE TABLE total (id INTEGER PRIMARY KEY, n INTEGER); INSERT INTO total VALUES (1, 0)")
@@ -83,7 +85,7 @@ func (v *van) ok(err error) {
 }
 
 func (v *van) open(database string) *sql.DB {
-	db := sql.OpenDB(sqldriver.Connector(v.clone.Ahead(), sqldriver.Options{Key: v.key, Database: database}))
+	db := sql.OpenDB(sqldriver.Connector(v.clone.Offline(), sqldriver.Options{Key: v.key, Database: database}))
 	v.Cleanup(func() { v.ok(db.Close()) })
 	return db
 }
@@ -105,7 +107,7 @@ func (v *van) reads(db *sql.DB, query string, want int) {
 
 func (v *van) push() {
 	v.Helper()
-	did, plans, err := v.clone.PushWork(v.Context(), v.key, v.peer, repo.PushOptions{Careful: true})
+	did, plans, err := v.clone.Offline().PushWork(v.Context(), v.key, v.peer, repo.PushOptions{Careful: true})
 	v.ok(err)
 	v.ok(did.Err())
 	for _, p := range plans {
@@ -224,4 +226,44 @@ func TestOfflineWritersTakeTurns(t *testing.T) {
 			v.ok(err)
 		})
 	}
+}
+
+func TestOfflineForMonths(t *testing.T) {
+	for _, w := range kindsOfWrites {
+		t.Run(w.name, func(t *testing.T) {
+			v := newVan(t)
+			db := v.open(w.database)
+			for month := range 3 {
+				v.ok(w.write(db))
+				v.daysLater.Add(120)
+				v.reads(db, w.read, month+1)
+			}
+			v.delivers(w, 3)
+		})
+	}
+}
+
+func TestExpiredWorkIsReported(t *testing.T) {
+	v, w := newVan(t), kindsOfWrites[0]
+	db := v.open("")
+	v.ok(w.write(db))
+	v.daysLater.Add(366)
+
+	if err := db.QueryRow(w.read).Scan(new(int)); !fault.Is(err, fault.Expired) {
+		t.Errorf("a read gets %v", err)
+	}
+	did, _, err := v.clone.Offline().PushWork(t.Context(), v.key, v.peer, repo.PushOptions{Careful: true})
+	v.ok(err)
+	if len(did.Answers) != 1 || !fault.Is(did.Answers[0].Err, fault.Expired) || did.Err() == nil {
+		t.Errorf("the push answers %+v", did.Answers)
+	}
+
+	kept, err := request.Kept(v.clone.Ledger())
+	v.ok(err)
+	again, err := repo.CallToRedo(kept[0].Request)
+	v.ok(err)
+	v.ok(v.clone.Drop(kept[0].ID))
+	_, err = v.clone.Offline().Call(t.Context(), v.key, again)
+	v.ok(err)
+	v.delivers(w, 1)
 }
