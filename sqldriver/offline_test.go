@@ -5,8 +5,10 @@ import (
 	"crypto"
 	"database/sql"
 	"flag"
+	"fmt"
 	"net/http/httptest"
 	"runtime"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -194,6 +196,8 @@ func TestOfflineWritesCostTheSame(t *testing.T) {
 				t.Errorf("ten writes have needed %d allocations at first, and %d behind %d others", early, late, written-10)
 			}
 
+			_, err := v.origin.Deploy(t.Context(), v.owner, "main", "other", depot) // so the push needs a plan
+			v.ok(err)
 			wrote := time.Now()
 			v.delivers(w, written)
 			t.Logf("%d writes: %v, their push: %v", written, wrote.Sub(began), time.Since(wrote))
@@ -266,4 +270,34 @@ func TestExpiredWorkIsReported(t *testing.T) {
 	_, err = v.clone.Offline().Call(t.Context(), v.key, again)
 	v.ok(err)
 	v.delivers(w, 1)
+}
+
+func TestOfflineLimitLosesNothing(t *testing.T) {
+	v, w := newVan(t), kindsOfWrites[3]
+	db := v.open(w.database)
+	v.ok(w.write(db))
+
+	other, err := v.origin.Ask(t.Context(), v.owner, repo.Change{Change: dd.Grant{Role: dd.Admin, Pattern: "*", Account: keys.Account(v.key)}}, "")
+	v.ok(err)
+	filler, err := other.Request.Bytes()
+	v.ok(err)
+	fill := func(old, new []byte) {
+		v.ok(v.clone.Ledger().Store().Update(func(b objectstore.Batch) error {
+			for i := range request.MaxKept - 2 {
+				v.ok(b.SetRef(fmt.Sprintf("request/%064x", i), old, new))
+			}
+			return nil
+		}))
+	}
+
+	fill(nil, filler)
+	v.ok(w.write(db))
+	if err := w.write(db); err == nil || !strings.Contains(err.Error(), "10000 waiting requests") {
+		t.Errorf("a write beyond the limit gets %v", err)
+	}
+	v.reads(db, w.read, 2)
+
+	fill(filler, nil)
+	v.ok(w.write(db))
+	v.delivers(w, 3)
 }

@@ -214,18 +214,24 @@ type RatedPost struct {
 func (RatedPost) TableName() string { return "posts" }
 
 func TestOfflineMigration(t *testing.T) {
-	forEachMember(t, func(origin, clone *replica) {
-		db, alice := clone.gorm(), Author{Name: "alice", Posts: []Post{{Title: "Tea"}}}
-		clone.ok(db.Create(&alice).Error)
-		clone.ok(db.AutoMigrate(&RatedPost{}))
-		clone.ok(db.Model(&RatedPost{Post: alice.Posts[0]}).Omit("Tags").Update("stars", 4).Error)
-		origin.ok(origin.gorm().Create(&Author{Name: "bob", Posts: []Post{{Title: "Soup"}}}).Error)
+	origin, owner, editor := newTeam(t)
+	db, alice := owner.gorm(), Author{Name: "alice", Posts: []Post{{Title: "Tea"}}}
+	owner.ok(db.Create(&alice).Error)
+	owner.ok(db.AutoMigrate(&RatedPost{}))
+	owner.ok(db.Model(&RatedPost{Post: alice.Posts[0]}).Omit("Tags").Update("stars", 4).Error)
+	origin.ok(origin.gorm().Create(&Author{Name: "bob", Posts: []Post{{Title: "Soup"}}}).Error)
 
-		clone.reopen()
-		clone.has("site", "SELECT group_concat(title || stars) FROM posts", "Tea4")
-		clone.ok(clone.push())
-		origin.has("site", "SELECT count(*) || ' ' || sum(stars) FROM posts", "2 4")
-	})
+	if err := editor.gorm().AutoMigrate(&RatedPost{}); err == nil {
+		t.Error("an editor has changed a table")
+	}
+	editor.ok(editor.gorm().Create(&Author{Name: "carol", Posts: []Post{{Title: "Rice"}}}).Error)
+
+	owner.reopen()
+	owner.has("site", "SELECT group_concat(title || stars) FROM posts", "Tea4")
+	owner.ok(owner.push())
+	editor.ok(editor.push())
+	agree(origin, owner, editor)
+	editor.has("site", "SELECT count(*) || ' ' || sum(stars) FROM posts", "3 4")
 }
 
 // insertAll adds rows from several goroutines, and returns their names by the ids that the program has got.
