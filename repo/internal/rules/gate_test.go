@@ -15,13 +15,13 @@ import (
 // Each method of a Node that can fail counts as a write, unless it is listed here.
 const (
 	reading = `AwaitForwarded Begin BucketStatus CallReadOnly CannotProduce CannotSign CannotStore Carried Conflicts ConflictsWhere Elsewhere Failed
-		MayWriteRows MergesCarefully MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPush PlanPushTo PlanWork Present Query Recipients
+		MayWriteRows MergesCarefully MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPush PlanPushTo PlanWork Present PresentForStatement Query Recipients
 		Refresh RowsAffected SettledMerge Status Together Typed ValidatorStatus Verify Waiting Watch WriteSnapshot`
 	// A server runs these for its readers. They may publish a head or reserve keys, but change no row and no branch.
 	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable SignCall SignFor WithOwnersApprovals WriteBundle"
 	// These return no error.
 	infallible = `Ahead AllowChanged As Brief Dir Follow FullProofs GitDir IsAhead Ledger LinkProofs Moved
-		NeedsTransaction Node Observe OnErase OnMerge OnReview QueueLength Reconfigured RetryFailed RunValidator Sealing Sit
+		NeedsTransaction Node Observe Offline OnErase OnMerge OnReview QueueLength Reconfigured RetryFailed RunValidator Sealing Sit
 		Unpublished Via With WithMessage WithPromises WithoutQueue`
 )
 
