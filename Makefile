@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer container needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: frontend frontend-bundles frontend-check build quick test race race-short served processes limits spreadsheet judges applications regression evm languages starlark modules engines released released-stories released-replication freeze other-sqlite kills drill restore-drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
+.PHONY: frontend frontend-bundles frontend-check build quick test race race-short served processes limits spreadsheet judges applications outside regression evm languages starlark modules engines released released-stories released-replication freeze other-sqlite kills drill restore-drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -79,6 +79,9 @@ logins: $(OIDC_PROVIDER)/node_modules ## Chromium and aergo login at the certifi
 applications: ## unmodified applications run on working copies, the Go driver and the SQL port; says which program is missing
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run TestApplication -v ./internal/cli ./internal/server/postgres/pgwire ./internal/server/postgres/pgcatalog
 	go -C examples/orm test -count=1 ./...
+
+outside: ## builds examples/van in a module of its own, which fetches the last commit from a Git URL; checks the size of a minimal program
+	packaging/outside.sh
 
 regression: ## the tests of others, on the SQL port and on PostgreSQL 15: make regression POSTGRESQL_TESTS=src/test/regress/sql DJANGO_SOURCE=DIR
 	@[ -n '$(POSTGRESQL_TESTS)$(DJANGO_SOURCE)' ] || { echo 'Name POSTGRESQL_TESTS, DJANGO_SOURCE or both.'; exit 1; }

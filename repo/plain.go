@@ -109,16 +109,13 @@ func (p Plain) AssignRanges(conn *sqlite.Conn, v plaindb.Version) error {
 	return p.setRanges(ranges)
 }
 
-// HasLostRanges reports whether a compared database no longer counts in the ranges of the branch, as after a migration.
-func (p Plain) HasLostRanges(c *plaindb.Comparison) (bool, error) {
+// HasLostRanges reports whether a database no longer counts in the ranges of the branch, as after a migration. counters has the
+// AUTOINCREMENT counter of each table.
+func (p Plain) HasLostRanges(counters map[string]int64) (bool, error) {
 	if err := p.r.checkOpen(); err != nil {
 		return false, err
 	}
 
-	counters, err := c.Ranges()
-	if err != nil {
-		return false, err
-	}
 	own, err := p.ranges()
 	if err != nil {
 		return false, err

@@ -136,7 +136,11 @@ func (c *Copy) commitOnto(head target, current bool, submit Submit, take Take) e
 		if err := c.checkCommit(conn, changes); err != nil {
 			return err
 		}
-		if hasLostRanges, err = head.HasLostRanges(changes); err != nil {
+		counters, err := changes.Ranges()
+		if err != nil {
+			return err
+		}
+		if hasLostRanges, err = head.HasLostRanges(counters); err != nil {
 			return err
 		}
 		if !current {
