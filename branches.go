@@ -71,7 +71,7 @@ func (db *DB) DeleteBranch(ctx context.Context, name string, force bool) error {
 	}
 	err = db.repo.DeleteBranch(name, force)
 	if fault.Is(err, fault.StateConflict) {
-		return fault.New(fault.StateConflict, "Merge the branch first, or set force to give up its work.", "%w", err)
+		return fault.New(fault.StateConflict, "Set force to give up the work that is not merged, or that a merge has refused.", "%w", err)
 	}
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/goarg"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -36,6 +37,8 @@ type Conflict struct {
 	// Reason is empty if the sides merely have different values. Otherwise it names the constraint that their rows break together, or
 	// says why a transaction cannot arrive as its author meant it. Taking the side that lacks such a transaction leaves all of it out.
 	Reason string
+	// Writes has the statements of that transaction, so that you can write them again in another way.
+	Writes []string
 }
 
 // A Choice resolves a [Conflict]. The zero Choice leaves it undecided, which stops the merge or the sync.
@@ -51,7 +54,7 @@ func (Conflict) TakeOurs() Choice { return Choice{take: merge.Ours} }
 // TakeTheirs keeps their side. As aergo.Conflict.TakeTheirs, it is a resolver for all conflicts.
 func (Conflict) TakeTheirs() Choice { return Choice{take: merge.Theirs} }
 
-// Set gives the Column of the conflict a new value, which may be any argument of a SQL statement.
+// Set gives the Column of the conflict a new value, which may be any argument of a SQL statement. Without a Column it decides nothing.
 func (Conflict) Set(value any) Choice {
 	copied, err := goarg.Copy(value)
 	return Choice{take: merge.Value, value: copied, err: err}
@@ -77,12 +80,13 @@ type resolution struct {
 	isMirrored bool
 
 	asked     map[string]bool           // the conflicts for which a choice was made, so that one which returns ends the loop
-	leftOut   map[objectstore.Hash]bool // the transactions about which a choice was made
+	isLeftOut map[objectstore.Hash]bool // the transactions that a choice has given up
+	leftOut   []string                  // their texts
 	undecided []Conflict
 }
 
 func (db *DB) newResolution(branch string, resolve func(Conflict) Choice) *resolution {
-	return &resolution{db: db, branch: branch, resolve: resolve, asked: map[string]bool{}, leftOut: map[objectstore.Hash]bool{}}
+	return &resolution{db: db, branch: branch, resolve: resolve, asked: map[string]bool{}, isLeftOut: map[objectstore.Hash]bool{}}
 }
 
 // settle resolves the conflicts of a merge, and those that the choices uncover. It fails if one stays undecided.
@@ -134,14 +138,21 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 			choices = append(choices, choice)
 			s.asked[found.Kind+name], round[name] = true, true
 		}
-		for _, member := range found.Unit {
-			s.leftOut[member.Transaction] = true
+		if len(found.Unit) > 0 && choice.Take == merge.Ours {
+			s.leaveOut(found.Unit)
 		}
 	}
 	if len(s.undecided) > 0 {
-		return nil, undecidedError(s.undecided)
+		return nil, s.undecidedError()
 	}
 	return choices, nil
+}
+
+func (s *resolution) leaveOut(unit []ledger.CallSummary) {
+	for _, member := range unit {
+		s.isLeftOut[member.Transaction] = true
+		s.leftOut = append(s.leftOut, member.Text)
+	}
 }
 
 // ask returns the choice of the resolver. isDecided is false if it has made none that can settle the conflict.
@@ -151,19 +162,25 @@ func (s *resolution) ask(found repo.Conflict, conflict Conflict) (_ request.Choi
 	}
 	given := s.resolve(conflict)
 	if given.err != nil {
-		return request.Choice{}, false, fault.New(fault.InvalidValue, "", "the value of Conflict.Set cannot be used: %w", given.err)
+		return request.Choice{}, false, unusableValueError(given.err)
 	}
-	if given.take == merge.Value && conflict.Column == "" {
-		return request.Choice{}, false, fault.New(fault.InvalidChoice, "Take a side.", "Conflict.Set needs a conflict with a Column")
-	}
-	if given.take == 0 {
+	if given.take == 0 || given.take == merge.Value && conflict.Column == "" {
 		return request.Choice{}, false, nil
 	}
 
 	if s.isMirrored {
 		given.take = otherSide(given.take)
 	}
-	return found.Choose(given.take, given.value)
+	choice, isDecided, err := found.Choose(given.take, given.value)
+	if err != nil {
+		return request.Choice{}, false, unusableValueError(err)
+	}
+	return choice, isDecided, nil
+}
+
+// unusableValueError does not wrap its cause, because ErrRefused says of a merge that the rest has arrived.
+func unusableValueError(cause error) error {
+	return fault.New(fault.InvalidValue, "", "the value of Conflict.Set cannot be used: %v", cause)
 }
 
 func otherSide(side merge.Side) merge.Side {
@@ -179,6 +196,9 @@ func otherSide(side merge.Side) merge.Side {
 // conflictOf converts a conflict. One about a transaction shows the first of its rows.
 func (s *resolution) conflictOf(found repo.Conflict, types columnTypes) (Conflict, error) {
 	conflict := Conflict{Column: found.Column, Reason: found.Text}
+	for _, member := range found.Unit {
+		conflict.Writes = append(conflict.Writes, member.Text)
+	}
 	if len(found.Rows) > 0 {
 		found = found.Rows[0]
 	}
@@ -211,11 +231,15 @@ func (s *resolution) conflictOf(found repo.Conflict, types columnTypes) (Conflic
 // listedConflicts is the number of conflicts that an error names.
 const listedConflicts = 3
 
-func undecidedError(conflicts []Conflict) error {
+func (s *resolution) undecidedError() error {
+	conflicts := s.undecided
 	lines := slicesx.Map(conflicts[:min(len(conflicts), listedConflicts)], Conflict.String)
 	if more := len(conflicts) - len(lines); more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
-	next := "Pass a resolver to DB.Merge, or set Options.Resolve for DB.Sync. If the side that it takes cannot arrive, take the other one."
+	next := "Pass a resolver to DB.Merge, or set Options.Resolve for DB.Sync."
+	if s.resolve != nil {
+		next = "The resolver has made no choice, or one that cannot arrive. Take the other side, or first change the rows that are in the way."
+	}
 	return fault.New(fault.OpenConflicts, next, "conflicts are not resolved: %s", strings.Join(lines, "; "))
 }

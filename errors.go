@@ -11,7 +11,7 @@ import (
 var (
 	ErrInvalid      = repo.ErrInvalid      // an argument or a query is not valid
 	ErrNotFound     = repo.ErrNotFound     // there is no such ledger, branch, revision or table
-	ErrSource       = repo.ErrSource       // a contract does not compile, or needs a MIGRATION
+	ErrContract     = repo.ErrSource       // a contract does not compile, or needs a MIGRATION
 	ErrRefused      = repo.ErrRefused      // a constraint or an action has refused a write
 	ErrDenied       = repo.ErrDenied       // the key lacks a right
 	ErrVerification = repo.ErrVerification // data is forged or damaged
@@ -31,39 +31,43 @@ var (
 // Hint returns what a program can do about an error of this package or of its database/sql handles, or "" if nothing is known.
 func Hint(err error) string {
 	f := fault.Shown(err)
-	switch {
-	case f == nil:
+	if f == nil {
 		return ""
-	case !namesCommand(f.Next):
-		return f.Next
-	case adviceForPrograms[f.ID] != "":
-		return adviceForPrograms[f.ID]
 	}
-	return "Close the DB, and use the aergo command in its folder. " + f.Next
+	namesCommand, namesFlag := strings.Contains(f.Next, "aergo "), strings.Contains(f.Next, " --")
+	isForPrograms := f.Next != "" && !namesCommand && !namesFlag && f.ID != fault.MigrationNeeded
+	isOfImport := f.ID == fault.ImportRefused || f.ID == fault.ImportMismatch
+
+	switch advice := adviceForPrograms[f.ID]; {
+	case advice != "" && !isForPrograms:
+		return advice
+	case namesFlag && (isOfImport || !namesCommand):
+		return f.Next + "\nIn Go, set the field of the options whose comment names the flag."
+	case namesCommand:
+		return "Close the DB, and use the aergo command in its folder. " + f.Next
+	}
+	return f.Next
 }
 
-func namesCommand(advice string) bool {
-	return strings.Contains(advice, "aergo ") || strings.Contains(advice, " --")
-}
-
-// adviceForPrograms replaces the advice that names a command, by the code of the error.
+// adviceForPrograms replaces the advice for users of the command, by the code of the error.
 var adviceForPrograms = map[string]string{
-	fault.NoSuchBranch:        "DB.Branches lists the branches, DB.Branch creates one, and DB.Sync fetches those of the remote.",
-	fault.NoSuchObject:        "Check the name. DB.Branches lists the branches, and DB.Sync fetches new ones from the remote.",
-	fault.NoSuchRevision:      "DB.Branches lists the branches, and DB.Sync fetches those of the remote.",
-	fault.NoSuchTable:         "Call DB.Migrate, or DB.Sync in a clone, and name the table as contract.table.",
-	fault.NoSuchEntry:         "Check the name. DB.Migrate installs contracts, and DB.Sync fetches those of the remote.",
-	fault.NotDeployed:         "DB.Migrate installs a contract, and DB.Sync fetches those of the remote.",
-	fault.NoSuchAction:        "Check the name of the action. DB.Migrate installs a new version of its contract.",
-	fault.CallerNotAllowed:    "The owner can give your key a role with DB.Grant. Then call DB.Sync.",
-	fault.PermissionDenied:    "The owner can give your key a role with DB.Grant. Send them keys.PublicLine(key, name).",
-	fault.NotProducer:         "Another key makes the blocks of this branch. Write on a DB.Branch of your own, or open the DB with Options.Remote.",
-	fault.DeltaDiscarded:      "The column is a sum, so a side would lose the other one's part. Resolve it with Conflict.Set.",
-	fault.MigrationNeeded:     "Add a MIGRATION to the contract, which says what becomes of the stored rows.",
-	fault.NeededChangeMissing: "This write needs an earlier one that was refused. Remove it with DB.Discard, and write it again.",
-	fault.Expired:             "Remove the write with DB.Discard, and write it again.",
-	fault.MeaningChanged:      "The contract has changed since this write. If it waits in a clone, remove it with DB.Discard, and write it again.",
-	fault.Unreachable:         "Try again later. Writes that wait in a clone stay there until a DB.Sync succeeds.",
-	fault.Unauthenticated:     "Check Options.Remote. The server must pass the host name of that address to DB.Handler.",
-	fault.BlockWithheld:       "Call DB.Sync again.",
+	fault.NoSuchBranch:         "DB.Branches lists the branches, DB.Branch creates one, and DB.Sync fetches those of the remote.",
+	fault.NoSuchObject:         "Check the name. DB.Branches lists the branches, and DB.Sync fetches new ones from the remote.",
+	fault.NoSuchRevision:       "DB.Branches lists the branches, and DB.Sync fetches those of the remote.",
+	fault.NoSuchTable:          "Call DB.Migrate, or DB.Sync in a clone, and name the table as contract.table.",
+	fault.NoSuchEntry:          "Check the name. DB.Migrate installs contracts, and DB.Sync fetches those of the remote.",
+	fault.NotDeployed:          "DB.Migrate installs a contract, and DB.Sync fetches those of the remote.",
+	fault.NoSuchAction:         "Check the name of the action. DB.Migrate installs a new version of its contract.",
+	fault.CallerNotAllowed:     "The owner can give your key a role with DB.Grant. Then call DB.Sync.",
+	fault.PermissionDenied:     "The owner can give your key a role with DB.Grant. Send them keys.PublicLine(key, name).",
+	fault.NotProducer:          "Another key makes the blocks of this branch. Write on a DB.Branch of your own, or open the DB with Options.Remote.",
+	fault.DeltaDiscarded:       "The column is a sum, so a side would lose the other one's part. Resolve it with Conflict.Set.",
+	fault.MigrationNeeded:      "Add new columns at the end, and rename one with STORED AS. Any other change needs a MIGRATION: docs/how-to/evolve-a-contract.md",
+	fault.ContractOwnerChanged: "Only the owner of a contract can migrate it. A clone gets the new version from DB.Sync, so call that first.",
+	fault.NeededChangeMissing:  "This write needs an earlier one that was refused. Remove it with DB.Discard, and write it again.",
+	fault.Expired:              "Remove the write with DB.Discard, and write it again.",
+	fault.MeaningChanged:       "The contract has changed since this write. If it waits in a clone, remove it with DB.Discard, and write it again.",
+	fault.Unreachable:          "Try again later. Writes that wait in a clone stay there until a DB.Sync succeeds.",
+	fault.Unauthenticated:      "Check Options.Remote. The server must pass the host name of that address to DB.Handler.",
+	fault.BlockWithheld:        "Call DB.Sync again.",
 }

@@ -35,7 +35,8 @@ func (db *DB) Grant(ctx context.Context, publicKey string, role Role) error {
 	return db.changeRole(ctx, publicKey, role, true)
 }
 
-// Revoke takes back a role that [DB.Grant] has given. A former Editor is still a Writer. Clones keep what they have fetched.
+// Revoke takes back a role that [DB.Grant] has given, and the roles that include it. So revoking Reader ends all access, and a former
+// Editor is still a Writer. Clones keep what they have fetched.
 func (db *DB) Revoke(ctx context.Context, publicKey string, role Role) error {
 	return db.changeRole(ctx, publicKey, role, false)
 }
@@ -58,7 +59,15 @@ func (db *DB) changeRole(ctx context.Context, publicKey string, role Role, grant
 		return fault.New(fault.InvalidValue, `Pass Reader, Writer, Editor, or a role of a contract, such as "shop.clerk".`, "there is no role %q", role)
 	}
 
-	changes, err := db.planRole(dd.Grant{Role: dd.Role(role), Pattern: "*", Account: account}, grants)
+	state, err := db.repo.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	plan := revocations
+	if grants {
+		plan = roles.GrantChanges
+	}
+	changes, err := plan(state, dd.Grant{Role: dd.Role(role), Pattern: "*", Account: account})
 	if err != nil {
 		return err
 	}
@@ -82,35 +91,30 @@ func (db *DB) accountOf(publicKey string) (objectstore.Account, error) {
 	return db.repo.Ledger().AccountFor(keys.Public(key))
 }
 
-// planRole returns the changes of the directory that grant a role, or that revoke it for all branches on which it was granted.
-func (db *DB) planRole(grant dd.Grant, grants bool) ([]dd.Change, error) {
-	state, err := db.repo.Ledger().DD().Head()
+// revocations returns the changes of the directory after which an account lacks a role, on whichever branches it was granted.
+func revocations(state dd.State, of dd.Grant) ([]dd.Change, error) {
+	if of.Account == state.Owner() {
+		return nil, fault.New(fault.StateConflict, "", "nothing was revoked, because the owner of a ledger has every role")
+	}
+	held, err := state.RolesOf(of.Account)
 	if err != nil {
 		return nil, err
-	}
-	if grants {
-		return roles.GrantChanges(state, grant)
 	}
 
-	held, err := state.RolesOf(grant.Account)
-	if err != nil {
-		return nil, err
-	}
-	if grant.Role == dd.Editor && roles.HasGrant(held, dd.EditorGrant(grant.Account)) {
-		return roles.RevokeChanges(state, grant)
-	}
-	var changes []dd.Change
+	var editors, others []dd.Change
 	for _, record := range held {
-		if record.Role != grant.Role {
-			continue
+		grant := record.Grant()
+		switch {
+		case grant == dd.EditorGrant(of.Account):
+			editors = append(editors, dd.Revoke(grant))
+		case grant.Role == of.Role, grant.Role == dd.Writer && of.Role == dd.Reader:
+			others = append(others, dd.Revoke(grant))
+		case grant.Role != dd.Reader && grant.Role != dd.Writer:
+			return nil, fault.New(fault.StateConflict, "To revoke that first: aergo revoke "+string(grant.Role)+" --from "+string(of.Account),
+				"nothing was revoked, because the key would keep its access by the role %s", grant.Role)
 		}
-		more, err := roles.RevokeChanges(state, record.Grant())
-		if err != nil {
-			return nil, err
-		}
-		changes = append(changes, more...)
 	}
-	return changes, nil
+	return append(editors, others...), nil
 }
 
 // changeDirectory makes a change that the key can sign alone. It does nothing if the directory has it already.

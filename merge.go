@@ -17,7 +17,10 @@ type Merged struct {
 	// Conflicts has the conflicts that the resolver has left undecided. Then nothing is merged.
 	Conflicts []Conflict
 	// Refused has the calls of actions that fail on this branch, such as a sale of goods that are sold here, too. All other work is merged.
+	// A later Merge does not try them again.
 	Refused []Refusal
+	// LeftOut has the Writes of the conflicts that the resolver has decided against their transactions.
+	LeftOut []string
 }
 
 // A Refusal is a write that has not taken effect in a merge or a sync.
@@ -74,12 +77,12 @@ func (s *resolution) complete(ctx context.Context, res repo.MergeResult) (Merged
 		return Merged{Conflicts: s.undecided}, err
 	}
 
-	var merged Merged
+	merged := Merged{LeftOut: s.leftOut}
 	if !res.Block.IsZero() {
 		merged.Block = res.Block.String()
 	}
 	for _, v := range res.Verdicts {
-		isChosen := s.leftOut[v.Transaction]
+		isChosen := s.isLeftOut[v.Transaction]
 		if !v.Included && !v.CallSummary.Restated && !isChosen {
 			merged.Refused = append(merged.Refused, refusalOf(v.CallSummary, fault.New(v.Code, "", "%s", v.Reason)))
 		}

@@ -55,8 +55,9 @@ func TestAResolverGetsAndSetsGoValues(t *testing.T) {
 
 	db = diverged(t, "UPDATE shop.item SET stock = 1 WHERE sku = 'tea'", "UPDATE shop.item SET stock = 2 WHERE sku = 'tea'")
 	for _, bad := range []any{"many", -1, struct{}{}} {
-		if _, err := db.Merge(ctx, "trial", func(c aergo.Conflict) aergo.Choice { return c.Set(bad) }); err == nil {
-			t.Fatalf("the stock is %v", bad)
+		_, err := db.Merge(ctx, "trial", func(c aergo.Conflict) aergo.Choice { return c.Set(bad) })
+		if err == nil || errors.Is(err, aergo.ErrRefused) {
+			t.Fatalf("a stock of %v gives: %v", bad, err)
 		}
 	}
 	must(db.Merge(ctx, "trial", func(c aergo.Conflict) aergo.Choice { return c.Set(3) }))

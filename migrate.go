@@ -42,17 +42,14 @@ func (db *DB) Migrate(ctx context.Context, sources fs.FS) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", file.path, err)
 		}
-		if !differs {
-			continue
+		if differs {
+			changed = append(changed, file)
 		}
-		plan, err := present.Plan(ctx, db.branch, file.name, file.source)
-		if err != nil {
+	}
+	for _, file := range changed {
+		if err := file.checkPlan(ctx, present, db.branch, changed); err != nil {
 			return fmt.Errorf("%s: %w", file.path, err)
 		}
-		if err := plan.Forbidden(); err != nil { // unlike a refused deploy, it names the column and leaves no block
-			return fmt.Errorf("%s: %w", file.path, err)
-		}
-		changed = append(changed, file)
 	}
 	return db.deploy(ctx, usedFirst(changed))
 }
@@ -152,6 +149,21 @@ func (f *contractFile) prepare(r *repo.Repository, branch string) (differs bool,
 			"the file was made from version %d of %s, but the ledger has version %d, whose changes it would undo", origin.From, f.name, origin.Version)
 	}
 	return true, nil
+}
+
+// checkPlan refuses a version that would lose rows. Unlike a refused deploy, it names the column, and leaves no block. A file that uses
+// one of the changed contracts has no plan before that is deployed.
+func (f *contractFile) checkPlan(ctx context.Context, r *repo.Repository, branch string, changed []contractFile) error {
+	for _, use := range f.uses {
+		if slices.ContainsFunc(changed, func(other contractFile) bool { return other.name == use.Contract }) {
+			return nil
+		}
+	}
+	plan, err := r.Plan(ctx, branch, f.name, f.source)
+	if err != nil {
+		return err
+	}
+	return plan.Forbidden()
 }
 
 // usedFirst orders contracts so that each comes after those that it uses.

@@ -61,15 +61,15 @@ func TestOpenTakesExactlyItsFolderAndLedger(t *testing.T) {
 
 func TestMigrate(t *testing.T) {
 	db := newShop(t)
-	wider := strings.Replace(shopSource, "  best_before", "  note TEXT,\n  best_before", 1)
+	wider := strings.Replace(shopSource, "best_before DATE", "best_before DATE,\n  note TEXT", 1)
 	const till = "DIALECT 2;\nUSE shop AS shop;\nCREATE ACTION one() PUBLIC AS BEGIN CALL shop.sell('tea', 1); END;"
 	head := headOf(db)
 
 	check(db.Migrate(ctx, files("sql/shop.sql", strings.ReplaceAll(shopSource, "\n", "\r\n"))))
 	wantError(t, db.Migrate(ctx, files("shop.txt", shopSource)), aergo.ErrInvalid)
 	wantError(t, db.Migrate(ctx, files("a/shop.sql", shopSource, "b/shop.sql", wider)), aergo.ErrInvalid)
-	wantError(t, db.Migrate(ctx, files("shop.sql", wider, "till.sql", "DIALECT 2; CREATE")), aergo.ErrSource)
-	wantError(t, db.Migrate(ctx, files("shop.sql", strings.Replace(shopSource, ",\n  best_before DATE", "", 1))), aergo.ErrSource)
+	wantError(t, db.Migrate(ctx, files("shop.sql", wider, "till.sql", "DIALECT 2; CREATE")), aergo.ErrContract)
+	wantError(t, db.Migrate(ctx, files("shop.sql", strings.Replace(shopSource, ",\n  best_before DATE", "", 1))), aergo.ErrContract)
 	tooStrict := strings.Replace(shopSource, ">= 0", "> 10", 1)
 	wantError(t, db.Migrate(ctx, files("a.sql", "DIALECT 2; CREATE TABLE t (id INTEGER PRIMARY KEY);", "shop.sql", tooStrict)), aergo.ErrRefused)
 	if headOf(db) != head {

@@ -23,7 +23,7 @@ type Proven struct {
 
 // Prove returns a proof of about a kilobyte that a table, such as "shop.item", has its row with a primary key, or has none. Anybody
 // who knows the [DB.ID] can check it with [VerifyProof], without a clone. It is about the newest block of the DB's branch, so it
-// leaves out writes that wait for [DB.Sync].
+// leaves out writes that wait for [DB.Sync]. A branch of [DB.Branch] cannot be proven.
 func (db *DB) Prove(ctx context.Context, table string, key ...any) ([]byte, error) {
 	contract, name, isQualified := strings.Cut(table, ".")
 	if err := db.admit(ctx); err != nil {
@@ -31,6 +31,14 @@ func (db *DB) Prove(ctx context.Context, table string, key ...any) ([]byte, erro
 	}
 	if !isQualified {
 		return nil, fault.New(fault.InvalidValue, `Name the table with its contract, such as "shop.item".`, "%q is not the full name of a table", table)
+	}
+
+	b, err := db.repo.Ledger().Branch(db.branch)
+	if err != nil {
+		return nil, err
+	}
+	if !b.Registered {
+		return nil, fault.New(fault.NotForThisBranch, "Merge the branch, and prove the row on main.", "any writer could have made the branch %s, so it proves nothing", b.Name)
 	}
 
 	data, err := db.repo.ProveRow(ctx, db.Key(), db.branch, contract, name, key)

@@ -17,14 +17,17 @@ import (
 // Synced is the result of [DB.Sync]. It is also valid beside an error.
 type Synced struct {
 	Received  int // blocks that have come from the remote, including those with your own writes
-	Delivered int // writes of this clone that have taken effect
+	Delivered int // transactions of this clone that have taken effect; resolving a conflict joins several into one
 	Waiting   int // writes that are still only in this clone
 
 	// Refused has the writes that have failed at the remote, such as a sale of goods that are sold there, too. One that is not
 	// Waiting is reported only once, and reads no longer include it.
 	Refused []Refusal
 	// Conflicts has the conflicts that Options.Resolve has left undecided. All writes of their branch are still waiting.
+	// Reads omit the ones that do not fit the new rows.
 	Conflicts []Conflict
+	// LeftOut has the Writes of the conflicts that Options.Resolve has decided against their transactions.
+	LeftOut []string
 }
 
 // Sync fetches the new blocks of all branches from the remote, and delivers the writes that wait in this clone, in their order. If you
@@ -165,7 +168,10 @@ func (run *syncRun) completeReconciling(ctx context.Context, open repo.MergeResu
 	s.isMirrored = true
 	merged, err := s.complete(ctx, open)
 	run.result.Conflicts = merged.Conflicts
-	run.result.Refused = merged.Refused
+	run.result.LeftOut = merged.LeftOut
+	for _, refusal := range merged.Refused {
+		run.addRefusal(refusal)
+	}
 	if len(merged.Refused) > 0 { // the merge is made, and sync reports them
 		return nil
 	}
@@ -219,6 +225,9 @@ func (run *syncRun) settlePlans(ctx context.Context, plans []repo.PlannedWork) (
 		s.isMirrored = true // a push merges the waiting work into the branch of the remote
 		_, err := s.settle(ctx, plan.MergeResult)
 		run.result.Conflicts = append(run.result.Conflicts, s.undecided...)
+		if err == nil {
+			run.result.LeftOut = append(run.result.LeftOut, s.leftOut...)
+		}
 		hasChosen, held = true, errors.Join(held, err)
 	}
 	return hasChosen, held

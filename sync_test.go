@@ -86,7 +86,9 @@ func TestAnEditThatCannotArriveIsGivenUpByChoice(t *testing.T) {
 	wantCounts(t, synced, "0 delivered, 0 refused, 1 waiting, 1 conflicts")
 
 	resolve = aergo.Conflict.TakeTheirs
-	must(van.Sync(ctx))
+	if leftOut := must(van.Sync(ctx)).LeftOut; len(leftOut) != 1 || leftOut[0] != synced.Conflicts[0].Writes[0] {
+		t.Errorf("left out: %q", leftOut)
+	}
 	wantTea(t, van, "stock", "10")
 	o.wantSame(van)
 }
@@ -135,6 +137,12 @@ func TestEditorsWriteTablesAndPlainDatabases(t *testing.T) {
 	check(o.Revoke(ctx, keys.PublicLine(editor, ""), aergo.Editor))
 	must(van.Sync(ctx))
 	wantError(t, errorOf(van.SQL().Exec("DELETE FROM newer.c")), aergo.ErrRefused)
+	must(aergo.VerifyProof(must(van.Prove(ctx, "newer.c", 1)), o.ID()))
+
+	check(o.Grant(ctx, keys.PublicLine(editor, ""), aergo.Editor))
+	check(o.Revoke(ctx, keys.PublicLine(editor, ""), aergo.Reader))
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrDenied)
+	wantError(t, o.Revoke(ctx, keys.PublicLine(o.Key(), ""), aergo.Writer), aergo.ErrConflict)
 }
 
 func TestABranchOfTheVanIsMergedByTheOffice(t *testing.T) {

@@ -4,7 +4,7 @@
 set -euo pipefail
 source=$(cd "$(dirname "$0")/.." && pwd)
 module=$(go -C "$source" list -m)
-budget=$((54 << 20))
+budget=63000000 # bytes, with the tables for debuggers
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

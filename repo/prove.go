@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto"
 	"errors"
+	"reflect"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -50,6 +51,9 @@ func (r *Repository) ProveRow(ctx context.Context, key crypto.Signer, rev, contr
 		cell, err := goarg.Copy(given)
 		if err != nil {
 			return nil, fault.New(fault.ArgumentMismatch, "", "value %d of the key cannot be used: %w", i+1, err)
+		}
+		if n := reflect.ValueOf(cell); n.CanInt() && n.Type() != reflect.TypeFor[time.Duration]() {
+			cell = n.Int()
 		}
 		cells[i] = cell
 	}

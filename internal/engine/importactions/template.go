@@ -8,47 +8,48 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/template"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
-// ownerActions writes the actions of a table's owner: three for one row, as far as an action may have so many parameters, and
-// one for many rows.
-var ownerActions = template.Must(template.New("").Funcs(template.FuncMap{"list": list, "sql": aergosql.Name, "param": aergosql.Fold}).Parse(`
-{{- define "same"}}{{range $i, $key := .}}{{if $i}} AND {{end}}{{sql $key.Name}} = :{{param $key.Name}}{{end}}{{end}}
-{{- if .OneRow}}
--- Add, change or remove one row of {{.Name}}. What change_{{.Plain}} is not given stays.
-CREATE ACTION add_{{.Plain}}({{list 2 ":NAME TYPE OPTIONAL" .All}}) OWNER AS
+// These are the actions of a table's owner. Package text/template would keep the linker from dropping unused methods, in every program
+// that embeds a ledger.
+const (
+	addAction = `
+-- Add, change or remove one row of {name}. What change_{plain} is not given stays.
+CREATE ACTION add_{plain}({add parameters}) OWNER AS
 BEGIN
-  INSERT INTO {{sql .Name}} ({{list 4 "NAME" .All}})
-  VALUES ({{list 4 ":NAME" .All}});
+  INSERT INTO {table} ({columns})
+  VALUES ({values});
 END;
-{{if .Others}}
-CREATE ACTION change_{{.Plain}}({{list 2 ":NAME TYPE IFGIVEN" .All}}) OWNER AS
+`
+	changeAction = `
+CREATE ACTION change_{plain}({change parameters}) OWNER AS
 BEGIN
-  REQUIRE EXISTS (SELECT 1 FROM {{sql .Name}} WHERE {{template "same" .Keys}}) ELSE 'there is no such row';
-  UPDATE {{sql .Name}} SET {{list 4 "NAME = coalesce(:NAME, NAME)" .Others}}
-  WHERE {{template "same" .Keys}};
+  REQUIRE EXISTS (SELECT 1 FROM {table} WHERE {same key}) ELSE 'there is no such row';
+  UPDATE {table} SET {given values}
+  WHERE {same key};
 END;
-{{end}}{{end}}{{if .Removes}}
-CREATE ACTION remove_{{.Plain}}({{list 2 ":NAME TYPE" .Keys}}) OWNER AS
+`
+	removeAction = `
+CREATE ACTION remove_{plain}({key parameters}) OWNER AS
 BEGIN
-  REQUIRE EXISTS (SELECT 1 FROM {{sql .Name}} WHERE {{template "same" .Keys}}) ELSE 'there is no such row';
-  DELETE FROM {{sql .Name}} WHERE {{template "same" .Keys}};
+  REQUIRE EXISTS (SELECT 1 FROM {table} WHERE {same key}) ELSE 'there is no such row';
+  DELETE FROM {table} WHERE {same key};
 END;
-{{end}}
--- Add many rows of {{.Name}}: a JSON array of rows, each an array{{if .Blobs}}, BLOBs in hex{{end}}. Rows that are there stay, or change with update=1.
-CREATE ACTION load_{{.Plain}}(:rows TEXT, :update INTEGER DEFAULT 0) OWNER AS
+`
+	loadAction = `
+-- Add many rows of {name}: a JSON array of rows, each an array{blobs}. Rows that are there stay, or change with update=1.
+CREATE ACTION load_{plain}(:rows TEXT, :update INTEGER DEFAULT 0) OWNER AS
 BEGIN
-  INSERT INTO {{sql .Name}} ({{list 4 "NAME" .All}})
-  SELECT {{list 4 "CELL" .All}}
+  INSERT INTO {table} ({columns})
+  SELECT {cells}
   FROM json_each(:rows) WHERE true
-  ON CONFLICT ({{list 4 "NAME" .Keys}}) DO {{if .Others}}UPDATE SET {{list 4 "NAME = excluded.NAME" .Others}}
-  WHERE :update{{else}}NOTHING{{end}};
+  ON CONFLICT ({key columns}) DO {on conflict};
 END;
-`))
+`
+)
 
 // MaxParams is the largest number of arguments of an action.
 const MaxParams = 64
@@ -77,14 +78,51 @@ func (t Table) Actions(oneRow bool) string {
 			others = append(others, c)
 		}
 	}
-	var b strings.Builder
-	if err := ownerActions.Execute(&b, map[string]any{
-		"Name": t.Name, "Plain": aergosql.Fold(t.Name), "Removes": oneRow, "All": t.Columns, "Keys": keys, "Others": others, "OneRow": oneRow && len(t.Columns) <= MaxParams,
-		"Blobs": slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Type == "BLOB" }),
-	}); err != nil {
-		panic(err) // the template does not fit its data
+
+	text := ""
+	if oneRow && len(t.Columns) <= MaxParams {
+		text += addAction
+		if len(others) > 0 {
+			text += changeAction
+		}
 	}
-	return b.String()
+	if oneRow {
+		text += removeAction
+	}
+	return t.placeholders(keys, others).Replace(text + loadAction)
+}
+
+// placeholders fills in the texts of the actions.
+func (t Table) placeholders(keys, others []Column) *strings.Replacer {
+	var sameKey []string
+	for _, key := range keys {
+		sameKey = append(sameKey, aergosql.Name(key.Name)+" = :"+aergosql.Fold(key.Name))
+	}
+	blobs := ""
+	if slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Type == "BLOB" }) {
+		blobs = ", BLOBs in hex"
+	}
+	onConflict := "NOTHING"
+	if len(others) > 0 {
+		onConflict = "UPDATE SET " + list(4, "NAME = excluded.NAME", others) + "\n  WHERE :update"
+	}
+
+	return strings.NewReplacer(
+		"{name}", t.Name,
+		"{plain}", aergosql.Fold(t.Name),
+		"{table}", aergosql.Name(t.Name),
+		"{add parameters}", list(2, ":NAME TYPE OPTIONAL", t.Columns),
+		"{change parameters}", list(2, ":NAME TYPE IFGIVEN", t.Columns),
+		"{key parameters}", list(2, ":NAME TYPE", keys),
+		"{columns}", list(4, "NAME", t.Columns),
+		"{key columns}", list(4, "NAME", keys),
+		"{values}", list(4, ":NAME", t.Columns),
+		"{given values}", list(4, "NAME = coalesce(:NAME, NAME)", others),
+		"{cells}", list(4, "CELL", t.Columns),
+		"{same key}", strings.Join(sameKey, " AND "),
+		"{blobs}", blobs,
+		"{on conflict}", onConflict,
+	)
 }
 
 // list formats each column with text and joins the results with commas, in lines of about 100 characters.
