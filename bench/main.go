@@ -6,6 +6,7 @@
 //	go run ./bench scale 10000       the real run that checks aergo-sim
 //	go run ./bench load 10           for so many minutes
 //	go run ./bench memory 100000     with so many rows
+//	go run ./bench everyday 10000    with so many rows; so does growth
 //	go run ./bench proofs 100000     with so many blocks and members
 //	go run ./bench market 100000     with so many buyers
 //
@@ -39,6 +40,8 @@ type part struct {
 }
 
 var parts = []part{
+	{"everyday", everyday},
+	{"growth", growth},
 	{"transfers", transfers},
 	{"disk", disk},
 	{"together", together},
