@@ -195,21 +195,33 @@ func (s *Session) restore(db *database) error {
 		db.capture = into
 		return errors.Join(err, db.conn.ForceForeignKeys(true))
 	}
-	err := db.apply(func(l *statetable.Layout, fn func(key, old, new []byte) error) error {
-		for _, r := range s.overlay.Rows() {
-			if !bytes.HasPrefix(r.Key, l.Prefix) {
-				continue
-			}
-			if r.New == nil && !l.HasKey(r.Key) {
-				continue // the database of a previous version, which a deploy of this block replaced
-			}
-			// An upgrade in this block may have copied the row even if Old is nil.
-			if err := fn(r.Key, r.Key, r.New); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	err := db.apply(s.eachReplacement)
 	db.capture = into
 	return errors.Join(err, db.conn.ForceForeignKeys(true))
+}
+
+// eachReplacement lists the block's changes of a table as deletions of all changed rows, followed by insertions. The database may lack the
+// old values, and an upgrade in this block may have copied a row that has none.
+func (s *Session) eachReplacement(l *statetable.Layout, fn func(key, old, new []byte) error) error {
+	var inserted []*rowset.Change
+	for _, r := range s.overlay.Rows() {
+		if !bytes.HasPrefix(r.Key, l.Prefix) {
+			continue
+		}
+		if r.New != nil {
+			inserted = append(inserted, r)
+		} else if !l.HasKey(r.Key) {
+			continue // the database of a previous version, which a deploy of this block replaced
+		}
+		if err := fn(r.Key, r.Key, nil); err != nil {
+			return err
+		}
+	}
+
+	for _, r := range inserted {
+		if err := fn(r.Key, nil, r.New); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -24,9 +24,14 @@ func (db *database) fitMemory() error {
 	return db.conn.Exec(fmt.Sprintf("PRAGMA journal_mode = DELETE; PRAGMA cache_size = %d", bulkPages))
 }
 
-// countRow counts a row that the engine copies into the database. During bulk work, the pages of very many such rows do not stay cached.
-func (db *database) countRow() error {
-	if db.copied++; db.copied%changeset.ManyRows != 0 || !gcpace.InBulk() {
+// countRows counts rows that the engine copies into the database. During bulk work, the pages of very many such rows do not stay cached.
+func (db *database) countRows(n int) error {
+	db.copied += n
+	if db.copied < changeset.ManyRows {
+		return nil
+	}
+	db.copied = 0
+	if !gcpace.InBulk() {
 		return nil
 	}
 	return db.freePages()

@@ -1,7 +1,6 @@
 package sqlcontract
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -29,12 +28,9 @@ func (t *Tree) reader(name string) (*database, error) {
 		}
 		return db, nil
 	}
-	db, err := t.engine.createDatabase(d.contract, "")
+	db, err := buildDatabase(d.contract, "", t.state)
 	if err != nil {
-		return nil, err
-	}
-	if err := db.load(t.state); err != nil {
-		return nil, errors.Join(fmt.Errorf("reading contract %s: %w", name, err), db.close())
+		return nil, fmt.Errorf("reading contract %s: %w", name, err)
 	}
 	return db, nil
 }
