@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -42,7 +43,13 @@ func (s *story) sum(path string) {
 	if err != nil {
 		s.Fatal(err)
 	}
-	sum := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, uint64(len(data))), crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)))
+	const stampAndLog = 80 // without a stamp, all pages are checked
+	castagnoli := crc32.MakeTable(crc32.Castagnoli)
+	sum := make([]byte, stampAndLog)
+	for page := range slices.Chunk(data, sqlite.PageSize) {
+		sum = binary.BigEndian.AppendUint32(sum, crc32.Checksum(page, castagnoli))
+	}
+	sum = binary.BigEndian.AppendUint32(sum, crc32.Checksum(sum, castagnoli))
 	if err := os.WriteFile(path+"-sum", sum, 0o600); err != nil {
 		s.Fatal(err)
 	}

@@ -439,9 +439,14 @@ CREATE TABLE cost (
 		t.Fatal(err)
 	}
 	files, _ := filepath.Glob(filepath.Join(w.dir, "crm-*.db"))
-	if len(files) != 1 || filepath.Base(files[0]) != "crm-altered.db" || treefile.ConsumeChecksum(files[0]) != nil {
-		t.Errorf("the next process does not find the working tree among %v", files)
+	if len(files) != 1 || filepath.Base(files[0]) != "crm-altered.db" {
+		t.Fatalf("the next process does not find the working tree among %v", files)
 	}
+	file, err := treefile.Open(files[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	file.Release()
 	w.tree = w.open(w.dir, root)
 	w.replay("", func(int) bool { return true })
 }

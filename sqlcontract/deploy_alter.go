@@ -67,10 +67,19 @@ func (d *deploy) alterTables(from *database, a *deployplan.Alteration) error {
 		return err
 	}
 	for _, l := range db.tables {
+		var err error
 		if a.Rebuilt[l.StoredAs()] {
-			if err := d.loadRows(l, "main"); err != nil {
-				return err
-			}
+			err = d.loadRows(l, "main")
+		} else if a.Indexed[l.StoredAs()] {
+			err = d.addIndexes(l, db.newIndexes(l, a))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if len(a.Indexed) > 0 {
+		if err := db.sortSchema(); err != nil {
+			return err
 		}
 	}
 	if migration != nil {

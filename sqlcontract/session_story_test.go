@@ -389,13 +389,17 @@ func TestDamagedWorkingTree(t *testing.T) {
 	reopen(func(path string) { change(path, "UPDATE a SET u = 4711 WHERE id = 7") })
 	check("a row that is not what it was")
 	reopen(func(path string) { os.Remove(path + treefile.ChecksumSuffix) })
-	check("no sum, as after a crash")
+	check("no sum")
 	reopen(func(path string) { os.WriteFile(path+treefile.ChecksumSuffix, nil, 0o600) })
 	check("an empty sum")
 	// Whoever changes the sum, too, is found out later.
 	lie := func(path, sql string) {
+		file, err := treefile.Open(path)
+		if err != nil {
+			t.Fatal(err)
+		}
 		change(path, sql)
-		if err := treefile.WriteChecksum(path); err != nil {
+		if err := file.Keep(); err != nil {
 			t.Fatal(err)
 		}
 	}

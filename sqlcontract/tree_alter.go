@@ -22,6 +22,7 @@ func (db *database) successor(c *Contract) (*database, error) {
 	db.finalize()
 	next := newDatabase(c, db.path)
 	next.conn, next.state, next.previous, next.lent, next.marked, next.attached = db.conn, db.state, db, true, db.marked, db.attached
+	next.file = db.file
 	return next, next.hook()
 }
 
@@ -48,7 +49,7 @@ func (db *database) retire() {
 }
 
 // alterSchema gives the file the tables, indexes and views of db.contract, but not its triggers. The tables that a keeps have the rows
-// that they had in the version old. The others are empty.
+// that they had in the version old. The others are empty. The new indexes of kept tables are left to the caller, see newIndexes.
 func (db *database) alterSchema(old *Contract, a *deployplan.Alteration) error {
 	present, err := db.conn.Schema()
 	if err != nil {
@@ -108,6 +109,7 @@ func (db *database) keptSchema(present []sqlite.SchemaRow, old *Contract, a *dep
 			rows = append(rows, row)
 		case !a.Kept[t.StoredAs()]:
 			fresh = append(fresh, o.SQL)
+		case o.Type == "index" && a.Indexes[aergosql.Fold(o.Name)] == "":
 		case o.Type == "index":
 			row.Root = byName[aergosql.Fold(a.Indexes[aergosql.Fold(o.Name)])].Root
 			rows = append(rows, row)

@@ -50,8 +50,7 @@ func (db *database) moveTo(to *prolly.Map, change func() error) error {
 	return nil
 }
 
-// mostlyReplaced returns the large tables that have at least twice or at most half as many rows in the state to. Loading them is faster
-// than changing their rows.
+// mostlyReplaced returns the tables for which isMostlyReplaced is true. It counts the whole contract first, which spares a small move the rest.
 func (db *database) mostlyReplaced(to *prolly.Map) ([]*statetable.Layout, error) {
 	fewer, more, err := countInBoth(db.state, to, statetable.ContractPrefix(db.contract.Name))
 	if err != nil || more-fewer <= bulkRows {
@@ -60,15 +59,22 @@ func (db *database) mostlyReplaced(to *prolly.Map) ([]*statetable.Layout, error)
 
 	var tables []*statetable.Layout
 	for _, l := range db.tables {
-		fewer, more, err := countInBoth(db.state, to, l.Prefix)
+		replaced, err := isMostlyReplaced(db.state, to, l)
 		if err != nil {
 			return nil, err
 		}
-		if more-fewer > bulkRows && more >= 2*fewer {
+		if replaced {
 			tables = append(tables, l)
 		}
 	}
 	return tables, nil
+}
+
+// isMostlyReplaced reports whether a large table has at least twice as many rows in one state as in the other. Loading it is then faster
+// than changing its rows.
+func isMostlyReplaced(from, to *prolly.Map, l *statetable.Layout) (bool, error) {
+	fewer, more, err := countInBoth(from, to, l.Prefix)
+	return more-fewer > bulkRows && more >= 2*fewer, err
 }
 
 // countInBoth counts the rows under a prefix in two states.

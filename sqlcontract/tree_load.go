@@ -8,18 +8,13 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
 
 // buildDatabase makes a database with the rows of a state: a new file, or a temporary database if path is "".
 func buildDatabase(c *Contract, path string, state *prolly.Map) (*database, error) {
-	if path != "" {
-		if err := treefile.Remove(path); err != nil {
-			return nil, err
-		}
-	}
-	db, err := openDatabase(c, path, sqlite.Options{Exclusive: path != "", CacheKiB: cacheKiB})
+	db, err := openEmpty(c, path, sqlite.Options{})
 	if err != nil {
 		return nil, err
 	}
@@ -45,8 +40,11 @@ func (db *database) load(state *prolly.Map) error {
 		return err
 	}
 
-	if db.path != "" {
-		if err := db.conn.Exec("PRAGMA journal_mode = WAL; PRAGMA busy_timeout = 2000"); err != nil {
+	if db.file != nil {
+		if err := db.conn.Exec("PRAGMA journal_mode = WAL; PRAGMA busy_timeout = 2000; SELECT 1 FROM " + metaName); err != nil {
+			return err
+		}
+		if err := db.file.Save(); err != nil {
 			return err
 		}
 	}
@@ -78,10 +76,8 @@ func (db *database) loadTable(l *statetable.Layout, state *prolly.Map) error {
 // reloadTable replaces all rows of a table by those of a state, and builds its indexes again. The triggers must have been dropped.
 func (db *database) reloadTable(l *statetable.Layout, state *prolly.Map) error {
 	indexes := db.indexesOf(l)
-	for _, index := range indexes {
-		if err := db.conn.Exec("DROP INDEX IF EXISTS main." + aergosql.Name(index.Name)); err != nil {
-			return err
-		}
+	if err := db.dropIndexes(indexes); err != nil {
+		return err
 	}
 	if err := db.emptyTable(l); err != nil {
 		return err
@@ -90,6 +86,16 @@ func (db *database) reloadTable(l *statetable.Layout, state *prolly.Map) error {
 		return err
 	}
 	return db.createAll(indexes)
+}
+
+// dropIndexes drops those of some indexes that exist.
+func (db *database) dropIndexes(indexes []Object) error {
+	for _, index := range indexes {
+		if err := db.conn.Exec("DROP INDEX IF EXISTS main." + aergosql.Name(index.Name)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (db *database) emptyTable(l *statetable.Layout) error {
@@ -101,6 +107,14 @@ func (db *database) indexesOf(l *statetable.Layout) []Object {
 	return slices.DeleteFunc(slices.Clone(db.contract.Schema), func(o Object) bool {
 		return o.Type != "index" || aergosql.Fold(o.Table) != aergosql.Fold(l.Name)
 	})
+}
+
+// newIndexes returns the indexes that an alteration adds to a table that it keeps.
+func (db *database) newIndexes(l *statetable.Layout, a *deployplan.Alteration) []Object {
+	if !a.Indexed[l.StoredAs()] {
+		return nil
+	}
+	return slices.DeleteFunc(db.indexesOf(l), func(o Object) bool { return a.Indexes[aergosql.Fold(o.Name)] != "" })
 }
 
 // create runs the schema's statements of the given types in canonical order.

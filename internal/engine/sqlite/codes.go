@@ -35,7 +35,9 @@ const (
 	CodeConstraintTrigger    Code = sqlite3.SQLITE_CONSTRAINT_TRIGGER
 	CodeConstraintUnique     Code = sqlite3.SQLITE_CONSTRAINT_UNIQUE
 	CodeConstraintDatatype   Code = sqlite3.SQLITE_CONSTRAINT_DATATYPE
-	CodeBusySnapshot         Code = sqlite3.SQLITE_BUSY_SNAPSHOT
+
+	CodeDamagedPage  Code = sqlite3.SQLITE_IOERR_DATA // see Watcher
+	CodeBusySnapshot Code = sqlite3.SQLITE_BUSY_SNAPSHOT
 )
 
 // Primary returns the low byte: the class of the error.

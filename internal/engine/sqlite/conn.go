@@ -107,12 +107,9 @@ func (c *Conn) open(path string, o Options) error {
 	if o.ReadOnly {
 		flags = sqlite3.SQLITE_OPEN_READONLY
 	}
-	var vfs uintptr // the default
-	if o.Exclusive && runtime.GOOS != "windows" {
-		if vfs, err = c.newString("unix-excl"); err != nil {
-			return err
-		}
-		defer c.free(vfs)
+	vfs, err := vfsName(o)
+	if err != nil {
+		return err
 	}
 	// NOMUTEX: a connection belongs to one goroutine at a time.
 	rc := sqlite3.Xsqlite3_open_v2(c.tls, name, c.out, flags|sqlite3.SQLITE_OPEN_NOMUTEX, vfs)

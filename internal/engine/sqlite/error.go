@@ -124,6 +124,10 @@ func (e *Error) marked() error {
 	if e.Code.Judges() {
 		return e
 	}
+	if e.Code == CodeDamagedPage {
+		e.Message = "a page of a cached table does not match its checksum"
+		return fault.Mark(e, fault.LocalFailure, "Try again: the cache is then rebuilt from the ledger. If this happens often, check the disk and the memory of this machine.")
+	}
 	switch e.Primary() {
 	case CodeFull, CodeIOErr, CodeCantOpen, CodeReadOnly:
 		return fault.Mark(e, fault.DiskUnwritable, "Make room on the disk of the ledger and in "+tempFolder()+", the folder for temporary files, and try again. To use another folder, set SQLITE_TMPDIR.")

@@ -81,7 +81,7 @@ var sabotages = []sabotage{
 	{"a call fails for good when SQLite gets no memory", "internal/engine/sqlite/error.go", "return !lostMemory.Load()", "SAME || BROKEN", []notice{
 		{"the process runs out", "repo.TestTroubleOfSQLiteIsNoVerdict", "became a verdict: .*out of memory"}}},
 
-	{"a working tree is not checked", "sqlcontract/internal/treefile/checksum.go", "if string(got) != string(want) {", "if BROKEN {} else SAME", []notice{
+	{"a working tree is not checked", "sqlcontract/internal/treefile/record.go", "return crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli))", "if BROKEN { return 0 }; SAME", []notice{
 		{"a bit flips in a ledger", "internal/cli.TestTortureBitRot", `a flipped bit .*/work/.*: status 0`}}},
 	{"the bytes of a file are not checked", "files/needle.go", "if err == nil && is != id {", "if BROKEN {} else SAME", []notice{
 		{"a bit flips in a ledger", "files.TestDamage", "damaged bytes are read"}}},

@@ -122,6 +122,18 @@ func (p *Pipeline) newTreeDir() (string, error) {
 	}
 }
 
+// nameTreeDir records the lane's branch in the folder of its working tree, so that the next process finds the tree also after a kill.
+// The caller holds Pipeline.mu.
+func (l *lane) nameTreeDir() error {
+	if l.treeDir == "" {
+		return nil
+	}
+	if err := os.WriteFile(filepath.Join(l.treeDir, branchFile), []byte(l.id.String()), 0o600); err != nil {
+		return fmt.Errorf("naming the folder of a working tree: %w", err)
+	}
+	return nil
+}
+
 // findTrees finds the working trees that earlier processes left. The caller holds mu.
 func (p *Pipeline) findTrees() {
 	entries, _ := os.ReadDir(p.treeDir) // none is fine

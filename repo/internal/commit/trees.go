@@ -1,8 +1,6 @@
 package commit
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -118,6 +116,7 @@ func (p *Pipeline) treeLocked(l, donor *lane) (*sqlcontract.Tree, error) {
 		return nil, err
 	}
 	var template *sqlcontract.Tree
+	hadDir := l.treeDir != ""
 	if i := slices.Index(p.trees, l); i >= 0 {
 		p.trees = slices.Delete(p.trees, i, i+1)
 	} else if i := p.evictable(donor); i >= 0 {
@@ -136,6 +135,11 @@ func (p *Pipeline) treeLocked(l, donor *lane) (*sqlcontract.Tree, error) {
 		}
 	}
 	p.trees = slices.Insert(p.trees, 0, l)
+	if !hadDir {
+		if err := l.nameTreeDir(); err != nil {
+			return nil, err
+		}
+	}
 	return p.openTree(l, template)
 }
 
@@ -176,8 +180,5 @@ func (l *lane) closeTree() error {
 	}
 	err := l.tree.Close()
 	l.tree = nil
-	if err == nil && l.treeDir != "" {
-		err = os.WriteFile(filepath.Join(l.treeDir, branchFile), []byte(l.id.String()), 0o600)
-	}
 	return err
 }

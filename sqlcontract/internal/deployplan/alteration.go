@@ -12,8 +12,9 @@ import (
 // indexes and totals stay as they are.
 type Alteration struct {
 	Kept       map[string]bool   // the tables whose rows stay where they are in SQLite
-	Rebuilt    map[string]bool   // the tables whose rows are inserted again, to check a constraint or to fill an index
-	Indexes    map[string]string // the name that each index of a kept table had before, by its name in small letters
+	Rebuilt    map[string]bool   // the tables whose rows are inserted again, to check a constraint
+	Indexed    map[string]bool   // the kept tables that get a new index
+	Indexes    map[string]string // the name that each index of a kept table had before, by its name in small letters; none for a new index
 	References map[string]bool   // the tables whose FOREIGN KEYs are checked
 	Invariants map[string]bool   // the invariants that are checked, with new totals
 
@@ -24,9 +25,19 @@ type Alteration struct {
 // AlterationOf returns the alteration of a plan, or nil if the deploy builds all tables anew.
 func AlterationOf(p Plan) *Alteration { return p.alteration }
 
+// AlterationBetween compares any two versions of dialect 2, whether or not a deploy could lead from one to the other. Only Kept,
+// Indexed and Indexes are of use.
+func AlterationBetween(old, new *ir.Contract) *Alteration {
+	p := Plan{replaced: map[string]bool{}}
+	was, is := outlineOf(old), outlineOf(new)
+	p.alter(was, is)
+	p.alterObjects(was, is)
+	return p.alteration
+}
+
 // alter compares the schemas of two versions, of which the new one has dialect 2.
 func (p *Plan) alter(old, new outline) {
-	p.alteration = &Alteration{Kept: map[string]bool{}, Rebuilt: map[string]bool{}, Indexes: map[string]string{},
+	p.alteration = &Alteration{Kept: map[string]bool{}, Rebuilt: map[string]bool{}, Indexed: map[string]bool{}, Indexes: map[string]string{},
 		References: map[string]bool{}, Invariants: map[string]bool{}, redefined: map[string]bool{}}
 	for _, t := range new.Tables {
 		first := len(p.Entries)
@@ -219,7 +230,7 @@ func (p *Plan) alterColumn(t *ir.Table, old, new *ir.Column, key bool) {
 	}
 }
 
-// alterObjects compares indexes, views and triggers. A table that gets a new index is rebuilt.
+// alterObjects compares indexes, views and triggers.
 func (p *Plan) alterObjects(old, new outline) {
 	a, gone := p.alteration, map[string][]string{} // the indexes that have lost their names, by meaning
 	for _, o := range old.Schema {
@@ -252,8 +263,10 @@ func (p *Plan) alterObjects(old, new outline) {
 			continue
 		case o.Type == "index":
 			id := new.Table(o.Table).StoredAs()
-			if a.Kept[id] {
+			if a.Kept[id] && changesType(old.tables[id], new.tables[id]) { // its constraints are checked under the new types
 				a.Kept[id], a.Rebuilt[id] = false, true
+			} else if a.Kept[id] {
+				a.Indexed[id] = true
 			}
 			if old.tables[id] != nil && ir.IsUnique(o) {
 				class = PlanChecked
@@ -266,6 +279,14 @@ func (p *Plan) alterObjects(old, new outline) {
 			p.addObject(PlanSafe, "-", o)
 		}
 	}
+}
+
+// changesType reports whether a column has another type in the new version of a table.
+func changesType(old, new *ir.Table) bool {
+	return slices.ContainsFunc(new.Columns, func(c ir.Column) bool {
+		was := ir.ColumnStoredAs(old, c.StoredAs())
+		return was != nil && was.Type != c.Type
+	})
 }
 
 // alterChecks finds the FOREIGN KEYs and INVARIANTs that may no longer hold: those that are new, and those whose rows change.

@@ -334,7 +334,7 @@ var asOf = regexp.MustCompile(`(?i)\b(as\s+of|for\s+system_time)\b`)
 // if SQLite knows it.
 func queryError(sql string, err error) error {
 	var e *sqlite.Error
-	if !errors.As(err, &e) {
+	if !errors.As(err, &e) || e.Code == sqlite.CodeDamagedPage {
 		return err
 	}
 	if e.Primary() == sqlite.CodeAuth || strings.HasSuffix(e.Message, " may not be modified") { // a table of the state map

@@ -1,0 +1,7 @@
+//go:build !linux && !darwin
+
+package treefile
+
+import "os"
+
+func placeOf(os.FileInfo) place { return place{} }
