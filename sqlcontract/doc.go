@@ -32,6 +32,7 @@
 //	sqltext     operations on the tokens of SQL text
 //	ir          the types of a compiled contract, such as [Contract] and [Table], which are aliases here
 //	statetable  the state map as SQL tables
+//	treefile    the files of a working tree and their checksums
 //	compiler    parser, compiler and authorizer
 //	deployplan  comparison of two versions of a contract
 //	adhoc       conversion of single SQL statements to calls and deploys

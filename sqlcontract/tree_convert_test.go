@@ -1,13 +1,20 @@
 package sqlcontract
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
@@ -222,6 +229,118 @@ func TestNewIndexHasTheSameReceipt(t *testing.T) {
 			t.Errorf("%s\ngives %+v\nnot %+v", index, fast, slow)
 		}
 	}
+}
+
+// Damage in a large file is found when a statement reads the page. That is no verdict, and the next use rebuilds the file.
+func TestLateDamageIsALocalFailure(t *testing.T) {
+	tier.Slow(t)
+	w := newOrdersWorld(t, 300)
+	w.write("UPDATE orders SET note = 'rot' || hex(zeroblob(2500))")
+	root, path := w.tree.Root(), w.crmOf(w.tree).path
+	const count = "SELECT count(*) FROM orders WHERE note LIKE 'rot%'"
+
+	for what, use := range map[string]func() error{
+		"a query": func() error {
+			rows, err := w.tree.Query(t.Context(), count)
+			if err != nil {
+				return err
+			}
+			defer rows.Close()
+			rows.Next()
+			return rows.Err()
+		},
+		"a transaction": func() error {
+			tx := w.typedTx("alice", "DELETE FROM orders WHERE note NOT LIKE 'rot%'")
+			s := w.begin(w.tree)
+			defer s.Rollback()
+			_, err := s.Run(tx)
+			return err
+		},
+	} {
+		w.tree.Close()
+		rotQuietly(t, path)
+		w.tree = w.open(w.dir, root)
+		if err := use(); !fault.IsLocalFailure(err) || sqlite.ErrorCode(err) != sqlite.CodeDamagedPage {
+			t.Errorf("%s: %v", what, err)
+		}
+		w.shows(count, "300")
+	}
+}
+
+// rotQuietly changes each text "rot" in a file, but not its time of modification.
+func rotQuietly(t *testing.T, path string) {
+	info, err := os.Stat(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, bytes.ReplaceAll(data, []byte("rot"), []byte("rat")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Chtimes(path, time.Time{}, info.ModTime()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// A tree jumps between versions of a plain database, and is never rebuilt.
+func TestPlainTreeMovesBetweenVersions(t *testing.T) {
+	w := newWorld(t, t.TempDir())
+	w.tree.unstored = true
+	const kept = "CREATE TABLE kept (id INTEGER PRIMARY KEY, n UNIQUE);\n"
+	var states []*prolly.Map
+	for i, schema := range []string{
+		kept,
+		kept + "CREATE TABLE t (id INTEGER PRIMARY KEY, n);\n",
+		kept + "CREATE TABLE t (id INTEGER PRIMARY KEY, n, m DEFAULT 5);\nCREATE UNIQUE INDEX t_n ON t (n);\n",
+		"CREATE TABLE t (id INTEGER PRIMARY KEY, renamed);\n" + kept + "CREATE VIEW v AS SELECT * FROM t;\n",
+	} {
+		states = append(states, w.plainState(plaindb.Empty+schema, int64(i)))
+	}
+
+	w.tree.state = states[0]
+	conn := w.crmOf(w.tree).conn
+	for _, i := range []int{1, 2, 3, 0, 2, 1, 3, 2, 0} {
+		w.tree.state = states[i]
+		db := w.crmOf(w.tree)
+		built, err := buildDatabase(db.contract, "", states[i])
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, want := w.contentOf(db), w.contentOf(built); got != want || db.conn != conn {
+			t.Errorf("version %d: the tree was rebuilt, or has\n%s\nbut a new one has\n%s", i, got, want)
+		}
+		built.close()
+	}
+}
+
+// plainState returns a state in which crm is a plain database. Each table has five rows, whose values are rotated by shift.
+func (w *world) plainState(source string, shift int64) *prolly.Map {
+	w.t.Helper()
+	check := func(data []byte, err error) []byte {
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		return data
+	}
+	c, err := w.engine.Compile("crm", source)
+	check(nil, err)
+
+	owner := w.person("alice").account
+	edits := []prolly.Edit{
+		{Key: check(versionKey("crm", 1)), Value: check(version{source, c.Code, owner, w.now, ""}.row())},
+		{Key: check(currentKey("crm")), Value: check(current{1, owner}.row())},
+	}
+	for _, t := range c.Plain().Tables {
+		for id := range int64(5) {
+			edits = append(edits, prolly.Edit{Key: check(wire.AppendKey(t.Prefix, id)), Value: check(wire.AppendRow(nil, []any{(id + shift) % 5}))})
+		}
+	}
+	state, err := prolly.Empty(w.engine.nodes).Apply(edits)
+	check(nil, err)
+	return state
 }
 
 // After a kill, a file loses the blocks that the store never got, and keeps its rows.

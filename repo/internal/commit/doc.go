@@ -33,8 +33,8 @@
 //   - [Builder.Finish] commits SQLite after Pebble. A crash in between leaves the tree behind. Its files name their state, and the
 //     next use brings them forward.
 //   - A group commit commits SQLite as soon as a block is sealed, so that the next block can run. SQLite may then be ahead of
-//     Pebble. This is harmless: files that were open at a crash are rebuilt, and queries name the state of the stored head. If a
-//     batch cannot be stored, all later blocks fail too, and the tree is closed.
+//     Pebble. This is harmless: after a crash, a file loses the transactions whose states the store lacks, or is rebuilt, and
+//     queries name the state of the stored head. If a batch cannot be stored, all later blocks fail too, and the tree is closed.
 //
 // # Locks
 //
