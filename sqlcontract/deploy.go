@@ -415,12 +415,12 @@ func (d *deploy) copyRows(from *database, l *statetable.Layout, schema string) e
 
 // chargeCopy charges for a stored row of size bytes that a statement has just written.
 func (d *deploy) chargeCopy(size int, write *sqlite.Stmt, weight sqlfunc.Weight) {
-	d.meter.add(gasOfCopy(size))
+	d.meter.add(gasOfCopy(1, uint64(size)))
 	d.meter.addWork(uint64(write.Steps(true)) * weight[tierOf(size)])
 }
 
-// gasOfCopy returns the gas for a stored row of size bytes that an upgrade copies or indexes, in 1/64 units.
-func gasOfCopy(size int) uint64 { return gasRowBuilt + uint64(size)*gasByteWritten }
+// gasOfCopy returns the gas for stored rows that an upgrade copies or indexes, in 1/64 units. bytes is the size of all of them.
+func gasOfCopy(rows, bytes uint64) uint64 { return rows*gasRowBuilt + bytes*gasByteWritten }
 
 // writeSystemRows writes the rows that put the version and its MERGE RULEs in force.
 func (d *deploy) writeSystemRows(c *Contract) error {

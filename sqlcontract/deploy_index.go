@@ -1,11 +1,15 @@
 package sqlcontract
 
 import (
+	"bytes"
 	"errors"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
@@ -51,19 +55,7 @@ func (d *deploy) buildIndexes(l *statetable.Layout, indexes []Object) error {
 		return err
 	}
 
-	err = d.s.eachRow(l.Prefix, func(key, value []byte) error {
-		size := len(key) + len(value)
-		d.meter.add(gasOfCopy(size))
-		d.meter.addWork(perRow[tierOf(size)])
-		if d.meter.over() {
-			return fail(fault.OutOfGas, "")
-		}
-		if size > sqlfunc.MaxValue { // with the DEFAULTs of added columns, SQLite may find the row too long
-			return errInsertRows
-		}
-		return nil
-	})
-	if err != nil {
+	if err := d.chargeRows(l, perRow); err != nil {
 		return err
 	}
 
@@ -74,6 +66,53 @@ func (d *deploy) buildIndexes(l *statetable.Layout, indexes []Object) error {
 		return fail(fault.OutOfGas, "")
 	}
 	return nil
+}
+
+// tableSize has the sizes of the rows of a table in a state, by tier.
+type tableSize struct {
+	state       objectstore.Hash
+	prefix      string
+	rows, bytes [sqlfunc.Tiers]uint64
+}
+
+// chargeRows charges the gas and the work of indexing all rows of a table. A deploy is usually tried before it is signed, so the engine
+// remembers the size of the last table.
+func (d *deploy) chargeRows(l *statetable.Layout, perRow sqlfunc.Weight) error {
+	charge := func(tier int, rows, bytes uint64) error {
+		d.meter.add(gasOfCopy(rows, bytes))
+		d.meter.addWork(rows * perRow[tier])
+		if d.meter.over() {
+			return fail(fault.OutOfGas, "")
+		}
+		return nil
+	}
+
+	last := &d.s.tree.engine.lastIndexed
+	size := &tableSize{state: d.s.base.Root(), prefix: string(l.Prefix)}
+	isChanged := slices.ContainsFunc(d.s.overlay.Rows(), func(r *rowset.Change) bool { return bytes.HasPrefix(r.Key, l.Prefix) })
+	if known := last.Load(); !isChanged && known != nil && known.state == size.state && known.prefix == size.prefix {
+		for tier := range known.rows {
+			if err := charge(tier, known.rows[tier], known.bytes[tier]); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+
+	err := d.s.eachRow(l.Prefix, func(key, value []byte) error {
+		length := len(key) + len(value)
+		if length > sqlfunc.MaxValue { // with the DEFAULTs of added columns, SQLite may find the row too long
+			return errInsertRows
+		}
+		tier := tierOf(length)
+		size.rows[tier]++
+		size.bytes[tier] += uint64(length)
+		return charge(tier, 1, uint64(length))
+	})
+	if err == nil && !isChanged {
+		last.Store(size)
+	}
+	return err
 }
 
 // workOfIndexes returns the work of adding one row to some indexes that do not exist yet, by tier.

@@ -231,6 +231,23 @@ func TestNewIndexHasTheSameReceipt(t *testing.T) {
 	}
 }
 
+// The remembered size of a table does not count if the block has changed its rows.
+func TestNewIndexAfterChangedRows(t *testing.T) {
+	w := newOrdersWorld(t, 100)
+	base := w.tree.Root()
+	gasAfter := func(source string, earlier ...VerifiedTransaction) uint64 {
+		w.movesTo(w.tree, base)
+		deploy := w.deployTx("alice", "crm", source+"CREATE INDEX i ON orders (email);", nil)
+		return w.block(append(earlier, deploy)...)[len(earlier)].Gas
+	}
+
+	removal := w.typedTx("alice", "DELETE FROM orders WHERE n = 3")
+	whole, fast := gasAfter(ordersSource), gasAfter(ordersSource, removal)
+	if slow := gasAfter(strings.Replace(ordersSource, "(20)", "(21)", 1), removal); fast != slow || fast >= whole {
+		t.Errorf("the gas is %d, not %d; for all rows it is %d", fast, slow, whole)
+	}
+}
+
 // Damage in a large file is found when a statement reads the page. That is no verdict, and the next use rebuilds the file.
 func TestLateDamageIsALocalFailure(t *testing.T) {
 	tier.Slow(t)

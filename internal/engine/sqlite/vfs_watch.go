@@ -171,14 +171,14 @@ func watchedOpen(tls *libc.TLS, vfs, name, file uintptr, flags int32, outFlags u
 	return sqlite3.SQLITE_OK
 }
 
-// transfer is the type of the methods that read and write a file.
-type transfer = func(tls *libc.TLS, file, data uintptr, n int32, offset int64) int32
+// readOrWrite is the type of the methods that read and write a file.
+type readOrWrite = func(tls *libc.TLS, file, data uintptr, n int32, offset int64) int32
 
 func isPage(n int32, offset int64) bool { return n == PageSize && offset%PageSize == 0 }
 
 func readPage(tls *libc.TLS, file, data uintptr, n int32, offset int64) int32 {
 	f := watched(file)
-	rc := goFunc[transfer](f.base.FxRead)(tls, file, data, n, offset)
+	rc := goFunc[readOrWrite](f.base.FxRead)(tls, file, data, n, offset)
 	failed := rc != sqlite3.SQLITE_OK && rc != sqlite3.SQLITE_IOERR_SHORT_READ // after a short read, SQLite uses zeros
 	if failed || offset+int64(n) <= fileHeaderSize {
 		return rc
@@ -196,7 +196,7 @@ func writePage(tls *libc.TLS, file, data uintptr, n int32, offset int64) int32 {
 		return sqlite3.SQLITE_IOERR_WRITE
 	}
 	f := watched(file)
-	rc := goFunc[transfer](f.base.FxWrite)(tls, file, data, n, offset)
+	rc := goFunc[readOrWrite](f.base.FxWrite)(tls, file, data, n, offset)
 	if rc == sqlite3.SQLITE_OK {
 		f.watcher.Written(offset/PageSize, cView(data, int(n)))
 	}
@@ -225,7 +225,7 @@ func writeLog(tls *libc.TLS, file, data uintptr, n int32, offset int64) int32 {
 			return sqlite3.SQLITE_IOERR_WRITE
 		}
 	}
-	return goFunc[transfer](f.base.FxWrite)(tls, file, data, n, offset)
+	return goFunc[readOrWrite](f.base.FxWrite)(tls, file, data, n, offset)
 }
 
 func closeWatched(tls *libc.TLS, file uintptr) int32 {
